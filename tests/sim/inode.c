@@ -12,9 +12,12 @@
 
 struct sim_page {
 	uint8_t data[SIM_PAGE];
-	uint8_t *durable; /* owned; NULL: the same as data */
+	uint8_t *durable; /* owned, unless it is zeros; NULL: the same as data */
 	uint8_t dirty;    /* a bit for each sector that is not durable */
 };
+
+/* The durable content of all pages that were never synced. Never written. */
+static uint8_t zeros[SIM_PAGE];
 
 /*
  * A list of names. In that of what is durable the names of the last sync come
@@ -44,10 +47,19 @@ struct sim_inode *sim_inode_ref(struct sim_inode *inode)
 	return inode;
 }
 
+static void page_sync(struct sim_page *page)
+{
+	if (page->durable != zeros) {
+		free(page->durable);
+	}
+	page->durable = NULL;
+	page->dirty = 0;
+}
+
 static void page_free(struct sim_page *page)
 {
 	if (page != NULL) {
-		free(page->durable);
+		page_sync(page);
 		free(page);
 	}
 }
@@ -96,6 +108,7 @@ static struct sim_page *page_make(struct sim_inode *inode, size_t at)
 	}
 	if (inode->pages[at] == NULL) {
 		inode->pages[at] = sim_alloc(sizeof *inode->pages[at]);
+		inode->pages[at]->durable = zeros;
 	}
 	return inode->pages[at];
 }
@@ -106,19 +119,12 @@ static void page_soil(struct sim_page *page, size_t from, size_t len)
 	size_t sector;
 
 	if (page->durable == NULL) {
-		page->durable = sim_alloc(SIM_PAGE);
+		page->durable = sim_resize(NULL, SIM_PAGE);
 		memcpy(page->durable, page->data, SIM_PAGE);
 	}
 	for (sector = from / SIM_SECTOR; sector <= (from + len - 1) / SIM_SECTOR; sector++) {
 		page->dirty |= (uint8_t)(1u << sector);
 	}
-}
-
-static void page_sync(struct sim_page *page)
-{
-	free(page->durable);
-	page->durable = NULL;
-	page->dirty = 0;
 }
 
 void sim_inode_write(struct sim_inode *inode, const void *data, size_t len, uint64_t offset)

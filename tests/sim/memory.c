@@ -4,8 +4,9 @@
 #include "base/mem.h"
 #include "raft/heap.h"
 
-#include <stdio.h>
 #include <jansson.h>
+#include <sqlite3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,6 +84,10 @@ void sim_memory_install(void)
 	blx__allocator_set(&allocator);
 	blx__raft_heap_set();
 	json_set_alloc_funcs(json_block_malloc, json_block_free);
+	/* SQLite would take a lock to count each allocation. Only queries need the count, and a
+	 * run has none. */
+	(void)sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 }
 
 void sim_owner_init(struct sim_owner *owner)

@@ -18,6 +18,8 @@ blixard_sim = executable('blixard-sim',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
     'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c', 'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
+  # gcc's own copies of pages take several times as long as those of the C library.
+  c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
   link_with: sim_libs, link_args: sim_link_args, dependencies: sim_deps)
 
 # The simulator's own parts.
