@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# What programs have compiled in. scripts/abi compares the rest with the last release.
+# What programs have compiled in: see docs/compatibility.md.
+test('abi-symbols', find_program('symbols.py'), args: meson.project_source_root(), suite: 'headers')
+# The descriptions are those of gcc on amd64, and abidw reads types from debug information.
+if host_machine.cpu_family() == 'x86_64' and cc.get_id() == 'gcc' and get_option('debug')
+  test('abi-release', find_program('../../scripts/abi'),
+    args: [meson.current_source_dir(), meson.project_build_root()],
+    depends: [link_blixard, link_blixard_client], suite: 'headers', timeout: 120)
+endif
 test('abi-check', find_program('check.sh'), args: meson.project_source_root(), suite: 'headers',
   timeout: 120)
 if cc.sizeof('void *') == 8 and meson.can_run_host_binaries()

@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""symbols.py SOURCE_ROOT: docs/symbols-in-versions agrees with the version script and the headers."""
+import pathlib
+import re
+import sys
+
+TABLE = "docs/symbols-in-versions"
+
+
+def listed(root):
+    """By function that is not removed: the release that added it, and whether it is deprecated."""
+    rows = [line.split() for line in (root / TABLE).read_text().splitlines() if line[:1] != "#"]
+    return {row[0]: (row[1], len(row) == 3) for row in rows if len(row) in (2, 3)}
+
+
+def exported(root):
+    """The same, from the library."""
+    headers = "".join(path.read_text() for path in root.glob("include/blixard/*.h"))
+    deprecated = re.findall(r'BLX_DEPRECATED\("[^"]*"\)[^;(]*\b(blx_\w+)\(', headers)
+    nodes = re.findall(r"BLX_([\d.]+) \{(.*?)\}", (root / "lib/libblixard.sym").read_text(), re.S)
+    return {name: (release, name in deprecated)
+            for release, body in nodes for name in re.findall(r"\bblx_\w+", body)}
+
+
+def words(found):
+    if found is None:
+        return "absent"
+    return f"added in {found[0]}{' and deprecated' if found[1] else ''}"
+
+
+def main(root):
+    table, library = listed(root), exported(root)
+    wrong = [name for name in sorted({*table, *library}) if table.get(name) != library.get(name)]
+    for name in wrong:
+        print(f"{name}: {words(table.get(name))} in {TABLE}, "
+              f"but {words(library.get(name))} in the library")
+    sys.exit(bool(wrong) or not library)
+
+
+main(pathlib.Path(sys.argv[1]))
