@@ -30,4 +30,9 @@ if get_option('man')
     install_man(files('../docs/blixard-agentd.8'))
   endif
 endif
-install_subdir('../docs/schema', install_dir: get_option('datadir') / 'doc' / 'blixard')
+if get_option('docs')
+  doc_dir = get_option('datadir') / 'doc' / 'blixard'
+  install_subdir('../docs/schema', install_dir: doc_dir)
+  install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
+    '../docs/symbols-in-versions', install_dir: doc_dir)
+endif
