@@ -23,6 +23,7 @@ VERSIONS = {
     "debian/changelog": "libblixard ({})",
     "rpm/libblixard.spec": "libblixard-{}.tar.gz",
     "alpine/APKBUILD": "pkgver={}\n",
+    "data/libblixard.wrap": "libblixard-{}.tar.xz",
     "docs/blixard.1": "libblixard {}",
     "docs/blixard-agentd.8": "libblixard {}",
     "include/blixard/library.h": 'BLX_VERSION_STRING "{}"',
