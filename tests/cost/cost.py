@@ -24,6 +24,8 @@ BOUNDS = [
     # Several members also wait for an election, which takes another time in each run.
     ('system calls', 1, 64, 0, 2),
     ('disk writes', 1, 64, 0, 0.25),
+    ('syncs', 1, 64, 0, 0.03),
+    ('bytes written', 1, 64, 0, 400),
 ]
 
 
@@ -41,7 +43,18 @@ def run(tool, program, members, writers, watches, puts):
     return result.stderr
 
 
+def count_at_disk(what, *how):
+    """Each write to the log is a sync, too. Zeros do not count: they prepare the next segment, as
+    far as the time of the run allows."""
+    text = run(['strace', '-f', '-z', '-e', 'trace=pwrite64,fsync,fdatasync'], *how)
+    writes = [int(size) for data, size in re.findall(r'pwrite64\(\d+, "(.*)"\.*, (\d+),', text)
+              if data.replace(r'\0', '')]
+    return len(writes) + text.count('sync(') if what == 'syncs' else sum(writes)
+
+
 def count(what, *how):
+    if what in ('syncs', 'bytes written'):
+        return count_at_disk(what, *how)
     if what == 'instructions':
         text = run(['valgrind', '--tool=callgrind', '--callgrind-out-file=/dev/null'], *how)
         return int(re.search(r'Collected : (\d+)', text).group(1))
@@ -63,7 +76,7 @@ def main():
         cost = (long - short) / (LONG - SHORT)
         bad = cost > most
         failed |= bad
-        print(f'{cost:.2f} {what} a put with {members} members, {writers} writers and {watches} idle '
+        print(f'{cost:.3f} {what} a put with {members} members, {writers} writers and {watches} idle '
               f'watches; at most {most}{": TOO MANY" if bad else ""}')
     sys.exit(failed)
 
