@@ -94,7 +94,7 @@ ca_make new
 for name in "${names[@]}"; do
 	cat "$pki/old.pem" "$pki/new.pem" | put "$name" ca.pem
 done
-noticed() { [ "$(grep -c "new connections use what" "$dir/$1.log")" -ge "$2" ]; }
+noticed() { [ "$(grep -c "new connections use the new files" "$dir/$1.log")" -ge "$2" ]; }
 for name in "${names[@]}"; do until_true 20 noticed "$name" 1; done
 cert new b $member_uses | put b key.pem
 until_true 20 noticed b 2
