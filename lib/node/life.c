@@ -338,6 +338,9 @@ static void on_tick(struct blx__timer *timer)
 	blx__heard_tick(&node->heard);
 	blx__overseer_tick(&node->overseer);
 	blx__steward_tick(&node->steward);
+	if (node->group->lost_key) {
+		blx__tls_watch_due(&node->tls_watch); /* an operator may put the file back */
+	}
 	blx__tls_watch_tick(&node->tls_watch);
 	blx__rotation_tick(&node->rotation);
 	blx__node_wake_waiting(node);

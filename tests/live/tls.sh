@@ -101,10 +101,22 @@ cat "$dir/other.key" "$dir/other.cert" >"$dir/c/key.pem"
 refused_with "a new key"
 
 echo "-- with its former key it continues, without a restart"
+put_back() {
+	cp "$dir/kept.pem" "$dir/c/key.new"
+	mv "$dir/c/key.new" "$dir/c/key.pem"
+	ready c
+	expect 0 "1" on c --timeout 20s kv get --consistent /x
+}
 run c
 until_true 10 grep -q "does not know the key of this member" "$dir/c.log"
-cp "$dir/kept.pem" "$dir/c/key.new"
-mv "$dir/c/key.new" "$dir/c/key.pem"
-ready c
-expect 0 "1" on c --timeout 20s kv get --consistent /x
+put_back
+
+echo "-- also if it has started without any key"
+kill "${pid_of[c]}"
+wait "${pid_of[c]}" || fail "c did not stop well"
+rm "$dir/c/key.pem"
+: >"$dir/c.log"
+run c
+until_true 10 grep -q "$lost" "$dir/c.log"
+put_back
 echo "tls: ok"
