@@ -6,9 +6,11 @@
 #include "out.h"
 #include "tokens.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CLUSTER_NAME "blixard"
 
@@ -147,6 +149,20 @@ int node_key(struct ctx *ctx)
 
 /* ---- join --------------------------------------------------------------------- */
 
+/* A cluster sends its secret only over an encrypted connection. */
+static void hint_secret(const struct ctx *ctx, const char *data_dir)
+{
+	char key[PATH_MAX];
+
+	(void)snprintf(key, sizeof key, "%s/key.pem", data_dir);
+	if (access(key, F_OK) != 0) {
+		hint(ctx,
+			"this member does not encrypt: copy the file \"secret\" from another "
+			"member to %s",
+			data_dir);
+	}
+}
+
 static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 {
 	if (ctx->json) {
@@ -156,6 +172,7 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 	printf("joined, in ");
 	out_text(stdout, opts->data_dir);
 	printf("\n");
+	hint_secret(ctx, opts->data_dir);
 	hint(ctx, "next: blixard node run --data-dir %s", opts->data_dir);
 	return EXIT_OK;
 }

@@ -87,7 +87,7 @@ echo "-- a new member without a key gets the secret by hand"
 "$BLIXARD" cluster init --data-dir "$dir/s1" --insecure-transport "s1=127.0.0.1:$(port)" >/dev/null
 run s1
 ready s1
-expect 0 "" join "$(invite s1 s2)" s2
+expect 0 'copy the file "secret"' join "$(invite s1 s2)" s2
 cp "$dir/s1/secret" "$dir/s2/secret"
 run s2
 ready s2
