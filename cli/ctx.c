@@ -191,7 +191,11 @@ int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list)
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.consistency = ctx_read_opts(ctx).consistency;
 	rv = blx_list_children(ctx->client, path, &opts, ret_list, &error);
-	return rv == 0 ? 0 : fail(ctx, &error);
+	if (rv != 0) {
+		return fail(ctx, &error);
+	}
+	hint_age(ctx, blx_list_age_ms(*ret_list));
+	return 0;
 }
 
 /* After a write through a follower, the next command there must read that write. This limits the
@@ -469,4 +473,12 @@ void hint(const struct ctx *ctx, const char *format, ...)
 	va_end(args);
 	out_text(stderr, text);
 	fprintf(stderr, "\n");
+}
+
+void hint_age(const struct ctx *ctx, uint64_t age_ms)
+{
+	if (age_ms == UINT64_MAX) {
+		hint(ctx, "blixard: the member has heard no leader since it started, and may lack "
+			  "earlier writes; see \"blixard cluster status\"");
+	}
 }

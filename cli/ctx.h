@@ -61,5 +61,7 @@ __attribute__((format(printf, 3, 4))) int fail_with(
 	const struct ctx *ctx, int code, const char *format, ...);
 /* Prints a line on standard error. Prints nothing with JSON. */
 __attribute__((format(printf, 2, 3))) void hint(const struct ctx *ctx, const char *format, ...);
+/* Warns if the age of an answer is unknown. */
+void hint_age(const struct ctx *ctx, uint64_t age_ms);
 
 #endif

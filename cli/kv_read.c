@@ -208,6 +208,7 @@ static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 					       age_json(blx_list_age_ms(list)), "entries",
 					       entries_json("path", list, true, true)))
 		       : print_values(ctx, list, "PATH", "");
+	hint_age(ctx, blx_list_age_ms(list));
 	blx_list_free(list);
 	return rv;
 }
@@ -263,6 +264,7 @@ int kv_get(struct ctx *ctx)
 		return rv;
 	}
 	rv = print_value(ctx, value, &info);
+	hint_age(ctx, info.age_ms);
 	blx_value_free(value);
 	return rv;
 }
@@ -328,6 +330,7 @@ int kv_ls(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	rv = print_list(ctx, path, list);
+	hint_age(ctx, blx_list_age_ms(list));
 	blx_list_free(list);
 	return rv;
 }

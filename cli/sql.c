@@ -122,6 +122,7 @@ static int query(struct ctx *ctx, const char *text)
 		return fail(ctx, &error);
 	}
 	rv = ctx->json ? print_json(ctx, sql) : print_table(ctx, sql);
+	hint_age(ctx, blx_sql_age_ms(sql));
 	blx_sql_free(sql);
 	return rv;
 }

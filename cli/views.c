@@ -199,6 +199,7 @@ int view_get(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	rv = print_view(ctx, list, group);
+	hint_age(ctx, blx_list_age_ms(list));
 	blx_list_free(list);
 	return rv;
 }

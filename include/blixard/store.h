@@ -77,7 +77,9 @@ BLX_API void blx_read_info_init(blx_read_info *info);
 /* What a read is sure to reflect. Any member accepts all three. */
 enum blx_consistency {
 	/* The replica of the member asked, which may be outdated. Sends no packet to other
-	 * members and needs no quorum. */
+	 * members and needs no quorum. After a start, the replica is that of the member's last
+	 * snapshot, or empty, until it hears a leader: see blx_read_info.age_ms and
+	 * blx_ready_wait(). */
 	BLX_READ_LOCAL = 0,
 	/* Also every write that has succeeded on this handle. The member waits until its
 	 * replica has them; BLX_ETIMEOUT. */

@@ -100,12 +100,18 @@ static int key_parse(
 	return blx__root_path(client, path, ret_key->bytes, &ret_key->len, error);
 }
 
-static int told_absent(int code, const char *path, blx_error *error)
+/* A member applies its log only as far as a leader says. Until then it may lack any value. */
+static int told_absent(int code, const char *path, uint64_t age_ms, blx_error *error)
 {
+	const char *doubt = age_ms != UINT64_MAX ? ""
+						 : "; the member has heard no leader since it "
+						   "started, and may lack the value";
+
 	if (code == BLX_ENOVALUE) {
-		return blx__error_set(error, code, "%s: no value there, only children", path);
+		return blx__error_set(
+			error, code, "%s: no value there, only children%s", path, doubt);
 	}
-	return blx__error_set(error, code, "%s: not found", path);
+	return blx__error_set(error, code, "%s: not found%s", path, doubt);
 }
 
 static void info_fill(blx_read_info *ret_info, uint64_t revision, uint64_t age_ms)
@@ -133,7 +139,7 @@ static int get_here(blx_client *client, const struct key *key, const char *path,
 		info_fill(ret_info, revision, client->replica->age_ms(client));
 	}
 	if (rv != 0) {
-		return told_absent(rv, path, error);
+		return told_absent(rv, path, client->replica->age_ms(client), error);
 	}
 	*ret_value = (blx_value *)item;
 	return 0;
@@ -174,13 +180,15 @@ static int got_value(
 static int get_asked(blx_client *client, const char *path, const struct blx__ask *ask,
 	blx_value **ret_value, blx_read_info *ret_info, blx_error *error)
 {
+	blx_read_info info = BLX_READ_INFO_INIT;
 	struct blx__answer answer;
 	int rv = blx__client_call(client, ask, &answer, error);
 
 	if (rv == 0 || rv == BLX_ENOENT || rv == BLX_ENOVALUE) {
-		rv = got_value(rv, answer.body, answer.body_len, ret_value, ret_info);
+		rv = got_value(rv, answer.body, answer.body_len, ret_value, &info);
+		info_fill(ret_info, info.revision, info.age_ms);
 		if (rv == BLX_ENOENT || rv == BLX_ENOVALUE) {
-			(void)told_absent(rv, path, error);
+			(void)told_absent(rv, path, info.age_ms, error);
 		} else if (rv != 0) {
 			(void)blx__error_set(error, rv, "get %s: %s", path, blx_strerror(rv));
 		}
