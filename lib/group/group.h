@@ -223,6 +223,10 @@ const struct blx__members *blx__group_members(struct blx__group *group);
 /* The same by the newest configuration that is known to be committed. */
 const struct blx__members *blx__group_committed(struct blx__group *group);
 
+/* Returns the keys by which joiners and clients can know a member. With a CA, a member may use
+ * another key than the configuration has. */
+struct blx__pins blx__group_pins(const struct blx__group *group, const struct blx__member *member);
+
 /* Returns the name of a member, or "member <id>" if it is unknown. Uses buf. */
 const char *blx__group_member_name(struct blx__group *group, uint64_t id, char *buf, size_t size);
 

@@ -29,7 +29,8 @@ static void put_hosts(struct blx__joins *joins, struct blx__buf *buf)
 
 	blx__put_u32(buf, members->count);
 	for (i = 0; i < members->count; i++) {
-		struct blx__host_at host = {.pins = members->list[i].pins};
+		struct blx__host_at host = {
+			.pins = blx__group_pins(joins->group, &members->list[i])};
 
 		memcpy(host.address, members->list[i].address, sizeof host.address);
 		blx__host_put(buf, &host);

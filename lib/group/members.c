@@ -58,3 +58,18 @@ uint64_t blx__group_member_id(struct blx__group *group, const char *name)
 	}
 	return member != NULL ? member->id : 0;
 }
+
+struct blx__pins blx__group_pins(const struct blx__group *group, const struct blx__member *member)
+{
+	const struct blx__net *net = group->env->net;
+	struct blx__pins pins = member->pins;
+	struct blx__pin used = net->key;
+	bool is_certified = member->id == group->identity->id
+				    ? net->has_ca
+				    : blx__peers_certified_key(group->peers, member->id, &used);
+
+	if (is_certified && !blx__pins_have(&pins, &used) && pins.count < BLX__PINS_MAX) {
+		pins.list[pins.count++] = used;
+	}
+	return pins;
+}

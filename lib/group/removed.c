@@ -27,6 +27,15 @@ static bool refuses(const struct blx__member *member, void *data)
 	return blx__peers_refused_by(group->peers, member->id);
 }
 
+/* The other members refuse a certificate that they do not trust like the key of a removed member.
+ */
+static const char *other_cause(struct blx__group *group)
+{
+	return group->env->net->has_ca && !is_left_out(group)
+		       ? ", or the others do not trust its certificate"
+		       : "";
+}
+
 bool blx__removed_check(struct blx__group *group)
 {
 	bool removed = is_left_out(group) ||
@@ -38,10 +47,14 @@ bool blx__removed_check(struct blx__group *group)
 	}
 	group->removed = removed;
 	blx__peers_idle(group->peers, removed);
-	blx__log(BLX__LOG_WARN, "node",
-		removed ? "%s was removed from the cluster: it idles, and may be stopped"
-			: "%s is a member of the cluster again",
-		group->identity->name);
+	if (removed) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s was removed from the cluster%s: it idles, and may be stopped",
+			group->identity->name, other_cause(group));
+	} else {
+		blx__log(BLX__LOG_WARN, "node", "%s is a member of the cluster again",
+			group->identity->name);
+	}
 	return true;
 }
 
@@ -50,5 +63,6 @@ void blx__removed_refuse(struct blx__group *group, struct blx__request *request)
 	PRE(group->removed);
 
 	blx__request_fail(request, BLX_EREMOVED,
-		"%s was removed from the cluster; ask another member", group->identity->name);
+		"%s was removed from the cluster%s; ask another member", group->identity->name,
+		other_cause(group));
 }

@@ -113,6 +113,10 @@ void blx__peers_adopt(
 
 bool blx__peers_connected(const struct blx__peers *peers, uint64_t id);
 
+/* Finds the key that a connected member has shown, if a CA has certified it for that member. */
+bool blx__peers_certified_key(
+	const struct blx__peers *peers, uint64_t id, struct blx__pin *ret_pin);
+
 /* Returns the newest format version that the connected member reads and writes; 0: it is not
  * connected. */
 uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id);

@@ -40,14 +40,18 @@ bool blx__peer_needs_key(const struct blx__peers *peers, uint64_t id)
 	       blx__keyring_of(&peers->keyring, id).count > 0;
 }
 
+static bool is_certified(const struct blx__far_end *far_end, const char *name)
+{
+	return far_end->name[0] != '\0' && strcmp(far_end->name, name) == 0;
+}
+
 bool blx__peer_is_proved(const struct blx__peers *peers, uint64_t id, const char *name,
 	const struct blx__far_end *far_end)
 {
 	if (far_end->kind != BLX__FAR_KEY) {
 		return !blx__peer_needs_key(peers, id);
 	}
-	return (far_end->name[0] != '\0' && strcmp(far_end->name, name) == 0) ||
-	       blx__keyring_has(&peers->keyring, id, &far_end->pin);
+	return is_certified(far_end, name) || blx__keyring_has(&peers->keyring, id, &far_end->pin);
 }
 
 void blx__peer_check_key(struct peer *peer)
@@ -130,4 +134,20 @@ void blx__peers_renew(struct blx__peers *peers, uint64_t id)
 			blx__conn_close(peer_of(link)->conn);
 		}
 	}
+}
+
+bool blx__peers_certified_key(const struct blx__peers *peers, uint64_t id, struct blx__pin *ret_pin)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+	struct blx__far_end far_end;
+
+	if (peer == NULL || peer->conn == NULL) {
+		return false;
+	}
+	blx__conn_far_end(peer->conn, &far_end);
+	if (!is_certified(&far_end, peer->name)) {
+		return false;
+	}
+	*ret_pin = far_end.pin;
+	return true;
 }

@@ -12,12 +12,16 @@ ca_make() {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -days 2 \
 		-keyout "$pki/$1.key" -out "$pki/$1.pem" 2>/dev/null
 }
-# cert CA NAME USES: a key and a certificate for it, in one text.
+# cert CA NAME USES [KEY]: a new key, or that of the file KEY, and a certificate for it, in one text.
 serial=1
 cert() {
 	serial=$((serial + 1))
-	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$2" \
-		-keyout "$pki/key" -out "$pki/csr" 2>/dev/null
+	if [ $# -gt 3 ]; then
+		openssl pkey -in "$4" -out "$pki/key"
+	else
+		openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out "$pki/key"
+	fi
+	openssl req -new -key "$pki/key" -subj "/CN=$2" -out "$pki/csr"
 	openssl x509 -req -in "$pki/csr" -CA "$pki/$1.pem" -CAkey "$pki/$1.key" -days 2 \
 		-set_serial "$serial" -extfile <(echo "extendedKeyUsage=$3") -out "$pki/crt" 2>/dev/null
 	cat "$pki/key" "$pki/crt"
@@ -33,11 +37,12 @@ names=(a b c)
 declare -A pid_of
 found "${names[@]}"
 ca_make old
-for name in "${names[@]}"; do
-	mkdir "$pki/$name"
-	cert old "$name" $member_uses | put "$name" key.pem
-	put "$name" ca.pem <"$pki/old.pem"
-done
+# certify NAME [KEY]: makes the files of a member.
+certify() {
+	mkdir -p "$pki/$1"
+	cert old "$1" $member_uses "${@:2}" | put "$1" key.pem
+	put "$1" ca.pem <"$pki/old.pem"
+}
 run() {
 	member "$1" --tls-dir "$pki/$1"
 	pid_of[$1]=$pid
@@ -46,12 +51,48 @@ stop() {
 	kill "${pid_of[$1]}"
 	wait "${pid_of[$1]}" || fail "$1 did not stop well"
 }
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do
+	member "$name"
+	pid_of[$name]=$pid
+done
 for name in "${names[@]}"; do ready "$name"; done
+
+echo "-- a member with a new key is refused while the others have no CA, and says so"
+certify a
+stop a
+run a
+until_true 20 grep -q "or the others do not trust its certificate" "$dir/a.log"
+
+echo "-- members change over to a CA one by one: first with their own keys, then with new ones"
+for name in "${names[@]}"; do
+	stop "$name"
+	certify "$name" "$dir/$name/key.pem"
+	run "$name"
+	ready "$name"
+done
+for name in "${names[@]}"; do
+	stop "$name"
+	certify "$name"
+	run "$name"
+	ready "$name"
+done
 expect 0 "" on a kv put /x 1
 expect 0 "1" on c kv get --consistent /x
 
 expect 2 "from $pki/a: write the new key and certificate to a file there, and rename it to key.pem" on a node rotate-key
+
+echo "-- tokens still work, for members and for clients"
+expect 0 "" join "$(invite a d)" d
+certify d "$dir/d/key.pem"
+run d
+ready d
+expect 0 "1" on d kv get --consistent /x
+expect 0 "" on a --timeout 20s cluster remove d
+stop d
+expect 0 "" "$BLIXARD" client enroll --token "$(invite a erin client)" --credentials "$dir/erin"
+for name in "${names[@]}"; do
+	until_true 20 "$BLIXARD" --credentials "$dir/erin" --socket "tls://${at[$name]}" kv get /x
+done
 
 echo "-- a client's certificate is not that of a member"
 address=$(status a 'members[] | select(.name=="a") | .address')

@@ -121,6 +121,11 @@ const struct blx__members *blx__group_members(struct blx__group *group)
 	return &group->members;
 }
 
+struct blx__pins blx__group_pins(const struct blx__group *group, const struct blx__member *member)
+{
+	return member->pins;
+}
+
 const struct blx__members *blx__group_committed(struct blx__group *group)
 {
 	return &group->members;
