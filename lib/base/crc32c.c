@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/crc32c.h"
 
+#include "base/codec.h"
+
 #include <pthread.h>
-#include <string.h>
 
 static uint32_t table[256];
 static pthread_once_t table_once = PTHREAD_ONCE_INIT;
@@ -34,33 +35,43 @@ uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
 	return ~crc;
 }
 
+/* ---- with the processor's instruction ---- */
+
 #if defined(__x86_64__)
 #include <nmmintrin.h>
 
-__attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(
-	uint32_t crc, const void *data, size_t len)
+#define WITH_INSTRUCTION  __attribute__((target("sse4.2")))
+#define HAS_INSTRUCTION() __builtin_cpu_supports("sse4.2")
+#define ADD_WORD(crc, p)  _mm_crc32_u64(crc, blx__load_u64(p))
+#define ADD_BYTE(crc, p)  _mm_crc32_u8((uint32_t)(crc), *(p))
+#elif defined(__aarch64__) && !defined(__clang__) /* clang 14 hides the functions */
+#include <arm_acle.h>
+#include <sys/auxv.h>
+
+#define WITH_INSTRUCTION  __attribute__((target("+crc")))
+#define HAS_INSTRUCTION() ((getauxval(AT_HWCAP) & HWCAP_CRC32) != 0)
+#define ADD_WORD(crc, p)  __crc32cd((uint32_t)(crc), blx__load_u64(p))
+#define ADD_BYTE(crc, p)  __crc32cb((uint32_t)(crc), *(p))
+#endif
+
+#ifdef WITH_INSTRUCTION
+WITH_INSTRUCTION static uint32_t add_bytes(uint64_t crc, const uint8_t *p, size_t len)
 {
-	const uint8_t *p = data;
-	uint64_t c = (uint32_t)~crc;
-
 	for (; len >= 8; len -= 8, p += 8) {
-		uint64_t word;
-
-		memcpy(&word, p, sizeof word);
-		c = _mm_crc32_u64(c, word);
+		crc = ADD_WORD(crc, p);
 	}
 	for (; len > 0; len--, p++) {
-		c = _mm_crc32_u8((uint32_t)c, *p);
+		crc = ADD_BYTE(crc, p);
 	}
-	return ~(uint32_t)c;
+	return (uint32_t)crc;
 }
 
 uint32_t blx__crc32c(uint32_t crc, const void *data, size_t len)
 {
-	if (__builtin_cpu_supports("sse4.2")) {
-		return crc32c_sse42(crc, data, len);
+	if (!HAS_INSTRUCTION()) {
+		return blx__crc32c_portable(crc, data, len);
 	}
-	return blx__crc32c_portable(crc, data, len);
+	return ~add_bytes(~crc, data, len);
 }
 #else
 uint32_t blx__crc32c(uint32_t crc, const void *data, size_t len)
