@@ -2,6 +2,7 @@
 #include "snapshot/db.h"
 
 #include "base/assert.h"
+#include "base/codec.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -219,11 +220,23 @@ static size_t sequence_len(const uint8_t *p, size_t left)
 	return 0;
 }
 
+/* Returns whether the eight bytes at p are ASCII without NUL. Subtracting 1 from a NUL sets its
+ * high bit. */
+static bool is_ascii_word(const uint8_t *p)
+{
+	uint64_t word = blx__load_u64(p);
+
+	return ((word | (word - UINT64_C(0x0101010101010101))) & UINT64_C(0x8080808080808080)) == 0;
+}
+
 bool blx__db_is_text(const void *data, size_t len)
 {
 	const uint8_t *p = data;
 	const uint8_t *end = p + len;
 
+	while (end - p >= 8 && is_ascii_word(p)) {
+		p += 8;
+	}
 	while (p < end) {
 		size_t step = *p != 0 && *p < 0x80 ? 1 : sequence_len(p, (size_t)(end - p));
 
