@@ -328,6 +328,18 @@ static void close_for_input(struct blx__conn *conn, int code)
 	}
 }
 
+size_t blx__conn_buffered(const struct blx__conn *conn)
+{
+	return conn->in.kept.len;
+}
+
+static void report_input(struct blx__conn *conn, unsigned frames, size_t bytes)
+{
+	if (conn->state == OPEN && conn->cbs->on_input != NULL) {
+		conn->cbs->on_input(conn, frames, bytes, conn->data);
+	}
+}
+
 /* Passes on the complete frames until the connection is closed or paused. */
 static void take_in(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 {
@@ -339,6 +351,7 @@ static void take_in(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 		rv = blx__inbox_next(&conn->in, len_max(conn), &frame);
 		if (rv == 0) {
 			on_whole_frame(conn, &frame);
+			report_input(conn, 1, 0);
 		}
 	}
 	if (rv != 0 && rv != BLX_ENOENT) {
@@ -346,6 +359,7 @@ static void take_in(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 	} else if (conn->state != CLOSING && !blx__inbox_keep(&conn->in)) {
 		close_for_input(conn, BLX_ENOMEM);
 	}
+	report_input(conn, 0, len);
 }
 
 static void on_stream_read(struct blx__stream *stream, const uint8_t *bytes, size_t len, void *data)

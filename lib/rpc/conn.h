@@ -56,6 +56,9 @@ struct blx__conn_cbs {
 	void (*on_open)(struct blx__conn *conn, const struct blx__hello *peer, void *data);
 	/* kind is BLX__FRAME_KIND_FIRST or greater. The payload is borrowed until return. */
 	void (*on_frame)(struct blx__conn *conn, const struct blx__frame *frame, void *data);
+	/* An open connection has handled a frame of any kind, or all bytes of one read. The owner
+	 * may pause or close it. NULL: not of interest. */
+	void (*on_input)(struct blx__conn *conn, unsigned frames, size_t bytes, void *data);
 	/* Some queued bytes were sent. NULL: not of interest. */
 	void (*on_sent)(struct blx__conn *conn, void *data);
 	/* Called once, as the last callback. conn is freed after it. why is never NULL. Its
@@ -109,6 +112,9 @@ void blx__conn_limit(struct blx__conn *conn, size_t queue_max);
 
 /* Returns the number of bytes that wait to be sent. */
 size_t blx__conn_queued(const struct blx__conn *conn);
+
+/* Returns the number of received bytes that it keeps: of an incomplete frame, or while paused. */
+size_t blx__conn_buffered(const struct blx__conn *conn);
 
 /* Limits incoming frames to less than BLX__FRAME_LEN_MAX, for peers that send only short
  * ones. */
