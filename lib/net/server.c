@@ -154,6 +154,13 @@ void blx__server_check_clients(struct blx__server *server)
 	}
 }
 
+static void on_guest_input(struct blx__conn *conn, unsigned frames, size_t bytes, void *data)
+{
+	(void)conn;
+	blx__guest_count_unread(data); /* the connection itself answers pings */
+	blx__guest_count_input(data, frames, bytes);
+}
+
 static void on_guest_sent(struct blx__conn *conn, void *data)
 {
 	(void)conn;
@@ -169,6 +176,7 @@ static void on_guest_close(struct blx__conn *conn, const blx_error *why, void *d
 		(why->code == BLX_EPERM && !guest->is_refused)) {
 		refusal_log(guest->server, "", why->code, why->message);
 	}
+	blx__guest_input_end(guest);
 	blx__guest_give_place(guest);
 	guest->conn = NULL;
 	blx__guest_calls_end(guest);
@@ -177,6 +185,7 @@ static void on_guest_close(struct blx__conn *conn, const blx_error *why, void *d
 static const struct blx__conn_cbs guest_cbs = {
 	.on_hello = on_guest_hello,
 	.on_frame = blx__guest_on_frame,
+	.on_input = on_guest_input,
 	.on_sent = on_guest_sent,
 	.on_close = on_guest_close,
 };
@@ -189,6 +198,7 @@ static struct guest *guest_create(struct blx__server *server, struct blx__stream
 		guest->server = server;
 		server->opts.env->net->ops->far_end(stream, &guest->far_end);
 		blx__list_init(&guest->calls);
+		blx__list_init(&guest->waiting);
 		blx__timer_init(&guest->life, on_life_over, guest);
 	}
 	return guest;
@@ -248,6 +258,8 @@ int blx__server_create(const struct blx__server_opts *opts, struct blx__server *
 	server->opts = *opts;
 	blx__list_init(&server->guests);
 	blx__list_init(&server->peer_calls);
+	blx__list_init(&server->waiting);
+	blx__timer_init(&server->turn_timer, blx__server_on_turn, server);
 	blx__buf_init(&server->scratch);
 	blx__post_init(&server->closed_post, on_closed_post, server);
 	*ret_server = server;
@@ -361,6 +373,7 @@ void blx__server_destroy(struct blx__server *server)
 	PRE(server->peer_calls_count == 0);
 	PRE(server->locals_count == 0);
 	PRE(server->told_count == 0);
+	blx__timer_stop(server->opts.env, &server->turn_timer);
 	blx__accounts_finish(&server->accounts);
 	blx__buf_finish(&server->scratch);
 	blx__free(server);

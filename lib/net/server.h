@@ -66,6 +66,10 @@ struct blx__server_opts {
  * itself. */
 #define BLX__SERVER_CALLS_MAX (BLX_WRITES_MAX + 1024)
 
+/* Frames that one turn of the loop reads of a user or client, and of all joiners together. Beyond
+ * them, each of its connections waits for a later turn after one more frame. */
+#define BLX__SERVER_TURN_FRAMES 512
+
 int blx__server_create(const struct blx__server_opts *opts, struct blx__server **ret_server);
 
 /* Listens at the address and the socket. BLX_EINUSE: error names the one in use. */

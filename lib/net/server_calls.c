@@ -62,7 +62,7 @@ void blx__guest_count_unread(struct guest *guest)
 	size_t before = guest->backlog.unread;
 
 	guest->backlog.unread = blx__conn_queued(guest->conn);
-	if (!blx__account_answers(guest->account, before, guest->backlog.unread)) {
+	if (!blx__account_buffer(guest->account, BLX__USE_ANSWERS, before, guest->backlog.unread)) {
 		blx__conn_close(guest->conn);
 	}
 }
@@ -141,9 +141,10 @@ static void guest_call_ended(struct guest *guest, struct call *call)
 	guest->watches_count -= call->request.op == BLX__OP_WATCH;
 	guest->calls_bytes -= call->request.body_len;
 	INVARIANT(guest->watches_count <= guest->calls_count);
-	if (guest->paused && guest->conn != NULL && guest->calls_bytes < CALLS_BYTES_MAX / 2) {
-		guest->paused = false;
-		blx__conn_pause(guest->conn, false);
+	if (guest->has_large_calls && guest->conn != NULL &&
+		guest->calls_bytes < CALLS_BYTES_MAX / 2) {
+		guest->has_large_calls = false;
+		blx__guest_update_pause(guest);
 	}
 	blx__guest_check(guest); /* may free it */
 }
@@ -158,9 +159,9 @@ static void guest_call_began(struct guest *guest, struct call *call)
 	guest->watches_count += call->request.op == BLX__OP_WATCH;
 	guest->has_asked = true;
 	guest->calls_bytes += call->request.body_len;
-	if (!guest->paused && guest->calls_bytes > CALLS_BYTES_MAX) {
-		guest->paused = true;
-		blx__conn_pause(guest->conn, true);
+	if (!guest->has_large_calls && guest->calls_bytes > CALLS_BYTES_MAX) {
+		guest->has_large_calls = true;
+		blx__guest_update_pause(guest);
 	}
 }
 

@@ -29,9 +29,11 @@ struct guest {
 	bool is_refused;                 /* the refusal was sent and logged */
 	bool gives_way;                  /* being closed, to make room or because it was removed */
 	bool has_asked;                  /* it has made a call before */
-	bool paused;
-	uint8_t role;           /* 0: no hello yet, or refused */
-	struct blx__list calls; /* struct call: under way */
+	bool has_large_calls;            /* it is not read until some are answered */
+	struct blx__list waiting;        /* link, while it waits for its turn to be read */
+	size_t input_bytes;              /* in its connection's buffer, as its account has them */
+	uint8_t role;                    /* 0: no hello yet, or refused */
+	struct blx__list calls;          /* struct call: under way */
 	unsigned calls_count;
 	unsigned watches_count;     /* how many of these are watches, */
 	uint64_t last_call;         /* id of the latest call */
@@ -66,6 +68,11 @@ struct blx__server {
 	size_t peer_calls_bytes;
 	struct blx__accounts accounts; /* of the subjects */
 	uint64_t seen_told_ns;         /* time of the last BLX__KIND_SEEN */
+	struct blx__list waiting;      /* guests, for their turn to be read */
+	uint64_t turn;                 /* grows after each turn of the loop with much input */
+	struct blx__timer turn_timer;
+	bool is_turn_ending;             /* the timer runs; it does while guests wait */
+	struct blx__share joiners_share; /* of all joiners together */
 	struct blx__refusals refusals;
 	struct blx__buf scratch;
 	bool closing;
@@ -104,6 +111,16 @@ unsigned blx__server_count(const struct blx__server *server, uint8_t role);
 /* Closes the oldest idle connection if there are too many with this role: joiners, or 0 for
  * connections without a hello. Returns false if all of them wait for answers. */
 bool blx__guest_make_room(struct guest *guest, uint8_t role);
+
+/* ---- server_input.c ---- */
+
+/* Counts what the guest has sent. May pause or close its connection. */
+void blx__guest_count_input(struct guest *guest, unsigned frames, size_t bytes);
+void blx__server_on_turn(struct blx__timer *timer);
+/* Stops or resumes reading, after has_large_calls has changed. */
+void blx__guest_update_pause(struct guest *guest);
+/* Call when the connection has ended, while the guest still has its account. */
+void blx__guest_input_end(struct guest *guest);
 
 /* ---- server_calls.c ---- */
 

@@ -61,7 +61,7 @@ void blx__guest_give_place(struct guest *guest)
 		INVARIANT(*count > 0);
 		--*count;
 	}
-	(void)blx__account_answers(guest->account, guest->backlog.unread, 0);
+	(void)blx__account_buffer(guest->account, BLX__USE_ANSWERS, guest->backlog.unread, 0);
 	blx__account_disconnect(guest->account);
 	guest->account = NULL;
 }

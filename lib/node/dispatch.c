@@ -219,7 +219,7 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 	if (waits_for_revision(node, request)) {
 		return;
 	}
-	if (row->is_read) {
+	if (row->performer == BLX__PERFORMER_ANY) {
 		blx__turns_add(&node->turns, request);
 	} else {
 		blx__node_answer(request, node);

@@ -16,6 +16,7 @@ static const struct {
 	[BLX__USE_WATCHES] = {BLX__ACCOUNT_WATCHES_MAX, "watches"},
 	[BLX__USE_QUERIES] = {BLX__ACCOUNT_QUERIES_MAX, "SQL statements"},
 	[BLX__USE_ANSWERS] = {BLX__ACCOUNT_ANSWERS_MAX, "bytes of answers to read"},
+	[BLX__USE_INPUT] = {BLX__ACCOUNT_BYTES_MAX, "bytes of incomplete calls"},
 	[BLX__USE_APPLY_NS] = {BLX__ACCOUNT_APPLY_NS_MAX, "nanoseconds of writes under way"},
 };
 
@@ -61,6 +62,7 @@ static void drop_unused(struct blx__account *account)
 	if (account->used[BLX__USE_CONNECTIONS] == 0 && account->used[BLX__USE_CALLS] == 0) {
 		INVARIANT(blx__list_empty(&account->reads)); /* they are calls */
 		INVARIANT(account->used[BLX__USE_ANSWERS] == 0);
+		INVARIANT(account->used[BLX__USE_INPUT] == 0);
 		INVARIANT(account->used[BLX__USE_BYTES] == 0);
 		blx__list_remove(&account->turn);
 		blx__table_remove(&account->accounts->table, &account->link);
@@ -133,14 +135,16 @@ void blx__account_release(struct blx__account *account)
 	drop_unused(account);
 }
 
-bool blx__account_answers(struct blx__account *account, size_t before, size_t now)
+bool blx__account_buffer(struct blx__account *account, enum blx__use use, size_t before, size_t now)
 {
+	PRE(use == BLX__USE_INPUT || use == BLX__USE_ANSWERS);
+
 	if (account == NULL) {
 		return true;
 	}
-	give(account, BLX__USE_ANSWERS, before);
-	account->used[BLX__USE_ANSWERS] += now;
-	return now <= before || account->used[BLX__USE_ANSWERS] <= 2 * BLX__ACCOUNT_ANSWERS_MAX;
+	give(account, use, before);
+	account->used[use] += now;
+	return now <= before || account->used[use] <= 2 * limits[use].max;
 }
 
 /* ---- requests ------------------------------------------------------------------- */

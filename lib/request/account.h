@@ -26,6 +26,7 @@ enum blx__use {
 	BLX__USE_WATCHES,
 	BLX__USE_QUERIES,  /* SQL statements */
 	BLX__USE_ANSWERS,  /* bytes of answers that its connections have not read yet */
+	BLX__USE_INPUT,    /* bytes that its connections have sent, and that are not calls yet */
 	BLX__USE_APPLY_NS, /* estimated time to apply the writes that are under way */
 	BLX__USES
 };
@@ -47,11 +48,19 @@ enum blx__use {
  * timeout. */
 #define BLX__ACCOUNT_TURN_MS 1000
 
+/* What a subject has used of one turn of the loop (net/server_input.c). */
+struct blx__share {
+	uint64_t turn;
+	size_t frames;
+	unsigned resumed; /* connections */
+};
+
 struct blx__account {
 	struct blx__table_link link;
 	struct blx__accounts *accounts; /* borrowed */
 	struct blx__subject subject;
 	uint64_t used[BLX__USES];
+	struct blx__share share;
 
 	/* Belong to serve/turns.h. */
 	struct blx__list turn;  /* link, while reads wait */
@@ -78,10 +87,11 @@ void blx__account_disconnect(struct blx__account *account); /* NULL is allowed *
 void blx__account_hold(struct blx__account *account);
 void blx__account_release(struct blx__account *account);
 
-/* Changes the number of unread bytes of one connection. Beyond the limit, further calls of the
- * subject are refused. Returns false if the unread bytes exceed twice the limit. Then close the
- * connection. */
-bool blx__account_answers(struct blx__account *account, size_t before, size_t now);
+/* Changes the bytes in a buffer of one connection: BLX__USE_INPUT or BLX__USE_ANSWERS. Beyond the
+ * limit of answers, further calls of the subject are refused. Returns false if the buffer grew, and
+ * all of its kind exceed twice the limit. Then close the connection. */
+bool blx__account_buffer(
+	struct blx__account *account, enum blx__use use, size_t before, size_t now);
 
 /* Counts a request until blx__account_end(), which must follow exactly if this returned 0.
  * BLX_EBUSY, BLX_ENOMEM. */

@@ -125,15 +125,16 @@ Test(account, answers_that_are_not_read_end_the_calls, .init = begin, .fini = en
 	size_t max = BLX__ACCOUNT_ANSWERS_MAX;
 
 	cr_assert_eq(blx__account_connect(&accounts, &alice, &account, &error), 0);
-	cr_assert(blx__account_answers(account, 0, max));
+	cr_assert(blx__account_buffer(account, BLX__USE_ANSWERS, 0, max));
 	cr_assert_eq(blx__account_begin(&accounts, &request, &error), 0);
 	blx__account_end(&request);
-	cr_assert(blx__account_answers(account, max, 2 * max), "they were under way");
+	cr_assert(blx__account_buffer(account, BLX__USE_ANSWERS, max, 2 * max),
+		"they were under way");
 	cr_assert_eq(blx__account_begin(&accounts, &request, &error), BLX_EBUSY);
 	cr_assert_not_null(strstr(error.message, "answers to read"), "%s", error.message);
-	cr_assert_not(blx__account_answers(account, 0, 1));
+	cr_assert_not(blx__account_buffer(account, BLX__USE_ANSWERS, 0, 1));
 
-	cr_assert(blx__account_answers(account, 2 * max + 1, 0));
+	cr_assert(blx__account_buffer(account, BLX__USE_ANSWERS, 2 * max + 1, 0));
 	cr_assert_eq(blx__account_begin(&accounts, &request, &error), 0);
 	blx__account_end(&request);
 	blx__account_disconnect(account);
