@@ -42,7 +42,7 @@ sees_not() {
 }
 
 echo "-- without rules the socket is for root"
-expect 7 "user $user may not" as_user a kv get /app/x
+expect 7 "user $user is not admitted" as_user a kv get /app/x
 expect 0 "" on a kv put /app/x 1
 expect 0 "" on a kv put /other 1
 
@@ -147,4 +147,4 @@ until_true 20 is_free
 echo "-- without the rules the user is out again"
 expect 0 "" on a config set acl.enabled 0
 until_true 10 same_status a b revision
-expect 7 "user $user may not" as_user b kv get /app/public/x
+expect 7 "user $user is not admitted" as_user b kv get /app/public/x
