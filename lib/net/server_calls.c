@@ -112,9 +112,16 @@ static uint64_t hash_of(const struct guest *guest, uint64_t id)
 /* Lets a watch go on after an answer, if the client takes that. */
 static void let_go_on(struct guest *guest, struct call *call)
 {
-	/* Without memory for the table, the first answer ends the call. */
-	if (call->request.part_bytes > 0 &&
-		blx__table_add(&guest->going_on, &call->going_on, hash_of(guest, call->id)) == 0) {
+	uint64_t hash;
+
+	if (call->request.part_bytes == 0) {
+		return;
+	}
+	/* The first answer ends a call that is not in the table. With one id for many calls, a
+	 * client could fill a single bucket. */
+	hash = hash_of(guest, call->id);
+	if (blx__table_find(&guest->going_on, hash) == NULL &&
+		blx__table_add(&guest->going_on, &call->going_on, hash) == 0) {
 		call->request.part = on_call_part;
 	}
 }

@@ -267,21 +267,37 @@ static void say_unwanted(uint64_t id)
 	pipe_net_run(&net);
 }
 
-SERVER_TEST(watch_that_goes_on_ends_when_its_client_no_longer_wants_it)
+static void ask_for_parts(uint64_t id)
 {
 	struct blx__call_head head = {.op = BLX__OP_WATCH, .timeout_ms = 1000};
 	struct blx__buf items;
 
+	blx__buf_init(&items);
+	blx__call_parts_put(&items, 1000);
+	head.ext = (struct blx__ext){.data = items.data, .len = items.len};
+	ask_head(&head, id);
+	blx__buf_finish(&items);
+	pipe_net_run(&net);
+}
+
+SERVER_TEST(only_one_watch_of_each_id_goes_on)
+{
+	dial(&caller, LOCAL, BLX__ROLE_CLIENT);
+	ask_for_parts(8);
+	ask_for_parts(8);
+
+	cr_assert_not_null(first_asked()->part);
+	answer(0, NULL, 0);
+	cr_assert_null(first_asked()->part);
+}
+
+SERVER_TEST(watch_that_goes_on_ends_when_its_client_no_longer_wants_it)
+{
 	dial(&caller, LOCAL, BLX__ROLE_CLIENT);
 	ask(BLX__OP_GET, 7);
 	cr_assert_null(first_asked()->part);
 	answer(0, NULL, 0);
-	blx__buf_init(&items);
-	blx__call_parts_put(&items, 1000);
-	head.ext = (struct blx__ext){.data = items.data, .len = items.len};
-	ask_head(&head, 8);
-	blx__buf_finish(&items);
-	pipe_net_run(&net);
+	ask_for_parts(8);
 	cr_assert_not_null(first_asked()->part);
 	ask(BLX__OP_WATCH, 9);
 
