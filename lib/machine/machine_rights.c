@@ -173,6 +173,28 @@ static int check_session(const struct blx__machine *machine, const struct blx__s
 		blx__subject_text(subject, who));
 }
 
+static int stop_at_line(void *data, const struct blx__txn_line *line)
+{
+	(void)data;
+	(void)line;
+	return BLX_EEXIST;
+}
+
+/* A transaction without a path needs no right. Any subject could fill the log and the sessions with
+ * them. */
+static int check_not_empty(
+	const struct blx__subject *subject, const struct blx__command *command, blx_error *error)
+{
+	char who[BLX__SUBJECT_TEXT_SIZE];
+
+	if (blx__txn_each_line(command->body, command->body_len, stop_at_line, NULL) != 0) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EPERM,
+		"the transaction names no path, so no access rule allows it to %s",
+		blx__subject_text(subject, who));
+}
+
 int blx__machine_may(struct blx__machine *machine, const struct blx__subject *subject,
 	const struct blx__command *command, struct blx__effort *effort, blx_error *error)
 {
@@ -184,6 +206,9 @@ int blx__machine_may(struct blx__machine *machine, const struct blx__subject *su
 	if (permit.pass.is_bound && command->kind != BLX__COMMAND_OWN) {
 		blx__machine_lock(machine);
 		rv = blx__machine_admit(machine, &permit.pass, subject, command, &bound, error);
+		if (rv == 0) {
+			rv = check_not_empty(subject, command, error);
+		}
 		if (rv == 0) {
 			rv = check_session(machine, subject, command, error);
 		}

@@ -296,16 +296,36 @@ Test(access, change_of_the_rules_counts_from_the_next_transaction, .init = begin
 	cr_assert_eq(put(&alice, "/app/x", "3"), 0);
 }
 
-/* Asks as the leader does before it logs a command. */
+/* Asks for the lines so far, as the leader does before it logs a command. */
 static int may(const struct blx__subject *subject, uint64_t session)
 {
-	struct blx__command command = {.kind = BLX__COMMAND_TXN,
-		.session = session,
-		.seq = 1,
-		.body = (const uint8_t *)""};
+	struct blx__command command = {.kind = BLX__COMMAND_TXN, .session = session, .seq = 1};
 	struct blx__effort effort = {0};
+	struct blx__buf body;
+	int rv;
 
-	return blx__machine_may(e.machine, subject, &command, &effort, NULL);
+	blx__buf_init(&body);
+	blx__txn_encode(&txn, &body);
+	command.body = body.data;
+	command.body_len = body.len;
+	rv = blx__machine_may(e.machine, subject, &command, &effort, NULL);
+	blx__buf_finish(&body);
+	return rv;
+}
+
+Test(access, transaction_without_a_path_is_not_logged_for_a_bound_subject, .init = begin,
+	.fini = end)
+{
+	allow("/app/**", "\"read\"");
+	cr_assert_eq(may(&root, 1), 0);
+	cr_assert_eq(may(&alice, 1), BLX_EPERM);
+
+	cr_assert_eq(blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_ALL}), 0);
+	cr_assert_eq(blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_END}), 0);
+	cr_assert_eq(may(&alice, 1), BLX_EPERM);
+
+	line(BLX__TXN_GET, "/app/x", NULL);
+	cr_assert_eq(may(&alice, 1), 0);
 }
 
 Test(access, subject_that_begins_many_sessions_gets_no_more_for_a_while, .init = begin, .fini = end)
@@ -313,6 +333,12 @@ Test(access, subject_that_begins_many_sessions_gets_no_more_for_a_while, .init =
 	static const struct blx__subject bob = {.kind = BLX__SUBJECT_CLIENT, .name = "bob"};
 	uint64_t i;
 
+	allow("/app/**", "\"read\"");
+	cr_assert_eq(put(&root, "/:acl/bob",
+			     "{\"subject\":\"client:bob\",\"pattern\":\"/app/"
+			     "**\",\"rights\":[\"read\"]}"),
+		0);
+	line(BLX__TXN_GET, "/app/x", NULL);
 	e.subject = &alice;
 	for (i = 1; i <= BLX__OPENINGS_BURST; i++) {
 		cr_assert_eq(may(&alice, i), 0);
