@@ -158,6 +158,11 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 		return;
 	}
 	rv = check(proposals->group, request, &why);
+	if (rv == BLX_EVERSION && blx__group_version_is_due(proposals->group)) {
+		/* The cluster was just founded or upgraded. Each tick tries the write again. */
+		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
+		return;
+	}
 	if (rv != 0) {
 		blx__request_fail(request, rv, "%s", why.message);
 		return;

@@ -61,6 +61,11 @@ static uint32_t least_of_members(struct blx__group *group)
 	return least;
 }
 
+bool blx__group_version_is_due(struct blx__group *group)
+{
+	return least_of_members(group) > blx__group_version(group);
+}
+
 static void on_written(int code, void *data, uint64_t number)
 {
 	struct blx__group *group = data;

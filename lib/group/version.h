@@ -10,11 +10,15 @@
 #ifndef BLX_GROUP_VERSION_H
 #define BLX_GROUP_VERSION_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct blx__group;
 
 uint32_t blx__group_version(struct blx__group *group);
+
+/* Returns whether the leader is about to raise it. */
+bool blx__group_version_is_due(struct blx__group *group);
 
 /* Raises the cluster version if this member leads and the others allow it. Stops this member if
  * it is older than the cluster version. Call it at each tick. */

@@ -84,8 +84,9 @@ static int take_setting(struct together *all, int setting, const struct blx__txn
 	if (setting == BLX__SETTING_ACL_ENABLED && value != 0 &&
 		blx__setting_of(all->tree, BLX__SETTING_VERSION) < BLX__ACL_VERSION) {
 		return blx__error_set(all->error, BLX_EVERSION,
-			"/:config/acl.enabled: some members do not know access rules: upgrade them "
-			"first (see \"blixard cluster status\")");
+			"/:config/acl.enabled: all members must have run together with a version "
+			"that has access rules; start or upgrade the others (see \"blixard cluster "
+			"status\")");
 	}
 	if (setting == BLX__SETTING_DEGRADED_AFTER || setting == BLX__SETTING_FAILED_AFTER) {
 		all->health = true;

@@ -35,6 +35,7 @@ static struct {
 	bool full;   /* the log has no place but for what frees space */
 	int refusal; /* and of what is not that it is said */
 	uint32_t version;
+	bool is_version_due;
 } world;
 
 struct write {
@@ -94,6 +95,12 @@ uint32_t blx__group_version(struct blx__group *group)
 {
 	(void)group;
 	return world.version;
+}
+
+bool blx__group_version_is_due(struct blx__group *group)
+{
+	(void)group;
+	return world.is_version_due;
 }
 
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier)
@@ -191,21 +198,15 @@ static void end(void)
 	blx__buf_finish(&command);
 }
 
-/* A put of a value of that length, as a command of a session of its own. */
-static void command_make(size_t value_len)
+static void command_of(const struct blx__txn_line *line)
 {
-	struct blx__txn_line line = {.kind = deletes ? BLX__TXN_DELETE : BLX__TXN_PUT,
-		.key = (const uint8_t *)"k",
-		.key_len = 1,
-		.value = deletes ? NULL : body,
-		.value_len = deletes ? 0 : value_len};
 	struct blx__command made = {.kind = BLX__COMMAND_TXN};
 	struct blx__txn txn;
 	struct blx__buf bytes;
 
 	blx__txn_init(&txn);
 	blx__buf_init(&bytes);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+	cr_assert_eq(blx__txn_add(&txn, line), 0);
 	blx__txn_encode(&txn, &bytes);
 	made.body = bytes.data;
 	made.body_len = bytes.len;
@@ -214,6 +215,18 @@ static void command_make(size_t value_len)
 	cr_assert(blx__buf_ok(&command));
 	blx__buf_finish(&bytes);
 	blx__txn_finish(&txn);
+}
+
+/* A put of a value of that length, as a command of a session of its own. */
+static void command_make(size_t value_len)
+{
+	struct blx__txn_line line = {.kind = deletes ? BLX__TXN_DELETE : BLX__TXN_PUT,
+		.key = (const uint8_t *)"k",
+		.key_len = 1,
+		.value = deletes ? NULL : body,
+		.value_len = deletes ? 0 : value_len};
+
+	command_of(&line);
 }
 
 static void add(unsigned first, unsigned count)
@@ -725,4 +738,27 @@ Test(proposals, a_full_disk_that_another_will_take_over_for_keeps_them_waiting, 
 	cr_assert_eq(world.given_count, 1);
 	apply_first(0);
 	cr_assert_eq(writes[2].code, 0);
+}
+
+Test(proposals, write_that_needs_the_next_version_waits_only_if_that_is_due, .init = begin,
+	.fini = end)
+{
+	static const char path[] = "/:config/acl.enabled";
+	struct blx__key key;
+
+	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
+	command_of(&(struct blx__txn_line){.kind = BLX__TXN_PUT,
+		.key = key.bytes,
+		.key_len = key.len,
+		.value = (const uint8_t *)"1",
+		.value_len = 1});
+
+	add(0, 1);
+	world.is_version_due = true;
+	add(1, 1);
+
+	cr_assert_eq(writes[0].code, BLX_EVERSION);
+	cr_assert_eq(writes[1].done, 0);
+	cr_assert_eq(world.desk.waiting.next, &writes[1].request.link);
+	cr_assert_eq(world.given_count, 0);
 }
