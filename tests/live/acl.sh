@@ -12,7 +12,7 @@ user=1234
 chmod 755 "$dir" # the user must reach the sockets
 
 found a b
-for name in a b; do member "$name" --election-timeout-ms 400; done
+for name in a b; do member "$name" --election-timeout-ms 400 --log-level debug; done
 for name in a b; do ready "$name"; done
 chmod 666 "$dir/a.sock" "$dir/b.sock" # as membership in a group would do it
 
@@ -57,6 +57,21 @@ for name in a b; do
 	expect 7 "uid:$user has no right to \"read\"" as_user "$name" sql "select 1"
 done
 expect 0 "1" on b kv get /app/x
+
+echo "-- root of a user namespace is still that user"
+in_namespace() { setpriv --reuid=$user --regid=$user --clear-groups unshare --map-root-user "$@"; }
+if in_namespace true 2>/dev/null; then
+	expect 7 "uid:$user has no right" in_namespace "$BLIXARD" --socket "$dir/a.sock" kv get /app/x
+else
+	echo "this host lets no user make one"
+fi
+
+echo "-- the log has no values, neither of writes nor of refusals"
+expect 0 "" on b kv put /other hunter2
+expect 0 "hunter2" on b kv get /other
+expect 7 "" as_user b kv put /logged hunter2
+until_true 10 grep -q /logged "$dir/b.log"
+sees_not hunter2 cat "$dir/a.log" "$dir/b.log"
 
 echo "-- rules allow it, on both members"
 set_rule app "uid:$user" '/app/**' read,list,write,watch
