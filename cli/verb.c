@@ -232,7 +232,7 @@ const struct verb verbs[] = {
 	{"events", NULL, "", 0, 0, VERB_MEMBER,
 		"print changes to the records of nodes, services and so on",
 		"Prints them field by field, until it is stopped. Exit 1: changes that it needs\n"
-		"were discarded. --audit takes the right \"admin\" to everything, and begins with\n"
+		"were discarded. --audit takes the right \"admin\" to everything, and also prints\n"
 		"the latest requests that this member refused.\n",
 		opts_events, events},
 	{"cluster", "init", "[NAME=HOST:PORT#PIN ...]", 0, VERB_WORDS_ANY, 0,
