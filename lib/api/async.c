@@ -37,7 +37,7 @@ int blx_async(blx_client *client, blx_async_fn fn, blx_async_cb cb, void *data, 
 
 	if (client == NULL || fn == NULL || cb == NULL) {
 		return blx__error_set(
-			error, BLX_EINVAL, "run a function: client, fn and cb must not be NULL");
+			error, BLX_EINVAL, "blx_async: client, fn and cb must not be NULL");
 	}
 	if (blx__client_forked(client)) {
 		return blx__client_may_wait(client, error); /* returns BLX_EFORK with its message */

@@ -176,18 +176,18 @@ static int start(struct blx__tasks *tasks, struct task *task, blx_error *error)
 
 	if (tasks->closed) {
 		return blx__error_set(
-			error, BLX_ECANCELED, "run a function: the client is being closed");
+			error, BLX_ECANCELED, "blx_async: the client is being closed");
 	}
 	if (tasks->count == BLX_ASYNC_MAX) {
 		return blx__error_set(error, BLX_EBUSY,
-			"run a function: %d functions run on this handle; wait for one to end, or "
+			"blx_async: %d functions run on this handle; wait for one to end, or "
 			"open another handle",
 			BLX_ASYNC_MAX);
 	}
 	rv = blx__thread_start(&task->thread, "blixard-async", task_run, task);
 	if (rv != 0) {
 		return blx__error_set(
-			error, BLX_EBUSY, "run a function: start a thread: %s", strerror(rv));
+			error, BLX_EBUSY, "blx_async: cannot start a thread: %s", strerror(rv));
 	}
 	blx__list_push_back(&tasks->running, &task->link);
 	tasks->count++;
@@ -205,7 +205,7 @@ int blx__task_start(blx_client *client, const struct blx__task_opts *opts, blx_e
 	}
 	task = task_create(client, opts);
 	if (task == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "run a function: out of memory");
+		return blx__error_set(error, BLX_ENOMEM, "blx_async: out of memory");
 	}
 	before = blx__op_give(&task->op, opts->ret_op);
 	(void)pthread_mutex_lock(&client->tasks.lock);

@@ -19,7 +19,7 @@ static int pin_take(const blx_member *member, struct blx__founder *founder, blx_
 	if (strlen(member->pin) != BLX__PIN_TEXT_LEN ||
 		!blx__pin_parse(member->pin, &founder->pins.list[0])) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: pin \"%.64s\" of member %s: must be the text that "
+			"create a cluster: pin \"%.64s\" of member %s: must be the text that "
 			"\"blixard node key\" printed on its host",
 			member->pin, member->name != NULL ? member->name : "");
 	}
@@ -35,7 +35,7 @@ int blx__founders_of(const blx_member *members, size_t count,
 
 	if (members == NULL || count == 0 || count > BLX__FOUNDERS_MAX) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: %zu members given: must be 1 to %d", count,
+			"create a cluster: %zu members given: must be 1 to %d", count,
 			BLX__FOUNDERS_MAX);
 	}
 	for (i = 0; rv == 0 && i < count; i++) {
@@ -57,13 +57,14 @@ int blx__founders_check(
 
 		if (plain && founders[i].pins.count > 0) {
 			return blx__error_set(error, BLX_EINVAL,
-				"found a cluster: member %s has a pin, but members use no keys "
+				"create a cluster: member %s has a pin, but members use no keys "
 				"with an insecure transport",
 				name);
 		}
 		if (!plain && count > 1 && founders[i].pins.count == 0) {
 			return blx__error_set(error, BLX_EINVAL,
-				"found a cluster: no pin of member %s: give NAME=HOST:PORT#PIN for "
+				"create a cluster: no pin of member %s: give NAME=HOST:PORT#PIN "
+				"for "
 				"each member, with the pin from \"blixard node key\" on its host; "
 				"or make bundles with \"blixard cluster init --bundle\"",
 				name);
@@ -132,13 +133,14 @@ static int key_check(const struct blx__files *files, const char *dir,
 
 	if (rv == BLX_ENOENT) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: %s has no key; its pin must come from \"blixard node "
+			"create a cluster: %s has no key; its pin must come from \"blixard node "
 			"key\" for this directory",
 			dir);
 	}
 	if (rv == 0 && !blx__pins_have(&self->pins, &pin)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: the pin of member %s is not that of the key in %s, which "
+			"create a cluster: the pin of member %s is not that of the key in %s, "
+			"which "
 			"is %s",
 			self->name, dir, blx__pin_text(&pin, text));
 	}

@@ -75,7 +75,7 @@ static int plain_check(size_t count, blx_error *error)
 {
 	return count == 1 ? 0
 			  : blx__error_set(error, BLX_EINVAL,
-				    "found a cluster: members that do not encrypt need a common "
+				    "create a cluster: members that do not encrypt need a common "
 				    "secret, which a list of members does not contain: write a "
 				    "bundle for each with \"blixard cluster init --bundle DIR "
 				    "--insecure-transport\", and pass it with --from");

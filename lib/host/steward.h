@@ -58,8 +58,9 @@ void blx__steward_begin(struct blx__steward *steward);
 /* Makes this member a host. Takes ownership of units. */
 void blx__steward_units(struct blx__steward *steward, struct blx__units *units);
 
-/* Call on each tick, and after entries were applied. */
+/* Call on each tick. */
 void blx__steward_tick(struct blx__steward *steward);
+/* Call after entries were applied. */
 void blx__steward_poll(struct blx__steward *steward);
 
 /* Returns whether something relevant to the leader has changed since the last call. */

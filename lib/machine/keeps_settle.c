@@ -323,7 +323,8 @@ static void turn_get(const struct blx__keeps *keeps, uint8_t kind, struct blx__k
 
 	turn->len = 0;
 	if (item != NULL) {
-		INVARIANT(blx__item_value_len(item) <= BLX__KEY_LEN_MAX); /* as of files too */
+		/* Loading a snapshot checks this length, too. */
+		INVARIANT(blx__item_value_len(item) <= BLX__KEY_LEN_MAX);
 		turn->len = blx__item_value_len(item);
 		memcpy(turn->bytes, blx__item_value(item), turn->len);
 	}

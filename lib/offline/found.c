@@ -45,13 +45,14 @@ static int founder_check(const struct blx__founder *founder, blx_error *error)
 {
 	if (!blx__name_valid(founder->name)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: member name \"%s\": must be 1 to %d of a-z A-Z 0-9 - _ . "
+			"create a cluster: member name \"%s\": must be 1 to %d of a-z A-Z 0-9 - _ "
+			". "
 			"and begin with a letter, a digit or _",
 			founder->name != NULL ? founder->name : "", BLX__NAME_LEN_MAX);
 	}
 	if (!blx__address_valid(founder->address)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: address \"%s\" of member %s: must be HOST:PORT, such as "
+			"create a cluster: address \"%s\" of member %s: must be HOST:PORT, such as "
 			"10.0.0.1:7400 or [::1]:7400",
 			founder->address != NULL ? founder->address : "", founder->name);
 	}
@@ -67,12 +68,12 @@ static int founders_unique(const struct founders *founders, blx_error *error)
 		for (k = i + 1; k < founders->count; k++) {
 			if (strcmp(founders->list[i].name, founders->list[k].name) == 0) {
 				return blx__error_set(error, BLX_EINVAL,
-					"found a cluster: member %s is given twice",
+					"create a cluster: member %s is given twice",
 					founders->list[i].name);
 			}
 			if (strcmp(founders->list[i].address, founders->list[k].address) == 0) {
 				return blx__error_set(error, BLX_EINVAL,
-					"found a cluster: members %s and %s have the same address "
+					"create a cluster: members %s and %s have the same address "
 					"%s",
 					founders->list[i].name, founders->list[k].name,
 					founders->list[i].address);
@@ -93,7 +94,7 @@ static int founders_find(struct founders *founders, const char *name, blx_error 
 		}
 	}
 	return blx__error_set(error, BLX_EINVAL,
-		"found a cluster: \"%s\" is not among its members; give the name of one of them",
+		"create a cluster: \"%s\" is not among its members; give the name of one of them",
 		name != NULL ? name : "");
 }
 
@@ -105,7 +106,7 @@ static int founders_init(
 
 	if (!blx__name_valid(opts->cluster)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"found a cluster: name \"%s\": must be 1 to %d of a-z A-Z 0-9 - _ .",
+			"create a cluster: name \"%s\": must be 1 to %d of a-z A-Z 0-9 - _ .",
 			opts->cluster != NULL ? opts->cluster : "", BLX__NAME_LEN_MAX);
 	}
 	if (opts->count == 0 || opts->founders == NULL || opts->count > BLX__FOUNDERS_MAX) {

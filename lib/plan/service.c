@@ -63,14 +63,14 @@ static bool is_retired(const struct blx__scene_service *service)
 /* ---- services that need a place ------------------------------------------------- */
 
 /* No node fits. The service uses nothing on its old node any more, and its record says why.
- * Writes the record only if that is new. */
-static void say_nowhere(struct blx__hand *hand, struct blx__moves *moves,
+ * Writes the record only if that is new. from: the owner that loses it; NULL: none. */
+static void record_no_node_fits(struct blx__hand *hand, struct blx__moves *moves,
 	const struct blx__why *why, const char *from)
 {
 	struct blx__service *service = hand->service;
-	bool is_news = blx__service_explain(service, why->reason, why->text);
+	bool is_new_reason = blx__service_explain(service, why->reason, why->text);
 
-	if (from == NULL && service->node[0] == '\0' && !is_news) {
+	if (from == NULL && service->node[0] == '\0' && !is_new_reason) {
 		blx__hand_drop(hand); /* the record already says so */
 		return;
 	}
@@ -171,7 +171,7 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	if (!blx__hand_choose(&hand, avoid, node, &why) &&
 		(from != NULL || avoid == NULL || !blx__hand_choose(&hand, NULL, node, &why))) {
 		outcome = nowhere_of(hand.service);
-		say_nowhere(&hand, moves, &why, from);
+		record_no_node_fits(&hand, moves, &why, from);
 		return outcome;
 	}
 	if (node_is_taken(scene, node) || !take_room(&hand, node)) {

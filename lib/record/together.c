@@ -19,9 +19,11 @@
 
 #define VMS ":vms"
 
+enum claim_kind { CLAIM_IP = 1, CLAIM_MAC };
+
 /* An address that a VM has after the transaction. */
 struct claim {
-	uint8_t kind; /* 1: IP, 2: MAC */
+	uint8_t kind; /* enum claim_kind */
 	uint8_t bytes[16];
 	const struct blx__txn_line *line; /* the put of the VM; NULL: the VM is in the tree */
 };
@@ -126,11 +128,15 @@ static size_t claims_of(const struct blx__vm *vm, struct claim *to)
 	for (i = 0; i < vm->networks_count; i++) {
 		const struct blx__network *network = &vm->networks[i];
 
-		to[count] = (struct claim){.kind = 1};
-		count += network->address[0] != '\0' &&
-			 blx__ip_parse(network->address, to[count].bytes);
-		to[count] = (struct claim){.kind = 2};
-		count += network->mac[0] != '\0' && blx__mac_parse(network->mac, to[count].bytes);
+		to[count] = (struct claim){.kind = CLAIM_IP};
+		if (network->address[0] != '\0' &&
+			blx__ip_parse(network->address, to[count].bytes)) {
+			count++;
+		}
+		to[count] = (struct claim){.kind = CLAIM_MAC};
+		if (network->mac[0] != '\0' && blx__mac_parse(network->mac, to[count].bytes)) {
+			count++;
+		}
 	}
 	POST(count <= (size_t)2 * BLX__NETWORKS_MAX);
 	return count;
@@ -192,7 +198,7 @@ static int refuse(
 	(void)blx__path_format(claim->line->key, claim->line->key_len, path);
 	(void)blx__path_format(key, key_len, other);
 	return blx__error_set(all->error, BLX_ECONFLICT, "%.80s: its %s is in use by %.80s", path,
-		claim->kind == 1 ? "IP address" : "MAC address", other);
+		claim->kind == CLAIM_IP ? "IP address" : "MAC address", other);
 }
 
 /* Compares the VMs that the transaction puts with each other. */

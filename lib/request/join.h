@@ -52,8 +52,8 @@ struct blx__joined {
 	char cluster[BLX__JOIN_NAME_SIZE];
 	bool has_secret; /* only over an encrypted connection */
 	uint8_t secret[BLX__SECRET_LEN];
-	/* For a member the keys of the others (net/keyring.h); for a client the members, as
-	 * blx__host_put() writes them. Borrowed. */
+	/* A new member gets the keys of the others here (net/keyring.h). A client gets the list of
+	 * members, as blx__host_put() writes it. Borrowed. */
 	const uint8_t *rest;
 	size_t rest_len;
 };

@@ -198,7 +198,7 @@ static void remove_save(struct blx__images *images, size_t i)
 	}
 }
 
-static void make(struct blx__images *images, struct blx__request *request)
+static void save_begin(struct blx__images *images, struct blx__request *request)
 {
 	struct blx__group *group = images->group;
 	struct image_work *work;
@@ -213,7 +213,7 @@ static void make(struct blx__images *images, struct blx__request *request)
 			BLX__SAVES_MAX);
 		return;
 	}
-	images->saves[i].token = blx__random_u64(group->env) | 1;
+	images->saves[i].token = blx__random_u64(group->env) | 1; /* 0 marks a free slot */
 	images->saves[i].ready = false;
 	work = work_create(images, request, save_path(group, images->saves[i].token));
 	if (work != NULL) {
@@ -285,7 +285,7 @@ static void piece(struct blx__images *images, struct blx__request *request)
 void blx__images_add(struct blx__images *images, struct blx__request *request)
 {
 	if (request->op == BLX__OP_SNAP_MAKE) {
-		make(images, request);
+		save_begin(images, request);
 	} else {
 		piece(images, request);
 	}

@@ -353,7 +353,8 @@ int blx__txn_apply_to(const struct blx__txn_target *target, const void *data, si
 		return blx__txn_apply_read(target, &txn, ret_outcome, result);
 	}
 	*ret_outcome = (struct blx__txn_outcome){.code = rv};
-	return rv == BLX_ENOMEM ? rv : 0; /* members that have memory apply the transaction */
+	/* Lack of memory is no outcome, because other members apply the transaction. */
+	return rv == BLX_ENOMEM ? rv : 0;
 }
 
 int blx__txn_apply(struct blx__tree **tree, const void *data, size_t len, uint64_t revision,
