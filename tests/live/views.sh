@@ -25,7 +25,7 @@ expect 0 "/instances/web" on a view get by_node n1 --after /instances/cache
 expect 0 "by_node" on a view ls --values
 expect 2 "a view is a JSON object" on a kv put /:views/x '{}'
 expect 4 "no such view" on a view get none
-expect 2 "without" on a view declare a/b /x
+expect 2 "must not be empty or contain" on a view declare a/b /x
 
 echo "-- the same after a restart"
 for i in $(seq 30); do on a kv put "/instances/s$i" "{\"node\": \"n3\", \"mem\": $i}" >/dev/null; done
