@@ -122,7 +122,7 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 		say_seen(conn, frame->id, SEEN);
 		blx__conn_leave(conn);
 	} else if (atomic_load(&member.manner) == PARTS) {
-		cr_expect_eq(blx__call_parts_get(&head.ext), 1000);
+		cr_assert_eq(blx__call_parts_get(&head.ext), 1000);
 		say_part(conn, frame->id, SEEN - 1);
 		say_part(conn, frame->id, SEEN);
 		blx__conn_leave(conn);
