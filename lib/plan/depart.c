@@ -74,28 +74,35 @@ static int end_reservations(
 	return rv;
 }
 
-/* Marks services as stopped that had their last place on the node, once their fence has passed.
- * The node's host can no longer report it. The service's own record must say it, because the
- * node's record, which has the length of the fence, is about to be deleted. */
-static void settle(
-	struct blx__scene *scene, const struct blx__scene_node *node, struct blx__moves *moves)
+/* True if no host will report what ran on the node: its member is gone, or a member of that name
+ * waits to claim it (record/on_node.h). */
+static bool is_abandoned(struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return (node != NULL && node->gone) || blx__scene_awaits_member(scene, name);
+}
+
+/* Marks services as stopped that had their last place on such a node, once their fence has passed.
+ * The service's own record must say it, because the node's record, which has the length of the
+ * fence, is about to be deleted or replaced. */
+static void settle(struct blx__scene *scene, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	size_t i;
 
-	PRE(node->gone); /* any other host reports its services itself */
-
 	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
 		const struct blx__scene_service *service = &scene->services[i];
+		const char *node = service->seen_node;
 
 		if (!service->moved && !service->shared && service->migration[0] == '\0' &&
 			service->owner[0] == '\0' && !blx__scene_has_ended(service) &&
-			strcmp(service->seen_node, node->name) == 0 &&
-			blx__scene_is_fenced(scene, service, node->name) &&
+			node[0] != '\0' && is_abandoned(scene, node) &&
+			blx__scene_is_fenced(scene, service, node) &&
 			blx__hand_begin(&hand, scene, service->name)) {
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;
-			blx__hand_end(&hand, moves, node->name);
+			blx__hand_end(&hand, moves, node);
 		}
 	}
 }
@@ -195,9 +202,9 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i;
 
+	settle(scene, moves);
 	for (i = 0; i < scene->nodes_count && !blx__moves_full(moves); i++) {
 		if (scene->nodes[i].gone) {
-			settle(scene, &scene->nodes[i], moves);
 			look_at(scene, &scene->nodes[i], moves);
 		}
 	}

@@ -91,6 +91,11 @@ void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene);
  * placed there since the scene was read. */
 void blx__hand_occupy(struct blx__hand *hand, const char *node);
 
+/* Makes the transaction fail if the node's record has changed since the scene was read. Each step
+ * that gives a node a service needs this or blx__hand_occupy(): until then, a client may remove
+ * the record. */
+void blx__hand_rely_on(struct blx__hand *hand, const char *node);
+
 /* Writes another record, provided that the stored one still has the given revision. */
 void blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision);

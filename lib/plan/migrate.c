@@ -293,6 +293,7 @@ static void look_at_stopping(struct step *step)
 		} else if (begin(step)) {
 			blx__service_forgive(step->hand.service);
 			blx__service_give(step->hand.service, record->to, step->scene->revision);
+			blx__hand_rely_on(&step->hand, record->to);
 			blx__hand_place(&step->hand);
 			enter(step, BLX_MIGRATION_STARTING);
 			finish(step, step->service->seen_node);
@@ -392,6 +393,7 @@ static void give_back(struct step *step)
 	} else {
 		blx__service_return(step->hand.service);
 	}
+	blx__hand_rely_on(&step->hand, step->record->from);
 	enter(step, BLX_MIGRATION_ROLLING_BACK);
 	finish(step, step->service->seen_node);
 }

@@ -475,11 +475,15 @@ bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
 		       &scene->limits, node->lease_ms, scene->kept_ago(name, scene->data));
 }
 
-bool blx__scene_can_get(struct blx__scene *scene, const char *name)
+bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
-	bool awaited = node != NULL && !node->claimed && scene->has_member != NULL &&
-		       scene->has_member(name, scene->data);
 
-	return !awaited && !blx__scene_is_lost(scene, name);
+	return (node == NULL || !node->claimed) && scene->has_member != NULL &&
+	       scene->has_member(name, scene->data);
+}
+
+bool blx__scene_can_get(struct blx__scene *scene, const char *name)
+{
+	return !blx__scene_awaits_member(scene, name) && !blx__scene_is_lost(scene, name);
 }

@@ -187,6 +187,9 @@ static inline bool blx__scene_is_managed(const struct blx__scene_service *servic
  * else that its member does matters. */
 bool blx__scene_is_lost(struct blx__scene *scene, const char *node);
 
+/* True if there is a member of that name, and no member has written the node's record. */
+bool blx__scene_awaits_member(struct blx__scene *scene, const char *node);
+
 /* True if a service may be given to the node: it is not lost, and its record says which member it
  * belongs to. Otherwise a later member of the same name could take the record, and the service with
  * it, while the first one's host still runs it. */

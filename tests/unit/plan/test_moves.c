@@ -10,8 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MS INT64_C(1000000)
-#define S  INT64_C(1000000000)
+#define MS        INT64_C(1000000)
+#define S         INT64_C(1000000000)
+
+#define UNCLAIMED "{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000}"
 
 static struct {
 	struct blx__tree *tree;
@@ -23,6 +25,7 @@ static struct {
 	struct blx__scene scene;
 	char from[BLX_NAME_SIZE]; /* of the last move that takes something */
 	size_t moves;             /* of the last look */
+	const char *cleared; /* the node whose record a client replaces before moves are applied */
 } world;
 
 static int64_t kept_ago(const char *node, void *data)
@@ -119,7 +122,7 @@ static void apply(const struct blx__move *move)
 	cr_assert_eq(blx__txn_apply(
 			     &world.tree, body.data, body.len, ++world.revision, &outcome, &result),
 		0);
-	cr_assert_eq(outcome.code, 0);
+	cr_assert_eq(outcome.code, world.cleared != NULL ? BLX_ECONFLICT : 0);
 	if (move->from[0] != '\0') {
 		memcpy(world.from, move->from, sizeof world.from);
 	}
@@ -139,6 +142,9 @@ static void look(void)
 		0);
 	blx__plan_all(&world.scene, moves);
 	world.moves = moves->count;
+	if (world.cleared != NULL) {
+		put(BLX_RECORD_HOST, world.cleared, UNCLAIMED);
+	}
 	for (i = 0; i < moves->count; i++) {
 		apply(&moves->list[i]);
 	}
@@ -199,7 +205,7 @@ Test(moves, a_service_that_is_wanted_gets_a_node)
 Test(moves, node_gets_nothing_before_its_member_has_written_the_record)
 {
 	begin();
-	put(BLX_RECORD_HOST, "a", "{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000}");
+	put(BLX_RECORD_HOST, "a", UNCLAIMED);
 	put(BLX_RECORD_SERVICE, "web",
 		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\",\"cpu\":1000}");
 
@@ -391,6 +397,38 @@ Test(moves, a_start_that_fails_brings_it_back)
 	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"state\":\"Running\",\"node\":\"a\""));
 	cr_assert(has(BLX_RECORD_MIGRATED, "m", "Failed to start on target"));
 	cr_assert_str_eq(value_of(BLX_RECORD_RESERVATION, "web"), "");
+	end();
+}
+
+Test(moves, target_whose_record_was_cleared_meanwhile_does_not_get_it)
+{
+	begin();
+	put(BLX_RECORD_SERVICE, "web", RUNS_ON_A);
+	put(BLX_RECORD_MIGRATION, "m", MIGRATION ",\"answer_reason\":\"Accepted\"}");
+	look();
+	seen("web", BLX_SERVICE_STOPPED);
+
+	world.cleared = "b";
+	look();
+
+	cr_assert_eq(world.moves, 1);
+	cr_assert_not(has(BLX_RECORD_SERVICE, "web", "\"owner\""));
+	end();
+}
+
+Test(moves, source_whose_record_was_cleared_meanwhile_does_not_get_it_back)
+{
+	begin();
+	until_starting();
+	seen("web", BLX_SERVICE_FAILED);
+	look();
+	seen("web", BLX_SERVICE_STOPPED);
+
+	world.cleared = "a";
+	look();
+
+	cr_assert_eq(world.moves, 1);
+	cr_assert_not(has(BLX_RECORD_SERVICE, "web", "\"owner\""));
 	end();
 }
 
@@ -747,5 +785,24 @@ Test(moves, after_a_recovery_nothing_starts_that_the_old_cluster_may_run)
 	looks(4);
 	cr_assert(has(BLX_RECORD_SERVICE, "slow", "\"owner\""));
 	cr_assert_not(world.scene.recovered);
+	end();
+}
+
+/* The member cannot claim its node before that. */
+Test(moves, service_of_an_unclaimed_node_counts_as_stopped_after_the_longest_fence)
+{
+	begin();
+	put(BLX_RECORD_HOST, "a", UNCLAIMED);
+	put(BLX_RECORD_SERVICE, "web",
+		"{\"state\":\"Unknown\",\"node\":\"\",\"wanted\":\"Running\",\"cpu\":9000,"
+		"\"epoch\":4,\"stop_agreed\":500,\"seen_node\":\"a\"}");
+
+	world.kept_ago[0] = blx__fence_ns(BLX__LEASE_MAX_MS, 500, S) - 1;
+	looks(3);
+	cr_assert_not(has(BLX_RECORD_SERVICE, "web", "\"seen\":"));
+	world.kept_ago[0]++;
+	looks(3);
+
+	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"seen\":\"Stopped\""));
 	end();
 }
