@@ -282,6 +282,9 @@ static void raft_begin(unsigned id, const char *dir, const char *const addresses
 	int rv;
 
 	(void)uv_loop_init(&node.loop);
+#ifdef RAFT_VERSION_NUMBER /* after 0.15 */
+	node.transport.version = 1;
+#endif
 	rv = raft_uv_tcp_init(&node.transport, &node.loop);
 	if (rv == 0) {
 		rv = raft_uv_init(&node.io, &node.loop, dir, &node.transport);
@@ -301,6 +304,10 @@ static void raft_begin(unsigned id, const char *dir, const char *const addresses
 	raft_set_snapshot_threshold(&node.raft, 65536);
 	raft_set_snapshot_trailing(&node.raft, 8192);
 	raft_set_pre_vote(&node.raft, true);
+#ifdef RAFT_VERSION_NUMBER
+	raft_set_capacity_threshold(
+		&node.raft, 0); /* it reports no space with segments this large */
+#endif
 	bootstrap(addresses);
 	rv = raft_start(&node.raft);
 	if (rv != 0) {
