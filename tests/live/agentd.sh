@@ -20,7 +20,7 @@ cat >"$dir/units.list" <<-LIST
 	command $BEAT
 LIST
 
-# What the installed units need to run from here: the programs are below /tmp.
+# What the installed units need to run from here: the programs may be below /tmp or /home.
 host_unit() { # I
 	local units=$dir/h$1/units name
 	mkdir -p "$units"
@@ -30,10 +30,10 @@ host_unit() { # I
 			"$data/$name" >"$units/$name"
 	done
 	mkdir "$units/blixard.service.d" "$units/blixard-agentd.service.d"
-	printf '[Service]\nPrivateTmp=no\nRestart=no\nStandardError=append:%s\n' "$dir/h$1.log" \
-		>"$units/blixard.service.d/test.conf"
-	printf '[Service]\nPrivateTmp=no\nStandardError=append:%s\n' "$dir/h$1-agentd.log" \
-		>"$units/blixard-agentd.service.d/test.conf"
+	printf '[Service]\nPrivateTmp=no\nProtectHome=read-only\nRestart=no\nStandardError=append:%s\n' \
+		"$dir/h$1.log" >"$units/blixard.service.d/test.conf"
+	printf '[Service]\nPrivateTmp=no\nInaccessiblePaths=\nStandardError=append:%s\n' \
+		"$dir/h$1-agentd.log" >"$units/blixard-agentd.service.d/test.conf"
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' |
 		tee "$units/job.service" >"$units/plain.service"
 	for name in web other; do

@@ -177,6 +177,6 @@ until_true 10 ran 2 3
 [ "$(host_unit_is 1 job.timer)" = inactive ] || fail "the timer runs on n1 still"
 
 echo "-- what it costs"
-starts=$(grep -c "starts crash.service" "$dir"/h{1,2,3}.log | cut -d: -f2 | paste -sd+ | bc)
+starts=$(cat "$dir"/h{1,2,3}.log | grep -c "starts crash.service")
 echo "crash was started $starts times, $(field 1 crash failures) failures, in $SECONDS s"
 [ "$starts" -le 12 ] || fail "crash was started $starts times"
