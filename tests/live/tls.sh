@@ -45,8 +45,9 @@ refused "alert bad certificate" "${key_b[@]}"
 
 echo "-- a member gets a connection without early data, tickets and renegotiation"
 out=$(talk "${peer[@]}" "${key_b[@]}")
-for text in "TLSv1.3" "ALPN protocol: blixard-peer/1" "Early data was not sent" "Secure Renegotiation IS NOT"; do
-	grep -q -i "$text" <<<"$out" || fail "no \"$text\": $out"
+for text in "TLSv1.3" "ALPN protocol: blixard-peer/1" "Early data was not sent" \
+	"Secure Renegotiation IS NOT|forbids renegotiation"; do
+	grep -q -E -i "$text" <<<"$out" || fail "no \"$text\": $out"
 done
 if grep -q "New Session Ticket" <<<"$out"; then fail "it got a ticket: $out"; fi
 

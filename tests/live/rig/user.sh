@@ -86,6 +86,7 @@ power_off() {
 	group=$(cat "$DIR/cgroup" 2>/dev/null) || return 0
 	[ ! -d "$group" ] || echo 1 >"$group/cgroup.kill"
 	rm -f "$DIR/cgroup"
+	chmod -R u+rwX "$DIR/run/systemd/inaccessible" 2>/dev/null || true # or it cannot be removed
 	cgroup_gone "$group"
 }
 
