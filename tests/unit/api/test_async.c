@@ -447,7 +447,8 @@ Test(async, function_that_does_not_return_holds_no_stop)
 	run_init(&run);
 	start(&run, wait_plainly);
 	wait_for(&run.begun);
-	cr_assert_eq(blx_node_stop(one.node, 100, &one.error), BLX_ETIMEOUT);
+	/* The member itself must have stopped in this time, which takes writes to the disk. */
+	cr_assert_eq(blx_node_stop(one.node, 3000, &one.error), BLX_ETIMEOUT);
 	cr_assert_not_null(strstr(one.error.message, "blx_async()"), "%s", one.error.message);
 	blx_node_free(one.node);
 	one.node = NULL;

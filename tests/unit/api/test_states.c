@@ -460,6 +460,9 @@ static void call_in_child(bool remote)
 	int status = -1;
 	pid_t child;
 
+	if (BLX_TEST_IS_EMULATED) {
+		cr_skip_test("qemu 7.2 may abort if a child begins a thread");
+	}
 	begin(remote);
 	env.node = one.node;
 	child = fork();
