@@ -46,17 +46,24 @@ root_make() {
 }
 
 # root_run DIR COMMAND...: runs it inside, in namespaces that end with it. The project is at /src.
+# The hosts of the live tests need control groups, and a root that nsenter keeps: chroot gives none.
 root_run() {
 	unshare --mount --pid --fork --kill-child=KILL --propagation private -- /bin/bash -euc '
 		root=$1 source=$2
 		shift 2
-		mount --bind "$root" "$root" # "ip netns" wants / to be a mount
+		mount --bind "$root" "$root"
+		mount --bind "$root/dev" "$root/dev"
+		mount --rbind /sys "$root/sys"
 		mkdir -p "$root/src"
 		mount --bind "$source" "$root/src"
 		mount -t proc proc "$root/proc"
 		mount -t tmpfs tmpfs "$root/dev/shm"
 		mount -t devpts devpts "$root/dev/pts"
-		exec chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
+		cd "$root"
+		pivot_root . mnt
+		cd /
+		umount -l /mnt
+		exec /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
 			LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"' bash "$1" "$PWD" "${@:2}"
 }
 
