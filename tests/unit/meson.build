@@ -3,7 +3,7 @@ layers = ['base', 'store', 'record', 'rpc', 'request', 'sys', 'wal', 'machine', 
   'snapshot', 'raft', 'net', 'group', 'serve', 'agentd', 'host', 'offline', 'embed', 'client', 'api', 'kit']
 if get_option('b_sanitize') == 'thread'
   # The tests of all other layers run in one thread.
-  layers = ['sys', 'machine', 'embed', 'client', 'api', 'kit']
+  layers = ['base', 'sys', 'machine', 'embed', 'client', 'api', 'kit']
 endif
 foreach layer : layers
   subdir(layer)
