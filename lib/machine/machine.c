@@ -25,7 +25,7 @@ int blx__machine_create(const uint8_t cluster_id[16], struct blx__machine **ret_
 	}
 	machine->version = (uint32_t)blx__setting_default(BLX__SETTING_VERSION);
 	memcpy(machine->meta.cluster_id, cluster_id, sizeof machine->meta.cluster_id);
-	(void)pthread_mutex_init(&machine->lock, NULL);
+	blx__rwlock_init(&machine->lock);
 	blx__callers_init(&machine->callers);
 	blx__buf_init(&machine->result);
 	*ret_machine = machine;
@@ -44,7 +44,7 @@ void blx__machine_destroy(struct blx__machine *machine)
 	blx__keeps_finish(&machine->keeps);
 	blx__callers_finish(&machine->callers);
 	blx__buf_finish(&machine->result);
-	(void)pthread_mutex_destroy(&machine->lock);
+	blx__rwlock_finish(&machine->lock);
 	blx__free(machine);
 }
 
@@ -414,10 +414,10 @@ void blx__machine_look(struct blx__machine *machine,
 int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t key_len,
 	struct blx__item **ret_item, uint64_t *ret_revision)
 {
+	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&machine->lock);
 	struct blx__item *item;
 	int rv = 0;
 
-	blx__machine_lock(machine);
 	*ret_revision = machine->meta.revision;
 	item = blx__tree_get(machine->tree, key, key_len);
 	if (item != NULL) {
@@ -425,7 +425,7 @@ int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t ke
 	} else {
 		rv = blx__tree_has_below(machine->tree, key, key_len) ? BLX_ENOVALUE : BLX_ENOENT;
 	}
-	blx__machine_unlock(machine);
+	blx__rwlock_read_end(slot);
 	if (rv == 0) {
 		*ret_item = item;
 	}

@@ -4,6 +4,7 @@
 #define BLX_MACHINE_MACHINE_IMPL_H
 
 #include "base/buf.h"
+#include "base/rwlock.h"
 #include "machine/callers.h"
 #include "machine/image_impl.h"
 #include "machine/keeps.h"
@@ -13,15 +14,13 @@
 #include "machine/rights_log.h"
 #include "machine/subjects.h"
 
-#include <pthread.h>
-
 struct blx__watcher {
 	struct blx__machine_observer observer;
 	bool done; /* skips the remaining changes of this transaction */
 };
 
 struct blx__machine {
-	pthread_mutex_t lock;
+	struct blx__rwlock lock;
 	struct blx__image_meta meta;       /* under lock */
 	struct blx__tree *tree;            /* under lock; owned reference */
 	struct blx__callers callers;       /* under lock */
@@ -44,12 +43,12 @@ struct blx__machine {
 
 static inline void blx__machine_lock(struct blx__machine *machine)
 {
-	(void)pthread_mutex_lock(&machine->lock);
+	blx__rwlock_write_begin(&machine->lock);
 }
 
 static inline void blx__machine_unlock(struct blx__machine *machine)
 {
-	(void)pthread_mutex_unlock(&machine->lock);
+	blx__rwlock_write_end(&machine->lock);
 }
 
 /* ---- machine_rights.c ---- */
