@@ -255,13 +255,17 @@ static int save_all(struct save *save, blx_error *error)
 		size_t len = 0;
 
 		rv = save_piece(save, offset, &crc, &len, error);
+		if (rv == 0) {
+			/* A member's log may be on this disk, and would wait for one long sync. */
+			rv = save->files->ops->sync(save->file, error);
+		}
 		offset += len;
 	}
 	if (rv == 0 && (offset != save->size || crc != save->crc)) {
 		rv = blx__error_set(error, BLX_EPROTO,
 			"save %s: the file arrived damaged; try again", save->path);
 	}
-	return rv == 0 ? save->files->ops->sync(save->file, error) : rv;
+	return rv;
 }
 
 static int save_to(struct save *save, const char *tmp, blx_error *error)

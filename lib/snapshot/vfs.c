@@ -9,9 +9,9 @@
 /*
  * The bytes written between two syncs. Without these syncs, the last one would take as long as
  * the disk needs for the whole image. It could not be canceled, and the syncs of the log would
- * wait for it.
+ * wait for it. They wait for each part, too: up to 50 ms with parts of 16 MiB.
  */
-#define SYNC_BYTES (16 * 1024 * 1024)
+#define SYNC_BYTES (1024 * 1024)
 
 struct vfs_file {
 	sqlite3_file base;
