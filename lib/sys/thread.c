@@ -4,6 +4,7 @@
 #include "base/assert.h"
 
 #include <string.h>
+#include <sys/resource.h>
 
 #define NAME_LEN_MAX 15 /* the kernel's */
 
@@ -34,4 +35,10 @@ int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *),
 		(void)pthread_setname_np(*thread, name);
 	}
 	return rv;
+}
+
+/* Linux keeps the nice value for each thread, and derives the priority at the disk from it. */
+void blx__thread_lower_priority(void)
+{
+	(void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + BLX__THREAD_NICE_STEPS);
 }

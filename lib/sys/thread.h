@@ -10,6 +10,14 @@
 /* Starts a thread. name has at most 15 characters. Returns 0, or a positive value of errno. */
 int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *), void *data);
 
+/* The steps of nice(2) by which blx__thread_lower_priority() lowers a thread. It then gets a third
+ * of the time of another busy thread. With much less, a busy host would finish no snapshot. */
+#define BLX__THREAD_NICE_STEPS 5
+
+/* Lets other threads use processor and disk before the calling one. This cannot be undone. Does
+ * nothing where a sandbox forbids it. */
+void blx__thread_lower_priority(void);
+
 /* For threads that another library starts during a call: they inherit what the caller blocks. */
 void blx__signals_block(sigset_t *ret_before);
 void blx__signals_restore(const sigset_t *before);

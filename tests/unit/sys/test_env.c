@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/stalls.h"
+#include "sys/thread.h"
 #include "sys/uv_env.h"
 
 #include "support/test.h"
@@ -9,6 +10,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/resource.h>
 
 static struct blx__env *env;
 
@@ -211,6 +213,37 @@ Test(posts, that_post_themselves_starve_neither_timers_nor_works, .init = begin,
 	posts[0].cb = on_post_noted;
 	posts[0].data = (void *)"e";
 	blx__uv_env_run(env);
+}
+
+static void read_nice(struct blx__work *work)
+{
+	*(int *)work->data = getpriority(PRIO_PROCESS, 0);
+}
+
+static void on_nice_read(struct blx__work *work)
+{
+	blx__uv_env_stop(env);
+}
+
+static int nice_of(enum blx__queue queue)
+{
+	int value;
+	struct blx__work work = {.run = read_nice, .done = on_nice_read, .data = &value};
+
+	blx__list_init(&work.link);
+	blx__env_submit(env, queue, &work);
+	blx__uv_env_run(env);
+	return value;
+}
+
+Test(env, only_the_thread_of_snapshots_has_a_lower_priority, .init = begin, .fini = end)
+{
+	int own = getpriority(PRIO_PROCESS, 0);
+	int lower = own + BLX__THREAD_NICE_STEPS;
+
+	cr_assert_eq(nice_of(BLX__QUEUE_WORK), lower < PRIO_MAX ? lower : PRIO_MAX - 1);
+	cr_assert_eq(nice_of(BLX__QUEUE_DISK), own);
+	cr_assert_eq(getpriority(PRIO_PROCESS, 0), own);
 }
 
 enum { SENDERS = 3, EACH = 2000 };
