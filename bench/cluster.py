@@ -131,13 +131,14 @@ class Cluster:
 class Blixard(Cluster):
     """A cluster of this project, with encrypted connections between members."""
     title = "blixard"
+    transport = ()
 
     def __init__(self, where, build, options=(), network=None):
         super().__init__(where, network)
         self.program = os.path.join(build, "cli", "blixard")
         self.options = list(options)
         self.at = {name: f"{host}:{free_port()}" for name, host in self.hosts.items()}
-        self.run("cluster", "init", "--bundle", where,
+        self.run("cluster", "init", "--bundle", where, *self.transport,
                  *(f"{name}={at}" for name, at in self.at.items()))
         for name in self.names:
             self.run("cluster", "init", "--data-dir", self.path(name), "--from",
@@ -194,6 +195,12 @@ class Blixard(Cluster):
 
     def tls_address(self, name):
         return "tls://" + self.at[name]
+
+
+class PlainBlixard(Blixard):
+    """The same without encryption."""
+    title = "plain TCP"
+    transport = ("--insecure-transport",)
 
 
 class Etcd(Cluster):
