@@ -10,6 +10,7 @@
  * default.
  */
 #include "clock.h"
+#include "reads.h"
 #include "support/port.h"
 
 #include <blixard/blixard.h>
@@ -22,9 +23,9 @@
 #define VALUE_LEN 256
 #define BATCH     500
 #define IN_DIR    8000 /* one transaction can remove that many */
-#define PATH_SIZE 40
-#define READ_KEYS 10000
-#define ROUNDS    100
+#define PATH_SIZE BENCH_READ_PATH_SIZE
+#define READS     500000 /* in a round; the keys of fewer would stay in the cache */
+#define ROUNDS    5
 
 /* By then a member that is not written to has taken a snapshot, and freed its copy of the log. */
 #define REST_S 12
@@ -177,35 +178,32 @@ static void bench_start(unsigned keys)
 }
 
 /* The best round counts, as others may use the machine. */
-static void bench_get(unsigned keys)
+static double best_read_ns(const struct bench_reads *reads, unsigned threads)
 {
-	unsigned count = keys < READ_KEYS ? keys : READ_KEYS;
-	char(*paths)[PATH_SIZE] = malloc(count * sizeof *paths);
-	blx_error error = BLX_ERROR_INIT;
 	double best = 0;
 	unsigned round;
-	unsigned i;
 
-	for (i = 0; i < count; i++) {
-		path_of((unsigned)random() % keys, paths[i]);
-	}
 	for (round = 0; round < ROUNDS; round++) {
-		uint64_t began = bench_ns();
-		double ns;
+		double ns = bench_read_ns(reads, threads);
 
-		for (i = 0; i < count; i++) {
-			blx_value *value;
-
-			if (blx_get(client, paths[i], NULL, &value, NULL, &error) != 0) {
-				die("get", &error);
-			}
-			blx_value_free(value);
-		}
-		ns = (double)(bench_ns() - began) / count;
 		best = round == 0 || ns < best ? ns : best;
 	}
-	printf("{\"what\":\"local get\",\"keys\":%u,\"ns\":%.0f}\n", keys, best);
-	free(paths);
+	return best;
+}
+
+static void bench_get(unsigned keys)
+{
+	static char paths[READS][PATH_SIZE];
+	struct bench_reads reads = {client, paths, READS};
+	unsigned i;
+
+	for (i = 0; i < READS; i++) {
+		path_of((unsigned)random() % keys, paths[i]);
+	}
+	printf("{\"what\":\"local get\",\"keys\":%u,\"ns\":%.0f,\"two_threads_ns\":%.0f,"
+	       "\"miss_ns\":%.0f}\n",
+		keys, best_read_ns(&reads, 1), best_read_ns(&reads, 2),
+		bench_miss_ns((size_t)keys * VALUE_LEN));
 }
 
 static void bench_delete(unsigned keys)

@@ -53,6 +53,9 @@ def measure_member(bench, keys):
         if line["what"] == "local get":
             bench.add(f"{keys:,} keys: local read in process", "ns", line["ns"],
                       curve=("local read by keys", "keys", keys))
+            bench.add(f"{keys:,} keys: local reads on two threads", "per s",
+                      1e9 / line["two_threads_ns"], ("one thread", 1e9 / line["ns"]))
+            bench.add(f"{keys:,} keys: a dependent load in as much memory", "ns", line["miss_ns"])
         elif line["what"] == "delete subtrees":
             bench.add(f"{keys:,} keys: longest delete of 8000", "ms", line["longest_ms"])
 
