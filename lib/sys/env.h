@@ -48,7 +48,8 @@ enum blx__queue {
 	BLX__QUEUE_WORK = 1, /* snapshots and the like; may take seconds, at a lower priority */
 	BLX__QUEUE_READ = 2, /* reads on behalf of others; may take seconds */
 	BLX__QUEUE_HOST = 3, /* work that users of this host can delay, by up to a second */
-	BLX__QUEUE_COUNT = 4
+	BLX__QUEUE_TLS = 4,  /* steps of handshakes; milliseconds each */
+	BLX__QUEUE_COUNT = 5
 };
 
 /* run() runs on another thread, then done() on the loop thread, always. run() may touch only

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 sys_tests = ['address', 'as_user', 'crypto', 'env', 'files', 'keys', 'names', 'next_key', 'small_file',
-  'stalls', 'stream', 'text_file', 'thread', 'tls', 'tls_ca', 'tls_files', 'trust']
+  'stalls', 'stream', 'text_file', 'thread', 'tls', 'tls_ca', 'tls_files', 'tls_step', 'trust']
 if dep_systemd.found()
   sys_tests += ['guard_kill', 'hold', 'unit_allow', 'unit_bus', 'unit_cause']
 endif
