@@ -22,8 +22,8 @@
 
 #define BLX__TLS_CHUNK ((size_t)64 * 1024)
 
-/* Maximum number of accepted handshakes, at once and per second. A handshake takes 0.6 ms of the
- * loop's time, and strangers can begin many. Further connections are closed, and must be tried
+/* Maximum number of accepted handshakes, at once and per second. A handshake takes 1 to 3 ms of a
+ * thread, and strangers can begin many. Further connections are closed, and must be tried
  * again. Handshakes that this end begins are not limited. */
 #define BLX__TLS_ACCEPT_BURST 256
 #define BLX__TLS_ACCEPT_PER_S 400

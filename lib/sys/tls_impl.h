@@ -22,6 +22,7 @@
 #include "sys/stream.h"
 #include "sys/tls.h"
 #include "sys/tls_codec.h"
+#include "sys/tls_step.h"
 
 #include <openssl/types.h>
 #include <stdbool.h>
@@ -59,16 +60,17 @@ struct blx__tls {
 
 struct blx__stream {
 	struct blx__tls *tls;
-	struct blx__stream *below;
+	struct blx__stream *below;         /* NULL: closed, and only the step is left */
 	const struct blx__stream_cbs *cbs; /* borrowed; NULL: not accepted yet */
 	void *data;
 	enum blx__tls_state state;
 	struct blx__tls_codec codec;
-	uint8_t head[BLX__TLS_HEAD_LEN]; /* of a NEW stream */
-	size_t head_len;
-	const uint8_t *bytes; /* borrowed from the owner: being written; NULL: nothing */
-	size_t len;           /* of them, not encrypted yet */
-	struct blx__buf sent; /* being written below */
+	struct blx__tls_step *step; /* has the codec, and nothing is read; NULL: none */
+	struct blx__buf input;      /* received while NEW, or for the next step */
+	bool is_paused;             /* by the owner */
+	const uint8_t *bytes;       /* borrowed from the owner: being written; NULL: nothing */
+	size_t len;                 /* of them, not encrypted yet */
+	struct blx__buf sent;       /* being written below */
 	bool is_writing;
 	char peer[BLX__TLS_PEER_SIZE]; /* for messages */
 	int status;                    /* for on_close */

@@ -18,11 +18,29 @@ static const struct blx__net_ops *below_of(const struct blx__stream *stream)
 
 /* ---- the end ---- */
 
+static void stream_free(struct blx__stream *stream)
+{
+	PRE(stream->step == NULL);
+
+	blx__tls_codec_finish(&stream->codec);
+	blx__buf_finish(&stream->input);
+	blx__buf_finish(&stream->sent);
+	blx__free(stream);
+}
+
+static void set_closed(struct blx__stream *stream)
+{
+	stream->state = TLS_CLOSED;
+	if (stream->step != NULL) {
+		blx__tls_step_cancel(stream->step);
+	}
+}
+
 static void stream_close(struct blx__stream *stream)
 {
 	PRE(stream->state != TLS_CLOSED);
 
-	stream->state = TLS_CLOSED;
+	set_closed(stream);
 	below_of(stream)->close(stream->below);
 }
 
@@ -53,16 +71,17 @@ static void on_below_close(struct blx__stream *below, int status, const char *te
 	bool was_closed = stream->state == TLS_CLOSED || stream->state == TLS_ENDING;
 
 	(void)below;
-	stream->state = TLS_CLOSED;
-	blx__tls_codec_finish(&stream->codec);
-	blx__buf_finish(&stream->sent);
+	set_closed(stream);
 	INVARIANT(stream->tls->streams > 0);
 	stream->tls->streams--;
 	if (stream->cbs != NULL && stream->cbs->on_close != NULL) {
 		stream->cbs->on_close(stream, was_closed ? stream->status : status,
 			was_closed ? stream->text : text, stream->data);
 	}
-	blx__free(stream);
+	stream->below = NULL;
+	if (stream->step == NULL) {
+		stream_free(stream);
+	}
 }
 
 /* ---- writing ---- */
@@ -98,7 +117,7 @@ static void write_next(struct blx__stream *stream)
 {
 	size_t len = stream->len < BLX__TLS_CHUNK ? stream->len : BLX__TLS_CHUNK;
 
-	if (stream->is_writing) {
+	if (stream->is_writing || stream->step != NULL) {
 		return;
 	}
 	if (len > 0) {
@@ -160,14 +179,10 @@ void blx__tls_write(struct blx__stream *stream, const uint8_t *bytes, size_t len
 
 /* ---- reading ---- */
 
-static void receive(struct blx__stream *stream, const uint8_t *bytes, size_t len)
+/* Acts on the result of blx__tls_receive(). */
+static void deliver(
+	struct blx__stream *stream, int code, const struct blx__buf *plain, const blx_error *why)
 {
-	struct blx__buf *plain = &stream->tls->plain;
-	blx_error why = BLX_ERROR_INIT;
-	int rv;
-
-	blx__buf_reset(plain);
-	rv = blx__tls_receive(&stream->codec, bytes, len, plain, &why);
 	send_out(stream); /* the handshake, or why it failed */
 	if (stream->state == TLS_SHAKING && stream->codec.is_open) {
 		stream->state = TLS_OPEN;
@@ -181,10 +196,52 @@ static void receive(struct blx__stream *stream, const uint8_t *bytes, size_t len
 	if (stream->state == TLS_CLOSED) {
 		return;
 	}
-	if (rv != 0) {
-		stream_fail(stream, &why);
+	if (code != 0) {
+		stream_fail(stream, why);
 	} else if (stream->codec.is_ended) {
 		stream_end(stream, BLX_OK, "closed by the peer");
+	}
+}
+
+static void decrypt(struct blx__stream *stream, const uint8_t *bytes, size_t len)
+{
+	struct blx__buf *plain = &stream->tls->plain;
+	blx_error why = BLX_ERROR_INIT;
+
+	blx__buf_reset(plain);
+	deliver(stream, blx__tls_receive(&stream->codec, bytes, len, plain, &why), plain, &why);
+}
+
+/* The pause during a step also keeps the end of the stream behind an alert that came before it. */
+static void update_pause(struct blx__stream *stream)
+{
+	below_of(stream)->read_pause(stream->below, stream->is_paused || stream->step != NULL);
+}
+
+static void on_step(const struct blx__tls_result *result, void *data)
+{
+	struct blx__stream *stream = data;
+
+	stream->step = NULL;
+	if (stream->below == NULL) {
+		stream_free(stream); /* its net may be gone, too */
+	} else if (stream->state != TLS_CLOSED) {
+		INVARIANT(stream->state == TLS_SHAKING);
+		update_pause(stream);
+		deliver(stream, result->code, &result->plain, &result->why);
+	}
+}
+
+static void shake(struct blx__stream *stream)
+{
+	PRE(stream->step == NULL);
+
+	stream->step = blx__tls_step_begin(
+		stream->tls->env, &stream->codec, &stream->input, on_step, stream);
+	if (stream->step == NULL) {
+		stream_end(stream, BLX_ENOMEM, "out of memory");
+	} else {
+		update_pause(stream);
 	}
 }
 
@@ -211,7 +268,7 @@ static bool may_accept(struct blx__tls *tls)
 static void new_begin(struct blx__stream *stream)
 {
 	struct blx__tls *tls = stream->tls;
-	bool is_encrypted = stream->head[0] == 0x16 && stream->head[2] != 0;
+	bool is_encrypted = stream->input.data[0] == 0x16 && stream->input.data[2] != 0;
 
 	if (is_encrypted && tls->context == NULL) {
 		stream_end(stream, BLX_EPERM, "this member has no key.pem, so it cannot encrypt");
@@ -229,28 +286,39 @@ static void new_begin(struct blx__stream *stream)
 	}
 }
 
+/* Collects the first bytes, until they show whether the stream is encrypted. */
+static void read_first(struct blx__stream *stream, const uint8_t *bytes, size_t len)
+{
+	struct blx__buf *input = &stream->input;
+
+	blx__buf_append(input, bytes, len);
+	if (!blx__buf_ok(input)) {
+		stream_end(stream, BLX_ENOMEM, "out of memory");
+	} else if (input->len >= BLX__TLS_HEAD_LEN) {
+		new_begin(stream);
+	}
+	if (stream->state == TLS_SHAKING) {
+		shake(stream);
+	} else if (stream->state == TLS_PLAIN) {
+		stream->cbs->on_read(stream, input->data, input->len, stream->data);
+		blx__buf_finish(input);
+	}
+}
+
 static void on_below_read(struct blx__stream *below, const uint8_t *bytes, size_t len, void *data)
 {
 	struct blx__stream *stream = data;
 
+	(void)below;
 	if (stream->state == TLS_NEW) {
-		while (stream->head_len < BLX__TLS_HEAD_LEN && len > 0) {
-			stream->head[stream->head_len++] = *bytes++;
-			len--;
-		}
-		if (stream->head_len < BLX__TLS_HEAD_LEN) {
-			return;
-		}
-		new_begin(stream);
-		on_below_read(below, stream->head, BLX__TLS_HEAD_LEN, stream);
-	}
-	if (len == 0) {
-		return;
-	}
-	if (stream->state == TLS_PLAIN) {
+		read_first(stream, bytes, len);
+	} else if (stream->state == TLS_PLAIN) {
 		stream->cbs->on_read(stream, bytes, len, stream->data);
-	} else if (stream->state == TLS_SHAKING || stream->state == TLS_OPEN) {
-		receive(stream, bytes, len);
+	} else if (stream->state == TLS_SHAKING) {
+		blx__buf_append(&stream->input, bytes, len);
+		shake(stream);
+	} else if (stream->state == TLS_OPEN) {
+		decrypt(stream, bytes, len);
 	}
 }
 
@@ -267,7 +335,7 @@ static void on_below_connect(struct blx__stream *below, void *data)
 	INVARIANT(stream->state == TLS_CONNECTING);
 	if (stream->codec.ssl != NULL) {
 		stream->state = TLS_SHAKING;
-		receive(stream, NULL, 0);
+		shake(stream);
 	} else {
 		stream->state = TLS_PLAIN;
 		stream->cbs->on_connect(stream, stream->data);
@@ -289,6 +357,7 @@ static struct blx__stream *stream_create(
 	if (stream != NULL) {
 		stream->tls = tls;
 		stream->state = state;
+		blx__buf_init(&stream->input);
 		blx__buf_init(&stream->sent);
 		(void)snprintf(stream->peer, sizeof stream->peer, "%s", peer);
 		tls->streams++;
@@ -300,8 +369,7 @@ static struct blx__stream *stream_create(
 static void stream_destroy(struct blx__stream *stream)
 {
 	stream->tls->streams--;
-	blx__tls_codec_finish(&stream->codec);
-	blx__free(stream);
+	stream_free(stream);
 }
 
 int blx__tls_connect(struct blx__net *net, const char *address, const struct blx__channel *channel,
@@ -359,7 +427,8 @@ struct blx__stream *blx__tls_stream_accepted(
 
 void blx__tls_read_pause(struct blx__stream *stream, bool pause)
 {
-	below_of(stream)->read_pause(stream->below, pause);
+	stream->is_paused = pause;
+	update_pause(stream);
 }
 
 void blx__tls_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_end)
@@ -367,7 +436,8 @@ void blx__tls_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_e
 	struct blx__far_end below;
 
 	below_of(stream)->far_end(stream->below, &below);
-	*ret_far_end = stream->codec.is_open ? stream->codec.far_end : below;
+	*ret_far_end =
+		stream->step == NULL && stream->codec.is_open ? stream->codec.far_end : below;
 	memcpy(ret_far_end->address, below.address, sizeof below.address);
 }
 

@@ -84,9 +84,24 @@ static void on_post(struct blx__env *env, struct blx__post *post)
 	}
 }
 
+static void on_work_done(struct blx__post *post)
+{
+	struct blx__work *work = post->data;
+
+	free(post);
+	work->done(work);
+}
+
+/* Like an env that can start no thread. */
 static void on_submit(struct blx__env *env, enum blx__queue queue, struct blx__work *work)
 {
-	cr_assert_fail("no work is done here");
+	struct blx__post *post = malloc(sizeof *post);
+
+	cr_assert_eq(queue, BLX__QUEUE_TLS, "no other work is done here");
+	cr_assert_not_null(post);
+	work->run(work);
+	blx__post_init(post, on_work_done, work);
+	blx__env_post(env, post);
 }
 
 static const struct blx__env_ops env_ops = {
