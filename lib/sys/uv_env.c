@@ -240,13 +240,23 @@ static void timer_arm(struct blx__uv *uv)
 	(void)uv_timer_start(&uv->timer, on_timer, delay, 0);
 }
 
+static void on_rearm(struct blx__post *post)
+{
+	struct blx__uv *uv = post->data;
+
+	uv->armed_ns = UINT64_MAX;
+	timer_arm(uv);
+}
+
+/* Leaves it to a post to start the uv timer again. If a callback started it without a delay, libuv
+ * 1.44 would fire it again before it reads any socket. */
 static void on_timer(uv_timer_t *timer)
 {
 	struct blx__uv *uv = timer->data;
 	uint64_t now = uv_hrtime();
 	struct blx__heap_item *first;
 
-	uv->armed_ns = UINT64_MAX;
+	uv->armed_ns = 0;
 	while ((first = blx__heap_min(&uv->timers)) != NULL && first->key <= now) {
 		struct blx__timer *due = blx__container_of(first, struct blx__timer, item);
 
@@ -254,7 +264,7 @@ static void on_timer(uv_timer_t *timer)
 		blx__heap_remove(&uv->timers, first);
 		due->cb(due);
 	}
-	timer_arm(uv);
+	uv_post(&uv->env, &uv->rearm);
 }
 
 static int uv_timer_start_ns(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns)
@@ -354,6 +364,7 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 	blx__heap_init(&uv->timers);
 	uv->armed_ns = UINT64_MAX;
 	(void)pthread_mutex_init(&uv->lock, NULL);
+	blx__post_init(&uv->rearm, on_rearm, uv);
 	blx__list_init(&uv->posts);
 	blx__list_init(&uv->finished);
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {

@@ -35,7 +35,8 @@ struct blx__uv {
 	uv_idle_t idle;
 	uv_timer_t timer;
 	struct blx__heap timers;
-	uint64_t armed_ns; /* when the uv timer fires; UINT64_MAX: it does not run */
+	uint64_t armed_ns;      /* when the uv timer fires; UINT64_MAX: it does not run */
+	struct blx__post rearm; /* starts it again after it fired; armed_ns is 0 until then */
 	bool idling;
 
 	pthread_mutex_t lock;

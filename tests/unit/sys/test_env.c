@@ -215,6 +215,24 @@ Test(posts, that_post_themselves_starve_neither_timers_nor_works, .init = begin,
 	blx__uv_env_run(env);
 }
 
+static void on_timer_again(struct blx__timer *timer)
+{
+	cr_assert_eq(blx__timer_start_ms(env, timer, 0), 0);
+}
+
+Test(env, timer_that_restarts_itself_at_once_does_not_hold_the_loop, .init = begin, .fini = end,
+	.timeout = 20)
+{
+	struct blx__timer timer;
+
+	blx__timer_init(&timer, on_timer_again, NULL);
+	on_timer_again(&timer);
+
+	blx__uv_env_process(env); /* returns */
+
+	blx__timer_stop(env, &timer);
+}
+
 static void read_nice(struct blx__work *work)
 {
 	*(int *)work->data = getpriority(PRIO_PROCESS, 0);
