@@ -28,6 +28,10 @@
 #define BLX__TLS_ACCEPT_BURST 256
 #define BLX__TLS_ACCEPT_PER_S 400
 
+/* Maximum bytes of the certificates of one end. OpenSSL parses all of them before it checks any, in
+ * about 1 ms per KiB. */
+#define BLX__TLS_CHAIN_MAX 8192
+
 struct blx__tls;
 
 /* The key and the certificates of a net, as texts (PEM). */

@@ -21,7 +21,25 @@
  * reading the answers. */
 #define OUT_MAX ((size_t)1024 * 1024)
 
+/* OpenSSL handles all records that it has read, so it gets this much at a time. */
+#define FEED_MAX 1024
+
 /* ---- what OpenSSL reads and writes ---- */
+
+static void on_message(
+	int is_sent, int version, int type, const void *bytes, size_t len, SSL *ssl, void *data)
+{
+	struct blx__tls_codec *codec = data;
+
+	(void)version;
+	(void)bytes;
+	(void)len;
+	(void)ssl;
+	if (!is_sent && codec->is_open) {
+		codec->records += type == SSL3_RT_HEADER;
+		codec->updates += type == SSL3_RT_HANDSHAKE;
+	}
+}
 
 static int on_bio_read(BIO *bio, char *ret_bytes, int max)
 {
@@ -29,10 +47,12 @@ static int on_bio_read(BIO *bio, char *ret_bytes, int max)
 	size_t len = codec->in_len < (size_t)max ? codec->in_len : (size_t)max;
 
 	BIO_clear_retry_flags(bio);
-	if (len == 0) {
+	if (len == 0 || codec->records >= BLX__TLS_RECORDS_MAX ||
+		codec->updates > BLX__TLS_UPDATES_MAX) {
 		BIO_set_retry_read(bio);
 		return -1;
 	}
+	len = len < FEED_MAX ? len : FEED_MAX;
 	memcpy(ret_bytes, codec->in, len);
 	codec->in += len;
 	codec->in_len -= len;
@@ -103,6 +123,8 @@ static const struct {
 	{SSL_R_UNSUPPORTED_PROTOCOL, BLX_EVERSION, "the other end offers no TLS 1.3"},
 	{SSL_R_NO_APPLICATION_PROTOCOL, BLX_EVERSION,
 		"the other end asks for a kind of connection that this version does not know"},
+	{SSL_R_EXCESSIVE_MESSAGE_SIZE, BLX_EPROTO,
+		"the certificates of the other end take more than 8 KiB"},
 	{SSL_R_WRONG_VERSION_NUMBER, BLX_EPROTO, "the other end does not encrypt"},
 	{SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC, BLX_ECORRUPT,
 		"the received data was changed on its way"},
@@ -210,6 +232,8 @@ int blx__tls_codec_init(struct blx__tls_codec *codec, SSL_CTX *context,
 	if (codec->ssl == NULL || bio_set(codec) != 0) {
 		return BLX_ENOMEM;
 	}
+	SSL_set_msg_callback(codec->ssl, on_message);
+	(void)SSL_set_msg_callback_arg(codec->ssl, codec);
 	blx__tls_set_judge(codec->ssl, &codec->judge);
 	if (channel == NULL) {
 		codec->trust = *trust;
@@ -226,6 +250,7 @@ void blx__tls_codec_finish(struct blx__tls_codec *codec)
 	SSL_free(codec->ssl);
 	BIO_meth_free(codec->method);
 	blx__buf_finish(&codec->out);
+	blx__buf_finish(&codec->rest);
 	*codec = (struct blx__tls_codec){.ssl = NULL};
 }
 
@@ -242,6 +267,10 @@ static int decrypt(struct blx__tls_codec *codec, struct blx__buf *plain, blx_err
 		len = SSL_read(codec->ssl, plain->data + plain->len, RECORD_MAX);
 		plain->len += len > 0 ? (size_t)len : 0;
 	}
+	if (codec->updates > BLX__TLS_UPDATES_MAX) {
+		return blx__error_set(
+			error, BLX_EPROTO, "the other end updates its keys too often");
+	}
 	if (len > 0) {
 		return 0;
 	}
@@ -256,6 +285,18 @@ static int decrypt(struct blx__tls_codec *codec, struct blx__buf *plain, blx_err
 	}
 }
 
+static int keep_rest(struct blx__tls_codec *codec, blx_error *error)
+{
+	if (!codec->is_open) {
+		return blx__error_set(error, BLX_EPROTO, "the handshake has left input unread");
+	}
+	if (codec->rest.len == 0) {
+		blx__buf_append(&codec->rest, codec->in, codec->in_len);
+		codec->in = codec->rest.data;
+	}
+	return blx__buf_ok(&codec->rest) ? 0 : blx__error_set(error, BLX_ENOMEM, "out of memory");
+}
+
 int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len,
 	struct blx__buf *plain, blx_error *error)
 {
@@ -263,8 +304,13 @@ int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t 
 
 	PRE(!codec->is_ended);
 
-	codec->in = bytes;
-	codec->in_len = len;
+	if (blx__tls_has_rest(codec)) {
+		PRE(len == 0);
+	} else {
+		codec->in = bytes;
+		codec->in_len = len;
+	}
+	codec->records = 0;
 	ERR_clear_error(); /* SSL_get_error() would report errors of other code */
 	if (!codec->is_open) {
 		rv = shake(codec, error);
@@ -272,9 +318,10 @@ int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t 
 	if (rv == 0 && codec->is_open) {
 		rv = decrypt(codec, plain, error);
 	}
-	if (rv == 0 && !codec->is_ended) {
-		POST(codec->in_len == 0); /* OpenSSL buffers incomplete records */
+	if (rv == 0 && !codec->is_ended && blx__tls_has_rest(codec)) {
+		return keep_rest(codec, error);
 	}
+	blx__buf_finish(&codec->rest);
 	codec->in = NULL;
 	codec->in_len = 0;
 	return rv;

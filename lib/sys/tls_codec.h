@@ -18,6 +18,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* A call decrypts about this many records. One read may bring 10,000, of 2 us each. */
+#define BLX__TLS_RECORDS_MAX 64
+
+/* Maximum number of handshake messages on an open connection, such as KeyUpdate. Each takes 30 us,
+ * and this library sends none. */
+#define BLX__TLS_UPDATES_MAX 16
+
 struct blx__tls_codec {
 	SSL *ssl;           /* owned */
 	BIO_METHOD *method; /* owned; how OpenSSL reads and writes here */
@@ -28,8 +35,11 @@ struct blx__tls_codec {
 	bool is_open;      /* the handshake is over: the other end has proved who it is */
 	bool is_ended;     /* the other end has closed its direction */
 	bool is_stranger;  /* the key of the other end was refused */
-	const uint8_t *in; /* borrowed during a call: received, not read yet */
+	const uint8_t *in; /* received, not read yet; borrowed during a call, or in rest */
 	size_t in_len;
+	struct blx__buf rest; /* input that an earlier call has left */
+	unsigned records;     /* read in this call, after the handshake */
+	unsigned updates;
 	struct blx__buf out;         /* encrypted, to be sent */
 	struct blx__far_end far_end; /* complete if is_open */
 };
@@ -46,6 +56,12 @@ void blx__tls_codec_finish(struct blx__tls_codec *codec);
  * without bytes. After an error, only blx__tls_codec_finish() may follow. */
 int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len,
 	struct blx__buf *plain, blx_error *error);
+
+/* Returns whether blx__tls_receive() has left input. The next call must then be without bytes. */
+static inline bool blx__tls_has_rest(const struct blx__tls_codec *codec)
+{
+	return codec->in_len > 0;
+}
 
 /* Encrypts the bytes. Only if is_open. BLX_ENOMEM. */
 int blx__tls_send(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len);

@@ -136,6 +136,7 @@ static bool context_set(SSL_CTX *context, OSSL_LIB_CTX *lib)
 	(void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_security_level(context, 2);
 	SSL_CTX_set_read_ahead(context, 1); /* one read instead of two for each record */
+	(void)SSL_CTX_set_max_cert_list(context, BLX__TLS_CHAIN_MAX);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	SSL_CTX_set_cert_verify_callback(context, on_certificate, lib);
 	SSL_CTX_set_alpn_select_cb(context, on_protocols, NULL);

@@ -65,12 +65,14 @@ struct blx__stream {
 	void *data;
 	enum blx__tls_state state;
 	struct blx__tls_codec codec;
-	struct blx__tls_step *step; /* has the codec, and nothing is read; NULL: none */
-	struct blx__buf input;      /* received while NEW, or for the next step */
-	bool is_paused;             /* by the owner */
-	const uint8_t *bytes;       /* borrowed from the owner: being written; NULL: nothing */
-	size_t len;                 /* of them, not encrypted yet */
-	struct blx__buf sent;       /* being written below */
+	struct blx__tls_step *step;   /* has the codec, and nothing is read; NULL: none */
+	struct blx__buf input;        /* received while NEW, or for the next step */
+	struct blx__timer rest_timer; /* runs while the codec has input left */
+	bool is_below_paused;
+	bool is_paused;       /* by the owner */
+	const uint8_t *bytes; /* borrowed from the owner: being written; NULL: nothing */
+	size_t len;           /* of them, not encrypted yet */
+	struct blx__buf sent; /* being written below */
 	bool is_writing;
 	char peer[BLX__TLS_PEER_SIZE]; /* for messages */
 	int status;                    /* for on_close */

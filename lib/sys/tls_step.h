@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One step of a TLS handshake, on the thread of BLX__QUEUE_TLS. A step takes up to 2 ms, and any
+ * One step of a TLS handshake, on the thread of BLX__QUEUE_TLS. A step takes milliseconds, and any
  * stranger can cause one, so the loop must not take it.
  *
  * Only the loop knows whom to trust, and OpenSSL needs that verdict in the middle of a step, to

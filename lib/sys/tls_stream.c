@@ -31,6 +31,7 @@ static void stream_free(struct blx__stream *stream)
 static void set_closed(struct blx__stream *stream)
 {
 	stream->state = TLS_CLOSED;
+	blx__timer_stop(stream->tls->env, &stream->rest_timer);
 	if (stream->step != NULL) {
 		blx__tls_step_cancel(stream->step);
 	}
@@ -179,6 +180,23 @@ void blx__tls_write(struct blx__stream *stream, const uint8_t *bytes, size_t len
 
 /* ---- reading ---- */
 
+/* Reads nothing while earlier input is being handled. That also keeps the end of the stream behind
+ * an alert that came before it. */
+static void update_pause(struct blx__stream *stream)
+{
+	bool has_rest = stream->state == TLS_OPEN && blx__tls_has_rest(&stream->codec);
+	bool pause = stream->is_paused || stream->step != NULL || has_rest;
+
+	if (pause != stream->is_below_paused) {
+		stream->is_below_paused = pause;
+		below_of(stream)->read_pause(stream->below, pause);
+	}
+	if (has_rest && !stream->is_paused &&
+		blx__timer_start_ms(stream->tls->env, &stream->rest_timer, 0) != 0) {
+		stream_end(stream, BLX_ENOMEM, "out of memory");
+	}
+}
+
 /* Acts on the result of blx__tls_receive(). */
 static void deliver(
 	struct blx__stream *stream, int code, const struct blx__buf *plain, const blx_error *why)
@@ -200,6 +218,8 @@ static void deliver(
 		stream_fail(stream, why);
 	} else if (stream->codec.is_ended) {
 		stream_end(stream, BLX_OK, "closed by the peer");
+	} else {
+		update_pause(stream);
 	}
 }
 
@@ -212,10 +232,13 @@ static void decrypt(struct blx__stream *stream, const uint8_t *bytes, size_t len
 	deliver(stream, blx__tls_receive(&stream->codec, bytes, len, plain, &why), plain, &why);
 }
 
-/* The pause during a step also keeps the end of the stream behind an alert that came before it. */
-static void update_pause(struct blx__stream *stream)
+static void on_rest(struct blx__timer *timer)
 {
-	below_of(stream)->read_pause(stream->below, stream->is_paused || stream->step != NULL);
+	struct blx__stream *stream = timer->data;
+
+	if (stream->state == TLS_OPEN && !stream->is_paused) {
+		decrypt(stream, NULL, 0);
+	}
 }
 
 static void on_step(const struct blx__tls_result *result, void *data)
@@ -227,7 +250,6 @@ static void on_step(const struct blx__tls_result *result, void *data)
 		stream_free(stream); /* its net may be gone, too */
 	} else if (stream->state != TLS_CLOSED) {
 		INVARIANT(stream->state == TLS_SHAKING);
-		update_pause(stream);
 		deliver(stream, result->code, &result->plain, &result->why);
 	}
 }
@@ -357,6 +379,7 @@ static struct blx__stream *stream_create(
 	if (stream != NULL) {
 		stream->tls = tls;
 		stream->state = state;
+		blx__timer_init(&stream->rest_timer, on_rest, stream);
 		blx__buf_init(&stream->input);
 		blx__buf_init(&stream->sent);
 		(void)snprintf(stream->peer, sizeof stream->peer, "%s", peer);

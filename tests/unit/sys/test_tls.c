@@ -9,7 +9,9 @@
 #include "support/pipe_net.h"
 #include "support/test.h"
 #include "sys/keys.h"
+#include "sys/tls_impl.h"
 
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -503,4 +505,85 @@ TLS_TEST(connections_close_at_any_moment)
 		cr_assert_null(dials.stream);
 		cr_assert_null(listens.stream);
 	}
+}
+
+/* ---- what costs much more time than bytes ---- */
+
+#define RECORDS 1000
+
+/* They arrive in one read. Timers do not fire in pipe_net_run(), so that is one turn of a loop. */
+static void send_tiny_records(void)
+{
+	unsigned i;
+
+	connect_to(ADDRESS, &listens.key.pin);
+	pipe_net.piece_max = 0;
+	for (i = 0; i < RECORDS; i++) {
+		cr_assert_eq(blx__tls_send(&dials.stream->codec, &(uint8_t){(uint8_t)i}, 1), 0);
+	}
+	write_to(&dials, "", 1);
+	pipe_net_run(&pipe_net);
+}
+
+TLS_TEST(tiny_records_take_many_turns_and_arrive_before_the_end)
+{
+	unsigned i;
+
+	send_tiny_records();
+	ops_of(&dials)->close(dials.stream);
+	pipe_net_run(&pipe_net);
+	cr_assert_lt(listens.in.len, 2 * BLX__TLS_RECORDS_MAX);
+
+	pipe_net_pass(&pipe_net, 0);
+
+	cr_assert_eq(listens.in.len, RECORDS + 1);
+	for (i = 0; i < RECORDS; i++) {
+		cr_assert_eq(listens.in.data[i], (uint8_t)i);
+	}
+	cr_assert_eq(listens.closed, 1);
+}
+
+TLS_TEST(pause_also_holds_records_that_were_read)
+{
+	send_tiny_records();
+
+	ops_of(&listens)->read_pause(listens.stream, true);
+	pipe_net_pass(&pipe_net, 0);
+	cr_assert_lt(listens.in.len, 2 * BLX__TLS_RECORDS_MAX);
+	ops_of(&listens)->read_pause(listens.stream, false);
+	pipe_net_pass(&pipe_net, 0);
+
+	cr_assert_eq(listens.in.len, RECORDS + 1);
+}
+
+TLS_TEST(too_many_key_updates_end_the_stream)
+{
+	unsigned i;
+
+	connect_to(ADDRESS, &listens.key.pin);
+	for (i = 0; i <= BLX__TLS_UPDATES_MAX; i++) {
+		cr_assert_eq(listens.in.len, i);
+		cr_assert_eq(
+			SSL_key_update(dials.stream->codec.ssl, SSL_KEY_UPDATE_NOT_REQUESTED), 1);
+		write_to(&dials, "x", 1);
+		pipe_net_run(&pipe_net);
+	}
+
+	cr_assert_eq(listens.status, BLX_EPROTO);
+}
+
+TLS_TEST(long_chain_of_certificates_is_refused_unread)
+{
+	SSL_CTX *context = dials.tls->context;
+	X509 *cert = SSL_CTX_get0_certificate(context);
+	int len;
+
+	for (len = 0; len < BLX__TLS_CHAIN_MAX; len += i2d_X509(cert, NULL)) {
+		cr_assert_eq(SSL_CTX_add1_chain_cert(context, cert), 1);
+	}
+
+	connect_to(ADDRESS, &listens.key.pin);
+
+	cr_assert_not_null(strstr(listens.text, "more than 8 KiB"), "%s", listens.text);
+	cr_assert_eq(listens.seen.kind, BLX__FAR_UNKNOWN);
 }
