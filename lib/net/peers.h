@@ -113,7 +113,7 @@ void blx__peers_adopt(
 
 bool blx__peers_connected(const struct blx__peers *peers, uint64_t id);
 
-/* Finds the key that a connected member has shown, if a CA has certified it for that member. */
+/* Finds the key that a member has shown last, if a CA has certified it for that member. */
 bool blx__peers_certified_key(
 	const struct blx__peers *peers, uint64_t id, struct blx__pin *ret_pin);
 

@@ -34,7 +34,9 @@ struct peer {
 	bool is_member;                         /* in the configuration; otherwise only admitted */
 	/* removed from the configuration; destroyed when the timer fires */
 	bool leaving;
-	bool refuses; /* it refuses this member as a non-member */
+	bool is_certified;             /* by a CA, on its latest connection, */
+	struct blx__pin certified_key; /* for this key */
+	bool refuses;                  /* it refuses this member as a non-member */
 	/* its instance is not durable here yet, so its frames are not read */
 	bool unproven;
 	struct blx__conn *conn; /* open; NULL: not connected */
@@ -134,5 +136,7 @@ bool blx__peer_is_proved(const struct blx__peers *peers, uint64_t id, const char
 
 /* Closes the connection if the member may no longer use the key by which it was made. */
 void blx__peer_check_key(struct peer *peer);
+/* Notes the key of a new connection, for blx__peers_certified_key(). */
+void blx__peer_note_key(struct peer *peer);
 
 #endif

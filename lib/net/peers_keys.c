@@ -136,18 +136,22 @@ void blx__peers_renew(struct blx__peers *peers, uint64_t id)
 	}
 }
 
+void blx__peer_note_key(struct peer *peer)
+{
+	struct blx__far_end far_end;
+
+	blx__conn_far_end(peer->conn, &far_end);
+	peer->is_certified = is_certified(&far_end, peer->name);
+	peer->certified_key = far_end.pin;
+}
+
 bool blx__peers_certified_key(const struct blx__peers *peers, uint64_t id, struct blx__pin *ret_pin)
 {
 	const struct peer *peer = blx__peer_find(peers, id);
-	struct blx__far_end far_end;
 
-	if (peer == NULL || peer->conn == NULL) {
+	if (peer == NULL || !peer->is_certified) {
 		return false;
 	}
-	blx__conn_far_end(peer->conn, &far_end);
-	if (!is_certified(&far_end, peer->name)) {
-		return false;
-	}
-	*ret_pin = far_end.pin;
+	*ret_pin = peer->certified_key;
 	return true;
 }

@@ -156,6 +156,9 @@ echo "-- a damaged file changes nothing"
 put a key.pem <<<"nothing"
 until_true 20 grep -q "the previous files stay in use" "$dir/a.log"
 stop c
+of_c='members[] | select(.name=="c")'
+until_true 10 status_is a "$of_c | .connected" false
+status_is a "$of_c | .pins | length" 2 || fail "clients would forget the key of a member that is away"
 run c
 ready c
 expect 0 "1" on c kv get --consistent /x
