@@ -140,25 +140,24 @@ static bool is_node(const struct change *change, const char *name)
 	       blx__tree_get(change->tree, key.bytes, key.len) != NULL;
 }
 
-/* Returns whether a member has written the record of the node. Without that, a later member of this
+/* Checks that a member has written the record of the node. Without that, a later member of this
  * name could not tell that the service belongs to the host of an earlier one. */
-static bool is_claimed(const struct change *change, const char *name)
+static int check_claimed(const struct change *change, const char *name)
 {
 	struct blx__key key;
-	const struct blx__item *item;
 	void *node = NULL;
-	bool is;
+	int rv = blx__key_child("a node", ":nodes", name, &key, NULL);
 
-	if (blx__key_child("a node", ":nodes", name, &key, NULL) != 0) {
-		return false;
+	if (rv == 0) {
+		rv = take(BLX_RECORD_HOST, blx__tree_get(change->tree, key.bytes, key.len), &node);
 	}
-	item = blx__tree_get(change->tree, key.bytes, key.len);
-	if (item == NULL || take(BLX_RECORD_HOST, item, &node) != 0) {
-		return false;
+	if (rv == 0 && ((const struct blx__host *)node)->member == 0) {
+		rv = refuse(change, BLX_EINVAL,
+			"the member of that node has not written its record: it does so within "
+			"seconds if it runs");
 	}
-	is = ((const struct blx__host *)node)->member != 0;
 	put_back(BLX_RECORD_HOST, node);
-	return is;
+	return rv;
 }
 
 static int check_node(const struct change *change, const char *before, const char *after)
@@ -264,11 +263,10 @@ static int check_made(const struct change *change, const struct blx__service *af
 		       is(after->owner, after->node) && after->seen == BLX_SERVICE_UNKNOWN &&
 		       after->wanted == BLX_SERVICE_RUNNING && is_node(change, after->owner);
 	bool fresh = after->owner[0] == '\0' && after->seen_node[0] == '\0';
+	int rv = adopted ? check_claimed(change, after->owner) : 0;
 
-	if (adopted && !is_claimed(change, after->owner)) {
-		return refuse(change, BLX_EINVAL,
-			"the member of that node has not written its record: it does so within "
-			"seconds if it runs");
+	if (rv != 0) {
+		return rv;
 	}
 	if ((adopted || fresh) && after->left_count == 0 && after->epoch == 0 &&
 		after->migration[0] == '\0') {

@@ -20,8 +20,8 @@ fuzz_replay = executable('fuzz-replay', files('replay.c'),
   dependencies: fuzz_deps)
 foreach name : fuzz_names
   test('fuzz-' + name, fuzz_replay, args: [name, meson.current_source_dir() / 'corpus' / name],
-    # Also with one of some twenty allocations failing.
-    env: {'BLX_FUZZ_FAILING': '20'}, suite: 'fuzz', timeout: 120)
+    # Also with one of some twenty allocations failing; with each one where replicas could differ.
+    env: {'BLX_FUZZ_FAILING': name == 'command' ? '100000' : '20'}, suite: 'fuzz', timeout: 120)
 endforeach
 
 if get_option('fuzz')

@@ -459,6 +459,10 @@ Test(rules, without_memory_no_rule_decides, .init = begin, .fini = end)
 	put_scarce("/:nodes/a", "{}", BLX_EPERM);
 	put_scarce("/:services/x", "{\"unit\":\"web.service\"}", BLX_ECONFLICT);
 	put_scarce("/:services/x", "{\"unit\":\"free.service\"}", 0);
+	put_scarce("/:services/x",
+		"{\"wanted\":\"Running\",\"node\":\"idle\",\"owner\":\"idle\",\"seen_node\":"
+		"\"idle\"}",
+		0);
 
 	pass.is_bound = true; /* by no rule, which leaves no right */
 	put_scarce("/:services/off", OFF ",\"detail\":\"x\"}", 0);
