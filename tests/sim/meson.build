@@ -4,7 +4,7 @@
 sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx__read_lease_ns', 'blx__reads_current_within',
   'blx__fence_ns', 'blx__service_revoke', 'blx__hosts_take', 'blx__hosts_taken', 'blx__callers_record', 'blx__watch_fill', 'blx__leases_pass', 'blx__view_change',
   'blx__wal_append', 'blx__wal_set_hard_state', 'blx__guard_create', 'raft_set_snapshot_trailing', 'blx__rules_admit', 'blx__agent_find_strays', 'blx__plan_departed',
-  'blx__node_is_of_another', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
+  'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns']
 sim_link_args = []

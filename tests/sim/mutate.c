@@ -480,15 +480,24 @@ void __wrap_blx__plan_departed(struct blx__scene *scene, struct blx__moves *move
 
 /* ---- whose a node is ---- */
 
-bool __real_blx__node_is_of_another(const struct blx__host *node, uint64_t member);
-bool __wrap_blx__node_is_of_another(const struct blx__host *node, uint64_t member);
+int __real_blx__node_may_claim(const struct blx__tree *tree, const char *node,
+	const struct blx__host *record, uint64_t member, bool *ret_may);
+int __wrap_blx__node_may_claim(const struct blx__tree *tree, const char *node,
+	const struct blx__host *record, uint64_t member, bool *ret_may);
 int __real_blx__node_may_run(const struct blx__tree *tree, const char *node, bool *ret_may);
 int __wrap_blx__node_may_run(const struct blx__tree *tree, const char *node, bool *ret_may);
 
-bool __wrap_blx__node_is_of_another(const struct blx__host *node, uint64_t member)
+/* It calls blx__node_may_run() inside its own file, where the linker redirects nothing. */
+int __wrap_blx__node_may_claim(const struct blx__tree *tree, const char *node,
+	const struct blx__host *record, uint64_t member, bool *ret_may)
 {
-	return sim_mutations.which != SIM_MUTATE_TAKE_NODE &&
-	       __real_blx__node_is_of_another(node, member);
+	int rv = __real_blx__node_may_claim(tree, node, record, member, ret_may);
+
+	if (sim_mutations.which == SIM_MUTATE_TAKE_NODE ||
+		(sim_mutations.which == SIM_MUTATE_FORGET_LEASE && record->member == 0)) {
+		*ret_may = true;
+	}
+	return rv;
 }
 
 int __wrap_blx__node_may_run(const struct blx__tree *tree, const char *node, bool *ret_may)
