@@ -48,7 +48,7 @@ struct blx__callers_now {
 	uint64_t subject; /* blx__subject_number() of the caller */
 };
 
-/* Returns whether the table has this session. */
+/* Returns whether the table has the session. */
 bool blx__callers_have(const struct blx__callers *callers, uint64_t session);
 
 /* Expires sessions that were not used for BLX__SESSION_TTL_MS. BLX_ENOMEM. */
