@@ -2,6 +2,7 @@
 #include "store/tnode.h"
 
 #include "base/assert.h"
+#include "base/codec.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -70,16 +71,22 @@ int blx__tnode_own(struct blx__tree **slot)
 	return 0;
 }
 
-static uint64_t tag_of(const uint8_t *key, size_t key_len, size_t skip)
+/* Returns the 8 bytes of the key from skip on as a number, with zeros behind the end of the key.
+ * Loads a whole word if the key has one, because a copy of any length takes as long as the search
+ * of a node. */
+static inline uint64_t tag_of(const uint8_t *key, size_t key_len, size_t skip)
 {
-	uint8_t bytes[8] = {0};
-	uint64_t tag;
+	uint64_t tag = 0;
+	size_t at;
 
-	if (skip < key_len) {
-		memcpy(bytes, key + skip, key_len - skip < 8 ? key_len - skip : 8);
+	if (skip < key_len && key_len >= sizeof tag) {
+		at = skip < key_len - sizeof tag ? skip : key_len - sizeof tag;
+		return __builtin_bswap64(blx__load_u64(key + at)) << 8 * (skip - at);
 	}
-	memcpy(&tag, bytes, sizeof tag);
-	return __builtin_bswap64(tag);
+	for (at = skip; at < key_len; at++) {
+		tag |= (uint64_t)key[at] << (56 - 8 * (at - skip));
+	}
+	return tag;
 }
 
 static size_t common_len(const struct blx__item *a, const struct blx__item *b)
@@ -197,26 +204,20 @@ void blx__tnode_prefetch(const struct blx__tree *leaf)
 
 /* ---- searching ------------------------------------------------------------------ */
 
-/* Tags that are compared at once. */
-#define TAGS_AT_ONCE 8
-
-/* Returns how many tags are lower. A search by halves would wait for each comparison, or guess half
- * of them wrong. These comparisons do not depend on each other: first with the last tag of each
- * group, then with all of one group. */
-static unsigned tags_below(const struct blx__tree *node, uint64_t tag)
+/* Returns how many tags are lower. Searches by halves, but no branch depends on a comparison: the
+ * processor would guess half of them wrong. */
+static inline unsigned tags_below(const struct blx__tree *node, uint64_t tag)
 {
+	unsigned left = node->count;
 	unsigned below = 0;
-	unsigned end;
-	unsigned i;
 
-	for (i = TAGS_AT_ONCE - 1; i < node->count; i += TAGS_AT_ONCE) {
-		below += (node->tags[i] < tag) * TAGS_AT_ONCE;
+	while (left > 1) {
+		unsigned half = left / 2;
+
+		below += half & -(unsigned)(node->tags[below + half - 1] < tag);
+		left -= half;
 	}
-	end = below + TAGS_AT_ONCE < node->count ? below + TAGS_AT_ONCE : node->count;
-	for (i = below; i < end; i++) {
-		below += node->tags[i] < tag;
-	}
-	return below;
+	return left > 0 ? below + (node->tags[below] < tag) : 0;
 }
 
 unsigned blx__tnode_find_alike(
