@@ -37,13 +37,6 @@ struct blx__tree {
 	struct blx__tree *children[];             /* inner: owned; none in a leaf */
 };
 
-/* A way from the root down to a leaf. */
-struct blx__tree_way {
-	struct blx__tree *nodes[BLX__TREE_DEPTH_MAX];
-	unsigned at[BLX__TREE_DEPTH_MAX];
-	unsigned depth;
-};
-
 struct blx__tree *blx__tnode_create(bool leaf);
 
 /* Makes *slot a node that may be changed. Copies it if it is shared. BLX_ENOMEM. */

@@ -311,24 +311,35 @@ static void order_check(const struct blx__tree *leaf, unsigned i)
 	}
 }
 
-int blx__tree_put(struct blx__tree **tree, struct blx__item *item)
+int blx__tree_slot_find(struct blx__tree **tree, const uint8_t *key, size_t key_len,
+	struct blx__tree_slot *ret_slot)
 {
-	struct blx__tree_search search = {.key = item->bytes, .key_len = item->key_len};
-	struct blx__tree_way way = {.depth = 0};
-	struct blx__item *old = NULL;
+	struct blx__tree_search search = {.key = key, .key_len = key_len};
+	struct blx__tree_way *way = &ret_slot->way;
 	struct blx__tree *leaf;
 	bool found;
-	unsigned i;
-	int rv = way_down(tree, &search, &way);
+	int rv = way_down(tree, &search, way);
 
 	if (rv != 0) {
 		return rv;
 	}
+	leaf = way->nodes[way->depth];
+	way->at[way->depth] = blx__tnode_find(leaf, &search, &found);
+	ret_slot->item = found ? leaf->keys[way->at[way->depth]] : NULL;
+	return 0;
+}
+
+void blx__tree_slot_put(const struct blx__tree_slot *slot, struct blx__item *item)
+{
+	struct blx__tree *leaf = slot->way.nodes[slot->way.depth];
+	unsigned i = slot->way.at[slot->way.depth];
+
+	PRE(atomic_load_explicit(&slot->way.nodes[0]->refs, memory_order_relaxed) == 1);
+
 	item->hash = blx__item_hash(item);
-	leaf = way.nodes[way.depth];
-	i = blx__tnode_find(leaf, &search, &found);
-	if (found) {
-		old = leaf->keys[i];
+	if (slot->item != NULL) {
+		PRE(slot->item == leaf->keys[i]);
+		PRE(slot->item->key_len == item->key_len);
 		leaf->keys[i] = item;
 	} else {
 		blx__tnode_open(leaf, i);
@@ -337,9 +348,20 @@ int blx__tree_put(struct blx__tree **tree, struct blx__item *item)
 		blx__tnode_retag_one(leaf, i);
 		order_check(leaf, i);
 	}
-	way_sum_up(&way, old, item);
-	if (old != NULL) {
-		blx__item_unref(old);
+	way_sum_up(&slot->way, slot->item, item);
+}
+
+int blx__tree_put(struct blx__tree **tree, struct blx__item *item)
+{
+	struct blx__tree_slot slot;
+	int rv = blx__tree_slot_find(tree, item->bytes, item->key_len, &slot);
+
+	if (rv != 0) {
+		return rv;
+	}
+	blx__tree_slot_put(&slot, item);
+	if (slot.item != NULL) {
+		blx__item_unref(slot.item);
 	}
 	return 0;
 }

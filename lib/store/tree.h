@@ -127,6 +127,26 @@ int blx__tree_delete_tree(
 
 #define BLX__TREE_DEPTH_MAX 16
 
+/* A way from the root down to a leaf. */
+struct blx__tree_way {
+	struct blx__tree *nodes[BLX__TREE_DEPTH_MAX];
+	unsigned at[BLX__TREE_DEPTH_MAX];
+	unsigned depth;
+};
+
+/* The place of a key, ready for a put. Valid until the tree is changed or gets a reference. */
+struct blx__tree_slot {
+	struct blx__tree_way way;
+	struct blx__item *item; /* borrowed; NULL: the key has no value */
+};
+
+/* blx__tree_put() in two steps, for an item that depends on the old one. The first step does not
+ * change the content of the tree. The second takes over the caller's reference to the item, which
+ * must have the same key, and gives the caller the tree's reference to slot->item. */
+int blx__tree_slot_find(struct blx__tree **tree, const uint8_t *key, size_t key_len,
+	struct blx__tree_slot *ret_slot);
+void blx__tree_slot_put(const struct blx__tree_slot *slot, struct blx__item *item);
+
 /*
  * Builds a tree from items in ascending order of keys, in less time than by blx__tree_put(). The
  * result equals that of puts. Zeroed memory is the beginning of an empty tree.

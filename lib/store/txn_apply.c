@@ -92,37 +92,36 @@ static struct blx__item *item_of(const struct blx__txn_line *op, const struct bl
 
 static int op_put(struct apply *apply, const struct blx__txn_line *op)
 {
-	struct blx__item *old = blx__tree_get(*apply->tree, op->key, op->key_len);
-	struct blx__item *held = hold_old(apply, old);
-	struct blx__item *item = item_of(op, old);
-	bool existed = old != NULL;
-	int rv;
+	struct blx__tree_slot slot;
+	struct blx__item *old;
+	struct blx__item *item;
+	int rv = blx__tree_slot_find(apply->tree, op->key, op->key_len, &slot);
 
+	if (rv != 0) {
+		return rv;
+	}
+	old = slot.item;
+	item = item_of(op, old);
 	if (item == NULL) {
-		drop_old(held);
 		return BLX_ENOMEM;
 	}
 	item->create_revision = apply->revision;
 	item->mod_revision = apply->revision;
 	item->version = 1;
-	/* Not as "existed ? old->version + 1 : 1": gcc 14.2 then reads old->version in any case. */
-	if (existed) {
+	/* Not as "old ? old->version + 1 : 1": gcc 14.2 then reads old->version in any case. */
+	if (old != NULL) {
 		INVARIANT(old->mod_revision <= apply->revision);
 		item->create_revision = old->create_revision;
 		item->version = old->version + 1;
 	}
 	INVARIANT(item->create_revision <= item->mod_revision);
 	INVARIANT(item->create_revision > 0); /* 0 means absent */
-	rv = blx__tree_put(apply->tree, item);
-	if (rv != 0) {
-		blx__item_unref(item);
-	} else {
-		apply->outcome->changed = true;
-		blx__put_u8(apply->result, existed);
-		tell(apply, held, item);
-	}
-	drop_old(held);
-	return rv;
+	blx__tree_slot_put(&slot, item);
+	apply->outcome->changed = true;
+	blx__put_u8(apply->result, old != NULL);
+	tell(apply, old, item);
+	drop_old(old);
+	return 0;
 }
 
 static int op_delete(struct apply *apply, const struct blx__txn_line *op)
