@@ -12,14 +12,14 @@
 #ifndef BLX_BASE_RWLOCK_H
 #define BLX_BASE_RWLOCK_H
 
+#include "base/prefetch.h"
+
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Further threads share slots, and take turns there. */
 #define BLX__RWLOCK_SLOTS 32
-
-#define BLX__CACHE_LINE   64
 
 struct blx__rwlock_slot {
 	pthread_mutex_t mutex;

@@ -61,7 +61,7 @@ void blx__machine_set_hash_key(struct blx__machine *machine, const struct blx__h
 
 /* Returns whether the entry contains anything that only a later version knows. Nothing of
  * such an entry is applied, because this member must stop and be upgraded. */
-static bool is_of_later_version(struct blx__entry entry)
+static bool is_of_later_version(struct blx__entry entry, struct blx__preload *preload)
 {
 	const uint8_t *bytes;
 	size_t len;
@@ -71,7 +71,9 @@ static bool is_of_later_version(struct blx__entry entry)
 		int rv = blx__command_decode(bytes, len, &command);
 
 		if (rv == 0) {
-			rv = blx__txn_is_later(command.body, command.body_len) ? BLX_EVERSION : 0;
+			rv = blx__txn_is_later(command.body, command.body_len, preload)
+				     ? BLX_EVERSION
+				     : 0;
 		}
 		if (rv == BLX_EVERSION) {
 			return true;
@@ -344,6 +346,7 @@ static int entry_begin(struct blx__machine *machine, uint64_t index, uint64_t te
 int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data)
 {
+	struct blx__preload preload;
 	struct blx__entry entry;
 	const uint8_t *bytes;
 	size_t bytes_len;
@@ -359,9 +362,12 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 		blx__machine_skip(machine, index, term);
 		return 0;
 	}
-	if (is_of_later_version(entry)) {
+	blx__preload_init(
+		&preload, machine->tree); /* without the lock: only this thread changes it */
+	if (is_of_later_version(entry, &preload)) {
 		return BLX_EVERSION;
 	}
+	blx__preload_finish(&preload);
 	rv = entry_begin(machine, index, term, entry.header.time_ms);
 	while (rv == 0 && blx__entry_next(&entry, &bytes, &bytes_len)) {
 		struct blx__reply reply;

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/prefetch.h"
 
 #include <string.h>
 
@@ -233,9 +234,11 @@ unsigned blx__tnode_find_alike(
 	}
 	while (low < high) { /* keys with equal tags may differ */
 		unsigned mid = (low + high) / 2;
-		int order = blx__key_compare(
-			node->keys[mid]->bytes, node->keys[mid]->key_len, key, key_len);
+		const struct blx__item *item = node->keys[mid];
+		int order;
 
+		blx__prefetch(item, 2 * BLX__CACHE_LINE); /* the key need not wait for its length */
+		order = blx__key_compare(item->bytes, item->key_len, key, key_len);
 		if (order == 0) {
 			*ret_found = true;
 			return mid;
@@ -247,6 +250,16 @@ unsigned blx__tnode_find_alike(
 		}
 	}
 	return low;
+}
+
+const struct blx__item *blx__tnode_guess(
+	const struct blx__tree *leaf, const struct blx__tree_search *search)
+{
+	unsigned i = tags_below(leaf, tag_of(search->key, search->key_len, leaf->skip));
+
+	PRE(leaf->count > 0);
+
+	return leaf->keys[i - (i == leaf->count)];
 }
 
 /* Returns whether the key has the prefix of the node's keys (0), or sorts before (-1) or after

@@ -65,6 +65,10 @@ unsigned blx__tnode_find(
 unsigned blx__tnode_find_alike(
 	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found);
 
+/* Returns the item that a search will probably read, and reads no item. The leaf is not empty. */
+const struct blx__item *blx__tnode_guess(
+	const struct blx__tree *leaf, const struct blx__tree_search *search);
+
 /* Returns the place of the last key that is not greater, or 0 if all are. In an inner node this
  * is the child in which the key belongs, and the search is prepared for it. */
 unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search *search);

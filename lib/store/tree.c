@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/prefetch.h"
 #include "store/tnode.h"
 
 #include <string.h>
@@ -65,17 +66,6 @@ uint64_t blx__tree_hash(const struct blx__tree *tree)
 	return tree->hash;
 }
 
-/* In a large store each cache line of a leaf is a miss. Loading all lines at once takes no
- * longer than loading one. */
-static void prefetch(const void *from, size_t len)
-{
-	size_t at;
-
-	for (at = 0; at < len; at += 64) {
-		__builtin_prefetch((const char *)from + at);
-	}
-}
-
 struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key, size_t key_len)
 {
 	struct blx__tree_search search = {.key = key, .key_len = key_len};
@@ -84,7 +74,7 @@ struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key
 
 	while (!tree->leaf) {
 		tree = tree->children[blx__tnode_child(tree, &search)];
-		prefetch(tree, sizeof *tree);
+		blx__prefetch(tree, sizeof *tree);
 	}
 	/* Does not compare the key with the prefix of the leaf, because it is compared with the
 	 * whole key of the item. */
@@ -248,6 +238,7 @@ static int way_down(
 	while (rv == 0 && !node->leaf) {
 		unsigned i = blx__tnode_child(node, search);
 
+		blx__prefetch(node->children[i], sizeof *node);
 		rv = blx__tnode_own(&node->children[i]);
 		if (rv == 0 && node->children[i]->count == BLX__TREE_FANOUT) {
 			rv = split_child(node, i, search);

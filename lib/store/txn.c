@@ -307,7 +307,7 @@ int blx__txn_check(const void *data, size_t len, blx_error *error)
 }
 
 /* inner: these are the conditions of a put-while, which have none of their own. */
-static bool section_is_later(struct blx__reader *reader, bool inner)
+static bool section_is_later(struct blx__reader *reader, bool inner, struct blx__preload *preload)
 {
 	uint64_t count = blx__get_varint(reader);
 	int rv = 0;
@@ -316,16 +316,19 @@ static bool section_is_later(struct blx__reader *reader, bool inner)
 		struct blx__txn_line line;
 
 		rv = blx__txn_line_get(reader, &line);
+		if (rv == 0) {
+			blx__preload_add(preload, line.key, line.key_len);
+		}
 		if (rv == 0 && line.keep_len > 0 && !inner) {
 			struct blx__reader keep = blx__reader_of(line.keep, line.keep_len);
 
-			rv = section_is_later(&keep, true) ? BLX_EVERSION : 0;
+			rv = section_is_later(&keep, true, preload) ? BLX_EVERSION : 0;
 		}
 	}
 	return rv == BLX_EVERSION;
 }
 
-bool blx__txn_is_later(const void *data, size_t len)
+bool blx__txn_is_later(const void *data, size_t len, struct blx__preload *preload)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);
@@ -333,8 +336,9 @@ bool blx__txn_is_later(const void *data, size_t len)
 	if (!blx__reader_ok(&reader) || format != FORMAT) {
 		return blx__reader_ok(&reader);
 	}
-	return section_is_later(&reader, false) || section_is_later(&reader, false) ||
-	       (blx__get_bool(&reader), section_is_later(&reader, false));
+	return section_is_later(&reader, false, preload) ||
+	       section_is_later(&reader, false, preload) ||
+	       (blx__get_bool(&reader), section_is_later(&reader, false, preload));
 }
 
 int blx__txn_check_ops(const void *data, size_t len, bool *ret_system,

@@ -14,6 +14,7 @@
 #include "base/codec.h"
 #include "base/error.h"
 #include "store/effort.h"
+#include "store/preload.h"
 #include "store/tree.h"
 
 #include <blixard/txn.h>
@@ -83,8 +84,9 @@ void blx__txn_encode(const struct blx__txn *txn, struct blx__buf *buf);
  * BLX_ETOOBIG, BLX_EPROTO, with the reason. BLX_EVERSION: it has a kind of a later version. */
 int blx__txn_check(const void *data, size_t len, blx_error *error);
 
-/* Returns whether the transaction needs a later version. Only scans its lines. */
-bool blx__txn_is_later(const void *data, size_t len);
+/* Returns whether the transaction needs a later version. Only scans its lines, and adds their keys
+ * to preload. */
+bool blx__txn_is_later(const void *data, size_t len, struct blx__preload *preload);
 
 /* A run of checked lines. Reading them again cannot fail. */
 struct blx__txn_section {

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "oracle.h"
+#include "store/preload.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -484,5 +485,36 @@ Test(tree, counts_what_is_at_a_key_and_below_without_going_through_it)
 	cr_assert_eq(blx__tree_count_at(tree, (const uint8_t *)"d", 1), 5000);
 	cr_assert_eq(blx__tree_count_at(tree, (const uint8_t *)"e", 1), 0);
 	cr_assert_eq(blx__tree_count_at(tree, NULL, 0), 5007);
+	blx__tree_unref(tree);
+}
+
+/* The sanitizers judge this: each key has exactly its length in memory. */
+Test(tree, preloading_accepts_any_bytes_as_keys_at_any_size_of_the_tree)
+{
+	struct blx__tree *tree = tree_new();
+	struct blx__preload preload;
+	uint8_t *keys[BLX__PRELOAD_KEYS + 3];
+	struct blx__rng rng;
+	unsigned round;
+	unsigned i;
+
+	blx__rng_init(&rng, seed_of());
+	for (round = 1; round <= 3000; round++) {
+		blx__preload_init(&preload, tree);
+		for (i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+			uint8_t key[BLX__KEY_LEN_MAX];
+			size_t len = random_key(&rng, key);
+
+			key[blx__rng_below(&rng, len)] ^= (uint8_t)(i % 2 * round);
+			len = blx__rng_below(&rng, len + 1);
+			keys[i] = blx__memdup(key, len);
+			blx__preload_add(&preload, keys[i], len);
+		}
+		blx__preload_finish(&preload);
+		for (i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+			blx__free(keys[i]);
+		}
+		cr_assert_eq(blx__tree_put(&tree, random_item(&rng, round)), 0);
+	}
 	blx__tree_unref(tree);
 }
