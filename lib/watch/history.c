@@ -3,11 +3,15 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/prefetch.h"
 
 #include <string.h>
 
 /* The initial size of the ring, a power of two. The ring doubles when it is full. */
 #define PLACES_MIN 64
+
+/* How many changes ahead their items are loaded. */
+#define AHEAD 8
 
 /* A subject, shared by the transactions that it makes in a row. */
 struct who {
@@ -20,7 +24,8 @@ struct entry {
 	uint64_t session;
 	uint64_t seq;
 	int64_t time_ms;
-	struct blx__change *changes; /* owned */
+	struct blx__change *changes; /* owned; NULL if there is at most one */
+	struct blx__change first;    /* most transactions make only this one */
 	size_t count;
 	size_t bytes;
 	bool system; /* a key of a change is one of the cluster */
@@ -67,26 +72,36 @@ static void who_unref(struct who *who)
 	}
 }
 
-/* Begins to load the items of a later change into the cache. A transaction may have removed
- * thousands, which lie all over memory. */
-static void prefetch(const struct blx__change *changes, size_t count, size_t i)
+/* Begins to load the items of a change into the cache, some time before it is dropped. The memory
+ * of the old item is usually freed then, and the next put writes to it. */
+static void prefetch(const struct blx__change *change)
 {
-	enum { AHEAD = 16 };
-
-	if (count - i > AHEAD) {
-		__builtin_prefetch(changes[i + AHEAD].old_item);
-		__builtin_prefetch(changes[i + AHEAD].new_item);
+	if (change->old_item != NULL) {
+		blx__prefetch(change->old_item, 6 * BLX__CACHE_LINE);
 	}
+	if (change->new_item != NULL) {
+		blx__prefetch(change->new_item, BLX__CACHE_LINE);
+	}
+}
+
+static struct blx__change *changes_of(struct entry *entry)
+{
+	INVARIANT(entry->changes != NULL || entry->count <= 1);
+
+	return entry->changes != NULL ? entry->changes : &entry->first;
 }
 
 static void entry_finish(struct entry *entry)
 {
+	struct blx__change *changes = changes_of(entry);
 	size_t i;
 
 	who_unref(entry->who);
 	for (i = 0; i < entry->count; i++) {
-		prefetch(entry->changes, entry->count, i);
-		change_drop(&entry->changes[i]);
+		if (i + AHEAD < entry->count) {
+			prefetch(&changes[i + AHEAD]);
+		}
+		change_drop(&changes[i]);
 	}
 	blx__free(entry->changes);
 	*entry = (struct entry){0};
@@ -106,16 +121,17 @@ static void open_finish(struct blx__history *history)
 
 static bool open_make_room(struct blx__history *history)
 {
-	size_t room = history->open_room == 0 ? 1 : 2 * history->open_room;
+	size_t room = history->open_room == 0 ? 4 : 2 * history->open_room;
 	struct blx__change *grown;
 
-	if (history->open.count < history->open_room) {
+	if (history->open.count == 0 || history->open.count < history->open_room) {
 		return true;
 	}
 	grown = blx__realloc(history->open.changes, room * sizeof *grown);
 	if (grown == NULL) {
 		return false;
 	}
+	grown[0] = history->open.first;
 	history->open.changes = grown;
 	history->open_room = room;
 	return true;
@@ -137,6 +153,10 @@ static void forget_first(struct blx__history *history)
 	INVARIANT(history->count > 0);
 	INVARIANT(entry->bytes <= history->bytes);
 
+	if (history->count > 2 * AHEAD) {
+		blx__prefetch(place(history, 2 * AHEAD), sizeof *entry);
+		prefetch(&place(history, AHEAD)->first);
+	}
 	history->bytes -= entry->bytes;
 	entry_finish(entry);
 	history->first = (history->first + 1) & (history->places_count - 1);
@@ -189,17 +209,16 @@ static void ring_push(struct blx__history *history)
 	history->bytes += history->open.bytes;
 	POST(history->bytes <= history->bytes_max);
 	history->open = (struct entry){0};
-	open_finish(history);
+	history->open_room = 0;
 }
 
 /* ---- the observer of the state machine -------------------------------------------- */
 
 /* Returns the cause as an item. Shares the item of the previous change if it is equal, because
  * one cause often removes many values in a row. */
-static struct blx__item *cause_of(
-	const struct entry *open, const struct blx__machine_change *change)
+static struct blx__item *cause_of(struct entry *open, const struct blx__machine_change *change)
 {
-	struct blx__item *last = open->count > 0 ? open->changes[open->count - 1].cause : NULL;
+	struct blx__item *last = open->count > 0 ? changes_of(open)[open->count - 1].cause : NULL;
 
 	if (last != NULL && last->key_len == change->cause_len &&
 		memcmp(blx__item_key(last), change->cause, change->cause_len) == 0) {
@@ -211,7 +230,7 @@ static struct blx__item *cause_of(
 
 /* Copies the change, with references of its own. False: out of memory. */
 static bool change_keep(
-	const struct entry *open, const struct blx__machine_change *from, struct blx__change *to)
+	struct entry *open, const struct blx__machine_change *from, struct blx__change *to)
 {
 	*to = (struct blx__change){.old_item = from->old_item, .new_item = from->new_item};
 	if (from->cause != NULL) {
@@ -234,7 +253,7 @@ static bool open_begin(struct blx__history *history, const struct blx__machine_c
 {
 	struct entry *open = &history->open;
 
-	open->bytes = sizeof *open;
+	open->bytes = sizeof *open - sizeof open->first; /* each change counts for itself */
 	open->session = change->command->session;
 	open->seq = change->command->seq;
 	open->time_ms = change->time_ms;
@@ -272,7 +291,7 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	}
 	if (history->open_lost || open->bytes + bytes > history->bytes_max ||
 		!open_make_room(history) ||
-		!change_keep(open, change, &open->changes[open->count])) {
+		!change_keep(open, change, &changes_of(open)[open->count])) {
 		open_finish(history);
 		history->open_lost = true;
 		return false;
@@ -360,7 +379,7 @@ size_t blx__history_bytes(const struct blx__history *history)
 	return history->bytes;
 }
 
-static const struct entry *entry_at(const struct blx__history *history, uint64_t revision)
+static struct entry *entry_at(const struct blx__history *history, uint64_t revision)
 {
 	PRE(revision > blx__history_floor(history));
 	PRE(revision <= history->last);
@@ -371,10 +390,10 @@ static const struct entry *entry_at(const struct blx__history *history, uint64_t
 const struct blx__change *blx__history_at(
 	const struct blx__history *history, uint64_t revision, size_t *ret_count)
 {
-	const struct entry *entry = entry_at(history, revision);
+	struct entry *entry = entry_at(history, revision);
 
 	*ret_count = entry->count;
-	return entry->changes;
+	return changes_of(entry);
 }
 
 struct blx__history_by blx__history_by(const struct blx__history *history, uint64_t revision)
