@@ -11,6 +11,14 @@ void blx__buf_init(struct blx__buf *buf)
 	*buf = (struct blx__buf){0};
 }
 
+void blx__buf_init_sized(struct blx__buf *buf, size_t cap)
+{
+	uint8_t *data = blx__malloc(cap);
+
+	*buf = (struct blx__buf){
+		.data = data, .cap = data != NULL ? cap : 0, .failed = data == NULL};
+}
+
 void blx__buf_finish(struct blx__buf *buf)
 {
 	blx__free(buf->data);

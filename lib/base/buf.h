@@ -19,6 +19,8 @@ struct blx__buf {
 };
 
 void blx__buf_init(struct blx__buf *buf);
+/* Begins with exactly this much room. Check blx__buf_ok() afterwards. */
+void blx__buf_init_sized(struct blx__buf *buf, size_t cap);
 void blx__buf_finish(struct blx__buf *buf);
 
 /* Clears the content and the failure, but keeps the memory. */

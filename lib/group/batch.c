@@ -10,6 +10,9 @@
 
 #include <string.h>
 
+/* Enough room for the header of an entry, and for the padding at its end. */
+#define HEAD_GUESS 64
+
 _Static_assert(sizeof((struct blx__subject *)0)->member == sizeof((struct blx__identity *)0)->name,
 	"a name fits exactly");
 
@@ -42,6 +45,19 @@ static void put_subjects(struct blx__group *group, const struct blx__list *queue
 	blx__subjects_end(&made, items);
 }
 
+/* Returns enough room for the entry, but for its extension. */
+static size_t room_of(const struct blx__list *queued, unsigned count)
+{
+	const struct blx__list *link = queued;
+	size_t room = HEAD_GUESS;
+
+	while (count-- > 0) {
+		link = link->next;
+		room += sizeof(uint32_t) + request_of(link)->body_len;
+	}
+	return room;
+}
+
 static void entry_encode(struct blx__group *group, const struct blx__list *queued, unsigned count,
 	uint64_t token, struct blx__buf *buf)
 {
@@ -57,6 +73,7 @@ static void entry_encode(struct blx__group *group, const struct blx__list *queue
 	put_subjects(group, queued, count, &items);
 	if (blx__buf_ok(&items)) {
 		header.ext = (struct blx__ext){.data = items.data, .len = items.len};
+		blx__buf_init_sized(buf, room_of(queued, count) + items.len);
 		blx__entry_begin(buf, &header);
 		for (i = 0; i < count; i++) {
 			link = link->next;
@@ -73,21 +90,16 @@ int blx__batch_encode(struct blx__group *group, const struct blx__list *queued, 
 	uint64_t token, struct raft_buffer *ret_buf)
 {
 	struct blx__buf bytes;
-	int rv = BLX_ENOMEM;
 
 	PRE(count > 0);
 
 	blx__buf_init(&bytes);
 	entry_encode(group, queued, count, token, &bytes);
-	if (blx__buf_ok(&bytes)) {
-		INVARIANT(bytes.len % 8 == 0);
-		ret_buf->len = bytes.len;
-		ret_buf->base = raft_malloc(bytes.len);
-		if (ret_buf->base != NULL) {
-			memcpy(ret_buf->base, bytes.data, bytes.len);
-			rv = 0;
-		}
+	if (!blx__buf_ok(&bytes)) {
+		blx__buf_finish(&bytes);
+		return BLX_ENOMEM;
 	}
-	blx__buf_finish(&bytes);
-	return rv;
+	INVARIANT(bytes.len % 8 == 0);
+	ret_buf->base = blx__buf_take(&bytes, &ret_buf->len); /* raft has our heap (raft/heap.h) */
+	return 0;
 }
