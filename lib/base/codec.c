@@ -10,16 +10,10 @@
 
 void blx__put_varint(struct blx__buf *buf, uint64_t v)
 {
-	uint8_t out[10];
-	size_t n = 0;
-
-	while (v >= 0x80) {
-		out[n++] = (uint8_t)(v | 0x80);
-		v >>= 7;
+	for (; v >= 0x80; v >>= 7) {
+		blx__put_u8(buf, (uint8_t)(v | 0x80));
 	}
-	INVARIANT(n < sizeof out); /* 9 bytes of 7 bits, and one with the last bit */
-	out[n++] = (uint8_t)v;
-	blx__buf_append(buf, out, n);
+	blx__put_u8(buf, (uint8_t)v);
 }
 
 void blx__put_bytes(struct blx__buf *buf, const void *data, size_t len)

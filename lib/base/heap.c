@@ -15,22 +15,22 @@ void blx__heap_finish(struct blx__heap *heap)
 	*heap = (struct blx__heap){0};
 }
 
-static bool before(const struct blx__heap_item *a, const struct blx__heap_item *b)
+static bool before(struct blx__heap_place a, struct blx__heap_place b)
 {
-	return a->key != b->key ? a->key < b->key : a->seq < b->seq;
+	return a.key != b.key ? a.key < b.key : a.item->seq < b.item->seq;
 }
 
-static void place(struct blx__heap *heap, size_t at, struct blx__heap_item *item)
+static void place(struct blx__heap *heap, size_t at, struct blx__heap_place moved)
 {
 	PRE(at < heap->count);
 
-	heap->items[at] = item;
-	item->at = at + 1;
+	heap->items[at] = moved;
+	moved.item->at = at + 1;
 }
 
 static void sift_up(struct blx__heap *heap, size_t at)
 {
-	struct blx__heap_item *item = heap->items[at];
+	struct blx__heap_place item = heap->items[at];
 
 	while (at > 0 && before(item, heap->items[(at - 1) / 2])) {
 		place(heap, at, heap->items[(at - 1) / 2]);
@@ -41,7 +41,7 @@ static void sift_up(struct blx__heap *heap, size_t at)
 
 static void sift_down(struct blx__heap *heap, size_t at)
 {
-	struct blx__heap_item *item = heap->items[at];
+	struct blx__heap_place item = heap->items[at];
 
 	for (;;) {
 		size_t child = 2 * at + 1;
@@ -78,33 +78,33 @@ bool blx__heap_insert(struct blx__heap *heap, struct blx__heap_item *item, uint6
 	}
 	item->key = key;
 	item->seq = heap->seq++;
-	place(heap, heap->count++, item);
+	place(heap, heap->count++, (struct blx__heap_place){.key = key, .item = item});
 	sift_up(heap, heap->count - 1);
-	POST(heap->items[0]->key <= key); /* the smallest is the first */
+	POST(heap->items[0].key <= key); /* the smallest is the first */
 	return true;
 }
 
 void blx__heap_remove(struct blx__heap *heap, struct blx__heap_item *item)
 {
 	size_t at = item->at;
-	struct blx__heap_item *last;
+	struct blx__heap_place last;
 
 	if (at == 0) {
 		return;
 	}
 	at--;
 	INVARIANT(at < heap->count);
-	INVARIANT(heap->items[at] == item); /* not in another heap */
+	INVARIANT(heap->items[at].item == item); /* not in another heap */
 	last = heap->items[--heap->count];
 	item->at = 0;
-	if (last != item) {
+	if (last.item != item) {
 		place(heap, at, last);
 		sift_up(heap, at);
-		sift_down(heap, last->at - 1);
+		sift_down(heap, last.item->at - 1);
 	}
 }
 
 struct blx__heap_item *blx__heap_min(const struct blx__heap *heap)
 {
-	return heap->count > 0 ? heap->items[0] : NULL;
+	return heap->count > 0 ? heap->items[0].item : NULL;
 }

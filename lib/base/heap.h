@@ -16,8 +16,14 @@ struct blx__heap_item {
 	size_t at; /* 1 + index in the heap; 0: not in a heap */
 };
 
+/* Has a copy of the key, so that comparing does not visit items all over memory. */
+struct blx__heap_place {
+	uint64_t key;
+	struct blx__heap_item *item; /* borrowed */
+};
+
 struct blx__heap {
-	struct blx__heap_item **items; /* owned; the elements are borrowed */
+	struct blx__heap_place *items; /* owned */
 	size_t count;
 	size_t cap;
 	uint64_t seq;

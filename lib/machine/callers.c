@@ -23,10 +23,11 @@ static size_t bucket_of(const struct blx__callers *callers, uint64_t id)
 
 static uint32_t index_find(const struct blx__callers *callers, uint64_t id)
 {
+	uint32_t newest = callers->used.newest;
 	size_t i;
 
-	if (callers->buckets_count == 0) {
-		return NONE;
+	if (newest == NONE || blx__callers_set_at(&callers->set, newest)->id == id) {
+		return newest; /* commands of one session often follow each other */
 	}
 	for (i = bucket_of(callers, id); callers->buckets[i] != 0;
 		i = (i + 1) & (callers->buckets_count - 1)) {

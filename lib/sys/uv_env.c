@@ -228,12 +228,13 @@ static void on_timer(uv_timer_t *timer);
 static void timer_arm(struct blx__uv *uv)
 {
 	struct blx__heap_item *first = blx__heap_min(&uv->timers);
-	uint64_t now = uv_hrtime();
+	uint64_t now;
 	uint64_t delay;
 
 	if (first == NULL || first->key >= uv->armed_ns) {
 		return;
 	}
+	now = uv_hrtime();
 	delay = first->key > now ? (first->key - now + BLX__NS_PER_MS - 1) / BLX__NS_PER_MS : 0;
 	uv->armed_ns = first->key;
 	uv_update_time(&uv->loop);
