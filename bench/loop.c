@@ -3,7 +3,6 @@
 
 #include "clock.h"
 
-#include <inttypes.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -45,10 +44,25 @@ struct writer {
 	char path[BENCH_PATH_SIZE];
 };
 
+static char *append_number(char *at, uint64_t number)
+{
+	if (number >= 10) {
+		at = append_number(at, number / 10);
+	}
+	*at = (char)('0' + number % 10);
+	return at + 1;
+}
+
+/* Without snprintf(), which takes a tenth of the time of a read. */
 void bench_path(char ret_path[BENCH_PATH_SIZE], const char *prefix, uint64_t key)
 {
-	(void)snprintf(ret_path, BENCH_PATH_SIZE, "%s/%" PRIu64 "/%" PRIu64, prefix, key / 1000,
-		key % 1000);
+	char *at = mempcpy(ret_path, prefix,
+		strnlen(prefix, BENCH_PATH_SIZE - sizeof "/18446744073709551/615"));
+
+	*at++ = '/';
+	at = append_number(at, key / 1000);
+	*at++ = '/';
+	*append_number(at, key % 1000) = '\0';
 }
 
 /* ---- figures -------------------------------------------------------------------------- */

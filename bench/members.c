@@ -31,6 +31,9 @@
 #define WARM_MS    500
 #define BATCH_KEYS 1000
 
+/* Processes that wait look this rarely, because they share the processors with the members. */
+#define POLL_US 20000
+
 enum phase_kind {
 	PHASE_NONE = 0,
 	PHASE_PUT,
@@ -285,7 +288,7 @@ static void phase_run(blx_node *node, const char *dir, unsigned number)
 	/* The others wait for the one that performs, so that their share is counted. */
 	while (!mine && atomic_load(&shared->done[(number + 1) % NODES]) != phase &&
 		atomic_load(&shared->done[(number + 2) % NODES]) != phase) {
-		(void)usleep(1000);
+		(void)usleep(POLL_US);
 	}
 	result->cpu_ns = bench_cpu_ns() - cpu;
 	result->syncs = syncs_now(blx_node_client(node)) - syncs;
@@ -324,7 +327,7 @@ static void node_main(unsigned number, const char *dir)
 			}
 			phase_run(node, dir, number);
 		}
-		(void)usleep(1000);
+		(void)usleep(POLL_US);
 	}
 	blx_node_free(node);
 	_exit(0);
@@ -427,7 +430,7 @@ static int phase(const char *what, enum phase_kind kind, enum phase_place place,
 	}
 	for (i = 0; i < NODES; i++) {
 		while (atomic_load(&shared->done[i]) != number) {
-			(void)usleep(1000);
+			(void)usleep(POLL_US);
 			if (waitpid(-1, NULL, WNOHANG) > 0) {
 				fprintf(stderr, "members: a member ended during %s\n", what);
 				return 1;
