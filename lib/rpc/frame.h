@@ -28,6 +28,8 @@ struct blx__frame {
 	uint64_t id;            /* names a call; 0 if the frame belongs to no call */
 	const uint8_t *payload; /* borrowed */
 	size_t len;
+	/* Holds the payload of a frame that is sent (rpc/outbox.h). Borrowed; may be NULL. */
+	struct blx__payload *shared;
 };
 
 /* crc: of the payload, which may lie in several pieces. frame->payload is not read. */
