@@ -219,8 +219,7 @@ int blx__peers_send_frame(struct blx__peers *peers, uint64_t id, const struct bl
 	if (peer == NULL || peer->conn == NULL) {
 		return BLX_ECONNECT;
 	}
-	return blx__conn_send2(
-		peer->conn, frame->kind, frame->id, frame->payload, frame->len, NULL, 0);
+	return blx__conn_send(peer->conn, frame);
 }
 
 int blx__peers_send(

@@ -2,14 +2,10 @@
 #include "rpc/conn_impl.h"
 
 #include "base/assert.h"
-#include "base/crc32c.h"
 #include "base/mem.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* A buffer that has grown larger than this is freed when it is empty. */
-#define BUFFER_KEPT ((size_t)1024 * 1024)
 
 /* How much is written at once. After each piece it is known that the peer still reads, even if it
  * is slow. */
@@ -38,8 +34,8 @@ static void conn_free(struct blx__conn *conn)
 	PRE(!conn->resume_post.queued);
 
 	blx__inbox_finish(&conn->in);
-	blx__buf_finish(&conn->out[0]);
-	blx__buf_finish(&conn->out[1]);
+	blx__outbox_finish(&conn->out[0]);
+	blx__outbox_finish(&conn->out[1]);
 	blx__buf_finish(&conn->claim);
 	blx__free(conn);
 }
@@ -93,22 +89,16 @@ void blx__conn_close(struct blx__conn *conn)
 
 /* ---- out ---- */
 
-static size_t piece_len(const struct blx__conn *conn)
-{
-	size_t left = conn->out[1 - conn->filling].len - conn->sent;
-
-	PRE(conn->sent <= conn->out[1 - conn->filling].len);
-
-	return left < PIECE_MAX ? left : PIECE_MAX;
-}
-
 static void write_piece(struct blx__conn *conn)
 {
+	size_t len;
+	const uint8_t *bytes = blx__outbox_at(&conn->out[1 - conn->filling], conn->sent, &len);
+
 	PRE(conn->writing);
 
+	conn->piece_len = len < PIECE_MAX ? len : PIECE_MAX;
 	conn->sent_ns = blx__mono_ns(conn->env);
-	conn->env->net->ops->write(
-		conn->stream, conn->out[1 - conn->filling].data + conn->sent, piece_len(conn));
+	conn->env->net->ops->write(conn->stream, bytes, conn->piece_len);
 }
 
 size_t blx__conn_queued(const struct blx__conn *conn)
@@ -118,7 +108,7 @@ size_t blx__conn_queued(const struct blx__conn *conn)
 
 void blx__conn_flush(struct blx__conn *conn)
 {
-	struct blx__buf *out = &conn->out[conn->filling];
+	struct blx__outbox *out = &conn->out[conn->filling];
 
 	if (conn->writing || conn->state == CLOSING || conn->state == CONNECTING ||
 		(conn->held && conn->state == OPEN) || out->len == 0) {
@@ -135,29 +125,18 @@ static void on_flush_post(struct blx__post *post)
 	blx__conn_flush(post->data);
 }
 
-/* All of the buffer is sent. */
-static void empty(struct blx__conn *conn, struct blx__buf *out)
-{
-	conn->writing = false;
-	conn->sent = 0;
-	if (out->cap > BUFFER_KEPT) {
-		blx__buf_finish(out);
-		blx__buf_init(out);
-	} else {
-		blx__buf_reset(out);
-	}
-}
-
 static void on_stream_written(struct blx__stream *stream, void *data)
 {
 	struct blx__conn *conn = data;
-	struct blx__buf *out = &conn->out[1 - conn->filling];
+	struct blx__outbox *out = &conn->out[1 - conn->filling];
 
 	(void)stream;
 	INVARIANT(conn->writing);
-	conn->sent += piece_len(conn);
+	conn->sent += conn->piece_len;
 	if (conn->sent == out->len) {
-		empty(conn, out);
+		conn->writing = false;
+		conn->sent = 0;
+		blx__outbox_reset(out);
 	} else if (conn->state != CLOSING) {
 		write_piece(conn);
 	}
@@ -182,31 +161,17 @@ static void on_leave_late(struct blx__timer *timer)
 static int queue_frame(
 	struct blx__conn *conn, const struct blx__frame *frame, const void *body, size_t body_len)
 {
-	struct blx__buf *out = &conn->out[conn->filling];
-	uint8_t header[BLX__FRAME_HEADER_SIZE];
-	struct blx__frame whole = {.kind = frame->kind, .id = frame->id};
-	size_t before = out->len;
-	uint32_t crc;
+	size_t len = frame->len + body_len;
 
-	whole.len = frame->len + body_len;
-	if (whole.len > BLX__FRAME_LEN_MAX) {
+	if (len > BLX__FRAME_LEN_MAX) {
 		return BLX_ETOOBIG;
 	}
-	if (blx__conn_queued(conn) + sizeof header + whole.len > conn->out_max) {
+	if (blx__conn_queued(conn) + BLX__FRAME_HEADER_SIZE + len > conn->out_max) {
 		return BLX_EBUSY;
 	}
-	if (!blx__buf_reserve(out, sizeof header + whole.len)) {
-		/* The frames in the buffer are whole, and there may be memory later. */
-		out->failed = false;
+	if (!blx__outbox_add(&conn->out[conn->filling], frame, body, body_len)) {
 		return BLX_ENOMEM;
 	}
-	crc = blx__crc32c(0, frame->payload, frame->len);
-	crc = blx__crc32c(crc, body, body_len);
-	blx__frame_header_make(header, &whole, crc);
-	blx__buf_append(out, header, sizeof header);
-	blx__buf_append(out, frame->payload, frame->len);
-	blx__buf_append(out, body, body_len);
-	INVARIANT(out->len == before + sizeof header + whole.len);
 	blx__env_post(conn->env, &conn->flush_post);
 	return 0;
 }
@@ -224,7 +189,7 @@ int blx__conn_send2(struct blx__conn *conn, uint16_t kind, uint64_t id, const vo
 
 int blx__conn_send(struct blx__conn *conn, const struct blx__frame *frame)
 {
-	return blx__conn_send2(conn, frame->kind, frame->id, frame->payload, frame->len, NULL, 0);
+	return conn->state == OPEN ? queue_frame(conn, frame, NULL, 0) : BLX_ECONNECT;
 }
 
 void blx__conn_limit(struct blx__conn *conn, size_t queue_max)
@@ -426,8 +391,6 @@ static struct blx__conn *conn_create(
 	conn->out_max = BLX__CONN_QUEUE_MAX;
 	conn->in_max = BLX__FRAME_LEN_MAX;
 	blx__inbox_init(&conn->in);
-	blx__buf_init(&conn->out[0]);
-	blx__buf_init(&conn->out[1]);
 	blx__buf_init(&conn->claim);
 	blx__post_init(&conn->flush_post, on_flush_post, conn);
 	blx__post_init(&conn->resume_post, on_resume_post, conn);

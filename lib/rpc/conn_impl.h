@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "rpc/conn.h"
 #include "rpc/inbox.h"
+#include "rpc/outbox.h"
 #include "rpc/proof.h"
 
 /* Kinds of frames for the connection itself. */
@@ -46,9 +47,10 @@ struct blx__conn {
 	struct blx__proof_context proof;
 	struct blx__buf claim; /* the peer's hello, or its proof, until it is checked */
 	struct blx__inbox in;
-	struct blx__buf out[2]; /* one is being written, new frames go to the other */
+	struct blx__outbox out[2]; /* one is being written, new frames go to the other */
 	unsigned filling;
-	size_t sent; /* of the buffer that is being written */
+	size_t sent;      /* of the buffer that is being written */
+	size_t piece_len; /* of the write under way */
 	uint64_t sent_ns;
 	size_t out_max;
 	bool must_read; /* or the connection ends (BLX__CONN_STALL_MS) */

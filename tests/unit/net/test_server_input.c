@@ -111,6 +111,7 @@ static void send_all_but_one_byte(struct blx__conn *conn)
 
 	cr_assert_eq(blx__conn_send2(conn, BLX__KIND_CALL, 1, body, sizeof body, NULL, 0), 0);
 	conn->out[conn->filling].len--;
+	conn->out[conn->filling].copied.len--;
 	pipe_net_pass(&net, 0);
 }
 
