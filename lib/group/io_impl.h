@@ -50,6 +50,15 @@ struct blx__io {
 	struct blx__list sent; /* struct sent: callbacks that are due */
 	struct blx__post sent_post;
 
+	/* The last frame with entries, for further followers. Kept until sent_post runs. */
+	struct blx__io_encoded {
+		struct blx__payload *payload; /* owned reference; NULL: none */
+		raft_term term;
+		raft_index prev_index;
+		raft_index commit;
+		unsigned count;
+	} encoded;
+
 	/* For each follower: the last commit index sent to it, and the last index of the
 	 * snapshot last offered to it. */
 	struct blx__io_told {

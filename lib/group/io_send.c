@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "group/group.h"
 #include "raft/wire.h"
+#include "rpc/outbox.h"
 
 /* The result of a send. raft gets it after the call that sent the message has returned. */
 struct sent {
@@ -14,12 +15,19 @@ struct sent {
 	int status;
 };
 
+static void encoded_drop(struct blx__io *io)
+{
+	blx__payload_unref(io->encoded.payload);
+	io->encoded.payload = NULL;
+}
+
 void blx__io_sent_run(struct blx__post *post)
 {
 	struct blx__io *io = post->data;
 	struct blx__list due;
 	struct blx__list *link;
 
+	encoded_drop(io);
 	blx__list_init(&due);
 	blx__list_splice(&due, &io->sent);
 	while ((link = blx__list_pop_front(&due)) != NULL) {
@@ -36,23 +44,65 @@ void blx__io_sent_free(struct blx__io *io)
 {
 	struct blx__list *link;
 
+	encoded_drop(io);
 	while ((link = blx__list_pop_front(&io->sent)) != NULL) {
 		blx__free(blx__container_of(link, struct sent, link));
 	}
 }
 
-static int send_frame(
-	struct blx__io *io, const struct raft_message *message, unsigned first, unsigned count)
+/* Sends a message without entries. */
+static int send_frame(struct blx__io *io, const struct raft_message *message)
 {
 	int rv;
 
 	blx__buf_reset(&io->scratch);
-	rv = blx__wire_put(&io->scratch, message, first, count);
+	rv = blx__wire_put(&io->scratch, message, 0, 0);
 	if (rv != 0) {
 		return rv;
 	}
 	return blx__group_send(
 		io->group, message->server_id, BLX__KIND_RAFT, io->scratch.data, io->scratch.len);
+}
+
+/* Returns the frame for these entries, borrowed; NULL: out of memory. Followers that have kept up
+ * get the same one. Term and indices identify its entries, because a leader never replaces any
+ * (dissertation, figure 3.2). */
+static struct blx__payload *encode_entries(
+	struct blx__io *io, const struct raft_message *message, unsigned first, unsigned count)
+{
+	const struct raft_append_entries *args = &message->append_entries;
+	struct blx__io_encoded *last = &io->encoded;
+	struct blx__buf buf;
+
+	if (last->payload != NULL && last->term == args->term &&
+		last->prev_index == args->prev_log_index + first && last->count == count &&
+		last->commit == args->leader_commit) {
+		return last->payload;
+	}
+	encoded_drop(io);
+	blx__buf_init_sized(&buf, blx__wire_entries_len(args, first, count));
+	(void)blx__wire_put(&buf, message, first, count); /* the buffer shows a failure */
+	*last = (struct blx__io_encoded){.payload = blx__payload_create(&buf),
+		.term = args->term,
+		.prev_index = args->prev_log_index + first,
+		.commit = args->leader_commit,
+		.count = count};
+	return last->payload;
+}
+
+static int send_entries(
+	struct blx__io *io, const struct raft_message *message, unsigned first, unsigned count)
+{
+	struct blx__frame frame = {.kind = BLX__KIND_RAFT,
+		.id = BLX__GROUP,
+		.shared = encode_entries(io, message, first, count)};
+
+	if (frame.shared == NULL) {
+		return BLX_ENOMEM;
+	}
+	frame.payload = frame.shared->bytes;
+	frame.len = frame.shared->len;
+	return blx__peers_send_frame(io->group->peers, message->server_id, &frame);
 }
 
 /* Returns the follower's slot, or a free one. NULL: all slots are in use. */
@@ -116,7 +166,7 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 		unsigned count = blx__wire_fit(args, first);
 
 		INVARIANT(count > 0 || args->n_entries == 0); /* each piece goes on */
-		rv = send_frame(io, message, first, count);
+		rv = count > 0 ? send_entries(io, message, first, count) : send_frame(io, message);
 		first += count;
 	} while (rv == 0 && first < args->n_entries);
 	if (rv == 0) {
@@ -145,7 +195,7 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 		}
 	}
 	rv = message->type == RAFT_IO_APPEND_ENTRIES ? send_append_entries(io, message)
-						     : send_frame(io, message, 0, 0);
+						     : send_frame(io, message);
 	req->cb = cb;
 	sent->req = req;
 	sent->status = rv == 0 ? 0 : RAFT_NOCONNECTION;

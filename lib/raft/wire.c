@@ -31,6 +31,20 @@ unsigned blx__wire_fit(const struct raft_append_entries *args, unsigned first)
 	return i - first;
 }
 
+size_t blx__wire_entries_len(const struct raft_append_entries *args, unsigned first, unsigned count)
+{
+	enum { MESSAGE_HEAD = 37, ENTRY_HEAD = 13 };
+	size_t len = MESSAGE_HEAD;
+	unsigned i;
+
+	PRE(first + count <= args->n_entries);
+
+	for (i = first; i < first + count; i++) {
+		len += ENTRY_HEAD + args->entries[i].buf.len;
+	}
+	return len;
+}
+
 static void put_append_entries(struct blx__buf *buf, const struct raft_append_entries *args,
 	unsigned first, unsigned count)
 {

@@ -19,6 +19,10 @@
 /* Returns how many entries, counted from first, fit into one frame: at least 1 if there is any. */
 unsigned blx__wire_fit(const struct raft_append_entries *args, unsigned first);
 
+/* Returns the length of an encoded AppendEntries with count entries from first on. */
+size_t blx__wire_entries_len(
+	const struct raft_append_entries *args, unsigned first, unsigned count);
+
 /* Appends the encoded message to buf. For an AppendEntries, encodes only count entries from
  * first on, and adjusts the previous index and term. */
 int blx__wire_put(

@@ -32,6 +32,8 @@ all have the same
 > start A
 > start B
 > start C
+> lead C
+ok
 > run 60000
 > snapshots A
 0

@@ -75,6 +75,7 @@ Test(wire, a_later_piece_continues_from_the_entry_before_it)
 
 	blx__buf_init(&buf);
 	cr_assert_eq(blx__wire_put(&buf, &out, 2, 1), 0);
+	cr_assert_eq(blx__wire_entries_len(&out.append_entries, 2, 1), buf.len);
 	cr_assert_eq(blx__wire_get(buf.data, buf.len, &in), 0);
 	cr_assert_eq(in.append_entries.prev_log_index, 43);
 	cr_assert_eq(in.append_entries.prev_log_term, entries[1].term);
