@@ -311,7 +311,9 @@ int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t 
 		codec->in_len = len;
 	}
 	codec->records = 0;
-	ERR_clear_error(); /* SSL_get_error() would report errors of other code */
+	if (ERR_peek_error() != 0) { /* clearing takes long, even without errors */
+		ERR_clear_error();   /* SSL_get_error() would report errors of other code */
+	}
 	if (!codec->is_open) {
 		rv = shake(codec, error);
 	}
@@ -335,7 +337,6 @@ int blx__tls_send(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len
 	if (!blx__buf_reserve(&codec->out, len + (len / RECORD_MAX + 1) * RECORD_MORE)) {
 		return BLX_ENOMEM;
 	}
-	ERR_clear_error();
 	return SSL_write(codec->ssl, bytes, (int)len) == (int)len ? 0 : BLX_ENOMEM;
 }
 
