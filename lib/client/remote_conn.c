@@ -354,7 +354,34 @@ static void explain(struct remote *remote, const struct blx__conn *conn, const b
 	} else if (why->code == BLX_OK) {
 		reason.code = BLX_ECONNECT;
 	}
+	if (remote->secure.tls != NULL && reason.code == BLX_ECONNECT &&
+		!blx__conn_found_nobody(conn)) {
+		remote->may_be_crowded = true;
+	}
 	reason_add(remote, &reason);
+}
+
+/* All addresses have failed. Returns the pause before the next attempt. A member drops handshakes
+ * without a word if too many come at once, so opening then goes on for a second or two. The pause
+ * is partly random, or the same clients would meet again. */
+static uint64_t round_end(struct remote *remote)
+{
+	uint32_t backoff_ms = remote->backoff_ms;
+	bool is_patient = remote->may_be_crowded && backoff_ms < REDIAL_MAX_MS;
+
+	if (remote->why.code == BLX_ECONNECT) {
+		blx_error before = remote->why;
+
+		(void)blx__error_set(&remote->why, before.code, "%.230s; is the member running?",
+			before.message);
+	}
+	if (!is_patient) {
+		blx__opening_end(&remote->opening, &remote->why);
+	}
+	remote->failed = 0;
+	remote->may_be_crowded = false;
+	remote->backoff_ms = backoff_ms * 2 < REDIAL_MAX_MS ? backoff_ms * 2 : REDIAL_MAX_MS;
+	return backoff_ms + (is_patient ? blx__random_u64(remote->env) % (2 * backoff_ms) : 0);
 }
 
 /* Goes on with the next address: at once, or after a pause if all have failed. */
@@ -364,17 +391,7 @@ static void go_on(struct remote *remote)
 
 	blx__addresses_next(&remote->addresses);
 	if (++remote->failed >= remote->addresses.count) {
-		if (remote->why.code == BLX_ECONNECT) {
-			blx_error before = remote->why;
-
-			(void)blx__error_set(&remote->why, before.code,
-				"%.230s; is the member running?", before.message);
-		}
-		blx__opening_end(&remote->opening, &remote->why);
-		remote->failed = 0;
-		pause_ms = remote->backoff_ms;
-		remote->backoff_ms = remote->backoff_ms * 2 < REDIAL_MAX_MS ? remote->backoff_ms * 2
-									    : REDIAL_MAX_MS;
+		pause_ms = round_end(remote);
 	}
 	(void)blx__timer_start_ms(remote->env, &remote->redial, pause_ms);
 }

@@ -35,6 +35,8 @@ struct remote {
 	bool has_cluster;       /* has been connected before */
 	bool is_foreign;        /* another cluster has answered at the address since */
 	uint8_t cluster_id[16]; /* of the first connection */
+	bool may_be_crowded;    /* one of the failed addresses may only have had no place for a
+				   handshake */
 	uint32_t backoff_ms;
 	struct blx__timer redial;
 	uint64_t call_id;          /* of the last call */

@@ -44,6 +44,22 @@ expect 0 "" as alice lock mine -- true
 expect 0 "1" as alice --socket "tls://${at[b]}" kv get /app/x --consistent
 expect 0 "alice" on a client ls
 
+echo "-- more clients than a host has places for handshakes all come in"
+stop b
+stop c
+kill -STOP "${pid_of[a]}" # so that they come at once
+crowd=()
+for _ in {1..48}; do
+	as alice --timeout 30s kv get /app/x >/dev/null &
+	crowd+=($!)
+done
+is_crowded() { [ "$(ss -Htln "src ${at[a]}" | awk '{ print $2 }')" -ge 48 ]; }
+until_true 20 is_crowded
+kill -CONT "${pid_of[a]}"
+for pid in "${crowd[@]}"; do wait "$pid" || fail "a client of the crowd has given up"; done
+for name in b c; do run "$name"; done
+for name in b c; do ready "$name"; done
+
 echo "-- it watches from another process, and is bound by rules as soon as they are enabled"
 watch_as() { # NAME PATTERN: in the background; the pid is in $pid
 	"$BLIXARD" --credentials "$dir/$1.cred" watch "$2" >"$dir/$1.events" 2>&1 &
