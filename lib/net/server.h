@@ -54,12 +54,14 @@ struct blx__server_opts {
 	void *data;
 };
 
-/* Maximum number of client connections. Further ones are refused with BLX_EBUSY. */
+/* Maximum number of connections of clients: from other hosts, and at the unix socket. Further ones
+ * are refused with BLX_EBUSY. */
 #define BLX__SERVER_CLIENTS_MAX 1024
+#define BLX__SERVER_LOCALS_MAX  4096
 
-/* Number of these connections that are reserved for administrators at the unix socket. Root can
- * thus always connect. */
-#define BLX__SERVER_ADMINS_KEPT 256
+/* With this many connections, the unix socket accepts only administrators. Root can thus always
+ * connect. */
+#define BLX__SERVER_USERS_MAX 768
 
 /* Maximum number of calls under way on a connection: the writes of a handle, and some others.
  * Further ones are answered with BLX_EBUSY. Watches do not count, because the member limits them

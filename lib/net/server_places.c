@@ -26,9 +26,9 @@
 
 static bool is_place_left(const struct guest *guest)
 {
-	unsigned kept = guest->subject.is_admin ? 0 : BLX__SERVER_ADMINS_KEPT;
+	unsigned max = guest->subject.is_admin ? BLX__SERVER_LOCALS_MAX : BLX__SERVER_USERS_MAX;
 
-	return guest->server->locals_count + kept < BLX__SERVER_CLIENTS_MAX;
+	return guest->server->locals_count < max;
 }
 
 bool blx__guest_take_place(struct guest *guest)
@@ -41,7 +41,7 @@ bool blx__guest_take_place(struct guest *guest)
 	if (is_place_left(guest) && blx__account_connect(&server->accounts, &guest->subject,
 					    &guest->account, NULL) == 0) {
 		server->locals_count++;
-		INVARIANT(server->locals_count <= BLX__SERVER_CLIENTS_MAX);
+		INVARIANT(server->locals_count <= BLX__SERVER_LOCALS_MAX);
 		return true;
 	}
 	if (server->told_count == TOLD_MAX) {

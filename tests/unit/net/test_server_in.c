@@ -116,10 +116,10 @@ SERVER_TEST(member_that_has_failed_lets_nobody_in)
 
 SERVER_TEST(one_client_too_many_is_told_so_and_members_still_come_in)
 {
-	static struct caller many[BLX__SERVER_CLIENTS_MAX];
+	static struct caller many[BLX__SERVER_LOCALS_MAX];
 	unsigned i;
 
-	for (i = 0; i < BLX__SERVER_CLIENTS_MAX; i++) {
+	for (i = 0; i < BLX__SERVER_LOCALS_MAX; i++) {
 		dial(&many[i], LOCAL, BLX__ROLE_CLIENT);
 		cr_assert(many[i].open);
 	}
@@ -132,7 +132,7 @@ SERVER_TEST(one_client_too_many_is_told_so_and_members_still_come_in)
 	hang_up(&caller);
 	dial(&caller, LOCAL, BLX__ROLE_CLIENT);
 	cr_assert(caller.open);
-	for (i = 0; i < BLX__SERVER_CLIENTS_MAX; i++) {
+	for (i = 0; i < BLX__SERVER_LOCALS_MAX; i++) {
 		hang_up(&many[i]);
 	}
 }
