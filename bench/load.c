@@ -47,6 +47,7 @@ static int usage(void)
 		"  --watch-connections N  for these (1)\n"
 		"  --idle-watches N of other keys (0)\n"
 		"  --credentials F  for addresses of TLS\n"
+		"  --wait           when connected, print an empty line and wait for input\n"
 		"  --etcd           the cluster is one of etcd\n");
 	return 2;
 }
@@ -70,6 +71,7 @@ struct options {
 	struct numbers numbers;
 	struct bench_loop loop;
 	const char *credentials;
+	bool waits;
 	char **addresses;
 	unsigned addresses_count;
 };
@@ -125,6 +127,7 @@ static int parse(struct options *options, int argc, char **argv)
 		{"credentials", required_argument, NULL, 'c'},
 		{"local", no_argument, NULL, 'l'},
 		{"fill", no_argument, NULL, 'f'},
+		{"wait", no_argument, NULL, 'w'},
 		{"etcd", no_argument, NULL, 'e'},
 		{NULL, 0, NULL, 0},
 	};
@@ -141,6 +144,8 @@ static int parse(struct options *options, int argc, char **argv)
 			options->loop.local = true;
 		} else if (c == 'f') {
 			options->loop.fill = true;
+		} else if (c == 'w') {
+			options->waits = true;
 		} else if (c == 'e') {
 			rv = take_etcd(&options->loop);
 		} else {
@@ -224,6 +229,11 @@ static int run(
 		loop->api, connections, count, (unsigned)numbers->idle_watches, "/idle", true);
 	if (busy == NULL || idle == NULL) {
 		return -1;
+	}
+	if (options->waits) {
+		(void)puts("");
+		(void)fflush(stdout);
+		(void)getchar();
 	}
 	rv = bench_loop_run(loop, ret_figures);
 	bench_watchers_close(busy, ret_heard);
