@@ -186,14 +186,47 @@ static int parse_path(struct parse *parse, bool *ret_dir, blx_error *error)
 	return 0;
 }
 
+/* Converts the usual path in one short loop: it is without escapes, and without a '/' at its end.
+ * The key is one byte shorter. Returns false for any other path, valid or not. */
+static bool parse_usual(const char *path, size_t len, uint8_t *key)
+{
+	unsigned depth = 1;
+	bool first = true;
+	size_t at;
+
+	if (len == 0 || len > BLX_PATH_LEN_MAX || path[0] != '/') {
+		return false;
+	}
+	for (at = 1; at < len; at++) {
+		uint8_t c = (uint8_t)path[at];
+
+		if ((c > '/' && c < 0x7f) || is_plain(c, first)) {
+			key[at - 1] = c;
+			first = false;
+		} else if (c == '/' && !first) {
+			key[at - 1] = BLX__KEY_SEPARATOR;
+			first = true;
+			depth++;
+		} else {
+			return false;
+		}
+	}
+	return !first && depth <= BLX_PATH_DEPTH_MAX;
+}
+
 int blx__path_parse(const char *path, size_t len, uint8_t ret_key[BLX__KEY_LEN_MAX],
 	size_t *ret_key_len, bool *ret_dir, blx_error *error)
 {
 	struct parse parse = {
 		.path = path, .len = len, .at = 1, .key = ret_key, .key_max = BLX__KEY_LEN_MAX};
 	bool dir = false;
-	int rv = parse_path(&parse, &dir, error);
+	int rv = 0;
 
+	if (parse_usual(path, len, ret_key)) {
+		parse.key_len = len - 1;
+	} else {
+		rv = parse_path(&parse, &dir, error);
+	}
 	if (rv != 0) {
 		return rv;
 	}
