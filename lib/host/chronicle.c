@@ -83,7 +83,8 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 
 void blx__chronicle_begin(struct blx__chronicle *chronicle)
 {
-	struct blx__machine_observer observer = {.changed = on_change,
+	struct blx__machine_observer observer = {.only_system = true,
+		.changed = on_change,
 		.committed = on_committed,
 		.replaced = on_committed,
 		.data = chronicle};

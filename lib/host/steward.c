@@ -431,7 +431,8 @@ void blx__steward_init(struct blx__steward *steward, struct blx__group *group)
 
 void blx__steward_begin(struct blx__steward *steward)
 {
-	struct blx__machine_observer observer = {.changed = on_change,
+	struct blx__machine_observer observer = {.only_system = true,
+		.changed = on_change,
 		.committed = on_committed,
 		.replaced = on_replaced,
 		.data = steward};

@@ -85,6 +85,7 @@ static bool is_of_later_version(struct blx__entry entry, struct blx__preload *pr
 static void take_change(struct blx__machine *machine, const struct blx__machine_change *change)
 {
 	struct blx__item *item = change->new_item != NULL ? change->new_item : change->old_item;
+	bool is_system;
 	unsigned i;
 
 	PRE(item != NULL);
@@ -93,17 +94,19 @@ static void take_change(struct blx__machine *machine, const struct blx__machine_
 	}
 
 	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
-	if (blx__quota_is_setting(item) || blx__rights_concern(item)) {
+	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
+	if (is_system && blx__quota_is_setting(item)) {
 		machine->settings_stale = true;
 	}
-	if (blx__rights_concern(item)) {
+	if (is_system && blx__rights_concern(item)) {
+		machine->settings_stale = true;
 		blx__rights_log_note(&machine->rights_log, change->old_item, change->new_item,
 			machine->meta.revision + 1);
 	}
 	for (i = 0; i < machine->watchers_count; i++) {
 		struct blx__watcher *watcher = &machine->watchers[i];
 
-		if (!watcher->done) {
+		if (!watcher->done && (is_system || !watcher->observer.only_system)) {
 			watcher->done = !watcher->observer.changed(
 				watcher->observer.data, machine->meta.revision + 1, change);
 		}

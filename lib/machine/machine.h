@@ -111,6 +111,7 @@ struct blx__machine_observer {
 	 * are not reported. */
 	void (*replaced)(void *data, uint64_t revision, const struct blx__tree *tree);
 	void *data;
+	bool only_system; /* changed() is not needed for keys outside "/:..." */
 };
 
 #define BLX__OBSERVERS_MAX 6

@@ -207,7 +207,8 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 void blx__clients_begin(struct blx__clients *clients, const struct blx__hash_key *hash_key,
 	struct blx__machine *machine)
 {
-	struct blx__machine_observer observer = {.changed = on_changed,
+	struct blx__machine_observer observer = {.only_system = true,
+		.changed = on_changed,
 		.committed = on_committed,
 		.replaced = on_replaced,
 		.data = clients};

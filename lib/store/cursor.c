@@ -1,10 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/assert.h"
+#include "base/prefetch.h"
 #include "store/tnode.h"
 
 static const struct blx__tree *node_at(const struct blx__cursor *cursor, unsigned level)
 {
 	return cursor->nodes[level];
+}
+
+/* Begins to load the items of the leaf that the cursor has entered, and the leaf after it. */
+static void prefetch(const struct blx__cursor *cursor)
+{
+	const struct blx__tree *parent = node_at(cursor, cursor->depth - 1);
+	unsigned next = cursor->at[cursor->depth - 1] + 1;
+
+	blx__tnode_prefetch(node_at(cursor, cursor->depth));
+	if (next < parent->count) {
+		blx__prefetch(parent->children[next], sizeof *parent);
+	}
 }
 
 /* Returns the item at the cursor. If the leaf is finished, moves up and then down to the
@@ -27,7 +40,7 @@ static struct blx__item *settle(struct blx__cursor *cursor)
 			level++;
 			cursor->at[level] = 0;
 		}
-		blx__tnode_prefetch(cursor->nodes[level]);
+		prefetch(cursor);
 	}
 	INVARIANT(level == cursor->depth); /* all leaves are equally deep */
 	return node_at(cursor, level)->keys[cursor->at[level]];
