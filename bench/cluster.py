@@ -179,6 +179,9 @@ class Blixard(Cluster):
     def leads(self, name):
         return self.status(name).get("state") == "leader"
 
+    def term(self):
+        return self.status(self.leader())["term"]
+
     def serves(self, name):
         try:
             self.on(name, "--timeout", "1s", "kv", "get", "--consistent", "/:config/version")
@@ -234,6 +237,9 @@ class Etcd(Cluster):
     def leads(self, name):
         status = self.ask(name, "maintenance/status", {})
         return status is not None and status.get("leader") == status["header"]["member_id"]
+
+    def term(self):
+        return int(self.ask(self.leader(), "maintenance/status", {})["raftTerm"])
 
     def serves(self, name):
         return self.ask(name, "kv/range", {"key": "eA=="}) is not None

@@ -385,6 +385,49 @@ static bool do_pause(struct sim_stage *stage, char **words)
 	return true;
 }
 
+static uint64_t highest_term(const struct sim_stage *stage)
+{
+	uint64_t highest = 0;
+	unsigned i;
+
+	for (i = 0; i < stage->cluster.count; i++) {
+		uint64_t term = blx__raft_term(stage->cluster.members[i].node->group->raft);
+
+		highest = term > highest ? term : highest;
+	}
+	return highest;
+}
+
+/* shake SECONDS MS: each member stands still for a fifth of the time, as on a busy host. Every 5 s,
+ * one of them stands still for MS. Nothing fails, so each election is needless. */
+static bool do_shake(struct sim_stage *stage, char **words)
+{
+	enum { SLICE_MS = 10, SLICES = 5000 / SLICE_MS };
+	unsigned slices = (unsigned)atoi(words[1]) * 1000 / SLICE_MS;
+	unsigned count = stage->cluster.count;
+	uint64_t before = highest_term(stage);
+	struct blx__rng rng;
+	unsigned slice;
+	unsigned i;
+
+	blx__rng_init(&rng, 1);
+	for (slice = 0; slice < slices; slice++) {
+		uint64_t stalled = slice % SLICES == 0 ? blx__rng_below(&rng, count) : count;
+
+		for (i = 0; i < count; i++) {
+			struct sim_env *env = &stage->cluster.members[i].env;
+
+			if (i == stalled) {
+				sim_env_pause(env, (uint64_t)atoi(words[2]) * SIM_MS);
+			} else if (!sim_env_paused(env) && blx__rng_below(&rng, 5) == 0) {
+				sim_env_pause(env, SLICE_MS * SIM_MS);
+			}
+		}
+		run(stage, SLICE_MS * SIM_MS);
+	}
+	return answer(stage, "%" PRIu64 " elections", highest_term(stage) - before);
+}
+
 /* stall MEMBER MS: its log; late MEMBER MS: its snapshots */
 static bool do_stall(struct sim_stage *stage, char **words)
 {
@@ -604,7 +647,7 @@ static const struct {
 	{"fetched", 2, do_fetched}, {"grant", 4, do_grant}, {"keep", 3, do_keep},
 	{"settle", 1, do_settle}, {"voters", 2, do_voters}, {"who", 2, do_who},
 	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"version", 2, do_version},
-	{"foreign", 3, do_foreign}};
+	{"foreign", 3, do_foreign}, {"shake", 3, do_shake}};
 
 #define WORDS_MAX 5
 
