@@ -4,38 +4,35 @@
 > members 3
 > lead A
 ok
-> fill A 4 10
+> fill A 1 2
 ok
+> run 2000
 > snapshots A
-4
-> snapshots B
-4
-> snapshots C
-4
+0
 > run 10000
 > snapshots A
-5
+1
 > snapshots B
-5
+1
 > snapshots C
-5
+1
 > run 60000
 > snapshots A
-5
+1
 > settle
 all have the same
 
-# These two have nothing new since their last snapshot, so its file stays as it is after a restart.
+# They have nothing new since that snapshot, so its file stays as it is after a restart.
 > kill A
 > kill B
 > kill C
 > start A
 > start B
 > start C
-> lead C
-ok
 > run 60000
 > snapshots A
 0
 > snapshots B
+0
+> snapshots C
 0
