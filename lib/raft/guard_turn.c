@@ -11,8 +11,8 @@
  * - The voters stand one after the other, in the order of the configuration, beginning after the
  *   leader. So votes do not split, although all miss the leader at the same moment. If the first
  *   one is away or its log is too short, the next one stands a heartbeat later.
- * - Silence begins when the leader's next message was due. In a quiet cluster that is a heartbeat
- *   after the last one. Under load it is sooner, but the messages also come less evenly.
+ * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
+ *   sends it late. In a quiet cluster it is due a heartbeat after the last one, under load sooner.
  * - Time in which this process itself was held up is not silence of the others, whose messages wait
  *   in the socket. That holds for a leader, too. It would step down each time.
  *
@@ -79,7 +79,8 @@ static raft_time due_of(const struct blx__guard *guard)
 {
 	raft_time turn_ms = guard->opts.turn_ms;
 	raft_time slack_ms = turn_ms / 4; /* until all know, and for messages on their way */
-	raft_time next_ms = later(guard->turn.pace_ms, turn_ms / 2); /* to the next message */
+	raft_time next_ms =
+		guard->turn.pace_ms + turn_ms / 2; /* until the next message is overdue */
 	raft_time due = guard->turn.is_gone ? guard->turn.gone_ms + slack_ms
 					    : guard->raft->election_timer_start + next_ms +
 						      guard->opts.patience_ms;

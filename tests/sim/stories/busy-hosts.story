@@ -1,8 +1,8 @@
-# An hour on busy hosts. Members also stand still for two thirds of an election timeout, 720 times
-# in all. The leader leads on.
+# An hour on busy hosts. Members also stand still for nearly an election timeout, 720 times in
+# all. The leader leads on.
 
 > members 3
 > lead A
 ok
-> shake 3600 200
+> shake 3600 295
 0 elections
