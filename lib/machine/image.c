@@ -166,20 +166,16 @@ static bool is_last(const struct blx__image_builder *builder, const uint8_t *key
 	return last == NULL || blx__key_compare(last->bytes, last->key_len, key, key_len) < 0;
 }
 
-static bool item_is_valid(
-	const struct blx__image_builder *builder, const struct blx__image_item *item)
+static bool item_is_valid(const struct blx__image_meta *meta, const struct blx__image_item *item)
 {
 	return item->key_len > 0 && blx__key_valid(item->key, item->key_len) &&
 	       item->value_len <= BLX_VALUE_LEN_MAX && item->create_revision >= 1 &&
 	       item->create_revision <= item->mod_revision &&
-	       item->mod_revision <= builder->image->meta.revision && item->version >= 1 &&
-	       keep_is_valid(item) &&
-	       (is_last(builder, item->key, item->key_len) ||
-		       blx__tree_get(builder->image->tree, item->key, item->key_len) == NULL);
+	       item->mod_revision <= meta->revision && item->version >= 1 && keep_is_valid(item);
 }
 
-int blx__image_builder_add_item(
-	struct blx__image_builder *builder, const struct blx__image_item *from)
+int blx__image_item_create(const struct blx__image_meta *meta, const struct blx__image_item *from,
+	struct blx__item **ret_item)
 {
 	struct blx__item_parts parts = {.key = from->key,
 		.key_len = from->key_len,
@@ -188,17 +184,8 @@ int blx__image_builder_add_item(
 		.keep = from->keep,
 		.keep_len = from->keep_len};
 	struct blx__item *item;
-	int rv = 0;
 
-	PRE(builder->image != NULL);
-
-	if (!is_last(builder, from->key, from->key_len)) {
-		rv = run_end(builder);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	if (!item_is_valid(builder, from)) {
+	if (!item_is_valid(meta, from)) {
 		return BLX_ECORRUPT;
 	}
 	item = blx__item_create_of(&parts);
@@ -208,13 +195,39 @@ int blx__image_builder_add_item(
 	item->create_revision = from->create_revision;
 	item->mod_revision = from->mod_revision;
 	item->version = from->version;
-	rv = builder->image->tree != NULL ? blx__tree_put(&builder->image->tree, item)
-					  : blx__tree_build_add(&builder->run, item);
+	*ret_item = item;
+	return 0;
+}
+
+/* Prepares for an item that is out of order. BLX_ECORRUPT: its key exists already. */
+static int check_new(struct blx__image_builder *builder, const struct blx__item *item)
+{
+	int rv = run_end(builder);
+
+	if (rv == 0 &&
+		blx__tree_get(builder->image->tree, blx__item_key(item), item->key_len) != NULL) {
+		return BLX_ECORRUPT;
+	}
+	return rv;
+}
+
+int blx__image_builder_take_item(struct blx__image_builder *builder, struct blx__item *item)
+{
+	bool is_greatest = is_last(builder, blx__item_key(item), item->key_len);
+	int rv;
+
+	PRE(builder->image != NULL);
+
+	rv = is_greatest ? 0 : check_new(builder, item);
+	if (rv == 0) {
+		rv = builder->image->tree != NULL ? blx__tree_put(&builder->image->tree, item)
+						  : blx__tree_build_add(&builder->run, item);
+	}
 	if (rv != 0) {
 		blx__item_unref(item);
 		return rv;
 	}
-	if (is_last(builder, blx__item_key(item), item->key_len)) {
+	if (is_greatest) {
 		builder->last = item;
 	}
 	if (item->keep_len > 0) {
@@ -225,6 +238,18 @@ int blx__image_builder_add_item(
 		}
 	}
 	return rv;
+}
+
+int blx__image_builder_add_item(
+	struct blx__image_builder *builder, const struct blx__image_item *from)
+{
+	struct blx__item *item;
+	int rv;
+
+	PRE(builder->image != NULL);
+
+	rv = blx__image_item_create(&builder->image->meta, from, &item);
+	return rv != 0 ? rv : blx__image_builder_take_item(builder, item);
 }
 
 int blx__image_builder_add_session(

@@ -72,6 +72,11 @@ int blx__image_builder_create(
 /* BLX_ECORRUPT: the item is invalid, or its key exists already. BLX_ENOMEM. */
 int blx__image_builder_add_item(
 	struct blx__image_builder *builder, const struct blx__image_item *item);
+/* The same in two steps. The first may run on any thread. The second takes over the reference, even
+ * if it fails. */
+int blx__image_item_create(const struct blx__image_meta *meta, const struct blx__image_item *from,
+	struct blx__item **ret_item);
+int blx__image_builder_take_item(struct blx__image_builder *builder, struct blx__item *item);
 int blx__image_builder_add_session(
 	struct blx__image_builder *builder, uint64_t id, const void *state, size_t len);
 int blx__image_builder_add_due(struct blx__image_builder *builder, unsigned map,
