@@ -486,8 +486,9 @@ static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
 	struct blx__image **ret_image, blx_error *error)
 {
 	/* This member wrote the file, or has checked it when it was installed. */
-	struct blx__snapshot_ctl ctl = {
-		.files = io->group->env->files, .written_crc = &manifest->crc};
+	struct blx__snapshot_ctl ctl = {.files = io->group->env->files,
+		.written_crc = &manifest->crc,
+		.run_two = io->group->env->ops->run_two};
 	BLX__CLEANUP_FREE char *path = blx__io_snapshot_file(io, manifest->name);
 	struct blx__snapshot_info info = {0};
 	struct blx__image *image;

@@ -2,6 +2,7 @@
 #include "snapshot/snapshot.h"
 
 #include "base/assert.h"
+#include "base/mem.h"
 #include "snapshot/db.h"
 #include "snapshot/meta.h"
 #include "snapshot/pieces.h"
@@ -15,6 +16,9 @@
 
 /* Rows between two reports of progress. */
 #define ROWS_PER_PROGRESS 16384
+
+/* Fewer items are not worth a second thread. */
+#define SPLIT_ITEMS_MIN 10000
 
 /* The offsets of the fields in the header of an SQLite file. Numbers are big endian. */
 enum header_at {
@@ -265,27 +269,133 @@ static int check_count(
 	return BLX_OK;
 }
 
-static int load_items(struct loader *loader)
+/* Returns whether the file has the bytes that its writer made. */
+static bool is_as_written(const struct loader *loader)
 {
-	BLX__CLEANUP_STMT sqlite3_stmt *stmt = NULL;
+	const uint32_t *crc = loader->ctl->written_crc;
+
+	return crc != NULL && *crc == loader->info.crc;
+}
+
+/* A run of rows of kv, and the thread that reads it. */
+struct part {
+	struct loader *loader;
+	uint64_t first;
+	uint64_t count;
+	struct blx__item **items; /* owned, with room for count; NULL: they go to the builder */
+	uint64_t done;
+	int code;
+};
+
+static int part_add(struct part *part, sqlite3_stmt *stmt)
+{
+	struct loader *loader = part->loader;
 	uint8_t key[BLX__KEY_LEN_MAX];
 	struct blx__image_item item;
-	uint64_t count = 0;
+	int rv = BLX_EINVAL;
+
+	PRE(part->done < part->count);
+
+	if (item_of_row(loader, stmt, key, &item)) {
+		rv = part->items == NULL ? blx__image_builder_add_item(loader->builder, &item)
+					 : blx__image_item_create(&loader->info.meta, &item,
+						   &part->items[part->done]);
+	}
+	return rv != BLX_OK ? add_failed(loader, rv, "kv", part->first + part->done + 1)
+			    : count_row(loader, ++part->done);
+}
+
+static int part_load(struct part *part)
+{
+	struct loader *loader = part->loader;
+	uint64_t end = part->first + part->count;
+	BLX__CLEANUP_STMT sqlite3_stmt *stmt = NULL;
 	int rc = SQLITE_DONE;
 	int rv = blx__db_prepare(&loader->db,
 		"SELECT path, value, create_revision, revision, version, keep FROM kv "
-		"ORDER BY path",
+		"ORDER BY path LIMIT -1 OFFSET ?",
 		&stmt, loader->error);
 
-	while (rv == BLX_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		count++;
-		if (!item_of_row(loader, stmt, key, &item)) {
-			return add_failed(loader, BLX_EINVAL, "kv", count);
-		}
-		rv = blx__image_builder_add_item(loader->builder, &item);
-		rv = rv != BLX_OK ? add_failed(loader, rv, "kv", count) : count_row(loader, count);
+	if (rv == BLX_OK) {
+		(void)sqlite3_bind_int64(stmt, 1, (sqlite3_int64)part->first);
 	}
-	return rv != BLX_OK ? rv : check_count(loader, rc, "kv", count, loader->info.items);
+	while (rv == BLX_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+		if (part->done == part->count) {
+			return end < loader->info.items
+				       ? BLX_OK
+				       : blx__db_corrupt(loader->path, loader->error,
+						 "kv has more than %" PRIu64 " rows", end);
+		}
+		rv = part_add(part, stmt);
+	}
+	return rv != BLX_OK ? rv
+			    : check_count(loader, rc, "kv", part->first + part->done,
+				      loader->info.items);
+}
+
+static int load_items(struct loader *loader)
+{
+	return part_load(&(struct part){.loader = loader, .count = loader->info.items});
+}
+
+static void *part_run(void *data)
+{
+	struct part *part = data;
+
+	part->code = part_load(part);
+	return NULL;
+}
+
+/* Gives the items of the part to the builder, or frees them after the error rv. */
+static int part_finish(struct loader *loader, struct part *part, int rv)
+{
+	uint64_t i;
+
+	if (rv == BLX_OK && part->code != BLX_OK) {
+		blx__error_copy(loader->error, part->loader->error);
+		rv = part->code;
+	}
+	for (i = 0; i < part->done; i++) {
+		if (rv != BLX_OK) {
+			blx__item_unref(part->items[i]);
+		} else if ((rv = blx__image_builder_take_item(loader->builder, part->items[i])) !=
+			   0) {
+			rv = add_failed(loader, rv, "kv", part->first + i + 1);
+		}
+	}
+	blx__free(part->items);
+	return rv;
+}
+
+static bool is_to_split(const struct loader *loader)
+{
+	return loader->ctl->run_two != NULL && is_as_written(loader) &&
+	       loader->info.items >= SPLIT_ITEMS_MIN && loader->info.items < UINT32_MAX &&
+	       sqlite3_threadsafe() != 0;
+}
+
+/* Lets a second thread read the last rows, over a connection of its own. It gets fewer, because it
+ * must skip the others first. */
+static int load_items_split(struct loader *loader)
+{
+	struct blx__snapshot_ctl ctl = {.files = loader->ctl->files, .cancel = loader->ctl->cancel};
+	blx_error error = BLX_ERROR_INIT;
+	struct loader second = {
+		.ctl = &ctl, .path = loader->path, .info = loader->info, .error = &error};
+	struct part low = {.loader = loader, .count = loader->info.items * 3 / 5};
+	struct part high = {
+		.loader = &second, .first = low.count, .count = loader->info.items - low.count};
+
+	high.items = blx__calloc((size_t)high.count, sizeof *high.items);
+	if (high.items == NULL) {
+		return add_failed(loader, BLX_ENOMEM, "kv", 0);
+	}
+	high.code = blx__db_open_read(&second.db, second.path, &ctl, &error);
+	if (high.code == BLX_OK) {
+		loader->ctl->run_two(part_run, &low, &high);
+	}
+	(void)blx__db_close(&second.db, NULL); /* nothing was written, and reads were checked */
+	return part_finish(loader, &high, low.code);
 }
 
 /* Loads the sessions of one query. Ids are unsigned but SQLite's integers are signed, so ids
@@ -384,7 +494,7 @@ static int load_content(struct loader *loader, struct blx__image **ret_image)
 		loader->builder = NULL;
 		return add_failed(loader, rv, "meta", 0);
 	}
-	rv = load_items(loader);
+	rv = is_to_split(loader) ? load_items_split(loader) : load_items(loader);
 	if (rv == BLX_OK) {
 		rv = load_sessions(loader);
 	}
@@ -403,14 +513,6 @@ static int load_meta(struct loader *loader)
 		return rv;
 	}
 	return blx__snapshot_meta_read(&loader->db, &loader->info, loader->error);
-}
-
-/* Returns whether the file has the bytes that its writer made. */
-static bool is_as_written(const struct loader *loader)
-{
-	const uint32_t *crc = loader->ctl->written_crc;
-
-	return crc != NULL && *crc == loader->info.crc;
 }
 
 static int load_db(struct loader *loader, struct blx__image **ret_image)

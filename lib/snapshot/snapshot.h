@@ -55,6 +55,8 @@ struct blx__snapshot_ctl {
 	/* The CRC-32C that the file had when it was written; NULL if unknown. A load of a file that
 	 * still has it leaves out SQLite's check of trees and pages, and checks all else. */
 	const uint32_t *written_crc;
+	/* Lets two threads load a large file that has that CRC (sys/env.h). */
+	void (*run_two)(void *(*run)(void *), void *first, void *second);
 };
 
 /* A member as listed in the file, for people and for recovery. Nothing here depends on it. */

@@ -76,6 +76,8 @@ struct blx__env_ops {
 	 * nothing if the post is queued already. */
 	void (*post)(struct blx__env *env, struct blx__post *post);
 	void (*submit)(struct blx__env *env, enum blx__queue queue, struct blx__work *work);
+	/* Calls run for both at once, and waits. Any thread. NULL: there are no threads. */
+	void (*run_two)(void *(*run)(void *), void *first, void *second);
 };
 
 struct blx__env {

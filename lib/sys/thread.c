@@ -37,6 +37,19 @@ int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *),
 	return rv;
 }
 
+void blx__thread_run_two(void *(*run)(void *), void *first, void *second)
+{
+	pthread_t thread;
+	int rv = blx__thread_start(&thread, "blixard-second", run, second);
+
+	(void)run(first);
+	if (rv == 0) {
+		(void)pthread_join(thread, NULL);
+	} else {
+		(void)run(second);
+	}
+}
+
 /* Linux keeps the nice value for each thread, and derives the priority at the disk from it. */
 void blx__thread_lower_priority(void)
 {

@@ -10,6 +10,10 @@
 /* Starts a thread. name has at most 15 characters. Returns 0, or a positive value of errno. */
 int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *), void *data);
 
+/* Calls run(first) on this thread and run(second) on another, and waits for both. Without a further
+ * thread it calls one after the other. */
+void blx__thread_run_two(void *(*run)(void *), void *first, void *second);
+
 /* The steps of nice(2) by which blx__thread_lower_priority() lowers a thread. It then gets a third
  * of the time of another busy thread. With much less, a busy host would finish no snapshot. */
 #define BLX__THREAD_NICE_STEPS 5

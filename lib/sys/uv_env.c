@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "sys/files.h"
+#include "sys/thread.h"
 #include "sys/uv_impl.h"
 
 #include <stddef.h>
@@ -312,6 +313,7 @@ static const struct blx__env_ops uv_ops = {
 	.timer_stop = uv_timer_stop_it,
 	.post = uv_post,
 	.submit = uv_submit,
+	.run_two = blx__thread_run_two,
 };
 
 /* ---- create, run and destroy ----------------------------------------------------- */
