@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 snapshot_fixture = static_library('blx-test-snapshot', files('images.c', 'saved.c', 'scratch.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: [dep_criterion, dep_sqlite])
-foreach name : ['damage', 'db', 'dir', 'faults', 'manifest', 'memory', 'pieces', 'query', 'snapshot']
+foreach name : ['damage', 'db', 'dir', 'faults', 'load', 'manifest', 'memory', 'pieces', 'query', 'snapshot']
   test('unit-snapshot-' + name,
     executable('test-snapshot-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
