@@ -16,7 +16,7 @@ sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'answers.c', 'checks.c', 'cluster.c', 'disk.c', 'env.c', 'feed.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c', 'inode.c',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
-    'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c', 'watchers.c', 'wish.c', 'workload.c', 'world.c'),
+    'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c', 'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
@@ -24,8 +24,8 @@ blixard_sim = executable('blixard-sim',
 
 # The simulator's own parts.
 foreach name, sources : {
-    'lincheck': ['lincheck.c', 'history.c', 'memory.c', 'world.c'],
-    'disk': ['disk.c', 'inode.c', 'memory.c', 'world.c'],
+    'lincheck': ['lincheck.c', 'history.c', 'memory.c', 'pool.c', 'world.c'],
+    'disk': ['disk.c', 'inode.c', 'memory.c', 'pool.c', 'world.c'],
   }
   test('sim-' + name,
     executable('test-sim-' + name, files(sources + ['test_' + name + '.c']),

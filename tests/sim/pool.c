@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "pool.h"
+
+#include "base/assert.h"
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#ifndef __has_feature
+#define __has_feature(name) 0
+#endif
+
+/* Blocks of this size and more come from the C library, which can reuse them for other sizes. */
+#if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)
+#define LARGE 1
+#else
+#define LARGE ((size_t)4 << 20)
+#endif
+
+#define HUGE_PAGE ((size_t)2 << 20)
+#define CHUNK     (16 * HUGE_PAGE)
+
+struct head {
+	struct head *next; /* in the list of free blocks; the head itself while in use */
+	size_t size;
+} __attribute__((aligned(16)));
+
+/* The free blocks of each class. A class has the sizes up to one power of two. */
+static struct head *unused[64];
+
+/* The part of the newest chunk that was never used. */
+static uint8_t *fresh;
+static size_t fresh_size;
+
+/* The byte for freed blocks; 0: none. */
+static int perturb;
+
+static unsigned class_of(size_t size)
+{
+	return 64 - (unsigned)__builtin_clzll((size - 1) | 15);
+}
+
+static struct head *take_fresh(size_t size)
+{
+	if (size > fresh_size) {
+		const char *text = getenv("MALLOC_PERTURB_");
+		uint8_t *chunk = mmap(NULL, CHUNK + HUGE_PAGE, PROT_READ | PROT_WRITE,
+			MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+		if (chunk == MAP_FAILED) {
+			return NULL;
+		}
+		fresh = chunk + -(uintptr_t)chunk % HUGE_PAGE;
+		fresh_size = CHUNK;
+		(void)madvise(fresh, CHUNK, MADV_HUGEPAGE); /* small pages are only slower */
+		perturb = text != NULL ? (int)strtol(text, NULL, 10) : 0;
+	}
+	fresh_size -= size;
+	fresh += size;
+	return (void *)(fresh - size);
+}
+
+void *sim_pool_alloc(size_t size)
+{
+	unsigned class = class_of(size);
+	struct head *head;
+
+	PRE(size > 0);
+
+	if (size >= LARGE) {
+		head = malloc(sizeof *head + size);
+	} else if (unused[class] != NULL) {
+		head = unused[class];
+		unused[class] = head->next;
+	} else {
+		head = take_fresh(sizeof *head + ((size_t)1 << class));
+	}
+	if (head == NULL) {
+		return NULL;
+	}
+	*head = (struct head){.next = head, .size = size};
+	return perturb != 0 ? memset(head + 1, ~perturb, size) : head + 1;
+}
+
+void sim_pool_free(void *ptr)
+{
+	struct head *head = ptr;
+
+	if (head == NULL) {
+		return;
+	}
+	head--;
+	PRE(head->next == head);
+	if (head->size >= LARGE) {
+		free(head);
+		return;
+	}
+	head->next = unused[class_of(head->size)];
+	unused[class_of(head->size)] = head;
+	if (perturb != 0) {
+		memset(ptr, perturb, head->size);
+	}
+}
+
+size_t sim_pool_size(const void *ptr)
+{
+	return ((const struct head *)ptr - 1)->size;
+}
