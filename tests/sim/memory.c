@@ -2,6 +2,7 @@
 #include "memory.h"
 
 #include "base/mem.h"
+#include "pool.h"
 #include "raft/heap.h"
 
 #include <jansson.h>
@@ -20,7 +21,7 @@ static struct sim_owner *current;
 
 static void *block_malloc(size_t size, void *data)
 {
-	struct block *block = malloc(sizeof *block + size);
+	struct block *block = sim_pool_alloc(sizeof *block + size);
 
 	if (block == NULL) {
 		return NULL;
@@ -47,7 +48,7 @@ static void block_free(void *ptr, void *data)
 	if (block->owner != NULL) {
 		block->owner->count--;
 	}
-	free(block);
+	sim_pool_free(block);
 }
 
 static void *block_realloc(void *ptr, size_t size, void *data)
@@ -73,12 +74,52 @@ static void json_block_free(void *ptr)
 	block_free(ptr, NULL);
 }
 
+/* SQLite's blocks have no owner, because some of them outlive the member that caused them. */
+static void *sqlite_malloc(int size)
+{
+	return sim_pool_alloc((size_t)size);
+}
+
+static int sqlite_size(void *ptr)
+{
+	return (int)sim_pool_size(ptr);
+}
+
+static void *sqlite_realloc(void *ptr, int size)
+{
+	void *moved = sqlite_malloc(size);
+
+	if (moved != NULL) {
+		memcpy(moved, ptr, (size_t)(sqlite_size(ptr) < size ? sqlite_size(ptr) : size));
+		sim_pool_free(ptr);
+	}
+	return moved;
+}
+
+static int sqlite_round(int size)
+{
+	return (size + 7) & ~7;
+}
+
+static int sqlite_init(void *data)
+{
+	return SQLITE_OK;
+}
+
 void sim_memory_install(void)
 {
 	static const struct blx__allocator allocator = {
 		.malloc = block_malloc,
 		.realloc = block_realloc,
 		.free = block_free,
+	};
+	static const sqlite3_mem_methods methods = {
+		.xMalloc = sqlite_malloc,
+		.xFree = sim_pool_free,
+		.xRealloc = sqlite_realloc,
+		.xSize = sqlite_size,
+		.xRoundup = sqlite_round,
+		.xInit = sqlite_init,
 	};
 
 	blx__allocator_set(&allocator);
@@ -88,6 +129,9 @@ void sim_memory_install(void)
 	 * run has none. */
 	(void)sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
 	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+	(void)sqlite3_config(SQLITE_CONFIG_MALLOC, &methods);
+	/* Each connection would allocate 20 pages at once, and a snapshot here needs about 6. */
+	(void)sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
 }
 
 void sim_owner_init(struct sim_owner *owner)
