@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "disk.h"
 #include "memory.h"
+#include "pool.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +12,12 @@
 #define SECTORS (SIM_PAGE / SIM_SECTOR)
 
 struct sim_page {
-	uint8_t data[SIM_PAGE];
+	uint8_t *data;    /* owned, unless it is zeros */
 	uint8_t *durable; /* owned, unless it is zeros; NULL: the same as data */
 	uint8_t dirty;    /* a bit for each sector that is not durable */
 };
 
-/* The durable content of all pages that were never synced. Never written. */
+/* Most pages of new segments and of small snapshots have this content. Never written. */
 static uint8_t zeros[SIM_PAGE];
 
 /*
@@ -47,11 +48,36 @@ struct sim_inode *sim_inode_ref(struct sim_inode *inode)
 	return inode;
 }
 
+/* Returns a copy of the content of a page that the caller may change. */
+static uint8_t *content_copy(const uint8_t *content)
+{
+	uint8_t *copy = sim_pool_alloc(SIM_PAGE);
+
+	if (copy == NULL) {
+		sim_memory_exhausted();
+	}
+	return memcpy(copy, content, SIM_PAGE);
+}
+
+static void content_free(uint8_t *content)
+{
+	if (content != zeros) {
+		sim_pool_free(content);
+	}
+}
+
+/* Returns the data of the page for a change in place. */
+static uint8_t *page_own(struct sim_page *page)
+{
+	if (page->data == zeros) {
+		page->data = content_copy(zeros);
+	}
+	return page->data;
+}
+
 static void page_sync(struct sim_page *page)
 {
-	if (page->durable != zeros) {
-		free(page->durable);
-	}
+	content_free(page->durable);
 	page->durable = NULL;
 	page->dirty = 0;
 }
@@ -60,6 +86,7 @@ static void page_free(struct sim_page *page)
 {
 	if (page != NULL) {
 		page_sync(page);
+		content_free(page->data);
 		free(page);
 	}
 }
@@ -108,19 +135,26 @@ static struct sim_page *page_make(struct sim_inode *inode, size_t at)
 	}
 	if (inode->pages[at] == NULL) {
 		inode->pages[at] = sim_alloc(sizeof *inode->pages[at]);
-		inode->pages[at]->durable = zeros;
+		inode->pages[at]->data = zeros;
 	}
 	return inode->pages[at];
 }
 
-/* A change of these bytes of a page is coming. */
-static void page_soil(struct sim_page *page, size_t from, size_t len)
+static void page_write(struct sim_page *page, size_t from, const uint8_t *bytes, size_t len)
 {
+	uint8_t *old = page->data;
 	size_t sector;
 
+	if (len == SIM_PAGE) {
+		page->data = memcmp(bytes, zeros, len) == 0 ? zeros : content_copy(bytes);
+	} else {
+		page->data = content_copy(old);
+		memcpy(page->data + from, bytes, len);
+	}
 	if (page->durable == NULL) {
-		page->durable = sim_resize(NULL, SIM_PAGE);
-		memcpy(page->durable, page->data, SIM_PAGE);
+		page->durable = old;
+	} else {
+		content_free(old);
 	}
 	for (sector = from / SIM_SECTOR; sector <= (from + len - 1) / SIM_SECTOR; sector++) {
 		page->dirty |= (uint8_t)(1u << sector);
@@ -137,8 +171,7 @@ void sim_inode_write(struct sim_inode *inode, const void *data, size_t len, uint
 		size_t n = SIM_PAGE - in < len - done ? SIM_PAGE - in : len - done;
 		struct sim_page *page = page_make(inode, (size_t)((offset + done) / SIM_PAGE));
 
-		page_soil(page, in, n);
-		memcpy(page->data + in, bytes + done, n);
+		page_write(page, in, bytes + done, n);
 		done += n;
 	}
 	if (offset + len > inode->size) {
@@ -181,8 +214,7 @@ void sim_inode_truncate(struct sim_inode *inode, uint64_t size)
 		size_t from = at == size / SIM_PAGE ? (size_t)(size % SIM_PAGE) : 0;
 
 		if (inode->pages[at] != NULL) {
-			page_soil(inode->pages[at], from, SIM_PAGE - from);
-			memset(inode->pages[at]->data + from, 0, SIM_PAGE - from);
+			page_write(inode->pages[at], from, zeros, SIM_PAGE - from);
 		}
 	}
 	inode->size = size;
@@ -342,7 +374,7 @@ static void pages_copy(const struct sim_inode *from, struct sim_inode *to)
 		to->pages[i] = NULL;
 		if (from->pages[i] != NULL) {
 			to->pages[i] = sim_alloc(sizeof *to->pages[i]);
-			memcpy(to->pages[i]->data, from->pages[i]->data, SIM_PAGE);
+			to->pages[i]->data = content_copy(from->pages[i]->data);
 		}
 	}
 }
@@ -430,7 +462,7 @@ static void page_lose_power(
 
 	for (sector = 0; sector < SECTORS; sector++) {
 		if ((page->dirty & (1u << sector)) != 0 && sim_chance(rng, 500)) {
-			memcpy(page->data + sector * SIM_SECTOR,
+			memcpy(page_own(page) + sector * SIM_SECTOR,
 				page->durable + sector * SIM_SECTOR, SIM_SECTOR);
 			loss->sectors++;
 		}
@@ -555,6 +587,6 @@ bool sim_inode_rot(struct sim_inode *inode, struct blx__rng *rng)
 	n = (size_t)blx__rng_below(rng, count);
 	page = nth_page(inode, &n);
 	INVARIANT(page != NULL);
-	page->data[blx__rng_below(rng, SIM_PAGE)] ^= (uint8_t)(1u << blx__rng_below(rng, 8));
+	page_own(page)[blx__rng_below(rng, SIM_PAGE)] ^= (uint8_t)(1u << blx__rng_below(rng, 8));
 	return true;
 }
