@@ -68,6 +68,16 @@ static bool step(const struct sim_op *op, uint32_t value, uint32_t *ret_value)
 	return false;
 }
 
+/* Returns whether the answer shows that the operation changed nothing, wherever it is placed. */
+static bool only_reads(const struct sim_op *op)
+{
+	if (op->result == SIM_UNKNOWN) {
+		return false;
+	}
+	return op->kind == SIM_GET || (op->kind == SIM_CAS && op->result != SIM_OK) ||
+	       (op->kind == SIM_DELETE && !op->existed);
+}
+
 /* ---- what was seen ---- */
 
 static struct seen *seen_place(const struct search *search, const uint64_t set[2], uint32_t value)
@@ -216,7 +226,7 @@ static void place(struct search *search, struct entry *entry, uint32_t value)
 	}
 }
 
-/* Returns the entry behind it. */
+/* Undoes the last placement, and returns its call. */
 static struct entry *take_back(struct search *search)
 {
 	struct placed *placed = &search->stack[--search->depth];
@@ -230,7 +240,7 @@ static struct entry *take_back(struct search *search)
 	search->value = placed->value;
 	search->set[0] -= entry->mark[0];
 	search->set[1] -= entry->mark[1];
-	return entry->next;
+	return entry;
 }
 
 static bool try_place(struct search *search, struct entry *entry)
@@ -238,7 +248,12 @@ static bool try_place(struct search *search, struct entry *entry)
 	uint64_t set[2] = {search->set[0] + entry->mark[0], search->set[1] + entry->mark[1]};
 	uint32_t value;
 
-	if (!step(entry->op, search->value, &value) || !seen_add(search, set, value)) {
+	if (!step(entry->op, search->value, &value)) {
+		return false;
+	}
+	/* An operation without an answer may be left out, so it helps only where it has an effect.
+	 */
+	if ((entry->match == NULL && value == search->value) || !seen_add(search, set, value)) {
 		return false;
 	}
 	place(search, entry, value);
@@ -262,10 +277,15 @@ static enum sim_verdict run(struct search *search, uint64_t steps_max)
 			search->deepest = search->depth;
 			search->stuck = entry->op;
 		}
-		if (search->depth == 0) {
-			return SIM_NOT_LINEARIZABLE;
-		}
-		entry = take_back(search);
+		/* A read that fits here can move here in any valid order. So if no order goes on
+		 * from the read, none goes on from another operation in its place. */
+		do {
+			if (search->depth == 0) {
+				return SIM_NOT_LINEARIZABLE;
+			}
+			entry = take_back(search);
+		} while (only_reads(entry->op));
+		entry = entry->next;
 	}
 	return SIM_LINEARIZABLE;
 }

@@ -140,6 +140,21 @@ Test(lincheck, a_conflict_needs_something_to_stand_there)
 	cr_assert_eq(judge(&history), SIM_NOT_LINEARIZABLE);
 }
 
+Test(lincheck, many_concurrent_operations_without_effect_are_not_too_hard)
+{
+	struct sim_history history;
+	unsigned i;
+
+	sim_history_init(&history);
+	for (i = 0; i < 40; i++) {
+		add(&history, (struct sim_op){.kind = SIM_GET, .call_ns = 1, .return_ns = 2});
+		add(&history,
+			(struct sim_op){.kind = SIM_DELETE, .result = SIM_UNKNOWN, .call_ns = 1});
+	}
+	add(&history, (struct sim_op){.kind = SIM_GET, .value = 1, .call_ns = 3, .return_ns = 4});
+	cr_assert_eq(judge(&history), SIM_NOT_LINEARIZABLE);
+}
+
 /* ---- by chance ---- */
 
 /* One operation that really happened at a moment between its call and its return. */
@@ -190,7 +205,12 @@ Test(lincheck, what_really_happened_is_linearizable)
 		sim_history_init(&history);
 		blx__rng_init(&rng, seed);
 		for (i = 0; i < 200; i++) {
-			add(&history, happened(&rng, i, &value));
+			struct sim_op op = happened(&rng, i, &value);
+
+			if (op.kind != SIM_GET && sim_chance(&rng, 30)) {
+				op.result = SIM_UNKNOWN; /* the answer was lost */
+			}
+			add(&history, op);
 		}
 		cr_assert_eq(judge(&history), SIM_LINEARIZABLE, "BLX_SEED=%llu",
 			(unsigned long long)seed);
