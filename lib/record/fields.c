@@ -228,6 +228,7 @@ int blx__record_read(
 	const struct blx__record *record, const json_t *root, void *to, blx_error *error)
 {
 	struct read read = {.record = record, .error = error};
+	size_t known = 0;
 	int rv = 0;
 	size_t i;
 
@@ -240,10 +241,11 @@ int blx__record_read(
 
 		read.field = &record->fields[i];
 		if (json != NULL) {
+			known++;
 			rv = read_field(&read, json, to);
 		}
 	}
-	if (rv == 0) {
+	if (rv == 0 && known != json_object_size(root)) {
 		rv = keep_unknown(record, root, to, error);
 	}
 	if (rv != 0) {

@@ -443,7 +443,7 @@ static void put_scarce(const char *path, const char *value, int expected)
 		cr_assert(
 			rv == expected || (failed && rv == BLX_ENOMEM), "%s, %lu: %d", path, k, rv);
 	}
-	cr_assert_gt(k, 10);
+	cr_assert_gt(k, 3);
 	blx__buf_finish(&body);
 	blx__txn_finish(&txn);
 	blx__txn_init(&txn);
