@@ -102,7 +102,7 @@ Test(codec, bytes_over_the_limit_and_endless_varints_are_refused)
 Test(crc32c, known_value_and_both_ways_agree)
 {
 	struct blx__rng rng;
-	uint8_t data[1000];
+	uint8_t data[5000]; /* several rounds of three lanes */
 	size_t i;
 
 	cr_assert_eq(blx__crc32c(0, "123456789", 9), 0xe3069283u);
