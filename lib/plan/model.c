@@ -102,8 +102,8 @@ static bool label_add(
 {
 	struct blx__plan_label *label = &node->labels[node->labels_count];
 
-	if (value[0] == '\0') {
-		return true;
+	if (key[0] == '\0' || value[0] == '\0') {
+		return true; /* no constraint can ask for it */
 	}
 	label->key = blx__word_of(&model->words, key);
 	label->value = blx__word_of(&model->words, value);

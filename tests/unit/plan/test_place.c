@@ -407,3 +407,14 @@ Test(place, what_is_free_is_never_negative_and_counts_nothing_twice)
 		free_of_seed(seed);
 	}
 }
+
+Test(place, a_label_without_a_key_does_not_make_the_model_unreadable)
+{
+	static const uint8_t key[] = ":nodes\0n";
+	static const char json[] = "{\"labels\":{\"\":\"x\"}}";
+
+	begin();
+	cr_assert_eq(blx__model_take(model, key, sizeof key - 1, json, strlen(json), 1), 0);
+	cr_assert_eq(blx_place_model_nodes(model), 1);
+	end();
+}
