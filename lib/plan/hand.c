@@ -196,15 +196,10 @@ void blx__hand_occupy(struct blx__hand *hand, const char *name)
 void blx__hand_rely_on(struct blx__hand *hand, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, name);
-	struct blx__key key;
-	int rv = blx__key_child("a node", ":nodes", name, &key, NULL);
-	struct blx__txn_line line = {
-		.kind = BLX__TXN_IF_REVISION, .key = key.bytes, .key_len = key.len};
 
 	PRE(node != NULL);
 
-	line.revision = node->revision;
-	note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
+	note(hand, blx__reserve_guard_node(name, node->revision, &hand->txn));
 }
 
 void blx__hand_put(

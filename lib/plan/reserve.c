@@ -77,17 +77,21 @@ static int add_leased(
 	return rv;
 }
 
-int blx__reserve_claim(const struct blx__plan_node *node, const char *name, struct blx__txn *txn)
+int blx__reserve_guard_node(const char *name, uint64_t revision, struct blx__txn *txn)
 {
 	struct blx__key key;
-	struct blx__key capacity;
 	int rv = blx__key_child("reserve", ":nodes", name, &key, NULL);
 
+	return rv != 0 ? rv : add(txn, BLX__TXN_IF_REVISION, &key, revision);
+}
+
+int blx__reserve_claim(const struct blx__plan_node *node, const char *name, struct blx__txn *txn)
+{
+	struct blx__key capacity;
+	int rv = blx__key_child("reserve", BLX__CAPACITY_DIR, name, &capacity, NULL);
+
 	if (rv == 0) {
-		rv = blx__key_child("reserve", BLX__CAPACITY_DIR, name, &capacity, NULL);
-	}
-	if (rv == 0) {
-		rv = add(txn, BLX__TXN_IF_REVISION, &key, node->revision);
+		rv = blx__reserve_guard_node(name, node->revision, txn);
 	}
 	if (rv == 0) {
 		rv = add(txn, BLX__TXN_IF_REVISION, &capacity, node->capacity_revision);

@@ -12,6 +12,9 @@
 #include "plan/place.h"
 #include "store/txn.h"
 
+/* Adds a guard that the node's record still has the revision. Fails as blx__reserve_claim(). */
+int blx__reserve_guard_node(const char *name, uint64_t revision, struct blx__txn *txn);
+
 /* Adds guards that the node is unchanged and that nothing was reserved there since the model
  * was read, and a put that makes the same guard of others fail. Fails with BLX_EINVAL if the
  * name is invalid, BLX_ENOMEM or BLX_ETOOBIG. */
