@@ -10,6 +10,7 @@
 struct blx__word_entry {
 	struct blx__table_link link;
 	blx__word number;
+	bool is_kept; /* by the next sweep */
 	char text[];
 };
 
@@ -55,6 +56,16 @@ static bool words_room(struct blx__words *words)
 	return true;
 }
 
+/* Returns the lowest free index of the list. */
+static size_t next_index(struct blx__words *words)
+{
+	while (words->full < words->count && words->list[words->full] != NULL) {
+		words->full++;
+	}
+	words->count += words->full == words->count;
+	return words->full++;
+}
+
 blx__word blx__word_of(struct blx__words *words, const char *text)
 {
 	blx__word word = blx__word_find(words, text);
@@ -73,9 +84,39 @@ blx__word blx__word_of(struct blx__words *words, const char *text)
 		blx__free(entry);
 		return 0;
 	}
-	words->list[words->count++] = entry;
-	entry->number = (blx__word)words->count;
+	entry->number = (blx__word)next_index(words) + 1;
+	words->list[entry->number - 1] = entry;
 	return entry->number;
+}
+
+void blx__words_keep(struct blx__words *words, const blx__word *list, size_t count)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		PRE(list[i] <= words->count);
+		if (list[i] != 0) {
+			words->list[list[i] - 1]->is_kept = true;
+		}
+	}
+}
+
+void blx__words_sweep(struct blx__words *words)
+{
+	size_t i;
+
+	for (i = 0; i < words->count; i++) {
+		struct blx__word_entry *entry = words->list[i];
+
+		if (entry != NULL && entry->is_kept) {
+			entry->is_kept = false;
+		} else if (entry != NULL) {
+			blx__table_remove(&words->table, &entry->link);
+			blx__free(entry);
+			words->list[i] = NULL;
+		}
+	}
+	words->full = 0;
 }
 
 void blx__words_finish(struct blx__words *words)

@@ -13,8 +13,9 @@ typedef uint32_t blx__word;
 
 struct blx__words {
 	struct blx__table table;
-	struct blx__word_entry **list; /* owned; indexed by number - 1 */
-	size_t count;
+	struct blx__word_entry **list; /* owned; indexed by number - 1; NULL: a free number */
+	size_t count;                  /* the highest number */
+	size_t full;                   /* no number up to this one is free */
 	size_t room;
 };
 
@@ -28,5 +29,9 @@ blx__word blx__word_of(struct blx__words *words, const char *text);
 blx__word blx__word_find(const struct blx__words *words, const char *text);
 /* Returns the text, or "" for 0. Borrowed from words. */
 const char *blx__word_text(const struct blx__words *words, blx__word word);
+
+/* A sweep frees all words that were not kept since the last sweep. New texts reuse the numbers. */
+void blx__words_keep(struct blx__words *words, const blx__word *list, size_t count);
+void blx__words_sweep(struct blx__words *words);
 
 #endif
