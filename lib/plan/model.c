@@ -31,19 +31,24 @@ int blx_place_model_create(blx_place_model **ret_model)
 	return *ret_model != NULL ? 0 : BLX_ENOMEM;
 }
 
-void blx_place_model_free(blx_place_model *model)
+void blx__model_clear(blx_place_model *model)
 {
 	size_t i;
 
-	if (model == NULL) {
-		return;
-	}
 	for (i = 0; i < model->nodes_count; i++) {
 		node_finish(&model->nodes[i]);
 	}
 	blx__free(model->nodes);
 	blx__words_finish(&model->words);
-	blx__free(model);
+	*model = (blx_place_model){.nodes = NULL};
+}
+
+void blx_place_model_free(blx_place_model *model)
+{
+	if (model != NULL) {
+		blx__model_clear(model);
+		blx__free(model);
+	}
 }
 
 /* Returns the index of the node, or the index at which it would be inserted. */
@@ -159,15 +164,12 @@ static bool nodes_room(blx_place_model *model)
 	return true;
 }
 
-int blx__model_add_node(blx_place_model *model, const char *name, const struct blx__host *info)
+int blx__model_set_node(blx_place_model *model, const char *name, const struct blx__host *info)
 {
 	struct blx__plan_node node = {0};
 	bool there;
 	size_t at;
 
-	if (name[0] == '\0') {
-		return BLX_EINVAL;
-	}
 	if (!nodes_room(model) || !node_fill(model, &node, name, info)) {
 		node_finish(&node);
 		return BLX_ENOMEM;
@@ -179,45 +181,54 @@ int blx__model_add_node(blx_place_model *model, const char *name, const struct b
 		INVARIANT(at <= model->nodes_count);
 		memmove(&model->nodes[at + 1], &model->nodes[at],
 			(model->nodes_count - at) * sizeof node);
+		model->shifted += model->nodes_count - at;
 		model->nodes_count++;
 	}
 	model->nodes[at] = node;
 	return 0;
 }
 
-int blx_place_model_remove_node(blx_place_model *model, const char *name)
+bool blx__model_drop_node(blx_place_model *model, const char *name)
 {
 	bool there;
-	size_t at;
+	size_t at = node_at(model, name, &there);
 
+	if (there) {
+		node_finish(&model->nodes[at]);
+		memmove(&model->nodes[at], &model->nodes[at + 1],
+			(--model->nodes_count - at) * sizeof model->nodes[0]);
+		model->shifted += model->nodes_count - at;
+	}
+	return there;
+}
+
+int blx__model_add_node(blx_place_model *model, const char *name, const struct blx__host *info)
+{
+	if (name[0] == '\0') {
+		return BLX_EINVAL;
+	}
+	model->follows = false;
+	return blx__model_set_node(model, name, info);
+}
+
+int blx_place_model_remove_node(blx_place_model *model, const char *name)
+{
 	if (model == NULL || name == NULL) {
 		return BLX_EINVAL;
 	}
-	at = node_at(model, name, &there);
-	if (!there) {
-		return BLX_ENOENT;
-	}
-	node_finish(&model->nodes[at]);
-	memmove(&model->nodes[at], &model->nodes[at + 1],
-		(--model->nodes_count - at) * sizeof model->nodes[0]);
-	return 0;
+	model->follows = false;
+	return blx__model_drop_node(model, name) ? 0 : BLX_ENOENT;
 }
 
 /* ---- uses ----------------------------------------------------------------------- */
 
-static struct blx__plan_use *use_make(struct blx__plan_node *node, blx__word name)
+struct blx__plan_use *blx__plan_use_append(struct blx__plan_node *node, blx__word name)
 {
 	size_t room = node->uses_room == 0 ? 4 : 2 * node->uses_room;
 	struct blx__plan_use *grown;
-	size_t i;
 
 	INVARIANT(node->uses_count <= node->uses_room);
 
-	for (i = 0; i < node->uses_count; i++) {
-		if (node->uses[i].name == name) {
-			return &node->uses[i];
-		}
-	}
 	if (node->uses_count == node->uses_room) {
 		grown = blx__realloc(node->uses, room * sizeof *grown);
 		if (grown == NULL) {
@@ -230,13 +241,31 @@ static struct blx__plan_use *use_make(struct blx__plan_node *node, blx__word nam
 	return &node->uses[node->uses_count++];
 }
 
+struct blx__plan_use *blx__plan_use_of(const struct blx__plan_node *node, blx__word name)
+{
+	size_t i;
+
+	for (i = 0; i < node->uses_count; i++) {
+		if (node->uses[i].name == name) {
+			return &node->uses[i];
+		}
+	}
+	return NULL;
+}
+
+static struct blx__plan_use *use_make(struct blx__plan_node *node, blx__word name)
+{
+	struct blx__plan_use *use = blx__plan_use_of(node, name);
+
+	return use != NULL ? use : blx__plan_use_append(node, name);
+}
+
 static int64_t larger(int64_t a, int64_t b)
 {
 	return a > b ? a : b;
 }
 
-/* False: out of memory. */
-static bool constraint_words(struct blx__words *words, const struct blx__constraint *from,
+bool blx__plan_constraint_words(struct blx__words *words, const struct blx__constraint *from,
 	struct blx__plan_constraint *to)
 {
 	size_t i;
@@ -320,7 +349,7 @@ static bool ask_set(struct blx__words *words, struct blx__plan_node *node, blx__
 	}
 	copy = blx__calloc(from->constraints_count, sizeof *copy);
 	for (i = 0; copy != NULL && i < from->constraints_count; i++) {
-		if (!constraint_words(words, &from->constraints[i], &copy[i])) {
+		if (!blx__plan_constraint_words(words, &from->constraints[i], &copy[i])) {
 			blx__free(copy);
 			copy = NULL;
 		}

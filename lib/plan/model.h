@@ -88,7 +88,12 @@ struct blx_place_model {
 	size_t nodes_count;
 	size_t nodes_room;
 	uint64_t revision;
+	bool follows;     /* it was read from a store, and no node was added or removed by hand */
+	uint64_t shifted; /* how often a node was moved in the list */
 };
+
+/* Makes the model empty. */
+void blx__model_clear(blx_place_model *model);
 
 /* A use of a node's resources, as blx_place_use. */
 struct blx__place_use {
