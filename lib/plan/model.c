@@ -22,6 +22,19 @@ static void node_finish(struct blx__plan_node *node)
 	blx__free(node->asks);
 }
 
+static void names_finish(blx_place_model *model)
+{
+	size_t i;
+	int kind;
+
+	for (i = 0; i < model->names_count; i++) {
+		for (kind = 0; kind < BLX__SOURCE_KINDS; kind++) {
+			blx__free(model->names[i].sources[kind]);
+		}
+	}
+	blx__free(model->names);
+}
+
 int blx_place_model_create(blx_place_model **ret_model)
 {
 	if (ret_model == NULL) {
@@ -39,6 +52,7 @@ void blx__model_clear(blx_place_model *model)
 		node_finish(&model->nodes[i]);
 	}
 	blx__free(model->nodes);
+	names_finish(model);
 	blx__words_finish(&model->words);
 	*model = (blx_place_model){.nodes = NULL};
 }

@@ -90,6 +90,8 @@ struct blx_place_model {
 	uint64_t revision;
 	bool follows;     /* it was read from a store, and no node was added or removed by hand */
 	uint64_t shifted; /* how often a node was moved in the list */
+	struct blx__model_name *names; /* owned; indexed by word */
+	size_t names_count;
 };
 
 /* Makes the model empty. */

@@ -22,4 +22,44 @@ int blx__model_set_node(blx_place_model *model, const char *name, const struct b
 /* False: there is no such node. */
 bool blx__model_drop_node(blx_place_model *model, const char *name);
 
+/* ---- sources (model_sources.c) -------------------------------------------------- */
+
+/* If several sources of a use have a group or constraints, the last in this order counts. */
+enum blx__source_kind {
+	BLX__SOURCE_RESERVATION,
+	BLX__SOURCE_SERVICE,
+	BLX__SOURCE_VM,
+	BLX__SOURCE_KINDS
+};
+
+/* What one record uses. The sources of one name on one node merge into a use. A merge cannot be
+ * undone, so the model keeps the sources, also those on a node that has no record. */
+struct blx__source {
+	struct blx__source *next; /* borrowed; on the same node */
+	blx__word node;
+	struct blx__plan_use use;
+	bool moves; /* as in struct blx__plan_ask */
+	int64_t rank;
+	size_t constraints_count;
+	struct blx__plan_constraint constraints[];
+};
+
+/* What the store has under one name. */
+struct blx__model_name {
+	struct blx__source *sources[BLX__SOURCE_KINDS]; /* owned; NULL: uses nothing */
+	struct blx__source *on_node; /* borrowed; the first source on the node of this name */
+	uint64_t capacity_revision;
+};
+
+/* Returns the word of a name, which is then a valid index of model->names. 0: out of memory. */
+blx__word blx__model_name(blx_place_model *model, const char *text);
+
+/* Replaces a source, and corrects the uses. Takes over the source, which may be NULL. This and the
+ * next two functions fail with BLX_ENOMEM. */
+int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct blx__source *source);
+/* Derives one use from its sources again. */
+int blx__sources_recount(blx_place_model *model, blx__word node_name, blx__word name);
+/* Derives all uses of a node that has none. */
+int blx__sources_fill(const blx_place_model *model, struct blx__plan_node *node);
+
 #endif
