@@ -45,8 +45,6 @@ struct blx__plan_ask {
 	int64_t rank; /* order.h */
 	int64_t cpu;  /* of the service alone */
 	int64_t memory;
-	int64_t run_cpu; /* sum of a service and a VM of the same name */
-	int64_t run_memory;
 };
 
 struct blx__plan_label {
@@ -131,8 +129,8 @@ size_t blx__plan_group_count(const struct blx__plan_node *node, blx__word group,
 /* For each node, this directory has a value that changes whenever something is reserved there. */
 #define BLX__CAPACITY_DIR ":capacity"
 
-/* Adds a value of the store to the model, if it is relevant. Nodes must come first. Skips
- * values that are not valid records. Fails with BLX_ENOMEM. */
+/* Takes the new value of a key, if it is relevant. Keys may come in any order. revision 0: the key
+ * was removed. An invalid record counts as removed. After BLX_ENOMEM the model must be cleared. */
 int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, const void *value,
 	size_t len, uint64_t revision);
 

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* Fills in what a record uses, and on which node. The caller sets the use's name. */
+/* Fills in what a record uses, and on which node. */
 static void use_of(int kind, const void *record, const char **ret_node, struct blx__place_use *use)
 {
 	const struct blx__reservation *reservation = record;
@@ -39,77 +39,118 @@ static void use_of(int kind, const void *record, const char **ret_node, struct b
 	}
 }
 
-/* Notes that the leader moves the service, and its rank in the order. Fails with BLX_ENOMEM. */
-static int note_service(
-	blx_place_model *model, const char *name, const struct blx__service *service)
+/* NULL: out of memory. */
+static struct blx__source *source_create(
+	blx_place_model *model, blx__word name, const char *node, const struct blx__place_use *use)
 {
-	struct blx__plan_node *node = blx__model_node(model, service->node);
-	struct blx__plan_ask *ask;
+	struct blx__source *source = blx__calloc(
+		1, sizeof *source + use->constraints_count * sizeof source->constraints[0]);
+	bool ok;
+	size_t i;
 
-	if (node == NULL || service->wanted != BLX_SERVICE_RUNNING ||
-		service->migration[0] != '\0' || strcmp(service->owner, service->node) != 0) {
-		return 0;
+	if (source == NULL) {
+		return NULL;
 	}
-	ask = blx__plan_ask_make(node, blx__word_find(&model->words, name));
-	if (ask == NULL) {
-		return BLX_ENOMEM;
+	source->node = blx__model_name(model, node);
+	source->use = (struct blx__plan_use){.name = name,
+		.group = blx__word_of(&model->words, use->group),
+		.cpu = use->cpu,
+		.memory = use->memory};
+	source->constraints_count = use->constraints_count;
+	ok = source->node != 0 && (source->use.group != 0 || use->group[0] == '\0');
+	for (i = 0; ok && i < use->constraints_count; i++) {
+		ok = blx__plan_constraint_words(
+			&model->words, &use->constraints[i], &source->constraints[i]);
 	}
-	ask->moves = true;
-	ask->rank = blx__order_rank(service->shared != 0, blx__stop_agreed_ms(service));
-	ask->cpu = service->cpu;
-	ask->memory = service->memory;
-	return 0;
+	if (!ok) {
+		blx__free(source);
+		return NULL;
+	}
+	return source;
 }
 
-/* Adds up everything that runs under one name. A reservation of the same name is meant for it,
- * and counts only if it is larger. Fails with BLX_ENOMEM. */
-static int add_running(blx_place_model *model, const char *node_name, struct blx__place_use *use)
+/* Notes whether the leader moves the service, and its rank in the order. */
+static void note_service(struct blx__source *source, const struct blx__service *service)
 {
-	struct blx__plan_node *node = blx__model_node(model, node_name);
-	blx__word name = blx__word_of(&model->words, use->name);
-	struct blx__plan_ask *ask;
-
-	if (node == NULL) {
-		return 0;
-	}
-	ask = name != 0 ? blx__plan_ask_make(node, name) : NULL;
-	if (ask == NULL) {
-		return BLX_ENOMEM;
-	}
-	ask->run_cpu += use->cpu;
-	ask->run_memory += use->memory;
-	use->cpu = ask->run_cpu;
-	use->memory = ask->run_memory;
-	return blx__model_add_use(model, node_name, use);
+	source->moves = service->wanted == BLX_SERVICE_RUNNING && service->migration[0] == '\0' &&
+			strcmp(service->owner, service->node) == 0;
+	source->rank = blx__order_rank(service->shared != 0, blx__stop_agreed_ms(service));
 }
 
+static int source_kind_of(int kind)
+{
+	if (kind == BLX_RECORD_RESERVATION) {
+		return BLX__SOURCE_RESERVATION;
+	}
+	return kind == BLX_RECORD_SERVICE ? BLX__SOURCE_SERVICE : BLX__SOURCE_VM;
+}
+
+static int take_use(blx_place_model *model, int kind, blx__word name, const void *record)
+{
+	struct blx__place_use use = {.name = NULL};
+	struct blx__source *source = NULL;
+	const char *node = "";
+
+	if (record != NULL) {
+		use_of(kind, record, &node, &use);
+	}
+	if (node[0] != '\0') {
+		source = source_create(model, name, node, &use);
+		if (source == NULL) {
+			return BLX_ENOMEM;
+		}
+		if (kind == BLX_RECORD_SERVICE) {
+			note_service(source, record);
+		}
+	}
+	return blx__sources_set(model, name, source_kind_of(kind), source);
+}
+
+static int take_node(
+	blx_place_model *model, const char *name, const struct blx__host *record, uint64_t revision)
+{
+	struct blx__plan_node *node;
+
+	if (record == NULL) {
+		(void)blx__model_drop_node(model, name);
+		return 0;
+	}
+	if (blx__model_set_node(model, name, record) != 0) {
+		return BLX_ENOMEM;
+	}
+	node = blx__model_node(model, name);
+	node->revision = revision;
+	node->unmanned = record->lease == 0;
+	node->capacity_revision = model->names[node->name].capacity_revision;
+	return blx__sources_fill(model, node);
+}
+
+/* record NULL: the store has no valid one. */
 static int take_record(
 	blx_place_model *model, int kind, const char *name, const void *record, uint64_t revision)
 {
-	struct blx__place_use use = {.name = name};
-	struct blx__plan_node *node;
-	const char *node_name;
-	int rv;
+	blx__word word = blx__model_name(model, name);
 
-	if (kind == BLX_RECORD_HOST) {
-		rv = blx__model_add_node(model, name, record);
-		node = rv == 0 ? blx__model_node(model, name) : NULL;
-		if (node != NULL) {
-			node->revision = revision;
-			node->unmanned = ((const struct blx__host *)record)->lease == 0;
-		}
-		return rv;
+	if (word == 0) {
+		return BLX_ENOMEM;
 	}
-	use_of(kind, record, &node_name, &use);
-	if (node_name[0] == '\0') {
-		return 0;
+	return kind == BLX_RECORD_HOST ? take_node(model, name, record, revision)
+				       : take_use(model, kind, word, record);
+}
+
+static int take_capacity(blx_place_model *model, const char *name, uint64_t revision)
+{
+	struct blx__plan_node *node = blx__model_node(model, name);
+	blx__word word = blx__model_name(model, name);
+
+	if (word == 0) {
+		return BLX_ENOMEM;
 	}
-	rv = kind == BLX_RECORD_RESERVATION ? blx__model_add_use(model, node_name, &use)
-					    : add_running(model, node_name, &use);
-	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
-		rv = note_service(model, name, record);
+	model->names[word].capacity_revision = revision;
+	if (node != NULL) {
+		node->capacity_revision = revision;
 	}
-	return rv == BLX_ENOMEM ? rv : 0; /* a use on a node that is gone is ignored */
+	return 0;
 }
 
 static bool is_capacity(const uint8_t *key, size_t key_len, char ret_name[BLX__PATH_TEXT_SIZE])
@@ -128,7 +169,6 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	size_t len, uint64_t revision)
 {
 	char name[BLX__PATH_TEXT_SIZE];
-	struct blx__plan_node *node;
 	const uint8_t *own;
 	size_t own_len;
 	void *record;
@@ -136,11 +176,7 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	int rv;
 
 	if (is_capacity(key, key_len, name)) {
-		node = blx__model_node(model, name);
-		if (node != NULL) {
-			node->capacity_revision = revision;
-		}
-		return 0;
+		return take_capacity(model, name, revision);
 	}
 	kind = blx__record_kind_of_key(key, key_len, &own, &own_len);
 	if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_RESERVATION &&
@@ -150,6 +186,9 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	if (blx__path_format_name(own, own_len, name) >= BLX_NAME_SIZE && kind == BLX_RECORD_HOST) {
 		return 0; /* no record can say that something is there */
 	}
+	if (revision == 0) {
+		return take_record(model, kind, name, NULL, 0);
+	}
 	record = blx__malloc(blx__record_of(kind)->size);
 	if (record == NULL) {
 		return BLX_ENOMEM;
@@ -158,9 +197,11 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	if (rv == 0) {
 		rv = take_record(model, kind, name, record, revision);
 		blx__free(*(char **)((char *)record + blx__record_of(kind)->extra_at));
+	} else if (rv != BLX_ENOMEM) {
+		rv = take_record(model, kind, name, NULL, 0);
 	}
 	blx__free(record);
-	return rv == BLX_ENOMEM ? rv : 0;
+	return rv;
 }
 
 static int take_dir(blx_place_model *model, const struct blx__tree *tree, const char *dir)
