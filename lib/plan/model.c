@@ -51,6 +51,10 @@ void blx__model_clear(blx_place_model *model)
 	for (i = 0; i < model->nodes_count; i++) {
 		node_finish(&model->nodes[i]);
 	}
+	for (i = 0; i < BLX__MODEL_DIRS; i++) {
+		blx__mark_finish(&model->marks[i]);
+	}
+	blx__buf_finish(&model->added);
 	blx__free(model->nodes);
 	names_finish(model);
 	blx__words_finish(&model->words);
@@ -377,6 +381,17 @@ static bool ask_set(struct blx__words *words, struct blx__plan_node *node, blx__
 	return true;
 }
 
+/* Notes a use that the next update must derive from the store again. */
+static void note_added(blx_place_model *model, blx__word node, blx__word name)
+{
+	struct blx__model_added added = {.node = node, .name = name};
+
+	if (model->follows) {
+		blx__buf_append(&model->added, &added, sizeof added);
+		model->follows = blx__buf_ok(&model->added);
+	}
+}
+
 static int use_add(
 	blx_place_model *model, struct blx__plan_node *node, const struct blx__place_use *from)
 {
@@ -385,6 +400,7 @@ static int use_add(
 	int64_t cpu;
 	int64_t memory;
 
+	note_added(model, node->name, name);
 	if (use == NULL || !ask_set(&model->words, node, name, from)) {
 		return BLX_ENOMEM;
 	}

@@ -6,9 +6,11 @@
 #ifndef BLX_PLAN_MODEL_H
 #define BLX_PLAN_MODEL_H
 
+#include "base/buf.h"
 #include "base/error.h"
 #include "plan/words.h"
 #include "record/structs.h"
+#include "store/mark.h"
 #include "store/tree.h"
 
 #include <blixard/placement.h>
@@ -80,6 +82,9 @@ struct blx__plan_node {
 	uint64_t capacity_revision; /* of its value in BLX__CAPACITY_DIR; 0: none */
 };
 
+/* The number of directories of the store that a model reads. */
+#define BLX__MODEL_DIRS 5
+
 struct blx_place_model {
 	struct blx__words words;
 	struct blx__plan_node *nodes; /* owned; sorted by name */
@@ -87,9 +92,12 @@ struct blx_place_model {
 	size_t nodes_room;
 	uint64_t revision;
 	bool follows;     /* it was read from a store, and no node was added or removed by hand */
-	uint64_t shifted; /* how often a node was moved in the list */
+	uint64_t shifted; /* how often a node was moved in the list, in this update */
 	struct blx__model_name *names; /* owned; indexed by word */
 	size_t names_count;
+	struct blx__buf added; /* a struct blx__model_added for each use that was added by hand */
+	size_t words_kept;     /* by the last sweep */
+	struct blx__mark marks[BLX__MODEL_DIRS]; /* for blx__model_follow() */
 };
 
 /* Makes the model empty. */
@@ -133,6 +141,18 @@ size_t blx__plan_group_count(const struct blx__plan_node *node, blx__word group,
  * was removed. An invalid record counts as removed. After BLX_ENOMEM the model must be cleared. */
 int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, const void *value,
 	size_t len, uint64_t revision);
+
+/* An update takes its values between these two calls. The first one discards all changes by hand;
+ * if the model is empty afterwards, its revision is 0. */
+void blx__model_begin(blx_place_model *model);
+void blx__model_end(blx_place_model *model, uint64_t revision);
+
+/* True if adding and removing nodes has cost this update more than reading all records would. */
+bool blx__model_is_outrun(const blx_place_model *model);
+
+/* Makes the model that of the tree, and decodes only records that have changed since the last
+ * call. The model must not get values in another way. After BLX_ENOMEM it is empty. */
+int blx__model_follow(blx_place_model *model, const struct blx__tree *tree, uint64_t revision);
 
 /* Builds a model from a tree. Fails with BLX_ENOMEM. */
 int blx__model_of(const struct blx__tree *tree, uint64_t revision, blx_place_model **ret_model);

@@ -5,6 +5,11 @@
 
 #include "plan/model.h"
 
+struct blx__model_added {
+	blx__word node;
+	blx__word name;
+};
+
 /* Finds or adds the requirements of a use. NULL: out of memory. */
 struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word name);
 

@@ -2,7 +2,6 @@
 /* Derives a model from the records of the store. */
 #include "plan/model_impl.h"
 
-#include "base/assert.h"
 #include "base/mem.h"
 #include "plan/order.h"
 #include "record/fields.h"
@@ -202,41 +201,4 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	}
 	blx__free(record);
 	return rv;
-}
-
-static int take_dir(blx_place_model *model, const struct blx__tree *tree, const char *dir)
-{
-	size_t len = strlen(dir);
-	struct blx__cursor cursor;
-	struct blx__item *item = blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, len);
-	int rv = 0;
-
-	for (; rv == 0 && blx__item_begins(item, dir, len); item = blx__cursor_next(&cursor)) {
-		rv = blx__model_take(model, blx__item_key(item), item->key_len,
-			blx__item_value(item), item->value_len, item->mod_revision);
-	}
-	return rv;
-}
-
-int blx__model_of(const struct blx__tree *tree, uint64_t revision, blx_place_model **ret_model)
-{
-	static const char *const dirs[] = {
-		":nodes", BLX__CAPACITY_DIR, ":reservations", ":services", ":vms"};
-	blx_place_model *model;
-	int rv = blx_place_model_create(&model);
-	size_t i;
-
-	if (rv != 0) {
-		return rv;
-	}
-	model->revision = revision;
-	for (i = 0; rv == 0 && i < sizeof dirs / sizeof dirs[0]; i++) {
-		rv = take_dir(model, tree, dirs[i]);
-	}
-	if (rv != 0) {
-		blx_place_model_free(model);
-		return rv;
-	}
-	*ret_model = model;
-	return 0;
 }
