@@ -11,6 +11,7 @@
 #include "plan/health.h"
 #include "plan/model.h"
 #include "plan/order.h"
+#include "plan/roll.h"
 #include "record/settings.h"
 #include "record/structs.h"
 #include "store/tree.h"
@@ -46,12 +47,12 @@ struct blx__scene_service {
 
 struct blx__scene_node {
 	char name[BLX_NAME_SIZE];
+	uint64_t revision;
 	int health;
 	bool draining;
 	bool evicted;
 	bool gone;
-	bool claimed; /* its member has written the record */
-	uint64_t revision;
+	bool claimed;     /* its member has written the record */
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
 	bool taken; /* a move of this look already places something there */
@@ -87,6 +88,8 @@ struct blx__scene_placement {
 	char migration[BLX_NAME_SIZE];
 };
 
+#define BLX__SCENE_ROLLS 5
+
 struct blx__scene {
 	/* of this look, borrowed until the next */
 	const struct blx__tree *tree;
@@ -96,7 +99,8 @@ struct blx__scene {
 	uint64_t revision;
 	int64_t time_ns;
 	blx_place_model *model; /* owned; NULL: not needed yet */
-	/* owned */
+	struct blx__roll rolls[BLX__SCENE_ROLLS];
+	/* the lists of the rolls, borrowed */
 	struct blx__scene_service *services; /* sorted by name */
 	size_t services_count;
 	struct blx__scene_placement *placements;
