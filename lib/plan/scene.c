@@ -161,8 +161,7 @@ static void forget(struct blx__scene *scene)
 {
 	size_t i;
 
-	blx_place_model_free(scene->model);
-	scene->model = NULL;
+	scene->has_model = false;
 	for (i = 0; i < scene->services_count; i++) {
 		scene->services[i].moved = false;
 	}
@@ -271,23 +270,6 @@ int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, 
 	return blx__record_decode(of, blx__item_value(item), item->value_len, ret_record, NULL);
 }
 
-blx_place_model *blx__scene_model(struct blx__scene *scene)
-{
-	size_t i;
-
-	if (scene->model == NULL) {
-		(void)blx__model_of(scene->tree, scene->revision, &scene->model);
-		for (i = 0; scene->model != NULL && i < scene->nodes_count; i++) {
-			struct blx__plan_node *node =
-				blx__model_node(scene->model, scene->nodes[i].name);
-
-			INVARIANT(node != NULL); /* both are read from one tree */
-			node->lost = !blx__scene_can_get(scene, scene->nodes[i].name);
-		}
-	}
-	return scene->model;
-}
-
 /* ---- when a service can be given away ------------------------------------------- */
 
 bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
@@ -326,24 +308,65 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 	       blx__scene_is_fenced(scene, service, service->seen_node);
 }
 
-bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
+bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
-
 	return node == NULL || node->evicted || node->gone || node->health == BLX_HEALTH_FAILED ||
 	       blx__health_unkept(
-		       &scene->limits, node->lease_ms, scene->kept_ago(name, scene->data));
+		       &scene->limits, node->lease_ms, scene->kept_ago(node->name, scene->data));
 }
 
-bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
+static bool awaits_member(
+	const struct blx__scene *scene, const struct blx__scene_node *node, const char *name)
 {
-	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
-
 	return (node == NULL || !node->claimed) && scene->has_member != NULL &&
 	       scene->has_member(name, scene->data);
 }
 
+static bool can_get(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return !blx__scene_node_is_lost(scene, node) && !awaits_member(scene, node, node->name);
+}
+
+bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
+{
+	return blx__scene_node_is_lost(scene, blx__scene_node_of(scene, name));
+}
+
+bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
+{
+	return awaits_member(scene, blx__scene_node_of(scene, name), name);
+}
+
 bool blx__scene_can_get(struct blx__scene *scene, const char *name)
 {
-	return !blx__scene_awaits_member(scene, name) && !blx__scene_is_lost(scene, name);
+	return can_get(scene, blx__scene_node_of(scene, name));
+}
+
+/* ---- the model ------------------------------------------------------------------ */
+
+/* Time alone makes a node lost, so each look asks again. */
+static void note_lost(const struct blx__scene *scene, blx_place_model *model)
+{
+	size_t i;
+
+	/* Both lists are read from one tree, and sorted by name. */
+	INVARIANT(model->nodes_count == scene->nodes_count);
+	for (i = 0; i < scene->nodes_count; i++) {
+		INVARIANT(model->nodes[i].revision == scene->nodes[i].revision);
+		model->nodes[i].lost = !can_get(scene, &scene->nodes[i]);
+	}
+}
+
+blx_place_model *blx__scene_model(struct blx__scene *scene)
+{
+	if (scene->has_model) {
+		return scene->model;
+	}
+	if ((scene->model == NULL && blx_place_model_create(&scene->model) != 0) ||
+		blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
+		return NULL;
+	}
+	note_lost(scene, scene->model);
+	scene->has_model = true;
+	return scene->model;
 }

@@ -99,6 +99,7 @@ struct blx__scene {
 	uint64_t revision;
 	int64_t time_ns;
 	blx_place_model *model; /* owned; NULL: not needed yet */
+	bool has_model;         /* the model is that of this look */
 	struct blx__roll rolls[BLX__SCENE_ROLLS];
 	/* the lists of the rolls, borrowed */
 	struct blx__scene_service *services; /* sorted by name */
@@ -190,6 +191,8 @@ static inline bool blx__scene_is_managed(const struct blx__scene_service *servic
  * evicted it, it is no longer a member, or it has not renewed its lease for too long. Nothing
  * else that its member does matters. */
 bool blx__scene_is_lost(struct blx__scene *scene, const char *node);
+/* The same for the entry of a node; NULL: it has none. */
+bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node);
 
 /* True if there is a member of that name, and no member has written the node's record. */
 bool blx__scene_awaits_member(struct blx__scene *scene, const char *node);
