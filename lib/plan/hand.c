@@ -382,18 +382,10 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
 
 uint64_t blx__hand_reasons(const struct blx__hand *hand, const char *node)
 {
-	blx_place_plan *plan = plan_of(hand);
-	blx_place_verdict verdict = {.size = sizeof verdict};
-	uint64_t reasons = UINT64_MAX;
-	size_t i;
+	const blx_place_model *model = blx__scene_model(hand->scene);
+	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
 
-	for (i = 0; plan != NULL && blx_place_plan_at(plan, i, &verdict) == 0; i++) {
-		if (strcmp(verdict.node, node) == 0) {
-			reasons = plan->verdicts[i].reasons;
-		}
-	}
-	blx_place_plan_free(plan);
-	return reasons;
+	return model != NULL ? blx__place_reasons(model, &request, node) : UINT64_MAX;
 }
 
 bool blx__hand_fits(const struct blx__hand *hand, const char *node, struct blx__why *ret_why)

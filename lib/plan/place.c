@@ -289,7 +289,7 @@ static int check_request(const struct blx__place_request *request, blx_error *er
 }
 
 static blx_place_plan *plan_create(
-	const blx_place_model *model, const struct blx__place_request *request)
+	const blx_place_model *model, const struct blx__place_request *request, size_t verdicts)
 {
 	blx_place_plan *plan = blx__calloc(1, sizeof *plan);
 	size_t count = request->constraints_count;
@@ -302,7 +302,7 @@ static blx_place_plan *plan_create(
 	plan->chosen = -1;
 	plan->asked = blx__calloc(count + 1, sizeof *plan->asked);
 	plan->constraints = blx__calloc(count + 1, sizeof *plan->constraints);
-	plan->verdicts = blx__calloc(model->nodes_count + 1, sizeof *plan->verdicts);
+	plan->verdicts = blx__calloc(verdicts + 1, sizeof *plan->verdicts);
 	if (plan->asked == NULL || plan->constraints == NULL || plan->verdicts == NULL) {
 		blx_place_plan_free(plan);
 		return NULL;
@@ -314,8 +314,8 @@ static blx_place_plan *plan_create(
 	return plan;
 }
 
-/* False: out of memory. */
-static bool decide(blx_place_plan *plan)
+/* Converts the texts of the request to words. False: out of memory. */
+static bool prepare(blx_place_plan *plan)
 {
 	const struct blx__place_request *request = &plan->request;
 	const blx_place_model *model = plan->model;
@@ -328,6 +328,16 @@ static bool decide(blx_place_plan *plan)
 			return false;
 		}
 	}
+	plan->request.name = NULL; /* both pointers belong to the caller */
+	plan->request.group = NULL;
+	return true;
+}
+
+static void decide(blx_place_plan *plan)
+{
+	const blx_place_model *model = plan->model;
+	size_t i;
+
 	for (i = 0; i < model->nodes_count; i++) {
 		struct blx__plan_verdict *verdict = &plan->verdicts[i];
 
@@ -340,9 +350,6 @@ static bool decide(blx_place_plan *plan)
 	if (plan->chosen >= 0) {
 		POST(plan->verdicts[plan->chosen].reasons == 0);
 	}
-	plan->request.name = NULL; /* both pointers belong to the caller */
-	plan->request.group = NULL;
-	return true;
 }
 
 struct blx__place_request blx__place_request_of(
@@ -366,17 +373,35 @@ int blx__place(const blx_place_model *model, const struct blx__place_request *re
 	if (rv != 0) {
 		return rv;
 	}
-	plan = plan_create(model, request);
-	if (plan == NULL || !decide(plan)) {
+	plan = plan_create(model, request, model->nodes_count);
+	if (plan == NULL || !prepare(plan)) {
 		blx_place_plan_free(plan);
 		return blx__error_set(error, BLX_ENOMEM, "place: out of memory");
 	}
+	decide(plan);
 	INVARIANT(plan->chosen < (int64_t)model->nodes_count);
 	*ret_plan = plan;
 	return plan->chosen >= 0 ? 0
 				 : blx__error_set(error, BLX_ENOPLACE,
 					   BLX__TEXT_NO_SUITABLE_NODES ": %zu nodes were checked",
 					   model->nodes_count);
+}
+
+uint64_t blx__place_reasons(
+	const blx_place_model *model, const struct blx__place_request *request, const char *name)
+{
+	const struct blx__plan_node *node = blx__model_node(model, name);
+	struct blx__plan_verdict verdict = {.reasons = UINT64_MAX};
+	blx_place_plan *plan = NULL;
+
+	if (node != NULL && check_request(request, NULL) == 0) {
+		plan = plan_create(model, request, 0);
+	}
+	if (plan != NULL && prepare(plan)) {
+		look(plan, node, &verdict);
+	}
+	blx_place_plan_free(plan);
+	return verdict.reasons;
 }
 
 /* ---- the plan ------------------------------------------------------------------- */

@@ -61,6 +61,11 @@ struct blx_place_plan {
 int blx__place(const blx_place_model *model, const struct blx__place_request *request,
 	blx_place_plan **ret_plan, blx_error *error);
 
+/* Returns the reasons against one node. All bits are set if there is no such node, the request is
+ * invalid, or memory runs out. */
+uint64_t blx__place_reasons(
+	const blx_place_model *model, const struct blx__place_request *request, const char *name);
+
 /* Returns the request for a place for the service. It borrows from name and service. */
 struct blx__place_request blx__place_request_of(
 	const char *name, const struct blx__service *service);
