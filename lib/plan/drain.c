@@ -148,11 +148,12 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 
 	for (i = 0; i < scene->nodes_count; i++) {
 		const struct blx__scene_node *node = &scene->nodes[i];
-		size_t count = leaving(scene, node->name);
+		size_t count;
 
 		if (!node->draining || node->health == BLX_HEALTH_FAILED) {
 			continue;
 		}
+		count = leaving(scene, node->name);
 		service = NULL;
 		while (count < scene->drain_parallel &&
 			(service = next_to_leave(scene, node->name, service)) != NULL) {

@@ -34,8 +34,7 @@ static bool is_misnamed(const struct blx__scene_service *service)
 
 static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	const struct blx__scene_placement *placement =
-		blx__scene_placement_of(scene, service->name);
+	const struct blx__scene_placement *placement = blx__scene_placement_of(scene, service);
 
 	if (placement == NULL || service->node[0] == '\0') {
 		return placement != NULL || service->node[0] != '\0';

@@ -15,6 +15,9 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 	size_t i;
 
+	if (!scene->recovered) {
+		return;
+	}
 	for (i = 0; i < scene->services_count; i++) {
 		const struct blx__scene_service *service = &scene->services[i];
 
@@ -22,8 +25,7 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves)
 			stop_ms = service->stop_agreed;
 		}
 	}
-	if (scene->recovered && blx__scene_has_outlived(scene, stop_ms) &&
-		!blx__moves_full(moves)) {
+	if (blx__scene_has_outlived(scene, stop_ms) && !blx__moves_full(moves)) {
 		blx__hand_begin_bare(&hand, scene);
 		hand.code = blx__txn_add(&hand.txn, &line);
 		blx__hand_end(&hand, moves, NULL);

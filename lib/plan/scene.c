@@ -237,11 +237,37 @@ struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char 
 	return blx__roll_find(scene->nodes, scene->nodes_count, sizeof *scene->nodes, name);
 }
 
-const struct blx__scene_placement *blx__scene_placement_of(
-	const struct blx__scene *scene, const char *name)
+/* Tries the index *hint before it searches, and corrects the hint. */
+static const void *find_again(
+	const struct blx__scene *scene, int kind, const char *name, size_t *hint)
 {
-	return blx__roll_find(
-		scene->placements, scene->placements_count, sizeof *scene->placements, name);
+	const struct blx__roll *roll = &scene->rolls[kind];
+	size_t size = kinds[kind].size;
+	char *list = roll->list;
+	char *found;
+
+	if (*hint < roll->count && strcmp(list + *hint * size, name) == 0) {
+		return list + *hint * size;
+	}
+	found = blx__roll_find(list, roll->count, size, name);
+	*hint = found != NULL ? (size_t)(found - list) / size : 0;
+	return found;
+}
+
+const struct blx__scene_node *blx__scene_owner_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, NODES, entry->owner, &entry->owner_hint);
+}
+
+const struct blx__scene_placement *blx__scene_placement_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, PLACEMENTS, entry->name, &entry->placement_hint);
 }
 
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)

@@ -43,6 +43,9 @@ struct blx__scene_service {
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
 	char migration[BLX_NAME_SIZE];
+	/* The indexes at which the last searches ended. They may be outdated. */
+	size_t owner_hint;
+	size_t placement_hint;
 };
 
 struct blx__scene_node {
@@ -135,8 +138,11 @@ const struct blx__scene_service *blx__scene_service_of(
 /* Marks the service as changed by a move of this look. The next look shows the result. */
 void blx__scene_moved(struct blx__scene *scene, const char *name);
 struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name);
+/* service must be an entry of the scene. */
+const struct blx__scene_node *blx__scene_owner_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 const struct blx__scene_placement *blx__scene_placement_of(
-	const struct blx__scene *scene, const char *name);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id);
 
 /* Reads the whole record into ret_record, which must have the size of its struct. *ret_revision

@@ -305,7 +305,7 @@ static bool has_another_place(struct blx__scene *scene, const struct blx__scene_
 static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, struct needs *needs)
 {
-	const struct blx__scene_node *node = blx__scene_node_of(scene, service->owner);
+	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
 	bool wanted = service->wanted == BLX_SERVICE_RUNNING;
 
 	PRE(service->migration[0] == '\0'); /* otherwise the migration decides */
@@ -313,7 +313,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 	if (!wanted) {
 		/* Also if the service is down, because its node may just be restarting it. */
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
-	} else if (blx__scene_is_lost(scene, service->owner)) {
+	} else if (blx__scene_node_is_lost(scene, node)) {
 		if (blx__scene_is_fenced(scene, service, service->owner)) {
 			needs_add(needs, service, service->owner, service->owner);
 		}
