@@ -51,26 +51,42 @@ void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
 	reconcile->changed += code == 0;
 }
 
-int64_t blx__reconcile_age_ns(const struct blx__reconcile *reconcile, uint64_t at_ns)
+static int64_t age_at(const struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns)
 {
-	uint64_t now = reconcile->ops->mono_ns(reconcile->data);
 	uint64_t since = at_ns > reconcile->since_ns ? at_ns : reconcile->since_ns;
 
 	return now > since ? (int64_t)(now - since) : 0;
 }
 
+int64_t blx__reconcile_age_ns(const struct blx__reconcile *reconcile, uint64_t at_ns)
+{
+	return age_at(reconcile, reconcile->ops->mono_ns(reconcile->data), at_ns);
+}
+
+/* Counts up to the start of the run, which saves reading the clock for each node and service. An
+ * age that is too low only makes the leader wait longer. */
+static int64_t kept_ago_ns(const char *name, void *data)
+{
+	struct blx__reconcile *reconcile = data;
+
+	return age_at(
+		reconcile, reconcile->looked_ns, reconcile->ops->kept_ns(name, reconcile->data));
+}
+
 /* ---- nodes ---------------------------------------------------------------------- */
 
 /* Replaces the record that was read. */
-static void submit_record(struct blx__reconcile *reconcile, const struct blx__item *item,
-	const struct blx__host *info)
+static void submit_record(struct blx__reconcile *reconcile, const char *name,
+	const struct blx__host *info, uint64_t revision)
 {
+	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	struct blx__key key;
 	struct blx__txn txn;
 
 	blx__txn_init(&txn);
 	reconcile->under_way +=
-		blx__record_replace(&txn, blx__record_of(BLX_RECORD_HOST), info,
-			blx__item_key(item), item->key_len, item->mod_revision) == 0 &&
+		blx__key_child(of->what, of->dir, name, &key, NULL) == 0 &&
+		blx__record_replace(&txn, of, info, key.bytes, key.len, revision) == 0 &&
 		reconcile->ops->submit(&txn, "", reconcile->data);
 	blx__txn_finish(&txn);
 }
@@ -78,71 +94,52 @@ static void submit_record(struct blx__reconcile *reconcile, const struct blx__it
 /* Returns what is known of the node's member. Nothing is heard of a member that was removed
  * or never existed. */
 static struct blx__node_heard heard_of(
-	struct blx__reconcile *reconcile, const char *name, const struct blx__host *info)
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
 {
 	uint64_t heard_ns = 0;
-	uint64_t member = reconcile->ops->member(name, &heard_ns, reconcile->data);
+	uint64_t member = reconcile->ops->member(node->name, &heard_ns, reconcile->data);
 
 	return (struct blx__node_heard){
-		.gone = info->member != 0 && member != (uint64_t)info->member,
+		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
-		.age_ns = blx__reconcile_age_ns(reconcile, heard_ns),
-		.kept_ago_ns = blx__reconcile_age_ns(
-			reconcile, reconcile->ops->kept_ns(name, reconcile->data))};
+		.age_ns = age_at(reconcile, reconcile->looked_ns, heard_ns),
+		.kept_ago_ns = kept_ago_ns(node->name, reconcile)};
 }
 
-static void look_at_node(struct blx__reconcile *reconcile, const struct blx__item *item,
-	const struct blx__health_limits *limits)
+static void change_node(
+	struct blx__reconcile *reconcile, const char *name, const struct blx__node_heard *heard)
 {
-	const struct blx__record *record = blx__record_of(BLX_RECORD_HOST);
-	char name[BLX__PATH_TEXT_SIZE];
-	BLX__CLEANUP_FREE struct blx__host *info = NULL;
-	const uint8_t *own;
-	size_t own_len;
-	struct blx__node_heard heard;
+	const struct blx__scene *scene = &reconcile->scene;
+	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
+	uint64_t revision;
 
-	if (blx__record_kind_of_key(blx__item_key(item), item->key_len, &own, &own_len) !=
-		BLX_RECORD_HOST) {
+	if (info == NULL || blx__scene_read(scene, BLX_RECORD_HOST, name, info, &revision) != 0) {
 		return;
 	}
-	(void)blx__path_format_name(own, own_len, name);
-	info = blx__malloc(sizeof *info);
-	if (info == NULL || blx__record_decode(record, blx__item_value(item), item->value_len, info,
-				    NULL) != 0) {
-		return;
-	}
-	heard = heard_of(reconcile, name, info);
-	if (blx__health_change(limits, &heard, reconcile->ops->wall_ns(reconcile->data), info)) {
-		submit_record(reconcile, item, info);
+	if (blx__health_change(&scene->limits, heard, scene->time_ns, info)) {
+		submit_record(reconcile, name, info, revision);
 	}
 	blx__free(info->extra);
 }
 
-static void look_at_nodes(struct blx__reconcile *reconcile, const struct blx__tree *tree)
+static void look_at_nodes(struct blx__reconcile *reconcile)
 {
-	static const char dir[] = ":nodes";
-	struct blx__health_limits limits = blx__health_limits_of(tree);
-	struct blx__cursor cursor;
-	struct blx__item *item =
-		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir - 1);
+	const struct blx__scene *scene = &reconcile->scene;
+	size_t i;
 
 	PRE(reconcile->term != 0);
 
-	for (; blx__item_begins(item, dir, sizeof dir - 1) &&
-		reconcile->under_way < BLX__RECONCILE_MAX;
-		item = blx__cursor_next(&cursor)) {
-		look_at_node(reconcile, item, &limits);
+	for (i = 0; i < scene->nodes_count && reconcile->under_way < BLX__RECONCILE_MAX; i++) {
+		const struct blx__scene_node *node = &scene->nodes[i];
+		struct blx__node_heard heard = heard_of(reconcile, node);
+
+		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
+			change_node(reconcile, node->name, &heard);
+		}
 	}
 }
 
 /* ---- services and migrations ---------------------------------------------------- */
-
-static int64_t kept_ago_ns(const char *name, void *data)
-{
-	struct blx__reconcile *reconcile = data;
-
-	return blx__reconcile_age_ns(reconcile, reconcile->ops->kept_ns(name, reconcile->data));
-}
 
 static void submit_moves(struct blx__reconcile *reconcile, const struct blx__moves *moves)
 {
@@ -156,17 +153,14 @@ static void submit_moves(struct blx__reconcile *reconcile, const struct blx__mov
 	}
 }
 
-static void look_at_services(struct blx__reconcile *reconcile, const struct blx__image *image)
+static void look_at_services(struct blx__reconcile *reconcile)
 {
 	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
 
 	PRE(reconcile->term != 0);
 	PRE(reconcile->under_way == 0); /* the image may lack what those decided */
 
-	if (moves != NULL &&
-		blx__scene_look(&reconcile->scene, blx__image_tree(image),
-			blx__image_meta(image)->revision, reconcile->ops->wall_ns(reconcile->data),
-			kept_ago_ns, reconcile) == 0) {
+	if (moves != NULL) {
 		blx__plan_all(&reconcile->scene, moves);
 		submit_moves(reconcile, moves);
 		blx__moves_finish(moves);
@@ -194,9 +188,12 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	reconcile->looked_ns = now;
 	reconcile->stirred = false;
 	image = reconcile->ops->pin(reconcile->data);
-	if (image != NULL) {
-		look_at_services(reconcile, image);
-		look_at_nodes(reconcile, blx__image_tree(image));
-		blx__image_unref(image);
+	if (image != NULL &&
+		blx__scene_look(&reconcile->scene, blx__image_tree(image),
+			blx__image_meta(image)->revision, reconcile->ops->wall_ns(reconcile->data),
+			kept_ago_ns, reconcile) == 0) {
+		look_at_services(reconcile);
+		look_at_nodes(reconcile);
 	}
+	blx__image_unref(image);
 }

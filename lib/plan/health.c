@@ -42,7 +42,7 @@ bool blx__health_unkept(
 
 /* A node that an operator has evicted is Failed whatever its health. A drained node is Draining
  * as long as it lives. */
-static int status_of(const struct blx__host *info, bool unkept)
+static int status_of(const struct blx__health_facts *info, bool unkept)
 {
 	if (info->health == BLX_HEALTH_FAILED || info->gone || info->evicted || unkept) {
 		return BLX_HOST_FAILED;
@@ -50,24 +50,54 @@ static int status_of(const struct blx__host *info, bool unkept)
 	return info->draining ? BLX_HOST_DRAINING : BLX_HOST_ACTIVE;
 }
 
+struct blx__health_facts blx__health_facts_of(const struct blx__host *info)
+{
+	return (struct blx__health_facts){.member = info->member,
+		.lease = info->lease,
+		.status = info->status,
+		.health = info->health,
+		.gone = info->gone != 0,
+		.evicted = info->evicted != 0,
+		.draining = info->draining != 0};
+}
+
+/* False: nothing changed. */
+static bool change_facts(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, struct blx__health_facts *facts)
+{
+	bool unkept = blx__health_unkept(limits, facts->lease, heard->kept_ago_ns);
+	struct blx__health_facts old = *facts;
+
+	facts->gone = heard->gone;
+	facts->health = heard->gone ? BLX_HEALTH_FAILED : blx__health_of(limits, heard->age_ns);
+	facts->status = status_of(facts, unkept);
+	if (facts->gone) { /* nothing is placed there */
+		POST(facts->status == BLX_HOST_FAILED);
+	}
+	return old.health != facts->health || old.status != facts->status ||
+	       old.gone != facts->gone;
+}
+
+bool blx__health_is_due(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, const struct blx__health_facts *facts)
+{
+	struct blx__health_facts copy = *facts;
+
+	return change_facts(limits, heard, &copy);
+}
+
 bool blx__health_change(const struct blx__health_limits *limits,
 	const struct blx__node_heard *heard, int64_t time_ns, struct blx__host *info)
 {
-	bool unkept = blx__health_unkept(limits, info->lease, heard->kept_ago_ns);
+	struct blx__health_facts facts = blx__health_facts_of(info);
 	int64_t heard_s = (time_ns - heard->age_ns) / BLX__NS_PER_S;
-	int status = info->status;
-	int health = info->health;
-	int gone = info->gone;
 
-	info->gone = heard->gone;
-	info->health = heard->gone ? BLX_HEALTH_FAILED : blx__health_of(limits, heard->age_ns);
-	info->status = status_of(info, unkept);
-	if (info->gone) { /* nothing is placed there */
-		POST(info->status == BLX_HOST_FAILED);
-	}
-	if (health == info->health && status == info->status && gone == info->gone) {
+	if (!change_facts(limits, heard, &facts)) {
 		return false;
 	}
+	info->gone = facts.gone;
+	info->health = facts.health;
+	info->status = facts.status;
 	info->timestamp = time_ns;
 	if (!heard->never && heard_s > info->last_heartbeat) {
 		info->last_heartbeat = heard_s;

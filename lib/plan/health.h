@@ -39,6 +39,23 @@ struct blx__node_heard {
 	int64_t kept_ago_ns;
 };
 
+/* The fields of a node's record that decide whether the leader must change it. */
+struct blx__health_facts {
+	int64_t member;
+	int64_t lease;
+	int status;
+	int health;
+	bool gone;
+	bool evicted;
+	bool draining;
+};
+
+struct blx__health_facts blx__health_facts_of(const struct blx__host *info);
+
+/* True if blx__health_change() would change the record. */
+bool blx__health_is_due(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, const struct blx__health_facts *facts);
+
 /* Updates the node's record. False: nothing changed. time_ns is the current time, for the
  * timestamp. */
 bool blx__health_change(const struct blx__health_limits *limits,

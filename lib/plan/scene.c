@@ -98,6 +98,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	if (rv != 0) {
 		return rv;
 	}
+	node->facts = blx__health_facts_of(record);
 	node->health = record->health;
 	node->draining = record->draining != 0;
 	node->evicted = record->evicted != 0;

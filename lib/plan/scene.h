@@ -58,6 +58,7 @@ struct blx__scene_node {
 	bool claimed;     /* its member has written the record */
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
+	struct blx__health_facts facts;
 	bool taken; /* a move of this look already places something there */
 };
 
