@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the placement model from the store, and writes reservations. plan/place.c chooses the
- * node. */
+/* Writes reservations. plan/place.c chooses the node. */
 #include <blixard/placement.h>
 
 #include "kit/change.h"
@@ -16,7 +15,6 @@
 #include "plan/reserve.h"
 #include "store/path.h"
 
-#include <blixard/sql.h>
 #include <blixard/txn.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,80 +22,6 @@
 
 /* Maximum number of attempts for a reservation. Each one uses the current state. */
 #define TRIES_MAX 64
-
-/* Reads all records at one revision. Nodes come first, because the other records refer to
- * them. */
-static const char records_sql[] =
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:nodes/*' UNION ALL "
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:capacity/*' UNION ALL "
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:reservations/*' UNION ALL "
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:services/*' UNION ALL "
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:vms/*'";
-
-/* ---- the model ------------------------------------------------------------------ */
-
-static int take_row(blx_place_model *model, const blx_sql *sql)
-{
-	uint8_t key[BLX__KEY_LEN_MAX];
-	size_t key_len;
-	size_t path_len;
-	size_t value_len;
-	const char *path = blx_sql_bytes(sql, 0, &path_len);
-	const void *value = blx_sql_bytes(sql, 1, &value_len);
-	bool dir;
-
-	if (path == NULL || value == NULL ||
-		blx__path_parse(path, path_len, key, &key_len, &dir, NULL) != 0) {
-		return 0;
-	}
-	return blx__model_take(
-		model, key, key_len, value, value_len, (uint64_t)blx_sql_integer(sql, 2));
-}
-
-static int take_rows(blx_sql *sql, blx_place_model **ret_model, blx_error *error)
-{
-	blx_place_model *model;
-	int rv = blx_place_model_create(&model);
-
-	while (rv == 0 && blx_sql_next(sql) == 1) {
-		rv = take_row(model, sql);
-	}
-	if (rv != 0) {
-		blx_place_model_free(model);
-		return blx__error_set(error, rv, "place: %s", blx_strerror(rv));
-	}
-	model->revision = blx_sql_revision(sql);
-	*ret_model = model;
-	return 0;
-}
-
-int blx_place_model_read(blx_client *client, const blx_read_opts *user_opts,
-	blx_place_model **ret_model, blx_error *error)
-{
-	BLX__ENTER(error);
-
-	blx_sql_opts sql_opts = BLX_SQL_OPTS_INIT;
-	blx_read_opts opts;
-	blx_sql *sql;
-	int rv;
-
-	if (client == NULL || ret_model == NULL) {
-		return blx__error_set(
-			error, BLX_EINVAL, "place: client and ret_model must not be NULL");
-	}
-	if (BLX__OPTS(&opts, user_opts, BLX_READ_OPTS_INIT, error) != 0) {
-		return BLX_EINVAL;
-	}
-	BLX__READ_OPTS_COPY(&sql_opts, &opts);
-	rv = blx_sql_query(client, records_sql, &sql_opts, &sql, error);
-	if (rv != 0) {
-		(void)blx__error_prefix(error, BLX__TEXT_PLACEMENT_UNREADABLE);
-		return rv;
-	}
-	rv = take_rows(sql, ret_model, error);
-	blx_sql_free(sql);
-	return rv;
-}
 
 /* ---- reserving ------------------------------------------------------------------ */
 
