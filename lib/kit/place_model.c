@@ -11,14 +11,16 @@
 
 #include <blixard/sql.h>
 
-/* Reads all records at one revision. Nodes come first, because the other records refer to
- * them. */
+/* ---- all records ---------------------------------------------------------------- */
+
+/* Reads all records at one revision. Nodes come last, so that the parts of each node are allocated
+ * together. */
 static const char records_sql[] =
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:nodes/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:capacity/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:reservations/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:services/*' UNION ALL "
-	"SELECT path, value, revision FROM kv WHERE path GLOB '/:vms/*'";
+	"SELECT path, value, revision FROM kv WHERE path GLOB '/:vms/*' UNION ALL "
+	"SELECT path, value, revision FROM kv WHERE path GLOB '/:nodes/*'";
 
 static int take_row(blx_place_model *model, const blx_sql *sql)
 {
@@ -30,29 +32,37 @@ static int take_row(blx_place_model *model, const blx_sql *sql)
 	const void *value = blx_sql_bytes(sql, 1, &value_len);
 	bool dir;
 
-	if (path == NULL || value == NULL ||
-		blx__path_parse(path, path_len, key, &key_len, &dir, NULL) != 0) {
+	if (path == NULL || blx__path_parse(path, path_len, key, &key_len, &dir, NULL) != 0) {
 		return 0;
 	}
-	return blx__model_take(
-		model, key, key_len, value, value_len, (uint64_t)blx_sql_integer(sql, 2));
+	return blx__model_take(model, key, key_len, value != NULL ? value : "", value_len,
+		(uint64_t)blx_sql_integer(sql, 2));
 }
 
-static int take_rows(blx_sql *sql, blx_place_model **ret_model, blx_error *error)
+static int read_all(
+	blx_client *client, const blx_read_opts *opts, blx_place_model *model, blx_error *error)
 {
-	blx_place_model *model;
-	int rv = blx_place_model_create(&model);
+	blx_sql_opts sql_opts = BLX_SQL_OPTS_INIT;
+	blx_sql *sql;
+	int rv;
 
+	blx__model_clear(model);
+	BLX__READ_OPTS_COPY(&sql_opts, opts);
+	rv = blx_sql_query(client, records_sql, &sql_opts, &sql, error);
+	if (rv != 0) {
+		(void)blx__error_prefix(error, BLX__TEXT_PLACEMENT_UNREADABLE);
+		return rv;
+	}
 	while (rv == 0 && blx_sql_next(sql) == 1) {
 		rv = take_row(model, sql);
 	}
-	if (rv != 0) {
-		blx_place_model_free(model);
-		return blx__error_set(error, rv, "place: %s", blx_strerror(rv));
+	if (rv == 0) {
+		blx__model_end(model, blx_sql_revision(sql));
+	} else {
+		blx__model_clear(model);
 	}
-	model->revision = blx_sql_revision(sql);
-	*ret_model = model;
-	return 0;
+	blx_sql_free(sql);
+	return rv == 0 ? 0 : blx__error_set(error, rv, "place: %s", blx_strerror(rv));
 }
 
 int blx_place_model_read(blx_client *client, const blx_read_opts *user_opts,
@@ -60,9 +70,8 @@ int blx_place_model_read(blx_client *client, const blx_read_opts *user_opts,
 {
 	BLX__ENTER(error);
 
-	blx_sql_opts sql_opts = BLX_SQL_OPTS_INIT;
+	blx_place_model *model;
 	blx_read_opts opts;
-	blx_sql *sql;
 	int rv;
 
 	if (client == NULL || ret_model == NULL) {
@@ -72,13 +81,14 @@ int blx_place_model_read(blx_client *client, const blx_read_opts *user_opts,
 	if (BLX__OPTS(&opts, user_opts, BLX_READ_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	BLX__READ_OPTS_COPY(&sql_opts, &opts);
-	rv = blx_sql_query(client, records_sql, &sql_opts, &sql, error);
+	if (blx_place_model_create(&model) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "place: out of memory");
+	}
+	rv = read_all(client, &opts, model, error);
 	if (rv != 0) {
-		(void)blx__error_prefix(error, BLX__TEXT_PLACEMENT_UNREADABLE);
+		blx_place_model_free(model);
 		return rv;
 	}
-	rv = take_rows(sql, ret_model, error);
-	blx_sql_free(sql);
-	return rv;
+	*ret_model = model;
+	return 0;
 }
