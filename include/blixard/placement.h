@@ -39,6 +39,21 @@ BLX_API void blx_place_model_free(blx_place_model *model); /* NULL is allowed */
 BLX_API int blx_place_model_read(blx_client *client, const blx_read_opts *opts,
 	blx_place_model **ret_model, blx_error *error);
 
+/*
+ * Brings the model up to date: it then gives the answers of a model from blx_place_model_read().
+ * The cost is that of the changes since its revision. Changes that the program made to the model
+ * are discarded. Plans, moves and texts that borrow from the model become invalid.
+ *
+ * The call reads all records instead if this client has not read the model, the program has added
+ * or removed a node, access rules have changed, or the member no longer keeps the changes
+ * (watch.h). It always does so for a client without the right to BLX_WATCH_AUDIT; audits then show
+ * one refused request for the model. Do not update a model after its client was freed.
+ *
+ * Fails as blx_place_model_read(). The model is then outdated or empty, and can be updated again.
+ */
+BLX_API int blx_place_model_update(
+	blx_client *client, const blx_read_opts *opts, blx_place_model *model, blx_error *error);
+
 /* Adds a node; host is a record of kind BLX_RECORD_HOST. All arguments are copied. Replaces a
  * node of the same name, including its uses. */
 BLX_API int blx_place_model_add_node(

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the placement model from the store. */
+/* Reads the placement model from the store, and updates it. */
 #include <blixard/placement.h>
 
 #include "api/read.h"
 #include "base/opts.h"
 #include "base/texts.h"
 #include "kit/change.h"
+#include "machine/rights.h"
 #include "plan/model.h"
+#include "record/settings.h"
 #include "store/path.h"
+#include "watch/stream_wire.h"
 
 #include <blixard/sql.h>
 
@@ -58,6 +61,7 @@ static int read_all(
 	}
 	if (rv == 0) {
 		blx__model_end(model, blx_sql_revision(sql));
+		model->reader.client = client;
 	} else {
 		blx__model_clear(model);
 	}
@@ -91,4 +95,160 @@ int blx_place_model_read(blx_client *client, const blx_read_opts *user_opts,
 	}
 	*ret_model = model;
 	return 0;
+}
+
+/* ---- changes -------------------------------------------------------------------- */
+
+/*
+ * The changes come from the member's history, by requests of a watch that do not wait. Access rules
+ * can hide changes from a watch, and a model that lacks a reservation would overbook its node. So a
+ * client in another process asks for an audit: the member refuses it, or hides nothing.
+ *
+ * In this part, BLX_ECOMPACTED means that all records must be read.
+ */
+
+/* The model may have been read with fewer rights than the client has after this change. */
+static bool changes_rights(const struct blx__watch_event *event)
+{
+	return (event->key_len > sizeof BLX__ACL_DIR &&
+		       memcmp(event->key, BLX__ACL_DIR, sizeof BLX__ACL_DIR) == 0) ||
+	       blx__setting_of_key(event->key, event->key_len) == BLX__SETTING_ACL_ENABLED;
+}
+
+static int take_event(blx_place_model *model, struct blx__reader *reader)
+{
+	struct blx__watch_event event;
+
+	if (blx__watch_event_get(reader, &event) != 0) {
+		return BLX_EPROTO;
+	}
+	if (event.denial != 0) {
+		model->reader.denial = event.denial + 1;
+		return 0;
+	}
+	if (changes_rights(&event) || blx__model_is_outrun(model)) {
+		return BLX_ECOMPACTED;
+	}
+	return blx__model_take(model, event.key, event.key_len, event.value, event.value_len,
+		event.is_delete ? 0 : event.revision);
+}
+
+static int take_answer(
+	blx_place_model *model, const struct blx__answer *answer, struct blx__watch_at *at)
+{
+	struct blx__reader reader = blx__reader_of(answer->body, answer->body_len);
+	struct blx__watch_head head;
+	int rv = blx__watch_head_get(&reader, &head);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (blx__watch_at_compare(&head.next, at) <= 0) {
+		return BLX_ECOMPACTED; /* the handle has changed to a member that lags behind */
+	}
+	for (; rv == 0 && head.count > 0; head.count--) {
+		rv = take_event(model, &reader);
+	}
+	*at = head.next;
+	return rv;
+}
+
+static int take_batch(blx_client *client, blx_place_model *model, uint64_t until_ns,
+	struct blx__watch_at *at, blx_error *error)
+{
+	static const char pattern[] = "/:*/**";
+	struct blx__watch_spec spec = {.flags = client->replica == NULL ? BLX__WATCH_AUDIT : 0,
+		.from = *at,
+		.denial = model->reader.denial,
+		.text = pattern,
+		.text_len = sizeof pattern - 1};
+	struct blx__buf body;
+	struct blx__ask ask = {
+		.op = BLX__OP_WATCH, .timeout_ms = blx__left_ms(until_ns), .encoded = &body};
+	struct blx__answer answer;
+	int rv;
+
+	blx__buf_init(&body);
+	blx__watch_spec_put(&body, &spec);
+	rv = blx__client_call(client, &ask, &answer, error);
+	if (rv == 0 && (rv = take_answer(model, &answer, at)) != 0) {
+		(void)blx__error_set(error, rv, "%s", blx_strerror(rv));
+	}
+	blx__answer_finish(&answer);
+	return rv;
+}
+
+/* Returns a revision that is as current as opts demand. */
+static int revision_of(
+	blx_client *client, const blx_read_opts *opts, uint64_t *ret_revision, blx_error *error)
+{
+	blx_read_info info = BLX_READ_INFO_INIT;
+	blx_value *value = NULL;
+	int rv = blx_get(client, "/:nodes", opts, &value, &info, error);
+
+	blx_value_free(value);
+	*ret_revision = info.revision;
+	return rv == BLX_ENOENT || rv == BLX_ENOVALUE ? 0 : rv;
+}
+
+static int take_changes(blx_client *client, const blx_read_opts *opts, blx_place_model *model,
+	uint64_t until_ns, blx_error *error)
+{
+	struct blx__watch_at at = {.revision = model->revision + 1};
+	uint64_t revision;
+	int rv = revision_of(client, opts, &revision, error);
+
+	if (rv != 0 || revision < model->revision) {
+		return rv != 0 ? rv : BLX_ECOMPACTED;
+	}
+	/* A batch may end inside a transaction. */
+	while (rv == 0 && (at.revision <= revision || at.skip != 0)) {
+		rv = take_batch(client, model, until_ns, &at, error);
+	}
+	if (rv == 0) {
+		blx__model_end(model, at.revision - 1);
+	} else {
+		blx__model_clear(model);
+	}
+	return rv;
+}
+
+static int update(blx_client *client, blx_read_opts *opts, blx_place_model *model, blx_error *error)
+{
+	uint64_t until_ns = blx__until_ns(opts->timeout_ms);
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	blx__model_begin(model);
+	if (!model->follows || model->reader.client != client || model->reader.reads_all) {
+		return read_all(client, opts, model, error);
+	}
+	rv = take_changes(client, opts, model, until_ns, &why);
+	if (rv == BLX_EPERM || rv == BLX_ECOMPACTED) {
+		model->reader.reads_all = rv == BLX_EPERM; /* audits report each refusal */
+		opts->timeout_ms = blx__left_ms(until_ns);
+		return read_all(client, opts, model, error);
+	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		(void)blx__error_prefix(error, BLX__TEXT_PLACEMENT_UNREADABLE);
+	}
+	return rv;
+}
+
+int blx_place_model_update(blx_client *client, const blx_read_opts *user_opts,
+	blx_place_model *model, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_read_opts opts;
+
+	if (client == NULL || model == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "place: client and model must not be NULL");
+	}
+	if (BLX__OPTS(&opts, user_opts, BLX_READ_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	return update(client, &opts, model, error);
 }

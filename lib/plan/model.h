@@ -85,6 +85,13 @@ struct blx__plan_node {
 /* The number of directories of the store that a model reads. */
 #define BLX__MODEL_DIRS 5
 
+/* What blx_place_model_update() remembers, also while the model is cleared. */
+struct blx__model_reader {
+	const blx_client *client; /* that read the model; only compared */
+	bool reads_all;           /* it may not see all changes */
+	uint64_t denial;          /* as in struct blx__watch_spec */
+};
+
 struct blx_place_model {
 	struct blx__words words;
 	struct blx__plan_node *nodes; /* owned; sorted by name */
@@ -98,6 +105,7 @@ struct blx_place_model {
 	struct blx__buf added; /* a struct blx__model_added for each use that was added by hand */
 	size_t words_kept;     /* by the last sweep */
 	struct blx__mark marks[BLX__MODEL_DIRS]; /* for blx__model_follow() */
+	struct blx__model_reader reader;
 };
 
 /* Makes the model empty. */

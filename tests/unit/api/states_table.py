@@ -33,6 +33,7 @@ READS = set("""
     blx_health_get blx_health_get_async blx_status_async blx_lease_renew blx_list_children
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_serve blx_node_unserve
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
+    blx_place_model_update
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 

@@ -137,6 +137,7 @@ static void cancel_all(bool remote)
 	client = blx_node_client(one.node); /* opens watches without a quorum */
 	env = (struct env){.consistency = BLX_READ_LINEARIZABLE, .null = -1, .odd_struct = -1};
 	cr_assert_eq(blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &env.record, NULL), 0);
+	cr_assert_eq(blx_place_model_create(&env.model), 0);
 	cr_assert_eq(blx_txn_create(&env.txn), 0);
 	cr_assert_eq(blx_txn_put(env.txn, "/a", "1", 1), 0);
 	cr_assert_eq(blx_watch_open(client, "/a", NULL, &env.watch, &one.error), 0, "%s",
@@ -155,6 +156,7 @@ static void cancel_all(bool remote)
 	blx_cache_free(env.cache);
 	blx_watch_free(env.watch);
 	blx_txn_free(env.txn);
+	blx_place_model_free(env.model);
 	blx_record_free(env.record);
 	one_finish(&one);
 	cr_assert_eq(faults, 0);
