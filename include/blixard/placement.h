@@ -242,6 +242,13 @@ BLX_API void blx_place_moves_free(blx_place_moves *moves); /* NULL is allowed */
 BLX_API int blx_reserve(blx_client *client, const blx_place_request *request, uint64_t lease_id,
 	uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error);
 
+/* Like blx_reserve(), which reads all records in each call. This function updates the caller's
+ * model before each attempt instead, as blx_place_model_update() does. The model may be empty. It
+ * shows the new reservation after its next update. */
+BLX_API int blx_reserve_with(blx_client *client, blx_place_model *model,
+	const blx_place_request *request, uint64_t lease_id, uint32_t timeout_ms,
+	char ret_node[BLX_NAME_SIZE], blx_error *error);
+
 /* Changes a reservation from Pending to Bound: it stays when the lease ends. BLX_ECONFLICT:
  * the reservation belongs to another lease. */
 BLX_API int blx_reservation_bind(blx_client *client, const char *name, uint64_t lease_id,

@@ -41,14 +41,14 @@ static int commit(blx_client *client, struct blx__txn *txn, uint32_t timeout_ms,
 }
 
 /* Tries to reserve once. BLX_ECONFLICT: the state has changed; try again. */
-static int reserve_once(blx_client *client, const struct blx__place_request *request,
-	uint64_t lease_id, uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error)
+static int reserve_once(blx_client *client, blx_place_model *model,
+	const struct blx__place_request *request, uint64_t lease_id, uint32_t timeout_ms,
+	char ret_node[BLX_NAME_SIZE], blx_error *error)
 {
-	blx_place_model *model;
 	blx_place_plan *plan;
 	struct blx__txn txn;
 	blx_read_opts opts = blx__read_linearizable(timeout_ms);
-	int rv = blx_place_model_read(client, &opts, &model, error);
+	int rv = blx_place_model_update(client, &opts, model, error);
 
 	if (rv != 0) {
 		return rv;
@@ -64,7 +64,6 @@ static int reserve_once(blx_client *client, const struct blx__place_request *req
 		blx__txn_finish(&txn);
 	}
 	blx_place_plan_free(plan);
-	blx_place_model_free(model);
 	return rv;
 }
 
@@ -100,8 +99,9 @@ static int told_conflict(blx_client *client, const char *name, uint64_t lease_id
 	return BLX_ECONFLICT;
 }
 
-static int reserve(blx_client *client, const struct blx__place_request *request, uint64_t lease_id,
-	uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error)
+static int reserve(blx_client *client, blx_place_model *model,
+	const struct blx__place_request *request, uint64_t lease_id, uint32_t timeout_ms,
+	char ret_node[BLX_NAME_SIZE], blx_error *error)
 {
 	uint64_t until_ns = blx__until_ns(timeout_ms);
 	int rv = BLX_ECONFLICT;
@@ -109,7 +109,7 @@ static int reserve(blx_client *client, const struct blx__place_request *request,
 
 	for (tries = 0; rv == BLX_ECONFLICT && tries < TRIES_MAX; tries++) {
 		rv = reserve_once(
-			client, request, lease_id, blx__left_ms(until_ns), ret_node, error);
+			client, model, request, lease_id, blx__left_ms(until_ns), ret_node, error);
 		if (rv == BLX_ECONFLICT) {
 			rv = told_conflict(
 				client, request->name, lease_id, blx__left_ms(until_ns), error);
@@ -127,8 +127,8 @@ static int reserve(blx_client *client, const struct blx__place_request *request,
 					     request->name, tries);
 }
 
-int blx_reserve(blx_client *client, const blx_place_request *request, uint64_t lease_id,
-	uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error)
+int blx_reserve_with(blx_client *client, blx_place_model *model, const blx_place_request *request,
+	uint64_t lease_id, uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
 
@@ -139,14 +139,31 @@ int blx_reserve(blx_client *client, const blx_place_request *request, uint64_t l
 		return blx__error_set(error, BLX_EINVAL,
 			"reserve: client, request and ret_node must not be NULL");
 	}
+	if (model == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "reserve: model must not be NULL");
+	}
 	rv = blx__place_ask_of(request, &ask, error);
 	if (rv != 0) {
 		return rv;
 	}
 	rv = ask->request.name != NULL
-		     ? reserve(client, &ask->request, lease_id, timeout_ms, ret_node, error)
+		     ? reserve(client, model, &ask->request, lease_id, timeout_ms, ret_node, error)
 		     : blx__error_set(error, BLX_EINVAL, "reserve: the request needs a name");
 	blx__free(ask);
+	return rv;
+}
+
+int blx_reserve(blx_client *client, const blx_place_request *request, uint64_t lease_id,
+	uint32_t timeout_ms, char ret_node[BLX_NAME_SIZE], blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	/* A client in another process may lack the right to the changes. Its retries would then
+	 * fill the audits with refusals. */
+	blx_place_model model = {.reader.reads_all = client != NULL && client->replica == NULL};
+	int rv = blx_reserve_with(client, &model, request, lease_id, timeout_ms, ret_node, error);
+
+	blx__model_clear(&model);
 	return rv;
 }
 
