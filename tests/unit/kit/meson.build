@@ -9,3 +9,8 @@ foreach name : ['cache', 'config', 'held', 'ready', 'record', 'reserve', 'servic
       dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-kit-place-model',
+  executable('test-kit-place-model', files('test_place_model.c', '../api/one.c', '../plan/churn.c'),
+    include_directories: [inc_public, inc_lib, inc_tests, include_directories('../api', '../plan')],
+    link_with: member_libs, dependencies: member_deps),
+  suite: 'unit', timeout: 120)

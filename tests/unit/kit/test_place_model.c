@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Updates of a model by the public calls. */
+#include "churn.h"
+#include "one.h"
+#include "plan/model.h"
+#include "support/test.h"
+
+#include <stdio.h>
+
+static struct one one;
+static blx_place_model *model;
+
+static void begin(bool remote)
+{
+	one_init(&one, remote);
+	cr_assert_eq(blx_place_model_create(&model), 0);
+	(void)one_put(&one, "/:nodes/a", "{\"cpu\":1000,\"lease\":10000}");
+}
+
+static void end(void)
+{
+	blx_place_model_free(model);
+	one_finish(&one);
+}
+
+/* Repeats until the leader has written nothing between the two reads. */
+static void update(blx_client *client)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_place_model *fresh = NULL;
+
+	opts.timeout_ms = ONE_LONG_MS;
+	do {
+		opts.min_revision = blx_place_model_revision(fresh);
+		blx_place_model_free(fresh);
+		cr_assert_eq(blx_place_model_update(client, &opts, model, &one.error), 0, "%s",
+			one.error.message);
+		cr_assert_geq(model->revision, opts.min_revision);
+		cr_assert_eq(blx_place_model_read(client, &opts, &fresh, &one.error), 0);
+	} while (fresh->revision != model->revision);
+	churn_compare(model, fresh);
+	blx_place_model_free(fresh);
+}
+
+/* Returns whether an update reads all records, which drops all words. */
+static bool update_reads_all(blx_client *client)
+{
+	cr_assert_neq(blx__word_of(&model->words, "unused"), 0);
+	update(client);
+	return blx__word_find(&model->words, "unused") == 0;
+}
+
+static void follow_random_changes(bool remote)
+{
+	unsigned i;
+
+	begin(remote);
+	churn_begin();
+	for (i = 0; i < 600; i++) {
+		struct churn_change change = churn_next(4);
+
+		/* The rules for records refuse some of these. */
+		if (change.value[0] == '\0') {
+			(void)blx_delete(one.client, change.path, NULL, NULL, NULL);
+		} else {
+			(void)one_own_ask(
+				&one, blx_node_client(one.node), change.path, change.value);
+		}
+		if (churn_below(3) == 0) {
+			churn_by_hand(model);
+			update(one.client);
+		}
+	}
+}
+
+Test(place_model, an_updated_model_equals_a_fresh_one, .fini = end)
+{
+	follow_random_changes(false);
+}
+
+Test(place_model, an_updated_model_equals_a_fresh_one_behind_a_socket, .fini = end)
+{
+	follow_random_changes(true);
+}
+
+static void put_large(const char *path, unsigned times)
+{
+	static char value[1000000];
+
+	memset(value, 'x', sizeof value - 1);
+	for (; times > 0; times--) {
+		(void)one_put(&one, path, value);
+	}
+}
+
+Test(place_model, all_records_are_read_only_if_the_changes_do_not_suffice, .fini = end)
+{
+	begin(true);
+	churn_begin();
+	cr_assert(update_reads_all(one.client));
+	(void)one_put(&one, "/:nodes/b", "{}");
+	cr_assert_not(update_reads_all(one.client));
+
+	cr_assert_eq(blx_place_model_remove_node(model, "a"), 0);
+	cr_assert(update_reads_all(one.client));
+
+	(void)one_put(&one, "/:nodes/c", "{}");
+	put_large("/large", 20);
+	cr_assert(update_reads_all(one.client), "the history has dropped the change");
+	cr_assert(update_reads_all(blx_node_client(one.node)), "another client");
+}
+
+Test(place_model, a_kept_model_counts_the_reservations_of_others, .fini = end)
+{
+	blx_place_request request = {.size = sizeof request, .name = "x", .cpu = 400};
+	char node[BLX_NAME_SIZE];
+	uint64_t id;
+
+	begin(false);
+	cr_assert_eq(blx_lease_grant(one.client, 60000, "test", 0, &id, NULL), 0);
+	cr_assert_eq(blx_reserve_with(one.client, model, &request, id, 0, node, NULL), 0);
+	request.name = "y";
+	cr_assert_eq(blx_reserve(one.client, &request, id, 0, node, NULL), 0);
+	request.name = "z";
+	cr_assert_eq(
+		blx_reserve_with(one.client, model, &request, id, 0, node, NULL), BLX_ENOPLACE);
+	cr_assert_eq(blx_reservation_release(one.client, "x", 0, NULL), 0);
+	cr_assert_eq(blx_reserve_with(one.client, model, &request, id, 0, node, NULL), 0);
+}
