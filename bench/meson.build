@@ -9,7 +9,8 @@ bench_members = executable('bench-members', files('members.c'), loop_files, port
   include_directories: inc_bench, dependencies: [dep_blixard, dep_jansson, dep_threads])
 bench_store = executable('bench-store', files('store.c'), port_file,
   include_directories: inc_bench, dependencies: [dep_blixard, dep_sqlite, dep_threads])
-bench_place = executable('bench-place', files('place.c'), dependencies: [dep_blixard])
+bench_place = executable('bench-place', files('place.c'), port_file,
+  include_directories: inc_bench, dependencies: [dep_blixard])
 bench_size = executable('bench-size', files('size.c', 'reads.c'), port_file,
   include_directories: inc_bench, dependencies: [dep_blixard, dep_threads])
 # A history of what members answered, for a checker; tests/live/record.sh runs it.
