@@ -211,6 +211,24 @@ int svc_restart(struct ctx *ctx)
 
 /* ---- questions ------------------------------------------------------------------ */
 
+/* blx_record_get() does not return the age of the replica, so this reads once more. */
+static int fail_absent(struct ctx *ctx, const char *name, const blx_read_opts *opts)
+{
+	blx_read_info info = BLX_READ_INFO_INIT;
+	char path[BLX_PATH_LEN_MAX + 1];
+	blx_value *value = NULL;
+
+	if (opts->consistency == BLX_READ_LOCAL) {
+		(void)snprintf(path, sizeof path, "/:services/%s", name);
+		(void)blx_get(ctx->client, path, opts, &value, &info, NULL);
+		blx_value_free(value);
+	}
+	return fail_with(ctx, BLX_ENOENT, "Service not found: %.64s%s", name,
+		info.age_ms == UINT64_MAX ? "; the member has heard no leader since it started, "
+					    "and may lack the service"
+					  : "");
+}
+
 /* Reads the record of the service. Returns 0, or the exit code after printing the error. */
 static int read_service(struct ctx *ctx, blx_record **ret_service)
 {
@@ -229,9 +247,7 @@ static int read_service(struct ctx *ctx, blx_record **ret_service)
 		0) {
 		return EXIT_OK;
 	}
-	return error.code == BLX_ENOENT
-		       ? fail_with(ctx, BLX_ENOENT, "Service not found: %.64s", name)
-		       : fail(ctx, &error);
+	return error.code == BLX_ENOENT ? fail_absent(ctx, name, &opts) : fail(ctx, &error);
 }
 
 static void status_line(struct out_table *table, const char *what, const char *text)
