@@ -68,8 +68,11 @@ struct blx__pins blx__group_pins(const struct blx__group *group, const struct bl
 				    ? net->has_ca
 				    : blx__peers_certified_key(group->peers, member->id, &used);
 
-	if (is_certified && !blx__pins_have(&pins, &used) && pins.count < BLX__PINS_MAX) {
-		pins.list[pins.count++] = used;
+	if (is_certified && !blx__pins_have(&pins, &used)) {
+		/* A change to a CA can interrupt a rotation, whose two pins then stay. The member
+		 * uses neither of them. */
+		pins.count += pins.count < BLX__PINS_MAX;
+		pins.list[pins.count - 1] = used;
 	}
 	return pins;
 }
