@@ -83,11 +83,12 @@ Test(place_model, an_updated_model_equals_a_fresh_one_behind_a_socket, .fini = e
 	follow_random_changes(true);
 }
 
-static void put_large(const char *path, unsigned times)
+static void put_large(const char *path, size_t len, unsigned times)
 {
 	static char value[1000000];
 
-	memset(value, 'x', sizeof value - 1);
+	memset(value, 'x', len);
+	value[len] = '\0';
 	for (; times > 0; times--) {
 		(void)one_put(&one, path, value);
 	}
@@ -99,15 +100,77 @@ Test(place_model, all_records_are_read_only_if_the_changes_do_not_suffice, .fini
 	churn_begin();
 	cr_assert(update_reads_all(one.client));
 	(void)one_put(&one, "/:nodes/b", "{}");
-	cr_assert_not(update_reads_all(one.client));
+	put_large("/:capacity/a", 60000, 12);
+	(void)one_put(&one, "/:nodes/b", "{\"cpu\":1}");
+	cr_assert_not(update_reads_all(one.client), "also in several batches");
 
 	cr_assert_eq(blx_place_model_remove_node(model, "a"), 0);
 	cr_assert(update_reads_all(one.client));
 
 	(void)one_put(&one, "/:nodes/c", "{}");
-	put_large("/large", 20);
+	put_large("/large", 900000, 20);
 	cr_assert(update_reads_all(one.client), "the history has dropped the change");
 	cr_assert(update_reads_all(blx_node_client(one.node)), "another client");
+}
+
+static blx_client *open_alice(void)
+{
+	blx_token_opts invite = {.size = sizeof invite, .name = "alice", .role = BLX_TOKEN_CLIENT};
+	blx_enroll_opts enroll = BLX_ENROLL_OPTS_INIT;
+	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
+	blx_client *alice;
+	char *token;
+
+	cr_assert_eq(blx_token_create(one.client, &invite, &token, NULL), 0);
+	enroll.token = token;
+	enroll.credentials = opts.credentials = dirs_path(&one.dirs, "alice.cred");
+	cr_assert_eq(blx_client_enroll(&enroll, NULL), 0);
+	cr_assert_eq(blx_client_open(NULL, &opts, &alice, NULL), 0);
+	blx_free(token);
+	return alice;
+}
+
+static void allow(const char *path, const char *pattern, const char *rights)
+{
+	char rule[200];
+
+	(void)snprintf(rule, sizeof rule, "{\"subject\":\"*\",\"pattern\":\"%s\",\"rights\":[%s]}",
+		pattern, rights);
+	(void)one_put(&one, path, rule);
+}
+
+Test(place_model, access_rules_hide_no_change_from_an_update, .fini = end)
+{
+	blx_client *alice;
+
+	begin(true);
+	churn_begin();
+	alice = open_alice();
+	allow("/:acl/nodes", "/:nodes/**", "\"read\",\"list\",\"watch\"");
+	(void)one_put(&one, "/:reservations/x", "{\"node\":\"a\",\"cpu\":1}");
+	(void)one_put(&one, "/:config/acl.enabled", "1");
+	update(alice);
+	cr_assert_eq(model->nodes[0].cpu_used, 0);
+
+	(void)one_put(&one, "/:config/acl.enabled", "0");
+	update(alice);
+	cr_assert_eq(model->nodes[0].cpu_used, 1, "she now sees an old record");
+
+	allow("/:acl/all", "/**", "\"read\",\"list\"");
+	(void)one_put(&one, "/:config/acl.enabled", "1");
+	cr_assert_eq(blx_place_model_remove_node(model, "a"), 0);
+	update(alice);
+	(void)one_put(&one, "/:reservations/y", "{\"node\":\"a\",\"cpu\":2}");
+	update(alice);
+	cr_assert_eq(model->nodes[0].cpu_used, 3, "she may read this record, but not watch it");
+	blx_client_free(alice);
+
+	blx_place_model_free(model);
+	cr_assert_eq(blx_place_model_create(&model), 0);
+	update(one.client);
+	(void)one_put(&one, "/:nodes/b", "{}");
+	cr_assert_not(update_reads_all(one.client), "an administrator skips her refused request");
+	cr_assert_neq(model->reader.denial, 0);
 }
 
 Test(place_model, a_kept_model_counts_the_reservations_of_others, .fini = end)
