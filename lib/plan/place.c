@@ -192,36 +192,58 @@ static void look(const blx_place_plan *plan, const struct blx__plan_node *node,
 
 /* ---- the request ---------------------------------------------------------------- */
 
+/* How many nodes ahead a pass over all of them loads their parts. */
+#define AHEAD 8
+
+/* Returns node i of such a pass. The parts of the nodes lie all over memory, and waiting for them
+ * takes longer than comparing them. */
+static const struct blx__plan_node *visit(const blx_place_model *model, size_t i)
+{
+	if (i + 3 * AHEAD < model->nodes_count) {
+		const struct blx__plan_node *soon = &model->nodes[i + AHEAD];
+		const struct blx__plan_node *later = &model->nodes[i + 3 * AHEAD];
+
+		__builtin_prefetch(later);
+		__builtin_prefetch(&later->capabilities);
+		__builtin_prefetch(&later->uses_count);
+		__builtin_prefetch(soon->labels);
+		__builtin_prefetch(soon->capabilities);
+		__builtin_prefetch(soon->uses);
+	}
+	return &model->nodes[i];
+}
+
 /* Counts the uses of the group for each value of the label. Ignores lost nodes: their uses will
  * move, and nothing can be placed there. False: out of memory. */
 static bool spread_count(const blx_place_plan *plan, struct blx__plan_asked *asked)
 {
 	const blx_place_model *model = plan->model;
-	int64_t least = INT64_MAX;
+	BLX__CLEANUP_FREE blx__word *values =
+		blx__malloc((model->nodes_count + 1) * sizeof *values);
+	size_t count = 0;
 	size_t i;
 
 	asked->counts = blx__calloc(model->words.count + 1, sizeof *asked->counts);
-	if (asked->counts == NULL) {
+	if (asked->counts == NULL || values == NULL) {
 		return false;
 	}
 	for (i = 0; i < model->nodes_count; i++) {
-		const struct blx__plan_node *node = &model->nodes[i];
+		const struct blx__plan_node *node = visit(model, i);
+		blx__word value = blx__plan_label_of(node, asked->key);
 
-		if (!blx__plan_is_lost(node)) {
-			asked->counts[blx__plan_label_of(node, asked->key)] +=
+		INVARIANT(value <= model->words.count);
+		if (value != 0 && !blx__plan_is_lost(node)) {
+			values[count++] = value;
+			asked->counts[value] +=
 				(int64_t)blx__plan_group_count(node, plan->group, plan->name);
 		}
 	}
-	for (i = 0; i < model->nodes_count; i++) {
-		blx__word value = blx__plan_label_of(&model->nodes[i], asked->key);
-
-		INVARIANT(value <= model->words.count);
-		if (value != 0 && !blx__plan_is_lost(&model->nodes[i]) &&
-			asked->counts[value] < least) {
-			least = asked->counts[value];
+	asked->emptiest = INT64_MAX;
+	for (i = 0; i < count; i++) {
+		if (asked->counts[values[i]] < asked->emptiest) {
+			asked->emptiest = asked->counts[values[i]];
 		}
 	}
-	asked->emptiest = least;
 	POST(asked->emptiest >= 0);
 	return true;
 }
@@ -341,7 +363,7 @@ static void decide(blx_place_plan *plan)
 	for (i = 0; i < model->nodes_count; i++) {
 		struct blx__plan_verdict *verdict = &plan->verdicts[i];
 
-		look(plan, &model->nodes[i], verdict);
+		look(plan, visit(model, i), verdict);
 		if (verdict->reasons == 0 &&
 			(plan->chosen < 0 || verdict->score > plan->verdicts[plan->chosen].score)) {
 			plan->chosen = (int64_t)i;
