@@ -5,8 +5,9 @@
  * require the state they are based on. A transaction with an outdated view fails, and the
  * next run decides again.
  *
- * The loop remembers only when this member began to lead: a new leader gives every node its
- * full time. It reaches everything else through a table of functions. Loop thread only.
+ * Beside the decoded records, the loop remembers only when this member began to lead: a new leader
+ * gives every node its full time. It reaches everything else through a table of functions. Loop
+ * thread only.
  */
 #ifndef BLX_HOST_RECONCILE_H
 #define BLX_HOST_RECONCILE_H
