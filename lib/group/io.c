@@ -63,17 +63,6 @@ void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 
 /* ---- messages in -------------------------------------------------------- */
 
-/* Writes the text that the configuration has for the member. libraft copies it. */
-static void server_address(
-	struct blx__group *group, uint64_t id, char ret_server[BLX__SERVER_TEXT_SIZE])
-{
-	const struct blx__member *member = blx__members_find(blx__group_members(group), id);
-
-	if (member == NULL || blx__member_text(member, ret_server, BLX__SERVER_TEXT_SIZE) != 0) {
-		memcpy(ret_server, "?", 2); /* not in the configuration yet */
-	}
-}
-
 static bool is_from_leader(const struct blx__io *io, const struct raft_message *message)
 {
 	raft_term term = blx__raft_term(io->group->raft);
@@ -85,8 +74,6 @@ static bool is_from_leader(const struct blx__io *io, const struct raft_message *
 
 void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from)
 {
-	char address[BLX__SERVER_TEXT_SIZE];
-
 	PRE(from != io->group->identity->id);
 
 	if (io->closed || !io->started || io->group->failed) {
@@ -99,9 +86,8 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 			blx__group_hear_commit(io->group, message->append_entries.leader_commit);
 		}
 	}
-	server_address(io->group, from, address);
 	message->server_id = from;
-	message->server_address = address;
+	message->server_address = "?"; /* libraft only hands it back; answers are sent by id */
 	io->recv_cb(&io->io, message);
 	blx__group_changed(io->group);
 }
