@@ -8,8 +8,8 @@
  * written for a put therefore do not grow with the store.
  */
 #include "base/assert.h"
-#include "base/mem.h"
 #include "group/group.h"
+#include "group/release.h"
 #include "raft/libraft.h"
 
 #include <string.h>
@@ -120,45 +120,9 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	return 0;
 }
 
-/* Freeing a large store takes long, so a worker does it. */
-struct release {
-	struct blx__work work;
-	struct blx__group *group;
-	struct blx__image *image;
-};
-
-static void release_run(struct blx__work *work)
+static void image_free(void *image)
 {
-	struct release *release = work->data;
-
-	blx__image_unref(release->image);
-}
-
-static void on_released(struct blx__work *work)
-{
-	struct release *release = work->data;
-
-	INVARIANT(release->group->releases > 0);
-	release->group->releases--;
-	blx__free(release);
-}
-
-static void release_later(struct blx__group *group, struct blx__image *image)
-{
-	struct release *release = blx__calloc(1, sizeof *release);
-
-	if (release == NULL || !group->raft_started) {
-		blx__free(release);
-		blx__image_unref(image);
-		return;
-	}
-	release->group = group;
-	release->image = image;
-	group->releases++;
-	release->work =
-		(struct blx__work){.run = release_run, .done = on_released, .data = release};
-	blx__list_init(&release->work.link);
-	blx__env_submit(group->env, BLX__QUEUE_WORK, &release->work);
+	blx__image_unref(image);
 }
 
 static int restore_image(struct blx__group *group, struct blx__image *image, blx_error *error)
@@ -168,7 +132,7 @@ static int restore_image(struct blx__group *group, struct blx__image *image, blx
 	int rv = blx__machine_restore(group->machine, image);
 
 	blx__image_unref(image);
-	release_later(group, old);
+	blx__release_later(group, image_free, old);
 	(void)blx__env_does(group->env, before);
 	return rv != 0 ? blx__error_set(error, rv, "restore: %s", blx_strerror(rv)) : 0;
 }

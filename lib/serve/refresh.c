@@ -2,50 +2,25 @@
 #include "serve/refresh.h"
 
 #include "base/assert.h"
-#include "base/mem.h"
 #include "group/group.h"
+#include "group/release.h"
 
 /* Pause between two portions. */
 #define REST_MS 1
 
-/* Discarded views. A worker frees them, because that may take long. */
-struct burial {
-	struct blx__work work;
-	struct blx__group *group;
-	struct blx__view *dead; /* owned */
-};
-
-static void burial_run(struct blx__work *work)
+static void free_dead(void *dead)
 {
-	struct burial *burial = work->data;
-
-	blx__views_free_dead(burial->dead);
+	blx__views_free_dead(dead);
 }
 
-static void on_buried(struct blx__work *work)
-{
-	struct burial *burial = work->data;
-
-	INVARIANT(burial->group->releases > 0);
-	burial->group->releases--;
-	blx__free(burial);
-}
-
+/* Lets a worker free discarded views, because that may take long. */
 static void bury(struct blx__refresh *refresh)
 {
 	struct blx__view *dead = blx__views_take_dead(refresh->views);
-	struct burial *burial = dead != NULL ? blx__calloc(1, sizeof *burial) : NULL;
 
-	if (burial == NULL) {
-		blx__views_free_dead(dead);
-		return;
+	if (dead != NULL) {
+		blx__release_later(refresh->group, free_dead, dead);
 	}
-	burial->group = refresh->group;
-	burial->dead = dead;
-	burial->group->releases++;
-	burial->work = (struct blx__work){.run = burial_run, .done = on_buried, .data = burial};
-	blx__list_init(&burial->work.link);
-	blx__env_submit(refresh->group->env, BLX__QUEUE_WORK, &burial->work);
 }
 
 /* While the views are behind, only the timer starts the next part of their work. Transactions

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "group/release.h"
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "group/group.h"
+
+struct job {
+	struct blx__work work;
+	struct blx__group *group; /* borrowed */
+	void (*release)(void *garbage);
+	void *garbage; /* owned */
+};
+
+static void job_run(struct blx__work *work)
+{
+	struct job *job = work->data;
+
+	job->release(job->garbage);
+}
+
+static void on_released(struct blx__work *work)
+{
+	struct job *job = work->data;
+
+	INVARIANT(job->group->releases > 0);
+	job->group->releases--;
+	blx__free(job);
+}
+
+void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage)
+{
+	struct job *job = blx__malloc(sizeof *job);
+
+	if (job == NULL || !group->raft_started || group->closing) {
+		blx__free(job);
+		release(garbage);
+		return;
+	}
+	*job = (struct job){.work = {.run = job_run, .done = on_released, .data = job},
+		.group = group,
+		.release = release,
+		.garbage = garbage};
+	group->releases++;
+	blx__list_init(&job->work.link);
+	blx__env_submit(group->env, BLX__QUEUE_WORK, &job->work);
+}

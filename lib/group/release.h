@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Frees on a worker what would hold the loop for too long. Loop thread only. */
+#ifndef BLX_GROUP_RELEASE_H
+#define BLX_GROUP_RELEASE_H
+
+struct blx__group;
+
+/* Calls release(garbage) once: on the worker, or at once if that is not possible. A member that
+ * stops waits for it. */
+void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage);
+
+#endif
