@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "group/release.h"
 #include "machine/command.h"
 #include "request/op.h"
 #include "serve/look.h"
@@ -373,6 +374,11 @@ void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 	blx__watch_index_init(&watches->index, &group->env->hash_key);
 }
 
+static void on_release(void *group, void (*release)(void *garbage), void *garbage)
+{
+	blx__release_later(group, release, garbage);
+}
+
 int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machine)
 {
 	struct blx__machine_observer observer;
@@ -382,6 +388,7 @@ int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machin
 
 	rv = blx__history_create(BLX__HISTORY_BYTES, &watches->history);
 	if (rv == 0) {
+		blx__history_set_release(watches->history, on_release, watches->group);
 		observer = blx__history_observer(watches->history);
 		blx__machine_observe(machine, &observer);
 		observer = (struct blx__machine_observer){.changed = on_changed,

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/prefetch.h"
 
+#include <blixard/txn.h>
 #include <string.h>
 
 /* The initial size of the ring, a power of two. The ring doubles when it is full. */
@@ -43,6 +44,9 @@ struct blx__history {
 	size_t count;
 
 	struct who *last_who; /* owned reference; of the latest transaction */
+
+	blx__history_release_cb *release; /* may be NULL */
+	void *release_data;
 
 	/* The transaction being applied. */
 	struct entry open; /* its changes have room for open_room entries */
@@ -146,6 +150,28 @@ static struct entry *place(const struct blx__history *history, size_t i)
 	return &history->places[(history->first + i) & (history->places_count - 1)];
 }
 
+static void entry_destroy(void *entry)
+{
+	entry_finish(entry);
+	blx__free(entry);
+}
+
+/* Only the removal of subtrees makes more changes than a transaction has lines. */
+static void entry_release(const struct blx__history *history, struct entry *entry)
+{
+	struct entry *garbage = NULL;
+
+	if (entry->count > BLX_TXN_OPS_MAX && history->release != NULL) {
+		garbage = blx__malloc(sizeof *garbage);
+	}
+	if (garbage != NULL) { /* without the subject, whose count is not for other threads */
+		*garbage = (struct entry){.changes = entry->changes, .count = entry->count};
+		*entry = (struct entry){.who = entry->who};
+		history->release(history->release_data, entry_destroy, garbage);
+	}
+	entry_finish(entry);
+}
+
 static void forget_first(struct blx__history *history)
 {
 	struct entry *entry = place(history, 0);
@@ -158,7 +184,7 @@ static void forget_first(struct blx__history *history)
 		prefetch(&place(history, AHEAD)->first);
 	}
 	history->bytes -= entry->bytes;
-	entry_finish(entry);
+	entry_release(history, entry);
 	history->first = (history->first + 1) & (history->places_count - 1);
 	history->count--;
 }
@@ -355,11 +381,18 @@ void blx__history_destroy(struct blx__history *history)
 	if (history == NULL) {
 		return;
 	}
+	history->release = NULL;
 	forget_all(history);
 	open_finish(history);
 	who_unref(history->last_who);
 	blx__free(history->places);
 	blx__free(history);
+}
+
+void blx__history_set_release(struct blx__history *history, blx__history_release_cb *cb, void *data)
+{
+	history->release = cb;
+	history->release_data = data;
 }
 
 uint64_t blx__history_floor(const struct blx__history *history)

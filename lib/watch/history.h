@@ -48,6 +48,12 @@ struct blx__history_by {
 int blx__history_create(size_t bytes_max, struct blx__history **ret_history);
 void blx__history_destroy(struct blx__history *history); /* NULL is allowed */
 
+/* Takes a dropped transaction that has removed a large subtree. Must call release(garbage) once, on
+ * any thread, and may do so after the history is destroyed. Without it, the history frees them. */
+typedef void blx__history_release_cb(void *data, void (*release)(void *garbage), void *garbage);
+void blx__history_set_release(
+	struct blx__history *history, blx__history_release_cb *cb, void *data);
+
 /* Returns the observer for blx__machine_observe(). It borrows the history. */
 struct blx__machine_observer blx__history_observer(struct blx__history *history);
 

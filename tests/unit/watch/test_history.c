@@ -427,3 +427,45 @@ Test(history, whoever_follows_it_has_what_the_machine_has, .fini = end)
 		}
 	}
 }
+
+static struct {
+	void (*release)(void *garbage);
+	void *garbage;
+} taken;
+
+static void on_release(void *data, void (*release)(void *garbage), void *garbage)
+{
+	cr_assert_null(taken.garbage);
+	taken.release = release;
+	taken.garbage = garbage;
+}
+
+Test(history, only_a_large_removal_is_freed_by_others_who_may_outlive_the_history)
+{
+	struct blx__subject subject = {0};
+	struct blx__command command = {0};
+	struct blx__item *item = blx__item_create("a", 1, "", 0);
+	struct blx__machine_change change = {
+		.old_item = item, .subject = &subject, .command = &command};
+	struct blx__machine_observer observer;
+	struct blx__history *history;
+	unsigned revision;
+	unsigned i;
+
+	cr_assert_eq(blx__history_create(BLX__HISTORY_BYTES, &history), 0);
+	blx__history_set_release(history, on_release, NULL);
+	observer = blx__history_observer(history);
+	for (revision = 1; revision <= 2; revision++) {
+		for (i = 1; i < BLX_TXN_OPS_MAX + revision; i++) {
+			cr_assert(observer.changed(history, revision, &change));
+		}
+		observer.committed(history, revision, NULL);
+	}
+	observer.replaced(history, 9, NULL);
+	blx__history_destroy(history);
+	cr_assert_eq(atomic_load(&item->refs), 1 + BLX_TXN_OPS_MAX + 1);
+
+	taken.release(taken.garbage);
+	cr_assert_eq(atomic_load(&item->refs), 1);
+	blx__item_unref(item);
+}
