@@ -41,6 +41,7 @@ enum blx__source_kind {
  * undone, so the model keeps the sources, also those on a node that has no record. */
 struct blx__source {
 	struct blx__source *next; /* borrowed; on the same node */
+	struct blx__source *prev; /* borrowed; NULL: this is the first */
 	blx__word node;
 	struct blx__plan_use use;
 	bool moves; /* as in struct blx__plan_ask */

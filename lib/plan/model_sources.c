@@ -143,15 +143,25 @@ int blx__sources_fill(const blx_place_model *model, struct blx__plan_node *node)
 	return rv;
 }
 
+static void link_source(blx_place_model *model, struct blx__source *source)
+{
+	source->next = model->names[source->node].on_node;
+	model->names[source->node].on_node = source;
+	if (source->next != NULL) {
+		source->next->prev = source;
+	}
+}
+
 static void unlink_source(blx_place_model *model, const struct blx__source *source)
 {
-	struct blx__source **at = &model->names[source->node].on_node;
+	struct blx__source **at =
+		source->prev != NULL ? &source->prev->next : &model->names[source->node].on_node;
 
-	while (*at != source) {
-		INVARIANT(*at != NULL);
-		at = &(*at)->next;
-	}
+	INVARIANT(*at == source);
 	*at = source->next;
+	if (source->next != NULL) {
+		source->next->prev = source->prev;
+	}
 }
 
 int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct blx__source *source)
@@ -163,8 +173,7 @@ int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct bl
 
 	model->names[name].sources[kind] = source;
 	if (source != NULL) {
-		source->next = model->names[source->node].on_node;
-		model->names[source->node].on_node = source;
+		link_source(model, source);
 		rv = blx__sources_recount(model, source->node, name);
 	}
 	if (old != NULL) {

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 static struct blx__tree *tree;
 static uint64_t revision;
@@ -171,4 +172,16 @@ Test(scene, the_removal_of_many_nodes_makes_the_model_read_the_rest, .init = beg
 	put_many("nodes", 0, 1000, "");
 	cr_assert_eq(kept.model->shifted, 0);
 	compare();
+}
+
+/* Compares processor times, which other processes do not stretch. */
+Test(scene, removing_many_records_costs_about_as_much_as_adding_them, .init = begin, .fini = end)
+{
+	clock_t began = clock();
+	clock_t added;
+
+	put_many("reservations", 0, 40000, "{\"node\":\"absent\"}");
+	added = clock();
+	put_many("reservations", 0, 40000, "");
+	cr_assert_lt(clock() - added, 5 * (added - began));
 }
