@@ -374,9 +374,17 @@ void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 	blx__watch_index_init(&watches->index, &group->env->hash_key);
 }
 
-static void on_release(void *group, void (*release)(void *garbage), void *garbage)
+/* The worker may be busy with a snapshot, and memory must not pile up behind that. */
+static void on_release(void *data, void (*release)(void *garbage), void *garbage)
 {
-	blx__release_later(group, release, garbage);
+	enum { WAITING_MAX = 16 };
+	struct blx__group *group = data;
+
+	if (group->releases < WAITING_MAX) {
+		blx__release_later(group, release, garbage);
+	} else {
+		release(garbage);
+	}
 }
 
 int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machine)
