@@ -244,7 +244,7 @@ BLX_API int blx_reserve(blx_client *client, const blx_place_request *request, ui
 
 /* Like blx_reserve(), which reads all records in each call. This function updates the caller's
  * model before each attempt instead, as blx_place_model_update() does. The model may be empty. It
- * shows the new reservation after its next update. */
+ * shows the new reservation after its next update. The request must not borrow from the model. */
 BLX_API int blx_reserve_with(blx_client *client, blx_place_model *model,
 	const blx_place_request *request, uint64_t lease_id, uint32_t timeout_ms,
 	char ret_node[BLX_NAME_SIZE], blx_error *error);

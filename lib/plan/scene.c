@@ -372,15 +372,18 @@ bool blx__scene_can_get(struct blx__scene *scene, const char *name)
 /* ---- the model ------------------------------------------------------------------ */
 
 /* Time alone makes a node lost, so each look asks again. */
-static void note_lost(const struct blx__scene *scene, blx_place_model *model)
+static void note_lost(struct blx__scene *scene, blx_place_model *model)
 {
 	size_t i;
 
-	/* Both lists are read from one tree, and sorted by name. */
-	INVARIANT(model->nodes_count == scene->nodes_count);
-	for (i = 0; i < scene->nodes_count; i++) {
-		INVARIANT(model->nodes[i].revision == scene->nodes[i].revision);
-		model->nodes[i].lost = !can_get(scene, &scene->nodes[i]);
+	for (i = 0; i < model->nodes_count; i++) {
+		const char *name = blx__word_text(&model->words, model->nodes[i].name);
+		/* Both lists are read from one tree, and sorted by name. But jansson can report a
+		 * lack of memory as invalid text, and one list then lacks a node. */
+		bool is_same = i < scene->nodes_count && strcmp(scene->nodes[i].name, name) == 0;
+
+		model->nodes[i].lost = is_same ? !can_get(scene, &scene->nodes[i])
+					       : !blx__scene_can_get(scene, name);
 	}
 }
 
