@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/time.h"
+#include "request/tally.h"
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -90,6 +91,9 @@ void blx__request_finish(struct blx__request *request, const struct blx__respons
 	blx__timer_stop(desk->env, &request->timer);
 	desk->count++;
 	desk->failed += response->code < 0;
+	if (desk->tally != NULL) {
+		blx__tally_add(desk->tally, request, response);
+	}
 	request->done(request, response); /* may free the request */
 }
 
@@ -279,6 +283,7 @@ static void request_reset(struct blx__desk *desk, struct blx__request *request)
 
 	request->desk = desk;
 	request->state = BLX__REQUEST_NEW;
+	request->since_ns = 0;
 	request->maybe_applied = false;
 	request->is_at_fault = false;
 	request->holder = NULL;

@@ -149,6 +149,7 @@ struct blx__desk {
 
 	uint64_t count; /* requests that have ended */
 	uint64_t failed;
+	struct blx__tally *tally; /* borrowed; counts them in detail. May be NULL */
 };
 
 /* name and env must outlive the desk. */
