@@ -151,6 +151,8 @@ static void on_conn_frame(struct blx__conn *conn, const struct blx__frame *frame
 		blx__calls_on_reply(&peers->calls, &peer->calls, frame);
 	} else if (frame->kind == BLX__KIND_KEYS) {
 		blx__peer_hear_keys(peer, frame->payload, frame->len);
+	} else if (frame->kind == BLX__KIND_ECHO || frame->kind == BLX__KIND_ECHO_REPLY) {
+		blx__echo_on_frame(peer, frame);
 	} else {
 		peers->opts.cbs->on_frame(peer->id, frame, peers->opts.data);
 	}

@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "net/calls.h"
+#include "net/echoes.h"
 #include "net/keyring.h"
 #include "net/peers.h"
 #include "net/refusals.h"
@@ -51,6 +52,7 @@ struct peer {
 	uint64_t heard_ns;
 	struct blx__list calls; /* calls over conn, managed by peers->calls */
 	struct blx__pins told;  /* this member's keys that the peer says it accepts */
+	struct blx__echo echo;
 };
 
 struct blx__peers {

@@ -378,3 +378,16 @@ void blx__server_destroy(struct blx__server *server)
 	blx__buf_finish(&server->scratch);
 	blx__free(server);
 }
+
+uint64_t blx__server_limited(const struct blx__server *server)
+{
+	return server->limited;
+}
+
+void blx__server_metrics(const struct blx__server *server, struct blx__metrics *out)
+{
+	blx__metric_gauge(
+		out, "connections", server->guests_count, "Connections of others than members.");
+	blx__metric_counter(out, "calls_limited_total", server->limited,
+		"Calls of clients that were refused for a limit, and never became requests.");
+}

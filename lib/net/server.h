@@ -9,6 +9,7 @@
 #define BLX_NET_SERVER_H
 
 #include "base/error.h"
+#include "base/metric.h"
 #include "net/clients.h"
 #include "net/identity.h"
 #include "net/peers.h"
@@ -97,6 +98,10 @@ void blx__server_check_clients(struct blx__server *server);
  * this, a watch that has waited for a long time would have to read all changes again after a lost
  * connection, and some might be discarded by then. */
 void blx__server_tell_seen(struct blx__server *server, uint64_t revision);
+
+/* Returns how many calls of clients were refused for a limit, before they became requests. */
+uint64_t blx__server_limited(const struct blx__server *server);
+void blx__server_metrics(const struct blx__server *server, struct blx__metrics *out);
 
 /* Ends the calls of a member whose connection is lost. */
 void blx__server_on_peer_gone(struct blx__server *server, uint64_t id);

@@ -351,6 +351,7 @@ static void refuse_call(struct guest *guest, uint64_t id, int code, const char *
 
 	PRE(code < 0);
 
+	guest->server->limited += code == BLX_EBUSY;
 	blx__guest_reply(guest, id, &response);
 }
 

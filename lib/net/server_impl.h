@@ -73,6 +73,7 @@ struct blx__server {
 	struct blx__timer turn_timer;
 	bool is_turn_ending;             /* the timer runs; it does while guests wait */
 	struct blx__share joiners_share; /* of all joiners together */
+	uint64_t limited;                /* counter: blx__server_limited() */
 	struct blx__refusals refusals;
 	struct blx__buf scratch;
 	bool closing;

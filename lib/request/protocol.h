@@ -36,7 +36,9 @@ enum blx__kind {
 	BLX__KIND_SEEN = 25,        /* u64 revision: the watches that wait on this connection have
 				     * seen it, among the calls up to the frame id */
 	BLX__KIND_PART = 26,        /* struct blx__response: an answer to a call that goes on */
-	BLX__KIND_UNWANTED = 27     /* frame id: such a call, for which nobody waits any more */
+	BLX__KIND_UNWANTED = 27,    /* frame id: such a call, for which nobody waits any more */
+	BLX__KIND_ECHO = 28,      /* frame id: any number; asks for the next kind (net/echoes.h) */
+	BLX__KIND_ECHO_REPLY = 29 /* the same frame id; u64 wall time in ms */
 };
 
 /* Number of replicated groups that a member has. Their numbers begin at 0. */
