@@ -61,6 +61,7 @@ static void fall_asleep(struct blx__env *env, uint64_t now)
 	struct blx__stalls *stalls = env->stalls;
 	uint64_t rest_ns = now - stalls->woke_ns - stalls->noted_ns;
 
+	blx__histogram_add(&stalls->turns, now - stalls->woke_ns);
 	if (rest_ns >= BLX__STALL_NS) {
 		note(env, BLX__STALL_SHORT_PARTS, rest_ns, stalls->woke_cpu_ns);
 	}
@@ -85,4 +86,18 @@ const char *blx__stalls_next(struct blx__env *env, const char *doing)
 	stalls->doing = doing;
 	stalls->since_ns = now;
 	return before;
+}
+
+void blx__stalls_metrics(const struct blx__stalls *stalls, struct blx__metrics *out)
+{
+	unsigned i;
+
+	blx__metric_histogram(out, "loop_turn_duration_seconds", &stalls->turns,
+		"Time that the loop works before it looks for new events.");
+	blx__metric_begin(out, BLX__COUNTER, "loop_stalls_total",
+		"Parts of a turn that took more than 1 ms, by work.");
+	for (i = 0; i < stalls->count; i++) {
+		blx__metric_value(out, BLX__LABELS("work", stalls->list[i].doing),
+			(int64_t)stalls->list[i].count);
+	}
 }

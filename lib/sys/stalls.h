@@ -7,6 +7,7 @@
 #ifndef BLX_SYS_STALLS_H
 #define BLX_SYS_STALLS_H
 
+#include "base/metric.h"
 #include "sys/env.h"
 
 #include <stdint.h>
@@ -32,11 +33,14 @@ struct blx__stalls {
 	unsigned count;
 	const char *doing; /* a constant; NULL: nothing, the loop waits */
 	uint64_t since_ns;
-	uint64_t (*cpu_ns)(void); /* returns the processor time of the thread */
-	uint64_t cpu_since_ns;    /* the same when the loop woke up, or after the last stall */
-	uint64_t woke_ns;         /* when the loop woke up */
-	uint64_t woke_cpu_ns;     /* the processor time then */
-	uint64_t noted_ns;        /* how much of the time since then is in the list */
+	uint64_t (*cpu_ns)(void);    /* returns the processor time of the thread */
+	uint64_t cpu_since_ns;       /* the same when the loop woke up, or after the last stall */
+	uint64_t woke_ns;            /* when the loop woke up */
+	uint64_t woke_cpu_ns;        /* the processor time then */
+	uint64_t noted_ns;           /* how much of the time since then is in the list */
+	struct blx__histogram turns; /* the times from waking up to waiting again */
 };
+
+void blx__stalls_metrics(const struct blx__stalls *stalls, struct blx__metrics *out);
 
 #endif

@@ -136,6 +136,7 @@ struct blx__net {
 	bool has_key;        /* it can make and accept encrypted streams */
 	struct blx__pin key; /* that new ones show */
 	bool has_ca;         /* it also identifies other ends by names in certificates */
+	int64_t expires_s;   /* of its own certificate, since 1970; only matters with a CA */
 	void *impl;
 };
 

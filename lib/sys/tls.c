@@ -9,6 +9,7 @@
 
 #include <openssl/ssl.h>
 #include <string.h>
+#include <time.h>
 
 struct blx__listener {
 	struct blx__tls *tls;
@@ -108,6 +109,16 @@ int blx__tls_create(struct blx__env *env, const struct blx__tls_texts *texts,
 	return 0;
 }
 
+/* 0: the certificate has no valid end, so others refuse it. */
+static int64_t expiry_of(const SSL_CTX *context)
+{
+	struct tm end;
+
+	return ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end) == 1
+		       ? (int64_t)timegm(&end)
+		       : 0;
+}
+
 int blx__tls_use(struct blx__tls *tls, SSL_CTX *context, bool has_ca)
 {
 	struct blx__pin key;
@@ -121,6 +132,7 @@ int blx__tls_use(struct blx__tls *tls, SSL_CTX *context, bool has_ca)
 	tls->net.has_key = true;
 	tls->net.key = key;
 	tls->net.has_ca = has_ca;
+	tls->net.expires_s = expiry_of(context);
 	return 0;
 }
 

@@ -301,6 +301,7 @@ void blx__wal_account(struct blx__wal *wal)
 	wal->checkpoint = blx__wal_writer_need(&wal->writer, 0, true);
 	blx__wal_space_count(wal);
 	wal->stats.syncs++;
+	blx__histogram_add(&wal->syncs, batch->ns);
 	wal->stats.records += batch->records;
 	wal->stats.bytes_written += batch->written;
 	if (batch->ns > wal->stats.write_ns_max) {
@@ -541,4 +542,9 @@ int blx__wal_state_take(struct blx__wal *wal, unsigned group, struct blx__wal_st
 	PRE(wal->loaded[group].first + wal->loaded[group].count == wal->writer.groups[group].next);
 
 	return blx__wal_loaded_take(&wal->loaded[group], &wal->writer.groups[group], ret_state);
+}
+
+const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal)
+{
+	return &wal->syncs;
 }

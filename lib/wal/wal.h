@@ -34,6 +34,7 @@
 
 #include "base/error.h"
 #include "base/list.h"
+#include "base/metric.h"
 #include "sys/env.h"
 
 #include <stdbool.h>
@@ -193,5 +194,8 @@ struct blx__wal_stats {
 	uint64_t limit;
 };
 void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_stats);
+
+/* Returns the durations of all writes with their syncs. Borrowed. */
+const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal);
 
 #endif

@@ -88,6 +88,7 @@ struct blx__wal {
 	void *close_data;
 
 	struct blx__wal_stats stats;
+	struct blx__histogram syncs;
 };
 
 void blx__wal_destroy(struct blx__wal *wal);
