@@ -57,6 +57,27 @@ static bool snapshot_is_due(struct blx__group *group)
 	       group->log_bytes >= stats.bytes / COUNT_STATE_PART;
 }
 
+/* libraft applies entries as soon as it knows that they are committed. The first one therefore
+ * shows when that was. */
+static int apply_measured(
+	struct blx__group *group, uint64_t index, uint64_t term, const struct raft_buffer *buf)
+{
+	struct blx__measures *measures = &group->measures;
+	uint64_t began_ns = blx__mono_ns(group->env);
+	uint64_t ended_ns;
+	int rv;
+
+	if (index > measures->commit_index) {
+		measures->commit_index = blx__raft_committed(group->raft);
+		measures->commit_ns = began_ns;
+	}
+	rv = blx__machine_apply(group->machine, index, term, buf->base, buf->len, on_reply, group);
+	ended_ns = blx__mono_ns(group->env);
+	blx__histogram_add(&measures->applies, ended_ns - began_ns);
+	blx__histogram_add(&measures->apply_delays, ended_ns - measures->commit_ns);
+	return rv;
+}
+
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
 	struct blx__group *group = fsm->data;
@@ -68,7 +89,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 	INVARIANT(term != 0); /* the entry is still in the log */
 
 	*result = NULL;
-	rv = blx__machine_apply(group->machine, index, term, buf->base, buf->len, on_reply, group);
+	rv = apply_measured(group, index, term, buf);
 	(void)blx__env_does(group->env, before);
 	if (rv != 0) {
 		blx_error error = BLX_ERROR_INIT;

@@ -16,6 +16,7 @@
 #include "group/disk.h"
 #include "group/io.h"
 #include "group/joins.h"
+#include "group/measures.h"
 #include "group/proposals.h"
 #include "group/quiet.h"
 #include "group/read_lease.h"
@@ -146,6 +147,7 @@ struct blx__group {
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
 	_Atomic bool is_leader;    /* ANY THREAD */
 	struct blx__counters counters;
+	struct blx__measures measures;
 };
 
 /* Initializes the group. The caller has zeroed it and set the member's fields and opts.

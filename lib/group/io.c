@@ -86,6 +86,7 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 			blx__group_hear_commit(io->group, message->append_entries.leader_commit);
 		}
 	}
+	io->group->measures.pre_votes_refused += blx__wire_refuses_pre_vote(message);
 	message->server_id = from;
 	message->server_address = "?"; /* libraft only hands it back; answers are sent by id */
 	io->recv_cb(&io->io, message);

@@ -172,6 +172,9 @@ int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 	struct blx__io *io = raft_io->impl;
 
 	INVARIANT(io->vote == 0 || io->vote == vote);
+	if (io->vote == 0 && vote == io->group->identity->id) {
+		blx__measures_stand(&io->group->measures, io->term);
+	}
 	io->vote = vote;
 	return hard_state_write(io);
 }

@@ -37,6 +37,7 @@ struct batch {
 	struct blx__proposals *proposals;
 	struct raft_apply req;
 	uint64_t token;
+	uint64_t proposed_ns;
 	struct blx__effort effort; /* effort to apply it */
 	unsigned count;
 	struct slot slots[];
@@ -391,6 +392,7 @@ static bool propose(struct blx__proposals *proposals)
 		return false;
 	}
 	batch->proposals = proposals;
+	batch->proposed_ns = blx__mono_ns(group->env);
 	batch->count = count;
 	batch->effort = effort;
 	batch->token = proposals->token + 1;
@@ -485,6 +487,11 @@ void blx__proposals_on_reply(struct blx__proposals *proposals, uint64_t token, u
 		return; /* leadership was lost meanwhile; the requests wait for the next leader */
 	}
 	INVARIANT(position < batch->count);
+	if (position == 0) {
+		struct blx__measures *measures = &proposals->group->measures;
+
+		blx__histogram_add(&measures->commits, measures->commit_ns - batch->proposed_ns);
+	}
 	slot = &batch->slots[position];
 	if (slot->request == NULL) {
 		return; /* the request has timed out */

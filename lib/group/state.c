@@ -85,6 +85,7 @@ static void on_leader_changed(struct blx__group *group, uint64_t leader)
 	group->leader = leader;
 	group->counters.leader_changes++;
 	if (leader != 0) {
+		group->measures.leaders_seen++;
 		group->leaderless_since_ns = 0;
 		blx__log(BLX__LOG_INFO, "node", "%s: term %llu: leader is %s",
 			group->identity->name, (unsigned long long)blx__raft_term(group->raft),
@@ -149,6 +150,10 @@ static bool role_changed(struct blx__group *group)
 	}
 	if (role == BLX__RAFT_LEADER && (!was_leader || group->term != term)) {
 		group->counters.elections_won++;
+	}
+	if (role != BLX__RAFT_CANDIDATE && group->measures.standing_term != 0) {
+		group->measures.elections_lost += role != BLX__RAFT_LEADER;
+		group->measures.standing_term = 0;
 	}
 	group->role = role;
 	group->term = term;

@@ -326,6 +326,13 @@ int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message
 	return 0;
 }
 
+bool blx__wire_refuses_pre_vote(const struct raft_message *message)
+{
+	return message->type == RAFT_IO_REQUEST_VOTE_RESULT &&
+	       !message->request_vote_result.vote_granted &&
+	       blx__inner_pre_vote(&message->request_vote_result) == BLX__PRE_VOTE_YES;
+}
+
 void blx__wire_free(struct raft_message *message)
 {
 	if (message->type == RAFT_IO_APPEND_ENTRIES) {

@@ -129,13 +129,20 @@ static int64_t env_wall_ms(struct blx__env *env)
 	return 1000;
 }
 
+static uint64_t env_mono_ns(struct blx__env *env)
+{
+	(void)env;
+	return 0;
+}
+
 static void env_timer_stop(struct blx__env *env, struct blx__timer *timer)
 {
 	(void)env;
 	(void)timer;
 }
 
-static const struct blx__env_ops env_ops = {.wall_ms = env_wall_ms, .timer_stop = env_timer_stop};
+static const struct blx__env_ops env_ops = {
+	.mono_ns = env_mono_ns, .wall_ms = env_wall_ms, .timer_stop = env_timer_stop};
 
 /* ---- the askers ----------------------------------------------------------------- */
 
