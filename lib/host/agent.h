@@ -12,6 +12,7 @@
 #define BLX_HOST_AGENT_H
 
 #include "base/list.h"
+#include "base/metric.h"
 #include "machine/image.h"
 #include "plan/agent.h"
 #include "store/txn.h"
@@ -59,6 +60,15 @@ struct blx__agent {
 	unsigned under_way;      /* reports and unit calls */
 	uint64_t write_again_ns; /* earliest time of the next report */
 	uint64_t answering;      /* number of the migration answer under way; 0: none */
+	struct blx__agent_measures {
+		uint64_t started;
+		uint64_t migrated; /* of these, for a migration */
+		uint64_t denied;
+		uint64_t failures;
+		uint64_t kills;
+		struct blx__histogram starts;
+		struct blx__histogram stops;
+	} measures;
 };
 
 void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops, void *data,

@@ -38,6 +38,9 @@ static void call_end(struct blx__agent_call *call)
 	struct blx__agent *agent = call->entry->agent;
 
 	INVARIANT(call->busy && agent->under_way > 0);
+	blx__histogram_add(
+		call == &call->entry->start ? &agent->measures.starts : &agent->measures.stops,
+		agent->ops->mono_ns(agent->data) - call->began_ns);
 	call->busy = false;
 	agent->under_way--;
 	if (call->service != NULL) {
@@ -65,7 +68,10 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 
 	INVARIANT(call == &entry->start);
 
+	agent->measures.denied += error->code == BLX_ESKIPPED;
 	if (error->code == 0) {
+		agent->measures.started++;
+		agent->measures.migrated += call->service->migration[0] != '\0';
 		entry->set_up = call->epoch;
 		entry->restarted = call->restart;
 		entry->failed.code = 0;
@@ -113,6 +119,7 @@ static void call_begin(
 	PRE(entry->refused.code == 0); /* this host does not touch such a unit */
 
 	call->entry = entry;
+	call->began_ns = agent->ops->mono_ns(agent->data);
 	call->busy = true;
 	call->unit.verb = verb;
 	call->unit.manager = entry->manager;
@@ -171,6 +178,7 @@ static void stop(struct blx__agent_entry *entry, int verb)
 
 	*call = (struct blx__agent_call){.service = NULL};
 	call->unit.done = on_stopped;
+	entry->agent->measures.kills += verb == BLX_UNIT_KILL;
 	call_begin(entry, call, verb, (uint32_t)(2 * entry->wish.stop_ms + STOP_SLACK_MS));
 }
 
@@ -238,6 +246,7 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 		if (entry->report == number) {
 			entry->report = 0;
 			if (code == 0 && entry->reported == BLX_SERVICE_FAILED) {
+				agent->measures.failures++;
 				entry->failed.code = 0;
 				entry->crashed = false;
 			}

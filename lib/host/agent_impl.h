@@ -15,6 +15,7 @@ struct blx__agent_call {
 	const char *argv[BLX__WORDS_MAX + 1];
 	int64_t epoch;
 	int64_t restart;
+	uint64_t began_ns;
 	bool busy;
 };
 

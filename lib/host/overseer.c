@@ -88,6 +88,7 @@ static void on_taken(int code, void *data, uint64_t number)
 	struct blx__overseer *overseer = taking->overseer;
 
 	(void)number;
+	overseer->takings += code == 0;
 	blx__hosts_taken(overseer->hosts, taking->from, code);
 	blx__free(taking);
 	blx__reconcile_ended(&overseer->reconcile, code);

@@ -23,6 +23,7 @@ struct blx__overseer {
 	struct blx__host *host; /* owned; NULL: this member is not a node */
 	uint64_t looked_ns;     /* when the own record was last checked */
 	bool writing;           /* a write of the own record is under way */
+	uint64_t takings;       /* counter: transactions that took something from a host */
 	struct blx__reconcile reconcile;
 };
 
