@@ -153,6 +153,7 @@ static const struct performer {
 	[BLX__OP_CALL] = {.answer = answer_call},
 	[BLX__OP_UPDATE] = {.lead = lead_change},
 	[BLX__OP_ROTATE] = {.answer = answer_rotate},
+	[BLX__OP_METRICS] = {.answer = blx__node_answer_metrics},
 };
 
 /* Returns how current the replica must be. A malformed body asks for nothing, and the answer
@@ -219,7 +220,7 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 	if (waits_for_revision(node, request)) {
 		return;
 	}
-	if (row->performer == BLX__PERFORMER_ANY) {
+	if (row->performer == BLX__PERFORMER_ANY || request->op == BLX__OP_METRICS) {
 		blx__turns_add(&node->turns, request);
 	} else {
 		blx__node_answer(request, node);

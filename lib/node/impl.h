@@ -16,7 +16,9 @@
 #include "sys/keys.h"
 #include "sys/tls_files.h"
 #include "node/node.h"
+#include "node/recent.h"
 #include "node/rotation.h"
+#include "request/tally.h"
 #include "serve/answer.h"
 #include "serve/functions.h"
 #include "serve/images.h"
@@ -75,6 +77,9 @@ struct blx__node {
 	char *status; /* owned */
 	uint64_t status_ns;
 
+	struct blx__tally tally;
+	struct blx__recent recent;
+
 	bool settling; /* a transaction for due conditions is under way (machine/keeps.h) */
 
 	/* Shutdown. */
@@ -123,6 +128,10 @@ void blx__node_wake_waiting(struct blx__node *node);
 
 /* Fails reads that wait for a leader, if there has been none for long. */
 void blx__node_fail_leaderless(struct blx__node *node);
+
+/* In metrics.c. */
+void blx__node_answer_metrics(struct blx__node *node, struct blx__request *request);
+void blx__node_metrics_tick(struct blx__node *node);
 
 /* In status.c: answers BLX__OP_STATUS. */
 void blx__node_answer_status(struct blx__node *node, struct blx__request *request);

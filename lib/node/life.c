@@ -101,6 +101,7 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	(void)pthread_mutex_init(&node->view_lock, NULL);
 	blx_error_init(&node->failure);
 	blx__desk_init(&node->desk, &blx__node_desk_ops, opts->env, node->identity.name);
+	node->desk.tally = &node->tally;
 	blx__timer_init(&node->tick, on_tick, node);
 	blx__node_end_init(node);
 	group_init(node);
@@ -342,6 +343,7 @@ static void on_tick(struct blx__timer *timer)
 		blx__tls_watch_due(&node->tls_watch); /* an operator may put the file back */
 	}
 	blx__tls_watch_tick(&node->tls_watch);
+	blx__node_metrics_tick(node);
 	blx__rotation_tick(&node->rotation);
 	blx__node_wake_waiting(node);
 	blx__node_fail_leaderless(node);

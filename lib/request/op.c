@@ -47,6 +47,7 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_CALL] = {"call", CLIENT | FORWARDS, NAMED, KEY, WRITES},
 	[BLX__OP_UPDATE] = {"update", CLIENT | FORWARDS, LEADER, WRITES},
 	[BLX__OP_ROTATE] = {"rotate-key", CLIENT, ANY, WRITES},
+	[BLX__OP_METRICS] = {"metrics", CLIENT | FORWARDS, NAMED, KEY},
 };
 
 const struct blx__op_row *blx__op_row(uint8_t op)

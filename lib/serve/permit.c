@@ -143,6 +143,17 @@ static bool need_call(
 	return true;
 }
 
+/* No value is there, but rules can name the path. */
+static bool need_metrics(
+	struct blx__group *group, const struct blx__request *request, struct need *need)
+{
+	(void)group;
+	(void)request;
+	need->right = BLX__RIGHT_READ;
+	need->key = (struct blx__key){.bytes = ":metrics", .len = sizeof ":metrics" - 1};
+	return true;
+}
+
 static const struct {
 	uint8_t op;
 	bool (*need)(
@@ -153,6 +164,7 @@ static const struct {
 	{BLX__OP_VIEW, need_view},
 	{BLX__OP_CAN_RUN, need_can_run},
 	{BLX__OP_CALL, need_call},
+	{BLX__OP_METRICS, need_metrics},
 };
 
 /* ---- decisions --------------------------------------------------------------------- */

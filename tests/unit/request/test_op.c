@@ -11,7 +11,7 @@ Test(op, each_number_has_a_row_with_a_name_of_its_own)
 	int op;
 	int other;
 
-	for (op = BLX__OP_WRITE; op <= BLX__OP_ROTATE; op++) {
+	for (op = BLX__OP_WRITE; op <= BLX__OP_METRICS; op++) {
 		const struct blx__op_row *row = blx__op_row((uint8_t)op);
 
 		cr_assert_not_null(row, "%d", op);
@@ -21,7 +21,7 @@ Test(op, each_number_has_a_row_with_a_name_of_its_own)
 		}
 	}
 	cr_assert_null(blx__op_row(0));
-	cr_assert_null(blx__op_row(BLX__OP_ROTATE + 1));
+	cr_assert_null(blx__op_row(BLX__OP_METRICS + 1));
 	cr_assert_null(blx__op_row(255));
 }
 
@@ -29,7 +29,7 @@ Test(op, only_the_leader_writes_but_for_calls_and_keys)
 {
 	int op;
 
-	for (op = BLX__OP_WRITE; op <= BLX__OP_ROTATE; op++) {
+	for (op = BLX__OP_WRITE; op <= BLX__OP_METRICS; op++) {
 		const struct blx__op_row *row = blx__op_row((uint8_t)op);
 
 		cr_assert(!row->is_write || row->performer == BLX__PERFORMER_LEADER ||
