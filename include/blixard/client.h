@@ -203,6 +203,18 @@ BLX_API int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json,
 BLX_API int blx_health_get(
 	blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error);
 
+/*
+ * Returns the metrics of a member, in the text format of Prometheus. Serve them with the content
+ * type "text/plain; version=0.0.4". docs/metrics.md lists them. member: a name; NULL: the member of
+ * this handle, which also passes on requests for the others. Free the text with blx_free(). Works
+ * without a quorum.
+ *
+ * BLX_ENOTMEMBER: no such member. BLX_ECONNECT: the member of this handle does not reach it.
+ * BLX_EPERM: access rules do not allow to read "/:metrics".
+ */
+BLX_API int blx_metrics_text(blx_client *client, const char *member, uint32_t timeout_ms,
+	char **ret_text, blx_error *error);
+
 /* json is borrowed until return, and NULL unless code is BLX_OK. error is never NULL. */
 typedef void (*blx_json_cb)(int code, const blx_error *error, const char *json, void *data);
 

@@ -95,6 +95,19 @@ int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json, blx_err
 	return text_of(client, &ask, "status", ret_json, error);
 }
 
+int blx_metrics_text(blx_client *client, const char *member, uint32_t timeout_ms, char **ret_text,
+	blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct blx__ask ask = {.op = BLX__OP_METRICS,
+		.timeout_ms = timeout_ms,
+		.body = member,
+		.body_len = member != NULL ? strlen(member) : 0};
+
+	return text_of(client, &ask, "metrics", ret_text, error);
+}
+
 int blx_health_get(blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error)
 {
 	BLX__ENTER(error);

@@ -33,7 +33,7 @@ READS = set("""
     blx_health_get blx_health_get_async blx_status_async blx_lease_renew blx_list_children
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_serve blx_node_unserve
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
-    blx_place_model_update
+    blx_place_model_update blx_metrics_text
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
@@ -41,7 +41,7 @@ READS = set("""
 # reads are linearizable. The member of that test has no key, and refuses to make one.
 ALONE = set("""
     blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save blx_status
-    blx_watch_open
+    blx_metrics_text blx_watch_open
 """.split())
 
 # Those that wait and take no client: which test cancels them, or why none does.
