@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "survey.h"
+
+#include "out.h"
+#include "scrape.h"
+#include "utc.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#define ASK_MS 1000
+
+/* The wait for the clocks of other members, which the first scrape asks for. */
+#define ECHO_US 100000
+
+static void add_unseen(json_t *survey, const char *what, const char *name, const char *why)
+{
+	char text[2 * BLX_ERROR_MESSAGE_SIZE];
+
+	(void)snprintf(text, sizeof text, "%s%s: %s", what, name, why);
+	(void)json_array_append_new(json_object_get(survey, "unseen"), out_json_text(text));
+}
+
+static void add_metrics(blx_client *client, const char *name, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+	int rv = blx_metrics_text(client, name, ASK_MS, &text, &error);
+	json_t *scrape = rv == 0 ? scrape_parse(text) : NULL;
+
+	blx_free(text);
+	if (scrape != NULL) {
+		(void)json_object_set_new(json_object_get(survey, "metrics"), name, scrape);
+	} else if (rv == BLX_ECONNECT || rv == BLX_ETIMEOUT || rv == BLX_ENOQUORUM ||
+		   rv == BLX_EUNAVAILABLE) {
+		(void)json_object_set_new(json_object_get(survey, "silent"), name,
+			out_json_text(rv == BLX_ECONNECT || rv == BLX_EUNAVAILABLE
+					      ? error.message
+					      : "it is connected, but silent"));
+	} else {
+		add_unseen(survey, "the metrics of ", name,
+			rv != 0 ? error.message : "they are malformed");
+	}
+}
+
+static void add_members(blx_client *client, const json_t *status, json_t *survey)
+{
+	const json_t *members = json_object_get(status, "members");
+	const char *own = survey_text(status, "name");
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		add_metrics(client, survey_text(json_array_get(members, i), "name"), survey);
+	}
+	if (json_array_size(members) > 1 &&
+		json_object_get(json_object_get(survey, "metrics"), own) != NULL) {
+		(void)usleep(ECHO_US);
+		add_metrics(client, own, survey);
+	}
+}
+
+/* Returns the record with all its fields; NULL if it is none. */
+static json_t *record_json(int kind, const blx_list_entry *entry)
+{
+	blx_record *record;
+	json_t *root = NULL;
+	char *text;
+
+	if (entry->value == NULL ||
+		blx_record_create(kind, entry->value, entry->value_len, &record, NULL) != 0) {
+		return NULL;
+	}
+	if (blx_record_json(record, NULL, &text, NULL) == 0) {
+		root = json_loads(text, 0, NULL);
+		blx_free(text);
+	}
+	if (kind == BLX_RECORD_MIGRATION && blx_record_integer(record, "state_at") != 0) {
+		(void)json_object_set_new(root, "state_ms",
+			json_integer(
+				utc_now_ms() - blx_record_integer(record, "state_at") / 1000000));
+	}
+	blx_record_free(record);
+	return root;
+}
+
+/* path: "/:" and the name of the field. */
+static void add_records(blx_client *client, int kind, const char *path, json_t *survey)
+{
+	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	blx_list *list;
+	size_t i;
+
+	if (blx_list_children(client, path, &opts, &list, &error) != 0) {
+		add_unseen(survey, "", path, error.message);
+		return;
+	}
+	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		(void)out_json_set(
+			json_object_get(survey, path + 2), entry.name, record_json(kind, &entry));
+	}
+	blx_list_free(list);
+}
+
+static void add_settings(blx_client *client, json_t *survey)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_config config = {.size = sizeof config};
+	blx_error error = BLX_ERROR_INIT;
+
+	if (blx_config_get(client, &opts, &config, &error) != 0) {
+		add_unseen(survey, "", "the settings", error.message);
+		return;
+	}
+	(void)json_object_set_new(
+		survey, "host_lease_ms", json_integer((json_int_t)config.host_lease_ms));
+}
+
+int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
+{
+	json_t *survey;
+	char *text;
+	int rv = blx_status(client, timeout_ms, &text, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	survey = json_pack("{s:o, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status",
+		json_loads(text, 0, NULL), "metrics", "silent", "unseen", "nodes", "services",
+		"migrations");
+	blx_free(text);
+	if (survey == NULL) {
+		*error = (blx_error){.size = sizeof *error,
+			.code = BLX_EPROTO,
+			.message = "the status cannot be read as JSON"};
+		return error->code;
+	}
+	add_members(client, json_object_get(survey, "status"), survey);
+	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
+	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
+	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
+	add_settings(client, survey);
+	*ret_survey = survey;
+	return 0;
+}

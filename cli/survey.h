@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * All that one member can tell about its cluster, also without a quorum. A JSON object:
+ *
+ *	status         of blx_status()
+ *	metrics        by member: scrape.h
+ *	silent         by member that did not answer: why
+ *	unseen         list of texts: what else could not be read
+ *	nodes, services, migrations
+ *	               by name: the record. A migration also has state_ms, its time in that state
+ *	host_lease_ms  the setting
+ */
+#ifndef BLX_CLI_SURVEY_H
+#define BLX_CLI_SURVEY_H
+
+#include <blixard/blixard.h>
+#include <jansson.h>
+
+/* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
+ */
+int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
+
+/* Returns a field of an object; "" or 0 if it has none of that type. */
+static inline const char *survey_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text != NULL ? text : "";
+}
+
+static inline double survey_number(const json_t *object, const char *key)
+{
+	return json_number_value(json_object_get(object, key));
+}
+
+#endif
