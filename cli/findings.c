@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "findings.h"
+
+#include "scrape.h"
+#include "survey.h"
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <string.h>
+
+/* Limits. data/prometheus/alerts.yml has the same ones. */
+#define LEADER_CHANGES_MAX     3
+#define CLOCK_OFFSET_MAX_S     1.0
+#define SYNC_MAX_S             0.01
+#define FULL_WITHIN_S          (24 * 3600.0)
+#define CERTIFICATE_MIN_S      (14 * 24 * 3600.0)
+#define QUOTA_PART_MAX         0.9
+#define LAG_MAX                1000
+#define FAILURES_MAX           2
+#define MIGRATION_STATE_MAX_MS 20000
+
+/* A shorter time shows the log and the first snapshots grow to their usual size. */
+#define TREND_MIN_S 500
+
+#define MIB         (1024.0 * 1024)
+
+enum check {
+	REMOVED,
+	NO_LEADER,
+	UNREACHABLE,
+	QUORUM,
+	LINK,
+	LEADER_CHANGES,
+	LAG,
+	CLOCK,
+	DISK_FULL,
+	DISK_FILLS,
+	DISK_SLOW,
+	QUOTA,
+	LIMITED,
+	VERSIONS,
+	TIMEOUTS,
+	CERTIFICATE,
+	INSECURE,
+	HOST_LEASE,
+	NODE,
+	SERVICE,
+	PLACE,
+	MIGRATION,
+	UNSEEN
+};
+
+static const struct {
+	const char *name;
+	const char *remedy;
+} checks[] = {
+	[REMOVED] = {"removed", "Stop it and ask another member. To come back, it must join with "
+				"an empty data directory."},
+	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. If they are lost for "
+				    "good, see \"blixard recover --help\"."},
+	[UNREACHABLE] = {"unreachable", "Check its host, its log and the network. If it is lost "
+					"for good: \"blixard cluster remove NAME\"."},
+	[QUORUM] = {"quorum",
+		"Stop no voter until the missing ones are back, or until there are three."},
+	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
+			  "refused keys."},
+	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
+					      "or raise election-timeout-ms on all members."},
+	[LAG] = {"lag",
+		"If this does not pass, check its disk, its log and the network to the leader."},
+	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
+			    "times in records depend on them."},
+	[DISK_FULL] = {"disk-full",
+		"Free space on the disk of its data directory. The member continues by itself."},
+	[DISK_FILLS] = {"disk-fills",
+		"Find out what grows. A member needs about six times the size of the store."},
+	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
+				    "\"blixard check perf\" measures it."},
+	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
+	[LIMITED] = {"limited",
+		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
+	[VERSIONS] = {"versions", "Complete the upgrade, one member after the other."},
+	[TIMEOUTS] = {"timeouts", "Give all members one election-timeout-ms, of at most half of "
+				  "the setting host.lease."},
+	[CERTIFICATE] = {"certificate",
+		"Put a new certificate into its key.pem. The member reads it without a restart."},
+	[INSECURE] = {"insecure",
+		"Give all members keys, and restart them without insecure-transport."},
+	[HOST_LEASE] = {"host-lease",
+		"It gets a lease as soon as it reaches a leader and has caught up."},
+	[NODE] = {"node",
+		"Check that host. The services of a Failed node move to others by themselves."},
+	[SERVICE] = {"service",
+		"See \"blixard svc status NAME\", and \"blixard svc logs NAME\" on that node."},
+	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
+			    "\"blixard svc show NAME\" what it needs."},
+	[MIGRATION] = {"migration",
+		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
+	[UNSEEN] = {"unseen", "Ask as an administrator, at a member that has caught up."},
+};
+
+enum severity { CRITICAL, WARNING };
+
+/* All but the list are borrowed from the survey. */
+struct exam {
+	const json_t *survey;
+	const json_t *status;
+	const json_t *metrics;
+	const char *own; /* the member that was asked */
+	json_t *list;
+	size_t criticals;
+	bool failed;
+};
+
+__attribute__((format(printf, 4, 5))) static void add(
+	struct exam *exam, enum severity severity, enum check check, const char *format, ...)
+{
+	size_t at = severity == CRITICAL ? exam->criticals++ : json_array_size(exam->list);
+	va_list args;
+	json_t *finding;
+
+	va_start(args, format);
+	finding = json_pack("{s:s, s:s, s:o, s:s}", "severity",
+		severity == CRITICAL ? "critical" : "warning", "check", checks[check].name, "text",
+		json_vsprintf(format, args), "remedy", checks[check].remedy);
+	va_end(args);
+	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
+}
+
+static bool is(const json_t *object, const char *key, const char *text)
+{
+	return strcmp(survey_text(object, key), text) == 0;
+}
+
+/* ---- the cluster ---- */
+
+/* Returns why the member cannot be reached; NULL: it can. */
+static const char *absence_of(const struct exam *exam, const json_t *member)
+{
+	const char *why =
+		survey_text(json_object_get(exam->survey, "silent"), survey_text(member, "name"));
+
+	if (!json_is_true(json_object_get(member, "connected"))) {
+		return "there is no connection";
+	}
+	return why[0] != '\0' ? why : NULL;
+}
+
+static void check_quorum(struct exam *exam)
+{
+	const json_t *members = json_object_get(exam->status, "members");
+	unsigned voters = 0;
+	unsigned reached = 0;
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+		const char *why = absence_of(exam, member);
+
+		voters += is(member, "role", "voter");
+		reached += is(member, "role", "voter") && why == NULL;
+		if (why != NULL) {
+			add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s",
+				exam->own, survey_text(member, "role"), survey_text(member, "name"),
+				survey_text(member, "address"), why);
+		}
+	}
+	if (is(exam->status, "leader", "")) {
+		add(exam, CRITICAL, NO_LEADER,
+			"%s knows no leader, and reaches %u of %u voters: it only serves local "
+			"reads",
+			exam->own, reached, voters);
+	} else if (voters > 1 && reached <= voters / 2 + 1) {
+		add(exam, WARNING, QUORUM,
+			"%u of %u voters answer: the cluster cannot lose another one", reached,
+			voters);
+	}
+}
+
+static void check_quota(struct exam *exam, const char *unit, const char *limit_name)
+{
+	double used = survey_number(exam->status, unit);
+	double limit = survey_number(exam->status, limit_name);
+
+	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
+		add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
+			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);
+	}
+}
+
+static double minutes_of(const json_t *scrape)
+{
+	return scrape_value(scrape, "recent_window_seconds") / 60 +
+	       0.5; /* rounds up when printed */
+}
+
+static void check_cluster(struct exam *exam)
+{
+	const json_t *own = json_object_get(exam->metrics, exam->own);
+	const json_t *unseen = json_object_get(exam->survey, "unseen");
+	double changes = scrape_value(own, "recent_leader_changes");
+	double lease_s = survey_number(exam->survey, "host_lease_ms") / 1000;
+	double election_s = scrape_value(own, "election_timeout_seconds");
+	size_t i;
+
+	check_quorum(exam);
+	check_quota(exam, "bytes", "quota_bytes");
+	check_quota(exam, "keys", "quota_keys");
+	if (changes > LEADER_CHANGES_MAX) {
+		add(exam, WARNING, LEADER_CHANGES, "the leader has changed %.0f times in %.0f min",
+			changes, minutes_of(own));
+	}
+	if (json_object_size(json_object_get(exam->survey, "nodes")) > 0 && lease_s > 0 &&
+		lease_s < 2 * election_s) {
+		add(exam, WARNING, TIMEOUTS,
+			"an election may take %g s, but host.lease stops all exclusive services "
+			"after %g s",
+			2 * election_s, lease_s);
+	}
+	for (i = 0; i < json_array_size(unseen); i++) {
+		add(exam, WARNING, UNSEEN, "not checked: %s",
+			json_string_value(json_array_get(unseen, i)));
+	}
+}
+
+/* ---- each member ---- */
+
+static void check_disk(struct exam *exam, const char *name, const json_t *scrape)
+{
+	double free_bytes = scrape_value(scrape, "disk_free_bytes");
+	double window_s = scrape_value(scrape, "recent_window_seconds");
+	double used = scrape_value(scrape, "recent_disk_used_bytes");
+	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
+
+	if (scrape_value(scrape, "disk_is_full") > 0) {
+		add(exam, CRITICAL, DISK_FULL, "the disk of %s is full: it stores no more writes",
+			name);
+	} else if (scrape_value(scrape, "disk_is_low") > 0) {
+		add(exam, WARNING, DISK_FULL, "the disk of %s has only %.0f MiB left", name,
+			free_bytes / MIB);
+	} else if (window_s >= TREND_MIN_S && used * FULL_WITHIN_S > free_bytes * window_s) {
+		add(exam, WARNING, DISK_FILLS,
+			"the disk of %s will be full in %.1f h, at the rate of the last %.0f min",
+			name, free_bytes * window_s / used / 3600, minutes_of(scrape));
+	}
+	if (sync_s > SYNC_MAX_S) {
+		add(exam, WARNING, DISK_SLOW,
+			"the disk of %s is slow: the 99th percentile of its syncs is up to %.0f "
+			"ms, and should be below %.0f",
+			name, sync_s * 1000, SYNC_MAX_S * 1000);
+	}
+}
+
+static void check_security(struct exam *exam, const char *name, const json_t *scrape)
+{
+	double left_s = scrape_value(scrape, "certificate_left_seconds");
+	double limited = scrape_value(scrape, "recent_requests_limited");
+
+	if (left_s <= 0) {
+		add(exam, CRITICAL, CERTIFICATE,
+			"the certificate of %s has expired: new connections fail", name);
+	} else if (left_s < CERTIFICATE_MIN_S) {
+		add(exam, WARNING, CERTIFICATE, "the certificate of %s expires in %.0f h", name,
+			left_s / 3600);
+	}
+	if (scrape_value(scrape, "insecure_transport") > 0) {
+		add(exam, WARNING, INSECURE, "%s allows connections without encryption", name);
+	}
+	if (limited > 0) {
+		add(exam, WARNING, LIMITED,
+			"%s has refused %.0f requests in %.0f min, because they exceeded a limit",
+			name, limited, minutes_of(scrape));
+	}
+}
+
+static void check_progress(struct exam *exam, const char *name, const json_t *scrape)
+{
+	const char *leader = survey_text(exam->status, "leader");
+	double lag =
+		scrape_of_peer(json_object_get(exam->metrics, leader), "peer_lag_entries", name);
+
+	if (leader[0] != '\0' && scrape_value(scrape, "has_leader") < 1) {
+		add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
+	} else if (lag > LAG_MAX || (lag > 0 && scrape_value(scrape, "is_caught_up") < 1)) {
+		add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
+	}
+	if (scrape_value(scrape, "host_lease_left_seconds") <= 0) {
+		add(exam, CRITICAL, HOST_LEASE,
+			"%s has no host lease: it cannot run exclusive services", name);
+	}
+}
+
+/* Reports each pair once, and only if both answer. */
+static void check_links(struct exam *exam, const char *name, const json_t *scrape)
+{
+	const json_t *links = scrape_samples(scrape, "peer_connected");
+	size_t i;
+
+	for (i = 0; i < json_array_size(links); i++) {
+		const char *peer = scrape_label(json_array_get(links, i), "peer");
+		double back = scrape_of_peer(
+			json_object_get(exam->metrics, peer), "peer_connected", name);
+
+		if (strcmp(name, peer) < 0 &&
+			survey_number(json_array_get(links, i), "value") + back < 2) {
+			add(exam, WARNING, LINK, "%s and %s run, but have no connection", name,
+				peer);
+		}
+	}
+}
+
+static const char *version_of(const json_t *scrape)
+{
+	return scrape_label(json_array_get(scrape_samples(scrape, "member_info"), 0), "version");
+}
+
+/* Compares the member with the member that was asked. */
+static void check_differences(struct exam *exam, const char *name, const json_t *scrape)
+{
+	const json_t *own = json_object_get(exam->metrics, exam->own);
+	double offset_s = scrape_of_peer(own, "peer_clock_offset_seconds", name);
+	double apart_s = offset_s < 0 ? -offset_s : offset_s;
+	double election_s = scrape_value(scrape, "election_timeout_seconds");
+	double own_election_s = scrape_value(own, "election_timeout_seconds");
+
+	if (apart_s - scrape_of_peer(own, "peer_clock_error_seconds", name) > CLOCK_OFFSET_MAX_S) {
+		add(exam, WARNING, CLOCK, "the clock of %s is %.1f s %s that of %s", name, apart_s,
+			offset_s < 0 ? "behind" : "ahead of", exam->own);
+	}
+	if (own != NULL && strcmp(version_of(scrape), version_of(own)) != 0) {
+		add(exam, WARNING, VERSIONS, "%s has version %s, and %s has %s", name,
+			version_of(scrape), exam->own, version_of(own));
+	}
+	if (election_s < own_election_s || election_s > own_election_s) {
+		add(exam, WARNING, TIMEOUTS,
+			"the election timeout of %s is %g s, and that of %s is %g s", name,
+			election_s, exam->own, own_election_s);
+	}
+}
+
+static void check_member(struct exam *exam, const char *name, const json_t *scrape)
+{
+	check_disk(exam, name, scrape);
+	check_security(exam, name, scrape);
+	check_progress(exam, name, scrape);
+	check_links(exam, name, scrape);
+	check_differences(exam, name, scrape);
+}
+
+/* ---- records ---- */
+
+static void check_node(struct exam *exam, const char *name, const json_t *node)
+{
+	if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
+		add(exam, WARNING, NODE, "the node %s is %s since %s: the leader does not hear it",
+			name, survey_text(node, "health"), survey_text(node, "timestamp"));
+	}
+}
+
+/* A service without a detail is on its way to the wanted state. */
+static void check_service(struct exam *exam, const char *name, const json_t *service)
+{
+	const char *node = survey_text(service, "node");
+	const char *detail = survey_text(service, "detail");
+	bool is_wanted = is(service, "wanted", "Running");
+	double failures = survey_number(service, "failures");
+
+	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
+		add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
+			"the service %s does not run%s%s: %s", name, node[0] != '\0' ? " on " : "",
+			node, detail);
+	} else if (is(service, "reason", "StopFailed") || is(service, "reason", "ManagerSilent")) {
+		add(exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
+	} else if (is_wanted && failures > FAILURES_MAX) {
+		add(exam, WARNING, SERVICE,
+			"the service %s on %s has lately failed %.0f times, last at %s", name, node,
+			failures, survey_text(service, "failed_at"));
+	}
+}
+
+static void check_migration(struct exam *exam, const char *id, const json_t *migration)
+{
+	double state_ms = survey_number(migration, "state_ms");
+
+	if (state_ms > MIGRATION_STATE_MAX_MS) {
+		add(exam, WARNING, MIGRATION,
+			"the migration %s of %s from %s to %s has been %s for %.0f s", id,
+			survey_text(migration, "service"), survey_text(migration, "from"),
+			survey_text(migration, "to"), survey_text(migration, "state"),
+			state_ms / 1000);
+	}
+}
+
+/* ---- all ---- */
+
+static void check_each(struct exam *exam, const char *field,
+	void (*check)(struct exam *exam, const char *name, const json_t *value))
+{
+	json_t *object = json_object_get(exam->survey, field);
+	void *at;
+
+	for (at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
+		check(exam, json_object_iter_key(at), json_object_iter_value(at));
+	}
+}
+
+json_t *findings_of(const json_t *survey)
+{
+	struct exam exam = {.survey = survey,
+		.status = json_object_get(survey, "status"),
+		.metrics = json_object_get(survey, "metrics"),
+		.list = json_array()};
+
+	exam.own = survey_text(exam.status, "name");
+	if (is(exam.status, "state", "removed")) { /* all that it knows is out of date */
+		add(&exam, CRITICAL, REMOVED, "%s was removed from the cluster, but still runs",
+			exam.own);
+	} else {
+		check_cluster(&exam);
+		check_each(&exam, "metrics", check_member);
+		check_each(&exam, "nodes", check_node);
+		check_each(&exam, "services", check_service);
+		check_each(&exam, "migrations", check_migration);
+	}
+	if (exam.failed) {
+		json_decref(exam.list);
+		return NULL;
+	}
+	return exam.list;
+}

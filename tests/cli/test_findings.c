@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each case changes the survey of a healthy cluster, in which a leads and is asked. */
+#include "findings.h"
+
+#include "scrape.h"
+#include "support/test.h"
+#include "survey.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char healthy[] = "{'status': {'name': 'a', 'leader': 'a', 'keys': 50, 'members': ["
+			      " {'name': 'a', 'role': 'voter', 'connected': true},"
+			      " {'name': 'b', 'role': 'voter', 'connected': true},"
+			      " {'name': 'c', 'role': 'voter', 'connected': true}]},"
+			      " 'metrics': {}, 'host_lease_ms': 10000, 'nodes': {'a': {}}}";
+
+static const char healthy_metrics[] = "blixard_member_info{version=\"1\"} 1\n"
+				      "blixard_has_leader 1\n"
+				      "blixard_election_timeout_seconds 1\n"
+				      "blixard_recent_window_seconds 590\n"
+				      "blixard_disk_free_bytes 1000000\n"
+				      "blixard_peer_clock_error_seconds{peer=\"b\"} 0.5\n"
+				      "blixard_peer_connected{peer=\"b\"} 1\n";
+
+/* The text has ' for ". */
+static json_t *json_of(const char *text)
+{
+	char copy[1024];
+	char *at;
+
+	(void)snprintf(copy, sizeof copy, "%s", text);
+	while ((at = strchr(copy, '\'')) != NULL) {
+		*at = '"';
+	}
+	return json_loads(copy, 0, NULL);
+}
+
+static json_t *survey_with(const char *member, const char *sample, const char *change)
+{
+	json_t *survey = json_of(healthy);
+	json_t *changed = json_of(change);
+	char name[] = "a";
+	char text[1024];
+
+	for (; name[0] <= 'c'; name[0]++) {
+		(void)snprintf(text, sizeof text, "blixard_%s\n%s",
+			strcmp(name, member) == 0 ? sample : "term 1", healthy_metrics);
+		cr_assert_eq(json_object_set_new(
+				     json_object_get(survey, "metrics"), name, scrape_parse(text)),
+			0);
+	}
+	cr_assert_eq(json_object_update_recursive(survey, changed), 0, "%s", change);
+	json_decref(changed);
+	return survey;
+}
+
+/* wanted: the names of the checks in their order, critical ones with "!". */
+static void assert_finds(json_t *survey, const char *wanted)
+{
+	json_t *findings = findings_of(survey);
+	char names[256] = "";
+	size_t i;
+
+	cr_assert_not_null(findings);
+	for (i = 0; i < json_array_size(findings); i++) {
+		const json_t *finding = json_array_get(findings, i);
+
+		strcat(strcat(names, i > 0 ? " " : ""), survey_text(finding, "check"));
+		strcat(names, strcmp(survey_text(finding, "severity"), "critical") == 0 ? "!" : "");
+	}
+	cr_assert(strcmp(names, wanted) == 0, "\"%s\" instead of \"%s\"", names, wanted);
+	json_decref(findings);
+	json_decref(survey);
+}
+
+Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
+{
+	static const char *const cases[][3] = {
+		{"a", "recent_leader_changes 3", ""},
+		{"a", "recent_leader_changes 4", "leader-changes"},
+		{"a", "peer_clock_offset_seconds{peer=\"b\"} -1.4", ""},
+		{"a", "peer_clock_offset_seconds{peer=\"b\"} -1.6", "clock"},
+		{"a", "peer_lag_entries{peer=\"c\"} 1000", ""},
+		{"a", "peer_lag_entries{peer=\"c\"} 1001", "lag"},
+		{"b", "recent_log_sync_p99_seconds 0.01", ""},
+		{"b", "recent_log_sync_p99_seconds 0.025", "disk-slow"},
+		{"b", "recent_disk_used_bytes 6000", ""},
+		{"b", "recent_disk_used_bytes 8000", "disk-fills"},
+		{"b", "recent_disk_used_bytes 8000\nblixard_recent_window_seconds 60", ""},
+		{"b", "disk_is_low 1", "disk-full"},
+		{"b", "disk_is_full 1", "disk-full!"},
+		{"b", "certificate_left_seconds 1300000", ""},
+		{"b", "certificate_left_seconds 1200000", "certificate"},
+		{"b", "certificate_left_seconds 0", "certificate!"},
+		{"b", "host_lease_left_seconds 3", ""},
+		{"b", "host_lease_left_seconds 0", "host-lease!"},
+		{"b", "insecure_transport 1", "insecure"},
+		{"b", "recent_requests_limited 5", "limited"},
+		{"b", "has_leader 0", "no-leader"},
+		{"b", "peer_connected{peer=\"c\"} 1", ""},
+		{"b", "peer_connected{peer=\"c\"} 0", "link"},
+		{"b", "member_info{version=\"2\"} 1", "versions"},
+		{"b", "election_timeout_seconds 2", "timeouts"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with(cases[i][0], cases[i][1], "{}"), cases[i][2]);
+	}
+}
+
+Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
+{
+	static const char *const cases[][2] = {
+		{"{}", ""},
+		{"{'silent': {'b': 'x'}}", "unreachable quorum"},
+		{"{'silent': {'b': 'x'}, 'status': {'leader': null}}", "no-leader! unreachable"},
+		{"{'silent': {'b': 'x'}, 'status': {'state': 'removed'}}", "removed!"},
+		{"{'unseen': ['x']}", "unseen"},
+		{"{'status': {'quota_keys': 60}}", ""},
+		{"{'status': {'quota_keys': 55}}", "quota"},
+		{"{'status': {'quota_keys': 50}}", "quota!"},
+		{"{'host_lease_ms': 1900}", "timeouts"},
+		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
+		{"{'services': {'s': {'wanted': 'Running', 'state': 'Starting'}}}", ""},
+		{"{'services': {'s': {'wanted': 'Stopped', 'detail': 'x', 'failures': 9}}}", ""},
+		{"{'services': {'s': {'wanted': 'Running', 'detail': 'x'}}}", "service!"},
+		{"{'services': {'s': {'wanted': 'Running', 'failures': 3}}}", "service"},
+		{"{'services': {'s': {'reason': 'StopFailed'}}}", "service"},
+		{"{'migrations': {'m': {'state_ms': 5000}}}", ""},
+		{"{'migrations': {'m': {'state_ms': 25000}}}", "migration"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
+	}
+}
