@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
-cli_core = files('config.c', 'exit.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'txn_file.c',
-  'utc.c')
+cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'notify.c', 'opt.c',
+  'scrape.c', 'txn_file.c', 'utc.c')
 blixard_exe = executable('blixard',
   cli_core,
   files(
@@ -10,7 +10,7 @@ blixard_exe = executable('blixard',
     'kv_txn.c', 'kv_write.c', 'leases.c', 'load.c', 'main.c', 'members.c', 'moves.c', 'node_list.c',
     'node_run.c', 'nodes.c', 'out.c', 'place.c', 'records.c', 'services.c', 'settings.c',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'svc.c', 'tokens.c', 'trim.c', 'verb.c', 'verb_opts.c',
-    'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
+    'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
   dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()

@@ -50,6 +50,14 @@ const struct verb verbs[] = {
 		"Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
 		"hundred may take longer than the limit. Exit 1: more of them do.\n",
 		opts_check, check_perf},
+	{"status", NULL, "", 0, 0, VERB_MEMBER, "show what is wrong, and the state of all members",
+		"Works without a quorum.\n", NULL, status_show},
+	{"doctor", NULL, "", 0, 0, VERB_MEMBER, "find what is wrong, and say what to do",
+		"Examines all members that the asked one reaches, also without a quorum.\n"
+		"Exit 1: it has found something.\n",
+		NULL, doctor},
+	{"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,
+		"print the metrics of a member, for Prometheus", NULL, NULL, metrics_show},
 	{"health", NULL, "", 0, 0, VERB_MEMBER, "show the health of the members",
 		"Exit 1: the worst voter is not Healthy.\n", NULL, health},
 	{"kv", "get", "PATH ...", 1, VERB_WORDS_ANY, VERB_MEMBER | VERB_SAME,

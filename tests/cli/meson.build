@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['config', 'exit', 'near', 'notify', 'opt', 'txn_file', 'utc']
+foreach name : ['config', 'exit', 'findings', 'near', 'notify', 'opt', 'scrape', 'txn_file', 'utc']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'), cli_core,
       include_directories: [inc_tests, include_directories('../../cli')],

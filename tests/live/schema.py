@@ -252,6 +252,9 @@ def of_nodes():
     json_run("node", "drain", "a")
     json_run("node", "undrain", "a")
     both("health")
+    both("metrics")
+    both("status")
+    both("doctor", code=None)  # 1 if the disk is slow
     both("bench", "--duration", "200ms", "--writers", "4")
     both("bench", "--duration", "200ms", "--reads")
     # 1 if the disk is slow meanwhile.

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* doctor, status. */
+#include "ctx.h"
+#include "out.h"
+#include "overview.h"
+#include "status.h"
+#include "survey.h"
+
+/* "status" shows this many findings, so that it fits on a screen. */
+#define SHOWN_MAX 8
+
+/* Returns 0, or the exit code after printing the error. */
+static int overview_get(struct ctx *ctx, json_t **ret_overview)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *survey;
+	int rv = ctx_connect(ctx);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (survey_take(ctx->client, ctx_left_ms(ctx), &survey, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	*ret_overview = overview_of(survey);
+	json_decref(survey);
+	return *ret_overview != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "examine the cluster");
+}
+
+static void print_findings(const json_t *findings, size_t max, bool with_remedies)
+{
+	size_t count = json_array_size(findings);
+	size_t i;
+
+	for (i = 0; i < count && i < max; i++) {
+		const json_t *finding = json_array_get(findings, i);
+
+		printf("%-8s  ", survey_text(finding, "severity"));
+		out_text(stdout, survey_text(finding, "text"));
+		printf("\n");
+		if (with_remedies) {
+			printf("%-8s  %s\n", "", survey_text(finding, "remedy"));
+		}
+	}
+	if (count == 0) {
+		printf("No problem found.\n");
+	} else if (count > max) {
+		printf("\"blixard doctor\" shows %zu more, and what to do.\n", count - max);
+	} else if (!with_remedies) {
+		printf("\"blixard doctor\" shows what to do.\n");
+	}
+}
+
+int doctor(struct ctx *ctx)
+{
+	json_t *overview = NULL;
+	json_t *findings;
+	bool is_well;
+	int rv = overview_get(ctx, &overview);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	findings = json_object_get(overview, "findings");
+	is_well = json_array_size(findings) == 0;
+	if (ctx->json) {
+		rv = out_json(ctx, json_pack("{s:b, s:O}", "ok", is_well, "findings", findings));
+	} else {
+		print_findings(findings, SIZE_MAX, true);
+	}
+	json_decref(overview);
+	return is_well ? rv : EXIT_FAILED;
+}
+
+/* ---- status ---- */
+
+static void add_amount(
+	struct out_table *table, const json_t *value, double per_unit, const char *unit)
+{
+	double amount = json_number_value(value) / per_unit;
+	char text[48];
+
+	(void)snprintf(text, sizeof text, amount < 100 ? "%.3g%s" : "%.0f%s", amount, unit);
+	out_table_add(table, json_is_number(value) ? text : "-");
+}
+
+static int print_members(const struct ctx *ctx, const json_t *members)
+{
+	static const char *const heads[] = {
+		"MEMBER", "ROLE", "STATE", "LAG", "SYNC P99", "DISK FREE", "MEMORY", "SERVICES"};
+	struct out_table table;
+	size_t i;
+
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		out_table_add(&table, survey_text(member, "name"));
+		out_table_add(&table, survey_text(member, "role"));
+		out_table_add(&table, survey_text(member, "state"));
+		add_amount(&table, json_object_get(member, "lag"), 1, "");
+		add_amount(&table, json_object_get(member, "sync_p99_us"), 1000, " ms");
+		add_amount(&table, json_object_get(member, "disk_free_bytes"), 1 << 30, " GiB");
+		add_amount(&table, json_object_get(member, "memory_bytes"), 1 << 20, " MiB");
+		add_amount(&table, json_object_get(member, "services"), 1, "");
+	}
+	return out_table_finish(ctx, &table);
+}
+
+static void print_totals(const json_t *overview)
+{
+	const json_t *services = json_object_get(overview, "services");
+
+	printf("\ncluster   ");
+	out_text(stdout, survey_text(overview, "cluster"));
+	printf(", term %.0f, as seen by ", survey_number(overview, "term"));
+	out_text(stdout, survey_text(overview, "name"));
+	printf("\nstore     revision %.0f", survey_number(overview, "revision"));
+	if (json_is_number(json_object_get(overview, "keys"))) {
+		printf(", keys %.0f, bytes %.0f", survey_number(overview, "keys"),
+			survey_number(overview, "bytes"));
+	}
+	if (survey_number(services, "defined") > 0) {
+		printf("\nservices  %.0f defined, %.0f wanted, %.0f running, %.0f migrating",
+			survey_number(services, "defined"), survey_number(services, "wanted"),
+			survey_number(services, "running"), survey_number(services, "migrating"));
+	}
+	printf("\n\n");
+}
+
+int status_show(struct ctx *ctx)
+{
+	json_t *overview = NULL;
+	int rv = overview_get(ctx, &overview);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (ctx->json) {
+		return out_json(ctx, overview);
+	}
+	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
+	print_totals(overview);
+	rv = print_members(ctx, json_object_get(overview, "members"));
+	if (rv == EXIT_OK) {
+		rv = status_print_stalls(ctx, overview);
+	}
+	json_decref(overview);
+	return rv;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* metrics. */
+#include "ctx.h"
+#include "out.h"
+#include "scrape.h"
+
+int metrics_show(struct ctx *ctx)
+{
+	const char *member = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
+	blx_error error = BLX_ERROR_INIT;
+	char *text;
+	int rv = ctx_connect(ctx);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (blx_metrics_text(ctx->client, member, ctx_left_ms(ctx), &text, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	if (ctx->json) {
+		rv = out_json(ctx, scrape_parse(text));
+	} else {
+		out_lines(stdout, text);
+	}
+	blx_free(text);
+	return rv;
+}

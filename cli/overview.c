@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "overview.h"
+
+#include "findings.h"
+#include "scrape.h"
+#include "survey.h"
+
+#include <string.h>
+
+/* Returns a number that is not negative, or null if it is not known. */
+static json_t *amount(double value)
+{
+	return value >= 0 && value < 1e18 ? json_integer((json_int_t)(value + 0.5)) : json_null();
+}
+
+static const char *state_of(const json_t *survey, const json_t *member)
+{
+	const char *name = survey_text(member, "name");
+	const char *leader = survey_text(json_object_get(survey, "status"), "leader");
+	const json_t *scrape = json_object_get(json_object_get(survey, "metrics"), name);
+
+	if (!json_is_true(json_object_get(member, "connected")) ||
+		json_object_get(json_object_get(survey, "silent"), name) != NULL) {
+		return "unreachable";
+	}
+	if (strcmp(name, leader) == 0) {
+		return "leader";
+	}
+	if (scrape == NULL) {
+		return "connected";
+	}
+	return scrape_value(scrape, "has_leader") > 0 ? "follower" : "no-leader";
+}
+
+/* Counts the services that have this text in a field. */
+static json_int_t services_with(const json_t *survey, const char *field, const char *text)
+{
+	json_t *services = json_object_get(survey, "services");
+	json_int_t count = 0;
+	void *at;
+
+	for (at = json_object_iter(services); at != NULL;
+		at = json_object_iter_next(services, at)) {
+		count += strcmp(survey_text(json_object_iter_value(at), field), text) == 0;
+	}
+	return count;
+}
+
+static json_t *member_of(const json_t *survey, const json_t *member)
+{
+	const char *name = survey_text(member, "name");
+	const json_t *metrics = json_object_get(survey, "metrics");
+	const json_t *scrape = json_object_get(metrics, name);
+	const json_t *leader =
+		json_object_get(metrics, survey_text(json_object_get(survey, "status"), "leader"));
+	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
+
+	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:I}", "name", name, "address",
+		survey_text(member, "address"), "role", survey_text(member, "role"), "state",
+		state_of(survey, member), "lag",
+		amount(scrape_of_peer(leader, "peer_lag_entries", name)), "sync_p99_us",
+		sync_s > 0 ? amount(sync_s * 1e6) : json_null(), "disk_free_bytes",
+		amount(scrape_value(scrape, "disk_free_bytes")), "memory_bytes",
+		amount(scrape_value(scrape, "resident_memory_bytes")), "services",
+		services_with(survey, "owner", name));
+}
+
+static json_t *members_of(const json_t *survey)
+{
+	const json_t *members = json_object_get(json_object_get(survey, "status"), "members");
+	json_t *list = json_array();
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		if (json_array_append_new(list, member_of(survey, json_array_get(members, i))) !=
+			0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
+json_t *overview_of(const json_t *survey)
+{
+	static const char *const copied[] = {
+		"name", "cluster", "leader", "term", "revision", "keys", "bytes", "loop_stalls"};
+	const json_t *status = json_object_get(survey, "status");
+	json_t *root = json_pack("{s:o, s:o, s:{s:I, s:I, s:I, s:I}}", "findings",
+		findings_of(survey), "members", members_of(survey), "services", "defined",
+		(json_int_t)json_object_size(json_object_get(survey, "services")), "wanted",
+		services_with(survey, "wanted", "Running"), "running",
+		services_with(survey, "state", "Running"), "migrating",
+		(json_int_t)json_object_size(json_object_get(survey, "migrations")));
+	size_t i;
+
+	for (i = 0; i < sizeof copied / sizeof copied[0]; i++) {
+		(void)json_object_set(root, copied[i], json_object_get(status, copied[i]));
+	}
+	return root;
+}
