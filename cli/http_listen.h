@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The socket of the HTTP server. */
+#ifndef BLX_CLI_HTTP_LISTEN_H
+#define BLX_CLI_HTTP_LISTEN_H
+
+#include <stdbool.h>
+
+/* Listens at "HOST:PORT", "[IPv6]:PORT" or "unix:PATH". Without encryption the host must be
+ * loopback, because tokens would cross the network. Returns the socket, or -1 and a constant in
+ * *ret_why. */
+int http_listen(const char *address, bool is_encrypted, const char **ret_why);
+
+/* Removes the file of a unix socket. */
+void http_unlisten(const char *address);
+
+#endif
