@@ -83,24 +83,32 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 	return root;
 }
 
-/* path: "/:" and the name of the field. */
-static void add_records(blx_client *client, int kind, const char *path, json_t *survey)
+int survey_records(blx_client *client, int kind, const char *dir, json_t *records, blx_error *error)
 {
 	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	blx_list *list;
 	size_t i;
+	int rv = blx_list_children(client, dir, &opts, &list, error);
 
-	if (blx_list_children(client, path, &opts, &list, &error) != 0) {
-		add_unseen(survey, "", path, error.message);
-		return;
+	if (rv != 0) {
+		return rv;
 	}
 	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		(void)out_json_set(
-			json_object_get(survey, path + 2), entry.name, record_json(kind, &entry));
+		(void)out_json_set(records, entry.name, record_json(kind, &entry));
 	}
 	blx_list_free(list);
+	return 0;
+}
+
+/* dir: "/:" and the name of the field. */
+static void add_records(blx_client *client, int kind, const char *dir, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	if (survey_records(client, kind, dir, json_object_get(survey, dir + 2), &error) != 0) {
+		add_unseen(survey, "", dir, error.message);
+	}
 }
 
 static void add_settings(blx_client *client, json_t *survey)

@@ -20,6 +20,10 @@
  */
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
 
+/* Adds the records of one directory to an object. */
+int survey_records(
+	blx_client *client, int kind, const char *dir, json_t *records, blx_error *error);
+
 /* Returns a field of an object; "" or 0 if it has none of that type. */
 static inline const char *survey_text(const json_t *object, const char *key)
 {

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "http_routes.h"
+
+#include "http_tokens.h"
+#include "overview.h"
+#include "survey.h"
+#include "utc.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define ASK_MS        2000
+#define PROBE_KEPT_MS 100
+#define BEARER        "Bearer "
+
+void http_routes_init(struct http_routes *routes, blx_node *node, const char *tokens)
+{
+	*routes = (struct http_routes){.node = node, .tokens = tokens};
+	(void)pthread_mutex_init(&routes->live.lock, NULL);
+	(void)pthread_mutex_init(&routes->ready.lock, NULL);
+}
+
+void http_routes_finish(struct http_routes *routes)
+{
+	(void)pthread_mutex_destroy(&routes->live.lock);
+	(void)pthread_mutex_destroy(&routes->ready.lock);
+}
+
+static struct http_answer say(unsigned status, const char *line)
+{
+	struct http_answer answer = {.status = status, .type = "text/plain; charset=utf-8"};
+
+	if (asprintf(&answer.body, "%s\n", line) < 0) {
+		answer.body = NULL;
+	}
+	return answer;
+}
+
+static struct http_answer say_error(const blx_error *error)
+{
+	return say(error->code == BLX_EPERM ? 403 : 503, error->message);
+}
+
+/* Takes over root. */
+static struct http_answer say_json(json_t *root)
+{
+	struct http_answer answer = {
+		200, "application/json", root != NULL ? json_dumps(root, JSON_COMPACT) : NULL};
+
+	json_decref(root);
+	return answer;
+}
+
+/* NULL: the member does not answer. */
+static json_t *status_of(blx_node *node)
+{
+	json_t *status = NULL;
+	char *text;
+
+	if (blx_status(blx_node_client(node), ASK_MS, &text, NULL) == 0) {
+		status = json_loads(text, 0, NULL);
+		blx_free(text);
+	}
+	return status;
+}
+
+/* ---- probes ---- */
+
+/* Fails only if a restart could help. It cannot with a full disk or without a quorum. */
+static const char *fault_of_life(blx_node *node)
+{
+	json_t *status = status_of(node);
+	const char *fault = status != NULL ? NULL : "the member does not answer";
+
+	json_decref(status);
+	return fault;
+}
+
+static const char *fault_of_readiness(blx_node *node)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	json_t *status = status_of(node);
+	const char *fault = NULL;
+	blx_value *value = NULL;
+	int rv;
+
+	if (!json_is_true(json_object_get(status, "caught_up"))) {
+		fault = "the member has not caught up";
+	} else if (strcmp(survey_text(json_object_get(status, "disk"), "state"), "full") == 0) {
+		fault = "the disk is full";
+	} else {
+		rv = blx_get_consistent(
+			blx_node_client(node), "/:config/version", &opts, &value, NULL, NULL);
+		fault = rv == 0 || rv == BLX_ENOENT ? NULL : blx_strerror(rv);
+	}
+	blx_value_free(value);
+	json_decref(status);
+	return fault;
+}
+
+static struct http_answer answer_probe(
+	struct http_probe *probe, const char *(*fault_of)(blx_node *node), blx_node *node)
+{
+	const char *fault;
+	int64_t left_ms;
+
+	(void)pthread_mutex_lock(&probe->lock);
+	left_ms = probe->until_ms - utc_now_ms();
+	if (left_ms <= 0 || left_ms > PROBE_KEPT_MS) { /* the clock may have been set back */
+		probe->fault = fault_of(node);
+		probe->until_ms = utc_now_ms() + PROBE_KEPT_MS;
+	}
+	fault = probe->fault;
+	(void)pthread_mutex_unlock(&probe->lock);
+	return fault == NULL ? say(200, "ok") : say(503, fault);
+}
+
+/* ---- what needs a token ---- */
+
+struct route {
+	const char *path;
+	struct http_answer (*answer)(blx_client *client, const struct route *route);
+	int kind; /* of records, and their directory */
+	const char *dir;
+};
+
+static struct http_answer answer_metrics(blx_client *client, const struct route *route)
+{
+	struct http_answer answer = {.status = 200, .type = "text/plain; version=0.0.4"};
+	blx_error error = BLX_ERROR_INIT;
+	char *text;
+
+	if (blx_metrics_text(client, NULL, ASK_MS, &text, &error) != 0) {
+		return say_error(&error);
+	}
+	answer.body = strdup(text);
+	blx_free(text);
+	return answer;
+}
+
+static struct http_answer answer_status(blx_client *client, const struct route *route)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct http_answer answer;
+	json_t *survey;
+
+	if (survey_take(client, ASK_MS, &survey, &error) != 0) {
+		return say_error(&error);
+	}
+	answer = say_json(overview_of(survey));
+	json_decref(survey);
+	return answer;
+}
+
+static struct http_answer answer_records(blx_client *client, const struct route *route)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *records = json_object();
+
+	if (survey_records(client, route->kind, route->dir, records, &error) != 0) {
+		json_decref(records);
+		return say_error(&error);
+	}
+	return say_json(records);
+}
+
+static const struct route table[] = {
+	{"/metrics", answer_metrics},
+	{"/api/status", answer_status},
+	{"/api/nodes", answer_records, BLX_RECORD_HOST, "/:nodes"},
+	{"/api/services", answer_records, BLX_RECORD_SERVICE, "/:services"},
+	{"/api/migrations", answer_records, BLX_RECORD_MIGRATION, "/:migrations"},
+};
+
+/* Returns the address at which clients reach this member, or NULL. Free it. */
+static char *address_of(blx_node *node)
+{
+	json_t *status = status_of(node);
+	const json_t *members = json_object_get(status, "members");
+	char *address = NULL;
+	size_t i;
+
+	for (i = 0; address == NULL && i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (strcmp(survey_text(member, "name"), survey_text(status, "name")) == 0 &&
+			asprintf(&address, "tls://%s", survey_text(member, "address")) < 0) {
+			address = NULL;
+		}
+	}
+	json_decref(status);
+	return address;
+}
+
+/* Asks as an ordinary client. Access rules, limits and the audit then apply without a second
+ * implementation here. */
+static struct http_answer answer_as(
+	blx_node *node, const char *credentials, const struct route *route)
+{
+	blx_client_opts opts = {.size = sizeof opts,
+		.connect_timeout_ms = ASK_MS,
+		.credentials = credentials,
+		.only_address = 1};
+	blx_error error = BLX_ERROR_INIT;
+	char *address = address_of(node);
+	struct http_answer answer;
+	blx_client *client = NULL;
+
+	if (address == NULL) {
+		return say(503, "the member does not answer, or is not in the cluster");
+	}
+	answer = blx_client_open(address, &opts, &client, &error) == 0
+			 ? route->answer(client, route)
+			 : say_error(&error);
+	blx_client_free(client);
+	free(address);
+	return answer;
+}
+
+static struct http_answer answer_guarded(
+	const struct http_routes *routes, const struct route *route, const char *authorization)
+{
+	struct http_visitor visitor;
+	const char *why;
+	bool is_usable;
+	char *text;
+
+	if (routes->tokens == NULL || authorization == NULL ||
+		strncasecmp(authorization, BEARER, strlen(BEARER)) != 0) {
+		return say(401, "send \"Authorization: Bearer TOKEN\", with a token of the "
+				"member's --http-tokens");
+	}
+	text = http_secret_read(routes->tokens, &why);
+	is_usable = text != NULL &&
+		    http_token_find(text, authorization + strlen(BEARER), &visitor) == 0;
+	http_secret_free(text);
+	if (!is_usable) {
+		return say(
+			500, "the file of --http-tokens is missing, malformed, or open to others");
+	}
+	if (!visitor.is_known) {
+		return say(401, "the token is not valid");
+	}
+	return visitor.credentials[0] == '\0' ? route->answer(blx_node_client(routes->node), route)
+					      : answer_as(routes->node, visitor.credentials, route);
+}
+
+struct http_answer http_route(
+	struct http_routes *routes, const char *method, const char *path, const char *authorization)
+{
+	size_t i;
+
+	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+		return say(405, "nothing can be changed by HTTP");
+	}
+	if (strcmp(path, "/livez") == 0) {
+		return answer_probe(&routes->live, fault_of_life, routes->node);
+	}
+	if (strcmp(path, "/readyz") == 0) {
+		return answer_probe(&routes->ready, fault_of_readiness, routes->node);
+	}
+	for (i = 0; i < sizeof table / sizeof table[0]; i++) {
+		if (strcmp(path, table[i].path) == 0) {
+			return answer_guarded(routes, &table[i], authorization);
+		}
+	}
+	return say(404, "not found; try /livez, /readyz, /metrics or /api/status");
+}

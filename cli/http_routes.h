@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the HTTP server answers. Any thread; calls wait for the member, for some seconds at most. */
+#ifndef BLX_CLI_HTTP_ROUTES_H
+#define BLX_CLI_HTTP_ROUTES_H
+
+#include <blixard/blixard.h>
+#include <pthread.h>
+
+struct http_answer {
+	unsigned status;
+	const char *type; /* a constant */
+	char *body;       /* owned; NULL: out of memory */
+};
+
+/* Anyone may ask for a probe, so its result is reused for a moment. */
+struct http_probe {
+	pthread_mutex_t lock;
+	int64_t until_ms;
+	const char *fault; /* a constant; NULL: none */
+};
+
+struct http_routes {
+	blx_node *node;     /* borrowed */
+	const char *tokens; /* borrowed; the file, read for each request. NULL: none */
+	struct http_probe live;
+	struct http_probe ready;
+};
+
+void http_routes_init(struct http_routes *routes, blx_node *node, const char *tokens);
+void http_routes_finish(struct http_routes *routes);
+
+/* authorization: that header; may be NULL. */
+struct http_answer http_route(struct http_routes *routes, const char *method, const char *path,
+	const char *authorization);
+
+#endif
