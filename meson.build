@@ -54,6 +54,7 @@ with_tests = get_option('tests') and is_alone
 subdir('include')
 subdir('lib')
 if with_cli
+  dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
   subdir('cli')
   subdir('data')
 endif

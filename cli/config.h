@@ -16,6 +16,9 @@ struct config {
 	char *data_dir; /* the text fields are owned; NULL: not set */
 	char *socket;   /* NULL: no socket */
 	char *listen;
+	char *http;
+	char *http_tokens;
+	char *http_key;
 	uint64_t election_timeout_ms; /* 0 in a number selects the library's default */
 	uint64_t heartbeat_ms;
 	uint64_t log_bytes;

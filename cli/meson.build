@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
 cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'notify.c', 'opt.c',
-  'scrape.c', 'txn_file.c', 'utc.c')
+  'http_tokens.c', 'scrape.c', 'txn_file.c', 'utc.c')
+cli_http = dep_http.found() ? files('http.c', 'http_listen.c', 'http_routes.c') : files('http_none.c')
 blixard_exe = executable('blixard',
-  cli_core,
+  cli_core, cli_http,
   files(
     'acl.c', 'audit.c', 'bench.c', 'check.c', 'child.c', 'cluster.c', 'cluster_make.c', 'completion.c', 'constraints.c',
     'ctx.c', 'debug.c', 'events.c', 'guard.c', 'help.c', 'held.c', 'input.c', 'kv_read.c',
@@ -11,7 +12,7 @@ blixard_exe = executable('blixard',
     'node_run.c', 'nodes.c', 'out.c', 'place.c', 'records.c', 'services.c', 'settings.c',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'svc.c', 'tokens.c', 'trim.c', 'verb.c', 'verb_opts.c',
     'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
-  dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads], install: true)
+  dependencies: [dep_blixard, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()
   # The program that is root has the layers that it needs, and neither libraft nor SQLite. So it is
@@ -34,5 +35,5 @@ if get_option('docs')
   doc_dir = get_option('datadir') / 'doc' / 'blixard'
   install_subdir('../docs/schema', install_dir: doc_dir)
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
-    '../docs/symbols-in-versions', install_dir: doc_dir)
+    '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions', install_dir: doc_dir)
 endif

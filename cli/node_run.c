@@ -2,6 +2,7 @@
 /* node run: runs a member until a signal stops it or it fails. */
 #include "config.h"
 #include "ctx.h"
+#include "http.h"
 #include "journal.h"
 #include "notify.h"
 #include "out.h"
@@ -227,6 +228,20 @@ static int open_node(struct run *run)
 	return exit_code_of(error.code, error.outcome);
 }
 
+/* HTTP begins first, so that a wrong option ends the command before the member takes part. */
+static int serve(struct run *run)
+{
+	struct http *http = NULL;
+	int rv;
+
+	if (run->config.http != NULL && (http = http_start(&run->config, run->node)) == NULL) {
+		return EXIT_FAILED;
+	}
+	rv = start_and_look_after(run);
+	http_stop(http);
+	return rv;
+}
+
 static int run_member(struct run *run)
 {
 	int rv = stopper_start(run->wake_fd);
@@ -237,7 +252,7 @@ static int run_member(struct run *run)
 	}
 	rv = open_node(run);
 	if (rv == EXIT_OK) {
-		rv = start_and_look_after(run);
+		rv = serve(run);
 		blx_node_free(run->node);
 	}
 	return rv;
@@ -251,6 +266,12 @@ int node_run(struct ctx *ctx)
 
 	if (config_load(&ctx->args, &run.config, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
+	}
+	if (run.config.http == NULL &&
+		(run.config.http_tokens != NULL || run.config.http_key != NULL)) {
+		config_finish(&run.config);
+		return fail_usage(
+			ctx, "http-tokens and http-key need http, the address to listen at");
 	}
 	journal_start(run.config.log_level);
 	run.wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -386,6 +386,9 @@ const struct opt opts_run[] = {
 	{"guard", 0, "PATH", "the command that acts as guard and gate (this one)"},
 	{"agentd", 0, "PATH|none",
 		"socket of blixard-agentd (if there, and the member is not root)"},
+	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
+	{"http-tokens", 0, "FILE", "tokens for more than probes: lines of TOKEN [CREDENTIALS]"},
+	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},
 	{"log-level", 0, "error|warn|info|debug", "most detailed level to log (info)"},
 	{0},
 };

@@ -1,4 +1,5 @@
-{ lib, stdenv, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs }:
+{ lib, stdenv, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs
+, libmicrohttpd }:
 
 stdenv.mkDerivation {
   pname = "blixard";
@@ -10,6 +11,7 @@ stdenv.mkDerivation {
   };
 
   nativeBuildInputs = [ meson ninja pkg-config ];
+  buildInputs = [ libmicrohttpd ];
   # The .pc files name them, so programs that link the library need them, too.
   propagatedBuildInputs = [ raft-cowsql libuv sqlite jansson openssl systemdLibs ];
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['config', 'exit', 'findings', 'near', 'notify', 'opt', 'scrape', 'txn_file', 'utc']
+foreach name : ['config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'scrape', 'txn_file', 'utc']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'), cli_core,
       include_directories: [inc_tests, include_directories('../../cli')],
-      dependencies: [dep_blixard, dep_jansson, dep_criterion, dep_threads],
+      dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_criterion, dep_threads],
       link_with: lib_test_support),
     suite: 'cli')
 endforeach

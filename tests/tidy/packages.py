@@ -15,6 +15,8 @@ NAMES = {
     "sqlite3": ("libsqlite3-dev", "pkgconfig(sqlite3)", "sqlite", "sqlite-dev"),
     "jansson": ("libjansson-dev", "pkgconfig(jansson)", "jansson", "jansson-dev"),
     "openssl": ("libssl-dev", "pkgconfig(openssl)", "openssl", "openssl-dev"),
+    "libmicrohttpd": ("libmicrohttpd-dev", "pkgconfig(libmicrohttpd)", "libmicrohttpd",
+                      "libmicrohttpd-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
 LISTS = (("debian/control", "scripts/deps", "README.md"), ("rpm/libblixard.spec",),

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The HTTP server of "node run": probes, metrics and read-only JSON. It has threads of its own. */
+#ifndef BLX_CLI_HTTP_H
+#define BLX_CLI_HTTP_H
+
+#include "config.h"
+
+#include <blixard/node.h>
+
+struct http;
+
+/* Borrows both. Returns NULL after logging why it cannot serve. */
+struct http *http_start(const struct config *config, blx_node *node);
+void http_stop(struct http *http); /* NULL is allowed */
+
+#endif

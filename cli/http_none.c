@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stands in for http.c in a build without libmicrohttpd. */
+#include "http.h"
+#include "journal.h"
+
+#include <blixard/library.h>
+
+struct http *http_start(const struct config *config, blx_node *node)
+{
+	journal(BLX_LOG_ERROR, "http %s: this command was built without libmicrohttpd",
+		config->http);
+	return NULL;
+}
+
+void http_stop(struct http *http)
+{
+}
