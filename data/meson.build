@@ -23,3 +23,7 @@ if dep_systemd.found()
   install_data('blixard.conf', 'blixard.units', 'blixard.rules',
     install_dir: get_option('datadir') / 'doc' / 'blixard' / 'examples')
 endif
+
+if get_option('docs')
+  install_subdir('prometheus', install_dir: get_option('datadir') / 'doc' / 'blixard' / 'examples')
+endif

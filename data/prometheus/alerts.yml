@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+# Alerts for a job named "blixard". When one fires, "blixard doctor" says what to do.
+groups:
+  - name: blixard
+    rules:
+      - alert: BlixardMemberDown
+        expr: up{job="blixard"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not answer"}
+      - alert: BlixardNoLeader
+        expr: blixard_has_leader == 0 unless blixard_is_removed == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} knows no leader"}
+      - alert: BlixardRemoved
+        expr: blixard_is_removed == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} was removed from its cluster, but still runs"}
+      - alert: BlixardPeerUnreachable
+        expr: min without (peer) (blixard_peer_connected) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not reach all members"}
+      - alert: BlixardLeaderChanges
+        expr: increase(blixard_leader_changes_total[10m]) > 3
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} sees the leader change again and again"}
+      - alert: BlixardLag
+        expr: max without (peer) (blixard_peer_lag_entries) > 1000
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} leads a member that is far behind"}
+      - alert: BlixardClock
+        expr: max without (peer) (abs(blixard_peer_clock_offset_seconds) - blixard_peer_clock_error_seconds) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has another time than a peer"}
+      - alert: BlixardDiskSlow
+        expr: histogram_quantile(0.99, rate(blixard_log_sync_duration_seconds_bucket[10m])) > 0.01
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} needs more than 10 ms to sync"}
+      - alert: BlixardDiskFull
+        expr: blixard_disk_is_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has a full disk"}
+      - alert: BlixardDiskFills
+        expr: predict_linear(blixard_disk_free_bytes[1h], 24 * 3600) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} will have a full disk within a day"}
+      - alert: BlixardQuota
+        expr: blixard_store_bytes / (blixard_quota_bytes > 0) >= 0.9 or blixard_store_keys / (blixard_quota_keys > 0) >= 0.9
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has a store near its quota"}
+      - alert: BlixardWritesUnknown
+        expr: sum without (code, outcome) (rate(blixard_writes_total{outcome="unknown"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} keeps ending writes without an outcome"}
+      - alert: BlixardCertificate
+        expr: blixard_certificate_left_seconds < 14 * 24 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has a certificate for less than 14 days"}
+      - alert: BlixardHostLease
+        expr: blixard_host_lease_left_seconds == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot run exclusive services"}
+      - alert: BlixardServiceFails
+        expr: increase(blixard_service_failures_total[10m]) > 2
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has services that keep failing"}

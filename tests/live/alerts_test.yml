@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+# For "promtool test rules". Each alert must fire for the member "bad", and not for "good".
+rule_files: [../../data/prometheus/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="good",job="blixard"}', values: 1x60}
+      - {series: 'up{instance="bad",job="blixard"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardMemberDown", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_has_leader{instance="good"}', values: 0x60}
+      - {series: 'blixard_is_removed{instance="good"}', values: 1x60}
+      - {series: 'blixard_has_leader{instance="bad"}', values: 0x60}
+      - {series: 'blixard_is_removed{instance="bad"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardNoLeader", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_is_removed{instance="good"}', values: 0x60}
+      - {series: 'blixard_is_removed{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardRemoved", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_peer_connected{instance="good",peer="x"}', values: 1x60}
+      - {series: 'blixard_peer_connected{instance="bad",peer="x"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardPeerUnreachable", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_leader_changes_total{instance="good"}', values: 1x55 2x4}
+      - {series: 'blixard_leader_changes_total{instance="bad"}', values: 0+1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardLeaderChanges", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_peer_lag_entries{instance="good",peer="x"}', values: 900x60}
+      - {series: 'blixard_peer_lag_entries{instance="bad",peer="x"}', values: 1100x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardLag", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_peer_clock_offset_seconds{instance="good"}', values: 2x60}
+      - {series: 'blixard_peer_clock_error_seconds{instance="good"}', values: 1.5x60}
+      - {series: 'blixard_peer_clock_offset_seconds{instance="bad"}', values: -2x60}
+      - {series: 'blixard_peer_clock_error_seconds{instance="bad"}', values: 0.1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardClock", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="good",le="0.01"}', values: 0+995x60}
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="good",le="1"}', values: 0+1000x60}
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="good",le="+Inf"}', values: 0+1000x60}
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="bad",le="0.01"}', values: 0+980x60}
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="bad",le="1"}', values: 0+1000x60}
+      - {series: 'blixard_log_sync_duration_seconds_bucket{instance="bad",le="+Inf"}', values: 0+1000x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiskSlow", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_disk_is_full{instance="good"}', values: 0x60}
+      - {series: 'blixard_disk_is_full{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiskFull", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_disk_free_bytes{instance="good"}', values: 2000-1x60}
+      - {series: 'blixard_disk_free_bytes{instance="bad"}', values: 1000-1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiskFills", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_store_keys{instance="good"}', values: 95x60}
+      - {series: 'blixard_quota_keys{instance="good"}', values: 0x60}
+      - {series: 'blixard_store_keys{instance="bad"}', values: 95x60}
+      - {series: 'blixard_quota_keys{instance="bad"}', values: 100x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardQuota", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_writes_total{instance="good",outcome="applied"}', values: 0+5x60}
+      - {series: 'blixard_writes_total{instance="bad",outcome="unknown"}', values: 0+5x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardWritesUnknown", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_certificate_left_seconds{instance="good"}', values: 1300000x60}
+      - {series: 'blixard_certificate_left_seconds{instance="bad"}', values: 1200000x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardCertificate", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_host_lease_left_seconds{instance="good"}', values: 8x60}
+      - {series: 'blixard_host_lease_left_seconds{instance="bad"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardHostLease", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_service_failures_total{instance="good"}', values: 0x55 1x4}
+      - {series: 'blixard_service_failures_total{instance="bad"}', values: 0+1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardServiceFails", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
