@@ -152,6 +152,8 @@ first=$(awk 'NR == 1 {print $NF}' "$dir/seen")
 [ "$(wc -l <"$dir/seen")" -eq $(($(cat "$dir/written") - first + 1)) ] || fail "the watch missed a change"
 echo "ok: $(cat "$dir/written") writes, $(wc -l <"$dir/seen") of them seen"
 
+diagnosed "the certificate of a expires in 48 h" on a
+
 echo "-- a damaged file changes nothing"
 put a key.pem <<<"nothing"
 until_true 20 grep -q "the previous files stay in use" "$dir/a.log"

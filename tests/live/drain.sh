@@ -43,6 +43,7 @@ for name in high low slow many stuck; do
 	[ "$(host_unit_is 1 $name.service)" != active ] || fail "$name runs on n1 still"
 done
 expect 1 "No suitable nodes" host_on 2 svc status stuck
+diagnosed "the service stuck does not run" host_on 2
 expect 0 "" host_on 2 --timeout 20s node drain n1 --wait
 
 echo "-- in the order of their priorities"

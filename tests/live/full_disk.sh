@@ -17,7 +17,7 @@ names=(a b c)
 declare -A pid_of
 
 run() { # NAME
-	member "$1"
+	member "$1" --http "unix:$dir/$1.http"
 	pid_of[$1]=$pid
 }
 
@@ -120,6 +120,11 @@ expect 0 "" on "$(leader)" kv rm /k/9
 warns() { ! status_is "$1" disk.state ok && grep "gets full" "$dir/$1.log"; }
 for name in "${names[@]}"; do # it looks once a second
 	until_true 10 warns "$name"
+done
+diagnosed "Free space on the disk" on a
+probe() { curl -q -sS -m 20 --unix-socket "$dir/$1.http" "http://localhost/$2"; } # NAME PATH
+for name in "${names[@]}"; do # a restart would not help
+	expect 0 ok probe "$name" livez
 done
 
 echo "-- killed, and started on the full disks"

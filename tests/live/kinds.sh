@@ -119,6 +119,7 @@ case " ${causes[*]} " in
 *) echo "no memory controller: oom-kill is not tried" ;;
 esac
 expect 1 "203/EXEC" host_on 1 svc status none
+diagnosed "203/EXEC" host_on 1
 
 echo "-- two names of one unit"
 start alias

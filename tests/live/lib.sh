@@ -114,6 +114,10 @@ status_is() { [ "$(status "$1" "$2")" = "$3" ]; }        # NAME FIELD VALUE
 status_above() { [ "$(status "$1" "$2")" -gt "$3" ]; }    # NAME FIELD NUMBER
 same_status() { [ "$(status "$1" "$3")" = "$(status "$2" "$3")" ]; } # NAME NAME FIELD
 
+# diagnosed TEXT COMMAND...: waits until "COMMAND doctor" prints the text.
+is_diagnosed() { [[ $("${@:2}" doctor) == *"$1"* ]]; }
+diagnosed() { soon 20 is_diagnosed "$@" || fail "no \"$1\" in: $("${@:2}" doctor 2>&1)"; }
+
 # schema ARGUMENT...: schema.py, with a Python that has what it needs.
 schemas=$(dirname "${BASH_SOURCE[0]}")/../../docs/schema
 schema() {

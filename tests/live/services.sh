@@ -69,6 +69,11 @@ until_true 10 runs_on n3
 cp "$dir/h2/units/web.service" "$dir/h1/units/web.service"
 host_in 1 systemctl daemon-reload
 
+for name in starts migration_starts failures; do
+	for i in 1 2 3; do host_on 1 metrics "n$i"; done | grep "^blixard_service_${name}_total [1-9]" ||
+		fail "no $name were counted"
+done
+
 echo "-- the member killed: it goes on, and is found again"
 before=$(grep -c "h3 .* start" "$beats")
 host_in 3 systemctl kill -s KILL blixard.service

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The doctor names the cause of an incident. Those of disks, certificates and services are in the
+# tests that stage them anyway.
+. "$(dirname "$0")/lib.sh"
+
+found a b c
+member a
+member b
+b=$pid
+member c
+c=$pid
+for name in a b c; do settled "$name"; done
+
+echo "-- nothing is wrong, but perhaps with this machine's disk"
+is_well() { jq -e 'all(.findings[]; .check == "disk-slow")' <<<"$(on a doctor -o json)"; }
+until_true 10 is_well
+on a status
+
+echo "-- a paused member"
+kill -STOP "$c"
+diagnosed "does not reach the voter c" on a
+diagnosed "cannot lose another one" on a
+expect 1 "cluster remove" on a doctor
+expect 0 "unreachable" on a status
+
+echo "-- no quorum"
+kill -9 "$b" "$c"
+wait "$b" "$c" 2>/dev/null || true
+diagnosed "critical  a knows no leader, and reaches 1 of 3" on a
+on a doctor || true
+
+echo "-- a wrong clock, and another election timeout"
+LD_PRELOAD=$(faketime -m now printenv LD_PRELOAD) FAKETIME=-10 FAKETIME_DONT_FAKE_MONOTONIC=1 member b
+member c --election-timeout-ms 1500
+diagnosed "s behind that of a" on a
+diagnosed "the election timeout of c is 1.5 s" on a
+
+echo "-- a leader that keeps changing"
+for _ in 1 2 3 4; do until_true 20 on a cluster transfer; done
+diagnosed "the leader has changed" on a
+
+echo "-- a full quota"
+until_true 20 on a config set quota.keys 1
+diagnosed "quota.keys is 1" on a
+
+echo "-- a removed member that still runs"
+until_true 20 on a cluster remove c
+diagnosed "c was removed from the cluster" on c
