@@ -48,7 +48,7 @@ uint64_t blx__histogram_p99_ns(
 	uint64_t seen = 0;
 	unsigned i;
 
-	for (i = 0; i < LAST && seen * 100 < all * 99; i++) {
+	for (i = 0; i < LAST && seen * 100 < all * 99 && seen + 2 < all; i++) {
 		PRE(now->buckets[i] >= before->buckets[i]);
 		seen += now->buckets[i] - before->buckets[i];
 	}

@@ -25,8 +25,9 @@ struct blx__histogram {
 
 void blx__histogram_add(struct blx__histogram *histogram, uint64_t ns);
 
-/* Returns the bound of the bucket up to which 99 % of the durations since before lie. 0: there are
- * none. Durations beyond the last bound count as that. */
+/* Returns the bound of the bucket up to which 99 % of the durations since before lie. The two
+ * longest never count, because among few they would decide. 0: there are no others. Durations
+ * beyond the last bound count as that. */
 uint64_t blx__histogram_p99_ns(
 	const struct blx__histogram *now, const struct blx__histogram *before);
 

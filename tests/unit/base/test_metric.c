@@ -64,8 +64,10 @@ Test(metric, the_99th_percentile_ignores_one_in_a_hundred_and_all_that_came_befo
 
 	blx__histogram_add(&before, 900 * MS);
 	now = before;
+	blx__histogram_add(&now, 60000 * MS);
+	blx__histogram_add(&now, 60000 * MS);
 	cr_assert_eq(blx__histogram_p99_ns(&now, &before), 0);
-	for (i = 0; i < 99; i++) {
+	for (i = 0; i < 297; i++) {
 		blx__histogram_add(&now, 3 * MS);
 	}
 	blx__histogram_add(&now, 60000 * MS);
