@@ -114,6 +114,8 @@ static void add_disk(const struct blx__group *group, struct blx__metrics *out)
 	blx__wal_stats_get(group->wal, &log);
 	blx__metric_histogram(out, "log_sync_duration_seconds", blx__wal_syncs(group->wal),
 		"Time of a write to the log, until it is durable.");
+	blx__metric_gauge(out, "log_waiting_seconds", blx__wal_waiting_ns(group->wal),
+		"How long the write under way has taken so far. Grows while the disk hangs.");
 	blx__metric_counter(
 		out, "log_written_bytes_total", log.bytes_written, "Bytes written to the log.");
 	blx__metric_gauge(out, "log_bytes", log.disk_bytes, "Disk space of the log.");

@@ -30,6 +30,7 @@ static void job_submit(struct blx__wal *wal, struct blx__wal_job *job,
 	INVARIANT(!job->busy);
 
 	job->busy = true;
+	job->since_ns = blx__mono_ns(wal->env);
 	job->code = 0;
 	blx_error_init(&job->error);
 	job->work = (struct blx__work){.run = run, .done = done, .data = wal};
@@ -547,4 +548,11 @@ int blx__wal_state_take(struct blx__wal *wal, unsigned group, struct blx__wal_st
 const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal)
 {
 	return &wal->syncs;
+}
+
+uint64_t blx__wal_waiting_ns(const struct blx__wal *wal)
+{
+	const struct blx__wal_job *job = wal->batch_job.busy ? &wal->batch_job : &wal->mark_job;
+
+	return job->busy ? blx__mono_ns(wal->env) - job->since_ns : 0;
 }

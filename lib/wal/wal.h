@@ -197,5 +197,7 @@ void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_s
 
 /* Returns the durations of all writes with their syncs. Borrowed. */
 const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal);
+/* Returns how long the write under way has taken so far; 0: there is none. */
+uint64_t blx__wal_waiting_ns(const struct blx__wal *wal);
 
 #endif

@@ -19,6 +19,7 @@
 #define BLX__WAL_MARK_MS 1000
 
 struct blx__wal_job {
+	uint64_t since_ns; /* when it was submitted */
 	struct blx__work work;
 	bool busy;
 	int code;
