@@ -32,7 +32,9 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 		"services.");
 	if (overseer->steward->units != NULL) {
 		blx__metric_value(out, NULL,
-			agent->lease_until_ns > now ? (int64_t)(agent->lease_until_ns - now) : 0);
+			agent->hold_code == 0 && agent->lease_until_ns > now
+				? (int64_t)(agent->lease_until_ns - now)
+				: 0);
 	}
 	blx__metric_counter(out, "fenced_moves_total", overseer->takings,
 		"Moves that this member made as the leader because a host lease had expired, as in "

@@ -3,6 +3,16 @@
 
 #include "base/assert.h"
 
+/* For other requests, BLX_EBUSY only means "ask again". */
+static bool is_limited(const struct blx__request *request)
+{
+	uint8_t kind = request->subject.kind;
+
+	return (kind == BLX__SUBJECT_USER || kind == BLX__SUBJECT_CLIENT) &&
+	       request->op != BLX__OP_VIEW &&
+	       (request->op == BLX__OP_WRITE || blx__op_row(request->op)->is_read);
+}
+
 void blx__tally_add(struct blx__tally *tally, const struct blx__request *request,
 	const struct blx__response *response)
 {
@@ -28,7 +38,7 @@ void blx__tally_add(struct blx__tally *tally, const struct blx__request *request
 	}
 	tally->request_bytes += request->body_len;
 	tally->answer_bytes += response->body_len;
-	tally->busy += response->code == BLX_EBUSY;
+	tally->busy += response->code == BLX_EBUSY && is_known && is_limited(request);
 }
 
 static const char *op_name(uint8_t op)

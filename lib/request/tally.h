@@ -21,7 +21,7 @@ struct blx__tally {
 	uint64_t writes[BLX_OUTCOME_UNKNOWN + 1][BLX__TALLY_CODES];
 	uint64_t request_bytes;
 	uint64_t answer_bytes;
-	uint64_t busy; /* refused with BLX_EBUSY */
+	uint64_t busy; /* refused for a limit */
 };
 
 void blx__tally_add(struct blx__tally *tally, const struct blx__request *request,
