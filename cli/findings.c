@@ -12,11 +12,13 @@
 #define LEADER_CHANGES_MAX     3
 #define CLOCK_OFFSET_MAX_S     1.0
 #define SYNC_MAX_S             0.01
+#define WAITING_MAX_S          2.0
 #define FULL_WITHIN_S          (24 * 3600.0)
 #define CERTIFICATE_MIN_S      (14 * 24 * 3600.0)
 #define QUOTA_PART_MAX         0.9
 #define LAG_MAX                1000
 #define FAILURES_MAX           2
+#define SERVICE_STATE_MAX_MS   120000
 #define MIGRATION_STATE_MAX_MS 20000
 
 /* A shorter time shows the log and the first snapshots grow to their usual size. */
@@ -36,6 +38,7 @@ enum check {
 	DISK_FULL,
 	DISK_FILLS,
 	DISK_SLOW,
+	DISK_HANGS,
 	QUOTA,
 	LIMITED,
 	VERSIONS,
@@ -76,6 +79,8 @@ static const struct {
 		"Find out what grows. A member needs about six times the size of the store."},
 	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
 				    "\"blixard check perf\" measures it."},
+	[DISK_HANGS] = {"disk-hangs",
+		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
 	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
 	[LIMITED] = {"limited",
 		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
@@ -86,8 +91,8 @@ static const struct {
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
-	[HOST_LEASE] = {"host-lease",
-		"It gets a lease as soon as it reaches a leader and has caught up."},
+	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
+				      "and that of blixard-agentd."},
 	[NODE] = {"node",
 		"Check that host. The services of a Failed node move to others by themselves."},
 	[SERVICE] = {"service",
@@ -170,6 +175,9 @@ static void check_quorum(struct exam *exam)
 			"%s knows no leader, and reaches %u of %u voters: it only serves local "
 			"reads",
 			exam->own, reached, voters);
+	} else if (reached <= voters / 2) {
+		add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters", exam->own,
+			reached, voters);
 	} else if (voters > 1 && reached <= voters / 2 + 1) {
 		add(exam, WARNING, QUORUM,
 			"%u of %u voters answer: the cluster cannot lose another one", reached,
@@ -177,11 +185,8 @@ static void check_quorum(struct exam *exam)
 	}
 }
 
-static void check_quota(struct exam *exam, const char *unit, const char *limit_name)
+static void check_quota(struct exam *exam, const char *unit, double used, double limit)
 {
-	double used = survey_number(exam->status, unit);
-	double limit = survey_number(exam->status, limit_name);
-
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
 		add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
 			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);
@@ -204,8 +209,9 @@ static void check_cluster(struct exam *exam)
 	size_t i;
 
 	check_quorum(exam);
-	check_quota(exam, "bytes", "quota_bytes");
-	check_quota(exam, "keys", "quota_keys");
+	check_quota(
+		exam, "bytes", scrape_value(own, "store_bytes"), scrape_value(own, "quota_bytes"));
+	check_quota(exam, "keys", scrape_value(own, "store_keys"), scrape_value(own, "quota_keys"));
 	if (changes > LEADER_CHANGES_MAX) {
 		add(exam, WARNING, LEADER_CHANGES, "the leader has changed %.0f times in %.0f min",
 			changes, minutes_of(own));
@@ -230,6 +236,7 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 	double free_bytes = scrape_value(scrape, "disk_free_bytes");
 	double window_s = scrape_value(scrape, "recent_window_seconds");
 	double used = scrape_value(scrape, "recent_disk_used_bytes");
+	double waiting_s = scrape_value(scrape, "log_waiting_seconds");
 	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
 
 	if (scrape_value(scrape, "disk_is_full") > 0) {
@@ -243,7 +250,10 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 			"the disk of %s will be full in %.1f h, at the rate of the last %.0f min",
 			name, free_bytes * window_s / used / 3600, minutes_of(scrape));
 	}
-	if (sync_s > SYNC_MAX_S) {
+	if (waiting_s > WAITING_MAX_S) {
+		add(exam, CRITICAL, DISK_HANGS,
+			"the disk of %s hangs: a write has not ended for %.0f s", name, waiting_s);
+	} else if (sync_s > SYNC_MAX_S) {
 		add(exam, WARNING, DISK_SLOW,
 			"the disk of %s is slow: the 99th percentile of its syncs is up to %.0f "
 			"ms, and should be below %.0f",
@@ -281,8 +291,10 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 
 	if (leader[0] != '\0' && scrape_value(scrape, "has_leader") < 1) {
 		add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
-	} else if (lag > LAG_MAX || (lag > 0 && scrape_value(scrape, "is_caught_up") < 1)) {
+	} else if (lag > LAG_MAX) {
 		add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
+	} else if (leader[0] != '\0' && scrape_value(scrape, "is_caught_up") < 1) {
+		add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	}
 	if (scrape_value(scrape, "host_lease_left_seconds") <= 0) {
 		add(exam, CRITICAL, HOST_LEASE,
@@ -357,12 +369,13 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 	}
 }
 
-/* A service without a detail is on its way to the wanted state. */
+/* A service without a detail is usually on its way to the wanted state. */
 static void check_service(struct exam *exam, const char *name, const json_t *service)
 {
 	const char *node = survey_text(service, "node");
 	const char *detail = survey_text(service, "detail");
 	bool is_wanted = is(service, "wanted", "Running");
+	double state_ms = survey_number(service, "state_ms");
 	double failures = survey_number(service, "failures");
 
 	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
@@ -371,6 +384,10 @@ static void check_service(struct exam *exam, const char *name, const json_t *ser
 			node, detail);
 	} else if (is(service, "reason", "StopFailed") || is(service, "reason", "ManagerSilent")) {
 		add(exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
+	} else if (is_wanted && !is(service, "state", "Running") &&
+		   state_ms > SERVICE_STATE_MAX_MS) {
+		add(exam, WARNING, SERVICE, "the service %s should run, but has been %s for %.0f s",
+			name, survey_text(service, "state"), state_ms / 1000);
 	} else if (is_wanted && failures > FAILURES_MAX) {
 		add(exam, WARNING, SERVICE,
 			"the service %s on %s has lately failed %.0f times, last at %s", name, node,

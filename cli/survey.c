@@ -64,6 +64,7 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 {
 	blx_record *record;
 	json_t *root = NULL;
+	int64_t since_ns;
 	char *text;
 
 	if (entry->value == NULL ||
@@ -74,10 +75,11 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 		root = json_loads(text, 0, NULL);
 		blx_free(text);
 	}
-	if (kind == BLX_RECORD_MIGRATION && blx_record_integer(record, "state_at") != 0) {
-		(void)json_object_set_new(root, "state_ms",
-			json_integer(
-				utc_now_ms() - blx_record_integer(record, "state_at") / 1000000));
+	since_ns =
+		blx_record_integer(record, kind == BLX_RECORD_MIGRATION ? "state_at" : "timestamp");
+	if (since_ns != 0) {
+		(void)json_object_set_new(
+			root, "state_ms", json_integer(utc_now_ms() - since_ns / 1000000));
 	}
 	blx_record_free(record);
 	return root;

@@ -7,7 +7,7 @@
  *	silent         by member that did not answer: why
  *	unseen         list of texts: what else could not be read
  *	nodes, services, migrations
- *	               by name: the record. A migration also has state_ms, its time in that state
+ *	               by name: the record, and in state_ms how long it has had its state
  *	host_lease_ms  the setting
  */
 #ifndef BLX_CLI_SURVEY_H

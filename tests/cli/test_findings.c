@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char healthy[] = "{'status': {'name': 'a', 'leader': 'a', 'keys': 50, 'members': ["
+static const char healthy[] = "{'status': {'name': 'a', 'leader': 'a', 'members': ["
 			      " {'name': 'a', 'role': 'voter', 'connected': true},"
 			      " {'name': 'b', 'role': 'voter', 'connected': true},"
 			      " {'name': 'c', 'role': 'voter', 'connected': true}]},"
@@ -17,6 +17,7 @@ static const char healthy[] = "{'status': {'name': 'a', 'leader': 'a', 'keys': 5
 
 static const char healthy_metrics[] = "blixard_member_info{version=\"1\"} 1\n"
 				      "blixard_has_leader 1\n"
+				      "blixard_store_keys 50\n"
 				      "blixard_election_timeout_seconds 1\n"
 				      "blixard_recent_window_seconds 590\n"
 				      "blixard_disk_free_bytes 1000000\n"
@@ -88,6 +89,12 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"b", "recent_disk_used_bytes 6000", ""},
 		{"b", "recent_disk_used_bytes 8000", "disk-fills"},
 		{"b", "recent_disk_used_bytes 8000\nblixard_recent_window_seconds 60", ""},
+		{"a", "quota_keys 60", ""},
+		{"a", "quota_keys 55", "quota"},
+		{"a", "quota_keys 50", "quota!"},
+		{"a", "is_caught_up 0", "lag"},
+		{"b", "log_waiting_seconds 1", ""},
+		{"b", "log_waiting_seconds 3", "disk-hangs!"},
 		{"b", "disk_is_low 1", "disk-full"},
 		{"b", "disk_is_full 1", "disk-full!"},
 		{"b", "certificate_left_seconds 1300000", ""},
@@ -117,10 +124,9 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'silent': {'b': 'x'}}", "unreachable quorum"},
 		{"{'silent': {'b': 'x'}, 'status': {'leader': null}}", "no-leader! unreachable"},
 		{"{'silent': {'b': 'x'}, 'status': {'state': 'removed'}}", "removed!"},
+		{"{'silent': {'b': 'x', 'c': 'x'}}", "no-leader! unreachable unreachable"},
+		{"{'services': {'s': {'wanted': 'Running', 'state_ms': 130000}}}", "service"},
 		{"{'unseen': ['x']}", "unseen"},
-		{"{'status': {'quota_keys': 60}}", ""},
-		{"{'status': {'quota_keys': 55}}", "quota"},
-		{"{'status': {'quota_keys': 50}}", "quota!"},
 		{"{'host_lease_ms': 1900}", "timeouts"},
 		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
 		{"{'services': {'s': {'wanted': 'Running', 'state': 'Starting'}}}", ""},

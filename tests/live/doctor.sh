@@ -13,9 +13,20 @@ c=$pid
 for name in a b c; do settled "$name"; done
 
 echo "-- nothing is wrong, but perhaps with this machine's disk"
-is_well() { jq -e 'all(.findings[]; .check == "disk-slow")' <<<"$(on a doctor -o json)"; }
+is_well() { jq -en 'input | all(.findings[]; .check == "disk-slow")' <<<"$(on a doctor -o json)"; }
 until_true 10 is_well
 on a status
+
+if [ "$(id -u)" = 0 ]; then # others may not trace
+	echo "-- a disk that hangs"
+	disk=$(dirname "$(grep -l blixard-disk "/proc/$c/task/"*/comm)")
+	strace -qq -o /dev/null -p "${disk##*/}" -e inject=pwrite64:delay_enter=60s &
+	pids+=($!)
+	until_true 10 grep -q "TracerPid:.$!" "$disk/status"
+	on a --timeout 1s kv put /a 1 || true
+	diagnosed "the disk of c hangs" on a
+	kill -9 $!
+fi
 
 echo "-- a paused member"
 kill -STOP "$c"

@@ -17,7 +17,7 @@ names=(a b c)
 declare -A pid_of
 
 run() { # NAME
-	member "$1" --http "unix:$dir/$1.http"
+	member "$1" ${BLX_HAS_HTTP:+--http "unix:$dir/$1.http"}
 	pid_of[$1]=$pid
 }
 
@@ -124,7 +124,7 @@ done
 diagnosed "Free space on the disk" on a
 probe() { curl -q -sS -m 20 --unix-socket "$dir/$1.http" "http://localhost/$2"; } # NAME PATH
 for name in "${names[@]}"; do # a restart would not help
-	expect 0 ok probe "$name" livez
+	[ -z "${BLX_HAS_HTTP:-}" ] || expect 0 ok probe "$name" livez
 done
 
 echo "-- killed, and started on the full disks"
