@@ -111,7 +111,7 @@ static struct MHD_Daemon *daemon_start(struct http *http, int fd)
 		on_request, &http->routes, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
 }
 
-static bool serve(struct http *http, const struct config *config)
+static int serve(struct http *http, const struct config *config)
 {
 	const char *why = config->http_key != NULL ? "the server does not start; does the file of "
 						     "http-key have a key and its certificate?"
@@ -119,11 +119,11 @@ static bool serve(struct http *http, const struct config *config)
 	int fd;
 
 	if (config->http_tokens != NULL && !tokens_are_valid(config->http_tokens)) {
-		return false;
+		return EXIT_USAGE;
 	}
 	if (config->http_key != NULL &&
 		(http->key = secret_of("http-key", config->http_key)) == NULL) {
-		return false;
+		return EXIT_USAGE;
 	}
 	fd = http_listen(config->http, http->key != NULL, &why);
 	if (fd >= 0) {
@@ -132,24 +132,28 @@ static bool serve(struct http *http, const struct config *config)
 	}
 	if (http->daemon == NULL) {
 		journal(BLX_LOG_ERROR, "http %s: %s", config->http, why);
+		return fd == HTTP_LISTEN_FAILED ? EXIT_FAILED : EXIT_USAGE;
 	}
-	return http->daemon != NULL;
+	return EXIT_OK;
 }
 
-struct http *http_start(const struct config *config, blx_node *node)
+int http_start(const struct config *config, blx_node *node, struct http **ret_http)
 {
 	struct http *http = calloc(1, sizeof *http);
+	int rv;
 
 	if (http == NULL) {
 		journal(BLX_LOG_ERROR, "http %s: out of memory", config->http);
-		return NULL;
+		return EXIT_FAILED;
 	}
 	http_routes_init(&http->routes, node, config->http_tokens);
-	if (!serve(http, config)) {
+	rv = serve(http, config);
+	if (rv != EXIT_OK) {
 		http_stop(http);
-		return NULL;
+		return rv;
 	}
-	return http;
+	*ret_http = http;
+	return EXIT_OK;
 }
 
 void http_stop(struct http *http)

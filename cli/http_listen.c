@@ -28,7 +28,7 @@ static int listen_at(const struct sockaddr *address, socklen_t len, const char *
 	if (fd >= 0) {
 		(void)close(fd);
 	}
-	return -1;
+	return HTTP_LISTEN_FAILED;
 }
 
 /* Removes a socket that a dead process has left, and nothing else. */
@@ -55,7 +55,7 @@ static int listen_unix(const char *path, const char **ret_why)
 
 	if (path[0] != '/' || strlen(path) >= sizeof address.sun_path) {
 		*ret_why = "the path must be absolute, and have at most 107 bytes";
-		return -1;
+		return HTTP_LISTEN_INVALID;
 	}
 	memcpy(address.sun_path, path, strlen(path));
 	remove_stale(&address);
@@ -75,42 +75,42 @@ static bool is_loopback(const struct addrinfo *found)
 					    : ntohl(in->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
-static struct addrinfo *look_up(const char *address, const char **ret_why)
+static int look_up(const char *address, struct addrinfo **ret_found, const char **ret_why)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
 	const char *colon = strrchr(address, ':');
 	unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
-	struct addrinfo *found = NULL;
 	char host[256];
 	int brackets;
 	int rv;
 
 	if (port == 0 || port > 65535 || colon == address) {
 		*ret_why = "the address must be HOST:PORT or unix:PATH";
-		return NULL;
+		return HTTP_LISTEN_INVALID;
 	}
 	brackets = address[0] == '[' && colon[-1] == ']';
 	(void)snprintf(host, sizeof host, "%.*s", (int)(colon - address) - 2 * brackets,
 		address + brackets);
-	rv = getaddrinfo(host, colon + 1, &hints, &found);
+	rv = getaddrinfo(host, colon + 1, &hints, ret_found);
 	if (rv != 0) {
 		*ret_why = gai_strerror(rv);
-		return NULL;
+		return HTTP_LISTEN_FAILED;
 	}
-	return found;
+	return 0;
 }
 
 int http_listen(const char *address, bool is_encrypted, const char **ret_why)
 {
 	struct addrinfo *found;
-	int fd = -1;
+	int fd = HTTP_LISTEN_INVALID;
+	int rv;
 
 	if (strncmp(address, UNIX, strlen(UNIX)) == 0) {
 		return listen_unix(address + strlen(UNIX), ret_why);
 	}
-	found = look_up(address, ret_why);
-	if (found == NULL) {
-		return -1;
+	rv = look_up(address, &found, ret_why);
+	if (rv != 0) {
+		return rv;
 	}
 	if (is_encrypted || is_loopback(found)) {
 		fd = listen_at(found->ai_addr, found->ai_addrlen, ret_why);

@@ -5,9 +5,11 @@
 
 #include <stdbool.h>
 
+enum { HTTP_LISTEN_FAILED = -1, HTTP_LISTEN_INVALID = -2 };
+
 /* Listens at "HOST:PORT", "[IPv6]:PORT" or "unix:PATH". Without encryption the host must be
- * loopback, because tokens would cross the network. Returns the socket, or -1 and a constant in
- * *ret_why. */
+ * loopback, because tokens would cross the network. Returns the socket, or one of the codes above
+ * and a constant in *ret_why. */
 int http_listen(const char *address, bool is_encrypted, const char **ret_why);
 
 /* Removes the file of a unix socket. */

@@ -5,11 +5,11 @@
 
 #include <blixard/library.h>
 
-struct http *http_start(const struct config *config, blx_node *node)
+int http_start(const struct config *config, blx_node *node, struct http **ret_http)
 {
 	journal(BLX_LOG_ERROR, "http %s: this command was built without libmicrohttpd",
 		config->http);
-	return NULL;
+	return EXIT_USAGE;
 }
 
 void http_stop(struct http *http)

@@ -232,12 +232,11 @@ static int open_node(struct run *run)
 static int serve(struct run *run)
 {
 	struct http *http = NULL;
-	int rv;
+	int rv = run->config.http != NULL ? http_start(&run->config, run->node, &http) : EXIT_OK;
 
-	if (run->config.http != NULL && (http = http_start(&run->config, run->node)) == NULL) {
-		return EXIT_FAILED;
+	if (rv == EXIT_OK) {
+		rv = start_and_look_after(run);
 	}
-	rv = start_and_look_after(run);
 	http_stop(http);
 	return rv;
 }

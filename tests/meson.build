@@ -26,6 +26,11 @@ if with_cli and dep_systemd.found()
   test('live-crash', find_program('live/crash.sh'), env: {'BLIXARD': blixard_exe.full_path()},
     depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 240)
 endif
+if with_cli and dep_http.found()
+  # Likewise: strangers reach this server, and it has threads.
+  test('live-http', find_program('live/http.sh'), env: {'BLIXARD': blixard_exe.full_path()},
+    depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 180)
+endif
 if with_cli and dep_systemd.found() and get_option('b_sanitize') == 'none'
   subdir('live')
 endif

@@ -17,17 +17,18 @@ answers() { [[ $(get "${@:2}") == *"$1" ]]; }      # STATUS ARGUMENT...
 
 echo "-- a member does not start with options that would give secrets away"
 start() { timeout 20 "$BLIXARD" node run --data-dir "$dir/a" --socket none "$@"; }
-expect 1 "needs --http-key" start --http 192.0.2.1:7480
-expect 1 "HOST:PORT" start --http 7480
+expect 2 "needs --http-key" start --http 192.0.2.1:7480
+expect 2 "HOST:PORT" start --http 7480
 expect 2 "need http" start --http-tokens "$dir/tokens"
 install -m 644 "$dir/tokens" "$dir/open"
-expect 1 "mode 600" start --http "$a" --http-tokens "$dir/open"
-expect 1 "cert:1: a line has" start --http "$a" --http-tokens "$dir/cert"
-expect 1 "a key and its certificate" start --http "$a" --http-key "$dir/cert"
+expect 2 "mode 600" start --http "$a" --http-tokens "$dir/open"
+expect 2 "cert:1: a line has" start --http "$a" --http-tokens "$dir/cert"
+expect 2 "a key and its certificate" start --http "$a" --http-key "$dir/cert"
 expect 1 "in use" start --http "unix:$dir/open"
 
 echo "-- alone it lives, but is not ready"
 member a --http "$a" --http-tokens "$dir/tokens"
+first=$pid
 until_true 20 answers 200 "$a/livez"
 expect 0 "not caught up 503" get "$a/readyz"
 expect 0 "blixard_has_leader 0" as "$token" /metrics
@@ -81,3 +82,5 @@ done
 [ ! -e "$dir/c.http" ] || fail "the socket is left"
 until_true 20 answers 503 "$a/readyz"
 expect 0 "ok 200" get "$a/livez"
+kill "$first"
+wait "$first" || fail "a did not stop well"

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Members as processes, with data on a disk and real time: one after the other.
 live_env = environment({'BLIXARD': blixard_exe.full_path()})
+if dep_http.found()
+  live_env.set('BLX_HAS_HTTP', '1')
+endif
 if with_bench
   # A name, for bench/ comes after tests/.
   live_env.set('BLIXARD_BENCH', meson.project_build_root() / 'bench' / 'blixard-bench')
@@ -40,8 +43,8 @@ test('live-agentd', find_program('agentd.sh'),
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
 foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'limits',
   'full_disk', 'leases', 'views', 'sql', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
-  'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'http',
-  'metrics']
+  'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor'] + (
+  dep_http.found() ? ['metrics'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', is_parallel: false, timeout: 180)
 endforeach
