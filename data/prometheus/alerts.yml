@@ -8,6 +8,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not answer"}
+      - alert: BlixardAllDown
+        expr: max by (job) (up{job="blixard"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "No member answers"}
       - alert: BlixardNoLeader
         expr: blixard_has_leader == 0 unless blixard_is_removed == 1
         for: 1m
@@ -42,6 +47,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} needs more than 10 ms to sync"}
+      - alert: BlixardDiskHangs
+        expr: blixard_log_waiting_seconds > 2
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has a disk that does not answer"}
       - alert: BlixardDiskFull
         expr: blixard_disk_is_full == 1
         for: 1m

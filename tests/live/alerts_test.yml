@@ -132,3 +132,23 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="BlixardServiceFails", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_log_waiting_seconds{instance="good"}', values: 1x60}
+      - {series: 'blixard_log_waiting_seconds{instance="bad"}', values: 3x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiskHangs", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  # This alert is about all members.
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="a",job="blixard"}', values: 0x20}
+      - {series: 'up{instance="b",job="blixard"}', values: 1x10 0x10}
+    alert_rule_test:
+      - {alertname: BlixardAllDown, eval_time: 9m}
+      - alertname: BlixardAllDown
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {job: blixard, severity: critical}
+            exp_annotations: {summary: No member answers}
