@@ -8,6 +8,8 @@ import subprocess
 from cluster import Fault
 from report import many
 
+ETCD_CONNECTIONS_MAX = 1000  # with 10,000 writers it refuses writes
+
 
 def load(bench, cluster, count):
     """Returns the figures of one program for each member: a single one would need 50,000
@@ -37,6 +39,8 @@ def run(bench):
             what = f"put 256 B, {many(count, 'connection')}"
             speeds, waits = {}, {}
             for cluster in clusters:
+                if cluster.title == "etcd" and count > ETCD_CONNECTIONS_MAX:
+                    continue
                 figures = load(bench, cluster, count)
                 speeds[cluster.title] = sum(each["per_s"] for each in figures)
                 waits[cluster.title] = max(each["p99_us"] for each in figures)
