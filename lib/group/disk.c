@@ -2,7 +2,7 @@
 #include "group/disk.h"
 
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "base/time.h"
 #include "machine/command.h"
@@ -421,8 +421,8 @@ void blx__disk_poll(struct blx__disk *disk)
 		if (disk->install_ns == 0) {
 			why_of_log(disk);
 		}
-		blx__log(BLX__LOG_WARN, "node", "%s refuses writes: %s", group->identity->name,
-			disk->why.message);
+		blx__log_event(BLX__LOGGED(DISK_FULL, group->identity->name, .code = BLX_ENOSPC),
+			"%s refuses writes: %s", group->identity->name, disk->why.message);
 	} else {
 		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again", group->identity->name);
 	}

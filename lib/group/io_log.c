@@ -3,6 +3,7 @@
 #include "group/io_impl.h"
 
 #include "base/assert.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "group/group.h"
 
@@ -167,6 +168,18 @@ int blx__io_set_term(struct raft_io *raft_io, raft_term term)
 	return hard_state_write(io);
 }
 
+/* raft is in the middle of a step, so the name comes from the members as they were last read. */
+static void log_vote(const struct blx__group *group, uint64_t term, raft_id vote)
+{
+	const struct blx__member *member = blx__members_find(&group->members, vote);
+	const char *own = group->identity->name;
+	const char *name = vote == group->identity->id ? own : member != NULL ? member->name : NULL;
+
+	blx__log_event(BLX__LOGGED(VOTE, own, .peer = name, .term = term),
+		"%s: term %llu: votes for %s", own, (unsigned long long)term,
+		name != NULL ? name : "a new member");
+}
+
 int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 {
 	struct blx__io *io = raft_io->impl;
@@ -174,6 +187,9 @@ int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 	INVARIANT(io->vote == 0 || io->vote == vote);
 	if (io->vote == 0 && vote == io->group->identity->id) {
 		blx__measures_stand(&io->group->measures, io->term);
+	}
+	if (io->vote != vote) {
+		log_vote(io->group, io->term, vote);
 	}
 	io->vote = vote;
 	return hard_state_write(io);

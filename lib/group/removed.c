@@ -2,7 +2,7 @@
 #include "group/removed.h"
 
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "group/group.h"
 
 /* Returns whether the committed configuration lacks this member but contained it before. */
@@ -48,7 +48,7 @@ bool blx__removed_check(struct blx__group *group)
 	group->removed = removed;
 	blx__peers_idle(group->peers, removed);
 	if (removed) {
-		blx__log(BLX__LOG_WARN, "node",
+		blx__log_event(BLX__LOGGED(REMOVED, group->identity->name),
 			"%s was removed from the cluster%s: it idles, and may be stopped",
 			group->identity->name, other_cause(group));
 	} else {

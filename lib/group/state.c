@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leader and progress of the group. */
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "base/time.h"
 #include "group/group.h"
 #include "group/lost_key.h"
@@ -78,6 +78,8 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group)
 
 static void on_leader_changed(struct blx__group *group, uint64_t leader)
 {
+	unsigned long long term = blx__raft_term(group->raft);
+	const char *own = group->identity->name;
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	PRE(leader != group->leader);
@@ -87,13 +89,13 @@ static void on_leader_changed(struct blx__group *group, uint64_t leader)
 	if (leader != 0) {
 		group->measures.leaders_seen++;
 		group->leaderless_since_ns = 0;
-		blx__log(BLX__LOG_INFO, "node", "%s: term %llu: leader is %s",
-			group->identity->name, (unsigned long long)blx__raft_term(group->raft),
-			blx__group_member_name(group, leader, name, sizeof name));
+		(void)blx__group_member_name(group, leader, name, sizeof name);
+		blx__log_event(BLX__LOGGED(LEADER, own, .peer = name, .term = term),
+			"%s: term %llu: leader is %s", own, term, name);
 	} else {
 		group->leaderless_since_ns = blx__mono_ns(group->env);
-		blx__log(BLX__LOG_WARN, "node", "%s: term %llu: no leader", group->identity->name,
-			(unsigned long long)blx__raft_term(group->raft));
+		blx__log_event(BLX__LOGGED(NO_LEADER, own, .term = term),
+			"%s: term %llu: no leader", own, term);
 	}
 }
 

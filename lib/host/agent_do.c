@@ -2,7 +2,7 @@
 #include "host/agent_impl.h"
 
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "base/time.h"
 #include "plan/hand.h"
@@ -78,8 +78,9 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		entry->crashed = false;
 		entry->ran = true; /* it may have ended already */
 	} else if (error->code != BLX_ECANCELED || was_taken(call)) {
-		blx__log(BLX__LOG_WARN, "agent", "%s: %s: %s", agent->node, entry->service,
-			error->message);
+		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
+				       .code = error->code),
+			"%s: %s: %s", agent->node, entry->service, error->message);
 		/* Without the bus the state of the unit is unknown, which is not a failure of
 		 * the unit. */
 		if (error->code == BLX_ECONNECT) {
@@ -104,8 +105,9 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	entry->stop_failed = error->code != 0 && error->code != BLX_ECONNECT;
 	entry->stop_again_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 	if (error->code != 0 && error->code != BLX_ECANCELED) {
-		blx__log(BLX__LOG_WARN, "agent", "%s: %s: %s", agent->node, entry->service,
-			error->message);
+		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
+				       .code = error->code),
+			"%s: %s: %s", agent->node, entry->service, error->message);
 	}
 	call_end(call);
 }
@@ -127,7 +129,8 @@ static void call_begin(
 	call->unit.timeout_ms = timeout_ms;
 	call->unit.data = call;
 	agent->under_way++;
-	blx__log(BLX__LOG_INFO, "agent", "%s: %s %s", agent->node,
+	blx__log_event(BLX__LOGGED(UNIT_JOB, agent->node, .service = entry->service), "%s: %s %s",
+		agent->node,
 		verb == BLX_UNIT_START  ? "starts"
 		: verb == BLX_UNIT_STOP ? "stops"
 		: verb == BLX_UNIT_KILL ? "kills"

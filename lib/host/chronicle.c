@@ -2,7 +2,7 @@
 #include "host/chronicle.h"
 
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "base/time.h"
 #include "machine/command.h"
@@ -118,15 +118,18 @@ static bool may_tell(struct blx__chronicle *chronicle, struct blx__chronicle_lim
 
 void blx__chronicle_poll(struct blx__chronicle *chronicle)
 {
-	char text[BLX__TOLD_SIZE];
+	const char *own = chronicle->group->identity->name;
+	struct blx__told told;
 	unsigned i;
 
 	for (i = 0; i < chronicle->count; i++) {
 		if (blx__told_change(
-			    chronicle->list[i].old_item, chronicle->list[i].new_item, text) &&
+			    chronicle->list[i].old_item, chronicle->list[i].new_item, &told) &&
 			may_tell(chronicle, &chronicle->changes)) {
-			blx__log(BLX__LOG_INFO, "cluster", "%s: %s",
-				chronicle->group->identity->name, text);
+			blx__log_event(told.is_of_node
+					       ? BLX__LOGGED(NODE, own, .peer = told.name)
+					       : BLX__LOGGED(SERVICE, own, .service = told.name),
+				"%s: %s", own, told.text);
 		}
 		unref(chronicle->list[i].old_item);
 		unref(chronicle->list[i].new_item);
@@ -273,19 +276,22 @@ static void log_asked(const struct blx__chronicle *chronicle, const struct blx__
 	char origin[BLX__SUBJECT_ORIGIN_SIZE];
 	char id[40];
 	char revision[24];
-	char message[512];
 	struct blx__log_field fields[] = {{"SUBJECT", blx__subject_text(&subject, who)},
 		{"ORIGIN", origin}, {"OPERATION", what}, {"REQUEST", id}, {"REVISION", revision},
 		{"RESULT", result}};
+	struct blx__log_event event = {
+		.kind = response->code == BLX_EPERM ? BLX__LOGGED_REFUSAL : BLX__LOGGED_REQUEST,
+		.member = own,
+		.request = id,
+		.code = response->code,
+		.more = fields,
+		.more_count = sizeof fields / sizeof fields[0]};
 
 	(void)snprintf(subject.member, sizeof subject.member, "%s", own);
 	(void)blx__subject_origin(&subject, origin);
 	request_id(request, id, sizeof id);
 	(void)snprintf(revision, sizeof revision, "%" PRIu64, response->revision);
-	(void)snprintf(
-		message, sizeof message, "%s: %s asked to %.300s: %s", own, who, what, result);
-	blx__log_fields(
-		BLX__LOG_INFO, "cluster", message, fields, sizeof fields / sizeof fields[0]);
+	blx__log_event(&event, "%s: %s asked to %.300s: %s", own, who, what, result);
 }
 
 void blx__chronicle_asked(struct blx__chronicle *chronicle, const struct blx__request *request,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member stops: after a fatal failure, or step by step when requested. */
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "base/time.h"
 #include "node/impl.h"
 
@@ -56,8 +56,8 @@ static void on_fail_post(struct blx__post *post)
 	struct blx__node *node = post->data;
 
 	INVARIANT(node->group->failed); /* a failed member never recovers */
-	blx__log(BLX__LOG_ERROR, "node", "%s has stopped: %s", node->identity.name,
-		node->failure.message);
+	blx__log_event(BLX__LOGGED(FAILURE, node->identity.name, .code = node->failure.code),
+		"%s has stopped: %s", node->identity.name, node->failure.message);
 	(void)pthread_mutex_lock(&node->view_lock);
 	node->view.is_failed = true;
 	node->view.is_leader = false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is opened, started, run and freed. end.c stops it. */
 #include "base/assert.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "group/version.h"
 #include "node/impl.h"
@@ -8,6 +9,7 @@
 #include "snapshot/dir.h"
 #include "sys/crypto.h"
 
+#include <blixard/library.h>
 #include <string.h>
 
 #define ELECTION_TIMEOUT_MS 1000
@@ -290,6 +292,8 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 
 	PRE(node->group->peers == NULL); /* begun once */
 
+	blx__log_event(BLX__LOGGED(START, node->identity.name), "%s: member starts, version %s",
+		node->identity.name, BLX_VERSION_STRING);
 	rv = blx__node_begin_network(node, error);
 	if (rv != 0) {
 		return rv;

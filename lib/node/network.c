@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is connected: its peers, its server, and what both ask it. */
 #include "base/assert.h"
-#include "base/log.h"
+#include "base/log_event.h"
 #include "group/version.h"
 #include "node/impl.h"
 #include "sys/crypto.h"
@@ -91,14 +91,20 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 static void on_peer_link(uint64_t id, bool connected, void *data)
 {
 	struct blx__node *node = data;
+	const char *own = node->identity.name;
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	if (node->group->closing) {
 		return; /* raft is closed before the connections, so it must not be used here */
 	}
-	blx__log(BLX__LOG_INFO, "node", "%s: %s to %s", node->identity.name,
-		connected ? "connected" : "lost the connection",
-		blx__group_member_name(node->group, id, name, sizeof name));
+	(void)blx__group_member_name(node->group, id, name, sizeof name);
+	if (connected) {
+		blx__log_event(BLX__LOGGED(CONNECTED, own, .peer = name), "%s: connected to %s",
+			own, name);
+	} else {
+		blx__log_event(BLX__LOGGED(DISCONNECTED, own, .peer = name),
+			"%s: lost the connection to %s", own, name);
+	}
 	blx__disk_on_link(&node->group->disk, id, connected);
 	if (!connected) {
 		blx__server_on_peer_gone(node->server, id);

@@ -191,11 +191,12 @@ static bool tell_any(
 }
 
 bool blx__told_change(const struct blx__item *old_item, const struct blx__item *new_item,
-	char ret_text[BLX__TOLD_SIZE])
+	struct blx__told *ret_told)
 {
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	BLX__CLEANUP_FREE union any *both = NULL;
-	struct pair pair = {.was = old_item != NULL, .is = new_item != NULL, .text = ret_text};
+	struct pair pair = {
+		.was = old_item != NULL, .is = new_item != NULL, .text = ret_told->text};
 	char name[BLX__PATH_TEXT_SIZE];
 	const uint8_t *own;
 	size_t own_len;
@@ -216,6 +217,10 @@ bool blx__told_change(const struct blx__item *old_item, const struct blx__item *
 	told = decode(kind, old_item, &both[0]);
 	if (decode(kind, new_item, &both[1]) && told) {
 		told = tell_any(kind, &pair, &both[0], &both[1]);
+		ret_told->is_of_node = kind == BLX_RECORD_HOST;
+		(void)snprintf(ret_told->name, sizeof ret_told->name, "%.*s", BLX_NAME_SIZE - 1,
+			kind == BLX_RECORD_MIGRATION ? both[pair.is ? 1 : 0].migration.service
+						     : name);
 	} else {
 		told = false;
 	}

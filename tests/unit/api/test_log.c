@@ -12,7 +12,7 @@
 
 static struct one one;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static char fields_text[1024]; /* of the latest message with fields */
+static char fields_text[8192]; /* of all messages with fields */
 static char plain_text[1024];  /* the latest of the others that says who asked */
 
 static void on_log(int level, const char *component, const char *message, void *data)
@@ -27,10 +27,11 @@ static void on_log(int level, const char *component, const char *message, void *
 static void on_fields(int level, const char *component, const char *message,
 	const blx_log_field *fields, size_t count, void *data)
 {
-	size_t len = 0;
+	size_t len;
 	size_t i;
 
 	(void)pthread_mutex_lock(&lock);
+	len = strlen(fields_text);
 	for (i = 0; i < count && len < sizeof fields_text; i++) {
 		len += (size_t)snprintf(fields_text + len, sizeof fields_text - len, "%s=%s\n",
 			fields[i].name, fields[i].value);
@@ -73,6 +74,15 @@ Test(log, the_fields_say_who_wrote_a_record, .init = begin, .fini = end)
 	has(fields_text, "\nREVISION=2\n");
 	has(fields_text, "\nRESULT=done\n");
 	cr_assert_str_eq(plain_text, "", "told once");
+}
+
+Test(log, an_event_has_the_fields_that_apply, .init = begin, .fini = end)
+{
+	(void)one_put(&one, SETTING, "50");
+	has(fields_text, "BLX_EVENT=start\nBLX_MEMBER=a\nMESSAGE_ID=");
+	has(fields_text, "MESSAGE_ID=519c671e772d482e9fb7d77183ec1d1c\n"
+			 "BLX_EVENT=leader\nBLX_MEMBER=a\nBLX_PEER=a\nBLX_TERM=");
+	has(fields_text, "BLX_EVENT=request\nBLX_MEMBER=a\nBLX_REQUEST=");
 }
 
 /* It has everything, also what no rule lets others read. */

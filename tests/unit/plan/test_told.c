@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static char text[BLX__TOLD_SIZE];
+static struct blx__told last;
 
 static struct blx__item *item_of(const char *key, const char *json)
 {
@@ -30,8 +30,8 @@ static const char *told(const char *key, const char *before, const char *now)
 	struct blx__item *old_item = item_of(key, before);
 	struct blx__item *new_item = item_of(key, now);
 
-	if (!blx__told_change(old_item, new_item, text)) {
-		text[0] = '\0';
+	if (!blx__told_change(old_item, new_item, &last)) {
+		last.text[0] = '\0';
 	}
 	if (old_item != NULL) {
 		blx__item_unref(old_item);
@@ -39,7 +39,7 @@ static const char *told(const char *key, const char *before, const char *now)
 	if (new_item != NULL) {
 		blx__item_unref(new_item);
 	}
-	return text;
+	return last.text;
 }
 
 #define NODE(health)                                                                               \
