@@ -25,7 +25,8 @@ typedef struct blx_incoming blx_incoming;
 typedef void (*blx_serve_cb)(blx_incoming *request, void *data);
 
 /* Registers a handler under a name, replacing any previous one; function NULL unregisters
- * it. A call that is already being dispatched may still reach the old handler. */
+ * it. A call that is already being dispatched may still reach the old handler. Names that begin
+ * with "blixard." are those of the command; only administrators may call them. */
 BLX_API int blx_node_serve(
 	blx_node *node, const char *name, blx_serve_cb function, void *data, blx_error *error);
 

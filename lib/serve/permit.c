@@ -20,6 +20,9 @@
 /* The directory of functions, as access rules name them. It has no values. */
 #define CALLS ":calls"
 
+/* Functions whose names begin with this reveal as much as the audit. */
+#define OWN_FUNCTIONS "blixard."
+
 /* The right that a request needs, and where. */
 struct need {
 	enum blx__right right;
@@ -136,7 +139,9 @@ static bool need_call(
 		return false;
 	}
 	(void)snprintf(dir, sizeof dir, CALLS "/%s", member);
-	if (blx__key_child("a function", dir, function, &need->key, NULL) != 0) {
+	if (strncmp(function, OWN_FUNCTIONS, strlen(OWN_FUNCTIONS)) == 0) {
+		*need = (struct need){.right = BLX__RIGHT_ADMIN, .below = true};
+	} else if (blx__key_child("a function", dir, function, &need->key, NULL) != 0) {
 		need->below = true; /* no rule can name such a function */
 		need->key.len = 0;
 	}
