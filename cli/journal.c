@@ -20,6 +20,7 @@
 /* Set once, before a second thread starts. */
 static bool to_journal;
 static int level_limit;
+static blx_log_fields_cb copy_cb;
 
 /* Returns whether standard error is the journal: JOURNAL_STREAM names its device and inode. */
 static bool is_journal(void)
@@ -67,12 +68,6 @@ static void write_line(int level, const char *component, const char *message)
 	if (write(STDERR_FILENO, line, (size_t)len) < 0) {
 		return;
 	}
-}
-
-static void on_log(int level, const char *component, const char *message, void *data)
-{
-	(void)data;
-	write_line(level, component, message);
 }
 
 /* ---- messages with fields ------------------------------------------------------------ */
@@ -129,10 +124,17 @@ static bool send_fields(int level, const char *message, const blx_log_field *fie
 static void on_log_fields(int level, const char *component, const char *message,
 	const blx_log_field *fields, size_t count, void *data)
 {
-	(void)data;
-	if (!send_fields(level, message, fields, count)) {
+	if (copy_cb != NULL) {
+		copy_cb(level, component, message, fields, count, data);
+	}
+	if (level <= level_limit && (count == 0 || !send_fields(level, message, fields, count))) {
 		write_line(level, component, message);
 	}
+}
+
+static void on_log(int level, const char *component, const char *message, void *data)
+{
+	on_log_fields(level, component, message, NULL, 0, data);
 }
 
 void journal_start(int level_max)
@@ -146,16 +148,19 @@ void journal_start(int level_max)
 	blx_log_fields_set(on_log_fields);
 }
 
+void journal_copy_to(blx_log_fields_cb copy)
+{
+	copy_cb = copy;
+	blx_log_set(level_limit > BLX_LOG_INFO ? level_limit : BLX_LOG_INFO, on_log, NULL);
+}
+
 void journal(int level, const char *format, ...)
 {
 	char message[LINE_SIZE];
 	va_list args;
 
-	if (level > level_limit) {
-		return;
-	}
 	va_start(args, format);
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
-	write_line(level, "blixard", message);
+	on_log(level, "blixard", message, NULL);
 }

@@ -4,8 +4,13 @@
 #ifndef BLX_CLI_JOURNAL_H
 #define BLX_CLI_JOURNAL_H
 
+#include <blixard/library.h>
+
 /* Starts to write the library's log, up to the given level. */
 void journal_start(int level_max);
+/* Also passes each message on to copy: at least those up to BLX_LOG_INFO, whatever the level of
+ * the log is. Call it before a second thread starts. */
+void journal_copy_to(blx_log_fields_cb copy);
 /* Logs a line of the command itself. */
 __attribute__((format(printf, 2, 3))) void journal(int level, const char *format, ...);
 

@@ -6,6 +6,7 @@
 #include "journal.h"
 #include "notify.h"
 #include "out.h"
+#include "recorder.h"
 #include "stopper.h"
 #include "trim.h"
 #include "watchdog.h"
@@ -251,6 +252,7 @@ static int run_member(struct run *run)
 	}
 	rv = open_node(run);
 	if (rv == EXIT_OK) {
+		recorder_attach(run->node, run->config.data_dir);
 		rv = serve(run);
 		blx_node_free(run->node);
 	}
@@ -277,7 +279,9 @@ int node_run(struct ctx *ctx)
 	if (run.wake_fd < 0) {
 		rv = fail_with(ctx, BLX_EIO, "create an eventfd: %s", strerror(errno));
 	} else {
+		recorder_start(run.config.data_dir);
 		rv = run_member(&run);
+		recorder_stop();
 		(void)close(run.wake_fd);
 	}
 	config_finish(&run.config);
