@@ -62,13 +62,21 @@ static void take_address(struct ctx *ctx)
 	}
 }
 
+static bool is_format(const char *output, bool draws)
+{
+	return strcmp(output, "table") == 0 || strcmp(output, "json") == 0 ||
+	       (draws && (strcmp(output, "svg") == 0 || strcmp(output, "html") == 0));
+}
+
 int ctx_settle(struct ctx *ctx)
 {
 	const char *timeout = opt_text(&ctx->args, "timeout");
 	const char *output = opt_text(&ctx->args, "output");
+	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
 
-	if (output != NULL && strcmp(output, "json") != 0 && strcmp(output, "table") != 0) {
-		return fail_usage(ctx, "--output \"%s\": must be table or json", output);
+	if (output != NULL && !is_format(output, draws)) {
+		return fail_usage(ctx, "--output \"%s\": must be %s", output,
+			draws ? "table, json, svg or html" : "table or json");
 	}
 	ctx->json = output != NULL && strcmp(output, "json") == 0;
 	ctx->timeout_ms = BLX_TIMEOUT_DEFAULT_MS;

@@ -16,6 +16,7 @@ blixard_exe = executable('blixard',
     'node_run.c', 'nodes.c', 'out.c', 'place.c', 'records.c', 'services.c', 'settings.c',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'svc.c', 'tokens.c', 'trim.c', 'verb.c', 'verb_opts.c',
     'recorder.c',
+    'timeline_show.c',
     'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
   dependencies: [dep_blixard, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 

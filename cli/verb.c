@@ -295,6 +295,11 @@ const struct verb verbs[] = {
 	{"debug", "rpc", "MEMBER FUNCTION [TEXT]", 2, 3, VERB_MEMBER,
 		"call a function that a program serves at its member",
 		"Prints the answer. Every member serves \"ping\".\n", opts_rpc, debug_rpc},
+	{"debug", "timeline", "", 0, 0, VERB_MEMBER | VERB_DRAWS,
+		"show what happened on all members, in order",
+		"Merges the black boxes of the members, by their clocks. Needs no quorum.\n"
+		"-o svg and -o html draw who led, voted, and lost a connection.\n",
+		opts_timeline, debug_timeline},
 	{"snapshot", "save", "FILE", 1, 1, VERB_MEMBER, "save the member's current state to a file",
 		NULL, NULL, snapshot_save},
 	{"snapshot", "verify", "FILE", 1, 1, 0, "verify a snapshot file completely", NULL, NULL,

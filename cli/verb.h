@@ -12,7 +12,8 @@ enum verb_flags {
 	VERB_MEMBER = 1,  /* talks to a member: takes --socket and --timeout */
 	VERB_TIMEOUT = 2, /* takes --timeout only */
 	VERB_SAME = 4,    /* its arguments are things of one kind; a message names a single one */
-	VERB_HERE = 8     /* changes the member that it talks to, which must therefore be named */
+	VERB_HERE = 8,    /* changes the member that it talks to, which must therefore be named */
+	VERB_DRAWS = 16   /* --output may also be svg or html */
 };
 
 struct verb {
@@ -118,6 +119,7 @@ int svc_owner(struct ctx *ctx);
 int svc_can_run(struct ctx *ctx);
 int svc_logs(struct ctx *ctx);
 int debug_rpc(struct ctx *ctx);
+int debug_timeline(struct ctx *ctx);
 int svc_migrate(struct ctx *ctx);
 int svc_reassign(struct ctx *ctx);
 int migrate_abort(struct ctx *ctx);

@@ -222,6 +222,12 @@ const struct opt opts_rpc[] = {
 	{0},
 };
 
+const struct opt opts_timeline[] = {
+	{"from", 0, "DIR,...", "read these data directories, and ask no member"},
+	{"since", 0, "DURATION", "only events that are at most this old"},
+	{0},
+};
+
 const struct opt opts_reassign[] = {
 	{"from", 0, "NODE", "the node that has failed"},
 	OPT_WAIT,

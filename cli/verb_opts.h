@@ -42,6 +42,7 @@ extern const struct opt opts_run[];
 extern const struct opt opts_sql[];
 extern const struct opt opts_start[];
 extern const struct opt opts_svc_cas[];
+extern const struct opt opts_timeline[];
 extern const struct opt opts_token[];
 extern const struct opt opts_view[];
 extern const struct opt opts_wait[];
