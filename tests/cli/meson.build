@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'scrape', 'txn_file', 'utc']
+lib_cli_core = static_library('cli-core', cli_core,
+  dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads])
+foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'scrape',
+  'timeline', 'txn_file', 'utc']
   test('cli-' + name.replace('_', '-'),
-    executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'), cli_core,
+    executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, include_directories('../../cli')],
       dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_criterion, dep_threads],
-      link_with: lib_test_support),
+      link_with: [lib_cli_core, lib_test_support]),
     suite: 'cli')
 endforeach
 

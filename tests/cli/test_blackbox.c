@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "blackbox.h"
+#include "survey.h"
+#include "timeline.h"
+
+#include "support/test.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static char dir[] = "/tmp/blixard-box.XXXXXX";
+static char path[64];
+static json_t *timeline;
+
+static void begin(void)
+{
+	cr_assert_not_null(mkdtemp(dir));
+	(void)snprintf(path, sizeof path, "%s/" BLACKBOX_FILE, dir);
+}
+
+static void end(void)
+{
+	json_decref(timeline);
+	(void)unlink(path);
+	(void)rmdir(dir);
+}
+
+TestSuite(blackbox, .init = begin, .fini = end);
+
+/* One run of a member. */
+static void record(unsigned count, const char *message)
+{
+	static const blx_log_field fields[] = {{"BLX_TERM", "7"}, {"BLX_MEMBER", "a"}};
+	int errnum;
+	struct blackbox *box = blackbox_read(dir, &errnum);
+
+	blackbox_add(box, BLX_LOG_INFO, message, fields, 2); /* before there is a file */
+	cr_assert_eq(blackbox_keep(box), 0);
+	while (--count > 0) {
+		blackbox_add(box, BLX_LOG_INFO, message, fields, 2);
+	}
+	blackbox_free(box);
+}
+
+static const json_t *latest(size_t count)
+{
+	int errnum;
+	struct blackbox *box = blackbox_read(dir, &errnum);
+	char *lines = blackbox_lines(box, count);
+
+	cr_assert_eq(errnum, 0);
+	json_decref(timeline);
+	timeline = timeline_create();
+	timeline_add(timeline, "?", lines, 0);
+	free(lines);
+	blackbox_free(box);
+	return json_object_get(timeline, "events");
+}
+
+static json_int_t integer_at(const json_t *events, size_t i, const char *field)
+{
+	return json_integer_value(json_object_get(json_array_get(events, i), field));
+}
+
+Test(blackbox, the_ring_continues_over_restarts_and_forgets_the_oldest)
+{
+	const json_t *events;
+	size_t i;
+
+	for (i = 0; i < 10; i++) {
+		record(BLACKBOX_SLOTS / 8, "text");
+	}
+	events = latest(SIZE_MAX);
+	cr_assert_eq(json_array_size(events), BLACKBOX_SLOTS);
+	for (i = 0; i < BLACKBOX_SLOTS; i++) {
+		cr_assert_eq(
+			integer_at(events, i, "number"), (json_int_t)(BLACKBOX_SLOTS / 4 + 1 + i));
+	}
+	cr_assert_eq(integer_at(latest(1), 0, "number"), BLACKBOX_SLOTS / 8 * 10);
+	cr_assert_eq(integer_at(latest(1), 0, "term"), 7);
+}
+
+Test(blackbox, a_long_message_of_any_bytes_is_cut)
+{
+	char message[2000] = "x\n\xff";
+
+	memset(message + 3, '"', sizeof message - 4);
+	record(1, message);
+	cr_assert_eq(strncmp(survey_text(json_array_get(latest(1), 0), "text"), "x??\"\"", 5), 0);
+}
+
+Test(blackbox, damage_costs_only_its_slots)
+{
+	static const char huge[] = "{\"number\":18446744073709543427"; /* belongs in slot 2 */
+	int fd;
+
+	record(6, "text");
+	fd = open(path, O_WRONLY);
+	cr_assert_gt(pwrite(fd, "", 1, BLACKBOX_SLOT_SIZE + 40), 0);
+	cr_assert_gt(pwrite(fd, huge, strlen(huge), 2 * BLACKBOX_SLOT_SIZE), 0);
+	cr_assert_eq(ftruncate(fd, 6 * BLACKBOX_SLOT_SIZE - 1), 0);
+	(void)close(fd);
+	cr_assert_eq(json_array_size(latest(SIZE_MAX)), 3);
+	record(1, "text");
+	cr_assert_eq(integer_at(latest(SIZE_MAX), 3, "number"), 6);
+}
+
+Test(blackbox, a_link_is_not_followed)
+{
+	struct blackbox *box;
+	int errnum;
+
+	cr_assert_eq(symlink("/dev/null", path), 0);
+	box = blackbox_read(dir, &errnum);
+	cr_assert_eq(errnum, ELOOP);
+	cr_assert_eq(blackbox_keep(box), ELOOP);
+	blackbox_free(box);
+}
