@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The black boxes explain an election, also after all members were killed.
+. "$(dirname "$0")/lib.sh"
+
+declare -A pid_of
+found a b c
+for name in a b c; do
+	member $name --log-level error
+	pid_of[$name]=$pid
+done
+for name in a b c; do settled $name; done
+old=$(status a leader)
+mapfile -t others < <(printf '%s\n' a b c | grep -vx "$old")
+asked=${others[0]}
+has() { jq -e "$1" <<<"$printed" >/dev/null || fail "not $1 in: $printed"; }
+
+echo "-- the right to call functions is not enough"
+on a config set acl.enabled 1 >/dev/null
+on a acl set all client:eve '/:calls/**' write >/dev/null
+"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" >/dev/null 2>&1
+until_true 10 "$BLIXARD" --credentials "$dir/eve.cred" debug rpc b ping
+expect 7 "admin" "$BLIXARD" --credentials "$dir/eve.cred" debug timeline
+
+echo "-- the others tell how they replaced the leader"
+kill -9 "${pid_of[$old]}"
+until_true 20 on "$asked" svc define web
+for name in "${others[@]}"; do until_true 10 grep -q "web is defined" "$dir/$name/blackbox"; done
+new=$(status "$asked" leader) term=$(status "$asked" term)
+voted="[.events[] | select(.event == \"vote\" and .term == $term and .peer == \"$new\")] | length == 2"
+prints debug-timeline on "$asked" debug timeline -o json
+has "$voted"
+has ".missing | keys == [\"$old\"]"
+has 'any(.events[]; .service == "web") and all(.events[]; .event != "refusal")'
+expect 0 "the events of $old are missing" on "$asked" debug timeline
+! grep -q "votes for" "$dir"/*.log || fail "the log ignores its level"
+
+echo "-- so do their files"
+for name in "${others[@]}"; do
+	kill -9 "${pid_of[$name]}"
+	wait "${pid_of[$name]}" || true
+done
+files() { "$BLIXARD" debug timeline --from "$dir/a,$dir/b,$dir/c" "$@"; }
+prints debug-timeline files -o json
+has "$voted"
+has '.members == ["a", "b", "c"]'
+has "any(.events[]; .member == \"$old\" and .event == \"leader\" and .peer == \"$old\")"
+expect 0 "lost the connection to $old" files --since 10m
+[ "$(files --since 1ms | wc -l)" -le 1 ] || fail "--since shows old events"
+files -o svg | python3 -c 'import sys, xml.dom.minidom as x; x.parse(sys.stdin)'
+expect 0 "class='vote'" files -o html
+expect 4 "data directory" "$BLIXARD" debug timeline --from "$dir"
+
+echo "-- a member alone still has its last run"
+member "$asked"
+until_true 20 on "$asked" debug timeline
+prints debug-timeline on "$asked" debug timeline -o json
+has '[.events[] | select(.event == "start")] | length == 2'
+kill "$pid"
+wait "$pid" || fail "the member did not stop well"
+expect 0 "stopping: Terminated" files
