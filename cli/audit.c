@@ -17,7 +17,7 @@ static const char *operation_of(const blx_event *event)
 	return event->kind == BLX_EVENT_PUT ? "put" : "delete";
 }
 
-static int print_json(const struct ctx *ctx, const blx_event *event)
+json_t *audit_json(const blx_event *event)
 {
 	json_t *root = json_pack("{s:I, s:o, s:o, s:s, s:b}", "revision",
 		(json_int_t)event->revision, "subject", out_json_text(event->subject), "origin",
@@ -41,7 +41,7 @@ static int print_json(const struct ctx *ctx, const blx_event *event)
 	if (root != NULL && event->refusal != NULL) {
 		(void)json_object_set_new(root, "reason", out_json_text(event->refusal));
 	}
-	return out_json(ctx, root);
+	return root;
 }
 
 static void print_line(const blx_event *event)
@@ -74,7 +74,7 @@ static void print_line(const blx_event *event)
 int audit_show(const struct ctx *ctx, const blx_event *event)
 {
 	if (ctx->json) {
-		return print_json(ctx, event);
+		return out_json(ctx, audit_json(event));
 	}
 	print_line(event);
 	return EXIT_OK;

@@ -2,6 +2,7 @@
 /* events: prints changes to the records of nodes, services and so on, field by field, or for an
  * audit who changed what. */
 #include "audit.h"
+#include "changes.h"
 #include "ctx.h"
 #include "out.h"
 #include "records.h"
@@ -9,7 +10,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* The system's namespace has one directory for each kind of record. */
@@ -26,73 +26,6 @@ static const char *const kinds[BLX_RECORD_KINDS] = {
 	[BLX_RECORD_TOKEN] = "token",
 	[BLX_RECORD_CLIENT] = "client",
 };
-
-/* Returns whether the field changes with every write, so that its change is not worth showing. */
-static bool is_aside(const char *field)
-{
-	return strcmp(field, "timestamp") == 0 || strcmp(field, "last_heartbeat") == 0;
-}
-
-/* ---- what differs --------------------------------------------------------------- */
-
-/* Returns {"FIELD": {"from": ..., "to": ...}, ...}, with null for a missing field. */
-static json_t *diff(const json_t *before, const json_t *after)
-{
-	json_t *changes = json_object();
-	const char *field;
-	json_t *value;
-
-	json_object_foreach((json_t *)(uintptr_t)after, field, value)
-	{
-		json_t *was = json_object_get(before, field);
-
-		if (!is_aside(field) && !json_equal(was, value)) {
-			(void)json_object_set_new(
-				changes, field, json_pack("{s:O?, s:O}", "from", was, "to", value));
-		}
-	}
-	json_object_foreach((json_t *)(uintptr_t)before, field, value)
-	{
-		if (!is_aside(field) && json_object_get(after, field) == NULL) {
-			(void)json_object_set_new(
-				changes, field, json_pack("{s:O, s:n}", "from", value, "to"));
-		}
-	}
-	return changes;
-}
-
-static void print_value(const json_t *value)
-{
-	char *text =
-		json_is_string(value) ? NULL : json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-	const char *shown = text != NULL ? text : json_string_value(value);
-
-	if (shown == NULL || json_is_null(value)) {
-		shown = "none";
-	}
-	out_printable(stdout, shown, strlen(shown));
-	free(text);
-}
-
-static void print_changes(const json_t *changes, bool is_new)
-{
-	const char *separator = ":";
-	const char *field;
-	json_t *change;
-
-	json_object_foreach((json_t *)(uintptr_t)changes, field, change)
-	{
-		printf("%s ", separator);
-		out_printable(stdout, field, strlen(field));
-		printf(" ");
-		if (!is_new) {
-			print_value(json_object_get(change, "from"));
-			printf(" -> ");
-		}
-		print_value(json_object_get(change, "to"));
-		separator = ",";
-	}
-}
 
 /* ---- one event ------------------------------------------------------------------ */
 
@@ -123,7 +56,7 @@ static void print_line(const blx_event *event, int kind, const char *name, const
 	out_printable(stdout, name, strlen(name));
 	printf(" %s", what_of(event));
 	if (event->kind == BLX_EVENT_PUT) {
-		print_changes(changes, event->prev_value == NULL);
+		changes_print(changes, event->prev_value == NULL);
 	}
 	if (event->cause != NULL) {
 		printf(" because of ");
@@ -148,7 +81,7 @@ static int show_record(const struct ctx *ctx, const blx_event *event, bool *ret_
 	}
 	before = record_json(kind, event->prev_value, event->prev_value_len);
 	after = record_json(kind, event->value, event->value_len);
-	changes = diff(before, after);
+	changes = changes_of(before, after);
 	*ret_shown = json_object_size(changes) > 0 || before == NULL || after == NULL;
 	if (*ret_shown && ctx->json) {
 		rv = print_json(ctx, event, kind, name, changes);

@@ -17,6 +17,7 @@ blixard_exe = executable('blixard',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'svc.c', 'tokens.c', 'trim.c', 'verb.c', 'verb_opts.c',
     'recorder.c',
     'timeline_show.c',
+    'changes.c',
     'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
   dependencies: [dep_blixard, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
