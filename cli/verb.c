@@ -243,6 +243,11 @@ const struct verb verbs[] = {
 		"were discarded. --audit takes the right \"admin\" to everything, and also prints\n"
 		"the latest requests that this member refused.\n",
 		opts_events, events},
+	{"why", NULL, "PATH|SERVICE", 1, 1, VERB_MEMBER,
+		"show who has changed a path or a service, and when",
+		"Reads the changes that the member keeps for watches. Needs the right \"admin\".\n"
+		"Exit 4: it keeps none of this path or service.\n",
+		opts_why, why_show},
 	{"cluster", "init", "[NAME=HOST:PORT#PIN ...]", 0, VERB_WORDS_ANY, 0,
 		"found a cluster: create a member's data directory",
 		"A sole founder needs no #PIN. For several, make a file for each with --bundle "

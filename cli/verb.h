@@ -103,6 +103,7 @@ int bench(struct ctx *ctx);
 int check_perf(struct ctx *ctx);
 int health(struct ctx *ctx);
 int events(struct ctx *ctx);
+int why_show(struct ctx *ctx);
 int node_ls(struct ctx *ctx);
 int node_show(struct ctx *ctx);
 int svc_ls(struct ctx *ctx);

@@ -298,6 +298,11 @@ const struct opt opts_events[] = {
 	{0},
 };
 
+const struct opt opts_why[] = {
+	{"count", 0, "N", "show the last N changes (default 20)"},
+	{0},
+};
+
 const struct opt opts_watch[] = {
 	OPT_FROM,
 	{"prev", 0, NULL, "add the previous value"},

@@ -47,6 +47,7 @@ extern const struct opt opts_token[];
 extern const struct opt opts_view[];
 extern const struct opt opts_wait[];
 extern const struct opt opts_watch[];
+extern const struct opt opts_why[];
 extern const struct opt opts_what_if[];
 
 #endif

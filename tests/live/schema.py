@@ -286,6 +286,7 @@ def of_records():
         refused(kind, "show", f"none{ESC}")
     both("migrate", "history")
     both("events", "--from", "1", "--count", "8", lines=8)
+    both("why", "/**", "--count", "1000")
     both("events", "--audit", "--from", "1", "--count", "8", lines=8)
     json_run("reservation", "rm", "r")
     both("place", "plan", "--cpu", "1")

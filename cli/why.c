@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* why: the latest changes of a path or a service, and who made them. */
+#include "audit.h"
+#include "changes.h"
+#include "ctx.h"
+#include "out.h"
+#include "records.h"
+#include "survey.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define PROGRESS_MS 100
+
+struct search {
+	const char *service; /* NULL: a path was given */
+	const char *pattern;
+	uint64_t count_max;
+	uint64_t from; /* revisions */
+	uint64_t to;
+	json_t *found; /* owned; oldest first */
+};
+
+/* The records of its migrations say why a service has moved. */
+static bool concerns(const char *service, int kind, const char *name, const json_t *record)
+{
+	if (kind == BLX_RECORD_MIGRATION || kind == BLX_RECORD_MIGRATED) {
+		return strcmp(survey_text(record, "service"), service) == 0;
+	}
+	return kind == BLX_RECORD_SERVICE && strcmp(name, service) == 0;
+}
+
+static void add_change(struct search *search, const blx_event *event)
+{
+	const char *name = NULL;
+	int kind = blx_record_kind_at(event->path, &name);
+	json_t *before =
+		kind >= 0 ? record_json(kind, event->prev_value, event->prev_value_len) : NULL;
+	json_t *after = kind >= 0 ? record_json(kind, event->value, event->value_len) : NULL;
+
+	if (search->service == NULL ||
+		concerns(search->service, kind, name, after != NULL ? after : before)) {
+		json_t *change = audit_json(event);
+
+		(void)json_object_del(change, "allowed");
+		(void)json_object_set_new(change, "created",
+			json_boolean(event->kind == BLX_EVENT_PUT && event->version == 1));
+		if (after != NULL) {
+			(void)json_object_set_new(change, "fields", changes_of(before, after));
+		}
+		(void)json_array_append_new(search->found, change);
+	}
+	if (json_array_size(search->found) > search->count_max) {
+		(void)json_array_remove(search->found, 0);
+	}
+	json_decref(before);
+	json_decref(after);
+}
+
+static int read_changes(const struct ctx *ctx, struct search *search, blx_error *error)
+{
+	blx_watch_opts opts = {.size = sizeof opts,
+		.from_revision = search->from,
+		.flags = BLX_WATCH_AUDIT | BLX_WATCH_PREV_VALUE,
+		.progress_ms = PROGRESS_MS};
+	blx_event event = BLX_EVENT_INIT;
+	blx_watch *watch = NULL;
+	bool is_done = false;
+	int rv = blx_watch_open(ctx->client, search->pattern, &opts, &watch, error);
+
+	(void)json_array_clear(search->found);
+	while (rv == 0 && !is_done &&
+		(rv = blx_watch_next(watch, ctx_left_ms(ctx), &event, error)) == 0) {
+		bool is_change = event.kind == BLX_EVENT_PUT || event.kind == BLX_EVENT_DELETE;
+
+		if (is_change) {
+			add_change(search, &event);
+		}
+		is_done = event.kind != BLX_EVENT_COMPACTED && event.revision >= search->to &&
+			  !event.more;
+	}
+	blx_watch_free(watch);
+	return rv;
+}
+
+/* A member does not say which is the oldest change that it keeps, and under load that moves. So the
+ * range shrinks until the member has all of it. */
+static int search_history(const struct ctx *ctx, struct search *search, blx_error *error)
+{
+	json_t *status;
+	char *text;
+	int rv = blx_status(ctx->client, ctx_left_ms(ctx), &text, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	status = json_loads(text, 0, NULL);
+	search->to = (uint64_t)json_integer_value(json_object_get(status, "revision"));
+	json_decref(status);
+	blx_free(text);
+	search->from = 1;
+	while (search->to > 0 && (rv = read_changes(ctx, search, error)) == BLX_ECOMPACTED &&
+		search->from <= search->to) {
+		search->from += (search->to - search->from) / 16 + 1;
+	}
+	return rv;
+}
+
+static void print_field(const char *before, const json_t *change, const char *field)
+{
+	if (survey_text(change, field)[0] != '\0') {
+		printf("%s", before);
+		out_text(stdout, survey_text(change, field));
+	}
+}
+
+static void print_changes(const struct search *search)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(search->found); i++) {
+		const json_t *change = json_array_get(search->found, i);
+
+		printf("revision %.0f", survey_number(change, "revision"));
+		print_field(", ", change, "time");
+		print_field(", by ", change, "subject");
+		print_field(" at ", change, "origin");
+		print_field(", request ", change, "request");
+		print_field("\n  ", change, "operation");
+		print_field(" ", change, "path");
+		print_field(" because of ", change, "cause");
+		changes_print(json_object_get(change, "fields"),
+			json_is_true(json_object_get(change, "created")));
+		printf("\n");
+	}
+}
+
+static int print(const struct ctx *ctx, const struct search *search)
+{
+	if (json_array_size(search->found) == 0) {
+		return fail_with(ctx, BLX_ENOENT, "%s has not changed since revision %" PRIu64 "%s",
+			ctx->args.words[0], search->from,
+			search->from > 1 ? ", and the member keeps no older changes; try \"blixard "
+					   "debug timeline\""
+					 : "");
+	}
+	if (ctx->json) {
+		return out_json(ctx, json_pack("{s:I, s:O}", "from_revision",
+					     (json_int_t)search->from, "changes", search->found));
+	}
+	print_changes(search);
+	if (search->from > 1 && json_array_size(search->found) < search->count_max) {
+		hint(ctx, "changes before revision %" PRIu64 " are no longer kept", search->from);
+	}
+	return EXIT_OK;
+}
+
+int why_show(struct ctx *ctx)
+{
+	const char *what = ctx->args.words[0];
+	struct search search = {.service = what[0] == '/' ? NULL : what,
+		.pattern = what[0] == '/' ? what : "/:*/*",
+		.count_max = 20};
+	blx_error error = BLX_ERROR_INIT;
+	char fault[OPT_FAULT_SIZE];
+	int rv;
+
+	if (opt_number(&ctx->args, "count", 1, 10000, &search.count_max, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	rv = ctx_connect(ctx);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	search.found = json_array();
+	rv = search_history(ctx, &search, &error) == 0 ? print(ctx, &search) : fail(ctx, &error);
+	json_decref(search.found);
+	return rv;
+}
