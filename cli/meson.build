@@ -4,6 +4,7 @@ cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'not
   'blackbox_line.c',
   'blackbox.c',
   'timeline.c',
+  'panels.c',
   'timeline_draw.c',
   'http_tokens.c', 'scrape.c', 'txn_file.c', 'utc.c')
 cli_http = dep_http.found() ? files('http.c', 'http_listen.c', 'http_routes.c') : files('http_none.c')

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "panels.h"
+
+#include "survey.h"
+#include "timeline.h"
+#include "utc.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Takes over heads. */
+static json_t *panel_create(const char *title, json_t *heads)
+{
+	return json_pack(
+		"{s:s, s:o, s:[], s:s}", "title", title, "heads", heads, "rows", "note", "None.");
+}
+
+static void set_note(json_t *panel, const char *note)
+{
+	(void)json_object_set_new(panel, "note", json_string(note));
+}
+
+/* Takes over row. */
+static void add_row(json_t *panel, json_t *row)
+{
+	json_t *rows = json_object_get(panel, "rows");
+
+	if (json_array_size(rows) < PANEL_ROWS_MAX && json_array_append(rows, row) == 0) {
+		set_note(panel, "");
+	} else {
+		set_note(panel, "There are more.");
+	}
+	json_decref(row);
+}
+
+/* ---- cells ---- */
+
+static bool field_is(const json_t *object, const char *field, const char *text)
+{
+	return strcmp(survey_text(object, field), text) == 0;
+}
+
+static json_t *cell(const char *text)
+{
+	return json_pack("{s:s}", "text", text[0] != '\0' ? text : "-");
+}
+
+static json_t *field_cell(const json_t *object, const char *field)
+{
+	return cell(survey_text(object, field));
+}
+
+static json_t *judged_cell(const json_t *object, const char *field, bool is_bad)
+{
+	return json_pack("{s:s, s:b}", "text", survey_text(object, field), "bad", is_bad);
+}
+
+static json_t *amount_cell(
+	const json_t *object, const char *field, double per_unit, const char *unit)
+{
+	double amount = survey_number(object, field) / per_unit;
+	char text[48];
+
+	(void)snprintf(text, sizeof text, amount < 100 ? "%.3g%s" : "%.0f%s", amount, unit);
+	return cell(json_is_number(json_object_get(object, field)) ? text : "");
+}
+
+static json_t *age_cell(const json_t *record)
+{
+	double s = survey_number(record, "state_ms") / 1000;
+	char text[48];
+
+	(void)snprintf(text, sizeof text, "%.0f %s",
+		s < 0      ? 0
+		: s < 120  ? s
+		: s < 7200 ? s / 60
+			   : s / 3600,
+		s < 120    ? "s"
+		: s < 7200 ? "min"
+			   : "h");
+	return cell(json_object_get(record, "state_ms") != NULL ? text : "");
+}
+
+static json_t *bar_cell(int64_t all, int64_t unused, double per_unit, const char *unit)
+{
+	double used = (double)all - (double)unused;
+	char text[80];
+
+	if (all <= 0) {
+		return cell("");
+	}
+	(void)snprintf(
+		text, sizeof text, "%.1f of %.1f%s", used / per_unit, (double)all / per_unit, unit);
+	return json_pack("{s:s, s:f}", "text", text, "part", used / (double)all);
+}
+
+/* ---- panels ---- */
+
+json_t *panel_problems(const json_t *overview)
+{
+	json_t *panel =
+		panel_create("Problems", json_pack("[sss]", "SEVERITY", "PROBLEM", "WHAT TO DO"));
+	const json_t *findings = json_object_get(overview, "findings");
+	size_t i;
+
+	for (i = 0; i < json_array_size(findings); i++) {
+		const json_t *finding = json_array_get(findings, i);
+
+		add_row(panel, json_pack("[ooo]", judged_cell(finding, "severity", true),
+				       field_cell(finding, "text"), field_cell(finding, "remedy")));
+	}
+	return panel;
+}
+
+static json_t *member_row(const json_t *member)
+{
+	bool is_bad =
+		field_is(member, "state", "unreachable") || field_is(member, "state", "no-leader");
+
+	return json_pack("[oooooooo]", field_cell(member, "name"), field_cell(member, "role"),
+		judged_cell(member, "state", is_bad), amount_cell(member, "lag", 1, ""),
+		amount_cell(member, "sync_p99_us", 1000, " ms"),
+		amount_cell(member, "disk_free_bytes", 1 << 30, " GiB"),
+		amount_cell(member, "memory_bytes", 1 << 20, " MiB"),
+		amount_cell(member, "services", 1, ""));
+}
+
+json_t *panel_members(const json_t *overview)
+{
+	json_t *panel =
+		panel_create("Members", json_pack("[ssssssss]", "MEMBER", "ROLE", "STATE", "LAG",
+						"SYNC P99", "DISK FREE", "MEMORY", "SERVICES"));
+	const json_t *members = json_object_get(overview, "members");
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		add_row(panel, member_row(json_array_get(members, i)));
+	}
+	return panel;
+}
+
+static json_t *node_row(const char *name, const json_t *record, const blx_place_model *model)
+{
+	blx_place_node node = BLX_PLACE_NODE_INIT;
+	blx_place_node use = BLX_PLACE_NODE_INIT;
+	size_t i;
+
+	for (i = 0;
+		model != NULL && use.name == NULL && blx_place_model_node_at(model, i, &node) == 0;
+		i++) {
+		if (strcmp(node.name, name) == 0) {
+			use = node;
+		}
+	}
+	return json_pack("[ooooo]", cell(name),
+		judged_cell(record, "health", !field_is(record, "health", "Healthy")),
+		field_cell(record, "status"), bar_cell(use.cpu, use.cpu_free, 1000, ""),
+		bar_cell(use.memory, use.memory_free, 1024, " GiB"));
+}
+
+json_t *panel_nodes(const json_t *survey, const blx_place_model *model)
+{
+	json_t *panel = panel_create("Nodes", json_pack("[sssss]", "NODE", "HEALTH", "STATUS",
+						      "CPUS RESERVED", "MEMORY RESERVED"));
+	json_t *nodes = json_object_get(survey, "nodes");
+	void *at;
+
+	for (at = json_object_iter(nodes); at != NULL; at = json_object_iter_next(nodes, at)) {
+		add_row(panel,
+			node_row(json_object_iter_key(at), json_object_iter_value(at), model));
+	}
+	return panel;
+}
+
+static bool is_as_wanted(const json_t *service)
+{
+	return field_is(service, "state", survey_text(service, "wanted"));
+}
+
+/* Compares iterators. What is not as wanted comes first, so that it is never cut off. */
+static int compare_services(const void *a, const void *b)
+{
+	void *first = *(void *const *)a;
+	void *second = *(void *const *)b;
+	const json_t *one = json_object_iter_value(first);
+	const json_t *other = json_object_iter_value(second);
+	int order = is_as_wanted(one) - is_as_wanted(other);
+
+	if (order == 0) {
+		order = strcmp(survey_text(one, "owner"), survey_text(other, "owner"));
+	}
+	return order != 0 ? order
+			  : strcmp(json_object_iter_key(first), json_object_iter_key(second));
+}
+
+static json_t *service_row(const char *name, const json_t *service)
+{
+	return json_pack("[oooooo]", field_cell(service, "owner"), cell(name),
+		judged_cell(service, "state", !is_as_wanted(service)),
+		field_cell(service, "wanted"), age_cell(service), field_cell(service, "detail"));
+}
+
+json_t *panel_services(const json_t *survey)
+{
+	json_t *services = json_object_get(survey, "services");
+	void **sorted = calloc(json_object_size(services) + 1, sizeof *sorted);
+	size_t count = 0;
+	json_t *panel;
+	size_t i;
+	void *at;
+
+	if (sorted == NULL) {
+		return NULL;
+	}
+	for (at = json_object_iter(services); at != NULL;
+		at = json_object_iter_next(services, at)) {
+		sorted[count++] = at;
+	}
+	qsort(sorted, count, sizeof *sorted, compare_services);
+	panel = panel_create("Services",
+		json_pack("[ssssss]", "NODE", "SERVICE", "STATE", "WANTED", "FOR", "WHY"));
+	for (i = 0; i < count && i <= PANEL_ROWS_MAX; i++) {
+		add_row(panel, service_row(json_object_iter_key(sorted[i]),
+				       json_object_iter_value(sorted[i])));
+	}
+	free(sorted);
+	return panel;
+}
+
+static json_t *migration_row(const json_t *migration)
+{
+	bool has_failed = !field_is(migration, "error", "");
+
+	return json_pack("[oooooo]", field_cell(migration, "service"),
+		field_cell(migration, "from"), field_cell(migration, "to"),
+		judged_cell(migration, "state", has_failed), age_cell(migration),
+		field_cell(migration, has_failed ? "error" : "reason"));
+}
+
+json_t *panel_migrations(const json_t *survey)
+{
+	json_t *panel = panel_create("Migrations",
+		json_pack("[ssssss]", "SERVICE", "FROM", "TO", "STATE", "FOR", "WHY"));
+	json_t *all = json_object_get(survey, "migrations");
+	void *at;
+
+	for (at = json_object_iter(all); at != NULL; at = json_object_iter_next(all, at)) {
+		add_row(panel, migration_row(json_object_iter_value(at)));
+	}
+	return panel;
+}
+
+json_t *panel_events(const json_t *timeline)
+{
+	json_t *panel = panel_create("Events", json_pack("[sss]", "TIME", "MEMBER", "EVENT"));
+	const json_t *events = json_object_get(timeline, "events");
+	size_t count = json_array_size(events);
+	char time[UTC_SIZE];
+	size_t i;
+
+	for (i = 0; i < count && i < PANEL_EVENTS_MAX; i++) {
+		const json_t *event = json_array_get(events, count - 1 - i);
+
+		add_row(panel,
+			json_pack("[ooo]", cell(utc_text(timeline_time_us(event) / 1000, time)),
+				field_cell(event, "member"),
+				judged_cell(event, "text", !field_is(event, "level", "info"))));
+	}
+	if (timeline == NULL) {
+		set_note(panel, "Only administrators see events.");
+	}
+	return panel;
+}
