@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* doctor, status. */
+#include "board.h"
 #include "ctx.h"
 #include "out.h"
 #include "overview.h"
+#include "panels.h"
 #include "status.h"
 #include "survey.h"
 
@@ -74,37 +76,13 @@ int doctor(struct ctx *ctx)
 
 /* ---- status ---- */
 
-static void add_amount(
-	struct out_table *table, const json_t *value, double per_unit, const char *unit)
+static int print_members(const struct ctx *ctx, const json_t *overview)
 {
-	double amount = json_number_value(value) / per_unit;
-	char text[48];
+	json_t *panel = panel_members(overview);
+	bool is_printed = board_print_rows(stdout, panel);
 
-	(void)snprintf(text, sizeof text, amount < 100 ? "%.3g%s" : "%.0f%s", amount, unit);
-	out_table_add(table, json_is_number(value) ? text : "-");
-}
-
-static int print_members(const struct ctx *ctx, const json_t *members)
-{
-	static const char *const heads[] = {
-		"MEMBER", "ROLE", "STATE", "LAG", "SYNC P99", "DISK FREE", "MEMORY", "SERVICES"};
-	struct out_table table;
-	size_t i;
-
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(members); i++) {
-		const json_t *member = json_array_get(members, i);
-
-		out_table_add(&table, survey_text(member, "name"));
-		out_table_add(&table, survey_text(member, "role"));
-		out_table_add(&table, survey_text(member, "state"));
-		add_amount(&table, json_object_get(member, "lag"), 1, "");
-		add_amount(&table, json_object_get(member, "sync_p99_us"), 1000, " ms");
-		add_amount(&table, json_object_get(member, "disk_free_bytes"), 1 << 30, " GiB");
-		add_amount(&table, json_object_get(member, "memory_bytes"), 1 << 20, " MiB");
-		add_amount(&table, json_object_get(member, "services"), 1, "");
-	}
-	return out_table_finish(ctx, &table);
+	json_decref(panel);
+	return is_printed ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "create the output table");
 }
 
 static void print_totals(const json_t *overview)
@@ -141,7 +119,7 @@ int status_show(struct ctx *ctx)
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
 	print_totals(overview);
-	rv = print_members(ctx, json_object_get(overview, "members"));
+	rv = print_members(ctx, overview);
 	if (rv == EXIT_OK) {
 		rv = status_print_stalls(ctx, overview);
 	}

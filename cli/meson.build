@@ -20,6 +20,7 @@ blixard_exe = executable('blixard',
     'timeline_show.c',
     'changes.c',
     'why.c',
+    'board.c',
     'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
   dependencies: [dep_blixard, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 

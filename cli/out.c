@@ -320,14 +320,14 @@ static size_t column_width(const struct out_table *table, size_t column)
 	return width;
 }
 
-static int print_table(const struct ctx *ctx, const struct out_table *table)
+static bool print_table(FILE *to, const struct out_table *table)
 {
 	size_t *widths = calloc(table->columns, sizeof *widths);
 	size_t i;
 
 	if (table->failed || widths == NULL) {
 		free(widths);
-		return fail_with(ctx, BLX_ENOMEM, "create the output table");
+		return false;
 	}
 	for (i = 0; i < table->columns; i++) {
 		widths[i] = column_width(table, i);
@@ -337,15 +337,15 @@ static int print_table(const struct ctx *ctx, const struct out_table *table)
 		bool last = column + 1 == table->columns;
 		int pad = last ? 0 : (int)(widths[column] - width_of(table->cells[i]) + 2);
 
-		printf("%s%*s%s", table->cells[i], pad, "", last ? "\n" : "");
+		fprintf(to, "%s%*s%s", table->cells[i], pad, "", last ? "\n" : "");
 	}
 	free(widths);
-	return EXIT_OK;
+	return true;
 }
 
-int out_table_finish(const struct ctx *ctx, struct out_table *table)
+bool out_table_write(FILE *to, struct out_table *table)
 {
-	int rv = print_table(ctx, table);
+	bool is_printed = print_table(to, table);
 	size_t i;
 
 	for (i = 0; i < table->count; i++) {
@@ -353,5 +353,12 @@ int out_table_finish(const struct ctx *ctx, struct out_table *table)
 	}
 	free(table->cells);
 	*table = (struct out_table){0};
-	return rv;
+	return is_printed;
+}
+
+int out_table_finish(const struct ctx *ctx, struct out_table *table)
+{
+	return out_table_write(stdout, table)
+		       ? EXIT_OK
+		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
 }

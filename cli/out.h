@@ -59,5 +59,7 @@ void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len)
 void out_table_add_number(struct out_table *table, uint64_t number);
 /* Prints and frees the table. Returns the exit code. */
 int out_table_finish(const struct ctx *ctx, struct out_table *table);
+/* The same to any stream. False: out of memory. */
+bool out_table_write(FILE *to, struct out_table *table);
 
 #endif

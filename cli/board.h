@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All that "top" and the page show at one moment: docs/schema/top.json. They only lay it out. */
+#ifndef BLX_CLI_BOARD_H
+#define BLX_CLI_BOARD_H
+
+#include <blixard/blixard.h>
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+/* The pause between two boards. */
+#define BOARD_PAUSE_MS 1000
+
+/* The counters at the previous board, for rates. All 0 before the first. */
+struct board_counts {
+	int64_t time_ms;
+	double revision;
+	double requests;
+};
+
+/* Fails only if the member does not answer. Updates counts. */
+int board_take(blx_client *client, uint32_t timeout_ms, struct board_counts *counts,
+	json_t **ret_board, blx_error *error);
+
+/* Prints the table of a panel (panels.h). False: out of memory. */
+bool board_print_rows(FILE *to, const json_t *panel);
+
+/* Prints the summary, and the panel with this number, from 1; 0: all. False: out of memory. */
+bool board_print(FILE *to, const json_t *board, size_t only);
+
+#endif
