@@ -55,6 +55,7 @@ subdir('include')
 subdir('lib')
 if with_cli
   dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
+  dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))
   subdir('cli')
   subdir('data')
 endif

@@ -9,7 +9,7 @@ cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'not
   'http_tokens.c', 'scrape.c', 'txn_file.c', 'utc.c')
 cli_http = dep_http.found() ? files('http.c', 'http_listen.c', 'http_routes.c') : files('http_none.c')
 blixard_exe = executable('blixard',
-  cli_core, cli_http,
+  cli_core, cli_http, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(
     'acl.c', 'audit.c', 'bench.c', 'check.c', 'child.c', 'cluster.c', 'cluster_make.c', 'completion.c', 'constraints.c',
     'ctx.c', 'debug.c', 'events.c', 'guard.c', 'help.c', 'held.c', 'input.c', 'kv_read.c',
@@ -21,8 +21,9 @@ blixard_exe = executable('blixard',
     'changes.c',
     'why.c',
     'board.c',
+    'top.c',
     'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
-  dependencies: [dep_blixard, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
+  dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()
   # The program that is root has the layers that it needs, and neither libraft nor SQLite. So it is

@@ -56,6 +56,9 @@ const struct verb verbs[] = {
 		"Examines all members that the asked one reaches, also without a quorum.\n"
 		"Exit 1: it has found something.\n",
 		NULL, doctor},
+	{"top", NULL, "", 0, 0, VERB_MEMBER, "follow members, nodes, services and events",
+		"Updates the terminal every second; q quits. To a pipe it prints once.\n", NULL,
+		top_show},
 	{"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,
 		"print the metrics of a member, for Prometheus", NULL, NULL, metrics_show},
 	{"health", NULL, "", 0, 0, VERB_MEMBER, "show the health of the members",

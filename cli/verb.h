@@ -60,6 +60,7 @@ int config_unset(struct ctx *ctx);
 int config_ls(struct ctx *ctx);
 int status_show(struct ctx *ctx);
 int doctor(struct ctx *ctx);
+int top_show(struct ctx *ctx);
 int metrics_show(struct ctx *ctx);
 int cluster_init(struct ctx *ctx);
 int cluster_join(struct ctx *ctx);

@@ -358,6 +358,7 @@ def of_the_cluster():
     both("cluster", "wait")
     both("cluster", "members")
     both("debug", "timeline")
+    both("top")
     json_run("debug", "rpc", "a", "ping", ESC)  # to a pipe it writes what it gets
     both("debug", "rpc", "none", f"ping{ESC}", code=4, lines=0)
     both("cluster", "promote", "none", code=4, lines=0)

@@ -17,6 +17,7 @@ NAMES = {
     "openssl": ("libssl-dev", "pkgconfig(openssl)", "openssl", "openssl-dev"),
     "libmicrohttpd": ("libmicrohttpd-dev", "pkgconfig(libmicrohttpd)", "libmicrohttpd",
                       "libmicrohttpd-dev"),
+    "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
 LISTS = (("debian/control", "scripts/deps", "README.md"), ("rpm/libblixard.spec",),

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* top. */
+#include "ctx.h"
+#include "out.h"
+#include "screen.h"
+
+#include <unistd.h>
+
+static int show(const struct ctx *ctx, struct board_counts *counts, json_t **board)
+{
+	if (ctx->json) {
+		return out_json(ctx, json_incref(*board));
+	}
+	if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
+		const char *why = screen_run(ctx->client, counts, board);
+
+		if (why == NULL) {
+			return EXIT_OK;
+		}
+		hint(ctx, "the screen is not updated: %s", why);
+	}
+	return board_print(stdout, *board, 0)
+		       ? EXIT_OK
+		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
+}
+
+int top_show(struct ctx *ctx)
+{
+	struct board_counts counts = {0};
+	blx_error error = BLX_ERROR_INIT;
+	json_t *board;
+	int rv = ctx_connect(ctx);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (board_take(ctx->client, ctx_left_ms(ctx), &counts, &board, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	rv = show(ctx, &counts, &board);
+	json_decref(board);
+	return rv;
+}
