@@ -3,6 +3,7 @@
 
 #include "http_listen.h"
 #include "http_routes.h"
+#include "http_stream.h"
 #include "http_tokens.h"
 #include "journal.h"
 
@@ -22,12 +23,17 @@ struct http {
 	struct MHD_Daemon *daemon;
 };
 
-static enum MHD_Result send_answer(struct MHD_Connection *connection, struct http_answer answer)
+static enum MHD_Result send_answer(
+	struct MHD_Connection *connection, struct http_routes *routes, struct http_request *request)
 {
+	struct http_answer answer = http_route(routes, request);
 	struct MHD_Response *response = NULL;
 	enum MHD_Result result;
 
-	if (answer.body != NULL) {
+	if (answer.body != NULL && answer.status == MHD_HTTP_OK &&
+		strcmp(request->path, HTTP_STREAM_PATH) == 0) {
+		response = http_stream_create(routes, request, answer.body);
+	} else if (answer.body != NULL) {
 		response = MHD_create_response_from_buffer(
 			strlen(answer.body), answer.body, MHD_RESPMEM_MUST_FREE);
 	}
@@ -38,6 +44,8 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct htt
 	(void)MHD_add_response_header(response, "Content-Type", answer.type);
 	(void)MHD_add_response_header(response, "Cache-Control", "no-store");
 	(void)MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+	(void)MHD_add_response_header(response, "Content-Security-Policy",
+		"default-src 'self'; img-src data:; form-action 'none'; frame-ancestors 'none'");
 	if (answer.status == MHD_HTTP_UNAUTHORIZED) {
 		(void)MHD_add_response_header(response, "WWW-Authenticate", "Bearer");
 	} else if (answer.status == MHD_HTTP_METHOD_NOT_ALLOWED) {
@@ -52,10 +60,10 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct htt
 static enum MHD_Result on_request(void *data, struct MHD_Connection *connection, const char *path,
 	const char *method, const char *version, const char *body, size_t *body_len, void **state)
 {
-	const char *authorization =
-		MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization");
+	struct http_request request = {method, path,
+		MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization")};
 
-	return send_answer(connection, http_route(data, method, path, authorization));
+	return send_answer(connection, data, &request);
 }
 
 /* Returns NULL after logging why. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP server of "node run": probes, metrics and read-only JSON. It has threads of its own. */
+/* The HTTP server of "node run": probes, metrics, JSON and the page. It has its own threads. */
 #ifndef BLX_CLI_HTTP_H
 #define BLX_CLI_HTTP_H
 

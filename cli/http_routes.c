@@ -3,10 +3,12 @@
 
 #include "http_tokens.h"
 #include "overview.h"
+#include "page.inc"
 #include "survey.h"
 #include "utc.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -116,16 +118,43 @@ static struct http_answer answer_probe(
 	return fault == NULL ? say(200, "ok") : say(503, fault);
 }
 
+/* ---- the page ---- */
+
+/* These need no token: they are the same for all clusters. */
+static struct http_answer answer_file(const char *path)
+{
+	static const struct {
+		const char *path;
+		const char *type;
+		const unsigned char *text;
+	} files[] = {
+		{"/", "text/html; charset=utf-8", file_index_html},
+		{"/page.css", "text/css", file_page_css},
+		{"/page.js", "text/javascript", file_page_js},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof files / sizeof files[0]; i++) {
+		if (strcmp(path, files[i].path) == 0) {
+			return (struct http_answer){
+				200, files[i].type, strdup((const char *)files[i].text)};
+		}
+	}
+	return say(404, "not found; try /, /livez, /readyz, /metrics or /api/status");
+}
+
 /* ---- what needs a token ---- */
 
 struct route {
 	const char *path;
-	struct http_answer (*answer)(blx_client *client, const struct route *route);
+	struct http_answer (*answer)(
+		blx_client *client, const struct route *route, struct http_request *request);
 	int kind; /* of records, and their directory */
 	const char *dir;
 };
 
-static struct http_answer answer_metrics(blx_client *client, const struct route *route)
+static struct http_answer answer_metrics(
+	blx_client *client, const struct route *route, struct http_request *request)
 {
 	struct http_answer answer = {.status = 200, .type = "text/plain; version=0.0.4"};
 	blx_error error = BLX_ERROR_INIT;
@@ -139,7 +168,8 @@ static struct http_answer answer_metrics(blx_client *client, const struct route 
 	return answer;
 }
 
-static struct http_answer answer_status(blx_client *client, const struct route *route)
+static struct http_answer answer_status(
+	blx_client *client, const struct route *route, struct http_request *request)
 {
 	blx_error error = BLX_ERROR_INIT;
 	struct http_answer answer;
@@ -153,7 +183,8 @@ static struct http_answer answer_status(blx_client *client, const struct route *
 	return answer;
 }
 
-static struct http_answer answer_records(blx_client *client, const struct route *route)
+static struct http_answer answer_records(
+	blx_client *client, const struct route *route, struct http_request *request)
 {
 	blx_error error = BLX_ERROR_INIT;
 	json_t *records = json_object();
@@ -165,7 +196,27 @@ static struct http_answer answer_records(blx_client *client, const struct route 
 	return say_json(records);
 }
 
+static struct http_answer answer_board(
+	blx_client *client, const struct route *route, struct http_request *request)
+{
+	struct http_answer answer = {.status = 200, .type = "text/event-stream"};
+	blx_error error = BLX_ERROR_INIT;
+	json_t *board;
+	char *line;
+
+	if (board_take(client, ASK_MS, &request->counts, &board, &error) != 0) {
+		return say_error(&error);
+	}
+	line = say_json(board).body;
+	if (line != NULL && asprintf(&answer.body, "data: %s\n\n", line) < 0) {
+		answer.body = NULL;
+	}
+	free(line);
+	return answer;
+}
+
 static const struct route table[] = {
+	{HTTP_STREAM_PATH, answer_board},
 	{"/metrics", answer_metrics},
 	{"/api/status", answer_status},
 	{"/api/nodes", answer_records, BLX_RECORD_HOST, "/:nodes"},
@@ -195,8 +246,8 @@ static char *address_of(blx_node *node)
 
 /* Asks as an ordinary client. Access rules, limits and the audit then apply without a second
  * implementation here. */
-static struct http_answer answer_as(
-	blx_node *node, const char *credentials, const struct route *route)
+static struct http_answer answer_as(blx_node *node, const char *credentials,
+	const struct route *route, struct http_request *request)
 {
 	blx_client_opts opts = {.size = sizeof opts,
 		.connect_timeout_ms = ASK_MS,
@@ -211,7 +262,7 @@ static struct http_answer answer_as(
 		return say(503, "the member does not answer, or is not in the cluster");
 	}
 	answer = blx_client_open(address, &opts, &client, &error) == 0
-			 ? route->answer(client, route)
+			 ? route->answer(client, route, request)
 			 : say_error(&error);
 	blx_client_free(client);
 	free(address);
@@ -219,8 +270,9 @@ static struct http_answer answer_as(
 }
 
 static struct http_answer answer_guarded(
-	const struct http_routes *routes, const struct route *route, const char *authorization)
+	const struct http_routes *routes, const struct route *route, struct http_request *request)
 {
+	const char *authorization = request->authorization;
 	struct http_visitor visitor;
 	const char *why;
 	bool is_usable;
@@ -242,13 +294,15 @@ static struct http_answer answer_guarded(
 	if (!visitor.is_known) {
 		return say(401, "the token is not valid");
 	}
-	return visitor.credentials[0] == '\0' ? route->answer(blx_node_client(routes->node), route)
-					      : answer_as(routes->node, visitor.credentials, route);
+	return visitor.credentials[0] == '\0'
+		       ? route->answer(blx_node_client(routes->node), route, request)
+		       : answer_as(routes->node, visitor.credentials, route, request);
 }
 
-struct http_answer http_route(
-	struct http_routes *routes, const char *method, const char *path, const char *authorization)
+struct http_answer http_route(struct http_routes *routes, struct http_request *request)
 {
+	const char *method = request->method;
+	const char *path = request->path;
 	size_t i;
 
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
@@ -262,8 +316,8 @@ struct http_answer http_route(
 	}
 	for (i = 0; i < sizeof table / sizeof table[0]; i++) {
 		if (strcmp(path, table[i].path) == 0) {
-			return answer_guarded(routes, &table[i], authorization);
+			return answer_guarded(routes, &table[i], request);
 		}
 	}
-	return say(404, "not found; try /livez, /readyz, /metrics or /api/status");
+	return answer_file(path);
 }

@@ -3,8 +3,13 @@
 #ifndef BLX_CLI_HTTP_ROUTES_H
 #define BLX_CLI_HTTP_ROUTES_H
 
+#include "board.h"
+
 #include <blixard/blixard.h>
 #include <pthread.h>
+
+/* Its answer is one server-sent event. http_stream.h repeats the request. */
+#define HTTP_STREAM_PATH "/api/stream"
 
 struct http_answer {
 	unsigned status;
@@ -29,8 +34,13 @@ struct http_routes {
 void http_routes_init(struct http_routes *routes, blx_node *node, const char *tokens);
 void http_routes_finish(struct http_routes *routes);
 
-/* authorization: that header; may be NULL. */
-struct http_answer http_route(struct http_routes *routes, const char *method, const char *path,
-	const char *authorization);
+struct http_request {
+	const char *method;
+	const char *path;
+	const char *authorization;  /* that header; may be NULL */
+	struct board_counts counts; /* a stream keeps them from one answer to the next */
+};
+
+struct http_answer http_route(struct http_routes *routes, struct http_request *request);
 
 #endif

@@ -7,7 +7,12 @@ cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'not
   'panels.c',
   'timeline_draw.c',
   'http_tokens.c', 'scrape.c', 'txn_file.c', 'utc.c')
-cli_http = dep_http.found() ? files('http.c', 'http_listen.c', 'http_routes.c') : files('http_none.c')
+cli_http = files('http_none.c')
+if dep_http.found()
+  cli_http = [files('http.c', 'http_listen.c', 'http_routes.c', 'http_stream.c'),
+    custom_target('page', input: files('page/index.html', 'page/page.css', 'page/page.js'),
+      output: 'page.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
+endif
 blixard_exe = executable('blixard',
   cli_core, cli_http, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(

@@ -71,7 +71,14 @@ expect 0 '"keys":null' as "$eve" /api/status
 [[ $(as "$eve" /api/services) != *hidden* ]] || fail "eve sees a service without the right"
 on a acl set two client:eve /:metrics read >/dev/null
 until_true 10 answers 200 -H "Authorization: Bearer $eve" "$a/metrics"
+stream() { curl -q --noproxy '*' -sN -m 90 -H "Authorization: Bearer $1" "$a/api/stream"; }
+expect 0 "not valid 401" as "$token" /api/stream
+stream "$eve" >"$dir/eve.stream" &
+reader=$!
+until_true 20 grep -q "writes/s.*shown.*Only administrators" "$dir/eve.stream"
 on a client rm eve >/dev/null
+wait "$reader" || fail "the stream has outlived its client"
+! grep -q hidden "$dir/eve.stream" || fail "the stream shows a service without the right"
 until_true 10 answers 403 -H "Authorization: Bearer $eve" "$a/metrics"
 
 echo "-- without a quorum it still lives"
@@ -82,5 +89,8 @@ done
 [ ! -e "$dir/c.http" ] || fail "the socket is left"
 until_true 20 answers 503 "$a/readyz"
 expect 0 "ok 200" get "$a/livez"
+echo "$token" >"$dir/tokens"
+stream "$token" >"$dir/stream" &
+until_true 20 grep -q "lost the connection to b" "$dir/stream"
 kill "$first"
 wait "$first" || fail "a did not stop well"
