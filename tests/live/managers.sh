@@ -146,3 +146,9 @@ for file in "$beats" "$beats.line"; do
 	"$(dirname "$0")/beats.py" "$file" || fail "there were two"
 done
 echo "no two at once"
+
+echo "-- a member that logs to the journal gives its events fields"
+"$BLIXARD" cluster init --data-dir "$dir/h1/state/sole" --name sole sole=127.0.0.1:7001 >/dev/null
+host_in 1 systemd-run -q "$BLIXARD" node run --data-dir "$dir/h1/state/sole" --socket none
+has_led() { host_in 1 journalctl BLX_MEMBER=sole BLX_EVENT=leader | grep "leader is sole"; }
+until_true 20 has_led
