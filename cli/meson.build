@@ -1,12 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
-cli_core = files('config.c', 'exit.c', 'findings.c', 'journal.c', 'near.c', 'notify.c', 'opt.c',
-  'blackbox_line.c',
-  'blackbox.c',
-  'timeline.c',
-  'panels.c',
-  'timeline_draw.c',
-  'http_tokens.c', 'scrape.c', 'txn_file.c', 'utc.c')
+cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exit.c', 'findings.c',
+  'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'timeline.c',
+  'timeline_draw.c', 'txn_file.c', 'utc.c')
 cli_http = files('http_none.c')
 if dep_http.found()
   cli_http = [files('http.c', 'http_listen.c', 'http_routes.c', 'http_stream.c'),
@@ -16,18 +12,14 @@ endif
 blixard_exe = executable('blixard',
   cli_core, cli_http, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(
-    'acl.c', 'audit.c', 'bench.c', 'check.c', 'child.c', 'cluster.c', 'cluster_make.c', 'completion.c', 'constraints.c',
-    'ctx.c', 'debug.c', 'events.c', 'guard.c', 'help.c', 'held.c', 'input.c', 'kv_read.c',
-    'kv_txn.c', 'kv_write.c', 'leases.c', 'load.c', 'main.c', 'members.c', 'moves.c', 'node_list.c',
-    'node_run.c', 'nodes.c', 'out.c', 'place.c', 'records.c', 'services.c', 'settings.c',
-    'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'svc.c', 'tokens.c', 'trim.c', 'verb.c', 'verb_opts.c',
-    'recorder.c',
-    'timeline_show.c',
-    'changes.c',
-    'why.c',
-    'board.c',
-    'top.c',
-    'doctor.c', 'metrics.c', 'overview.c', 'survey.c', 'views.c', 'wait.c', 'watch.c', 'watchdog.c'),
+    'acl.c', 'audit.c', 'bench.c', 'board.c', 'changes.c', 'check.c', 'child.c', 'cluster.c',
+    'cluster_make.c', 'completion.c', 'constraints.c', 'ctx.c', 'debug.c', 'doctor.c', 'events.c',
+    'guard.c', 'held.c', 'help.c', 'input.c', 'kv_read.c', 'kv_txn.c', 'kv_write.c', 'leases.c',
+    'load.c', 'main.c', 'members.c', 'metrics.c', 'moves.c', 'node_list.c', 'node_run.c', 'nodes.c',
+    'out.c', 'overview.c', 'place.c', 'recorder.c', 'records.c', 'services.c', 'settings.c',
+    'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
+    'tokens.c', 'top.c', 'trim.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c', 'watch.c',
+    'watchdog.c', 'why.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()
@@ -49,6 +41,7 @@ if get_option('man')
 endif
 if get_option('docs')
   doc_dir = get_option('datadir') / 'doc' / 'blixard'
+  install_subdir('../docs/pictures', install_dir: doc_dir)
   install_subdir('../docs/schema', install_dir: doc_dir)
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
     '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions', install_dir: doc_dir)

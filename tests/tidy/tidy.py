@@ -305,7 +305,7 @@ def check_sleeps(path, text):
 
 def check_file(root, path, layers):
     is_c = path.endswith((".c", ".h"))
-    if path.startswith(PLAIN_IN):
+    if path.startswith(PLAIN_IN) and not path.endswith(".png"):
         text = read(root, path)
         check_words(path, prose(text) if path.endswith((".c", ".h", ".pml")) else text)
     is_script = path.endswith((".py", ".sh")) or path.startswith(("scripts/", ".ci/"))
