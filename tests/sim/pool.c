@@ -93,6 +93,7 @@ void sim_pool_free(void *ptr)
 	}
 	head--;
 	PRE(head->next == head);
+	PRE(head->size > 0);
 	if (head->size >= LARGE) {
 		free(head);
 		return;
