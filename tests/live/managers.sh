@@ -149,6 +149,8 @@ echo "no two at once"
 
 echo "-- a member that logs to the journal gives its events fields"
 "$BLIXARD" cluster init --data-dir "$dir/h1/state/sole" --name sole sole=127.0.0.1:7001 >/dev/null
-host_in 1 systemd-run -q "$BLIXARD" node run --data-dir "$dir/h1/state/sole" --socket none
+host_in 1 systemctl start systemd-journald.service # the host may have been booted again
+host_in 1 systemd-run -q -p StandardError=journal \
+	"$BLIXARD" node run --data-dir "$dir/h1/state/sole" --socket none
 has_led() { host_in 1 journalctl BLX_MEMBER=sole BLX_EVENT=leader | grep "leader is sole"; }
 until_true 20 has_led
