@@ -25,6 +25,7 @@ static const char *const kinds[BLX_RECORD_KINDS] = {
 	[BLX_RECORD_MIGRATED] = "migrated",
 	[BLX_RECORD_TOKEN] = "token",
 	[BLX_RECORD_CLIENT] = "client",
+	[BLX_RECORD_POOL] = "pool",
 };
 
 /* ---- one event ------------------------------------------------------------------ */

@@ -27,6 +27,7 @@ static const struct {
 		{"service", "from", "to", "reason", "ended_at", "error", NULL}},
 	[BLX_RECORD_TOKEN] = {"/:tokens", {"role", "state", "expires_at", "address", NULL}},
 	[BLX_RECORD_CLIENT] = {"/:clients", {"timestamp", "trusted", "pins", NULL}},
+	[BLX_RECORD_POOL] = {"/:pools", {"kind", "first", "last", NULL}},
 };
 
 json_t *record_json(int kind, const void *value, size_t len)

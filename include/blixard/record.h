@@ -85,6 +85,11 @@ enum blx_record_kind {
 	 *	stop_agreed      the stop_timeout in effect since the owner was set
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
+	 *	vm               boolean: the leader derives this service from the VM of the same
+	 *	                 name. Only the functions of vm.h start, stop and change it
+	 *	receiver, receiver_epoch
+	 *	                 during a live migration: the node that may hold a paused copy, and
+	 *	                 the token under which that copy may continue
 	 */
 	BLX_RECORD_SERVICE = 0,
 	/*
@@ -123,15 +128,45 @@ enum blx_record_kind {
 	 */
 	BLX_RECORD_RESERVATION = 3,
 	/*
-	 * /:vms: state (enum blx_vm_state), host_node, config_hash, cpu, memory, timestamp,
-	 * group, constraints, and networks: a JSON list of interfaces, each with
-	 *	address          IP address as inet_ntop() writes it, with its prefix length:
+	 * /:vms
+	 *
+	 * Set by operators, through the functions of vm.h:
+	 *	config_hash      the runner that may start, by the last component of the target of
+	 *	                 its link "current"; at most 127 bytes; empty: any
+	 *	cpu, memory, priority, group, constraints, failures_max, prefer, restart
+	 *	                 as in a service
+	 *	stop_timeout     ms that the guest may take to shut down; 0: 15000
+	 *	networks         JSON list of interfaces, each with
+	 *	  address        IP address as inet_ntop() writes it, with its prefix length:
 	 *	                 "10.0.0.5/24", "fd00::5/64"
-	 *	vlan             0 to 4094
-	 *	mac              lower case: "02:00:5e:10:00:01"
-	 *	tap              interface on the host; at most 15 bytes
-	 * Putting a machine with the IP or MAC address of another one fails with
-	 * BLX_ECONFLICT.
+	 *	  vlan           0 to 4094
+	 *	  mac            lower case: "02:00:5e:10:00:01"
+	 *	  tap            interface on the host; at most 15 bytes
+	 *	  address_pool, vlan_pool, mac_pool
+	 *	                 pools from which a start takes the values that are not set
+	 *	vsock_cid        integer, at least 3; 0: none
+	 *	cid_pool         likewise, for vsock_cid
+	 *	disks            JSON list of images, each with
+	 *	  path           absolute, or below the VM's directory; at most 255 bytes
+	 *	  shared         boolean: all hosts reach the same image under this path
+	 *	home             the node that has the disks that are not shared
+	 *	wanted           enum blx_service_state: Running or Stopped. Unknown: the cluster
+	 *	                 does not run this VM, and clients may write all of its fields
+	 *	started_by       who requested the last start, for people; at most 127 bytes
+	 *
+	 * Written by members:
+	 *	state            enum blx_vm_state
+	 *	host_node        empty: none
+	 *	timestamp        time of the last change of state or host_node
+	 *	phase            "Idle": no host has the VM; "Starting": it has not run since the
+	 *	                 last request to start it; "Started"
+	 *	epoch, restarted, reason, detail
+	 *	                 those of its service
+	 *	claims           list: its keys below /:claims, one for each address
+	 *	allocated        integer: a bit for each value that the start under way took from a
+	 *	                 pool
+	 *
+	 * Putting a VM with the IP or MAC address of another one fails with BLX_ECONFLICT.
 	 */
 	BLX_RECORD_VM = 4,
 	/*
@@ -151,6 +186,17 @@ enum blx_record_kind {
 	 *	error_reason, error
 	 *	                 enum blx_reason and text of the rollback; None: no rollback
 	 *	ended_at         time, set for completed migrations
+	 *
+	 * Only for a VM:
+	 *	mode             enum blx_migration_mode
+	 *	copy_disks, bandwidth, downtime, copy_timeout
+	 *	                 as in blx_vm_migrate_opts
+	 *	cold             why the VM cannot move live; empty: it may
+	 *	copied, total    integers: the progress of the state Copying, in bytes
+	 *	sent, received   booleans: the source and the target have completed the copy
+	 *	copy_error       why the copy has failed; empty: it has not
+	 *	booted, sizes, source_key, target_key, address
+	 *	                 what both hosts need for the copy. The keys are public ones
 	 */
 	BLX_RECORD_MIGRATION = 5,
 	BLX_RECORD_MIGRATED = 6, /* /:migrated: the most recent completed ones; same fields */
@@ -177,9 +223,18 @@ enum blx_record_kind {
 	 *	                 Set if they were disabled when its token was made and when it was
 	 *	                 used
 	 */
-	BLX_RECORD_CLIENT = 8
+	BLX_RECORD_CLIENT = 8,
+	/*
+	 * /:pools: ranges of values for VMs.
+	 *
+	 *	kind             enum blx_pool_kind
+	 *	first, last      texts: "10.0.0.10/24" and "10.0.0.200", "fd00::10/64" and
+	 *	                 "fd00::ffff", "02:00:00:00:00:01" and "02:00:00:00:ff:ff", or
+	 *	                 decimal numbers. Each address gets the prefix length of first
+	 */
+	BLX_RECORD_POOL = 9
 };
-#define BLX_RECORD_KINDS 9
+#define BLX_RECORD_KINDS 10
 
 /*
  * Constraints are a JSON list of objects, such as
@@ -230,7 +285,9 @@ enum blx_reason {
 	BLX_REASON_RESERVED = 13,        /* another reservation has the service's name */
 	BLX_REASON_ABORTED = 14,         /* an operator aborted the migration */
 	BLX_REASON_STATE_CHANGED = 15,   /* the service changed while it was being moved */
-	BLX_REASON_SERVICE_GONE = 16     /* the service does not exist any more */
+	BLX_REASON_SERVICE_GONE = 16,    /* the service does not exist any more */
+	BLX_REASON_NO_ADDRESS = 17,      /* a pool is empty or missing, or an address is in use */
+	BLX_REASON_COPY_FAILED = 18      /* the memory or the disks of a VM could not be copied */
 };
 
 enum blx_host_status {
@@ -264,7 +321,22 @@ enum blx_migration_state {
 	BLX_MIGRATION_STOPPING = 1,
 	BLX_MIGRATION_STARTING = 2,
 	BLX_MIGRATION_FINALIZING = 3,
-	BLX_MIGRATION_ROLLING_BACK = 4 /* "RollingBack" */
+	BLX_MIGRATION_ROLLING_BACK = 4, /* "RollingBack" */
+	BLX_MIGRATION_COPYING = 5       /* of a live migration; follows Preparing */
+};
+
+/* How a VM moves. A cold move shuts the guest down, and boots it on the target. */
+enum blx_migration_mode {
+	BLX_MIGRATION_AUTO = 0, /* "Auto": live if both hosts can, otherwise cold */
+	BLX_MIGRATION_COLD = 1,
+	BLX_MIGRATION_LIVE = 2 /* live, or not at all */
+};
+
+enum blx_pool_kind {
+	BLX_POOL_IP = 0, /* "ip": IPv4 or IPv6 addresses */
+	BLX_POOL_MAC = 1,
+	BLX_POOL_VLAN = 2,
+	BLX_POOL_CID = 3 /* "cid": addresses for vsock */
 };
 
 /* What the owner of a token becomes. */

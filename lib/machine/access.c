@@ -19,6 +19,7 @@ static const struct {
 	{":migrations", BLX__RIGHT_WRITE},
 	{":nodes", BLX__RIGHT_NODE},
 	{":placement", BLX__RIGHT_WRITE},
+	{":pools", BLX__RIGHT_VM},
 	{":reservations", BLX__RIGHT_WRITE},
 	{":services", BLX__RIGHT_WRITE}, /* and svc for what they run: record/rule.h */
 	{":tenants", BLX__RIGHT_WRITE},  /* roots of handles; no records */

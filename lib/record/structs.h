@@ -20,6 +20,7 @@
 #define BLX__CONSTRAINTS_MAX  32
 #define BLX__VALUES_MAX       8
 #define BLX__NETWORKS_MAX     8
+#define BLX__DISKS_MAX        8
 #define BLX__WORDS_MAX        16  /* in a command line */
 #define BLX__DETAIL_MAX       256 /* size of a longer text, including its NUL */
 
@@ -89,6 +90,11 @@ struct blx__service {
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
+	int vm; /* 1: the leader derives this service from the VM of the same name */
+	/* During a live migration: the node that may hold a paused copy, and the token under which
+	 * that copy may continue. Empty and 0: none. */
+	char receiver[BLX_NAME_SIZE];
+	int64_t receiver_epoch;
 
 	/* Unit state last reported by the current owner, or by the previous one if there is
 	 * none. */
@@ -167,12 +173,32 @@ struct blx__network {
 	int64_t vlan;            /* 0 to 4094 */
 	char mac[BLX_NAME_SIZE]; /* lower case: "02:00:5e:10:00:01" */
 	char tap[BLX_NAME_SIZE]; /* interface on the host; at most 15 bytes */
+	/* Pools from which a start takes the values that are not set. */
+	char address_pool[BLX_NAME_SIZE];
+	char vlan_pool[BLX_NAME_SIZE];
+	char mac_pool[BLX_NAME_SIZE];
 };
+
+struct blx__vm_disk {
+	char path[BLX__DETAIL_MAX]; /* absolute, or below the VM's directory */
+	int shared;                 /* 1: all hosts reach the same image under this path */
+};
+
+enum blx__vm_phase {
+	BLX__VM_IDLE = 0,     /* no host has the VM */
+	BLX__VM_STARTING = 1, /* a start was requested, and the VM has not run since */
+	BLX__VM_STARTED = 2
+};
+
+#define BLX__HASH_SIZE 128
+
+/* A VM has three values for each network, and its vsock CID. */
+#define BLX__CLAIMS_MAX (3 * BLX__NETWORKS_MAX + 1)
 
 struct blx__vm {
 	int state;
 	char host_node[BLX_NAME_SIZE];
-	char config_hash[128];
+	char config_hash[BLX__HASH_SIZE]; /* empty: any runner may start */
 	int64_t cpu;
 	int64_t memory;
 	int64_t timestamp;
@@ -181,8 +207,44 @@ struct blx__vm {
 	struct blx__network networks[BLX__NETWORKS_MAX];
 	size_t constraints_count;
 	struct blx__constraint constraints[BLX__CONSTRAINTS_MAX];
+
+	/* enum blx_service_state: Running or Stopped. Unknown: the cluster does not run this VM,
+	 * and the record only describes it. */
+	int wanted;
+	int64_t vsock_cid; /* 0: none */
+	char cid_pool[BLX_NAME_SIZE];
+	size_t disks_count;
+	struct blx__vm_disk disks[BLX__DISKS_MAX];
+	char home[BLX_NAME_SIZE]; /* the node that has the disks that are not shared */
+	/* As in a service. */
+	int64_t priority;
+	int64_t stop_timeout;
+	int64_t failures_max;
+	char prefer[BLX_NAME_SIZE];
+	int64_t restart;
+	char started_by[BLX__HASH_SIZE]; /* for people */
+
+	/* Written by the leader, like state and host_node. */
+	int phase; /* enum blx__vm_phase */
+	int64_t epoch;
+	int64_t restarted;
+	int reason;
+	char detail[BLX__DETAIL_MAX];
+	size_t claims_count; /* names below /:claims (plan/claims.h) */
+	char claims[BLX__CLAIMS_MAX][BLX_NAME_SIZE];
+	int64_t allocated; /* a bit for each value that the start under way took from a pool */
 	char *extra;
 };
+
+/* A range of values for VMs. record/pool.h parses it. */
+struct blx__pool {
+	int kind; /* enum blx_pool_kind */
+	char first[BLX_NAME_SIZE];
+	char last[BLX_NAME_SIZE];
+	char *extra;
+};
+
+#define BLX__COPY_KEY_SIZE 80
 
 struct blx__migration {
 	char service[BLX_NAME_SIZE];
@@ -202,6 +264,27 @@ struct blx__migration {
 	int error_reason;             /* enum blx_reason of the rollback; None: no rollback */
 	char error[BLX__DETAIL_MAX];  /* the same for people */
 	int64_t ended_at;             /* set for completed migrations */
+
+	/* Of a VM; set when the migration is requested. */
+	int mode;             /* enum blx_migration_mode */
+	int copy_disks;       /* 1: a live migration also copies the disks that are not shared */
+	int64_t bandwidth;    /* bytes a second; 0: no limit */
+	int64_t downtime;     /* ms for which the hypervisor may pause the guest; 0: 300 */
+	int64_t copy_timeout; /* ms in the state Copying; 0: 600000 */
+	/* Written by the source. The keys are public ones. */
+	char source_key[BLX__COPY_KEY_SIZE];
+	char booted[BLX__HASH_SIZE]; /* hash of the runner that the guest runs on */
+	char sizes[BLX__DETAIL_MAX]; /* of the disks; only the helper reads it */
+	int64_t copied;              /* bytes */
+	int64_t total;
+	int sent; /* 1: the guest is paused at the source, and everything was sent */
+	/* Written by the target. */
+	char target_key[BLX__COPY_KEY_SIZE];
+	char address[BLX__DETAIL_MAX]; /* where it listens; only the helper reads it */
+	int received;
+	/* Written by either. */
+	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it may */
+	char copy_error[BLX__DETAIL_MAX]; /* why the copy has failed; empty: it has not */
 	char *extra;
 };
 

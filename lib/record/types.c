@@ -10,6 +10,7 @@
 /* A day in milliseconds. Longer times are mistakes. */
 #define STOP_TIMEOUT_MAX INT64_C(86400000)
 #define LEASE_MAX        INT64_C(86400000)
+#define DOWNTIME_MAX     INT64_C(2000000) /* QEMU accepts no more */
 /* All JSON readers represent integers up to this exactly. Adding one cannot overflow. */
 #define COUNTER_MAX (INT64_C(1) << 53)
 #define AMOUNT_MAX  (INT64_C(1) << 40) /* sums of millions of amounts fit into 64 bits */
@@ -98,12 +99,25 @@ static const struct blx__field network_fields[] = {
 	INTEGER(struct blx__network, vlan, 0, 4094),
 	RULED(struct blx__network, mac, &blx__rule_mac),
 	RULED(struct blx__network, tap, &blx__rule_interface),
+	TEXT(struct blx__network, address_pool),
+	TEXT(struct blx__network, vlan_pool),
+	TEXT(struct blx__network, mac_pool),
 };
 
 static const struct blx__record network_record = {.what = "a network",
 	.size = sizeof(struct blx__network),
 	.fields = network_fields,
 	.count = COUNT(network_fields)};
+
+static const struct blx__field disk_fields[] = {
+	TEXT_ALWAYS(struct blx__vm_disk, path),
+	BOOL(struct blx__vm_disk, shared),
+};
+
+static const struct blx__record disk_record = {.what = "a disk",
+	.size = sizeof(struct blx__vm_disk),
+	.fields = disk_fields,
+	.count = COUNT(disk_fields)};
 
 /* ---- records -------------------------------------------------------------------- */
 
@@ -115,10 +129,13 @@ static const char *const reservation_states[] = {"Pending", "Bound", NULL};
 static const char *const vm_states[] = {
 	"Stopped", "Starting", "Running", "Stopping", "Creating", "Failed", NULL};
 static const char *const migration_states[] = {
-	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", NULL};
+	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", "Copying", NULL};
+static const char *const migration_modes[] = {"Auto", "Cold", "Live", NULL};
+static const char *const vm_phases[] = {"Idle", "Starting", "Started", NULL};
+static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
-	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", NULL};
+	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress", "CopyFailed", NULL};
 
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),
@@ -143,6 +160,9 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
 	TEXTS(struct blx__service, left),
+	BOOL(struct blx__service, vm),
+	TEXT(struct blx__service, receiver),
+	INTEGER(struct blx__service, receiver_epoch, 0, COUNTER_MAX),
 	TEXT(struct blx__service, seen_node),
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),
@@ -202,6 +222,30 @@ static const struct blx__field vm_fields[] = {
 	TEXT(struct blx__vm, group),
 	OBJECTS(struct blx__vm, networks, &network_record),
 	OBJECTS(struct blx__vm, constraints, &constraint_record),
+	ENUM(struct blx__vm, wanted, service_states, false),
+	INTEGER(struct blx__vm, vsock_cid, 0, UINT32_MAX - 1),
+	TEXT(struct blx__vm, cid_pool),
+	OBJECTS(struct blx__vm, disks, &disk_record),
+	TEXT(struct blx__vm, home),
+	INTEGER(struct blx__vm, priority, -1000000, 1000000),
+	INTEGER(struct blx__vm, stop_timeout, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__vm, failures_max, 0, 1000000),
+	TEXT(struct blx__vm, prefer),
+	INTEGER(struct blx__vm, restart, 0, COUNTER_MAX),
+	TEXT(struct blx__vm, started_by),
+	ENUM(struct blx__vm, phase, vm_phases, false),
+	INTEGER(struct blx__vm, epoch, 0, COUNTER_MAX),
+	INTEGER(struct blx__vm, restarted, 0, COUNTER_MAX),
+	ENUM(struct blx__vm, reason, reasons, false),
+	TEXT(struct blx__vm, detail),
+	TEXTS(struct blx__vm, claims),
+	INTEGER(struct blx__vm, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1),
+};
+
+static const struct blx__field pool_fields[] = {
+	ENUM(struct blx__pool, kind, pool_kinds, true),
+	TEXT_ALWAYS(struct blx__pool, first),
+	TEXT_ALWAYS(struct blx__pool, last),
 };
 
 static const struct blx__field migration_fields[] = {
@@ -219,6 +263,22 @@ static const struct blx__field migration_fields[] = {
 	ENUM(struct blx__migration, error_reason, reasons, false),
 	TEXT(struct blx__migration, error),
 	TIME(struct blx__migration, ended_at),
+	ENUM(struct blx__migration, mode, migration_modes, false),
+	BOOL(struct blx__migration, copy_disks),
+	INTEGER(struct blx__migration, bandwidth, 0, AMOUNT_MAX),
+	INTEGER(struct blx__migration, downtime, 0, DOWNTIME_MAX),
+	INTEGER(struct blx__migration, copy_timeout, 0, STOP_TIMEOUT_MAX),
+	TEXT(struct blx__migration, source_key),
+	TEXT(struct blx__migration, booted),
+	TEXT(struct blx__migration, sizes),
+	INTEGER(struct blx__migration, copied, 0, COUNTER_MAX),
+	INTEGER(struct blx__migration, total, 0, COUNTER_MAX),
+	BOOL(struct blx__migration, sent),
+	TEXT(struct blx__migration, target_key),
+	TEXT(struct blx__migration, address),
+	BOOL(struct blx__migration, received),
+	TEXT(struct blx__migration, cold),
+	TEXT(struct blx__migration, copy_error),
 };
 
 static const char *const token_roles[] = {"voter", "learner", "client", NULL};
@@ -256,6 +316,7 @@ static const struct blx__record records[BLX_RECORD_KINDS] = {
 	[BLX_RECORD_TOKEN] = RECORD("a token", ":tokens", struct blx__token, token_fields),
 	[BLX_RECORD_CLIENT] =
 		RECORD("a client", ":clients", struct blx__client_record, client_fields),
+	[BLX_RECORD_POOL] = RECORD("a pool", ":pools", struct blx__pool, pool_fields),
 };
 
 const struct blx__record *blx__record_of(int kind)

@@ -160,7 +160,7 @@ Test(record, an_invalid_value_is_named_with_the_valid_ones_and_changes_nothing)
 	blx_free(before);
 	says(blx_record_create(BLX_RECORD_HOST, "{\"cpu\":\"8\"}", 11, &none, &error), BLX_EINVAL,
 		"a node: \"cpu\"");
-	says(blx_record_create(BLX_RECORD_KINDS, NULL, 0, &none, &error), BLX_EINVAL, "kind 9");
+	says(blx_record_create(BLX_RECORD_KINDS, NULL, 0, &none, &error), BLX_EINVAL, "kind 10");
 	cr_assert_null(none);
 	blx_record_free(service);
 }

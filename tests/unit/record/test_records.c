@@ -466,6 +466,7 @@ Test(records, written_whole_they_have_every_field_and_are_read_as_before)
 			"{\"service\":\"s\",\"from\":\"a\",\"to\":\"b\",\"state\":\"Stopping\"}",
 		[BLX_RECORD_TOKEN] = "{\"role\":\"learner\",\"state\":\"Joining\"}",
 		[BLX_RECORD_CLIENT] = "{\"pins\":[\"x\"]}",
+		[BLX_RECORD_POOL] = "{\"kind\":\"vlan\",\"first\":\"1\",\"last\":\"9\"}",
 	};
 	int kind;
 
