@@ -184,6 +184,24 @@ static bool pin_ok(const char *text)
 	return strlen(text) == BLX__PIN_TEXT_LEN && blx__pin_parse(text, &pin);
 }
 
+/* ---- texts for people ----------------------------------------------------------- */
+
+void blx__text_cut_whole(char *text)
+{
+	size_t len = strlen(text);
+	size_t first = len;
+
+	while (first > 0 && ((uint8_t)text[first - 1] & 0xc0) == 0x80) {
+		first--;
+	}
+	if (first > 0 && (uint8_t)text[--first] >= 0xc0) {
+		uint8_t lead = (uint8_t)text[first];
+		size_t whole = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+
+		memset(text + first, 0, len - first < whole ? len - first : 0);
+	}
+}
+
 /* ---- the rules ------------------------------------------------------------------ */
 
 const struct blx__text_rule blx__rule_unit = {

@@ -47,4 +47,8 @@ bool blx__ip_parse(const char *text, uint8_t ret[16]);
  * may be NULL. */
 bool blx__mac_parse(const char *text, uint8_t ret[6]);
 
+/* Removes a last character that a cut has left incomplete. JSON has no such texts, so the record
+ * could not be written. */
+void blx__text_cut_whole(char *text);
+
 #endif
