@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "record/fields.h"
+#include "record/pool.h"
 #include "record/structs.h"
 #include "store/path.h"
 #include "store/txn.h"
@@ -22,6 +23,7 @@ static int check_value(int kind, const struct blx__txn_line *line, blx_error *er
 	BLX__CLEANUP_FREE void *struct_of = blx__malloc(record->size);
 	char path[BLX__PATH_TEXT_SIZE];
 	blx_error why = BLX_ERROR_INIT;
+	struct blx__range range;
 	int rv;
 
 	if (struct_of == NULL) {
@@ -30,6 +32,9 @@ static int check_value(int kind, const struct blx__txn_line *line, blx_error *er
 	rv = blx__record_decode(record, line->value, line->value_len, struct_of, &why);
 	if (rv == 0) {
 		blx__free(*(char **)((char *)struct_of + record->extra_at));
+		rv = kind == BLX_RECORD_POOL ? blx__pool_parse(struct_of, &range, &why) : 0;
+	}
+	if (rv == 0) {
 		return 0;
 	}
 	(void)blx__path_format(line->key, line->key_len, path);
