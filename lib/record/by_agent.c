@@ -13,7 +13,10 @@
 
 static const char *const seen_fields[] = {"state", "timestamp", "seen", "seen_at", "reason",
 	"detail", "failures", "failed_at", "failures_before", "restarted", "left", NULL};
-static const char *const answer_fields[] = {"answer", "answer_reason", NULL};
+static const char *const source_fields[] = {
+	"source_key", "booted", "sizes", "copied", "total", "sent", "cold", "copy_error", NULL};
+static const char *const target_fields[] = {
+	"answer", "answer_reason", "target_key", "address", "received", "cold", "copy_error", NULL};
 
 static int refuse(const struct blx__item *item, const char *node, blx_error *error)
 {
@@ -55,8 +58,13 @@ static bool service_ok(
 static bool migration_ok(
 	const struct blx__migration *before, const struct blx__migration *after, const char *node)
 {
-	return strcmp(before->to, node) == 0 &&
-	       blx__record_same(blx__record_of(BLX_RECORD_MIGRATION), before, after, answer_fields);
+	const struct blx__record *of = blx__record_of(BLX_RECORD_MIGRATION);
+
+	if (strcmp(before->to, node) == 0) {
+		return blx__record_same(of, before, after, target_fields);
+	}
+	return strcmp(before->from, node) == 0 &&
+	       blx__record_same(of, before, after, source_fields);
 }
 
 /* Decodes both records and compares them. BLX_ENOMEM. */

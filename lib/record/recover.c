@@ -15,6 +15,8 @@
 static void recover_service(struct blx__service *service)
 {
 	memset(service->owner, 0, sizeof service->owner);
+	memset(service->receiver, 0, sizeof service->receiver);
+	service->receiver_epoch = 0;
 	service->seen = BLX_SERVICE_UNKNOWN;
 	if (!service->shared && service->migration[0] != '\0') {
 		memset(service->seen_node, 0, sizeof service->seen_node);

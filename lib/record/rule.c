@@ -9,6 +9,7 @@
 #include "record/same.h"
 #include "record/settings.h"
 #include "record/unit_of.h"
+#include "record/vm.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -26,7 +27,7 @@ struct change {
 static const struct {
 	const char *key;
 	size_t len;
-} places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6},
+} places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4},
 	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
 /* Returns whether key is at or below with. */
@@ -64,6 +65,17 @@ static int refuse(const struct change *change, int code, const char *why)
 
 	(void)blx__path_format(blx__item_key(change->item), change->item->key_len, path);
 	return blx__error_set(change->error, code, "%.80s: %.300s", path, why);
+}
+
+static bool is_kept(const struct blx__item *item)
+{
+	return item != NULL && item->keep_len > 0;
+}
+
+static int refuse_conditions(const struct change *change)
+{
+	return refuse(change, BLX_EINVAL,
+		"it cannot have conditions: members would not notice its removal");
 }
 
 /* Decodes the item's record. The result is zeroed if there is no item, or no valid record.
@@ -132,25 +144,29 @@ bool blx__service_state_follows(int from, int to)
 		       to <= BLX_SERVICE_STOPPING && (follows[from] & 1u << to) != 0);
 }
 
-static bool is_node(const struct change *change, const char *name)
+/* Returns NULL if there is no such record. */
+static const struct blx__item *item_of(const struct change *change, int kind, const char *name)
 {
+	const struct blx__record *of = blx__record_of(kind);
 	struct blx__key key;
 
-	return blx__key_child("a node", ":nodes", name, &key, NULL) == 0 &&
-	       blx__tree_get(change->tree, key.bytes, key.len) != NULL;
+	return blx__key_child(of->what, of->dir, name, &key, NULL) == 0
+		       ? blx__tree_get(change->tree, key.bytes, key.len)
+		       : NULL;
+}
+
+static bool is_node(const struct change *change, const char *name)
+{
+	return item_of(change, BLX_RECORD_HOST, name) != NULL;
 }
 
 /* Checks that a member has written the record of the node. Without that, a later member of this
  * name could not tell that the service belongs to the host of an earlier one. */
 static int check_claimed(const struct change *change, const char *name)
 {
-	struct blx__key key;
 	void *node = NULL;
-	int rv = blx__key_child("a node", ":nodes", name, &key, NULL);
+	int rv = take(BLX_RECORD_HOST, item_of(change, BLX_RECORD_HOST, name), &node);
 
-	if (rv == 0) {
-		rv = take(BLX_RECORD_HOST, blx__tree_get(change->tree, key.bytes, key.len), &node);
-	}
 	if (rv == 0 && ((const struct blx__host *)node)->member == 0) {
 		rv = refuse(change, BLX_EINVAL,
 			"the member of that node has not written its record: it does so within "
@@ -292,9 +308,39 @@ static int compare_service(const struct change *change, const struct blx__servic
 	return rv != 0 ? rv : check_unit(change, before, after);
 }
 
+/* The leader alone makes, defines and removes the service of a VM. */
+static int check_derived(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	static const char *const fields[] = {"vm", "receiver", "receiver_epoch", NULL};
+	static const struct blx__service none;
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__service *was = before != NULL ? before : &none;
+	const struct blx__service *is_now = after != NULL ? after : &none;
+	void *vm = NULL;
+	int rv = before == NULL
+			 ? take(BLX_RECORD_VM, item_of(change, BLX_RECORD_VM, change->name), &vm)
+			 : 0;
+
+	if (rv == 0 && ((vm != NULL && blx__vm_is_managed(vm)) ||
+			       !blx__record_same_in(of, was, is_now, fields) ||
+			       (was->vm && !blx__record_same_in(
+						   of, was, is_now, blx__vm_derived_fields)))) {
+		rv = refuse(change, BLX_EPERM,
+			"the leader derives this service from a VM: use \"blixard vm\" instead");
+	}
+	put_back(BLX_RECORD_VM, vm);
+	return rv;
+}
+
 static int check_service(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
+	int rv = check_derived(change, before, after);
+
+	if (rv != 0) {
+		return rv;
+	}
 	if (after != NULL) {
 		return compare_service(change, before, after);
 	}
@@ -308,6 +354,43 @@ static int check_service(const struct change *change, const struct blx__service 
 			: "a host has it, or has not confirmed its stop: stop it first (svc stop)");
 }
 
+/* ---- VMs -------------------------------------------------------------------------- */
+
+/* A VM needs the service of its name. It may take over that of a removed VM, which is at rest. */
+static int check_name_is_free(const struct change *change)
+{
+	const struct blx__item *item = item_of(change, BLX_RECORD_SERVICE, change->name);
+	void *service = NULL;
+	int rv = take(BLX_RECORD_SERVICE, item, &service);
+
+	if (rv == 0 && item != NULL && !((const struct blx__service *)service)->vm) {
+		rv = refuse(change, BLX_ECONFLICT,
+			"a service has this name: give the VM another, or remove that");
+	}
+	put_back(BLX_RECORD_SERVICE, service);
+	return rv;
+}
+
+static int check_vm(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after)
+{
+	bool was_managed = before != NULL && blx__vm_is_managed(before);
+	const char *why;
+	int rv = blx__vm_check(change->name, before, after, &why);
+
+	if (rv != 0 || after == NULL || !blx__vm_is_managed(after)) {
+		return rv != 0 ? refuse(change, rv, why) : 0;
+	}
+	if (is_kept(change->item)) {
+		return refuse_conditions(change);
+	}
+	rv = check_node(change, was_managed ? before->home : "", after->home);
+	if (rv == 0) {
+		rv = check_node(change, was_managed ? before->prefer : "", after->prefer);
+	}
+	return rv != 0 || was_managed ? rv : check_name_is_free(change);
+}
+
 /* ---- migrations ------------------------------------------------------------------- */
 
 /* Only members move a migration through its states. A client may request its abort, and may
@@ -315,7 +398,12 @@ static int check_service(const struct change *change, const struct blx__service 
 static int check_migration(const struct change *change, const struct blx__migration *before,
 	const struct blx__migration *after)
 {
+	static const char *const of_members[] = {"state", "answer_reason", "answer", "error_reason",
+		"error", "ended_at", "source_key", "booted", "sizes", "copied", "total", "sent",
+		"target_key", "address", "received", "cold", "copy_error", NULL};
+	static const char *const fixed[] = {"service", "from", "to", "mode", "copy_disks", NULL};
 	static const struct blx__migration none;
+	const struct blx__record *of = blx__record_of(BLX_RECORD_MIGRATION);
 	const struct blx__migration *was = before != NULL ? before : &none;
 
 	if (after == NULL) {
@@ -324,11 +412,8 @@ static int check_migration(const struct change *change, const struct blx__migrat
 			       : refuse(change, BLX_EPERM,
 					 "the migration is in progress: abort it (migrate abort)");
 	}
-	if (after->state == was->state && after->answer_reason == was->answer_reason &&
-		is(after->answer, was->answer) && after->error_reason == was->error_reason &&
-		is(after->error, was->error) && after->ended_at == was->ended_at &&
-		(before == NULL || (is(after->service, was->service) &&
-					   is(after->from, was->from) && is(after->to, was->to)))) {
+	if (blx__record_same_in(of, was, after, of_members) &&
+		(before == NULL || blx__record_same_in(of, was, after, fixed))) {
 		return 0;
 	}
 	return refuse(
@@ -379,14 +464,11 @@ static int check(const struct change *change, int kind, const void *before, cons
 		return check_migration(change, before, after);
 	case BLX_RECORD_HOST:
 		return check_node_info(change, before, after);
+	case BLX_RECORD_VM:
+		return check_vm(change, before, after);
 	default:
 		IMPOSSIBLE("a record without rules");
 	}
-}
-
-static bool is_kept(const struct blx__item *item)
-{
-	return item != NULL && item->keep_len > 0;
 }
 
 int blx__rule_check(const struct blx__tree *tree, const struct blx__item *old_item,
@@ -409,12 +491,12 @@ int blx__rule_check(const struct blx__tree *tree, const struct blx__item *old_it
 		BLX__SETTING_VERSION) {
 		return refuse(&change, BLX_EPERM, "only members write the cluster version");
 	}
-	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_MIGRATION && kind != BLX_RECORD_HOST) {
+	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {
+		if (is_kept(new_item)) {
+			return refuse_conditions(&change);
+		}
+	} else if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_VM) {
 		return 0;
-	}
-	if (kind != BLX_RECORD_HOST && is_kept(new_item)) {
-		return refuse(&change, BLX_EINVAL,
-			"it cannot have conditions: members would not notice its removal");
 	}
 	(void)blx__path_format_name(own, own_len, change.name);
 	rv = old_item != NULL ? take(kind, old_item, &before) : 0;
