@@ -42,6 +42,7 @@ bool blx__service_explain(struct blx__service *service, int reason, const char *
 	bool same;
 
 	(void)snprintf(detail, sizeof detail, "%s", text);
+	blx__text_cut_whole(detail);
 	/* Compares bytes, not meanings, to find out whether a write would change anything. */
 	same = service->reason == reason &&
 	       memcmp(service->detail, detail, strlen(detail) + 1) == 0;
@@ -122,6 +123,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	set_name(service->owner, node);
 	set_name(service->seen_node, node);
 	set_name(service->prefer, "");
+	blx__service_drop_copy(service);
 	service->seen = BLX_SERVICE_UNKNOWN;
 	service->epoch = blx__service_next_epoch(service, revision);
 	service->stop_agreed =
@@ -131,6 +133,45 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	POST(service->stop_agreed > 0);
 	(void)blx__service_explain(service, BLX_REASON_NONE, "");
 	POST(service->epoch > 0);
+}
+
+void blx__service_allow_copy(struct blx__service *service, const char *node, uint64_t revision)
+{
+	PRE(service->vm);
+	PRE(strcmp(service->owner, node) != 0);
+
+	set_name(service->receiver, node);
+	service->receiver_epoch = blx__service_next_epoch(service, revision);
+}
+
+void blx__service_drop_copy(struct blx__service *service)
+{
+	set_name(service->receiver, "");
+	service->receiver_epoch = 0;
+}
+
+void blx__service_hand_over(struct blx__service *service, const char *node, uint64_t revision)
+{
+	int64_t epoch = strcmp(service->receiver, node) == 0 ? service->receiver_epoch : 0;
+
+	PRE(epoch == 0 || epoch > service->epoch); /* no node has had the service in between */
+
+	blx__service_give(service, node, revision);
+	service->epoch = epoch != 0 ? epoch : service->epoch;
+}
+
+void blx__service_constrain(
+	struct blx__service *service, const struct blx__vm *vm, const char *home)
+{
+	memcpy(service->constraints, vm->constraints, sizeof vm->constraints);
+	service->constraints_count = vm->constraints_count;
+	if (home[0] != '\0' && vm->constraints_count < BLX__CONSTRAINTS_MAX) { /* record/vm.c */
+		struct blx__constraint *pin = &service->constraints[service->constraints_count++];
+
+		pin->kind = BLX__CONSTRAINT_ON_NODE;
+		pin->values_count = 1;
+		set_name(pin->values[0], home);
+	}
 }
 
 void blx__service_return(struct blx__service *service)
@@ -150,7 +191,7 @@ void blx__service_revoke(struct blx__service *service)
 
 /* ---- a step as a transaction ---------------------------------------------------- */
 
-static void note(struct blx__hand *hand, int code)
+void blx__hand_note(struct blx__hand *hand, int code)
 {
 	hand->code = hand->code != 0 ? hand->code : code;
 }
@@ -185,12 +226,12 @@ void blx__hand_occupy(struct blx__hand *hand, const char *name)
 	const struct blx__plan_node *node = model != NULL ? blx__model_node(model, name) : NULL;
 
 	if (node == NULL || seen == NULL) {
-		note(hand, BLX_ENOMEM);
+		blx__hand_note(hand, BLX_ENOMEM);
 		return;
 	}
 	PRE(!seen->taken); /* the model does not show what this look has placed there */
 	seen->taken = true;
-	note(hand, blx__reserve_claim(node, name, &hand->txn));
+	blx__hand_note(hand, blx__reserve_claim(node, name, &hand->txn));
 }
 
 void blx__hand_rely_on(struct blx__hand *hand, const char *name)
@@ -199,7 +240,20 @@ void blx__hand_rely_on(struct blx__hand *hand, const char *name)
 
 	PRE(node != NULL);
 
-	note(hand, blx__reserve_guard_node(name, node->revision, &hand->txn));
+	blx__hand_note(hand, blx__reserve_guard_node(name, node->revision, &hand->txn));
+}
+
+void blx__hand_rely_on_record(struct blx__hand *hand, int kind, const char *name, uint64_t revision)
+{
+	const struct blx__record *of = blx__record_of(kind);
+	struct blx__key key;
+	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
+	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
+		.key = key.bytes,
+		.key_len = key.len,
+		.revision = revision};
+
+	blx__hand_note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
 }
 
 void blx__hand_put(
@@ -209,9 +263,9 @@ void blx__hand_put(
 	struct blx__key key;
 	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
 
-	note(hand, rv != 0 ? rv
-			   : blx__record_replace(
-				     &hand->txn, of, record, key.bytes, key.len, revision));
+	blx__hand_note(hand, rv != 0 ? rv
+				     : blx__record_replace(&hand->txn, of, record, key.bytes,
+					       key.len, revision));
 }
 
 void blx__hand_delete(struct blx__hand *hand, int kind, const char *name)
@@ -221,7 +275,7 @@ void blx__hand_delete(struct blx__hand *hand, int kind, const char *name)
 	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
 	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = key.bytes, .key_len = key.len};
 
-	note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
+	blx__hand_note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
 }
 
 void blx__hand_place(struct blx__hand *hand)
@@ -274,21 +328,26 @@ void blx__hand_drop(struct blx__hand *hand)
 	}
 }
 
-void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from)
+void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char *from)
 {
 	struct blx__move *move;
 
-	if (hand->service != NULL) {
-		PRE(hand->revision > 0); /* the step depends on the record as it was read */
-		blx__hand_put(hand, BLX_RECORD_SERVICE, hand->name, hand->service, hand->revision);
-		blx__scene_moved(hand->scene, hand->name);
-	}
 	if (hand->code == 0 && !blx__moves_full(moves)) {
 		move = &moves->list[moves->count++];
 		move->txn = hand->txn;
 		blx__txn_init(&hand->txn);
 		set_name(move->from, from != NULL ? from : "");
 	}
+}
+
+void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from)
+{
+	if (hand->service != NULL) {
+		PRE(hand->revision > 0); /* the step depends on the record as it was read */
+		blx__hand_put(hand, BLX_RECORD_SERVICE, hand->name, hand->service, hand->revision);
+		blx__scene_moved(hand->scene, hand->name);
+	}
+	blx__hand_move(hand, moves, from);
 	blx__hand_drop(hand);
 }
 

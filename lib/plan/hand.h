@@ -64,6 +64,16 @@ void blx__service_leave(struct blx__service *service, const char *to);
 bool blx__service_forget_left(struct blx__service *service, const char *node);
 /* Returns the token that blx__service_give() would set. */
 int64_t blx__service_next_epoch(const struct blx__service *service, uint64_t revision);
+/* Lets the node hold a paused copy of the VM, and sets a token aside for it. Every later
+ * blx__service_give() sets a greater one, under which that copy never continues. */
+void blx__service_allow_copy(struct blx__service *service, const char *node, uint64_t revision);
+void blx__service_drop_copy(struct blx__service *service);
+/* Like blx__service_give(). If the node may hold a paused copy, it gets the token of that copy. */
+void blx__service_hand_over(struct blx__service *service, const char *node, uint64_t revision);
+/* Sets the constraints of a VM's service: those of the VM, and the node with its disks. home may
+ * be empty. */
+void blx__service_constrain(
+	struct blx__service *service, const struct blx__vm *vm, const char *home);
 /* Gives the service back to its last owner under the same token, as if it had not been revoked. */
 void blx__service_return(struct blx__service *service);
 /* Clears the owner. The old owner must confirm that the unit has stopped. */
@@ -87,6 +97,9 @@ bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const cha
 /* Starts a step that is for no service. */
 void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene);
 
+/* Remembers the first error. A step with an error makes no move. */
+void blx__hand_note(struct blx__hand *hand, int code);
+
 /* Claims room on the node. The transaction fails if the node has changed or something was
  * placed there since the scene was read. */
 void blx__hand_occupy(struct blx__hand *hand, const char *node);
@@ -95,6 +108,10 @@ void blx__hand_occupy(struct blx__hand *hand, const char *node);
  * that gives a node a service needs this or blx__hand_occupy(): until then, a client may remove
  * the record. */
 void blx__hand_rely_on(struct blx__hand *hand, const char *node);
+
+/* Makes the transaction fail unless the record has the revision; 0: unless there is none. */
+void blx__hand_rely_on_record(
+	struct blx__hand *hand, int kind, const char *name, uint64_t revision);
 
 /* Writes another record, provided that the stored one still has the given revision. */
 void blx__hand_put(
@@ -113,6 +130,9 @@ void blx__hand_remember(
 
 /* Frees the step without a move. */
 void blx__hand_drop(struct blx__hand *hand);
+
+/* Adds the transaction to moves as it is. The step must still be dropped. from may be NULL. */
+void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char *from);
 
 /* Adds the transaction to moves, including the service's record, and frees the step. from may
  * be NULL. */

@@ -57,6 +57,7 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 	record = hand.service;
 	if (stray) { /* also deletes the reservation on the migration's target */
 		memset(record->migration, 0, sizeof record->migration);
+		blx__service_drop_copy(record);
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);
 	}
 	if (is_adopted(service)) {

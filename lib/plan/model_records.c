@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "plan/order.h"
 #include "record/fields.h"
+#include "record/vm.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -29,7 +30,9 @@ static void use_of(int kind, const void *record, const char **ret_node, struct b
 		use->constraints = service->constraints;
 		use->constraints_count = service->constraints_count;
 	} else {
-		*ret_node = vm->state == BLX_VM_STOPPED ? "" : vm->host_node;
+		/* If the cluster runs the VM, its service says where. */
+		*ret_node =
+			vm->state == BLX_VM_STOPPED || blx__vm_is_managed(vm) ? "" : vm->host_node;
 		use->group = vm->group;
 		use->cpu = vm->cpu;
 		use->memory = vm->memory;

@@ -42,12 +42,11 @@ static char *record_of(const char *node, const struct blx__place_request *reques
 	return blx__record_encode(blx__record_of(BLX_RECORD_RESERVATION), &record, error);
 }
 
-static int add_leased(
-	struct blx__txn *txn, const struct blx__key *key, const char *value, uint64_t lease_id)
+int blx__reserve_put_while(struct blx__txn *txn, const struct blx__key *key, const char *value,
+	const struct blx__key *other)
 {
-	uint8_t lease[BLX__LEASE_KEY_LEN];
 	struct blx__txn_line exists = {
-		.kind = BLX__TXN_IF_EXISTS, .key = lease, .key_len = sizeof lease};
+		.kind = BLX__TXN_IF_EXISTS, .key = other->bytes, .key_len = other->len};
 	struct blx__txn_line line = {.kind = BLX__TXN_PUT_WHILE,
 		.key = key->bytes,
 		.key_len = key->len,
@@ -57,9 +56,6 @@ static int add_leased(
 	struct blx__buf keep;
 	int rv;
 
-	PRE(lease_id != 0); /* 0 is no lease */
-
-	blx__lease_key(lease_id, lease);
 	blx__txn_init(&conditions);
 	blx__buf_init(&keep);
 	rv = blx__txn_add(&conditions, &exists);
@@ -75,6 +71,17 @@ static int add_leased(
 	blx__buf_finish(&keep);
 	blx__txn_finish(&conditions);
 	return rv;
+}
+
+static int add_leased(
+	struct blx__txn *txn, const struct blx__key *key, const char *value, uint64_t lease_id)
+{
+	struct blx__key lease = {.len = BLX__LEASE_KEY_LEN};
+
+	PRE(lease_id != 0); /* 0 is no lease */
+
+	blx__lease_key(lease_id, lease.bytes);
+	return blx__reserve_put_while(txn, key, value, &lease);
 }
 
 int blx__reserve_guard_node(const char *name, uint64_t revision, struct blx__txn *txn)

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "plan/place.h"
+#include "store/path.h"
 #include "store/txn.h"
 
 /* Adds a guard that the node's record still has the revision. Fails as blx__reserve_claim(). */
@@ -26,5 +27,9 @@ int blx__reserve_claim(const struct blx__plan_node *node, const char *name, stru
 int blx__reserve_txn(const blx_place_model *model, const char *node,
 	const struct blx__place_request *request, uint64_t lease_id, int64_t time_ns,
 	struct blx__txn *txn, blx_error *error);
+
+/* Adds a put whose value lives while the other key exists. The transaction requires that key. */
+int blx__reserve_put_while(struct blx__txn *txn, const struct blx__key *key, const char *value,
+	const struct blx__key *other);
 
 #endif

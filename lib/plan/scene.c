@@ -7,6 +7,7 @@
 #include "record/fields.h"
 #include "record/recover.h"
 #include "record/settings.h"
+#include "record/vm.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -46,6 +47,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->wanted = from->wanted;
 	to->seen = from->seen;
 	to->shared = from->shared != 0;
+	to->vm = from->vm != 0;
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
 	to->left_count = from->left_count;
@@ -138,9 +140,23 @@ static int take_migrated(const struct blx__item *item, void *entry)
 	return rv == BLX_ENOMEM ? rv : 0;
 }
 
+static int take_vm(const struct blx__item *item, void *entry)
+{
+	struct blx__scene_vm *vm = entry;
+	BLX__CLEANUP_FREE struct blx__vm *record = blx__malloc(sizeof *record);
+	int rv = record != NULL ? decode(BLX_RECORD_VM, item, record) : BLX_ENOMEM;
+
+	if (rv != 0) {
+		return rv;
+	}
+	copy_name(vm->home, record->home);
+	blx__free(record->extra);
+	return blx__vm_is_managed(record) ? 0 : BLX_ENOENT;
+}
+
 /* ---- a look --------------------------------------------------------------------- */
 
-enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED };
+enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS };
 
 static const struct blx__roll_kind kinds[BLX__SCENE_ROLLS] = {
 	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service},
@@ -148,13 +164,14 @@ static const struct blx__roll_kind kinds[BLX__SCENE_ROLLS] = {
 	[NODES] = {":nodes", sizeof(struct blx__scene_node), take_node},
 	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
 	[MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
+	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
 };
 
 #define HAS_HEAD(type)                                                                             \
 	(offsetof(struct type, revision) == offsetof(struct blx__roll_head, revision))
 _Static_assert(HAS_HEAD(blx__scene_service) && HAS_HEAD(blx__scene_placement) &&
 		       HAS_HEAD(blx__scene_node) && HAS_HEAD(blx__scene_migration) &&
-		       HAS_HEAD(blx__scene_migrated),
+		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm),
 	"each entry begins with its name and its revision");
 
 /* Forgets the moves of the last look. They may have failed. */
@@ -190,6 +207,8 @@ static int take_changes(struct blx__scene *scene)
 	scene->migrations_count = rolls[MIGRATIONS].count;
 	scene->migrated = rolls[MIGRATED].list;
 	scene->migrated_count = rolls[MIGRATED].count;
+	scene->vms = rolls[VMS].list;
+	scene->vms_count = rolls[VMS].count;
 	return rv;
 }
 
@@ -236,6 +255,11 @@ void blx__scene_moved(struct blx__scene *scene, const char *name)
 struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name)
 {
 	return blx__roll_find(scene->nodes, scene->nodes_count, sizeof *scene->nodes, name);
+}
+
+const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name)
+{
+	return blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, name);
 }
 
 /* Tries the index *hint before it searches, and corrects the hint. */

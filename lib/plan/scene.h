@@ -29,6 +29,7 @@ struct blx__scene_service {
 	int wanted;
 	int seen;
 	bool shared;
+	bool vm;
 	int64_t priority;
 	int64_t stop_agreed;
 	size_t left_count;
@@ -92,7 +93,15 @@ struct blx__scene_placement {
 	char migration[BLX_NAME_SIZE];
 };
 
-#define BLX__SCENE_ROLLS 5
+/* A VM that the cluster runs. */
+struct blx__scene_vm {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	char home[BLX_NAME_SIZE];
+	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
+};
+
+#define BLX__SCENE_ROLLS 6
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
@@ -114,6 +123,8 @@ struct blx__scene {
 	size_t nodes_count;
 	struct blx__scene_migration *migrations;
 	size_t migrations_count;
+	struct blx__scene_vm *vms;
+	size_t vms_count;
 	struct blx__scene_migrated *migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
@@ -139,6 +150,7 @@ const struct blx__scene_service *blx__scene_service_of(
 /* Marks the service as changed by a move of this look. The next look shows the result. */
 void blx__scene_moved(struct blx__scene *scene, const char *name);
 struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name);
+const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name);
 /* service must be an entry of the scene. */
 const struct blx__scene_node *blx__scene_owner_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
