@@ -132,7 +132,8 @@ static int check(struct blx__group *group, struct blx__request *request, blx_err
 	}
 	request->effort = first.effort;
 	rv = blx__account_charge(request, first.effort.ns, error);
-	if (rv != 0 || first.together == NULL) {
+	/* The deciders change no setting, and claim each address that they give to a VM. */
+	if (rv != 0 || first.together == NULL || request->subject.kind == BLX__SUBJECT_SYSTEM) {
 		return rv;
 	}
 	image = blx__machine_pin(group->machine);
