@@ -16,6 +16,9 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
  * at most one move for each service. */
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Makes the service of each VM follow its definition, and its state follow the service. */
+void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Migrates services off drained nodes. */
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -38,6 +41,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 {
 	blx__plan_migrations(scene, moves);
 	blx__plan_services(scene, moves);
+	blx__plan_vms(scene, moves);
 	blx__plan_drain(scene, moves);
 	blx__plan_rebalance(scene, moves);
 	blx__plan_departed(scene, moves);
