@@ -16,19 +16,24 @@
  * In Preparing, the service runs at the source as before. In Stopping, no node may run it. In
  * Starting, only the target may. In RollingBack, the target may no longer run it, and then the
  * source may again.
+ *
+ * A VM that moves live has the state Copying between Preparing and Stopping. The source still owns
+ * the VM then, and the target holds a copy that is paused. The state ends when both report that the
+ * guest is paused at the source and complete at the target. The rest is as in any migration: the
+ * target gets the VM only when the source's process is gone, and then lets its copy continue.
  */
+#include "plan/migrate.h"
+
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/texts.h"
 #include "base/time.h"
 #include "plan/deciders.h"
+#include "record/names.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-/* The timeout of each state, for a migration that does not set its own. */
-#define TIMEOUT_MS 60000
 
 /* One step of a migration, with its service. */
 struct step {
@@ -80,15 +85,17 @@ static void finish(struct step *step, const char *from)
 	blx__free(step->record);
 }
 
-/* A migration advances by one state at a time, or rolls back. */
+#define TO(state) (1u << BLX_MIGRATION_##state)
+
 static void enter(struct step *step, int state)
 {
-	if (state != BLX_MIGRATION_ROLLING_BACK) {
-		PRE(state == step->record->state + 1);
-	} else {
-		PRE(step->record->state != BLX_MIGRATION_PREPARING);
-		PRE(step->record->state != BLX_MIGRATION_FINALIZING);
-	}
+	static const unsigned follows[] = {[BLX_MIGRATION_PREPARING] = TO(COPYING) | TO(STOPPING),
+		[BLX_MIGRATION_COPYING] = TO(STOPPING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STOPPING] = TO(STARTING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STARTING] = TO(FINALIZING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_ROLLING_BACK] = TO(ROLLING_BACK)};
+
+	PRE((follows[step->record->state] >> state & 1) != 0);
 
 	step->record->state = state;
 	step->record->state_at = step->scene->time_ns;
@@ -114,6 +121,7 @@ __attribute__((format(printf, 3, 4))) static void set_error(
 		va_start(args, format);
 		(void)vsnprintf(step->record->error, sizeof step->record->error, format, args);
 		va_end(args);
+		blx__text_cut_whole(step->record->error);
 	}
 }
 
@@ -132,8 +140,11 @@ static void set_migration(struct step *step, const char *id)
 static bool is_late(const struct step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
-	int64_t timeout_ms = record->timeout > 0 ? record->timeout : TIMEOUT_MS;
+	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
 
+	if (record->state == BLX_MIGRATION_COPYING) {
+		timeout_ms = blx__migration_copy_ms(record);
+	}
 	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
 }
 
@@ -158,6 +169,51 @@ static bool failed_at(const struct step *step, const char *node)
 {
 	return is(step->service->owner, node) && is(step->service->seen_node, node) &&
 	       step->service->seen == BLX_SERVICE_FAILED;
+}
+
+/* True if both hosts have agreed to copy the running guest. */
+static bool is_live(const struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	return step->service->vm && record->mode != BLX_MIGRATION_COLD && record->cold[0] == '\0' &&
+	       record->target_key[0] != '\0';
+}
+
+/* ---- the disks of a VM ---------------------------------------------------------- */
+
+/* Returns the node that has the service's own disks; empty: it has none. */
+static const char *home_of(const struct step *step)
+{
+	const struct blx__scene_vm *vm = blx__scene_vm_of(step->scene, step->service->name);
+
+	return step->service->vm && vm != NULL ? vm->home : "";
+}
+
+static bool takes_disks_along(const struct step *step)
+{
+	return is_live(step) && step->seen->record.copy_disks && home_of(step)[0] != '\0';
+}
+
+/* Pins the service to the node. for_good: also writes the node into the VM's record. */
+static void pin(struct step *step, const char *node, bool for_good)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
+	uint64_t revision;
+	int rv = vm != NULL ? blx__scene_read(
+				      step->scene, BLX_RECORD_VM, step->hand.name, vm, &revision)
+			    : BLX_ENOMEM;
+
+	blx__hand_note(&step->hand, rv);
+	if (rv != 0) {
+		return;
+	}
+	blx__service_constrain(step->hand.service, vm, node);
+	if (for_good) {
+		(void)snprintf(vm->home, sizeof vm->home, "%s", node);
+		blx__hand_put(&step->hand, BLX_RECORD_VM, step->hand.name, vm, revision);
+	}
+	blx__free(vm->extra);
 }
 
 /* ---- Preparing ------------------------------------------------------------------ */
@@ -185,7 +241,21 @@ static bool reserve(struct step *step)
 	return true;
 }
 
-/* The target has accepted. Checks that the service fits there, and takes it from the source. */
+static bool fits_on_target(struct step *step, struct blx__why *ret_why)
+{
+	bool fits;
+
+	if (!takes_disks_along(step)) {
+		return blx__hand_fits(&step->hand, step->record->to, ret_why);
+	}
+	pin(step, step->record->to, false);
+	fits = blx__hand_fits(&step->hand, step->record->to, ret_why);
+	pin(step, home_of(step), false);
+	return fits;
+}
+
+/* The target has accepted. Checks that the service fits there, and takes it from the source or
+ * lets both copy it. */
 static void leave_source(struct step *step)
 {
 	struct blx__scene_node *to;
@@ -200,7 +270,7 @@ static void leave_source(struct step *step)
 		drop(step);
 		return;
 	}
-	if (!blx__hand_fits(&step->hand, step->record->to, &why)) {
+	if (!fits_on_target(step, &why)) {
 		set_error(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
 		end(step);
@@ -213,11 +283,16 @@ static void leave_source(struct step *step)
 	} else {
 		blx__hand_occupy(&step->hand, step->record->to);
 		set_migration(step, step->seen->id);
-		blx__service_revoke(step->hand.service);
+		if (is_live(step)) {
+			blx__service_allow_copy(
+				step->hand.service, step->record->to, step->scene->revision);
+		} else {
+			blx__service_revoke(step->hand.service);
+		}
 		blx__service_set(step->hand.service, BLX_SERVICE_MIGRATING,
 			step->hand.service->node, step->scene->time_ns);
 		blx__hand_place(&step->hand);
-		enter(step, BLX_MIGRATION_STOPPING);
+		enter(step, is_live(step) ? BLX_MIGRATION_COPYING : BLX_MIGRATION_STOPPING);
 	}
 	finish(step, NULL);
 }
@@ -244,17 +319,23 @@ static void give_up(struct step *step, int reason, const char *why, const char *
 static void look_at_preparing(struct step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
+	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
 
 	if (record->abort) {
 		give_up(step, BLX_REASON_ABORTED,
 			BLX__TEXT_MIGRATION_FAILED ": aborted by an operator", "");
 	} else if (!is_unchanged(step)) {
 		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
-	} else if (record->answer_reason == BLX_REASON_ACCEPTED) {
-		leave_source(step);
-	} else if (record->answer_reason != BLX_REASON_NONE) {
+	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
 		give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);
+	} else if (record->mode == BLX_MIGRATION_LIVE &&
+		   (record->cold[0] != '\0' || (is_accepted && !is_live(step)))) {
+		give_up(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
+			record->cold[0] != '\0' ? record->cold : "it is not a VM");
+	} else if (is_accepted) {
+		leave_source(step);
 	} else if (is_late(step) || blx__scene_is_lost(step->scene, record->to)) {
 		give_up(step, BLX_REASON_NODE_SILENT,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
@@ -262,7 +343,7 @@ static void look_at_preparing(struct step *step)
 	}
 }
 
-/* ---- Stopping ------------------------------------------------------------------- */
+/* ---- Copying and Stopping ------------------------------------------------------------------- */
 
 static void roll_back(struct step *step, int reason, const char *why, const char *detail)
 {
@@ -271,6 +352,7 @@ static void roll_back(struct step *step, int reason, const char *why, const char
 		if (is(step->hand.service->owner, step->record->to)) {
 			blx__service_revoke(step->hand.service);
 		}
+		blx__service_drop_copy(step->hand.service);
 		enter(step, BLX_MIGRATION_ROLLING_BACK);
 		finish(step, NULL);
 	}
@@ -279,6 +361,53 @@ static void roll_back(struct step *step, int reason, const char *why, const char
 static void roll_back_start(struct step *step, const char *detail)
 {
 	roll_back(step, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, detail);
+}
+
+static void roll_back_copy(struct step *step, const char *detail)
+{
+	roll_back(step, BLX_REASON_COPY_FAILED, "the running guest could not be copied: ", detail);
+}
+
+/* Both reports are needed. Without that of the source, the guest may have continued there, and the
+ * copy is outdated. Without that of the target, the source has the only good one. */
+static void look_at_copying(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
+		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (record->copy_error[0] != '\0') {
+		roll_back_copy(step, record->copy_error);
+	} else if (!runs_at(step, record->from) || blx__scene_is_lost(step->scene, record->from)) {
+		roll_back_copy(step, "the source is lost, or no longer runs it");
+	} else if (blx__scene_is_lost(step->scene, record->to)) {
+		roll_back_copy(step, "the target is lost");
+	} else if (record->sent && record->received) {
+		if (begin(step)) {
+			blx__service_revoke(step->hand.service);
+			enter(step, BLX_MIGRATION_STOPPING);
+			finish(step, NULL);
+		}
+	} else if (is_late(step)) {
+		roll_back_copy(step, "it took too long; allow more time, bandwidth or downtime");
+	}
+}
+
+static void hand_over(struct step *step)
+{
+	const char *to = step->seen->record.to;
+
+	if (begin(step)) {
+		if (takes_disks_along(step) && is(step->hand.service->receiver, to)) {
+			pin(step, to, true);
+		}
+		blx__service_forgive(step->hand.service);
+		blx__service_hand_over(step->hand.service, to, step->scene->revision);
+		blx__hand_rely_on(&step->hand, to);
+		blx__hand_place(&step->hand);
+		enter(step, BLX_MIGRATION_STARTING);
+		finish(step, step->service->seen_node);
+	}
 }
 
 static void look_at_stopping(struct step *step)
@@ -290,13 +419,8 @@ static void look_at_stopping(struct step *step)
 	} else if (blx__scene_is_clear(step->scene, step->service)) {
 		if (!blx__scene_can_get(step->scene, record->to)) {
 			roll_back_start(step, "it is lost");
-		} else if (begin(step)) {
-			blx__service_forgive(step->hand.service);
-			blx__service_give(step->hand.service, record->to, step->scene->revision);
-			blx__hand_rely_on(&step->hand, record->to);
-			blx__hand_place(&step->hand);
-			enter(step, BLX_MIGRATION_STARTING);
-			finish(step, step->service->seen_node);
+		} else {
+			hand_over(step);
 		}
 	} else if (is_late(step)) {
 		roll_back(step, BLX_REASON_STOP_FAILED, BLX__TEXT_STOP_FAILED,
@@ -402,7 +526,9 @@ static void look_at_rolling_back(struct step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 	bool wanted = step->service->wanted == BLX_SERVICE_RUNNING;
-	bool lost = !blx__scene_can_get(step->scene, record->from);
+	/* Once the target has had the disks, those of the source are outdated. */
+	bool lost = !blx__scene_can_get(step->scene, record->from) ||
+		    (home_of(step)[0] != '\0' && !is(home_of(step), record->from));
 
 	if (is(step->service->owner, record->from)) {
 		/* From here on the migration is not responsible for the service at the source. */
@@ -436,6 +562,9 @@ static void look_at(struct step *step)
 	switch (state) {
 	case BLX_MIGRATION_PREPARING:
 		look_at_preparing(step);
+		break;
+	case BLX_MIGRATION_COPYING:
+		look_at_copying(step);
 		break;
 	case BLX_MIGRATION_STOPPING:
 		look_at_stopping(step);
