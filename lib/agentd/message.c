@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* The least length of a unit in a hold: two empty texts and a token. */
-#define UNIT_LEN_MIN 12
+/* The least length of a unit in a hold: two empty texts, a token and a flag. */
+#define UNIT_LEN_MIN 13
 
 #define CODE_MAX     1000
 
@@ -200,6 +200,7 @@ void blx__agentd_put_unit(struct blx__buf *buf, const struct blx__hold_unit *uni
 	put_text(buf, unit->manager);
 	put_text(buf, unit->unit);
 	blx__put_u64(buf, unit->epoch);
+	blx__put_u8(buf, unit->incoming);
 }
 
 void blx__agentd_put_hold(struct blx__buf *buf, const struct blx__hold *hold)
@@ -229,6 +230,7 @@ int blx__agentd_get_hold(
 		unit->manager = get_manager(&reader);
 		unit->unit = get_unit(&reader);
 		unit->epoch = blx__get_u64(&reader);
+		unit->incoming = blx__get_bool(&reader);
 	}
 	if (!blx__reader_done(&reader)) {
 		blx__free(units);

@@ -20,7 +20,7 @@
 #include <stddef.h>
 
 /* Version of the messages, as major version of the hello of both ends. */
-#define BLX__AGENTD_VERSION 1
+#define BLX__AGENTD_VERSION 2
 
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */

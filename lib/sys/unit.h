@@ -82,6 +82,9 @@ struct blx__hold_unit {
 	const char *manager;
 	const char *unit;
 	uint64_t epoch;
+	/* The unit gets BLIXARD_INCOMING=1, and must then only wait for the copy of a VM. It keeps
+	 * that until a later hold has the unit without it. */
+	bool incoming;
 };
 
 struct blx__hold {

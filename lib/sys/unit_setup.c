@@ -20,7 +20,8 @@
 static int env_write(int env_fd, const struct blx__hold_unit *unit)
 {
 	char text[64];
-	int len = snprintf(text, sizeof text, "BLIXARD_EPOCH=%" PRIu64 "\n", unit->epoch);
+	int len = snprintf(text, sizeof text, "BLIXARD_EPOCH=%" PRIu64 "\n%s", unit->epoch,
+		unit->incoming ? "BLIXARD_INCOMING=1\n" : "");
 	int fd = env_fd;
 	int rv = 0;
 
