@@ -30,8 +30,12 @@ void blx__agent_wish_of(
 		.failures = service->failures,
 		.failed_at = service->failed_at,
 		.migrating = service->migration[0] != '\0',
+		.vm = service->vm != 0,
+		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = blx__stop_agreed_ms(service),
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
+	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
+	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
 	POST(ret_wish->stop_ms > 0);
 }
 
@@ -187,6 +191,15 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 	}
 }
 
+/* Starts nothing: the guest may be paused for good, and its disks must stay as they are. */
+static void send_guest(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	if (view->calling == 0 && is_down(view->status) && view->settled &&
+		view->wish->seen == BLX_SERVICE_RUNNING) {
+		tell_lost(view, step);
+	}
+}
+
 /* ---- a service that should not run ---------------------------------------------- */
 
 static bool must_stop(const struct blx__agent_view *view)
@@ -223,6 +236,8 @@ static void rest(const struct blx__agent_view *view, struct blx__agent_step *ste
 		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_NONE, "");
 	} else if (view->calling == 0 && view->confirmed && wish->left && !wish->owned) {
 		step->has_left = true;
+	} else if (view->calling == 0 && view->untidy && view->may_stop && must_stop(view)) {
+		step->verb = BLX_UNIT_STOP;
 	}
 }
 
@@ -258,10 +273,15 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 		note_silence(view, ret_step);
 		return;
 	}
-	if (blx__agent_wish_is_to_run(wish) && (wish->shared || view->licensed)) {
-		run(view, ret_step);
-	} else {
+	if (wish->receiving && view->licensed) {
+		return; /* the driver starts the unit, whose guest stays paused */
+	}
+	if (!blx__agent_wish_is_to_run(wish) || !(wish->shared || view->licensed)) {
 		rest(view, ret_step);
+	} else if (wish->sending) {
+		send_guest(view, ret_step);
+	} else {
+		run(view, ret_step);
 	}
 	if (ret_step->verb == BLX_UNIT_START || ret_step->verb == BLX_UNIT_RESTART) {
 		POST(blx__agent_wish_is_to_run(wish));

@@ -33,6 +33,10 @@ struct blx__agent_wish {
 	int64_t failures;
 	int64_t failed_at;
 	bool migrating;
+	bool vm;
+	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
+	bool receiving; /* this host may hold that copy, which is paused */
+	int64_t receiver_epoch;
 	int64_t stop_ms;
 	bool said_silent; /* the record says that the service manager does not answer */
 };
@@ -68,6 +72,7 @@ struct blx__agent_view {
 	const char *crash;
 	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
 	bool stop_failed;        /* the last stop did not stop the unit */
+	bool untidy;             /* units that it needs may run, although it does not */
 	bool silent;             /* nothing was heard of the unit for some seconds */
 };
 
