@@ -28,20 +28,26 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 	agent->begun_ns = ops->mono_ns(data);
 }
 
-void blx__agent_end(struct blx__agent *agent)
-{
-	agent->ending = true;
-}
-
 static struct blx__agent_entry *entry_of(struct blx__list *link)
 {
 	return blx__container_of(link, struct blx__agent_entry, link);
+}
+
+void blx__agent_end(struct blx__agent *agent)
+{
+	struct blx__list *at;
+
+	agent->ending = true;
+	blx__list_foreach (at, &agent->entries) {
+		entry_of(at)->driver->end(entry_of(at));
+	}
 }
 
 static void entry_destroy(struct blx__agent_entry *entry)
 {
 	PRE(!entry->start.busy && !entry->stop.busy && entry->report == 0);
 
+	entry->driver->end(entry);
 	if (entry->watching) {
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}
@@ -106,6 +112,7 @@ struct blx__agent_entry *blx__agent_entry_create(
 	memcpy(entry->key, key, key_len);
 	entry->key_len = key_len;
 	entry->restarts = -1;
+	entry->driver = &blx__driver_unit;
 	memcpy(entry->service, name, strlen(name));
 	blx__agent_watch_init(entry);
 	blx__list_init(&entry->link);
@@ -157,6 +164,17 @@ static bool concerns(const struct blx__agent_wish *wish)
 	return wish->owned || wish->here || wish->left || blx__agent_is_exclusive(wish);
 }
 
+/* The name of a removed VM may become that of a service. */
+static void choose_driver(struct blx__agent_entry *entry)
+{
+	if (entry->wish.vm) {
+		entry->driver = &blx__driver_vm;
+	} else if (entry->driver != &blx__driver_unit) {
+		entry->driver->end(entry);
+		entry->driver = &blx__driver_unit;
+	}
+}
+
 /* Takes over the whole record at once, because the next look skips a record whose revision is
  * known. */
 static void entry_take(struct blx__agent_entry *entry, const struct blx__service *service,
@@ -173,6 +191,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 		agent->hold_due = true;
 	}
 	blx__agent_wish_of(service, agent->node, &entry->wish);
+	choose_driver(entry);
+	if (before.sending && !entry->wish.sending) {
+		entry->set_up = 0; /* if the guest stays here, a start wakes it */
+	}
 	if (entry->revision == 0) { /* continue the backoff of a previous run */
 		entry->retry_ns =
 			agent->ops->mono_ns(agent->data) +
@@ -328,7 +350,9 @@ struct blx__agent_entry *blx__agent_ask(
 static bool is_to_be_held(const struct blx__agent_entry *entry)
 {
 	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
-	       entry->revision != 0 && blx__agent_wish_is_to_run(&entry->wish);
+	       entry->revision != 0 &&
+	       (entry->wish.receiving ||
+		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending));
 }
 
 static void on_held(void *data, const blx_error *error);
@@ -369,7 +393,10 @@ static void hold(struct blx__agent *agent)
 			INVARIANT(hold.count < agent->count);
 			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,
 				.unit = entry->unit,
-				.epoch = (uint64_t)entry->wish.epoch};
+				.epoch = (uint64_t)(entry->wish.receiving
+							    ? entry->wish.receiver_epoch
+							    : entry->wish.epoch),
+				.incoming = entry->wish.receiving};
 		}
 	}
 	hold.units = units;
@@ -393,7 +420,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
 		blx__agent_step(entry_of(at), tree);
 	}
-	blx__agent_answer(agent, tree);
+	blx__agent_migrate(agent, tree);
 }
 
 /* Acts at once, while the guard and the gate still have the current wishes. After another look the
@@ -456,7 +483,8 @@ int blx__agent_can_run(struct blx__agent *agent, const char *service, char ret_w
 
 	if (image != NULL) {
 		entry = blx__agent_ask(agent, blx__image_tree(image), service);
-		rv = entry != NULL ? blx__agent_entry_can_run(entry, ret_why) : BLX_ENOENT;
+		rv = entry != NULL ? entry->driver->can_run(entry, blx__image_tree(image), ret_why)
+				   : BLX_ENOENT;
 		blx__image_unref(image);
 	}
 	return rv;

@@ -13,6 +13,7 @@
 
 #include "base/list.h"
 #include "base/metric.h"
+#include "host/vmm.h"
 #include "machine/image.h"
 #include "plan/agent.h"
 #include "store/txn.h"
@@ -41,6 +42,7 @@ struct blx__agent {
 	const struct blx__agent_ops *ops;
 	void *data;
 	struct blx__units *units; /* borrowed */
+	struct blx__vmm *vmm;     /* borrowed; set it before the first look */
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;
@@ -57,9 +59,9 @@ struct blx__agent {
 	bool units_due;          /* units that several services claim must be resolved again */
 	uint32_t strays;         /* number of the last stray */
 	bool ending;
-	unsigned under_way;      /* reports and unit calls */
+	unsigned under_way;      /* reports, unit calls and jobs of drivers */
 	uint64_t write_again_ns; /* earliest time of the next report */
-	uint64_t answering;      /* number of the migration answer under way; 0: none */
+	uint64_t answering;      /* number of the write to a migration under way; 0: none */
 	struct blx__agent_measures {
 		uint64_t started;
 		uint64_t migrated; /* of these, for a migration */
@@ -84,9 +86,9 @@ void blx__agent_look(struct blx__agent *agent);
 /* Call when a submitted transaction has ended. */
 void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code);
 
-/* Checks whether the service manager could run the service here. Returns 0: yes;
- * BLX_ENOPLACE: no, see ret_why; BLX_EBUSY: not known yet, ask again; BLX_ENOENT: no such
- * service; BLX_ENOMEM. */
+/* Checks whether the service manager could run the service here. Returns 0: yes, and
+ * ret_why may have remarks; BLX_ENOPLACE: no, see ret_why; BLX_EBUSY: not known yet, ask again;
+ * BLX_ENOENT: no such service; BLX_ENOMEM. */
 int blx__agent_can_run(
 	struct blx__agent *agent, const char *service, char ret_why[BLX__DETAIL_MAX]);
 

@@ -31,6 +31,8 @@
 /* Pause before a stop without effect, or a call that the bus did not accept, is repeated. */
 #define AGAIN_NS (500 * BLX__NS_PER_MS)
 
+static const char migrations_dir[] = ":migrations"; /* the NUL separates the components */
+
 /* ---- calls ---------------------------------------------------------------------- */
 
 static void call_end(struct blx__agent_call *call)
@@ -103,6 +105,7 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	INVARIANT(call == &entry->stop);
 
 	entry->stop_failed = error->code != 0 && error->code != BLX_ECONNECT;
+	entry->is_tidy = error->code == 0 && unit->verb == BLX_UNIT_STOP;
 	entry->stop_again_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 	if (error->code != 0 && error->code != BLX_ECANCELED) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
@@ -136,7 +139,6 @@ static void call_begin(
 		: verb == BLX_UNIT_KILL ? "kills"
 					: "restarts",
 		entry->unit);
-	agent->units->ops->call(agent->units, &call->unit);
 }
 
 static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, int verb)
@@ -170,6 +172,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
 	call_begin(entry, call, verb, START_TIMEOUT_MS);
+	entry->driver->start(call, tree);
 }
 
 static void stop(struct blx__agent_entry *entry, int verb)
@@ -183,6 +186,7 @@ static void stop(struct blx__agent_entry *entry, int verb)
 	call->unit.done = on_stopped;
 	entry->agent->measures.kills += verb == BLX_UNIT_KILL;
 	call_begin(entry, call, verb, (uint32_t)(2 * entry->wish.stop_ms + STOP_SLACK_MS));
+	(verb == BLX_UNIT_KILL ? entry->driver->kill : entry->driver->stop)(call);
 }
 
 /* ---- reports -------------------------------------------------------------------- */
@@ -291,7 +295,7 @@ static void view_refused(const struct blx__agent_entry *entry, struct blx__agent
 	view->may_stop = false;
 }
 
-static void view_of(const struct blx__agent_entry *entry, struct blx__agent_view *view)
+static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	const struct blx__agent *agent = entry->agent;
 	uint64_t now = agent->ops->mono_ns(agent->data);
@@ -317,6 +321,7 @@ static void view_of(const struct blx__agent_entry *entry, struct blx__agent_view
 		.failed = entry->failed.code != 0 ? &entry->failed : NULL,
 		.stop_failed = entry->stop_failed,
 		.silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= SILENT_NS};
+	entry->driver->observe(entry, view);
 	if (entry->refused.code != 0) {
 		view_refused(entry, view);
 	}
@@ -349,45 +354,15 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	}
 }
 
-/* ---- questions and migrations ---------------------------------------------------- */
+/* ---- migrations ------------------------------------------------------------------ */
 
-int blx__agent_entry_can_run(const struct blx__agent_entry *entry, char ret_why[BLX__DETAIL_MAX])
-{
-	const char *why = NULL;
-
-	if (entry->refused.code != 0 || !entry->watching) {
-		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", entry->refused.message);
-		return BLX_ENOPLACE;
-	}
-	if (!blx__agent_is_answered(entry)) {
-		(void)snprintf(ret_why, BLX__DETAIL_MAX, BLX__AGENT_SILENT);
-		return BLX_EBUSY;
-	}
-	if (entry->status.load == BLX_UNIT_MASKED) {
-		why = "is masked there";
-	} else if (entry->status.load == BLX_UNIT_BAD) {
-		why = "cannot be loaded there: its file is wrong";
-	} else if (entry->status.load == BLX_UNIT_NOT_FOUND && !entry->wish.transient) {
-		why = "is not installed there";
-	}
-	if (why != NULL) {
-		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", entry->unit, why);
-	}
-	return why == NULL ? 0 : BLX_ENOPLACE;
-}
-
-/* Writes this target's answer into the record of the migration. */
-static void write_answer(struct blx__agent *agent, const struct blx__item *item,
-	struct blx__migration *migration, int reason, const char *text)
+static void write_migration(struct blx__agent *agent, const struct blx__item *item,
+	const struct blx__migration *migration)
 {
 	struct blx__txn txn;
 
 	PRE(agent->answering == 0);
-	PRE(migration->answer_reason == BLX_REASON_NONE); /* an answer is final */
-	PRE(reason != BLX_REASON_NONE);
 
-	migration->answer_reason = reason;
-	(void)snprintf(migration->answer, sizeof migration->answer, "%s", text);
 	blx__txn_init(&txn);
 	if (blx__record_replace(&txn, blx__record_of(BLX_RECORD_MIGRATION), migration,
 		    blx__item_key(item), item->key_len, item->mod_revision) == 0 &&
@@ -399,33 +374,33 @@ static void write_answer(struct blx__agent *agent, const struct blx__item *item,
 	blx__txn_finish(&txn);
 }
 
-static void answer(struct blx__agent *agent, const struct blx__tree *tree,
+static bool has_part_in(const struct blx__agent *agent, const struct blx__migration *migration)
+{
+	return (migration->state == BLX_MIGRATION_PREPARING ||
+		       migration->state == BLX_MIGRATION_COPYING) &&
+	       (strcmp(migration->to, agent->node) == 0 ||
+		       strcmp(migration->from, agent->node) == 0);
+}
+
+static void migrate(struct blx__agent *agent, const struct blx__tree *tree,
 	const struct blx__item *item, struct blx__migration *migration)
 {
-	struct blx__agent_entry *entry;
-	char why[BLX__DETAIL_MAX];
-	int rv;
+	/* The leader ends migrations of unknown services. */
+	struct blx__agent_entry *entry = has_part_in(agent, migration)
+						 ? blx__agent_ask(agent, tree, migration->service)
+						 : NULL;
+	char id[BLX__PATH_TEXT_SIZE];
 
-	if (migration->state != BLX_MIGRATION_PREPARING ||
-		migration->answer_reason != BLX_REASON_NONE ||
-		strcmp(migration->to, agent->node) != 0) {
-		return;
-	}
-	entry = blx__agent_ask(agent, tree, migration->service);
-	if (entry == NULL) {
-		return; /* the leader ends migrations of unknown services */
-	}
-	rv = blx__agent_entry_can_run(entry, why);
-	if (rv == 0) {
-		write_answer(agent, item, migration, BLX_REASON_ACCEPTED, "yes");
-	} else if (rv == BLX_ENOPLACE) {
-		write_answer(agent, item, migration, BLX_REASON_REFUSED, why);
+	if (entry != NULL &&
+		blx__path_format_name(blx__item_key(item) + sizeof migrations_dir,
+			item->key_len - sizeof migrations_dir, id) < BLX_NAME_SIZE &&
+		entry->driver->migrate(entry, tree, id, migration)) {
+		write_migration(agent, item, migration);
 	}
 }
 
-void blx__agent_answer(struct blx__agent *agent, const struct blx__tree *tree)
+void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	static const char dir[] = ":migrations"; /* the NUL separates the components */
 	struct blx__cursor cursor;
 	struct blx__item *item;
 	struct blx__migration migration;
@@ -433,12 +408,14 @@ void blx__agent_answer(struct blx__agent *agent, const struct blx__tree *tree)
 	if (agent->answering != 0 || !may_write(agent) || !blx__agent_is_licensed(agent)) {
 		return; /* without a lease this host could not run the service */
 	}
-	item = blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir);
-	for (; agent->answering == 0 && blx__item_begins(item, dir, sizeof dir);
+	item = blx__cursor_seek(
+		&cursor, tree, (const uint8_t *)migrations_dir, sizeof migrations_dir);
+	for (; agent->answering == 0 &&
+		blx__item_begins(item, migrations_dir, sizeof migrations_dir);
 		item = blx__cursor_next(&cursor)) {
 		if (blx__record_decode(blx__record_of(BLX_RECORD_MIGRATION), blx__item_value(item),
 			    item->value_len, &migration, NULL) == 0) {
-			answer(agent, tree, item, &migration);
+			migrate(agent, tree, item, &migration);
 			blx__free(migration.extra);
 		}
 	}

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Internals of the agent. agent.c decides which units to manage, agent_watch.c watches them,
- * agent_do.c acts on them. */
+ * agent_do.c acts on them, through a driver. */
 #ifndef BLX_HOST_AGENT_IMPL_H
 #define BLX_HOST_AGENT_IMPL_H
 
 #include "host/agent.h"
+#include "host/driver.h"
 #include "record/structs.h"
+
+struct blx__vm_job;
 
 struct blx__agent_call {
 	struct blx__agent_entry *entry; /* borrowed; it outlives the call */
@@ -17,6 +20,7 @@ struct blx__agent_call {
 	int64_t restart;
 	uint64_t began_ns;
 	bool busy;
+	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
 };
 
 /* A service and its unit. */
@@ -31,6 +35,7 @@ struct blx__agent_entry {
 	bool stray;                 /* has no record; stop the unit if it runs */
 	bool loser;                 /* its unit belongs to an older service */
 	struct blx__agent_wish wish;
+	const struct blx__driver *driver;
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
 	char program[BLX__DETAIL_MAX]; /* from its command line; empty: an installed unit */
@@ -62,6 +67,12 @@ struct blx__agent_entry {
 	bool stop_failed;
 	uint64_t report; /* number of the report under way; 0: none */
 	int reported;    /* the state that it reports */
+
+	/* Of a VM. */
+	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
+	struct blx__vm_job *question; /* owned, like the next; NULL: none */
+	struct blx__vm_job *move;
+	uint64_t progress_ns; /* when the progress of a copy was last written */
 };
 
 /* ---- agent.c ---- */
@@ -88,10 +99,17 @@ static inline bool blx__agent_is_up(const blx_unit_status *status)
 	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
 }
 
-/* Returns whether a call or a report is under way. */
+static inline bool blx__agent_is_down(const struct blx__agent_entry *entry)
+{
+	return entry->known && !entry->status.job &&
+	       (entry->status.active == BLX_UNIT_INACTIVE ||
+		       entry->status.active == BLX_UNIT_HAS_FAILED);
+}
+
+/* Returns whether a call, a report or a part of a migration is under way. */
 static inline bool blx__agent_is_busy(const struct blx__agent_entry *entry)
 {
-	return entry->start.busy || entry->stop.busy || entry->report != 0;
+	return entry->start.busy || entry->stop.busy || entry->report != 0 || entry->move != NULL;
 }
 
 /* Returns whether the service is exclusive and the cluster has ever run it. */
@@ -135,15 +153,12 @@ void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *t
 /* Takes the next step for an entry. */
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);
 
-/* Answers migrations that have this node as their target. */
-void blx__agent_answer(struct blx__agent *agent, const struct blx__tree *tree);
+/* Does the part of this node in each migration from or to it. */
+void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree);
 
 /* Returns the entry of a service for a question, creating it if necessary. NULL: no such
  * service, too many entries, or out of memory. */
 struct blx__agent_entry *blx__agent_ask(
 	struct blx__agent *agent, const struct blx__tree *tree, const char *service);
-
-/* Like blx__agent_can_run(), for one entry. */
-int blx__agent_entry_can_run(const struct blx__agent_entry *entry, char ret_why[BLX__DETAIL_MAX]);
 
 #endif

@@ -99,13 +99,6 @@ bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tr
 	return agent->units->ops->found(agent->units, on_found, &find) == 0;
 }
 
-static bool is_down(const struct blx__agent_entry *entry)
-{
-	return entry->known && !entry->status.job &&
-	       (entry->status.active == BLX_UNIT_INACTIVE ||
-		       entry->status.active == BLX_UNIT_HAS_FAILED);
-}
-
 static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree, bool due)
 {
 	struct blx__list *at;
@@ -115,7 +108,7 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
 		struct blx__agent_entry *entry = entry_of(at);
 
 		if (entry->stray &&
-			(!entry->watching || is_down(entry) ||
+			(!entry->watching || blx__agent_is_down(entry) ||
 				(due && blx__unit_holder(tree, entry->manager, entry->unit,
 						blx__manager_is, NULL, holder) == 0))) {
 			entry->stray = false;

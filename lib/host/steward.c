@@ -86,7 +86,7 @@ static const struct blx__agent_ops ops = {
 
 static bool on_change(void *data, uint64_t revision, const struct blx__machine_change *change)
 {
-	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":config"};
+	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":config", ":vms"};
 	struct blx__steward *steward = data;
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
@@ -380,7 +380,7 @@ static void answer_can_run(
 	struct blx__steward *steward, struct blx__request *request, const char *service)
 {
 	struct blx__response response = {.code = 0};
-	char why[BLX__DETAIL_MAX] = "yes";
+	char why[BLX__DETAIL_MAX];
 	struct blx__buf body;
 	int rv = BLX_ENOSYS;
 
@@ -442,12 +442,16 @@ void blx__steward_begin(struct blx__steward *steward)
 	blx__machine_observe(steward->group->machine, &observer);
 }
 
-void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
+void blx__steward_units(
+	struct blx__steward *steward, struct blx__units *units, const char *vm_socket)
 {
 	PRE(steward->units == NULL && units != NULL);
 
 	steward->units = units;
 	blx__agent_init(&steward->agent, &ops, steward, units, steward->group->identity->name);
+	blx__vmm_socket_init(&steward->helper, steward->group->env, vm_socket,
+		steward->group->identity->address);
+	steward->agent.vmm = &steward->helper.vmm;
 }
 
 void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void *data)

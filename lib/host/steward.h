@@ -11,6 +11,7 @@
 #define BLX_HOST_STEWARD_H
 
 #include "host/agent.h"
+#include "host/vmm_socket.h"
 #include "base/buf.h"
 #include "machine/machine.h"
 #include "request/request.h"
@@ -24,6 +25,7 @@ struct blx__steward {
 	struct blx__group *group; /* borrowed */
 	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
 	struct blx__agent agent;
+	struct blx__vmm_socket helper;
 	struct blx__post wake;
 
 	/* The host lease. */
@@ -55,8 +57,10 @@ struct blx__steward {
 void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
 /* Starts to observe the machine. Call before any entry is applied. */
 void blx__steward_begin(struct blx__steward *steward);
-/* Makes this member a host. Takes ownership of units. */
-void blx__steward_units(struct blx__steward *steward, struct blx__units *units);
+/* Makes this member a host. Takes ownership of units. Borrows vm_socket, the path at which
+ * blixard-helper serves VMs. */
+void blx__steward_units(
+	struct blx__steward *steward, struct blx__units *units, const char *vm_socket);
 
 /* Call on each tick. */
 void blx__steward_tick(struct blx__steward *steward);

@@ -281,7 +281,7 @@ void blx__node_units(struct blx__node *node, struct blx__units *units)
 {
 	PRE(!node->group->raft_started);
 
-	blx__steward_units(&node->steward, units);
+	blx__steward_units(&node->steward, units, "/run/blixard-vm.socket");
 }
 
 /* ---- starting -------------------------------------------------------------------- */
