@@ -19,6 +19,7 @@ public_headers = files(
   'blixard/txn.h',
   'blixard/unit.h',
   'blixard/view.h',
+  'blixard/vm.h',
   'blixard/watch.h',
 )
 if is_alone

@@ -24,6 +24,7 @@
 #include <blixard/store.h>
 #include <blixard/txn.h>
 #include <blixard/view.h>
+#include <blixard/vm.h>
 #include <blixard/watch.h>
 
 #endif

@@ -96,7 +96,8 @@ BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *
 
 /* Checks whether a node could run the service: the node is Active and healthy and has
  * enough free resources, the constraints hold, and its own member accepts the unit. 0: yes.
- * BLX_ENOPLACE: no; *ret_text has one reason per line. Free it with blx_free(). */
+ * BLX_ENOPLACE: no; *ret_text has one reason per line. For a VM, *ret_text is also set after a
+ * yes, and says if it cannot shut down or move live there. Free it with blx_free(). */
 BLX_API int blx_service_can_run(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_text, blx_error *error);
 

@@ -20,5 +20,6 @@
 #define BLX__TEXT_TARGET_CANNOT        "Target node cannot accept service: "
 #define BLX__TEXT_STOP_FAILED          "Failed to stop on source: "
 #define BLX__TEXT_START_FAILED         "Failed to start on target: "
+#define BLX__TEXT_VM_START_FAILED      "Failed to start VM: "
 
 #endif

@@ -16,6 +16,7 @@
 #include "plan/place.h"
 
 #include <blixard/placement.h>
+#include <stdio.h>
 #include <string.h>
 
 int blx_service_is_on(blx_client *client, const char *name, const char *node, uint32_t timeout_ms,
@@ -44,6 +45,11 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 	blx__record_clear(BLX_RECORD_SERVICE, service);
 	return 0;
 }
+
+struct verdict {
+	struct blx__buf reasons; /* against the node, one on each line */
+	char remark[BLX__DETAIL_MAX];
+};
 
 static void add_line(struct blx__buf *text, const char *line)
 {
@@ -90,8 +96,8 @@ static bool is_to_come(int code)
 	return code == BLX_EBUSY || code == BLX_ENOENT;
 }
 
-/* Adds a line to the text if the member refuses. */
-static int take_answer(const struct blx__answer *answer, struct blx__buf *text, blx_error *error)
+/* Adds a line to the text if the member refuses. Otherwise keeps what it says. */
+static int take_answer(const struct blx__answer *answer, struct verdict *verdict, blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(answer->body, answer->body_len);
 	uint32_t reason = blx__get_u32(&reader);
@@ -102,7 +108,9 @@ static int take_answer(const struct blx__answer *answer, struct blx__buf *text, 
 			"check whether a service can run: the answer is malformed");
 	}
 	if (reason != BLX_REASON_ACCEPTED) {
-		add_line(text, why);
+		add_line(&verdict->reasons, why);
+	} else {
+		(void)snprintf(verdict->remark, sizeof verdict->remark, "%s", why);
 	}
 	return 0;
 }
@@ -111,7 +119,7 @@ static int take_answer(const struct blx__answer *answer, struct blx__buf *text, 
 #define ASK_PAUSE_MS 50
 
 static int ask_once(blx_client *client, const char *name, const char *node, uint64_t until_ns,
-	struct blx__buf *text, blx_error *error)
+	struct verdict *verdict, blx_error *error)
 {
 	struct blx__buf body;
 	struct blx__ask ask = {.op = BLX__OP_CAN_RUN,
@@ -126,7 +134,7 @@ static int ask_once(blx_client *client, const char *name, const char *node, uint
 	blx__put_text(&body, name);
 	rv = blx__client_call(client, &ask, &answer, error);
 	if (rv == 0) {
-		rv = take_answer(&answer, text, error);
+		rv = take_answer(&answer, verdict, error);
 	}
 	blx__answer_finish(&answer);
 	return rv;
@@ -134,12 +142,12 @@ static int ask_once(blx_client *client, const char *name, const char *node, uint
 
 /* Asks the node's own member whether it can run the unit. */
 static int ask_member(blx_client *client, const char *name, const char *node, uint64_t until_ns,
-	struct blx__buf *text, blx_error *error)
+	struct verdict *verdict, blx_error *error)
 {
 	int rv = BLX_EBUSY;
 
 	while (is_to_come(rv)) {
-		rv = ask_once(client, name, node, until_ns, text, error);
+		rv = ask_once(client, name, node, until_ns, verdict, error);
 		if (is_to_come(rv) && blx__client_now_ns() >= until_ns) {
 			break;
 		}
@@ -148,7 +156,7 @@ static int ask_member(blx_client *client, const char *name, const char *node, ui
 		}
 	}
 	if (rv == BLX_ENOTMEMBER || rv == BLX_ENOSYS) {
-		add_line(text, "no member that runs services");
+		add_line(&verdict->reasons, "no member that runs services");
 		rv = 0;
 	}
 	return rv;
@@ -162,7 +170,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
 	uint64_t until_ns = blx__until_ns(timeout_ms);
 	blx_place_model *model = NULL;
-	struct blx__buf text;
+	struct verdict verdict = {.remark = ""};
 	blx_read_opts opts;
 	int rv;
 
@@ -176,7 +184,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 			error, BLX_ENOMEM, "check whether a service can run: out of memory");
 	}
 	*ret_text = NULL;
-	blx__buf_init(&text);
+	blx__buf_init(&verdict.reasons);
 	rv = blx__record_load_consistent(
 		client, BLX_RECORD_SERVICE, name, timeout_ms, service, NULL, error);
 	if (rv == BLX_ENOENT) {
@@ -187,18 +195,20 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 		rv = blx_place_model_read(client, &opts, &model, error);
 	}
 	if (rv == 0) {
-		rv = judge(model, name, service, node, &text, error);
+		rv = judge(model, name, service, node, &verdict.reasons, error);
 	}
 	if (rv == 0) {
-		rv = ask_member(client, name, node, until_ns, &text, error);
+		rv = ask_member(client, name, node, until_ns, &verdict, error);
 	}
-	if (rv == 0 && text.len > 0) {
-		*ret_text = blx__strndup((const char *)text.data, text.len);
+	if (rv == 0 && verdict.reasons.len > 0) {
+		*ret_text = blx__strndup((const char *)verdict.reasons.data, verdict.reasons.len);
 		rv = blx__error_set(
 			error, BLX_ENOPLACE, BLX__TEXT_TARGET_CANNOT "%s on %s", name, node);
+	} else if (rv == 0 && service->vm) {
+		*ret_text = blx__strdup(verdict.remark);
 	}
 	blx_place_model_free(model);
 	blx__record_clear(BLX_RECORD_SERVICE, service);
-	blx__buf_finish(&text);
+	blx__buf_finish(&verdict.reasons);
 	return rv;
 }

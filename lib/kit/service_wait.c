@@ -11,10 +11,6 @@
 
 #include <string.h>
 
-/* Interval between polls. They may be local reads or calls over a socket. */
-#define LOOK_MIN_MS 20
-#define LOOK_MAX_MS 200
-
 /* The records that a poll reads. Their revisions show whether something has changed. */
 struct look {
 	struct blx__service service;
@@ -197,7 +193,7 @@ static int set_late(const struct blx__service_wait *wait, const struct look *loo
 int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
-	unsigned ms = LOOK_MIN_MS;
+	unsigned ms = BLX__POLL_MIN_MS;
 	uint64_t seen = 0;
 	int rv = 1;
 
@@ -209,7 +205,7 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
 		if (rv == 0) {
 			if (look->service_revision + look->migration_revision != seen) {
 				seen = look->service_revision + look->migration_revision;
-				ms = LOOK_MIN_MS;
+				ms = BLX__POLL_MIN_MS;
 				tell(wait, look);
 			}
 			rv = judge(client, wait, look, error);
@@ -221,7 +217,7 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
 		if (rv == 1 && blx__pause(ms, error) != 0) {
 			rv = BLX_ECANCELED;
 		}
-		ms = ms * 2 < LOOK_MAX_MS ? ms * 2 : LOOK_MAX_MS;
+		ms = ms * 2 < BLX__POLL_MAX_MS ? ms * 2 : BLX__POLL_MAX_MS;
 	}
 	return rv;
 }

@@ -37,7 +37,8 @@ Test(texts, their_words_are_exact)
 		{BLX__TEXT_MIGRATION_FAILED, "Migration failed"},
 		{BLX__TEXT_TARGET_CANNOT, "Target node cannot accept service: "},
 		{BLX__TEXT_STOP_FAILED, "Failed to stop on source: "},
-		{BLX__TEXT_START_FAILED, "Failed to start on target: "}};
+		{BLX__TEXT_START_FAILED, "Failed to start on target: "},
+		{BLX__TEXT_VM_START_FAILED, "Failed to start VM: "}};
 	size_t i;
 
 	for (i = 0; i < sizeof words / sizeof words[0]; i++) {
