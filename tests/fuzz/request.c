@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/subject.h"
 #include "group/io_meta.h"
+#include "request/channel.h"
 #include "request/list.h"
 #include "request/protocol.h"
 #include "request/query.h"
@@ -59,6 +60,28 @@ static int pass_list(const uint8_t *data, size_t len, struct blx__buf *again)
 	if (rv == 0) {
 		blx__list_spec_put(again, &spec);
 	}
+	return rv;
+}
+
+static int pass_channel(const uint8_t *data, size_t len, struct blx__buf *again)
+{
+	struct blx__channel_ask ask;
+	int rv = blx__channel_ask_get(data, len, &ask);
+
+	if (rv == 0) {
+		blx__channel_ask_put(again, &ask);
+	}
+	return rv;
+}
+
+static int pass_helper_line(const uint8_t *data, size_t len, struct blx__buf *again)
+{
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t size = 0;
+	int rv = blx__channel_answer_get(data, len, &size, &error);
+
+	(void)again;
+	FUZZ_HOLDS(rv <= 1 && size <= INT64_MAX && error.code == (rv < 0 ? rv : 0));
 	return rv;
 }
 
@@ -258,7 +281,7 @@ static int pass_snapshot(const uint8_t *data, size_t len, struct blx__buf *again
 
 static pass_fn *const formats[] = {pass_call, pass_get, pass_list, pass_query, pass_watch,
 	pass_view, pass_subject, pass_response, pass_got, pass_listed, pass_rows, pass_events,
-	pass_viewed, pass_result, pass_snapshot, pass_update};
+	pass_viewed, pass_result, pass_snapshot, pass_update, pass_channel, pass_helper_line};
 
 #define FORMATS (sizeof formats / sizeof formats[0])
 
@@ -517,6 +540,24 @@ static void seed_result(struct blx__buf *buf)
 	fuzz_seed_buf("result", buf);
 }
 
+static void seed_channel(struct blx__buf *buf)
+{
+	static const char *const steps[] = {
+		"channel-open", "channel-read", "channel-write", "channel-close"};
+	static const char line[] = "{\"code\":\"BLX_ENOENT\",\"message\":\"x\",\"size\":1}";
+	struct blx__channel_ask ask = {
+		.node = "n1", .spec = {BLX__CHANNEL_CONSOLE, .name = "v"}, .bytes = KEY, .len = 2};
+
+	for (ask.step = BLX__CHANNEL_OPEN; ask.step <= BLX__CHANNEL_CLOSE; ask.step++) {
+		begin(buf, pass_channel);
+		blx__channel_ask_put(buf, &ask);
+		fuzz_seed_buf(steps[ask.step - BLX__CHANNEL_OPEN], buf);
+	}
+	begin(buf, pass_helper_line);
+	blx__buf_append(buf, line, sizeof line - 1);
+	fuzz_seed_buf("helper-line", buf);
+}
+
 static void seed(void)
 {
 	struct blx__buf buf;
@@ -527,6 +568,7 @@ static void seed(void)
 	seed_changes(&buf);
 	seed_audit(&buf);
 	seed_result(&buf);
+	seed_channel(&buf);
 	blx__buf_finish(&buf);
 }
 
