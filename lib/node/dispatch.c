@@ -116,6 +116,11 @@ static void answer_call(struct blx__node *node, struct blx__request *request)
 	blx__functions_add(&node->functions, request);
 }
 
+static void answer_channel(struct blx__node *node, struct blx__request *request)
+{
+	blx__channels_add(&node->channels, request);
+}
+
 static void answer_rotate(struct blx__node *node, struct blx__request *request)
 {
 	blx__rotation_add(&node->rotation, request);
@@ -154,6 +159,7 @@ static const struct performer {
 	[BLX__OP_UPDATE] = {.lead = lead_change},
 	[BLX__OP_ROTATE] = {.answer = answer_rotate},
 	[BLX__OP_METRICS] = {.answer = blx__node_answer_metrics},
+	[BLX__OP_CHANNEL] = {.is_fresh = true, .answer = answer_channel},
 };
 
 /* Returns how current the replica must be. A malformed body asks for nothing, and the answer

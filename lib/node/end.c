@@ -62,6 +62,7 @@ static void on_fail_post(struct blx__post *post)
 	node->view.is_failed = true;
 	node->view.is_leader = false;
 	(void)pthread_mutex_unlock(&node->view_lock);
+	(void)blx__channels_stop(&node->channels); /* the shutdown waits for them */
 	fail_pending(node, BLX_EUNAVAILABLE, node->failure.message);
 	if (node->opts.on_change != NULL) {
 		node->opts.on_change(node->opts.data);
@@ -147,6 +148,7 @@ static void shut_doors(struct blx__node *node)
 	blx__timer_stop(node->env, &node->tick);
 	blx__watches_stop(&node->watches);
 	blx__refresh_stop(&node->refresh);
+	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
 	fail_pending(node, BLX_ECANCELED, "the member is stopping");
 	blx__guard_stop(node->group->guard);
 	blx__turns_finish(&node->turns);
@@ -175,12 +177,12 @@ static void shut_drain(struct blx__node *node)
 	blx__io_cancel(node->group->io);
 	/* Also after a failure, because raft frees entries that the disk thread may still be
 	 * reading. */
-	if (blx__guard_drained(node->group->guard) && blx__io_idle(node->group->io) &&
-		node->group->releases == 0 && blx__images_idle(&node->images) &&
-		node->group->own_writes == 0 && blx__queries_idle(&node->queries) &&
-		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
-		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__vmm_socket_idle(&node->steward.helper)) {
+	if (blx__channels_stop(&node->channels) && blx__guard_drained(node->group->guard) &&
+		blx__io_idle(node->group->io) && node->group->releases == 0 &&
+		blx__images_idle(&node->images) && node->group->own_writes == 0 &&
+		blx__queries_idle(&node->queries) && blx__disk_idle(&node->group->disk) &&
+		blx__known_idle(node->group->known) && blx__tls_watch_idle(&node->tls_watch) &&
+		blx__rotation_idle(&node->rotation) && blx__vmm_socket_idle(&node->steward.helper)) {
 		shut_next(node);
 		return;
 	}

@@ -20,6 +20,7 @@
 #include "node/rotation.h"
 #include "request/tally.h"
 #include "serve/answer.h"
+#include "serve/channels.h"
 #include "serve/functions.h"
 #include "serve/images.h"
 #include "serve/keeper.h"
@@ -65,6 +66,7 @@ struct blx__node {
 	struct blx__queries queries;
 	struct blx__turns turns;
 	struct blx__functions functions;
+	struct blx__channels channels;
 
 	/* Parts that manage nodes and services. */
 	struct blx__hosts hosts;

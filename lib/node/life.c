@@ -115,6 +115,7 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__refresh_init(&node->refresh, group);
 	blx__keeper_init(&node->keeper, group, &node->watches);
 	blx__queries_init(&node->queries, group);
+	blx__channels_init(&node->channels, group);
 	blx__hosts_init(&node->hosts, group);
 	blx__heard_init(&node->heard, group);
 	blx__steward_init(&node->steward, group);
@@ -137,7 +138,9 @@ static int node_strings(struct blx__node *node)
 		node->listen = blx__strdup(opts->listen);
 	}
 	return node->data_dir == NULL || (opts->socket_path != NULL && node->socket_path == NULL) ||
-			       (opts->listen != NULL && node->listen == NULL)
+			       (opts->listen != NULL && node->listen == NULL) ||
+			       blx__channels_sockets(
+				       &node->channels, opts->vm_socket, opts->logs_socket) != 0
 		       ? BLX_ENOMEM
 		       : 0;
 }
@@ -281,7 +284,7 @@ void blx__node_units(struct blx__node *node, struct blx__units *units)
 {
 	PRE(!node->group->raft_started);
 
-	blx__steward_units(&node->steward, units, "/run/blixard-vm.socket");
+	blx__steward_units(&node->steward, units, node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
 }
 
 /* ---- starting -------------------------------------------------------------------- */
@@ -339,6 +342,7 @@ static void on_tick(struct blx__timer *timer)
 	}
 	blx__lists_tick(&node->lists);
 	blx__images_tick(&node->images);
+	blx__channels_tick(&node->channels);
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);
 	blx__overseer_tick(&node->overseer);
@@ -376,6 +380,7 @@ void blx__node_free(struct blx__node *node)
 	blx__rotation_finish(&node->rotation);
 	blx__clients_finish(&node->clients);
 	blx__functions_finish(&node->functions);
+	blx__channels_finish(&node->channels);
 	if (node->lock != NULL) {
 		node->lock->files->ops->close(node->lock);
 	}

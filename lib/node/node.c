@@ -143,6 +143,7 @@ void blx__node_poll(struct blx__node *node)
 	changed = blx__group_poll(group);
 	blx__refresh_poll(&node->refresh);
 	blx__watches_poll(&node->watches);
+	blx__channels_poll(&node->channels);
 	blx__keeper_poll(&node->keeper);
 	settle_poll(node);
 	if (blx__group_catch_up(group)) {

@@ -39,6 +39,9 @@ struct blx__node_opts {
 	 * returns. NULL: this member is not a node. overseer.h writes the node's record and
 	 * keeps it up to date. */
 	const struct blx__host *host;
+	/* The sockets of blixard-helper. Borrowed until open returns. NULL: none. */
+	const char *vm_socket;
+	const char *logs_socket;
 	uint32_t election_timeout_ms;
 	uint32_t heartbeat_ms;
 	uint64_t log_bytes;

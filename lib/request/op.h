@@ -40,7 +40,8 @@ enum blx__op {
 				   * performed by that member */
 	BLX__OP_UPDATE = 23,      /* request/update.h: the address or the keys of a member */
 	BLX__OP_ROTATE = 24,      /* node/rotation.h: a new key for this member; answer: its pin */
-	BLX__OP_METRICS = 25      /* name of a member, or nothing; answer: base/metric.h */
+	BLX__OP_METRICS = 25,     /* name of a member, or nothing; answer: base/metric.h */
+	BLX__OP_CHANNEL = 27      /* request/channel.h; performed by the member that it names */
 };
 
 enum blx__call_flags {

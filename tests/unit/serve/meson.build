@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name, extra : {
+  'channels': ['store.c'],
   'functions': [], 'list': [], 'permit': ['store.c'], 'queries': ['store.c'], 'turns': [],
   'watches': ['store.c']}
   test('unit-serve-' + name,
