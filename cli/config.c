@@ -53,6 +53,8 @@ static const struct setting settings[] = {
 	{"bus", SETTING_TEXT, AT(bus), 0, 0},
 	{"guard", SETTING_TEXT, AT(guard), 0, 0},
 	{"agentd", SETTING_TEXT, AT(agentd), 0, 0},
+	{"vm-socket", SETTING_TEXT, AT(vm_socket), 0, 0},
+	{"logs-socket", SETTING_TEXT, AT(logs_socket), 0, 0},
 	{"http", SETTING_TEXT, AT(http), 0, 0},
 	{"http-tokens", SETTING_TEXT, AT(http_tokens), 0, 0},
 	{"http-key", SETTING_TEXT, AT(http_key), 0, 0},

@@ -35,6 +35,8 @@ struct config {
 	char *manager;
 	char *bus;
 	char *guard;
+	char *vm_socket;
+	char *logs_socket;
 	char *agentd;  /* "none": do not use it */
 	int log_level; /* enum blx_log_level */
 };

@@ -214,6 +214,8 @@ static int open_node(struct run *run)
 	opts.tls_dir = config->tls_dir;
 	opts.agentd_socket =
 		config->agentd != NULL && strcmp(config->agentd, "none") == 0 ? "" : config->agentd;
+	opts.vm_socket = config->vm_socket;
+	opts.logs_socket = config->logs_socket;
 	opts.on_change = on_change;
 	opts.data = run;
 	(void)notify("STATUS=recovering\nEXTEND_TIMEOUT_USEC=%" PRIu64, RECOVERY_MAX_US);

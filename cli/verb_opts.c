@@ -4,6 +4,8 @@
 
 #include "verb.h"
 
+#include <blixard/node.h>
+
 const struct opt verb_opts_common[] = {
 	{"output", 'o', "table|json", "output format of results and errors (table)"},
 	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)"},
@@ -397,6 +399,8 @@ const struct opt opts_run[] = {
 	{"guard", 0, "PATH", "the command that acts as guard and gate (this one)"},
 	{"agentd", 0, "PATH|none",
 		"socket of blixard-agentd (if there, and the member is not root)"},
+	{"vm-socket", 0, "PATH", "socket of blixard-helper vm (" BLX_VM_SOCKET ")"},
+	{"logs-socket", 0, "PATH", "socket of blixard-helper logs (" BLX_LOGS_SOCKET ")"},
 	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
 	{"http-tokens", 0, "FILE", "tokens for more than probes: lines of TOKEN [CREDENTIALS]"},
 	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},

@@ -5,6 +5,7 @@ public_headers = files(
   'blixard/blixard.h',
   'blixard/cache.h',
   'blixard/call.h',
+  'blixard/channel.h',
   'blixard/client.h',
   'blixard/error.h',
   'blixard/lease.h',

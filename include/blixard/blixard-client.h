@@ -13,6 +13,7 @@
 #include <blixard/acl.h>
 #include <blixard/cache.h>
 #include <blixard/call.h>
+#include <blixard/channel.h>
 #include <blixard/client.h>
 #include <blixard/error.h>
 #include <blixard/lease.h>

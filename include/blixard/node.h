@@ -215,14 +215,20 @@ typedef struct blx_node_opts {
 	 * itself.
 	 */
 	const char *agentd_socket;
+	/* The sockets of blixard-helper for VMs and for logs; see channel.h. NULL: BLX_VM_SOCKET
+	 * and BLX_LOGS_SOCKET with BLX_NODE_SERVICES, otherwise none. */
+	const char *vm_socket;
+	const char *logs_socket;
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET "/run/blixard-agentd/socket"
+#define BLX_VM_SOCKET     "/run/blixard-vm.socket"
+#define BLX_LOGS_SOCKET   "/run/blixard-logs.socket"
 
 #define BLX_NODE_OPTS_INIT                                                                         \
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL, NULL, NULL, NULL                                   \
+			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL                       \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 

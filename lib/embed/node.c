@@ -62,6 +62,9 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 		.insecure_transport = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0,
 		.lease_reads = (opts->flags & BLX_NODE_LEASE_READS) != 0,
 		.host = services ? host : NULL,
+		.vm_socket = services && opts->vm_socket == NULL ? BLX_VM_SOCKET : opts->vm_socket,
+		.logs_socket =
+			services && opts->logs_socket == NULL ? BLX_LOGS_SOCKET : opts->logs_socket,
 		.election_timeout_ms = opts->election_timeout_ms,
 		.heartbeat_ms = opts->heartbeat_ms,
 		.log_bytes = opts->log_bytes,

@@ -16,6 +16,8 @@ void one_start(struct one *one)
 
 	opts.data_dir = one->data_dir;
 	opts.socket_path = one->socket_path;
+	opts.vm_socket = one->helper_path[0] != 0 ? one->helper_path : NULL;
+	opts.logs_socket = opts.vm_socket;
 	opts.election_timeout_ms = one->election_timeout_ms;
 	cr_assert_eq(blx_node_create(&opts, &one->node, &one->error), 0, "%s", one->error.message);
 	cr_assert_eq(blx_node_start(one->node, &one->error), 0, "%s", one->error.message);
@@ -69,6 +71,8 @@ static void init(struct one *one, size_t members_count, uint32_t election_timeou
 	(void)snprintf(one->data_dir, sizeof one->data_dir, "%s", dirs_path(&one->dirs, "a"));
 	(void)snprintf(
 		one->socket_path, sizeof one->socket_path, "%s", dirs_path(&one->dirs, "a.sock"));
+	(void)snprintf(
+		one->helper_path, sizeof one->helper_path, "%s", dirs_path(&one->dirs, "helper"));
 	(void)snprintf(address, sizeof address, "127.0.0.1:%u", free_port());
 	members[0].address = address;
 	if (members_count > 1) {

@@ -16,9 +16,10 @@ struct one {
 	struct dirs dirs;
 	char data_dir[160];
 	char socket_path[160];
-	blx_node *node;     /* owned; NULL: stopped */
-	blx_client *client; /* that is asked */
-	blx_client *remote; /* owned; NULL: in process */
+	char helper_path[160]; /* where the member looks for both helpers; empty: nowhere */
+	blx_node *node;        /* owned; NULL: stopped */
+	blx_client *client;    /* that is asked */
+	blx_client *remote;    /* owned; NULL: in process */
 	uint32_t election_timeout_ms;
 	blx_error error;
 };

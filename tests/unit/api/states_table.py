@@ -34,6 +34,7 @@ READS = set("""
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_serve blx_node_unserve
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
     blx_place_model_update blx_metrics_text
+    blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
@@ -42,10 +43,13 @@ READS = set("""
 ALONE = set("""
     blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save blx_status
     blx_metrics_text blx_watch_open
+    blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
 """.split())
 
 # Those that wait and take no client: which test cancels them, or why none does.
 CANCELED_BY = {
+    "blx_channel_read": "tests/unit/api/test_channel.c",
+    "blx_channel_write": "tests/unit/api/test_channel.c",
     "blx_client_enroll": "tests/unit/client/test_join.c",
     "blx_client_open": "tests/unit/client/test_remote.c",
     "blx_cluster_join": "tests/unit/embed/test_join.c",
@@ -66,7 +70,7 @@ HANDLES = {
     "blx_lock": "lock", "blx_cache": "cache", "blx_place_model": "model",
     "blx_place_plan": "plan", "blx_place_moves": "moves", "blx_units": "units",
     "blx_unit_watch": "unit_watch", "blx_incoming": "request", "blx_op": "op",
-    "blx_record": "record",
+    "blx_record": "record", "blx_channel": "channel",
 }
 # What a call may give, and what lets go of it.
 RELEASES = {
@@ -78,7 +82,7 @@ RELEASES = {
     "blx_place_plan": "blx_place_plan_free", "blx_place_moves": "blx_place_moves_free",
     "blx_units": "blx_units_free", "blx_unit_watch": "blx_unit_watch_free",
     "blx_node": "blx_node_free", "blx_client": "blx_client_free", "blx_op": "blx_op_free",
-    "blx_record": "blx_record_free",
+    "blx_record": "blx_record_free", "blx_channel": "blx_channel_free",
     "char": "blx_free", "void": "blx_free",
 }
 TEXTS = {

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Channels reach the host of any member from a client at any member, over the cluster's own
+ * connections: the journal of a service, and the console, the runner and the disks of a VM. The
+ * member of that host passes the bytes to and from blixard-helper. Channels need no quorum.
+ *
+ * A channel belongs to the user or client that opened it. It ends if that subject loses the right
+ * to it, if the member stops, or if it is not read or written for a minute. It survives a lost
+ * connection, and then neither loses nor repeats a byte.
+ *
+ * All calls here block; use blx_async() to cancel them. One thread may read a channel while
+ * another one writes it. A timeout of 0 is BLX_TIMEOUT_DEFAULT_MS. Errors of all calls:
+ *
+ *   BLX_ECONNECT    the node does not answer
+ *   BLX_ENOTMEMBER  there is no such node
+ *   BLX_ENOSYS      the node has no helper for this
+ *   BLX_EPERM       the subject lacks the right that the call names
+ *   BLX_EBUSY       the node has too many channels
+ *   BLX_ESESSION    the channel has ended; open another one
+ */
+#ifndef BLIXARD_CHANNEL_H
+#define BLIXARD_CHANNEL_H
+
+#include <blixard/client.h>
+#include <blixard/error.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct blx_channel blx_channel;
+
+/* Waits for bytes, and copies up to size of them. *ret_len is 0 at the end of the stream.
+ * BLX_ETIMEOUT: no byte came. After BLX_ETIMEOUT and BLX_ECONNECT the call may be repeated. */
+BLX_API int blx_channel_read(blx_channel *channel, void *buffer, size_t size, uint32_t timeout_ms,
+	size_t *ret_len, blx_error *error);
+
+/* Writes all bytes. BLX_ECONNECT also means that the other end has not taken them in time. Some
+ * may have arrived: repeat the call with the same bytes, which then arrive once, or write no more.
+ * BLX_EINVAL: the channel can only be read. */
+BLX_API int blx_channel_write(
+	blx_channel *channel, const void *bytes, size_t len, uint32_t timeout_ms, blx_error *error);
+
+/* Returns the node of the channel. Borrowed from it. */
+BLX_API const char *blx_channel_node(const blx_channel *channel);
+
+/* Closes the channel, and waits up to a second for its node. Call it before the client is freed.
+ * NULL is allowed. */
+BLX_API void blx_channel_free(blx_channel *channel);
+
+/* ---- logs ---- */
+
+enum blx_logs_flags {
+	BLX_LOGS_FOLLOW = 1, /* the stream goes on with new entries */
+	BLX_LOGS_JSON = 2    /* a JSON object for each entry, instead of a line for people */
+};
+
+typedef struct blx_logs_opts {
+	size_t size;
+	const char *node;    /* NULL: the node where it runs, or ran last */
+	uint32_t lines;      /* begin with this many of the latest entries; may be 0 */
+	uint32_t age_ms;     /* if not 0: begin instead with all entries of at most this age */
+	uint32_t flags;      /* enum blx_logs_flags */
+	uint32_t timeout_ms; /* for opening */
+} blx_logs_opts;
+
+#define BLX_LOGS_OPTS_INIT                                                                         \
+	{                                                                                          \
+		sizeof(blx_logs_opts), NULL, 0, 0, 0, 0                                            \
+	}
+BLX_API void blx_logs_opts_init(blx_logs_opts *opts);
+
+/* Opens the journal of a service's unit on one node, as journalctl prints it. Needs the right
+ * "svc" at /:services/NAME, and without a node also "read". BLX_ENOENT: there is no such service,
+ * or it is on no node. BLX_EPERM also: the host's list does not allow the unit. */
+BLX_API int blx_service_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
+	blx_channel **ret_channel, blx_error *error);
+
+/* The same for a VM, with the right "vm" at /:vms/NAME. */
+BLX_API int blx_vm_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
+	blx_channel **ret_channel, blx_error *error);
+
+/* ---- VMs ---- */
+
+/* Opens the serial console of a VM on the node where it runs. Needs the rights "read" and "vm" at
+ * /:vms/NAME. The node logs who opened it. A VM has one console: an older channel to it then fails
+ * with BLX_EINUSE. BLX_ENOENT: there is no such VM, or it is on no node. */
+BLX_API int blx_vm_console_open(blx_client *client, const char *name, uint32_t timeout_ms,
+	blx_channel **ret_channel, blx_error *error);
+
+/* Returns what the runner of a VM says on a node, as a JSON object; docs/microvms.md lists its
+ * fields. The VM needs no record. node NULL: the node where it runs. Needs the right "read" at
+ * /:vms/NAME. Free *ret_json with blx_free(). BLX_ENOENT: the node has no such runner. */
+BLX_API int blx_vm_inspect(blx_client *client, const char *name, const char *node,
+	uint32_t timeout_ms, char **ret_json, blx_error *error);
+
+/* Runs the balloon command of a running VM's runner with this size, which must not exceed the
+ * memory in its record. Needs the rights "read" and "vm" at /:vms/NAME. BLX_ENOSYS: the runner has
+ * no balloon. */
+BLX_API int blx_vm_balloon(blx_client *client, const char *name, uint32_t size_mib,
+	uint32_t timeout_ms, blx_error *error);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
