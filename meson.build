@@ -57,6 +57,9 @@ if with_cli
   dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
   dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))
   subdir('cli')
+  if dep_systemd.found()
+    subdir('helper')
+  endif
   subdir('data')
 endif
 if with_examples

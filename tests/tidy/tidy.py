@@ -42,9 +42,9 @@ UNPLAIN = ("anew", "begins so", "in silence", "is to be had", "is told", "it goe
            "so many", "somebody", "the one that", "the one who", "there was", "whoever",
            "yet to come")
 PLAIN_IN = ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs/", "include/",
-            "lib/", "cli/")
+            "lib/", "cli/", "helper/")
 
-C_DIRS = ("include", "lib", "cli", "examples", "tests", "bench")
+C_DIRS = ("include", "lib", "cli", "helper", "examples", "tests", "bench")
 SKIPPED_DIRS = {".git", "subprojects", "__pycache__"}
 
 faults = []
@@ -320,7 +320,7 @@ def check_file(root, path, layers):
         return
     check_sizes(path, text)
     check_functions(path, text)
-    if path.startswith(("lib/", "cli/")):
+    if path.startswith(("lib/", "cli/", "helper/")):
         check_prose(path, text)
     if path.startswith("lib/"):
         check_includes(path, text, layers)

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * blixard-helper: does for a member what the member's sandbox forbids. systemd starts one process
+ * for each connection, which is its standard input and output. The helper trusts no request.
+ */
+#include "request.h"
+#include "vm.h"
+
+#include <blixard/library.h>
+#include <getopt.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define EXIT_USAGE 2
+
+/* serve() gets the value of --dir, and returns the code of the answer. */
+static const struct mode {
+	const char *name;
+	const char *dir; /* the default; may be NULL */
+	int (*serve)(struct request *request, const char *dir);
+	const char *help;
+} modes[] = {
+	{"vm", "/var/lib/microvms", vm_serve, "acts on the microVMs in DIR (/var/lib/microvms)"},
+};
+
+#define MODES_COUNT (sizeof modes / sizeof modes[0])
+
+static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
+	{"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
+
+static int print_help(FILE *to, int code)
+{
+	(void)fputs("usage: blixard-helper MODE [--dir DIR]\n"
+		    "Serves one request of the blixard member on standard input and output.\n\n",
+		to);
+	for (size_t i = 0; i < MODES_COUNT; i++) {
+		(void)fprintf(to, "  %-6s%s\n", modes[i].name, modes[i].help);
+	}
+	(void)fputs("See blixard-helper(8).\n", to);
+	return code;
+}
+
+/* A refused request is no failure of the unit, so the exit code is always 0. */
+static int serve(const struct mode *mode, const char *dir)
+{
+	struct request request;
+	int rv;
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	rv = request_read(&request, STDIN_FILENO, STDOUT_FILENO);
+	if (rv == 0) {
+		rv = mode->serve(&request, dir != NULL ? dir : mode->dir);
+	}
+	(void)request_answer(&request, rv); /* the member may have gone */
+	request_finish(&request);
+	return EXIT_SUCCESS;
+}
+
+int main(int argc, char **argv)
+{
+	const char *dir = NULL;
+	int option;
+
+	while ((option = getopt_long(argc, argv, "h", options, NULL)) != -1) {
+		switch (option) {
+		case 'd':
+			dir = optarg;
+			break;
+		case 'h':
+			return print_help(stdout, EXIT_SUCCESS);
+		case 'V':
+			printf("blixard-helper %s\n", BLX_VERSION_STRING);
+			return EXIT_SUCCESS;
+		default:
+			return EXIT_USAGE;
+		}
+	}
+	for (size_t i = 0; i < MODES_COUNT && optind == argc - 1; i++) {
+		if (strcmp(argv[optind], modes[i].name) == 0) {
+			return serve(&modes[i], dir);
+		}
+	}
+	return print_help(stderr, EXIT_USAGE);
+}

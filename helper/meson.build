@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+# Of the library, the helper has lib/base only.
+helper_deps = [dep_jansson, dep_openssl, dep_systemd]
+lib_helper = static_library('blx-helper',
+  files(
+    'request.c',
+    'vm.c',
+  ),
+  include_directories: [inc_public, inc_lib], link_with: lib_base, dependencies: helper_deps)
+helper_exe = executable('blixard-helper', files('main.c'),
+  include_directories: [inc_public, inc_lib], link_with: lib_helper, dependencies: helper_deps,
+  install: true, install_dir: get_option('sbindir'))

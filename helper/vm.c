@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "vm.h"
+
+#include "base/error.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+
+/* A verb returns the code of its answer. */
+static const struct verb {
+	const char *name;
+	int (*perform)(struct vm *vm);
+} verbs[] = {
+	{NULL, NULL},
+};
+
+bool vm_name_is_valid(const char *name)
+{
+	size_t len = strspn(name, NAME_BYTES);
+
+	return len >= 1 && len <= VM_NAME_MAX && name[len] == 0 && name[0] != '.' && name[0] != '-';
+}
+
+static const struct verb *find_verb(const char *name)
+{
+	for (const struct verb *verb = verbs; name != NULL && verb->name != NULL; verb++) {
+		if (strcmp(verb->name, name) == 0) {
+			return verb;
+		}
+	}
+	return NULL;
+}
+
+/* Relative paths keep the addresses of sockets short. */
+static int enter_dir(struct vm *vm, const char *root)
+{
+	if (chdir(root) != 0 || chdir(vm->name) != 0 || getcwd(vm->dir, sizeof vm->dir) == NULL) {
+		return request_fail(vm->request, blx__code_of_errno(errno),
+			"open %s/%s: %s; see \"blixard vm create\"", root, vm->name,
+			strerror(errno));
+	}
+	return 0;
+}
+
+int vm_serve(struct request *request, const char *root)
+{
+	struct vm vm = {.request = request, .name = request_text(request, "name")};
+	const struct verb *verb = find_verb(request_text(request, "verb"));
+	int rv;
+
+	if (verb == NULL) {
+		return request_fail(request, BLX_ENOSYS,
+			"blixard-helper does not know the verb; upgrade it on this host");
+	}
+	if (vm.name == NULL || !vm_name_is_valid(vm.name)) {
+		return request_fail(request, BLX_EINVAL,
+			"%s: a VM's name has 1 to %d of A-Z a-z 0-9 _ . - and begins with neither "
+			"\".\" nor \"-\"",
+			verb->name, VM_NAME_MAX);
+	}
+	rv = enter_dir(&vm, root);
+	return rv != 0 ? rv : verb->perform(&vm);
+}

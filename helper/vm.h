@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The mode "vm": requests about one microVM, whose directory has the layout of microvm.nix. */
+#ifndef BLX_HELPER_VM_H
+#define BLX_HELPER_VM_H
+
+#include "request.h"
+
+#include <limits.h>
+
+#define VM_NAME_MAX 63
+
+struct vm {
+	struct request *request; /* borrowed */
+	const char *name;        /* borrowed from the request */
+	char dir[PATH_MAX];      /* absolute; the working directory while a verb runs */
+};
+
+bool vm_name_is_valid(const char *name);
+
+/* Performs the request for the VM of its "name" below root. Returns the code of the answer. */
+int vm_serve(struct request *request, const char *root);
+
+#endif
