@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc define, adopt, rm, start, stop, restart, status, owner, can-run, logs. */
 #include "child.h"
-#include "constraints.h"
 #include "ctx.h"
+#include "definition.h"
 #include "out.h"
 #include "records.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,83 +13,19 @@
 
 /* ---- define, adopt -------------------------------------------------------------- */
 
-/* Sets a text field from the option of that name, if it was given. */
-static int set_text(const struct ctx *ctx, blx_record *service, const char *name, blx_error *error)
-{
-	const char *text = opt_text(&ctx->args, name);
-
-	return text != NULL ? blx_record_set_text(service, name, text, error) : 0;
-}
-
-static int set_texts(const struct ctx *ctx, blx_record *service)
+static int set_fields(const struct ctx *ctx, blx_record *service)
 {
 	blx_error error = BLX_ERROR_INIT;
+	int rv = definition_text(ctx, service, "unit", "unit");
 
-	return set_text(ctx, service, "unit", &error) == 0 &&
-			       set_text(ctx, service, "group", &error) == 0 &&
-			       set_text(ctx, service, "manager", &error) == 0
-		       ? EXIT_OK
-		       : fail(ctx, &error);
-}
-
-static int set_number(
-	const struct ctx *ctx, blx_record *service, const char *option, const char *field)
-{
-	const char *text = opt_text(&ctx->args, option);
-	blx_error error = BLX_ERROR_INIT;
-	char *end = NULL;
-	long long value;
-
-	if (text == NULL) {
-		return EXIT_OK;
-	}
-	errno = 0;
-	value = strtoll(text, &end, 10);
-	if (end == text || *end != '\0' || errno != 0) {
-		return fail_usage(ctx, "--%s \"%.40s\": must be a number", option, text);
-	}
-	return blx_record_set_integer(service, field, value, &error) == 0 ? EXIT_OK
-									  : fail(ctx, &error);
-}
-
-static int set_numbers(const struct ctx *ctx, blx_record *service)
-{
-	static const char *const names[][2] = {{"cpu", "cpu"}, {"memory", "memory"},
-		{"priority", "priority"}, {"failures-max", "failures_max"}};
-	const char *stop = opt_text(&ctx->args, "stop-timeout");
-	blx_error error = BLX_ERROR_INIT;
-	uint32_t stop_ms = 0;
-	int rv = EXIT_OK;
-	size_t i;
-
-	for (i = 0; rv == EXIT_OK && i < sizeof names / sizeof names[0]; i++) {
-		rv = set_number(ctx, service, names[i][0], names[i][1]);
-	}
-	if (rv == EXIT_OK && stop != NULL && !opt_parse_duration(stop, &stop_ms)) {
-		return fail_usage(ctx, "--stop-timeout \"%.40s\": must be a time like 5s", stop);
-	}
-	if (rv == EXIT_OK &&
-		blx_record_set_integer(service, "stop_timeout", stop_ms, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv;
-}
-
-static int set_rest(const struct ctx *ctx, blx_record *service)
-{
-	blx_error error = BLX_ERROR_INIT;
-	char *constraints = NULL;
-	int rv = constraints_of(ctx, &constraints);
-
-	if (rv == EXIT_OK &&
-		(blx_record_set_json(service, "constraints", constraints, &error) != 0 ||
-			blx_record_set_integer(
-				service, "shared", opt_flag(&ctx->args, "shared"), &error) != 0 ||
-			blx_record_set_items(service, "command", ctx->args.words + 1,
-				ctx->args.words_count - 1, &error) != 0)) {
+	rv = rv != EXIT_OK ? rv : definition_text(ctx, service, "manager", "manager");
+	rv = rv != EXIT_OK ? rv : definition_common(ctx, service);
+	if (rv == EXIT_OK && (blx_record_set_integer(service, "shared",
+				      opt_flag(&ctx->args, "shared"), &error) != 0 ||
+				     blx_record_set_items(service, "command", ctx->args.words + 1,
+					     ctx->args.words_count - 1, &error) != 0)) {
 		rv = fail(ctx, &error);
 	}
-	free(constraints);
 	return rv;
 }
 
@@ -105,13 +40,7 @@ static int define(struct ctx *ctx, const char *node)
 	if (blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &service, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	rv = set_texts(ctx, service);
-	if (rv == EXIT_OK) {
-		rv = set_numbers(ctx, service);
-	}
-	if (rv == EXIT_OK) {
-		rv = set_rest(ctx, service);
-	}
+	rv = set_fields(ctx, service);
 	if (rv == EXIT_OK) {
 		rv = ctx_connect(ctx);
 	}
@@ -151,6 +80,23 @@ int svc_rm(struct ctx *ctx)
 
 /* ---- start, stop, restart ------------------------------------------------------- */
 
+static void hint_migration(const struct ctx *ctx, const char *name, const blx_record *migration)
+{
+	const char *cold = blx_record_text(migration, "cold");
+	int64_t total = blx_record_integer(migration, "total");
+	int64_t state = blx_record_integer(migration, "state");
+	char more[320] = "";
+
+	if (state == BLX_MIGRATION_COPYING && total > 0) {
+		(void)snprintf(more, sizeof more, ": %" PRId64 " of %" PRId64 " MiB",
+			blx_record_integer(migration, "copied") >> 20, total >> 20);
+	} else if (state != BLX_MIGRATION_PREPARING && cold[0] != '\0') {
+		(void)snprintf(more, sizeof more, ", cold (%s)", cold);
+	}
+	hint(ctx, "%s: %s, from %s to %s%s", name, blx_record_text(migration, "state"),
+		blx_record_text(migration, "from"), blx_record_text(migration, "to"), more);
+}
+
 static void on_progress(
 	const char *name, const blx_record *service, const blx_record *migration, void *data)
 {
@@ -159,8 +105,7 @@ static void on_progress(
 	const char *detail = blx_record_text(service, "detail");
 
 	if (migration != NULL) {
-		hint(ctx, "%s: %s, from %s to %s", name, blx_record_text(migration, "state"),
-			blx_record_text(migration, "from"), blx_record_text(migration, "to"));
+		hint_migration(ctx, name, migration);
 	} else {
 		hint(ctx, "%s: %s%s%s%s%s", name, blx_record_text(service, "state"),
 			node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail);
@@ -369,7 +314,7 @@ int svc_can_run(struct ctx *ctx)
 	}
 	if (ctx->json) {
 		rv = out_json(ctx, json_pack("{s:b, s:s}", "can", code == 0, "reasons",
-					   text != NULL ? text : ""));
+					   code != 0 && text != NULL ? text : ""));
 	} else {
 		out_lines(stdout, text != NULL ? text : "yes");
 	}
