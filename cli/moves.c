@@ -10,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-int svc_migrate(struct ctx *ctx)
+int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
 	blx_service_opts opts;
 	const char *to = opt_text(&ctx->args, "to");
@@ -22,7 +22,7 @@ int svc_migrate(struct ctx *ctx)
 		return rv;
 	}
 	opts = svc_opts_of(ctx);
-	if (blx_service_migrate(ctx->client, ctx->args.words[0], to, &opts, id, &error) != 0) {
+	if (blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, &error) != 0) {
 		return fail(ctx, &error);
 	}
 	if (ctx->json) {
@@ -30,6 +30,11 @@ int svc_migrate(struct ctx *ctx)
 	}
 	printf("%s\n", id);
 	return EXIT_OK;
+}
+
+int svc_migrate(struct ctx *ctx)
+{
+	return migrate_by(ctx, NULL);
 }
 
 int svc_reassign(struct ctx *ctx)

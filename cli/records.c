@@ -187,6 +187,18 @@ static int print_fields(const struct ctx *ctx, const json_t *root)
 	return out_table_finish(ctx, &table);
 }
 
+int record_path(const struct ctx *ctx, int kind, char ret_path[BLX_PATH_LEN_MAX + 1])
+{
+	const char *name = ctx->args.words[0];
+
+	if (name[0] == '\0' || strchr(name, '/') != NULL ||
+		snprintf(ret_path, BLX_PATH_LEN_MAX + 1, "%s/%s", kinds[kind].dir, name) >
+			BLX_PATH_LEN_MAX) {
+		return fail_usage(ctx, "\"%.80s\": must be a name, without \"/\"", name);
+	}
+	return EXIT_OK;
+}
+
 int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 {
 	const char *name = ctx->args.words[0];
@@ -197,12 +209,10 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 	json_t *root;
 	int rv;
 
-	if (name[0] == '\0' || strchr(name, '/') != NULL ||
-		(size_t)snprintf(path, sizeof path, "%s/%s", kinds[kind].dir, name) >=
-			sizeof path) {
-		return fail_usage(ctx, "\"%.80s\": must be a name, without \"/\"", name);
+	rv = record_path(ctx, kind, path);
+	if (rv == 0) {
+		rv = ctx_connect(ctx);
 	}
-	rv = ctx_connect(ctx);
 	if (rv != 0) {
 		return rv;
 	}
@@ -213,7 +223,7 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 	root = shown_json(ctx, kind, blx_value_data(value), blx_value_len(value));
 	blx_value_free(value);
 	if (more != NULL && json_is_object(root)) {
-		rv = more->begin(ctx, more->data);
+		rv = more->begin != NULL ? more->begin(ctx, more->data) : 0;
 		if (rv != 0) {
 			json_decref(root);
 			return rv;
@@ -275,11 +285,6 @@ int reservation_rm(struct ctx *ctx)
 int vm_ls(struct ctx *ctx)
 {
 	return record_ls(ctx, BLX_RECORD_VM, NULL);
-}
-
-int vm_show(struct ctx *ctx)
-{
-	return record_show(ctx, BLX_RECORD_VM, NULL);
 }
 
 int migrate_ls(struct ctx *ctx)

@@ -3,7 +3,7 @@
 #ifndef BLX_CLI_RECORDS_H
 #define BLX_CLI_RECORDS_H
 
-#include <blixard/service.h>
+#include <blixard/vm.h>
 #include <jansson.h>
 #include <stddef.h>
 
@@ -19,7 +19,15 @@ json_t *record_whole(const blx_record *record);
  * callback. */
 blx_service_opts svc_opts_of(struct ctx *ctx);
 
-/* Adds computed fields to records: begin reads their data once, fill adds them to each record. */
+/* Migrates the service or VM of the first argument to --to. how may be NULL. */
+int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
+
+/* Finds the path of the record that the first argument names. Returns 0, or the exit code after
+ * printing the error. */
+int record_path(const struct ctx *ctx, int kind, char ret_path[BLX_PATH_LEN_MAX + 1]);
+
+/* Adds computed fields to records: begin reads their data once, fill adds them to each record. For
+ * record_show(), begin may be NULL. */
 struct record_more {
 	int (*begin)(struct ctx *ctx, void *data);
 	void (*fill)(const char *name, json_t *root, void *data);

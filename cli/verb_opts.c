@@ -219,6 +219,46 @@ const struct opt opts_migrate[] = {
 	{0},
 };
 
+#define OPTS_VM                                                                                    \
+	{"cpu", 0, "N", "thousandths of a processor to reserve"},                                  \
+		{"memory", 0, "N", "MiB to reserve"},                                              \
+		{"config-hash", 0, "HASH", "only this runner may start (any)"},                    \
+		{"disk", 0, "PATH[,shared|local]",                                                 \
+			"an image of the runner; once for each (local)"},                          \
+		{"home", 0, "NODE", "the node that has the local disks"},                          \
+		{"interface", 0, "KEY=VALUE[,...]",                                                \
+			"addresses of a network interface; once for each"},                        \
+		{"vsock-cid", 0, "N", "its address for vsock"},                                    \
+		{"cid-pool", 0, "POOL", "take that address from a pool"},                          \
+		{"priority", 0, "N", "higher priorities leave a drained node first (0)"},          \
+		{"group", 0, "NAME", "group, for --spread and --max-per-node"},                    \
+		{"stop-timeout", 0, "DURATION", "time to shut down before it is killed (15s)"},    \
+		{"failures-max", 0, "N", "failures after which it moves to another node (3)"},     \
+		OPTS_CONSTRAINTS
+
+const struct opt opts_vm_define[] = {
+	OPTS_VM,
+	{0},
+};
+
+const struct opt opts_vm_import[] = {
+	{"node", 0, "NODE", "the node that has the runner (that of the asked member)"},
+	OPTS_VM,
+	{0},
+};
+
+const struct opt opts_vm_migrate[] = {
+	{"to", 0, "NODE", "the target node"},
+	{"live", 0, NULL, "fail unless the guest can keep running"},
+	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
+	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
+	{"bandwidth", 0, "N", "copy at most N MiB a second (no limit)"},
+	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
+	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},
+	OPT_WAIT,
+	{0},
+};
+
 const struct opt opts_rpc[] = {
 	{"id", 0, "ID", "id of the call; a repeated call does not run twice"},
 	{0},

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool set, ls and rm. */
+#include "ctx.h"
+#include "out.h"
+#include "records.h"
+
+int pool_set(struct ctx *ctx)
+{
+	static const char *const fields[] = {"kind", "first", "last"};
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *pool = NULL;
+	int code = blx_record_create(BLX_RECORD_POOL, NULL, 0, &pool, &error);
+	size_t i;
+	int rv;
+
+	for (i = 0; code == 0 && i < sizeof fields / sizeof fields[0]; i++) {
+		code = blx_record_set_text(pool, fields[i], ctx->args.words[1 + i], &error);
+	}
+	rv = code == 0 ? ctx_connect(ctx) : fail(ctx, &error);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	if (rv == EXIT_OK &&
+		blx_record_put(ctx->client, ctx->args.words[0], pool, &opts, &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	blx_record_free(pool);
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}
+
+int pool_ls(struct ctx *ctx)
+{
+	return record_ls(ctx, BLX_RECORD_POOL, NULL);
+}
+
+int pool_rm(struct ctx *ctx)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char path[BLX_PATH_LEN_MAX + 1];
+	blx_error error = BLX_ERROR_INIT;
+	int rv = record_path(ctx, BLX_RECORD_POOL, path);
+
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	if (rv == EXIT_OK && blx_delete(ctx->client, path, &opts, NULL, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}

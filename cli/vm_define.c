@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vm define, import and rm. */
+#include "definition.h"
+#include "out.h"
+#include "vms.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A VM that has failed over may find no runner, or no disk, on its new node. */
+#define DEFAULTS "{\"failures_max\": 3}"
+
+/* ---- lists ---------------------------------------------------------------------- */
+
+/* Adds "KEY=VALUE" of that length. The record checks the keys and values. */
+static bool add_setting(json_t *network, const char *text, size_t len)
+{
+	const char *equals = memchr(text, '=', len);
+	size_t key_len = equals != NULL ? (size_t)(equals - text) : 0;
+	char key[BLX_NAME_SIZE];
+	json_t *value;
+
+	if (key_len == 0 || key_len >= sizeof key) {
+		return false;
+	}
+	(void)snprintf(key, sizeof key, "%.*s", (int)key_len, text);
+	if (strchr(key, '-') != NULL) {
+		*strchr(key, '-') = '_';
+	}
+	len -= key_len + 1;
+	value = strcmp(key, "vlan") == 0 ? json_loadb(equals + 1, len, JSON_DECODE_ANY, NULL)
+					 : json_stringn(equals + 1, len);
+	return json_object_set_new(network, key, value) == 0;
+}
+
+static json_t *network_of(const char *text)
+{
+	json_t *network = json_object();
+
+	while (network != NULL && *text != '\0') {
+		size_t len = strcspn(text, ",");
+
+		if (!add_setting(network, text, len)) {
+			json_decref(network);
+			return NULL;
+		}
+		text += len + (text[len] == ',');
+	}
+	return network;
+}
+
+static json_t *disk_of(const char *text)
+{
+	const char *comma = strrchr(text, ',');
+	bool is_shared = comma != NULL && strcmp(comma, ",shared") == 0;
+
+	if (comma != NULL && !is_shared && strcmp(comma, ",local") != 0) {
+		return NULL;
+	}
+	return json_pack("{s:s%, s:b}", "path", text,
+		comma != NULL ? (size_t)(comma - text) : strlen(text), "shared", is_shared);
+}
+
+/* Takes ownership of the list. An empty one leaves the field as it is. */
+static int set_list(const struct ctx *ctx, blx_record *vm, const char *field, json_t *list)
+{
+	char *text = json_dumps(list, JSON_COMPACT);
+	blx_error error = BLX_ERROR_INIT;
+	int rv = EXIT_OK;
+
+	if (text == NULL) {
+		rv = fail_with(ctx, BLX_ENOMEM, "%s", field);
+	} else if (json_array_size(list) > 0 && blx_record_set_json(vm, field, text, &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	free(text);
+	json_decref(list);
+	return rv;
+}
+
+/* An option that may be given several times, once for each item of a list. */
+struct list_option {
+	const char *name;
+	const char *field;
+	json_t *(*parse)(const char *text);
+	const char *form;
+};
+
+static int set_items(const struct ctx *ctx, blx_record *vm, const struct list_option *option)
+{
+	json_t *list = json_array();
+	size_t i;
+
+	for (i = 0; i < ctx->args.given_count; i++) {
+		const struct opt_given *given = &ctx->args.given[i];
+
+		if (strcmp(given->opt->name, option->name) == 0 &&
+			json_array_append_new(list, option->parse(given->value)) != 0) {
+			json_decref(list);
+			return fail_usage(ctx, "--%s \"%.80s\": must be %s", option->name,
+				given->value, option->form);
+		}
+	}
+	return set_list(ctx, vm, option->field, list);
+}
+
+/* ---- a definition --------------------------------------------------------------- */
+
+static bool has_local_disks(const blx_record *vm)
+{
+	char *text = NULL;
+	json_t *disks =
+		blx_record_json(vm, "disks", &text, NULL) == 0 ? json_loads(text, 0, NULL) : NULL;
+	bool has = false;
+	size_t i;
+
+	for (i = 0; i < json_array_size(disks); i++) {
+		has = has || !json_is_true(json_object_get(json_array_get(disks, i), "shared"));
+	}
+	json_decref(disks);
+	blx_free(text);
+	return has;
+}
+
+/* Returns NULL, with the exit code, if the record cannot be read. *ret_rv 0: there is none. */
+static blx_record *stored_vm(struct ctx *ctx, int *ret_rv)
+{
+	blx_read_opts opts = ctx_read_opts(ctx);
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *vm = NULL;
+	int code;
+
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	code = blx_record_get(ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &vm, &error);
+	*ret_rv = code == 0 || code == BLX_ENOENT ? EXIT_OK : fail(ctx, &error);
+	return vm;
+}
+
+/* Local disks stay where the stored record has them. Those of a new VM are on the node. */
+static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
+{
+	const char *home = opt_text(&ctx->args, "home");
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *stored = NULL;
+	int rv = EXIT_OK;
+
+	if (home == NULL && has_local_disks(vm)) {
+		stored = stored_vm(ctx, &rv);
+		home = stored != NULL && blx_record_text(stored, "home")[0] != '\0'
+			       ? blx_record_text(stored, "home")
+			       : node;
+		hint(ctx, "%s runs only on %s, which has its local disks", ctx->args.words[0],
+			home);
+	}
+	if (rv == EXIT_OK &&
+		blx_record_set_text(vm, "home", home != NULL ? home : "", &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	blx_record_free(stored);
+	return rv;
+}
+
+/* Adds the options to the record, and defines the VM by it. */
+static int define(struct ctx *ctx, blx_record *vm, const char *node)
+{
+	static const struct list_option networks = {
+		"interface", "networks", network_of, "KEY=VALUE[,KEY=VALUE ...]"};
+	static const struct list_option disks = {"disk", "disks", disk_of, "PATH[,shared|local]"};
+	blx_error error = BLX_ERROR_INIT;
+	int rv = definition_common(ctx, vm);
+
+	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "config-hash", "config_hash");
+	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "cid-pool", "cid_pool");
+	rv = rv != EXIT_OK ? rv : definition_number(ctx, vm, "vsock-cid", "vsock_cid");
+	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
+	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
+	rv = rv != EXIT_OK ? rv : set_home(ctx, vm, node);
+	if (rv == EXIT_OK &&
+		blx_vm_define(ctx->client, ctx->args.words[0], vm, ctx_left_ms(ctx), &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}
+
+static int create(const struct ctx *ctx, blx_record **ret_vm)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	return blx_record_create(BLX_RECORD_VM, DEFAULTS, strlen(DEFAULTS), ret_vm, &error) == 0
+		       ? EXIT_OK
+		       : fail(ctx, &error);
+}
+
+int vm_define(struct ctx *ctx)
+{
+	char node[BLX_NAME_SIZE];
+	blx_record *vm = NULL;
+	int rv = ctx_connect(ctx);
+
+	rv = rv != EXIT_OK ? rv : vm_asked_member(ctx, node);
+	rv = rv != EXIT_OK ? rv : create(ctx, &vm);
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, node);
+	blx_record_free(vm);
+	return rv;
+}
+
+/* ---- import --------------------------------------------------------------------- */
+
+/* Nothing says that other hosts reach an image, so it counts as local. */
+static json_t *local_disks(const json_t *paths)
+{
+	json_t *list = json_array();
+	size_t i;
+
+	for (i = 0; i < json_array_size(paths); i++) {
+		if (json_array_append_new(
+			    list, json_pack("{s:O}", "path", json_array_get(paths, i))) != 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
+static int take_runner(const struct ctx *ctx, const json_t *runner, blx_record *vm)
+{
+	static const char *const numbers[] = {"cpu", "memory", "vsock_cid"};
+	const char *hash = json_string_value(json_object_get(runner, "hash"));
+	blx_error error = BLX_ERROR_INIT;
+	int code = blx_record_set_text(vm, "config_hash", hash != NULL ? hash : "", &error);
+	size_t i;
+
+	for (i = 0; code == 0 && i < sizeof numbers / sizeof numbers[0]; i++) {
+		json_int_t number = json_integer_value(json_object_get(runner, numbers[i]));
+
+		code = number > 0 ? blx_record_set_integer(vm, numbers[i], number, &error) : 0;
+	}
+	if (code != 0) {
+		return fail(ctx, &error);
+	}
+	if (blx_record_integer(vm, "memory") == 0 && opt_text(&ctx->args, "memory") == NULL) {
+		hint(ctx, "the runner does not say what it needs: reserve that by --cpu and "
+			  "--memory");
+	}
+	return blx_record_count(vm, "disks") > 0
+		       ? EXIT_OK
+		       : set_list(ctx, vm, "disks",
+				 local_disks(json_object_get(runner, "runner_disks")));
+}
+
+/* Keeps what the runner does not say of a VM that is defined already. */
+int vm_import(struct ctx *ctx)
+{
+	const char *node = opt_text(&ctx->args, "node");
+	char asked[BLX_NAME_SIZE];
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *vm = NULL;
+	json_t *runner = NULL;
+	int rv = ctx_connect(ctx);
+
+	if (rv == EXIT_OK && node == NULL) {
+		rv = vm_asked_member(ctx, asked);
+		node = asked;
+	}
+	if (rv == EXIT_OK) {
+		runner = vm_runner(ctx, ctx->args.words[0], node, &error);
+		rv = runner != NULL ? EXIT_OK : fail(ctx, &error);
+	}
+	if (rv == EXIT_OK) {
+		vm = stored_vm(ctx, &rv);
+	}
+	rv = rv != EXIT_OK || vm != NULL ? rv : create(ctx, &vm);
+	rv = rv != EXIT_OK ? rv : take_runner(ctx, runner, vm);
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, node);
+	json_decref(runner);
+	blx_record_free(vm);
+	return rv;
+}
+
+int vm_rm(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	if (rv == EXIT_OK &&
+		blx_vm_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}

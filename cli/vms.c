@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vm start, stop, restart, migrate, status and show. */
+#include "vms.h"
+
+#include "out.h"
+#include "records.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The record is shown also if its node does not answer. */
+#define INSPECT_TIMEOUT_MS 2000
+
+#define MIB                (UINT64_C(1) << 20)
+
+int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE])
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+	const char *name;
+	json_t *status;
+
+	if (blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	status = json_loads(text, 0, NULL);
+	name = json_string_value(json_object_get(status, "name"));
+	(void)snprintf(ret_name, BLX_NAME_SIZE, "%s", name != NULL ? name : "");
+	json_decref(status);
+	blx_free(text);
+	return name != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the status");
+}
+
+json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error *error)
+{
+	char *text = NULL;
+	json_t *runner;
+
+	if (blx_vm_inspect(ctx->client, name, node, ctx_left_ms(ctx), &text, error) != 0) {
+		return NULL;
+	}
+	runner = json_loads(text, 0, NULL);
+	blx_free(text);
+	if (runner == NULL) {
+		error->code = BLX_ENOMEM;
+	}
+	(void)json_object_del(runner, "code");
+	(void)json_object_del(runner, "message");
+	return runner;
+}
+
+/* ---- start, stop, restart ------------------------------------------------------- */
+
+static void on_progress(const char *name, const blx_record *vm, void *data)
+{
+	const char *node = blx_record_text(vm, "host_node");
+
+	if (strcmp(blx_record_text(vm, "phase"), "Idle") != 0) { /* the result follows */
+		hint(data, "%s: %s%s%s", name, blx_record_text(vm, "state"),
+			node[0] != '\0' ? " on " : "", node);
+	}
+}
+
+static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *name,
+					    const blx_vm_opts *opts, blx_error *error))
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_vm_opts opts = BLX_VM_OPTS_INIT;
+	int rv = ctx_connect(ctx);
+
+	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.wait = opt_flag(&ctx->args, "wait");
+	opts.node = opt_text(&ctx->args, "node");
+	opts.on_progress = on_progress;
+	opts.data = ctx;
+	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}
+
+int vm_start(struct ctx *ctx)
+{
+	return perform(ctx, blx_vm_start);
+}
+
+int vm_stop(struct ctx *ctx)
+{
+	return perform(ctx, blx_vm_stop);
+}
+
+int vm_restart(struct ctx *ctx)
+{
+	return perform(ctx, blx_vm_restart);
+}
+
+/* ---- migrate -------------------------------------------------------------------- */
+
+static int take_time(const struct ctx *ctx, const char *option, uint32_t *ret_ms)
+{
+	const char *text = opt_text(&ctx->args, option);
+
+	return text == NULL || opt_parse_duration(text, ret_ms)
+		       ? EXIT_OK
+		       : fail_usage(ctx, "--%s \"%.40s\": must be a time like 500ms or 5m", option,
+				 text);
+}
+
+static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
+{
+	bool is_live = opt_flag(&ctx->args, "live");
+	bool is_cold = opt_flag(&ctx->args, "cold");
+	char fault[OPT_FAULT_SIZE];
+	int rv;
+
+	if (is_live && is_cold) {
+		return fail_usage(ctx, "--live and --cold exclude each other");
+	}
+	if (opt_number(&ctx->args, "bandwidth", 1, MIB, &how->bandwidth, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	how->bandwidth *= MIB;
+	how->mode = is_live   ? BLX_MIGRATION_LIVE
+		    : is_cold ? BLX_MIGRATION_COLD
+			      : BLX_MIGRATION_AUTO;
+	how->copy_disks = opt_flag(&ctx->args, "copy-disks");
+	rv = take_time(ctx, "downtime", &how->downtime_ms);
+	return rv == EXIT_OK ? take_time(ctx, "copy-timeout", &how->copy_timeout_ms) : rv;
+}
+
+int vm_migrate(struct ctx *ctx)
+{
+	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
+	int rv = take_how(ctx, &how);
+
+	return rv == EXIT_OK ? migrate_by(ctx, &how) : rv;
+}
+
+/* ---- status and show ------------------------------------------------------------ */
+
+static const char *text_of(const json_t *root, const char *field)
+{
+	const char *text = json_string_value(json_object_get(root, field));
+
+	return text != NULL ? text : "";
+}
+
+/* Asks the node that has the VM or its disks, otherwise this member's own. */
+static json_t *runner_of(struct ctx *ctx, const char *name, const json_t *vm, blx_error *error)
+{
+	const char *node = text_of(vm, text_of(vm, "host_node")[0] != '\0' ? "host_node" : "home");
+	struct ctx soon = *ctx;
+	char asked[BLX_NAME_SIZE];
+
+	if (ctx_left_ms(ctx) > INSPECT_TIMEOUT_MS) {
+		soon.deadline_ms -= ctx_left_ms(ctx) - INSPECT_TIMEOUT_MS;
+	}
+	if (node[0] == '\0' && vm_asked_member(&soon, asked) != EXIT_OK) {
+		return NULL;
+	}
+	return vm_runner(&soon, name, node[0] != '\0' ? node : asked, error);
+}
+
+/* Adds the fields "runner" and "restart_pending". */
+static void add_runner(const char *name, json_t *vm, void *data)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *runner;
+	const char *booted;
+
+	if (strcmp(text_of(vm, "wanted"), "Running") != 0 &&
+		strcmp(text_of(vm, "wanted"), "Stopped") != 0) {
+		return; /* the cluster does not run it */
+	}
+	runner = runner_of(data, name, vm, &error);
+	if (runner == NULL) {
+		hint(data, "its runner is unknown: %s", error.message);
+		return;
+	}
+	booted = text_of(vm, "host_node")[0] != '\0' ? text_of(runner, "booted") : "";
+	(void)json_object_set_new(vm, "restart_pending",
+		json_boolean(booted[0] != '\0' && strcmp(booted, text_of(runner, "hash")) != 0));
+	(void)json_object_del(runner, "key");
+	(void)json_object_del(runner, "sizes");
+	(void)json_object_set_new(vm, "runner", runner);
+}
+
+int vm_show(struct ctx *ctx)
+{
+	struct record_more more = {.fill = add_runner, .data = ctx};
+
+	return record_show(ctx, BLX_RECORD_VM, &more);
+}
+
+static void add_line(struct out_table *table, const char *what, const char *text)
+{
+	if (text[0] != '\0') {
+		out_table_add(table, what);
+		out_table_add(table, text);
+	}
+}
+
+static void add_runner_lines(struct out_table *table, const json_t *vm)
+{
+	const json_t *runner = json_object_get(vm, "runner");
+	const char *hash = text_of(vm, "config_hash");
+	const char *cold = text_of(runner, "cold");
+
+	if (runner == NULL) {
+		return;
+	}
+	add_line(table, "hypervisor", text_of(runner, "hypervisor"));
+	add_line(table, "runner", text_of(runner, "hash"));
+	if (hash[0] != '\0' && strcmp(hash, text_of(runner, "hash")) != 0) {
+		add_line(table, "",
+			"not the runner of its definition: it starts only after \"vm import\"");
+	}
+	if (json_is_true(json_object_get(vm, "restart_pending"))) {
+		add_line(table, "", "restart pending: the guest runs on an older one");
+	}
+	add_line(table, "stops",
+		json_is_true(json_object_get(runner, "shutdown")) ? "by a shutdown" : "by a kill");
+	add_line(table, cold[0] != '\0' ? "moves cold" : "moves", cold[0] != '\0' ? cold : "live");
+}
+
+static int print_status(const struct ctx *ctx, const json_t *vm)
+{
+	const json_t *networks = json_object_get(vm, "networks");
+	struct out_table table;
+	size_t i;
+
+	out_table_init(&table, 2);
+	add_line(&table, "state", text_of(vm, "state"));
+	add_line(&table, "wanted", text_of(vm, "wanted"));
+	add_line(&table, "node", text_of(vm, "host_node"));
+	add_line(&table, "detail", text_of(vm, "detail"));
+	add_line(&table, "started by", text_of(vm, "started_by"));
+	add_line(&table, "disks on", text_of(vm, "home"));
+	for (i = 0; i < json_array_size(networks); i++) {
+		add_line(&table, "address", text_of(json_array_get(networks, i), "address"));
+		add_line(&table, "mac", text_of(json_array_get(networks, i), "mac"));
+	}
+	add_runner_lines(&table, vm);
+	return out_table_finish(ctx, &table);
+}
+
+/* Returns exit code 1 if the VM is not in the wanted state. */
+int vm_status(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *record = NULL;
+	int rv = ctx_connect(ctx);
+	blx_read_opts opts = ctx_read_opts(ctx);
+	json_t *vm;
+	bool is_well;
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (blx_record_get(
+		    ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &record, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	vm = record_whole(record);
+	blx_record_free(record);
+	if (vm == NULL) {
+		return fail_with(ctx, BLX_ENOMEM, "read the record");
+	}
+	add_runner(ctx->args.words[0], vm, ctx);
+	is_well = strcmp(text_of(vm, "state"), text_of(vm, "wanted")) == 0;
+	rv = ctx->json ? out_json(ctx, json_incref(vm)) : print_status(ctx, vm);
+	json_decref(vm);
+	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;
+}
