@@ -29,11 +29,12 @@ static const struct mode {
 #define MODES_COUNT (sizeof modes / sizeof modes[0])
 
 static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
-	{"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
+	{"request", required_argument, NULL, 'r'}, {"help", no_argument, NULL, 'h'},
+	{"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
 
 static int print_help(FILE *to, int code)
 {
-	(void)fputs("usage: blixard-helper MODE [--dir DIR]\n"
+	(void)fputs("usage: blixard-helper MODE [--dir DIR] [--request JSON]\n"
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
@@ -43,31 +44,36 @@ static int print_help(FILE *to, int code)
 	return code;
 }
 
-/* A refused request is no failure of the unit, so the exit code is always 0. */
-static int serve(const struct mode *mode, const char *dir)
+/* A refused request of a connection is no failure of the unit. line may be NULL. */
+static int serve(const struct mode *mode, const char *dir, const char *line)
 {
 	struct request request;
 	int rv;
 
 	(void)signal(SIGPIPE, SIG_IGN);
-	rv = request_read(&request, STDIN_FILENO, STDOUT_FILENO);
+	rv = line != NULL ? request_parse(&request, line, STDOUT_FILENO)
+			  : request_read(&request, STDIN_FILENO, STDOUT_FILENO);
 	if (rv == 0) {
 		rv = mode->serve(&request, dir != NULL ? dir : mode->dir);
 	}
 	(void)request_answer(&request, rv); /* the member may have gone */
 	request_finish(&request);
-	return EXIT_SUCCESS;
+	return rv != 0 && line != NULL ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
 int main(int argc, char **argv)
 {
 	const char *dir = NULL;
+	const char *line = NULL;
 	int option;
 
 	while ((option = getopt_long(argc, argv, "h", options, NULL)) != -1) {
 		switch (option) {
 		case 'd':
 			dir = optarg;
+			break;
+		case 'r':
+			line = optarg;
 			break;
 		case 'h':
 			return print_help(stdout, EXIT_SUCCESS);
@@ -80,7 +86,7 @@ int main(int argc, char **argv)
 	}
 	for (size_t i = 0; i < MODES_COUNT && optind == argc - 1; i++) {
 		if (strcmp(argv[optind], modes[i].name) == 0) {
-			return serve(&modes[i], dir);
+			return serve(&modes[i], dir, line);
 		}
 	}
 	return print_help(stderr, EXIT_USAGE);

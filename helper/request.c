@@ -43,23 +43,36 @@ static int read_line(struct request *request, char *ret_line, size_t *ret_len)
 		request, BLX_ETOOBIG, "read request: more than %d bytes", REQUEST_LINE_MAX);
 }
 
+static void request_init(struct request *request, int in, int out)
+{
+	*request = (struct request){
+		.in = in, .out = out, .results = json_object(), .error = BLX_ERROR_INIT};
+}
+
+static int parse_line(struct request *request, const char *line, size_t len)
+{
+	request->body = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
+	if (!json_is_object(request->body)) {
+		return request_fail(request, BLX_EPROTO, "read request: not a JSON object");
+	}
+	return 0;
+}
+
 int request_read(struct request *request, int in, int out)
 {
 	char line[REQUEST_LINE_MAX];
 	size_t len = 0;
 	int rv;
 
-	*request = (struct request){
-		.in = in, .out = out, .results = json_object(), .error = BLX_ERROR_INIT};
+	request_init(request, in, out);
 	rv = read_line(request, line, &len);
-	if (rv != 0) {
-		return rv;
-	}
-	request->body = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
-	if (!json_is_object(request->body)) {
-		return request_fail(request, BLX_EPROTO, "read request: not a JSON object");
-	}
-	return 0;
+	return rv != 0 ? rv : parse_line(request, line, len);
+}
+
+int request_parse(struct request *request, const char *line, int out)
+{
+	request_init(request, -1, out);
+	return parse_line(request, line, strlen(line));
 }
 
 void request_finish(struct request *request)
@@ -90,6 +103,20 @@ int request_number(struct request *request, const char *field, int64_t max, int6
 int request_result(struct request *request, const char *field, json_t *value)
 {
 	return json_object_set_new(request->results, field, value) == 0 ? 0 : BLX_ENOMEM;
+}
+
+int request_results(struct request *request, json_t *fields)
+{
+	return json_object_update_new(request->results, fields) == 0 ? 0 : BLX_ENOMEM;
+}
+
+void make_printable(char *text)
+{
+	for (; *text != 0; text++) {
+		if (*text < ' ' || *text > '~') {
+			*text = '?';
+		}
+	}
 }
 
 bool write_all(int fd, const void *bytes, size_t len)
@@ -130,11 +157,7 @@ static json_t *answer_of(int code, const char *message)
 	char text[REQUEST_MESSAGE_MAX + 1];
 
 	(void)snprintf(text, sizeof text, "%s", message[0] != 0 ? message : blx_strerror(code));
-	for (char *at = text; *at != 0; at++) {
-		if (*at < ' ' || *at > '~') {
-			*at = '?';
-		}
-	}
+	make_printable(text);
 	return json_pack("{s:s,s:s}", "code", blx_err_name(code), "message", code != 0 ? text : "");
 }
 

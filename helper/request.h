@@ -27,6 +27,8 @@ struct request {
 
 /* Reads the line, and no byte behind it. Call request_finish() also after a failure. */
 int request_read(struct request *request, int in, int out);
+/* The same for a request from the command line, which nothing cancels. */
+int request_parse(struct request *request, const char *line, int out);
 void request_finish(struct request *request);
 
 /* Sets the message of the answer, and returns code. */
@@ -41,6 +43,8 @@ int request_number(struct request *request, const char *field, int64_t max, int6
 
 /* Adds a field to the answer. Takes the value; NULL gives BLX_ENOMEM. */
 int request_result(struct request *request, const char *field, json_t *value);
+/* The same for all fields of an object. */
+int request_results(struct request *request, json_t *fields);
 
 /* Sends {"progress": value}. Takes the value. BLX_ECANCELED: the member has gone. */
 int request_progress(struct request *request, json_t *value);
@@ -51,6 +55,9 @@ int request_answer(struct request *request, int code);
 /* Waits; 0 ms only looks. Returns BLX_ECANCELED as soon as the member has closed the connection,
  * or its own direction of it. */
 int request_wait(struct request *request, int ms);
+
+/* Replaces each byte that is not printable ASCII by "?". */
+void make_printable(char *text);
 
 /* Writes all bytes to a blocking descriptor. Returns false on an error. */
 bool write_all(int fd, const void *bytes, size_t len);
