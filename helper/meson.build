@@ -3,7 +3,9 @@
 helper_deps = [dep_jansson, dep_openssl, dep_systemd]
 lib_helper = static_library('blx-helper',
   files(
+    'files.c',
     'request.c',
+    'runner.c',
     'vm.c',
   ),
   include_directories: [inc_public, inc_lib], link_with: lib_base, dependencies: helper_deps)

@@ -4,7 +4,9 @@
 #include "base/error.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
@@ -22,6 +24,25 @@ bool vm_name_is_valid(const char *name)
 	size_t len = strspn(name, NAME_BYTES);
 
 	return len >= 1 && len <= VM_NAME_MAX && name[len] == 0 && name[0] != '.' && name[0] != '-';
+}
+
+int vm_try_lock(struct vm *vm, int *ret_fd)
+{
+	int fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rv;
+
+	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0) {
+		rv = request_fail(vm->request, errno == EWOULDBLOCK ? BLX_EBUSY : BLX_EIO,
+			"lock %s: %s", vm->dir, strerror(errno));
+	} else {
+		rv = request_wait(vm->request, 0);
+	}
+	if (rv == 0) {
+		*ret_fd = fd;
+	} else if (fd >= 0) {
+		(void)close(fd);
+	}
+	return rv;
 }
 
 static const struct verb *find_verb(const char *name)

@@ -17,6 +17,10 @@ struct vm {
 
 bool vm_name_is_valid(const char *name);
 
+/* Takes the lock under which the run state of the VM changes; close() frees it. BLX_EBUSY: another
+ * helper has it. BLX_ECANCELED: the member has gone, so nothing may be done in its name. */
+int vm_try_lock(struct vm *vm, int *ret_fd);
+
 /* Performs the request for the VM of its "name" below root. Returns the code of the answer. */
 int vm_serve(struct request *request, const char *root);
 
