@@ -3,6 +3,7 @@
 helper_deps = [dep_jansson, dep_openssl, dep_systemd]
 lib_helper = static_library('blx-helper',
   files(
+    'disks.c',
     'files.c',
     'request.c',
     'runner.c',

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The "disks" of a request. Nothing here deletes or truncates an image. */
+#ifndef BLX_HELPER_DISKS_H
+#define BLX_HELPER_DISKS_H
+
+#include "runner.h"
+
+#define DISKS_MAX       16
+#define DISKS_SIZES_MAX 200
+
+struct disk {
+	const char *path; /* borrowed from the request */
+	bool is_shared;
+};
+
+struct disks {
+	struct disk at[DISKS_MAX];
+	size_t count;
+	size_t local_count;
+};
+
+/* BLX_EPERM: a disk is neither below the VM's directory nor named by the runner. */
+int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks);
+
+/* Returns whether the paths are equal or lead to the same file. */
+bool disk_is(const struct disk *disk, const char *path);
+bool disks_have(const struct disks *disks, const char *path);
+
+/* Returns the path of the first disk that does not exist, or "". */
+const char *disks_missing(const struct disks *disks);
+
+/* Describes the local disks for disks_make(). Returns false if one is missing. */
+bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1]);
+
+/* Makes the local images that are missing. BLX_ECONFLICT: one exists with another size. */
+int disks_make(struct vm *vm, const struct disks *disks, const char *sizes);
+
+#endif
