@@ -5,6 +5,7 @@ lib_helper = static_library('blx-helper',
   files(
     'disks.c',
     'files.c',
+    'qemu.c',
     'qmp.c',
     'request.c',
     'runner.c',
