@@ -4,7 +4,9 @@ helper_deps = [dep_jansson, dep_openssl, dep_systemd]
 lib_helper = static_library('blx-helper',
   files(
     'disks.c',
+    'endpoint.c',
     'files.c',
+    'psk.c',
     'qemu.c',
     'qmp.c',
     'request.c',
