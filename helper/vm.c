@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm.h"
 
+#include "verbs.h"
+
 #include "base/error.h"
 
 #include <errno.h>
@@ -16,6 +18,8 @@ static const struct verb {
 	const char *name;
 	int (*perform)(struct vm *vm);
 } verbs[] = {
+	{"inspect", vm_inspect},
+	{"prepare", vm_prepare},
 	{NULL, NULL},
 };
 

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verb inspect: what the runner of a VM can do. */
+#include "files.h"
+#include "mirror.h"
+#include "psk.h"
+#include "verbs.h"
+
+#include "base/mem.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define QMP_WAIT_MS 2000
+#define COLD_SIZE   (REQUEST_MESSAGE_MAX + 1)
+
+static const char *obstacle_of(const struct runner *runner)
+{
+	if (strcmp(runner->hypervisor, "qemu") != 0) {
+		return "its hypervisor is not QEMU";
+	}
+	if (runner->qmp[0] == 0) {
+		return "its QEMU has no QMP socket";
+	}
+	if (file_exists(runner->link, "share/microvm/virtiofs")) {
+		return "it has virtiofs shares";
+	}
+	if (runner_mentions(runner, "virtio-9p")) {
+		return "it has 9p shares";
+	}
+	if (file_exists(runner->link, "share/microvm/pci-devices") ||
+		file_exists(runner->link, "share/microvm/usb-devices")) {
+		return "it has PCI or USB devices of the host";
+	}
+	if (!file_exists(runner->link, "bin/blixard-incoming")) {
+		return "its runner has no bin/blixard-incoming; see microvm-runners.md";
+	}
+	return "";
+}
+
+static void check_drives(const json_t *drives, const struct disks *disks, char *cold)
+{
+	for (size_t i = 0; cold[0] == 0 && i < json_array_size(drives); i++) {
+		const char *path = json_string_value(json_array_get(drives, i));
+
+		if (!disks_have(disks, path)) {
+			(void)snprintf(cold, COLD_SIZE,
+				"the drive %s is not declared; define it with --disk",
+				strlen(path) <= 100 ? path : "with the long path");
+		}
+	}
+}
+
+/* A QEMU that does not answer is no reason: send checks the drives again. */
+static void check_running(struct vm *vm, const struct runner *current, const struct runner *booted,
+	const struct disks *disks, char *cold)
+{
+	struct drives drives;
+	struct qmp qmp;
+
+	if (qmp_open(&qmp, vm->request, booted->qmp[0] != 0 ? booted->qmp : current->qmp,
+		    now_ms() + QMP_WAIT_MS) == 0) {
+		if (booted->hash[0] != 0 && strcmp(booted->hash, current->hash) != 0) {
+			(void)strcpy(cold, "it runs an older runner; a restart is pending");
+		} else if (drives_find(&qmp, disks, &drives) == BLX_ECONFLICT) {
+			(void)snprintf(cold, COLD_SIZE, "%.200s", vm->request->error.message);
+			make_printable(cold);
+		}
+	}
+	qmp_close(&qmp);
+}
+
+static int add_cold(struct vm *vm, const struct runner *current, const struct disks *disks)
+{
+	json_t *drives = runner_drives(current, true);
+	struct runner booted;
+	char cold[COLD_SIZE];
+	json_t *results;
+
+	(void)runner_read(vm, "booted", &booted); /* its hash is "" if there is none */
+	(void)snprintf(cold, sizeof cold, "%s", obstacle_of(current));
+	check_drives(drives, disks, cold);
+	if (cold[0] == 0) {
+		check_running(vm, current, &booted, disks, cold);
+	}
+	results = json_pack(
+		"{s:s,s:s,s:o}", "booted", booted.hash, "cold", cold, "runner_disks", drives);
+	runner_finish(&booted);
+	return request_results(vm->request, results);
+}
+
+static int add_size(struct vm *vm, const struct runner *runner)
+{
+	char *unit;
+	long long cpus = strtoll(runner_option(runner, "-smp"), NULL, 10);
+	long long memory = strtoll(runner_option(runner, "-m"), &unit, 10);
+
+	if (strcmp(runner->hypervisor, "qemu") != 0 || cpus <= 0 || cpus > INT16_MAX ||
+		memory <= 0 || memory > INT32_MAX || strchr("MG,", *unit) == NULL) {
+		return 0;
+	}
+	return request_results(
+		vm->request, json_pack("{s:I,s:I}", "cpu", (json_int_t)cpus * 1000, "memory",
+				     (json_int_t)memory * (*unit == 'G' ? 1024 : 1)));
+}
+
+static int add_contract(struct vm *vm, const struct runner *runner)
+{
+	BLX__CLEANUP_FREE char *cid = file_read(runner->link, "share/microvm/vsock-cid");
+
+	return request_results(vm->request,
+		json_pack("{s:s,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:I}", "hash", runner->hash,
+			"hypervisor", runner->hypervisor, "shutdown",
+			file_exists(runner->link, "bin/microvm-shutdown"), "balloon",
+			runner_has_balloon(runner), "console",
+			runner_mentions(runner, CONSOLE_SOCKET) || file_exists(".", CONSOLE_SOCKET),
+			"taps", runner_first_words(runner, "share/microvm/tap-interfaces"),
+			"macvtaps", runner_first_words(runner, "share/microvm/macvtap-interfaces"),
+			"virtiofs", runner_virtiofs_tags(runner), "vsock_cid",
+			(json_int_t)(uint32_t)strtoul(cid != NULL ? cid : "", NULL, 10)));
+}
+
+static int inspect(struct vm *vm, const struct runner *runner)
+{
+	char sizes[DISKS_SIZES_MAX + 1] = "";
+	char key[PSK_PUBLIC_SIZE];
+	struct disks disks;
+	int rv = disks_read(vm, runner, &disks);
+
+	if (rv == 0) {
+		rv = psk_public_key(vm, key);
+	}
+	if (rv == 0) {
+		(void)disks_sizes(&disks, sizes); /* prepare refuses "" for local disks */
+		rv = request_results(vm->request, json_pack("{s:s,s:s,s:s}", "key", key, "sizes",
+							  sizes, "missing", disks_missing(&disks)));
+	}
+	if (rv == 0) {
+		rv = add_contract(vm, runner);
+	}
+	if (rv == 0) {
+		rv = add_size(vm, runner);
+	}
+	return rv != 0 ? rv : add_cold(vm, runner, &disks);
+}
+
+int vm_inspect(struct vm *vm)
+{
+	struct runner runner;
+	int rv = runner_read(vm, "current", &runner);
+
+	if (rv == 0) {
+		rv = inspect(vm, &runner);
+	}
+	runner_finish(&runner);
+	return rv;
+}

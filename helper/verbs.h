@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verbs of the mode "vm". blixard-helper(8) describes their requests and answers. */
+#ifndef BLX_HELPER_VERBS_H
+#define BLX_HELPER_VERBS_H
+
+#include "qemu.h"
+
+#define CONSOLE_SOCKET "console.sock"
+
+int vm_inspect(struct vm *vm);
+int vm_prepare(struct vm *vm);
+
+/* Gives up the migration that this QEMU sends; QEMU_AGAIN until it has ended. It sends no
+ * "cont", so a guest that has been sent completely stays paused. */
+int send_recall(struct qemu *qemu);
+
+#endif
