@@ -20,6 +20,9 @@ static const struct verb {
 } verbs[] = {
 	{"inspect", vm_inspect},
 	{"prepare", vm_prepare},
+	{"receive", vm_receive},
+	{"await", vm_await},
+	{"send", vm_send},
 	{NULL, NULL},
 };
 
