@@ -9,6 +9,8 @@
 
 int vm_inspect(struct vm *vm);
 int vm_prepare(struct vm *vm);
+int vm_wake(struct vm *vm);
+int vm_shutdown(struct vm *vm);
 int vm_receive(struct vm *vm);
 int vm_await(struct vm *vm);
 int vm_send(struct vm *vm);

@@ -20,6 +20,8 @@ static const struct verb {
 } verbs[] = {
 	{"inspect", vm_inspect},
 	{"prepare", vm_prepare},
+	{"wake", vm_wake},
+	{"shutdown", vm_shutdown},
 	{"receive", vm_receive},
 	{"await", vm_await},
 	{"send", vm_send},
