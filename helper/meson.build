@@ -3,6 +3,8 @@
 helper_deps = [dep_jansson, dep_openssl, dep_systemd]
 lib_helper = static_library('blx-helper',
   files(
+    'balloon.c',
+    'console.c',
     'disks.c',
     'endpoint.c',
     'files.c',

@@ -25,6 +25,8 @@ static const struct verb {
 	{"receive", vm_receive},
 	{"await", vm_await},
 	{"send", vm_send},
+	{"balloon", vm_balloon},
+	{"console", vm_console},
 	{NULL, NULL},
 };
 
