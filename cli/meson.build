@@ -9,8 +9,12 @@ if dep_http.found()
     custom_target('page', input: files('page/index.html', 'page/page.css', 'page/page.js'),
       output: 'page.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
 endif
+cli_runner = [files('runner.c', 'runner_create.c'),
+  custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh', 'runner/run.sh',
+      'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
+    output: 'runner.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
 blixard_exe = executable('blixard',
-  cli_core, cli_http, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
+  cli_core, cli_http, cli_runner, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(
     'acl.c', 'audit.c', 'bench.c', 'board.c', 'changes.c', 'check.c', 'child.c', 'cluster.c',
     'cluster_make.c', 'completion.c', 'constraints.c', 'ctx.c', 'debug.c', 'definition.c',

@@ -238,6 +238,13 @@ const struct verb verbs[] = {
 	{"pool", "ls", "", 0, 0, VERB_MEMBER, "list the pools", NULL, opts_record, pool_ls},
 	{"pool", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a pool; VMs keep their addresses", NULL,
 		NULL, pool_rm},
+	{"vm", "create", "NAME", 1, 1, 0, "make a runner for a VM on this host, for QEMU",
+		"Needs no cluster. Prints the hash of the runner. The same command gives the same\n"
+		"hash on every host. A running VM uses the new runner from its next start.\n",
+		opts_runner_create, vm_create},
+	{"vm", "import-runner", "DIR", 1, 1, 0, "use a runner of microvm.nix on this host",
+		"Needs no cluster. Checks the runner, links to it, and prints its hash.\n",
+		opts_runner_import, vm_import_runner},
 	{"migrate", "ls", "", 0, 0, VERB_MEMBER, "list the migrations in progress", NULL,
 		opts_record, migrate_ls},
 	{"migrate", "show", "ID", 1, 1, VERB_MEMBER, "show the progress of a migration", NULL,

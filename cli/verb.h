@@ -151,6 +151,8 @@ int vm_status(struct ctx *ctx);
 int vm_stop(struct ctx *ctx);
 int vm_ls(struct ctx *ctx);
 int vm_show(struct ctx *ctx);
+int vm_create(struct ctx *ctx);
+int vm_import_runner(struct ctx *ctx);
 int migrate_ls(struct ctx *ctx);
 int migrate_show(struct ctx *ctx);
 int sql(struct ctx *ctx);

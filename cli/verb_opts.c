@@ -323,6 +323,25 @@ const struct opt opts_place[] = {
 	{0},
 };
 
+const struct opt opts_runner_create[] = {
+	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
+	{"initrd", 0, "FILE", "its initial RAM disk"},
+	{"append", 0, "TEXT", "more words for the kernel's command line"},
+	{"memory", 0, "N", "MiB (512)"},
+	{"cpu", 0, "N", "thousandths of a processor; the guest gets whole ones (1000)"},
+	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
+	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
+	{"notify", 0, NULL, "the guest reports when it is ready"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
+const struct opt opts_runner_import[] = {
+	{"name", 0, "NAME", "name of the machine (from the name of a runner of microvm.nix)"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
 const struct opt opts_sql[] = {
 	OPT_CONSISTENT,
 	{0},

@@ -39,6 +39,8 @@ extern const struct opt opts_recover[];
 extern const struct opt opts_rm[];
 extern const struct opt opts_rpc[];
 extern const struct opt opts_run[];
+extern const struct opt opts_runner_create[];
+extern const struct opt opts_runner_import[];
 extern const struct opt opts_sql[];
 extern const struct opt opts_start[];
 extern const struct opt opts_svc_cas[];

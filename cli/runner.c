@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runner.h"
+
+#include "out.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define VMS_DIR    "/var/lib/microvms"
+#define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+#define HASH_MAX   127
+
+int runner_fail(const struct ctx *ctx, const char *operation, const char *path)
+{
+	bool is_denied = errno == EACCES || errno == EPERM;
+	int code = errno == ENOENT ? BLX_ENOENT : is_denied ? BLX_EPERM : BLX_EIO;
+
+	return fail_with(ctx, code, "%s %s: %s%s", operation, path, strerror(errno),
+		is_denied ? "; run this as root" : "");
+}
+
+static bool make_dir(const char *path, mode_t mode, gid_t group)
+{
+	if (mkdir(path, 0700) != 0) {
+		return errno == EEXIST;
+	}
+	return chown(path, (uid_t)-1, group) == 0 && chmod(path, mode) == 0;
+}
+
+int runner_home_make(const struct ctx *ctx, const char *name, struct runner_home *ret_home)
+{
+	const char *dir = opt_text(&ctx->args, "dir");
+	const struct group *kvm = geteuid() == 0 ? getgrnam("kvm") : NULL;
+	size_t len = strspn(name, NAME_BYTES);
+
+	if (len == 0 || len > 63 || name[len] != 0 || name[0] == '.' || name[0] == '-') {
+		return fail_usage(ctx,
+			"a machine's name has 1 to 63 of A-Z a-z 0-9 _ . - and begins with "
+			"neither \".\" nor \"-\"");
+	}
+	dir = dir != NULL ? dir : VMS_DIR;
+	if (!make_dir(dir, 0755, (gid_t)-1)) {
+		return runner_fail(ctx, "make", dir);
+	}
+	ret_home->name = name;
+	(void)snprintf(ret_home->path, sizeof ret_home->path, "%s/%s", dir, name);
+	if (!make_dir(ret_home->path, 01775, kvm != NULL ? kvm->gr_gid : (gid_t)-1)) {
+		return runner_fail(ctx, "make", ret_home->path);
+	}
+	return 0;
+}
+
+int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target)
+{
+	char current[PATH_MAX + 16];
+	char draft[PATH_MAX + 32];
+
+	(void)snprintf(current, sizeof current, "%s/current", home->path);
+	(void)snprintf(draft, sizeof draft, "%s.%ld", current, (long)getpid());
+	if (symlink(target, draft) != 0 || rename(draft, current) != 0) {
+		int code = runner_fail(ctx, "link", current);
+
+		(void)unlink(draft);
+		return code;
+	}
+	if (ctx->json) {
+		return out_json(ctx,
+			json_pack("{s:s,s:o,s:o}", "name", home->name, "hash",
+				out_json_text(basename(target)), "dir", out_json_text(home->path)));
+	}
+	out_text(stdout, basename(target));
+	(void)putchar('\n');
+	return EXIT_OK;
+}
+
+/* ---- vm import-runner ----------------------------------------------------------- */
+
+/* If a runner has the first file, it needs the program. */
+static const struct {
+	const char *file;
+	const char *program;
+} contract[] = {
+	{".", "bin/microvm-run"},
+	{"bin/microvm-shutdown", "bin/microvm-shutdown"},
+	{"bin/microvm-balloon", "bin/microvm-balloon"},
+	{"bin/blixard-incoming", "bin/blixard-incoming"},
+	{"share/microvm/tap-interfaces", "bin/tap-up"},
+	{"bin/tap-up", "bin/tap-down"},
+	{"share/microvm/macvtap-interfaces", "bin/macvtap-up"},
+	{"bin/macvtap-up", "bin/macvtap-down"},
+	{"share/microvm/pci-devices", "bin/pci-setup"},
+	{"share/microvm/virtiofs", "bin/virtiofsd-run"},
+};
+
+/* Returns the mode of a file of the runner, or 0. */
+static mode_t mode_of(const char *runner, const char *file)
+{
+	char path[PATH_MAX + 64];
+	struct stat status;
+
+	(void)snprintf(path, sizeof path, "%s/%s", runner, file);
+	return stat(path, &status) == 0 ? status.st_mode : 0;
+}
+
+static int check_contract(const struct ctx *ctx, const char *runner)
+{
+	for (size_t i = 0; i < sizeof contract / sizeof contract[0]; i++) {
+		mode_t mode = mode_of(runner, contract[i].program);
+
+		if (mode_of(runner, contract[i].file) != 0 &&
+			(!S_ISREG(mode) || (mode & S_IXUSR) == 0)) {
+			return fail_with(ctx, BLX_EINVAL,
+				"not a runner: %s is missing or not executable; see "
+				"microvm-runners.md",
+				contract[i].program);
+		}
+	}
+	if (!S_ISDIR(mode_of(runner, ".")) || strlen(basename(runner)) > HASH_MAX) {
+		return fail_with(ctx, BLX_EINVAL,
+			"not a runner: it must be a directory with a name of at most %d bytes",
+			HASH_MAX);
+	}
+	return 0;
+}
+
+/* microvm.nix names a runner HASH-microvm-HYPERVISOR-NAME. */
+static const char *name_of(const char *runner)
+{
+	const char *at = strstr(basename(runner), "-microvm-");
+
+	if (at == NULL) {
+		return NULL;
+	}
+	at += strlen("-microvm-");
+	at = strchr(at + (strncmp(at, "cloud-", 6) == 0 ? 6 : 0), '-');
+	return at != NULL ? at + 1 : NULL;
+}
+
+int vm_import_runner(struct ctx *ctx)
+{
+	const char *name = opt_text(&ctx->args, "name");
+	struct runner_home home;
+	char runner[PATH_MAX];
+	int code;
+
+	if (realpath(ctx->args.words[0], runner) == NULL) {
+		return runner_fail(ctx, "open", ctx->args.words[0]);
+	}
+	code = check_contract(ctx, runner);
+	if (code != 0) {
+		return code;
+	}
+	name = name != NULL ? name : name_of(runner);
+	if (name == NULL) {
+		return fail_usage(ctx, "the runner does not name its machine; use --name");
+	}
+	if (mode_of(runner, "bin/microvm-shutdown") == 0) {
+		hint(ctx, "the runner has no bin/microvm-shutdown, so a stop cuts the power");
+	}
+	code = runner_home_make(ctx, name, &home);
+	return code != 0 ? code : runner_install(ctx, &home, runner);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The directory of a microVM on this host, and the link "current" to its runner.
+ *
+ * Root runs scripts of "current". So root owns the link, and the directory is sticky: QEMU and the
+ * helper make their own files there, and cannot replace the link.
+ */
+#ifndef BLX_CLI_RUNNER_H
+#define BLX_CLI_RUNNER_H
+
+#include "ctx.h"
+
+#include <limits.h>
+
+struct runner_home {
+	const char *name; /* borrowed */
+	char path[PATH_MAX];
+};
+
+/* These return 0, or the exit code after printing the error. */
+
+/* Makes the directory of a VM below --dir, unless it exists. */
+int runner_home_make(const struct ctx *ctx, const char *name, struct runner_home *ret_home);
+/* Points "current" at the target, and prints the result. */
+int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target);
+/* Prints the error of errno. */
+int runner_fail(const struct ctx *ctx, const char *operation, const char *path);
+
+#endif

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * vm create: a runner for plain QEMU, in the layout of microvm.nix. Its name has the SHA-256 of all
+ * its files. They contain nothing of this host, so the same command gives the same name everywhere.
+ */
+#include "runner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "runner.inc"
+
+#define DEVICES_MAX 8 /* of each kind; the machine has 24 slots */
+#define TEXT_SIZE   16384
+#define IMAGE_MAX   1024
+#define APPEND_MAX  1024 /* the kernel takes 2048 bytes, with those of the runner */
+#define WORD_BYTES  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+
+/* The files that depend on the options. */
+struct machine {
+	char run[TEXT_SIZE];
+	char networks[TEXT_SIZE];
+	char taps[TEXT_SIZE];
+	unsigned images_count;
+	unsigned networks_count;
+};
+
+/* A runner that is being written. After a failure, nothing more is written. */
+struct draft {
+	const struct ctx *ctx;
+	char path[PATH_MAX + 32];
+	EVP_MD_CTX *hash; /* owned */
+	int code;
+};
+
+/* ---- options -------------------------------------------------------------------- */
+
+__attribute__((format(printf, 2, 3))) static void add(char text[TEXT_SIZE], const char *format, ...)
+{
+	size_t len = strlen(text);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text + len, TEXT_SIZE - len, format, args);
+	va_end(args);
+}
+
+static bool is_word(const char *text, const char *bytes, size_t max)
+{
+	size_t len = strspn(text, bytes);
+
+	return len > 0 && len <= max && text[len] == 0 && text[0] != '-';
+}
+
+static int add_image(const struct ctx *ctx, struct machine *machine, const char *path)
+{
+	unsigned i = machine->images_count++;
+
+	if (i == DEVICES_MAX || !is_word(path, WORD_BYTES "/+@", IMAGE_MAX)) {
+		return fail_usage(
+			ctx, "--image: at most %d paths, of A-Z a-z 0-9 _ . - / + @", DEVICES_MAX);
+	}
+	add(machine->run,
+		" \\\n\t-drive id=disk%u,file=%s,format=raw,if=none,discard=unmap"
+		" -device virtio-blk-device,drive=disk%u",
+		i, path, i);
+	return 0;
+}
+
+/* The tap and the default MAC follow from the machine's name, which may be too long for a tap. */
+static int add_network(const struct ctx *ctx, struct machine *machine, const char *kind)
+{
+	const char *name = ctx->args.words[0];
+	const char *bridge = strncmp(kind, "tap:", 4) == 0 ? kind + 4 : NULL;
+	bool is_tap = bridge != NULL ? is_word(bridge, WORD_BYTES, 15) : strcmp(kind, "tap") == 0;
+	unsigned i = machine->networks_count++;
+	unsigned char id[EVP_MAX_MD_SIZE];
+	char tap[16];
+
+	if (i == DEVICES_MAX || (!is_tap && strcmp(kind, "user") != 0)) {
+		return fail_usage(ctx, "--net: at most %d of user, tap or tap:BRIDGE", DEVICES_MAX);
+	}
+	if (EVP_Digest(name, strlen(name), id, NULL, EVP_sha256(), NULL) != 1) {
+		return fail_with(ctx, BLX_ENOMEM, "out of memory");
+	}
+	(void)snprintf(tap, sizeof tap, "vm-%02x%02x%02x%02x%02x-%u", id[0], id[1], id[2], id[3],
+		id[4], i);
+	add(machine->networks, "%s %x6:%02x:%02x:%02x:%02x:%02x %s %s\n", is_tap ? "tap" : "user",
+		i, id[0], id[1], id[2], id[3], id[4], is_tap ? tap : "",
+		bridge != NULL ? bridge : "");
+	if (is_tap) {
+		add(machine->taps, "%s\n", tap);
+	}
+	return 0;
+}
+
+static int read_options(const struct ctx *ctx, struct machine *machine)
+{
+	const char *append = opt_text(&ctx->args, "append");
+	char fault[OPT_FAULT_SIZE];
+	uint64_t memory = 512;
+	uint64_t cpu = 1000;
+	int code = 0;
+
+	if (!opt_flag(&ctx->args, "kernel") || !opt_flag(&ctx->args, "initrd")) {
+		return fail_usage(ctx, "needs --kernel and --initrd");
+	}
+	if (opt_number(&ctx->args, "memory", 32, 1 << 22, &memory, fault) != 0 ||
+		opt_number(&ctx->args, "cpu", 1, 255000, &cpu, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	if (append != NULL && strlen(append) > APPEND_MAX) {
+		return fail_usage(ctx, "--append: more than %d bytes", APPEND_MAX);
+	}
+	add(machine->run, "%s\t-name %s -m %" PRIu64 "M -smp %" PRIu64, file_run_sh,
+		ctx->args.words[0], memory, (cpu + 999) / 1000);
+	for (size_t i = 0; code == 0 && i < ctx->args.given_count; i++) {
+		const struct opt_given *given = &ctx->args.given[i];
+
+		if (strcmp(given->opt->name, "image") == 0) {
+			code = add_image(ctx, machine, given->value);
+		} else if (strcmp(given->opt->name, "net") == 0) {
+			code = add_network(ctx, machine, given->value);
+		}
+	}
+	add(machine->run, "\n");
+	return code;
+}
+
+/* ---- files ---------------------------------------------------------------------- */
+
+static void put_dir(struct draft *draft, const char *name)
+{
+	char path[sizeof draft->path + 32];
+
+	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
+	if (draft->code == 0 &&
+		((mkdir(path, 0755) != 0 && errno != EEXIST) || chmod(path, 0755) != 0)) {
+		draft->code = runner_fail(draft->ctx, "make", path);
+	}
+}
+
+/* The name and the length follow the bytes in the hash, so no two runners give the same input. */
+static bool copy_hashed(struct draft *draft, const char *name, FILE *from, FILE *to)
+{
+	char bytes[65536];
+	uint64_t total = 0;
+	size_t len;
+
+	while ((len = fread(bytes, 1, sizeof bytes, from)) > 0) {
+		if (fwrite(bytes, 1, len, to) != len ||
+			EVP_DigestUpdate(draft->hash, bytes, len) != 1) {
+			return false;
+		}
+		total += len;
+	}
+	len = (size_t)snprintf(bytes, sizeof bytes, "\n%s %" PRIu64 "\n", name, total);
+	return ferror(from) == 0 && EVP_DigestUpdate(draft->hash, bytes, len) == 1 &&
+	       fflush(to) == 0 && fsync(fileno(to)) == 0;
+}
+
+/* Closes from, which may be NULL. */
+static void put_stream(struct draft *draft, const char *name, const char *source, FILE *from)
+{
+	char path[sizeof draft->path + 64];
+	FILE *to;
+
+	if (from == NULL) {
+		draft->code = runner_fail(draft->ctx, "read", source);
+		return;
+	}
+	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
+	to = fopen(path, "wxe");
+	if (to == NULL || fchmod(fileno(to), strncmp(name, "bin/", 4) == 0 ? 0755 : 0644) != 0 ||
+		!copy_hashed(draft, name, from, to)) {
+		draft->code = ferror(from) != 0 ? runner_fail(draft->ctx, "read", source)
+						: runner_fail(draft->ctx, "write", path);
+	}
+	if (to != NULL) {
+		(void)fclose(to); /* it is synced */
+	}
+	(void)fclose(from);
+}
+
+static void put_text(struct draft *draft, const char *name, const void *text)
+{
+	size_t len = strlen(text);
+
+	if (draft->code == 0) { /* older C libraries refuse an empty buffer */
+		put_stream(draft, name, name,
+			len > 0 ? fmemopen((void *)text, len, "r") : fopen("/dev/null", "re"));
+	}
+}
+
+static void put_copy(struct draft *draft, const char *name, const char *option)
+{
+	const char *source = opt_text(&draft->ctx->args, option);
+
+	if (draft->code == 0) {
+		put_stream(draft, name, source, fopen(source, "re"));
+	}
+}
+
+static void put_all(struct draft *draft, const struct machine *machine)
+{
+	static const char *const dirs[] = {".", "bin", "share", "share/microvm", "share/blixard"};
+	const char *append = opt_text(&draft->ctx->args, "append");
+
+	for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
+		put_dir(draft, dirs[i]);
+	}
+	put_copy(draft, "share/blixard/kernel", "kernel");
+	put_copy(draft, "share/blixard/initrd", "initrd");
+	put_text(draft, "share/blixard/append", append != NULL ? append : "");
+	put_text(draft, "share/blixard/networks", machine->networks);
+	put_text(draft, "share/microvm/hypervisor", "qemu\n");
+	put_text(draft, "bin/microvm-run", machine->run);
+	put_text(draft, "bin/microvm-shutdown", file_shutdown_sh);
+	put_text(draft, "bin/microvm-balloon", file_balloon_sh);
+	put_text(draft, "bin/blixard-incoming", file_incoming_sh);
+	if (opt_flag(&draft->ctx->args, "notify")) {
+		put_text(draft, "share/blixard/notify", "");
+	}
+	if (machine->taps[0] != 0) {
+		put_text(draft, "share/microvm/tap-interfaces", machine->taps);
+		put_text(draft, "bin/tap-up", file_tap_up_sh);
+		put_text(draft, "bin/tap-down", file_tap_down_sh);
+	}
+}
+
+/* A runner of that name has the same files, so it stays. The user microvm may make directories
+ * here too, and must not get one of its own installed. */
+static int publish(struct draft *draft, const struct runner_home *home)
+{
+	unsigned char hash[EVP_MAX_MD_SIZE];
+	char path[PATH_MAX + 128];
+	int len = snprintf(path, sizeof path, "%s/runner-", home->path);
+	struct stat status;
+
+	if (EVP_DigestFinal_ex(draft->hash, hash, NULL) != 1) {
+		return fail_with(draft->ctx, BLX_ENOMEM, "out of memory");
+	}
+	for (size_t i = 0; i < 32; i++) {
+		len += snprintf(path + len, 3, "%02x", hash[i]);
+	}
+	if (rename(draft->path, path) != 0 && errno != ENOTEMPTY && errno != EEXIST) {
+		return runner_fail(draft->ctx, "make", path);
+	}
+	if (lstat(path, &status) != 0 || status.st_uid != geteuid()) {
+		return fail_with(
+			draft->ctx, BLX_EEXIST, "%s belongs to another user; remove it", path);
+	}
+	return runner_install(draft->ctx, home, basename(path));
+}
+
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+	return remove(path);
+}
+
+static int write_runner(
+	const struct ctx *ctx, const struct runner_home *home, const struct machine *machine)
+{
+	struct draft draft = {.ctx = ctx, .hash = EVP_MD_CTX_new()};
+
+	(void)snprintf(draft.path, sizeof draft.path, "%s/runner-XXXXXX", home->path);
+	if (draft.hash == NULL || EVP_DigestInit_ex(draft.hash, EVP_sha256(), NULL) != 1) {
+		draft.code = fail_with(ctx, BLX_ENOMEM, "out of memory");
+	} else if (mkdtemp(draft.path) == NULL) {
+		draft.code = runner_fail(ctx, "write to", home->path);
+	} else {
+		struct stat status;
+
+		put_all(&draft, machine);
+		draft.code = draft.code != 0 ? draft.code : publish(&draft, home);
+		if (lstat(draft.path, &status) == 0 && status.st_uid == geteuid()) {
+			(void)nftw(draft.path, remove_one, 4, FTW_DEPTH | FTW_PHYS);
+		}
+	}
+	EVP_MD_CTX_free(draft.hash);
+	return draft.code;
+}
+
+int vm_create(struct ctx *ctx)
+{
+	struct machine machine = {.images_count = 0};
+	struct runner_home home;
+	int code = read_options(ctx, &machine);
+
+	if (code == 0) {
+		code = runner_home_make(ctx, ctx->args.words[0], &home);
+	}
+	return code != 0 ? code : write_runner(ctx, &home, &machine);
+}
