@@ -41,6 +41,20 @@ endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
   depends: [blixard_exe, agentd_exe, beat], suite: 'live', is_parallel: false, timeout: 240)
+# A guest for the tests of microVMs, if scripts/deps has unpacked its parts.
+guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
+has_guest = (import('fs').is_dir(guest_parts) and
+  find_program('qemu-system-x86_64', required: false).found())
+if has_guest
+  guest = custom_target('guest', output: ['guest-kernel', 'guest-initrd'],
+    command: [find_program('rig/guest.sh'), guest_parts, '@OUTDIR@'],
+    depend_files: files('rig/stamp.c'), build_by_default: true)
+  guest_env = {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
+    'GUEST_KERNEL': guest[0].full_path(), 'GUEST_INITRD': guest[1].full_path()}
+  test('live-hypervisor', find_program('hypervisor.sh'), env: guest_env,
+    depends: [blixard_exe, helper_exe, guest], suite: 'live', is_parallel: false, timeout: 240)
+endif
+test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
 foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'limits',
   'full_disk', 'leases', 'views', 'sql', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
