@@ -94,5 +94,8 @@ int vm_serve(struct request *request, const char *root)
 			verb->name, VM_NAME_MAX);
 	}
 	rv = enter_dir(&vm, root);
+	if (rv == BLX_ENOENT && verb->perform == vm_shutdown) {
+		return 0;
+	}
 	return rv != 0 ? rv : verb->perform(&vm);
 }
