@@ -22,6 +22,7 @@ if with_cli
   subdir('cli')
 endif
 if with_cli and dep_systemd.found()
+  subdir('helper')
   # The rest of live/ is slow under a sanitizer; this is for it.
   test('live-crash', find_program('live/crash.sh'), env: {'BLIXARD': blixard_exe.full_path()},
     depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 240)

@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The verbs that change the run state, against a fake QEMU: what may run, and what may not."""
+import fcntl
+import itertools
+import os
+import unittest
+
+from bench import LOCAL, SHARED, Bench, until
+from fake_qemu import FakeQemu
+
+KEY = "dGcLR39KisC_GQKQvBohDdHnIH9QZqe_hyRJpTnGIGI"
+MOVE = {"epoch": 5, "key": KEY, "host": "127.0.0.1", "address": "127.0.0.1,1,2", "disks": SHARED}
+MIRROR = {**MOVE, "disks": LOCAL, "mirror": True}
+
+
+class WithQemu(Bench):
+    def qemu(self, status):
+        qemu = FakeQemu(self.vm / "guest.sock", status)
+        self.addCleanup(qemu.close)
+        return qemu
+
+    def received(self):
+        qemu = self.qemu("inmigrate")
+        self.ask("receive", **MIRROR)
+        qemu.complete("paused")
+        return qemu
+
+    def sending(self, fields):
+        qemu = self.qemu("running")
+        send = self.begin("send", **fields)
+        until(lambda: "sending" in qemu.objects.get("blixard-role", {}).get("identity", ""))
+        return qemu, send
+
+    def after_each_cut(self, make, verb, fields):
+        """Yields a QEMU for each command that changes it; the member has died during that one."""
+        for count in itertools.count():
+            qemu = make()
+            member, changes = [], itertools.count()
+
+            def cut(command):
+                until(lambda: member)
+                if not command.startswith(("query", "qom-get", "qmp")) and next(changes) == count:
+                    member.pop().socket.close()
+                    qemu.before = lambda command: None
+
+            qemu.before = cut
+            connection = self.begin(verb, **fields)
+            member.append(connection)
+            connection.helper.wait(60)
+            if member:
+                self.assertGreater(count, 2)
+                return
+            yield qemu
+
+
+class Wake(WithQemu):
+    def test_leaves_a_guest_as_the_operator_has_it(self):
+        for status in "running", "paused":
+            qemu = self.qemu(status)
+            self.ask("wake", epoch=5)
+            self.assertEqual((qemu.status, qemu.has_ended()), (status, False))
+
+    def test_resumes_the_image_of_its_epoch_once(self):
+        qemu = self.received()
+        self.assertTrue(self.ask("wake", epoch=5)["resumed"])
+
+        qemu.status = "paused"
+        self.ask("wake", epoch=5)
+        self.ask("wake", epoch=6)
+        self.ask("receive", "BLX_ECONFLICT", **MIRROR)
+
+        self.assertEqual((qemu.commands.count("cont"), qemu.has_ended()), (1, False))
+
+    def test_discards_every_other_image(self):
+        def incomplete():
+            qemu = self.qemu("inmigrate")
+            self.ask("receive", **MOVE)
+            return qemu
+
+        for make, epoch in [(self.received, 4), (self.received, 6), (incomplete, 5),
+                            (lambda: self.qemu("inmigrate"), 0)]:
+            qemu = make()
+            self.assertTrue(self.ask("wake", epoch=epoch)["discarded"])
+            self.assertTrue(qemu.has_ended() and "cont" not in qemu.commands)
+
+    def test_does_not_resume_a_guest_that_was_sent_by_hand(self):
+        qemu = self.qemu("postmigrate")
+        self.ask("wake", "BLX_ECONFLICT")
+        self.assertEqual(qemu.status, "postmigrate")
+
+    def test_of_a_dead_member_resumes_nothing(self):
+        qemu = self.received()
+        lock = os.open(self.vm, os.O_RDONLY)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        self.ask("wake", "BLX_ETIMEOUT", epoch=5, timeout_ms=50)
+        late = self.begin("wake", epoch=5)
+
+        late.socket.close()
+        os.close(lock)
+
+        late.close()
+        self.assertEqual(qemu.status, "paused")
+
+    def test_waits_for_qemu(self):
+        self.ask("wake", "BLX_ETIMEOUT", timeout_ms=50)
+        wake = self.begin("wake")
+        self.qemu("running")
+        self.assertEqual(wake.answer()["code"], "BLX_OK")
+
+    def test_can_be_repeated_after_any_command(self):
+        for qemu in self.after_each_cut(self.received, "wake", MOVE):
+            self.ask("wake", epoch=5)
+            self.assertEqual((qemu.status, qemu.has_ended()), ("running", False))
+
+
+class Shutdown(WithQemu):
+    def test_presses_the_button_and_has_a_deadline(self):
+        qemu = self.qemu("running")
+        qemu.is_deaf = True
+        self.ask("shutdown", "BLX_ETIMEOUT", timeout_ms=1)
+        self.assertIn("send-key", qemu.commands)
+
+        qemu.is_deaf = False
+        self.ask("shutdown")
+
+        self.assertTrue(qemu.has_ended() and "quit" not in qemu.commands)
+        self.ask("shutdown")
+
+    def test_never_resumes(self):
+        for make in self.received, lambda: self.qemu("postmigrate"), lambda: self.qemu("inmigrate"):
+            qemu = make()
+            self.assertNotIn("sent", self.ask("shutdown"))
+            self.assertTrue(qemu.has_ended() and "cont" not in qemu.commands)
+
+
+class Receive(WithQemu):
+    def test_ends_a_twin_that_has_booted(self):
+        qemu = self.qemu("running")
+        self.ask("receive", "BLX_EFAILED", **MOVE)
+        self.assertTrue(qemu.has_ended())
+
+    def test_ends_the_receiver_of_another_epoch(self):
+        qemu = self.received()
+        self.ask("await", "BLX_EFAILED", epoch=6)
+        self.ask("receive", "BLX_EFAILED", **{**MIRROR, "epoch": 6})
+        self.assertTrue(qemu.has_ended())
+
+    def test_can_be_repeated_after_any_command(self):
+        for _ in self.after_each_cut(lambda: self.qemu("inmigrate"), "receive", MIRROR):
+            address = self.ask("receive", **MIRROR)["address"]
+            self.assertRegex(address, r"^127\.0\.0\.1,4444,[1-9]")
+            self.assertEqual(self.ask("receive", **MIRROR)["address"], address)
+
+    def test_await_waits_for_the_last_byte(self):
+        qemu = self.qemu("inmigrate")
+        self.ask("receive", **MOVE)
+        self.ask("await", "BLX_ETIMEOUT", epoch=5, timeout_ms=1)
+        qemu.complete("paused")
+        self.ask("await", epoch=5)
+        qemu.end()
+        self.ask("await", "BLX_EFAILED", epoch=5)
+
+    def test_each_epoch_has_another_secret(self):
+        secrets = set()
+        for epoch in 5, 6, 5:
+            self.qemu("inmigrate")
+            self.ask("receive", **{**MOVE, "epoch": epoch})
+            secrets.add((self.vm / "blixard-tls/keys.psk").read_text())
+        self.assertEqual(len(secrets), 2)
+
+    def test_refuses_weak_keys_and_wide_addresses(self):
+        qemu = self.qemu("inmigrate")
+        for change in {"key": "A" * 43}, {"key": ""}, {"host": "0.0.0.0"}, {"host": "[::]"}:
+            self.ask("receive", "BLX_EINVAL", **{**MOVE, **change})
+        self.assertNotIn("migrate-incoming", qemu.commands)
+
+
+class Send(WithQemu):
+    def test_reports_progress_and_keeps_no_other_verb_out(self):
+        qemu, send = self.sending(MOVE)
+        self.assertEqual(self.ask("inspect", disks=SHARED)["cold"], "")
+        self.ask("send", "BLX_ECONFLICT", **{**MOVE, "epoch": 6})
+
+        qemu.status, qemu.migration = "postmigrate", {"status": "completed", "ram": {"total": 100}}
+
+        self.assertEqual(send.answer()["code"], "BLX_OK")
+        self.assertEqual(send.progress[-1], {"copied": 100, "total": 100})
+        self.assertEqual(self.ask("shutdown")["sent"], 5)
+
+    def test_is_never_done_after_a_wake(self):
+        qemu, send = self.sending(MIRROR)
+        qemu.do_migrate_cancel = lambda _: qemu.complete("postmigrate")  # it comes too late
+
+        self.ask("wake", epoch=4)
+
+        self.assertEqual(send.answer()["code"], "BLX_EFAILED")
+        self.assertEqual((qemu.status, qemu.jobs, qemu.nodes), ("running", {}, set()))
+
+    def test_a_mirror_that_fails_at_the_end_keeps_the_guest_here(self):
+        qemu, send = self.sending(MIRROR)
+        qemu.do_block_job_cancel = lambda args: qemu.do_job_cancel({"id": args["device"]})
+
+        qemu.migration = {"status": "pre-switchover"}
+
+        self.assertEqual(send.answer()["code"], "BLX_EFAILED")
+        self.assertNotIn("migrate-continue", qemu.commands)
+        self.assertEqual((qemu.migration["status"], qemu.jobs), ("cancelled", {}))
+
+    def test_refuses_to_lose_a_disk_or_to_run_a_command(self):
+        qemu = self.qemu("running")
+        self.ask("send", "BLX_EINVAL", **{**MOVE, "disks": LOCAL})
+        self.ask("send", "BLX_ECONFLICT", **{**MOVE, "disks": []})
+        self.ask("send", "BLX_ECONFLICT", **{**MIRROR, "disks": LOCAL + [{"path": "other"}]})
+        self.ask("send", "BLX_EINVAL", **{**MOVE, "address": "exec:sh,1,1"})
+        self.assertNotIn("migrate", qemu.commands)
+
+    def test_does_not_pass_on_an_image_that_never_ran(self):
+        self.received()
+        self.ask("send", "BLX_ECONFLICT", **MIRROR)
+
+    def quick(self):
+        qemu = self.qemu("running")
+        qemu.do_migrate = lambda _: qemu.migration.update(status="pre-switchover")
+        return qemu
+
+    def test_can_be_repeated_after_any_command(self):
+        for qemu in self.after_each_cut(self.quick, "send", MIRROR):
+            self.ask("send", **MIRROR)
+            self.assertEqual((qemu.status, qemu.commands.count("migrate")), ("postmigrate", 1))
+
+    def test_can_be_taken_back_after_any_command(self):
+        for qemu in self.after_each_cut(self.quick, "send", MIRROR):
+            self.ask("wake", epoch=4)
+            self.assertEqual((qemu.status, qemu.jobs, qemu.nodes), ("running", {}, set()))
+
+    def test_a_pending_restart_makes_it_cold(self):
+        self.link("booted", self.runner("older"))
+        self.qemu("running")
+        self.assertIn("restart is pending", self.ask("inspect", disks=SHARED)["cold"])
+
+
+unittest.main()

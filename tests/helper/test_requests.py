@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The verbs of blixard-helper that need no QEMU, and requests of a hostile member."""
+import os
+import random
+import socket
+import unittest
+
+from bench import LOCAL, RUN, SHARED, Bench
+
+
+class Inspect(Bench):
+    def test_reads_the_contract_and_the_command_line(self):
+        self.link("current", str(self.runner("full", {
+            "share/microvm/tap-interfaces": "vm-a\nvm-b\n", "share/microvm/vsock-cid": "7\n",
+            "share/microvm/macvtap-interfaces": "mv-a 02:00:00:00:00:01 eth0 bridge\n"})) + "/")
+
+        answer = self.ask("inspect", disks=LOCAL)
+
+        self.assertEqual(answer.pop("key"), self.ask("inspect")["key"])
+        self.assertEqual(answer, {
+            "code": "BLX_OK", "message": "", "hash": "full", "booted": "", "hypervisor": "qemu",
+            "shutdown": True, "balloon": True, "console": False, "taps": ["vm-a", "vm-b"],
+            "macvtaps": ["mv-a"], "virtiofs": [], "vsock_cid": 7, "cold": "", "missing": "",
+            "sizes": "1000,", "cpu": 2000, "memory": 768, "runner_disks": ["var.img"]})
+        self.assertEqual((self.vm / "blixard-key").stat().st_mode & 0o777, 0o600)
+
+    def test_says_why_a_machine_moves_cold(self):
+        for i, (why, changes) in enumerate({
+                "not QEMU": {"share/microvm/hypervisor": "firecracker\n"},
+                "no QMP": {"bin/microvm-run": RUN.replace("-qmp", "-x")},
+                "virtiofs": {"share/microvm/virtiofs/store/source": "/nix/store\n"},
+                "9p": {"bin/microvm-run": RUN.replace("virtio-balloon", "virtio-9p-pci")},
+                "PCI": {"share/microvm/pci-devices": "0000:01:00.0\n"},
+                "blixard-incoming": {"bin/blixard-incoming": None}}.items()):
+            self.link("current", self.runner(f"r{i}", changes))
+            self.assertIn(why, self.ask("inspect", disks=SHARED)["cold"])
+
+    def test_an_undeclared_drive_makes_it_cold(self):
+        self.assertIn("var.img is not declared", self.ask("inspect")["cold"])
+
+    def test_an_older_runner_names_qemu_only_in_its_script(self):
+        self.link("current", self.runner("old", {"share/microvm/hypervisor": None}))
+        self.assertEqual(self.ask("inspect")["hypervisor"], "qemu")
+
+    def test_names_the_first_missing_disk(self):
+        self.assertEqual(self.ask("inspect", disks=LOCAL + [{"path": "b"}])["missing"], "b")
+
+    def test_without_a_runner_there_is_only_nothing_to_shut_down(self):
+        (self.vm / "current").unlink()
+        self.ask("inspect", "BLX_ENOENT")
+        self.ask("inspect", "BLX_ENOENT", name="other")
+        self.ask("shutdown")
+        self.ask("shutdown", name="other")
+
+
+class Prepare(Bench):
+    def test_stores_the_addresses(self):
+        self.ask("prepare", vsock_cid=9, networks=[
+            {"address": "fd00::5/64", "vlan": 7}, {"mac": "02:00:00:00:00:0a"}])
+        self.assertEqual((self.vm / "blixard-addresses").read_text().split(), [
+            "vsock_cid=9", "address0=fd00::5/64", "mac0=", "vlan0=7",
+            "address1=", "mac1=02:00:00:00:00:0a", "vlan1=0"])
+
+    def test_refuses_what_could_reach_a_command_line(self):
+        for network in [{"address": "10.0.0.1/24 init=/bin/sh"}, {"address": "10.0.0.1/\n8"},
+                        {"address": "10.0.0.1/33"}, {"address": "10.0.0.1/"}, {"address": 5},
+                        {"mac": "02:00:00:00:00:01,x=y"}, {"mac": "02:00"}, {"vlan": 4095},
+                        {"vlan": -1}, {"tap": "eth0"}, "text"]:
+            self.ask("prepare", "BLX_EINVAL", networks=[network])
+        self.ask("prepare", "BLX_EINVAL", networks=[{}] * 17)
+        self.assertFalse((self.vm / "blixard-addresses").exists())
+
+    def test_makes_a_missing_image_only_for_a_mirror(self):
+        disks = [{"path": "new.img"}]
+        self.ask("prepare", "BLX_ENOENT", disks=disks)
+        self.ask("prepare", "BLX_ENOENT", disks=[{"path": "new.img", "shared": True}], mirror=True)
+        for sizes in ["", "1000", "1000,1000,", "-1,", "f" * 16 + ","]:
+            self.ask("prepare", "BLX_EINVAL", disks=disks, mirror=True, sizes=sizes)
+
+        self.ask("prepare", disks=disks, mirror=True, sizes="2000,")
+
+        self.assertEqual([path.stat().st_size for path in self.vm.glob("new*")], [0x2000])
+
+    def test_never_changes_an_image(self):
+        self.ask("prepare", "BLX_ECONFLICT", disks=LOCAL, mirror=True, sizes="200,")
+        self.ask("prepare", disks=LOCAL, mirror=True, sizes="1000,")
+        self.assertEqual((self.vm / "var.img").read_bytes(), b"data" * 1024)
+
+    def test_reaches_only_its_own_disks(self):
+        for path in ["../x", "a/../../x", f"{self.root}/x", f"{self.vm}x/y", f"{self.vm}/../x", "",
+                     "current/bin/tap-up", "./current/bin/tap-up", "booted", "blixard-key"]:
+            self.ask("prepare", "BLX_EPERM", disks=[{"path": path}], mirror=True, sizes="1,")
+        self.ask("prepare", disks=[{"path": f"{self.vm}/var.img"}])
+        self.ask("prepare", "BLX_ENOENT", disks=[{"path": "/nix/store/x-disk"}])
+
+
+class OtherHypervisor(Bench):
+    def test_has_only_its_own_scripts(self):
+        self.link("current", self.runner("other", {
+            "share/microvm/hypervisor": "crosvm\n",
+            "bin/microvm-balloon": '#!/bin/sh\necho noise; [ "$1" = 64 ]\n'}))
+        self.ask("wake")
+        self.ask("shutdown")
+        self.ask("await", "BLX_ENOSYS")
+        self.assertEqual(self.ask("balloon", size=64)["size"], 64)
+        self.ask("balloon", "BLX_EFAILED", size=65)
+
+
+class Console(Bench):
+    def test_relays_for_one_client(self):
+        self.ask("console", "BLX_ENOSYS")
+        with socket.socket(socket.AF_UNIX) as server:
+            server.bind(str(self.vm / "console.sock"))
+            server.listen()
+            first = self.send(b'{"verb": "console", "name": "web"}\ntyped early')
+            self.assertEqual(first.answer()["code"], "BLX_OK")
+            self.ask("console", "BLX_EINUSE")
+            with server.accept()[0] as guest:
+                self.assertEqual(guest.recv(11, socket.MSG_WAITALL), b"typed early")
+                guest.sendall(b"\xff")
+            self.assertEqual([first.socket.recv(1), first.socket.recv(1)], [b"\xff", b""])
+        self.ask("console", "BLX_ECONNECT")
+
+
+class Hostile(Bench):
+    def test_bad_lines_are_answered(self):
+        for line, code in [(b"\n", "BLX_EPROTO"), (b"[]\n", "BLX_EPROTO"),
+                           (b'{"name": "a", "name": "b"}\n', "BLX_EPROTO"),
+                           (b'{"name": "web\\u0000"}\n', "BLX_EPROTO"),
+                           (b"[" * 16000 + b"\n", "BLX_EPROTO"), (b" " * 16384, "BLX_ETOOBIG"),
+                           (b"{}\n", "BLX_ENOSYS"), (b'{"verb": "rm"}\n', "BLX_ENOSYS")]:
+            self.assertEqual(self.send(line).answer()["code"], code, line[:40])
+
+    def test_bad_names_are_refused(self):
+        for name in ["", ".", "..", "../web", "web/", "-x", "a" * 64, "w\u00e9b", 7, None]:
+            self.ask("inspect", "BLX_EINVAL", name=name)
+
+    def test_random_fields_end_no_helper(self):
+        seed = int(os.environ.get("BLX_SEED", random.getrandbits(32)))
+        print("BLX_SEED", seed)
+        rng = random.Random(seed)
+        values = [None, True, -1, 0, 2**63 - 1, 1.5, "", "%n%s", "\u00e9" * 300, "/", "1,", [], {},
+                  "127.0.0.1,1,1", [[]], [{"path": "\u00e9" * 100}], [{"path": 1}], LOCAL * 17,
+                  [{"address": "1" * 200}], LOCAL]
+        fields = "disks networks vsock_cid mirror sizes epoch key address bandwidth size".split()
+        for _ in range(100):
+            request = {field: rng.choice(values) for field in rng.sample(fields, 2)}
+            verb = rng.choice(["inspect", "prepare", "shutdown", "send", "await", "balloon"])
+            self.assertRegex(self.begin(verb, **request).answer()["code"], "^BLX_[A-Z]+$")
+
+
+unittest.main()
