@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: Apache-2.0
+# What a host of hosts.sh needs for microVMs. To be read after hosts.sh, with BLX_LIVE_DIR=/tmp.
+: "${BLIXARD_HELPER:?the path of blixard-helper}"
+
+# microvm_host I: installs the units in a host that has booted. Its /var/lib/microvms is
+# $dir/hI/microvms, which outlasts a power failure.
+microvm_host() {
+	local name data=$(realpath "$rig/../../../data")
+	chmod 755 "$dir"
+	for name in blixard-vm.socket blixard-vm@.service microvm@.service; do
+		sed "s|/usr/sbin/blixard-helper|$BLIXARD_HELPER|" "$data/$name" >"$dir/h$1/units/$name"
+	done
+	mkdir -p -m 755 "$dir/h$1/microvms"
+	# The number is the same on all hosts, for the disks that they share.
+	host_in "$1" sh -ec "
+		systemd-sysusers --inline 'g kvm -' 'u microvm 64055:kvm' 2>/dev/null
+		systemd-sysusers '$data/blixard.sysusers' 2>/dev/null
+		mkdir -p /var/lib/microvms /dev/net
+		mount --bind '$dir/h$1/microvms' /var/lib/microvms
+		mknod -m 666 /dev/net/tun c 10 200
+		systemctl daemon-reload
+		systemctl start systemd-journald.service blixard-vm.socket"
+}
+
+# microvm_image PATH: an empty disk for 13 minutes of stamps, which the user microvm may write.
+microvm_image() {
+	truncate -s 4M "$1"
+	chown 64055 "$1"
+}
