@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/subject.h"
 #include "group/io_meta.h"
+#include "host/vmm_wire.h"
 #include "request/channel.h"
 #include "request/list.h"
 #include "request/protocol.h"
@@ -77,11 +78,15 @@ static int pass_channel(const uint8_t *data, size_t len, struct blx__buf *again)
 static int pass_helper_line(const uint8_t *data, size_t len, struct blx__buf *again)
 {
 	blx_error error = BLX_ERROR_INIT;
+	struct blx__vmm_result result = {.copied = 0};
 	uint64_t size = 0;
 	int rv = blx__channel_answer_get(data, len, &size, &error);
 
 	(void)again;
 	FUZZ_HOLDS(rv <= 1 && size <= INT64_MAX && error.code == (rv < 0 ? rv : 0));
+	error.code = 0;
+	FUZZ_HOLDS(blx__vmm_get_line(data, len, &result, &error) || error.code == 0);
+	FUZZ_HOLDS(result.copied >= 0 && result.cold[sizeof result.cold - 1] == '\0');
 	return rv;
 }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['agent', 'crash', 'hosts']
+foreach name : ['agent', 'crash', 'hosts', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c', '../watch/feed.c'),
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../watch')],
