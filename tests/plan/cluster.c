@@ -28,6 +28,14 @@ struct unit {
 	bool changed;
 	bool exclusive;
 	enum cluster_fault fault;
+
+	/* Of a VM. */
+	bool incoming; /* as the last hold with the unit says */
+	bool paused;   /* its process has no guest that runs */
+	uint64_t copy; /* the epoch of the copy that it waits for, or has; 0: none */
+	bool has_copy;
+	unsigned boots;
+	struct blx__vmm_call *asked[CALLS_MAX];
 };
 
 struct report {
@@ -37,6 +45,7 @@ struct report {
 
 struct host {
 	struct blx__units units; /* first */
+	struct blx__vmm vmm;
 	struct blx__agent agent;
 	char name[BLX_NAME_SIZE];
 	uint64_t member;          /* 0: removed */
@@ -117,8 +126,12 @@ static struct unit *unit_of(struct host *host, const char *name)
 static struct unit *unit_of_service(struct host *host, const char *service)
 {
 	char name[BLX_UNIT_NAME_SIZE];
+	json_t *vm;
 
-	(void)snprintf(name, sizeof name, "%s.service", service);
+	(void)snprintf(name, sizeof name, "/:vms/%s", service);
+	vm = cluster_get(name);
+	(void)snprintf(name, sizeof name, "%s%s.service", vm != NULL ? "microvm@" : "", service);
+	json_decref(vm);
 	return unit_of(host, name);
 }
 
@@ -154,7 +167,12 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
 {
-	(void)error;
+	size_t i;
+
+	for (i = 0; i < hold->count; i++) {
+		unit_of((struct host *)units, hold->units[i].unit)->incoming =
+			hold->units[i].incoming;
+	}
 	((struct host *)units)->hold_until_ns = hold->until_ns;
 	return 0;
 }
@@ -181,6 +199,12 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
+	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
+		unit->paused = unit->incoming;
+		unit->boots += !unit->incoming;
+		unit->copy = 0;
+		unit->has_copy = false;
+	}
 	unit->status.main_pid++;
 	set(unit, BLX_UNIT_ACTIVE);
 	return 0;
@@ -200,6 +224,102 @@ static void perform(struct unit *unit, struct blx__unit_call *call)
 	call->done(call, &error);
 }
 
+static bool runs(const struct unit *unit)
+{
+	return unit->status.active == BLX_UNIT_ACTIVE && !unit->paused;
+}
+
+/* ---- the hypervisors of a host -------------------------------------------------- */
+
+static struct blx__vmm_call **slot_of(struct blx__vmm *vmm, const char *name, const void *call)
+{
+	struct unit *unit = unit_of_service(blx__container_of(vmm, struct host, vmm), name);
+	unsigned i = 0;
+
+	while (unit->asked[i] != call) {
+		if (++i == CALLS_MAX) {
+			abort();
+		}
+	}
+	return &unit->asked[i];
+}
+
+static int op_ask(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *error)
+{
+	*slot_of(vmm, call->name, NULL) = call;
+	return 0;
+}
+
+static void op_cancel(struct blx__vmm *vmm, struct blx__vmm_call *call)
+{
+	*slot_of(vmm, call->name, call) = NULL;
+}
+
+static const struct blx__vmm_ops vmm_ops = {.call = op_ask, .cancel = op_cancel};
+
+static void wake(struct unit *unit, struct blx__vmm_call *call)
+{
+	call->result.discarded = unit->copy != 0 && !(unit->has_copy && unit->copy == call->epoch);
+	unit->paused = call->result.discarded;
+	unit->copy = 0;
+	if (call->result.discarded) {
+		set(unit, BLX_UNIT_INACTIVE);
+	}
+}
+
+static int send_guest(struct unit *unit, const struct blx__vmm_call *call)
+{
+	struct unit *target = unit_of(known_host(call->migration->address), unit->name);
+
+	if (unit->status.active != BLX_UNIT_ACTIVE || target->copy != call->epoch) {
+		return BLX_EFAILED;
+	}
+	unit->paused = true;
+	target->has_copy = true;
+	return 0;
+}
+
+/* Returns 1 if the call has to wait. */
+static int answer(const struct host *host, struct unit *unit, struct blx__vmm_call *call)
+{
+	switch (call->verb) {
+	case BLX__VMM_INSPECT:
+		call->result = (struct blx__vmm_result){.hash = "h1", .booted = "h1", .key = "k"};
+		return 0;
+	case BLX__VMM_WAKE:
+		wake(unit, call);
+		return 0;
+	case BLX__VMM_RECEIVE:
+		unit->copy = call->epoch;
+		memcpy(call->result.address, host->name, sizeof host->name);
+		return 0;
+	case BLX__VMM_AWAIT:
+		return !unit->has_copy;
+	case BLX__VMM_SEND:
+		return send_guest(unit, call);
+	default:
+		return 0;
+	}
+}
+
+static void vmm_step(const struct host *host, struct unit *unit)
+{
+	unsigned i;
+
+	for (i = 0; i < CALLS_MAX; i++) {
+		struct blx__vmm_call *call = unit->asked[i];
+		blx_error error = {
+			.code = call != NULL ? answer(host, unit, call) : 1, .message = "no"};
+
+		if (error.code != 1) {
+			unit->asked[i] = NULL;
+			call->done(call, &error);
+		}
+	}
+}
+
+/* ---- both ----------------------------------------------------------------------- */
+
 static void units_step(struct host *host)
 {
 	unsigned i;
@@ -212,6 +332,7 @@ static void units_step(struct host *host)
 			perform(unit, unit->calls[k]);
 		}
 		unit->calls_count = 0;
+		vmm_step(host, unit);
 		if (unit->exclusive && unit->status.active == BLX_UNIT_ACTIVE &&
 			world.now_ns >= host->hold_until_ns) {
 			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
@@ -409,6 +530,8 @@ bool cluster_add_host(const char *name, const json_t *record)
 	host->member = ++world.count;
 	host->units.ops = &units_ops;
 	blx__agent_init(&host->agent, &agent_ops, host, &host->units, name);
+	host->vmm.ops = &vmm_ops;
+	host->agent.vmm = &host->vmm;
 	return done;
 }
 
@@ -461,7 +584,7 @@ static unsigned exclusive_copies(const char *name)
 	for (i = 0; i < world.count; i++) {
 		const struct unit *unit = unit_of(&world.hosts[i], name);
 
-		copies += unit->exclusive && unit->status.active == BLX_UNIT_ACTIVE;
+		copies += unit->exclusive && runs(unit);
 	}
 	return copies;
 }
@@ -508,7 +631,7 @@ unsigned cluster_copies(const char *service, const char **ret_host)
 
 	*ret_host = "";
 	for (i = 0; i < world.count; i++) {
-		if (unit_of_service(&world.hosts[i], service)->status.active == BLX_UNIT_ACTIVE) {
+		if (runs(unit_of_service(&world.hosts[i], service))) {
 			*ret_host = world.hosts[i].name;
 			copies++;
 		}
@@ -518,7 +641,18 @@ unsigned cluster_copies(const char *service, const char **ret_host)
 
 bool cluster_runs_on(const char *service, const char *host)
 {
-	return unit_of_service(known_host(host), service)->status.active == BLX_UNIT_ACTIVE;
+	return runs(unit_of_service(known_host(host), service));
+}
+
+unsigned cluster_boots(const char *vm)
+{
+	unsigned boots = 0;
+	unsigned i;
+
+	for (i = 0; i < world.count; i++) {
+		boots += unit_of_service(&world.hosts[i], vm)->boots;
+	}
+	return boots;
 }
 
 const char *cluster_ran_twice(void)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A cluster of hosts with a clock of its own, for stories: the leader's loop with all deciders,
- * the agent of each host, and units that start and stop at once. Only the store, the leases and
- * the service managers are played. One cluster at a time.
+ * the agent of each host, and units that start and stop at once. Only the store, the leases,
+ * the service managers and the hypervisors are played. One cluster at a time.
  */
 #ifndef BLX_TESTS_PLAN_CLUSTER_H
 #define BLX_TESTS_PLAN_CLUSTER_H
@@ -48,6 +48,8 @@ uint64_t cluster_now_ns(void);
 /* Counts the hosts where the service's unit runs. *ret_host: one of them, or "". */
 unsigned cluster_copies(const char *service, const char **ret_host);
 bool cluster_runs_on(const char *service, const char *host);
+/* Counts how often the guest has booted, on all hosts. */
+unsigned cluster_boots(const char *vm);
 /* Returns a service, not a shared one, that has run in two places at once; NULL: none has. */
 const char *cluster_ran_twice(void);
 

@@ -149,20 +149,66 @@ static void define(const char *name, json_t *record, char **fields)
 	put("services", name, record);
 }
 
-static void run_on(char **args)
+static void settle_on(char **args)
 {
 	uint64_t until = cluster_now_ns() + SETTLE_NS;
 
-	define(args[0],
-		json_pack("{s:s, s:s, s:s}", "state", "Stopped", "wanted", "Running", "prefer",
-			args[1]),
-		args + 2);
 	while (!runs_on(args)) {
 		step();
 		if (cluster_now_ns() > until) {
 			fail("%s does not start on %s", args[0], args[1]);
 		}
 	}
+}
+
+static void run_on(char **args)
+{
+	define(args[0],
+		json_pack("{s:s, s:s, s:s}", "state", "Stopped", "wanted", "Running", "prefer",
+			args[1]),
+		args + 2);
+	settle_on(args);
+}
+
+static void start_vm(const char *name, const char *node, char **fields)
+{
+	json_t *vm = json_pack(
+		"{s:s, s:s, s:i}", "wanted", "Running", "prefer", node, "stop_timeout", 2000);
+
+	add_fields(vm, fields);
+	put("vms", name, vm);
+}
+
+static void run_vm_on(char **args)
+{
+	start_vm(args[0], args[1], args + 2);
+	settle_on(args);
+}
+
+static void want_vm(char **args)
+{
+	start_vm(args[0], "", args + 1);
+}
+
+static void stop_vm(char **args)
+{
+	change("vms", args[0], "wanted", json_string("Stopped"));
+}
+
+static void remove_vm(char **args)
+{
+	char path[TEXT_SIZE];
+
+	(void)snprintf(path, sizeof path, "/:vms/%s", args[0]);
+	if (cluster_write(path, NULL) != 0) {
+		fail("the store keeps %s", path);
+	}
+}
+
+static void make_pool(char **args)
+{
+	put("pools", args[0],
+		json_pack("{s:s, s:s, s:s}", "kind", args[1], "first", args[2], "last", args[3]));
 }
 
 static void want(char **args)
@@ -240,6 +286,15 @@ static void migrate(char **args)
 			"started_at", time_json(cluster_now_ns()), "state_at",
 			time_json(cluster_now_ns()), "timeout", 10000));
 	json_decref(service);
+}
+
+static void migrate_with_disks(char **args)
+{
+	char id[16];
+
+	migrate(args);
+	(void)snprintf(id, sizeof id, "m%u", story.migrations);
+	change("migrations", id, "copy_disks", json_true());
 }
 
 static void abort_migration(char **args)
@@ -384,6 +439,27 @@ static bool contains(json_t *record, const char *field, char **words)
 	return has;
 }
 
+static bool vm_is_in_state(char **args)
+{
+	return has_text(record_of("vms", args[0]), "state", args[1]);
+}
+
+static bool vm_has(char **args)
+{
+	json_t *vm = record_of("vms", args[0]);
+	char *text = json_dumps(vm, JSON_COMPACT);
+	bool has = contains(json_pack("{s:s?}", "text", text), "text", args + 1);
+
+	free(text);
+	json_decref(vm);
+	return has;
+}
+
+static bool has_booted(char **args)
+{
+	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
+}
+
 static bool says(char **args)
 {
 	return contains(record_of("services", args[0]), "detail", args + 1);
@@ -433,6 +509,9 @@ static const struct {
 	{"given host * ...", add_host},
 	{"given a node record * without a host", make_node},
 	{"given an empty object at *", make_value},
+	{"given the pool * has * * to *", make_pool},
+	{"given the VM * runs on * ...", run_vm_on},
+	{"given the VM * is to run ...", want_vm},
 	{"given * runs on * ...", run_on},
 	{"given * is to run ...", want},
 	{"given the setting * is *", set_setting},
@@ -446,6 +525,9 @@ static const struct {
 	{"when an operator starts *", start},
 	{"when an operator stops *", stop},
 	{"when an operator migrates * to *", migrate},
+	{"when an operator migrates * with its disks to *", migrate_with_disks},
+	{"when an operator stops the VM *", stop_vm},
+	{"when an operator removes the VM *", remove_vm},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator drains *", drain},
 	{"when an operator drains * within * s", drain_within},
@@ -468,6 +550,9 @@ static const struct {
 	{"* has a copy on *", has_copy_on}, /* beside others */
 	{"* is *", is_in_state},
 	{"* says ...", says},
+	{"the VM * is *", vm_is_in_state},
+	{"the VM * has ...", vm_has},
+	{"the guest of * has booted * times", has_booted},
 	{"the migration is *", migration_is_in_state},
 	{"the migration of * succeeded", migration_succeeded},
 	{"the migration of * failed: ...", migration_failed},
