@@ -5,12 +5,9 @@
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
-: "${BEAT:?the path of the beat program}" "${AGENTD:?the path of blixard-agentd}"
-data=$(realpath "$(dirname "$0")/../../data")
+. "$(dirname "$0")/installed.sh"
+: "${BEAT:?the path of the beat program}"
 
-chmod 755 "$dir"
-setpriv --reuid 65534 --regid 65534 --clear-groups "$BLIXARD" --version >/dev/null ||
-	fail "user 65534 may not run $BLIXARD: let others into the directories above it"
 beats=$dir/beats
 touch "$beats" "$beats.cmd"
 cat >"$dir/units.list" <<-LIST
@@ -20,37 +17,16 @@ cat >"$dir/units.list" <<-LIST
 	command $BEAT
 LIST
 
-# What the installed units need to run from here: the programs may be below /tmp or /home.
 host_unit() { # I
 	local units=$dir/h$1/units name
-	mkdir -p "$units"
-	for name in blixard.service blixard-agentd.service blixard-agentd.socket; do
-		sed -e "s|^ExecStart=/usr/bin/blixard|ExecStart=$BLIXARD|" \
-			-e "s|^ExecStart=/usr/sbin/blixard-agentd|ExecStart=$AGENTD --guard $BLIXARD|" \
-			"$data/$name" >"$units/$name"
-	done
-	mkdir "$units/blixard.service.d" "$units/blixard-agentd.service.d"
-	printf '[Service]\nPrivateTmp=no\nProtectHome=read-only\nRestart=no\nStandardError=append:%s\n' \
-		"$dir/h$1.log" >"$units/blixard.service.d/test.conf"
-	printf '[Service]\nPrivateTmp=no\nInaccessiblePaths=\nStandardError=append:%s\n' \
-		"$dir/h$1-agentd.log" >"$units/blixard-agentd.service.d/test.conf"
+	installed_unit "$1"
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' |
 		tee "$units/job.service" >"$units/plain.service"
 	for name in web other; do
 		printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$beats" >"$units/$name.service"
 	done
-	ln -sfn run/blixard/blixard.sock "$dir/h$1/sock"
 }
-host_boot() { # I
-	"$rig/systemd.sh" start "$dir/h$1" "$net$1" || return
-	host_in "$1" systemd-sysusers "$data/blixard.sysusers"
-	host_in "$1" systemd-tmpfiles --create "$data/blixard.tmpfiles"
-	host_in "$1" chown -R blixard:blixard /var/lib/blixard
-	host_in "$1" cp "$dir/units.list" /etc/blixard.units
-	printf '%s\n' data-dir=/var/lib/blixard/data services=yes \
-		election-timeout-ms=300 | host_in "$1" tee /etc/blixard.conf >/dev/null
-	host_in "$1" systemctl start --no-block blixard.service
-}
+host_boot() { installed_boot "$1" election-timeout-ms=300; }
 hosts_up
 hosts_fast
 

@@ -11,9 +11,7 @@ microvm_host() {
 		sed "s|/usr/sbin/blixard-helper|$BLIXARD_HELPER|" "$data/$name" >"$dir/h$1/units/$name"
 	done
 	mkdir -p -m 755 "$dir/h$1/microvms"
-	# The number is the same on all hosts, for the disks that they share.
 	host_in "$1" sh -ec "
-		systemd-sysusers --inline 'g kvm -' 'u microvm 64055:kvm' 2>/dev/null
 		systemd-sysusers '$data/blixard.sysusers' 2>/dev/null
 		mkdir -p /var/lib/microvms /dev/net
 		mount --bind '$dir/h$1/microvms' /var/lib/microvms
@@ -25,5 +23,5 @@ microvm_host() {
 # microvm_image PATH: an empty disk for 13 minutes of stamps, which the user microvm may write.
 microvm_image() {
 	truncate -s 4M "$1"
-	chown 64055 "$1"
+	chmod 666 "$1"
 }
