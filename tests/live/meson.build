@@ -51,9 +51,10 @@ if has_guest
     depend_files: files('rig/stamp.c'), build_by_default: true)
   guest_env = {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
     'GUEST_KERNEL': guest[0].full_path(), 'GUEST_INITRD': guest[1].full_path()}
-  foreach name : ['hypervisor', 'microvm_units']
-    test('live-' + name, find_program(name + '.sh'), env: guest_env,
-      depends: [blixard_exe, helper_exe, guest], suite: 'live', is_parallel: false, timeout: 240)
+  foreach name : ['hypervisor', 'microvm_units', 'vms']
+    test('live-' + name, find_program(name + '.sh'), env: guest_env + {'AGENTD': agentd_exe.full_path()},
+      depends: [blixard_exe, agentd_exe, helper_exe, guest], suite: 'live', is_parallel: false,
+      timeout: 480)
   endforeach
 endif
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')

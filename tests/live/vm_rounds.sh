@@ -1,0 +1,121 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# By hand, with the environment of live-vms (meson test live-vms -v prints it):
+#
+#   vm_rounds.sh live [ROUNDS]   a guest moves live, again and again (50), and never boots again
+#   vm_rounds.sh kill [STEP...]  a member is killed, or a host loses power, at each step of a move
+#
+# The stamps on the guest's disk prove that it never ran twice.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/vm_hosts.sh"
+
+vm_hosts_up
+image=$dir/shared/web.img
+runner web "1 2 3" --append quiet --image "$image" --net tap:br0
+microvm_image "$image"
+truncate -s 64M "$image"
+host_on 1 pool set lan ip 10.80.0.10/24 10.80.0.20
+vm import web --disk "$image,shared" --stop-timeout 2s --interface address-pool=lan
+vm start web --wait
+
+node_of() { number "$(vm_field web host_node)"; }
+
+# Exactly one host has anything of the VM.
+is_settled() {
+	local i here
+	vm_is web Running && here=$(node_of) || return
+	[ "$(count_below migrations)$(count_below reservations)$(count_below claims)" = 001 ] || return
+	for i in 1 2 3; do
+		if [ "$i" = "$here" ]; then
+			is_up_on web "$i" || return
+		else
+			is_gone_from web "$i" && [ -z "$(taps_of "$i")" ] || return
+		fi
+	done
+}
+
+live() { # ROUNDS
+	local round from
+	for round in $(seq "$1"); do
+		from=$(node_of)
+		vm migrate web --to "n$((from % 3 + 1))" --live --wait >/dev/null 2>&1 || fail "round $round"
+		guest_runs "$image"
+		[ "$(stamps "$image" boots)" = 1 ] || fail "round $round: the guest has booted again"
+		until_true 20 is_settled
+		echo "round $round: uptime $(stamps "$image" uptime_ms) ms"
+	done
+}
+
+# reach PATTERN TEXT COMMAND...: runs the command, and returns when a record has the text.
+reach() {
+	local events=$dir/events
+	rm -f "$events" && mkfifo "$events"
+	host_on "$via" watch "$1" --from "$(host_on "$via" cluster status -o json | jq .revision)" \
+		>"$events" 2>/dev/null &
+	pids+=($!)
+	"${@:3}" >/dev/null 2>&1 &
+	timeout 120 grep -qF -m 1 "$2" "$events" || fail "no $2 after ${*:3}"
+}
+
+# begin STEP TO: begins the work that has the step.
+begin() {
+	case $1 in
+	live-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --live ;;
+	cold-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --cold ;;
+	start)
+		vm stop web --wait 2>/dev/null
+		reach /:services/web "\"owner\":\"n$2\"" vm start web --node "n$2"
+		;;
+	stop) reach /:vms/web Stopping vm stop web ;;
+	esac
+}
+
+hit() { # HOW I
+	if [ "$1" = kill ]; then
+		host_in "$2" systemctl kill -s KILL blixard.service
+		until_true 20 host_in "$2" systemctl restart --no-block blixard.service
+	else
+		host_kill "$2"
+		host_boot "$2"
+	fi
+	host_ready "$2"
+}
+
+# A start that has lost its host may have failed.
+is_up_again() { is_settled || ! vm start web; false; }
+settle() { until_true 180 eval 'is_settled || is_up_again'; }
+
+kills() { # STEP...
+	local step how role from to boots
+	local -A host
+	for step in "$@"; do
+		for how in kill power; do
+			for role in source target leader; do
+				from=$(node_of) to=$((from % 3 + 1)) via=$((to % 3 + 1))
+				host=([source]=$from [target]=$to [leader]=$via)
+				[ "$step $role" != "start source" ] && [ "$step $role" != "stop target" ] || continue
+				[ "$role" != leader ] || soon 10 host_on "$via" cluster transfer "n$via" || true
+				boots=$(stamps "$image" boots)
+				begin "$step" "$to"
+				hit "$how" "${host[$role]}"
+				settle
+				guest_runs "$image"
+				echo "$step, $how of the $role: on n$(node_of), from n$from to n$to," \
+					"$(($(stamps "$image" boots) - boots)) boots"
+			done
+		done
+	done
+}
+
+case ${1:-} in
+live) live "${2:-50}" ;;
+kill)
+	shift
+	[ $# -gt 0 ] || set -- start stop cold-{Preparing,Stopping,Starting} \
+		live-{Preparing,Copying,\"copied\",Stopping,Starting}
+	kills "$@"
+	;;
+*) fail "usage: vm_rounds.sh live [ROUNDS] | kill [STEP...]" ;;
+esac
+"$rig/../stamps.py" "$image"
