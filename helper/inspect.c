@@ -32,8 +32,9 @@ static const char *obstacle_of(const struct runner *runner)
 		file_exists(runner->link, "share/microvm/usb-devices")) {
 		return "it has PCI or USB devices of the host";
 	}
-	if (!file_exists(runner->link, "bin/blixard-incoming")) {
-		return "its runner has no bin/blixard-incoming; see microvm-runners.md";
+	if (!file_exists(runner->link, "bin/blixard-incoming") || !runner->calls_incoming) {
+		return "its runner does not have and call bin/blixard-incoming; see "
+		       "microvm-runners.md";
 	}
 	return "";
 }

@@ -140,6 +140,7 @@ int runner_read(struct vm *vm, const char *link, struct runner *runner)
 			"\"vm import-runner\"",
 			vm->dir, link);
 	}
+	runner->calls_incoming = strstr(script, "blixard-incoming") != NULL;
 	runner->words = words_of(script);
 	if (runner->words == NULL) {
 		return BLX_ENOMEM;

@@ -16,6 +16,7 @@ struct runner {
 	char hash[RUNNER_HASH_MAX + 1];
 	char hypervisor[32]; /* "": unknown */
 	char qmp[108];       /* "": not QEMU, or without a QMP socket */
+	bool calls_incoming; /* its script runs blixard-incoming */
 	json_t *words;       /* owned; the command line */
 };
 

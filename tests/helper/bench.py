@@ -14,7 +14,7 @@ RUN = """#!/nix/store/x-bash/bin/bash
 set -eou pipefail
 # The guest's volumes
 if [ ! -e 'var.img' ]; then touch 'var.img'; fi
-runtime_args=$(/nix/store/x-incoming)
+runtime_args=$(/nix/store/x-blixard-incoming)
 
 exec -a "microvm@guest" /nix/store/x-qemu/bin/qemu-system-x86_64 -name guest -m 768M '-smp' '2' \
 -append 'console=ttyS0 -m 1' -drive 'id=store,format=raw,read-only=on,file=/nix/store/x-disk,if=none' \

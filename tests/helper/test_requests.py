@@ -31,6 +31,7 @@ class Inspect(Bench):
                 "virtiofs": {"share/microvm/virtiofs/store/source": "/nix/store\n"},
                 "9p": {"bin/microvm-run": RUN.replace("virtio-balloon", "virtio-9p-pci")},
                 "PCI": {"share/microvm/pci-devices": "0000:01:00.0\n"},
+                "call": {"bin/microvm-run": RUN.replace("x-blixard-incoming", "x-other")},
                 "blixard-incoming": {"bin/blixard-incoming": None}}.items()):
             self.link("current", self.runner(f"r{i}", changes))
             self.assertIn(why, self.ask("inspect", disks=SHARED)["cold"])
