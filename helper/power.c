@@ -8,11 +8,27 @@
 /* A guest that is still booting misses the button. */
 #define PRESS_AGAIN_MS 2000
 
+/* Ends a step early, and is no failure. */
+#define DISCARDED (QEMU_AGAIN + 1)
+
 static int discard(struct qemu *qemu)
 {
 	int rv = qemu_quit(qemu);
 
 	return rv != 0 ? rv : request_result(qemu->vm->request, "discarded", json_true());
+}
+
+/* QEMU refuses "cont" if another process has locked a disk. That one has run since, so this memory
+ * is stale, also after the lock is gone. */
+static int resume(struct qemu *qemu)
+{
+	int rv = qmp_call(&qemu->qmp, "cont", NULL);
+
+	if (rv != BLX_EFAILED) {
+		return rv;
+	}
+	rv = discard(qemu);
+	return rv != 0 ? rv : DISCARDED;
 }
 
 /* The role changes after "cont". The other order could leave the guest paused for ever. */
@@ -22,7 +38,7 @@ static int resume_received(struct qemu *qemu)
 
 	PRE(qemu_has_received(qemu));
 	if (rv == 0) {
-		rv = qmp_call(&qemu->qmp, "cont", NULL);
+		rv = resume(qemu);
 	}
 	if (rv == 0) { /* switches learn where the guest is now */
 		rv = qmp_optional(qmp_call(&qemu->qmp, "announce-self", "{s:i,s:i,s:i,s:i}",
@@ -39,7 +55,7 @@ static int resume_sent(struct qemu *qemu)
 	int rv = send_recall(qemu);
 
 	if (rv == 0 && qemu_is(qemu, "postmigrate")) {
-		rv = qmp_call(&qemu->qmp, "cont", NULL);
+		rv = resume(qemu);
 	}
 	return rv != 0 ? rv : qemu_set_role(qemu, ROLE_NONE, "");
 }
@@ -77,7 +93,7 @@ int vm_wake(struct vm *vm)
 		rv = qemu_repeat(&qemu, wake_step, NULL);
 	}
 	qemu_finish(&qemu);
-	return rv;
+	return rv == DISCARDED ? 0 : rv;
 }
 
 /* A machine has ACPI, or a keyboard, or both. */

@@ -18,7 +18,7 @@ class FakeQemu:
     def __init__(self, path, status):
         self.status, self.migration = status, {}
         self.objects, self.jobs, self.nodes = {}, {}, set()
-        self.has_nbd = self.is_deaf = False
+        self.has_nbd = self.is_deaf = self.is_disk_locked = False
         self.commands = []
         self.before = lambda command: None
         self.server = socket.socket(socket.AF_UNIX)
@@ -100,7 +100,7 @@ class FakeQemu:
             self.end()
 
     def do_cont(self, _):
-        if self.has_nbd or self.jobs:
+        if self.has_nbd or self.jobs or self.is_disk_locked:
             raise Refused("a disk has a second writer")
         self.status = "running"
 

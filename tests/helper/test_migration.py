@@ -83,6 +83,18 @@ class Wake(WithQemu):
             self.assertTrue(self.ask("wake", epoch=epoch)["discarded"])
             self.assertTrue(qemu.has_ended() and "cont" not in qemu.commands)
 
+    def test_discards_an_image_whose_disk_another_copy_uses(self):
+        def sent():
+            qemu, send = self.sending(MOVE)
+            qemu.complete("postmigrate")
+            send.answer()
+            return qemu
+
+        for make in self.received, sent:
+            qemu = make()
+            qemu.is_disk_locked = True
+            self.assertTrue(self.ask("wake", epoch=5)["discarded"] and qemu.has_ended())
+
     def test_does_not_resume_a_guest_that_was_sent_by_hand(self):
         qemu = self.qemu("postmigrate")
         self.ask("wake", "BLX_ECONFLICT")
