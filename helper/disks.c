@@ -13,7 +13,8 @@
 #include <unistd.h>
 
 /* The names with which the runner's and the helper's own files begin. */
-static const char *const reserved[] = {"current/", "booted/", "toplevel/", "runner-", "blixard-"};
+static const char *const reserved[] = {
+	"current/", "booted/", "toplevel/", "flake/", "runner-", "blixard-"};
 
 static bool is_below(const struct vm *vm, const char *path)
 {

@@ -89,7 +89,7 @@ class Prepare(Bench):
 
     def test_reaches_only_its_own_disks(self):
         for path in ["../x", "a/../../x", f"{self.root}/x", f"{self.vm}x/y", f"{self.vm}/../x", "",
-                     "current/bin/tap-up", "./current/bin/tap-up", "booted", "blixard-key"]:
+                     "current/bin/tap-up", "./current/bin/tap-up", "booted", "flake", "blixard-key"]:
             self.ask("prepare", "BLX_EPERM", disks=[{"path": path}], mirror=True, sizes="1,")
         self.ask("prepare", disks=[{"path": f"{self.vm}/var.img"}])
         self.ask("prepare", "BLX_ENOENT", disks=[{"path": "/nix/store/x-disk"}])
