@@ -15,6 +15,7 @@ let
         }));
       };
       networking.firewall.allowedTCPPorts = lib.mkOption { type = lib.types.listOf lib.types.port; };
+      microvm = any;
       users = any;
       systemd = any;
     };
@@ -30,8 +31,9 @@ let
           package = { type = "derivation"; name = "blixard"; outPath = "/blixard"; };
           openFirewall = true;
           settings = { services = true; log-level = "debug"; };
-          allow = [ "unit microvm@*.service" ];
+          microvms.enable = true;
         };
+        microvm = { host.enable = true; stateDir = "/var/lib/microvms"; };
       }
     ];
   }).config;
@@ -40,4 +42,5 @@ assert lib.all (a: a.assertion) config.assertions;
 assert config.environment.etc."blixard.conf".text == "log-level = debug\nservices = yes\n";
 assert config.environment.etc."blixard.units".text == "unit microvm@*.service\n";
 assert config.networking.firewall.allowedTCPPorts == [ 7400 ];
+assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
 { inherit (config) users systemd; }

@@ -38,6 +38,8 @@ in
       description = "What the cluster may run on this host: the lines of /etc/blixard.units.";
     };
 
+    microvms.enable = lib.mkEnableOption "the cluster's control of the machines of microvm.nix's host module";
+
     port = lib.mkOption {
       type = lib.types.port;
       default = 7400;
@@ -55,7 +57,22 @@ in
     assertions = [{
       assertion = cfg.settings.services or false -> cfg.allow != [ ];
       message = "services.blixard.allow: name the units that the cluster may run on this host";
+    } {
+      assertion = cfg.microvms.enable -> config.microvm.host.enable or false;
+      message = "services.blixard.microvms: import the host module of microvm.nix";
     }];
+
+    services.blixard.allow = lib.mkIf cfg.microvms.enable [ "unit microvm@*.service" ];
+    systemd.sockets.blixard-vm = lib.mkIf cfg.microvms.enable { wantedBy = [ "sockets.target" ]; };
+    systemd.services."blixard-vm@" = lib.mkIf cfg.microvms.enable {
+      serviceConfig.ExecStart = [ "" "${cfg.package}/sbin/blixard-helper vm --dir ${config.microvm.stateDir}" ];
+      serviceConfig.ReadWritePaths = [ config.microvm.stateDir ];
+    };
+    # With the default limit and RestartSec=5s, a guest that always crashes would never fail.
+    systemd.services."microvm@" = lib.mkIf cfg.microvms.enable {
+      startLimitIntervalSec = 120;
+      startLimitBurst = 5;
+    };
 
     environment.systemPackages = [ cfg.package ];
     environment.etc."blixard.conf".text =

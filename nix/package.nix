@@ -18,6 +18,9 @@ stdenv.mkDerivation {
   # The tests need Criterion and hosts of their own: nix/test.nix tests the package.
   mesonFlags = [ "-Dtests=false" "-Dbench=false" "-Dexamples=false" ];
 
+  # NixOS would merge it with the unit of microvm.nix.
+  postInstall = "rm $out/lib/systemd/system/microvm@.service";
+
   meta = {
     description = "Embeddable replicated store and service placement for small clusters";
     license = lib.licenses.asl20;

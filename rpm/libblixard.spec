@@ -71,5 +71,6 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_docdir}/blixard
 %{_datadir}/bash-completion/completions/blixard
 %{_unitdir}/blixard*
+%{_unitdir}/microvm@.service
 %{_sysusersdir}/blixard.conf
 %{_tmpfilesdir}/blixard.conf

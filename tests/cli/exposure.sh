@@ -11,3 +11,4 @@ fi
 # Tenths, as --threshold has them.
 systemd-analyze security --offline=true --threshold=15 "$data/blixard.service" | tail -n 1
 systemd-analyze security --offline=true --threshold=20 "$data/blixard-agentd.service" | tail -n 1
+systemd-analyze security --offline=true --threshold=25 "$data/blixard-vm@.service" | tail -n 1
