@@ -41,7 +41,7 @@ endif
 if get_option('man')
   install_man(files('../docs/blixard.1'))
   if dep_systemd.found()
-    install_man(files('../docs/blixard-agentd.8'))
+    install_man(files('../docs/blixard-agentd.8', '../docs/blixard-helper.8'))
   endif
 endif
 if get_option('docs')
@@ -49,5 +49,6 @@ if get_option('docs')
   install_subdir('../docs/pictures', install_dir: doc_dir)
   install_subdir('../docs/schema', install_dir: doc_dir)
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
-    '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions', install_dir: doc_dir)
+    '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions',
+    '../docs/microvm-runners.md', install_dir: doc_dir)
 endif

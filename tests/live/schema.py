@@ -419,6 +419,12 @@ def of_files():
     json_run("recover", "--from", file, "--i-understand", *options, f"{DIR}/re")
 
 
+def of_runners():
+    options = ["--kernel", BLIXARD, "--initrd", BLIXARD, "--dir", f"{DIR}/vms{ESC}"]
+    both("vm", "create", "web", *options)
+    both("vm", "import-runner", f"{DIR}/vms{ESC}/web/current", "--name", "db", *options[-2:])
+
+
 def of_others():
     json_run("version")
     json_run("completion", "bash")
@@ -460,6 +466,7 @@ def main():
     of_services_that_change()
     of_the_cluster()
     of_files()
+    of_runners()
     of_others()
     without = sorted(set(TABLE) - ran)
     if without:

@@ -29,6 +29,7 @@ VERSIONS = {
     "data/libblixard.wrap": "libblixard-{}.tar.xz",
     "docs/blixard.1": "libblixard {}",
     "docs/blixard-agentd.8": "libblixard {}",
+    "docs/blixard-helper.8": "libblixard {}",
     "include/blixard/library.h": 'BLX_VERSION_STRING "{}"',
     "CHANGELOG.md": "## {}",
 }
