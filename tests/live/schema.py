@@ -28,7 +28,8 @@ ran = set()
 shown = set()  # verbs of which a document was seen
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
-    "svc-logs", "svc-can-run", "svc-migrate", "migrate-show", "migrate-abort"}
+    "svc-logs", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
+    "vm-restart", "migrate-show", "migrate-abort"}
 
 
 def load(name):
@@ -150,7 +151,7 @@ def refused(*words):
 
 
 def lists_that_are_empty():
-    for kind in ("svc", "place", "reservation", "vm", "migrate"):
+    for kind in ("svc", "place", "reservation", "vm", "migrate", "pool"):
         if both(kind, "ls") != [{}]:
             faults.append(f"{kind} ls: is not empty")
     both("migrate", "history")
@@ -353,6 +354,25 @@ def second_member():
             "--election-timeout-ms", "200"], stderr=log)
 
 
+def of_vms_that_are_defined():
+    json_run("pool", "set", "lan", "ip", "10.0.0.1/24", "10.0.0.9")
+    both("pool", "set", "lan", ESC, "1", "2", code=2, lines=0)
+    both("pool", "ls")
+    json_run("vm", "define", "guest", "--group", ESC, "--interface", "address-pool=lan,vlan=7",
+             "--disk", f"{ESC}.img,shared")
+    both("vm", "define", "guest", "--interface", f"{ESC}=1", code=2, lines=0)
+    both("vm", "import", "guest", code=None, lines=0)
+    both("vm", "status", "guest")
+    both("vm", "can-run", "none", "--node", "a", code=4, lines=0)
+    both("vm", "migrate", "none", "--to", "a", code=4, lines=0)
+    json_run("vm", "stop", "guest")
+    json_run("vm", "rm", "guest")
+    json_run("vm", "define", "guest", "--cpu", "1000000000")
+    json_run("vm", "start", "guest")
+    json_run("vm", "restart", "guest", code=None, lines=None)
+    json_run("pool", "rm", "lan")
+
+
 def of_the_cluster():
     both("cluster", "status")
     both("cluster", "wait")
@@ -464,6 +484,7 @@ def main():
     of_records()
     of_services()
     of_services_that_change()
+    of_vms_that_are_defined()
     of_the_cluster()
     of_files()
     of_runners()
