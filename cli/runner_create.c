@@ -121,8 +121,9 @@ static int read_options(const struct ctx *ctx, struct machine *machine)
 	if (append != NULL && strlen(append) > APPEND_MAX) {
 		return fail_usage(ctx, "--append: more than %d bytes", APPEND_MAX);
 	}
-	add(machine->run, "%s\t-name %s -m %" PRIu64 "M -smp %" PRIu64, file_run_sh,
-		ctx->args.words[0], memory, (cpu + 999) / 1000);
+	add(machine->run, "%s\t-name %s -smp %" PRIu64, file_run_sh, ctx->args.words[0],
+		(cpu + 999) / 1000);
+	add(machine->run, " -m %" PRIu64 "M $(padded_memory %" PRIu64 ")", memory, memory);
 	for (size_t i = 0; code == 0 && i < ctx->args.given_count; i++) {
 		const struct opt_given *given = &ctx->args.given[i];
 

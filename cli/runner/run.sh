@@ -8,6 +8,7 @@ own=$runner/share/blixard
 # stored KEY PATTERN: the value that the cluster has stored, if it matches.
 stored() { [ ! -f blixard-addresses ] || sed -n "/^$1=\\($2\\)\$/{s//\\1/p;q}" blixard-addresses; }
 
+padded_memory() { :; }
 append="console=ttyS0 reboot=t panic=-1 blixard.epoch=${BLIXARD_EPOCH:-0}"
 if grep -qwE 'vmx|svm' /proc/cpuinfo && [ -w /dev/kvm ]; then
 	args=(-accel kvm -cpu host,+x2apic,-sgx)
@@ -16,6 +17,9 @@ else
 	args=(-accel tcg,tb-size=32 -cpu qemu64,+rdrand)
 	mhz=$(sed -n '/^cpu MHz[^0-9]*\([0-9]*\).*/{s//\1/p;q}' /proc/cpuinfo)
 	append+=" tsc=reliable no_timer_check tsc_early_khz=${mhz:-2000}000"
+	# The emulation of QEMU 7.2 loses writes of a guest during a live migration if the size of
+	# its memory is a multiple of 64 pages. This later -m adds two pages.
+	padded_memory() { echo "-m $(($1 * 1024 + 8))K"; }
 fi
 
 i=0

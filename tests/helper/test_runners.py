@@ -64,6 +64,11 @@ class Runners(Bench):
         self.assertNotIn("-incoming", line)
         self.assertIn("-incoming defer -S", self.script("microvm-run", BLIXARD_INCOMING="1").stdout)
 
+    def test_an_emulated_guest_has_no_round_size_of_memory(self):
+        self.create("--memory", "64")
+        line = self.script("microvm-run").stdout
+        self.assertEqual(line.split(" -m ")[-1].strip(), "65544K" if "tcg" in line else "64M")
+
     def test_root_takes_nothing_but_a_number_from_the_addresses(self):
         self.create("--net", "tap:nosuch")
         addresses = self.vm / "blixard-addresses"
