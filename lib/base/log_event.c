@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define COMMON_FIELDS 8
+#define COMMON_FIELDS 9
 
 /* Users filter by names and ids, so these never change. "systemd-id128 new" makes an id. */
 static const struct kind {
@@ -58,17 +58,27 @@ static void add(struct fields *fields, const char *name, const char *value)
 	}
 }
 
+/* The other kinds concern the whole member, or its host. */
+static bool is_of_group(enum blx__log_kind kind)
+{
+	return kind == BLX__LOGGED_REMOVED || kind == BLX__LOGGED_VOTE ||
+	       kind == BLX__LOGGED_LEADER || kind == BLX__LOGGED_NO_LEADER;
+}
+
 static void send_event(const struct blx__log_event *event, const char *message)
 {
 	const struct kind *kind = &kinds[event->kind];
 	struct fields fields = {.count = 0};
 	char term[24];
+	char group[12];
 	size_t i;
 
 	(void)snprintf(term, sizeof term, "%" PRIu64, event->term);
+	(void)snprintf(group, sizeof group, "%" PRIu32, event->group);
 	add(&fields, "MESSAGE_ID", kind->id);
 	add(&fields, "BLX_EVENT", kind->name);
 	add(&fields, "BLX_MEMBER", event->member);
+	add(&fields, "BLX_GROUP", is_of_group(event->kind) ? group : NULL);
 	add(&fields, "BLX_PEER", event->peer);
 	add(&fields, "BLX_SERVICE", event->service);
 	add(&fields, "BLX_REQUEST", event->request);

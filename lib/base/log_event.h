@@ -36,6 +36,7 @@ struct blx__log_event {
 	const char *peer;
 	const char *service;
 	const char *request;
+	uint32_t group; /* 0 is the first one; only the kinds about raft have the field */
 	uint64_t term;
 	int code;
 	const struct blx__log_field *more; /* fields of this kind only */

@@ -81,7 +81,7 @@ Test(log, an_event_has_the_fields_that_apply, .init = begin, .fini = end)
 	(void)one_put(&one, SETTING, "50");
 	has(fields_text, "BLX_EVENT=start\nBLX_MEMBER=a\nMESSAGE_ID=");
 	has(fields_text, "MESSAGE_ID=519c671e772d482e9fb7d77183ec1d1c\n"
-			 "BLX_EVENT=leader\nBLX_MEMBER=a\nBLX_PEER=a\nBLX_TERM=");
+			 "BLX_EVENT=leader\nBLX_MEMBER=a\nBLX_GROUP=0\nBLX_PEER=a\nBLX_TERM=");
 	has(fields_text, "BLX_EVENT=request\nBLX_MEMBER=a\nBLX_REQUEST=");
 }
 
