@@ -97,6 +97,10 @@ enum blx_outcome {
 
 #define BLX_ERROR_MESSAGE_SIZE 256
 
+/* The size of the id of a write, such as "5f0c1d9a3be27741-12", including the NUL. The log and the
+ * audit show this id, and so does the message of a write whose outcome is unknown. */
+#define BLX_REQUEST_SIZE 40
+
 /* Describes a failure. Initialise it with BLX_ERROR_INIT or blx_error_init(). */
 typedef struct blx_error {
 	size_t size;                          /* sizeof(blx_error) in the caller's build */

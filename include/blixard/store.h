@@ -267,15 +267,21 @@ typedef struct blx_write_opts {
 	 * gets a lease of its own, which counts for the quota and ends with the value.
 	 */
 	uint32_t ttl_ms;
+	/* With BLX_WRITE_TRACE: BLX_REQUEST_SIZE bytes for the id of the write; may be NULL. The
+	 * id is stored before the write is sent, so also if the write then fails. */
+	char *ret_request;
 } blx_write_opts;
 
 enum blx_write_flags {
-	BLX_DELETE_TREE = 1 /* for blx_delete(): also delete everything below the path */
+	BLX_DELETE_TREE = 1, /* for blx_delete(): also delete everything below the path */
+	/* For put, put-if-absent, compare-and-swap and delete: the members log each step of the
+	 * write as an event "trace". Needs the right "admin". */
+	BLX_WRITE_TRACE = 2
 };
 
 #define BLX_WRITE_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_write_opts), 0, 0, NULL, 0, 0                                           \
+		sizeof(blx_write_opts), 0, 0, NULL, 0, 0, NULL                                     \
 	}
 BLX_API void blx_write_opts_init(blx_write_opts *opts);
 

@@ -25,6 +25,8 @@ struct write {
 	struct terms terms;
 	struct blx__binding binding;
 	bool tree; /* DELETE: including everything below */
+	bool is_traced;
+	char *request; /* borrowed; NULL: its id is not requested */
 	uint32_t timeout_ms;
 	blx_value **met; /* borrowed; NULL: not requested */
 	struct blx__buf body;
@@ -186,8 +188,7 @@ static int encode(const struct blx__line *line, struct write *write, const struc
 static int take_opts(const struct blx__line *line, const blx_write_opts *user_opts,
 	struct write *write, blx_error *error)
 {
-	/* Only deletes have flags. */
-	uint32_t flags = line->kind == BLX__LINE_DELETE ? BLX_DELETE_TREE : 0;
+	uint32_t flags = BLX_WRITE_TRACE | (line->kind == BLX__LINE_DELETE ? BLX_DELETE_TREE : 0u);
 	blx_write_opts opts;
 	int rv = BLX__WRITE_OPTS(&opts, user_opts, BLX_WRITE_OPTS_INIT, error);
 
@@ -195,6 +196,8 @@ static int take_opts(const struct blx__line *line, const blx_write_opts *user_op
 		return rv;
 	}
 	write->tree = (opts.flags & BLX_DELETE_TREE) != 0;
+	write->is_traced = (opts.flags & BLX_WRITE_TRACE) != 0;
+	write->request = write->is_traced ? opts.ret_request : NULL;
 	write->timeout_ms = opts.timeout_ms;
 	write->met = opts.ret_current;
 	if (write->met != NULL) {
@@ -248,6 +251,14 @@ static int write_init(const blx_client *client, const struct blx__line *line,
 	return rv == 0 ? 0
 		       : blx__error_set_write(error, rv, BLX_OUTCOME_NOT_APPLIED, "%s %s: %s",
 				 verb_of(line->kind), line->path, blx_strerror(rv));
+}
+
+static void fill_ask(struct write *write, struct blx__ask *ask)
+{
+	ask->timeout_ms = write->timeout_ms;
+	ask->encoded = &write->body;
+	ask->is_traced = write->is_traced;
+	ask->ret_request = write->request;
 }
 
 /* ---- interpreting the reply ------------------------------------------------------ */
@@ -433,8 +444,7 @@ int blx__line_write(blx_client *client, const struct blx__line *line, const blx_
 		blx__buf_finish(&write.body);
 		return rv;
 	}
-	ask.timeout_ms = write.timeout_ms;
-	ask.encoded = &write.body;
+	fill_ask(&write, &ask);
 	rv = blx__client_write(client, &ask, &answer, &why);
 	response = response_of(&answer, &why);
 	response.code = rv;
@@ -504,8 +514,7 @@ int blx__line_start(blx_client *client, const struct blx__line *line, const blx_
 	}
 	if (rv == 0) {
 		pending = pending_create(&write, cb, data);
-		ask.timeout_ms = write.timeout_ms;
-		ask.encoded = &write.body;
+		fill_ask(&write, &ask);
 		rv = pending != NULL
 			     ? blx__client_write_start(client, &ask, on_written, pending, error)
 			     : blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED,

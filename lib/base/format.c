@@ -3,7 +3,8 @@
 
 #include "base/assert.h"
 
-/* Bit n: the version adds item n. These numbers are stored on disk: never reuse one. */
+/* Bit n: the version adds item n. These numbers are stored on disk: never reuse one. Item 1
+ * of a command is taken, too. It is always optional, and so needs no version. */
 static const uint64_t items[BLX__FORMAT][BLX__FORMAT_PLACES] = {
 	{0}, /* version 1 */
 	/* version 2: subjects (machine/subjects.h, request/protocol.h, machine/caller.h) */

@@ -44,6 +44,8 @@ static const struct kind {
 		"1276962d46344b7ba1a9bb88f85e375b"},
 	[BLX__LOGGED_REFUSAL] = {"refusal", BLX__LOG_INFO, "cluster",
 		"ee6f4045e31148cda7dff181b0ee5734"},
+	[BLX__LOGGED_TRACE] = {"trace", BLX__LOG_INFO, "write", "105c8dd9a8584cb7837ed59b9f1257c2"},
+	[BLX__LOGGED_STEP] = {"step", BLX__LOG_DEBUG, "write", "171ea05906334797b5633449e4897d2f"},
 };
 
 struct fields {
@@ -62,7 +64,8 @@ static void add(struct fields *fields, const char *name, const char *value)
 static bool is_of_group(enum blx__log_kind kind)
 {
 	return kind == BLX__LOGGED_REMOVED || kind == BLX__LOGGED_VOTE ||
-	       kind == BLX__LOGGED_LEADER || kind == BLX__LOGGED_NO_LEADER;
+	       kind == BLX__LOGGED_LEADER || kind == BLX__LOGGED_NO_LEADER ||
+	       kind == BLX__LOGGED_TRACE || kind == BLX__LOGGED_STEP;
 }
 
 static void send_event(const struct blx__log_event *event, const char *message)

@@ -166,6 +166,31 @@ static void note_written(blx_client *client, uint64_t revision)
 	}
 }
 
+/* Appends the id of a write whose outcome is unknown, by which the audit can tell the outcome. */
+static void add_id(const struct blx__session_slot *slot, char message[BLX_ERROR_MESSAGE_SIZE])
+{
+	size_t len = strlen(message);
+	char id[BLX_REQUEST_SIZE];
+
+	blx__command_id(slot->id, slot->seq, id);
+	if (len + sizeof " (request )" + strlen(id) <= BLX_ERROR_MESSAGE_SIZE) {
+		(void)snprintf(message + len, BLX_ERROR_MESSAGE_SIZE - len, " (request %s)", id);
+	}
+}
+
+static void tell_unknown(const struct pending *pending, const struct blx__response *response)
+{
+	struct blx__response told = *response;
+	char message[BLX_ERROR_MESSAGE_SIZE];
+
+	(void)snprintf(message, sizeof message, "%.*s", (int)response->message_len,
+		response->message != NULL ? response->message : "");
+	add_id(&pending->slot, message);
+	told.message = message;
+	told.message_len = strlen(message);
+	pending->cb(&told, pending->data);
+}
+
 static void pending_end(struct pending *pending, const struct blx__response *response)
 {
 	blx_client *client = pending->call.client;
@@ -179,7 +204,11 @@ static void pending_end(struct pending *pending, const struct blx__response *res
 			note_written(client, response->revision);
 		}
 	}
-	pending->cb(response, pending->data);
+	if (response->outcome == BLX_OUTCOME_UNKNOWN && pending->slot.seq != 0) {
+		tell_unknown(pending, response);
+	} else {
+		pending->cb(response, pending->data);
+	}
 	blx__buf_finish(&pending->body); /* the caller may keep its handle for long */
 	blx__op_unref(&pending->call.op);
 }
@@ -322,6 +351,7 @@ int blx__client_start(blx_client *client, const struct blx__ask *from, blx__clie
 static int command_make(
 	const struct blx__session_slot *slot, const struct blx__ask *ask, struct blx__buf *buf)
 {
+	static const uint8_t traced[] = {2 * BLX__COMMAND_TRACED, 0}; /* as by blx__ext_add() */
 	struct blx__command command = {.kind = BLX__COMMAND_TXN,
 		.session = slot->id,
 		.session_born_ms = (uint64_t)slot->born_ms,
@@ -330,6 +360,12 @@ static int command_make(
 		.body = ask->body,
 		.body_len = ask->body_len};
 
+	if (ask->is_traced) {
+		command.ext = (struct blx__ext){.data = traced, .len = sizeof traced};
+	}
+	if (ask->ret_request != NULL) {
+		blx__command_id(slot->id, slot->seq, ask->ret_request);
+	}
 	blx__command_encode(&command, buf);
 	return blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
 }
@@ -367,6 +403,9 @@ static int write_once(blx_client *client, const struct blx__ask *ask,
 	}
 	blx__buf_finish(&buf);
 	blx__sessions_end(&client->sessions, &slot);
+	if (ret_answer->outcome == BLX_OUTCOME_UNKNOWN && error != NULL) {
+		add_id(&slot, error->message);
+	}
 	if (rv == BLX_ESESSION) {
 		blx__session_renew(slot.session, slot.id);
 	} else if (rv == 0) {

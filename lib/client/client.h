@@ -129,6 +129,9 @@ struct blx__ask {
 	 * NULL: there is only the last answer. */
 	bool (*part)(const struct blx__response *response, void *data);
 	uint32_t part_bytes;
+	/* For writes: BLX_WRITE_TRACE, and blx_write_opts.ret_request. */
+	bool is_traced;
+	char *ret_request;
 };
 
 /* Sends the request and waits. Returns the code of the answer: 0 or negative. *ret_answer is

@@ -27,6 +27,9 @@ static void on_reply(void *data, const struct blx__entry_header *header, unsigne
 	if (position == 0) {
 		blx__group_time_note(group, header);
 	}
+	if (reply->command != NULL && blx__trace_is_wanted(reply->command)) {
+		blx__trace_apply(group, reply);
+	}
 	if (header->origin == group->identity->id && header->incarnation == group->incarnation) {
 		blx__proposals_on_reply(&group->proposals, header->token, position, reply);
 	}
@@ -89,6 +92,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 	INVARIANT(term != 0); /* the entry is still in the log */
 
 	*result = NULL;
+	blx__group_trace(group, BLX__TRACE_COMMITTED, 0, index, index);
 	rv = apply_measured(group, index, term, buf);
 	(void)blx__env_does(group->env, before);
 	if (rv != 0) {

@@ -21,6 +21,7 @@
 #include "group/quiet.h"
 #include "group/read_lease.h"
 #include "group/reads.h"
+#include "group/trace.h"
 #include "machine/clock.h"
 #include "machine/command.h"
 #include "machine/machine.h"
@@ -148,6 +149,7 @@ struct blx__group {
 	_Atomic bool is_leader;    /* ANY THREAD */
 	struct blx__counters counters;
 	struct blx__measures measures;
+	struct blx__traces traces;
 };
 
 /* Initializes the group. The caller has zeroed it and set the member's fields and opts.
@@ -179,6 +181,14 @@ static inline void blx__group_changed(struct blx__group *group)
 static inline void blx__group_answer(struct blx__group *group, struct blx__request *request)
 {
 	group->ops->answer(group, request);
+}
+
+static inline void blx__group_trace(struct blx__group *group, enum blx__trace_news news,
+	uint64_t member, uint64_t first, uint64_t last)
+{
+	if (group->traces.count > 0) {
+		blx__trace_entries(group, news, member, first, last);
+	}
 }
 
 /* ---- state.c: leader and progress ---- */

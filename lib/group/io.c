@@ -72,6 +72,18 @@ static bool is_from_leader(const struct blx__io *io, const struct raft_message *
 		       message->install_snapshot.term >= term);
 }
 
+/* Call before raft sees the message: afterwards it is not known which entries are news. */
+static void trace_answer(struct blx__group *group, const struct raft_message *message, raft_id from)
+{
+	const struct raft_append_entries_result *result = &message->append_entries_result;
+
+	if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT && result->rejected == 0 &&
+		result->term == blx__raft_term(group->raft) && blx__group_is_leader(group)) {
+		blx__trace_entries(group, BLX__TRACE_STORED, from,
+			blx__raft_match(group->raft, from) + 1, result->last_log_index);
+	}
+}
+
 void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from)
 {
 	PRE(from != io->group->identity->id);
@@ -85,6 +97,9 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 		if (message->type == RAFT_IO_APPEND_ENTRIES) {
 			blx__group_hear_commit(io->group, message->append_entries.leader_commit);
 		}
+	}
+	if (io->group->traces.count > 0) {
+		trace_answer(io->group, message, from);
 	}
 	io->group->measures.pre_votes_refused += blx__wire_refuses_pre_vote(message);
 	message->server_id = from;

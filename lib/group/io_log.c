@@ -33,6 +33,8 @@ struct append {
 	struct blx__wal_req req;
 	struct blx__io *io;
 	struct raft_io_append *outer;
+	uint64_t first; /* index */
+	uint64_t last;
 };
 
 static void on_appended(struct blx__wal_req *req, int status)
@@ -41,6 +43,10 @@ static void on_appended(struct blx__wal_req *req, int status)
 	struct blx__io *io = append->io;
 	struct raft_io_append *outer = append->outer;
 
+	if (status == 0) {
+		blx__group_trace(io->group, BLX__TRACE_STORED, io->group->identity->id,
+			append->first, append->last);
+	}
 	blx__free(append);
 	outer->cb(outer, raft_status(status));
 	blx__group_changed(io->group);
@@ -71,7 +77,8 @@ int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,
 			.data = entries[i].buf.base,
 			.len = entries[i].buf.len};
 	}
-	*append = (struct append){.io = io, .outer = req};
+	*append = (struct append){
+		.io = io, .outer = req, .first = io->next_index, .last = io->next_index + n - 1};
 	append->req.cb = on_appended;
 	append->req.data = append;
 	req->cb = cb;

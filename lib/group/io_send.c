@@ -171,6 +171,8 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 	} while (rv == 0 && first < args->n_entries);
 	if (rv == 0) {
 		told_set(io, message->server_id, args->leader_commit);
+		blx__group_trace(io->group, BLX__TRACE_SENT, message->server_id,
+			args->prev_log_index + 1, args->prev_log_index + args->n_entries);
 	}
 	return rv;
 }

@@ -127,6 +127,9 @@ static int check(struct blx__group *group, struct blx__request *request, blx_err
 		rv = blx__machine_may(
 			group->machine, &request->subject, &first.command, &first.effort, error);
 	}
+	if (rv == 0 && blx__trace_is_wanted(&first.command)) {
+		rv = blx__trace_receive(group, request, &first.command, error);
+	}
 	if (rv != 0) {
 		return rv;
 	}
@@ -398,7 +401,12 @@ static bool propose(struct blx__proposals *proposals)
 	batch->effort = effort;
 	batch->token = proposals->token + 1;
 	batch->req.data = batch;
+	if (group->traces.is_due) {
+		blx__trace_append(group, &proposals->queued, count);
+	}
 	if (blx__raft_propose(group->raft, &batch->req, &buf, on_raft_done) != 0) {
+		blx__group_trace(
+			group, BLX__TRACE_REFUSED, 0, blx__raft_last(group->raft) + 1, UINT64_MAX);
 		raft_free(buf.base);
 		blx__free(batch);
 		return false;

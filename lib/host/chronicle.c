@@ -253,16 +253,14 @@ static bool what_asked(const struct blx__request *request, char *ret_text, size_
 }
 
 /* Writes the id of a write, which its retries share. Other requests have none. */
-static void request_id(const struct blx__request *request, char *ret_text, size_t size)
+static void request_id(const struct blx__request *request, char ret_text[BLX_REQUEST_SIZE])
 {
 	struct blx__command command;
 
 	ret_text[0] = '\0';
 	if (request->op == BLX__OP_WRITE &&
-		blx__command_decode(request->body, request->body_len, &command) == 0 &&
-		command.session != 0) {
-		(void)snprintf(
-			ret_text, size, "%016" PRIx64 "-%" PRIu64, command.session, command.seq);
+		blx__command_decode(request->body, request->body_len, &command) == 0) {
+		blx__command_id(command.session, command.seq, ret_text);
 	}
 }
 
@@ -274,7 +272,7 @@ static void log_asked(const struct blx__chronicle *chronicle, const struct blx__
 	struct blx__subject subject = request->subject;
 	char who[BLX__SUBJECT_TEXT_SIZE];
 	char origin[BLX__SUBJECT_ORIGIN_SIZE];
-	char id[40];
+	char id[BLX_REQUEST_SIZE];
 	char revision[24];
 	struct blx__log_field fields[] = {{"SUBJECT", blx__subject_text(&subject, who)},
 		{"ORIGIN", origin}, {"OPERATION", what}, {"REQUEST", id}, {"REVISION", revision},
@@ -289,7 +287,7 @@ static void log_asked(const struct blx__chronicle *chronicle, const struct blx__
 
 	(void)snprintf(subject.member, sizeof subject.member, "%s", own);
 	(void)blx__subject_origin(&subject, origin);
-	request_id(request, id, sizeof id);
+	request_id(request, id);
 	(void)snprintf(revision, sizeof revision, "%" PRIu64, response->revision);
 	blx__log_event(&event, "%s: %s asked to %.300s: %s", own, who, what, result);
 }

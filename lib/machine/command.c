@@ -20,11 +20,22 @@
 #include "record/settings.h"
 #include "record/together.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define COUNT_OFFSET 33
 #define ALIGNMENT    8
 
 /* Enough room for what is before the body, unless it has a large extension. */
 #define HEAD_GUESS 64
+
+void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZE])
+{
+	ret_id[0] = '\0';
+	if (session != 0) {
+		(void)snprintf(ret_id, BLX_REQUEST_SIZE, "%016" PRIx64 "-%" PRIu64, session, seq);
+	}
+}
 
 void blx__command_encode(const struct blx__command *command, struct blx__buf *buf)
 {

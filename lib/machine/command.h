@@ -13,6 +13,7 @@
 #include "machine/subjects.h"
 #include "store/txn.h"
 
+#include <blixard/error.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -37,6 +38,20 @@ struct blx__command {
 	const uint8_t *body;      /* borrowed */
 	size_t body_len;
 };
+
+/* An optional item of the extension, without bytes: members log the steps of this write
+ * (group/trace.h). It has no effect on the state, so any version may write it. */
+#define BLX__COMMAND_TRACED 1
+
+static inline bool blx__command_is_traced(const struct blx__command *command)
+{
+	struct blx__ext_item item;
+
+	return command->ext.len > 0 && blx__ext_find(&command->ext, BLX__COMMAND_TRACED, &item);
+}
+
+/* Formats the id of a write, which its retries share. A write without a session has none. */
+void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZE]);
 
 void blx__command_encode(const struct blx__command *command, struct blx__buf *buf);
 

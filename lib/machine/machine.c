@@ -311,20 +311,16 @@ static int session_apply(struct blx__machine *machine, const struct blx__command
 	return rv != 0 ? rv : blx__callers_record(&machine->callers, slot, command, ret_reply);
 }
 
-static int command_apply(struct blx__machine *machine, const uint8_t *bytes, size_t len,
+static int command_apply(struct blx__machine *machine, const struct blx__command *command,
 	uint32_t position, struct blx__reply *ret_reply)
 {
-	struct blx__command command;
-	int rv = blx__command_decode(bytes, len, &command);
+	int rv;
 
-	if (rv != 0) {
-		*ret_reply = (struct blx__reply){.code = rv};
-		return 0;
-	}
 	blx__machine_lock(machine);
-	rv = command.session != 0 ? session_apply(machine, &command, position, ret_reply)
-				  : txn_apply(machine, &command, ret_reply);
+	rv = command->session != 0 ? session_apply(machine, command, position, ret_reply)
+				   : txn_apply(machine, command, ret_reply);
 	blx__machine_unlock(machine);
+	ret_reply->command = command;
 	return rv;
 }
 
@@ -373,11 +369,17 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 	blx__preload_finish(&preload);
 	rv = entry_begin(machine, index, term, entry.header.time_ms);
 	while (rv == 0 && blx__entry_next(&entry, &bytes, &bytes_len)) {
+		struct blx__command command;
 		struct blx__reply reply;
+		int code = blx__command_decode(bytes, bytes_len, &command);
 
 		INVARIANT(position < entry.header.count);
 		machine->subjects = &entry.subjects;
-		rv = command_apply(machine, bytes, bytes_len, position, &reply);
+		if (code == 0) {
+			rv = command_apply(machine, &command, position, &reply);
+		} else {
+			reply = (struct blx__reply){.code = code};
+		}
 		if (rv == 0) {
 			cb(cb_data, &entry.header, position, &reply);
 			position++;

@@ -66,6 +66,7 @@ struct blx__reply {
 	const uint8_t *body; /* on BLX_OK: the result, see store/txn.h; empty if it was not kept */
 	size_t body_len;
 	const char *why; /* borrowed; details beyond blx_strerror(); NULL: none */
+	const struct blx__command *command; /* NULL: it is malformed */
 };
 
 typedef void (*blx__reply_cb)(void *data, const struct blx__entry_header *header, unsigned position,

@@ -372,7 +372,33 @@ Test(write, a_failure_names_the_path_and_keeps_its_outcome, .init = begin, .fini
 
 	cr_assert_eq(blx_put(client, "/a", "1", 1, NULL, NULL, &error), BLX_ETIMEOUT);
 	cr_assert_eq(error.outcome, BLX_OUTCOME_UNKNOWN);
-	cr_assert_str_eq(error.message, "put /a: timed out");
+	cr_assert(strncmp(error.message, "put /a: timed out (request ", 27) == 0, "%s",
+		error.message);
+}
+
+static void on_unknown(int code, const blx_error *why, uint64_t revision, void *data)
+{
+	*(blx_error *)data = *why;
+}
+
+Test(write, an_unknown_outcome_has_the_id_of_the_write, .init = begin, .fini = end)
+{
+	char id[BLX_REQUEST_SIZE] = "";
+	blx_write_opts opts = {.size = sizeof opts, .flags = BLX_WRITE_TRACE, .ret_request = id};
+	char wanted[BLX_ERROR_MESSAGE_SIZE];
+
+	fake.refusal = (struct blx__response){.code = BLX_ETIMEOUT,
+		.outcome = BLX_OUTCOME_UNKNOWN,
+		.message = "late",
+		.message_len = 4};
+	fake.hold = true;
+
+	cr_assert_eq(blx_put_async(client, "/a", "1", 1, &opts, on_unknown, &error, NULL, NULL), 0);
+	fake_release(&fake);
+
+	cr_assert_eq(strlen(id), 18);
+	(void)snprintf(wanted, sizeof wanted, "put /a: late (request %s)", id);
+	cr_assert_str_eq(error.message, wanted);
 }
 
 Test(write, a_session_that_is_not_known_is_opened_anew_once, .init = begin, .fini = end)

@@ -69,6 +69,19 @@ bool blx__raft_transferring(const struct blx__raft *raft)
 	return world.transferring;
 }
 
+/* Only a traced write asks for these. */
+uint64_t blx__raft_last(struct blx__raft *raft)
+{
+	(void)raft;
+	return world.given_count;
+}
+
+uint64_t blx__raft_term(const struct blx__raft *raft)
+{
+	(void)raft;
+	return 1;
+}
+
 void *raft_malloc(size_t n)
 {
 	return malloc(n);
