@@ -35,7 +35,7 @@ static void add_field(json_t *event, const blx_log_field *field)
 {
 	static const char *const names[][2] = {{"BLX_EVENT", "event"}, {"BLX_MEMBER", "member"},
 		{"BLX_PEER", "peer"}, {"BLX_SERVICE", "service"}, {"BLX_REQUEST", "request"},
-		{"BLX_CODE", "code"}};
+		{"BLX_CODE", "code"}, {"BLX_STEP", "step"}};
 	size_t i;
 
 	if (strcmp(field->name, "BLX_TERM") == 0) {

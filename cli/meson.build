@@ -23,8 +23,8 @@ blixard_exe = executable('blixard',
     'load.c', 'main.c', 'members.c', 'metrics.c', 'moves.c', 'node_list.c', 'node_run.c', 'nodes.c',
     'out.c', 'overview.c', 'place.c', 'recorder.c', 'records.c', 'services.c', 'settings.c',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
-    'tokens.c', 'top.c', 'trim.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c', 'watch.c',
-    'watchdog.c', 'why.c'),
+    'tokens.c', 'top.c', 'trace.c', 'trim.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
+    'watch.c', 'watchdog.c', 'why.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()

@@ -106,6 +106,31 @@ int timeline_ask(json_t *timeline, blx_client *client, const char *member, unsig
 	return rv;
 }
 
+int timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64_t since_us,
+	uint32_t timeout_ms, blx_error *error)
+{
+	const json_t *members;
+	size_t answered = 0;
+	json_t *status;
+	char *text;
+	size_t i;
+	int rv = blx_status(client, timeout_ms, &text, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	status = json_loads(text, 0, NULL);
+	blx_free(text);
+	members = json_object_get(status, "members");
+	for (i = 0; i < json_array_size(members); i++) {
+		rv = timeline_ask(timeline, client, survey_text(json_array_get(members, i), "name"),
+			count, since_us, error);
+		answered += rv == 0;
+	}
+	json_decref(status);
+	return answered > 0 ? 0 : rv;
+}
+
 static bool is_of_cluster(const json_t *event)
 {
 	const char *kind = survey_text(event, "event");

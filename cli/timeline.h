@@ -18,6 +18,10 @@ void timeline_add(json_t *timeline, const char *name, const char *lines, int64_t
 int timeline_ask(json_t *timeline, blx_client *client, const char *member, unsigned count,
 	int64_t since_us, blx_error *error);
 
+/* Does that for all members in the status of the client's member. Fails only if none answers. */
+int timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64_t since_us,
+	uint32_t timeout_ms, blx_error *error);
+
 /* All members log each change of a node or a service. This keeps the first of them. */
 void timeline_drop_echoes(json_t *timeline);
 

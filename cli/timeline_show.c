@@ -43,33 +43,16 @@ static int add_dirs(const struct ctx *ctx, json_t *timeline, const char *from, i
 	return rv;
 }
 
-/* Fails only if no member answers. */
 static int add_members(struct ctx *ctx, json_t *timeline, int64_t since_us)
 {
 	blx_error error = BLX_ERROR_INIT;
-	const json_t *members;
-	size_t answered = 0;
-	json_t *status;
-	char *text;
-	size_t i;
 	int rv = ctx_connect(ctx);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	if (blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
+	if (rv == EXIT_OK && timeline_ask_all(timeline, ctx->client, RECORDER_EVENTS_MAX, since_us,
+				     ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
 	}
-	status = json_loads(text, 0, NULL);
-	blx_free(text);
-	members = json_object_get(status, "members");
-	for (i = 0; i < json_array_size(members); i++) {
-		answered += timeline_ask(timeline, ctx->client,
-				    survey_text(json_array_get(members, i), "name"),
-				    RECORDER_EVENTS_MAX, since_us, &error) == 0;
-	}
-	json_decref(status);
-	return answered > 0 || i == 0 ? EXIT_OK : fail(ctx, &error);
+	return rv;
 }
 
 static int print_table(const struct ctx *ctx, const json_t *events)

@@ -345,6 +345,10 @@ const struct verb verbs[] = {
 		"Merges the black boxes of the members, by their clocks. Needs no quorum.\n"
 		"-o svg and -o html draw who led, voted, and lost a connection.\n",
 		opts_timeline, debug_timeline},
+	{"debug", "trace", "put PATH [VALUE|-]", 2, 3, VERB_MEMBER,
+		"write a value, and show each step of the write with its time",
+		"Without VALUE, it writes the present value again, or an empty one.\n", NULL,
+		debug_trace},
 	{"snapshot", "save", "FILE", 1, 1, VERB_MEMBER, "save the member's current state to a file",
 		NULL, NULL, snapshot_save},
 	{"snapshot", "verify", "FILE", 1, 1, 0, "verify a snapshot file completely", NULL, NULL,

@@ -378,6 +378,7 @@ def of_the_cluster():
     both("cluster", "wait")
     both("cluster", "members")
     both("debug", "timeline")
+    both("debug", "trace", "put", "/traced")
     both("top")
     json_run("debug", "rpc", "a", "ping", ESC)  # to a pipe it writes what it gets
     both("debug", "rpc", "none", f"ping{ESC}", code=4, lines=0)
