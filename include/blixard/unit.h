@@ -179,6 +179,30 @@ BLX_API void blx_unit_status_init(blx_unit_status *status);
 BLX_API int blx_unit_status_get(blx_units *units, const char *unit, uint32_t timeout_ms,
 	blx_unit_status *ret_status, blx_error *error);
 
+/* What the files of a unit say, as its manager has loaded them. */
+typedef struct blx_unit_files {
+	size_t size;
+	int load;     /* enum blx_unit_load */
+	int is_stale; /* 1: a file has changed since the manager read it */
+	int is_gated; /* 1: the unit is bound to the guard, and each start asks the gate */
+	/* Of the texts of the unit file and its drop-ins, without those that a member writes.
+	 * 0: there is no file, or this process cannot read one. */
+	uint32_t checksum;
+	uint64_t stop_timeout_ms; /* TimeoutStopSec=; UINT64_MAX: no limit */
+} blx_unit_files;
+
+#define BLX_UNIT_FILES_INIT                                                                        \
+	{                                                                                          \
+		sizeof(blx_unit_files), 0, 0, 0, 0, 0                                              \
+	}
+BLX_API void blx_unit_files_init(blx_unit_files *files);
+
+/* Examines the files of a unit, over a connection of its own, and changes nothing. Blocks for at
+ * most a second for each answer of the manager. opts may be NULL; its allow_file must be NULL.
+ * BLX_ECONNECT: the manager does not answer. BLX_ENOSYS: it is another user's. BLX_EINVAL. */
+BLX_API int blx_unit_files_get(
+	const blx_units_opts *opts, const char *unit, blx_unit_files *ret_files, blx_error *error);
+
 typedef struct blx_unit_watch blx_unit_watch;
 typedef void (*blx_unit_watch_cb)(const char *unit, const blx_unit_status *status, void *data);
 

@@ -16,6 +16,7 @@
 #include "sys/drivers.h"
 #include "sys/hold.h"
 #include "sys/thread.h"
+#include "sys/unit_files.h"
 #include "sys/uv_env.h"
 
 #include <pthread.h>
@@ -55,6 +56,13 @@ void blx_unit_status_init(blx_unit_status *status)
 {
 	if (status != NULL) {
 		*status = (blx_unit_status)BLX_UNIT_STATUS_INIT;
+	}
+}
+
+void blx_unit_files_init(blx_unit_files *files)
+{
+	if (files != NULL) {
+		*files = (blx_unit_files)BLX_UNIT_FILES_INIT;
 	}
 }
 
@@ -438,6 +446,35 @@ static int probe(blx_units *units, blx_error *error)
 	blx_unit_status status = {.size = sizeof status};
 
 	return look_at(units, "basic.target", true, OPEN_TIMEOUT_MS, &status, error);
+}
+
+int blx_unit_files_get(const blx_units_opts *user_opts, const char *unit, blx_unit_files *ret_files,
+	blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_unit_files files = BLX_UNIT_FILES_INIT;
+	blx_units_opts opts;
+	int rv;
+
+	if (BLX__OPTS(&opts, user_opts, BLX_UNITS_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (unit == NULL || ret_files == NULL || opts.allow_file != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"examine a unit: unit and ret_files are required, and allow_file must be "
+			"NULL");
+	}
+	if (BLX__OUT_CHECK(ret_files, BLX_UNIT_FILES_INIT, error) != 0 ||
+		blx__unit_name_check(unit, error) != 0) {
+		return BLX_EINVAL;
+	}
+	rv = blx__unit_files(
+		opts.manager != NULL ? opts.manager : "", opts.bus_address, unit, &files, error);
+	if (rv == 0) {
+		BLX__OUT(ret_files, &files);
+	}
+	return rv;
 }
 
 /* ---- the guard and the gate ----------------------------------------------------- */

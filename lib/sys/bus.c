@@ -394,6 +394,50 @@ static bool find(struct blx__bus *bus, const char *manager, const char *address)
 		       bus->direct ? address + 7 : address) < sizeof bus->address;
 }
 
+static int refuse_manager(const char *manager, blx_error *error)
+{
+	return blx__error_set(error, BLX_EINVAL,
+		"\"%.40s\": must be a service manager: empty for the system's, \"user\" "
+		"or \"user:UID\"",
+		manager);
+}
+
+int blx__bus_open_blocking(const char *manager, const char *address, uint64_t answer_us,
+	sd_bus **ret_bus, blx_error *error)
+{
+	struct blx__bus bus = {.fd = -1};
+	int rv;
+
+	if (!find(&bus, manager, address)) {
+		return refuse_manager(manager, error);
+	}
+	if (bus.uid >= 0) {
+		return blx__error_set(error, BLX_ENOSYS,
+			"connect to %s: the manager of another user cannot be examined",
+			bus.address);
+	}
+	rv = connect_sd(&bus, -1);
+	if (rv < 0) {
+		(void)sd_bus_close_unref(bus.bus);
+		return blx__error_set(
+			error, BLX_ECONNECT, "connect to %s: %s", bus.address, strerror(-rv));
+	}
+	(void)close(bus.fd);
+	(void)sd_bus_set_method_call_timeout(bus.bus, answer_us); /* fails only for NULL */
+	*ret_bus = bus.bus;
+	return 0;
+}
+
+void blx__bus_texts_free(char **texts)
+{
+	size_t i;
+
+	for (i = 0; texts != NULL && texts[i] != NULL; i++) {
+		free(texts[i]);
+	}
+	free(texts);
+}
+
 int blx__bus_create(struct blx__env *env, const char *manager, const char *address,
 	const struct blx__bus_cbs *cbs, void *data, struct blx__bus **ret_bus, blx_error *error)
 {
@@ -410,10 +454,7 @@ int blx__bus_create(struct blx__env *env, const char *manager, const char *addre
 	blx__timer_init(&bus->retry, on_retry, bus);
 	if (!find(bus, manager, address)) {
 		blx__free(bus);
-		return blx__error_set(error, BLX_EINVAL,
-			"\"%.40s\": must be a service manager: empty for the system's, \"user\" "
-			"or \"user:UID\"",
-			manager);
+		return refuse_manager(manager, error);
 	}
 	(void)blx__timer_start_ms(env, &bus->retry, 0);
 	*ret_bus = bus;

@@ -28,6 +28,14 @@ struct blx__bus_cbs {
 int blx__bus_create(struct blx__env *env, const char *manager, const char *address,
 	const struct blx__bus_cbs *cbs, void *data, struct blx__bus **ret_bus, blx_error *error);
 
+/* Connects without a loop, for calls that block for at most answer_us. Any thread. BLX_EINVAL,
+ * BLX_ECONNECT. BLX_ENOSYS: the manager is another user's. */
+int blx__bus_open_blocking(const char *manager, const char *address, uint64_t answer_us,
+	sd_bus **ret_bus, blx_error *error);
+
+/* Frees a list of texts that libsystemd has allocated. NULL is allowed. */
+void blx__bus_texts_free(char **texts);
+
 /* Returns NULL while disconnected. */
 sd_bus *blx__bus_get(struct blx__bus *bus);
 bool blx__bus_is_direct(const struct blx__bus *bus);

@@ -48,16 +48,6 @@ static int connect_to(const char *address, sd_bus **ret_bus)
 	return 0;
 }
 
-static void free_names(char **names)
-{
-	size_t i;
-
-	for (i = 0; names != NULL && names[i] != NULL; i++) {
-		free(names[i]); /* of libsystemd */
-	}
-	free(names);
-}
-
 /* Returns a negative code only if the connection is lost. Any other failure concerns one
  * unit, and is tried again. */
 static int of_connection(int rv)
@@ -144,7 +134,7 @@ static int look(struct killer *killer)
 			rv = kill_left(killer, names);
 		}
 	}
-	free_names(names);
+	blx__bus_texts_free(names);
 	return rv;
 }
 

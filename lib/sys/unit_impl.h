@@ -144,6 +144,9 @@ struct blx__unit_read {
 void blx__unit_read_begin(struct blx__unit_read *read, sd_bus *bus, const char *unit);
 void blx__unit_read_drop(struct blx__unit_read *read);
 
+/* Returns the enum blx_unit_load for a LoadState of systemd. */
+int blx__unit_load_of(const char *state);
+
 /* ---- unit_clear.c ---- */
 
 /* Clears what refused or failed starts have left, before the next start: the counters for

@@ -2,6 +2,7 @@
 /* Replaces the drivers in a build without any. Every call fails. */
 #include "sys/drivers.h"
 #include "sys/hold.h"
+#include "sys/unit_files.h"
 
 static int refuse(const char *what, blx_error *error)
 {
@@ -26,6 +27,16 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 	(void)unit;
 	(void)ret_epoch;
 	return false;
+}
+
+int blx__unit_files(const char *manager, const char *address, const char *unit,
+	blx_unit_files *files, blx_error *error)
+{
+	(void)manager;
+	(void)address;
+	(void)unit;
+	(void)files;
+	return refuse("examine a unit", error);
 }
 
 int blx__guard_wait(const char *run_dir, int stop_fd, blx_error *error)

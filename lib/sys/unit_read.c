@@ -7,22 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void free_texts(char **texts)
-{
-	size_t i;
-
-	for (i = 0; texts != NULL && texts[i] != NULL; i++) {
-		free(texts[i]); /* allocated by libsystemd */
-	}
-	free(texts);
-}
-
 void blx__unit_read_drop(struct blx__unit_read *read)
 {
 	read->slot = sd_bus_slot_unref(read->slot);
 	blx__free(read->path);
 	read->path = NULL;
-	free_texts(read->triggers);
+	blx__bus_texts_free(read->triggers);
 	read->triggers = NULL;
 }
 
@@ -41,7 +31,7 @@ static void end(struct blx__unit_read *read, bool ok)
 			status.active == BLX_UNIT_INACTIVE && blx__unit_ended_itself(&read->facts);
 	}
 	read->cb(read, ok ? &status : NULL);
-	free_texts(triggers);
+	blx__bus_texts_free(triggers);
 }
 
 /* ---- properties ----------------------------------------------------------------- */
@@ -58,19 +48,25 @@ static int index_of(const char *const *texts, const char *text)
 	return -1;
 }
 
+int blx__unit_load_of(const char *state)
+{
+	static const char *const loads[] = {
+		"", "loaded", "not-found", "masked", "bad-setting", "error", NULL};
+	int i = index_of(loads, state);
+
+	return i > BLX_UNIT_BAD ? BLX_UNIT_BAD : i > 0 ? i : 0;
+}
+
 static void set_text(struct blx__unit_read *read, const char *key, const char *value)
 {
 	blx_unit_status *status = &read->status;
 	struct blx__unit_facts *facts = &read->facts;
-	static const char *const loads[] = {
-		"", "loaded", "not-found", "masked", "bad-setting", "error", NULL};
 	static const char *const actives[] = {"", "inactive", "activating", "active", "reloading",
 		"deactivating", "failed", "maintenance", NULL};
 	int i;
 
 	if (strcmp(key, "LoadState") == 0) {
-		i = index_of(loads, value);
-		status->load = i > BLX_UNIT_BAD ? BLX_UNIT_BAD : i > 0 ? i : 0;
+		status->load = blx__unit_load_of(value);
 	} else if (strcmp(key, "ActiveState") == 0) {
 		i = index_of(actives, value);
 		status->active = i > 0 ? i : BLX_UNIT_LOST;

@@ -16,6 +16,7 @@ SKIPPED = {
     "blx_guard_run": "runs until it is stopped, and may kill what it guards",
     "blx_allocator_set": "before anything else only",
     "blx_units_open": "waits 5 s for a bus that is not there",
+    "blx_unit_files_get": "asks the service manager of this machine",
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",
