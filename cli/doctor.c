@@ -24,6 +24,7 @@ static int overview_get(struct ctx *ctx, json_t **ret_overview)
 	if (survey_take(ctx->client, ctx_left_ms(ctx), &survey, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	survey_add_units(ctx->client, survey);
 	*ret_overview = overview_of(survey);
 	json_decref(survey);
 	return *ret_overview != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "examine the cluster");

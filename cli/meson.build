@@ -18,7 +18,7 @@ blixard_exe = executable('blixard',
   files(
     'acl.c', 'audit.c', 'bench.c', 'board.c', 'changes.c', 'check.c', 'child.c', 'cluster.c',
     'cluster_make.c', 'completion.c', 'constraints.c', 'ctx.c', 'debug.c', 'definition.c',
-    'doctor.c', 'events.c', 'pools.c', 'vm_define.c', 'vms.c',
+    'doctor.c', 'events.c', 'examiner.c', 'pools.c', 'vm_define.c', 'vms.c',
     'guard.c', 'held.c', 'help.c', 'input.c', 'kv_read.c', 'kv_txn.c', 'kv_write.c', 'leases.c',
     'load.c', 'main.c', 'members.c', 'metrics.c', 'moves.c', 'node_list.c', 'node_run.c', 'nodes.c',
     'out.c', 'overview.c', 'place.c', 'recorder.c', 'records.c', 'services.c', 'settings.c',

@@ -2,6 +2,7 @@
 /* node run: runs a member until a signal stops it or it fails. */
 #include "config.h"
 #include "ctx.h"
+#include "examiner.h"
 #include "http.h"
 #include "journal.h"
 #include "notify.h"
@@ -255,6 +256,7 @@ static int run_member(struct run *run)
 	rv = open_node(run);
 	if (rv == EXIT_OK) {
 		recorder_attach(run->node, run->config.data_dir);
+		examiner_attach(run->node, &run->config);
 		rv = serve(run);
 		blx_node_free(run->node);
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "survey.h"
 
+#include "examiner.h"
 #include "out.h"
 #include "scrape.h"
 #include "utc.h"
@@ -8,7 +9,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define ASK_MS 1000
+#define ASK_MS   1000
+#define UNITS_MS 5000
 
 /* The wait for the clocks of other members, which the first scrape asks for. */
 #define ECHO_US 100000
@@ -125,6 +127,39 @@ static void add_settings(blx_client *client, json_t *survey)
 	}
 	(void)json_object_set_new(
 		survey, "host_lease_ms", json_integer((json_int_t)config.host_lease_ms));
+}
+
+/* Only "node run --services" has the function, and only administrators may call it. */
+static void add_units(blx_client *client, const char *name, json_t *survey)
+{
+	blx_call_opts opts = {.size = sizeof opts, .timeout_ms = UNITS_MS};
+	blx_error error = BLX_ERROR_INIT;
+	void *text = NULL;
+	size_t len = 0;
+	int rv = blx_call(client, name, EXAMINER_FUNCTION, "", 0, &opts, &text, &len, &error);
+
+	if (rv == 0) {
+		(void)json_object_set_new(
+			json_object_get(survey, "units"), name, json_loadb(text, len, 0, NULL));
+	} else if (rv != BLX_ENOSYS && rv != BLX_EPERM) {
+		add_unseen(survey, "the unit files of ", name, error.message);
+	}
+	blx_free(text);
+}
+
+void survey_add_units(blx_client *client, json_t *survey)
+{
+	json_t *answered = json_object_get(survey, "metrics");
+	void *at;
+
+	if (json_object_size(json_object_get(survey, "services")) == 0) {
+		return;
+	}
+	(void)json_object_set_new(survey, "units", json_object());
+	for (at = json_object_iter(answered); at != NULL;
+		at = json_object_iter_next(answered, at)) {
+		add_units(client, json_object_iter_key(at), survey);
+	}
 }
 
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)

@@ -9,6 +9,7 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state
  *	host_lease_ms  the setting
+ *	units          after survey_add_units(); by node, then by service: examiner.h
  */
 #ifndef BLX_CLI_SURVEY_H
 #define BLX_CLI_SURVEY_H
@@ -19,6 +20,9 @@
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
  */
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
+
+/* Has each host examine its unit files. That is too much work to repeat every second. */
+void survey_add_units(blx_client *client, json_t *survey);
 
 /* Adds the records of one directory to an object. */
 int survey_records(

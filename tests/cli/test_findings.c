@@ -143,3 +143,33 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
 	}
 }
+
+Test(findings, the_files_of_a_unit_are_gated_and_the_same_on_all_nodes)
+{
+	/* what changes in the record, what in the files on b, and the findings */
+	static const char *const cases[][3] = {
+		{"", "", ""},
+		{"", ", 'is_gated': false", "drop-in"},
+		{", 'shared': true", ", 'is_gated': false", ""},
+		{", 'epoch': 0", ", 'is_gated': false", ""},
+		{"", ", 'is_gated': false, 'load': 'not-found'", ""},
+		{"", ", 'checksum': 8", "unit-files"},
+		{"", ", 'checksum': 0", ""},
+		{"", ", 'is_stale': true", "unit-files"},
+		{"", ", 'stop_timeout_ms': 5000", ""},
+		{"", ", 'stop_timeout_ms': 5001", "stop-timeout"},
+		{", 'owner': 'a'", ", 'stop_timeout_ms': 5001", ""},
+	};
+	static const char files[] = "'load': 'loaded', 'is_gated': true, 'checksum': 7";
+	char change[512];
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		(void)snprintf(change, sizeof change,
+			"{'services': {'s': {'state': 'Running', 'owner': 'b', 'epoch': 1,"
+			" 'stop_agreed': 5000%s}}, 'units': {'a': {'s': {%s}}, 'b': {'s': "
+			"{%s%s}}}}",
+			cases[i][0], files, files, cases[i][1]);
+		assert_finds(survey_with("", "", change), cases[i][2]);
+	}
+}

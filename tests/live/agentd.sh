@@ -51,6 +51,11 @@ expect 0 "Running on n3" host_on 1 --timeout 20s svc start cmd --node n3 --wait
 host_in 1 systemctl start web.service 2>/dev/null || true
 [ "$(host_unit_is 1 web.service)" != active ] || fail "it was started by hand on n1, too"
 
+echo "-- the member examines unit files for the doctor, without root"
+echo "# another text" >>"$dir/h3/units/web.service"
+host_in 3 systemctl daemon-reload
+diagnosed "the files of web.service differ between n1 and n3" host_on 1
+
 echo "-- what the host's list does not allow is refused, and told before it is tried"
 host_on 1 svc define other
 expect 1 "other.service: this host does not allow it" host_on 1 svc can-run other --node n2

@@ -34,7 +34,7 @@ beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
 live_env.set('BEAT', beat.full_path())
 foreach name : ['services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
-  'forged', 'overtime'] + (has_browser ? ['page'] : [])
+  'forged', 'overtime', 'doctor_hosts'] + (has_browser ? ['page'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: [blixard_exe, beat],
     suite: 'live', is_parallel: false, timeout: 240)
 endforeach

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The doctor names the cause of an incident on hosts with a real systemd.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/hosts.sh"
+
+hosts_up
+for i in 1 2 3; do
+	printf '[Service]\nExecStart=/bin/sleep infinity\n' |
+		tee "$dir/h$i/units/"{web,slow}.service >/dev/null
+	until_true 20 host_on 1 node set "n$i" cpu=1000
+done
+is_well() { jq -en 'input | all(.findings[]; .check == "disk-slow")' <<<"$(host_on 1 doctor -o json)"; }
+well() { soon 20 is_well || fail "$(host_on 1 doctor)"; }
+reload() { host_in "$1" systemctl daemon-reload; }
+
+echo "-- a migration whose target does not get ready; the doctor waits 20 s, so this is checked last"
+printf '%s\n' 'ExecStartPre=/bin/sh -c "[ %H != h3 ] || sleep infinity"' TimeoutStartSec=5min |
+	tee -a "$dir"/h?/units/slow.service >/dev/null
+host_on 1 svc define web --cpu 800 --on n2
+host_on 1 svc define slow
+host_on 1 --timeout 20s svc start web --wait
+host_on 1 --timeout 20s svc start slow --node n1 --wait
+well
+host_on 1 svc migrate slow --to n3
+
+echo "-- a drop-in that is gone, and the remedy"
+drop_ins=$dir/h2/units/web.service.d
+rm "$drop_ins/zz-blixard.conf"
+diagnosed "a file of web.service on n2 has changed or is gone" host_on 1
+reload 2
+diagnosed "the drop-in of web.service on n2 is missing or changed" host_on 1
+host_in 2 systemctl restart blixard
+is_gated() { [[ $(host_on 1 doctor) != *web.service* ]] && host_is_ready 2; }
+until_true 20 is_gated
+
+echo "-- a later drop-in that undoes the gate, or the time to stop"
+printf '[Service]\nExecCondition=\n' >"$drop_ins/zzz.conf"
+reload 2
+diagnosed "the drop-in of web.service on n2 is missing or changed" host_on 1
+diagnosed "the files of web.service differ between n1 and n2" host_on 1
+printf '[Service]\nTimeoutStopSec=infinity\n' >"$drop_ins/zzz.conf"
+reload 2
+diagnosed "web.service on n2 may take longer to stop than the 5 s" host_on 1
+
+echo "-- two services want the last processor"
+for name in db cache; do
+	host_on 1 svc define $name --cpu 800 --on n1 -- /bin/sleep infinity
+	host_on 1 svc start $name
+done
+diagnosed "has 200 of cpu left, 800 needed" host_on 1
+
+echo "-- a masked unit, and one that crashes in a loop"
+ln -s /dev/null "$dir/h1/units/masked.service"
+host_on 1 svc define masked --on n1
+host_on 1 svc start masked
+host_on 1 svc define crash -- /bin/sh -c 'exit 7'
+host_on 1 svc start crash
+diagnosed "is masked" host_on 1
+diagnosed "exit status 7" host_on 1
+
+echo "-- the migration"
+soon 20 is_diagnosed "of slow from n1 to n3" host_on 1 || diagnosed "of slow from n1 to n3" host_on 1
+
+echo "-- a cut in one direction"
+ip -n "${net}3" neigh replace 10.79.0.1 lladdr 02:00:00:00:00:99 dev eth0 nud permanent
+diagnosed "n1 does not reach the voter n3" host_on 1
