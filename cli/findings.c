@@ -41,6 +41,7 @@ enum check {
 	DISK_HANGS,
 	QUOTA,
 	LIMITED,
+	SURGE,
 	VERSIONS,
 	TIMEOUTS,
 	CERTIFICATE,
@@ -87,6 +88,8 @@ static const struct {
 	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
 	[LIMITED] = {"limited",
 		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
+	[SURGE] = {"surge",
+		"A client may flood it. \"blixard debug timeline\" names the main sender."},
 	[VERSIONS] = {"versions", "Complete the upgrade, one member after the other."},
 	[TIMEOUTS] = {"timeouts", "Give all members one election-timeout-ms, of at most half of "
 				  "the setting host.lease."},
@@ -286,6 +289,10 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 	}
 	if (scrape_value(scrape, "insecure_transport") > 0) {
 		add(exam, WARNING, INSECURE, "%s allows connections without encryption", name);
+	}
+	if (scrape_value(scrape, "surge_requests") > 0) {
+		add(exam, WARNING, SURGE, "%s gets %.0f requests a second, far more than usual",
+			name, scrape_value(scrape, "surge_requests"));
 	}
 	if (limited > 0) {
 		add(exam, WARNING, LIMITED,

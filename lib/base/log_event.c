@@ -44,6 +44,7 @@ static const struct kind {
 		"1276962d46344b7ba1a9bb88f85e375b"},
 	[BLX__LOGGED_REFUSAL] = {"refusal", BLX__LOG_INFO, "cluster",
 		"ee6f4045e31148cda7dff181b0ee5734"},
+	[BLX__LOGGED_SURGE] = {"surge", BLX__LOG_INFO, "node", "b37ffe94e9934fb887de499e04b3a70e"},
 	[BLX__LOGGED_TRACE] = {"trace", BLX__LOG_INFO, "write", "105c8dd9a8584cb7837ed59b9f1257c2"},
 	[BLX__LOGGED_STEP] = {"step", BLX__LOG_DEBUG, "write", "171ea05906334797b5633449e4897d2f"},
 };

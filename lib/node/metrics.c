@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The member's metrics: the answer to BLX__OP_METRICS. */
+#include "base/log_event.h"
 #include "base/time.h"
 #include "host/measures.h"
 #include "net/echoes.h"
@@ -9,6 +10,8 @@
 #include "sys/stalls.h"
 
 #include <blixard/library.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 static struct blx__moment moment_of(const struct blx__node *node)
@@ -20,11 +23,28 @@ static struct blx__moment moment_of(const struct blx__node *node)
 		.free_bytes = node->group->disk.free_bytes};
 }
 
+static void log_surge(const struct blx__node *node, const struct blx__surge *surge)
+{
+	const char *own = node->identity.name;
+	struct blx__subject suspect = surge->suspect;
+	char who[BLX__SUBJECT_TEXT_SIZE];
+	char origin[BLX__SUBJECT_ORIGIN_SIZE];
+
+	(void)snprintf(suspect.member, sizeof suspect.member, "%s", own);
+	blx__log_event(BLX__LOGGED(SURGE, own),
+		"%s: gets %" PRIu64 " requests a second instead of %" PRIu64 ", %s %s at %s", own,
+		surge->rate, surge->usual, surge->has_suspect ? "most from" : "some from",
+		blx__subject_text(&suspect, who), blx__subject_origin(&suspect, origin));
+}
+
 void blx__node_metrics_tick(struct blx__node *node)
 {
 	struct blx__moment now = moment_of(node);
 
 	blx__recent_note(&node->recent, &now);
+	if (blx__surge_tick(&node->tally.surge, now.at_ns)) {
+		log_surge(node, &node->tally.surge);
+	}
 }
 
 /* Reading this file waits for no disk. */
@@ -87,6 +107,8 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);
 	blx__tally_metrics(&node->tally, out);
+	blx__metric_gauge(out, "surge_requests", node->tally.surge.rate,
+		"Requests in a second, while they are ten times as many as usual; otherwise 0.");
 	add_served(node, out);
 	blx__host_metrics(&node->overseer, out);
 	if (node->env->stalls != NULL) {

@@ -36,6 +36,7 @@ void blx__tally_add(struct blx__tally *tally, const struct blx__request *request
 	if (request->op == BLX__OP_WRITE) {
 		tally->writes[code == 0 ? BLX_OUTCOME_NONE : outcome][code]++;
 	}
+	blx__surge_count(&tally->surge, &request->subject);
 	tally->request_bytes += request->body_len;
 	tally->answer_bytes += response->body_len;
 	tally->busy += response->code == BLX_EBUSY && is_known && is_limited(request);

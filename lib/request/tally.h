@@ -6,6 +6,7 @@
 
 #include "base/metric.h"
 #include "request/request.h"
+#include "request/surge.h"
 
 /* Room for operations and error codes. Further ones count as the last, which has no name. */
 #define BLX__TALLY_OPS      32
@@ -22,6 +23,7 @@ struct blx__tally {
 	uint64_t request_bytes;
 	uint64_t answer_bytes;
 	uint64_t busy; /* refused for a limit */
+	struct blx__surge surge;
 };
 
 void blx__tally_add(struct blx__tally *tally, const struct blx__request *request,

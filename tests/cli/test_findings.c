@@ -104,6 +104,8 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"b", "host_lease_left_seconds 0", "host-lease!"},
 		{"b", "insecure_transport 1", "insecure"},
 		{"b", "recent_requests_limited 5", "limited"},
+		{"b", "surge_requests 0", ""},
+		{"b", "surge_requests 1000", "surge"},
 		{"b", "has_leader 0", "no-leader"},
 		{"b", "peer_connected{peer=\"c\"} 1", ""},
 		{"b", "peer_connected{peer=\"c\"} 0", "link"},

@@ -28,6 +28,15 @@ if [ "$(id -u)" = 0 ]; then # others may not trace
 	kill -9 $!
 fi
 
+echo "-- a client that floods"
+until_true 10 on a kv put /flood 1
+sleep 2 # a member takes its first two seconds as usual
+"$BLIXARD" --socket "$dir/a.sock" bench --reads --duration 60s >/dev/null &
+pids+=($!)
+diagnosed "requests a second, far more than usual" on a
+expect 0 "most from uid:$(id -u) at a pid $!" on a debug timeline
+kill -9 $!
+
 echo "-- a paused member"
 kill -STOP "$c"
 diagnosed "does not reach the voter c" on a

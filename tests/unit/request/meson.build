@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['account', 'channel', 'invite', 'join', 'op', 'protocol', 'query', 'request',
-  'update']
+  'surge', 'update']
   test('unit-request-' + name,
     executable('test-request-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
