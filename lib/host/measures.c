@@ -36,6 +36,10 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 				? (int64_t)(agent->lease_until_ns - now)
 				: 0);
 	}
+	blx__metric_counter(out, "guard_stops_total",
+		overseer->steward->lapses + blx__steward_has_lapsed(overseer->steward),
+		"Times that the host lease expired here, so that the guard stopped all exclusive "
+		"services.");
 	blx__metric_counter(out, "fenced_moves_total", overseer->takings,
 		"Moves that this member made as the leader because a host lease had expired, as in "
 		"a failover.");

@@ -265,10 +265,18 @@ static void take_effect(struct blx__steward *steward)
 	steward->confirmed = false;
 	read_lease(steward);
 	note_longer(steward);
+	steward->lapses += blx__steward_has_lapsed(steward);
 	steward->granted_ns = steward->sent_lease_ns;
 	steward->granted_until_ns = steward->sent_ns + steward->sent_lease_ns;
 	blx__agent_lease(&steward->agent, steward->granted_until_ns);
 	steward->agent_due = true;
+}
+
+bool blx__steward_has_lapsed(const struct blx__steward *steward)
+{
+	uint64_t until_ns = steward->agent.lease_until_ns;
+
+	return until_ns != 0 && until_ns < blx__mono_ns(steward->group->env);
 }
 
 static void on_kept(struct blx__request *request, const struct blx__response *response)

@@ -41,6 +41,7 @@ struct blx__steward {
 	uint64_t confirmed_revision;
 	uint64_t granted_ns; /* length of the last lease; below, when it expires */
 	uint64_t granted_until_ns;
+	uint64_t lapses; /* leases that had expired when the next one came */
 	/* length of the longest lease that exceeds the configured length */
 	uint64_t longer_ns;
 	uint64_t longer_until_ns; /* when the last of those expires */
@@ -73,6 +74,9 @@ bool blx__steward_leader_take(struct blx__steward *steward);
 /* Returns the length of the host lease for the node's record, in ms. 0: this member is not a
  * host. */
 int64_t blx__steward_lease_ms(struct blx__steward *steward);
+
+/* Returns whether this host has had a lease, and the last one has expired. */
+bool blx__steward_has_lapsed(const struct blx__steward *steward);
 
 /* Answers BLX__OP_CAN_RUN, or forwards it to the member that it names. */
 void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);

@@ -18,6 +18,9 @@ hosts_fast
 host_on 1 svc define web --stop-timeout 300ms
 expect 0 "Running on n2" host_on 1 --timeout 20s svc start web --node n2 --wait
 
+guard_stops() { host_on 2 metrics | sed -n 's/^blixard_guard_stops_total //p'; }
+stops=$(guard_stops)
+
 echo "-- the member and the guard paused: systemd's watchdog ends the guard, and with it the service"
 from=$(now_ms)
 host_in 2 systemctl kill -s STOP blixard.service blixard-guard.service
@@ -29,6 +32,7 @@ echo "stopped after $took ms"
 is_elsewhere() { [ "$(field 1 web state)" = Running ] && [ "$(field 1 web node)" != n2 ]; }
 until_true 20 is_elsewhere
 host_in 2 systemctl kill -s CONT blixard.service
+[ "$(guard_stops)" -gt "$stops" ] || fail "the metrics do not count the stop"
 
 echo "-- systemd executed anew, and its bus killed"
 host=$(number "$(field 1 web node)")
