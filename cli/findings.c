@@ -160,7 +160,8 @@ static const char *absence_of(const struct exam *exam, const json_t *member)
 		survey_text(json_object_get(exam->survey, "silent"), survey_text(member, "name"));
 
 	if (!json_is_true(json_object_get(member, "connected"))) {
-		return "there is no connection";
+		why = survey_text(member, "dial_error");
+		return why[0] != '\0' ? why : "there is no connection";
 	}
 	return why[0] != '\0' ? why : NULL;
 }

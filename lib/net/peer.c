@@ -172,6 +172,7 @@ static void dial_failed(struct peer *peer, const blx_error *why)
 		peer->encrypts = peer->dials_plain;
 		peer->lacks_key = why->code == BLX_ENOTMEMBER && !peer->dials_plain;
 	}
+	(void)snprintf(peer->dial_error, sizeof peer->dial_error, "%s", why->message);
 	if (why->code != peer->dial_code) {
 		blx__log(is_plain ? BLX__LOG_DEBUG : BLX__LOG_WARN, "peers",
 			"%s: dial %s at %s: %s", peer->peers->opts.identity->name, peer->name,
@@ -281,6 +282,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->format = hello->format;
 	peer->encrypts = (hello->features & BLX__FEATURE_ENCRYPTS) != 0;
 	peer->dial_code = 0;
+	peer->dial_error[0] = '\0';
 	peer->refuses = false;
 	peer->told.count = 0;
 	if (old != NULL) {

@@ -47,8 +47,9 @@ struct peer {
 	bool lacks_key;         /* it does not know the key of this member yet */
 	struct blx__timer timer;
 	uint32_t backoff_ms;
-	int dial_code;    /* code of the last failed dial, so that each kind is logged once */
-	uint64_t made_ns; /* when conn was made */
+	int dial_code; /* code of the last failed dial, so that each kind is logged once */
+	char dial_error[BLX_ERROR_MESSAGE_SIZE]; /* its message, until a connection succeeds */
+	uint64_t made_ns;                        /* when conn was made */
 	uint64_t heard_ns;
 	struct blx__list calls; /* calls over conn, managed by peers->calls */
 	struct blx__pins told;  /* this member's keys that the peer says it accepts */

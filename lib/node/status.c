@@ -79,7 +79,11 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		int64_t heard_s = (int64_t)blx__heard_at_s(&node->heard, member->id);
 		uint64_t match = blx__raft_match(node->group->raft, member->id);
 		struct blx__pins pins = blx__group_pins(node->group, member);
+		const char *why = blx__peers_dial_error(node->group->peers, member->id);
 
+		if (why[0] != '\0') {
+			(void)json_object_set_new(root, "dial_error", json_string(why));
+		}
 		(void)json_object_set_new(root, "pins", pins_json(&pins));
 		(void)json_object_set_new(root, "last_heartbeat",
 			heard_s != 0 ? json_integer((json_int_t)heard_s) : json_null());

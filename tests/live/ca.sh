@@ -164,4 +164,13 @@ status_is a "$of_c | .pins | length" 2 || fail "clients would forget the key of 
 run c
 ready c
 expect 0 "1" on c kv get --consistent /x
+
+echo "-- the doctor of another member names an expired certificate"
+stop c
+(
+	export LD_PRELOAD=$(faketime -m now printenv LD_PRELOAD) FAKETIME=-3d FAKETIME_DONT_FAKE_MONOTONIC=1
+	cert new c $member_uses | put c key.pem
+)
+run c
+diagnosed "certificate has expired" on a
 echo "ca: ok"

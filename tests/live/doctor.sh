@@ -48,6 +48,7 @@ echo "-- no quorum"
 kill -9 "$b" "$c"
 wait "$b" "$c" 2>/dev/null || true
 diagnosed "critical  a knows no leader, and reaches 1 of 3" on a
+diagnosed "Connection refused" on a
 on a doctor || true
 
 echo "-- a wrong clock, and another election timeout"
