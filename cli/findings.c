@@ -166,6 +166,53 @@ static const char *absence_of(const struct exam *exam, const json_t *member)
 	return why[0] != '\0' ? why : NULL;
 }
 
+static bool hears(const struct exam *exam, const char *member, const char *peer)
+{
+	return json_object_get(json_object_get(exam->survey, "silent"), member) == NULL &&
+	       scrape_of_peer(json_object_get(exam->metrics, member), "peer_silence_seconds",
+		       peer) * 1000 <
+		       survey_number(exam->survey, "listened_ms");
+}
+
+static void check_lag(struct exam *exam, const char *name)
+{
+	const json_t *leader = json_object_get(exam->metrics, survey_text(exam->status, "leader"));
+	double lag = scrape_of_peer(leader, "peer_lag_entries", name);
+
+	if (lag > LAG_MAX) {
+		add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
+	}
+}
+
+/* Tells a member that is down from one behind a slow link, or behind a link that is cut. */
+static void check_absent(struct exam *exam, const json_t *member, const char *why)
+{
+	const char *name = survey_text(member, "name");
+	const char *role = survey_text(member, "role");
+	json_t *others = json_object_get(exam->survey, "metrics");
+	void *at = json_object_iter(others);
+
+	while (at != NULL && !hears(exam, json_object_iter_key(at), name)) {
+		at = json_object_iter_next(others, at);
+	}
+	if (hears(exam, exam->own, name)) {
+		add(exam, WARNING, LINK,
+			"the %s %s runs, but does not answer %s in time: the link is slow or full",
+			role, name, exam->own);
+	} else if (at != NULL) {
+		add(exam, WARNING, LINK,
+			"%s does not reach the %s %s, but %s does: the link is cut in one "
+			"direction or both (%s)",
+			exam->own, role, name, json_object_iter_key(at), why);
+	} else if (strstr(why, survey_text(member, "address")) != NULL) {
+		add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s: %s", exam->own, role,
+			name, why);
+	} else {
+		add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s", exam->own,
+			role, name, survey_text(member, "address"), why);
+	}
+}
+
 static void check_quorum(struct exam *exam)
 {
 	const json_t *members = json_object_get(exam->status, "members");
@@ -180,10 +227,9 @@ static void check_quorum(struct exam *exam)
 		voters += is(member, "role", "voter");
 		reached += is(member, "role", "voter") && why == NULL;
 		if (why != NULL) {
-			add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s",
-				exam->own, survey_text(member, "role"), survey_text(member, "name"),
-				survey_text(member, "address"), why);
+			check_absent(exam, member, why);
 		}
+		check_lag(exam, survey_text(member, "name"));
 	}
 	if (is(exam->status, "leader", "")) {
 		add(exam, CRITICAL, NO_LEADER,
@@ -305,13 +351,9 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 static void check_progress(struct exam *exam, const char *name, const json_t *scrape)
 {
 	const char *leader = survey_text(exam->status, "leader");
-	double lag =
-		scrape_of_peer(json_object_get(exam->metrics, leader), "peer_lag_entries", name);
 
 	if (leader[0] != '\0' && scrape_value(scrape, "has_leader") < 1) {
 		add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
-	} else if (lag > LAG_MAX) {
-		add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
 	} else if (leader[0] != '\0' && scrape_value(scrape, "is_caught_up") < 1) {
 		add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	}

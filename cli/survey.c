@@ -7,6 +7,7 @@
 #include "utc.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define ASK_MS   1000
@@ -45,19 +46,31 @@ static void add_metrics(blx_client *client, const char *name, json_t *survey)
 	}
 }
 
+/* A scrape makes a member ask all others, and the next one shows their answers: the clocks, and
+ * which members hear one that is silent here. */
 static void add_members(blx_client *client, const json_t *status, json_t *survey)
 {
 	const json_t *members = json_object_get(status, "members");
+	const json_t *silent = json_object_get(survey, "silent");
 	const char *own = survey_text(status, "name");
+	int64_t began_ms = utc_now_ms();
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++) {
 		add_metrics(client, survey_text(json_array_get(members, i), "name"), survey);
 	}
-	if (json_array_size(members) > 1 &&
-		json_object_get(json_object_get(survey, "metrics"), own) != NULL) {
-		(void)usleep(ECHO_US);
-		add_metrics(client, own, survey);
+	if (json_array_size(members) < 2) {
+		return;
+	}
+	(void)usleep(ECHO_US);
+	(void)json_object_set_new(survey, "listened_ms", json_integer(utc_now_ms() - began_ms));
+	for (i = 0; i < json_array_size(members); i++) {
+		const char *name = survey_text(json_array_get(members, i), "name");
+
+		if (json_object_get(json_object_get(survey, "metrics"), name) != NULL &&
+			(strcmp(name, own) == 0 || json_object_size(silent) > 0)) {
+			add_metrics(client, name, survey);
+		}
 	}
 }
 

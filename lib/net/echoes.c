@@ -15,7 +15,7 @@ void blx__echoes_ask(struct blx__peers *peers)
 		struct blx__echo *echo = &peer_of(link)->echo;
 		struct blx__conn *conn = peer_of(link)->conn;
 
-		if (now - echo->asked_ns >= BLX__NS_PER_S && conn != NULL &&
+		if ((!echo->is_awaited || now - echo->asked_ns >= BLX__NS_PER_S) && conn != NULL &&
 			blx__conn_send(conn, &frame) == 0) {
 			echo->asked_ns = now;
 			echo->is_awaited = true;
@@ -62,6 +62,14 @@ static void add_connected(const struct peer *peer, struct blx__metrics *out)
 	blx__metric_value(out, BLX__LABELS("peer", peer->name), peer->conn != NULL);
 }
 
+static void add_silence(const struct peer *peer, struct blx__metrics *out)
+{
+	if (peer->conn != NULL) {
+		blx__metric_value(out, BLX__LABELS("peer", peer->name),
+			(int64_t)(blx__mono_ns(peer->peers->opts.env) - peer->heard_ns));
+	}
+}
+
 static void add_trips(const struct peer *peer, struct blx__metrics *out)
 {
 	blx__metric_buckets(out, BLX__LABELS("peer", peer->name), &peer->echo.trips);
@@ -101,6 +109,10 @@ void blx__echoes_metrics(const struct blx__peers *peers, struct blx__metrics *ou
 	blx__metric_begin(
 		out, BLX__GAUGE, "peer_connected", "1 if there is a connection, by peer.");
 	add_each(peers, add_connected, out);
+	blx__metric_begin(out, BLX__GAUGE, "peer_silence_seconds",
+		"Time since the last frame on the connection, by peer. Followers are silent to "
+		"each other.");
+	add_each(peers, add_silence, out);
 	blx__metric_begin(out, BLX__HISTOGRAM, "peer_round_trip_seconds",
 		"Round trips to the loop of another member, by peer. Each scrape causes one.");
 	add_each(peers, add_trips, out);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the round trip to each other member, and how far its clock is ahead (Cristian, 1989).
- * Each scrape asks, at most once a second, and shows the answers to earlier ones. So members that
- * nobody looks at send nothing. Loop thread only.
+ * Each scrape asks, and shows the answers to earlier ones. So members that nobody looks at send
+ * nothing. An unanswered question is repeated after a second at the earliest. Loop thread only.
  */
 #ifndef BLX_NET_ECHOES_H
 #define BLX_NET_ECHOES_H

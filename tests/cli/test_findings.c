@@ -146,6 +146,23 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 	}
 }
 
+Test(findings, a_silent_member_that_is_heard_has_a_bad_link)
+{
+	static const char *const cases[][3] = {
+		{"b", "peer_silence_seconds{peer=\"c\"} 1.2", "unreachable quorum"},
+		{"b", "peer_silence_seconds{peer=\"c\"} 1.0", "link quorum"},
+		{"a", "peer_silence_seconds{peer=\"c\"} 0.1", "link quorum"},
+		{"a", "peer_lag_entries{peer=\"c\"} 1001", "unreachable lag quorum"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with(cases[i][0], cases[i][1],
+				     "{'silent': {'c': 'x'}, 'listened_ms': 1100}"),
+			cases[i][2]);
+	}
+}
+
 Test(findings, the_files_of_a_unit_are_gated_and_the_same_on_all_nodes)
 {
 	/* what changes in the record, what in the files on b, and the findings */

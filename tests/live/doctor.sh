@@ -26,6 +26,18 @@ if [ "$(id -u)" = 0 ]; then # others may not trace
 	on a --timeout 1s kv put /a 1 || true
 	diagnosed "the disk of c hangs" on a
 	kill -9 $!
+
+	echo "-- a slow disk"
+	until_true 10 grep -q "TracerPid:.0" "$disk/status"
+	strace -qq -o /dev/null -p "${disk##*/}" -e inject=pwrite64:delay_enter=110ms &
+	pids+=($!)
+	is_slow() {
+		on a kv put /a 1
+		on a status -o json | jq -e '.members[] | select(.name == "c") | .sync_p99_us > 100000'
+	}
+	until_true 20 is_slow
+	diagnosed "the disk of c is slow" on a
+	kill -9 $!
 fi
 
 echo "-- a client that floods"

@@ -63,6 +63,19 @@ diagnosed "exit status 7" host_on 1
 echo "-- the migration"
 soon 20 is_diagnosed "of slow from n1 to n3" host_on 1 || diagnosed "of slow from n1 to n3" host_on 1
 
+echo "-- a learner behind a link that is too slow"
+until_true 20 host_on 1 cluster transfer n1
+until_true 20 host_on 1 cluster demote n2
+tc -n "${net}sw" qdisc add dev p2 root tbf rate 400kbit burst 16k latency 200ms
+is_behind() {
+	host_on 1 bench --writers 4 --size 10000 --duration 2s
+	is_diagnosed "entries behind the leader" host_on 1
+}
+until_true 60 is_behind
+diagnosed "n2 runs, but does not answer n1 in time" host_on 1
+tc -n "${net}sw" qdisc del dev p2 root
+
 echo "-- a cut in one direction"
 ip -n "${net}3" neigh replace 10.79.0.1 lladdr 02:00:00:00:00:99 dev eth0 nud permanent
-diagnosed "n1 does not reach the voter n3" host_on 1
+diagnosed "n1 does not reach the voter n3, but n2 does" host_on 1
+expect 1 "but n2 does" host_on 1 doctor # also just after another survey
