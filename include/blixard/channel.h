@@ -90,17 +90,56 @@ BLX_API int blx_vm_logs_open(blx_client *client, const char *name, const blx_log
 BLX_API int blx_vm_console_open(blx_client *client, const char *name, uint32_t timeout_ms,
 	blx_channel **ret_channel, blx_error *error);
 
-/* Returns what the runner of a VM says on a node, as a JSON object; docs/microvms.md lists its
+/* Returns what the runner of a VM says on a node, as a JSON object; blixard-helper(8) lists its
  * fields. The VM needs no record. node NULL: the node where it runs. Needs the right "read" at
  * /:vms/NAME. Free *ret_json with blx_free(). BLX_ENOENT: the node has no such runner. */
 BLX_API int blx_vm_inspect(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_json, blx_error *error);
 
-/* Runs the balloon command of a running VM's runner with this size, which must not exceed the
- * memory in its record. Needs the rights "read" and "vm" at /:vms/NAME. BLX_ENOSYS: the runner has
- * no balloon. */
+/* Sets the balloon of a running VM, so that the guest has this much memory. The size must not
+ * exceed the memory in its record. Needs the rights "read" and "vm" at /:vms/NAME. BLX_ENOSYS: the
+ * runner has no balloon. */
 BLX_API int blx_vm_balloon(blx_client *client, const char *name, uint32_t size_mib,
 	uint32_t timeout_ms, blx_error *error);
+
+enum blx_copy_disks_flags {
+	BLX_COPY_DISKS_REPLACE = 1 /* a complete copy replaces an image that the node has */
+};
+
+/* Reports that done of the size bytes of a disk are the same on both nodes. sent counts the bytes
+ * that had to be copied. done equals size once for each disk, when the copy has its name. */
+typedef void (*blx_copy_disks_cb)(
+	const char *path, uint64_t done, uint64_t size, uint64_t sent, void *data);
+
+typedef struct blx_copy_disks_opts {
+	size_t size;
+	uint32_t flags;             /* enum blx_copy_disks_flags */
+	uint32_t timeout_ms;        /* for each step, such as the checksums of 64 MiB; 0: 60000 */
+	blx_copy_disks_cb progress; /* called on the calling thread; may be NULL */
+	void *data;
+} blx_copy_disks_opts;
+
+#define BLX_COPY_DISKS_OPTS_INIT                                                                   \
+	{                                                                                          \
+		sizeof(blx_copy_disks_opts), 0, 0, NULL, NULL                                      \
+	}
+BLX_API void blx_copy_disks_opts_init(blx_copy_disks_opts *opts);
+
+/*
+ * Copies the local disks of a stopped VM from its home to the node, and then makes that node its
+ * home. Does nothing if it is the home. Needs a quorum at the start and the end, and the rights
+ * "read" and "vm" at /:vms/NAME. The bytes pass through this process.
+ *
+ * Each copy is checked by SHA-256, keeps holes, and gets the name of the image when it is complete
+ * and synced. The images at the old home stay. After a failure, call again: only the blocks that
+ * differ are copied. error->outcome is about the change of the home.
+ *
+ * BLX_EEXIST: the node has a different image; see BLX_COPY_DISKS_REPLACE. BLX_ECONFLICT: the VM is
+ * not stopped, was started meanwhile, or has no local disk or no home. BLX_ECORRUPT: the checksums
+ * of a copied block differ.
+ */
+BLX_API int blx_vm_copy_disks(blx_client *client, const char *name, const char *node,
+	const blx_copy_disks_opts *opts, blx_error *error);
 
 #ifdef __cplusplus
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_kit = static_library('blx-kit',
   files(
-    'acl.c', 'cache.c', 'change.c', 'channel.c', 'channel_open.c',
+    'acl.c', 'cache.c', 'change.c', 'channel.c', 'channel_open.c', 'disk_copy.c',
     'config.c', 'drain.c', 'drained.c', 'lease.c', 'load.c',
     'lock.c', 'migration.c', 'place.c', 'place_model.c',
     'placement.c', 'ready.c', 'reassign.c', 'record.c',

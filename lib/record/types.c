@@ -135,7 +135,8 @@ static const char *const vm_phases[] = {"Idle", "Starting", "Started", NULL};
 static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
-	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress", "CopyFailed", NULL};
+	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
+	"CopyFailed", NULL};
 
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),

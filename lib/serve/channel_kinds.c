@@ -7,6 +7,7 @@
 #include "machine/access.h"
 #include "record/fields.h"
 #include "record/structs.h"
+#include "request/disk_copy.h"
 #include "store/json.h"
 #include "store/path.h"
 
@@ -86,6 +87,28 @@ static int add_balloon(const struct source *source, json_t *request, blx_error *
 	return add(request, json_pack("{s:I}", "size", (json_int_t)source->spec->amount));
 }
 
+/* Only the image at the home is read, and that image is never written. */
+static int add_disk(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__channel_spec *spec = source->spec;
+	const struct blx__vm *vm = source->record;
+	bool is_home = strcmp(vm->home, source->node) == 0;
+
+	if (!blx__copy_is_allowed(vm)) {
+		return blx__error_set(error, BLX_ECONFLICT, "the VM is not stopped; stop it first");
+	}
+	if (spec->number >= vm->disks_count || vm->disks[spec->number].shared) {
+		return blx__error_set(error, BLX_ECONFLICT, "the VM has no such local disk");
+	}
+	if (vm->home[0] == '\0' || is_home != (spec->kind == BLX__CHANNEL_DISK_READ)) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "the home of the VM is \"%s\"", vm->home);
+	}
+	return add(request, json_pack("{s:[{s:s}], s:I, s:b}", "disks", "path",
+				    vm->disks[spec->number].path, "size", (json_int_t)spec->amount,
+				    "replace", (spec->flags & BLX__CHANNEL_REPLACE) != 0));
+}
+
 static const struct kind {
 	struct blx__channel_row row;
 	int record; /* enum blx_record_kind */
@@ -104,6 +127,14 @@ static const struct kind {
 	[BLX__CHANNEL_BALLOON] = {{"set the balloon of", "balloon", BLX__RIGHT_VM,
 					  .is_logged = true},
 		BLX_RECORD_VM, add_balloon},
+	[BLX__CHANNEL_DISK_READ] = {{"read a disk of", "disk-read", BLX__RIGHT_VM,
+					    .is_logged = true, .is_two_way = true,
+					    .needs_rest = true},
+		BLX_RECORD_VM, add_disk},
+	[BLX__CHANNEL_DISK_WRITE] = {{"write a disk of", "disk-write", BLX__RIGHT_VM,
+					     .is_logged = true, .is_two_way = true,
+					     .needs_rest = true},
+		BLX_RECORD_VM, add_disk},
 };
 
 const struct blx__channel_row *blx__channel_row(uint8_t kind)

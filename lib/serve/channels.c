@@ -75,6 +75,19 @@ static void sweep(struct blx__channels *channels)
 	}
 }
 
+static int check_again(struct blx__group *group, const struct channel *channel, blx_error *error)
+{
+	struct blx__buf line;
+	int rv = blx__channel_permit(group, &channel->spec, &channel->subject, error);
+
+	blx__buf_init(&line);
+	if (rv == 0 && blx__channel_row(channel->spec.kind)->needs_rest) {
+		rv = blx__channel_compose(group, &channel->spec, &line, error);
+	}
+	blx__buf_finish(&line);
+	return rv;
+}
+
 void blx__channels_poll(struct blx__channels *channels)
 {
 	struct blx__group *group = channels->group;
@@ -89,8 +102,7 @@ void blx__channels_poll(struct blx__channels *channels)
 		struct channel *channel = channel_of(link);
 		blx_error why = BLX_ERROR_INIT;
 
-		if (channel->state == OPEN &&
-			blx__channel_permit(group, &channel->spec, &channel->subject, &why) != 0) {
+		if (channel->state == OPEN && check_again(group, channel, &why) != 0) {
 			cut(channel, CUT, why.code, why.message);
 		}
 	}

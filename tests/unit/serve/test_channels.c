@@ -277,6 +277,47 @@ Test(channels, a_client_cannot_smuggle_a_verb, .init = begin, .fini = end)
 		"{\"verb\":\"inspect\",\"name\":\"v\\\",\\\"verb\\\":\\\"wake\",\"disks\":[]}\n"));
 }
 
+static void put_vm(const char *phase, const char *wanted, const char *home)
+{
+	char value[256];
+
+	(void)snprintf(value, sizeof value,
+		"{\"state\":\"Stopped\",\"phase\":\"%s\",\"wanted\":\"%s\",\"home\":\"%s\","
+		"\"disks\":[{\"path\":\"a\"},"
+		"{\"path\":\"b\",\"shared\":true}]}",
+		phase, wanted, home);
+	put("/:vms/v", value);
+}
+
+Test(channels, a_local_disk_is_read_at_its_home_and_written_elsewhere, .init = begin, .fini = end)
+{
+	put_vm("Idle", "Stopped", "n1");
+	cr_assert_eq(OPEN(1, DISK_WRITE, "v"), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(1, DISK_READ, "v", .number = 1), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(1, DISK_READ, "v", .number = UINT32_MAX), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(1, DISK_READ, "v"), 0);
+
+	put_vm("Idle", "Stopped", "n2");
+	cr_assert_eq(read_at(1, 0), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(2, DISK_READ, "v"), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(2, DISK_WRITE, "v", .amount = 5, .flags = BLX__CHANNEL_REPLACE), 0);
+	cr_assert(has_heard("{\"verb\":\"disk-write\",\"name\":\"v\",\"disks\":[{\"path\":\"a\"}],"
+			    "\"size\":5,\"replace\":true}\n"));
+}
+
+Test(channels, a_start_of_the_vm_cuts_the_channel_to_its_disk, .init = begin, .fini = end)
+{
+	put_vm("Idle", "Stopped", "n2");
+	cr_assert_eq(OPEN(1, DISK_WRITE, "v"), 0);
+
+	put_vm("Idle", "Running", "n2");
+
+	cr_assert_null(helper);
+	cr_assert_eq(write_at(1, 0, "x"), BLX_ECONFLICT);
+	put_vm("Started", "Stopped", "n2");
+	cr_assert_eq(OPEN(2, DISK_WRITE, "v"), BLX_ECONFLICT);
+}
+
 /* ---- bytes ----------------------------------------------------------------------------- */
 
 Test(channels, a_repeated_open_makes_one_connection, .init = begin, .fini = end)
@@ -494,10 +535,14 @@ Test(channels, each_kind_needs_its_right_at_its_record, .init = begin, .fini = e
 		{{BLX__CHANNEL_INSPECT, .name = "v"}, "/:vms/v", "read"},
 		{{BLX__CHANNEL_CONSOLE, .name = "v"}, "/:vms/v", "vm"},
 		{{BLX__CHANNEL_BALLOON, .name = "v"}, "/:vms/v", "vm"},
+		{{BLX__CHANNEL_DISK_READ, .name = "v"}, "/:vms/v", "vm"},
+		{{BLX__CHANNEL_DISK_WRITE, .name = "w"}, "/:vms/w", "vm"},
 	};
 	static const char *const rights[] = {"read", "write", "svc", "vm"};
 	uint64_t id = 0;
 
+	put_vm("Idle", "Stopped", "n1");
+	put("/:vms/w", "{\"state\":\"Stopped\",\"home\":\"n2\",\"disks\":[{\"path\":\"a\"}]}");
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		allow("/:vms/other", cases[i].right);
 		cr_assert_eq(open_spec(++id, cases[i].spec), BLX_EPERM);
