@@ -2,13 +2,16 @@
 #include "ctx.h"
 
 #include "out.h"
+#include "stopper.h"
 #include "wait.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,7 +25,7 @@
 /* The limit of remembered parts: those of the message and of its prefix. */
 #define SAID_MAX 24
 
-static int64_t now_ms(void)
+int64_t ctx_now_ms(void)
 {
 	struct timespec now;
 
@@ -93,12 +96,12 @@ int ctx_settle(struct ctx *ctx)
 
 void ctx_restart(struct ctx *ctx)
 {
-	ctx->deadline_ms = now_ms() + ctx->timeout_ms;
+	ctx->deadline_ms = ctx_now_ms() + ctx->timeout_ms;
 }
 
 uint32_t ctx_left_ms(const struct ctx *ctx)
 {
-	int64_t left = ctx->deadline_ms - now_ms();
+	int64_t left = ctx->deadline_ms - ctx_now_ms();
 
 	return left > 0 ? (uint32_t)left : 1;
 }
@@ -175,6 +178,20 @@ int ctx_connect(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	return 0;
+}
+
+int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd)
+{
+	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); /* open until the process ends */
+	int rv = fd >= 0 ? stopper_start(fd) : -errno;
+
+	if (rv != 0) {
+		return fail_with(ctx, BLX_EBUSY, "wait for signals: %s", strerror(-rv));
+	}
+	if (ret_wake_fd != NULL) {
+		*ret_wake_fd = fd;
+	}
+	return ctx_connect(ctx);
 }
 
 blx_read_opts ctx_read_opts(const struct ctx *ctx)

@@ -36,6 +36,9 @@ void ctx_restart(struct ctx *ctx);
 blx_client_opts ctx_client_opts(const struct ctx *ctx);
 /* Connects to the member. Returns 0, or the exit code after printing the error. */
 int ctx_connect(struct ctx *ctx);
+/* The same for a verb that cleans up after a signal (stopper.h). The signal writes to *ret_wake_fd,
+ * an eventfd. ret_wake_fd may be NULL. */
+int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd);
 /* Returns the options for a read: with the time left, and linearizable with --consistent. */
 blx_read_opts ctx_read_opts(const struct ctx *ctx);
 
@@ -44,6 +47,8 @@ blx_read_opts ctx_read_opts(const struct ctx *ctx);
 int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list);
 void ctx_finish(struct ctx *ctx);
 
+/* Returns the time of the monotonic clock. */
+int64_t ctx_now_ms(void);
 /* Returns the rest of the timeout. It is at least 1, because 0 means the default. */
 uint32_t ctx_left_ms(const struct ctx *ctx);
 /* Returns --data-dir, else BLIXARD_DATA_DIR, else the default. */

@@ -25,6 +25,7 @@ blixard_exe = executable('blixard',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
     'tokens.c', 'top.c', 'trace.c', 'trim.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
+  files('console.c', 'logs.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* svc define, adopt, rm, start, stop, restart, status, owner, can-run, logs. */
-#include "child.h"
+/* svc define, adopt, rm, start, stop, restart, status, owner, can-run. */
 #include "ctx.h"
 #include "definition.h"
 #include "out.h"
@@ -320,81 +319,4 @@ int svc_can_run(struct ctx *ctx)
 	}
 	blx_free(text);
 	return rv == EXIT_OK && code != 0 ? EXIT_FAILED : rv;
-}
-
-/* ---- logs ----------------------------------------------------------------------- */
-
-static int run_journalctl(const struct ctx *ctx, const blx_record *service)
-{
-	const char *manager = blx_record_text(service, "manager");
-	const char *lines = opt_text(&ctx->args, "lines");
-	bool is_user = strcmp(manager, "user") == 0;
-	bool is_other = strncmp(manager, "user:", 5) == 0;
-	char unit[BLX_UNIT_NAME_SIZE + 32];
-	char uid[BLX_NAME_SIZE + 8];
-	const char *argv[] = {"journalctl", "-n", lines != NULL ? lines : "100", "--no-pager", "-o",
-		ctx->json ? "json" : "short", unit, NULL, NULL, NULL};
-	const char *const vars[] = {NULL};
-	struct child_spec spec = {.argv = argv, .vars = vars, .own_input = true};
-	size_t argc = 7;
-	int status = 0;
-	int rv;
-
-	/* --user-unit selects units of the calling user only. */
-	(void)snprintf(unit, sizeof unit, "%s%s",
-		is_other  ? "_SYSTEMD_USER_UNIT="
-		: is_user ? "--user-unit="
-			  : "--unit=",
-		blx_record_text(service, "unit"));
-	if (is_other) {
-		(void)snprintf(uid, sizeof uid, "_UID=%s", manager + 5);
-		argv[argc++] = uid;
-	}
-	if (opt_flag(&ctx->args, "follow")) {
-		argv[argc++] = "-f";
-	}
-	rv = child_run(&spec, &status);
-	return rv != 0 ? fail_with(ctx, BLX_ENOENT, "journalctl: %s", strerror(-rv)) : status;
-}
-
-/* Checks that the service is on this member's host. */
-static int check_here(struct ctx *ctx, const blx_record *service)
-{
-	const char *node = blx_record_text(service, "node");
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	const char *here;
-	json_t *status;
-	int rv = EXIT_OK;
-
-	if (blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	status = json_loads(text, 0, NULL);
-	blx_free(text);
-	here = json_string_value(json_object_get(status, "name"));
-	if (node[0] == '\0') {
-		rv = fail_with(
-			ctx, BLX_ENOENT, "the service is on no node, so no journal can be shown");
-	} else if (here == NULL || strcmp(here, node) != 0) {
-		rv = fail_with(
-			ctx, BLX_ENOENT, "the service is on %s: run this command there", node);
-	}
-	json_decref(status);
-	return rv;
-}
-
-int svc_logs(struct ctx *ctx)
-{
-	blx_record *service = NULL;
-	int rv = read_service(ctx, &service);
-
-	if (rv == EXIT_OK) {
-		rv = check_here(ctx, service);
-	}
-	if (rv == EXIT_OK) {
-		rv = run_journalctl(ctx, service);
-	}
-	blx_record_free(service);
-	return rv;
 }

@@ -175,7 +175,7 @@ const struct verb verbs[] = {
 		svc_owner},
 	{"svc", "can-run", "NAME", 1, 1, VERB_MEMBER, "check whether a node could run a service",
 		"Exit 1: no; each reason is on its own line.\n", opts_can_run, svc_can_run},
-	{"svc", "logs", "NAME", 1, 1, VERB_MEMBER, "print the journal of a service, on its node",
+	{"svc", "logs", "NAME", 1, 1, VERB_MEMBER, "print the journal of a service, from its node",
 		NULL, opts_logs, svc_logs},
 	{"svc", "migrate", "NAME", 1, 1, VERB_MEMBER, "move a service to another node",
 		"Stops it on its current node and starts it on the target. If that fails, the\n"
@@ -232,6 +232,19 @@ const struct verb verbs[] = {
 		"The guest keeps running if both nodes can copy it. Otherwise it shuts down, and\n"
 		"boots on the target. If the move fails, the VM stays on its node.\n",
 		opts_vm_migrate, vm_migrate},
+	{"vm", "logs", "NAME", 1, 1, VERB_MEMBER, "print the journal of a VM, from its node", NULL,
+		opts_logs, vm_logs},
+	{"vm", "console", "NAME", 1, 1, VERB_MEMBER, "connect to the serial console of a VM",
+		"Ctrl-] leaves. With input from a pipe, it leaves when the input has ended and\n"
+		"the guest has been silent for a second. A newer console ends this one.\n",
+		NULL, vm_console},
+	{"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER, "set the memory balloon of a VM",
+		"SIZE is the memory that the guest is to have, in MiB.\n", NULL, vm_balloon},
+	{"vm", "copy-disks", "NAME", 1, 1, VERB_MEMBER,
+		"copy the local disks of a stopped VM to a new home",
+		"Repeat the command to resume a copy. The images at the old home stay. --timeout\n"
+		"limits each step, not the whole copy (1m).\n",
+		opts_copy_disks, vm_copy_disks},
 	{"pool", "set", "NAME ip|mac|vlan|cid FIRST LAST", 4, 4, VERB_MEMBER,
 		"define a range of addresses for VMs",
 		"For example: pool set lan ip 10.0.0.10/24 10.0.0.200\n", NULL, pool_set},

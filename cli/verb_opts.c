@@ -208,8 +208,15 @@ const struct opt opts_can_run[] = {
 };
 
 const struct opt opts_logs[] = {
-	{"follow", 'f', NULL, "keep printing new entries"},
+	{"follow", 'f', NULL, "keep printing new entries, also from the next node"},
 	{"lines", 'n', "N", "print the last N entries first (100)"},
+	{"node", 0, "NODE", "read the journal of this node only"},
+	{0},
+};
+
+const struct opt opts_copy_disks[] = {
+	{"to", 0, "NODE", "the new home"},
+	{"replace", 0, NULL, "replace different images that the node has"},
 	{0},
 };
 

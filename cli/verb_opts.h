@@ -28,6 +28,7 @@ extern const struct opt opts_check[];
 extern const struct opt opts_key[];
 extern const struct opt opts_leave[];
 extern const struct opt opts_logs[];
+extern const struct opt opts_copy_disks[];
 extern const struct opt opts_ls[];
 extern const struct opt opts_migrate[];
 extern const struct opt opts_owner[];

@@ -35,8 +35,8 @@ expect 2 "must be FIELD=VALUE" on a svc cas db Running
 expect 4 "not found" on a svc cas nothing state=Running
 expect 0 "revision" on a svc cas db --expect-node n2 memory=512
 expect 0 "revision" on a kv put /:services/idle '{"state":"Stopped"}'
-expect 4 "on no node, so no journal can be shown" on a svc logs idle
-expect 4 "on n2: run this command there" on a svc logs db
+expect 4 "it is on no node" on a svc logs idle
+expect 4 "there is no member n2" on a svc logs db
 expect 0 "" on a kv rm /:services/idle
 
 echo "-- plans"

@@ -29,7 +29,8 @@ shown = set()  # verbs of which a document was seen
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
     "svc-logs", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
-    "vm-restart", "migrate-show", "migrate-abort"}
+    "vm-restart", "migrate-show", "migrate-abort"} | {
+    "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh
 
 
 def load(name):
@@ -313,6 +314,8 @@ def of_services():
     both("svc", "owner", "none", "--is", "a", code=4, lines=0)
     refused("svc", "owner", f"none{ESC}")
     both("svc", "logs", "web", code=4, lines=0)
+    for verb, *more in (["logs"], ["console"], ["balloon", "1"], ["copy-disks", "--to", "a"]):
+        both("vm", verb, f"none{PERCENT}", *more, code=4, lines=0)
     put("/:nodes/n2", {"status": "Active", "cpu": 4000, "memory": 8192, "lease": 10000})
     for name in ("here", "there"):
         put(f"/:services/{name}", {"state": "Running", "wanted": "Running", "node": "a",

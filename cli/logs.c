@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* svc logs, vm logs: print the journal of a unit from its node, and follow it to the next node. */
+#include "child.h"
+#include "ctx.h"
+#include "out.h"
+#include "stopper.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Interval between two looks at the node of the service. */
+#define LOOK_MS 250
+
+/* A new channel begins this much earlier than it must, because a replica may lag. */
+#define OVERLAP_MS 1000
+
+struct logs {
+	struct ctx *ctx; /* borrowed */
+	int kind;        /* BLX_RECORD_SERVICE or BLX_RECORD_VM */
+	blx_logs_opts opts;
+	blx_channel *channel;     /* owned; NULL: it is to be opened again */
+	char node[BLX_NAME_SIZE]; /* of the channel */
+	int64_t looked_ms;        /* when the record last named no other node */
+	int64_t read_ms;          /* earlier entries of the node are printed */
+	bool is_in_line;          /* the output does not end with a newline */
+	blx_error error;
+};
+
+static int read_record(struct logs *logs, blx_record **ret_record)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+
+	opts.timeout_ms = logs->ctx->timeout_ms;
+	return blx_record_get(logs->ctx->client, logs->kind, logs->ctx->args.words[0], &opts,
+		ret_record, &logs->error);
+}
+
+static const char *node_of(const struct logs *logs, const blx_record *record)
+{
+	return blx_record_text(record, logs->kind == BLX_RECORD_VM ? "host_node" : "node");
+}
+
+/* ---- without a helper ------------------------------------------------------------ */
+
+static int run_journalctl(const struct logs *logs, const char *name, const char *manager)
+{
+	bool is_user = strcmp(manager, "user") == 0;
+	bool is_other = strncmp(manager, "user:", 5) == 0;
+	char unit[BLX_UNIT_NAME_SIZE + 32];
+	char uid[BLX_NAME_SIZE + 8];
+	char lines[16];
+	const char *argv[] = {"journalctl", "-n", lines, "--no-pager", "-o",
+		logs->ctx->json ? "json" : "short", unit, NULL, NULL, NULL};
+	const char *const vars[] = {NULL};
+	struct child_spec spec = {.argv = argv, .vars = vars, .own_input = true};
+	size_t argc = 7;
+	int status = 0;
+	int rv;
+
+	(void)snprintf(lines, sizeof lines, "%u", (unsigned)logs->opts.lines);
+	/* --user-unit selects units of the calling user only. */
+	(void)snprintf(unit, sizeof unit, "%s%s",
+		is_other  ? "_SYSTEMD_USER_UNIT="
+		: is_user ? "--user-unit="
+			  : "--unit=",
+		name);
+	if (is_other) {
+		(void)snprintf(uid, sizeof uid, "_UID=%s", manager + 5);
+		argv[argc++] = uid;
+	}
+	if ((logs->opts.flags & BLX_LOGS_FOLLOW) != 0) {
+		argv[argc++] = "-f";
+	}
+	rv = child_run(&spec, &status);
+	return rv != 0 ? fail_with(logs->ctx, BLX_ENOENT, "journalctl: %s", strerror(-rv)) : status;
+}
+
+static bool is_this_host(const struct ctx *ctx, const char *node)
+{
+	char *text = NULL;
+	const char *here;
+	json_t *status;
+	bool is;
+
+	if (ctx->credentials != NULL ||
+		blx_status(ctx->client, ctx->timeout_ms, &text, NULL) != 0) {
+		return false;
+	}
+	status = json_loads(text, 0, NULL);
+	blx_free(text);
+	here = json_string_value(json_object_get(status, "name"));
+	is = here != NULL && strcmp(here, node) == 0;
+	json_decref(status);
+	return is;
+}
+
+/* The node has no helper. If it is this host, the user may be able to read the journal. */
+static int print_here(struct logs *logs)
+{
+	blx_error no_helper = logs->error;
+	const char *node = logs->opts.node;
+	char unit[BLX_UNIT_NAME_SIZE];
+	blx_record *record;
+	int rv;
+
+	if (read_record(logs, &record) != 0) {
+		return fail(logs->ctx, &no_helper);
+	}
+	node = node != NULL ? node : node_of(logs, record);
+	if (node[0] == '\0' && logs->kind == BLX_RECORD_SERVICE) {
+		node = blx_record_text(record, "seen_node");
+	}
+	if (!is_this_host(logs->ctx, node)) {
+		rv = fail(logs->ctx, &no_helper);
+	} else if (logs->kind == BLX_RECORD_VM) {
+		(void)snprintf(unit, sizeof unit, "microvm@%s.service", logs->ctx->args.words[0]);
+		rv = run_journalctl(logs, unit, "");
+	} else {
+		rv = run_journalctl(
+			logs, blx_record_text(record, "unit"), blx_record_text(record, "manager"));
+	}
+	blx_record_free(record);
+	return rv;
+}
+
+/* ---- by a channel ---------------------------------------------------------------- */
+
+static int open_channel(struct logs *logs)
+{
+	int rv = (logs->kind == BLX_RECORD_VM ? blx_vm_logs_open : blx_service_logs_open)(
+		logs->ctx->client, logs->ctx->args.words[0], &logs->opts, &logs->channel,
+		&logs->error);
+
+	if (rv == 0) {
+		(void)snprintf(
+			logs->node, sizeof logs->node, "%s", blx_channel_node(logs->channel));
+	}
+	return rv;
+}
+
+static void close_channel(struct logs *logs)
+{
+	blx_channel_free(logs->channel);
+	logs->channel = NULL;
+	if (logs->is_in_line) {
+		(void)putchar('\n');
+		logs->is_in_line = false;
+	}
+}
+
+/* Prints what one read gives. Closes the channel at its end. */
+static int print_some(struct logs *logs, uint32_t timeout_ms)
+{
+	char bytes[65536];
+	size_t len = 0;
+	int rv = blx_channel_read(
+		logs->channel, bytes, sizeof bytes, timeout_ms, &len, &logs->error);
+
+	if (len > 0) {
+		(void)fwrite(bytes, 1, len, stdout); /* the caller checks ferror() */
+		(void)fflush(stdout);
+		logs->is_in_line = bytes[len - 1] != '\n';
+	}
+	if (rv == BLX_ETIMEOUT || len > 0) {
+		logs->read_ms = ctx_now_ms();
+	} else if (rv != BLX_ECONNECT) {
+		close_channel(logs);
+	}
+	return rv;
+}
+
+static bool goes_on(void)
+{
+	return stopper_signal() == 0 && !ferror(stdout);
+}
+
+static int print_all(struct logs *logs)
+{
+	int rv = 0;
+
+	while (rv == 0 && logs->channel != NULL && goes_on()) {
+		rv = print_some(logs, logs->ctx->timeout_ms);
+	}
+	return rv;
+}
+
+/* Leaves the node if the record names another one. */
+static int look(struct logs *logs)
+{
+	int64_t now_ms = ctx_now_ms();
+	blx_record *record;
+	const char *node;
+	int rv = read_record(logs, &record);
+
+	if (rv != 0) {
+		return rv;
+	}
+	node = node_of(logs, record);
+	if (node[0] != '\0' && strcmp(node, logs->node) != 0) {
+		/* The last words of the old node. A unit that still runs there may have no last. */
+		while (logs->channel != NULL && ctx_now_ms() - now_ms < OVERLAP_MS &&
+			print_some(logs, LOOK_MS) == 0) {
+		}
+		close_channel(logs);
+		hint(logs->ctx, "%s has moved from %s to %s", logs->ctx->args.words[0], logs->node,
+			node);
+		(void)snprintf(logs->node, sizeof logs->node, "%s", node);
+		logs->read_ms = logs->looked_ms;
+	}
+	logs->looked_ms = now_ms;
+	blx_record_free(record);
+	return 0;
+}
+
+static int open_again(struct logs *logs)
+{
+	int64_t age_ms;
+
+	(void)poll(NULL, 0, LOOK_MS); /* a node that fails at once is not asked in a tight loop */
+	age_ms = ctx_now_ms() - logs->read_ms + OVERLAP_MS;
+	logs->opts.age_ms = age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX;
+	logs->opts.node = logs->node;
+	return open_channel(logs);
+}
+
+static bool may_pass(int code)
+{
+	return code == 0 || code == BLX_ETIMEOUT || code == BLX_ECONNECT || code == BLX_ESESSION ||
+	       code == BLX_EBUSY || code == BLX_ECANCELED || code == BLX_EUNAVAILABLE;
+}
+
+static int follow(struct logs *logs)
+{
+	bool moves = logs->opts.node == NULL;
+	bool was_lost = false;
+	int rv = 0;
+
+	while (may_pass(rv) && goes_on()) {
+		bool is_lost;
+
+		rv = logs->channel != NULL ? print_some(logs, LOOK_MS) : open_again(logs);
+		is_lost = rv != 0 && rv != BLX_ETIMEOUT && may_pass(rv);
+		if (is_lost && !was_lost) {
+			hint(logs->ctx, "%s; trying again", logs->error.message);
+		}
+		was_lost = is_lost;
+		if (may_pass(rv) && moves && ctx_now_ms() - logs->looked_ms >= LOOK_MS) {
+			rv = look(logs);
+		}
+	}
+	return may_pass(rv) ? 0 : rv;
+}
+
+static int print_logs(struct ctx *ctx, int kind)
+{
+	struct logs logs = {ctx, kind, BLX_LOGS_OPTS_INIT, .error = BLX_ERROR_INIT};
+	bool follows = opt_flag(&ctx->args, "follow");
+	char fault[OPT_FAULT_SIZE];
+	uint64_t lines = 100;
+	int rv;
+
+	if (opt_number(&ctx->args, "lines", 0, INT32_MAX, &lines, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	rv = ctx_connect_stoppable(ctx, NULL); /* a killed command would leave its channel open */
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	logs.opts.node = opt_text(&ctx->args, "node");
+	logs.opts.lines = (uint32_t)lines;
+	logs.opts.flags = (follows ? BLX_LOGS_FOLLOW : 0u) | (ctx->json ? BLX_LOGS_JSON : 0u);
+	logs.opts.timeout_ms = ctx->timeout_ms;
+	logs.looked_ms = logs.read_ms = ctx_now_ms();
+	rv = open_channel(&logs);
+	if (rv == BLX_ENOSYS) {
+		return print_here(&logs);
+	}
+	if (rv == 0) {
+		rv = follows ? follow(&logs) : print_all(&logs);
+	}
+	close_channel(&logs);
+	return rv != 0 ? fail(ctx, &logs.error) : EXIT_OK;
+}
+
+int svc_logs(struct ctx *ctx)
+{
+	return print_logs(ctx, BLX_RECORD_SERVICE);
+}
+
+int vm_logs(struct ctx *ctx)
+{
+	return print_logs(ctx, BLX_RECORD_VM);
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vm balloon, vm copy-disks: verbs that act on the hosts of a VM. */
+#include "ctx.h"
+#include "out.h"
+
+#include <inttypes.h>
+
+#define MIB (1024 * 1024)
+
+/* Interval between two lines of progress. */
+#define PROGRESS_MS 2000
+
+int vm_balloon(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t size;
+	int rv;
+
+	if (!opt_parse_number(ctx->args.words[1], 0, INT32_MAX, &size)) {
+		return fail_usage(ctx, "\"%.80s\": must be a number of MiB", ctx->args.words[1]);
+	}
+	rv = ctx_connect(ctx);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	rv = blx_vm_balloon(
+		ctx->client, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx), &error);
+	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
+}
+
+struct progress {
+	const struct ctx *ctx; /* borrowed */
+	int64_t told_ms;
+};
+
+static uint64_t mib_of(uint64_t bytes)
+{
+	return (bytes + MIB - 1) / MIB;
+}
+
+static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t sent, void *data)
+{
+	struct progress *progress = data;
+
+	if (done == size || ctx_now_ms() - progress->told_ms >= PROGRESS_MS) {
+		progress->told_ms = ctx_now_ms();
+		hint(progress->ctx, "%s: %" PRIu64 " of %" PRIu64 " MiB done, %" PRIu64 " MiB sent",
+			path, mib_of(done), mib_of(size), mib_of(sent));
+	}
+}
+
+int vm_copy_disks(struct ctx *ctx)
+{
+	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
+	blx_copy_disks_opts opts = BLX_COPY_DISKS_OPTS_INIT;
+	const char *to = opt_text(&ctx->args, "to");
+	blx_error error = BLX_ERROR_INIT;
+	int rv = to != NULL ? ctx_connect(ctx) : fail_usage(ctx, "--to is required");
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	opts.flags = opt_flag(&ctx->args, "replace") ? BLX_COPY_DISKS_REPLACE : 0;
+	opts.timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx->timeout_ms : 0;
+	opts.progress = on_progress;
+	opts.data = &progress;
+	rv = blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, &error);
+	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
+}
