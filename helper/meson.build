@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# Of the library, the helper has lib/base only.
-helper_deps = [dep_jansson, dep_openssl, dep_systemd]
+# Of the library, the helper has lib/base, and from lib/sys the host's list of units.
+helper_deps = [dep_jansson, dep_openssl, dep_systemd, dep_threads, dep_uv]
 lib_helper = static_library('blx-helper',
   files(
     'balloon.c',
+    'blocks.c',
     'console.c',
+    'copy.c',
     'disks.c',
     'endpoint.c',
     'files.c',
@@ -21,7 +23,8 @@ lib_helper = static_library('blx-helper',
     'send.c',
     'vm.c',
   ),
-  include_directories: [inc_public, inc_lib], link_with: lib_base, dependencies: helper_deps)
+  include_directories: [inc_public, inc_lib], link_with: [lib_sys, lib_record, lib_store, lib_base],
+  dependencies: helper_deps)
 helper_exe = executable('blixard-helper', files('main.c'),
   include_directories: [inc_public, inc_lib], link_with: lib_helper, dependencies: helper_deps,
   install: true, install_dir: get_option('sbindir'))

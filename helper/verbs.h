@@ -16,6 +16,8 @@ int vm_await(struct vm *vm);
 int vm_send(struct vm *vm);
 int vm_balloon(struct vm *vm);
 int vm_console(struct vm *vm);
+int vm_disk_read(struct vm *vm);
+int vm_disk_write(struct vm *vm);
 
 /* Gives up the migration that this QEMU sends; QEMU_AGAIN until it has ended. It sends no
  * "cont", so a guest that has been sent completely stays paused. */

@@ -27,6 +27,8 @@ static const struct verb {
 	{"send", vm_send},
 	{"balloon", vm_balloon},
 	{"console", vm_console},
+	{"disk-read", vm_disk_read},
+	{"disk-write", vm_disk_write},
 	{NULL, NULL},
 };
 

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The verbs disk-read and disk-write: the two ends of the copy of an image (request/disk_copy.h).
+ * disk-write only writes to a part file beside the image, and renames it at the end.
+ */
+#include "blocks.h"
+#include "disks.h"
+#include "verbs.h"
+
+#include "base/codec.h"
+#include "base/error.h"
+#include "base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PART_SUFFIX ".blixard-part"
+
+/* The helper of an interrupted copy may still be syncing. */
+#define LOCK_TRIES    500
+#define LOCK_PAUSE_MS 50
+
+enum use {
+	SOURCE,  /* has the image open */
+	COMPARE, /* has the target's image open, which may stay only if it is the same */
+	TARGET   /* has the part file open */
+};
+
+struct end {
+	struct vm *vm;
+	enum use use;
+	const char *path; /* of the image; borrowed from the request */
+	char part[PATH_MAX + sizeof PART_SUFFIX];
+	bool may_replace;
+	struct blocks blocks;
+};
+
+static int fail(const struct end *end, const char *what)
+{
+	return request_fail(end->vm->request, blx__code_of_errno(errno), "%s %.120s: %s", what,
+		end->use == TARGET ? end->part : end->path, strerror(errno));
+}
+
+static int refuse_image(const struct end *end)
+{
+	return request_fail(end->vm->request, BLX_EEXIST,
+		"%.100s exists with other content; move it away, or use --replace", end->path);
+}
+
+/* ---- commands ---------------------------------------------------------------------- */
+
+static int receive(const struct end *end, void *bytes, size_t len)
+{
+	for (size_t at = 0; at < len;) {
+		ssize_t count = read(end->vm->request->in, (char *)bytes + at, len - at);
+
+		if (count <= 0) {
+			return BLX_ECANCELED;
+		}
+		at += (size_t)count;
+	}
+	return 0;
+}
+
+static int answer(const struct end *end, int code, const void *bytes, size_t len)
+{
+	struct request *request = end->vm->request;
+	int rv;
+
+	request->is_answered = false; /* each command has its own answer */
+	rv = request_answer(request, code);
+	return rv != 0 || write_all(request->out, bytes, len) ? rv : BLX_ECANCELED;
+}
+
+static int send_sums(struct end *end, uint64_t first)
+{
+	size_t count = blx__copy_batch_len(end->blocks.size, first);
+	uint8_t sums[BLX__COPY_BATCH][BLX__COPY_SUM_LEN];
+
+	/* A sync for each batch keeps the last one short. */
+	if (end->use == TARGET && fdatasync(end->blocks.fd) != 0) {
+		return fail(end, "sync");
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (!blocks_sum(&end->blocks, first + i, sums[i])) {
+			return fail(end, "read");
+		}
+	}
+	return answer(end, 0, sums, count * BLX__COPY_SUM_LEN);
+}
+
+static int send_block(struct end *end, uint64_t block)
+{
+	if (!blocks_read(&end->blocks, block)) {
+		return fail(end, "read");
+	}
+	return answer(end, 0, end->blocks.bytes, blx__copy_block_len(end->blocks.size, block));
+}
+
+static int take_block(struct end *end, uint64_t block)
+{
+	int rv = end->use == COMPARE ? refuse_image(end)
+				     : receive(end, end->blocks.bytes,
+					       blx__copy_block_len(end->blocks.size, block));
+
+	return rv != 0 || blocks_write(&end->blocks, block) ? rv : fail(end, "write");
+}
+
+static int sync_dir(const struct end *end)
+{
+	char path[sizeof end->part];
+	int fd;
+	int rv;
+
+	memcpy(path, end->part, sizeof path);
+	fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0) {
+		return fail(end, "open the directory of");
+	}
+	rv = fsync(fd) == 0 ? 0 : fail(end, "sync the directory of");
+	(void)close(fd);
+	return rv;
+}
+
+/* The lock also checks that the member has not cut the channel, as it does at a start of the VM. */
+static int rename_part(struct end *end)
+{
+	struct stat image;
+	int lock;
+	int rv = vm_try_lock(end->vm, &lock);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (!end->may_replace && lstat(end->path, &image) == 0) {
+		rv = refuse_image(end);
+	} else if (rename(end->part, end->path) != 0) {
+		rv = fail(end, "rename");
+	} else {
+		end->use = COMPARE; /* the open file is the image now */
+	}
+	(void)close(lock);
+	return rv;
+}
+
+static int commit(struct end *end)
+{
+	int rv = fsync(end->blocks.fd) == 0 ? 0 : fail(end, "sync");
+
+	if (rv == 0 && end->use == TARGET) {
+		rv = rename_part(end);
+	}
+	if (rv == 0) {
+		rv = sync_dir(end);
+	}
+	return rv != 0 ? rv : answer(end, 0, NULL, 0);
+}
+
+static int obey(struct end *end, uint8_t command, uint64_t block)
+{
+	bool exists = block < blx__copy_blocks(end->blocks.size);
+
+	if (command == BLX__COPY_SUMS && exists) {
+		return send_sums(end, block);
+	}
+	if (command == BLX__COPY_GET && exists && end->use == SOURCE) {
+		return send_block(end, block);
+	}
+	if (command == BLX__COPY_PUT && exists && end->use != SOURCE) {
+		return take_block(end, block);
+	}
+	if (command == BLX__COPY_COMMIT && end->use != SOURCE) {
+		return commit(end);
+	}
+	return request_fail(
+		end->vm->request, BLX_EPROTO, "copy %.120s: the command is malformed", end->path);
+}
+
+static void serve_commands(struct end *end)
+{
+	uint8_t command[BLX__COPY_COMMAND_LEN];
+	int rv = request_result(
+		end->vm->request, "size", json_integer((json_int_t)end->blocks.size));
+
+	if (rv == 0) {
+		rv = answer(end, 0, NULL, 0);
+	}
+	while (rv == 0 && (rv = receive(end, command, sizeof command)) == 0) {
+		rv = obey(end, command[0], blx__load_u64(command + 1));
+	}
+	/* A client that is still sending must get to read the failure. */
+	rv = answer(end, rv, NULL, 0);
+	while (rv == 0) {
+		rv = receive(end, end->blocks.bytes, sizeof end->blocks.bytes);
+	}
+}
+
+/* ---- opening ----------------------------------------------------------------------- */
+
+/* The image may be a block device. */
+static int open_image(struct end *end, uint64_t *ret_size)
+{
+	off_t size;
+
+	end->blocks.fd = open(end->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	size = end->blocks.fd >= 0 ? lseek(end->blocks.fd, 0, SEEK_END) : -1;
+	if (size < 0) {
+		return fail(end, "open");
+	}
+	*ret_size = (uint64_t)size;
+	return 0;
+}
+
+static int lock_part(const struct end *end)
+{
+	struct stat opened;
+	struct stat named;
+	int tries = 0;
+
+	while (flock(end->blocks.fd, LOCK_EX | LOCK_NB) != 0 && ++tries < LOCK_TRIES) {
+		if (request_wait(end->vm->request, LOCK_PAUSE_MS) != 0) {
+			return BLX_ECANCELED;
+		}
+	}
+	/* The previous owner of the lock may have made this file the image. */
+	if (tries == LOCK_TRIES || fstat(end->blocks.fd, &opened) != 0 ||
+		lstat(end->part, &named) != 0 || opened.st_ino != named.st_ino) {
+		return request_fail(end->vm->request, BLX_EBUSY,
+			"another copy uses %.120s; try again", end->part);
+	}
+	return 0;
+}
+
+static int open_part(struct end *end)
+{
+	int rv;
+
+	end->use = TARGET;
+	end->blocks.fd = open(end->part, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	rv = end->blocks.fd >= 0 ? lock_part(end) : fail(end, "open");
+	if (rv == 0 && ftruncate(end->blocks.fd, (off_t)end->blocks.size) != 0) {
+		rv = fail(end, "set the size of");
+	}
+	return rv;
+}
+
+static int open_target(struct end *end)
+{
+	struct request *request = end->vm->request;
+	struct stat image;
+	uint64_t found = 0;
+	int64_t size;
+	int rv = request_number(request, "size", INT64_MAX - BLX__COPY_BLOCK_LEN, &size);
+
+	if (rv != 0) {
+		return rv;
+	}
+	end->blocks.size = (uint64_t)size;
+	end->may_replace = json_is_true(json_object_get(request->body, "replace"));
+	(void)snprintf(end->part, sizeof end->part, "%s" PART_SUFFIX, end->path);
+	if (lstat(end->path, &image) != 0) {
+		return open_part(end);
+	}
+	if (end->may_replace) {
+		return S_ISREG(image.st_mode)
+			       ? open_part(end)
+			       : request_fail(request, BLX_ECONFLICT,
+					 "%.120s is not a regular file; copy it by other means",
+					 end->path);
+	}
+	rv = open_image(end, &found);
+	return rv == 0 && found != end->blocks.size ? refuse_image(end) : rv;
+}
+
+static int find_disk(struct end *end)
+{
+	struct runner runner;
+	struct disks disks;
+	int rv = runner_read(end->vm, "current", &runner);
+
+	if (rv == 0) {
+		rv = disks_read(end->vm, &runner, &disks);
+	}
+	runner_finish(&runner);
+	if (rv != 0) {
+		return rv;
+	}
+	if (disks.count != 1 || disks.local_count != 1) {
+		return request_fail(
+			end->vm->request, BLX_EINVAL, "read request: a copy needs one local disk");
+	}
+	end->path = disks.at[0].path;
+	return 0;
+}
+
+static int serve_end(struct vm *vm, enum use use)
+{
+	BLX__CLEANUP_FREE struct end *end = blx__calloc(1, sizeof *end);
+	int rv;
+
+	if (end == NULL) {
+		return BLX_ENOMEM;
+	}
+	end->vm = vm;
+	end->use = use;
+	end->blocks.fd = -1;
+	rv = find_disk(end);
+	if (rv == 0) {
+		rv = use == SOURCE ? open_image(end, &end->blocks.size) : open_target(end);
+	}
+	if (rv == 0) {
+		serve_commands(end);
+	}
+	if (end->blocks.fd >= 0) {
+		(void)close(end->blocks.fd);
+	}
+	return rv;
+}
+
+int vm_disk_read(struct vm *vm)
+{
+	return serve_end(vm, SOURCE);
+}
+
+int vm_disk_write(struct vm *vm)
+{
+	return serve_end(vm, COMPARE);
+}
