@@ -3,6 +3,7 @@
  * blixard-helper: does for a member what the member's sandbox forbids. systemd starts one process
  * for each connection, which is its standard input and output. The helper trusts no request.
  */
+#include "logs.h"
 #include "request.h"
 #include "vm.h"
 
@@ -24,6 +25,8 @@ static const struct mode {
 	const char *help;
 } modes[] = {
 	{"vm", "/var/lib/microvms", vm_serve, "acts on the microVMs in DIR (/var/lib/microvms)"},
+	{"logs", "/etc", logs_serve,
+		"prints the journal of a unit that DIR/blixard.units allows (/etc)"},
 };
 
 #define MODES_COUNT (sizeof modes / sizeof modes[0])

@@ -42,5 +42,6 @@ assert lib.all (a: a.assertion) config.assertions;
 assert config.environment.etc."blixard.conf".text == "log-level = debug\nservices = yes\n";
 assert config.environment.etc."blixard.units".text == "unit microvm@*.service\n";
 assert config.networking.firewall.allowedTCPPorts == [ 7400 ];
+assert config.systemd.sockets.blixard-logs.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
 { inherit (config) users systemd; }

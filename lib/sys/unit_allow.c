@@ -16,6 +16,7 @@
 #include "sys/text_file.h"
 #include "sys/trust.h"
 #include "sys/unit_impl.h"
+#include "sys/unit_list.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
@@ -353,4 +354,16 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 		memcpy(ret_user, rule.user, sizeof rule.user);
 	}
 	return 0;
+}
+
+int blx__unit_list_allows(const char *file, const char *manager, const char *unit, blx_error *error)
+{
+	struct blx__unit_bus bus = {.allow_file = blx__strdup(file), .is_strict = true};
+	int rv = bus.allow_file != NULL
+			 ? blx__unit_allowed(&bus, manager, unit, error)
+			 : blx__error_set(error, BLX_ENOMEM, "read %.200s: out of memory", file);
+
+	blx__free(bus.allow_file);
+	blx__free(bus.allow);
+	return rv;
 }
