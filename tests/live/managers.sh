@@ -138,9 +138,52 @@ until_true 10 old_is_guarded
 
 echo "-- what they wrote"
 expect 0 "I am old" host_in 2 "$BLIXARD" --socket "$dir/h2/sock" svc logs old --lines 5
-expect 4 "is on n2" host_on 1 svc logs old
+expect 1 "blixard-helper is not available" host_on 1 svc logs old
 node=$(number "$(field 1 mine node)")
 expect 0 "beats" host_in "$node" "$BLIXARD" --socket "$dir/h$node/sock" svc logs mine
+
+echo "-- the same from any member, by the helper with its real units"
+data=$(dirname "$0")/../../data
+for i in 1 2 3; do
+	sed s/SocketGroup=blixard/SocketGroup=root/ "$data/blixard-logs.socket" >"$dir/h$i/units/blixard-logs.socket"
+	# The program may be below /tmp or /home.
+	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
+		"$data/blixard-logs@.service" >"$dir/h$i/units/blixard-logs@.service"
+	printf '%s\n' "unit old.service" "unit mine.service" "unit talk.service" "unit systemd-*" "user $uid" |
+		host_in $i tee /etc/blixard.units >/dev/null
+	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo said on n%s; exec sleep infinity"\n' $i \
+		>"$dir/h$i/units/talk.service"
+	host_in $i systemctl daemon-reload
+	host_in $i systemctl start blixard-logs.socket systemd-journald.service
+	host_in $i systemd-tmpfiles --create --prefix=/run/log # as at boot: the group of the journal
+done
+expect 0 "I am old" host_on 1 svc logs old
+expect 0 '"MESSAGE":"I am old"' host_on 3 svc logs old -o json
+expect 0 "beats" host_on $((node % 3 + 1)) svc logs mine
+[ -z "$(host_on 1 svc logs old --lines 0)$(host_on 2 svc logs old --node n1)" ] || fail "too many lines"
+expect 7 "does not allow it" host_on 1 svc logs line
+asks() { printf '{"verb":"logs",%s}\n' "$1" | host_in 1 "$BLIXARD_HELPER" logs; }
+expect 0 "belongs to the host itself" asks '"unit":"systemd-journald.service"'
+expect 0 BLX_EINVAL asks '"unit":"systemd-*"'
+expect 0 "does not allow units of user 0" asks '"unit":"mine.service","manager":"user:0"'
+
+echo "-- followed from node to node, and over a restart of the node's member"
+expect 0 "" host_on 1 svc define talk --stop-timeout 300ms
+expect 0 "Running on n2" host_on 1 --timeout 20s svc start talk --node n2 --wait
+"$BLIXARD" --socket "$dir/h1/sock" svc logs talk --follow >"$dir/follow.log" 2>&1 &
+follower=$!
+pids+=("$follower")
+until_true 20 grep "said on n2" "$dir/follow.log"
+expect 0 "Running on n3" host_on 1 --timeout 20s svc migrate talk --to n3 --wait
+until_true 20 grep "said on n3" "$dir/follow.log"
+host_in 3 systemctl restart blixard.service
+has_come_back() { grep -q "trying again" "$dir/follow.log" && helpers "$(number "$(field 1 talk node)")"; }
+helpers() { [ -n "$(host_in "$1" systemctl list-units --no-legend 'blixard-logs@*')" ]; }
+until_true 20 has_come_back
+kill "$follower"
+wait "$follower"
+has_none() { ! helpers "$1"; }
+for i in 1 2 3; do until_true 10 has_none $i; done
 
 for file in "$beats" "$beats.line"; do
 	"$(dirname "$0")/beats.py" "$file" || fail "there were two"

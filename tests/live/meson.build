@@ -33,10 +33,11 @@ test('live-schema', find_program('schema.sh'), suite: 'live', is_parallel: false
 beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
 live_env.set('BEAT', beat.full_path())
-foreach name : ['services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
+live_env.set('BLIXARD_HELPER', helper_exe.full_path())
+foreach name : ['channels', 'services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
   'forged', 'overtime', 'doctor_hosts'] + (has_browser ? ['page'] : [])
-  test('live-' + name, find_program(name + '.sh'), env: live_env, depends: [blixard_exe, beat],
-    suite: 'live', is_parallel: false, timeout: 240)
+  test('live-' + name, find_program(name + '.sh'), env: live_env,
+    depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: false, timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
