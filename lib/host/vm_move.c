@@ -123,8 +123,7 @@ static void agree(const struct move *move, const struct blx__vm_job *job)
 	if (why_cold(job) != NULL) {
 		(void)say(move, record->cold, why_cold(job));
 	} else if (strcmp(job->helper.result.hash, record->booted) != 0) {
-		(void)say(
-			move, record->cold, "its runner is not the one that has booted the guest");
+		(void)say(move, record->cold, "the guest was booted by another runner");
 	} else {
 		memcpy(record->target_key, job->helper.result.key, sizeof record->target_key);
 	}

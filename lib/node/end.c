@@ -182,7 +182,8 @@ static void shut_drain(struct blx__node *node)
 		blx__images_idle(&node->images) && node->group->own_writes == 0 &&
 		blx__queries_idle(&node->queries) && blx__disk_idle(&node->group->disk) &&
 		blx__known_idle(node->group->known) && blx__tls_watch_idle(&node->tls_watch) &&
-		blx__rotation_idle(&node->rotation) && blx__vmm_socket_idle(&node->steward.helper)) {
+		blx__rotation_idle(&node->rotation) &&
+		blx__vmm_socket_idle(&node->steward.helper)) {
 		shut_next(node);
 		return;
 	}

@@ -284,7 +284,8 @@ void blx__node_units(struct blx__node *node, struct blx__units *units)
 {
 	PRE(!node->group->raft_started);
 
-	blx__steward_units(&node->steward, units, node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
+	blx__steward_units(&node->steward, units,
+		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
 }
 
 /* ---- starting -------------------------------------------------------------------- */
