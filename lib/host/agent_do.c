@@ -385,16 +385,20 @@ static bool has_part_in(const struct blx__agent *agent, const struct blx__migrat
 static void migrate(struct blx__agent *agent, const struct blx__tree *tree,
 	const struct blx__item *item, struct blx__migration *migration)
 {
-	/* The leader ends migrations of unknown services. */
-	struct blx__agent_entry *entry = has_part_in(agent, migration)
-						 ? blx__agent_ask(agent, tree, migration->service)
-						 : NULL;
+	struct blx__agent_entry *entry = NULL;
 	char id[BLX__PATH_TEXT_SIZE];
+	const uint8_t *name;
+	size_t len;
 
-	if (entry != NULL &&
-		blx__path_format_name(blx__item_key(item) + sizeof migrations_dir,
-			item->key_len - sizeof migrations_dir, id) < BLX_NAME_SIZE &&
-		entry->driver->migrate(entry, tree, id, migration)) {
+	/* No rule checks a key further below the directory, so any client may have written it. */
+	if (has_part_in(agent, migration) &&
+		blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) ==
+			BLX_RECORD_MIGRATION &&
+		blx__path_format_name(name, len, id) < BLX_NAME_SIZE) {
+		/* The leader ends migrations of unknown services. */
+		entry = blx__agent_ask(agent, tree, migration->service);
+	}
+	if (entry != NULL && entry->driver->migrate(entry, tree, id, migration)) {
 		write_migration(agent, item, migration);
 	}
 }

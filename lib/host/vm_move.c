@@ -236,7 +236,8 @@ bool blx__vm_move(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	if (migration->state == BLX_MIGRATION_PREPARING && !wish->migrating) {
 		return is_target ? answer(&move) : wish->owned && offer(&move);
 	}
-	if (migration->state != BLX_MIGRATION_COPYING || migration->copy_error[0] != '\0' ||
+	if (migration->state != BLX_MIGRATION_COPYING || strcmp(id, wish->migration) != 0 ||
+		migration->copy_error[0] != '\0' ||
 		entry->agent->hold_due) { /* the gates must know first */
 		return false;
 	}

@@ -34,6 +34,7 @@ void blx__agent_wish_of(
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = blx__stop_agreed_ms(service),
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
+	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
 	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
 	POST(ret_wish->stop_ms > 0);

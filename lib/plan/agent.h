@@ -33,6 +33,7 @@ struct blx__agent_wish {
 	int64_t failures;
 	int64_t failed_at;
 	bool migrating;
+	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
 	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
 	bool receiving; /* this host may hold that copy, which is paused */

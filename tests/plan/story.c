@@ -143,6 +143,13 @@ static void make_value(char **args)
 	}
 }
 
+static void make_text(char **args)
+{
+	if (cluster_write(args[1], args[0]) != 0) {
+		fail("%s: the store refuses it", args[1]);
+	}
+}
+
 static void define(const char *name, json_t *record, char **fields)
 {
 	add_fields(record, fields);
@@ -509,6 +516,7 @@ static const struct {
 	{"given host * ...", add_host},
 	{"given a node record * without a host", make_node},
 	{"given an empty object at *", make_value},
+	{"when a client puts * at *", make_text},
 	{"given the pool * has * * to *", make_pool},
 	{"given the VM * runs on * ...", run_vm_on},
 	{"given the VM * is to run ...", want_vm},
