@@ -306,8 +306,13 @@ void blx__hand_place(struct blx__hand *hand)
 void blx__hand_remember(struct blx__hand *hand, const char *id, const struct blx__migration *record)
 {
 	struct blx__scene *scene = hand->scene;
+	struct blx__migration there;
+	uint64_t revision;
 
-	blx__hand_put(hand, BLX_RECORD_MIGRATED, id, record, 0);
+	/* A client may have put something under this id. It is overwritten. */
+	(void)blx__scene_read(scene, BLX_RECORD_MIGRATED, id, &there, &revision);
+	blx__free(there.extra);
+	blx__hand_put(hand, BLX_RECORD_MIGRATED, id, record, revision);
 	INVARIANT(scene->migrated_gone <= scene->migrated_count);
 	scene->migrated_new++;
 	while (scene->migrated_gone < scene->migrated_count &&

@@ -324,6 +324,10 @@ static void look_at_preparing(struct step *step)
 	if (record->abort) {
 		give_up(step, BLX_REASON_ABORTED,
 			BLX__TEXT_MIGRATION_FAILED ": aborted by an operator", "");
+	} else if (is(record->from, record->to)) {
+		give_up(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
+			"it is also the source");
 	} else if (!is_unchanged(step)) {
 		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
 	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
