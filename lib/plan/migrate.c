@@ -401,17 +401,25 @@ static void hand_over(struct step *step)
 {
 	const char *to = step->seen->record.to;
 
-	if (begin(step)) {
-		if (takes_disks_along(step) && is(step->hand.service->receiver, to)) {
-			pin(step, to, true);
-		}
-		blx__service_forgive(step->hand.service);
-		blx__service_hand_over(step->hand.service, to, step->scene->revision);
-		blx__hand_rely_on(&step->hand, to);
-		blx__hand_place(&step->hand);
-		enter(step, BLX_MIGRATION_STARTING);
-		finish(step, step->service->seen_node);
+	if (!begin(step)) {
+		return;
 	}
+	/* After a recovery, the copy of the disks no longer counts. */
+	if (home_of(step)[0] != '\0' && !is(home_of(step), to) &&
+		!(takes_disks_along(step) && is(step->hand.service->receiver, to))) {
+		drop(step);
+		roll_back_start(step, "it does not have the disks");
+		return;
+	}
+	if (takes_disks_along(step)) {
+		pin(step, to, true);
+	}
+	blx__service_forgive(step->hand.service);
+	blx__service_hand_over(step->hand.service, to, step->scene->revision);
+	blx__hand_rely_on(&step->hand, to);
+	blx__hand_place(&step->hand);
+	enter(step, BLX_MIGRATION_STARTING);
+	finish(step, step->service->seen_node);
 }
 
 static void look_at_stopping(struct step *step)

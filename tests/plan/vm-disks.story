@@ -19,3 +19,12 @@ then db runs nowhere for 120 s
 then the VM db has "home":"b"
 when host b is back
 then db runs on b within 20 s
+
+# A recovery forgets the copy. The target must not get the VM while its home is the source.
+given db does not stop on b
+when an operator migrates db with its disks to a
+then the migration is Stopping within 10 s
+when the record of db says receiver "" receiver_epoch 0
+when db is repaired on b
+then the migration of db failed: it does not have the disks within 20 s
+then db runs on b within 20 s
