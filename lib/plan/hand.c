@@ -153,11 +153,15 @@ void blx__service_drop_copy(struct blx__service *service)
 void blx__service_hand_over(struct blx__service *service, const char *node, uint64_t revision)
 {
 	int64_t epoch = strcmp(service->receiver, node) == 0 ? service->receiver_epoch : 0;
+	int64_t restarted = service->restarted;
 
 	PRE(epoch == 0 || epoch > service->epoch); /* no node has had the service in between */
 
 	blx__service_give(service, node, revision);
-	service->epoch = epoch != 0 ? epoch : service->epoch;
+	if (epoch != 0) {
+		service->epoch = epoch;
+		service->restarted = restarted; /* the guest continues, so a restart is still due */
+	}
 }
 
 void blx__service_constrain(

@@ -202,6 +202,15 @@ static void stop_vm(char **args)
 	change("vms", args[0], "wanted", json_string("Stopped"));
 }
 
+static void restart_vm(char **args)
+{
+	json_t *vm = record_of("vms", args[0]);
+
+	change("vms", args[0], "restart",
+		json_integer(json_integer_value(json_object_get(vm, "restart")) + 1));
+	json_decref(vm);
+}
+
 static void remove_vm(char **args)
 {
 	char path[TEXT_SIZE];
@@ -535,6 +544,7 @@ static const struct {
 	{"when an operator migrates * to *", migrate},
 	{"when an operator migrates * with its disks to *", migrate_with_disks},
 	{"when an operator stops the VM *", stop_vm},
+	{"when an operator restarts the VM *", restart_vm},
 	{"when an operator removes the VM *", remove_vm},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator drains *", drain},

@@ -29,3 +29,10 @@ when web crashes
 then the migration of web failed: could not be copied within 10 s
 then web runs on a within 10 s
 then the guest of web has booted 2 times
+
+# A restart that is requested during the copy takes place on the target.
+when an operator migrates web to b
+then the migration is Copying within 2 s
+when an operator restarts the VM web
+then the guest of web has booted 3 times within 10 s
+then web runs on b within 10 s
