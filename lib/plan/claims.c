@@ -162,7 +162,28 @@ static bool reaches(
 	return *item != NULL && order == 0;
 }
 
-static bool find_free(const struct blx__scene *scene, const struct blx__claims *taken,
+/* A record that only describes a VM has no claims, but its guest uses its values. Returns 1 if
+ * one has the value, 0 if none has, or BLX_ENOMEM. */
+static int is_described(const struct blx__scene *scene, const struct blx__value *value)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
+	int rv = vm != NULL ? 0 : BLX_ENOMEM;
+	uint64_t revision;
+	size_t i;
+
+	for (i = 0; rv == 0 && i < scene->vms_count; i++) {
+		if (!scene->vms[i].is_managed && scene->vms[i].has_values) {
+			rv = blx__scene_read(
+				scene, BLX_RECORD_VM, scene->vms[i].name, vm, &revision);
+			rv = rv != 0 ? BLX_ENOMEM : has_value(vm, slots_count(vm), value);
+			blx__free(vm->extra);
+		}
+	}
+	return rv;
+}
+
+/* Returns 0, BLX_ENOPLACE or BLX_ENOMEM. */
+static int find_free(const struct blx__scene *scene, const struct blx__claims *taken,
 	struct blx__vm *vm, const struct blx__range *range, struct blx__value *ret_value)
 {
 	char claim[BLX_NAME_SIZE];
@@ -174,16 +195,22 @@ static bool find_free(const struct blx__scene *scene, const struct blx__claims *
 	name_of(ret_value, claim);
 	key_of(claim, &key);
 	item = blx__cursor_seek(&cursor, scene->tree, key.bytes, key.len);
-	while (reaches(&cursor, &item, &key) || is_taken(taken, ret_value) ||
-		has_value(vm, slots_count(vm), ret_value)) {
+	for (;;) {
+		int is_used = reaches(&cursor, &item, &key) || is_taken(taken, ret_value) ||
+					      has_value(vm, slots_count(vm), ret_value)
+				      ? 1
+				      : is_described(scene, ret_value);
+
+		if (is_used <= 0) {
+			return is_used;
+		}
 		if (blx__value_compare(ret_value, &range->last) == 0) {
-			return false;
+			return BLX_ENOPLACE;
 		}
 		blx__value_next(ret_value);
 		name_of(ret_value, claim);
 		key_of(claim, &key);
 	}
-	return true;
 }
 
 static int refuse_pool(const struct slot *slot, const char *what, struct blx__why *ret_why)
@@ -212,8 +239,9 @@ static int allocate(const struct blx__scene *scene, const struct blx__claims *ta
 		blx__pool_parse(&pool, &range, NULL) != 0) {
 		return refuse_pool(slot, "does not exist", ret_why);
 	}
-	if (!find_free(scene, taken, vm, &range, &value)) {
-		return refuse_pool(slot, "has no free value", ret_why);
+	rv = find_free(scene, taken, vm, &range, &value);
+	if (rv != 0) {
+		return rv == BLX_ENOPLACE ? refuse_pool(slot, "has no free value", ret_why) : rv;
 	}
 	blx__value_format(&range, &value, text);
 	slot_set(slot, text);

@@ -150,8 +150,10 @@ static int take_vm(const struct blx__item *item, void *entry)
 		return rv;
 	}
 	copy_name(vm->home, record->home);
+	vm->is_managed = blx__vm_is_managed(record);
+	vm->has_values = record->networks_count > 0 || record->vsock_cid != 0;
 	blx__free(record->extra);
-	return blx__vm_is_managed(record) ? 0 : BLX_ENOENT;
+	return 0;
 }
 
 /* ---- a look --------------------------------------------------------------------- */
@@ -259,7 +261,10 @@ struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char 
 
 const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name)
 {
-	return blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, name);
+	const struct blx__scene_vm *vm =
+		blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, name);
+
+	return vm != NULL && vm->is_managed ? vm : NULL;
 }
 
 /* Tries the index *hint before it searches, and corrects the hint. */

@@ -93,10 +93,11 @@ struct blx__scene_placement {
 	char migration[BLX_NAME_SIZE];
 };
 
-/* A VM that the cluster runs. */
 struct blx__scene_vm {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
+	bool is_managed;
+	bool has_values; /* addresses, or a CID */
 	char home[BLX_NAME_SIZE];
 	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
 };
@@ -150,6 +151,7 @@ const struct blx__scene_service *blx__scene_service_of(
 /* Marks the service as changed by a move of this look. The next look shows the result. */
 void blx__scene_moved(struct blx__scene *scene, const char *name);
 struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name);
+/* Returns NULL unless the cluster runs a VM of that name. */
 const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name);
 /* service must be an entry of the scene. */
 const struct blx__scene_node *blx__scene_owner_of(

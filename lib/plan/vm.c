@@ -325,7 +325,7 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 		bool is_due = service == NULL ||
 			      (!service->moved && service->revision != vm->agrees_with);
 
-		if (is_due && has_step(&step)) {
+		if (vm->is_managed && is_due && has_step(&step)) {
 			if (step_begin(step, scene, vm->name) && follow(step, moves)) {
 				vm->agrees_with = step->service_revision;
 			}

@@ -130,6 +130,16 @@ Test(vm, an_address_is_claimed_as_long_as_a_definition_has_it, .init = begin, .f
 	cr_assert(!has(FIRST_CLAIM, ""));
 }
 
+Test(vm, a_pool_skips_the_address_of_a_vm_that_is_only_described, .init = begin, .fini = end)
+{
+	(void)one_put(&one, "/:vms/old", "{\"networks\":[{\"address\":\"fd00::1/64\"}]}");
+	cr_assert_eq(define("b", "{" POOLED "}"), 0);
+
+	cr_assert_eq(blx_vm_start(one.client, "b", &opts, &one.error), 0);
+
+	one_wait_for(&one, "/:vms/b", "fd00::2/64");
+}
+
 static void *start_a(void *data)
 {
 	blx_error *error = data;
