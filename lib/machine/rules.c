@@ -67,10 +67,28 @@ static int check_svc(const struct trial *trial, const struct blx__item *old_item
 		item->key_len, trial->error);
 }
 
+/* A migration may shut a guest down or overwrite its disks, so it takes the right to its VM. */
+static int check_created(const struct trial *trial, const struct blx__item *item)
+{
+	const struct blx__pass *pass = trial->txn->pass;
+	const struct blx__item *vm = NULL;
+	int rv = pass->is_bound ? blx__rule_moved_vm(trial->after, item, &vm) : 0;
+
+	if (rv == 0 && vm != NULL &&
+		!blx__pass_allows(pass, BLX__RIGHT_VM, blx__item_key(vm), vm->key_len)) {
+		rv = blx__access_refuse(trial->txn->subject, BLX__RIGHT_VM, blx__item_key(vm),
+			vm->key_len, trial->error);
+	}
+	return rv != 0 ? rv : blx__rule_check_created(trial->txn->tree, item, trial->error);
+}
+
 static int check_client(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
 {
 	int rv = check_svc(trial, old_item, new_item);
 
+	if (rv == 0 && old_item == NULL) {
+		rv = check_created(trial, new_item);
+	}
 	return rv != 0 ? rv : blx__rule_check(trial->after, old_item, new_item, trial->error);
 }
 

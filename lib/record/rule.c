@@ -537,3 +537,38 @@ int blx__rule_decides_run(
 	put_back(BLX_RECORD_SERVICE, after);
 	return rv;
 }
+
+static bool is_kind(const struct blx__item *item, int kind)
+{
+	const uint8_t *name;
+	size_t len;
+
+	return blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) == kind;
+}
+
+int blx__rule_check_created(
+	const struct blx__tree *before, const struct blx__item *item, blx_error *error)
+{
+	struct change change = {.item = item, .error = error};
+
+	return is_kind(item, BLX_RECORD_VM) &&
+			       blx__tree_get(before, blx__item_key(item), item->key_len) != NULL
+		       ? refuse(&change, BLX_EINVAL,
+				 "one transaction cannot remove a VM and create it: use two")
+		       : 0;
+}
+
+int blx__rule_moved_vm(
+	const struct blx__tree *tree, const struct blx__item *item, const struct blx__item **ret_vm)
+{
+	struct change change = {.tree = tree};
+	void *migration = NULL;
+	int rv = is_kind(item, BLX_RECORD_MIGRATION) ? take(BLX_RECORD_MIGRATION, item, &migration)
+						     : 0;
+
+	*ret_vm = migration != NULL ? item_of(&change, BLX_RECORD_VM,
+					      ((const struct blx__migration *)migration)->service)
+				    : NULL;
+	put_back(BLX_RECORD_MIGRATION, migration);
+	return rv;
+}

@@ -42,4 +42,13 @@ int blx__rule_check(const struct blx__tree *tree, const struct blx__item *old_it
 int blx__rule_decides_run(
 	const struct blx__item *old_item, const struct blx__item *new_item, bool *ret_decides);
 
+/* A VM's claims end when a transaction leaves no record of it. Refuses to create one that the same
+ * transaction has removed. before: the tree before that transaction. */
+int blx__rule_check_created(
+	const struct blx__tree *before, const struct blx__item *item, blx_error *error);
+
+/* Sets *ret_vm to the record of the VM that a new migration would move; NULL: none. BLX_ENOMEM. */
+int blx__rule_moved_vm(const struct blx__tree *tree, const struct blx__item *item,
+	const struct blx__item **ret_vm);
+
 #endif

@@ -140,6 +140,20 @@ Test(vm, a_pool_skips_the_address_of_a_vm_that_is_only_described, .init = begin,
 	one_wait_for(&one, "/:vms/b", "fd00::2/64");
 }
 
+Test(vm, a_transaction_cannot_drop_the_list_of_claims_and_keep_them, .init = begin, .fini = end)
+{
+	static const char empty[] = "{\"wanted\":\"Stopped\"}";
+	blx_txn *txn;
+
+	cr_assert_eq(define("a", "{}"), 0);
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	(void)blx_txn_delete(txn, "/:vms/a");
+	(void)blx_txn_put(txn, "/:vms/a", empty, strlen(empty));
+
+	says(blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_EINVAL, "use two");
+	blx_txn_free(txn);
+}
+
 static void *start_a(void *data)
 {
 	blx_error *error = data;

@@ -265,6 +265,17 @@ Test(access, what_a_service_runs_needs_a_right_of_its_own, .init = begin, .fini 
 	cr_assert_eq(put(&alice, "/:services/web", WEB ",\"command\":[\"/bin/sh\"]}"), 0);
 }
 
+Test(access, migration_of_a_vm_needs_the_right_to_that_vm, .init = begin, .fini = end)
+{
+	static const char move[] = "{\"service\":\"web\",\"to\":\"n2\"}";
+
+	cr_assert_eq(put(&root, "/:vms/web", "{\"wanted\":\"Stopped\"}"), 0, "%s", e.why);
+	allow("/:migrations/**", "\"read\",\"write\"");
+
+	cr_assert_eq(put(&alice, "/:migrations/m1", move), BLX_EPERM, "%s", e.why);
+	cr_assert_not_null(strstr(e.why, "\"vm\""), "%s", e.why);
+}
+
 #define LEASE "/:leases/0000000000abcdef"
 
 /* The id of the lease of a value with a time to live follows from its path. */
