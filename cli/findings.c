@@ -459,7 +459,10 @@ static void check_migration(struct exam *exam, const char *id, const json_t *mig
 {
 	double state_ms = survey_number(migration, "state_ms");
 
-	if (state_ms > MIGRATION_STATE_MAX_MS) {
+	/* The copy of a VM has a limit of its own. It is stuck if it has not even begun. */
+	if (state_ms > MIGRATION_STATE_MAX_MS &&
+		(strcmp(survey_text(migration, "state"), "Copying") != 0 ||
+			survey_number(migration, "copied") == 0)) {
 		add(exam, WARNING, MIGRATION,
 			"the migration %s of %s from %s to %s has been %s for %.0f s", id,
 			survey_text(migration, "service"), survey_text(migration, "from"),

@@ -138,6 +138,8 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'services': {'s': {'reason': 'StopFailed'}}}", "service"},
 		{"{'migrations': {'m': {'state_ms': 5000}}}", ""},
 		{"{'migrations': {'m': {'state_ms': 25000}}}", "migration"},
+		{"{'migrations': {'m': {'state_ms': 25000, 'state': 'Copying'}}}", "migration"},
+		{"{'migrations': {'m': {'state_ms': 25000, 'state': 'Copying', 'copied': 1}}}", ""},
 	};
 	size_t i;
 
