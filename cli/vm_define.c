@@ -137,7 +137,8 @@ static blx_record *stored_vm(struct ctx *ctx, int *ret_rv)
 	return vm;
 }
 
-/* Local disks stay where the stored record has them. Those of a new VM are on the node. */
+/* Local disks stay where the stored record has them. Otherwise they are on the node, which may be
+ * NULL. */
 static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 {
 	const char *home = opt_text(&ctx->args, "home");
@@ -150,8 +151,10 @@ static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 		home = stored != NULL && blx_record_text(stored, "home")[0] != '\0'
 			       ? blx_record_text(stored, "home")
 			       : node;
-		hint(ctx, "%s runs only on %s, which has its local disks", ctx->args.words[0],
-			home);
+		if (home != NULL) {
+			hint(ctx, "%s runs only on %s, which has its local disks",
+				ctx->args.words[0], home);
+		}
 	}
 	if (rv == EXIT_OK &&
 		blx_record_set_text(vm, "home", home != NULL ? home : "", &error) != 0) {
@@ -170,6 +173,10 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 	blx_error error = BLX_ERROR_INIT;
 	int rv = definition_common(ctx, vm);
 
+	/* An imported CID may belong to another VM. */
+	if (opt_text(&ctx->args, "cid-pool") != NULL) {
+		(void)blx_record_set_integer(vm, "vsock_cid", 0, NULL);
+	}
 	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "config-hash", "config_hash");
 	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "cid-pool", "cid_pool");
 	rv = rv != EXIT_OK ? rv : definition_number(ctx, vm, "vsock-cid", "vsock_cid");
@@ -194,13 +201,11 @@ static int create(const struct ctx *ctx, blx_record **ret_vm)
 
 int vm_define(struct ctx *ctx)
 {
-	char node[BLX_NAME_SIZE];
 	blx_record *vm = NULL;
 	int rv = ctx_connect(ctx);
 
-	rv = rv != EXIT_OK ? rv : vm_asked_member(ctx, node);
 	rv = rv != EXIT_OK ? rv : create(ctx, &vm);
-	rv = rv != EXIT_OK ? rv : define(ctx, vm, node);
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, NULL);
 	blx_record_free(vm);
 	return rv;
 }
