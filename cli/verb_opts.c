@@ -259,6 +259,7 @@ const struct opt opts_vm_migrate[] = {
 	{"live", 0, NULL, "fail unless the guest can keep running"},
 	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
 	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
+	{"replace", 0, NULL, "that copy may overwrite images that the target has"},
 	{"bandwidth", 0, "N", "copy at most N MiB a second (no limit)"},
 	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
 	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},

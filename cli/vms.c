@@ -124,6 +124,7 @@ static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
 		    : is_cold ? BLX_MIGRATION_COLD
 			      : BLX_MIGRATION_AUTO;
 	how->copy_disks = opt_flag(&ctx->args, "copy-disks");
+	how->replace_disks = opt_flag(&ctx->args, "replace");
 	rv = take_time(ctx, "downtime", &how->downtime_ms);
 	return rv == EXIT_OK ? take_time(ctx, "copy-timeout", &how->copy_timeout_ms) : rv;
 }

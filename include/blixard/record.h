@@ -189,7 +189,7 @@ enum blx_record_kind {
 	 *
 	 * Only for a VM:
 	 *	mode             enum blx_migration_mode
-	 *	copy_disks, bandwidth, downtime, copy_timeout
+	 *	copy_disks, replace_disks, bandwidth, downtime, copy_timeout
 	 *	                 as in blx_vm_migrate_opts
 	 *	cold             why the VM cannot move live; empty: it may
 	 *	copied, total    integers: the progress of the state Copying, in bytes

@@ -100,6 +100,7 @@ typedef struct blx_vm_migrate_opts {
 	 * VM's home. The images at the source stay, and are outdated. Implies BLX_MIGRATION_LIVE.
 	 */
 	int copy_disks;
+	int replace_disks;  /* 1: that copy may overwrite images that the target has */
 	uint64_t bandwidth; /* limit for the copy, in bytes a second; 0: none */
 	/* How long the hypervisor may pause the guest to copy the rest; 0: 300. The change of the
 	 * owner adds to that. */
@@ -109,7 +110,7 @@ typedef struct blx_vm_migrate_opts {
 
 #define BLX_VM_MIGRATE_OPTS_INIT                                                                   \
 	{                                                                                          \
-		sizeof(blx_vm_migrate_opts), 0, 0, 0, 0, 0                                         \
+		sizeof(blx_vm_migrate_opts), 0, 0, 0, 0, 0, 0                                      \
 	}
 BLX_API void blx_vm_migrate_opts_init(blx_vm_migrate_opts *opts);
 

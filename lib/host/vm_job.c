@@ -100,6 +100,9 @@ int blx__vm_job_check(
 			"one "
 			"(vm import)",
 			found->hash, hash);
+	} else if (found->undeclared[0] != '\0') { /* the node may have an outdated image */
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its definition lacks the disk %.180s: add it (--disk)", found->undeclared);
 	} else if (found->missing[0] != '\0' && !copies_disks) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "its disk %.200s does not exist there",
 			found->missing);

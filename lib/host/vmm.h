@@ -38,10 +38,11 @@ enum blx__vmm_verb {
 
 struct blx__vmm_result {
 	/* of inspect */
-	char hash[BLX__HASH_SIZE];     /* of the runner that would start */
-	char booted[BLX__HASH_SIZE];   /* of the runner that runs; empty: none */
-	char missing[BLX__DETAIL_MAX]; /* the first disk that does not exist; empty: none */
-	char cold[BLX__DETAIL_MAX];    /* why the VM cannot move live; empty: it can */
+	char hash[BLX__HASH_SIZE];        /* of the runner that would start */
+	char booted[BLX__HASH_SIZE];      /* of the runner that runs; empty: none */
+	char missing[BLX__DETAIL_MAX];    /* the first disk that does not exist; empty: none */
+	char undeclared[BLX__DETAIL_MAX]; /* the first writable drive that the record lacks */
+	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it can */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
 	bool shutdown; /* the guest can be asked to shut down */

@@ -43,8 +43,9 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 	PRE(port != NULL && (size_t)(port - address) >= 2 * brackets);
 
 	return json_object_update_new(root,
-		json_pack("{s:b, s:s, s:s, s:s, s:I, s:I, s:s%}", "mirror", migration->copy_disks,
-			"sizes", migration->sizes, "address", migration->address, "key",
+		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%}", "mirror",
+			migration->copy_disks, "replace", migration->replace_disks, "sizes",
+			migration->sizes, "address", migration->address, "key",
 			call->verb == BLX__VMM_SEND ? migration->target_key : migration->source_key,
 			"bandwidth", (json_int_t)migration->bandwidth, "downtime",
 			(json_int_t)migration->downtime, "host", address + brackets,
@@ -110,6 +111,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "hash", result->hash, sizeof result->hash);
 	get_text(root, "booted", result->booted, sizeof result->booted);
 	get_text(root, "missing", result->missing, sizeof result->missing);
+	get_text(root, "undeclared", result->undeclared, sizeof result->undeclared);
 	get_text(root, "cold", result->cold, sizeof result->cold);
 	get_text(root, "key", result->key, sizeof result->key);
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);

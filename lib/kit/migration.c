@@ -88,6 +88,7 @@ static int put(blx_client *client, const char *id, const struct request *request
 	(void)snprintf(migration->reason, BLX_NAME_SIZE, "operator");
 	migration->mode = how->copy_disks ? BLX_MIGRATION_LIVE : how->mode;
 	migration->copy_disks = how->copy_disks != 0;
+	migration->replace_disks = how->replace_disks != 0;
 	migration->bandwidth = (int64_t)how->bandwidth;
 	migration->downtime = how->downtime_ms;
 	migration->copy_timeout = how->copy_timeout_ms;
@@ -197,6 +198,11 @@ static int take_how(struct request *request, const blx_vm_migrate_opts *how, blx
 
 	if (BLX__OPTS(&request->how, how, BLX_VM_MIGRATE_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
+	}
+	if (request->how.replace_disks && !request->how.copy_disks) {
+		return blx__error_set(error, BLX_EINVAL,
+			BLX__TEXT_MIGRATION_NOT_BEGUN
+			"only a copy of the disks replaces them (--copy-disks)");
 	}
 	if (request->how.copy_disks && request->how.mode == BLX_MIGRATION_COLD) {
 		return blx__error_set(error, BLX_EINVAL,

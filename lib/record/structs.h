@@ -268,6 +268,7 @@ struct blx__migration {
 	/* Of a VM; set when the migration is requested. */
 	int mode;             /* enum blx_migration_mode */
 	int copy_disks;       /* 1: a live migration also copies the disks that are not shared */
+	int replace_disks;    /* 1: that copy may overwrite images on the target */
 	int64_t bandwidth;    /* bytes a second; 0: no limit */
 	int64_t downtime;     /* ms for which the hypervisor may pause the guest; 0: 300 */
 	int64_t copy_timeout; /* ms in the state Copying; 0: 600000 */

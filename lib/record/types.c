@@ -266,6 +266,7 @@ static const struct blx__field migration_fields[] = {
 	TIME(struct blx__migration, ended_at),
 	ENUM(struct blx__migration, mode, migration_modes, false),
 	BOOL(struct blx__migration, copy_disks),
+	BOOL(struct blx__migration, replace_disks),
 	INTEGER(struct blx__migration, bandwidth, 0, AMOUNT_MAX),
 	INTEGER(struct blx__migration, downtime, 0, DOWNTIME_MAX),
 	INTEGER(struct blx__migration, copy_timeout, 0, STOP_TIMEOUT_MAX),
