@@ -145,7 +145,7 @@ expect 0 "beats" host_in "$node" "$BLIXARD" --socket "$dir/h$node/sock" svc logs
 echo "-- the same from any member, by the helper with its real units"
 data=$(dirname "$0")/../../data
 for i in 1 2 3; do
-	sed s/SocketGroup=blixard/SocketGroup=root/ "$data/blixard-logs.socket" >"$dir/h$i/units/blixard-logs.socket"
+	sed s/SocketUser=blixard/SocketUser=root/ "$data/blixard-logs.socket" >"$dir/h$i/units/blixard-logs.socket"
 	# The program may be below /tmp or /home.
 	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
 		"$data/blixard-logs@.service" >"$dir/h$i/units/blixard-logs@.service"

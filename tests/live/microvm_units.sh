@@ -30,6 +30,14 @@ create() {
 		--memory 96 --notify --append quiet --image disk.img
 }
 
+echo "-- the member reaches the helper, and a client in its group does not"
+connect_as() {
+	host_in 1 setpriv --reuid "$1" --regid blixard --clear-groups /usr/bin/python3 -c \
+		'import socket; socket.socket(socket.AF_UNIX).connect("/run/blixard-vm.socket")'
+}
+expect 0 '' connect_as blixard
+expect 1 'Permission denied' connect_as 65534
+
 echo "-- a runner that always ends reaches the start limit"
 mkdir -p "$dir/broken/bin" "$dir/h1/units/microvm@broken.service.d"
 printf '[Service]\nRestartSec=10ms\n' >"$dir/h1/units/microvm@broken.service.d/test.conf"
