@@ -39,17 +39,16 @@ static const char *obstacle_of(const struct runner *runner)
 	return "";
 }
 
-static void check_drives(const json_t *drives, const struct disks *disks, char *cold)
+static const char *first_undeclared(const json_t *drives, const struct disks *disks)
 {
-	for (size_t i = 0; cold[0] == 0 && i < json_array_size(drives); i++) {
+	for (size_t i = 0; i < json_array_size(drives); i++) {
 		const char *path = json_string_value(json_array_get(drives, i));
 
 		if (!disks_have(disks, path)) {
-			(void)snprintf(cold, COLD_SIZE,
-				"the drive %s is not declared; define it with --disk",
-				strlen(path) <= 100 ? path : "with the long path");
+			return path;
 		}
 	}
+	return "";
 }
 
 /* A QEMU that does not answer is no reason: send checks the drives again. */
@@ -74,18 +73,23 @@ static void check_running(struct vm *vm, const struct runner *current, const str
 static int add_cold(struct vm *vm, const struct runner *current, const struct disks *disks)
 {
 	json_t *drives = runner_drives(current, true);
+	const char *undeclared = first_undeclared(drives, disks);
 	struct runner booted;
 	char cold[COLD_SIZE];
 	json_t *results;
 
 	(void)runner_read(vm, "booted", &booted); /* its hash is "" if there is none */
 	(void)snprintf(cold, sizeof cold, "%s", obstacle_of(current));
-	check_drives(drives, disks, cold);
+	if (cold[0] == 0 && undeclared[0] != 0) {
+		(void)snprintf(cold, sizeof cold,
+			"the drive %s is not declared; define it with --disk",
+			strlen(undeclared) <= 100 ? undeclared : "with the long path");
+	}
 	if (cold[0] == 0) {
 		check_running(vm, current, &booted, disks, cold);
 	}
-	results = json_pack(
-		"{s:s,s:s,s:o}", "booted", booted.hash, "cold", cold, "runner_disks", drives);
+	results = json_pack("{s:s,s:s,s:s,s:o}", "booted", booted.hash, "cold", cold, "undeclared",
+		undeclared, "runner_disks", drives);
 	runner_finish(&booted);
 	return request_results(vm->request, results);
 }

@@ -21,7 +21,8 @@ class Inspect(Bench):
             "code": "BLX_OK", "message": "", "hash": "full", "booted": "", "hypervisor": "qemu",
             "shutdown": True, "balloon": True, "console": False, "taps": ["vm-a", "vm-b"],
             "macvtaps": ["mv-a"], "virtiofs": [], "vsock_cid": 7, "cold": "", "missing": "",
-            "sizes": "1000,", "cpu": 2000, "memory": 768, "runner_disks": ["var.img"]})
+            "sizes": "1000,", "cpu": 2000, "memory": 768, "runner_disks": ["var.img"],
+            "undeclared": ""})
         self.assertEqual((self.vm / "blixard-key").stat().st_mode & 0o777, 0o600)
 
     def test_says_why_a_machine_moves_cold(self):
@@ -38,6 +39,13 @@ class Inspect(Bench):
 
     def test_an_undeclared_drive_makes_it_cold(self):
         self.assertIn("var.img is not declared", self.ask("inspect")["cold"])
+
+    def test_names_the_first_undeclared_drive_whatever_else_makes_it_cold(self):
+        self.link("current", self.runner("two", {
+            "bin/blixard-incoming": None, "bin/microvm-run": RUN.rstrip() + " -drive file=b\n"}))
+        for disks, undeclared in [([], "var.img"), (SHARED, "b"),
+                                  ([{"path": f"{self.vm}/var.img"}, {"path": "b"}], "")]:
+            self.assertEqual(self.ask("inspect", disks=disks)["undeclared"], undeclared)
 
     def test_an_older_runner_names_qemu_only_in_its_script(self):
         self.link("current", self.runner("old", {"share/microvm/hypervisor": None}))
