@@ -8,12 +8,9 @@
 #include "verbs.h"
 
 #include "base/codec.h"
-#include "base/error.h"
 #include "base/mem.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -35,7 +32,8 @@ enum use {
 struct end {
 	struct vm *vm;
 	enum use use;
-	const char *path; /* of the image; borrowed from the request */
+	struct disk disk;
+	int dir; /* of the image and the part file; -1 for the source */
 	char part[PATH_MAX + sizeof PART_SUFFIX];
 	bool may_replace;
 	struct blocks blocks;
@@ -43,14 +41,18 @@ struct end {
 
 static int fail(const struct end *end, const char *what)
 {
-	return request_fail(end->vm->request, blx__code_of_errno(errno), "%s %.120s: %s", what,
-		end->use == TARGET ? end->part : end->path, strerror(errno));
+	return disk_fail(end->vm, what, end->use == TARGET ? end->part : end->disk.path);
+}
+
+static bool look_at(const struct end *end, const char *path, struct stat *ret_status)
+{
+	return fstatat(end->dir, basename(path), ret_status, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 static int refuse_image(const struct end *end)
 {
 	return request_fail(end->vm->request, BLX_EEXIST,
-		"%.100s exists with other content; move it away, or use --replace", end->path);
+		"%.100s exists with other content; move it away, or use --replace", end->disk.path);
 }
 
 /* ---- commands ---------------------------------------------------------------------- */
@@ -114,12 +116,9 @@ static int take_block(struct end *end, uint64_t block)
 
 static int sync_dir(const struct end *end)
 {
-	char path[sizeof end->part];
-	int fd;
+	int fd = openat(end->dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int rv;
 
-	memcpy(path, end->part, sizeof path);
-	fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0) {
 		return fail(end, "open the directory of");
 	}
@@ -138,9 +137,10 @@ static int rename_part(struct end *end)
 	if (rv != 0) {
 		return rv;
 	}
-	if (!end->may_replace && lstat(end->path, &image) == 0) {
+	if (!end->may_replace && look_at(end, end->disk.path, &image)) {
 		rv = refuse_image(end);
-	} else if (rename(end->part, end->path) != 0) {
+	} else if (renameat(end->dir, basename(end->part), end->dir, basename(end->disk.path)) !=
+		   0) {
 		rv = fail(end, "rename");
 	} else {
 		end->use = COMPARE; /* the open file is the image now */
@@ -178,8 +178,8 @@ static int obey(struct end *end, uint8_t command, uint64_t block)
 	if (command == BLX__COPY_COMMIT && end->use != SOURCE) {
 		return commit(end);
 	}
-	return request_fail(
-		end->vm->request, BLX_EPROTO, "copy %.120s: the command is malformed", end->path);
+	return request_fail(end->vm->request, BLX_EPROTO, "copy %.120s: the command is malformed",
+		end->disk.path);
 }
 
 static void serve_commands(struct end *end)
@@ -208,7 +208,7 @@ static int open_image(struct end *end, uint64_t *ret_size)
 {
 	off_t size;
 
-	end->blocks.fd = open(end->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	end->blocks.fd = disk_open(&end->disk);
 	size = end->blocks.fd >= 0 ? lseek(end->blocks.fd, 0, SEEK_END) : -1;
 	if (size < 0) {
 		return fail(end, "open");
@@ -230,7 +230,7 @@ static int lock_part(const struct end *end)
 	}
 	/* The previous owner of the lock may have made this file the image. */
 	if (tries == LOCK_TRIES || fstat(end->blocks.fd, &opened) != 0 ||
-		lstat(end->part, &named) != 0 || opened.st_ino != named.st_ino) {
+		!look_at(end, end->part, &named) || opened.st_ino != named.st_ino) {
 		return request_fail(end->vm->request, BLX_EBUSY,
 			"another copy uses %.120s; try again", end->part);
 	}
@@ -242,7 +242,8 @@ static int open_part(struct end *end)
 	int rv;
 
 	end->use = TARGET;
-	end->blocks.fd = open(end->part, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	end->blocks.fd = openat(
+		end->dir, basename(end->part), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	rv = end->blocks.fd >= 0 ? lock_part(end) : fail(end, "open");
 	if (rv == 0 && ftruncate(end->blocks.fd, (off_t)end->blocks.size) != 0) {
 		rv = fail(end, "set the size of");
@@ -263,8 +264,12 @@ static int open_target(struct end *end)
 	}
 	end->blocks.size = (uint64_t)size;
 	end->may_replace = json_is_true(json_object_get(request->body, "replace"));
-	(void)snprintf(end->part, sizeof end->part, "%s" PART_SUFFIX, end->path);
-	if (lstat(end->path, &image) != 0) {
+	(void)snprintf(end->part, sizeof end->part, "%s" PART_SUFFIX, end->disk.path);
+	end->dir = disk_open_dir(&end->disk);
+	if (end->dir < 0) {
+		return fail(end, "open");
+	}
+	if (!look_at(end, end->disk.path, &image)) {
 		return open_part(end);
 	}
 	if (end->may_replace) {
@@ -272,7 +277,7 @@ static int open_target(struct end *end)
 			       ? open_part(end)
 			       : request_fail(request, BLX_ECONFLICT,
 					 "%.120s is not a regular file; copy it by other means",
-					 end->path);
+					 end->disk.path);
 	}
 	rv = open_image(end, &found);
 	return rv == 0 && found != end->blocks.size ? refuse_image(end) : rv;
@@ -295,7 +300,7 @@ static int find_disk(struct end *end)
 		return request_fail(
 			end->vm->request, BLX_EINVAL, "read request: a copy needs one local disk");
 	}
-	end->path = disks.at[0].path;
+	end->disk = disks.at[0];
 	return 0;
 }
 
@@ -309,6 +314,7 @@ static int serve_end(struct vm *vm, enum use use)
 	}
 	end->vm = vm;
 	end->use = use;
+	end->dir = -1;
 	end->blocks.fd = -1;
 	rv = find_disk(end);
 	if (rv == 0) {
@@ -319,6 +325,9 @@ static int serve_end(struct vm *vm, enum use use)
 	}
 	if (end->blocks.fd >= 0) {
 		(void)close(end->blocks.fd);
+	}
+	if (end->dir >= 0) {
+		(void)close(end->dir);
 	}
 	return rv;
 }

@@ -10,20 +10,24 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 /* The names with which the runner's and the helper's own files begin. */
 static const char *const reserved[] = {
 	"current/", "booted/", "toplevel/", "flake/", "runner-", "blixard-"};
 
-static bool is_below(const struct vm *vm, const char *path)
+static const char *without_dir(const struct vm *vm, const char *path)
 {
 	size_t len = strlen(vm->dir);
+
+	return strncmp(path, vm->dir, len) == 0 && path[len] == '/' ? path + len + 1 : path;
+}
+
+static bool is_below(const char *path)
+{
 	char rest[PATH_MAX + 2];
 
-	if (strncmp(path, vm->dir, len) == 0 && path[len] == '/') {
-		path += len + 1;
-	}
 	(void)snprintf(rest, sizeof rest, "/%s/", path);
 	for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
 		if (strncmp(rest + 1, reserved[i], strlen(reserved[i])) == 0) {
@@ -56,6 +60,7 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 	}
 	for (size_t i = 0; i < disks.count; i++) {
 		const char *path;
+		const char *below;
 		int shared = 0;
 
 		if (json_unpack(json_array_get(list, i), "{s:s,s?b}", "path", &path, "shared",
@@ -63,17 +68,89 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 			return request_fail(vm->request, BLX_EINVAL,
 				"read request: a disk must be {\"path\": text, \"shared\": bool}");
 		}
-		if (!is_below(vm, path) && !is_named(runner, path)) {
+		below = is_named(runner, path) ? NULL : without_dir(vm, path);
+		if (below != NULL && !is_below(below)) {
 			return request_fail(vm->request, BLX_EPERM,
 				"disk %.90s: neither an image below the VM's directory nor a drive "
 				"of its runner; write the path as the runner does",
 				path);
 		}
-		disks.at[i] = (struct disk){.path = path, .is_shared = shared};
+		disks.at[i] = (struct disk){.path = path, .below = below, .is_shared = shared};
 		disks.local_count += !shared;
 	}
 	*ret_disks = disks;
 	return 0;
+}
+
+static void close_quietly(int fd)
+{
+	int cause = errno;
+
+	(void)close(fd);
+	errno = cause;
+}
+
+/* Closes dir. */
+static int descend(int dir, const char *name)
+{
+	int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	struct stat status;
+
+	close_quietly(dir);
+	if (fd >= 0 && (fstat(fd, &status) != 0 || S_ISLNK(status.st_mode))) {
+		(void)close(fd);
+		errno = ELOOP;
+		return -1;
+	}
+	return fd;
+}
+
+int disk_open_dir(const struct disk *disk)
+{
+	const char *whole = disk->below != NULL ? disk->below : disk->path;
+	char path[PATH_MAX];
+	char *rest = path;
+	int dir;
+
+	(void)snprintf(path, sizeof path, "%.*s.", (int)(basename(whole) - whole), whole);
+	dir = open(disk->below != NULL ? "." : path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	while (disk->below != NULL && dir >= 0 && rest != NULL) {
+		dir = descend(dir, strsep(&rest, "/"));
+	}
+	return dir;
+}
+
+int disk_open(const struct disk *disk)
+{
+	int flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC | (disk->below != NULL ? O_NOFOLLOW : 0);
+	int dir = disk_open_dir(disk);
+	struct stat status;
+	int fd;
+
+	if (dir < 0) {
+		return -1;
+	}
+	fd = openat(dir, basename(disk->path), flags);
+	close_quietly(dir);
+	if (fd >= 0 && disk->below != NULL &&
+		(fstat(fd, &status) != 0 || !S_ISREG(status.st_mode))) {
+		(void)close(fd);
+		errno = EPERM;
+		return -1;
+	}
+	return fd;
+}
+
+int disk_fail(struct vm *vm, const char *operation, const char *path)
+{
+	if (errno == ELOOP) {
+		return request_fail(vm->request, BLX_EPERM,
+			"%s %.90s: only a drive of the runner may have symbolic links; write the "
+			"path as the runner does",
+			operation, path);
+	}
+	return request_fail(vm->request, blx__code_of_errno(errno), "%s %.120s: %s", operation,
+		path, strerror(errno));
 }
 
 bool disk_is(const struct disk *disk, const char *path)
@@ -107,9 +184,9 @@ const char *disks_missing(const struct disks *disks)
 }
 
 /* Also for block devices. Returns -1 and errno on failure. */
-static int64_t size_of(const char *path)
+static int64_t size_of(const struct disk *disk)
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int fd = disk_open(disk);
 	int64_t size;
 
 	if (fd < 0) {
@@ -131,7 +208,7 @@ bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1])
 		if (disks->at[i].is_shared) {
 			continue;
 		}
-		size = size_of(disks->at[i].path);
+		size = size_of(&disks->at[i]);
 		if (size < 0) {
 			return false;
 		}
@@ -145,31 +222,41 @@ bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1])
 }
 
 /* The image gets its name when it has its size, so a crash leaves none of another size. */
-static bool create_image(const char *path, int64_t size)
+static bool create_image(const struct disk *disk, int64_t size)
 {
-	char draft[PATH_MAX + 16];
+	int dir = disk_open_dir(disk);
+	char draft[48];
 	bool is_made;
 	int cause;
 	int fd;
 
-	(void)snprintf(draft, sizeof draft, "%s.XXXXXX", path);
-	fd = mkostemp(draft, O_CLOEXEC);
-	if (fd < 0) {
+	if (dir < 0) {
 		return false;
 	}
-	is_made = ftruncate(fd, size) == 0 && fsync(fd) == 0 && link(draft, path) == 0;
+	(void)snprintf(
+		draft, sizeof draft, "blixard-draft.%ld.%ld", (long)getpid(), (long)time(NULL));
+	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	is_made = fd >= 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0 &&
+		  linkat(dir, draft, dir, basename(disk->path), 0) == 0;
 	cause = errno;
-	(void)close(fd);
-	(void)unlink(draft);
+	if (fd >= 0) {
+		(void)close(fd);
+		(void)unlinkat(dir, draft, 0);
+	}
+	(void)close(dir);
 	errno = cause;
 	return is_made;
 }
 
-static int make_image(struct vm *vm, const char *path, int64_t size)
+static int make_image(struct vm *vm, const struct disk *disk, int64_t size)
 {
-	int64_t found = size_of(path);
+	const char *path = disk->path;
+	int64_t found = size_of(disk);
 
-	if (found < 0 && (errno != ENOENT || !create_image(path, size))) {
+	if (found < 0 && errno != ENOENT) {
+		return disk_fail(vm, "open", path);
+	}
+	if (found < 0 && !create_image(disk, size)) {
 		return request_fail(vm->request, blx__code_of_errno(errno),
 			"make image %.100s: %s; see ReadWritePaths= in blixard-helper(8)", path,
 			strerror(errno));
@@ -204,7 +291,7 @@ int disks_make(struct vm *vm, const struct disks *disks, const char *sizes)
 	count = 0;
 	for (size_t i = 0; i < disks->count && rv == 0; i++) {
 		if (!disks->at[i].is_shared) {
-			rv = make_image(vm, disks->at[i].path, parsed[count++]);
+			rv = make_image(vm, &disks->at[i], parsed[count++]);
 		}
 	}
 	return rv;

@@ -9,7 +9,8 @@
 #define DISKS_SIZES_MAX 200
 
 struct disk {
-	const char *path; /* borrowed from the request */
+	const char *path;  /* borrowed from the request */
+	const char *below; /* path without the VM's directory; NULL if the runner names it */
 	bool is_shared;
 };
 
@@ -21,6 +22,17 @@ struct disks {
 
 /* BLX_EPERM: a disk is neither below the VM's directory nor named by the runner. */
 int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks);
+
+/*
+ * These return a descriptor, or -1 and errno. A guest may write to a share below the VM's
+ * directory. So a disk that the runner does not name is a regular file, and no link leads to it
+ * (ELOOP).
+ */
+int disk_open(const struct disk *disk);     /* for reading */
+int disk_open_dir(const struct disk *disk); /* for the *at() calls with basename(disk->path) */
+
+/* Fails the request with the cause in errno. */
+int disk_fail(struct vm *vm, const char *operation, const char *path);
 
 /* Returns whether the paths are equal or lead to the same file. */
 bool disk_is(const struct disk *disk, const char *path);

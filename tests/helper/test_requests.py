@@ -103,6 +103,45 @@ class Prepare(Bench):
         self.ask("prepare", "BLX_ENOENT", disks=[{"path": "/nix/store/x-disk"}])
 
 
+class Links(Bench):
+    def setUp(self):
+        super().setUp()
+        self.other = self.root / "other"
+        self.other.mkdir()
+        (self.other / "var.img").write_bytes(b"secret")
+        (self.vm / "share").mkdir()
+        self.link("share/dir", "../../other")
+        self.link("share/file", "../../other/var.img")
+
+    def test_lead_to_no_disk_of_another_machine(self):
+        for path in "share/dir/var.img", f"{self.vm}/share/dir/var.img", "share/file":
+            self.ask("disk-read", "BLX_EPERM", disks=[{"path": path}])
+            self.ask("disk-write", "BLX_EPERM", disks=[{"path": path}], size=6)
+            self.assertEqual(self.ask("inspect", disks=[{"path": path}])["sizes"], "")
+        for path in "share/dir/var.img", "share/dir/new.img":
+            fields = {"disks": [{"path": path}], "replace": True}
+            self.ask("disk-write", "BLX_EPERM", size=6, **fields)
+            self.ask("prepare", "BLX_EPERM", mirror=True, sizes="6,", **fields)
+        self.assertEqual(os.listdir(self.other), ["var.img"])
+
+    def test_a_link_that_appears_during_a_copy_is_not_followed(self):
+        copy = self.begin("disk-write", disks=[{"path": "share/new.img"}], size=0)
+        self.assertEqual(copy.answer()["code"], "BLX_OK")
+        (self.vm / "share").rename(self.vm / "moved")
+        self.link("share", self.other)
+
+        copy.socket.sendall(b"\4" + bytes(8))  # commit
+
+        self.assertEqual(copy.answer()["code"], "BLX_OK")
+        self.assertTrue((self.vm / "moved/new.img").exists())
+
+    def test_only_a_drive_of_the_runner_may_be_a_link_or_a_device(self):
+        self.link("var.img", self.other / "var.img")
+        self.assertEqual(self.ask("disk-read", disks=LOCAL)["size"], 6)
+        os.mkfifo(self.vm / "share/node")
+        self.ask("disk-read", "BLX_EPERM", disks=[{"path": "share/node"}])
+
+
 class OtherHypervisor(Bench):
     def test_has_only_its_own_scripts(self):
         self.link("current", self.runner("other", {
