@@ -7,10 +7,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 /* The names with which the runner's and the helper's own files begin. */
@@ -219,80 +217,4 @@ bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1])
 	}
 	memcpy(ret_sizes, sizes, len + 1);
 	return true;
-}
-
-/* The image gets its name when it has its size, so a crash leaves none of another size. */
-static bool create_image(const struct disk *disk, int64_t size)
-{
-	int dir = disk_open_dir(disk);
-	char draft[48];
-	bool is_made;
-	int cause;
-	int fd;
-
-	if (dir < 0) {
-		return false;
-	}
-	(void)snprintf(
-		draft, sizeof draft, "blixard-draft.%ld.%ld", (long)getpid(), (long)time(NULL));
-	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	is_made = fd >= 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0 &&
-		  linkat(dir, draft, dir, basename(disk->path), 0) == 0;
-	cause = errno;
-	if (fd >= 0) {
-		(void)close(fd);
-		(void)unlinkat(dir, draft, 0);
-	}
-	(void)close(dir);
-	errno = cause;
-	return is_made;
-}
-
-static int make_image(struct vm *vm, const struct disk *disk, int64_t size)
-{
-	const char *path = disk->path;
-	int64_t found = size_of(disk);
-
-	if (found < 0 && errno != ENOENT) {
-		return disk_fail(vm, "open", path);
-	}
-	if (found < 0 && !create_image(disk, size)) {
-		return request_fail(vm->request, blx__code_of_errno(errno),
-			"make image %.100s: %s; see ReadWritePaths= in blixard-helper(8)", path,
-			strerror(errno));
-	}
-	if (found >= 0 && found != size) {
-		return request_fail(vm->request, BLX_ECONFLICT,
-			"make image %.80s: it exists with %" PRId64 " bytes instead of %" PRId64
-			"; move it away",
-			path, found, size);
-	}
-	return 0;
-}
-
-int disks_make(struct vm *vm, const struct disks *disks, const char *sizes)
-{
-	int64_t parsed[DISKS_MAX];
-	size_t count = 0;
-	int rv = 0;
-
-	while (count < DISKS_MAX && strspn(sizes, "0123456789abcdef") - 1 < 15) {
-		char *end;
-
-		parsed[count++] = strtoll(sizes, &end, 16);
-		sizes = *end == ',' ? end + 1 : "?";
-	}
-	if (*sizes != 0 || count != disks->local_count) {
-		return request_fail(vm->request, BLX_EINVAL,
-			"prepare %s: \"sizes\" does not describe its local disks; check that they "
-			"exist on the source",
-			vm->name);
-	}
-	count = 0;
-	for (size_t i = 0; i < disks->count && rv == 0; i++) {
-		if (!disks->at[i].is_shared) {
-			rv = make_image(vm, &disks->at[i], parsed[count++]);
-		}
-	}
-	return rv;
 }

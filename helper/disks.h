@@ -41,10 +41,7 @@ bool disks_have(const struct disks *disks, const char *path);
 /* Returns the path of the first disk that does not exist, or "". */
 const char *disks_missing(const struct disks *disks);
 
-/* Describes the local disks for disks_make(). Returns false if one is missing. */
+/* Describes the local disks for targets_make(). Returns false if one is missing. */
 bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1]);
-
-/* Makes the local images that are missing. BLX_ECONFLICT: one exists with another size. */
-int disks_make(struct vm *vm, const struct disks *disks, const char *sizes);
 
 #endif

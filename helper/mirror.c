@@ -2,6 +2,7 @@
 #include "mirror.h"
 
 #include "psk.h"
+#include "targets.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -124,6 +125,18 @@ int mirror_export(struct qemu *qemu, const struct drives *drives, struct endpoin
 int mirror_unexport(struct qemu *qemu)
 {
 	return qmp_optional(qmp_call(&qemu->qmp, "nbd-server-stop", NULL));
+}
+
+int mirror_release(struct qemu *qemu)
+{
+	int rv = qmp_call(&qemu->qmp, "query-block", NULL);
+
+	for (size_t i = 0; rv == 0 && i < json_array_size(qemu->qmp.result); i++) {
+		struct disk drive = {.path = text_of(writable_medium(qemu->qmp.result, i), "file")};
+
+		rv = target_release(qemu->vm, &drive);
+	}
+	return rv;
 }
 
 /* ---- source --------------------------------------------------------------------- */

@@ -29,6 +29,8 @@ int drives_find(struct qmp *qmp, const struct disks *disks, struct drives *ret_d
 /* On the target. */
 int mirror_export(struct qemu *qemu, const struct drives *drives, struct endpoint *endpoint);
 int mirror_unexport(struct qemu *qemu);
+/* Calls target_release() for each drive that the guest can write to. */
+int mirror_release(struct qemu *qemu);
 
 /* On the source. bandwidth is for all drives together. */
 int mirror_start(struct qemu *qemu, const struct drives *drives, const struct endpoint *endpoint,

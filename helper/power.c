@@ -38,6 +38,9 @@ static int resume_received(struct qemu *qemu)
 
 	PRE(qemu_has_received(qemu));
 	if (rv == 0) {
+		rv = mirror_release(qemu);
+	}
+	if (rv == 0) {
 		rv = resume(qemu);
 	}
 	if (rv == 0) { /* switches learn where the guest is now */
@@ -80,7 +83,7 @@ static int wake_step(struct qemu *qemu, void *data)
 			"wake %s: it was migrated by hand and may run elsewhere; restart it",
 			qemu->vm->name);
 	}
-	return 0;
+	return mirror_release(qemu); /* the guest may have booted without prepare */
 }
 
 int vm_wake(struct vm *vm)

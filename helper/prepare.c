@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verb prepare: what must be in the directory of a VM before its unit starts. */
-#include "disks.h"
 #include "files.h"
+#include "targets.h"
 #include "verbs.h"
 
 #include <arpa/inet.h>
@@ -104,16 +104,20 @@ static int store_addresses(struct vm *vm, const struct runner *runner)
 
 static int prepare(struct vm *vm, const struct runner *runner)
 {
+	bool is_mirror = json_is_true(json_object_get(vm->request->body, "mirror"));
 	struct disks disks;
 	int rv = disks_read(vm, runner, &disks);
 
-	if (rv == 0 && json_is_true(json_object_get(vm->request->body, "mirror"))) {
-		rv = disks_make(vm, &disks, text_of(vm->request->body, "sizes"));
+	if (rv == 0 && is_mirror) {
+		rv = targets_make(vm, runner, &disks);
 	}
 	if (rv == 0 && disks_missing(&disks)[0] != 0) {
 		rv = request_fail(vm->request, BLX_ENOENT,
 			"prepare %.40s: the disk %.80s is not on this host; mount or copy it",
 			vm->name, disks_missing(&disks));
+	}
+	for (size_t i = 0; rv == 0 && !is_mirror && i < disks.count; i++) {
+		rv = target_release(vm, &disks.at[i]);
 	}
 	return rv != 0 ? rv : store_addresses(vm, runner);
 }

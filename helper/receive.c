@@ -2,6 +2,7 @@
 /* The verbs receive and await: the target of a live migration. Its guest stays paused. */
 #include "mirror.h"
 #include "psk.h"
+#include "targets.h"
 #include "verbs.h"
 
 #include <inttypes.h>
@@ -52,6 +53,9 @@ static int set_up(struct qemu *qemu, struct receive *receive)
 	struct drives drives;
 	int rv = drives_find(&qemu->qmp, &receive->disks, &drives);
 
+	if (rv == 0) {
+		rv = targets_check(qemu->vm, &receive->disks);
+	}
 	if (rv == 0) {
 		rv = qemu_set_role(qemu, ROLE_RECEIVING, "");
 	}

@@ -10,7 +10,8 @@ from fake_qemu import FakeQemu
 
 KEY = "dGcLR39KisC_GQKQvBohDdHnIH9QZqe_hyRJpTnGIGI"
 MOVE = {"epoch": 5, "key": KEY, "host": "127.0.0.1", "address": "127.0.0.1,1,2", "disks": SHARED}
-MIRROR = {**MOVE, "disks": LOCAL, "mirror": True}
+MIRROR = {**MOVE, "disks": LOCAL, "mirror": True, "replace": True}
+CAREFUL = {**MIRROR, "replace": False, "sizes": "1000,"}
 
 
 class WithQemu(Bench):
@@ -185,6 +186,59 @@ class Receive(WithQemu):
         for change in {"key": "A" * 43}, {"key": ""}, {"host": "0.0.0.0"}, {"host": "[::]"}:
             self.ask("receive", "BLX_EINVAL", **{**MOVE, **change})
         self.assertNotIn("migrate-incoming", qemu.commands)
+
+
+class Targets(WithQemu):
+    def test_an_existing_image_needs_replace(self):
+        qemu = self.qemu("inmigrate")
+        for verb in "prepare", "receive":
+            self.assertIn("--replace", self.ask(verb, "BLX_EEXIST", **CAREFUL)["message"])
+        self.assertFalse(qemu.has_nbd)
+
+    def test_a_device_is_never_a_target(self):
+        self.link("var.img", "/dev/null")
+        self.qemu("inmigrate")
+        for verb in "prepare", "receive":
+            self.ask(verb, "BLX_ECONFLICT", **MIRROR, sizes="0,")
+
+    def test_a_locked_image_is_refused_unless_the_receiver_runs(self):
+        with open(self.vm / "var.img") as image:
+            fcntl.lockf(image, fcntl.LOCK_SH, 1, 101)
+            self.ask("prepare", "BLX_EINUSE", **MIRROR, sizes="1000,")
+            self.qemu("inmigrate")
+            self.ask("prepare", **MIRROR, sizes="1000,")
+
+    def test_its_own_image_needs_no_replace_until_a_guest_has_used_it(self):
+        def attempt():
+            self.ask("prepare", **CAREFUL)
+            qemu = self.qemu("inmigrate")
+            self.ask("receive", **CAREFUL)
+            self.ask("prepare", **CAREFUL)
+            (self.vm / "var.img").write_bytes(b"half" * 1024)
+            return qemu
+
+        def arrive():
+            attempt().complete("paused")
+            self.ask("wake", epoch=5)
+
+        def boot_unprepared():
+            self.qemu("running")
+            self.ask("wake")
+
+        def put_another_there():
+            (self.vm / "var.img").unlink()
+            (self.vm / "var.img").write_bytes(b"data" * 1024)
+
+        for use in (arrive, lambda: self.ask("prepare", disks=LOCAL), boot_unprepared,
+                    put_another_there):
+            (self.vm / "var.img").unlink()
+            for _ in range(2):
+                attempt()
+                self.ask("shutdown")
+
+            use()
+
+            self.ask("prepare", "BLX_EEXIST", **CAREFUL)
 
 
 class Send(WithQemu):

@@ -91,8 +91,8 @@ class Prepare(Bench):
         self.assertEqual([path.stat().st_size for path in self.vm.glob("new*")], [0x2000])
 
     def test_never_changes_an_image(self):
-        self.ask("prepare", "BLX_ECONFLICT", disks=LOCAL, mirror=True, sizes="200,")
-        self.ask("prepare", disks=LOCAL, mirror=True, sizes="1000,")
+        self.ask("prepare", "BLX_ECONFLICT", disks=LOCAL, mirror=True, sizes="200,", replace=True)
+        self.ask("prepare", disks=LOCAL, mirror=True, sizes="1000,", replace=True)
         self.assertEqual((self.vm / "var.img").read_bytes(), b"data" * 1024)
 
     def test_reaches_only_its_own_disks(self):

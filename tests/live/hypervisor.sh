@@ -92,9 +92,13 @@ runs b
 expect 0 '"discarded":true' ask a wake '"epoch": 4'
 has_ended a || fail "the stale copy still exists"
 
+echo "== a disk is not mirrored onto itself"
+sizes="\"sizes\": \"$(field sizes b inspect "$local")\""
+expect 1 BLX_EINUSE ask a prepare "$local, $sizes, \"replace\": true"
+
 echo "== a mirror is canceled halfway"
 rm "$dir/a/web/disk.img"
-expect 0 BLX_OK ask a prepare "$local, \"sizes\": \"$(field sizes b inspect "$local")\""
+expect 0 BLX_OK ask a prepare "$local, $sizes"
 receive a b 5 "$local"
 to=${to/60000/1500}
 expect 1 BLX_ETIMEOUT send b a '"bandwidth": 4000000'
@@ -105,9 +109,11 @@ expect 0 BLX_OK ask a shutdown
 
 echo "== a mirror moves the disk with the guest"
 receive a b 6 "$local"
+expect 0 BLX_OK ask a prepare "$local, $sizes"
 expect 0 BLX_OK send b a
 cmp "$dir"/[ab]/web/disk.img || fail "the disks differ"
 hand_over b a 6
+expect 1 "use --replace" ask a prepare "$local, $sizes"
 
 echo "== shutdown has a deadline, and ends a guest that listens"
 expect 1 BLX_ETIMEOUT ask a shutdown '"timeout_ms": 500'
