@@ -3,6 +3,7 @@
  * blixard-helper: does for a member what the member's sandbox forbids. systemd starts one process
  * for each connection, which is its standard input and output. The helper trusts no request.
  */
+#include "host.h"
 #include "logs.h"
 #include "request.h"
 #include "vm.h"
@@ -38,12 +39,16 @@ static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
 static int print_help(FILE *to, int code)
 {
 	(void)fputs("usage: blixard-helper MODE [--dir DIR] [--request JSON]\n"
+		    "       blixard-helper up|down\n"
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
 		(void)fprintf(to, "  %-6s%s\n", modes[i].name, modes[i].help);
 	}
-	(void)fputs("See blixard-helper(8).\n", to);
+	(void)fputs(
+		"up and down make and remove the devices of the microVM in the working directory.\n"
+		"See blixard-helper(8).\n",
+		to);
 	return code;
 }
 
@@ -70,6 +75,12 @@ int main(int argc, char **argv)
 	const char *line = NULL;
 	int option;
 
+	if (argc == 2 && strcmp(argv[1], "up") == 0) {
+		return host_up();
+	}
+	if (argc == 2 && strcmp(argv[1], "down") == 0) {
+		return host_down();
+	}
 	while ((option = getopt_long(argc, argv, "h", options, NULL)) != -1) {
 		switch (option) {
 		case 'd':

@@ -58,6 +58,7 @@ class Connection:
 
 class Bench(unittest.TestCase):
     def setUp(self):
+        os.umask(0o022)
         temporary = tempfile.TemporaryDirectory()
         self.addCleanup(temporary.cleanup)
         self.root = pathlib.Path(temporary.name).resolve()
