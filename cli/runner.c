@@ -4,6 +4,7 @@
 #include "out.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,15 +24,60 @@ int runner_fail(const struct ctx *ctx, const char *operation, const char *path)
 		is_denied ? "; run this as root" : "");
 }
 
+/* The owner of the parent may put a link in the place of the new directory. */
 static bool make_dir(const char *path, mode_t mode, gid_t group)
 {
+	bool is_made;
+	int fd;
+
 	if (mkdir(path, 0700) != 0) {
 		return errno == EEXIST;
 	}
-	return chown(path, (uid_t)-1, group) == 0 && chmod(path, mode) == 0;
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0) {
+		return false;
+	}
+	is_made = fchown(fd, (uid_t)-1, group) == 0 && fchmod(fd, mode) == 0;
+	return close(fd) == 0 && is_made;
 }
 
-int runner_home_make(const struct ctx *ctx, const char *name, struct runner_home *ret_home)
+static bool is_ours(const struct stat *status)
+{
+	return status->st_uid == 0 || status->st_uid == geteuid();
+}
+
+static bool is_safe(const struct stat *status)
+{
+	return S_ISDIR(status->st_mode) && is_ours(status) &&
+	       ((status->st_mode & (S_IWGRP | S_IWOTH)) == 0 || (status->st_mode & S_ISVTX) != 0);
+}
+
+/* With microvm.nix, the user microvm owns the directory of all machines, and the units are others.
+ * A link can be made there. Files cannot, because that user could redirect the writes. */
+static int check_home(const struct ctx *ctx, const char *dir, const char *path, bool is_link_only)
+{
+	struct stat all;
+	struct stat home;
+
+	if (stat(dir, &all) != 0 || lstat(path, &home) != 0) {
+		return runner_fail(ctx, "open", path);
+	}
+	if (is_link_only && !is_ours(&all) && S_ISDIR(home.st_mode)) {
+		hint(ctx, "another user owns the machines, so only the units of microvm.nix start "
+			  "them");
+		return 0;
+	}
+	if (!is_safe(&all) || !is_safe(&home)) {
+		return fail_with(ctx, BLX_EPERM,
+			"use %s: another user could replace the runner; it must be a directory of "
+			"root, and sticky if others can write to it",
+			is_safe(&all) ? path : dir);
+	}
+	return 0;
+}
+
+int runner_home_make(
+	const struct ctx *ctx, const char *name, bool is_link_only, struct runner_home *ret_home)
 {
 	const char *dir = opt_text(&ctx->args, "dir");
 	const struct group *kvm = geteuid() == 0 ? getgrnam("kvm") : NULL;
@@ -51,7 +97,7 @@ int runner_home_make(const struct ctx *ctx, const char *name, struct runner_home
 	if (!make_dir(ret_home->path, 01775, kvm != NULL ? kvm->gr_gid : (gid_t)-1)) {
 		return runner_fail(ctx, "make", ret_home->path);
 	}
-	return 0;
+	return check_home(ctx, dir, ret_home->path, is_link_only);
 }
 
 int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target)
@@ -161,6 +207,6 @@ int vm_import_runner(struct ctx *ctx)
 	if (mode_of(runner, "bin/microvm-shutdown") == 0) {
 		hint(ctx, "the runner has no bin/microvm-shutdown, so a stop cuts the power");
 	}
-	code = runner_home_make(ctx, name, &home);
+	code = runner_home_make(ctx, name, true, &home);
 	return code != 0 ? code : runner_install(ctx, &home, runner);
 }

@@ -19,8 +19,10 @@ struct runner_home {
 
 /* These return 0, or the exit code after printing the error. */
 
-/* Makes the directory of a VM below --dir, unless it exists. */
-int runner_home_make(const struct ctx *ctx, const char *name, struct runner_home *ret_home);
+/* Makes the directory of a VM below --dir, unless it exists. Refuses one that another user
+ * controls, except that of microvm.nix for a caller that only makes the link. */
+int runner_home_make(
+	const struct ctx *ctx, const char *name, bool is_link_only, struct runner_home *ret_home);
 /* Points "current" at the target, and prints the result. */
 int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target);
 /* Prints the error of errno. */

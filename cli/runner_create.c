@@ -298,7 +298,7 @@ int vm_create(struct ctx *ctx)
 	int code = read_options(ctx, &machine);
 
 	if (code == 0) {
-		code = runner_home_make(ctx, ctx->args.words[0], &home);
+		code = runner_home_make(ctx, ctx->args.words[0], false, &home);
 	}
 	return code != 0 ? code : write_runner(ctx, &home, &machine);
 }

@@ -90,6 +90,26 @@ class Runners(Bench):
         self.create("--kernel", "web", code=1)
         self.assertEqual(sorted(os.listdir(self.vm)), ["current", "var.img"])
 
+    def test_a_directory_that_others_control_gets_no_runner(self):
+        (self.root / "link").symlink_to("web")
+        self.assertIn("another user", self.create(name="link", code=7))
+        for path in self.vm, self.root:
+            path.chmod(0o775)
+            self.create(code=7)
+            self.vm_verb("import-runner", self.runner("r"), "--name", "web", code=7)
+            path.chmod(0o1775)
+        self.assertEqual(self.ask("inspect")["hash"], "x-microvm-qemu-guest")
+
+    @unittest.skipUnless(os.geteuid() == 0, "another owner needs root")
+    def test_only_the_layout_of_microvm_nix_may_belong_to_another_user(self):
+        words = "import-runner", self.runner("r"), "--name", "web"
+        os.chown(self.vm, 65534, -1)
+        self.vm_verb(*words, code=7)
+
+        os.chown(self.root, 65534, -1)
+        self.assertEqual(self.vm_verb(*words), "r")
+        self.create(code=7)
+
     def test_import_takes_the_name_from_the_runner(self):
         runner = self.runner("x-microvm-cloud-hypervisor-my-db")
         self.assertEqual(self.vm_verb("import-runner", runner), runner.name)
