@@ -37,6 +37,9 @@
 /* While a snapshot is being written the log may take this many times its limit. */
 #define LATE_TIMES 2
 
+/* The log keeps more than its limit only while this many times the limit is free. */
+#define SLACK_FREE_TIMES 16
+
 /* A member that has just installed a snapshot may not know the others yet when it has space again.
  * A leader that was not told would refuse writes for good, so this is repeated. */
 #define TELL_TIMES 5
@@ -230,11 +233,21 @@ bool blx__disk_idle(const struct blx__disk *disk)
 	return !disk->looking;
 }
 
+/* Under load the log exceeds its limit during each snapshot. It keeps those segments for the next
+ * time, as long as writes continue and the disk has much space. */
+static uint64_t slack_of(const struct blx__disk *disk, uint64_t limit)
+{
+	bool has_space = !disk->low && !disk->full && disk->free_bytes / SLACK_FREE_TIMES >= limit;
+
+	return has_space && !disk->group->quiet.is ? (LATE_TIMES - 1) * limit : 0;
+}
+
 static void look(struct blx__disk *disk, uint64_t now)
 {
 	uint64_t state = state_bytes(disk);
 
 	blx__wal_set_limit(disk->group->wal, limit_of(disk, state));
+	blx__wal_set_slack(disk->group->wal, slack_of(disk, limit_of(disk, state)));
 	if (disk->looking || (disk->looked_ns != 0 &&
 				     now - disk->looked_ns < (uint64_t)LOOK_MS * BLX__NS_PER_MS)) {
 		return;

@@ -12,7 +12,8 @@
  *
  * While a snapshot is being written the log may take twice its limit. Beyond that the member
  * accepts no entries until the snapshot is written: a follower lags, and a leader transfers
- * leadership. If no other member can lead, writes wait.
+ * leadership. If no other member can lead, writes wait. On a disk with much space, the log keeps
+ * these segments for recycling until writing pauses.
  *
  * A member is full when its log has no space for another entry (wal/wal.h). A full leader
  * refuses writes with BLX_ENOSPC. A full follower takes AppendEntries without their entries,

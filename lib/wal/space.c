@@ -59,6 +59,16 @@ void blx__wal_set_limit(struct blx__wal *wal, uint64_t bytes)
 	wal->limit = bytes;
 }
 
+void blx__wal_set_slack(struct blx__wal *wal, uint64_t bytes)
+{
+	bool shrinks = bytes < wal->slack;
+
+	wal->slack = bytes;
+	if (shrinks) {
+		blx__wal_advance(wal); /* no write may follow that would remove the segments */
+	}
+}
+
 static uint64_t limit_of(const struct blx__wal *wal)
 {
 	return wal->limit != 0 ? wal->limit : LIMIT_SEGMENTS * wal->keeper.segment_size;
@@ -77,7 +87,7 @@ bool blx__wal_keep_plan(struct blx__wal *wal)
 	wal->keeper.current = wal->current;
 	wal->keeper.needed = wal->needed;
 	wal->keeper.want = wal->want;
-	wal->keeper.excess = disk_bytes(wal) > limit_of(wal);
+	wal->keeper.excess = disk_bytes(wal) > limit_of(wal) + wal->slack;
 	return blx__wal_keeper_plan(&wal->keeper);
 }
 

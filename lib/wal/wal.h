@@ -135,6 +135,10 @@ void blx__wal_set_free(struct blx__wal *wal, uint64_t bytes);
 
 void blx__wal_set_limit(struct blx__wal *wal, uint64_t bytes);
 
+/* Lets the log keep segments for recycling up to this much beyond its limit. A segment that is
+ * removed and made again is written twice, first with zeros. */
+void blx__wal_set_slack(struct blx__wal *wal, uint64_t bytes);
+
 /* Call when the loop runs or is about to run. From then on the log tries a full disk again. */
 void blx__wal_begin(struct blx__wal *wal);
 

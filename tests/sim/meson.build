@@ -135,7 +135,7 @@ endif
 
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
-  'grow-from-one', 'shrink-to-one', 'late-snapshot', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts']
+  'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

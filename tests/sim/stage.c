@@ -229,10 +229,11 @@ static bool do_local(struct sim_stage *stage, char **words)
 	return ask_and_tell(stage, member_of(stage, words[1]), &wish);
 }
 
-/* fill MEMBER KEYS TIMES: large values, until one is not written */
+/* fill MEMBER KEYS TIMES: large values, until one is not written; write: small ones */
 static bool do_fill(struct sim_stage *stage, char **words)
 {
-	struct sim_wish wish = {.kind = SIM_WISH_PUT, .size_max = 256 * 1024};
+	struct sim_wish wish = {
+		.kind = SIM_WISH_PUT, .size_max = words[0][0] == 'f' ? 256 * 1024 : 32 * 1024};
 	unsigned keys = (unsigned)atoi(words[2]);
 	unsigned times = (unsigned)atoi(words[3]);
 	unsigned i;
@@ -578,7 +579,7 @@ static bool do_snapshots(struct sim_stage *stage, char **words)
 	       answer(stage, "%" PRIu64, member->node->group->counters.snapshots_taken);
 }
 
-/* log MEMBER: how many times its limit does its log take? */
+/* log MEMBER: how many times its limit does its log take? segments MEMBER: with unused ones */
 static bool do_log(struct sim_stage *stage, char **words)
 {
 	struct sim_member *member = member_of(stage, words[1]);
@@ -588,7 +589,8 @@ static bool do_log(struct sim_stage *stage, char **words)
 		return false;
 	}
 	blx__wal_stats_get(member->node->group->wal, &stats);
-	return answer(stage, "%" PRIu64 " times its limit", stats.live_bytes / stats.limit);
+	return answer(stage, "%" PRIu64 " times its limit",
+		(words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes) / stats.limit);
 }
 
 /* fetched MEMBER: has it installed a snapshot in this run? */
@@ -639,15 +641,15 @@ static const struct {
 	bool (*cb)(struct sim_stage *stage, char **words);
 } verbs[] = {{"run", 2, do_run}, {"cut", 3, do_cut}, {"mend", 1, do_mend}, {"pause", 3, do_pause},
 	{"kill", 2, do_kill}, {"power", 2, do_power}, {"stall", 3, do_stall}, {"late", 3, do_stall},
-	{"log", 2, do_log}, {"snapshots", 2, do_snapshots}, {"start", 2, do_start},
-	{"lose", 2, do_lose}, {"lead", 2, do_lead}, {"put", 4, do_put}, {"get", 3, do_get},
-	{"local", 3, do_local}, {"fill", 4, do_fill}, {"transfer", 3, do_transfer},
-	{"join", 3, do_join}, {"promote", 3, do_promote}, {"demote", 3, do_demote},
-	{"remove", 3, do_remove}, {"later", 4, do_later}, {"fetching", 2, do_fetching},
-	{"fetched", 2, do_fetched}, {"grant", 4, do_grant}, {"keep", 3, do_keep},
-	{"settle", 1, do_settle}, {"voters", 2, do_voters}, {"who", 2, do_who},
-	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"version", 2, do_version},
-	{"foreign", 3, do_foreign}, {"shake", 3, do_shake}};
+	{"log", 2, do_log}, {"segments", 2, do_log}, {"snapshots", 2, do_snapshots},
+	{"start", 2, do_start}, {"lose", 2, do_lose}, {"lead", 2, do_lead}, {"put", 4, do_put},
+	{"get", 3, do_get}, {"local", 3, do_local}, {"fill", 4, do_fill}, {"write", 4, do_fill},
+	{"transfer", 3, do_transfer}, {"join", 3, do_join}, {"promote", 3, do_promote},
+	{"demote", 3, do_demote}, {"remove", 3, do_remove}, {"later", 4, do_later},
+	{"fetching", 2, do_fetching}, {"fetched", 2, do_fetched}, {"grant", 4, do_grant},
+	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
+	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
+	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake}};
 
 #define WORDS_MAX 5
 

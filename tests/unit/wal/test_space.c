@@ -251,6 +251,28 @@ Test(space, it_takes_no_more_than_its_limit_while_it_is_compacted, .init = begin
 	world_close(world);
 }
 
+Test(space, it_keeps_segments_within_its_slack_and_no_longer, .init = begin, .fini = end)
+{
+	uint64_t limit = 3 * world->segment_size;
+
+	blx__wal_set_limit(world->wal, limit);
+	blx__wal_set_slack(world->wal, limit);
+	while (world_stats(world).disk_bytes <= 2 * limit) {
+		world_append(world, 0, 1, 3000);
+		fake_run(&world->fake);
+	}
+
+	world_snapshot(world, 0, world->state[0].next - 1, world->state[0].next - 1);
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).disk_bytes, 2 * limit);
+
+	blx__wal_set_slack(world->wal, 0);
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).disk_bytes, limit);
+	world_reopen(world);
+	world_close(world);
+}
+
 /* One writer that waits for each write takes a block for each. */
 Test(space, small_batches_count_with_the_blocks_they_take, .init = begin, .fini = end)
 {
