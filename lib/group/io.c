@@ -108,6 +108,38 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 	blx__group_changed(io->group);
 }
 
+/* Returns the request without its entries: a heartbeat that the leader could have sent as well. */
+static struct raft_message heartbeat_of(const struct raft_message *message)
+{
+	struct raft_message heartbeat = *message;
+
+	heartbeat.append_entries.entries = NULL;
+	heartbeat.append_entries.n_entries = 0;
+	return heartbeat;
+}
+
+/* libraft 0.15 applies what a request calls committed only after it has written the request's
+ * entries, and answers after that. The leader would wait for both. A heartbeat lets it apply while
+ * the disk writes. Raft allows for duplicated and lost messages, so the heartbeat is safe, and so
+ * is dropping its answer. */
+static void deliver_entries(struct blx__io *io, struct raft_message *message, raft_id from)
+{
+	struct raft_message heartbeat = heartbeat_of(message);
+	const struct raft_append_entries *args = &heartbeat.append_entries;
+	struct blx__raft *raft = io->group->raft;
+	uint64_t last = blx__raft_last(raft);
+
+	blx__io_deliver(io, message, from);
+	if (io->closed || io->group->closing || blx__raft_last(raft) <= last ||
+		args->leader_commit <= blx__raft_committed(raft) ||
+		args->prev_log_index <= blx__raft_committed(raft)) {
+		return;
+	}
+	io->is_answer_dropped = true;
+	blx__io_deliver(io, &heartbeat, from);
+	io->is_answer_dropped = false;
+}
+
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)
 {
 	struct raft_message message;
@@ -133,6 +165,10 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 	}
 	if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 		blx__io_install_begin(io, &message, from);
+		return;
+	}
+	if (message.type == RAFT_IO_APPEND_ENTRIES) {
+		deliver_entries(io, &message, from);
 		return;
 	}
 	blx__io_refusal_translate(io, &message, from);

@@ -49,6 +49,7 @@ struct blx__io {
 	struct blx__buf scratch;
 	struct blx__list sent; /* struct sent: callbacks that are due */
 	struct blx__post sent_post;
+	bool is_answer_dropped; /* raft handles a heartbeat that the leader did not send */
 
 	/* The last frame with entries, for further followers. Kept until sent_post runs. */
 	struct blx__io_encoded {

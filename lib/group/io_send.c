@@ -182,7 +182,7 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 {
 	struct blx__io *io = raft_io->impl;
 	struct sent *sent = blx__malloc(sizeof *sent);
-	int rv;
+	int rv = 0;
 
 	PRE(message->server_id != 0); /* guard_send.c drops answers to nobody */
 
@@ -196,8 +196,11 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 			told->offered = message->install_snapshot.last_index;
 		}
 	}
-	rv = message->type == RAFT_IO_APPEND_ENTRIES ? send_append_entries(io, message)
-						     : send_frame(io, message);
+	if (message->type == RAFT_IO_APPEND_ENTRIES) {
+		rv = send_append_entries(io, message);
+	} else if (message->type != RAFT_IO_APPEND_ENTRIES_RESULT || !io->is_answer_dropped) {
+		rv = send_frame(io, message);
+	}
 	req->cb = cb;
 	sent->req = req;
 	sent->status = rv == 0 ? 0 : RAFT_NOCONNECTION;

@@ -12,3 +12,12 @@ test('unit-group-joins',
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: member_libs, dependencies: member_deps),
   suite: 'unit', timeout: 120)
+io_link_args = []
+foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'peers_send_frame']
+  io_link_args += '-Wl,--wrap=blx__' + name
+endforeach
+test('unit-group-io',
+  executable('test-group-io', files('test_io.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_args: io_link_args, link_with: member_libs, dependencies: member_deps),
+  suite: 'unit', timeout: 120)

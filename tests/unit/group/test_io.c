@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Requests of a leader at a follower. The test plays raft, which answers each request at once. */
+#include "support/test.h"
+
+#include "group/group.h"
+#include "group/io_impl.h"
+#include "raft/wire.h"
+
+#define LEADER 2
+
+static struct {
+	struct blx__group group;
+	struct blx__identity identity;
+	struct blx__env env;
+	struct blx__io *io;
+	uint64_t last;
+	uint64_t committed;
+	struct raft_append_entries got[4];
+	struct raft_io_send sends[4];
+	unsigned got_count;
+	unsigned answers; /* that have left */
+} world;
+
+/* ---- what io.c asks of the rest ---- */
+
+uint64_t __wrap_blx__raft_last(struct blx__raft *raft);
+uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft);
+uint64_t __wrap_blx__raft_term(const struct blx__raft *raft);
+const char *__wrap_blx__suspect(const struct raft *raft, const struct raft_message *message);
+int __wrap_blx__peers_send_frame(void *peers, uint64_t id, const struct blx__frame *frame);
+
+uint64_t __wrap_blx__raft_last(struct blx__raft *raft)
+{
+	return world.last;
+}
+
+uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft)
+{
+	return world.committed;
+}
+
+uint64_t __wrap_blx__raft_term(const struct blx__raft *raft)
+{
+	return 1;
+}
+
+const char *__wrap_blx__suspect(const struct raft *raft, const struct raft_message *message)
+{
+	return NULL;
+}
+
+int __wrap_blx__peers_send_frame(void *peers, uint64_t id, const struct blx__frame *frame)
+{
+	cr_assert_eq(id, LEADER);
+	world.answers++;
+	return 0;
+}
+
+static uint64_t mono_ns(struct blx__env *env)
+{
+	return 1;
+}
+
+static void post(struct blx__env *env, struct blx__post *posted)
+{
+}
+
+static void on_changed(struct blx__group *group)
+{
+}
+
+static void on_recv(struct raft_io *io, struct raft_message *message)
+{
+	struct raft_message answer = {.type = RAFT_IO_APPEND_ENTRIES_RESULT, .server_id = LEADER};
+	const struct raft_append_entries *args = &message->append_entries;
+
+	world.got[world.got_count] = *args;
+	if (args->prev_log_index == world.last) {
+		world.last += args->n_entries;
+	}
+	cr_assert_eq(io->send(io, &world.sends[world.got_count++], &answer, NULL), 0);
+	blx__wire_free(message);
+}
+
+static void begin(void)
+{
+	static const struct blx__env_ops env_ops = {.mono_ns = mono_ns, .post = post};
+	static const struct blx__group_ops group_ops = {.changed = on_changed};
+
+	world.env.ops = &env_ops;
+	world.identity.id = 1;
+	world.group.ops = &group_ops;
+	world.group.env = &world.env;
+	world.group.identity = &world.identity;
+	cr_assert_eq(blx__raft_create(&world.group.raft), 0);
+	cr_assert_eq(blx__io_create(&world.group, &world.io), 0);
+	world.io->recv_cb = on_recv;
+	world.io->started = true;
+	world.last = 10;
+	world.committed = 9;
+	world.got_count = 0;
+	world.answers = 0;
+}
+
+static void end(void)
+{
+	blx__io_destroy(world.io);
+	blx__raft_destroy(world.group.raft);
+}
+
+static void receive(uint64_t prev, unsigned count, uint64_t commit)
+{
+	uint64_t word = 0;
+	struct raft_entry entry = {.term = 1, .type = RAFT_COMMAND, .buf = {&word, sizeof word}};
+	struct raft_message message = {.type = RAFT_IO_APPEND_ENTRIES,
+		.append_entries = {.term = 1,
+			.prev_log_index = prev,
+			.prev_log_term = 1,
+			.leader_commit = commit,
+			.entries = &entry,
+			.n_entries = count}};
+	struct blx__buf buf;
+
+	blx__buf_init(&buf);
+	cr_assert_eq(blx__wire_put(&buf, &message, 0, count), 0);
+	blx__io_on_frame(
+		world.io, LEADER, &(struct blx__frame){.payload = buf.data, .len = buf.len});
+	blx__buf_finish(&buf);
+}
+
+Test(io, raft_learns_of_a_commit_while_it_writes_the_next_entry, .init = begin, .fini = end)
+{
+	receive(10, 1, 10);
+
+	cr_assert_eq(world.got_count, 2);
+	cr_assert_eq(world.got[0].n_entries, 1);
+	cr_assert_eq(world.got[1].n_entries, 0);
+	cr_assert_eq(world.got[1].prev_log_index, 10);
+	cr_assert_eq(world.got[1].leader_commit, 10);
+	cr_assert_eq(world.answers, 1);
+
+	receive(11, 0, 11);
+	cr_assert_eq(world.answers, 2, "the leader's own heartbeats are answered");
+}
+
+Test(io, other_requests_reach_raft_once, .init = begin, .fini = end)
+{
+	receive(10, 0, 10); /* nothing to write */
+	receive(12, 1, 10); /* refused */
+	receive(10, 1, 9);  /* nothing to apply */
+
+	cr_assert_eq(world.got_count, 3);
+	cr_assert_eq(world.answers, 3);
+}
