@@ -319,7 +319,12 @@ static int start(blx_client *client, const struct blx__ask *ask, blx__client_cb 
 	if (pending == NULL) {
 		return told_no_memory(error);
 	}
-	blx__buf_append(&pending->body, ask->body, ask->body_len);
+	if (ask->encoded != NULL) {
+		pending->body = *ask->encoded;
+		blx__buf_init(ask->encoded);
+	} else {
+		blx__buf_append(&pending->body, ask->body, ask->body_len);
+	}
 	if (!blx__buf_ok(&pending->body)) {
 		blx__op_unref(&pending->call.op);
 		return told_no_memory(error);

@@ -186,11 +186,15 @@ int blx__get_get(const void *data, size_t len, struct blx__get *ret_get)
 	return 0;
 }
 
+/* Five numbers, and the length of the value. */
+#define GOT_HEAD_MAX (5 * 8 + 10)
+
 void blx__got_put(struct blx__buf *buf, const struct blx__got *got)
 {
 	PRE(got->create_revision <= got->mod_revision);
 	PRE(got->mod_revision <= got->revision); /* value and revision are of one state */
 
+	(void)blx__buf_reserve(buf, GOT_HEAD_MAX + got->value_len); /* or it would grow twice */
 	blx__put_u64(buf, got->revision);
 	blx__put_u64(buf, got->age_ms);
 	blx__put_u64(buf, got->create_revision);
