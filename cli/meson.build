@@ -2,7 +2,7 @@
 # The command sees the public headers only.
 cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exit.c', 'findings.c',
   'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'timeline.c',
-  'timeline_draw.c', 'txn_file.c', 'utc.c')
+  'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c')
 cli_http = files('http_none.c')
 if dep_http.found()
   cli_http = [files('http.c', 'http_listen.c', 'http_routes.c', 'http_stream.c'),
@@ -23,7 +23,7 @@ blixard_exe = executable('blixard',
     'load.c', 'main.c', 'members.c', 'metrics.c', 'moves.c', 'node_list.c', 'node_run.c', 'nodes.c',
     'out.c', 'overview.c', 'place.c', 'recorder.c', 'records.c', 'services.c', 'settings.c',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
-    'tokens.c', 'top.c', 'trace.c', 'trim.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
+    'tokens.c', 'top.c', 'trace.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
   files('console.c', 'logs.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)

@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Time without a write before memory is returned. By then the library has taken a snapshot and
- * freed its copy of the log. */
-#define QUIET_MS 15000
+/* Time without a write before memory is returned. By then the library has usually taken a snapshot
+ * and freed its copy of the log. The snapshot may take longer, so further attempts follow, each
+ * after twice the time. */
+#define QUIET_MS     15000
+#define QUIET_MAX_MS 240000
 
 /* Maximum size of the store. With a larger one, returning memory would take so long that a leader
  * could lose its followers. */
@@ -28,16 +30,24 @@ static uint64_t resident(void)
 	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
+bool trim_is_due(struct trim *trim, uint64_t revision, int64_t now_ms)
+{
+	if (trim->quiet_ms == 0 || revision != trim->revision) {
+		*trim = (struct trim){
+			.revision = revision, .since_ms = now_ms, .quiet_ms = QUIET_MS};
+	}
+	if (trim->quiet_ms > QUIET_MAX_MS || now_ms - trim->since_ms < trim->quiet_ms) {
+		return false;
+	}
+	trim->quiet_ms *= 2;
+	return true;
+}
+
 void trim_tick(struct trim *trim, uint64_t revision, int64_t now_ms)
 {
-	if (trim->since_ms == 0 || revision != trim->revision) {
-		*trim = (struct trim){.revision = revision, .since_ms = now_ms};
-	} else if (!trim->is_done && now_ms - trim->since_ms >= QUIET_MS) {
-		trim->is_done = true;
+	if (trim_is_due(trim, revision, now_ms) && resident() <= RESIDENT_MAX) {
 #ifdef __GLIBC__
-		if (resident() <= RESIDENT_MAX) {
-			(void)malloc_trim(0);
-		}
+		(void)malloc_trim(0);
 #endif
 	}
 }

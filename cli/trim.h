@@ -11,8 +11,11 @@
 struct trim {
 	uint64_t revision; /* of the store, when it last changed */
 	int64_t since_ms;
-	bool is_done; /* since then */
+	int64_t quiet_ms; /* the next attempt is this long after since_ms */
 };
+
+/* Returns whether to return memory now. */
+bool trim_is_due(struct trim *trim, uint64_t revision, int64_t now_ms);
 
 void trim_tick(struct trim *trim, uint64_t revision, int64_t now_ms);
 

@@ -2,7 +2,7 @@
 lib_cli_core = static_library('cli-core', cli_core,
   dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads])
 foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'panels',
-  'scrape', 'timeline', 'txn_file', 'utc']
+  'scrape', 'timeline', 'trim', 'txn_file', 'utc']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, include_directories('../../cli')],
