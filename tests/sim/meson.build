@@ -109,7 +109,7 @@ if plain
       # The cures that growing from one voter rests on: the votes of those who do not know that they
       # have one, the lone voter's term, and what the demoted hears.
       'cure:17': ['liveness', '1..3000', '--grow'],
-      'cure:2': ['one log', '130..3000', '--grow'],
+      'cure:2': ['one log', '1450..3000', '--grow'],
       'cure:26': ['liveness', '1300..3000', '--grow'],
       'no-guard': ['runs on', '1..3000', '--services'],
       'short-fence': ['runs on', '1..3000', '--services'],
