@@ -15,6 +15,7 @@ microvm_host() {
 		systemd-sysusers '$data/blixard.sysusers' 2>/dev/null
 		mkdir -p /var/lib/microvms /dev/net
 		mount --bind '$dir/h$1/microvms' /var/lib/microvms
+		systemd-tmpfiles --remove --boot '$data/blixard.tmpfiles'
 		mknod -m 666 /dev/net/tun c 10 200
 		systemctl daemon-reload
 		systemctl start systemd-journald.service blixard-vm.socket"
