@@ -288,6 +288,14 @@ void blx__node_units(struct blx__node *node, struct blx__units *units)
 		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
 }
 
+void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm)
+{
+	PRE(!node->group->raft_started);
+	PRE(node->steward.agent.vmm != NULL);
+
+	node->steward.agent.vmm = vmm;
+}
+
 /* ---- starting -------------------------------------------------------------------- */
 
 int blx__node_begin(struct blx__node *node, blx_error *error)

@@ -59,6 +59,11 @@ int blx__node_open(
  * after the shutdown callback. */
 void blx__node_units(struct blx__node *node, struct blx__units *units);
 
+/* Replaces the connection to blixard-helper. Call after blx__node_units(), and before
+ * blx__node_begin(). vmm is borrowed until the shutdown callback. */
+struct blx__vmm;
+void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm);
+
 int blx__node_begin(struct blx__node *node, blx_error *error);
 
 /* Stops the member. Transfers leadership if that is possible within half of timeout_ms, ends
