@@ -12,21 +12,6 @@
 
 typedef unsigned long long ull;
 
-/* A call on its way to the manager; the manager's memory. */
-struct sim_message {
-	struct blx__list link;
-	struct sim_event event;
-	struct sim_manager *manager;
-	unsigned unit;
-	int verb;
-	uint64_t stop_ns;
-	uint64_t epoch;
-	bool exclusive;
-	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
-	int code;                    /* to be told, when it was done */
-	bool told_next;
-};
-
 static struct sim_manager *manager_of(struct blx__units *units)
 {
 	return (struct sim_manager *)units;
@@ -45,11 +30,6 @@ static uint64_t mono_of(struct sim_manager *manager)
 int sim_unit_number(const char *unit)
 {
 	return unit[0] == 'u' && unit[1] >= '0' && unit[1] < '0' + SIM_UNITS ? unit[1] - '0' : -1;
-}
-
-void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
-{
-	*copies = (struct sim_copies){.world = world};
 }
 
 /* ---- copies --------------------------------------------------------------------- */
@@ -114,7 +94,7 @@ static bool is_lost(const struct sim_manager *manager)
 	return world_of(manager)->now_ns < manager->lost_until_ns;
 }
 
-static void tell_soon(struct sim_unit *unit)
+void sim_unit_tell_soon(struct sim_unit *unit)
 {
 	if (unit->watch != NULL && !sim_event_pending(&unit->tell)) {
 		sim_event_after(world_of(unit->manager), &unit->tell,
@@ -122,20 +102,23 @@ static void tell_soon(struct sim_unit *unit)
 	}
 }
 
+static void describe(const struct sim_unit *unit, blx_unit_status *status)
+{
+	status->load = is_transient(unit) && !has_copy(unit) ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
+	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
+}
+
 static void on_tell(struct sim_event *event)
 {
 	struct sim_unit *unit = event->data;
 	struct sim_manager *manager = unit->manager;
-	blx_unit_status status = {.size = sizeof status,
-		.load = is_transient(unit) && !has_copy(unit) ? BLX_UNIT_NOT_FOUND
-							      : BLX_UNIT_LOADED,
-		.active = is_lost(manager) ? BLX_UNIT_LOST : unit->active,
-		.job = unit->active == BLX_UNIT_ACTIVATING ||
-		       unit->active == BLX_UNIT_DEACTIVATING};
+	blx_unit_status status = {
+		.size = sizeof status, .active = is_lost(manager) ? BLX_UNIT_LOST : unit->active};
 
 	if (unit->watch == NULL || !sim_env_wake(manager->env, event)) {
 		return;
 	}
+	manager->copies->kind->describe(unit, &status);
 	unit->watch->changed(unit->watch, &status);
 	sim_env_leave(manager->env);
 }
@@ -154,7 +137,7 @@ static void set_active(struct sim_unit *unit, int active)
 	}
 	sim_tell(world_of(unit->manager), unit->manager->env->host.name, "  u%u is %s, epoch %llu",
 		unit->number, blx_unit_active_text(active), (ull)unit->epoch);
-	tell_soon(unit);
+	sim_unit_tell_soon(unit);
 }
 
 static void message_free(struct sim_message *message)
@@ -165,7 +148,7 @@ static void message_free(struct sim_message *message)
 }
 
 /* On its way back. */
-static void reply(struct sim_message *message, int code)
+void sim_message_reply(struct sim_message *message, int code)
 {
 	message->code = code;
 	message->told_next = true;
@@ -196,23 +179,22 @@ static void deliver(struct sim_message *message)
 
 /* ---- units ---------------------------------------------------------------------- */
 
-static bool may_run(struct sim_manager *manager, unsigned unit)
+bool sim_unit_may_run(struct sim_unit *unit)
 {
-	return manager->held[unit] && mono_of(manager) < manager->hold_until;
+	return unit->held && mono_of(unit->manager) < unit->manager->hold_until;
 }
 
-static void settle(struct sim_unit *unit, int code)
+void sim_unit_settle(struct sim_unit *unit, int code)
 {
 	struct sim_message *message = unit->waits;
 
 	unit->waits = NULL;
 	if (message != NULL) {
-		reply(message, code);
+		sim_message_reply(message, code);
 	}
 }
 
-/* By the host's clock, and in the world's time. */
-static uint64_t by_clock(struct sim_manager *manager, uint64_t ns)
+uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns)
 {
 	return ns * 1000000 / manager->env->rate_ppm;
 }
@@ -222,10 +204,10 @@ static void begin_start(struct sim_unit *unit, struct sim_message *message)
 	struct sim_manager *manager = unit->manager;
 	uint64_t took_ns;
 
-	if (unit->gated && !may_run(manager, unit->number)) {
+	if (unit->gated && !sim_unit_may_run(unit)) {
 		manager->copies->denied++;
 		unit->waits = message;
-		settle(unit, BLX_ESKIPPED);
+		sim_unit_settle(unit, BLX_ESKIPPED);
 		return;
 	}
 	unit->waits = message;
@@ -249,37 +231,41 @@ static void begin_stop(struct sim_unit *unit)
 	if (!has_copy(unit) || unit->active == BLX_UNIT_DEACTIVATING) {
 		return;
 	}
-	settle(unit, BLX_ECANCELED);
+	sim_unit_settle(unit, BLX_ECANCELED);
 	set_active(unit, BLX_UNIT_DEACTIVATING);
 	sim_event_after(world_of(manager), &unit->next,
-		by_clock(manager, sim_chance(&manager->rng, 200)
-					  ? most
-					  : sim_spread(&manager->rng, 1 * SIM_MS, most)));
+		sim_manager_by_clock(
+			manager, sim_chance(&manager->rng, 200)
+					 ? most
+					 : sim_spread(&manager->rng, 1 * SIM_MS, most)));
 }
 
 static void on_started(struct sim_unit *unit)
 {
 	if (unit->ends == BLX_ETIMEOUT) {
-		settle(unit, unit->ends);
+		sim_unit_settle(unit, unit->ends);
 		begin_stop(unit); /* what has started of it */
 		return;
 	}
 	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
-	settle(unit, unit->ends);
+	sim_unit_settle(unit, unit->ends);
 	if (unit->ends == 0 && sim_chance(&unit->manager->crashes, 100)) {
 		sim_event_after(world_of(unit->manager), &unit->crash,
 			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
 	}
 }
 
-static void on_crash(struct sim_event *event)
+static void crash(struct sim_unit *unit)
 {
-	struct sim_unit *unit = event->data;
-
 	if (unit->active == BLX_UNIT_ACTIVE && !unit->manager->calm) {
 		unit->manager->copies->crashed++;
 		set_active(unit, BLX_UNIT_HAS_FAILED);
 	}
+}
+
+static void on_crash(struct sim_event *event)
+{
+	crash(event->data);
 }
 
 static void on_stopped(struct sim_unit *unit)
@@ -293,7 +279,7 @@ static void on_stopped(struct sim_unit *unit)
 		unit->waits = NULL;
 		begin_start(unit, message);
 	} else {
-		settle(unit, 0);
+		sim_unit_settle(unit, 0);
 	}
 }
 
@@ -324,11 +310,11 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
 	bind(unit, message->exclusive);
 	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
-		reply(message, 0); /* it is as it is to be */
+		sim_message_reply(message, 0); /* it is as it is to be */
 		return;
 	}
 	if (unit->waits != NULL || unit->active == BLX_UNIT_ACTIVATING) {
-		settle(unit, BLX_ECANCELED);
+		sim_unit_settle(unit, BLX_ECANCELED);
 	}
 	unit->stop_ns = message->stop_ns;
 	if (has_copy(unit)) {
@@ -349,15 +335,24 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 	struct sim_manager *manager = unit->manager;
 
 	if (!has_copy(unit)) {
-		reply(message, 0);
+		sim_message_reply(message, 0);
 		return;
 	}
 	begin_stop(unit);
-	settle(unit, BLX_ECANCELED);
+	sim_unit_settle(unit, BLX_ECANCELED);
 	unit->again = false;
 	unit->waits = message;
 	if (message->verb == BLX_UNIT_KILL) {
 		sim_event_after(world_of(manager), &unit->next, SIM_MS);
+	}
+}
+
+static void perform(struct sim_unit *unit, struct sim_message *message)
+{
+	if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
+		perform_start(unit, message);
+	} else {
+		perform_stop(unit, message);
 	}
 }
 
@@ -368,10 +363,8 @@ static void on_message(struct sim_event *event)
 
 	if (message->told_next) {
 		deliver(message);
-	} else if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
-		perform_start(unit, message);
 	} else {
-		perform_stop(unit, message);
+		message->manager->copies->kind->perform(unit, message);
 	}
 }
 
@@ -379,7 +372,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 {
 	struct sim_manager *manager = manager_of(units);
 	struct sim_message *message = sim_alloc(sizeof *message);
-	int number = sim_unit_number(call->unit);
+	int number = manager->copies->kind->number(call->unit);
 
 	PRE(number >= 0);
 	message->manager = manager;
@@ -393,7 +386,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	blx__list_push_back(&manager->messages, &message->link);
 	sim_event_init(&message->event, on_message, message);
 	if (is_lost(manager)) {
-		reply(message, BLX_ECONNECT);
+		sim_message_reply(message, BLX_ECONNECT);
 		return;
 	}
 	sim_event_after(world_of(manager), &message->event,
@@ -403,7 +396,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
 {
 	struct sim_manager *manager = manager_of(units);
-	int number = sim_unit_number(watch->unit);
+	int number = manager->copies->kind->number(watch->unit);
 
 	if (number < 0) {
 		return blx__error_set(error, BLX_EPERM, "%s: none of this host's", watch->unit);
@@ -413,14 +406,14 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	if (manager->list[number].stop_ns == 0 && watch->gated) {
 		manager->list[number].stop_ns = watch->stop_timeout_ms * SIM_MS;
 	}
-	tell_soon(&manager->list[number]);
+	sim_unit_tell_soon(&manager->list[number]);
 	return 0;
 }
 
 static void on_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 {
 	struct sim_manager *manager = manager_of(units);
-	struct sim_unit *unit = &manager->list[sim_unit_number(watch->unit)];
+	struct sim_unit *unit = &manager->list[manager->copies->kind->number(watch->unit)];
 
 	if (unit->watch == watch) {
 		unit->watch = NULL;
@@ -437,8 +430,18 @@ static void guard_arm(struct sim_manager *manager)
 	uint64_t left = manager->hold_until > now ? manager->hold_until - now : 0;
 
 	sim_event_after(world_of(manager), &manager->guard,
-		by_clock(manager, left) < 20 * SIM_MS ? by_clock(manager, left) + SIM_US
-						      : 20 * SIM_MS);
+		sim_manager_by_clock(manager, left) < 20 * SIM_MS
+			? sim_manager_by_clock(manager, left) + SIM_US
+			: 20 * SIM_MS);
+}
+
+static void expire(struct sim_unit *unit)
+{
+	if (has_copy(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
+		unit->manager->copies->guarded++;
+		unit->again = false;
+		begin_stop(unit);
+	}
 }
 
 static void on_guard(struct sim_event *event)
@@ -450,13 +453,8 @@ static void on_guard(struct sim_event *event)
 		guard_arm(manager);
 		return;
 	}
-	for (i = 0; i < SIM_UNITS; i++) {
-		if (has_copy(&manager->list[i]) && manager->list[i].bound &&
-			manager->list[i].active != BLX_UNIT_DEACTIVATING) {
-			manager->copies->guarded++;
-			manager->list[i].again = false;
-			begin_stop(&manager->list[i]);
-		}
+	for (i = 0; i < manager->copies->count; i++) {
+		manager->copies->kind->expire(&manager->list[i]);
 	}
 }
 
@@ -469,10 +467,14 @@ static void hold_apply(struct sim_manager *manager)
 		return;
 	}
 	holding->is_sent = false;
-	memcpy(manager->held, holding->held, sizeof manager->held);
-	for (i = 0; i < SIM_UNITS; i++) {
-		if (holding->held[i]) {
-			manager->list[i].env_epoch = holding->epochs[i];
+	for (i = 0; i < manager->copies->count; i++) {
+		struct sim_unit *unit = &manager->list[i];
+
+		unit->held = unit->next_held;
+		unit->next_held = false;
+		if (unit->held) {
+			unit->env_epoch = unit->next_epoch;
+			unit->env_incoming = unit->next_incoming;
 		}
 	}
 	manager->hold_until = holding->until;
@@ -515,11 +517,12 @@ static int on_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 		.done = hold->done,
 		.data = hold->data};
 	for (i = 0; i < hold->count; i++) {
-		int number = sim_unit_number(hold->units[i].unit);
+		int number = manager->copies->kind->number(hold->units[i].unit);
 
 		if (number >= 0) {
-			holding->held[number] = true;
-			holding->epochs[number] = hold->units[i].epoch;
+			manager->list[number].next_held = true;
+			manager->list[number].next_epoch = hold->units[i].epoch;
+			manager->list[number].next_incoming = hold->units[i].incoming;
 		}
 	}
 	if (sim_chance(&manager->holds, 500)) {
@@ -565,7 +568,7 @@ static void on_close(struct blx__units *units, void (*cb)(void *data), void *dat
 	struct sim_manager *manager = manager_of(units);
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		manager->list[i].watch = NULL;
 		sim_event_cancel(world_of(manager), &manager->list[i].tell);
 	}
@@ -578,12 +581,12 @@ static void on_close(struct blx__units *units, void (*cb)(void *data), void *dat
 static int on_found(struct blx__units *units, blx__units_found cb, void *data)
 {
 	struct sim_manager *manager = manager_of(units);
-	char unit[16];
+	char unit[SIM_UNIT_NAME_SIZE];
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		if (manager->list[i].env_epoch != 0) {
-			(void)snprintf(unit, sizeof unit, "u%u.service", i);
+			manager->copies->kind->name(i, unit);
 			cb(data, "", unit);
 		}
 	}
@@ -597,25 +600,31 @@ static const struct blx__units_ops ops = {.call = on_call,
 	.hold = on_hold,
 	.close = on_close};
 
+static void lose(struct sim_unit *unit)
+{
+	if (has_copy(unit)) {
+		set_active(unit, BLX_UNIT_INACTIVE);
+	}
+}
+
 static void lose_units(struct sim_manager *manager)
 {
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
 		sim_event_cancel(world_of(manager), &unit->next);
 		sim_event_cancel(world_of(manager), &unit->crash);
 		unit->waits = NULL;
 		unit->again = false;
-		if (has_copy(unit)) {
-			set_active(unit, BLX_UNIT_INACTIVE);
-		}
+		unit->held = false;
+		unit->next_held = false;
+		manager->copies->kind->lose(unit);
 	}
 	while (!blx__list_empty(&manager->messages)) {
 		message_free(blx__container_of(manager->messages.next, struct sim_message, link));
 	}
-	memset(manager->held, 0, sizeof manager->held);
 	manager->hold_until = 0;
 	manager->holding.is_sent = false;
 	sim_event_cancel(world_of(manager), &manager->holding.event);
@@ -627,7 +636,7 @@ void sim_manager_on_end(struct sim_manager *manager, bool power)
 	struct blx__list *link;
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		manager->list[i].watch = NULL;
 		sim_event_cancel(world_of(manager), &manager->list[i].tell);
 	}
@@ -648,8 +657,8 @@ static void on_back(struct sim_event *event)
 	struct sim_manager *manager = event->data;
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
-		tell_soon(&manager->list[i]);
+	for (i = 0; i < manager->copies->count; i++) {
+		sim_unit_tell_soon(&manager->list[i]);
 	}
 }
 
@@ -664,8 +673,8 @@ static void lose_bus(struct sim_manager *manager)
 		world_of(manager)->now_ns + sim_spread(&manager->rng, 20, 1500) * SIM_MS;
 	sim_event_at(world_of(manager), &manager->back, manager->lost_until_ns);
 	sim_tell(world_of(manager), manager->env->host.name, "  its bus is lost");
-	for (i = 0; i < SIM_UNITS; i++) {
-		tell_soon(&manager->list[i]);
+	for (i = 0; i < manager->copies->count; i++) {
+		sim_unit_tell_soon(&manager->list[i]);
 	}
 	blx__list_foreach_safe (link, tmp, &manager->messages) {
 		struct sim_message *message = blx__container_of(link, struct sim_message, link);
@@ -680,7 +689,7 @@ static void lose_bus(struct sim_manager *manager)
 		blx__list_init(&word->link);
 		blx__list_push_front(&manager->messages, &word->link);
 		sim_event_init(&word->event, on_message, word);
-		reply(word, BLX_ECONNECT);
+		sim_message_reply(word, BLX_ECONNECT);
 	}
 }
 
@@ -699,7 +708,8 @@ static void by_hand(struct sim_unit *unit)
 static void on_chance(struct sim_event *event)
 {
 	struct sim_manager *manager = event->data;
-	struct sim_unit *unit = &manager->list[blx__rng_below(&manager->rng, SIM_UNITS)];
+	struct sim_unit *unit =
+		&manager->list[blx__rng_below(&manager->rng, manager->copies->count)];
 
 	if (manager->calm) {
 		return;
@@ -711,10 +721,10 @@ static void on_chance(struct sim_event *event)
 		lose_bus(manager);
 		break;
 	case 1:
-		by_hand(unit);
+		manager->copies->kind->by_hand(unit);
 		break;
 	default:
-		on_crash(&unit->crash);
+		manager->copies->kind->crash(unit);
 		break;
 	}
 }
@@ -725,12 +735,12 @@ void sim_manager_end_shared(struct sim_manager *manager)
 	struct blx__list *tmp;
 	unsigned i;
 
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
 		if (has_copy(unit) && !unit->bound) {
 			sim_event_cancel(world_of(manager), &unit->next);
-			settle(unit, BLX_ECANCELED);
+			sim_unit_settle(unit, BLX_ECANCELED);
 			unit->again = false;
 			set_active(unit, BLX_UNIT_INACTIVE);
 		}
@@ -752,17 +762,37 @@ void sim_manager_calm(struct sim_manager *manager)
 
 /* ---- the whole ------------------------------------------------------------------ */
 
-/* What members before these have left to run, and no record knows. */
-static void leave_some(struct sim_manager *manager)
+/* Earlier members have left some units running, and no record knows them. */
+static void init(struct sim_unit *unit)
 {
-	unsigned i = SIM_LEFT + manager->env->host.number;
-
-	if (i < SIM_UNITS) {
-		manager->list[i].env_epoch = manager->list[i].epoch = 1;
-		manager->list[i].stop_ns = 100 * SIM_MS;
-		manager->list[i].gated = true;
-		set_active(&manager->list[i], BLX_UNIT_ACTIVE);
+	sim_event_init(&unit->next, on_next, unit);
+	sim_event_init(&unit->crash, on_crash, unit);
+	if (unit->number == SIM_LEFT + unit->manager->env->host.number) {
+		unit->env_epoch = unit->epoch = 1;
+		unit->stop_ns = 100 * SIM_MS;
+		unit->gated = true;
+		set_active(unit, BLX_UNIT_ACTIVE);
 	}
+}
+
+static void name(unsigned number, char ret_unit[SIM_UNIT_NAME_SIZE])
+{
+	(void)snprintf(ret_unit, SIM_UNIT_NAME_SIZE, "u%u.service", number);
+}
+
+void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
+{
+	static const struct sim_unit_kind kind = {.number = sim_unit_number,
+		.name = name,
+		.init = init,
+		.describe = describe,
+		.perform = perform,
+		.expire = expire,
+		.by_hand = by_hand,
+		.crash = crash,
+		.lose = lose};
+
+	*copies = (struct sim_copies){.world = world, .kind = &kind, .count = SIM_UNITS};
 }
 
 void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct sim_copies *copies,
@@ -771,6 +801,7 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 	unsigned i;
 
 	*manager = (struct sim_manager){.units.ops = &ops, .env = env, .copies = copies};
+	manager->list = sim_alloc(copies->count * sizeof *manager->list);
 	copies->managers[number] = manager;
 	sim_world_rng(env->world, "manager", number, &manager->rng);
 	sim_world_rng(env->world, "hangs", number, &manager->hangs);
@@ -782,14 +813,12 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 	sim_event_init(&manager->back, on_back, manager);
 	sim_event_init(&manager->closed, on_closed, manager);
 	sim_event_init(&manager->holding.event, on_holding, manager);
-	for (i = 0; i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count; i++) {
 		manager->list[i] = (struct sim_unit){
 			.manager = manager, .number = i, .active = BLX_UNIT_INACTIVE};
-		sim_event_init(&manager->list[i].next, on_next, &manager->list[i]);
-		sim_event_init(&manager->list[i].crash, on_crash, &manager->list[i]);
 		sim_event_init(&manager->list[i].tell, on_tell, &manager->list[i]);
+		copies->kind->init(&manager->list[i]);
 	}
-	leave_some(manager);
 	sim_event_after(
 		env->world, &manager->chance, sim_spread(&manager->rng, 200, 6000) * SIM_MS);
 }
@@ -799,4 +828,5 @@ void sim_manager_finish(struct sim_manager *manager)
 	sim_manager_on_end(manager, true);
 	sim_event_cancel(world_of(manager), &manager->chance);
 	sim_event_cancel(world_of(manager), &manager->back);
+	free(manager->list);
 }

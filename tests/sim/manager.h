@@ -23,9 +23,40 @@
 
 #define SIM_UNITS 6
 /* From that one on they run on one host each when the world begins, and no record is theirs. */
-#define SIM_LEFT 4
+#define SIM_LEFT           4
+
+#define SIM_UNIT_NAME_SIZE 32
 
 struct sim_manager;
+struct sim_unit;
+
+/* A call on its way to the manager, or back; the manager's memory. */
+struct sim_message {
+	struct blx__list link;
+	struct sim_event event;
+	struct sim_manager *manager;
+	unsigned unit;
+	int verb;
+	uint64_t stop_ns;
+	uint64_t epoch;
+	bool exclusive;
+	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
+	int code;                    /* to be told, when it was done */
+	bool told_next;
+};
+
+/* How the units of a run behave. The bus, the hold and the guard are the same for all kinds. */
+struct sim_unit_kind {
+	int (*number)(const char *unit); /* -1: not a unit of this kind */
+	void (*name)(unsigned number, char ret_unit[SIM_UNIT_NAME_SIZE]);
+	void (*init)(struct sim_unit *unit);
+	void (*describe)(const struct sim_unit *unit, blx_unit_status *status);
+	void (*perform)(struct sim_unit *unit, struct sim_message *message);
+	void (*expire)(struct sim_unit *unit); /* the lease is over */
+	void (*by_hand)(struct sim_unit *unit);
+	void (*crash)(struct sim_unit *unit);
+	void (*lose)(struct sim_unit *unit); /* the host loses power */
+};
 
 /* Of each unit, over all hosts. */
 struct sim_copies {
@@ -41,6 +72,9 @@ struct sim_copies {
 	uint64_t behind;           /* done behind the cluster's back */
 	uint64_t hung;             /* starts that went on until the manager gave up */
 	uint64_t crashed;          /* after they were up */
+	const struct sim_unit_kind *kind;
+	unsigned count; /* of units on each host */
+	void *data;     /* of the kind */
 };
 
 struct sim_unit {
@@ -59,6 +93,11 @@ struct sim_unit {
 	struct sim_message *waits;     /* owned; for that end; NULL: nobody */
 	struct blx__unit_watch *watch; /* the process's; NULL: none */
 	struct sim_event tell;
+	bool held;         /* the gate allows it */
+	bool env_incoming; /* it will start as the target of a live migration */
+	bool next_held;    /* these three are in the hold on its way */
+	bool next_incoming;
+	uint64_t next_epoch;
 };
 
 /* A hold on its way to a host agent, which writes it for a member that is not root. */
@@ -67,8 +106,6 @@ struct sim_holding {
 	bool is_sent;    /* it has not taken effect yet */
 	bool is_awaited; /* by the process that sent it */
 	uint64_t until;
-	bool held[SIM_UNITS];
-	uint64_t epochs[SIM_UNITS];
 	void (*done)(void *data, const blx_error *error);
 	void *data;
 };
@@ -82,10 +119,9 @@ struct sim_manager {
 	struct blx__rng crashes;
 	struct blx__rng holds; /* which take effect later */
 	struct sim_holding holding;
-	struct sim_unit list[SIM_UNITS];
+	struct sim_unit *list;     /* owned; copies->count of them */
 	struct blx__list messages; /* on their way */
 	uint64_t hold_until;       /* by the clock of the host; 0: nothing may run */
-	bool held[SIM_UNITS];
 	struct sim_event guard;
 	struct sim_event chance; /* the next that happens by itself */
 	uint64_t lost_until_ns;  /* the bus */
@@ -111,6 +147,22 @@ void sim_manager_on_end(struct sim_manager *manager, bool power);
 void sim_manager_end_shared(struct sim_manager *manager);
 
 void sim_manager_calm(struct sim_manager *manager);
+
+/* ---- for the kinds of units ---- */
+
+/* Returns whether the gate allows the unit now. */
+bool sim_unit_may_run(struct sim_unit *unit);
+
+/* Reports the state of the unit to its watch, a moment later. */
+void sim_unit_tell_soon(struct sim_unit *unit);
+
+/* Answers the call that waits for the unit, if there is one. */
+void sim_unit_settle(struct sim_unit *unit, int code);
+
+void sim_message_reply(struct sim_message *message, int code);
+
+/* Converts a duration by the clock of the host into the world's time. */
+uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns);
 
 /* "u0.service" and so on. -1: none of ours. */
 int sim_unit_number(const char *unit);
