@@ -70,6 +70,20 @@ static void put_setting(struct blx__txn *txn, const char *name, const char *valu
 	(void)blx__txn_add(txn, &line);
 }
 
+void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn)
+{
+	uint64_t least_ms = 2 * (uint64_t)plan->election_ms; /* a shorter lease is refused */
+	uint64_t lease_ms = sim_spread(rng, 200, 1200);
+	char value[16];
+
+	(void)snprintf(
+		value, sizeof value, "%llums", (ull)(lease_ms > least_ms ? lease_ms : least_ms));
+	put_setting(txn, "host.lease", value);
+	put_setting(txn, "fence.margin", "50ms");
+	put_setting(txn, "health.degraded_after", "300ms");
+	put_setting(txn, "health.failed_after", "900ms");
+}
+
 /* ---- what is asked -------------------------------------------------------------- */
 
 /* A host that nobody lets in any more runs a shared one for ever. */
@@ -82,10 +96,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
 	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t election_ms = op->guest.cluster->plan->election_ms;
-	uint64_t lease_ms;
 	char name[8];
-	char value[16];
 
 	(void)snprintf(name, sizeof name, "u%u", op->guest.number * 2 + op->defined % 2);
 	(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
@@ -95,13 +106,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared = has_shared(op) && blx__rng_below(rng, 3) == 0;
 	sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
-	lease_ms = sim_spread(rng, 200, 1200);
-	lease_ms = lease_ms > 2 * election_ms ? lease_ms : 2 * election_ms; /* else it is refused */
-	(void)snprintf(value, sizeof value, "%llums", (ull)lease_ms);
-	put_setting(txn, "host.lease", value);
-	put_setting(txn, "fence.margin", "50ms");
-	put_setting(txn, "health.degraded_after", "300ms");
-	put_setting(txn, "health.failed_after", "900ms");
+	sim_put_timing(rng, op->guest.cluster->plan, txn);
 	free(service);
 }
 
@@ -165,15 +170,11 @@ static bool migrate(struct sim_operator *op, const struct sim_member *member, co
 	return revision != 0;
 }
 
-static bool abort_one(
-	struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+bool sim_abort_migration(const struct sim_member *member, const char *id, struct blx__txn *txn)
 {
 	struct blx__migration *migration = calloc(1, sizeof *migration);
-	uint64_t revision;
-	char id[32];
+	uint64_t revision = sim_record_read(member, BLX_RECORD_MIGRATION, id, migration);
 
-	(void)snprintf(id, sizeof id, "m%u-%llu", op->guest.number, (ull)op->operators->migrations);
-	revision = sim_record_read(member, BLX_RECORD_MIGRATION, id, migration);
 	if (revision != 0) {
 		migration->abort = 1;
 		sim_record_put(txn, BLX_RECORD_MIGRATION, id, migration, revision);
@@ -182,10 +183,10 @@ static bool abort_one(
 	return revision != 0;
 }
 
-static bool change_node(struct sim_operator *op, const struct sim_member *member, const char *name,
-	bool undo, struct blx__txn *txn)
+bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, const char *name,
+	struct blx__txn *txn)
 {
-	struct blx__rng *rng = &op->guest.rng;
+	bool undo = rng == NULL;
 	struct blx__host *info = calloc(1, sizeof *info);
 	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, name, info);
 	bool bad = !undo && blx__rng_below(rng, 2) == 0;
@@ -220,6 +221,7 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	struct blx__rng *rng = &op->guest.rng;
 	char service[8];
 	char node[8];
+	char id[32];
 
 	(void)snprintf(service, sizeof service, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
 	(void)snprintf(node, sizeof node, "%c",
@@ -236,23 +238,24 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	case 2:
 		return change_service(op, member, service, txn);
 	case 3:
-		return change_node(op, member, node, false, txn);
+		return sim_change_node(rng, member, node, txn);
 	case 4:
-		return abort_one(op, member, txn);
+		(void)snprintf(id, sizeof id, "m%u-%llu", op->guest.number,
+			(ull)op->operators->migrations);
+		return sim_abort_migration(member, id, txn);
 	default:
 		return migrate(op, member, service, txn);
 	}
 }
 
-/* Whatever keeps a service from running, one after the other. */
-static bool undo(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn)
 {
 	unsigned i;
 	char node[8];
 
-	for (i = 0; i < op->guest.cluster->count; i++) {
+	for (i = 0; i < member->cluster->count; i++) {
 		(void)snprintf(node, sizeof node, "%c", (char)('A' + i));
-		if (change_node(op, member, node, true, txn)) {
+		if (sim_change_node(NULL, member, node, txn)) {
 			return true;
 		}
 	}
@@ -267,7 +270,7 @@ static void turn(struct sim_guest *guest, struct sim_member *member)
 	bool asks;
 
 	blx__txn_init(&txn);
-	asks = op->operators->stopping ? undo(op, member, &txn) : choose(op, member, &txn);
+	asks = op->operators->stopping ? sim_restore_nodes(member, &txn) : choose(op, member, &txn);
 	if (!asks) {
 		blx__txn_finish(&txn);
 		sim_guest_turn_after(guest, 100 * SIM_MS);
@@ -323,7 +326,7 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||
-		kind == BLX_RECORD_MIGRATED || kind == BLX_RECORD_HOST) {
+		kind == BLX_RECORD_MIGRATED || kind == BLX_RECORD_VM || kind == BLX_RECORD_HOST) {
 		sim_tell(operators->cluster->world, NULL, "  %.*s: %.*s", (int)len, name,
 			change->new_item != NULL ? (int)blx__item_value_len(item) : 4,
 			change->new_item != NULL ? (const char *)blx__item_value(item) : "gone");
@@ -357,17 +360,23 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 	return done;
 }
 
-static bool has_migrations(const struct sim_member *member)
+bool sim_dirs_are_empty(
+	const struct sim_member *member, const char *const *dirs, char *ret_why, size_t size)
 {
-	static const char dir[] = ":migrations";
 	struct blx__image *image = blx__machine_pin(member->node->group->machine);
 	struct blx__cursor cursor;
-	struct blx__item *item = blx__cursor_seek(
-		&cursor, blx__image_tree(image), (const uint8_t *)dir, sizeof dir - 1);
-	bool has = blx__item_begins(item, dir, sizeof dir - 1);
 
+	for (; *dirs != NULL; dirs++) {
+		const struct blx__item *item = blx__cursor_seek(
+			&cursor, blx__image_tree(image), (const uint8_t *)*dirs, strlen(*dirs));
+
+		if (blx__item_begins(item, *dirs, strlen(*dirs))) {
+			(void)snprintf(ret_why, size, "a record is left in /%s", *dirs);
+			break;
+		}
+	}
 	blx__image_unref(image);
-	return has;
+	return *dirs == NULL;
 }
 
 /* Nodes that are of the store alone have other names than members. */
@@ -471,20 +480,32 @@ static void switch_off_removed(struct sim_cluster *cluster, const struct sim_mem
 	}
 }
 
+struct sim_member *sim_operators_leader(struct sim_cluster *cluster, char *ret_why, size_t size)
+{
+	struct sim_member *leader = sim_cluster_leader(cluster);
+
+	if (leader == NULL) {
+		sim_cluster_tell_leaderless(cluster, ret_why, size);
+	} else {
+		switch_off_removed(cluster, leader);
+	}
+	return leader;
+}
+
 bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t size)
 {
-	struct sim_member *leader = sim_cluster_leader(operators->cluster);
+	static const char *const dirs[] = {":migrations", NULL};
+	struct sim_member *leader;
 	char name[8];
 	unsigned i;
 
 	if (operators->count == 0) {
 		return true;
 	}
+	leader = sim_operators_leader(operators->cluster, ret_why, size);
 	if (leader == NULL) {
-		sim_cluster_tell_leaderless(operators->cluster, ret_why, size);
 		return false;
 	}
-	switch_off_removed(operators->cluster, leader);
 	for (i = 0; i < operators->count; i++) {
 		if (operators->list[i].guest.call != NULL) {
 			(void)snprintf(ret_why, size, "an operator waits for an answer");
@@ -498,9 +519,6 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 			return false;
 		}
 	}
-	if (has_migrations(leader)) {
-		(void)snprintf(ret_why, size, "a migration is left");
-		return false;
-	}
-	return departed_have_nothing(leader, ret_why, size);
+	return sim_dirs_are_empty(leader, dirs, ret_why, size) &&
+	       departed_have_nothing(leader, ret_why, size);
 }

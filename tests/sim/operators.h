@@ -41,4 +41,24 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 /* All is as it should be. Else says what is not. */
 bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t size);
 
+/* ---- also for the operators of VMs ---- */
+
+/* Sets a lease and limits of health that are short enough for a run. */
+void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn);
+
+/* These return false if there is nothing to change. */
+bool sim_abort_migration(const struct sim_member *member, const char *id, struct blx__txn *txn);
+/* Drains or evicts the node, or takes that back. rng NULL: only takes it back. */
+bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, const char *name,
+	struct blx__txn *txn);
+/* Takes back the drain or the eviction of one node. */
+bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn);
+
+/* Returns the leader, and switches off the hosts that it has removed. NULL: there is none. */
+struct sim_member *sim_operators_leader(struct sim_cluster *cluster, char *ret_why, size_t size);
+
+/* dirs ends with NULL. */
+bool sim_dirs_are_empty(
+	const struct sim_member *member, const char *const *dirs, char *ret_why, size_t size);
+
 #endif
