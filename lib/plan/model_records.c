@@ -23,7 +23,10 @@ static void use_of(int kind, const void *record, const char **ret_node, struct b
 		use->cpu = reservation->cpu;
 		use->memory = reservation->memory;
 	} else if (kind == BLX_RECORD_SERVICE) {
-		*ret_node = service->state == BLX_SERVICE_STOPPED ? "" : service->node;
+		/* An owner starts the service again after something else has stopped it. */
+		bool is_free = service->state == BLX_SERVICE_STOPPED && service->owner[0] == '\0';
+
+		*ret_node = is_free ? "" : service->node;
 		use->group = service->group;
 		use->cpu = service->cpu;
 		use->memory = service->memory;

@@ -215,6 +215,22 @@ Test(moves, node_gets_nothing_before_its_member_has_written_the_record)
 	end();
 }
 
+/* The owner reports Stopped if the guard has stopped the unit, and then starts it again. */
+Test(moves, stopped_service_keeps_its_room_while_it_has_an_owner)
+{
+	begin();
+	put(BLX_RECORD_SERVICE, "db",
+		"{\"state\":\"Stopped\",\"node\":\"a\",\"wanted\":\"Running\",\"epoch\":4,"
+		"\"owner\":\"a\",\"seen_node\":\"a\",\"seen\":\"Stopped\",\"cpu\":4000}");
+	put(BLX_RECORD_SERVICE, "web",
+		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\",\"cpu\":1000}");
+
+	look();
+
+	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"owner\":\"b\""));
+	end();
+}
+
 Test(moves, what_has_no_place_says_why_once)
 {
 	begin();
