@@ -374,7 +374,7 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 	size_t i;
 	int rv = check(hand->scene, taken, name, vm, ret_why);
 
-	if (rv != 0) {
+	if (rv == BLX_EBUSY) {
 		return rv;
 	}
 	if (taken->count + BLX__CLAIMS_MAX > sizeof taken->list / sizeof taken->list[0]) {
@@ -384,16 +384,24 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 		struct slot slot = slot_of(vm, i);
 
 		if (slot_get(&slot, &value) && !has_value(vm, i, &value)) {
-			name_of(&value, list[count]);
-			if (find(hand->scene, list[count]) == NULL) {
-				put(hand, list[count], name);
+			const struct blx__item *item;
+			char claim[BLX_NAME_SIZE];
+			bool is_new;
+
+			name_of(&value, claim);
+			item = find(hand->scene, claim);
+			is_new = item == NULL && rv == 0;
+			if (is_new) {
+				put(hand, claim, name);
 				taken->list[taken->count++] = value;
 			}
-			count++;
+			if (is_new || is_of(item, name)) {
+				memcpy(list[count++], claim, sizeof claim);
+			}
 		}
 	}
 	release(hand, name, vm, list, count);
 	memcpy(vm->claims, list, sizeof list);
 	vm->claims_count = count;
-	return 0;
+	return rv;
 }

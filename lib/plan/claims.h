@@ -28,8 +28,8 @@ int blx__claims_allocate(const struct blx__scene *scene, const struct blx__claim
 void blx__claims_undo(struct blx__vm *vm);
 
 /* Adds to the hand what makes the VM's claims those of its values, and lists them in the record.
- * BLX_ENOPLACE, with the reason: a value is in use, and nothing was added. BLX_EBUSY: a move of
- * this look claims one; likewise. */
+ * BLX_ENOPLACE, with the reason: a value is in use; the VM then only loses the claims of values
+ * that it no longer has. BLX_EBUSY: a move of this look claims one, and nothing was added. */
 int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const char *name,
 	struct blx__vm *vm, struct blx__why *ret_why);
 

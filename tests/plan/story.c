@@ -211,6 +211,14 @@ static void restart_vm(char **args)
 	json_decref(vm);
 }
 
+static void redefine_vm(char **args)
+{
+	json_t *vm = record_of("vms", args[0]);
+
+	add_fields(vm, args + 1);
+	put("vms", args[0], vm);
+}
+
 static void remove_vm(char **args)
 {
 	char path[TEXT_SIZE];
@@ -545,6 +553,7 @@ static const struct {
 	{"when an operator migrates * with its disks to *", migrate_with_disks},
 	{"when an operator stops the VM *", stop_vm},
 	{"when an operator restarts the VM *", restart_vm},
+	{"when an operator defines the VM * with ...", redefine_vm},
 	{"when an operator removes the VM *", remove_vm},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator drains *", drain},
