@@ -160,7 +160,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	*call = (struct blx__agent_call){
 		.service = service, .epoch = service->epoch, .restart = service->restart};
 	if (verb == BLX_UNIT_START && blx__agent_is_up(&entry->status)) {
-		call->restart = entry->restarted; /* this start restarts nothing */
+		call->restart = service->restarted; /* this start restarts nothing */
 	}
 	INVARIANT(service->command_count <= BLX__WORDS_MAX);
 	for (i = 0; i < service->command_count; i++) {
