@@ -8,11 +8,17 @@
 
 typedef unsigned long long ull;
 
+#define AIMED                                                                                      \
+	(SIM_FAULT_ISOLATE | SIM_FAULT_KILL | SIM_FAULT_POWER | SIM_FAULT_STOP | SIM_FAULT_PAUSE)
+
 static struct sim_member *pick(struct sim_nemesis *nemesis)
 {
 	struct sim_cluster *cluster = nemesis->cluster;
 	struct sim_member *leader = sim_cluster_leader(cluster);
 
+	if (nemesis->aim != NULL) {
+		return nemesis->aim;
+	}
 	if (leader != NULL && sim_chance(&nemesis->rng, cluster->plan->leader_bias)) {
 		return leader;
 	}
@@ -465,12 +471,25 @@ static void on_next(struct sim_event *event)
 	if (faults == 0) {
 		return;
 	}
+	while (nemesis->aim != NULL && (faults & AIMED & (1u << i)) == 0) {
+		i = (unsigned)blx__rng_below(&nemesis->rng, SIM_FAULTS);
+	}
 	while ((faults & (1u << i)) == 0) {
 		i = (i + 1) % SIM_FAULTS;
 	}
 	nemesis->count[i]++;
 	inflict(nemesis, (enum sim_fault)(1u << i));
+	nemesis->aim = NULL;
 	again(nemesis);
+}
+
+void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member)
+{
+	if (sim_event_pending(&nemesis->next) && (nemesis->cluster->plan->faults & AIMED) != 0) {
+		nemesis->aim = member;
+		sim_event_after(nemesis->cluster->world, &nemesis->next,
+			sim_spread(&nemesis->rng, 100 * SIM_US, 100 * SIM_MS));
+	}
 }
 
 void sim_nemesis_init(

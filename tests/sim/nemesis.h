@@ -12,15 +12,19 @@ struct sim_nemesis {
 	struct sim_admin *admin;     /* borrowed */
 	struct blx__rng rng;
 	struct sim_event next;
-	struct sim_event mend; /* of the network */
-	struct sim_event room; /* on disks that are full */
-	unsigned lost;         /* disks, so far */
+	struct sim_event mend;  /* of the network */
+	struct sim_event room;  /* on disks that are full */
+	struct sim_member *aim; /* of the next fault; NULL: any member */
+	unsigned lost;          /* disks, so far */
 	uint64_t count[SIM_FAULTS];
 };
 
 void sim_nemesis_init(
 	struct sim_nemesis *nemesis, struct sim_cluster *cluster, struct sim_admin *admin);
 void sim_nemesis_begin(struct sim_nemesis *nemesis);
+
+/* Lets the next fault come in a moment, and end or hold up this member if the plan allows that. */
+void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member);
 
 /* No more of it, and all that can be mended is. */
 void sim_nemesis_end(struct sim_nemesis *nemesis);
