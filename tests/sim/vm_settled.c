@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What must hold of VMs some time after the faults have ended. */
+#include "vms.h"
+
+#include "cluster.h"
+#include "node/impl.h"
+#include "operators.h"
+
+#include <stdio.h>
+
+bool sim_site_is_served(const struct sim_site *site, const struct sim_member *leader)
+{
+	const struct sim_member *member = &leader->cluster->members[site->host];
+
+	return sim_member_is_up(member) && !member->ghost &&
+	       blx__group_member_id(leader->node->group, member->name) != 0;
+}
+
+static bool has_room(struct sim_vm *vm, const struct sim_member *leader)
+{
+	const struct sim_cluster *cluster = leader->cluster;
+	unsigned host;
+
+	for (host = 0; host < cluster->count; host++) {
+		char node = cluster->members[host].name[0];
+
+		if (sim_site_is_served(&vm->sites[host], leader) &&
+			(vm->records.home == 0 || vm->records.home == node) &&
+			sim_vms_cpu_on(vm->vms, node) + vm->records.cpu <=
+				cluster->plan->node_cpu) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns what is wrong with the VM; NULL: nothing. */
+static const char *fault_of_vm(struct sim_vm *vm, const struct sim_member *leader)
+{
+	const struct sim_vm_records *records = &vm->records;
+
+	if (!records->is_wanted) {
+		return records->is_active || records->owner != 0 ? "has not come to rest" : NULL;
+	}
+	if (records->owner == 0) {
+		return !records->is_active || has_room(vm, leader) ? "has no node" : NULL;
+	}
+	if (vm->running != sim_vm_site(vm, records->owner)) {
+		return "does not run on its node";
+	}
+	if (records->state != BLX_VM_RUNNING || records->host_node != records->owner) {
+		return "runs, but its record does not say so";
+	}
+	if (vm->running->process.boot <= vm->old_boot) {
+		return "was not restarted";
+	}
+	if (vm->running->process.target != NULL) {
+		return "still sends its guest";
+	}
+	return vm->running->unit->env_incoming || !sim_unit_may_run(vm->running->unit)
+		       ? "would not boot again after a crash"
+		       : NULL;
+}
+
+static const char *fault_of_site(const struct sim_site *site, const struct sim_member *leader)
+{
+	if (site == site->vm->running && site->vm->records.owner != 0) {
+		return NULL;
+	}
+	if (site->phase != SIM_SITE_DOWN) {
+		return "has left a unit";
+	}
+	return site->has_tap && sim_site_is_served(site, leader) ? "has left a tap" : NULL;
+}
+
+static bool claims_are_used(const struct sim_vms *vms, char *ret_why, size_t size)
+{
+	unsigned value;
+	unsigned kind;
+
+	for (kind = 0; kind < SIM_KINDS; kind++) {
+		for (value = 0; value < SIM_VALUES_MAX; value++) {
+			const struct sim_vm *vm = vms->claims[kind][value];
+
+			if (vm != NULL && vm->records.addresses.of[kind] != value) {
+				(void)snprintf(ret_why, size, "%s has left a claim", vm->name);
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
+bool sim_vms_settled(
+	struct sim_vms *vms, const struct sim_member *leader, char *ret_why, size_t size)
+{
+	static const char *const dirs[] = {":migrations", ":reservations", NULL};
+	unsigned host;
+	unsigned i;
+
+	for (i = 0; i < vms->count; i++) {
+		struct sim_vm *vm = &vms->list[i];
+		const char *fault = fault_of_vm(vm, leader);
+
+		if (fault != NULL) {
+			(void)snprintf(ret_why, size, "%s %s", vm->name, fault);
+			return false;
+		}
+		for (host = 0; host < vms->cluster->count; host++) {
+			fault = fault_of_site(&vm->sites[host], leader);
+			if (fault != NULL) {
+				(void)snprintf(ret_why, size, "%s %s on %c", vm->name, fault,
+					(char)('A' + host));
+				return false;
+			}
+		}
+	}
+	return sim_dirs_are_empty(leader, dirs, ret_why, size) &&
+	       claims_are_used(vms, ret_why, size);
+}
+
+bool sim_vms_gone(const struct sim_member *leader, char *ret_why, size_t size)
+{
+	static const char *const dirs[] = {":vms", ":services", ":placement", ":claims", NULL};
+
+	return sim_dirs_are_empty(leader, dirs, ret_why, size);
+}
