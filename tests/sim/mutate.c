@@ -34,7 +34,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"forget-vote", "skip-entry", "long-lease", "old-age", "skip-event", "fast-lease",
 	"stale-view", "no-guard", "short-fence", "stale-report", "keep-always", "no-rules",
 	"keep-strays", "keep-departed", "take-node", "forget-lease", "forget-left", "early-format",
-	"forget-rights", "late-rights", "any-key", "deaf"};
+	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
+	"open-gate", "stale-copy", "unsent"};
 
 bool sim_mutations_parse(const char *text)
 {

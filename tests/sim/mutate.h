@@ -40,6 +40,13 @@ enum sim_mutation {
 	SIM_MUTATE_LATE_RIGHTS,   /* only the leader does, before it logs a write */
 	SIM_MUTATE_ANY_KEY,       /* whoever has a key is the member that it says */
 	SIM_MUTATE_DEAF,          /* members do not hear that another one still runs */
+	SIM_MUTATE_EARLY_START,   /* a node gets a VM before the last one has confirmed its stop */
+	SIM_MUTATE_EARLY_FREE,    /* a VM loses an address while it stops */
+	SIM_MUTATE_ANY_HASH,      /* hosts ignore the hash of a definition */
+	SIM_MUTATE_OPEN_GATE,     /* the gate of the source stays open during the copy */
+	SIM_MUTATE_STALE_COPY,    /* the source wakes its guest to shut it down, which outdates the
+				     copy */
+	SIM_MUTATE_UNSENT,        /* the leader hands a VM over on the word of the target alone */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The planted faults of VMs; see mutate.h. */
+#include "mutate.h"
+
+#include "host/vm_job.h"
+#include "plan/deciders.h"
+#include "vms.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool __real_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
+bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
+
+bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return (sim_mutations.which == SIM_MUTATE_EARLY_START && service->owner[0] == '\0' &&
+		       service->wanted == BLX_SERVICE_RUNNING) ||
+	       __real_blx__scene_is_clear(scene, service);
+}
+
+void __real_blx__hand_put(
+	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision);
+void __wrap_blx__hand_put(
+	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision);
+
+void __wrap_blx__hand_put(
+	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision)
+{
+	const struct blx__vm *vm = record;
+	char key[2 * BLX_NAME_SIZE];
+	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = (const uint8_t *)key};
+
+	__real_blx__hand_put(hand, kind, name, record, revision);
+	if (sim_mutations.which == SIM_MUTATE_EARLY_FREE && kind == BLX_RECORD_VM &&
+		vm->state == BLX_VM_STOPPING && vm->claims_count > 0) {
+		line.key_len =
+			(size_t)snprintf(key, sizeof key, ":claims%c%s", '\0', vm->claims[0]);
+		(void)blx__txn_add(&hand->txn, &line);
+	}
+}
+
+void __real_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
+void __wrap_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
+
+void __wrap_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t i;
+
+	for (i = 0; sim_mutations.which == SIM_MUTATE_UNSENT && i < scene->migrations_count; i++) {
+		scene->migrations[i].record.sent = 1;
+	}
+	__real_blx__plan_migrations(scene, moves);
+}
+
+void __real_blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);
+void __wrap_blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);
+
+/* Each hold is followed by a step of each entry, which opens the gate again. */
+void __wrap_blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	if (sim_mutations.which == SIM_MUTATE_OPEN_GATE && entry->wish.sending) {
+		struct sim_manager *manager = (struct sim_manager *)entry->agent->units;
+
+		manager->list[sim_vm_units.number(entry->unit)].held = true;
+	}
+	__real_blx__agent_step(entry, tree);
+}
+
+void __real_blx__vm_job_begin(struct blx__vm_job *job);
+void __wrap_blx__vm_job_begin(struct blx__vm_job *job);
+
+static void on_woken(struct blx__vmm_call *call, const blx_error *error)
+{
+}
+
+void __wrap_blx__vm_job_begin(struct blx__vm_job *job)
+{
+	static struct blx__vmm_call wake = {.verb = BLX__VMM_WAKE, .done = on_woken};
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+
+	if (sim_mutations.which == SIM_MUTATE_ANY_HASH) {
+		job->vm.config_hash[0] = '\0';
+	}
+	if (sim_mutations.which == SIM_MUTATE_STALE_COPY && job->task == BLX__VM_STOP) {
+		wake.name = job->entry->service;
+		(void)vmm->ops->call(vmm, &wake, NULL);
+	}
+	__real_blx__vm_job_begin(job);
+}
