@@ -2,6 +2,7 @@
 #include "cluster.h"
 
 #include "mutate.h"
+#include "vms.h"
 #include "node/impl.h"
 #include "record/fields.h"
 #include "record/structs.h"
@@ -37,6 +38,11 @@ bool sim_cluster_create(
 	cluster->net.give_up_ns = plan->give_up_ns;
 	sim_checks_init(&cluster->checks, world);
 	sim_copies_init(&cluster->copies, world);
+	if (cluster->vms != NULL) {
+		cluster->copies.kind = &sim_vm_units;
+		cluster->copies.count = cluster->vms->count;
+		cluster->copies.data = cluster->vms;
+	}
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		sim_member_init(&cluster->members[i], cluster, i);
 	}

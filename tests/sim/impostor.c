@@ -54,7 +54,7 @@ static unsigned pick_key(struct sim_impostor *impostor, const struct sim_member 
 	const struct sim_plan *plan = impostor->cluster->plan;
 	unsigned other = (unsigned)blx__rng_below(&impostor->rng, impostor->cluster->count);
 
-	if (plan->faults == 0 && plan->operators == 0) {
+	if (plan->faults == 0 && plan->operators == 0 && plan->vms == 0) {
 		return victim->number;
 	}
 	return other == victim->number || sim_chance(&impostor->rng, 500) ? impostor->self->number

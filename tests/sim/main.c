@@ -13,8 +13,10 @@
 #include "mutate.h"
 #include "runner.h"
 #include "story.h"
+#include "vm_operators.h"
 
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -41,6 +43,8 @@ struct wanted {
 	bool grow;
 	bool upgrade;
 	bool services;
+	bool vms;
+	unsigned crowd;
 	bool expect_failure;
 	bool no_shrink;
 	unsigned failures_max;
@@ -68,6 +72,9 @@ static void adjust(struct sim_plan *plan, void *data)
 {
 	const struct wanted *wanted = data;
 
+	if (wanted->vms) {
+		sim_plan_vms(plan, wanted->crowd);
+	}
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
 	plan->keys = wanted->keys != 0 ? wanted->keys : plan->keys;
@@ -96,6 +103,21 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->clients = 2;
 	}
 	plan->faults = wanted->faults_given ? wanted->faults : plan->faults;
+}
+
+static void total_add_vms(struct sim_vm_counters *total, const struct sim_vm_counters *run)
+{
+	total->boots += run->boots;
+	total->sent += run->sent;
+	total->resumed += run->resumed;
+	total->discarded += run->discarded;
+	total->kept += run->kept;
+	total->mirrored += run->mirrored;
+	total->limited += run->limited;
+	total->no_address += run->no_address;
+	total->no_place += run->no_place;
+	total->lost_races += run->lost_races;
+	total->last_ns = run->last_ns > total->last_ns ? run->last_ns : total->last_ns;
 }
 
 static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
@@ -142,6 +164,7 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	total->gated += outcome->gated;
 	total->hung += outcome->hung;
 	total->crashed += outcome->crashed;
+	total_add_vms(&total->vms, &outcome->vms);
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
 	}
@@ -198,6 +221,25 @@ static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *ou
 	return false;
 }
 
+static void print_vms(const struct wanted *wanted)
+{
+	const struct sim_vm_counters *vms = &wanted->total.vms;
+
+	if (!wanted->vms) {
+		return;
+	}
+	printf("%" PRIu64 " guests booted, %" PRIu64 " sent, %" PRIu64 " resumed (%" PRIu64
+	       " with their disks, %" PRIu64 " without a fault), %" PRIu64 " discarded; %" PRIu64
+	       " start limits; starts without an address %" PRIu64 ", without a place %" PRIu64
+	       ", beaten %" PRIu64 "\n",
+		vms->boots, vms->sent, vms->resumed, vms->mirrored, vms->kept, vms->discarded,
+		vms->limited, vms->no_address, vms->no_place, vms->lost_races);
+	if (wanted->crowd > 0) {
+		printf("the last of %u starts had its result after %.1f virtual s\n", wanted->crowd,
+			((double)vms->last_ns - (double)SIM_CROWD_NS) / 1e9);
+	}
+}
+
 static void print_total(const struct wanted *wanted, double took)
 {
 	const struct sim_outcome *total = &wanted->total;
@@ -251,6 +293,7 @@ static void print_total(const struct wanted *wanted, double took)
 		(unsigned long long)total->operated, (unsigned long long)total->started,
 		(unsigned long long)total->guarded, (unsigned long long)total->gated,
 		(unsigned long long)total->hung, (unsigned long long)total->crashed);
+	print_vms(wanted);
 	printf("faults:");
 	for (i = 0; i < SIM_FAULTS; i++) {
 		printf(" %s %llu", sim_fault_name(i), (unsigned long long)total->faults[i]);
@@ -359,6 +402,8 @@ static const char usage[] =
 	"  --grow           from one voter to two or three and back, again and again\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
+	"  --vms            operators run VMs and migrate them, live and cold\n"
+	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
 	"stale-read\n"
 	"                   early-ack lying-disk apply-twice forget-vote skip-entry\n"
@@ -366,6 +411,8 @@ static const char usage[] =
 	"                   no-guard short-fence stale-report keep-always no-rules keep-strays\n"
 	"                   keep-departed take-node forget-lease forget-left\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
+	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
+	"                   (with --vms)\n"
 	"                   cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
@@ -392,6 +439,8 @@ enum option_id {
 	OPT_GROW,
 	OPT_UPGRADE,
 	OPT_SERVICES,
+	OPT_VMS,
+	OPT_CROWD,
 	OPT_MUTATE,
 	OPT_FOUND_BY,
 	OPT_NO_SHRINK,
@@ -413,7 +462,8 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"steps", required_argument, NULL, OPT_STEPS}, {"twice", no_argument, NULL, OPT_TWICE},
 	{"leases", no_argument, NULL, OPT_LEASES}, {"rules", no_argument, NULL, OPT_RULES},
 	{"grow", no_argument, NULL, OPT_GROW}, {"upgrade", no_argument, NULL, OPT_UPGRADE},
-	{"services", no_argument, NULL, OPT_SERVICES},
+	{"services", no_argument, NULL, OPT_SERVICES}, {"vms", no_argument, NULL, OPT_VMS},
+	{"crowd", required_argument, NULL, OPT_CROWD},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
@@ -467,6 +517,9 @@ static bool parse_size(int id, const char *arg, struct wanted *wanted)
 		return parse_small(arg, 32, &wanted->keys);
 	case OPT_VALUE_MAX:
 		return parse_small(arg, 1024 * 1024, &wanted->value_max) && wanted->value_max >= 16;
+	case OPT_CROWD:
+		wanted->vms = true;
+		return parse_small(arg, SIM_VMS_MAX, &wanted->crowd) && wanted->crowd >= 20;
 	case OPT_FAILURES:
 		return parse_small(arg, 1000000, &wanted->failures_max);
 	case OPT_STEPS:
@@ -521,6 +574,9 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 		return true;
 	case OPT_SERVICES:
 		wanted->services = true;
+		return true;
+	case OPT_VMS:
+		wanted->vms = true;
 		return true;
 	case OPT_NO_SHRINK:
 		wanted->no_shrink = true;

@@ -6,6 +6,7 @@
 #include "net/keyring_file.h"
 #include "offline/found.h"
 #include "node/impl.h"
+#include "vms.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -172,9 +173,8 @@ static void on_after(struct sim_env *env, void *data)
 
 static int open_and_begin(struct sim_member *member, blx_error *error)
 {
-	/* Of no capacity: nothing is placed there, but its health is watched. */
-	static const struct blx__host host = {
-		.capabilities_count = 1, .capabilities = {"simulated"}};
+	/* Only VMs need capacity. */
+	static struct blx__host host = {.capabilities_count = 1, .capabilities = {"simulated"}};
 	const struct sim_plan *plan = member->cluster->plan;
 	struct blx__node_opts opts = {.env = &member->env.env,
 		.data_dir = DIR,
@@ -191,6 +191,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		.data = member};
 	int rv;
 
+	host.cpu = host.memory = plan->node_cpu;
 	member->env.host.table.has_key = plan->keys_shown;
 	member->env.host.table.key = sim_host_pin(member->env.host.key);
 	rv = blx__node_open(&opts, &member->node, error);
@@ -199,8 +200,11 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		member->node = NULL;
 		return rv;
 	}
-	if (plan->operators > 0) {
+	if (plan->operators > 0 || plan->vms > 0) {
 		blx__node_units(member->node, &member->manager.units);
+	}
+	if (plan->vms > 0) {
+		blx__node_vmm(member->node, &member->cluster->vms->helpers[member->number].vmm);
 	}
 	return blx__node_begin(member->node, error);
 }
@@ -236,6 +240,9 @@ static void end_process(struct sim_member *member, enum sim_end how)
 {
 	if (how == SIM_END_POWER) {
 		forget_met(member);
+	}
+	if (member->cluster->vms != NULL) {
+		sim_helper_on_end(&member->cluster->vms->helpers[member->number]);
 	}
 	sim_manager_on_end(&member->manager, how == SIM_END_POWER);
 	sim_env_end(&member->env, how);

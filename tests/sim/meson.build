@@ -6,7 +6,9 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__wal_append', 'blx__wal_set_hard_state', 'blx__guard_create', 'raft_set_snapshot_trailing', 'blx__rules_admit', 'blx__agent_find_strays', 'blx__plan_departed',
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
-  'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__record_decode']
+  'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns',
+  'blx__record_decode',
+  'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin']
 sim_link_args = []
 foreach name : sim_taps
   sim_link_args += '-Wl,--wrap=' + name
@@ -15,8 +17,10 @@ sim_libs = blixard_layers
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'disk.c', 'env.c', 'feed.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c', 'inode.c',
-    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
-    'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c', 'watchers.c', 'wish.c', 'workload.c', 'world.c'),
+    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
+    'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
+    'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
+    'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
@@ -54,6 +58,14 @@ test('sim-services', blixard_sim,
 test('sim-services-regressions', blixard_sim,
   args: ['--services', '--seeds-file', files('regressions-services')], suite: 'sim',
   timeout: 300)
+
+# VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
+test('sim-vms', blixard_sim, args: ['--vms', '--seeds', ['1..300', '1..30', '1..10'][part], '-j', '2'],
+  suite: 'sim', timeout: 600, is_parallel: false)
+test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('regressions-vms')],
+  suite: 'sim', timeout: 300)
+test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
+  suite: 'sim', timeout: 300)
 
 # A disk that is full is no reason to end, nor not to start; and what members write does not fill
 # even a small one.
@@ -120,6 +132,12 @@ if plain
       'take-node': ['is started on', '1..300', '--services'],
       'forget-lease': ['is started on', '1..300', '--services'],
       'forget-left': ['runs 2 times', '1..300', '--services'],
+      'early-start': ['runs on', '1..3000', '--vms'],
+      'early-free': ['is freed', '1..3000', '--vms'],
+      'any-hash': ['another hash', '1..3000', '--vms'],
+      'open-gate': ['outdated memory', '1..3000', '--vms'],
+      'stale-copy': ['outdated memory', '1..3000', '--vms'],
+      'unsent': ['outdated memory', '1..3000', '--vms'],
       'forget-rights': ['without the right', '1..300', '--rules'],
       'late-rights': ['without the right', '1..3000', '--rules'],
       'any-key': ['lets it in', '1..300', '--rules'],

@@ -137,6 +137,33 @@ void sim_plan_make(struct sim_plan *plan, uint64_t seed)
 	}
 }
 
+void sim_plan_vms(struct sim_plan *plan, unsigned crowd)
+{
+	plan->services = true;
+	plan->operators = plan->starters = plan->watchers = plan->tenants = 0;
+	plan->clients = 1;
+	plan->think_ms = 200;
+	plan->members = plan->members < 3 ? 3 : plan->members;
+	plan->vms = 2 + (unsigned)(plan->seed % 3);
+	plan->node_cpu = 3000 + 1000 * (int64_t)(plan->seed % 4);
+	plan->chaos_ns += 4 * SIM_S;
+	plan->fault_ns *= 2; /* others are aimed at the steps of VMs */
+	plan->faults |= plan->seed % 4 < 2 ? SIM_FAULT_KILL : 0;
+	plan->value_max = 16;
+	plan->log_bytes = 512 * 1024 + plan->log_bytes; /* snapshots cost most of the time */
+	plan->snapshot_entries += 150;
+	if (crowd > 0) {
+		/* The nodes have room for 9 of 10. */
+		plan->crowd = true;
+		plan->vms = crowd;
+		plan->members = 5;
+		plan->node_cpu = 1000 * (int64_t)(crowd * 9 / 10 / plan->members);
+		plan->faults = 0;
+		plan->log_bytes = 16 * 1024 * 1024;
+		plan->snapshot_entries = 8192;
+	}
+}
+
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size)
 {
 	char faults[256];

@@ -53,6 +53,9 @@ struct sim_plan {
 	unsigned starters;  /* who reserve */
 	bool services;      /* members are nodes */
 	unsigned operators; /* who have services run there */
+	unsigned vms;       /* that other operators have run there */
+	bool crowd;         /* these VMs all start at once */
+	int64_t node_cpu;   /* the capacity of each member's node */
 	unsigned keys;
 	unsigned value_max;
 	unsigned faults;
@@ -85,6 +88,10 @@ struct sim_plan {
 };
 
 void sim_plan_make(struct sim_plan *plan, uint64_t seed);
+
+/* Makes it a run with VMs. crowd: how many start at once; 0: a few, and operators do all sorts of
+ * things to them. */
+void sim_plan_vms(struct sim_plan *plan, unsigned crowd);
 
 /* One line. */
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size);

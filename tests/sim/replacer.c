@@ -87,8 +87,8 @@ void sim_replacer_begin(struct sim_replacer *replacer)
 {
 	const struct sim_plan *plan = replacer->cluster->plan;
 
-	if (plan->operators > 0 && !plan->upgrade && (plan->faults & LOSSES) == 0 &&
-		sim_chance(&replacer->rng, 500)) {
+	if ((plan->operators > 0 || (plan->vms > 0 && !plan->crowd)) && !plan->upgrade &&
+		(plan->faults & LOSSES) == 0 && sim_chance(&replacer->rng, 500)) {
 		sim_event_after(replacer->cluster->world, &replacer->next,
 			sim_spread(&replacer->rng, 500, 4000) * SIM_MS);
 	}

@@ -17,6 +17,7 @@
 #include "strangers.h"
 #include "tenants.h"
 #include "upgrader.h"
+#include "vm_operators.h"
 #include "watchers.h"
 #include "workload.h"
 
@@ -46,6 +47,7 @@ struct run {
 	struct sim_starters starters;
 	struct sim_strangers strangers;
 	struct sim_operators operators;
+	struct sim_vm_operators vm_operators;
 	uint64_t snapshots;
 	uint64_t installs;
 };
@@ -73,6 +75,9 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_starters_see(&run->starters, change);
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
+	if (run->cluster.vms != NULL) {
+		sim_vms_see(run->cluster.vms, change);
+	}
 }
 
 /* What the library says of itself is part of the story. */
@@ -145,10 +150,12 @@ static void run_quiet(struct run *run)
 	sim_starters_stop(&run->starters);
 	sim_strangers_stop(&run->strangers);
 	sim_operators_stop(&run->operators);
+	sim_vm_operators_stop(&run->vm_operators);
 	while (!run->world.failed) {
 		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
 		until = served + LIVE_NS;
-		if (!sim_operators_done(&run->operators, why, sizeof why)) {
+		if (!sim_operators_done(&run->operators, why, sizeof why) ||
+			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
 			served = run->world.now_ns; /* and what they do is told to others */
 			until = began + SERVED_NS;
 		} else if (!sim_upgrader_done(&run->upgrader, why, sizeof why)) {
@@ -277,12 +284,15 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.bound_writes = run->strangers.written,
 		.bound_refusals = run->strangers.refused,
 		.thefts = run->impostor.thefts,
-		.operated = run->operators.asked,
+		.operated = run->operators.asked + run->vm_operators.asked,
 		.started = run->cluster.copies.starts,
 		.guarded = run->cluster.copies.guarded,
 		.gated = run->cluster.copies.denied,
 		.hung = run->cluster.copies.hung,
 		.crashed = run->cluster.copies.crashed};
+	if (run->cluster.vms != NULL) {
+		ret->vms = run->cluster.vms->counters;
+	}
 	memcpy(ret->failure, run->world.failure, sizeof ret->failure);
 	memcpy(ret->faults, run->nemesis.count, sizeof ret->faults);
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
@@ -311,6 +321,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	run->cluster.data = run;
 	run->cluster.plan = plan;
 	run->cluster.world = &run->world;
+	run->cluster.vms = plan->vms > 0 ? sim_vms_create(&run->cluster, &run->nemesis) : NULL;
 	sim_workload_init(&run->workload, &run->cluster);
 	sim_admin_init(&run->admin, &run->cluster);
 	sim_guests_init(&run->guests, &run->cluster);
@@ -319,6 +330,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_starters_init(&run->starters, &run->guests);
 	sim_strangers_init(&run->strangers, &run->guests);
 	sim_operators_init(&run->operators, &run->guests);
+	sim_vm_operators_init(&run->vm_operators, &run->guests);
 	sim_nemesis_init(&run->nemesis, &run->cluster, &run->admin);
 	sim_upgrader_init(&run->upgrader, &run->cluster);
 	sim_grower_init(&run->grower, &run->cluster, &run->admin);
@@ -330,6 +342,8 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_guests_finish(&run->guests);
 	sim_admin_finish(&run->admin);
 	sim_cluster_finish(&run->cluster);
+	sim_vm_operators_finish(&run->vm_operators);
+	sim_vms_destroy(run->cluster.vms);
 	sim_world_finish(&run->world);
 	blx__log_set(NULL, 0, NULL);
 	free(run);

@@ -7,6 +7,7 @@
 #define SIM_RUN_H
 
 #include "plan.h"
+#include "vms.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -54,6 +55,7 @@ struct sim_outcome {
 	uint64_t gated;
 	uint64_t hung;
 	uint64_t crashed;
+	struct sim_vm_counters vms;
 	uint64_t faults[SIM_FAULTS];
 };
 

@@ -256,8 +256,12 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 {
 	char faults[256];
 	char disk[48] = "";
+	char vms[32] = " --vms";
 
 	sim_faults_format(plan->faults, faults, sizeof faults);
+	if (plan->crowd) {
+		(void)snprintf(vms, sizeof vms, " --crowd %u", plan->vms);
+	}
 	if (plan->disk_bytes != 0) {
 		(void)snprintf(disk, sizeof disk, " --disk-bytes %llu",
 			(unsigned long long)plan->disk_bytes);
@@ -271,7 +275,9 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		plan->grow      ? " --grow"
 		: plan->upgrade ? " --upgrade"
 				: "",
-		plan->operators > 0 ? " --services" : "",
+		plan->operators > 0 ? " --services"
+		: plan->vms > 0     ? vms
+				    : "",
 		sim_mutations.text != NULL ? " --mutate " : "",
 		sim_mutations.text != NULL ? sim_mutations.text : "");
 }
