@@ -8,7 +8,8 @@ fuzz_sources = files('fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/s
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_offline, lib_agentd, lib_client, lib_group, lib_net, lib_raft, lib_snapshot, lib_wal, lib_watch, lib_machine, lib_request,
+fuzz_layers = [lib_offline, lib_agentd, lib_host, lib_client, lib_group, lib_net, lib_raft, lib_snapshot, lib_wal, lib_watch,
+  lib_machine, lib_request,
   lib_rpc, lib_sys, lib_record, lib_store, lib_base]
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,
