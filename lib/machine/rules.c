@@ -5,6 +5,7 @@
 #include "machine/access.h"
 #include "record/by_agent.h"
 #include "record/rule.h"
+#include "record/together.h"
 #include "store/txn.h"
 
 struct trial {
@@ -95,10 +96,13 @@ static int check_client(struct trial *trial, struct blx__item *old_item, struct 
 int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
 {
 	struct trial trial = {.txn = txn, .check = check_client, .error = error};
+	int rv;
 
-	return !txn->is_plain && blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)
-		       ? try_it(&trial)
-		       : 0;
+	if (txn->is_plain || !blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)) {
+		return 0;
+	}
+	rv = try_it(&trial);
+	return rv != 0 ? rv : blx__together_check_addresses(txn->data, txn->len, txn->tree, error);
 }
 
 /* ---- agents ------------------------------------------------------------------------ */

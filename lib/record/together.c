@@ -35,6 +35,7 @@ _Static_assert(offsetof(struct claim, bytes) == 1, "there is nothing between the
 struct together {
 	const struct blx__tree *tree;
 	uint64_t lease_min_ns;
+	bool skips_settings;
 	blx_error *error;
 	uint64_t degraded_ns;
 	uint64_t failed_ns;
@@ -45,6 +46,7 @@ struct together {
 	size_t claims_count;
 	bool any_new;       /* some VM gets an address that it does not have in the tree */
 	struct blx__vm *vm; /* buffer for decoding a VM */
+	bool lacked_memory; /* to decode one, so the result says nothing */
 };
 
 static bool is_put(const struct blx__txn_line *line)
@@ -143,13 +145,17 @@ static size_t claims_of(const struct blx__vm *vm, struct claim *to)
 }
 
 /* Decodes the VM only if its text may contain an address, because most have none. */
-static size_t read_claims(
-	const struct together *all, const void *value, size_t len, struct claim *to)
+static size_t read_claims(struct together *all, const void *value, size_t len, struct claim *to)
 {
 	size_t count;
+	int rv;
 
-	if ((memmem(value, len, "networks", 8) == NULL && memchr(value, '\\', len) == NULL) ||
-		blx__record_decode(blx__record_of(BLX_RECORD_VM), value, len, all->vm, NULL) != 0) {
+	if (memmem(value, len, "networks", 8) == NULL && memchr(value, '\\', len) == NULL) {
+		return 0;
+	}
+	rv = blx__record_decode(blx__record_of(BLX_RECORD_VM), value, len, all->vm, NULL);
+	if (rv != 0) {
+		all->lacked_memory = all->lacked_memory || rv == BLX_ENOMEM;
 		return 0;
 	}
 	count = claims_of(all->vm, to);
@@ -231,7 +237,7 @@ static int check_lines(struct together *all)
 }
 
 /* Compares them with the VMs in the tree that the transaction does not change. */
-static int check_tree(const struct together *all)
+static int check_tree(struct together *all)
 {
 	struct claim theirs[2 * BLX__NETWORKS_MAX + 1];
 	struct blx__cursor cursor;
@@ -268,8 +274,8 @@ static int check_vms(struct together *all)
 	if (rv == 0 && all->any_new) {
 		rv = check_tree(all);
 	}
-	if (all->vm == NULL || all->claims == NULL) {
-		(void)blx__error_set(all->error, BLX_ENOMEM, "machines: out of memory");
+	if (all->vm == NULL || all->claims == NULL || all->lacked_memory) {
+		rv = blx__error_set(all->error, BLX_ENOMEM, "machines: out of memory");
 	}
 	blx__free(all->vm);
 	blx__free(all->claims);
@@ -305,7 +311,9 @@ static int take(void *data, const struct blx__txn_line *line)
 		INVARIANT(all->lines_count < BLX_TXN_OPS_MAX);
 		all->lines[all->lines_count++] = *line;
 	}
-	return setting >= 0 && line->kind != BLX__TXN_GET ? take_setting(all, setting, line) : 0;
+	return setting >= 0 && line->kind != BLX__TXN_GET && !all->skips_settings
+		       ? take_setting(all, setting, line)
+		       : 0;
 }
 
 static int check_branch(struct together *all, const void *txn, size_t len, bool is_else)
@@ -323,17 +331,36 @@ static int check_branch(struct together *all, const void *txn, size_t len, bool 
 	return rv == 0 && all->lines_count > 0 ? check_vms(all) : rv;
 }
 
-int blx__together_check(const void *txn, size_t len, const struct blx__tree *tree,
-	uint64_t lease_min_ns, blx_error *error)
+static int check(struct together *all, const void *txn, size_t len)
 {
 	BLX__CLEANUP_FREE struct blx__txn_line *lines = blx__calloc(BLX_TXN_OPS_MAX, sizeof *lines);
-	struct together all = {
-		.tree = tree, .lease_min_ns = lease_min_ns, .error = error, .lines = lines};
 	int rv;
 
 	if (lines == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "a transaction: out of memory");
+		return blx__error_set(all->error, BLX_ENOMEM, "a transaction: out of memory");
 	}
-	rv = check_branch(&all, txn, len, false);
-	return rv == 0 ? check_branch(&all, txn, len, true) : rv;
+	all->lines = lines;
+	rv = check_branch(all, txn, len, false);
+	return rv == 0 ? check_branch(all, txn, len, true) : rv;
+}
+
+int blx__together_check(const void *txn, size_t len, const struct blx__tree *tree,
+	uint64_t lease_min_ns, blx_error *error)
+{
+	struct together all = {.tree = tree, .lease_min_ns = lease_min_ns, .error = error};
+
+	return check(&all, txn, len);
+}
+
+static bool is_on_vm(const struct blx__txn_line *op)
+{
+	return is_vm(op->key, op->key_len);
+}
+
+int blx__together_check_addresses(
+	const void *txn, size_t len, const struct blx__tree *tree, blx_error *error)
+{
+	struct together all = {.tree = tree, .skips_settings = true, .error = error};
+
+	return blx__txn_has_op(txn, len, is_on_vm) ? check(&all, txn, len) : 0;
 }

@@ -2,8 +2,8 @@
 /*
  * Checks a put against existing values and against the other puts of its transaction: the
  * two health settings must be consistent, and two VMs must not share an address. The leader
- * checks this before it logs a transaction. Two transactions in flight at the same time are
- * not compared. Pure.
+ * checks this before it logs a transaction. That misses two transactions that are in flight at the
+ * same time, so each member checks the addresses again when it applies one. Pure.
  */
 #ifndef BLX_RECORD_TOGETHER_H
 #define BLX_RECORD_TOGETHER_H
@@ -28,5 +28,9 @@ bool blx__together_concerns(const void *txn, size_t len);
  * too low for them. BLX_ECONFLICT: another VM has an address. BLX_ENOMEM. */
 int blx__together_check(const void *txn, size_t len, const struct blx__tree *tree,
 	uint64_t lease_min_ns, blx_error *error);
+
+/* The same for the addresses alone. Its result depends only on the arguments, or is BLX_ENOMEM. */
+int blx__together_check_addresses(
+	const void *txn, size_t len, const struct blx__tree *tree, blx_error *error);
 
 #endif

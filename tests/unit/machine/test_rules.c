@@ -472,3 +472,14 @@ Test(rules, without_memory_no_rule_decides, .init = begin, .fini = end)
 	put_scarce("/:services/off", OFF ",\"detail\":\"x\"}", 0);
 	put_scarce("/:services/off", OFF ",\"command\":[\"/bin/sh\"]}", BLX_EPERM);
 }
+
+/* The leader's own check misses this if both puts are in flight at the same time. */
+Test(rules, an_address_of_another_vm_is_refused_when_applied, .init = begin, .fini = end)
+{
+	static const char vm[] = "{\"networks\":[{\"address\":\"10.1.0.1/24\"}]}";
+
+	own("/:vms/a", vm);
+
+	put_scarce("/:vms/b", vm, BLX_ECONFLICT);
+	put_scarce("/:vms/a", vm, 0);
+}
