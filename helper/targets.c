@@ -187,7 +187,7 @@ int target_release(struct vm *vm, const struct disk *disk)
 	if (stat(disk->path, &image) != 0 || !is_unused(&image) || (fd = disk_open(disk)) < 0) {
 		return 0;
 	}
-	if (fchmod(fd, image.st_mode & ACCESSPERMS) != 0 || fsync(fd) != 0) {
+	if (fchmod(fd, image.st_mode & 0777) != 0 || fsync(fd) != 0) {
 		rv = disk_fail(vm, "remove the sticky bit of", disk->path);
 	}
 	(void)close(fd);

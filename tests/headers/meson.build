@@ -28,6 +28,7 @@ endforeach
 if host_machine.cpu_family() == 'x86_64'
   foreach target : ['m32', 'musl', 'clang']
     test('compiles-for-' + target, find_program('targets.sh'),
-      args: [meson.project_source_root(), target], suite: 'headers', timeout: 300)
+      args: [meson.project_source_root(), target, meson.project_build_root()], depends: blixard_exe,
+      suite: 'headers', timeout: 300)
   endforeach
 endif

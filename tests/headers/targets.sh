@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# targets.sh SOURCE_ROOT m32|musl|clang: everything but the tests compiles for a target of 32 bit, against
+# targets.sh SOURCE_ROOT m32|musl|clang BUILD_ROOT: all but the tests compiles for a target of 32 bit, against
 # musl, or with clang, without warnings. Nothing is linked: Debian has no such builds of the libraries that
 # it needs. The headers of those are the machine's own. For 32 bit it also makes code, without optimisation,
 # since the compiler then warns of other things. For clang, scripts/fuzz compiles lib/. Exit 77 if there is
 # no such compiler.
 set -euo pipefail
 cd "$1"
-folders=(lib cli examples bench)
+folders=(lib cli helper examples bench)
 machine=/usr/include/x86_64-linux-gnu
 case $2 in
 m32) command=(gcc -m32 -isystem "$machine") probe=gnu/stubs.h ;;
 musl) command=(musl-gcc -fsyntax-only -idirafter "$machine" -idirafter /usr/include) probe=stdio.h ;;
-clang) command=(clang -fsyntax-only -Wno-unknown-warning-option) probe=stdio.h folders=(cli examples bench) ;;
+clang) command=(clang -fsyntax-only -Wno-unknown-warning-option) probe=stdio.h folders=(cli helper examples bench) ;;
 *) exit 64 ;;
 esac
 if ! echo "#include <$probe>" | "${command[@]}" -fsyntax-only -x c - 2>/dev/null; then
@@ -29,5 +29,6 @@ others=(! -name "$other")
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
-	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -Wall -Wextra -Wundef -Wshadow \
-	-Wno-psabi -Wno-unused-parameter -Wno-missing-field-initializers -Wno-format-truncation -Werror
+	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -I"$3/cli" -Wall -Wextra \
+	-Wundef -Wshadow -Wno-psabi -Wno-unused-parameter -Wno-missing-field-initializers \
+	-Wno-format-truncation -Werror
