@@ -258,7 +258,7 @@ Test(agentd_message, a_message_that_is_cut_short_is_refused, .init = begin, .fin
 
 		cr_assert_eq(decode(kind, whole), 0);
 		for (len = 0; len < whole; len++) {
-			bool is_shorter_hold = kind == BLX__AGENTD_HOLD && (len == 8 || len == 29);
+			bool is_shorter_hold = kind == BLX__AGENTD_HOLD && (len == 8 || len == 30);
 
 			cr_assert_eq(decode(kind, len), is_shorter_hold ? 0 : BLX_EPROTO,
 				"kind %u, %zu of %zu bytes", kind, len, whole);

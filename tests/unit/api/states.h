@@ -32,6 +32,7 @@ struct env {
 	blx_incoming *request;
 	blx_op *op; /* of a call that has ended */
 	blx_record *record;
+	blx_record *vm;
 	blx_channel *channel; /* always NULL: test_channel.c has a helper to open one */
 
 	int consistency; /* of reads */

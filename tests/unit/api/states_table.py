@@ -208,7 +208,8 @@ class Call:
             return self.struct(base, param, "const" not in kind)
         if stars == 1 and base in HANDLES:
             self.handles += 1
-            return f"env->null == {self.handles - 1} ? NULL : env->{HANDLES[base]}"
+            field = "vm" if self.name == "blx_vm_define" and base == "blx_record" else HANDLES[base]
+            return f"env->null == {self.handles - 1} ? NULL : env->{field}"
         if stars == 2 and param.startswith("ret_") and "const" not in kind:
             self.before.append(f"{base} *{param} = NULL;")
             if base not in RELEASES:

@@ -137,6 +137,7 @@ static void cancel_all(bool remote)
 	client = blx_node_client(one.node); /* opens watches without a quorum */
 	env = (struct env){.consistency = BLX_READ_LINEARIZABLE, .null = -1, .odd_struct = -1};
 	cr_assert_eq(blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &env.record, NULL), 0);
+	cr_assert_eq(blx_record_create(BLX_RECORD_VM, NULL, 0, &env.vm, NULL), 0);
 	cr_assert_eq(blx_place_model_create(&env.model), 0);
 	cr_assert_eq(blx_txn_create(&env.txn), 0);
 	cr_assert_eq(blx_txn_put(env.txn, "/a", "1", 1), 0);
@@ -158,6 +159,7 @@ static void cancel_all(bool remote)
 	blx_txn_free(env.txn);
 	blx_place_model_free(env.model);
 	blx_record_free(env.record);
+	blx_record_free(env.vm);
 	one_finish(&one);
 	cr_assert_eq(faults, 0);
 	cr_assert_gt(count, 40);

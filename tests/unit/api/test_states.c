@@ -193,6 +193,7 @@ static void fill(blx_client *client)
 	cr_assert_eq(blx_place_model_create(&env.model), 0);
 	cr_assert_eq(blx_place(env.model, &request, &env.plan, NULL), BLX_ENOPLACE);
 	cr_assert_eq(blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &env.record, NULL), 0);
+	cr_assert_eq(blx_record_create(BLX_RECORD_VM, NULL, 0, &env.vm, NULL), 0);
 	cr_assert_eq(blx_txn_create(&env.txn), 0);
 	cr_assert_eq(blx_txn_put(env.txn, "/states/t", "1", 1), 0);
 	cr_assert_eq(blx_txn_commit(client, env.txn, NULL, &env.txn_result, NULL), 0);
@@ -210,6 +211,7 @@ static void empty(void)
 	blx_place_plan_free(env.plan);
 	blx_place_model_free(env.model);
 	blx_record_free(env.record);
+	blx_record_free(env.vm);
 	blx_txn_result_free(env.txn_result);
 	blx_txn_free(env.txn);
 	blx_op_free(env.op);
