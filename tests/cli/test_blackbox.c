@@ -29,8 +29,6 @@ static void end(void)
 	(void)rmdir(dir);
 }
 
-TestSuite(blackbox, .init = begin, .fini = end);
-
 /* One run of a member. */
 static void record(unsigned count, const char *message)
 {
@@ -66,7 +64,7 @@ static json_int_t integer_at(const json_t *events, size_t i, const char *field)
 	return json_integer_value(json_object_get(json_array_get(events, i), field));
 }
 
-Test(blackbox, the_ring_continues_over_restarts_and_forgets_the_oldest)
+Test(blackbox, the_ring_continues_over_restarts_and_forgets_the_oldest, .init = begin, .fini = end)
 {
 	const json_t *events;
 	size_t i;
@@ -84,7 +82,7 @@ Test(blackbox, the_ring_continues_over_restarts_and_forgets_the_oldest)
 	cr_assert_eq(integer_at(latest(1), 0, "term"), 7);
 }
 
-Test(blackbox, a_long_message_of_any_bytes_is_cut)
+Test(blackbox, a_long_message_of_any_bytes_is_cut, .init = begin, .fini = end)
 {
 	char message[2000] = "x\n\xff";
 
@@ -93,7 +91,7 @@ Test(blackbox, a_long_message_of_any_bytes_is_cut)
 	cr_assert_eq(strncmp(survey_text(json_array_get(latest(1), 0), "text"), "x??\"\"", 5), 0);
 }
 
-Test(blackbox, damage_costs_only_its_slots)
+Test(blackbox, damage_costs_only_its_slots, .init = begin, .fini = end)
 {
 	static const char huge[] = "{\"number\":18446744073709543427"; /* belongs in slot 2 */
 	int fd;
@@ -109,7 +107,7 @@ Test(blackbox, damage_costs_only_its_slots)
 	cr_assert_eq(integer_at(latest(SIZE_MAX), 3, "number"), 6);
 }
 
-Test(blackbox, a_link_is_not_followed)
+Test(blackbox, a_link_is_not_followed, .init = begin, .fini = end)
 {
 	struct blackbox *box;
 	int errnum;

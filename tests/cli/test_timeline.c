@@ -24,8 +24,6 @@ static void end(void)
 	json_decref(timeline);
 }
 
-TestSuite(timeline, .init = begin, .fini = end);
-
 /* Member and text of each event. */
 static void order_is(const char *expected)
 {
@@ -59,27 +57,27 @@ static unsigned drawn(const char *part)
 	return count;
 }
 
-Test(timeline, a_member_keeps_its_order_if_its_clock_is_set_back)
+Test(timeline, a_member_keeps_its_order_if_its_clock_is_set_back, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "a", LINE(10, "1", "") LINE(30, "2", ""), 0);
 	timeline_add(timeline, "b", LINE(20, "1", "") LINE(5, "2", "") LINE(40, "3", ""), 0);
 	order_is("a1 b1 b2 a2 b3 ");
 }
 
-Test(timeline, an_old_event_is_left_out_but_names_the_member)
+Test(timeline, an_old_event_is_left_out_but_names_the_member, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "dir", LINE(1, "1", ",\"member\":\"a\"") LINE(9, "a: 2", ""), 5);
 	order_is("a2 ");
 }
 
-Test(timeline, malformed_lines_are_left_out)
+Test(timeline, malformed_lines_are_left_out, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "a",
 		"\n[]\n{\n" LINE(9223372036854775807, "1", "") LINE(1, "2", "") "{", 0);
 	order_is("a2 ");
 }
 
-Test(timeline, a_change_is_shown_once_unless_it_happens_again_or_late)
+Test(timeline, a_change_is_shown_once_unless_it_happens_again_or_late, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "a", MOVE(1) MOVE(3) LINE(5, "x", ""), 0);
 	timeline_add(timeline, "b", MOVE(2) MOVE(4) LINE(6, "x", ""), 0);
@@ -88,7 +86,7 @@ Test(timeline, a_change_is_shown_once_unless_it_happens_again_or_late)
 	order_is("am am ax bx cm ");
 }
 
-Test(timeline, a_leader_is_drawn_until_the_next_term)
+Test(timeline, a_leader_is_drawn_until_the_next_term, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "a", LINE(1, "", KIND("leader", "a", 1)), 0);
 	timeline_add(timeline, "b", LINE(2, "", KIND("disconnected", "a", 0)), 0);
@@ -99,7 +97,7 @@ Test(timeline, a_leader_is_drawn_until_the_next_term)
 	cr_assert_eq(drawn("'vote'"), 1);
 }
 
-Test(timeline, a_text_cannot_add_markup)
+Test(timeline, a_text_cannot_add_markup, .init = begin, .fini = end)
 {
 	timeline_add(timeline, "<script>", LINE(1, "<script>", ""), 0);
 	cr_assert_eq(drawn("<script"), 0);
