@@ -189,6 +189,9 @@ int host_down(void)
 	if (lstat("booted", &status) != 0) {
 		return EXIT_SUCCESS;
 	}
+	/* A QEMU that was killed has left them. Other sockets there belong to other units. */
+	(void)unlink("qmp.sock");
+	(void)unlink("console.sock");
 	cause = find_runner("booted", &runner, target);
 	if (cause == 0) {
 		(void)run(&runner, "bin/tap-down");

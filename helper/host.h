@@ -11,7 +11,7 @@
 
 /* Links "booted" to the runner of "current", and makes its devices. */
 int host_up(void);
-/* Removes the devices of "booted", and that link. */
+/* Removes the devices of "booted", that link, and the sockets of a runner of "vm create". */
 int host_down(void);
 
 #endif

@@ -55,7 +55,8 @@ taps_of() { host_in "$1" ip -o link show master br0; }
 # Nothing of the VM is on the host.
 is_gone_from() { # NAME I
 	local files=$dir/h$2/microvms/$1
-	[[ $(host_unit_is "$2" "microvm@$1.service") =~ ^(inactive|failed)$ ]] && [ ! -L "$files/booted" ]
+	[[ $(host_unit_is "$2" "microvm@$1.service") =~ ^(inactive|failed)$ ]] && [ ! -L "$files/booted" ] &&
+		[ ! -e "$files/qmp.sock" ] && [ ! -e "$files/console.sock" ]
 }
 
 fail() {
