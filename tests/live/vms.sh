@@ -53,10 +53,17 @@ expect 0 "Running on n1" vm start db --wait
 
 echo "-- live: the guest does not notice"
 expect 0 "Copying" vm migrate web --to n2 --live --wait
+[ "$(vm_field web host_node)" = n2 ] || fail "the record still names the source"
 guest_runs "$web"
 [ "$(stamps "$web" boots)" = 1 ] || fail "the guest has booted again"
 expect 1 "refused" host_in 2 timeout 30 bash -c ': </dev/tcp/10.80.0.10/1'
 is_gone_from web 1 && [ -z "$(taps_of 1)" ] || fail "something of web is left on n1"
+
+echo "-- console, logs and balloon, at a member on another host"
+answers() { echo 'echo $((6 * 7))!' | via=3 vm console web | grep -a '42!'; }
+until_true 30 answers
+via=3 expect 0 "" vm balloon web 92
+via=3 expect 0 "42!" vm logs web
 
 echo "-- a copy that takes too long is rolled back"
 expect 1 "took too long" vm migrate web --to n3 --bandwidth 1 --copy-timeout 3s --wait
@@ -106,4 +113,7 @@ for name in web deaf db; do
 done
 is_empty() { [ "$(count_below "$1")" = 0 ]; }
 for records in claims reservations placement migrations services; do until_true 10 is_empty $records; done
+for image in "$web" "$deaf" "$dir/h2/microvms/db/db.img"; do
+	"$rig/../stamps.py" "$image" || fail "the stamps of $image show a fault"
+done
 [ -s "$dir/h1/microvms/db/db.img" ] || fail "a disk was deleted"

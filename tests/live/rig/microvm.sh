@@ -10,6 +10,9 @@ microvm_host() {
 	for name in blixard-vm.socket blixard-vm@.service microvm@.service; do
 		sed "s|/usr/sbin/blixard-helper|$BLIXARD_HELPER|" "$data/$name" >"$dir/h$1/units/$name"
 	done
+	cp "$data/blixard-logs.socket" "$dir/h$1/units"
+	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
+		"$data/blixard-logs@.service" >"$dir/h$1/units/blixard-logs@.service"
 	mkdir -p -m 755 "$dir/h$1/microvms"
 	host_in "$1" sh -ec "
 		systemd-sysusers '$data/blixard.sysusers' 2>/dev/null
@@ -18,7 +21,8 @@ microvm_host() {
 		systemd-tmpfiles --remove --boot '$data/blixard.tmpfiles'
 		mknod -m 666 /dev/net/tun c 10 200
 		systemctl daemon-reload
-		systemctl start systemd-journald.service blixard-vm.socket"
+		systemctl start systemd-journald.service blixard-vm.socket blixard-logs.socket
+		systemd-tmpfiles --create --prefix=/run/log"
 }
 
 # microvm_image PATH: an empty disk for 13 minutes of stamps, which the user microvm may write.
