@@ -65,5 +65,6 @@ foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'l
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor',
   'timeline', 'trace', 'why'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
-    suite: 'live', is_parallel: false, timeout: 180)
+    # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
+    suite: 'live', is_parallel: false, timeout: name == 'full_disk' ? 420 : 180)
 endforeach
