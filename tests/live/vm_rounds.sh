@@ -52,7 +52,7 @@ reach() {
 	local events=$dir/events revision
 	revision=$(host_on "$via" cluster status -o json | jq .revision)
 	rm -f "$events" && mkfifo "$events"
-	host_on "$via" watch "$1" --from "$revision" >"$events" 2>/dev/null &
+	"$BLIXARD" --socket "$dir/h$via/sock" watch "$1" --from "$revision" >"$events" 2>/dev/null &
 	pids+=($!)
 	"${@:3}" >/dev/null 2>&1 &
 	timeout 120 grep -qF -m 1 "$2" "$events" || fail "no $2 after ${*:3}"
