@@ -66,7 +66,9 @@ via=3 expect 0 "" vm balloon web 92
 via=3 expect 0 "42!" vm logs web
 
 echo "-- a copy that takes too long is rolled back"
-expect 1 "took too long" vm migrate web --to n3 --bandwidth 1 --copy-timeout 3s --wait
+# The source and the leader have the same limit, and either may notice first.
+said=$(! vm migrate web --to n3 --bandwidth 1 --copy-timeout 3s --wait 2>&1) || fail "it has moved"
+[[ $said =~ "took too long"|"not done in time" ]] || fail "$said"
 guest_runs "$web"
 until_true 20 is_gone_from web 3
 [ "$(stamps "$web" boots)" = 1 ] || fail "the guest has booted again"
