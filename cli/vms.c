@@ -3,6 +3,7 @@
 #include "vms.h"
 
 #include "out.h"
+#include "status.h"
 #include "records.h"
 
 #include <stdio.h>
@@ -15,20 +16,14 @@
 
 int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE])
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	const char *name;
-	json_t *status;
+	json_t *status = NULL;
+	int rv = status_get(ctx, &status);
 
-	if (blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
+	if (rv == EXIT_OK) {
+		(void)snprintf(ret_name, BLX_NAME_SIZE, "%s", status_text(status, "name"));
+		json_decref(status);
 	}
-	status = json_loads(text, 0, NULL);
-	name = json_string_value(json_object_get(status, "name"));
-	(void)snprintf(ret_name, BLX_NAME_SIZE, "%s", name != NULL ? name : "");
-	json_decref(status);
-	blx_free(text);
-	return name != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the status");
+	return rv;
 }
 
 json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error *error)
@@ -139,17 +134,11 @@ int vm_migrate(struct ctx *ctx)
 
 /* ---- status and show ------------------------------------------------------------ */
 
-static const char *text_of(const json_t *root, const char *field)
-{
-	const char *text = json_string_value(json_object_get(root, field));
-
-	return text != NULL ? text : "";
-}
-
 /* Asks the node that has the VM or its disks, otherwise this member's own. */
 static json_t *runner_of(struct ctx *ctx, const char *name, const json_t *vm, blx_error *error)
 {
-	const char *node = text_of(vm, text_of(vm, "host_node")[0] != '\0' ? "host_node" : "home");
+	const char *node =
+		status_text(vm, status_text(vm, "host_node")[0] != '\0' ? "host_node" : "home");
 	struct ctx soon = *ctx;
 	char asked[BLX_NAME_SIZE];
 
@@ -169,8 +158,8 @@ static void add_runner(const char *name, json_t *vm, void *data)
 	json_t *runner;
 	const char *booted;
 
-	if (strcmp(text_of(vm, "wanted"), "Running") != 0 &&
-		strcmp(text_of(vm, "wanted"), "Stopped") != 0) {
+	if (strcmp(status_text(vm, "wanted"), "Running") != 0 &&
+		strcmp(status_text(vm, "wanted"), "Stopped") != 0) {
 		return; /* the cluster does not run it */
 	}
 	runner = runner_of(data, name, vm, &error);
@@ -178,9 +167,10 @@ static void add_runner(const char *name, json_t *vm, void *data)
 		hint(data, "its runner is unknown: %s", error.message);
 		return;
 	}
-	booted = text_of(vm, "host_node")[0] != '\0' ? text_of(runner, "booted") : "";
+	booted = status_text(vm, "host_node")[0] != '\0' ? status_text(runner, "booted") : "";
 	(void)json_object_set_new(vm, "restart_pending",
-		json_boolean(booted[0] != '\0' && strcmp(booted, text_of(runner, "hash")) != 0));
+		json_boolean(
+			booted[0] != '\0' && strcmp(booted, status_text(runner, "hash")) != 0));
 	(void)json_object_del(runner, "key");
 	(void)json_object_del(runner, "sizes");
 	(void)json_object_set_new(vm, "runner", runner);
@@ -204,15 +194,15 @@ static void add_line(struct out_table *table, const char *what, const char *text
 static void add_runner_lines(struct out_table *table, const json_t *vm)
 {
 	const json_t *runner = json_object_get(vm, "runner");
-	const char *hash = text_of(vm, "config_hash");
-	const char *cold = text_of(runner, "cold");
+	const char *hash = status_text(vm, "config_hash");
+	const char *cold = status_text(runner, "cold");
 
 	if (runner == NULL) {
 		return;
 	}
-	add_line(table, "hypervisor", text_of(runner, "hypervisor"));
-	add_line(table, "runner", text_of(runner, "hash"));
-	if (hash[0] != '\0' && strcmp(hash, text_of(runner, "hash")) != 0) {
+	add_line(table, "hypervisor", status_text(runner, "hypervisor"));
+	add_line(table, "runner", status_text(runner, "hash"));
+	if (hash[0] != '\0' && strcmp(hash, status_text(runner, "hash")) != 0) {
 		add_line(table, "",
 			"not the runner of its definition: it starts only after \"vm import\"");
 	}
@@ -231,15 +221,15 @@ static int print_status(const struct ctx *ctx, const json_t *vm)
 	size_t i;
 
 	out_table_init(&table, 2);
-	add_line(&table, "state", text_of(vm, "state"));
-	add_line(&table, "wanted", text_of(vm, "wanted"));
-	add_line(&table, "node", text_of(vm, "host_node"));
-	add_line(&table, "detail", text_of(vm, "detail"));
-	add_line(&table, "started by", text_of(vm, "started_by"));
-	add_line(&table, "disks on", text_of(vm, "home"));
+	add_line(&table, "state", status_text(vm, "state"));
+	add_line(&table, "wanted", status_text(vm, "wanted"));
+	add_line(&table, "node", status_text(vm, "host_node"));
+	add_line(&table, "detail", status_text(vm, "detail"));
+	add_line(&table, "started by", status_text(vm, "started_by"));
+	add_line(&table, "disks on", status_text(vm, "home"));
 	for (i = 0; i < json_array_size(networks); i++) {
-		add_line(&table, "address", text_of(json_array_get(networks, i), "address"));
-		add_line(&table, "mac", text_of(json_array_get(networks, i), "mac"));
+		add_line(&table, "address", status_text(json_array_get(networks, i), "address"));
+		add_line(&table, "mac", status_text(json_array_get(networks, i), "mac"));
 	}
 	add_runner_lines(&table, vm);
 	return out_table_finish(ctx, &table);
@@ -268,7 +258,7 @@ int vm_status(struct ctx *ctx)
 		return fail_with(ctx, BLX_ENOMEM, "read the record");
 	}
 	add_runner(ctx->args.words[0], vm, ctx);
-	is_well = strcmp(text_of(vm, "state"), text_of(vm, "wanted")) == 0;
+	is_well = strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(vm)) : print_status(ctx, vm);
 	json_decref(vm);
 	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;
