@@ -63,6 +63,6 @@ int main(int argc, char **argv)
 			perror("stamp: write");
 			return 1;
 		}
-		(void)usleep(100000);
+		(void)usleep(100000); /* the interval of the stamps; it waits for nothing */
 	}
 }
