@@ -2,6 +2,7 @@
 #include "stopper.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -40,7 +41,11 @@ int stopper_start(int wake_fd)
 	pthread_t thread;
 	int rv;
 
-	wake = wake_fd;
+	/* The caller may see the signal, stop and close its descriptor before the thread writes. */
+	wake = fcntl(wake_fd, F_DUPFD_CLOEXEC, 0);
+	if (wake < 0) {
+		return -errno;
+	}
 	(void)sigemptyset(&signals);
 	(void)sigaddset(&signals, SIGTERM);
 	(void)sigaddset(&signals, SIGINT);

@@ -10,8 +10,8 @@
 /* The exit code of a process that a signal ended, without the number of the signal. */
 #define EXIT_BY_SIGNAL 128
 
-/* Starts the thread. The first signal writes to wake_fd, an eventfd. Returns 0 or a negative
- * errno. */
+/* Starts the thread. The first signal writes to wake_fd, an eventfd. The caller may close it at
+ * any time. Returns 0 or a negative errno. */
 int stopper_start(int wake_fd);
 /* Returns the signal that asked the process to stop, or 0. */
 int stopper_signal(void);

@@ -58,6 +58,12 @@ class Member:
         self.log.seek(0)
         return code, self.log.read()
 
+    def end_well(self):
+        """Returns the log of a member that has ended without an error."""
+        code, log = self.end()
+        assert code == 0, (code, log)
+        return log
+
 
 def found(directory):
     subprocess.run([BLIXARD, "cluster", "init", "--data-dir", directory + "/data", "--name", "n1",
@@ -75,8 +81,7 @@ def ready_then_stopping(directory):
         pass
     member.process.send_signal(signal.SIGTERM)
     member.told_until("STOPPING=1")
-    code, log = member.end()
-    assert code == 0, (code, log)
+    log = member.end_well()
     assert "member n1 ready" in log, log
 
 
@@ -87,7 +92,7 @@ def abstract_name_and_interrupt(directory):
     member.told_until("READY=1")
     member.process.send_signal(signal.SIGINT)
     member.told_until("STOPPING=1")
-    assert member.end()[0] == 0
+    member.end_well()
 
 
 def watchdog(directory):
@@ -98,7 +103,7 @@ def watchdog(directory):
     for _ in range(5):
         member.told_until("WATCHDOG=1")
     member.process.send_signal(signal.SIGTERM)
-    assert member.end()[0] == 0
+    member.end_well()
 
 
 def no_watchdog(directory):
@@ -109,7 +114,7 @@ def no_watchdog(directory):
     member.process.send_signal(signal.SIGTERM)
     seen += member.told_until("STOPPING=1")
     assert not any("WATCHDOG=1" in message for message in seen), seen
-    assert member.end()[0] == 0
+    member.end_well()
 
 
 def not_ready(directory):
@@ -126,7 +131,7 @@ def not_ready(directory):
     member.process.send_signal(signal.SIGTERM)
     seen += member.told_until("STOPPING=1")
     assert not any("READY=1" in message for message in seen), seen
-    assert member.end()[0] == 0
+    member.end_well()
 
 
 def log_lines(directory):
