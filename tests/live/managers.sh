@@ -107,7 +107,8 @@ for name in linked fifo; do
 done
 
 echo "-- no such manager on that host"
-expect 0 "" host_on 1 svc define none --manager user:12345 -- /bin/sleep 60
+# Only the fence ends it, and an election starts the fence again. So the fence must be short.
+expect 0 "" host_on 1 svc define none --manager user:12345 --stop-timeout 300ms -- /bin/sleep 60
 expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc start none --wait
 expect 1 "its service manager does not answer" host_on 1 svc status none
 expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc stop none --wait
