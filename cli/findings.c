@@ -170,7 +170,7 @@ static bool hears(const struct exam *exam, const char *member, const char *peer)
 	return json_object_get(json_object_get(exam->survey, "silent"), member) == NULL &&
 	       scrape_of_peer(json_object_get(exam->metrics, member), "peer_silence_seconds",
 		       peer) * 1000 <
-		       survey_number(exam->survey, "listened_ms");
+		       survey_number(json_object_get(exam->survey, "listened_ms"), member);
 }
 
 static void check_lag(struct exam *exam, const char *name)

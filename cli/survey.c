@@ -63,13 +63,15 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 		return;
 	}
 	(void)usleep(ECHO_US);
-	(void)json_object_set_new(survey, "listened_ms", json_integer(utc_now_ms() - began_ms));
 	for (i = 0; i < json_array_size(members); i++) {
 		const char *name = survey_text(json_array_get(members, i), "name");
 
 		if (json_object_get(json_object_get(survey, "metrics"), name) != NULL &&
 			(strcmp(name, own) == 0 || json_object_size(silent) > 0)) {
 			add_metrics(client, name, survey);
+			/* After the answer and rounded up, or an echo may seem too old. */
+			(void)json_object_set_new(json_object_get(survey, "listened_ms"), name,
+				json_integer(utc_now_ms() - began_ms + 1));
 		}
 	}
 }
@@ -184,9 +186,9 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	if (rv != 0) {
 		return rv;
 	}
-	survey = json_pack("{s:o, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status",
-		json_loads(text, 0, NULL), "metrics", "silent", "unseen", "nodes", "services",
-		"migrations");
+	survey = json_pack("{s:o, s:{}, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status",
+		json_loads(text, 0, NULL), "metrics", "silent", "listened_ms", "unseen", "nodes",
+		"services", "migrations");
 	blx_free(text);
 	if (survey == NULL) {
 		*error = (blx_error){.size = sizeof *error,

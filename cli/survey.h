@@ -5,7 +5,7 @@
  *	status         of blx_status()
  *	metrics        by member: scrape.h
  *	silent         by member that did not answer: why
- *	listened_ms    a peer that was silent for less than this has spoken during the survey
+ *	listened_ms    by member: its peers that were silent for less have spoken during the survey
  *	unseen         list of texts: what else could not be read
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state

@@ -159,8 +159,9 @@ Test(findings, a_silent_member_that_is_heard_has_a_bad_link)
 	size_t i;
 
 	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		assert_finds(survey_with(cases[i][0], cases[i][1],
-				     "{'silent': {'c': 'x'}, 'listened_ms': 1100}"),
+		assert_finds(
+			survey_with(cases[i][0], cases[i][1],
+				"{'silent': {'c': 'x'}, 'listened_ms': {'a': 1100, 'b': 1100}}"),
 			cases[i][2]);
 	}
 }
