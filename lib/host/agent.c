@@ -352,7 +352,8 @@ static bool is_to_be_held(const struct blx__agent_entry *entry)
 	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
 	       entry->revision != 0 &&
 	       (entry->wish.receiving ||
-		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending));
+		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
+			       entry->driver->is_prepared(entry)));
 }
 
 static void on_held(void *data, const blx_error *error);
@@ -418,6 +419,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	PRE(!agent->holding);
 
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		entry_of(at)->driver->resume(entry_of(at));
 		blx__agent_step(entry_of(at), tree);
 	}
 	blx__agent_migrate(agent, tree);

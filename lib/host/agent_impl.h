@@ -70,6 +70,7 @@ struct blx__agent_entry {
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
+	int64_t prepared;             /* the epoch whose addresses the runner has; 0: unknown */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
 	uint64_t progress_ns; /* when the progress of a copy was last written */

@@ -28,6 +28,11 @@ struct blx__driver {
 	 * writes. */
 	bool (*migrate)(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		const char *id, struct blx__migration *migration);
+	/* Returns whether the owner's gate may allow the unit. systemd may then start it at any
+	 * time. Set hold_due when the answer changes. */
+	bool (*is_prepared)(const struct blx__agent_entry *entry);
+	/* Continues a start that waits for the gate. Called in each look, after the hold. */
+	void (*resume)(struct blx__agent_entry *entry);
 	/* Cancels all work but the calls of the table of units. */
 	void (*end)(struct blx__agent_entry *entry);
 };

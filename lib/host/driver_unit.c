@@ -77,7 +77,12 @@ static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree
 	       blx__driver_answer(migration, can_run(entry, tree, why), why);
 }
 
-static void end(struct blx__agent_entry *entry)
+static bool is_prepared(const struct blx__agent_entry *entry)
+{
+	return true;
+}
+
+static void do_nothing(struct blx__agent_entry *entry)
 {
 }
 
@@ -87,4 +92,6 @@ const struct blx__driver blx__driver_unit = {.start = start,
 	.observe = observe,
 	.can_run = can_run,
 	.migrate = migrate,
-	.end = end};
+	.is_prepared = is_prepared,
+	.resume = do_nothing,
+	.end = do_nothing};

@@ -132,6 +132,20 @@ static int can_run(
 	return rv;
 }
 
+/* A migration may have left a unit that systemd restarts. Its guest would boot with old addresses.
+ */
+static bool is_prepared(const struct blx__agent_entry *entry)
+{
+	return entry->prepared == entry->wish.epoch;
+}
+
+static void resume(struct blx__agent_entry *entry)
+{
+	if (entry->start.job != NULL && entry->start.job->state == BLX__VM_JOB_GATE) {
+		blx__vm_job_resume(entry->start.job);
+	}
+}
+
 static void end(struct blx__agent_entry *entry)
 {
 	cancel_start(entry);
@@ -147,4 +161,6 @@ const struct blx__driver blx__driver_vm = {.start = start,
 	.observe = observe,
 	.can_run = can_run,
 	.migrate = blx__vm_move,
+	.is_prepared = is_prepared,
+	.resume = resume,
 	.end = end};

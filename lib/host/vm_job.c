@@ -20,6 +20,8 @@ enum stage {
 	INSPECT,
 	CHECK, /* INSPECT, and the runner must be the right one */
 	PREPARE,
+	CATCH_UP, /* PREPARE, unless that is done. A guest that runs does not depend on it */
+	GATE,     /* waits until the gate allows what is prepared */
 	WAKE,
 	SHUTDOWN,
 	RECEIVE,
@@ -32,11 +34,11 @@ enum stage {
 	END
 };
 
-static const uint8_t tasks[][7] = {
-	[BLX__VM_BOOT] = {CHECK, PREPARE, UNIT_START, WAKE, END},
+static const uint8_t tasks[][8] = {
+	[BLX__VM_BOOT] = {CHECK, PREPARE, GATE, UNIT_START, WAKE, END},
 	/* The start binds a unit that runs to the guard. */
-	[BLX__VM_WAKE] = {UNIT_START, WAKE, END},
-	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, UNIT_RESTART, WAKE, END},
+	[BLX__VM_WAKE] = {CATCH_UP, GATE, UNIT_START, WAKE, END},
+	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, GATE, UNIT_RESTART, WAKE, END},
 	/* The stop also ends the units of its taps, and keeps systemd from a restart. */
 	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
 	[BLX__VM_INSPECT] = {INSPECT, END},
@@ -148,11 +150,13 @@ void blx__vm_job_cancel(struct blx__vm_job *job)
 {
 	struct blx__vmm *vmm = job->entry->agent->vmm;
 
-	PRE(job->state == BLX__VM_JOB_HELPER || job->state == BLX__VM_JOB_UNIT);
+	PRE(job->state != BLX__VM_JOB_NEW && job->state != BLX__VM_JOB_ENDED);
 
 	job->is_canceled = true;
 	if (job->state == BLX__VM_JOB_HELPER) {
 		vmm->ops->cancel(vmm, &job->helper);
+	}
+	if (job->state != BLX__VM_JOB_UNIT) {
 		fail(job, BLX_ECANCELED, "canceled");
 	}
 }
@@ -180,6 +184,17 @@ static void log_job(const struct blx__vm_job *job, const char *what)
 		"%s: %s %s", entry->agent->node, entry->service, what);
 }
 
+static void note_prepared(const struct blx__vm_job *job)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	if (entry->prepared != (int64_t)job->epoch) {
+		entry->prepared = (int64_t)job->epoch;
+		entry->agent->hold_due = true;
+		entry->agent->ops->wake(entry->agent->data);
+	}
+}
+
 static void on_woken(struct blx__vm_job *job)
 {
 	const struct blx__vmm_result *result = &job->helper.result;
@@ -196,6 +211,7 @@ static void on_woken(struct blx__vm_job *job)
 		if (result->resumed) {
 			log_job(job, "continues here");
 		}
+		note_prepared(job); /* by whatever has started this guest */
 		job->stage++;
 	}
 	next(job);
@@ -208,6 +224,10 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 
 	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
 		job->is_late = error->code == BLX_ETIMEOUT;
+	} else if (error->code == 0 && (*job->stage == PREPARE || *job->stage == CATCH_UP)) {
+		note_prepared(job);
+	} else if (*job->stage == CATCH_UP) {
+		/* The gate stays closed until the wake has shown that the guest may run. */
 	} else if (error->code == BLX_ECONNECT && job->task != BLX__VM_WAKE) {
 		fail(job, BLX_EFAILED, error->message); /* the agent would retry without a word */
 		return;
@@ -311,7 +331,12 @@ static void perform(struct blx__vm_job *job)
 		call_helper(job, BLX__VMM_INSPECT, FILES_TIMEOUT_MS);
 		break;
 	case PREPARE:
+	case CATCH_UP:
 		call_helper(job, BLX__VMM_PREPARE, FILES_TIMEOUT_MS);
+		break;
+	case GATE:
+		job->state = BLX__VM_JOB_GATE;
+		job->entry->agent->ops->wake(job->entry->agent->data);
 		break;
 	case WAKE:
 		call_helper(job, BLX__VMM_WAKE, OPEN_TIMEOUT_MS);
@@ -350,12 +375,23 @@ static void perform(struct blx__vm_job *job)
 static void next(struct blx__vm_job *job)
 {
 	job->stage += *job->stage == UNIT_KILL && !job->is_late;
+	job->stage += *job->stage == CATCH_UP && job->entry->prepared == (int64_t)job->epoch;
 	if (*job->stage == END) {
 		finish(job, &job->error);
 	} else if (!may_continue(job)) {
 		fail(job, BLX_ECANCELED, "canceled");
 	} else {
 		perform(job);
+	}
+}
+
+void blx__vm_job_resume(struct blx__vm_job *job)
+{
+	PRE(job->state == BLX__VM_JOB_GATE);
+
+	if (!job->entry->agent->hold_due || !may_continue(job)) {
+		job->stage++;
+		next(job);
 	}
 }
 

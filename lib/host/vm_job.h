@@ -34,7 +34,13 @@ struct blx__vm_job {
 	struct blx__vmm_call helper; /* has the result of the last such call */
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
-	enum { BLX__VM_JOB_NEW, BLX__VM_JOB_HELPER, BLX__VM_JOB_UNIT, BLX__VM_JOB_ENDED } state;
+	enum {
+		BLX__VM_JOB_NEW,
+		BLX__VM_JOB_HELPER,
+		BLX__VM_JOB_GATE,
+		BLX__VM_JOB_UNIT,
+		BLX__VM_JOB_ENDED
+	} state;
 	bool is_canceled;
 	bool is_late;       /* the guest has not shut down in time */
 	bool has_discarded; /* a copy that was outdated */
@@ -50,6 +56,9 @@ struct blx__vm_job *blx__vm_job_create(
 /* The job may end inside this function. A job with a call then ends that call, and frees itself.
  * Any other one wakes the agent, and keeps its result. */
 void blx__vm_job_begin(struct blx__vm_job *job);
+
+/* Continues a job in the state GATE, if the gate knows its unit by now. The job may end. */
+void blx__vm_job_resume(struct blx__vm_job *job);
 
 /* Ends the job with BLX_ECANCELED: at once, or when systemd has answered. */
 void blx__vm_job_cancel(struct blx__vm_job *job);
