@@ -469,12 +469,16 @@ static void hold_apply(struct sim_manager *manager)
 	holding->is_sent = false;
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
+		bool was_held = unit->held;
 
 		unit->held = unit->next_held;
 		unit->next_held = false;
 		if (unit->held) {
 			unit->env_epoch = unit->next_epoch;
 			unit->env_incoming = unit->next_incoming;
+		}
+		if (unit->held && !was_held && manager->copies->kind->allowed != NULL) {
+			manager->copies->kind->allowed(unit);
 		}
 	}
 	manager->hold_until = holding->until;

@@ -52,7 +52,8 @@ struct sim_unit_kind {
 	void (*init)(struct sim_unit *unit);
 	void (*describe)(const struct sim_unit *unit, blx_unit_status *status);
 	void (*perform)(struct sim_unit *unit, struct sim_message *message);
-	void (*expire)(struct sim_unit *unit); /* the lease is over */
+	void (*allowed)(struct sim_unit *unit); /* a hold has opened its gate; may be NULL */
+	void (*expire)(struct sim_unit *unit);  /* the lease is over */
 	void (*by_hand)(struct sim_unit *unit);
 	void (*crash)(struct sim_unit *unit);
 	void (*lose)(struct sim_unit *unit); /* the host loses power */

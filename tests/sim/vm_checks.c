@@ -71,6 +71,20 @@ static bool is_runner_allowed(const struct sim_site *site)
 	return false;
 }
 
+/* systemd seldom restarts a unit just now, so this does not wait for a boot. */
+void sim_vm_check_gate(const struct sim_site *site)
+{
+	const struct sim_vm_records *records = &site->vm->records;
+
+	if (!site->unit->env_incoming && records->owner == letter_of(site) &&
+		records->epoch == site->unit->env_epoch &&
+		memcmp(&site->prepared, &records->addresses, sizeof site->prepared) != 0) {
+		sim_fail(site->vm->vms->world,
+			"%s may boot on %c with other addresses than its own", site->vm->name,
+			letter_of(site));
+	}
+}
+
 void sim_vm_check_boot(struct sim_site *site)
 {
 	check_run(site);
@@ -290,6 +304,7 @@ static void see_record(struct sim_vms *vms, int kind, const char *name, const un
 			see_removal(vm);
 		}
 		vm->records.owner = record->service.owner[0];
+		vm->records.epoch = (uint64_t)record->service.epoch;
 		vm->records.cpu = record->service.cpu;
 		vm->records.restarted = record->service.restarted;
 		vm->old_boot = record->service.seen == BLX_SERVICE_FAILED ? 0 : vm->old_boot;

@@ -229,6 +229,11 @@ static bool stop_unasked(struct sim_unit *unit)
 	return true;
 }
 
+static void allowed(struct sim_unit *unit)
+{
+	sim_vm_check_gate(site_of(unit));
+}
+
 static void expire(struct sim_unit *unit)
 {
 	unit->manager->copies->guarded += stop_unasked(unit);
@@ -281,6 +286,7 @@ const struct sim_unit_kind sim_vm_units = {.number = number,
 	.init = init,
 	.describe = describe,
 	.perform = perform,
+	.allowed = allowed,
 	.expire = expire,
 	.by_hand = by_hand,
 	.crash = crash,

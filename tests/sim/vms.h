@@ -117,6 +117,7 @@ struct sim_vm_records {
 	int64_t restarted; /* of the service */
 	struct sim_addresses addresses;
 	char owner;
+	uint64_t epoch;
 	int64_t cpu;    /* of the service */
 	int migrations; /* that have not ended */
 	char reserved_on;
@@ -246,6 +247,7 @@ void sim_helper_on_end(struct sim_helper *helper);
 
 /* Call before the guest boots, or before it continues from its memory. */
 void sim_vm_check_boot(struct sim_site *site);
+void sim_vm_check_gate(const struct sim_site *site);
 void sim_vm_check_resume(struct sim_site *site);
 
 /* A start was acknowledged that replaced the record of that revision. */
