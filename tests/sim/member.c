@@ -215,7 +215,8 @@ void sim_member_note_met(const struct sim_member *member)
 	struct sim_cluster *cluster = member->cluster;
 	unsigned i;
 
-	if (known == NULL || member->number >= cluster->plan->members) {
+	/* What is still being written is lost with the process. */
+	if (known == NULL || !blx__known_idle(known) || member->number >= cluster->plan->members) {
 		return;
 	}
 	for (i = 0; i < cluster->plan->members; i++) {
