@@ -70,9 +70,20 @@ static void put_setting(struct blx__txn *txn, const char *name, const char *valu
 	(void)blx__txn_add(txn, &line);
 }
 
+/* A renewal takes up to three round trips: to the leader, and two of its rounds. A lease must last
+ * for two renewals, each begun by a tick, on a clock that is a tenth too fast. */
+static uint64_t least_lease_ms(const struct sim_plan *plan)
+{
+	uint64_t trip_ms = 2 * (plan->latency_ns + plan->jitter_ns) / SIM_MS;
+	uint64_t needed_ms = 7 * trip_ms + plan->heartbeat_ms;
+	uint64_t allowed_ms = 2 * (uint64_t)plan->election_ms;
+
+	return needed_ms > allowed_ms ? needed_ms : allowed_ms;
+}
+
 void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn)
 {
-	uint64_t least_ms = 2 * (uint64_t)plan->election_ms; /* a shorter lease is refused */
+	uint64_t least_ms = least_lease_ms(plan);
 	uint64_t lease_ms = sim_spread(rng, 200, 1200);
 	char value[16];
 
