@@ -323,6 +323,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.crash = entry->crashed ? entry->crash : NULL,
 		.failed = entry->failed.code != 0 ? &entry->failed : NULL,
 		.stop_failed = entry->stop_failed,
+		.untidy = !entry->driver->is_tidy(entry),
 		.silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= SILENT_NS};
 	entry->driver->observe(entry, view);
 	if (entry->refused.code != 0) {

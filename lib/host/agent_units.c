@@ -83,8 +83,12 @@ static void on_found(void *data, const char *manager, const char *unit)
 	if (entry == NULL) {
 		return;
 	}
-	(void)snprintf(entry->service, sizeof entry->service, "%.*s",
-		(int)sizeof entry->service - 1, unit);
+	if (blx__vm_of_unit(unit, entry->service)) {
+		entry->driver = &blx__driver_vm;
+	} else {
+		(void)snprintf(entry->service, sizeof entry->service, "%.*s",
+			(int)sizeof entry->service - 1, unit);
+	}
 	(void)snprintf(entry->unit, sizeof entry->unit, "%s", unit);
 	(void)snprintf(entry->manager, sizeof entry->manager, "%s", manager);
 	entry->wish = no_wish(BLX__STOP_TIMEOUT_MS);
@@ -99,6 +103,12 @@ bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tr
 	return agent->units->ops->found(agent->units, on_found, &find) == 0;
 }
 
+static bool has_stopped(const struct blx__agent_entry *entry)
+{
+	return blx__agent_is_down(entry) &&
+	       (entry->refused.code != 0 || (entry->driver->is_tidy(entry) && !entry->start.busy));
+}
+
 static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree, bool due)
 {
 	struct blx__list *at;
@@ -108,7 +118,7 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
 		struct blx__agent_entry *entry = entry_of(at);
 
 		if (entry->stray &&
-			(!entry->watching || blx__agent_is_down(entry) ||
+			(!entry->watching || has_stopped(entry) ||
 				(due && blx__unit_holder(tree, entry->manager, entry->unit,
 						blx__manager_is, NULL, holder) == 0))) {
 			entry->stray = false;

@@ -31,6 +31,8 @@ struct blx__driver {
 	/* Returns whether the owner's gate may allow the unit. systemd may then start it at any
 	 * time. Set hold_due when the answer changes. */
 	bool (*is_prepared)(const struct blx__agent_entry *entry);
+	/* Returns whether nothing else runs for a unit that is down. Otherwise it needs a stop. */
+	bool (*is_tidy)(const struct blx__agent_entry *entry);
 	/* Continues a start that waits for the gate. Called in each look, after the hold. */
 	void (*resume)(struct blx__agent_entry *entry);
 	/* Cancels all work but the calls of the table of units. */

@@ -77,7 +77,7 @@ static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree
 	       blx__driver_answer(migration, can_run(entry, tree, why), why);
 }
 
-static bool is_prepared(const struct blx__agent_entry *entry)
+static bool always(const struct blx__agent_entry *entry)
 {
 	return true;
 }
@@ -92,6 +92,7 @@ const struct blx__driver blx__driver_unit = {.start = start,
 	.observe = observe,
 	.can_run = can_run,
 	.migrate = migrate,
-	.is_prepared = is_prepared,
+	.is_prepared = always,
+	.is_tidy = always,
 	.resume = do_nothing,
 	.end = do_nothing};

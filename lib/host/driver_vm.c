@@ -35,7 +35,6 @@ static void start(struct blx__agent_call *call, const struct blx__tree *tree)
 
 	PRE(!call->entry->wish.sending); /* a wake would outdate the copy */
 
-	call->entry->is_tidy = false;
 	perform(call, tree,
 		call->unit.verb == BLX_UNIT_RESTART ? BLX__VM_RESTART
 		: is_up                             ? BLX__VM_WAKE
@@ -99,8 +98,6 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 		view->calling = BLX_UNIT_START;
 	}
 	view->crash = NULL; /* systemd's business, until the unit reaches its start limit */
-	/* The units of its taps stay up after the VM's own unit has failed or was refused. */
-	view->untidy = !entry->is_tidy;
 }
 
 static int can_run(
@@ -139,6 +136,12 @@ static bool is_prepared(const struct blx__agent_entry *entry)
 	return entry->prepared == entry->wish.epoch;
 }
 
+/* The units of its taps stay up after the VM's own unit has failed or was refused. */
+static bool is_tidy(const struct blx__agent_entry *entry)
+{
+	return entry->is_tidy;
+}
+
 static void resume(struct blx__agent_entry *entry)
 {
 	if (entry->start.job != NULL && entry->start.job->state == BLX__VM_JOB_GATE) {
@@ -162,5 +165,6 @@ const struct blx__driver blx__driver_vm = {.start = start,
 	.can_run = can_run,
 	.migrate = blx__vm_move,
 	.is_prepared = is_prepared,
+	.is_tidy = is_tidy,
 	.resume = resume,
 	.end = end};

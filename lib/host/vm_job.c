@@ -270,6 +270,9 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 {
 	struct blx__vm_job *job = call->data;
 
+	if (call->setup != NULL) { /* only now, because a later stop may overtake a start */
+		job->entry->is_tidy = false;
+	}
 	if (error->code != 0 &&
 		*job->stage != UNIT_KILL) { /* the process may have ended meanwhile */
 		finish(job, error);

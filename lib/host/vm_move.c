@@ -206,7 +206,6 @@ static bool receive_copy(const struct move *move)
 	if (record->received || move->entry->stop.busy) {
 		return false;
 	}
-	move->entry->is_tidy = false;
 	job = job_of(move, is_listening ? BLX__VM_AWAIT : BLX__VM_LISTEN);
 	if (!has_ended(job)) {
 		return false;

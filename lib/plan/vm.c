@@ -22,6 +22,7 @@
 #include "record/fields.h"
 #include "record/rule.h"
 #include "record/same.h"
+#include "record/unit_of.h"
 #include "record/vm.h"
 
 #include <stdio.h>
@@ -193,7 +194,7 @@ static void derive(struct step *step)
 		service->state = BLX_SERVICE_STOPPED;
 		service->timestamp = step->hand.scene->time_ns;
 		(void)snprintf(
-			service->unit, sizeof service->unit, "microvm@%s.service", step->name);
+			service->unit, sizeof service->unit, BLX__VM_UNIT_FORMAT, step->name);
 	}
 	if (vm->restart > service->restart) {
 		blx__service_forgive(service);

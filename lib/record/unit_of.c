@@ -26,6 +26,19 @@ static const char *plain(const char *manager)
 	return strcmp(manager, "system") == 0 ? "" : manager;
 }
 
+bool blx__vm_of_unit(const char *unit, char ret_name[BLX_NAME_SIZE])
+{
+	size_t skip = strlen(BLX__VM_UNIT_PREFIX);
+	const char *dot = strrchr(unit, '.');
+
+	if (strncmp(unit, BLX__VM_UNIT_PREFIX, skip) != 0 || dot == NULL || dot == unit + skip ||
+		strcmp(dot, ".service") != 0 || (size_t)(dot - unit) - skip >= BLX_NAME_SIZE) {
+		return false;
+	}
+	(void)snprintf(ret_name, BLX_NAME_SIZE, "%.*s", (int)(dot - unit - (int)skip), unit + skip);
+	return true;
+}
+
 bool blx__manager_is(const char *a, const char *b)
 {
 	return strcmp(plain(a), plain(b)) == 0;

@@ -13,6 +13,13 @@
 void blx__unit_of(
 	const char *name, const struct blx__service *service, char ret_unit[BLX_UNIT_NAME_SIZE]);
 
+/* The unit of a VM, as microvm.nix names it. */
+#define BLX__VM_UNIT_PREFIX "microvm@"
+#define BLX__VM_UNIT_FORMAT BLX__VM_UNIT_PREFIX "%s.service"
+
+/* Returns false if the unit is not that of a VM. */
+bool blx__vm_of_unit(const char *unit, char ret_name[BLX_NAME_SIZE]);
+
 /* Returns whether both names mean the same manager. "" means "system". */
 bool blx__manager_is(const char *a, const char *b);
 

@@ -7,6 +7,7 @@
 #include "machine/access.h"
 #include "record/fields.h"
 #include "record/structs.h"
+#include "record/unit_of.h"
 #include "request/disk_copy.h"
 #include "store/json.h"
 #include "store/path.h"
@@ -55,7 +56,7 @@ static int add_vm_logs(const struct source *source, json_t *request, blx_error *
 {
 	(void)error;
 	return add_logs(
-		request, source->spec, json_sprintf("microvm@%s.service", source->spec->name), "");
+		request, source->spec, json_sprintf(BLX__VM_UNIT_FORMAT, source->spec->name), "");
 }
 
 static int add_inspect(const struct source *source, json_t *request, blx_error *error)

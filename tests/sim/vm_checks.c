@@ -274,15 +274,6 @@ static void see_migration(struct sim_vms *vms, const struct blx__migration *reco
 	}
 }
 
-static void see_removal(struct sim_vm *vm)
-{
-	unsigned host;
-
-	for (host = 0; host < SIM_HOSTS_MAX; host++) {
-		vm->sites[host].is_orphan = vm->sites[host].has_tap;
-	}
-}
-
 union record {
 	struct blx__vm vm;
 	struct blx__service service;
@@ -300,9 +291,6 @@ static void see_record(struct sim_vms *vms, int kind, const char *name, const un
 	} else if (kind == BLX_RECORD_VM) {
 		see_vm(vm, &record->vm);
 	} else if (kind == BLX_RECORD_SERVICE) {
-		if (!record->service.vm) {
-			see_removal(vm);
-		}
 		vm->records.owner = record->service.owner[0];
 		vm->records.epoch = (uint64_t)record->service.epoch;
 		vm->records.cpu = record->service.cpu;

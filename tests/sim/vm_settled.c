@@ -70,10 +70,7 @@ static const char *fault_of_site(const struct sim_site *site, const struct sim_m
 	if (site->phase != SIM_SITE_DOWN) {
 		return "has left a unit";
 	}
-	/* A known limit: an agent does not stop a unit that is down and has no record. */
-	return site->has_tap && !site->is_orphan && sim_site_is_served(site, leader)
-		       ? "has left a tap"
-		       : NULL;
+	return site->has_tap && sim_site_is_served(site, leader) ? "has left a tap" : NULL;
 }
 
 static bool claims_are_used(const struct sim_vms *vms, char *ret_why, size_t size)

@@ -104,7 +104,6 @@ static void spawn(struct sim_unit *unit)
 		wait_for_restart(unit);
 		return;
 	}
-	site->is_orphan = false;
 	enter(unit, SIM_SITE_STARTING, sim_vms_ms(vms, 1, 300));
 	sim_process_spawn(site);
 }

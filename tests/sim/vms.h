@@ -95,7 +95,6 @@ struct sim_site {
 	enum sim_site_phase phase;
 	bool is_ordered; /* a member has asked for this start */
 	bool has_tap;
-	bool is_orphan;  /* it had its tap when the service was removed, and no process since */
 	unsigned starts; /* that count for the start limit */
 	uint32_t restarts;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may run services on a node, and who may write its record. */
 #include "record/on_node.h"
+#include "record/unit_of.h"
 #include "store/path.h"
 #include "store/txn.h"
 #include "support/test.h"
@@ -90,4 +91,16 @@ Test(on_node, a_new_member_gets_the_record_when_nothing_can_run_there, .init = b
 	cr_assert(may_claim(4), "it is its own");
 	put_service("{\"seen_node\":\"a\",\"seen\":\"Stopped\"}");
 	cr_assert(may_claim(0));
+}
+
+Test(unit_of, a_unit_names_its_vm)
+{
+	char name[BLX_NAME_SIZE];
+
+	cr_assert(blx__vm_of_unit("microvm@web.1.service", name));
+	cr_assert_str_eq(name, "web.1");
+	cr_assert_not(blx__vm_of_unit("microvm@.service", name));
+	cr_assert_not(blx__vm_of_unit("microvm@web.socket", name));
+	cr_assert_not(blx__vm_of_unit("microvm@web", name));
+	cr_assert_not(blx__vm_of_unit("web.service", name));
 }
