@@ -219,7 +219,7 @@ const struct verb verbs[] = {
 	{"vm", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a stopped VM, and free its addresses",
 		"Its runner and its disks stay on the nodes.\n", NULL, vm_rm},
 	{"vm", "start", "NAME", 1, 1, VERB_MEMBER, "start a VM",
-		"Exit 5: it is started already, or no node has room.\n", opts_start, vm_start},
+		"Exit 5: it is started already, or no node has room.\n", opts_vm_start, vm_start},
 	{"vm", "stop", "NAME", 1, 1, VERB_MEMBER,
 		"shut a VM down, or kill it after its stop timeout", NULL, opts_wait, vm_stop},
 	{"vm", "restart", "NAME", 1, 1, VERB_MEMBER, "shut a VM down, and boot its current runner",

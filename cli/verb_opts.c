@@ -254,6 +254,13 @@ const struct opt opts_vm_import[] = {
 	{0},
 };
 
+const struct opt opts_vm_start[] = {
+	{"node", 0, "NODE", "start it on this node only"},
+	{"force", 0, NULL, "boot a runner whose hash is not that of the definition"},
+	OPT_WAIT,
+	{0},
+};
+
 const struct opt opts_vm_migrate[] = {
 	{"to", 0, "NODE", "the target node"},
 	{"live", 0, NULL, "fail unless the guest can keep running"},

@@ -50,6 +50,7 @@ extern const struct opt opts_token[];
 extern const struct opt opts_view[];
 extern const struct opt opts_vm_define[];
 extern const struct opt opts_vm_import[];
+extern const struct opt opts_vm_start[];
 extern const struct opt opts_vm_migrate[];
 extern const struct opt opts_wait[];
 extern const struct opt opts_watch[];

@@ -66,6 +66,7 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.wait = opt_flag(&ctx->args, "wait");
 	opts.node = opt_text(&ctx->args, "node");
+	opts.force = opt_flag(&ctx->args, "force");
 	opts.on_progress = on_progress;
 	opts.data = ctx;
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
@@ -204,7 +205,8 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	add_line(table, "runner", status_text(runner, "hash"));
 	if (hash[0] != '\0' && strcmp(hash, status_text(runner, "hash")) != 0) {
 		add_line(table, "",
-			"not the runner of its definition: it starts only after \"vm import\"");
+			"not the runner of its definition: it needs \"vm import\", or \"vm start "
+			"--force\"");
 	}
 	if (json_is_true(json_object_get(vm, "restart_pending"))) {
 		add_line(table, "", "restart pending: the guest runs on an older one");

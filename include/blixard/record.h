@@ -153,6 +153,7 @@ enum blx_record_kind {
 	 *	wanted           enum blx_service_state: Running or Stopped. Unknown: the cluster
 	 *	                 does not run this VM, and clients may write all of its fields
 	 *	started_by       who requested the last start, for people; at most 127 bytes
+	 *	forced           boolean: that start lets hosts ignore config_hash
 	 *
 	 * Written by members:
 	 *	state            enum blx_vm_state

@@ -59,11 +59,13 @@ typedef struct blx_vm_opts {
 	const char *by;      /* start: who asks, for people; NULL: this host and process */
 	blx_vm_progress_cb on_progress; /* called on the calling thread; NULL: none */
 	void *data;
+	/* start: 1: until the VM is stopped, hosts boot their runner whatever its config_hash. */
+	int force;
 } blx_vm_opts;
 
 #define BLX_VM_OPTS_INIT                                                                           \
 	{                                                                                          \
-		sizeof(blx_vm_opts), 0, 0, NULL, NULL, NULL, NULL, NULL                            \
+		sizeof(blx_vm_opts), 0, 0, NULL, NULL, NULL, NULL, NULL, 0                         \
 	}
 BLX_API void blx_vm_opts_init(blx_vm_opts *opts);
 

@@ -92,7 +92,8 @@ int blx__vm_job_check(
 	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX])
 {
 	const struct blx__vmm_result *found = &job->helper.result;
-	const char *hash = job->vm.config_hash;
+	bool is_forced = job->vm.forced && job->vm.wanted == BLX_SERVICE_RUNNING;
+	const char *hash = is_forced ? "" : job->vm.config_hash;
 
 	if (job->error.code != 0) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", job->error.message);

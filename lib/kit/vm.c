@@ -78,6 +78,7 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 	vm->wanted = BLX_SERVICE_RUNNING;
 	(void)snprintf(vm->prefer, sizeof vm->prefer, "%s",
 		wish->opts.node != NULL ? wish->opts.node : "");
+	vm->forced = wish->opts.force != 0;
 	sign(wish, vm);
 	return rv;
 }

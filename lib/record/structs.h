@@ -223,6 +223,7 @@ struct blx__vm {
 	char prefer[BLX_NAME_SIZE];
 	int64_t restart;
 	char started_by[BLX__HASH_SIZE]; /* for people */
+	int forced;                      /* 1: the last start lets hosts ignore config_hash */
 
 	/* Written by the leader, like state and host_node. */
 	int phase; /* enum blx__vm_phase */

@@ -234,6 +234,7 @@ static const struct blx__field vm_fields[] = {
 	TEXT(struct blx__vm, prefer),
 	INTEGER(struct blx__vm, restart, 0, COUNTER_MAX),
 	TEXT(struct blx__vm, started_by),
+	BOOL(struct blx__vm, forced),
 	ENUM(struct blx__vm, phase, vm_phases, false),
 	INTEGER(struct blx__vm, epoch, 0, COUNTER_MAX),
 	INTEGER(struct blx__vm, restarted, 0, COUNTER_MAX),

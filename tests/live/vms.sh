@@ -46,8 +46,8 @@ expect 1 "refused" host_in 1 timeout 30 bash -c ': </dev/tcp/10.80.0.10/1'
 expect 5 "stop it first" vm rm web
 expect 0 "" vm import deaf --disk "$deaf,shared" --stop-timeout 2s --interface address-pool=lan
 expect 1 "has no free value" vm start deaf --wait
-expect 0 "" vm define deaf --disk "$deaf,shared" --stop-timeout 2s
-expect 0 "Running on n1" vm start deaf --node n1 --wait
+expect 0 "" vm define deaf --disk "$deaf,shared" --stop-timeout 2s --config-hash other
+expect 0 "Running on n1" vm start deaf --node n1 --force --wait
 expect 0 "runs only on n1" vm import db --stop-timeout 5s
 expect 0 "Running on n1" vm start db --wait
 

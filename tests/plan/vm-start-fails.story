@@ -9,3 +9,9 @@ then the VM web has a: its runner there is h1, not other
 then web runs nowhere for 10 s
 given the VM db is to run networks [{"address_pool":"lan"}]
 then db runs on a within 5 s
+
+# A host refuses a runner with another hash, unless the start is forced.
+given the VM odd is to run config_hash "h2"
+then the VM odd is Failed within 5 s
+when an operator defines the VM odd with wanted "Running" forced true
+then the VM odd is Running within 5 s
