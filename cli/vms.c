@@ -213,7 +213,14 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	}
 	add_line(table, "stops",
 		json_is_true(json_object_get(runner, "shutdown")) ? "by a shutdown" : "by a kill");
-	add_line(table, cold[0] != '\0' ? "moves cold" : "moves", cold[0] != '\0' ? cold : "live");
+	if (status_text(vm, "home")[0] != '\0') {
+		add_line(table, "moves",
+			cold[0] != '\0' ? "only while stopped, by \"vm copy-disks\""
+					: "only with its disks, by \"vm migrate --copy-disks\"");
+	} else {
+		add_line(table, cold[0] != '\0' ? "moves cold" : "moves",
+			cold[0] != '\0' ? cold : "live");
+	}
 }
 
 static int print_status(const struct ctx *ctx, const json_t *vm)

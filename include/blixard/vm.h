@@ -33,8 +33,8 @@ extern "C" {
  * Stopped. A running guest is not disturbed.
  *
  * A name has 1 to 63 letters, digits, "_", "." and "-", and begins with none of the last two.
- * BLX_EINVAL. BLX_ECONFLICT: networks, disks or home would change while the VM is not stopped; a
- * service has the name; or another VM has one of the addresses.
+ * BLX_EINVAL. BLX_ECONFLICT: networks, disks or home would change, or cpu or memory would grow,
+ * while the VM is not stopped; a service has the name; or another VM has one of the addresses.
  */
 BLX_API int blx_vm_define(blx_client *client, const char *name, const blx_record *vm,
 	uint32_t timeout_ms, blx_error *error);

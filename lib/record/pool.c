@@ -162,6 +162,16 @@ static const char *fault_of(const struct blx__pool *pool, struct blx__range *ran
 	return pool->kind == BLX_POOL_IP ? fault_of_addresses(pool, range) : NULL;
 }
 
+bool blx__address_is_of_host(const char *address)
+{
+	struct blx__pool pool = {.kind = BLX_POOL_IP};
+	struct blx__range range;
+
+	(void)snprintf(pool.first, sizeof pool.first, "%s", address);
+	memcpy(pool.last, pool.first, sizeof pool.last);
+	return strchr(address, '/') == NULL || fault_of(&pool, &range) == NULL;
+}
+
 int blx__pool_parse(const struct blx__pool *pool, struct blx__range *ret_range, blx_error *error)
 {
 	const char *fault = fault_of(pool, ret_range);

@@ -40,4 +40,7 @@ void blx__value_next(struct blx__value *value);
 /* Every value of the range is then valid in the record of a VM. BLX_EINVAL. */
 int blx__pool_parse(const struct blx__pool *pool, struct blx__range *ret_range, blx_error *error);
 
+/* Returns false for the address of a network, and for its broadcast address. */
+bool blx__address_is_of_host(const char *address);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "record/fields.h"
+#include "record/pool.h"
 #include "record/same.h"
 
 #include <string.h>
@@ -43,6 +44,16 @@ static bool has_disk_without_path(const struct blx__vm *vm)
 	return i < vm->disks_count;
 }
 
+static bool has_address_of_no_host(const struct blx__vm *vm)
+{
+	size_t i = 0;
+
+	while (i < vm->networks_count && blx__address_is_of_host(vm->networks[i].address)) {
+		i++;
+	}
+	return i < vm->networks_count;
+}
+
 /* Returns what is wrong with the definition; NULL: nothing. */
 static const char *fault_of(const char *name, const struct blx__vm *vm)
 {
@@ -55,6 +66,9 @@ static const char *fault_of(const char *name, const struct blx__vm *vm)
 	}
 	if (vm->vsock_cid == 1 || vm->vsock_cid == 2) {
 		return "\"vsock_cid\" must be at least 3";
+	}
+	if (has_address_of_no_host(vm)) {
+		return "an address must not be that of its network, nor the broadcast address";
 	}
 	if (has_disk_without_path(vm)) {
 		return "each disk needs a path";
@@ -109,6 +123,13 @@ int blx__vm_check(const char *name, const struct blx__vm *before, const struct b
 		return refuse(BLX_ECONFLICT,
 			"networks and disks can only be changed while the VM is stopped: stop it "
 			"first (vm stop)",
+			ret_why);
+	}
+	/* Only placement checks that a node has room. */
+	if (!blx__vm_is_at_rest(was) && (after->cpu > was->cpu || after->memory > was->memory)) {
+		return refuse(BLX_ECONFLICT,
+			"cpu and memory can only be raised while the VM is stopped: stop it first "
+			"(vm stop)",
 			ret_why);
 	}
 	return 0;

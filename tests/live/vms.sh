@@ -44,6 +44,7 @@ told=$(cat "$dir"/start.* | grep -c 'Resource reservation failed: web was alread
 expect 0 "10.80.0.10/24" vm status web
 expect 1 "refused" host_in 1 timeout 30 bash -c ': </dev/tcp/10.80.0.10/1'
 expect 5 "stop it first" vm rm web
+expect 5 "can only be raised while" vm import web --memory 100000
 expect 0 "" vm import deaf --disk "$deaf,shared" --stop-timeout 2s --interface address-pool=lan
 expect 1 "has no free value" vm start deaf --wait
 expect 0 "" vm define deaf --disk "$deaf,shared" --stop-timeout 2s --config-hash other
@@ -74,6 +75,7 @@ until_true 20 is_gone_from web 3
 [ "$(stamps "$web" boots)" = 1 ] || fail "the guest has booted again"
 
 echo "-- local disks move only when that is asked for"
+expect 0 "only with its disks" vm status db
 expect 5 "the disks of db are on n1" vm migrate db --to n2
 expect 1 "cannot accept" vm migrate db --to n3 --copy-disks --wait
 expect 0 "Copying" vm migrate db --to n2 --copy-disks --wait

@@ -216,6 +216,9 @@ static bool change_hash(struct turn *turn)
 	}
 	(void)strcpy(turn->record.config_hash, sim_hash_text(hash));
 	turn->record.restart += below(turn, 2);
+	if (below(turn, 8) == 0) { /* must be refused if it could overbook a node */
+		turn->record.cpu = 2000;
+	}
 	return store(turn);
 }
 

@@ -123,7 +123,7 @@ Test(vm, an_address_is_claimed_as_long_as_a_definition_has_it, .init = begin, .f
 	cr_assert_eq(blx_vm_start(one.client, "b", &opts, &one.error), 0);
 	one_wait_for(&one, "/:vms/b", "fd00::2/64");
 
-	cr_assert_eq(define("b", "{\"cpu\":1," POOLED "}"), 0, "%s", one.error.message);
+	cr_assert_eq(define("b", "{\"priority\":1," POOLED "}"), 0, "%s", one.error.message);
 	cr_assert_eq(blx_vm_remove(one.client, "a", ONE_LONG_MS, &one.error), 0);
 
 	cr_assert(has("/:vms/b", "fd00::2/64"));
@@ -198,6 +198,8 @@ Test(vm, a_client_cannot_change_what_a_host_relies_on, .init = begin, .fini = en
 
 	says(define("a", "{}"), BLX_ECONFLICT, "stop it first");
 	says(change(BLX_RECORD_VM, "a", "{\"networks\":[]}"), BLX_ECONFLICT, "stop it first");
+	says(change(BLX_RECORD_VM, "a", "{\"cpu\":64000}"), BLX_ECONFLICT, "only be raised");
+	says(change(BLX_RECORD_VM, "a", "{\"memory\":64000}"), BLX_ECONFLICT, "only be raised");
 	says(change(BLX_RECORD_VM, "a", "{\"phase\":\"Idle\"}"), BLX_EPERM, "only members");
 	says(change(BLX_RECORD_VM, "a", "{\"claims\":[]}"), BLX_EPERM, "only members");
 	says(change(BLX_RECORD_VM, "a", "{\"wanted\":\"Unknown\"}"), BLX_EINVAL, "Running or");
@@ -233,4 +235,14 @@ Test(vm, a_client_cannot_claim_that_a_copy_is_complete, .init = begin, .fini = e
 
 	says(blx_put(one.client, "/:migrations/x", forged, strlen(forged), NULL, NULL, &one.error),
 		BLX_EPERM, "members lead it");
+}
+
+Test(vm, an_address_must_be_that_of_a_host, .init = begin, .fini = end)
+{
+	says(define("a", "{\"networks\":[{\"address\":\"10.0.0.255/24\"}]}"), BLX_EINVAL,
+		"broadcast");
+	says(define("a", "{\"networks\":[{\"address\":\"10.0.0.0/24\"}]}"), BLX_EINVAL,
+		"its network");
+	cr_assert_eq(define("a", "{\"networks\":[{\"address\":\"10.0.0.255/16\"}]}"), 0);
+	cr_assert_eq(define("a", "{\"networks\":[{\"address\":\"10.0.0.255/32\"}]}"), 0);
 }
