@@ -114,11 +114,11 @@ int runner_install(const struct ctx *ctx, const struct runner_home *home, const 
 		return code;
 	}
 	if (ctx->json) {
-		return out_json(ctx,
-			json_pack("{s:s,s:o,s:o}", "name", home->name, "hash",
-				out_json_text(basename(target)), "dir", out_json_text(home->path)));
+		return out_json(ctx, json_pack("{s:s,s:o,s:o}", "name", home->name, "hash",
+					     out_json_text(base_name(target)), "dir",
+					     out_json_text(home->path)));
 	}
-	out_text(stdout, basename(target));
+	out_text(stdout, base_name(target));
 	(void)putchar('\n');
 	return EXIT_OK;
 }
@@ -165,7 +165,7 @@ static int check_contract(const struct ctx *ctx, const char *runner)
 				contract[i].program);
 		}
 	}
-	if (!S_ISDIR(mode_of(runner, ".")) || strlen(basename(runner)) > HASH_MAX) {
+	if (!S_ISDIR(mode_of(runner, ".")) || strlen(base_name(runner)) > HASH_MAX) {
 		return fail_with(ctx, BLX_EINVAL,
 			"not a runner: it must be a directory with a name of at most %d bytes",
 			HASH_MAX);
@@ -176,7 +176,7 @@ static int check_contract(const struct ctx *ctx, const char *runner)
 /* microvm.nix names a runner HASH-microvm-HYPERVISOR-NAME. */
 static const char *name_of(const char *runner)
 {
-	const char *at = strstr(basename(runner), "-microvm-");
+	const char *at = strstr(base_name(runner), "-microvm-");
 
 	if (at == NULL) {
 		return NULL;

@@ -11,11 +11,20 @@
 #include "ctx.h"
 
 #include <limits.h>
+#include <string.h>
 
 struct runner_home {
 	const char *name; /* borrowed */
 	char path[PATH_MAX];
 };
+
+/* Returns what follows the last slash. Unlike basename(), it is the same in every C library. */
+static inline const char *base_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
 
 /* These return 0, or the exit code after printing the error. */
 

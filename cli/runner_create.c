@@ -260,7 +260,7 @@ static int publish(struct draft *draft, const struct runner_home *home)
 		return fail_with(
 			draft->ctx, BLX_EEXIST, "%s belongs to another user; remove it", path);
 	}
-	return runner_install(draft->ctx, home, basename(path));
+	return runner_install(draft->ctx, home, base_name(path));
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)

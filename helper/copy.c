@@ -5,6 +5,7 @@
  */
 #include "blocks.h"
 #include "disks.h"
+#include "files.h"
 #include "verbs.h"
 
 #include "base/codec.h"
@@ -46,7 +47,7 @@ static int fail(const struct end *end, const char *what)
 
 static bool look_at(const struct end *end, const char *path, struct stat *ret_status)
 {
-	return fstatat(end->dir, basename(path), ret_status, AT_SYMLINK_NOFOLLOW) == 0;
+	return fstatat(end->dir, base_name(path), ret_status, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 static int refuse_image(const struct end *end)
@@ -139,7 +140,7 @@ static int rename_part(struct end *end)
 	}
 	if (!end->may_replace && look_at(end, end->disk.path, &image)) {
 		rv = refuse_image(end);
-	} else if (renameat(end->dir, basename(end->part), end->dir, basename(end->disk.path)) !=
+	} else if (renameat(end->dir, base_name(end->part), end->dir, base_name(end->disk.path)) !=
 		   0) {
 		rv = fail(end, "rename");
 	} else {
@@ -243,7 +244,7 @@ static int open_part(struct end *end)
 
 	end->use = TARGET;
 	end->blocks.fd = openat(
-		end->dir, basename(end->part), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+		end->dir, base_name(end->part), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	rv = end->blocks.fd >= 0 ? lock_part(end) : fail(end, "open");
 	if (rv == 0 && ftruncate(end->blocks.fd, (off_t)end->blocks.size) != 0) {
 		rv = fail(end, "set the size of");

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "disks.h"
 
+#include "files.h"
+
 #include "base/error.h"
 
 #include <errno.h>
@@ -110,7 +112,7 @@ int disk_open_dir(const struct disk *disk)
 	char *rest = path;
 	int dir;
 
-	(void)snprintf(path, sizeof path, "%.*s.", (int)(basename(whole) - whole), whole);
+	(void)snprintf(path, sizeof path, "%.*s.", (int)(base_name(whole) - whole), whole);
 	dir = open(disk->below != NULL ? "." : path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	while (disk->below != NULL && dir >= 0 && rest != NULL) {
 		dir = descend(dir, strsep(&rest, "/"));
@@ -128,7 +130,7 @@ int disk_open(const struct disk *disk)
 	if (dir < 0) {
 		return -1;
 	}
-	fd = openat(dir, basename(disk->path), flags);
+	fd = openat(dir, base_name(disk->path), flags);
 	close_quietly(dir);
 	if (fd >= 0 && disk->below != NULL &&
 		(fstat(fd, &status) != 0 || !S_ISREG(status.st_mode))) {

@@ -29,7 +29,7 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
  * (ELOOP).
  */
 int disk_open(const struct disk *disk);     /* for reading */
-int disk_open_dir(const struct disk *disk); /* for the *at() calls with basename(disk->path) */
+int disk_open_dir(const struct disk *disk); /* for the *at() calls with base_name(disk->path) */
 
 /* Fails the request with the cause in errno. */
 int disk_fail(struct vm *vm, const char *operation, const char *path);

@@ -5,6 +5,16 @@
 
 #include "request.h"
 
+#include <string.h>
+
+/* Returns what follows the last slash. Unlike basename(), it is the same in every C library. */
+static inline const char *base_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
 /* Returns the first MiB of a regular file with a NUL behind it, for blx__free(). NULL: it cannot
  * be read. */
 char *file_read(const char *dir, const char *name);

@@ -125,7 +125,7 @@ static bool find_hash(struct runner *runner)
 		return false;
 	}
 	target[len] = 0;
-	(void)snprintf(runner->hash, sizeof runner->hash, "%s", basename(target));
+	(void)snprintf(runner->hash, sizeof runner->hash, "%s", base_name(target));
 	return true;
 }
 
@@ -216,7 +216,8 @@ json_t *runner_virtiofs_tags(const struct runner *runner)
 	(void)snprintf(pattern, sizeof pattern, "%s/share/microvm/virtiofs/*", runner->link);
 	if (glob(pattern, 0, NULL, &found) == 0) {
 		for (size_t i = 0; i < found.gl_pathc; i++) {
-			(void)json_array_append_new(tags, json_string(basename(found.gl_pathv[i])));
+			(void)json_array_append_new(
+				tags, json_string(base_name(found.gl_pathv[i])));
 		}
 		globfree(&found);
 	}

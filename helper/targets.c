@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "targets.h"
 
+#include "files.h"
 #include "qmp.h"
 
 #include "base/error.h"
@@ -40,7 +41,7 @@ static bool create_image(const struct disk *disk, int64_t size)
 		draft, sizeof draft, "blixard-draft.%ld.%ld", (long)getpid(), (long)time(NULL));
 	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | UNUSED_MARK);
 	is_made = fd >= 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0 &&
-		  linkat(dir, draft, dir, basename(disk->path), 0) == 0;
+		  linkat(dir, draft, dir, base_name(disk->path), 0) == 0;
 	cause = errno;
 	if (fd >= 0) {
 		(void)close(fd);
