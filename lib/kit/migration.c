@@ -2,7 +2,6 @@
 #include "kit/change.h"
 #include "kit/load.h"
 #include "kit/service.h"
-#include "kit/vm.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/opts.h"
@@ -20,7 +19,6 @@ struct request {
 	const char *to;
 	blx_vm_migrate_opts how;
 	uint64_t until_ns;
-	bool is_awaited;
 };
 
 static int check(const struct blx__service *service, const char *name, const char *to,
@@ -174,7 +172,6 @@ static int migrate(blx_client *client, struct request *request, const blx_servic
 	BLX__WRITTEN();
 	wait.id = id;
 	wait.opts = &opts;
-	request->is_awaited = opts.wait != 0;
 	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
 }
 
@@ -225,11 +222,7 @@ int blx_vm_migrate(blx_client *client, const char *name, const char *to,
 	struct request request = {.name = name, .to = to};
 	int rv = take_how(&request, how, error);
 
-	rv = rv != 0 ? rv : migrate(client, &request, opts, ret_id, error);
-	if (rv == 0 && request.is_awaited) {
-		blx__vm_wait_arrived(client, name, to, request.until_ns);
-	}
-	return rv;
+	return rv != 0 ? rv : migrate(client, &request, opts, ret_id, error);
 }
 
 /* ---- migrations under way -------------------------------------------------------- */

@@ -18,9 +18,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* How long the record of a VM may take to follow its service. */
-#define FOLLOW_MAX_MS 5000
-
 struct wish {
 	const char *name;
 	blx_vm_opts opts;
@@ -192,22 +189,6 @@ static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge
 		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
 	}
 	return rv;
-}
-
-static int judge_arrived(const struct wish *wish, const struct blx__vm *vm, blx_error *error)
-{
-	return vm->wanted == BLX_SERVICE_RUNNING && strcmp(vm->host_node, wish->opts.node) != 0;
-}
-
-void blx__vm_wait_arrived(blx_client *client, const char *name, const char *node, uint64_t until_ns)
-{
-	uint64_t soon_ns = blx__until_ns(FOLLOW_MAX_MS);
-	struct wish wish = {.name = name,
-		.opts = {.node = node},
-		.until_ns = soon_ns < until_ns ? soon_ns : until_ns};
-	blx_error error = BLX_ERROR_INIT;
-
-	(void)wait_for(client, &wish, judge_arrived, &error);
 }
 
 /* ---- the calls ------------------------------------------------------------------ */

@@ -15,11 +15,6 @@ int blx__vm_definition_read(const blx_record *record, struct blx__vm **ret_vm, b
 int blx__vm_definition_take(
 	const char *name, const struct blx__vm *from, struct blx__vm *vm, blx_error *error);
 
-/* The record of a VM follows its service one step later. Waits until it names the node. Gives up
- * after a few seconds, because the VM may have left again. */
-void blx__vm_wait_arrived(
-	blx_client *client, const char *name, const char *node, uint64_t until_ns);
-
 int blx__vm_absent(blx_error *error, const char *name);
 
 #endif

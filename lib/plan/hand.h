@@ -138,6 +138,16 @@ void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char
  * be NULL. */
 void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from);
 
+/* ---- steps for the service of a VM, in hand_vm.c ----------------------------------------- */
+
+/* Lets the service run only on the node, as if its disks were there. */
+void blx__hand_pin(struct blx__hand *hand, const char *node);
+/* Does the same, and makes the node the VM's home. */
+void blx__hand_move_home(struct blx__hand *hand, const char *node);
+/* Writes the service's node into the VM's record, so that both name the target of a migration at
+ * the same revision. */
+void blx__hand_arrive(struct blx__hand *hand);
+
 /* ---- a place -------------------------------------------------------------------------- */
 
 /*

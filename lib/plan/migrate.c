@@ -195,27 +195,6 @@ static bool takes_disks_along(const struct step *step)
 	return is_live(step) && step->seen->record.copy_disks && home_of(step)[0] != '\0';
 }
 
-/* Pins the service to the node. for_good: also writes the node into the VM's record. */
-static void pin(struct step *step, const char *node, bool for_good)
-{
-	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
-	uint64_t revision;
-	int rv = vm != NULL ? blx__scene_read(
-				      step->scene, BLX_RECORD_VM, step->hand.name, vm, &revision)
-			    : BLX_ENOMEM;
-
-	blx__hand_note(&step->hand, rv);
-	if (rv != 0) {
-		return;
-	}
-	blx__service_constrain(step->hand.service, vm, node);
-	if (for_good) {
-		(void)snprintf(vm->home, sizeof vm->home, "%s", node);
-		blx__hand_put(&step->hand, BLX_RECORD_VM, step->hand.name, vm, revision);
-	}
-	blx__free(vm->extra);
-}
-
 /* ---- Preparing ------------------------------------------------------------------ */
 
 /* Reserves room on the target for the service, under the service's name. */
@@ -248,9 +227,9 @@ static bool fits_on_target(struct step *step, struct blx__why *ret_why)
 	if (!takes_disks_along(step)) {
 		return blx__hand_fits(&step->hand, step->record->to, ret_why);
 	}
-	pin(step, step->record->to, false);
+	blx__hand_pin(&step->hand, step->record->to);
 	fits = blx__hand_fits(&step->hand, step->record->to, ret_why);
-	pin(step, home_of(step), false);
+	blx__hand_pin(&step->hand, home_of(step));
 	return fits;
 }
 
@@ -412,7 +391,7 @@ static void hand_over(struct step *step)
 		return;
 	}
 	if (takes_disks_along(step)) {
-		pin(step, to, true);
+		blx__hand_move_home(&step->hand, to);
 	}
 	blx__service_forgive(step->hand.service);
 	blx__service_hand_over(step->hand.service, to, step->scene->revision);
@@ -449,6 +428,9 @@ static void arrive(struct step *step)
 			step->scene->time_ns);
 		blx__hand_place(&step->hand);
 		blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
+		if (step->service->vm) {
+			blx__hand_arrive(&step->hand);
+		}
 		enter(step, BLX_MIGRATION_FINALIZING);
 		finish(step, NULL);
 	}
