@@ -24,6 +24,17 @@ int runner_fail(const struct ctx *ctx, const char *operation, const char *path)
 		is_denied ? "; run this as root" : "");
 }
 
+/* An interrupted make_dir() leaves an empty directory that no VM could use. */
+static void remove_half_made(const char *path)
+{
+	struct stat status;
+
+	if (lstat(path, &status) == 0 && status.st_uid == geteuid() &&
+		(status.st_mode & 0777) == 0700) {
+		(void)rmdir(path); /* fails unless it is empty */
+	}
+}
+
 /* The owner of the parent may put a link in the place of the new directory. */
 static bool make_dir(const char *path, mode_t mode, gid_t group)
 {
@@ -82,6 +93,8 @@ int runner_home_make(
 	const char *dir = opt_text(&ctx->args, "dir");
 	const struct group *kvm = geteuid() == 0 ? getgrnam("kvm") : NULL;
 	size_t len = strspn(name, NAME_BYTES);
+	bool is_there;
+	mode_t mask;
 
 	if (len == 0 || len > 63 || name[len] != 0 || name[0] == '.' || name[0] == '-') {
 		return fail_usage(ctx,
@@ -89,28 +102,47 @@ int runner_home_make(
 			"neither \".\" nor \"-\"");
 	}
 	dir = dir != NULL ? dir : VMS_DIR;
-	if (!make_dir(dir, 0755, (gid_t)-1)) {
+	mask = umask(022); /* one call, so that no interruption leaves another mode */
+	is_there = mkdir(dir, 0755) == 0 || errno == EEXIST;
+	(void)umask(mask);
+	if (!is_there) {
 		return runner_fail(ctx, "make", dir);
 	}
 	ret_home->name = name;
 	(void)snprintf(ret_home->path, sizeof ret_home->path, "%s/%s", dir, name);
+	remove_half_made(ret_home->path);
 	if (!make_dir(ret_home->path, 01775, kvm != NULL ? kvm->gr_gid : (gid_t)-1)) {
 		return runner_fail(ctx, "make", ret_home->path);
 	}
 	return check_home(ctx, dir, ret_home->path, is_link_only);
 }
 
+int runner_sync(const struct ctx *ctx, const char *dir)
+{
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int code = fd >= 0 && fsync(fd) == 0 ? EXIT_OK : runner_fail(ctx, "sync", dir);
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return code;
+}
+
 int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target)
 {
 	char current[PATH_MAX + 16];
 	char draft[PATH_MAX + 32];
+	int code;
 
 	(void)snprintf(current, sizeof current, "%s/current", home->path);
 	(void)snprintf(draft, sizeof draft, "%s.%ld", current, (long)getpid());
 	if (symlink(target, draft) != 0 || rename(draft, current) != 0) {
-		int code = runner_fail(ctx, "link", current);
-
+		code = runner_fail(ctx, "link", current);
 		(void)unlink(draft);
+		return code;
+	}
+	code = runner_sync(ctx, home->path);
+	if (code != EXIT_OK) {
 		return code;
 	}
 	if (ctx->json) {

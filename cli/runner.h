@@ -34,6 +34,8 @@ int runner_home_make(
 	const struct ctx *ctx, const char *name, bool is_link_only, struct runner_home *ret_home);
 /* Points "current" at the target, and prints the result. */
 int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target);
+/* Makes the names in a directory durable. */
+int runner_sync(const struct ctx *ctx, const char *dir);
 /* Prints the error of errno. */
 int runner_fail(const struct ctx *ctx, const char *operation, const char *path);
 

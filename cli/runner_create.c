@@ -211,6 +211,16 @@ static void put_copy(struct draft *draft, const char *name, const char *option)
 	}
 }
 
+static void sync_dir(struct draft *draft, const char *name)
+{
+	char path[sizeof draft->path + 32];
+
+	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
+	if (draft->code == 0) {
+		draft->code = runner_sync(draft->ctx, path);
+	}
+}
+
 static void put_all(struct draft *draft, const struct machine *machine)
 {
 	static const char *const dirs[] = {".", "bin", "share", "share/microvm", "share/blixard"};
@@ -236,6 +246,10 @@ static void put_all(struct draft *draft, const struct machine *machine)
 		put_text(draft, "bin/tap-up", file_tap_up_sh);
 		put_text(draft, "bin/tap-down", file_tap_down_sh);
 	}
+	/* publish() trusts a runner by its name, so that must not get to the disk first. */
+	for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
+		sync_dir(draft, dirs[i]);
+	}
 }
 
 /* A runner of that name has the same files, so it stays. The user microvm may make directories
@@ -246,6 +260,7 @@ static int publish(struct draft *draft, const struct runner_home *home)
 	char path[PATH_MAX + 128];
 	int len = snprintf(path, sizeof path, "%s/runner-", home->path);
 	struct stat status;
+	int code;
 
 	if (EVP_DigestFinal_ex(draft->hash, hash, NULL) != 1) {
 		return fail_with(draft->ctx, BLX_ENOMEM, "out of memory");
@@ -260,7 +275,8 @@ static int publish(struct draft *draft, const struct runner_home *home)
 		return fail_with(
 			draft->ctx, BLX_EEXIST, "%s belongs to another user; remove it", path);
 	}
-	return runner_install(draft->ctx, home, base_name(path));
+	code = runner_sync(draft->ctx, home->path);
+	return code != 0 ? code : runner_install(draft->ctx, home, base_name(path));
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)

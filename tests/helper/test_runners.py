@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The verbs vm create and vm import-runner. A script in place of QEMU prints its arguments."""
+import itertools
 import os
+import signal
 import subprocess
 import unittest
 
@@ -41,6 +43,30 @@ class Runners(Bench):
         self.assertEqual(len({first, *others}), 11)
         self.assertEqual(len(list(self.vm.glob("runner-*"))), 11)
         self.assertEqual(os.readlink(self.vm / "current"), others[-1])
+
+    def test_a_create_that_is_killed_at_any_call_leaves_no_half_runner(self):
+        whole = self.create("--dir", "whole")
+        words = "web", "--kernel", "kernel", "--initrd", "initrd", "--dir"
+
+        def files(top):
+            return {(path.relative_to(top), path.stat().st_mode, path.is_file() and path.read_bytes())
+                    for path in [top, top / "web", *(top / "web/current").resolve().rglob("*")]}
+
+        for call in "mkdir", "fchown", "fchmod", "write", "fsync", "rename", "symlink":
+            for count in itertools.count(1):
+                top = self.root / f"{call}{count}"
+                calls = f"/^{call}(at2?)?$"
+                done = subprocess.run(
+                    ["strace", "-o", "/dev/null", "-e", f"inject={calls}:signal=KILL:when={count}",
+                     os.environ["BLIXARD"], "vm", "create", *words, top], cwd=self.root,
+                    env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"}, stdout=subprocess.DEVNULL)
+                if done.returncode == 0:
+                    self.assertGreater(count, 1, call)
+                    break
+                self.assertEqual(done.returncode, -signal.SIGKILL)
+                if not (top / "web/current").is_symlink():
+                    self.assertEqual(self.create("--dir", top), whole)
+                self.assertEqual(files(top), files(self.root / "whole"), top)
 
     def test_the_helper_reads_a_generated_runner(self):
         made = self.create("--memory", "64", "--cpu", "1500", "--image", "/srv/a.img", "--net", "tap")
