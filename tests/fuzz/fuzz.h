@@ -64,7 +64,7 @@ __attribute__((noreturn)) void fuzz_fail(const char *file, int line, const char 
 
 /* Writes a seed to corpus/TARGET/name. Only for the seed function of a target. */
 void fuzz_seed(const char *name, const void *data, size_t len);
-/* Takes the content of the buffer and leaves it empty. */
+/* Takes the content of the buffer, and leaves it empty and without memory. */
 void fuzz_seed_buf(const char *name, struct blx__buf *buf);
 
 /* Writes the seeds of all targets below the directory. */

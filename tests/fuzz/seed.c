@@ -37,7 +37,8 @@ void fuzz_seed_buf(const char *name, struct blx__buf *buf)
 		fail(name);
 	}
 	fuzz_seed(name, buf->data, buf->len);
-	blx__buf_reset(buf);
+	blx__buf_finish(buf);
+	blx__buf_init(buf);
 }
 
 void fuzz_seeds_write(const char *root)
