@@ -35,7 +35,8 @@ def read_decoders():
 def replay(build, corpus):
     """Returns the path of the merged profile."""
     program = os.path.join(build, "tests/fuzz/fuzz-replay")
-    targets = subprocess.run([program, "--targets"], check=True, capture_output=True, text=True)
+    targets = subprocess.run([program, "--targets"], check=True, capture_output=True, text=True,
+                             env=dict(os.environ, LLVM_PROFILE_FILE=os.devnull))
     profiles = []
     for target in targets.stdout.split():
         dirs = [os.path.join(HERE, "corpus", target), os.path.join(corpus, target)]
