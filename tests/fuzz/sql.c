@@ -1,30 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A statement and its parameters, separated by NUL bytes, over a small image. The answer must be
- * readable, and no statement may run on for long after it was told to stop.
+ * A query over a small image: u8 flags, u8 at which check of the limits it is canceled (0: late),
+ * then the statement and its parameters, separated by NUL bytes. The answer must be readable, and
+ * must not have a value that the rules hide. No statement may run on for long after its cancel.
  */
 #include "targets.h"
 
 #include "base/codec.h"
+#include "base/crc32c.h"
 #include "machine/image.h"
 #include "snapshot/query.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 /* How often a statement may ask whether to go on. */
 #define ASKS_MAX 2000
 
-/* Returns NULL if out of memory. */
-static struct blx__image *image_create(void)
+enum flags { HAS_RULES = 1 };
+
+#define RULE(pattern, deny)                                                                        \
+	"{\"subject\":\"*\",\"pattern\":\"" pattern                                                \
+	"\",\"rights\":[\"read\",\"list\"],\"deny\":" deny "}"
+
+/* The rules hide the value at /b/h. Returns NULL if out of memory. */
+static struct blx__image *image_create(const char *hidden)
 {
-	static const struct {
+	const struct {
 		const char *key;
 		size_t key_len;
 		const char *value;
-	} items[] = {{":config\0version", 15, "1"}, {"a", 1, "{\"n\":1,\"list\":[1,2]}"},
-		{"a\0b", 3, "text"}, {"a\0c", 3, ""}, {"b\0\001\001", 4, "\xff\xfe"},
-		{"b\0d\0e", 5, "{\"n\":2.5}"}};
-	struct blx__image_meta meta = {.index = 9, .term = 1, .revision = 9, .time_ms = 5};
+	} items[] = {{":acl\0all", 8, RULE("/**", "false")}, {":acl\0but", 8, RULE("/b/h", "true")},
+		{":config\0acl.enabled", 19, "1"}, {":config\0version", 15, "2"},
+		{"a", 1, "{\"n\":1,\"list\":[1,2]}"}, {"a\0b", 3, "text"}, {"a\0c", 3, ""},
+		{"b\0\001\001", 4, "\xff\xfe"}, {"b\0d\0e", 5, "{\"n\":2.5}"}, {"b\0h", 3, hidden}};
+	struct blx__image_meta meta = {.index = 19, .term = 1, .revision = 19, .time_ms = 5};
 	struct blx__image_builder *builder;
 	struct blx__image *image = NULL;
 	int rv = blx__image_builder_create(&meta, &builder);
@@ -51,11 +62,16 @@ static struct blx__image *image_create(void)
 	return image;
 }
 
+struct asks {
+	unsigned count;
+	unsigned max;
+};
+
 static bool must_stop(void *data)
 {
-	unsigned *asks = data;
+	struct asks *asks = data;
 
-	return ++*asks > ASKS_MAX;
+	return ++asks->count >= asks->max;
 }
 
 /* Reads the names of the columns, and each value of each row. */
@@ -93,42 +109,117 @@ static void query_of(const uint8_t *data, size_t len, struct blx__query *ret_que
 	}
 }
 
-static void run(const uint8_t *data, size_t len)
+/* hidden: a text that the answer must not have; NULL: none. */
+static void run_query(
+	const struct blx__query *query, const struct blx__query_opts *opts, const char *hidden)
 {
-	struct blx__image *image = image_create();
-	unsigned asks = 0;
-	struct blx__query_opts opts = {
-		.image = image, .stop = must_stop, .data = &asks, .temp_max = 1024 * 1024};
 	struct blx__query_head head;
-	struct blx__query query;
 	blx_error error = BLX_ERROR_INIT;
 	struct blx__buf buf;
 
-	if (image == NULL) {
-		return;
-	}
-	query_of(data, len, &query);
 	blx__buf_init(&buf);
-	if (blx__query_run(&query, &opts, &head, &buf, &error) == 0) {
+	if (blx__query_run(query, opts, &head, &buf, &error) == 0) {
 		check_answer(&head, &buf);
+		FUZZ_ALWAYS(hidden == NULL ||
+			    memmem(buf.data, buf.len, hidden, strlen(hidden)) == NULL);
 	} else {
 		FUZZ_HOLDS(error.message[0] != '\0');
 	}
-	FUZZ_HOLDS(asks < 2 * ASKS_MAX);
 	blx__buf_finish(&buf);
+}
+
+static void run(const uint8_t *data, size_t len)
+{
+	static const struct blx__subject alice = {.kind = BLX__SUBJECT_CLIENT, .name = "alice"};
+	struct asks asks = {.max = len >= 2 && data[1] != 0 ? data[1] : ASKS_MAX};
+	struct blx__query_opts opts = {.stop = must_stop, .data = &asks, .temp_max = 1024 * 1024};
+	struct blx__rights *rights = NULL;
+	struct blx__image *image;
+	struct blx__query query;
+	struct blx__pass pass;
+	char hidden[32];
+
+	/* The value depends on the input, so that no statement can have it as a literal. */
+	(void)snprintf(hidden, sizeof hidden, "hidden-%08" PRIx32, blx__crc32c(0, data, len));
+	image = len >= 2 ? image_create(hidden) : NULL;
+	if (image == NULL) {
+		return;
+	}
+	opts.image = image;
+	query_of(data + 2, len - 2, &query);
+	if ((data[0] & HAS_RULES) == 0) {
+		run_query(&query, &opts, NULL);
+	} else if (blx__rights_of(blx__image_tree(image), &rights) == 0) {
+		pass = blx__pass_of(rights, &alice);
+		opts.pass = &pass;
+		run_query(&query, &opts, hidden);
+	}
+	FUZZ_HOLDS(asks.count < 2 * ASKS_MAX);
+	blx__rights_unref(rights);
 	blx__image_unref(image);
+}
+
+/* ---- seeds ---- */
+
+static void seed_query(const char *name, uint8_t flags, uint8_t asks, const char *text, size_t len)
+{
+	struct blx__buf buf;
+
+	blx__buf_init(&buf);
+	blx__put_u8(&buf, flags);
+	blx__put_u8(&buf, asks);
+	blx__buf_append(&buf, text, len);
+	fuzz_seed_buf(name, &buf);
+	blx__buf_finish(&buf);
 }
 
 static void seed_text(const char *name, const char *text)
 {
-	fuzz_seed(name, text, strlen(text));
+	seed_query(name, 0, 0, text, strlen(text));
+}
+
+/* Each way to limit a scan, with arguments that are paths and with others. */
+static void seed_scans(void)
+{
+	static const char scans[] =
+		"WITH t(a,b) AS (VALUES('/a/b','/a/c'),('/b/h','/b/i'),('/b/?','/b/?x'),"
+		"('/[ab]*',1),('/a//','/a//'),('/.a','/.ab'),('/a.%','/a.%'),('/ab','/a'),"
+		"('a','ab'),('',''),(x'00',2)) "
+		"SELECT value FROM t CROSS JOIN kv WHERE path=a UNION ALL "
+		"SELECT value FROM t CROSS JOIN kv WHERE path GLOB a UNION ALL "
+		"SELECT value FROM t CROSS JOIN kv WHERE path>=a AND path<b UNION ALL "
+		"SELECT value FROM t CROSS JOIN kv WHERE path GLOB a AND path>a AND path>b AND "
+		"path<=b UNION ALL SELECT value FROM kv WHERE path='/A' COLLATE NOCASE";
+
+	seed_query("scans", 0, 0, scans, sizeof scans - 1);
+	seed_query("scans-with-rules", HAS_RULES, 0, scans, sizeof scans - 1);
+	seed_query("scans-canceled", HAS_RULES, 100, scans, sizeof scans - 1);
+}
+
+static void seed_limits(void)
+{
+	seed_text("endless", "WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x+1 FROM c) "
+			     "SELECT max(x) FROM c");
+	seed_text("escape-long", "SELECT 'a' LIKE 'a' ESCAPE 'ab'");
+	seed_text("function-refused", "SELECT zeroblob(9)");
+	seed_text("nulls", "SELECT instr(NULL,1),instr(1,NULL),replace(NULL,1,1),replace(1,NULL,1),"
+			   "replace(1,1,NULL),glob(NULL,1),glob(1,NULL),like(NULL,1),like(1,NULL),"
+			   "like(1,1,NULL),trim(NULL,1),trim(1,NULL),"
+			   "trim('\xc3\xa9x\xc3\xa9','\xc3\xa9'),1.5");
+	seed_text("pattern-long",
+		"WITH RECURSIVE c(x) AS (SELECT 'a' UNION ALL SELECT x||x FROM c) "
+		"SELECT 'a' GLOB x FROM c");
+	seed_text("value-long", "WITH RECURSIVE c(x) AS (SELECT 'a' UNION ALL "
+				"SELECT replace(x||x,'a',x||x) FROM c) SELECT count(*) FROM c");
 }
 
 static void seed(void)
 {
 	static const char params[] = "SELECT path FROM kv WHERE path=? OR path>?\0/a\0/b";
 
-	fuzz_seed("params", params, sizeof params - 1);
+	seed_query("params", 0, 0, params, sizeof params - 1);
+	seed_scans();
+	seed_limits();
 	seed_text("all", "SELECT * FROM kv");
 	seed_text("between", "SELECT path FROM kv WHERE path BETWEEN '/a' AND '/b/z'");
 	seed_text("functions",
