@@ -2,7 +2,7 @@
 /*
  * Fields in the text of a JSON value: a JSON object with the wanted fields, a newline, the text.
  * store/json scans the text without building a tree. Its results are compared with those of a
- * search in the tree that libjansson builds.
+ * search in the tree that libjansson builds. A text that is not JSON has no fields.
  */
 #include "targets.h"
 
@@ -39,11 +39,10 @@ static void check_has(const json_t *value, json_t *wanted, const char *text, siz
 	FUZZ_ALWAYS(nomem || found == expected);
 }
 
-/* Adds the wanted fields to the shape, and checks that all that is picked is in the value. */
-static void check_pick(const json_t *value, const json_t *wanted, const char *text, size_t len)
+/* Picks the fields that have the names of the wanted ones. */
+static int pick(const json_t *wanted, const char *text, size_t len, json_t **ret_picked)
 {
 	json_t *shape = json_object();
-	json_t *picked = NULL;
 	const char *name;
 	json_t *field;
 	int rv = shape != NULL ? 0 : BLX_ENOMEM;
@@ -55,8 +54,20 @@ static void check_pick(const json_t *value, const json_t *wanted, const char *te
 		}
 	}
 	if (rv == 0) {
-		rv = blx__json_pick(text, len, shape, &picked);
+		rv = blx__json_pick(text, len, shape, ret_picked);
 	}
+	json_decref(shape);
+	return rv;
+}
+
+/* Checks that all that is picked is in the value. */
+static void check_pick(const json_t *value, const json_t *wanted, const char *text, size_t len)
+{
+	json_t *picked = NULL;
+	const char *name;
+	json_t *field;
+	int rv = pick(wanted, text, len, &picked);
+
 	FUZZ_HOLDS(rv == 0);
 	if (rv == 0) {
 		FUZZ_ALWAYS((picked != NULL) == json_is_object(value));
@@ -68,7 +79,48 @@ static void check_pick(const json_t *value, const json_t *wanted, const char *te
 			json_is_object(field) || json_equal(field, json_object_get(value, name)));
 	}
 	json_decref(picked);
-	json_decref(shape);
+}
+
+/* Returns whether the value is within the limits of store/json.h. libjansson has wider ones. */
+static bool fits(const json_t *value, unsigned depth)
+{
+	bool all = depth < BLX__JSON_DEPTH_MAX || !(json_is_object(value) || json_is_array(value));
+	const char *name;
+	json_t *part;
+	size_t i;
+
+	json_object_foreach((json_t *)value, name, part)
+	{
+		all = all && strlen(name) <= BLX__JSON_NAME_MAX && fits(part, depth + 1);
+	}
+	json_array_foreach(value, i, part)
+	{
+		all = all && fits(part, depth + 1);
+	}
+	return all;
+}
+
+/* libjansson also refuses some texts that are JSON, such as those with very large numbers. */
+static bool is_malformed(const json_error_t *error)
+{
+	enum json_error_code code = json_error_code(error);
+
+	return code == json_error_invalid_syntax || code == json_error_invalid_utf8 ||
+	       code == json_error_premature_end_of_input ||
+	       code == json_error_end_of_input_expected;
+}
+
+/* Scans a text for which libjansson has no tree to compare with. */
+static void check_alone(bool malformed, json_t *wanted, const char *text, size_t len)
+{
+	json_t *picked = NULL;
+	bool nomem;
+	bool found;
+
+	FUZZ_HOLDS(pick(wanted, text, len, &picked) == 0);
+	found = blx__json_has(text, len, wanted, &nomem);
+	FUZZ_HOLDS(!malformed || (picked == NULL && !found));
+	json_decref(picked);
 }
 
 static void run(const uint8_t *data, size_t len)
@@ -76,7 +128,7 @@ static void run(const uint8_t *data, size_t len)
 	const char *newline = len > 0 ? memchr(data, '\n', len) : NULL;
 	const char *text = newline != NULL ? newline + 1 : NULL;
 	size_t text_len;
-	json_error_t error;
+	json_error_t error = {.line = 0};
 	json_t *wanted;
 	json_t *value;
 
@@ -88,11 +140,13 @@ static void run(const uint8_t *data, size_t len)
 		return; /* libjansson overlooks a NUL after a number */
 	}
 	wanted = json_loadb((const char *)data, (size_t)(newline - (const char *)data),
-		JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+		JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
 	value = json_loadb(text, text_len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
-	if (json_is_object(wanted) && value != NULL) {
+	if (json_is_object(wanted) && value != NULL && fits(value, 0)) {
 		check_pick(value, wanted, text, text_len);
 		check_has(value, wanted, text, text_len);
+	} else if (json_is_object(wanted)) {
+		check_alone(value == NULL && is_malformed(&error), wanted, text, text_len);
 	}
 	json_decref(wanted);
 	json_decref(value);
@@ -103,8 +157,22 @@ static void seed_text(const char *name, const char *text)
 	fuzz_seed(name, text, strlen(text));
 }
 
+/* One level more than the scan accepts. */
+static void seed_deep(void)
+{
+	char text[16 + 2 * BLX__JSON_DEPTH_MAX] = "{}\n{\"a\":";
+	char *at = text + strlen(text);
+
+	memset(at, '[', BLX__JSON_DEPTH_MAX);
+	memset(at + BLX__JSON_DEPTH_MAX, ']', BLX__JSON_DEPTH_MAX);
+	at[2 * BLX__JSON_DEPTH_MAX] = '}';
+	seed_text("deep", text);
+}
+
 static void seed(void)
 {
+	seed_deep();
+	seed_text("twice", "{\"a\":1}\n{\"a\":1,\"a\":1}");
 	seed_text("array", "{\"a\":[1,{\"b\":null},[]]}\n{\"a\":[1,{\"b\":null},[]]}");
 	seed_text("escapes", "{\"\\u00e9\":\"\\ud834\\udd1e\\n\\u0000\"}\n"
 			     "{\"\xc3\xa9\":\"\xf0\x9d\x84\x9e\\n\\u0000\"}");
