@@ -12,13 +12,14 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "fuzz_disk.h"
 #include "fuzz_txn.h"
 #include "machine/machine.h"
 #include "snapshot/db.h"
 #include "snapshot/meta.h"
+#include "snapshot/pieces.h"
 #include "snapshot/snapshot.h"
 #include "store/path.h"
-#include "unit/wal/fake.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,13 +28,18 @@
 #define ROWS_MAX 32
 #define COLUMNS  6
 
+/* SPLIT_ITEMS_MIN of snapshot/load.c. */
+#define MANY_ITEMS 10000
+
 enum flags {
 	WRONG_HASH = 1,
 	CANCELS = 2,
 	WRONG_COUNT = 4,
 	INSPECTS = 8,
 	LACKS_TABLE = 16,
-	HAS_TABLE = 32 /* one that is not ours */
+	HAS_TABLE = 32,   /* one that is not ours */
+	KNOWS_CRC = 64,   /* the loader trusts the pages, as with a file of its own */
+	CLAIMS_MANY = 128 /* the description counts enough items for two threads */
 };
 /* CHANGES ends the rows; changes of single bytes follow. */
 enum table { KV, SESSION, DUE, MEMBER, META, CHANGES, TABLES };
@@ -263,6 +269,7 @@ static int write_meta(struct blx__db *db, const struct input *input)
 		info.sessions += input->rows[i].table == SESSION;
 	}
 	info.items += (input->flags & WRONG_COUNT) != 0;
+	info.items += (input->flags & CLAIMS_MANY) != 0 ? MANY_ITEMS : 0;
 	info.hash = hash_of(input) + ((input->flags & WRONG_HASH) != 0);
 	rv = take_members(&info, input);
 	if (rv == 0) {
@@ -362,16 +369,28 @@ static void check_written_again(const struct blx__snapshot_ctl *ctl, struct blx_
 	blx__snapshot_info_finish(&info);
 }
 
+static void run_in_turn(void *(*run)(void *), void *first, void *second)
+{
+	(void)run(first);
+	(void)run(second);
+}
+
 static void load(struct fake *fake, const struct input *input, uint8_t fail_at)
 {
 	const atomic_bool cancel = (input->flags & CANCELS) != 0;
-	struct blx__snapshot_ctl ctl = {.files = &fake->files, .cancel = &cancel};
+	struct blx__snapshot_ctl ctl = {
+		.files = &fake->files, .cancel = &cancel, .run_two = run_in_turn};
 	struct blx__snapshot_info info = {.size = 0};
 	struct blx__image *image;
 	blx_error error = BLX_ERROR_INIT;
+	uint64_t size;
+	uint32_t crc;
 
-	fake->fail_at = fail_at != 0 ? fake->ops + fail_at : 0;
-	fake->fail_code = BLX_EIO;
+	if ((input->flags & KNOWS_CRC) != 0 &&
+		blx__snapshot_crc(PATH, &ctl, &size, &crc, NULL) == 0) {
+		ctl.written_crc = &crc;
+	}
+	fuzz_disk_fail(fake, fail_at);
 	if ((input->flags & INSPECTS) != 0) {
 		(void)blx__snapshot_inspect(&fake->files, PATH, &info, &error);
 		blx__snapshot_info_finish(&info);
@@ -497,6 +516,60 @@ static void seed_image(const char *name, struct blx__image *image, uint8_t flags
 	blx__buf_finish(&buf);
 }
 
+/* Each letter of types makes a column of the row: a digit is that number, "t" is the next text, "b"
+ * is the next text as a blob, and "-" is NULL. */
+static void seed_row(
+	const char *name, enum table table, const char *types, const char *const *texts)
+{
+	/* No flags, no failure, and the index, the term and the revision. */
+	static const uint8_t head[] = {0, 0, 5, 1, 5};
+	struct blx__buf buf;
+
+	blx__buf_init(&buf);
+	blx__buf_append(&buf, head, sizeof head);
+	blx__put_u8(&buf, (uint8_t)table);
+	for (; *types != '\0'; types++) {
+		if (*types == 't' || *types == 'b') {
+			put_data(&buf, *types == 't' ? SQLITE_TEXT : SQLITE_BLOB, *texts,
+				strlen(*texts));
+			texts++;
+		} else if (*types == '-') {
+			blx__put_u8(&buf, SQLITE_NULL - SQLITE_INTEGER);
+		} else {
+			put_number(&buf, (uint64_t)(*types - '0'));
+		}
+	}
+	fuzz_seed_buf(name, &buf);
+	blx__buf_finish(&buf);
+}
+
+/* Rows with one fault each. A run takes too long for mutations to find them soon. */
+static void seed_rows(void)
+{
+	static const struct {
+		const char *name;
+		enum table table;
+		const char *types;
+		const char *texts[3];
+	} rows[] = {{"row-due-key", DUE, "01b", {"x"}}, {"row-due-state", DUE, "0b1", {"b"}},
+		{"row-kv-created-later", KV, "tt321-", {"/a", "x"}},
+		{"row-kv-created-never", KV, "tt011-", {"/a", "x"}},
+		{"row-kv-future", KV, "tt191-", {"/a", "x"}},
+		{"row-kv-path", KV, "tt111-", {"/%61", "x"}},
+		{"row-kv-value", KV, "t1111-", {"/a"}},
+		{"row-kv-version", KV, "tt110-", {"/a", "x"}},
+		{"row-meta-cluster", META, "tt", {"cluster_id", "01"}},
+		{"row-meta-extension", META, "tt", {"extension", "0!x0"}},
+		{"row-meta-format", META, "t4", {"format"}},
+		{"row-meta-hash", META, "tt", {"hash", "x123456789abcdef"}},
+		{"row-meta-product", META, "t1", {"product"}}};
+	size_t i;
+
+	for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+		seed_row(rows[i].name, rows[i].table, rows[i].types, rows[i].texts);
+	}
+}
+
 static void seed(void)
 {
 	struct blx__image *image = fuzz_image_create();
@@ -508,6 +581,8 @@ static void seed(void)
 	seed_image("failing", image, 0, 2);
 	seed_image("image", image, 0, 0);
 	seed_image("inspected", image, INSPECTS, 0);
+	seed_image("known-crc", image, KNOWS_CRC, 0);
+	seed_image("known-crc-many", image, KNOWS_CRC | CLAIMS_MANY, 0);
 	seed_image("wrong-count", image, WRONG_COUNT, 0);
 	seed_image("table-missing", image, LACKS_TABLE, 0);
 	seed_image("table-unknown", image, HAS_TABLE, 0);
@@ -519,6 +594,7 @@ static void seed(void)
 	seed_header("header-magic", 0, 1);
 	seed_header("header-pages", 31, 1);
 	seed_header("header-version", 18, 1);
+	seed_rows();
 	blx__image_unref(image);
 }
 

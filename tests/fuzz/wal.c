@@ -12,7 +12,7 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "unit/wal/fake.h"
+#include "fuzz_disk.h"
 #include "wal/mark.h"
 #include "wal/record.h"
 #include "wal/wal.h"
@@ -283,8 +283,7 @@ static void run(const uint8_t *data, size_t len)
 	if ((flags & AS_IS) == 0) {
 		seal_all(&fake);
 	}
-	fake.fail_at = fail_at != 0 ? fake.ops + fail_at : 0;
-	fake.fail_code = BLX_EIO;
+	fuzz_disk_fail(&fake, fail_at);
 	if (wal_open(&fake, (flags & CREATES) != 0, &wal, &error) == 0) {
 		write_and_open_again(&fake, wal);
 	} else {
@@ -362,14 +361,15 @@ static int truncate_sync(struct fake *fake, struct blx__wal *wal, uint64_t index
 	return status;
 }
 
-/* Writes records of all kinds to a real log. count: of large entries, which fill segments. */
-static void write_log(struct fake *fake, unsigned count)
+/* Writes records of all kinds to a real log. count: of large entries, which fill segments. The
+ * snapshot is at index, and the log keeps the entries from keep_from. */
+static void write_log(struct fake *fake, unsigned count, uint64_t index, uint64_t keep_from)
 {
 	static uint8_t bytes[16384];
 	struct blx__wal_entry entry = {
 		.index = 1, .term = 1, .type = 1, .data = "letters", .len = 8};
 	struct blx__wal_snapshot snapshot = {
-		.index = 2, .term = 1, .keep_from = 2, .meta = "meta", .meta_len = 4};
+		.index = index, .term = 1, .keep_from = keep_from, .meta = "meta", .meta_len = 4};
 	struct blx__wal *wal;
 	int rv = wal_open(fake, true, &wal, NULL);
 	unsigned i;
@@ -402,15 +402,23 @@ static void seed(void)
 	struct fake fake;
 
 	fake_init(&fake, 1);
-	write_log(&fake, 0);
+	write_log(&fake, 0, 2, 2);
 	seed_files("short", &fake, 0, 0);
 	seed_files("short-failing", &fake, 0, 3);
 	seed_files("short-taken", &fake, CREATES, 0);
 	seed_files("short-unmarked", &fake, NO_MARK, 0);
 	fake_finish(&fake);
 	fake_init(&fake, 1);
-	write_log(&fake, 4);
+	write_log(&fake, 4, 2, 2);
 	seed_files("segments", &fake, 0, 0);
+	fake_finish(&fake);
+	fake_init(&fake, 1);
+	write_log(&fake, 5, 7, 7);
+	seed_files("segments-trimmed", &fake, 0, 0);
+	fake_finish(&fake);
+	fake_init(&fake, 1);
+	write_log(&fake, 0, 9, 10);
+	seed_files("restarted", &fake, 0, 0);
 	fake_finish(&fake);
 	fake_init(&fake, 1);
 	seed_files("none", &fake, 0, 0);
