@@ -2,7 +2,7 @@
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'command', 'conn', 'hello', 'json', 'keys', 'manifest', 'path', 'record', 'request',
-  'rights', 'setting', 'snapshot', 'sql', 'token', 'txnfile', 'wal', 'wire']
+  'rights', 'rule', 'setting', 'snapshot', 'sql', 'token', 'txnfile', 'wal', 'wire']
 fuzz_sources = files('fuzz_disk.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/wal/fake.c',
   '../../cli/config.c', '../../cli/near.c', '../../cli/opt.c', '../../cli/txn_file.c')
 foreach name : fuzz_names

@@ -16,6 +16,7 @@ extern const struct fuzz_target fuzz_path;     /* paths, patterns, names and add
 extern const struct fuzz_target fuzz_record;   /* records below "/:" */
 extern const struct fuzz_target fuzz_request;  /* requests and answers */
 extern const struct fuzz_target fuzz_rights;   /* decisions by access rules */
+extern const struct fuzz_target fuzz_rule;     /* changes of records by clients */
 extern const struct fuzz_target fuzz_setting;  /* settings, and the file of "node run" */
 extern const struct fuzz_target fuzz_snapshot; /* images as SQLite files */
 extern const struct fuzz_target fuzz_sql;      /* statements */
