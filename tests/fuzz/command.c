@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Entries of the log, applied to two machines: a list of steps, each u8 kind and what it needs
- * (enum step). Commands are raw bytes, or transactions of lines with common keys and values
- * (fuzz_txn.h). Both machines must stay equal, whatever the bytes are, and even if one of them has
- * no memory: then it must say so.
+ * (enum step). The kind also selects the subject. Commands are raw bytes, or transactions of lines
+ * with common keys and values (fuzz_txn.h). Both machines must stay equal, whatever the bytes are,
+ * and even if one of them has no memory: then it must say so.
  */
 #include "targets.h"
 
@@ -30,6 +30,13 @@ enum step {
 	STEPS
 };
 
+/* The first one stands for an entry without subjects, as an older leader writes it. */
+enum subject { NONE, ALICE, ROOT, SUBJECTS };
+
+static const struct blx__subject subjects[SUBJECTS] = {
+	[ALICE] = {.kind = BLX__SUBJECT_CLIENT, .name = "alice"},
+	[ROOT] = {.kind = BLX__SUBJECT_USER, .is_admin = true}};
+
 struct replica {
 	struct blx__machine *machine; /* owned */
 	uint32_t replies;             /* a digest of all */
@@ -42,6 +49,7 @@ struct world {
 	struct blx__image *image;     /* owned; NULL: none is kept */
 	uint64_t index;
 	int64_t time_ms;
+	enum subject subject;           /* of the current step */
 	int code;                       /* why the run has ended */
 	const struct blx__buf *command; /* borrowed; the last one */
 	struct blx__effort ahead;
@@ -92,11 +100,32 @@ static void look_at_effort(void *data, const struct blx__tree *tree)
 		world->command->data, world->command->len, tree, &world->ahead);
 }
 
-/* Applies one command, as a leader would that does not check it. */
-static void apply_command(struct world *world, const struct blx__buf *command)
+static void entry_put(
+	const struct world *world, const struct blx__buf *command, struct blx__buf *entry)
 {
 	struct blx__entry_header header = {
 		.origin = 1, .incarnation = 2, .token = world->index, .time_ms = world->time_ms};
+	struct blx__subjects_made made;
+	struct blx__buf items;
+
+	blx__buf_init(&items);
+	if (world->subject != NONE) {
+		blx__subjects_begin(&made);
+		blx__subjects_add(&made, &subjects[world->subject]);
+		blx__subjects_end(&made, &items);
+	}
+	if (blx__buf_ok(&items)) {
+		header.ext = (struct blx__ext){.data = items.data, .len = items.len};
+		blx__entry_begin(entry, &header);
+		blx__entry_add(entry, command->data, command->len);
+		blx__entry_end(entry);
+	}
+	blx__buf_finish(&items);
+}
+
+/* Applies one command, as a leader would that does not check it. */
+static void apply_command(struct world *world, const struct blx__buf *command)
+{
 	struct blx__command_first first;
 	blx_error error = BLX_ERROR_INIT;
 	struct blx__buf entry;
@@ -105,19 +134,17 @@ static void apply_command(struct world *world, const struct blx__buf *command)
 		return;
 	}
 	world->command = command;
+	(void)blx__command_has_session(command->data, command->len);
+	(void)blx__command_is_own(command->data, command->len);
 	if (blx__command_check_first(command->data, command->len, &first, &error) != 0) {
 		FUZZ_HOLDS(error.message[0] != '\0');
 	} else {
-		(void)blx__command_has_session(command->data, command->len);
-		(void)blx__command_is_own(command->data, command->len);
 		world->ahead = first.effort;
 		blx__machine_look(world->replicas[0].machine, look_at_effort, world);
 	}
 	blx__buf_init(&entry);
-	blx__entry_begin(&entry, &header);
-	blx__entry_add(&entry, command->data, command->len);
-	blx__entry_end(&entry);
-	if (blx__buf_ok(&entry)) {
+	entry_put(world, command, &entry);
+	if (blx__buf_ok(&entry) && entry.len > 0) {
 		apply(world, entry.data, entry.len);
 	}
 	blx__buf_finish(&entry);
@@ -186,8 +213,10 @@ static void step_pin(struct world *world)
 
 static void step(struct world *world, struct blx__reader *reader)
 {
-	enum step kind = (enum step)(blx__get_u8(reader) % STEPS);
+	uint8_t byte = blx__get_u8(reader);
+	enum step kind = (enum step)(byte % STEPS);
 
+	world->subject = (enum subject)(byte / STEPS % SUBJECTS);
 	switch (kind) {
 	case STEP_BYTES:
 	case STEP_ENTRY:
@@ -329,6 +358,7 @@ static void seed(void)
 
 	blx__buf_init(&buf);
 	fuzz_txn_seeds(&buf, STEP_TXN, STEP_OWN, STEP_PIN);
+	fuzz_txn_seed_rights(&buf, STEP_TXN + STEPS * ALICE, STEP_OWN);
 	blx__buf_finish(&buf);
 }
 

@@ -40,7 +40,10 @@ enum key {
 	OTHER_SERVICE,
 	SERVICE,
 	VIEW,
-	VM
+	VM,
+	CONFIG_ACL,
+	RULE,
+	OTHER_RULE
 };
 
 #define KEY(text)                                                                                  \
@@ -66,7 +69,10 @@ static const struct {
 	[OTHER_SERVICE] = KEY(":services\0db"),
 	[SERVICE] = KEY(":services\0web"),
 	[VIEW] = KEY(":views\0v"),
-	[VM] = KEY(":vms\0db")};
+	[VM] = KEY(":vms\0db"),
+	[CONFIG_ACL] = KEY(":config\0acl.enabled"),
+	[RULE] = KEY(":acl\0r"),
+	[OTHER_RULE] = KEY(":acl\0s")};
 
 enum value {
 	EMPTY,
@@ -86,7 +92,10 @@ enum value {
 	A_SERVICE_OF_UNIT,
 	A_SERVICE_STOPPED,
 	A_SERVICE_TAKEN,
-	A_VIEW
+	A_VIEW,
+	TWO,
+	A_RULE,
+	A_RULE_DENYING
 };
 
 static const char *const values[] = {[EMPTY] = "",
@@ -112,7 +121,11 @@ static const char *const values[] = {[EMPTY] = "",
 	[A_SERVICE_STOPPED] = "{\"state\":\"Stopped\",\"wanted\":\"Stopped\"}",
 	[A_SERVICE_TAKEN] = "{\"state\":\"Running\",\"node\":\"n1\",\"wanted\":\"Running\","
 			    "\"seen_node\":\"n1\",\"epoch\":1}",
-	[A_VIEW] = "{\"pattern\":\"/a/**\",\"by\":\"o.zone\",\"sum\":[\"n\"]}"};
+	[A_VIEW] = "{\"pattern\":\"/a/**\",\"by\":\"o.zone\",\"sum\":[\"n\"]}",
+	[TWO] = "2",
+	[A_RULE] = "{\"subject\":\"*\",\"pattern\":\"/**\",\"rights\":[\"read\",\"write\"]}",
+	[A_RULE_DENYING] = "{\"subject\":\"*\",\"pattern\":\"/b\",\"rights\":[\"write\"],"
+			   "\"deny\":true}"};
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
@@ -368,6 +381,18 @@ void fuzz_txn_seeds(struct blx__buf *buf, uint8_t txn, uint8_t own, uint8_t pin)
 	seed_while(buf, txn, pin);
 	seed_records(buf, txn);
 	seed_rules(buf, txn, own);
+}
+
+void fuzz_txn_seed_rights(struct blx__buf *buf, uint8_t txn, uint8_t own)
+{
+	put(buf, own, CONFIG_VERSION, TWO);
+	put(buf, own, CONFIG_ACL, ONE);
+	put(buf, own, RULE, A_RULE);
+	put(buf, own, OTHER_RULE, A_RULE);
+	put(buf, own, RULE, A_RULE_DENYING);
+	put(buf, txn, A, ONE);
+	put(buf, txn, B, ONE);
+	fuzz_seed_buf("rights", buf);
 }
 
 /* ---- an image ---- */

@@ -14,6 +14,9 @@ void fuzz_txn_get(struct blx__reader *reader, struct blx__buf *body);
  * it. Between some of them is the byte pin. */
 void fuzz_txn_seeds(struct blx__buf *buf, uint8_t txn, uint8_t own, uint8_t pin);
 
+/* Writes a seed that enables access rules and changes them. txn: as above, for client:alice. */
+void fuzz_txn_seed_rights(struct blx__buf *buf, uint8_t txn, uint8_t own);
+
 /* Returns the image of a machine that has applied some of them: with values, one of them with
  * conditions, and a session. The caller owns it. NULL: out of memory. */
 struct blx__image *fuzz_image_create(void);

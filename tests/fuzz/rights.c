@@ -62,11 +62,20 @@ static char *value_of(const uint8_t *line, size_t len)
 	return value;
 }
 
-static bool put(struct blx__tree **tree, const char *key, size_t key_len, const char *value)
+static bool put(struct blx__tree **tree, const char *key, size_t key_len, const char *value,
+	uint64_t revision)
 {
 	struct blx__item *item = blx__item_create(key, key_len, value, strlen(value));
 
-	return item != NULL && blx__tree_put(tree, item) == 0;
+	if (item == NULL) {
+		return false;
+	}
+	item->mod_revision = revision;
+	if (blx__tree_put(tree, item) != 0) {
+		blx__item_unref(item);
+		return false;
+	}
+	return true;
 }
 
 /* Returns false if memory ran out. */
@@ -79,7 +88,7 @@ static bool take_rule(struct rules *rules, struct blx__tree **tree, const uint8_
 	key[sizeof key - 2] = (char)('0' + rules->count);
 	if (value != NULL &&
 		blx__acl_parse(value, strlen(value), &rules->list[rules->count], NULL) == 0) {
-		is_there = put(tree, key, sizeof key - 1, value);
+		is_there = put(tree, key, sizeof key - 1, value, 1 + rules->count);
 		rules->count += is_there;
 	}
 	blx__free(value);
@@ -112,6 +121,46 @@ static bool is_allowed(const struct rules *rules, unsigned right, const struct b
 	return is_allowed;
 }
 
+/* The rule that is named as the reason must decide as all rules do. */
+static void check_reason(const struct rules *rules, const struct blx__pass *pass, unsigned right,
+	const struct blx__key *key)
+{
+	bool allows;
+	const char *name = blx__pass_decides(pass, right, key->bytes, key->len, &allows);
+
+	FUZZ_HOLDS(allows == is_allowed(rules, right, key));
+	FUZZ_HOLDS(name != NULL ? rules->list[name[1] - '0'].deny != allows : !allows);
+}
+
+/* A subject may not see more of an older change than of the newest one. */
+static void check_older(const struct rules *rules, struct blx__pass pass, unsigned right,
+	const struct blx__key *key)
+{
+	for (pass.at = 1; pass.at <= rules->count; pass.at++) {
+		bool allows = blx__pass_allows(&pass, right, key->bytes, key->len);
+
+		FUZZ_HOLDS(!allows || is_allowed(rules, right, key));
+	}
+}
+
+/* No rule binds an administrator, and no rule gives rights to an unknown subject. */
+static void check_others(const struct blx__rights *rights, const struct blx__key *key)
+{
+	static const struct blx__subject subjects[] = {
+		{.kind = BLX__SUBJECT_USER, .is_admin = true}, {.kind = BLX__SUBJECT_SYSTEM},
+		{.kind = BLX__SUBJECT_UNKNOWN}};
+	size_t i;
+
+	for (i = 0; i < sizeof subjects / sizeof subjects[0]; i++) {
+		struct blx__pass pass = blx__pass_of(rights, &subjects[i]);
+		bool may = subjects[i].kind != BLX__SUBJECT_UNKNOWN;
+
+		FUZZ_HOLDS(blx__pass_allows(&pass, BLX__RIGHT_READ, key->bytes, key->len) == may);
+		FUZZ_HOLDS(blx__pass_allows_below(&pass, BLX__RIGHT_READ, key->bytes, key->len) ==
+			   may);
+	}
+}
+
 static void compare(
 	const struct rules *rules, const struct blx__tree *tree, const struct blx__key *key)
 {
@@ -128,6 +177,8 @@ static void compare(
 		bool allows = blx__pass_allows(&pass, right, key->bytes, key->len);
 
 		FUZZ_HOLDS(allows == is_allowed(rules, right, key));
+		check_reason(rules, &pass, right, key);
+		check_older(rules, pass, right, key);
 		if (blx__pass_allows_below(&pass, right, key->bytes, key->len)) {
 			FUZZ_HOLDS(allows);
 		}
@@ -135,6 +186,7 @@ static void compare(
 			FUZZ_HOLDS(blx__pass_reaches(&pass, right, key->bytes, key->len));
 		}
 	}
+	check_others(rights, key);
 	blx__rights_unref(rights);
 }
 
@@ -155,7 +207,7 @@ static void run(const uint8_t *data, size_t len)
 		return;
 	}
 	rules.count = 0;
-	is_whole = put(&tree, ":config\0acl.enabled", sizeof ":config\0acl.enabled" - 1, "1");
+	is_whole = put(&tree, ":config\0acl.enabled", sizeof ":config\0acl.enabled" - 1, "1", 1);
 	while (is_whole && newline != NULL && rules.count < RULES_MAX) {
 		const uint8_t *line = newline + 1;
 
