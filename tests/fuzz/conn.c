@@ -14,7 +14,15 @@
 
 #include <string.h>
 
-enum { DIALS = 1, REFUSES = 2, PAUSES = 4, PASSES_TIME = 8, HAS_SECRET = 16 };
+enum {
+	DIALS = 1,
+	REFUSES = 2,
+	PAUSES = 4,
+	PASSES_TIME = 8,
+	HAS_SECRET = 16,
+	FALLS_SILENT = 32, /* the peer does not close the stream after its last byte */
+	READS_NOTHING = 64 /* the peer; no write ends */
+};
 
 #define SEED 1
 
@@ -95,7 +103,9 @@ static void stream_write(struct blx__stream *stream, const uint8_t *bytes, size_
 {
 	(void)bytes;
 	(void)len;
-	blx__env_post(&line_of(stream)->fake.env, &line_of(stream)->written_post);
+	if ((line_of(stream)->flags & READS_NOTHING) == 0) {
+		blx__env_post(&line_of(stream)->fake.env, &line_of(stream)->written_post);
+	}
 }
 
 static void stream_read_pause(struct blx__stream *stream, bool pause)
@@ -141,6 +151,7 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 		(void)blx__error_set(&why, BLX_EPERM, "no");
 		blx__conn_refuse(conn, &own, &why);
 	} else {
+		blx__conn_limit(conn, BLX__CONN_QUEUE_CLIENT_MAX);
 		blx__conn_welcome(conn, &own);
 	}
 }
@@ -233,6 +244,18 @@ static void feed(struct line *line, const uint8_t *bytes, size_t len)
 	} while (line->conn != NULL && line->paused);
 }
 
+/* A connection must end by itself if its peer sends nothing. */
+static void fall_silent(struct line *line)
+{
+	unsigned i;
+
+	for (i = 0; i < 5 && !line->closing; i++) {
+		fake_advance_ms(&line->fake, BLX__CONN_PING_MS);
+		fake_run(&line->fake);
+	}
+	FUZZ_HOLDS(line->closing);
+}
+
 /* Returns a digest of all that came out. */
 static uint32_t run_line(unsigned flags, const uint8_t *bytes, size_t len, size_t piece_max)
 {
@@ -245,6 +268,9 @@ static uint32_t run_line(unsigned flags, const uint8_t *bytes, size_t len, size_
 
 			feed(&line, bytes + at, piece);
 			at += piece;
+		}
+		if ((flags & FALLS_SILENT) != 0) {
+			fall_silent(&line);
 		}
 		end_stream(&line, BLX_OK);
 		fake_run(&line.fake);
@@ -424,6 +450,8 @@ static void seed(void)
 	seed_one("accepts-later", 0, &later);
 	seed_one("accepts-pausing", PAUSES, &hello);
 	seed_one("accepts-proof", HAS_SECRET, &hello);
+	seed_one("accepts-silent", FALLS_SILENT, &hello);
+	seed_one("accepts-stalled", FALLS_SILENT | READS_NOTHING, &hello);
 	seed_one("accepts-slowly", PASSES_TIME, &hello);
 	seed_one("dials", DIALS, &hello);
 	seed_one("dials-proof", DIALS | HAS_SECRET, &hello);
