@@ -118,6 +118,13 @@ static void seed(void)
 		"\"members\": [{\"name\": \"a\", \"address\": \"10.0.0.1:7400\"}]}",
 		pin);
 	seed_text("bundle", BUNDLE, text);
+	(void)snprintf(text, sizeof text,
+		"{\"format\": 1, \"cluster\": \"demo\", \"name\": \"a\", \"secret\": \"%s\", "
+		"\"key\": \"none\", \"members\": [{\"name\": \"a\", \"address\": "
+		"\"10.0.0.1:7400\", "
+		"\"pin\": \"%s\"}]}",
+		pin, pin);
+	seed_text("bundle-with-pins", BUNDLE, text);
 	(void)snprintf(text, sizeof text, "2 %s\n3 %s %s\n", pin, pin, pin);
 	seed_text("keyring", KEYRING, text);
 }

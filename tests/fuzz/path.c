@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Texts that name things: u8 length of the first text, the first text, the second text. They are
- * taken as a path and a pattern, and the first one also as a name and an address. The matcher of
- * patterns is compared with a recursive one that follows the definition.
+ * taken as a path and a pattern, and the first one also as a name, an address and a field of a
+ * record. The matcher of patterns is compared with a recursive one that follows the definition.
  */
 #include "targets.h"
 
 #include "net/identity.h"
 #include "raft/names.h"
+#include "record/names.h"
+#include "snapshot/db.h"
+#include "snapshot/query_impl.h"
 #include "store/path.h"
 #include "store/pattern.h"
 #include "sys/address.h"
+#include "wal/segment.h"
 
 #include <string.h>
 #include <strings.h>
@@ -106,6 +110,16 @@ static bool matches(struct rest pattern, struct rest key)
 
 /* ---- the run ---- */
 
+/* A scan of SQL for the path must not skip its key. */
+static void check_prefix(const char *text, size_t text_len, const uint8_t *key, size_t len)
+{
+	uint8_t prefix[BLX__KEY_LEN_MAX];
+	bool none;
+	size_t prefix_len = blx__query_prefix(text, text_len, prefix, &none);
+
+	FUZZ_HOLDS(!none && prefix_len <= len && memcmp(prefix, key, prefix_len) == 0);
+}
+
 /* The path of a valid key leads back to it. */
 static void check_key(const uint8_t *key, size_t len)
 {
@@ -115,12 +129,24 @@ static void check_key(const uint8_t *key, size_t len)
 
 	FUZZ_HOLDS(blx__path_parse(text, text_len, again.bytes, &again.len, NULL, NULL) == 0);
 	FUZZ_HOLDS(blx__key_compare(key, len, again.bytes, again.len) == 0);
+	check_prefix(text, text_len, key, len);
 	if (len == 0) {
 		return; /* the root has no name */
 	}
 	text_len = blx__path_format_name(key, len, text);
 	FUZZ_HOLDS(blx__path_parse_name(text, text_len, again.bytes, &again.len, NULL) == 0);
 	FUZZ_HOLDS(blx__key_compare(key, len, again.bytes, again.len) == 0);
+}
+
+/* Each match is in the directory of the pattern. */
+static void check_dir(const struct blx__pattern *pattern, const struct blx__key *match)
+{
+	size_t len;
+	bool has_star = blx__pattern_dir(pattern, &len);
+
+	FUZZ_HOLDS(has_star ? len <= match->len : len == match->len);
+	FUZZ_HOLDS(memcmp(pattern->key, match->bytes, len) == 0);
+	FUZZ_HOLDS(len == 0 || len == match->len || match->bytes[len] == BLX__KEY_SEPARATOR);
 }
 
 static void run_pattern(const char *text, size_t len, const struct blx__key *key)
@@ -142,6 +168,9 @@ static void run_pattern(const char *text, size_t len, const struct blx__key *key
 	FUZZ_HOLDS(!is_match || key->len + 1 >= pattern.fixed_len);
 	FUZZ_HOLDS(!is_match || pattern.fixed_len == 0 ||
 		   memcmp(key->bytes, pattern.key, pattern.fixed_len - 1) == 0);
+	if (is_match) {
+		check_dir(&pattern, key);
+	}
 }
 
 /* A server's text, and what is valid in it. */
@@ -175,6 +204,46 @@ static void run_names(const char *text)
 	}
 }
 
+/* Hosts make names of files and interfaces from these fields, so only an address has a slash. */
+static void run_fields(const char *text)
+{
+	bool is_unit = blx__unit_name_check(text, NULL) == 0;
+	bool is_name = is_unit || blx__rule_manager.ok(text) || blx__rule_interface.ok(text) ||
+		       blx__rule_mac.ok(text);
+
+	FUZZ_HOLDS(is_unit == blx__rule_unit.ok(text));
+	FUZZ_HOLDS(!is_name || strpbrk(text, "/ %\n") == NULL);
+	FUZZ_HOLDS(!blx__rule_address.ok(text) || strpbrk(text, " %\n") == NULL);
+}
+
+/* A segment has only one name. */
+static void run_segment(const char *text)
+{
+	char name[BLX__WAL_NAME_SIZE];
+	uint64_t seq;
+
+	if (blx__wal_segment_parse(text, &seq)) {
+		blx__wal_segment_name(seq, name);
+		FUZZ_HOLDS(strcmp(text, name) == 0);
+	}
+}
+
+/* A valid text is valid again after a cut at any place. Empties the text. */
+static void run_cuts(char *text)
+{
+	size_t len = strlen(text);
+	bool is_valid = blx__db_is_text(text, len);
+
+	while (len > 0) {
+		size_t cut = len - 1;
+
+		text[cut] = '\0';
+		blx__text_cut_whole(text);
+		len = strlen(text);
+		FUZZ_HOLDS(cut - len < 4 && (!is_valid || blx__db_is_text(text, len)));
+	}
+}
+
 static void run(const uint8_t *data, size_t len)
 {
 	const char *text = (const char *)data + 1;
@@ -200,6 +269,9 @@ static void run(const uint8_t *data, size_t len)
 	memcpy(name, text, text_len);
 	name[text_len] = '\0';
 	run_names(name);
+	run_fields(name);
+	run_segment(name);
+	run_cuts(name);
 }
 
 /* ---- seeds ---- */
@@ -229,6 +301,13 @@ static void seed(void)
 	seed_one("depth", "/a/b/c/d", "/**/b/**/d");
 	seed_one("escapes", "/%01%00/%2F%2Ehidden", "/%01*/%2F*");
 	seed_one("name", "/services/web-1", "/*/web-*");
+	seed_one("field-address", "10.0.0.5/24", "");
+	seed_one("field-address6", "fd00::5/64", "");
+	seed_one("field-mac", "02:00:5e:10:00:01", "");
+	seed_one("field-manager", "user:1000", "");
+	seed_one("field-unit", "web@1.service", "");
+	seed_one("segment", "wal-18446744073709551615.seg", "");
+	seed_one("utf8", "/\xc3\xa9\xe2\x82\xac\xf0\x9d\x84\x9e/a.b", "/*/a.b");
 	seed_one("server", "n1@127.0.0.1:7001", "");
 	seed_one("server-with-pins",
 		"n1@127.0.0.1:7001#AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA,"

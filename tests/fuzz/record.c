@@ -11,10 +11,12 @@
 #include "record/acl.h"
 #include "record/check.h"
 #include "record/fields.h"
+#include "record/pool.h"
 #include "record/recover.h"
 #include "record/settings.h"
 #include "record/structs.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void clear(const struct blx__record *of, void *record)
@@ -35,6 +37,35 @@ static void *decode(const struct blx__record *of, const void *text, size_t len, 
 	return record;
 }
 
+/* The text of a value leads back to it. */
+static void check_value(const struct blx__range *range, const struct blx__value *value)
+{
+	char text[BLX_NAME_SIZE];
+	struct blx__value again;
+
+	blx__value_format(range, value, text);
+	FUZZ_HOLDS(blx__value_parse(value->kind, text, &again));
+	FUZZ_HOLDS(blx__value_compare(value, &again) == 0);
+}
+
+/* A pool hands out only valid values. */
+static void check_pool(const struct blx__pool *pool)
+{
+	struct blx__range range;
+	struct blx__value second;
+
+	if (blx__pool_parse(pool, &range, NULL) != 0) {
+		return;
+	}
+	check_value(&range, &range.first);
+	check_value(&range, &range.last);
+	if (blx__value_compare(&range.first, &range.last) < 0) {
+		second = range.first;
+		blx__value_next(&second);
+		check_value(&range, &second);
+	}
+}
+
 static void check_record(const struct blx__record *of, const uint8_t *value, size_t len)
 {
 	blx_error error = BLX_ERROR_INIT;
@@ -48,6 +79,9 @@ static void check_record(const struct blx__record *of, const uint8_t *value, siz
 		return;
 	}
 	FUZZ_HOLDS(text_again != NULL && strcmp(text, text_again) == 0);
+	if (of == blx__record_of(BLX_RECORD_POOL)) {
+		check_pool(record);
+	}
 	json_decref(blx__record_write_whole(of, record, &error));
 	blx__free(text);
 	blx__free(text_again);
@@ -151,8 +185,38 @@ static void seed_text(const char *name, const char *text)
 	fuzz_seed(name, text, strlen(text));
 }
 
+static void seed_pools(void)
+{
+	static const struct {
+		const char *name;
+		const char *kind;
+		const char *first;
+		const char *last;
+	} pools[] = {{"pool-cid", "cid", "3", "4294967294"},
+		{"pool-ip", "ip", "10.0.0.10/24", "10.0.0.200"},
+		{"pool-ip-broadcast", "ip", "10.0.0.10/24", "10.0.0.255"},
+		{"pool-ip6", "ip", "fd00::10/64", "fd00::ffff"},
+		{"pool-ip6-mapped", "ip", "::ffff:10.0.0.1/120", "::ffff:10.0.0.9"},
+		{"pool-mac", "mac", "02:00:00:00:00:01", "02:00:00:00:ff:ff"},
+		{"pool-vlan", "vlan", "1", "4094"}};
+	char text[256];
+	size_t i;
+
+	for (i = 0; i < sizeof pools / sizeof pools[0]; i++) {
+		(void)snprintf(text, sizeof text,
+			"/:pools/p\n{\"kind\":\"%s\",\"first\":\"%s\",\"last\":\"%s\"}",
+			pools[i].kind, pools[i].first, pools[i].last);
+		seed_text(pools[i].name, text);
+	}
+}
+
 static void seed(void)
 {
+	seed_pools();
+	seed_text("acl-user", "/:acl/u\n{\"subject\":\"uid:1000\",\"pattern\":\"/**\","
+			      "\"rights\":[\"admin\"]}");
+	seed_text("token", "/:tokens/n4\n{\"role\":\"learner\",\"state\":\"Joining\",\"pin\":"
+			   "\"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\"}");
 	seed_text("acl", "/:acl/app\n{\"subject\":\"client:alice\",\"pattern\":\"/app/**\","
 			 "\"rights\":[\"read\",\"write\"],\"deny\":true}");
 	seed_text("host",

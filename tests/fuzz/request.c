@@ -6,6 +6,7 @@
 #include "targets.h"
 
 #include "base/codec.h"
+#include "base/mem.h"
 #include "base/subject.h"
 #include "group/io_meta.h"
 #include "host/vmm_wire.h"
@@ -19,6 +20,7 @@
 #include "watch/stream_wire.h"
 #include "watch/views_wire.h"
 
+#include <blixard/call.h>
 #include <string.h>
 
 /* Reads the bytes and appends them to again. Returns 0 or an error code. */
@@ -37,6 +39,7 @@ static int pass_call(const uint8_t *data, size_t len, struct blx__buf *again)
 		(void)blx__op_may_be_asked(head.op, BLX__ROLE_MEMBER, head.flags);
 		(void)blx__op_is_write(head.op);
 		(void)blx__call_subject_get(&head.ext, &subject);
+		(void)blx__call_parts_get(&head.ext);
 		blx__call_head_put(again, &head);
 	}
 	return rv;
@@ -135,6 +138,19 @@ static int pass_subject(const uint8_t *data, size_t len, struct blx__buf *again)
 	FUZZ_HOLDS(strlen(blx__subject_text(&subject, text)) < sizeof text);
 	FUZZ_HOLDS(blx__subject_identical(&subject, &subject));
 	blx__subject_put(again, &subject);
+	return 0;
+}
+
+static int pass_text(const uint8_t *data, size_t len, struct blx__buf *again)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	BLX__CLEANUP_FREE char *text = blx__get_text(&reader, BLX_CALL_NAME_SIZE - 1);
+
+	FUZZ_ALWAYS((text != NULL) == blx__reader_ok(&reader));
+	if (text == NULL) {
+		return BLX_EPROTO;
+	}
+	blx__put_text(again, text);
 	return 0;
 }
 
@@ -286,7 +302,8 @@ static int pass_snapshot(const uint8_t *data, size_t len, struct blx__buf *again
 
 static pass_fn *const formats[] = {pass_call, pass_get, pass_list, pass_query, pass_watch,
 	pass_view, pass_subject, pass_response, pass_got, pass_listed, pass_rows, pass_events,
-	pass_viewed, pass_result, pass_snapshot, pass_update, pass_channel, pass_helper_line};
+	pass_viewed, pass_result, pass_snapshot, pass_update, pass_channel, pass_helper_line,
+	pass_text};
 
 #define FORMATS (sizeof formats / sizeof formats[0])
 
@@ -364,6 +381,7 @@ static void seed_requests(struct blx__buf *buf)
 	fuzz_seed_buf("call", buf);
 	blx__buf_init(&items);
 	blx__call_subject_put(&items, &subject);
+	blx__call_parts_put(&items, 65536);
 	call.ext = (struct blx__ext){.data = items.data, .len = items.len};
 	call.flags = BLX__CALL_FORWARDED;
 	begin(buf, pass_call);
@@ -421,6 +439,13 @@ static void seed_answers(struct blx__buf *buf)
 	begin(buf, pass_response);
 	blx__response_put(buf, &response);
 	fuzz_seed_buf("response", buf);
+	response.for_all_copies = true;
+	begin(buf, pass_response);
+	blx__response_put(buf, &response);
+	fuzz_seed_buf("response-for-all", buf);
+	begin(buf, pass_text);
+	blx__put_text(buf, "text");
+	fuzz_seed_buf("text", buf);
 	begin(buf, pass_got);
 	blx__got_put(buf, &got);
 	fuzz_seed_buf("got", buf);
@@ -545,11 +570,17 @@ static void seed_result(struct blx__buf *buf)
 	fuzz_seed_buf("result", buf);
 }
 
+static void seed_line(struct blx__buf *buf, const char *name, const char *line)
+{
+	begin(buf, pass_helper_line);
+	blx__buf_append(buf, line, strlen(line));
+	fuzz_seed_buf(name, buf);
+}
+
 static void seed_channel(struct blx__buf *buf)
 {
 	static const char *const steps[] = {
 		"channel-open", "channel-read", "channel-write", "channel-close"};
-	static const char line[] = "{\"code\":\"BLX_ENOENT\",\"message\":\"x\",\"size\":1}";
 	struct blx__channel_ask ask = {
 		.node = "n1", .spec = {BLX__CHANNEL_CONSOLE, .name = "v"}, .bytes = KEY, .len = 2};
 
@@ -558,9 +589,9 @@ static void seed_channel(struct blx__buf *buf)
 		blx__channel_ask_put(buf, &ask);
 		fuzz_seed_buf(steps[ask.step - BLX__CHANNEL_OPEN], buf);
 	}
-	begin(buf, pass_helper_line);
-	blx__buf_append(buf, line, sizeof line - 1);
-	fuzz_seed_buf("helper-line", buf);
+	seed_line(buf, "helper-line", "{\"code\":\"BLX_ENOENT\",\"message\":\"x\",\"size\":1}");
+	seed_line(buf, "helper-ok", "{\"code\":\"BLX_OK\",\"cold\":\"\\t\\u007f\",\"size\":1}");
+	seed_line(buf, "helper-progress", "{\"progress\":{\"copied\":1,\"total\":-1}}");
 }
 
 static void seed(void)
