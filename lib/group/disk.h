@@ -119,6 +119,16 @@ void blx__disk_reserve_free(const struct blx__group *group);
  * blx__wal_admit(); also BLX_EBUSY while the log waits for a snapshot. */
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier);
 
+/* Returns whether the member, which may be this one, has reported a full disk. */
+bool blx__disk_is_full(struct blx__disk *disk, uint64_t id);
+
+/* ---- the leader, in disk_leader.c ---- */
+
+/* Tries to transfer leadership to a voter with space. Returns whether a transfer is under way. */
+bool blx__disk_hands_over(struct blx__disk *disk);
+/* Falls silent for a while if a majority has no space for this leader's entries. */
+void blx__disk_give_way(struct blx__disk *disk, uint64_t now);
+
 /* Returns whether the voters that are not full are too few for a majority. Writes the names
  * of the full ones to names. */
 bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size);
