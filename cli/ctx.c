@@ -2,6 +2,7 @@
 #include "ctx.h"
 
 #include "out.h"
+#include "status.h"
 #include "stopper.h"
 #include "wait.h"
 
@@ -231,17 +232,14 @@ int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list)
 /* Asks for the status, because that needs no right. */
 static bool has_applied(blx_client *client, uint64_t revision)
 {
-	char *text = NULL;
 	json_t *root;
 	bool has;
 
-	if (blx_status(client, APPLIED_MS, &text, NULL) != 0) {
+	if (status_read(client, APPLIED_MS, &root, NULL) != 0) {
 		return true; /* it cannot be found out */
 	}
-	root = json_loads(text, 0, NULL);
 	has = (uint64_t)json_integer_value(json_object_get(root, "revision")) >= revision;
 	json_decref(root);
-	blx_free(text);
 	return has;
 }
 

@@ -4,6 +4,7 @@
 #include "http_tokens.h"
 #include "overview.h"
 #include "page.inc"
+#include "status.h"
 #include "survey.h"
 #include "utc.h"
 
@@ -57,13 +58,9 @@ static struct http_answer say_json(json_t *root)
 /* NULL: the member does not answer. */
 static json_t *status_of(blx_node *node)
 {
-	json_t *status = NULL;
-	char *text;
+	json_t *status;
 
-	if (blx_status(blx_node_client(node), ASK_MS, &text, NULL) == 0) {
-		status = json_loads(text, 0, NULL);
-		blx_free(text);
-	}
+	(void)status_read(blx_node_client(node), ASK_MS, &status, NULL);
 	return status;
 }
 

@@ -3,6 +3,7 @@
 #include "child.h"
 #include "ctx.h"
 #include "out.h"
+#include "status.h"
 #include "stopper.h"
 
 #include <poll.h>
@@ -78,19 +79,14 @@ static int run_journalctl(const struct logs *logs, const char *name, const char 
 
 static bool is_this_host(const struct ctx *ctx, const char *node)
 {
-	char *text = NULL;
-	const char *here;
 	json_t *status;
 	bool is;
 
 	if (ctx->credentials != NULL ||
-		blx_status(ctx->client, ctx->timeout_ms, &text, NULL) != 0) {
+		status_read(ctx->client, ctx->timeout_ms, &status, NULL) != 0) {
 		return false;
 	}
-	status = json_loads(text, 0, NULL);
-	blx_free(text);
-	here = json_string_value(json_object_get(status, "name"));
-	is = here != NULL && strcmp(here, node) == 0;
+	is = strcmp(status_text(status, "name"), node) == 0;
 	json_decref(status);
 	return is;
 }

@@ -2,6 +2,7 @@
 /* node ls, node show: the records, with each node's free resources and last contact. */
 #include "ctx.h"
 #include "records.h"
+#include "status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,15 +17,12 @@ static int more_begin(struct ctx *ctx, void *data)
 	struct more *more = data;
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts = ctx_read_opts(ctx);
-	char *text = NULL;
 	json_t *root;
 
 	if (blx_place_model_read(ctx->client, &opts, &more->model, &error) != 0 ||
-		blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
+		status_read(ctx->client, ctx_left_ms(ctx), &root, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	root = json_loads(text, 0, NULL);
-	blx_free(text);
 	more->members = json_incref(json_object_get(root, "members"));
 	json_decref(root);
 	return 0;

@@ -29,15 +29,10 @@ int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json)
 int status_get(const struct ctx *ctx, json_t **ret_status)
 {
 	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	int rv;
 
-	if (blx_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = status_parse(ctx, text, ret_status);
-	blx_free(text);
-	return rv;
+	return status_read(ctx->client, ctx_left_ms(ctx), ret_status, &error) == 0
+		       ? 0
+		       : fail(ctx, &error);
 }
 
 const char *status_text(const json_t *status, const char *key)

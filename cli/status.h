@@ -3,11 +3,14 @@
 #ifndef BLX_CLI_STATUS_H
 #define BLX_CLI_STATUS_H
 
+#include <blixard/blixard.h>
 #include <jansson.h>
 
 struct ctx;
 
-/* Reads the member's status. The caller releases it. Returns 0 or the exit code. */
+/* Reads the member's status, which the caller releases. Returns 0 or the library's code. */
+int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error);
+/* Does the same, but prints the error and returns the exit code. */
 int status_get(const struct ctx *ctx, json_t **ret_status);
 /* Parses JSON text of the library. The caller releases the result. Returns 0 or the exit code. */
 int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json);

@@ -4,6 +4,7 @@
 #include "examiner.h"
 #include "out.h"
 #include "scrape.h"
+#include "status.h"
 #include "utc.h"
 
 #include <stdio.h>
@@ -180,20 +181,18 @@ void survey_add_units(blx_client *client, json_t *survey)
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	json_t *survey;
-	char *text;
-	int rv = blx_status(client, timeout_ms, &text, error);
+	json_t *status;
+	int rv = status_read(client, timeout_ms, &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	survey = json_pack("{s:o, s:{}, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status",
-		json_loads(text, 0, NULL), "metrics", "silent", "listened_ms", "unseen", "nodes",
-		"services", "migrations");
-	blx_free(text);
+	survey = json_pack("{s:o, s:{}, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status", status,
+		"metrics", "silent", "listened_ms", "unseen", "nodes", "services", "migrations");
 	if (survey == NULL) {
 		*error = (blx_error){.size = sizeof *error,
-			.code = BLX_EPROTO,
-			.message = "the status cannot be read as JSON"};
+			.code = BLX_ENOMEM,
+			.message = "survey the cluster: out of memory"};
 		return error->code;
 	}
 	add_members(client, json_object_get(survey, "status"), survey);

@@ -2,6 +2,7 @@
 #include "timeline.h"
 
 #include "recorder.h"
+#include "status.h"
 #include "survey.h"
 
 #include <stdbool.h>
@@ -112,15 +113,12 @@ int timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64
 	const json_t *members;
 	size_t answered = 0;
 	json_t *status;
-	char *text;
 	size_t i;
-	int rv = blx_status(client, timeout_ms, &text, error);
+	int rv = status_read(client, timeout_ms, &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	status = json_loads(text, 0, NULL);
-	blx_free(text);
 	members = json_object_get(status, "members");
 	for (i = 0; i < json_array_size(members); i++) {
 		rv = timeline_ask(timeline, client, survey_text(json_array_get(members, i), "name"),

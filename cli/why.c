@@ -5,6 +5,7 @@
 #include "ctx.h"
 #include "out.h"
 #include "records.h"
+#include "status.h"
 #include "survey.h"
 
 #include <inttypes.h>
@@ -88,16 +89,13 @@ static int read_changes(const struct ctx *ctx, struct search *search, blx_error 
 static int search_history(const struct ctx *ctx, struct search *search, blx_error *error)
 {
 	json_t *status;
-	char *text;
-	int rv = blx_status(ctx->client, ctx_left_ms(ctx), &text, error);
+	int rv = status_read(ctx->client, ctx_left_ms(ctx), &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	status = json_loads(text, 0, NULL);
 	search->to = (uint64_t)json_integer_value(json_object_get(status, "revision"));
 	json_decref(status);
-	blx_free(text);
 	search->from = 1;
 	while (search->to > 0 && (rv = read_changes(ctx, search, error)) == BLX_ECOMPACTED &&
 		search->from <= search->to) {
