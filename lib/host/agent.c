@@ -192,6 +192,12 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	}
 	blx__agent_wish_of(service, agent->node, &entry->wish);
 	choose_driver(entry);
+	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {
+		entry->prepared = entry->wish.epoch; /* maybe by a previous run */
+	}
+	if (entry->wish.epoch != before.epoch) {
+		entry->failed.code = 0; /* of a start that was taken back before its report */
+	}
 	if (before.sending && !entry->wish.sending) {
 		entry->set_up = 0; /* if the guest stays here, a start wakes it */
 	}

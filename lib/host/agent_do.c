@@ -55,6 +55,13 @@ static void call_end(struct blx__agent_call *call)
 	agent->ops->wake(agent->data);
 }
 
+/* Returns whether the record still asks for this start. */
+static bool is_wanted(const struct blx__agent_call *call)
+{
+	return blx__agent_wish_is_to_run(&call->entry->wish) &&
+	       call->epoch == call->entry->wish.epoch;
+}
+
 /* Returns whether the job was canceled from outside: another job replaced it. */
 static bool was_taken(const struct blx__agent_call *call)
 {
@@ -79,7 +86,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		entry->failed.code = 0;
 		entry->crashed = false;
 		entry->ran = true; /* it may have ended already */
-	} else if (error->code != BLX_ECANCELED || was_taken(call)) {
+	} else if (is_wanted(call) && (error->code != BLX_ECANCELED || was_taken(call))) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
 				       .code = error->code),
 			"%s: %s: %s", agent->node, entry->service, error->message);

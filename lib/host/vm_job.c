@@ -20,7 +20,7 @@ enum stage {
 	INSPECT,
 	CHECK, /* INSPECT, and the runner must be the right one */
 	PREPARE,
-	CATCH_UP, /* PREPARE, unless that is done. A guest that runs does not depend on it */
+	CATCH_UP, /* PREPARE, unless that is done for this epoch */
 	GATE,     /* waits until the gate allows what is prepared */
 	WAKE,
 	SHUTDOWN,
@@ -212,7 +212,6 @@ static void on_woken(struct blx__vm_job *job)
 		if (result->resumed) {
 			log_job(job, "continues here");
 		}
-		note_prepared(job); /* by whatever has started this guest */
 		job->stage++;
 	}
 	next(job);
@@ -225,16 +224,15 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 
 	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
 		job->is_late = error->code == BLX_ETIMEOUT;
-	} else if (error->code == 0 && (*job->stage == PREPARE || *job->stage == CATCH_UP)) {
-		note_prepared(job);
-	} else if (*job->stage == CATCH_UP) {
-		/* The gate stays closed until the wake has shown that the guest may run. */
 	} else if (error->code == BLX_ECONNECT && job->task != BLX__VM_WAKE) {
 		fail(job, BLX_EFAILED, error->message); /* the agent would retry without a word */
 		return;
 	} else if (error->code != 0) {
 		finish(job, error);
 		return;
+	}
+	if (*job->stage == PREPARE || *job->stage == CATCH_UP) {
+		note_prepared(job);
 	}
 	if (*job->stage == CHECK && blx__vm_job_check(job, false, why) != 0) {
 		fail(job, BLX_EFAILED, why);

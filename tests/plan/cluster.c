@@ -286,6 +286,9 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 	case BLX__VMM_INSPECT:
 		call->result = (struct blx__vmm_result){.hash = "h1", .booted = "h1", .key = "k"};
 		return 0;
+	case BLX__VMM_PREPARE:
+		return unit->fault == CLUSTER_PREPARE_FAILS ? BLX_EIO
+							    : unit->fault == CLUSTER_PREPARE_HANGS;
 	case BLX__VMM_WAKE:
 		wake(unit, call);
 		return 0;
@@ -490,9 +493,24 @@ static void host_finish(struct host *host)
 		for (k = 0; k < host->list[i].calls_count; k++) {
 			host->list[i].calls[k]->done(host->list[i].calls[k], &canceled);
 		}
+		host->list[i].calls_count = 0;
+		host->list[i].watch = NULL;
 	}
 	blx__agent_finish(&host->agent);
 	blx__image_unref(host->image);
+	host->image = NULL;
+}
+
+static void host_begin(struct host *host)
+{
+	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
+	host->agent.vmm = &host->vmm;
+}
+
+void cluster_restart(const char *name)
+{
+	host_finish(known_host(name));
+	host_begin(known_host(name));
 }
 
 void cluster_finish(void)
@@ -529,9 +547,8 @@ bool cluster_add_host(const char *name, const json_t *record)
 	(void)snprintf(host->name, sizeof host->name, "%s", name);
 	host->member = ++world.count;
 	host->units.ops = &units_ops;
-	blx__agent_init(&host->agent, &agent_ops, host, &host->units, name);
 	host->vmm.ops = &vmm_ops;
-	host->agent.vmm = &host->vmm;
+	host_begin(host);
 	return done;
 }
 

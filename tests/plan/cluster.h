@@ -21,7 +21,9 @@ enum cluster_fault {
 	CLUSTER_SOUND,
 	CLUSTER_STARTS_NOT,
 	CLUSTER_STOPS_NOT,
-	CLUSTER_IS_NOT_INSTALLED
+	CLUSTER_IS_NOT_INSTALLED,
+	CLUSTER_PREPARE_FAILS,
+	CLUSTER_PREPARE_HANGS
 };
 
 void cluster_init(void);
@@ -38,6 +40,8 @@ void cluster_remove(const char *host);
 void cluster_elect(void);
 
 void cluster_set_fault(const char *service, const char *host, enum cluster_fault fault);
+/* The agent begins again. Its units run on. */
+void cluster_restart(const char *host);
 /* The unit ends by itself, where it runs. */
 void cluster_crash(const char *service);
 

@@ -18,7 +18,8 @@ foreach name : [
     'failover-by-hand', 'failover-shared', 'health', 'long-name', 'migration',
     'migration-aborted', 'migration-silent-target', 'prefers-its-host', 'rebalance',
     'recovery', 'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
-    'vm-live', 'vm-redefined', 'vm-restart-again', 'vm-start-fails']
+    'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
+    'vm-start-overtaken']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
 endforeach
 

@@ -271,6 +271,21 @@ static void not_there(char **args)
 	cluster_set_fault(args[0], args[1], CLUSTER_IS_NOT_INSTALLED);
 }
 
+static void not_prepare(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_PREPARE_FAILS);
+}
+
+static void prepare_slowly(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_PREPARE_HANGS);
+}
+
+static void restart_member(char **args)
+{
+	cluster_restart(args[0]);
+}
+
 static void repair(char **args)
 {
 	cluster_set_fault(args[0], args[1], CLUSTER_SOUND);
@@ -544,6 +559,9 @@ static const struct {
 	{"given * does not start on *", not_start},
 	{"given * does not stop on *", not_stop},
 	{"given * is not installed on *", not_there},
+	{"given * cannot be prepared on *", not_prepare},
+	{"given * is prepared slowly on *", prepare_slowly},
+	{"when the member of * restarts", restart_member},
 	{"when * is repaired on *", repair},
 	{"when the record of * says ...", write_record},
 	{"when * crashes", crash},

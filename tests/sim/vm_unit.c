@@ -179,7 +179,8 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	unit->stop_ns = message->stop_ns;
 	site->starts = 0; /* each start resets a failed unit first */
 	if (site->phase == SIM_SITE_UP && message->verb == BLX_UNIT_START) {
-		sim_message_reply(message, 0);
+		/* A gate that is a unit of its own is asked even then. */
+		sim_message_reply(message, sim_unit_may_run(unit) ? 0 : BLX_ESKIPPED);
 		return;
 	}
 	sim_unit_settle(unit, BLX_ECANCELED);
