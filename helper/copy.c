@@ -287,22 +287,22 @@ static int open_target(struct end *end)
 static int find_disk(struct end *end)
 {
 	struct runner runner;
-	struct disks disks;
+	struct disks disks = {.count = 0};
 	int rv = runner_read(end->vm, "current", &runner);
 
 	if (rv == 0) {
 		rv = disks_read(end->vm, &runner, &disks);
 	}
-	runner_finish(&runner);
-	if (rv != 0) {
-		return rv;
-	}
-	if (disks.count != 1 || disks.local_count != 1) {
-		return request_fail(
+	if (rv == 0 && (disks.count != 1 || disks.local_count != 1)) {
+		rv = request_fail(
 			end->vm->request, BLX_EINVAL, "read request: a copy needs one local disk");
 	}
-	end->disk = disks.at[0];
-	return 0;
+	if (rv == 0) {
+		end->disk = disks.at[0];
+		rv = end->use == SOURCE ? 0 : disk_check_writable(end->vm, &runner, &end->disk);
+	}
+	runner_finish(&runner);
+	return rv;
 }
 
 static int serve_end(struct vm *vm, enum use use)

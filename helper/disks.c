@@ -82,6 +82,25 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 	return 0;
 }
 
+/* Other VMs may share a drive that is read-only. Another format can name any file as its base. And
+ * QEMU loads firmware from the VM's directory. */
+int disk_check_writable(struct vm *vm, const struct runner *runner, const struct disk *disk)
+{
+	json_t *drives = runner_raw_drives(runner);
+	bool is = false;
+
+	for (size_t i = 0; !is && i < json_array_size(drives); i++) {
+		is = strcmp(without_dir(vm, json_string_value(json_array_get(drives, i))),
+			     without_dir(vm, disk->path)) == 0;
+	}
+	json_decref(drives);
+	return is ? 0
+		  : request_fail(vm->request, BLX_EPERM,
+			    "write %.90s: not a writable drive of the runner with format=raw; copy "
+			    "it by other means",
+			    disk->path);
+}
+
 static void close_quietly(int fd)
 {
 	int cause = errno;

@@ -31,6 +31,10 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 int disk_open(const struct disk *disk);     /* for reading */
 int disk_open_dir(const struct disk *disk); /* for the *at() calls with base_name(disk->path) */
 
+/* Checks that the bytes of the disk mean something only to this VM's guest, so that a client may
+ * write them. BLX_EPERM: it is not a writable raw drive of the runner. */
+int disk_check_writable(struct vm *vm, const struct runner *runner, const struct disk *disk);
+
 /* Fails the request with the cause in errno. */
 int disk_fail(struct vm *vm, const char *operation, const char *path);
 

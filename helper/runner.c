@@ -172,7 +172,8 @@ static const char *value_of(const char *options, const char *key)
 	return NULL;
 }
 
-json_t *runner_drives(const struct runner *runner, bool is_writable)
+/* needed: an option that the drives have, such as "format=raw"; "": any. */
+static json_t *drives_with(const struct runner *runner, bool is_writable, const char *needed)
 {
 	json_t *drives = json_array();
 
@@ -183,11 +184,21 @@ json_t *runner_drives(const struct runner *runner, bool is_writable)
 				    value_of(options, "readonly=on") != NULL;
 
 		if (strcmp(word_at(runner, i), "-drive") == 0 && file != NULL &&
-			is_read_only != is_writable) {
+			is_read_only != is_writable && value_of(options, needed) != NULL) {
 			(void)json_array_append_new(drives, json_stringn(file, strcspn(file, ",")));
 		}
 	}
 	return drives;
+}
+
+json_t *runner_drives(const struct runner *runner, bool is_writable)
+{
+	return drives_with(runner, is_writable, "");
+}
+
+json_t *runner_raw_drives(const struct runner *runner)
+{
+	return drives_with(runner, true, "format=raw");
 }
 
 json_t *runner_first_words(const struct runner *runner, const char *file)

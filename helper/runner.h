@@ -34,6 +34,7 @@ bool runner_has_balloon(const struct runner *runner);
 
 /* These return a new list of texts, or NULL without memory. */
 json_t *runner_drives(const struct runner *runner, bool is_writable);
+json_t *runner_raw_drives(const struct runner *runner);                    /* writable ones */
 json_t *runner_first_words(const struct runner *runner, const char *file); /* of each line */
 json_t *runner_virtiofs_tags(const struct runner *runner);
 

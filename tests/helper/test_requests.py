@@ -125,6 +125,7 @@ class Links(Bench):
         self.assertEqual(os.listdir(self.other), ["var.img"])
 
     def test_a_link_that_appears_during_a_copy_is_not_followed(self):
+        self.link("current", self.runner("r", {"bin/microvm-run": RUN.replace("=var.img", "=share/new.img")}))
         copy = self.begin("disk-write", disks=[{"path": "share/new.img"}], size=0)
         self.assertEqual(copy.answer()["code"], "BLX_OK")
         (self.vm / "share").rename(self.vm / "moved")
@@ -134,6 +135,16 @@ class Links(Bench):
 
         self.assertEqual(copy.answer()["code"], "BLX_OK")
         self.assertTrue((self.vm / "moved/new.img").exists())
+
+    def test_only_a_writable_raw_drive_is_written(self):
+        base = self.other / "var.img"
+        for drive, path in [(f"format=raw,read-only=on,file={base}", str(base)),
+                            ("format=qcow2,file=b.img", "b.img"), ("file=b.img", "b.img"),
+                            ("format=raw,file=b.img", "bios-microvm.bin")]:
+            run = RUN.replace("-qmp", f"-drive {drive} -qmp")
+            self.link("current", self.runner("r", {"bin/microvm-run": run}))
+            self.ask("disk-write", "BLX_EPERM", disks=[{"path": path}], size=6, replace=True)
+        self.ask("disk-write", disks=[{"path": f"{self.vm}/b.img"}], size=6)
 
     def test_only_a_drive_of_the_runner_may_be_a_link_or_a_device(self):
         self.link("var.img", self.other / "var.img")

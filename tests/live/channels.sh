@@ -11,7 +11,8 @@ echo kernel >"$dir/kernel"
 for name in a b; do
 	mkdir "$dir/vms-$name"
 	for vm in web db; do
-		"$BLIXARD" vm create $vm --dir "$dir/vms-$name" --kernel "$dir/kernel" --initrd "$dir/kernel" >/dev/null
+		"$BLIXARD" vm create $vm --dir "$dir/vms-$name" --kernel "$dir/kernel" --initrd "$dir/kernel" \
+			--image={root,empty,web,link,trap,x}.img >/dev/null
 	done
 	"$here/helper_socket.py" "$dir/$name.vm" "$BLIXARD_HELPER" vm --dir "$dir/vms-$name" &
 	pids+=($!)
