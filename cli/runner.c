@@ -24,20 +24,25 @@ int runner_fail(const struct ctx *ctx, const char *operation, const char *path)
 		is_denied ? "; run this as root" : "");
 }
 
+static bool is_half_made(const struct stat *status)
+{
+	return status->st_uid == geteuid() && (status->st_mode & 0077) == 0;
+}
+
 /* An interrupted make_dir() leaves an empty directory that no VM could use. */
 static void remove_half_made(const char *path)
 {
 	struct stat status;
 
-	if (lstat(path, &status) == 0 && status.st_uid == geteuid() &&
-		(status.st_mode & 0777) == 0700) {
+	if (lstat(path, &status) == 0 && is_half_made(&status)) {
 		(void)rmdir(path); /* fails unless it is empty */
 	}
 }
 
-/* The owner of the parent may put a link in the place of the new directory. */
+/* The owner of the parent may put a link or another directory in the place of the new one. */
 static bool make_dir(const char *path, mode_t mode, gid_t group)
 {
+	struct stat status;
 	bool is_made;
 	int fd;
 
@@ -48,7 +53,9 @@ static bool make_dir(const char *path, mode_t mode, gid_t group)
 	if (fd < 0) {
 		return false;
 	}
-	is_made = fchown(fd, (uid_t)-1, group) == 0 && fchmod(fd, mode) == 0;
+	errno = EEXIST;
+	is_made = fstat(fd, &status) == 0 && is_half_made(&status) &&
+		  fchown(fd, (uid_t)-1, group) == 0 && fchmod(fd, mode) == 0;
 	return close(fd) == 0 && is_made;
 }
 
@@ -128,22 +135,32 @@ int runner_sync(const struct ctx *ctx, const char *dir)
 	return code;
 }
 
+/* Works on a descriptor, because the owner of the parent may put a link in the directory's place.
+ */
+static bool link_current(const char *dir, const char *target)
+{
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	char draft[32];
+	bool is_done;
+	int cause;
+
+	if (fd < 0) {
+		return false;
+	}
+	(void)snprintf(draft, sizeof draft, "current.%ld", (long)getpid());
+	is_done = symlinkat(target, fd, draft) == 0 && renameat(fd, draft, fd, "current") == 0 &&
+		  fsync(fd) == 0;
+	cause = errno;
+	(void)unlinkat(fd, draft, 0);
+	(void)close(fd);
+	errno = cause;
+	return is_done;
+}
+
 int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target)
 {
-	char current[PATH_MAX + 16];
-	char draft[PATH_MAX + 32];
-	int code;
-
-	(void)snprintf(current, sizeof current, "%s/current", home->path);
-	(void)snprintf(draft, sizeof draft, "%s.%ld", current, (long)getpid());
-	if (symlink(target, draft) != 0 || rename(draft, current) != 0) {
-		code = runner_fail(ctx, "link", current);
-		(void)unlink(draft);
-		return code;
-	}
-	code = runner_sync(ctx, home->path);
-	if (code != EXIT_OK) {
-		return code;
+	if (!link_current(home->path, target)) {
+		return runner_fail(ctx, "make the link \"current\" in", home->path);
 	}
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s,s:o,s:o}", "name", home->name, "hash",

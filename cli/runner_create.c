@@ -169,6 +169,18 @@ static bool copy_hashed(struct draft *draft, const char *name, FILE *from, FILE 
 	       fflush(to) == 0 && fsync(fileno(to)) == 0;
 }
 
+/* Root runs these files. Whatever the umask, nobody else may open one for writing, even briefly. */
+static FILE *create_closed(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
+
+	if (fd >= 0 && file == NULL) {
+		(void)close(fd);
+	}
+	return file;
+}
+
 /* Closes from, which may be NULL. */
 static void put_stream(struct draft *draft, const char *name, const char *source, FILE *from)
 {
@@ -180,7 +192,7 @@ static void put_stream(struct draft *draft, const char *name, const char *source
 		return;
 	}
 	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
-	to = fopen(path, "wxe");
+	to = create_closed(path);
 	if (to == NULL || fchmod(fileno(to), strncmp(name, "bin/", 4) == 0 ? 0755 : 0644) != 0 ||
 		!copy_hashed(draft, name, from, to)) {
 		draft->code = ferror(from) != 0 ? runner_fail(draft->ctx, "read", source)

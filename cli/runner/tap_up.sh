@@ -4,7 +4,9 @@
 # of a VLAN is taken from that file.
 set -euo pipefail
 runner=$(dirname "$(readlink -f "$0")")/..
-addresses=$runner/../blixard-addresses
+# The runner may be anywhere. It is run in the machine's directory, or as MACHINE/current/bin/tap-up.
+addresses=blixard-addresses
+[ current -ef "$runner" ] || addresses=${0%/*/*/*}/$addresses
 
 vlan_of() {
 	[ ! -e "$addresses" ] || dd if="$addresses" iflag=nofollow,nonblock bs=4096 count=1 status=none |

@@ -106,6 +106,15 @@ class Runners(Bench):
         self.link("blixard-addresses", self.root / "kernel")
         self.assertEqual(self.script("tap-up").stdout, "")
 
+    def test_a_runner_that_is_kept_elsewhere_finds_the_vlan(self):
+        moved = (self.vm / self.create("--net", "tap:nosuch")).rename(self.root / "moved")
+        self.vm_verb("import-runner", moved, "--name", "web")
+        (self.vm / "blixard-addresses").write_text("vlan0=7\n")
+
+        self.assertIn("vlan_filtering", self.script("tap-up").stderr)
+        self.assertIn("vlan_filtering", subprocess.run(
+            [self.vm / "current/bin/tap-up"], cwd="/", capture_output=True, text=True).stderr)
+
     def test_bad_options_leave_the_runner_as_it_is(self):
         for words in [["--image", "a,readonly=on"], ["--image", "a b"], ["--net", "tap:"],
                       ["--net", "tap:a;b"], ["--net", "none"], ["--memory", "1"], ["--cpu", "0"],
