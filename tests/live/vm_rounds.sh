@@ -3,7 +3,8 @@
 # By hand, with the environment of live-vms (meson test live-vms -v prints it):
 #
 #   vm_rounds.sh live [ROUNDS]   a guest moves live, again and again (50), and never boots again
-#   vm_rounds.sh kill [STEP...]  a member is killed, or a host loses power, at each step of a move
+#   vm_rounds.sh kill [STEP...]  a member is killed, or a host loses power, at each step of a move;
+#                                ROLES may name some of: source target leader initiator
 #
 # The stamps on the guest's disk prove that it never ran twice.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
@@ -16,7 +17,8 @@ runner web "1 2 3" --append quiet --image "$image" --net tap:br0
 microvm_image "$image"
 truncate -s 64M "$image"
 host_on 1 pool set lan ip 10.80.0.10/24 10.80.0.20
-vm import web --disk "$image,shared" --stop-timeout 2s --interface address-pool=lan
+define() { vm import web --disk "$image,shared" --stop-timeout 2s --interface address-pool=lan; }
+define
 vm start web --wait
 
 node_of() { number "$(vm_field web host_node)"; }
@@ -47,27 +49,38 @@ live() { # ROUNDS
 	done
 }
 
-# reach PATTERN TEXT COMMAND...: runs the command, and returns when a record has the text.
+# reach PATTERN TEXT ARGUMENT...: runs blixard, and returns when a record has the text.
 reach() {
 	local events=$dir/events revision
 	revision=$(host_on "$via" cluster status -o json | jq .revision)
 	rm -f "$events" && mkfifo "$events"
 	"$BLIXARD" --socket "$dir/h$via/sock" watch "$1" --from "$revision" >"$events" 2>/dev/null &
 	pids+=($!)
-	"${@:3}" >/dev/null 2>&1 &
+	"$BLIXARD" --socket "$dir/h$via/sock" --timeout 120s "${@:3}" >/dev/null 2>&1 &
+	initiator=$!
+	pids+=($!)
 	timeout 120 grep -qF -m 1 "$2" "$events" || fail "no $2 after ${*:3}"
 }
 
 # begin STEP TO: begins the work that has the step.
 begin() {
 	case $1 in
-	live-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --live ;;
-	cold-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --cold ;;
+	live-\"copied\") # so slow that the source writes its progress
+		reach '/:migrations/*' '"copied"' vm migrate web --to "n$2" --live --bandwidth 20 --wait
+		;;
+	live-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --live --wait ;;
+	cold-*) reach '/:migrations/*' "${1#*-}" vm migrate web --to "n$2" --cold --wait ;;
+	create) # until the VM has its address
+		vm stop web --wait 2>/dev/null
+		vm rm web
+		define >/dev/null 2>&1
+		reach /:vms/web 10.80.0. vm start web --node "n$2" --wait
+		;;
 	start)
 		vm stop web --wait 2>/dev/null
-		reach /:services/web "\"owner\":\"n$2\"" vm start web --node "n$2"
+		reach /:services/web "\"owner\":\"n$2\"" vm start web --node "n$2" --wait
 		;;
-	stop) reach /:vms/web Stopping vm stop web ;;
+	stop) reach /:vms/web Stopping vm stop web --wait ;;
 	esac
 }
 
@@ -91,13 +104,17 @@ kills() { # STEP...
 	local -A host
 	for step in "$@"; do
 		for how in kill power; do
-			for role in source target leader; do
+			for role in ${ROLES:-source target leader initiator}; do
 				from=$(node_of) to=$((from % 3 + 1)) via=$((to % 3 + 1))
-				host=([source]=$from [target]=$to [leader]=$via)
-				[ "$step $role" != "start source" ] && [ "$step $role" != "stop target" ] || continue
-				[ "$role" != leader ] || soon 10 host_on "$via" cluster transfer "n$via" || true
+				host=([source]=$from [target]=$to [leader]=$via [initiator]=$via)
+				case "$step $role" in "create source" | "start source" | "stop target") continue ;; esac
+				case $role in
+				leader) until_true 20 host_on "$via" cluster transfer "n$via" ;;
+				initiator) until_true 20 host_on "$via" cluster transfer "n$from" ;;
+				esac
 				boots=$(stamps "$image" boots)
 				begin "$step" "$to"
+				[ "$role" != initiator ] || kill -9 "$initiator" 2>/dev/null || true
 				hit "$how" "${host[$role]}"
 				settle
 				guest_runs "$image"
@@ -112,7 +129,7 @@ case ${1:-} in
 live) live "${2:-50}" ;;
 kill)
 	shift
-	[ $# -gt 0 ] || set -- start stop cold-{Preparing,Stopping,Starting} \
+	[ $# -gt 0 ] || set -- create start stop cold-{Preparing,Stopping,Starting} \
 		live-{Preparing,Copying,\"copied\",Stopping,Starting}
 	kills "$@"
 	;;
