@@ -9,8 +9,11 @@ pids=()
 cleanup() {
 	local pid small
 	for pid in "${pids[@]}"; do
-		kill -9 "$pid" 2>/dev/null || true
-		wait "$pid" 2>/dev/null || true
+		# After a long test, the pid of a child that has ended may be that of any process.
+		if grep -qsx "PPid:.$$" "/proc/$pid/status"; then
+			kill -9 "$pid" 2>/dev/null || true
+			wait "$pid" 2>/dev/null || true
+		fi
 	done
 	for small in "$dir"/small*; do
 		if mountpoint -q "$small" 2>/dev/null; then
