@@ -85,7 +85,9 @@ expect 1 'refused' host_in 1 timeout 30 bash -c ': </dev/tcp/10.80.0.2/1'
 echo "-- a stop presses the power button, and leaves nothing"
 unit twin stop
 until_true 30 has_logged twin 'guest: powering off'
-unit_is web inactive && unit_is twin inactive || fail "a unit has failed"
+for name in web twin; do
+	unit_is $name inactive || fail "$name has failed: $(has_logged $name . | tail)"
+done
 [ ! -L "$vms/web/booted" ] || fail "booted is left"
 [ -z "$(host_in 1 ip -o link show master br0)" ] || fail "a tap is left"
 expect 0 '"boots": 1' "$rig/../stamps.py" "$vms/twin/disk.img"
