@@ -112,7 +112,7 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	INVARIANT(call == &entry->stop);
 
 	entry->stop_failed = error->code != 0 && error->code != BLX_ECONNECT;
-	entry->is_tidy = error->code == 0 && unit->verb == BLX_UNIT_STOP;
+	entry->is_tidy = error->code == 0 && unit->verb == BLX_UNIT_STOP && !call->is_racing;
 	entry->stop_again_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 	if (error->code != 0 && error->code != BLX_ECANCELED) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
@@ -192,7 +192,7 @@ static void stop(struct blx__agent_entry *entry, int verb)
 	PRE(!call->busy);
 	PRE(entry->wish.stop_ms > 0);
 
-	*call = (struct blx__agent_call){.service = NULL};
+	*call = (struct blx__agent_call){.is_racing = entry->start.busy || entry->move != NULL};
 	call->unit.done = on_stopped;
 	entry->agent->measures.kills += verb == BLX_UNIT_KILL;
 	call_begin(entry, call, verb, (uint32_t)(2 * entry->wish.stop_ms + STOP_SLACK_MS));

@@ -20,6 +20,7 @@ struct blx__agent_call {
 	int64_t restart;
 	uint64_t began_ns;
 	bool busy;
+	bool is_racing; /* a stop that began during a start; systemd may get them in either order */
 	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
 };
 

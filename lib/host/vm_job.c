@@ -272,7 +272,7 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 {
 	struct blx__vm_job *job = call->data;
 
-	if (call->setup != NULL) { /* only now, because a later stop may overtake a start */
+	if (call->setup != NULL) { /* also a start that fails brings up the taps */
 		job->entry->is_tidy = false;
 	}
 	if (error->code != 0 &&
