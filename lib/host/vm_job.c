@@ -136,7 +136,7 @@ static void finish(struct blx__vm_job *job, const blx_error *error)
 	job->state = BLX__VM_JOB_ENDED;
 	job->error = result;
 	job->ended_ns = agent->ops->mono_ns(agent->data);
-	if (job->entry->driver != &blx__driver_vm) { /* the name has become that of a service */
+	if (!job->entry->wish.vm) { /* the VM is gone, and maybe its driver, too */
 		(void)blx__vm_job_drop(&job->entry->move);
 	}
 	agent->ops->wake(agent->data);
