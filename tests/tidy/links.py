@@ -28,8 +28,8 @@ CIRCLES = {
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("wal/open wal/space wal/wal".split()):
         "one log: opening it, its space, and writing to it",
-    frozenset("group/batch group/changes group/disk group/io group/io_install group/io_log "
-              "group/io_send group/io_snapshot group/joiner group/joins group/proposals "
+    frozenset("group/batch group/changes group/disk group/disk_leader group/io group/io_install "
+              "group/io_log group/io_send group/io_snapshot group/joiner group/joins group/proposals "
               "group/read_lease group/reads group/state group/version".split()):
         "one state machine: each part asks state.c who leads, and state.c tells each what changed",
     frozenset("rpc/conn rpc/conn_hello rpc/conn_proof".split()):
