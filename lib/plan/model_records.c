@@ -125,7 +125,7 @@ static int take_node(
 	}
 	node = blx__model_node(model, name);
 	node->revision = revision;
-	node->unmanned = record->lease == 0;
+	node->unmanned = record->lease == 0 || record->member == 0;
 	node->capacity_revision = model->names[node->name].capacity_revision;
 	return blx__sources_fill(model, node);
 }

@@ -244,7 +244,8 @@ static void begin(bool is_transient, uint64_t lives_ns, int failures_max)
 
 		path[8] = (char)('A' + i);
 		feed_put(&world.feed, path,
-			"{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000,\"lease\":10000}");
+			"{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000,\"lease\":10000,"
+			"\"member\":1}");
 		host->units.ops = &units_ops;
 		host->status = (blx_unit_status){.size = sizeof host->status};
 		set(host, BLX_UNIT_INACTIVE, BLX_UNIT_LOADED);

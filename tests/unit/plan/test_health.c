@@ -166,6 +166,10 @@ static uint64_t member(const char *name, uint64_t *ret_heard_ns, void *data)
 	bool is = strcmp(name, "n") == 0 && (!world.departed || world.joined);
 
 	(void)data;
+	if (strcmp(name, "m") == 0) {
+		*ret_heard_ns = world.mono_ns;
+		return 3;
+	}
 	*ret_heard_ns = is ? world.heard_ns : 0;
 	return !is ? 0 : world.joined ? 2 : 1;
 }
@@ -320,7 +324,8 @@ Test(reconcile, the_node_of_a_member_that_left_stays_while_a_service_may_run_the
 	.fini = end)
 {
 	put(":nodes\0n", 8, "{\"status\":\"Active\",\"cpu\":4,\"member\":1,\"lease\":2000}");
-	put(":nodes\0m", 8, "{\"status\":\"Active\",\"cpu\":4,\"lease\":2000}"); /* a place */
+	put(":nodes\0m", 8,
+		"{\"status\":\"Active\",\"cpu\":4,\"member\":3,\"lease\":9000}"); /* a place */
 	put(":services\0web", 13,
 		"{\"state\":\"Running\",\"node\":\"n\",\"wanted\":\"Running\",\"owner\":\"n\","
 		"\"seen\":\"Running\",\"seen_node\":\"n\",\"epoch\":1,\"stop_agreed\":1000}");
