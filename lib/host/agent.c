@@ -208,6 +208,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	} else if (entry->wish.epoch != before.epoch || entry->wish.restart > before.restart) {
 		entry->retry_ns = 0; /* a new assignment or an operator's restart does not wait */
 	}
+	if (entry->stray || (entry->relevant && entry->created != item->create_revision)) {
+		entry->inherited = true;
+	}
+	entry->inherited = entry->inherited && !entry->wish.owned && !entry->wish.receiving;
 	entry->revision = revision;
 	entry->created = item->create_revision;
 	entry->stray = false;
@@ -302,7 +306,7 @@ static void sweep(struct blx__agent *agent, uint64_t now)
 
 		at = at->next;
 		entry->asked = entry->asked && now - entry->asked_ns < ASKED_NS;
-		if (!entry->relevant && !entry->stray && !entry->asked &&
+		if (!entry->relevant && !entry->stray && !entry->inherited && !entry->asked &&
 			(entry->set_up == 0 || entry->revision == 0) &&
 			!blx__agent_is_busy(entry)) {
 			entry_destroy(entry);
@@ -348,6 +352,30 @@ struct blx__agent_entry *blx__agent_ask(
 		blx__free(service);
 	}
 	return service != NULL ? entry : NULL;
+}
+
+void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	struct blx__agent_entry *entry = NULL;
+	const struct blx__item *item;
+	struct blx__key key;
+
+	if (blx__path_parse_name(name, strlen(name), key.bytes, &key.len, NULL) != 0) {
+		return;
+	}
+	item = item_of(tree, key.bytes, key.len);
+	service = item != NULL ? decode(item) : NULL;
+	if (service == NULL) {
+		return;
+	}
+	if (service->epoch == 0 && service->owner[0] == '\0') {
+		entry = blx__agent_ask(agent, tree, name);
+	}
+	if (entry != NULL) {
+		entry->inherited = true;
+	}
+	blx__free(service->extra);
 }
 
 /* ---- the guard ------------------------------------------------------------------ */

@@ -313,6 +313,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 
 	*view = (struct blx__agent_view){.wish = &entry->wish,
 		.status = entry->known ? &entry->status : NULL,
+		.inherited = entry->inherited,
 		.licensed = blx__agent_is_licensed(agent),
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,

@@ -34,7 +34,8 @@ struct blx__agent_entry {
 	uint64_t revision;          /* revision of the record behind wish; 0: no record */
 	uint64_t created;           /* create revision of that record */
 	bool stray;                 /* has no record; stop the unit if it runs */
-	bool loser;                 /* its unit belongs to an older service */
+	bool inherited; /* has a record, but its unit may be left from a removed service */
+	bool loser;     /* its unit belongs to an older service */
 	struct blx__agent_wish wish;
 	const struct blx__driver *driver;
 	char manager[BLX__MANAGER_SIZE];
@@ -122,6 +123,10 @@ static inline bool blx__agent_is_exclusive(const struct blx__agent_wish *wish)
 
 struct blx__agent_entry *blx__agent_entry_create(
 	struct blx__agent *agent, const uint8_t *key, size_t key_len, struct blx__list *before);
+
+/* A removed service may have left the unit that this service names. If the cluster has never run
+ * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so. */
+void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
 
 /* ---- agent_watch.c ---- */
 

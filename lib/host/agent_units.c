@@ -33,7 +33,8 @@ static struct blx__agent_wish no_wish(int64_t stop_ms)
 void blx__agent_entry_lost(struct blx__agent_entry *entry)
 {
 	if (entry->revision != 0) {
-		entry->stray = entry->relevant && entry->watching;
+		entry->stray = (entry->relevant || entry->inherited) && entry->watching;
+		entry->inherited = false;
 		entry->wish = no_wish(entry->wish.stop_ms);
 		entry->agent->hold_due = true;
 		entry->agent->units_due = true;
@@ -45,15 +46,39 @@ void blx__agent_entry_lost(struct blx__agent_entry *entry)
 struct find {
 	struct blx__agent *agent;
 	const struct blx__tree *tree;
-	struct blx__list *before; /* the first entry of a service */
 };
+
+/* Returns the position after the last stray without a name. */
+static struct blx__list *first_service(struct blx__agent *agent)
+{
+	struct blx__list *at = agent->entries.next;
+
+	while (at != &agent->entries && entry_of(at)->key[0] == BLX__KEY_SEPARATOR) {
+		at = at->next;
+	}
+	return at;
+}
+
+/* Leaves a unit to the service that names it. Returns the result of blx__unit_holder(). */
+static int leave_to_holder(struct blx__agent *agent, const struct blx__tree *tree,
+	const char *manager, const char *unit)
+{
+	char holder[BLX_NAME_SIZE];
+	int rv = blx__unit_holder(tree, manager, unit, blx__manager_is, NULL, holder);
+
+	if (rv == 0) {
+		blx__agent_inherit(agent, tree, holder);
+	}
+	return rv;
+}
 
 static bool has_entry(struct blx__agent *agent, const char *manager, const char *unit)
 {
 	struct blx__list *at;
 
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		if (is_unit(entry_of(at), manager, unit)) {
+		if (is_unit(entry_of(at), manager, unit) &&
+			(entry_of(at)->relevant || entry_of(at)->stray)) {
 			return true;
 		}
 	}
@@ -66,20 +91,18 @@ static void on_found(void *data, const char *manager, const char *unit)
 	struct blx__agent *agent = find->agent;
 	/* No service has such a key. Strays sort before all services. */
 	uint8_t key[] = {BLX__KEY_SEPARATOR, 0, 0, 0};
-	char holder[BLX_NAME_SIZE];
 	struct blx__agent_entry *entry;
 
 	if (strlen(unit) >= sizeof entry->unit || strlen(manager) >= sizeof entry->manager ||
 		has_entry(agent, manager, unit) ||
-		blx__unit_holder(find->tree, manager, unit, blx__manager_is, NULL, holder) !=
-			BLX_ENOENT) {
+		leave_to_holder(agent, find->tree, manager, unit) != BLX_ENOENT) {
 		return;
 	}
 	agent->strays++;
 	key[1] = (uint8_t)(agent->strays >> 16);
 	key[2] = (uint8_t)(agent->strays >> 8);
 	key[3] = (uint8_t)agent->strays;
-	entry = blx__agent_entry_create(agent, key, sizeof key, find->before);
+	entry = blx__agent_entry_create(agent, key, sizeof key, first_service(agent));
 	if (entry == NULL) {
 		return;
 	}
@@ -98,7 +121,7 @@ static void on_found(void *data, const char *manager, const char *unit)
 
 bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	struct find find = {.agent = agent, .tree = tree, .before = agent->entries.next};
+	struct find find = {.agent = agent, .tree = tree};
 
 	return agent->units->ops->found(agent->units, on_found, &find) == 0;
 }
@@ -112,15 +135,16 @@ static bool has_stopped(const struct blx__agent_entry *entry)
 static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree, bool due)
 {
 	struct blx__list *at;
-	char holder[BLX_NAME_SIZE];
 
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
 		struct blx__agent_entry *entry = entry_of(at);
 
-		if (entry->stray &&
-			(!entry->watching || has_stopped(entry) ||
-				(due && blx__unit_holder(tree, entry->manager, entry->unit,
-						blx__manager_is, NULL, holder) == 0))) {
+		if (!entry->watching || has_stopped(entry)) {
+			entry->stray = false;
+			entry->inherited = false;
+		}
+		if (entry->stray && due &&
+			leave_to_holder(agent, tree, entry->manager, entry->unit) == 0) {
 			entry->stray = false;
 		}
 	}

@@ -213,6 +213,9 @@ static bool must_stop(const struct blx__agent_view *view)
 		return wish->wanted == BLX_SERVICE_STOPPED ||
 		       (wish->wanted == BLX_SERVICE_RUNNING && sure);
 	}
+	if (view->inherited) {
+		return sure;
+	}
 	/* What this run has started is stopped also if the record no longer names this host. That
 	 * happens to a new member, which starts what an old snapshot says. */
 	return sure && wish->epoch > 0 &&

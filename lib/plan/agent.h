@@ -52,6 +52,7 @@ bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish);
 struct blx__agent_view {
 	const struct blx__agent_wish *wish;
 	const blx_unit_status *status; /* NULL: not known yet */
+	bool inherited;                /* a removed service may have left the unit here */
 	bool licensed;                 /* the host lease is valid */
 	/* The host lease was confirmed in this run. The record is therefore current, and whatever
 	 * starts units here knows which ones may run. */

@@ -299,6 +299,7 @@ static void remove_service(struct step *step, struct blx__moves *moves)
 		blx__hand_rely_on_record(
 			&step->hand, BLX_RECORD_SERVICE, step->name, step->service_revision);
 		blx__hand_delete(&step->hand, BLX_RECORD_SERVICE, step->name);
+		blx__hand_delete(&step->hand, BLX_RECORD_PLACEMENT, step->name);
 		blx__scene_moved(step->hand.scene, step->name);
 		blx__hand_move(&step->hand, moves, NULL);
 	}

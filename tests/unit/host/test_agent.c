@@ -490,6 +490,22 @@ Test(agent_acts, what_was_left_and_is_of_a_record_is_not_touched, .init = begin,
 	cr_assert_null(fake.watch);
 }
 
+Test(agent_acts, what_was_left_is_stopped_although_its_name_is_defined_again, .init = begin,
+	.fini = end)
+{
+	fake.left = "web.service";
+	feed_put(&feed, "/:services/web", "{\"unit\":\"web.service\"}");
+	look();
+	cr_assert_not_null(fake.watch);
+	tell(BLX_UNIT_ACTIVE);
+
+	look();
+
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+	ends(fake.call);
+}
+
 Test(agent_acts, of_two_with_one_unit_the_older_has_it, .init = begin, .fini = end)
 {
 	put("/:services/web", "one.service", "B");
