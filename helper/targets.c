@@ -110,7 +110,7 @@ static int make_image(
 	struct stat image = {0};
 	int rv = check_kind(vm, disk, &image);
 
-	if (rv == BLX_ENOENT) {
+	if (rv == BLX_ENOENT && (rv = disk_check_writable(vm, runner, disk)) == 0) {
 		return create_image(disk, size)
 			       ? 0
 			       : request_fail(vm->request, blx__code_of_errno(errno),

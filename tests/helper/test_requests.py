@@ -83,6 +83,9 @@ class Prepare(Bench):
         disks = [{"path": "new.img"}]
         self.ask("prepare", "BLX_ENOENT", disks=disks)
         self.ask("prepare", "BLX_ENOENT", disks=[{"path": "new.img", "shared": True}], mirror=True)
+        self.ask("prepare", "BLX_EPERM", disks=disks, mirror=True, sizes="2000,")  # no drive of the runner
+        self.link("current", self.runner("r", {"bin/microvm-run": RUN.replace(
+            "-drive ", "-drive id=new,format=raw,file=new.img,if=none -drive ", 1)}))
         for sizes in ["", "1000", "1000,1000,", "-1,", "f" * 16 + ","]:
             self.ask("prepare", "BLX_EINVAL", disks=disks, mirror=True, sizes=sizes)
 
