@@ -14,6 +14,10 @@ int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, bl
 	}
 	*ret_status = json_loads(text, 0, NULL);
 	blx_free(text);
+	if (!json_is_object(*ret_status)) {
+		json_decref(*ret_status);
+		*ret_status = NULL;
+	}
 	if (*ret_status == NULL && error != NULL) {
 		error->code = BLX_EPROTO;
 		(void)snprintf(
