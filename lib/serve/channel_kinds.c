@@ -175,6 +175,16 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 	return rv;
 }
 
+/* A member that has just started may not have applied the definition yet. */
+static int fail_undefined(const struct blx__group *group, blx_error *error)
+{
+	if (!group->caught_up) {
+		return blx__error_set(
+			error, BLX_EUNAVAILABLE, "the member has not caught up yet; try again");
+	}
+	return blx__error_set(error, BLX_ENOENT, "it is not defined");
+}
+
 /* Leaves the record as it is if it does not exist. */
 static int load(struct blx__group *group, const struct blx__channel_spec *spec, void *record,
 	blx_error *error)
@@ -189,9 +199,7 @@ static int load(struct blx__group *group, const struct blx__channel_spec *spec, 
 		return rv;
 	}
 	if (blx__machine_get(group->machine, key.bytes, key.len, &item, &revision) != 0) {
-		return spec->kind == BLX__CHANNEL_INSPECT
-			       ? 0
-			       : blx__error_set(error, BLX_ENOENT, "it is not defined");
+		return spec->kind == BLX__CHANNEL_INSPECT ? 0 : fail_undefined(group, error);
 	}
 	rv = blx__record_decode(of, blx__item_value(item), item->value_len, record, error);
 	blx__item_unref(item);

@@ -114,7 +114,7 @@ static void begin(void)
 	static const uint8_t cluster_id[16] = {1};
 
 	pipe_net_init(&net, 1);
-	group = (struct blx__group){.env = &net.env, .identity = &identity};
+	group = (struct blx__group){.env = &net.env, .identity = &identity, .caught_up = true};
 	blx__desk_init(&desk, &idle_desk_ops, &net.env, "n1");
 	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
 	blx__channels_init(&channels, &group);
@@ -254,6 +254,14 @@ Test(channels, the_member_composes_the_request_from_the_record, .init = begin, .
 	cr_assert_eq(OPEN(4, BALLOON, "v", .amount = 65), BLX_EINVAL);
 	cr_assert_eq(OPEN(4, BALLOON, "v", .amount = 64), 0);
 	cr_assert(has_heard("{\"verb\":\"balloon\",\"name\":\"v\",\"size\":64}\n"));
+}
+
+Test(channels, a_member_that_is_behind_does_not_deny_a_record, .init = begin, .fini = end)
+{
+	group.caught_up = false;
+
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "new"), BLX_EUNAVAILABLE);
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "web"), 0);
 }
 
 Test(channels, only_an_inspection_needs_no_record, .init = begin, .fini = end)
