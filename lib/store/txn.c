@@ -392,18 +392,22 @@ int blx__txn_each_op(const void *txn, size_t len, bool is_else, blx__op_visit *v
 		       : section_each(&parts, is_else ? &parts.else_ops : &parts.ops, visit, data);
 }
 
+int blx__txn_visit(const struct blx__txn_reader *txn, blx__op_visit *visit, void *data)
+{
+	int rv = section_each(txn, &txn->guards, visit, data);
+
+	if (rv == 0) {
+		rv = section_each(txn, &txn->ops, visit, data);
+	}
+	return rv != 0 ? rv : section_each(txn, &txn->else_ops, visit, data);
+}
+
 int blx__txn_each_line(const void *txn, size_t len, blx__op_visit *visit, void *data)
 {
 	struct blx__txn_reader parts;
 	int rv = blx__txn_read(txn, len, false, &parts, NULL);
 
-	if (rv == 0) {
-		rv = section_each(&parts, &parts.guards, visit, data);
-	}
-	if (rv == 0) {
-		rv = section_each(&parts, &parts.ops, visit, data);
-	}
-	return rv != 0 ? rv : section_each(&parts, &parts.else_ops, visit, data);
+	return rv != 0 ? rv : blx__txn_visit(&parts, visit, data);
 }
 
 struct put_check {

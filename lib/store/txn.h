@@ -137,6 +137,17 @@ int blx__txn_each_op(const void *txn, size_t len, bool is_else, blx__op_visit *v
  * have no lines of their own. */
 int blx__txn_each_line(const void *txn, size_t len, blx__op_visit *visit, void *data);
 
+/* The same for a transaction that was read. */
+int blx__txn_visit(const struct blx__txn_reader *txn, blx__op_visit *visit, void *data);
+
+bool blx__txn_counts_children(uint8_t kind);
+
+/* Returns whether a line of this kind may change the tree. */
+static inline bool blx__txn_writes(uint8_t kind)
+{
+	return kind >= BLX__TXN_PUT && kind != BLX__TXN_GET;
+}
+
 /* The outcome of a transaction. */
 struct blx__txn_outcome {
 	int code;        /* BLX_OK; BLX_ECONFLICT: a guard failed and there is no else-branch;
@@ -202,5 +213,6 @@ struct blx__txn_op_result {
 
 int blx__txn_result_head_get(struct blx__reader *reader, struct blx__txn_result_head *ret_head);
 int blx__txn_op_result_get(struct blx__reader *reader, struct blx__txn_op_result *ret_result);
+void blx__txn_op_result_put(struct blx__buf *buf, const struct blx__txn_op_result *result);
 
 #endif

@@ -398,3 +398,17 @@ int blx__txn_op_result_get(struct blx__reader *reader, struct blx__txn_op_result
 	*ret_result = result;
 	return 0;
 }
+
+void blx__txn_op_result_put(struct blx__buf *buf, const struct blx__txn_op_result *result)
+{
+	blx__put_u8(buf, result->kind);
+	blx__put_u8(buf, result->existed);
+	if (result->kind == BLX__TXN_DELETE_TREE) {
+		blx__put_varint(buf, result->count);
+	} else if (result->kind == BLX__TXN_GET && result->existed == 1) {
+		blx__put_varint(buf, result->create_revision);
+		blx__put_varint(buf, result->mod_revision);
+		blx__put_varint(buf, result->version);
+		blx__put_bytes(buf, result->value, result->value_len);
+	}
+}

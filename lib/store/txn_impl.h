@@ -27,7 +27,6 @@ int blx__txn_guard_check(
 	const struct blx__txn_line *guard, bool deep, struct blx__txn_cost *cost, blx_error *error);
 
 bool blx__txn_is_group(uint8_t kind);
-bool blx__txn_counts_children(uint8_t kind);
 
 /* The result of checking guards against a tree. */
 struct blx__txn_verdict {
