@@ -451,6 +451,7 @@ static int prepare(struct blx__wal *wal, const struct blx__wal_opts *opts)
 		.member_id = opts->member_id,
 		.groups = blx__calloc(opts->groups_max, sizeof *wal->writer.groups),
 		.groups_max = opts->groups_max,
+		.groups_used = 1,
 		.lsn = 1};
 	memcpy(wal->writer.cluster_id, opts->cluster_id, sizeof wal->writer.cluster_id);
 	memcpy(wal->mark.cluster_id, opts->cluster_id, sizeof wal->mark.cluster_id);

@@ -151,7 +151,7 @@ static int load_checkpoint(struct blx__wal_group *group, struct blx__wal_loaded 
 static int load_record(struct reader *reader, const struct blx__wal_record *record)
 {
 	struct blx__wal_recovery *recovery = reader->recovery;
-	struct blx__wal_group *group = &recovery->writer->groups[record->group];
+	struct blx__wal_group *group = blx__wal_writer_use(recovery->writer, record->group);
 	struct blx__wal_loaded *loaded = &recovery->loaded[record->group];
 
 	switch (record->type) {

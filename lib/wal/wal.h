@@ -171,7 +171,7 @@ struct blx__wal_snapshot {
 	/* Entries before this index are no longer needed. index + 1: the snapshot replaces
 	 * the whole log, as when one is installed, and entries after index are removed too.
 	 * Never more than index + 1. Never beyond the log's end, unless the snapshot
-	 * replaces the log. */
+	 * replaces the log. With index 0, the group's log begins again, and is empty. */
 	uint64_t keep_from;
 };
 void blx__wal_snapshot(struct blx__wal *wal, struct blx__wal_req *req, unsigned group,

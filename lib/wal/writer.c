@@ -175,7 +175,7 @@ static void put_op(struct blx__wal_encoder *encoder, const struct blx__wal_op *o
 
 static int apply_op(struct blx__wal_writer *writer, const struct blx__wal_op *op)
 {
-	struct blx__wal_group *group = &writer->groups[op->group];
+	struct blx__wal_group *group = blx__wal_writer_use(writer, op->group);
 	int rv = 0;
 	size_t i;
 
@@ -203,13 +203,34 @@ static int apply_op(struct blx__wal_writer *writer, const struct blx__wal_op *op
 
 /* ---- batches ------------------------------------------------------------- */
 
+/* A log that has only used the first group looks like one that has no others. */
+static bool has_checkpoint(const struct blx__wal_writer *writer, unsigned number)
+{
+	const struct blx__wal_group *group = &writer->groups[number];
+
+	return number == 0 || group->term != 0 || group->next != 1 || group->has_snapshot;
+}
+
+static unsigned checkpoints_count(const struct blx__wal_writer *writer)
+{
+	unsigned count = 0;
+	unsigned i;
+
+	for (i = 0; i < writer->groups_used; i++) {
+		count += has_checkpoint(writer, i);
+	}
+	return count;
+}
+
 static size_t checkpoint_size(const struct blx__wal_writer *writer)
 {
 	size_t size = 0;
 	unsigned i;
 
-	for (i = 0; i < writer->groups_max; i++) {
-		size += blx__wal_group_checkpoint_size(&writer->groups[i]);
+	for (i = 0; i < writer->groups_used; i++) {
+		if (has_checkpoint(writer, i)) {
+			size += blx__wal_group_checkpoint_size(&writer->groups[i]);
+		}
 	}
 	return size;
 }
@@ -228,7 +249,7 @@ uint64_t blx__wal_writer_needed(const struct blx__wal_writer *writer)
 	uint64_t needed = writer->current.seq;
 	unsigned i;
 
-	for (i = 0; i < writer->groups_max; i++) {
+	for (i = 0; i < writer->groups_used; i++) {
 		uint64_t oldest = blx__wal_group_oldest(&writer->groups[i], needed);
 
 		INVARIANT(oldest <= writer->current.seq);
@@ -273,14 +294,16 @@ static size_t encode(
 		.number = writer->number,
 		.seq = writer->current.seq,
 		.salt = writer->salt,
-		.records = batch->records + (batch->next != NULL ? writer->groups_max : 0),
+		.records = batch->records + (batch->next != NULL ? checkpoints_count(writer) : 0),
 		.lsn = writer->lsn};
 	struct blx__list *link;
 	unsigned i;
 
 	blx__wal_put_batch(&encoder, &head);
-	for (i = 0; batch->next != NULL && i < writer->groups_max; i++) {
-		blx__wal_group_checkpoint_put(&writer->groups[i], i, &encoder);
+	for (i = 0; batch->next != NULL && i < writer->groups_used; i++) {
+		if (has_checkpoint(writer, i)) {
+			blx__wal_group_checkpoint_put(&writer->groups[i], i, &encoder);
+		}
 	}
 	blx__list_foreach (link, &batch->ops) {
 		const struct blx__wal_op *op = blx__container_of(link, struct blx__wal_op, link);

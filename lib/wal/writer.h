@@ -55,6 +55,7 @@ struct blx__wal_writer {
 	uint64_t member_id;
 	struct blx__wal_group *groups; /* owned; as of the last batch */
 	unsigned groups_max;
+	unsigned groups_used; /* the log has no record of this group or a later one */
 	struct blx__wal_segment current;
 	struct blx__wal_mem mem;
 	uint64_t salt;
@@ -63,6 +64,16 @@ struct blx__wal_writer {
 	uint32_t chain;
 	uint64_t lsn; /* of the next record */
 };
+
+/* Returns the group of a record. */
+static inline struct blx__wal_group *blx__wal_writer_use(
+	struct blx__wal_writer *writer, unsigned number)
+{
+	if (number >= writer->groups_used) {
+		writer->groups_used = number + 1;
+	}
+	return &writer->groups[number];
+}
 
 void blx__wal_batch_init(struct blx__wal_batch *batch);
 void blx__wal_batch_add(struct blx__wal_batch *batch, struct blx__wal_op *op);

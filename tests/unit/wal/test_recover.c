@@ -473,7 +473,8 @@ Test(recover, a_format_of_the_future_is_refused, .init = begin, .fini = end)
 
 Test(recover, a_log_of_more_groups_than_allowed_is_refused, .init = begin, .fini = end)
 {
-	append_one(10);
+	world_append(world, 1, 1, 10);
+	fake_run(&world->fake);
 	world_close(world);
 	world->groups = 1;
 
