@@ -5,6 +5,6 @@ lib_machine = static_library('blx-machine',
     'command.c', 'image.c', 'keeps.c', 'keeps_settle.c', 'lease_record.c', 
     'machine.c', 'machine_rights.c',
     'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
-    'subjects.c', 'view_record.c'),
+    'shard_rule.c', 'subjects.c', 'view_record.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson, dep_threads], pic: true,
   install: false)
