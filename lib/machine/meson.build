@@ -2,7 +2,7 @@
 lib_machine = static_library('blx-machine',
   files(
     'access.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'clock.c',
-    'command.c', 'image.c', 'keeps.c', 'keeps_settle.c', 'lease_record.c', 
+    'command.c', 'holdings.c', 'image.c', 'keeps.c', 'keeps_settle.c', 'lease_record.c', 
     'machine.c', 'machine_rights.c',
     'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
     'shard_rule.c', 'subjects.c', 'view_record.c'),
