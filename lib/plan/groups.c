@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "plan/groups.h"
+
+#include "base/assert.h"
+
+/* Groups that may move a replica only for balance, at the same time. Each is a copy of its data. */
+#define BALANCING_MAX 2
+
+/* The weight of an idle group, and the mean of what their load adds to that of all groups. */
+#define WEIGHT 1000
+
+/* Below this number of commands a second in all, load does not count. */
+#define LOAD_MIN 100
+
+struct look {
+	const struct blx__groups_facts *facts;
+	struct blx__shard_map *map;
+};
+
+static const struct blx__holder_facts *member_of(const struct look *look, uint64_t id)
+{
+	unsigned i;
+
+	for (i = 0; i < look->facts->members_count; i++) {
+		if (look->facts->members[i].id == id) {
+			return &look->facts->members[i];
+		}
+	}
+	return NULL;
+}
+
+static bool is_ready(const struct blx__holder_facts *member)
+{
+	return member != NULL && member->may_hold && member->is_up;
+}
+
+/* ---- replicas ------------------------------------------------------------------- */
+
+static unsigned replicas_on(const struct look *look, uint64_t id)
+{
+	unsigned count = 0;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		count += blx__replicas_have(&look->map->groups[i].wanted, id);
+	}
+	return count;
+}
+
+/* Returns the cost of a replica on the member, beside those of the set. */
+static unsigned cost_of(const struct look *look, const struct blx__replicas *set,
+	const struct blx__holder_facts *member)
+{
+	unsigned cost = replicas_on(look, member->id) - blx__replicas_have(set, member->id);
+	unsigned i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct blx__holder_facts *other = member_of(look, set->ids[i]);
+
+		if (other != NULL && other != member && other->zone == member->zone) {
+			cost += BLX__GROUPS_MAX;
+		}
+	}
+	return cost;
+}
+
+/* Returns the best member for one more replica, except for member but. NULL: there is none. */
+static const struct blx__holder_facts *best_for(
+	const struct look *look, const struct blx__replicas *set, uint64_t but, unsigned *ret_cost)
+{
+	const struct blx__holder_facts *best = NULL;
+	unsigned i;
+
+	for (i = 0; i < look->facts->members_count; i++) {
+		const struct blx__holder_facts *member = &look->facts->members[i];
+		unsigned cost;
+
+		if (!is_ready(member) || member->id == but || blx__replicas_have(set, member->id)) {
+			continue;
+		}
+		cost = cost_of(look, set, member);
+		if (best == NULL || cost < *ret_cost) {
+			best = member;
+			*ret_cost = cost;
+		}
+	}
+	return best;
+}
+
+/* Returns the member whose replica costs most. One that is down costs more than all others. */
+static uint64_t worst_of(
+	const struct look *look, const struct blx__replicas *set, unsigned *ret_cost)
+{
+	uint64_t worst = 0;
+	unsigned i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
+		unsigned cost = is_ready(member) ? cost_of(look, set, member) : UINT32_MAX;
+
+		if (worst == 0 || cost > *ret_cost) {
+			worst = set->ids[i];
+			*ret_cost = cost;
+		}
+	}
+	return worst;
+}
+
+/* Gives the replica of a member to the best other one, if that costs less than cost_max. */
+static bool replace(
+	const struct look *look, struct blx__replicas *set, uint64_t id, unsigned cost_max)
+{
+	struct blx__replicas rest = *set;
+	const struct blx__holder_facts *best;
+	unsigned cost = 0;
+
+	blx__replicas_remove(&rest, id);
+	best = best_for(look, &rest, id, &cost);
+	if (best == NULL || cost >= cost_max) {
+		return false;
+	}
+	blx__replicas_add(&rest, best->id);
+	*set = rest;
+	return true;
+}
+
+/* Takes a replica from a member that cannot have it, or that has never got it and is down. A lost
+ * member keeps it if nobody else can take it. */
+static bool repair(
+	const struct look *look, struct blx__replicas *set, const struct blx__group_report *report)
+{
+	unsigned i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
+		bool is_out = member == NULL || !member->may_hold;
+
+		if (!is_out && !member->is_lost &&
+			(member->is_up || blx__replicas_have(&report->voters, member->id))) {
+			continue;
+		}
+		if (replace(look, set, set->ids[i], UINT32_MAX)) {
+			return true;
+		}
+		if (is_out && set->count > 1) {
+			blx__replicas_remove(set, set->ids[i]);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_steady(const struct look *look, unsigned number)
+{
+	const struct blx__group_report *report = &look->facts->reports[number];
+
+	return report->is_settled && report->others.count == 0 &&
+	       blx__replicas_equal(&report->voters, &look->map->groups[number].wanted);
+}
+
+/* Returns whether a change begins that the group could do without. */
+static bool improve(const struct look *look, struct blx__replicas *set, bool may_balance)
+{
+	unsigned cost = 0;
+	const struct blx__holder_facts *best = best_for(look, set, 0, &cost);
+	uint64_t worst = worst_of(look, set, &cost);
+
+	if (set->count < look->facts->replicas && best != NULL) {
+		blx__replicas_add(set, best->id);
+		return true;
+	}
+	if (set->count > look->facts->replicas) {
+		blx__replicas_remove(set, worst);
+		return true;
+	}
+	return may_balance && cost != UINT32_MAX && replace(look, set, worst, cost);
+}
+
+static void plan_replicas(const struct look *look)
+{
+	unsigned changing = 0;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		changing += look->facts->reports[i].leader != 0 && !is_steady(look, i);
+	}
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		const struct blx__group_report *report = &look->facts->reports[i];
+		struct blx__map_group *group = &look->map->groups[i];
+
+		if (!blx__shard_map_has(look->map, i) || report->leader == 0) {
+			continue;
+		}
+		group->is_founded = true;
+		if (repair(look, &group->wanted, report) ||
+			(is_steady(look, i) &&
+				improve(look, &group->wanted, changing < BALANCING_MAX))) {
+			changing++;
+		}
+	}
+}
+
+void blx__plan_group_found(
+	const struct blx__groups_facts *facts, struct blx__shard_map *map, unsigned number)
+{
+	struct look look = {.facts = facts, .map = map};
+	struct blx__replicas set = {0};
+	const struct blx__holder_facts *best;
+	unsigned possible = 0;
+	unsigned cost = 0;
+	unsigned i;
+
+	PRE(!blx__shard_map_has(map, number));
+
+	for (i = 0; i < facts->members_count; i++) {
+		possible += facts->members[i].may_hold;
+	}
+	possible = possible < facts->replicas ? possible : facts->replicas;
+	while (set.count < possible && (best = best_for(&look, &set, 0, &cost)) != NULL) {
+		blx__replicas_add(&set, best->id);
+	}
+	if (2 * set.count > possible) {
+		map->groups[number] = (struct blx__map_group){.wanted = set};
+	}
+}
+
+/* ---- leaders -------------------------------------------------------------------- */
+
+struct weights {
+	uint64_t of[BLX__GROUPS_MAX];
+};
+
+static struct weights weights_of(const struct look *look)
+{
+	struct weights weights = {{0}};
+	uint64_t groups = 0;
+	uint64_t load = 0;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		groups += blx__shard_map_has(look->map, i);
+		load += look->facts->reports[i].load;
+	}
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		weights.of[i] = WEIGHT;
+		if (load >= LOAD_MIN) {
+			weights.of[i] += WEIGHT * groups * look->facts->reports[i].load / load;
+		}
+	}
+	return weights;
+}
+
+static uint64_t led_by(const struct look *look, const struct weights *weights, uint64_t id)
+{
+	uint64_t sum = 0;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		sum += look->map->groups[i].leader == id ? weights->of[i] : 0;
+	}
+	return sum;
+}
+
+/* A group changes its leader only if that narrows the gap between both members by a margin. So two
+ * members never pass a group back and forth. */
+static void plan_leader(const struct look *look, const struct weights *weights, unsigned number)
+{
+	struct blx__map_group *group = &look->map->groups[number];
+	uint64_t least = UINT64_MAX;
+	uint64_t best = 0;
+	unsigned i;
+
+	if (!blx__replicas_have(&group->wanted, group->leader) ||
+		!is_ready(member_of(look, group->leader))) {
+		group->leader = 0;
+	}
+	if (group->leader != 0 && !look->facts->may_weigh) {
+		return;
+	}
+	for (i = 0; i < group->wanted.count; i++) {
+		uint64_t id = group->wanted.ids[i];
+		uint64_t led =
+			is_ready(member_of(look, id)) ? led_by(look, weights, id) : UINT64_MAX;
+
+		if (led < least ||
+			(led == least && best != 0 && id == look->facts->reports[number].leader)) {
+			least = led;
+			best = id;
+		}
+	}
+	if (group->leader == 0 ||
+		led_by(look, weights, group->leader) > least + weights->of[number] * 3 / 2) {
+		group->leader = best;
+	}
+}
+
+void blx__plan_groups(const struct blx__groups_facts *facts, struct blx__shard_map *map)
+{
+	struct look look = {.facts = facts, .map = map};
+	struct weights weights = weights_of(&look);
+	unsigned i;
+
+	plan_replicas(&look);
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (blx__shard_map_has(map, i)) {
+			plan_leader(&look, &weights, i);
+		}
+	}
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides which members hold each group, and which of them leads it. The replicas of a group are
+ * spread over zones first, and then go to the members that have the fewest. A group changes one
+ * replica at a time. Pure.
+ */
+#ifndef BLX_PLAN_GROUPS_H
+#define BLX_PLAN_GROUPS_H
+
+#include "plan/report.h"
+
+struct blx__holder_facts {
+	uint64_t id;
+	uint64_t zone; /* equal for members of one zone; those without one count as a zone */
+	bool may_hold; /* by its role, and because it is not about to be removed */
+	bool is_up;
+	bool is_lost; /* for longer than groups.repair_after */
+};
+
+struct blx__groups_facts {
+	const struct blx__holder_facts *members; /* borrowed; all of the cluster */
+	unsigned members_count;
+	const struct blx__group_report *reports; /* borrowed; one for each number */
+	unsigned replicas;                       /* groups.replicas */
+	bool may_weigh; /* leaders may move because of their load, which was not done lately */
+};
+
+/* Chooses the first replicas of a group that does not exist. Does nothing while too few members are
+ * up. */
+void blx__plan_group_found(
+	const struct blx__groups_facts *facts, struct blx__shard_map *map, unsigned number);
+
+/* Changes the groups of the map by at most one step each. */
+void blx__plan_groups(const struct blx__groups_facts *facts, struct blx__shard_map *map);
+
+#endif
