@@ -123,23 +123,24 @@ static void info_fill(blx_read_info *ret_info, uint64_t revision, uint64_t age_m
 	}
 }
 
-/* Reads the replica in this process, on the caller's thread. */
-static int get_here(blx_client *client, const struct key *key, const char *path,
+/* Reads the replica in this process, on the caller's thread. BLX__EMOVED: it cannot answer. */
+static int get_here(blx_client *client, const struct blx__replica_get *get, const char *path,
 	blx_value **ret_value, blx_read_info *ret_info, blx_error *error)
 {
 	struct blx__item *item;
-	uint64_t revision;
+	blx_read_info info;
 	int rv;
 
 	if (blx__client_forked(client)) {
 		return blx__client_may_wait(client, error);
 	}
-	rv = client->replica->get(client, key->bytes, key->len, &item, &revision);
-	if (ret_info != NULL) {
-		info_fill(ret_info, revision, client->replica->age_ms(client));
+	rv = client->replica->get(client, get, &item, &info);
+	if (rv == BLX__EMOVED) {
+		return rv;
 	}
+	info_fill(ret_info, info.revision, info.age_ms);
 	if (rv != 0) {
-		return told_absent(rv, path, client->replica->age_ms(client), error);
+		return told_absent(rv, path, info.age_ms, error);
 	}
 	*ret_value = (blx_value *)item;
 	return 0;
@@ -229,7 +230,15 @@ static int get(blx_client *client, const char *path, const blx_read_opts *user_o
 		return rv;
 	}
 	if (blx__read_is_fresh(client, &fresh)) {
-		return get_here(client, &key, path, ret_value, ret_info, error);
+		struct blx__replica_get here = {.key = key.bytes,
+			.key_len = key.len,
+			.is_local = fresh.mode == BLX__FRESH_LOCAL,
+			.has_age = ret_info != NULL};
+
+		rv = get_here(client, &here, path, ret_value, ret_info, error);
+		if (rv != BLX__EMOVED) {
+			return rv;
+		}
 	}
 	blx__buf_init(&body);
 	get_body(&body, &key, &fresh);

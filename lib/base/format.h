@@ -13,7 +13,10 @@
 #include <stdint.h>
 
 /* Increase this together with a new row of items in format.c. */
-#define BLX__FORMAT 2
+#define BLX__FORMAT 3
+
+/* The first version with several groups: machine/ledger.h. */
+#define BLX__FORMAT_GROUPS 3
 
 /* The formats that have an extension. */
 enum blx__format_place {

@@ -17,6 +17,7 @@
 #include "store/path.h"
 
 #include <blixard/client.h>
+#include <blixard/store.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -45,6 +46,13 @@ struct blx__query_head;
 struct blx__views_head;
 struct blx__views_spec;
 
+struct blx__replica_get {
+	const uint8_t *key; /* borrowed */
+	size_t key_len;
+	bool is_local; /* any replica is current enough */
+	bool has_age;  /* the age is needed even if there is a value */
+};
+
 /*
  * Reads the replica in this process, without a request and on the calling thread. ANY THREAD,
  * but query() may take long. The heads include the age of the replica.
@@ -57,9 +65,9 @@ struct blx__replica_ops {
 	/* Returns whether the replica is known to hold all writes acknowledged until now. */
 	bool (*lease_holds)(blx_client *client);
 	uint64_t (*revision)(blx_client *client);
-	/* Like blx__machine_get(). */
-	int (*get)(blx_client *client, const uint8_t *key, size_t key_len,
-		struct blx__item **ret_item, uint64_t *ret_revision);
+	/* Like blx__machine_get(). BLX__EMOVED: the read needs a request. */
+	int (*get)(blx_client *client, const struct blx__replica_get *get,
+		struct blx__item **ret_item, blx_read_info *ret_info);
 	/* Appends all entries to buf. BLX_ENOMEM. */
 	int (*list)(blx_client *client, const struct blx__list_spec *spec,
 		struct blx__list_head *ret_head, struct blx__buf *buf);

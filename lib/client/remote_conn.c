@@ -101,7 +101,7 @@ static bool may_repeat(const struct blx__request *request)
 {
 	return !blx__request_is_write(request) || !request->maybe_applied ||
 	       (request->op == BLX__OP_WRITE &&
-		       blx__command_has_session(request->body, request->body_len));
+		       blx__command_may_repeat(request->body, request->body_len));
 }
 
 /* ---- the connection ---- */

@@ -42,7 +42,7 @@ bool blx__session_begin(struct blx__session *session, uint64_t now_ns, int64_t t
 	bool room;
 
 	(void)pthread_mutex_lock(&session->lock);
-	if (session->id == 0 ||
+	if (session->id == 0 || time_ms - session->born_ms > BLX__SESSION_AGE_MS ||
 		(session->first == session->next &&
 			now_ns - session->used_ns > BLX__SESSION_IDLE_MS * BLX__NS_PER_MS)) {
 		session_open(session, time_ms);

@@ -23,6 +23,10 @@
  * sessions after an hour. */
 #define BLX__SESSION_IDLE_MS (20 * 60 * 1000)
 
+/* So is a session of this age. A group refuses to begin a session that is an hour old, and it may
+ * see this one for the first time. */
+#define BLX__SESSION_AGE_MS (30 * 60 * 1000)
+
 struct blx__session {
 	pthread_mutex_t lock; /* for all fields */
 	uint64_t seed;

@@ -7,6 +7,7 @@
 #include "request/list.h"
 #include "request/query.h"
 #include "serve/list.h"
+#include "shard/route.h"
 #include "snapshot/query.h"
 #include "watch/views.h"
 
@@ -85,11 +86,25 @@ static uint64_t replica_revision(blx_client *client)
 	return blx__machine_revision(blx__node_machine(node_of(client)));
 }
 
-static int replica_get(blx_client *client, const uint8_t *key, size_t key_len,
-	struct blx__item **ret_item, uint64_t *ret_revision)
+static int replica_get(blx_client *client, const struct blx__replica_get *get,
+	struct blx__item **ret_item, blx_read_info *ret_info)
 {
-	return blx__machine_get(
-		blx__node_machine(node_of(client)), key, key_len, ret_item, ret_revision);
+	struct blx__node *node = node_of(client);
+	struct blx__got_here got = {.item = NULL};
+	int rv;
+
+	if (blx__shards_are_on(blx__node_shards(node))) {
+		rv = blx__route_get(
+			blx__node_shards(node), get->key, get->key_len, get->is_local, &got);
+	} else {
+		rv = blx__machine_get(
+			blx__node_machine(node), get->key, get->key_len, &got.item, &got.revision);
+		got.age_ms = rv != 0 || get->has_age ? replica_age_ms(client) : 0;
+	}
+	*ret_item = got.item;
+	ret_info->revision = got.revision;
+	ret_info->age_ms = got.age_ms;
+	return rv;
 }
 
 static int replica_list(blx_client *client, const struct blx__list_spec *spec,

@@ -28,7 +28,8 @@ static void put_subjects(struct blx__group *group, const struct blx__list *queue
 	struct blx__subjects_made made;
 	unsigned i;
 
-	if (!blx__format_has(BLX__FORMAT_ENTRY, blx__group_version(group), BLX__ENTRY_SUBJECTS)) {
+	if (group->system == NULL && !blx__format_has(BLX__FORMAT_ENTRY, blx__group_version(group),
+					     BLX__ENTRY_SUBJECTS)) {
 		return;
 	}
 	blx__subjects_begin(&made);

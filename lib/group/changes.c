@@ -279,7 +279,7 @@ static void change_update(struct blx__changes *changes, struct blx__request *req
 
 /* ---- for the cluster ----------------------------------------------------- */
 
-static int make_add(struct blx__changes *changes, const struct blx__member *member)
+static int make_add(struct blx__changes *changes, const struct blx__member *member, uint64_t id)
 {
 	struct blx__group *group = changes->group;
 	char server[BLX__SERVER_TEXT_SIZE];
@@ -288,9 +288,7 @@ static int make_add(struct blx__changes *changes, const struct blx__member *memb
 	INVARIANT(rv == 0); /* the buffer has space for the longest name, address and keys */
 
 	rv = blx__member_may_add(group->guard, server, NULL);
-	return rv != 0 ? rv
-		       : blx__raft_add(group->raft, blx__member_new_id(group->guard), server,
-				 on_changed, changes);
+	return rv != 0 ? rv : blx__raft_add(group->raft, id, server, on_changed, changes);
 }
 
 static int make_role(struct blx__changes *changes, uint64_t id, enum blx__member_role role)
@@ -319,7 +317,10 @@ void blx__changes_make(
 	}
 	switch (change) {
 	case BLX__CHANGE_ADD:
-		rv = make_add(changes, member);
+		rv = make_add(changes, member, blx__member_new_id(changes->group->guard));
+		break;
+	case BLX__CHANGE_ADD_KNOWN:
+		rv = make_add(changes, member, member->id);
 		break;
 	case BLX__CHANGE_LEARN:
 		rv = make_role(changes, member->id, BLX__LEARNER);

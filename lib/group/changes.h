@@ -34,8 +34,9 @@ void blx__changes_add(struct blx__changes *changes, struct blx__request *request
 
 /* Changes that the cluster makes for itself. */
 enum blx__own_change {
-	BLX__CHANGE_ADD,   /* a spare with this name, address and keys */
-	BLX__CHANGE_LEARN, /* it becomes a learner */
+	BLX__CHANGE_ADD,       /* a spare with this name, address and keys */
+	BLX__CHANGE_ADD_KNOWN, /* the same for a member that has its id */
+	BLX__CHANGE_LEARN,     /* it becomes a learner */
 	BLX__CHANGE_PROMOTE,
 	BLX__CHANGE_REMOVE
 };

@@ -73,9 +73,20 @@ int blx__disk_plan(struct blx__disk *disk, blx_error *error)
 	return 0;
 }
 
-static uint64_t limit_of(const struct blx__disk *disk, uint64_t state_bytes)
+static struct blx__disk *shared(const struct blx__disk *disk)
 {
-	uint64_t limit = 2 * state_bytes > disk->base ? 2 * state_bytes : disk->base;
+	return &blx__group_system(disk->group)->disk;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static uint64_t limit_of(const struct blx__disk *own, uint64_t state_bytes)
+{
+	const struct blx__disk *disk = shared(own);
+	uint64_t limit = larger(2 * larger(state_bytes, disk->shared_bytes), disk->base);
 
 	INVARIANT(disk->base <= disk->cap);
 
@@ -156,6 +167,10 @@ unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
 	uint64_t part = disk->group->quiet.is ? QUIET_PART : TRAILING_PART;
 	uint64_t count = limit_of(disk, state_bytes(disk)) / part / mean;
 
+	/* In a shared log, the last entries of an idle group may be in any old segment. */
+	if (shared(disk)->shared_bytes != 0 && count < TRAILING_MIN) {
+		return count > 0 ? (unsigned)count : 1;
+	}
 	if (blx__wal_space(disk->group->wal, NULL) != 0) {
 		return TRAILING_FULL;
 	}
@@ -252,7 +267,8 @@ static void look(struct blx__disk *disk, uint64_t now)
 	disk->found_reserve = disk->reserve_bytes;
 	/* While a snapshot is being written it uses the space of the reserve. */
 	disk->reserve_want = blx__io_idle(disk->group->io)
-				     ? blx__space_reserve_size(state, disk->snapshot_bytes)
+				     ? blx__space_reserve_size(larger(state, disk->largest_bytes),
+					       disk->snapshot_bytes)
 				     : 0;
 	disk->recorded = disk->reserve_want > 0 ? blx__io_recorded_file(disk->group->io) : 0;
 	disk->work = (struct blx__work){.run = look_run, .done = on_looked, .data = disk};
@@ -284,7 +300,7 @@ static bool *told_of(struct blx__disk *disk, uint64_t id)
 
 bool blx__disk_is_full(struct blx__disk *disk, uint64_t id)
 {
-	bool *told = told_of(disk, id);
+	bool *told = told_of(shared(disk), id);
 
 	return id == disk->group->identity->id ? disk->full : told != NULL && *told;
 }
@@ -423,10 +439,13 @@ void blx__disk_poll(struct blx__disk *disk)
 		return;
 	}
 	disk->full = full;
+	if (full && disk->install_ns == 0) {
+		why_of_log(disk);
+	}
+	if (group->system != NULL) {
+		return;
+	}
 	if (full) {
-		if (disk->install_ns == 0) {
-			why_of_log(disk);
-		}
 		blx__log_event(BLX__LOGGED(DISK_FULL, group->identity->name, .code = BLX_ENOSPC),
 			"%s refuses writes: %s", group->identity->name, disk->why.message);
 	} else {
@@ -443,6 +462,10 @@ void blx__disk_tick(struct blx__disk *disk)
 	blx__disk_poll(disk);
 	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {
 		(void)blx__disk_hands_over(disk);
+	}
+	if (disk->group->system != NULL) {
+		blx__disk_give_way(disk, now);
+		return;
 	}
 	if ((disk->full || disk->tell_again > 0) &&
 		now - disk->told_ns >= (uint64_t)LOOK_MS * BLX__NS_PER_MS) {

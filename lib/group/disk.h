@@ -15,6 +15,9 @@
  * leadership. If no other member can lead, writes wait. On a disk with much space, the log keeps
  * these segments for recycling until writing pauses.
  *
+ * All groups of a member share the log and its limit. Each takes a snapshot when the log has grown
+ * by that much, whichever group wrote it. Only the system group looks at the disk and reports it.
+ *
  * A member is full when its log has no space for another entry (wal/wal.h). A full leader
  * refuses writes with BLX_ENOSPC. A full follower takes AppendEntries without their entries,
  * so the leader sees a follower that lags. Reads, elections and snapshots continue. Deletes
@@ -47,6 +50,11 @@ struct blx__disk {
 	uint64_t written_then;    /* the log's bytes_written when the last snapshot was pinned */
 	uint64_t written_before;  /* the same for the snapshot before the last */
 	uint64_t retry_ns;        /* earliest time of the next snapshot */
+
+	/* Of the system group, on a member with others: what their states count together, and the
+	 * size of the largest. */
+	uint64_t shared_bytes;
+	uint64_t largest_bytes;
 
 	bool full;
 	size_t denied; /* size of the entry that was last refused for lack of space; 0: none */

@@ -53,7 +53,7 @@ static bool snapshot_is_due(struct blx__group *group)
 	if (blx__disk_snapshot_waits(&group->disk)) {
 		return false;
 	}
-	if (blx__disk_snapshot_due(&group->disk, stats.bytes)) {
+	if (group->snapshot_wanted || blx__disk_snapshot_due(&group->disk, stats.bytes)) {
 		return true;
 	}
 	return entries_since_snapshot(group) >= group->opts.snapshot_entries &&
@@ -140,6 +140,7 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 		group->raft, blx__disk_trailing(&group->disk, entries_since_snapshot(group)));
 	blx__raft_set_snapshot_due(group->raft, false);
 	group->log_bytes = 0;
+	group->snapshot_wanted = false;
 	blx__disk_snapshot_begun(&group->disk);
 	blx__io_image_give(group->io, image);
 	return 0;

@@ -2,8 +2,8 @@
 /*
  * One replicated state machine of a member. It consists of libraft behind the guard, the
  * machine that libraft feeds, and the parts that turn requests into entries and reads. A
- * member has an array of groups (one for now), which share its connections, log, disk and
- * desk.
+ * member has the system group, and perhaps groups that hold shards. They share its connections, log
+ * and disk.
  *
  * The group calls its member only through struct blx__group_ops, so it can be created without
  * one. Loop thread only, except for fields marked otherwise.
@@ -15,6 +15,7 @@
 #include "group/changes.h"
 #include "group/disk.h"
 #include "group/io.h"
+#include "group/io_meta.h"
 #include "group/joins.h"
 #include "group/measures.h"
 #include "group/proposals.h"
@@ -32,15 +33,13 @@
 #include "raft/members.h"
 #include "raft/raft.h"
 #include "request/request.h"
+#include "snapshot/dir.h"
 #include "sys/env.h"
 #include "wal/wal.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Number of the only group that a member has for now. */
-#define BLX__GROUP 0
 
 struct blx__group;
 
@@ -80,6 +79,15 @@ struct blx__counters {
 struct blx__group {
 	const struct blx__group_ops *ops;
 	void *member; /* for the ops */
+
+	unsigned number;
+	struct blx__group *system; /* borrowed; NULL: this is the system group */
+	/* Of another group: what the log has of it. Borrowed; blx__group_begin() takes its entries.
+	 */
+	struct blx__wal_state *stored;
+	struct blx__io_floor floor; /* group/io_meta.h */
+	/* Of the system group: whether the member may hold replicas of the others. */
+	bool (*may_hold)(struct blx__group *group, const char *name);
 
 	/* Borrowed from the member. */
 	struct blx__env *env;
@@ -143,6 +151,10 @@ struct blx__group {
 	uint64_t log_bytes;   /* of entries applied since the last snapshot */
 	unsigned releases;    /* old states that a worker is freeing */
 	unsigned own_writes;  /* own writes under way; own_write.h */
+	unsigned calls;       /* to other members, under way */
+	unsigned hard_states; /* of the system group: records of term and vote of all groups that
+				 are not durable yet */
+	bool snapshot_wanted; /* after the next entry, however little was written */
 	bool version_writing; /* a write of the cluster version is under way; version.h */
 
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
@@ -167,6 +179,18 @@ void blx__group_finish(struct blx__group *group);
 /* Offers a snapshot again after the connection to a member was re-established. The previous
  * offer may never have arrived. */
 void blx__group_offer_again(struct blx__group *group, uint64_t id);
+
+/* Returns the group that has the members, the settings and the access rules. */
+static inline struct blx__group *blx__group_system(const struct blx__group *group)
+{
+	return group->system != NULL ? group->system : (struct blx__group *)(uintptr_t)group;
+}
+
+/* Returns the directory of the group's snapshots. Free it with blx__free(). NULL: out of memory. */
+static inline char *blx__group_snapshots(const struct blx__group *group)
+{
+	return blx__snapshot_dir_path(group->data_dir, group->number);
+}
 
 static inline void blx__group_fail(struct blx__group *group, const blx_error *why)
 {

@@ -20,7 +20,9 @@ static struct blx__io *io_of(struct raft_io *raft_io)
 
 static raft_time io_time(struct raft_io *raft_io)
 {
-	return blx__mono_ms(io_of(raft_io)->group->env);
+	const struct blx__io *io = io_of(raft_io);
+
+	return (io->is_asleep ? io->asleep_ms : blx__mono_ms(io->group->env)) - io->slept_ms;
 }
 
 static int io_random(struct raft_io *raft_io, int min, int max)
@@ -45,7 +47,8 @@ static void on_tick(struct blx__timer *timer)
 {
 	struct blx__io *io = timer->data;
 
-	if (!io->closed) {
+	/* Below its floor, a replica may have an old configuration in which it votes alone. */
+	if (!io->closed && !blx__io_is_below_floor(io)) {
 		io->tick_cb(&io->io);
 	}
 	if (!io->closed) {
@@ -53,9 +56,52 @@ static void on_tick(struct blx__timer *timer)
 	}
 }
 
+void blx__io_sleep(struct blx__io *io)
+{
+	PRE(io->started && !io->closed);
+	PRE(!io->group->opts.lease_reads); /* promises need a clock that runs */
+
+	if (!io->is_asleep) {
+		io->is_asleep = true;
+		io->asleep_ms = blx__mono_ms(io->group->env);
+		blx__timer_stop(io->group->env, &io->tick);
+	}
+}
+
+void blx__io_wake(struct blx__io *io)
+{
+	if (io->is_asleep && !io->closed) {
+		io->is_asleep = false;
+		io->slept_ms += blx__mono_ms(io->group->env) - io->asleep_ms;
+		tick_next(io);
+	}
+}
+
+bool blx__io_is_asleep(const struct blx__io *io)
+{
+	return io->is_asleep;
+}
+
+bool blx__io_is_below_floor(const struct blx__io *io)
+{
+	struct blx__group *group = io->group;
+	uint64_t last = group->floor.index != 0 ? blx__raft_last(group->raft) : 0;
+
+	return group->floor.index != 0 &&
+	       blx__io_floor_is_above(
+		       group->floor, last != 0 ? blx__guard_term_of(group->guard, last) : 0, last);
+}
+
+void blx__io_hard_state(const struct blx__io *io, uint64_t *ret_term, uint64_t *ret_vote)
+{
+	*ret_term = io->term;
+	*ret_vote = io->vote;
+}
+
 void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 {
 	if (io->started && !io->closed) {
+		blx__io_wake(io);
 		blx__guard_leader_gone(io->group->guard, id);
 		tick_next(io);
 	}
@@ -140,6 +186,20 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	io->is_answer_dropped = false;
 }
 
+/* Returns whether it is the answer to a heartbeat from before the leader fell asleep. */
+static bool is_late_answer(const struct blx__io *io, const struct raft_message *message)
+{
+	const struct raft_append_entries_result *result = &message->append_entries_result;
+
+	return message->type == RAFT_IO_APPEND_ENTRIES_RESULT && result->rejected == 0 &&
+	       result->term == blx__raft_term(io->group->raft);
+}
+
+static bool is_of_election(const struct raft_message *message)
+{
+	return message->type == RAFT_IO_REQUEST_VOTE || message->type == RAFT_IO_TIMEOUT_NOW;
+}
+
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)
 {
 	struct raft_message message;
@@ -162,6 +222,13 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		blx__wire_free(&message);
 		blx__peers_break(io->group->peers, from, why);
 		return;
+	}
+	if (is_of_election(&message) && blx__io_is_below_floor(io)) {
+		blx__wire_free(&message);
+		return;
+	}
+	if (io->is_asleep && !is_late_answer(io, &message)) {
+		blx__io_wake(io);
 	}
 	if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 		blx__io_install_begin(io, &message, from);

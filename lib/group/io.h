@@ -36,6 +36,19 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 /* The process of that member has ended. If it led, the others elect the next leader at once. */
 void blx__io_leader_gone(struct blx__io *io, uint64_t id);
 
+/* While a group sleeps, raft gets no ticks and its clock stands still. So a leader sends no
+ * heartbeats, and a follower misses none. The safety of Raft depends on no clock
+ * (dissertation 3.9). A message wakes the group, except for an answer that changes nothing. */
+void blx__io_sleep(struct blx__io *io);
+void blx__io_wake(struct blx__io *io);
+bool blx__io_is_asleep(const struct blx__io *io);
+
+/* Returns whether the log is behind the group's floor (group/io_meta.h). */
+bool blx__io_is_below_floor(const struct blx__io *io);
+
+/* Returns the term and the vote as the log will have them. */
+void blx__io_hard_state(const struct blx__io *io, uint64_t *ret_term, uint64_t *ret_vote);
+
 /* Returns the image that a snapshot's data refers to, either the one just fetched or the one
  * loaded from its file. The caller owns it. Blocks only at start. */
 struct blx__image;

@@ -38,6 +38,9 @@ struct blx__io {
 	struct blx__timer tick;
 	unsigned tick_ms;
 	struct blx__post close_post;
+	uint64_t slept_ms;  /* by how much raft's clock is behind */
+	uint64_t asleep_ms; /* since when; only if is_asleep */
+	bool is_asleep;
 	bool started;
 	bool closed;
 

@@ -282,7 +282,8 @@ static void on_piece(int code, const struct blx__response *response, void *data)
 static void ask(struct blx__install *install)
 {
 	struct blx__group *group = install->io->group;
-	struct blx__call_head head = {.op = BLX__OP_IMAGE_PIECE, .timeout_ms = PIECE_TIMEOUT_MS};
+	struct blx__call_head head = {
+		.op = BLX__OP_IMAGE_PIECE, .timeout_ms = PIECE_TIMEOUT_MS, .group = group->number};
 	struct blx__buf body;
 	int rv;
 
@@ -313,7 +314,7 @@ static void open_run(struct blx__work *work)
 {
 	struct blx__install *install = work->data;
 	struct blx__group *group = install->io->group;
-	BLX__CLEANUP_FREE char *dir = blx__strjoin(group->data_dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(group);
 	struct blx__snapshot_recv_opts opts = {
 		.files = group->env->files,
 		.dir = dir,

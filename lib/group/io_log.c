@@ -83,7 +83,7 @@ int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,
 	append->req.data = append;
 	req->cb = cb;
 	io->next_index += n;
-	blx__wal_append(io->group->wal, &append->req, BLX__GROUP, records, n);
+	blx__wal_append(io->group->wal, &append->req, io->group->number, records, n);
 	if (records != few) {
 		blx__free(records);
 	}
@@ -109,7 +109,7 @@ int blx__io_truncate(struct raft_io *raft_io, raft_index index)
 	req->cb = on_plain_done;
 	blx__group_log_cut(io->group, index);
 	io->next_index = index;
-	blx__wal_truncate(io->group->wal, req, BLX__GROUP, index);
+	blx__wal_truncate(io->group->wal, req, io->group->number, index);
 	return 0;
 }
 
@@ -128,7 +128,7 @@ static void on_hard_state(struct blx__wal_req *req, int status)
 	blx__free(state);
 	INVARIANT(io->hard_states > 0);
 	io->hard_states--;
-	if (status == 0 && io->hard_states == 0) {
+	if (--blx__group_system(io->group)->hard_states == 0 && status == 0) {
 		blx__peers_hold(io->group->peers, false);
 	}
 }
@@ -142,10 +142,10 @@ static int hard_state_write(struct blx__io *io)
 		PRE(io->term != 0); /* no election has term 0 */
 	}
 
-	if (!io->started) {
+	if (!io->started && io->group->system == NULL) { /* others start while the log is busy */
 		blx_error error = BLX_ERROR_INIT;
 		int rv = blx__wal_write_hard_state_sync(
-			io->group->wal, BLX__GROUP, io->term, io->vote, &error);
+			io->group->wal, io->group->number, io->term, io->vote, &error);
 
 		if (rv != 0) {
 			io->load_error = error;
@@ -160,8 +160,9 @@ static int hard_state_write(struct blx__io *io)
 	state->req.cb = on_hard_state;
 	state->req.data = state;
 	io->hard_states++;
+	blx__group_system(io->group)->hard_states++;
 	blx__peers_hold(io->group->peers, true);
-	blx__wal_set_hard_state(io->group->wal, &state->req, BLX__GROUP, io->term, io->vote);
+	blx__wal_set_hard_state(io->group->wal, &state->req, io->group->number, io->term, io->vote);
 	return 0;
 }
 
@@ -182,6 +183,9 @@ static void log_vote(const struct blx__group *group, uint64_t term, raft_id vote
 	const char *own = group->identity->name;
 	const char *name = vote == group->identity->id ? own : member != NULL ? member->name : NULL;
 
+	if (group->system != NULL) {
+		return; /* the log names the leaders of the other groups only */
+	}
 	blx__log_event(BLX__LOGGED(VOTE, own, .peer = name, .term = term),
 		"%s: term %llu: votes for %s", own, (unsigned long long)term,
 		name != NULL ? name : "a new member");
@@ -253,8 +257,14 @@ int blx__io_load(struct raft_io *raft_io, raft_term *term, raft_id *vote,
 {
 	struct blx__io *io = raft_io->impl;
 	struct blx__wal_state state;
-	int rv = blx__wal_state_take(io->group->wal, BLX__GROUP, &state);
+	int rv = 0;
 
+	if (io->group->stored != NULL) {
+		state = *io->group->stored;
+		*io->group->stored = (struct blx__wal_state){0};
+	} else {
+		rv = blx__wal_state_take(io->group->wal, io->group->number, &state);
+	}
 	if (rv != 0) {
 		return raft_status(rv);
 	}

@@ -24,6 +24,10 @@ void blx__io_snapshot_meta_put(struct blx__buf *buf, const struct blx__io_snapsh
 	blx__put_u64(buf, meta->conf_index);
 	blx__put_bytes(buf, meta->conf, meta->conf_len);
 	blx__put_bytes(buf, meta->manifest, meta->manifest_len);
+	if (meta->floor.index != 0) {
+		blx__put_u64(buf, meta->floor.term);
+		blx__put_u64(buf, meta->floor.index);
+	}
 }
 
 int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snapshot_meta *ret_meta)
@@ -35,6 +39,10 @@ int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snaps
 	meta.conf_index = blx__get_u64(&reader);
 	meta.conf = blx__get_bytes(&reader, CONF_LEN_MAX, &meta.conf_len);
 	meta.manifest = blx__get_bytes(&reader, BLX__MANIFEST_LEN_MAX, &meta.manifest_len);
+	if (blx__reader_left(&reader) > 0) {
+		meta.floor.term = blx__get_u64(&reader);
+		meta.floor.index = blx__get_u64(&reader);
+	}
 	if (!blx__reader_done(&reader) || version != META_VERSION) {
 		return BLX_ECORRUPT;
 	}

@@ -5,10 +5,26 @@
 
 #include "base/buf.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+/* The last entry that a member had when it dropped its replica of a group. Index 0: it never has.
+ * Its vote protected the entries up to this one. So with a new replica it neither votes nor stands
+ * before its log has caught up with this entry (dissertation 3.6.1). */
+struct blx__io_floor {
+	uint64_t term;
+	uint64_t index;
+};
+
+/* Returns whether a log that ends with this entry is less up to date. */
+static inline bool blx__io_floor_is_above(struct blx__io_floor floor, uint64_t term, uint64_t index)
+{
+	return floor.term > term || (floor.term == term && floor.index > index);
+}
+
 struct blx__io_snapshot_meta {
+	struct blx__io_floor floor;
 	uint64_t conf_index;
 	const void *conf; /* borrowed, libraft's encoding */
 	size_t conf_len;

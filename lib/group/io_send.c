@@ -94,7 +94,7 @@ static int send_entries(
 	struct blx__io *io, const struct raft_message *message, unsigned first, unsigned count)
 {
 	struct blx__frame frame = {.kind = BLX__KIND_RAFT,
-		.id = BLX__GROUP,
+		.id = io->group->number,
 		.shared = encode_entries(io, message, first, count)};
 
 	if (frame.shared == NULL) {

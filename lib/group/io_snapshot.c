@@ -52,7 +52,7 @@ void blx__io_snapshot_finish(struct blx__io_snapshot *snapshot)
 
 char *blx__io_snapshot_file(const struct blx__io *io, const char *name)
 {
-	BLX__CLEANUP_FREE char *dir = blx__strjoin(io->group->data_dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(io->group);
 
 	if (dir == NULL || name == NULL) {
 		return NULL;
@@ -113,12 +113,12 @@ static void put_record(struct put *put)
 	PRE(put->snapshot.conf != NULL);
 
 	blx__buf_init(&meta);
-	blx__io_snapshot_meta_put(
-		&meta, &(struct blx__io_snapshot_meta){.conf_index = put->snapshot.conf_index,
-			       .conf = put->snapshot.conf,
-			       .conf_len = put->snapshot.conf_len,
-			       .manifest = put->snapshot.manifest,
-			       .manifest_len = put->snapshot.manifest_len});
+	blx__io_snapshot_meta_put(&meta, &(struct blx__io_snapshot_meta){.floor = io->group->floor,
+						 .conf_index = put->snapshot.conf_index,
+						 .conf = put->snapshot.conf,
+						 .conf_len = put->snapshot.conf_len,
+						 .manifest = put->snapshot.manifest,
+						 .manifest_len = put->snapshot.manifest_len});
 	if (!blx__buf_ok(&meta)) {
 		blx__buf_finish(&meta);
 		put_end(put, RAFT_NOMEM);
@@ -136,7 +136,7 @@ static void put_record(struct put *put)
 	}
 	put->req.cb = on_recorded;
 	put->req.data = put;
-	blx__wal_snapshot(io->group->wal, &put->req, BLX__GROUP, &record);
+	blx__wal_snapshot(io->group->wal, &put->req, io->group->number, &record);
 	blx__buf_finish(&meta);
 }
 
@@ -147,7 +147,7 @@ static void put_record(struct put *put)
 void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned kept)
 {
 	const struct blx__files *files = io->group->env->files;
-	BLX__CLEANUP_FREE char *path = blx__strjoin(io->group->data_dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *path = blx__group_snapshots(io->group);
 	struct blx__snapshot_dir dir;
 	unsigned older = 0;
 	size_t i;
@@ -270,7 +270,7 @@ static int put_fill(struct put *put, const struct raft_snapshot *snapshot)
 	put->snapshot.conf = blx__memdup(conf.base, conf.len);
 	put->snapshot.conf_len = conf.len;
 	raft_free(conf.base);
-	put->dir = blx__strjoin(put->io->group->data_dir, "/", "snapshots");
+	put->dir = blx__group_snapshots(put->io->group);
 	return put->snapshot.conf == NULL || put->dir == NULL ? BLX_ENOMEM : 0;
 }
 

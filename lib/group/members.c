@@ -38,7 +38,8 @@ const struct blx__members *blx__group_committed(struct blx__group *group)
 
 const char *blx__group_member_name(struct blx__group *group, uint64_t id, char *buf, size_t size)
 {
-	const struct blx__member *member = blx__members_find(blx__group_members(group), id);
+	const struct blx__member *member =
+		blx__members_find(blx__group_members(blx__group_system(group)), id);
 
 	if (member != NULL && member->name[0] != '\0') {
 		(void)snprintf(buf, size, "%s", member->name);

@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "group/batch.h"
 #include "machine/command.h"
+#include "machine/ledger_command.h"
 #include "group/group.h"
 #include "group/version.h"
 #include "raft/libraft.h"
@@ -108,6 +109,24 @@ static int check_version(struct blx__group *group, const struct blx__ext *ext, b
 		"cluster status\")");
 }
 
+/* Refuses a command of the ledger that its sender may not give. A part of a transaction has the
+ * subject of its write, whose rights are checked like those of any write. */
+static int check_verb(struct blx__group *group, const struct blx__subject *subject, uint8_t verb,
+	blx_error *error)
+{
+	struct blx__group *system = blx__group_system(group);
+	enum blx__sender sender = blx__ledger_verb_sender(verb);
+	bool may = subject->kind == BLX__SUBJECT_SYSTEM || sender == BLX__SENDER_MEMBER ||
+		   (sender == BLX__SENDER_HOLDER && subject->kind == BLX__SUBJECT_MEMBER &&
+			   system->may_hold(system, subject->name));
+
+	if (group->system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for shards; upgrade all members");
+	}
+	return may ? 0 : blx__error_set(error, BLX_EPERM, "this member may not move slots");
+}
+
 /* Checks the command by itself and against the current state. */
 static int check(struct blx__group *group, struct blx__request *request, blx_error *error)
 {
@@ -123,9 +142,14 @@ static int check(struct blx__group *group, struct blx__request *request, blx_err
 		return rv;
 	}
 	rv = check_version(group, &first.command.ext, error);
+	if (rv == 0 && first.verb >= 0) {
+		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
+	} else if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_TXN) {
+		rv = blx__error_set(error, BLX_EPERM, "members write only to the system group");
+	}
 	if (rv == 0) {
-		rv = blx__machine_may(
-			group->machine, &request->subject, &first.command, &first.effort, error);
+		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,
+			&request->subject, &first.command, &first.effort, error);
 	}
 	if (rv == 0 && blx__trace_is_wanted(&first.command)) {
 		rv = blx__trace_receive(group, request, &first.command, error);
@@ -175,6 +199,9 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 	if (blx__disk_refusal(&proposals->group->disk, request, &why) == BLX_ENOSPC) {
 		blx__request_fail(request, BLX_ENOSPC, "%s", why.message);
 		return;
+	}
+	if (proposals->group->system != NULL) {
+		blx__io_wake(proposals->group->io);
 	}
 	proposals->queued_count++;
 	proposals->queued_bytes += request->body_len;
@@ -471,7 +498,7 @@ static struct batch *batch_find(const struct blx__proposals *proposals, uint64_t
  */
 static bool is_final(int code)
 {
-	return code != BLX_ESESSION && code != BLX_EBUSY;
+	return code != BLX_ESESSION && code != BLX_EBUSY && !blx__code_is_again(code);
 }
 
 static int outcome_of(const struct slot *slot, int code)

@@ -211,6 +211,7 @@ static void on_index(int code, const struct blx__response *response, void *data)
 	uint64_t index;
 
 	blx__free(ask);
+	reads->group->calls--;
 	if (!reads->asking || nonce != reads->nonce) {
 		return; /* the round was voided meanwhile; its index may be too old */
 	}
@@ -234,6 +235,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 		.op = BLX__OP_READ_INDEX,
 		.flags = BLX__CALL_FORWARDED,
 		.timeout_ms = 2 * group->opts.election_timeout_ms,
+		.group = group->number,
 	};
 	struct ask *ask = blx__malloc(sizeof *ask);
 	uint64_t began_ns = blx__mono_ns(group->env);
@@ -251,6 +253,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 		return;
 	}
 	blx__list_splice(&reads->round, &reads->wanted);
+	group->calls++;
 	reads->asking = true;
 	reads->asked = leader;
 	reads->nonce++;

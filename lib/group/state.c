@@ -20,7 +20,8 @@ bool blx__group_is_leader(const struct blx__group *group)
 int blx__group_send(
 	struct blx__group *group, uint64_t id, uint16_t kind, const void *payload, size_t len)
 {
-	struct blx__frame frame = {.kind = kind, .id = BLX__GROUP, .payload = payload, .len = len};
+	struct blx__frame frame = {
+		.kind = kind, .id = group->number, .payload = payload, .len = len};
 
 	return blx__peers_send_frame(group->peers, id, &frame);
 }
@@ -76,27 +77,37 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group)
 	return heard == 0 ? UINT64_MAX : (blx__mono_ns(group->env) - heard) / BLX__NS_PER_MS;
 }
 
-static void on_leader_changed(struct blx__group *group, uint64_t leader)
+static void log_leader(struct blx__group *group)
 {
 	unsigned long long term = blx__raft_term(group->raft);
 	const char *own = group->identity->name;
 	char name[BLX__NAME_LEN_MAX + 32];
 
+	(void)blx__group_member_name(group, group->leader, name, sizeof name);
+	if (group->system != NULL) {
+		/* One line in the cluster is enough: there may be many groups. */
+		if (group->leader == group->identity->id) {
+			blx__log(BLX__LOG_INFO, "group", "%s: leads group %u in term %llu", own,
+				group->number, term);
+		}
+	} else if (group->leader != 0) {
+		blx__log_event(BLX__LOGGED(LEADER, own, .peer = name, .term = term),
+			"%s: term %llu: leader is %s", own, term, name);
+	} else {
+		blx__log_event(BLX__LOGGED(NO_LEADER, own, .term = term),
+			"%s: term %llu: no leader", own, term);
+	}
+}
+
+static void on_leader_changed(struct blx__group *group, uint64_t leader)
+{
 	PRE(leader != group->leader);
 
 	group->leader = leader;
 	group->counters.leader_changes++;
-	if (leader != 0) {
-		group->measures.leaders_seen++;
-		group->leaderless_since_ns = 0;
-		(void)blx__group_member_name(group, leader, name, sizeof name);
-		blx__log_event(BLX__LOGGED(LEADER, own, .peer = name, .term = term),
-			"%s: term %llu: leader is %s", own, term, name);
-	} else {
-		group->leaderless_since_ns = blx__mono_ns(group->env);
-		blx__log_event(BLX__LOGGED(NO_LEADER, own, .term = term),
-			"%s: term %llu: no leader", own, term);
-	}
+	group->measures.leaders_seen += leader != 0;
+	group->leaderless_since_ns = leader != 0 ? 0 : blx__mono_ns(group->env);
+	log_leader(group);
 }
 
 /* A follower has caught up when it has applied two things: all that the leader had committed
@@ -178,7 +189,9 @@ static bool conf_check(struct blx__group *group)
 	}
 	group->conf_seen = group->members_index;
 	group->conf_committed_seen = group->committed_index;
-	blx__peers_configure(group->peers, latest, committed);
+	if (group->system == NULL) {
+		blx__peers_configure(group->peers, latest, committed);
+	}
 	return true;
 }
 
@@ -191,8 +204,10 @@ bool blx__group_poll(struct blx__group *group)
 
 	blx__guard_poll(group->guard);
 	changed = role_changed(group);
-	blx__lost_key_check(group);
-	changed = blx__removed_check(group) || changed;
+	if (group->system == NULL) {
+		blx__lost_key_check(group);
+		changed = blx__removed_check(group) || changed;
+	}
 	leader = blx__group_leader(group);
 	if (leader != group->leader) {
 		on_leader_changed(group, leader);

@@ -29,7 +29,7 @@ __attribute__((format(printf, 4, 5))) static void log_step(const struct blx__gro
 		.kind = trace->is_asked ? BLX__LOGGED_TRACE : BLX__LOGGED_STEP,
 		.member = group->identity->name,
 		.request = trace->id,
-		.group = BLX__GROUP,
+		.group = group->number,
 		.more = &field,
 		.more_count = 1};
 	char text[256];

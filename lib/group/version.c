@@ -37,7 +37,7 @@ static struct found find(struct blx__group *group)
 
 uint32_t blx__group_version(struct blx__group *group)
 {
-	return blx__machine_version(group->machine);
+	return blx__machine_version(blx__group_system(group)->machine);
 }
 
 /* Returns the least version of all members; 0: unknown, because one is not connected or a
@@ -63,7 +63,7 @@ static uint32_t least_of_members(struct blx__group *group)
 
 bool blx__group_version_is_due(struct blx__group *group)
 {
-	return least_of_members(group) > blx__group_version(group);
+	return group->system == NULL && least_of_members(group) > blx__group_version(group);
 }
 
 static void on_written(int code, void *data, uint64_t number)

@@ -305,6 +305,28 @@ int blx__caller_keep(
 	return 0;
 }
 
+int blx__caller_merge(struct blx__caller *caller, const struct blx__caller *from)
+{
+	uint32_t i;
+	int rv = 0;
+
+	PRE(caller->id == from->id);
+
+	blx__caller_ack(caller, from->acked);
+	for (i = 0; rv == 0 && i < from->replies_count; i++) {
+		const struct blx__kept_reply *kept = kept_at(from, i);
+		struct blx__reply reply = {.code = kept->code,
+			.revision = kept->revision,
+			.body = blx__kept_reply_body(kept),
+			.body_len = kept->len};
+
+		if (kept->seq >= caller->acked && blx__caller_find(caller, kept->seq) == NULL) {
+			rv = blx__caller_keep(caller, kept->seq, kept->command, &reply);
+		}
+	}
+	return rv;
+}
+
 /* ---- as bytes ---------------------------------------------------------------------- */
 
 static void put_items(const struct blx__caller *caller, struct blx__buf *buf)

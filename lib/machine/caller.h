@@ -74,6 +74,9 @@ const struct blx__kept_reply *blx__caller_find(const struct blx__caller *caller,
 int blx__caller_keep(
 	struct blx__caller *caller, uint64_t seq, uint64_t command, const struct blx__reply *reply);
 
+/* Adds the replies that another group has for the same session. BLX_ENOMEM. */
+int blx__caller_merge(struct blx__caller *caller, const struct blx__caller *from);
+
 const uint8_t *blx__kept_reply_body(const struct blx__kept_reply *kept);
 
 void blx__caller_encode(const struct blx__caller *caller, struct blx__buf *buf);

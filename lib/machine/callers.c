@@ -4,7 +4,6 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "base/table.h"
 #include "machine/caller.h"
 
 #include <stdatomic.h>
@@ -311,13 +310,6 @@ bool blx__callers_have(const struct blx__callers *callers, uint64_t session)
 	return index_find(callers, session) != NONE;
 }
 
-/* Distinguishes a retry from a different command with the same number. A caller that has
- * only seen the session and number of another caller's command does not get its reply. */
-static uint64_t digest_of(const struct blx__command *command)
-{
-	return blx__table_hash(command->body, command->body_len);
-}
-
 static enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
 	const struct blx__command *command, struct blx__reply *ret_reply)
 {
@@ -334,7 +326,9 @@ static enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
 	if (kept == NULL) {
 		return BLX__CALLERS_APPLY;
 	}
-	if (kept->command != digest_of(command)) {
+	/* A caller that has only seen the session and number of a command does not get its reply.
+	 */
+	if (kept->command != blx__command_digest(command)) {
 		return refuse(ret_reply, BLX_ESESSION);
 	}
 	*ret_reply = (struct blx__reply){.code = kept->code,
@@ -392,6 +386,27 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 	return 0;
 }
 
+enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
+	const struct blx__command *command, const struct blx__callers_now *now,
+	struct blx__reply *ret_reply)
+{
+	uint32_t slot = index_find(callers, command->session);
+	const struct blx__caller *caller;
+
+	if (slot == NONE) {
+		return may_begin(callers, command, now->time_ms) ? BLX__CALLERS_APPLY
+								 : refuse(ret_reply, BLX_ESESSION);
+	}
+	caller = blx__callers_set_at(&callers->set, slot);
+	if (is_foreign(caller, now->subject)) {
+		return refuse(ret_reply, BLX_ESESSION);
+	}
+	/* The session may have gone on in other groups, far beyond the numbers that it has here. */
+	return command->seq >= caller->acked && blx__caller_find(caller, command->seq) == NULL
+		       ? BLX__CALLERS_APPLY
+		       : look_up_reply(caller, command, ret_reply);
+}
+
 /* Evicts the replies of the least recently used sessions until the rest is within the limit. */
 static int forget_replies(struct blx__callers *callers)
 {
@@ -426,7 +441,7 @@ int blx__callers_record(struct blx__callers *callers, uint32_t slot,
 	PRE(atomic_load_explicit(&caller->refs, memory_order_relaxed) == 1);
 
 	count_out(callers, slot);
-	rv = blx__caller_keep(caller, command->seq, digest_of(command), reply);
+	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
 	count_in(callers, slot);
 	return rv != 0 ? rv : forget_replies(callers);
 }
@@ -435,6 +450,58 @@ int blx__callers_limit(struct blx__callers *callers, uint64_t bytes_max)
 {
 	callers->bytes_max = bytes_max;
 	return forget_replies(callers);
+}
+
+/* ---- sessions from another group -------------------------------------------------------- */
+
+/* A session that may have been evicted here stays unknown. Otherwise a retry of what it wrote here
+ * would find it, without that reply. */
+int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now)
+{
+	struct blx__command first = {
+		.session = from->id, .session_born_ms = (uint64_t)from->born_ms};
+	uint32_t slot = index_find(callers, from->id);
+	struct blx__caller *caller;
+	int rv = 0;
+
+	if (slot == NONE && from->born_ms <= callers->set.floor_ms) {
+		return 0;
+	}
+	if (slot == NONE) {
+		rv = begin_new(callers, &first, now->time_ms, &slot);
+	}
+	rv = rv != 0 ? rv : blx__callers_set_own(&callers->set, slot, &caller);
+	if (rv != 0 || is_foreign(caller, from->subject)) {
+		return rv;
+	}
+	count_out(callers, slot);
+	caller->subject = caller->subject != 0 ? caller->subject : from->subject;
+	caller->used_ms = caller->used_ms > from->used_ms ? caller->used_ms : from->used_ms;
+	caller->used_index = now->index;
+	caller->used_position = now->position;
+	rv = blx__caller_merge(caller, from);
+	count_in(callers, slot);
+	return rv != 0 ? rv : forget_replies(callers);
+}
+
+int blx__callers_raise_floor(struct blx__callers *callers, int64_t floor_ms)
+{
+	uint32_t slot = floor_ms > 0 ? callers->used.oldest : NONE;
+	int rv = 0;
+
+	while (rv == 0 && slot != NONE) {
+		uint32_t next = callers->used.links[slot].next;
+
+		if (blx__callers_set_at(&callers->set, slot)->born_ms <= floor_ms) {
+			rv = forget(callers, slot);
+		}
+		slot = next;
+	}
+	if (floor_ms > callers->set.floor_ms) {
+		callers->set.floor_ms = floor_ms;
+	}
+	return rv;
 }
 
 /* ---- restoring ------------------------------------------------------------------------ */

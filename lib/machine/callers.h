@@ -66,6 +66,19 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 	const struct blx__callers_now *now, enum blx__callers_verdict *ret_verdict,
 	struct blx__reply *ret_reply, uint32_t *ret_slot);
 
+/* Returns the verdict of blx__callers_begin(), and changes nothing. */
+enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
+	const struct blx__command *command, const struct blx__callers_now *now,
+	struct blx__reply *ret_reply);
+
+/* Adds what another group knows of a session. The sessions of one command must come in ascending
+ * order of their ids, which is their order after a restart. BLX_ENOMEM. */
+int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now);
+
+/* Evicts the sessions that another group may have evicted. BLX_ENOMEM. */
+int blx__callers_raise_floor(struct blx__callers *callers, int64_t floor_ms);
+
 /* Stores the reply to the command for which blx__callers_begin() returned the slot. If all
  * replies together exceed the limit, those of the least recently used sessions are evicted.
  * BLX_ENOMEM. */

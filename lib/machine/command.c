@@ -13,7 +13,10 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/time.h"
+#include "base/table.h"
 #include "machine/lease_record.h"
+#include "machine/ledger_command.h"
+#include "machine/shard_rule.h"
 #include "machine/view_record.h"
 #include "record/acl.h"
 #include "record/check.h"
@@ -75,8 +78,8 @@ int blx__command_decode(const void *data, size_t len, struct blx__command *ret_c
 	struct blx__command command = {.kind = blx__get_u8(&reader)};
 	int rv;
 
-	if (blx__reader_ok(&reader) && command.kind != BLX__COMMAND_TXN &&
-		command.kind != BLX__COMMAND_OWN) {
+	if (blx__reader_ok(&reader) &&
+		(command.kind < BLX__COMMAND_TXN || command.kind > BLX__COMMAND_LEDGER)) {
 		return BLX_EVERSION;
 	}
 	command.session = blx__get_u64(&reader);
@@ -104,7 +107,8 @@ int blx__command_decode(const void *data, size_t len, struct blx__command *ret_c
 static int check_put(const struct blx__txn_line *put, blx_error *error)
 {
 	static blx__put_check *const checks[] = {blx__setting_put_check, blx__lease_put_check,
-		blx__view_put_check, blx__record_put_check, blx__acl_put_check};
+		blx__view_put_check, blx__record_put_check, blx__acl_put_check,
+		blx__shard_rule_put_check};
 	int rv = 0;
 	size_t i;
 
@@ -114,32 +118,82 @@ static int check_put(const struct blx__txn_line *put, blx_error *error)
 	return rv;
 }
 
-/* Sets *ret_system if the command has operations on the system's own keys. */
-static int check(const void *data, size_t len, struct blx__command *ret_command, bool *ret_system,
-	struct blx__effort *ret_effort, blx_error *error)
+uint64_t blx__command_digest(const struct blx__command *command)
 {
-	int rv = blx__command_decode(data, len, ret_command);
+	return command->digest != 0 ? command->digest
+				    : blx__table_hash(command->body, command->body_len);
+}
 
+struct blx__command blx__command_within(
+	const struct blx__command *outer, const struct blx__ledger_command *ledger)
+{
+	struct blx__command command = *outer;
+
+	PRE(blx__ledger_verb_has_txn(ledger->verb));
+
+	command.kind = BLX__COMMAND_TXN;
+	command.body = ledger->txn.data;
+	command.body_len = ledger->txn.len;
+	command.digest = ledger->digest;
+	return command;
+}
+
+/* Decodes the command, and that of the ledger in it. Sets the effort of the latter alone. */
+static int unwrap(const void *data, size_t len, struct blx__command_first *first)
+{
+	struct blx__ledger_command ledger;
+	int rv = blx__command_decode(data, len, &first->command);
+
+	first->verb = -1;
+	first->effort = (struct blx__effort){0};
+	if (rv != 0 || first->command.kind != BLX__COMMAND_LEDGER) {
+		return rv;
+	}
+	rv = blx__ledger_command_get(first->command.body, first->command.body_len, &ledger);
+	if (rv != 0) {
+		return rv;
+	}
+	first->verb = ledger.verb;
+	first->effort.ns = blx__ledger_command_ns(&ledger);
+	if (!blx__ledger_verb_has_txn(ledger.verb)) {
+		return 0;
+	}
+	first->command = blx__command_within(&first->command, &ledger);
+	return first->command.session != 0 ? 0 : BLX_EPROTO;
+}
+
+/* Sets *ret_system if the command has operations on the system's own keys. */
+static int check(const void *data, size_t len, struct blx__command_first *first, bool *ret_system,
+	blx_error *error)
+{
+	const struct blx__command *command = &first->command;
+	int rv = unwrap(data, len, first);
+	uint64_t ledger_ns = first->effort.ns;
+
+	*ret_system = false;
 	if (rv != 0) {
 		return blx__error_set(error, rv, "write: the command %s",
 			rv == BLX_EVERSION ? "needs a newer version: upgrade this member"
 					   : "is malformed");
 	}
+	if (command->kind == BLX__COMMAND_LEDGER) {
+		return 0;
+	}
 	rv = blx__txn_check_ops(
-		ret_command->body, ret_command->body_len, ret_system, ret_effort, error);
+		command->body, command->body_len, ret_system, &first->effort, error);
+	first->effort.ns += ledger_ns;
 	if (rv != 0 || !*ret_system) {
 		return rv; /* the usual case: no need to check each line again */
 	}
-	return blx__txn_check_puts(ret_command->body, ret_command->body_len, check_put, error);
+	return blx__txn_check_puts(command->body, command->body_len, check_put, error);
 }
 
 int blx__command_check(const void *data, size_t len, blx_error *error)
 {
-	struct blx__command command;
-	struct blx__effort effort;
+	struct blx__command_first first;
 	bool system;
 
-	return check(data, len, &command, &system, &effort, error);
+	return check(data, len, &first, &system, error);
 }
 
 int blx__command_check_first(
@@ -147,7 +201,7 @@ int blx__command_check_first(
 {
 	struct blx__command_first first = {.together = NULL};
 	bool system;
-	int rv = check(data, len, &first.command, &system, &first.effort, error);
+	int rv = check(data, len, &first, &system, error);
 
 	if (rv != 0) {
 		return rv;
@@ -163,25 +217,27 @@ int blx__command_check_first(
 uint64_t blx__command_effort_of_reads(
 	const void *data, size_t len, const struct blx__tree *tree, const struct blx__effort *ahead)
 {
-	struct blx__command command;
+	struct blx__command_first first;
 
-	return blx__command_decode(data, len, &command) == 0
-		       ? blx__effort_of_reads(command.body, command.body_len, tree, ahead)
+	return unwrap(data, len, &first) == 0 && first.command.kind != BLX__COMMAND_LEDGER
+		       ? blx__effort_of_reads(
+				 first.command.body, first.command.body_len, tree, ahead)
 		       : 0;
 }
 
-bool blx__command_has_session(const void *data, size_t len)
+bool blx__command_may_repeat(const void *data, size_t len)
 {
 	struct blx__command command;
 
-	return blx__command_decode(data, len, &command) == 0 && command.session != 0;
+	return blx__command_decode(data, len, &command) == 0 &&
+	       (command.session != 0 || command.kind == BLX__COMMAND_LEDGER);
 }
 
 bool blx__command_is_own(const void *data, size_t len)
 {
 	struct blx__command command;
 
-	return blx__command_decode(data, len, &command) == 0 && command.kind == BLX__COMMAND_OWN;
+	return blx__command_decode(data, len, &command) == 0 && command.kind != BLX__COMMAND_TXN;
 }
 
 static int refuse_put(const struct blx__txn_line *put, blx_error *error)
@@ -195,8 +251,13 @@ bool blx__command_frees(const void *data, size_t len)
 {
 	struct blx__command command;
 
-	return blx__command_decode(data, len, &command) == 0 &&
-	       blx__txn_check(command.body, command.body_len, NULL) == 0 &&
+	if (blx__command_decode(data, len, &command) != 0) {
+		return false;
+	}
+	if (command.kind == BLX__COMMAND_LEDGER) {
+		return command.body_len > 0 && blx__ledger_verb_frees(command.body[0]);
+	}
+	return blx__txn_check(command.body, command.body_len, NULL) == 0 &&
 	       blx__txn_check_puts(command.body, command.body_len, refuse_put, NULL) == 0;
 }
 

@@ -25,7 +25,8 @@
 /* These numbers are stored on disk: never reuse one. */
 enum blx__command_kind {
 	BLX__COMMAND_TXN = 1, /* a client's transaction; body: store/txn.h */
-	BLX__COMMAND_OWN = 2  /* a member's own transaction, exempt from record/rule.h; same body */
+	BLX__COMMAND_OWN = 2, /* a member's own transaction, exempt from record/rule.h; same body */
+	BLX__COMMAND_LEDGER = 3 /* body: machine/ledger_command.h */
 };
 
 struct blx__command {
@@ -37,7 +38,16 @@ struct blx__command {
 	struct blx__ext ext;      /* borrowed */
 	const uint8_t *body;      /* borrowed */
 	size_t body_len;
+	uint64_t digest; /* not encoded; if the body is a part: that of the whole; otherwise 0 */
 };
+
+/* Returns the number by which a session tells a retry from another command. */
+uint64_t blx__command_digest(const struct blx__command *command);
+
+/* Returns the write that a command of the ledger has a part of. Borrows from both. */
+struct blx__ledger_command;
+struct blx__command blx__command_within(
+	const struct blx__command *outer, const struct blx__ledger_command *ledger);
 
 /* An optional item of the extension, without bytes: members log the steps of this write
  * (group/trace.h). It has no effect on the state, so any version may write it. */
@@ -73,7 +83,9 @@ struct blx__command_first {
 	const void *together;      /* borrowed: the transaction, if record/together.h must check
 				    * it; otherwise NULL */
 	size_t together_len;
-	struct blx__command command; /* borrowed */
+	struct blx__command
+		command; /* borrowed; for a part of a write, that of blx__command_within() */
+	int verb;        /* of a command of the ledger; -1: it is none */
 };
 
 /* Like blx__command_check(). Sets *ret_first on success. */
@@ -84,9 +96,8 @@ int blx__command_check_first(
 uint64_t blx__command_effort_of_reads(const void *data, size_t len, const struct blx__tree *tree,
 	const struct blx__effort *ahead);
 
-/* Returns whether the command has a session, so that retries are applied only once. False
- * for malformed bytes. */
-bool blx__command_has_session(const void *data, size_t len);
+/* Returns whether a retry of the command is applied only once. False for malformed bytes. */
+bool blx__command_may_repeat(const void *data, size_t len);
 
 /* Returns whether only members may send the command. False for malformed bytes. */
 bool blx__command_is_own(const void *data, size_t len);

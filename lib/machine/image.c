@@ -4,9 +4,15 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "machine/image_impl.h"
+#include "machine/caller.h"
+#include "machine/ledger.h"
 #include "store/keep.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+/* In a file, the ledger is the map after those of the conditions. */
+#define LEDGER_MAP BLX__KEEPS_MAPS
 
 struct blx__image *blx__image_ref(struct blx__image *image)
 {
@@ -31,6 +37,7 @@ void blx__image_unref(struct blx__image *image)
 	}
 	blx__tree_unref(image->tree);
 	blx__tree_unref(image->kept);
+	blx__tree_unref(image->ledger);
 	for (i = 0; i < BLX__KEEPS_MAPS; i++) {
 		blx__tree_unref(image->due[i]);
 	}
@@ -48,6 +55,11 @@ const struct blx__tree *blx__image_tree(const struct blx__image *image)
 	return image->tree;
 }
 
+const struct blx__tree *blx__image_ledger(const struct blx__image *image)
+{
+	return image->ledger;
+}
+
 uint64_t blx__image_items(const struct blx__image *image)
 {
 	return blx__tree_count(image->tree);
@@ -60,7 +72,7 @@ uint64_t blx__image_sessions(const struct blx__image *image)
 
 uint64_t blx__image_hash(const struct blx__image *image)
 {
-	return blx__content_hash(image->tree, image->due, &image->callers);
+	return blx__content_hash(image->tree, image->ledger, image->due, &image->callers);
 }
 
 int blx__image_each_item(const struct blx__image *image,
@@ -83,15 +95,47 @@ int blx__image_each_session(const struct blx__image *image,
 	return blx__callers_set_each(&image->callers, cb, data);
 }
 
+static int compare_ids(const void *a, const void *b)
+{
+	uint64_t x = (*(const struct blx__caller *const *)a)->id;
+	uint64_t y = (*(const struct blx__caller *const *)b)->id;
+
+	return (x > y) - (x < y);
+}
+
+int blx__image_sessions_since(
+	const struct blx__image *image, uint64_t index, struct blx__image_sessions *ret_sessions)
+{
+	const struct blx__callers_set *set = &image->callers;
+	struct blx__image_sessions sessions = {.floor_ms = set->floor_ms,
+		.list = blx__calloc(set->count + 1, sizeof *sessions.list)};
+	uint32_t slot;
+
+	if (sessions.list == NULL) {
+		return BLX_ENOMEM;
+	}
+	for (slot = 0; slot < set->pages_count * BLX__CALLERS_PAGE; slot++) {
+		const struct blx__caller *caller = blx__callers_set_at(set, slot);
+
+		if (caller != NULL && caller->used_index >= index) {
+			sessions.list[sessions.count++] = caller;
+		}
+	}
+	qsort(sessions.list, sessions.count, sizeof *sessions.list, compare_ids);
+	*ret_sessions = sessions;
+	return 0;
+}
+
 int blx__image_each_due(const struct blx__image *image,
 	int (*cb)(unsigned map, const struct blx__item *item, void *data), void *data)
 {
 	unsigned map;
 	int rv = 0;
 
-	for (map = 0; rv == 0 && map < BLX__KEEPS_MAPS; map++) {
+	for (map = 0; rv == 0 && map <= LEDGER_MAP; map++) {
+		const struct blx__tree *tree = map == LEDGER_MAP ? image->ledger : image->due[map];
 		struct blx__cursor cursor;
-		const struct blx__item *item = blx__cursor_seek(&cursor, image->due[map], NULL, 0);
+		const struct blx__item *item = blx__cursor_seek(&cursor, tree, NULL, 0);
 
 		for (; rv == 0 && item != NULL; item = blx__cursor_next(&cursor)) {
 			rv = cb(map, item, data);
@@ -119,7 +163,7 @@ static int trees_create(struct blx__image *image)
 	for (i = 0; rv == 0 && i < BLX__KEEPS_MAPS; i++) {
 		rv = blx__tree_create(&image->due[i]);
 	}
-	return rv;
+	return rv != 0 ? rv : blx__tree_create(&image->ledger);
 }
 
 int blx__image_builder_create(
@@ -260,25 +304,36 @@ int blx__image_builder_add_session(
 	return blx__callers_set_add(&builder->image->callers, id, state, len);
 }
 
+static int due_check(const struct blx__item *item, unsigned map)
+{
+	if (map == LEDGER_MAP) {
+		return blx__ledger_item_check(item);
+	}
+	return (map == BLX__KEEPS_TURN || blx__key_valid(blx__item_key(item), item->key_len)) &&
+			       blx__keeps_due_valid(item, map)
+		       ? 0
+		       : BLX_ECORRUPT;
+}
+
 int blx__image_builder_add_due(struct blx__image_builder *builder, unsigned map,
 	const struct blx__key *key, const void *value, size_t value_len)
 {
+	struct blx__tree **tree;
 	struct blx__item *item;
 	int rv;
 
 	PRE(builder->image != NULL);
 
-	if (map >= BLX__KEEPS_MAPS ||
-		(map != BLX__KEEPS_TURN && !blx__key_valid(key->bytes, key->len)) ||
-		blx__tree_get(builder->image->due[map], key->bytes, key->len) != NULL) {
+	tree = map < LEDGER_MAP ? &builder->image->due[map] : &builder->image->ledger;
+	if (map > LEDGER_MAP || blx__tree_get(*tree, key->bytes, key->len) != NULL) {
 		return BLX_ECORRUPT;
 	}
 	item = blx__item_create(key->bytes, key->len, value, value_len);
 	if (item == NULL) {
 		return BLX_ENOMEM;
 	}
-	rv = blx__keeps_due_valid(item, map) ? blx__tree_put(&builder->image->due[map], item)
-					     : BLX_ECORRUPT;
+	rv = due_check(item, map);
+	rv = rv != 0 ? rv : blx__tree_put(tree, item);
 	if (rv != 0) {
 		blx__item_unref(item);
 	}

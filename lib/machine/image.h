@@ -31,6 +31,7 @@ void blx__image_unref(struct blx__image *image);
 const struct blx__image_meta *blx__image_meta(const struct blx__image *image);
 /* Borrowed. */
 const struct blx__tree *blx__image_tree(const struct blx__image *image);
+const struct blx__tree *blx__image_ledger(const struct blx__image *image);
 uint64_t blx__image_items(const struct blx__image *image);
 uint64_t blx__image_sessions(const struct blx__image *image);
 
@@ -45,8 +46,20 @@ int blx__image_each_item(const struct blx__image *image,
 int blx__image_each_session(const struct blx__image *image,
 	int (*cb)(uint64_t id, const void *state, size_t len, void *data), void *data);
 
+struct blx__caller;
+struct blx__image_sessions {
+	const struct blx__caller **list; /* owned; the sessions are borrowed from the image */
+	size_t count;
+	int64_t floor_ms; /* machine/callers_set.h */
+};
+
+/* Lists the sessions that were used at this index or later, in ascending order of ids. BLX_ENOMEM.
+ */
+int blx__image_sessions_since(
+	const struct blx__image *image, uint64_t index, struct blx__image_sessions *ret_sessions);
+
 /* Calls cb for each due entry of conditions (machine/keeps.h): map by map, in ascending
- * order of keys. */
+ * order of keys. The ledger follows as the last map. */
 int blx__image_each_due(const struct blx__image *image,
 	int (*cb)(unsigned map, const struct blx__item *item, void *data), void *data);
 

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "machine/access.h"
 #include "machine/machine_impl.h"
-#include "machine/rules.h"
 #include "record/settings.h"
 #include "store/txn.h"
 
@@ -16,8 +15,9 @@ int blx__machine_create(const uint8_t cluster_id[16], struct blx__machine **ret_
 	struct blx__machine *machine = blx__calloc(1, sizeof *machine);
 
 	if (machine == NULL || blx__tree_create(&machine->tree) != 0 ||
-		blx__keeps_init(&machine->keeps) != 0) {
+		blx__tree_create(&machine->ledger) != 0 || blx__keeps_init(&machine->keeps) != 0) {
 		if (machine != NULL) {
+			blx__tree_unref(machine->ledger);
 			blx__tree_unref(machine->tree);
 		}
 		blx__free(machine);
@@ -28,6 +28,7 @@ int blx__machine_create(const uint8_t cluster_id[16], struct blx__machine **ret_
 	blx__rwlock_init(&machine->lock);
 	blx__callers_init(&machine->callers);
 	blx__buf_init(&machine->result);
+	blx__buf_init(&machine->answer);
 	*ret_machine = machine;
 	return 0;
 }
@@ -44,6 +45,8 @@ void blx__machine_destroy(struct blx__machine *machine)
 	blx__keeps_finish(&machine->keeps);
 	blx__callers_finish(&machine->callers);
 	blx__buf_finish(&machine->result);
+	blx__buf_finish(&machine->answer);
+	blx__tree_unref(machine->ledger);
 	blx__rwlock_finish(&machine->lock);
 	blx__free(machine);
 }
@@ -57,7 +60,29 @@ void blx__machine_set_hash_key(struct blx__machine *machine, const struct blx__h
 	machine->keeps.hash_key = *key;
 }
 
+void blx__machine_set_group(struct blx__machine *machine, unsigned group)
+{
+	PRE(machine->meta.index == 0);
+	PRE(group < BLX__GROUPS_MAX);
+
+	machine->group = group;
+}
+
 /* ---- applying --------------------------------------------------------------------- */
+
+static bool is_later(struct blx__command command, struct blx__preload *preload)
+{
+	if (command.kind == BLX__COMMAND_LEDGER) {
+		struct blx__ledger_command ledger;
+		int rv = blx__ledger_command_get(command.body, command.body_len, &ledger);
+
+		if (rv != 0 || !blx__ledger_verb_has_txn(ledger.verb)) {
+			return rv == BLX_EVERSION;
+		}
+		command = blx__command_within(&command, &ledger);
+	}
+	return blx__txn_is_later(command.body, command.body_len, preload);
+}
 
 /* Returns whether the entry contains anything that only a later version knows. Nothing of
  * such an entry is applied, because this member must stop and be upgraded. */
@@ -70,255 +95,54 @@ static bool is_of_later_version(struct blx__entry entry, struct blx__preload *pr
 		struct blx__command command;
 		int rv = blx__command_decode(bytes, len, &command);
 
-		if (rv == 0) {
-			rv = blx__txn_is_later(command.body, command.body_len, preload)
-				     ? BLX_EVERSION
-				     : 0;
-		}
-		if (rv == BLX_EVERSION) {
+		if (rv == BLX_EVERSION || (rv == 0 && is_later(command, preload))) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void take_change(struct blx__machine *machine, const struct blx__machine_change *change)
-{
-	struct blx__item *item = change->new_item != NULL ? change->new_item : change->old_item;
-	bool is_system;
-	unsigned i;
-
-	PRE(item != NULL);
-	if (change->new_item != NULL) {
-		PRE(change->new_item->mod_revision == machine->meta.revision + 1);
-	}
-
-	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
-	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
-	if (is_system && blx__quota_is_setting(item)) {
-		machine->settings_stale = true;
-	}
-	if (is_system && blx__rights_concern(item)) {
-		machine->settings_stale = true;
-		blx__rights_log_note(&machine->rights_log, change->old_item, change->new_item,
-			machine->meta.revision + 1);
-	}
-	for (i = 0; i < machine->watchers_count; i++) {
-		struct blx__watcher *watcher = &machine->watchers[i];
-
-		if (!watcher->done && (is_system || !watcher->observer.only_system)) {
-			watcher->done = !watcher->observer.changed(
-				watcher->observer.data, machine->meta.revision + 1, change);
-		}
-	}
-}
-
-static bool on_changed(void *data, struct blx__item *old_item, struct blx__item *new_item)
-{
-	struct blx__machine *machine = data;
-	struct blx__machine_change change = {.old_item = old_item,
-		.new_item = new_item,
-		.subject = &machine->subjects->now,
-		.command = machine->command,
-		.time_ms = machine->meta.time_ms};
-
-	take_change(machine, &change);
-	return true;
-}
-
-/* Removes an item whose conditions no longer hold. */
-static int keep_remove(struct blx__item *item, const uint8_t *cause, size_t cause_len, void *data)
-{
-	struct blx__machine *machine = data;
-	struct blx__machine_change change = {.old_item = item,
-		.cause = cause,
-		.cause_len = cause_len,
-		.subject = &machine->subjects->now,
-		.command = machine->command,
-		.time_ms = machine->meta.time_ms};
-	bool found;
-	int rv = blx__tree_delete(&machine->tree, blx__item_key(item), item->key_len, &found);
-
-	if (rv == 0) {
-		INVARIANT(found);
-		machine->removed = true;
-		take_change(machine, &change);
-	}
-	return rv;
-}
-
-/* A quota below BLX__REPLIES_BYTES_MAX limits the stored replies too. */
-static uint64_t replies_max(const struct blx__quota *quota)
-{
-	if (quota->bytes == 0 || quota->bytes > BLX__REPLIES_BYTES_MAX) {
-		return BLX__REPLIES_BYTES_MAX;
-	}
-	return quota->bytes > BLX__REPLIES_BYTES_MIN ? quota->bytes : BLX__REPLIES_BYTES_MIN;
-}
-
-static int settings_read(struct blx__machine *machine)
-{
-	int rv;
-
-	machine->quota = blx__quota_of(machine->tree);
-	machine->version = (uint32_t)blx__setting_of(machine->tree, BLX__SETTING_VERSION);
-	machine->settings_stale = false;
-	rv = blx__machine_compile_rights(machine);
-	return rv != 0 ? rv : blx__callers_limit(&machine->callers, replies_max(&machine->quota));
-}
-
-static int revision_up(struct blx__machine *machine)
-{
-	unsigned i;
-
-	machine->meta.revision++;
-	for (i = 0; i < machine->watchers_count; i++) {
-		struct blx__watcher *watcher = &machine->watchers[i];
-
-		watcher->observer.committed(
-			watcher->observer.data, machine->meta.revision, machine->tree);
-		watcher->done = false;
-	}
-	return machine->settings_stale ? settings_read(machine) : 0;
-}
-
-/* Returns 0, the code to refuse the command with, or BLX_ENOMEM. */
-static int admit(struct blx__machine *machine, const struct blx__command *command, bool is_plain)
-{
-	const struct blx__subject *subject = &machine->subjects->now;
-	struct blx__pass pass = blx__pass_of(machine->rights, subject);
-	struct blx__rules_txn txn = {.tree = machine->tree,
-		.revision = machine->meta.revision + 1,
-		.data = command->body,
-		.len = command->body_len,
-		.subject = subject,
-		.pass = &pass,
-		.is_plain = is_plain};
-	size_t bound;
-	int rv = 0;
-
-	PRE(machine->subjects != NULL);
-
-	blx_error_init(&machine->refusal);
-	if (command->kind != BLX__COMMAND_OWN) {
-		rv = blx__machine_admit(
-			machine, &pass, subject, command, &bound, &machine->refusal);
-	}
-	if (rv == 0) {
-		rv = blx__quota_admits(&machine->quota, txn.tree, txn.revision, txn.data, txn.len);
-	}
-	if (rv == 0 && command->kind != BLX__COMMAND_OWN) {
-		rv = blx__rules_admit(&txn, &machine->refusal);
-	} else if (rv == 0 && subject->kind == BLX__SUBJECT_MEMBER) {
-		rv = blx__rules_admit_agent(&txn, &machine->refusal);
-	}
-	return rv;
-}
-
-/* The limit is per log entry, not per transaction, because an entry applies many
- * transactions in one turn. */
-static int settle(struct blx__machine *machine)
-{
-	uint64_t work;
-	int rv = blx__keeps_settle(&machine->keeps, &machine->tree,
-		machine->settled < BLX__KEEPS_WORK_MAX ? BLX__KEEPS_WORK_MAX - machine->settled : 0,
-		keep_remove, machine, &work);
-
-	machine->settled += work;
-	return rv;
-}
-
-/* Applies the transaction of a command that was admitted. read_code: that of reading it. */
-static int txn_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
-	int read_code, struct blx__txn_outcome *ret_outcome)
-{
-	struct blx__txn_changes changes = {.cb = on_changed, .data = machine};
-	struct blx__txn_target target = {.tree = &machine->tree,
-		.revision = machine->meta.revision + 1,
-		.changes = &changes};
-
-	blx__buf_reset(&machine->result);
-	if (read_code != 0) {
-		*ret_outcome = (struct blx__txn_outcome){.code = read_code};
-		return read_code == BLX_ENOMEM ? read_code
-					       : 0; /* others that have memory apply it */
-	}
-	return blx__txn_apply_read(&target, txn, ret_outcome, &machine->result);
-}
-
-static int txn_apply(struct blx__machine *machine, const struct blx__command *command,
+static int ledger_apply(struct blx__machine *machine, const struct blx__command *outer,
 	struct blx__reply *ret_reply)
 {
-	struct blx__txn_reader txn;
-	struct blx__txn_outcome outcome;
-	int read_code = blx__txn_read(command->body, command->body_len, true, &txn, NULL);
-	int rv = admit(machine, command, read_code == 0 && !txn.ops.system && !txn.else_ops.system);
+	struct blx__ledger_command command;
+	int rv = blx__ledger_command_get(outer->body, outer->body_len, &command);
 
-	machine->command = command;
-	if (rv != 0) {
-		*ret_reply = (struct blx__reply){.code = rv,
-			.revision = rv == BLX_EQUOTA ? machine->meta.revision : 0,
-			.why = rv != BLX_EQUOTA ? machine->refusal.message : NULL};
-		return rv == BLX_ENOMEM ? rv : 0;
+	blx_error_init(&machine->refusal);
+	blx__buf_reset(&machine->answer);
+	machine->command = outer;
+	if (rv == 0 && command.verb == BLX__VERB_NOTHING) {
+		rv = blx__machine_settle(machine);
+	} else if (rv == 0 && command.verb >= BLX__VERB_PREPARE && command.verb <= BLX__VERB_OPEN) {
+		rv = blx__machine_commit(machine, outer, &command);
+	} else if (rv == 0) {
+		rv = blx__machine_move(machine, &command);
 	}
-	rv = txn_change(machine, &txn, read_code, &outcome);
-	if (rv == 0) {
-		rv = settle(machine);
+	if (rv == BLX_ENOMEM || !blx__buf_ok(&machine->answer)) {
+		return BLX_ENOMEM;
 	}
-	if (rv != 0) {
-		return rv;
-	}
-	if (outcome.code != 0) {
-		INVARIANT(!outcome.changed); /* a refused transaction has no effect */
-	}
-	INVARIANT(outcome.conflict_revision <= machine->meta.revision);
-	INVARIANT(blx__tree_count(machine->keeps.kept) <= blx__tree_count(machine->tree));
-	rv = outcome.changed || machine->removed ? revision_up(machine) : 0;
-	machine->removed = false;
-	if (rv != 0) {
-		return rv;
-	}
-	*ret_reply = (struct blx__reply){.code = outcome.code,
-		.why = outcome.why,
-		.revision = outcome.code == BLX_ECONFLICT ? outcome.conflict_revision
-							  : machine->meta.revision};
-	if (outcome.code == 0) {
-		ret_reply->body = machine->result.data;
-		ret_reply->body_len = machine->result.len;
-	}
+	*ret_reply = rv != 0 ? blx__machine_refusal(machine, rv)
+			     : (struct blx__reply){.revision = machine->meta.revision,
+				       .body = machine->answer.data,
+				       .body_len = machine->answer.len};
 	return 0;
-}
-
-static int session_apply(struct blx__machine *machine, const struct blx__command *command,
-	uint32_t position, struct blx__reply *ret_reply)
-{
-	struct blx__callers_now now = {.time_ms = machine->meta.time_ms,
-		.index = machine->meta.index,
-		.position = position,
-		.subject = machine->subjects->number};
-	enum blx__callers_verdict verdict;
-	uint32_t slot;
-	int rv;
-
-	PRE(command->session != 0);
-
-	rv = blx__callers_begin(&machine->callers, command, &now, &verdict, ret_reply, &slot);
-
-	if (rv != 0 || verdict != BLX__CALLERS_APPLY) {
-		return rv;
-	}
-	rv = txn_apply(machine, command, ret_reply);
-	return rv != 0 ? rv : blx__callers_record(&machine->callers, slot, command, ret_reply);
 }
 
 static int command_apply(struct blx__machine *machine, const struct blx__command *command,
 	uint32_t position, struct blx__reply *ret_reply)
 {
+	bool is_new;
 	int rv;
 
 	blx__machine_lock(machine);
-	rv = command->session != 0 ? session_apply(machine, command, position, ret_reply)
-				   : txn_apply(machine, command, ret_reply);
+	machine->position = position;
+	if (command->kind == BLX__COMMAND_LEDGER) {
+		rv = ledger_apply(machine, command, ret_reply);
+	} else if (command->session != 0) {
+		rv = blx__machine_apply_write(machine, command, ret_reply, &is_new);
+	} else {
+		rv = blx__machine_apply_txn(machine, command, ret_reply);
+	}
 	blx__machine_unlock(machine);
 	ret_reply->command = command;
 	return rv;
@@ -420,6 +244,15 @@ void blx__machine_look(struct blx__machine *machine,
 	blx__machine_unlock(machine);
 }
 
+struct blx__machine_inside blx__machine_inside(const struct blx__machine *machine)
+{
+	return (struct blx__machine_inside){.meta = &machine->meta,
+		.tree = machine->tree,
+		.kept = machine->keeps.kept,
+		.ledger = machine->ledger,
+		.holdings = &machine->holdings};
+}
+
 /* ---- reading ------------------------------------------------------------------------ */
 
 int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t key_len,
@@ -431,7 +264,11 @@ int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t ke
 
 	*ret_revision = machine->meta.revision;
 	item = blx__tree_get(machine->tree, key, key_len);
-	if (item != NULL) {
+	if ((machine->group != BLX__SYSTEM_GROUP || machine->holdings.count > 0) &&
+		blx__holdings_custody(&machine->holdings, machine->group, key, key_len) ==
+			BLX__CUSTODY_NONE) {
+		rv = BLX__EMOVED;
+	} else if (item != NULL) {
 		blx__item_ref(item);
 	} else {
 		rv = blx__tree_has_below(machine->tree, key, key_len) ? BLX_ENOVALUE : BLX_ENOENT;
@@ -498,6 +335,7 @@ struct blx__image *blx__machine_pin(struct blx__machine *machine)
 	if (rv == 0) {
 		image->meta = machine->meta;
 		image->tree = blx__tree_ref(machine->tree);
+		image->ledger = blx__tree_ref(machine->ledger);
 		image->kept = blx__tree_ref(machine->keeps.kept);
 		for (i = 0; i < BLX__KEEPS_MAPS; i++) {
 			image->due[i] = blx__tree_ref(machine->keeps.due[i]);
@@ -539,9 +377,12 @@ int blx__machine_restore(struct blx__machine *machine, const struct blx__image *
 		old = machine->tree;
 		machine->tree = blx__tree_ref(image->tree);
 		machine->meta = image->meta;
-		POST(blx__content_hash(machine->tree, machine->keeps.due, &machine->callers.set) ==
-			blx__image_hash(image));
-		rv = settings_read(machine);
+		blx__tree_unref(machine->ledger);
+		machine->ledger = blx__tree_ref(image->ledger);
+		blx__ledger_holdings(machine->ledger, &machine->holdings);
+		POST(blx__content_hash(machine->tree, machine->ledger, machine->keeps.due,
+			     &machine->callers.set) == blx__image_hash(image));
+		rv = blx__machine_read_settings(machine);
 		for (i = 0; i < machine->watchers_count; i++) {
 			const struct blx__machine_observer *observer =
 				&machine->watchers[i].observer;
@@ -566,6 +407,6 @@ void blx__machine_stats_get(struct blx__machine *machine, struct blx__machine_st
 		.quota_bytes = machine->quota.bytes,
 		.quota_keys = machine->quota.keys,
 		.hash = blx__content_hash(
-			machine->tree, machine->keeps.due, &machine->callers.set)};
+			machine->tree, machine->ledger, machine->keeps.due, &machine->callers.set)};
 	blx__machine_unlock(machine);
 }

@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "machine/command.h"
+#include "machine/holdings.h"
 #include "machine/image.h"
 #include "machine/rights.h"
 #include "store/tree.h"
@@ -57,6 +58,9 @@ void blx__machine_destroy(struct blx__machine *machine); /* NULL is allowed */
  * key is not part of the replicated state. */
 void blx__machine_set_hash_key(struct blx__machine *machine, const struct blx__hash_key *key);
 
+/* Makes it the machine of another group than the system group. Call it as early. */
+void blx__machine_set_group(struct blx__machine *machine, unsigned group);
+
 /* The result of a command. Borrowed until the callback returns. */
 struct blx__reply {
 	int code;            /* BLX_OK, BLX_ECONFLICT, BLX_ESESSION, BLX_EQUOTA, or a code of
@@ -94,6 +98,9 @@ struct blx__machine_change {
 	const struct blx__subject *subject; /* who asked for the transaction */
 	const struct blx__command *command; /* that has it */
 	int64_t time_ms;                    /* cluster time of its log entry */
+	/* The item is copied from another group, or purged. The group does not hold its key, so
+	 * for readers nothing changes. A new item has the revisions that it had there. */
+	bool is_move;
 };
 
 /*
@@ -106,16 +113,21 @@ struct blx__machine_observer {
 	 * remaining changes of this transaction. */
 	bool (*changed)(void *data, uint64_t revision, const struct blx__machine_change *change);
 	/* Reports that the transaction is complete, with the resulting tree, borrowed. Revisions
-	 * are consecutive. */
+	 * are consecutive, except that they jump ahead when slots arrive. */
 	void (*committed)(void *data, uint64_t revision, const struct blx__tree *tree);
 	/* Reports that the state was replaced by one of this revision. The changes in between
 	 * are not reported. */
 	void (*replaced)(void *data, uint64_t revision, const struct blx__tree *tree);
+	/* Reports, in the place of changes, that slots have arrived or left. other is the revision
+	 * of the other group: of the source at its last change to them, or of the target at their
+	 * arrival. May be NULL. */
+	void (*moved)(
+		void *data, uint64_t revision, const struct blx__slot_move *move, uint64_t other);
 	void *data;
 	bool only_system; /* changed() is not needed for keys outside "/:..." */
 };
 
-#define BLX__OBSERVERS_MAX 6
+#define BLX__OBSERVERS_MAX 8
 
 /* Adds an observer, at most BLX__OBSERVERS_MAX; NULL removes all. The struct is copied.
  * replaced() is called immediately. Applying thread only. */
@@ -126,10 +138,21 @@ void blx__machine_observe(
 void blx__machine_look(struct blx__machine *machine,
 	void (*cb)(void *data, const struct blx__tree *tree), void *data);
 
+/* The parts of the state. Borrowed until the next entry is applied. Applying thread only. */
+struct blx__machine_inside {
+	const struct blx__image_meta *meta;
+	const struct blx__tree *tree;
+	const struct blx__tree *kept; /* the items that have conditions */
+	const struct blx__tree *ledger;
+	const struct blx__holdings *holdings;
+};
+struct blx__machine_inside blx__machine_inside(const struct blx__machine *machine);
+
 /* The functions from here on are safe from any thread, unless their comment says otherwise. */
 
 /* The caller owns the reference in *ret_item. BLX_ENOENT: no such key. BLX_ENOVALUE: the key
- * has no value but children. *ret_revision, the revision of the store, is always set. */
+ * has no value but children. BLX__EMOVED: another group holds it. *ret_revision, the revision of
+ * the store, is always set. */
 int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t key_len,
 	struct blx__item **ret_item, uint64_t *ret_revision);
 
@@ -162,9 +185,11 @@ int blx__machine_may_renew(struct blx__machine *machine, const struct blx__pass 
 
 /* Checks early, as the leader does, whether the subject may have the command applied: 0, or
  * BLX_EPERM, or BLX_EBUSY if it begins too many sessions (machine/openings.h). Adds to the effort
- * what the same check takes when it is applied. */
-int blx__machine_may(struct blx__machine *machine, const struct blx__subject *subject,
-	const struct blx__command *command, struct blx__effort *effort, blx_error *error);
+ * what the same check takes when it is applied. system: the machine of the system group, which has
+ * the rules; it may be the same. */
+int blx__machine_may(struct blx__machine *machine, struct blx__machine *system,
+	const struct blx__subject *subject, const struct blx__command *command,
+	struct blx__effort *effort, blx_error *error);
 
 /* Returns the setting /:config/version. */
 uint32_t blx__machine_version(struct blx__machine *machine);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Internals of the machine, shared by machine.c and machine_rights.c. */
+/* Internals of the machine, shared by machine.c and the files machine_*.c. */
 #ifndef BLX_MACHINE_MACHINE_IMPL_H
 #define BLX_MACHINE_MACHINE_IMPL_H
 
@@ -8,6 +8,7 @@
 #include "machine/callers.h"
 #include "machine/image_impl.h"
 #include "machine/keeps.h"
+#include "machine/ledger_command.h"
 #include "machine/machine.h"
 #include "machine/quota.h"
 #include "machine/rights.h"
@@ -39,6 +40,14 @@ struct blx__machine {
 	blx_error refusal;                  /* why the command was refused; applying thread */
 	struct blx__watcher watchers[BLX__OBSERVERS_MAX]; /* applying thread */
 	unsigned watchers_count;
+
+	unsigned group;
+	struct blx__tree *ledger; /* under lock; owned reference */
+	uint32_t position;        /* of the command being applied, in its entry; applying thread */
+	/* While the rest of a transaction is applied: the results of the other groups. Borrowed. */
+	const struct blx__span *foreign;
+	struct blx__buf answer;        /* to a command of the ledger; applying thread */
+	struct blx__holdings holdings; /* read from the ledger; under lock */
 };
 
 static inline void blx__machine_lock(struct blx__machine *machine)
@@ -50,6 +59,60 @@ static inline void blx__machine_unlock(struct blx__machine *machine)
 {
 	blx__rwlock_write_end(&machine->lock);
 }
+
+static inline struct blx__callers_now blx__machine_now(const struct blx__machine *machine)
+{
+	return (struct blx__callers_now){.time_ms = machine->meta.time_ms,
+		.index = machine->meta.index,
+		.position = machine->position,
+		.subject = machine->subjects->number};
+}
+
+/* The functions of the next three files run on the applying thread, under the lock. */
+
+/* ---- machine_txn.c ---- */
+
+/* These apply a transaction, and a transaction with a session. *ret_is_new: the reply is not that
+ * of an earlier copy. They return 0 or BLX_ENOMEM. */
+int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__command *command,
+	struct blx__reply *ret_reply);
+int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
+	struct blx__reply *ret_reply, bool *ret_is_new);
+
+/* The same for a transaction that was admitted. read_code: that of reading it; unless it is 0, the
+ * transaction is left out. */
+int blx__machine_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__reply *ret_reply);
+
+/* Continues to check the conditions that are due. BLX_ENOMEM. */
+int blx__machine_settle(struct blx__machine *machine);
+
+/* Returns BLX__EMOVED, BLX__ELOCKED, or BLX_EINVAL with machine->refusal, unless this group may
+ * apply the transaction now. The locks of attempt own do not count. */
+int blx__machine_check_custody(
+	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own);
+
+/* As blx__quota_admits(). */
+int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len);
+
+/* Returns the reply with this code, and with the reason in machine->refusal if it has one. */
+struct blx__reply blx__machine_refusal(const struct blx__machine *machine, int code);
+
+/* Reports a change of the tree to the index of conditions, and to the observers. */
+void blx__machine_take_change(
+	struct blx__machine *machine, const struct blx__machine_change *change);
+
+/* Ends the changes of one revision. BLX_ENOMEM. */
+int blx__machine_revision_up(struct blx__machine *machine);
+int blx__machine_read_settings(struct blx__machine *machine);
+
+/* ---- machine_commit.c and machine_move.c ---- */
+
+/* These apply a command of the ledger, and write its answer to machine->answer. They return 0, the
+ * code that refuses it, or BLX_ENOMEM. */
+int blx__machine_commit(struct blx__machine *machine, const struct blx__command *outer,
+	const struct blx__ledger_command *command);
+int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command);
 
 /* ---- machine_rights.c ---- */
 

@@ -195,18 +195,19 @@ static int check_not_empty(
 		blx__subject_text(subject, who));
 }
 
-int blx__machine_may(struct blx__machine *machine, const struct blx__subject *subject,
-	const struct blx__command *command, struct blx__effort *effort, blx_error *error)
+int blx__machine_may(struct blx__machine *machine, struct blx__machine *system,
+	const struct blx__subject *subject, const struct blx__command *command,
+	struct blx__effort *effort, blx_error *error)
 {
 	struct blx__permit permit;
 	size_t bound = 0;
 	int rv = 0;
 
-	blx__permit_begin(machine, subject, &permit);
-	if (permit.pass.is_bound && command->kind != BLX__COMMAND_OWN) {
+	blx__permit_begin(system, subject, &permit);
+	if (permit.pass.is_bound && command->kind == BLX__COMMAND_TXN) {
 		blx__machine_lock(machine);
 		rv = blx__machine_admit(machine, &permit.pass, subject, command, &bound, error);
-		if (rv == 0) {
+		if (rv == 0 && command->digest == 0) { /* the rest of a transaction may be empty */
 			rv = check_not_empty(subject, command, error);
 		}
 		if (rv == 0) {

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_machine = static_library('blx-machine',
   files(
-    'access.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'clock.c',
-    'command.c', 'holdings.c', 'image.c', 'keeps.c', 'keeps_settle.c', 'lease_record.c', 
-    'machine.c', 'machine_rights.c',
-    'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
+    'access.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'cargo.c', 'clock.c',
+    'command.c', 'holdings.c', 'image.c', 'keeps.c', 'keeps_settle.c', 'lease_record.c', 'ledger.c',
+    'ledger_command.c', 'machine.c', 'machine_commit.c', 'machine_move.c', 'machine_rights.c',
+    'machine_txn.c', 'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
     'shard_rule.c', 'subjects.c', 'view_record.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson, dep_threads], pic: true,
   install: false)

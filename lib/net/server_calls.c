@@ -328,6 +328,8 @@ static struct call *call_create(struct blx__server *server, struct guest *guest,
 	call->id = frame->id;
 	call->request = (struct blx__request){.op = head.op,
 		.flags = head.flags,
+		.group = (uint8_t)head.group,
+		.is_direct = head.group != BLX__SYSTEM_GROUP,
 		.timeout_ms = head.timeout_ms < TIMEOUT_MAX_MS ? head.timeout_ms : TIMEOUT_MAX_MS,
 		.body = call->body,
 		.body_len = len,
@@ -362,12 +364,18 @@ static bool has_too_many_calls(const struct guest *guest)
 		       : guest->calls_count - guest->watches_count >= BLX__SERVER_CALLS_MAX;
 }
 
+static bool may_be_asked(const struct blx__request *request, uint8_t role)
+{
+	return (request->is_direct ? blx__op_may_be_asked_of_group : blx__op_may_be_asked)(
+		request->op, role, request->flags);
+}
+
 /* Members write with commands of their own, and a joiner speaks only for itself. */
 static bool may_ask(const struct guest *guest, const struct call *call)
 {
 	struct blx__join join;
 
-	if (!blx__op_may_be_asked(call->request.op, guest->role, call->request.flags)) {
+	if (!may_be_asked(&call->request, guest->role)) {
 		return false;
 	}
 	switch (call->request.op) {
@@ -476,7 +484,7 @@ void blx__server_on_peer_call(
 			code == BLX_EVERSION ? LATER_CALL : blx_strerror(code));
 		return;
 	}
-	if (!blx__op_may_be_asked(call->request.op, BLX__ROLE_MEMBER, call->request.flags)) {
+	if (!may_be_asked(&call->request, BLX__ROLE_MEMBER)) {
 		refuse_peer_call(server, from, frame->id, BLX_EPERM,
 			"members do not send this request to each other");
 		blx__free(call);

@@ -12,6 +12,8 @@
 #include "node/impl.h"
 #include "serve/forward.h"
 #include "serve/permit.h"
+#include "shard/planner.h"
+#include "shard/route.h"
 
 #include <stddef.h>
 
@@ -19,16 +21,28 @@
  * instead of letting callers wait. Elections take at most two. */
 #define LEADERLESS_TIMEOUTS 2
 
+/* Returns the replica that performs the request. Only while it is being dispatched or answered. */
+static struct blx__replica *replica_of(
+	const struct blx__node *node, const struct blx__request *request)
+{
+	return node->shards.replicas[request->group];
+}
+
+static struct blx__group *group_of(const struct blx__node *node, const struct blx__request *request)
+{
+	return &replica_of(node, request)->group;
+}
+
 /* ---- the table of operations ----------------------------------------------------- */
 
 static void lead_write(struct blx__node *node, struct blx__request *request)
 {
-	blx__proposals_add(&node->group->proposals, request);
+	blx__proposals_add(&group_of(node, request)->proposals, request);
 }
 
 static void lead_read(struct blx__node *node, struct blx__request *request)
 {
-	blx__reads_add(&node->group->reads, request);
+	blx__reads_add(&group_of(node, request)->reads, request);
 }
 
 static void lead_lease_renewal(struct blx__node *node, struct blx__request *request)
@@ -46,6 +60,13 @@ static void lead_change(struct blx__node *node, struct blx__request *request)
 	blx__changes_add(&node->group->changes, request);
 }
 
+static void lead_removal(struct blx__node *node, struct blx__request *request)
+{
+	if (blx__planner_may_remove(&node->shards, request)) {
+		lead_change(node, request);
+	}
+}
+
 static void lead_join(struct blx__node *node, struct blx__request *request)
 {
 	blx__joins_add(&node->group->joins, request);
@@ -53,37 +74,38 @@ static void lead_join(struct blx__node *node, struct blx__request *request)
 
 static void answer_get(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_get(node->group, request);
+	blx__answer_get(group_of(node, request), request);
 }
 
 static void answer_barrier(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_barrier(node->group, request);
+	blx__answer_barrier(group_of(node, request), request);
 }
 
 static void answer_read_index(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_read_index(node->group, request);
+	blx__answer_read_index(group_of(node, request), request);
 }
 
 static void answer_view(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_view(node->group, node->refresh.views, request);
+	blx__answer_view(
+		group_of(node, request), replica_of(node, request)->refresh.views, request);
 }
 
 static void answer_list(struct blx__node *node, struct blx__request *request)
 {
-	blx__lists_answer(&node->lists, request);
+	blx__lists_answer(&replica_of(node, request)->lists, request);
 }
 
 static void answer_image(struct blx__node *node, struct blx__request *request)
 {
-	blx__images_add(&node->images, request);
+	blx__images_add(&replica_of(node, request)->images, request);
 }
 
 static void answer_watch(struct blx__node *node, struct blx__request *request)
 {
-	blx__watches_add(&node->watches, request);
+	blx__watches_add(&replica_of(node, request)->watches, request);
 }
 
 static void answer_sql(struct blx__node *node, struct blx__request *request)
@@ -142,7 +164,7 @@ static const struct performer {
 	[BLX__OP_STATUS] = {.answer = blx__node_answer_status},
 	[BLX__OP_PROMOTE] = {.lead = lead_change},
 	[BLX__OP_DEMOTE] = {.lead = lead_change},
-	[BLX__OP_REMOVE] = {.lead = lead_change},
+	[BLX__OP_REMOVE] = {.lead = lead_removal},
 	[BLX__OP_TRANSFER] = {.lead = lead_change},
 	[BLX__OP_JOIN] = {.lead = lead_join},
 	[BLX__OP_SNAP_MAKE] = {.answer = answer_image},
@@ -175,28 +197,42 @@ static struct blx__fresh fresh_of(const struct blx__request *request)
 	return blx__reader_ok(&reader) ? fresh : (struct blx__fresh){0};
 }
 
+/* Each group has revisions of its own, and the caller's may be of another one. A confirmed replica
+ * has all that the caller can have seen. */
+static bool needs_confirmed(
+	struct blx__node *node, const struct blx__request *request, uint64_t revision)
+{
+	return revision != 0 && blx__shards_are_on(&node->shards) &&
+	       (request->group != BLX__SYSTEM_GROUP ||
+		       revision > blx__machine_revision(node->group->machine));
+}
+
 /* Returns whether the leader must confirm the replica before the answer. */
 static bool is_to_confirm(struct blx__node *node, const struct blx__request *request)
 {
 	struct blx__fresh fresh = fresh_of(request);
 
 	return fresh.mode == BLX__FRESH_CONFIRMED ||
+	       needs_confirmed(node, request, fresh.min_revision) ||
 	       (fresh.mode == BLX__FRESH_MAX_AGE &&
-		       !blx__reads_current_within(&node->group->reads, fresh.max_age_ms));
+		       !blx__reads_current_within(
+			       &group_of(node, request)->reads, fresh.max_age_ms));
 }
 
-/* Returns false if the replica has the revision that the request asks for. Otherwise the
- * request waits in APPLYING. */
+/* Returns false if the replica has the revision that the request asks for, or is confirmed instead.
+ * Otherwise the request waits in APPLYING. */
 static bool waits_for_revision(struct blx__node *node, struct blx__request *request)
 {
+	struct blx__group *group = group_of(node, request);
 	uint64_t revision = fresh_of(request).min_revision;
 
-	if (revision == 0 || revision <= blx__machine_revision(node->group->machine)) {
+	if (revision == 0 || revision <= blx__machine_revision(group->machine) ||
+		(request->index != 0 && blx__shards_are_on(&node->shards))) {
 		return false;
 	}
 	if (request->state != BLX__REQUEST_APPLYING) {
 		request->index = 0;
-		blx__request_move(request, BLX__REQUEST_APPLYING, &request->desk->applying);
+		blx__request_move(request, BLX__REQUEST_APPLYING, &group->desk->applying);
 	}
 	return true;
 }
@@ -211,7 +247,9 @@ void blx__node_answer(struct blx__request *request, void *data)
 
 	/* Checks the rights by the rules of the replica that answers. The leader has checked the
 	 * requests that it performs itself. */
-	if (performer->lead != NULL || blx__request_permitted(node->group, request)) {
+	if (blx__shards_replica(&node->shards, request->group) == NULL) {
+		blx__request_fail(request, BLX__EMOVED, "the replica was dropped");
+	} else if (performer->lead != NULL || blx__request_permitted(node->group, request)) {
 		performer->answer(node, request);
 	}
 	(void)blx__env_does(node->env, before);
@@ -223,7 +261,9 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 
 	PRE(row != NULL);
 
-	if (waits_for_revision(node, request)) {
+	if (waits_for_revision(node, request) ||
+		(blx__shards_are_on(&node->shards) &&
+			!blx__route_may_read(replica_of(node, request), request))) {
 		return;
 	}
 	if (row->performer == BLX__PERFORMER_ANY || request->op == BLX__OP_METRICS) {
@@ -235,28 +275,30 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 
 /* ---- routing --------------------------------------------------------------------- */
 
-static bool leaderless_for_long(const struct blx__node *node)
+static bool leaderless_for_long(const struct blx__group *group)
 {
 	uint64_t limit =
-		LEADERLESS_TIMEOUTS * (uint64_t)node->opts.election_timeout_ms * BLX__NS_PER_MS;
+		LEADERLESS_TIMEOUTS * (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
 
-	return node->group->leader == 0 && node->group->leaderless_since_ns != 0 &&
-	       blx__mono_ns(node->env) - node->group->leaderless_since_ns > limit;
+	return group->leader == 0 && group->leaderless_since_ns != 0 &&
+	       blx__mono_ns(group->env) - group->leaderless_since_ns > limit;
 }
 
-static void fail_no_leader(struct blx__node *node, struct blx__request *request)
+static void fail_no_leader(struct blx__group *group, struct blx__request *request)
 {
-	PRE(node->group->leader == 0);
+	PRE(group->leader == 0);
 
-	if (node->group->lost_key) {
-		blx__lost_key_refuse(node->group, request);
-		return;
+	if (group->system != NULL) {
+		blx__route_fail_without_quorum(blx__replica_of(group)->shards, request);
+	} else if (group->lost_key) {
+		blx__lost_key_refuse(group, request);
+	} else {
+		blx__request_fail(request, BLX_ENOQUORUM,
+			BLX__TEXT_NO_QUORUM
+			": %s knows no leader, a majority of the voters cannot be reached; "
+			"local reads work",
+			group->identity->name);
 	}
-	blx__request_fail(request, BLX_ENOQUORUM,
-		BLX__TEXT_NO_QUORUM
-		": %s knows no leader, a majority of the voters cannot be reached; "
-		"local reads work",
-		node->identity.name);
 }
 
 /* Returns whether the request can be sent again safely. A write with a session is applied
@@ -267,12 +309,13 @@ static bool may_repeat(const struct blx__request *request)
 		return true;
 	}
 	return request->op == BLX__OP_WRITE &&
-	       blx__command_has_session(request->body, request->body_len);
+	       blx__command_may_repeat(request->body, request->body_len);
 }
 
 static void dispatch_to_leader(struct blx__node *node, struct blx__request *request)
 {
-	uint64_t leader = blx__group_leader(node->group);
+	struct blx__group *group = group_of(node, request);
+	uint64_t leader = blx__group_leader(group);
 
 	PRE(performers[request->op].lead != NULL);
 
@@ -289,33 +332,57 @@ static void dispatch_to_leader(struct blx__node *node, struct blx__request *requ
 		blx__request_fail(
 			request, BLX_ENOTLEADER, "%s is not the leader", node->identity.name);
 	} else if (leader != 0) {
-		blx__forward_begin(node->group, request, leader);
-	} else if (leaderless_for_long(node)) {
-		fail_no_leader(node, request);
+		blx__forward_begin(group, request, leader);
+	} else if (leaderless_for_long(group)) {
+		fail_no_leader(group, request);
 	} else {
-		blx__request_move(request, BLX__REQUEST_WAITING, &node->desk.waiting);
+		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
 	}
 }
 
 static void dispatch_to_replica(
 	struct blx__node *node, struct blx__request *request, const struct blx__op_row *row)
 {
+	struct blx__group *group = group_of(node, request);
 	bool confirm = is_to_confirm(node, request);
 
 	if (confirm && node->group->removed) {
 		blx__removed_refuse(node->group, request);
-	} else if (confirm && leaderless_for_long(node)) {
-		fail_no_leader(node, request);
+	} else if (confirm && leaderless_for_long(group)) {
+		fail_no_leader(group, request);
 	} else if (confirm) {
-		blx__reads_add(&node->group->reads, request);
-	} else if (row->is_read && !node->group->caught_up && !node->group->disk.full &&
-		   !leaderless_for_long(node)) {
+		blx__reads_add(&group->reads, request);
+	} else if (row->is_read && !group->caught_up && !group->disk.full &&
+		   !leaderless_for_long(group)) {
 		/* The member has just started and will catch up in a moment. If no leader
 		 * appears, it answers from what it has. */
-		blx__request_move(request, BLX__REQUEST_WAITING, &node->desk.waiting);
+		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
 	} else {
 		blx__node_answer_local(node, request);
 	}
+}
+
+/* A member that stops still ends the transactions that it coordinates. It leads other groups until
+ * it has handed them over. */
+static bool is_refused_at_stop(const struct blx__node *node, const struct blx__request *request)
+{
+	return node->group->closing ||
+	       (node->group->stopping && blx__request_is_write(request) && !request->is_direct);
+}
+
+/* Returns whether a replica here takes the next step. */
+static bool is_for_here(struct blx__node *node, struct blx__request *request)
+{
+	struct blx__replica *replica;
+
+	if (!blx__shards_are_on(&node->shards) && request->group == BLX__SYSTEM_GROUP) {
+		return true;
+	}
+	replica = blx__route(&node->shards, request);
+	if (replica != NULL) {
+		blx__replica_touch(replica);
+	}
+	return replica != NULL;
 }
 
 static void node_dispatch(struct blx__node *node, struct blx__request *request)
@@ -327,11 +394,12 @@ static void node_dispatch(struct blx__node *node, struct blx__request *request)
 	if (node->group->failed) {
 		blx__request_fail(request, BLX_EUNAVAILABLE, "%s has stopped: %s",
 			node->identity.name, node->failure.message);
-	} else if (node->group->closing ||
-		   (node->group->stopping && blx__request_is_write(request))) {
+	} else if (is_refused_at_stop(node, request)) {
 		blx__request_fail(request, BLX_ECANCELED, "%s is stopping", node->identity.name);
 	} else if (row == NULL) {
 		blx__request_fail(request, BLX_ENOSYS, "unknown request %u", (unsigned)request->op);
+	} else if (!is_for_here(node, request)) {
+		return;
 	} else if (row->performer == BLX__PERFORMER_LEADER) {
 		dispatch_to_leader(node, request);
 	} else {
@@ -339,39 +407,41 @@ static void node_dispatch(struct blx__node *node, struct blx__request *request)
 	}
 }
 
-void blx__node_wake_waiting(struct blx__node *node)
+/* Fails linearizable reads that wait for a leader, if there has been none for long. */
+static void fail_leaderless(struct blx__group *group)
+{
+	struct blx__list *link;
+	struct blx__list *tmp;
+
+	if (!leaderless_for_long(group) && !group->removed) {
+		return;
+	}
+	blx__list_foreach_safe (link, tmp, &group->reads.wanted) {
+		struct blx__request *request = blx__container_of(link, struct blx__request, link);
+
+		if (group->removed) {
+			blx__removed_refuse(group, request);
+		} else {
+			fail_no_leader(group, request);
+		}
+	}
+}
+
+void blx__node_wake_waiting(struct blx__replica *replica)
 {
 	struct blx__list again;
 	struct blx__list *link;
 
 	blx__list_init(&again);
-	blx__list_splice(&again, &node->desk.waiting);
+	blx__list_splice(&again, &replica->desk.waiting);
 	while ((link = blx__list_pop_front(&again)) != NULL) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 
 		INVARIANT(request->state == BLX__REQUEST_WAITING);
-		node_dispatch(node, request);
+		node_dispatch(replica->group.member, request);
 	}
-}
-
-/* Fails linearizable reads that wait for a leader, if there has been none for long. */
-void blx__node_fail_leaderless(struct blx__node *node)
-{
-	struct blx__list *link;
-	struct blx__list *tmp;
-
-	if (!leaderless_for_long(node) && !node->group->removed) {
-		return;
-	}
-	blx__list_foreach_safe (link, tmp, &node->group->reads.wanted) {
-		struct blx__request *request = blx__container_of(link, struct blx__request, link);
-
-		if (node->group->removed) {
-			blx__removed_refuse(node->group, request);
-		} else {
-			fail_no_leader(node, request);
-		}
-	}
+	fail_leaderless(&replica->group);
+	blx__shards_pump_soon(replica->shards);
 }
 
 /* ---- deadlines ------------------------------------------------------------------ */
@@ -403,8 +473,9 @@ static const char *why_late(struct blx__node *node, const struct blx__request *r
 	case BLX__REQUEST_READING:
 		return "the leader is not confirmed";
 	case BLX__REQUEST_WORKING:
-		return performers[request->op].lead == lead_change ? why_change_is_late(request)
-								   : "the work is not done";
+		return performers[request->op].lead == lead_change || request->op == BLX__OP_REMOVE
+			       ? why_change_is_late(request)
+			       : "the work is not done";
 	case BLX__REQUEST_WATCHING:
 		return "nothing that it waits for was changed";
 	default:
@@ -432,10 +503,13 @@ static void fail_without_quorum(struct blx__node *node, struct blx__request *req
 
 static void on_expire(struct blx__desk *desk, struct blx__request *request)
 {
-	struct blx__node *node = blx__container_of(desk, struct blx__node, desk);
+	struct blx__node *node = blx__container_of(desk, struct blx__node, system.desk);
 	bool leader = blx__group_is_leader(node->group);
 	blx_error why = BLX_ERROR_INIT;
 
+	if (blx__route_expire(&node->shards, request)) {
+		return;
+	}
 	if ((leader && !blx__group_has_contact(node->group)) ||
 		(!leader && blx__group_leader(node->group) == 0)) {
 		fail_without_quorum(node, request);
@@ -457,21 +531,29 @@ static void on_expire(struct blx__desk *desk, struct blx__request *request)
 
 static void on_dispatch(struct blx__desk *desk, struct blx__request *request)
 {
-	node_dispatch(blx__container_of(desk, struct blx__node, desk), request);
+	node_dispatch(blx__container_of(desk, struct blx__node, system.desk), request);
 }
 
 /* Requests that arrived together are proposed together, so process the queue only once, here. */
 static void on_dispatched(struct blx__desk *desk)
 {
-	struct blx__node *node = blx__container_of(desk, struct blx__node, desk);
+	struct blx__node *node = blx__container_of(desk, struct blx__node, system.desk);
 
 	blx__proposals_pump(&node->group->proposals);
 	blx__node_poll(node);
+	blx__shards_pump(&node->shards);
+}
+
+static void on_again(struct blx__desk *desk, struct blx__request *request, int code)
+{
+	blx__route_again(
+		&blx__container_of(desk, struct blx__node, system.desk)->shards, request, code);
 }
 
 const struct blx__desk_ops blx__node_desk_ops = {.dispatch = on_dispatch,
 	.dispatched = on_dispatched,
 	.expire = on_expire,
+	.again = on_again,
 	.closing = "the member is stopping",
 	.closed_code = BLX_EUNAVAILABLE,
 	.closed = "was stopped; create it again to use it"};

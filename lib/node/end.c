@@ -4,6 +4,7 @@
 #include "base/log_event.h"
 #include "base/time.h"
 #include "node/impl.h"
+#include "shard/life.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,29 +27,8 @@ void blx__node_fail(struct blx__node *node, const blx_error *why)
 	blx__read_lease_end(&node->group->read_lease);
 	node->group->failed = true; /* from here on, raft and other members get nothing more */
 	atomic_store(&node->group->is_leader, false);
+	blx__shards_on_failure(&node->shards);
 	blx__env_post(node->env, &node->fail_post);
-}
-
-static void fail_all(struct blx__list *list, int code, const char *text)
-{
-	while (!blx__list_empty(list)) {
-		struct blx__request *request =
-			blx__container_of(list->next, struct blx__request, link);
-
-		blx__request_fail(request, code, "%s", text);
-	}
-}
-
-static void fail_pending(struct blx__node *node, int code, const char *text)
-{
-	blx__proposals_fail(&node->group->proposals, code, text);
-	fail_all(&node->group->reads.wanted, code, text);
-	fail_all(&node->group->reads.round, code, text);
-	fail_all(&node->desk.waiting, code, text);
-	fail_all(&node->desk.forwarded, code, text);
-	fail_all(&node->desk.applying, code, text);
-	fail_all(&node->desk.working, code, text);
-	fail_all(&node->watches.waiting, code, text);
 }
 
 static void on_fail_post(struct blx__post *post)
@@ -63,7 +43,7 @@ static void on_fail_post(struct blx__post *post)
 	node->view.is_leader = false;
 	(void)pthread_mutex_unlock(&node->view_lock);
 	(void)blx__channels_stop(&node->channels); /* the shutdown waits for them */
-	fail_pending(node, BLX_EUNAVAILABLE, node->failure.message);
+	blx__shards_fail_requests(&node->shards, BLX_EUNAVAILABLE, node->failure.message);
 	if (node->opts.on_change != NULL) {
 		node->opts.on_change(node->opts.data);
 	}
@@ -126,13 +106,15 @@ static bool has_other_voter(const struct blx__node *node)
 
 static void shut_transfer(struct blx__node *node)
 {
-	if (!blx__group_is_leader(node->group) || !has_other_voter(node) ||
-		!blx__group_has_contact(node->group) ||
-		blx__mono_ns(node->env) > node->transfer_deadline_ns) {
+	bool leads = blx__group_is_leader(node->group) && has_other_voter(node) &&
+		     blx__group_has_contact(node->group);
+
+	if (blx__mono_ns(node->env) > node->transfer_deadline_ns ||
+		(!blx__shards_hand_over(&node->shards) && !leads)) {
 		shut_next(node);
 		return;
 	}
-	if (!blx__raft_transferring(node->group->raft)) {
+	if (leads && !blx__raft_transferring(node->group->raft)) {
 		(void)blx__changes_transfer_begin(node->group, 0);
 	}
 	(void)blx__timer_start_ms(node->env, &node->shut_timer, SHUT_STEP_MS);
@@ -144,16 +126,12 @@ static void shut_doors(struct blx__node *node)
 
 	node->group->closing = true;
 	blx__read_lease_end(&node->group->read_lease);
-	atomic_store(&node->group->is_leader, false);
 	blx__timer_stop(node->env, &node->tick);
-	blx__watches_stop(&node->watches);
-	blx__refresh_stop(&node->refresh);
 	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
-	fail_pending(node, BLX_ECANCELED, "the member is stopping");
-	blx__guard_stop(node->group->guard);
+	blx__life_stop(&node->shards);
+	blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
 	blx__turns_finish(&node->turns);
-	blx__lists_finish(&node->lists);
-	blx__images_finish(&node->images);
+	blx__replica_stop(&node->system);
 	blx__queries_finish(&node->queries);
 	if (node->server == NULL) {
 		shut_next(node);
@@ -177,12 +155,10 @@ static void shut_drain(struct blx__node *node)
 	blx__io_cancel(node->group->io);
 	/* Also after a failure, because raft frees entries that the disk thread may still be
 	 * reading. */
-	if (blx__channels_stop(&node->channels) && blx__guard_drained(node->group->guard) &&
-		blx__io_idle(node->group->io) && node->group->releases == 0 &&
-		blx__images_idle(&node->images) && node->group->own_writes == 0 &&
-		blx__queries_idle(&node->queries) && blx__disk_idle(&node->group->disk) &&
-		blx__known_idle(node->group->known) && blx__tls_watch_idle(&node->tls_watch) &&
-		blx__rotation_idle(&node->rotation) &&
+	if (blx__channels_stop(&node->channels) && blx__life_close(&node->shards) &&
+		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
+		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
+		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
 		blx__vmm_socket_idle(&node->steward.helper)) {
 		shut_next(node);
 		return;
@@ -212,7 +188,7 @@ static void peers_close(struct blx__node *node, void (*cb)(void *data))
 static void shut_end(struct blx__node *node)
 {
 	blx__timer_stop(node->env, &node->left_timer);
-	blx__desk_close(&node->desk);
+	blx__desk_close(&node->system.desk);
 	node->shut_cb(node->shut_data);
 }
 
@@ -283,7 +259,7 @@ static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 		break;
 	case SHUT_DRAIN:
 		left_add(text, !blx__queries_idle(&node->queries), "a SQL statement");
-		left_add(text, !blx__images_idle(&node->images), "work on a snapshot file");
+		left_add(text, !blx__images_idle(&node->system.images), "work on a snapshot file");
 		left_add(text,
 			!blx__tls_watch_idle(&node->tls_watch) ||
 				!blx__rotation_idle(&node->rotation),
@@ -292,6 +268,7 @@ static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 			!blx__guard_drained(node->group->guard) || !blx__io_idle(node->group->io) ||
 				!blx__known_idle(node->group->known),
 			"writes to the disk");
+		left_add(text, !blx__life_close(&node->shards), "replicas of other groups");
 		left_add(text, node->group->releases != 0, "memory of old states");
 		left_add(text, node->group->own_writes != 0, "its own writes");
 		break;
@@ -331,7 +308,9 @@ static void shut_leave(struct blx__node *node)
 		node->group->closing = true;
 		blx__read_lease_end(&node->group->read_lease);
 		atomic_store(&node->group->is_leader, false);
-		fail_pending(node, BLX_ECANCELED, "the member is stopping");
+		blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
+		blx__life_stop(&node->shards);
+		blx__mover_stop(&node->system);
 		blx__guard_stop(node->group->guard);
 		if (node->server != NULL) {
 			blx__server_close(node->server, on_left_closed, node);

@@ -22,13 +22,10 @@
 #include "serve/answer.h"
 #include "serve/channels.h"
 #include "serve/functions.h"
-#include "serve/images.h"
 #include "serve/keeper.h"
-#include "serve/list.h"
 #include "serve/queries.h"
-#include "serve/refresh.h"
 #include "serve/turns.h"
-#include "serve/watches.h"
+#include "shard/run.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -49,19 +46,16 @@ struct blx__node {
 	struct blx__file *lock;
 	struct blx__timer tick;
 
-	/* group points to the first one, which holds the membership and the system records. */
-	struct blx__group groups[BLX__GROUPS_MAX];
-	struct blx__group *group;
+	/* The replica of the system group, which holds the membership and the system's records. Its
+	 * desk accepts the requests. */
+	struct blx__replica system;
+	struct blx__group *group;  /* that of system */
+	struct blx__shards shards; /* the other groups */
 
-	struct blx__desk desk; /* accepts the requests */
 	struct blx__server *server;
 	struct blx__clients clients; /* of other hosts */
 
 	/* Parts that answer requests. */
-	struct blx__lists lists;
-	struct blx__images images;
-	struct blx__watches watches;
-	struct blx__refresh refresh;
 	struct blx__keeper keeper;
 	struct blx__queries queries;
 	struct blx__turns turns;
@@ -125,11 +119,9 @@ void blx__node_answer(struct blx__request *request, void *data);
 /* Answers a request from the replica, which is current enough for it. */
 void blx__node_answer_local(struct blx__node *node, struct blx__request *request);
 
-/* Dispatches the waiting requests again. */
-void blx__node_wake_waiting(struct blx__node *node);
-
-/* Fails reads that wait for a leader, if there has been none for long. */
-void blx__node_fail_leaderless(struct blx__node *node);
+/* Dispatches the requests again that wait at the replica. Fails its reads that wait for a leader,
+ * if there has been none for long. */
+void blx__node_wake_waiting(struct blx__replica *replica);
 
 /* In metrics.c. */
 void blx__node_answer_metrics(struct blx__node *node, struct blx__request *request);

@@ -6,6 +6,8 @@
 #include "group/version.h"
 #include "node/impl.h"
 #include "raft/heap.h"
+#include "shard/life.h"
+#include "shard/planner.h"
 #include "snapshot/dir.h"
 #include "sys/crypto.h"
 
@@ -59,12 +61,21 @@ static void on_group_fail(struct blx__group *group, const blx_error *why)
 
 static void on_group_changed(struct blx__group *group)
 {
-	blx__node_poll(group->member);
+	if (group->system == NULL) {
+		blx__node_poll(group->member);
+	} else {
+		blx__replica_poll(blx__replica_of(group));
+	}
 }
 
 static void on_group_answer(struct blx__group *group, struct blx__request *request)
 {
 	blx__node_answer_local(group->member, request);
+}
+
+static bool may_hold(struct blx__group *group, const char *name)
+{
+	return blx__planner_may_hold(blx__replica_of(group)->shards, name);
 }
 
 static const struct blx__group_ops group_ops = {
@@ -74,11 +85,12 @@ static void group_init(struct blx__node *node)
 {
 	const struct blx__node_opts *opts = &node->opts;
 
-	node->group = &node->groups[0];
+	node->group = &node->system.group;
 	*node->group = (struct blx__group){.ops = &group_ops,
 		.member = node,
+		.may_hold = may_hold,
 		.env = node->env,
-		.desk = &node->desk,
+		.desk = &node->system.desk,
 		.identity = &node->identity,
 		.incarnation = blx__random_u64(node->env),
 		.opts = {.election_timeout_ms = opts->election_timeout_ms,
@@ -89,7 +101,11 @@ static void group_init(struct blx__node *node)
 			.lease_reads = opts->lease_reads,
 			.join_ms = opts->join_ms != 0 ? opts->join_ms : JOIN_MS,
 			.insecure_transport = opts->insecure_transport}};
-	blx__group_init(node->group);
+	blx__replica_init(&node->system, &node->shards);
+	node->shards.system = node->group;
+	node->shards.group_ops = &group_ops;
+	node->shards.wake_waiting = blx__node_wake_waiting;
+	blx__shards_init(&node->shards);
 }
 
 static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
@@ -102,18 +118,14 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	opts_default(&node->opts);
 	(void)pthread_mutex_init(&node->view_lock, NULL);
 	blx_error_init(&node->failure);
-	blx__desk_init(&node->desk, &blx__node_desk_ops, opts->env, node->identity.name);
-	node->desk.tally = &node->tally;
+	blx__desk_init(&node->system.desk, &blx__node_desk_ops, opts->env, node->identity.name);
+	node->system.desk.tally = &node->tally;
 	blx__timer_init(&node->tick, on_tick, node);
 	blx__node_end_init(node);
 	group_init(node);
 	group = node->group;
 	blx__turns_init(&node->turns, opts->env, blx__node_answer, node);
-	blx__lists_init(&node->lists, group);
-	blx__images_init(&node->images, group);
-	blx__watches_init(&node->watches, group);
-	blx__refresh_init(&node->refresh, group);
-	blx__keeper_init(&node->keeper, group, &node->watches);
+	blx__keeper_init(&node->keeper, group, &node->system.watches);
 	blx__queries_init(&node->queries, group);
 	blx__channels_init(&node->channels, group);
 	blx__hosts_init(&node->hosts, group);
@@ -170,7 +182,7 @@ static int open_wal(struct blx__node *node, blx_error *error)
 		.dir = dir,
 		.segment_size = (size_t)node->group->opts.segment_bytes,
 		.member_id = node->identity.id,
-		.groups_max = 1,
+		.groups_max = BLX__GROUPS_MAX,
 		.on_fatal = on_wal_fatal,
 		.on_space = on_wal_space,
 		.data = node,
@@ -187,7 +199,7 @@ static int open_wal(struct blx__node *node, blx_error *error)
 
 static int open_snapshots(struct blx__node *node, blx_error *error)
 {
-	BLX__CLEANUP_FREE char *dir = blx__strjoin(node->data_dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(node->group);
 	int rv;
 
 	if (dir == NULL) {
@@ -236,14 +248,7 @@ static int node_open(struct blx__node *node, blx_error *error)
 		rv = open_snapshots(node, error);
 	}
 	if (rv == 0) {
-		rv = blx__machine_create(node->identity.cluster_id, &node->group->machine);
-		if (rv == 0) {
-			blx__machine_set_hash_key(node->group->machine, &node->env->hash_key);
-			rv = blx__watches_begin(&node->watches, node->group->machine);
-		}
-		if (rv == 0) {
-			rv = blx__refresh_begin(&node->refresh, node->group->machine);
-		}
+		rv = blx__replica_begin_machine(&node->system);
 		if (rv == 0) {
 			blx__steward_begin(&node->steward);
 			blx__chronicle_begin(&node->chronicle);
@@ -253,6 +258,9 @@ static int node_open(struct blx__node *node, blx_error *error)
 		if (rv != 0) {
 			(void)blx__error_set(error, rv, "open %s: out of memory", node->data_dir);
 		}
+	}
+	if (rv == 0) {
+		rv = blx__life_open(&node->shards, error);
 	}
 	return rv != 0 ? rv : blx__group_open(node->group, error);
 }
@@ -311,13 +319,16 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 		return rv;
 	}
 	rv = blx__group_begin(node->group, error);
+	if (rv == 0) {
+		rv = blx__life_begin(&node->shards, error);
+	}
 	if (rv != 0) {
 		return rv;
 	}
 	blx__wal_begin(node->group->wal);
 	(void)blx__timer_start_ms(node->env, &node->tick, node->opts.heartbeat_ms);
 	blx__node_poll(node);
-	blx__desk_open(&node->desk);
+	blx__desk_open(&node->system.desk);
 	return 0;
 }
 
@@ -346,11 +357,11 @@ static void on_tick(struct blx__timer *timer)
 	blx__changes_poll(&node->group->changes);
 	blx__joins_tick(&node->group->joins);
 	blx__reads_tick(&node->group->reads);
-	if (blx__watches_have_seen(&node->watches, &seen)) {
+	if (blx__watches_have_seen(&node->system.watches, &seen)) {
 		blx__server_tell_seen(node->server, seen);
 	}
-	blx__lists_tick(&node->lists);
-	blx__images_tick(&node->images);
+	blx__lists_tick(&node->system.lists);
+	blx__images_tick(&node->system.images);
 	blx__channels_tick(&node->channels);
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);
@@ -362,8 +373,8 @@ static void on_tick(struct blx__timer *timer)
 	blx__tls_watch_tick(&node->tls_watch);
 	blx__node_metrics_tick(node);
 	blx__rotation_tick(&node->rotation);
-	blx__node_wake_waiting(node);
-	blx__node_fail_leaderless(node);
+	blx__shards_tick(&node->shards);
+	blx__node_wake_waiting(&node->system);
 	blx__proposals_pump(&node->group->proposals);
 }
 
@@ -379,9 +390,8 @@ void blx__node_free(struct blx__node *node)
 	blx__server_destroy(node->server);
 	blx__peers_destroy(node->group->peers);
 	blx__known_destroy(node->group->known);
-	blx__group_finish(node->group);
-	blx__watches_finish(&node->watches);
-	blx__refresh_finish(&node->refresh);
+	blx__shards_finish(&node->shards);
+	blx__replica_finish(&node->system);
 	blx__keeper_finish(&node->keeper);
 	blx__overseer_finish(&node->overseer);
 	blx__steward_finish(&node->steward);
@@ -398,7 +408,6 @@ void blx__node_free(struct blx__node *node)
 	blx__free(node->data_dir);
 	blx__free(node->socket_path);
 	blx__free(node->listen);
-	blx__desk_finish(&node->desk);
 	(void)pthread_mutex_destroy(&node->view_lock);
 	blx__free(node);
 }

@@ -80,10 +80,11 @@ static void add_keys(const struct blx__node *node, struct blx__metrics *out)
 
 static void add_served(const struct blx__node *node, struct blx__metrics *out)
 {
-	blx__metric_gauge(out, "watches", node->watches.count, "Watches that wait at this member.");
-	blx__metric_counter(
-		out, "watch_events_total", node->watches.events_told, "Events sent to watches.");
-	blx__metric_counter(out, "watches_compacted_total", node->watches.compacted_told,
+	blx__metric_gauge(
+		out, "watches", node->system.watches.count, "Watches that wait at this member.");
+	blx__metric_counter(out, "watch_events_total", node->system.watches.events_told,
+		"Events sent to watches.");
+	blx__metric_counter(out, "watches_compacted_total", node->system.watches.compacted_told,
 		"Watches that ended because they fell behind the history.");
 	blx__metric_counter(out, "lease_renewals_total", node->keeper.kept,
 		"Renewals of leases that this member confirmed as the leader.");
@@ -101,7 +102,8 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 		BLX__LABELS("member", node->identity.name, "cluster", node->identity.cluster,
 			"version", BLX_VERSION_STRING),
 		1);
-	blx__metric_gauge(out, "groups", BLX__GROUPS_MAX, "Raft groups of this member.");
+	blx__metric_gauge(
+		out, "groups", blx__shards_count(&node->shards), "Raft groups of this member.");
 	blx__group_metrics(node->group, out);
 	blx__echoes_metrics(node->group->peers, out);
 	add_keys(node, out);

@@ -4,13 +4,15 @@
 #include "base/log_event.h"
 #include "group/version.h"
 #include "node/impl.h"
+#include "shard/beat.h"
+#include "shard/planner.h"
 #include "sys/crypto.h"
 
 #include <stdio.h>
 
 /* Promise before reading the term. The member then stays in the reported term for the time of
  * the promise. */
-static void on_probe(struct blx__node *node, uint64_t id, struct blx__reader *reader)
+static void on_probe(struct blx__group *group, uint64_t id, struct blx__reader *reader)
 {
 	uint64_t nonce = blx__get_u64(reader);
 	uint32_t promise_ms = blx__get_u32(reader);
@@ -19,20 +21,20 @@ static void on_probe(struct blx__node *node, uint64_t id, struct blx__reader *re
 	if (!blx__reader_done(reader)) {
 		return;
 	}
-	reply[16] = blx__read_lease_promise(&node->group->read_lease, promise_ms);
+	reply[16] = blx__read_lease_promise(&group->read_lease, promise_ms);
 	blx__store_u64(reply, nonce);
-	blx__store_u64(reply + 8, blx__raft_term(node->group->raft));
-	(void)blx__group_send(node->group, id, BLX__KIND_PROBE_REPLY, reply, sizeof reply);
+	blx__store_u64(reply + 8, blx__raft_term(group->raft));
+	(void)blx__group_send(group, id, BLX__KIND_PROBE_REPLY, reply, sizeof reply);
 }
 
-static void on_probe_reply(struct blx__node *node, uint64_t id, struct blx__reader *reader)
+static void on_probe_reply(struct blx__group *group, uint64_t id, struct blx__reader *reader)
 {
 	struct blx__probe_reply reply = {.nonce = blx__get_u64(reader)};
 
 	reply.term = blx__get_u64(reader);
 	reply.promised = blx__get_bool(reader);
 	if (blx__reader_done(reader)) {
-		blx__reads_on_probe_reply(&node->group->reads, id, &reply);
+		blx__reads_on_probe_reply(&group->reads, id, &reply);
 	}
 }
 
@@ -40,6 +42,24 @@ static bool is_of_group(const struct blx__frame *frame)
 {
 	return frame->kind == BLX__KIND_RAFT || frame->kind == BLX__KIND_PROBE ||
 	       frame->kind == BLX__KIND_PROBE_REPLY;
+}
+
+/* Without a replica the frame is lost, as it may be in any network. */
+static void on_group_frame(struct blx__node *node, uint64_t id, const struct blx__frame *frame)
+{
+	struct blx__replica *replica = blx__shards_replica(&node->shards, (unsigned)frame->id);
+	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
+
+	if (replica == NULL) {
+		return;
+	}
+	if (frame->kind == BLX__KIND_RAFT) {
+		blx__io_on_frame(replica->group.io, id, frame);
+	} else if (frame->kind == BLX__KIND_PROBE) {
+		on_probe(&replica->group, id, &reader);
+	} else {
+		on_probe_reply(&replica->group, id, &reader);
+	}
 }
 
 static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *data)
@@ -59,19 +79,18 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	(void)blx__env_does(node->env, "member-message");
 	switch (frame->kind) {
 	case BLX__KIND_RAFT:
-		blx__io_on_frame(node->group->io, id, frame);
-		break;
 	case BLX__KIND_PROBE:
-		reader = blx__reader_of(frame->payload, frame->len);
-		on_probe(node, id, &reader);
+	case BLX__KIND_PROBE_REPLY:
+		on_group_frame(node, id, frame);
 		break;
 	case BLX__KIND_HEARD:
 		reader = blx__reader_of(frame->payload, frame->len);
 		blx__heard_hear(&node->heard, id, &reader);
 		break;
-	case BLX__KIND_PROBE_REPLY:
+	case BLX__KIND_BEAT:
 		reader = blx__reader_of(frame->payload, frame->len);
-		on_probe_reply(node, id, &reader);
+		blx__beat_hear(&node->shards, id, &reader);
+		blx__planner_poll(&node->shards);
 		break;
 	case BLX__KIND_DISK:
 		reader = blx__reader_of(frame->payload, frame->len);
@@ -106,11 +125,12 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 			"%s: lost the connection to %s", own, name);
 	}
 	blx__disk_on_link(&node->group->disk, id, connected);
+	blx__shards_on_link(&node->shards, id, connected);
 	if (!connected) {
 		blx__server_on_peer_gone(node->server, id);
 	} else {
 		blx__group_offer_again(node->group, id);
-		blx__node_wake_waiting(node);
+		blx__node_wake_waiting(&node->system);
 		blx__reads_pump(&node->group->reads);
 	}
 }
@@ -121,6 +141,7 @@ static void on_peer_gone(uint64_t id, void *data)
 
 	if (!node->group->closing) {
 		blx__io_leader_gone(node->group->io, id);
+		blx__shards_on_gone(&node->shards, id);
 	}
 }
 
@@ -148,7 +169,7 @@ static void on_asked(
 	if (response->code == BLX_EPERM && blx__op_row(request->op) != NULL) {
 		(void)snprintf(why, sizeof why, "%.*s", (int)response->message_len,
 			response->message != NULL ? response->message : "");
-		blx__watches_denied(&node->watches, request, why);
+		blx__watches_denied(&node->system.watches, request, why);
 	}
 }
 
@@ -210,7 +231,7 @@ static int server_create(struct blx__node *node, const char *listen)
 {
 	struct blx__server_opts opts = {.env = node->env,
 		.identity = &node->identity,
-		.desk = &node->desk,
+		.desk = &node->system.desk,
 		.peers = node->group->peers,
 		.listen = listen,
 		.accepts_plain = node->opts.insecure_transport,

@@ -32,12 +32,17 @@ bool blx__node_current_within(struct blx__node *node, uint64_t max_age_ms)
 
 struct blx__views *blx__node_views(struct blx__node *node)
 {
-	return node->refresh.views;
+	return node->system.refresh.views;
 }
 
 bool blx__node_lease_holds(struct blx__node *node)
 {
 	return blx__read_lease_holds(&node->group->read_lease);
+}
+
+struct blx__shards *blx__node_shards(struct blx__node *node)
+{
+	return &node->shards;
 }
 
 struct blx__functions *blx__node_functions(struct blx__node *node)
@@ -47,7 +52,7 @@ struct blx__functions *blx__node_functions(struct blx__node *node)
 
 struct blx__desk *blx__node_desk(struct blx__node *node)
 {
-	return &node->desk;
+	return &node->system.desk;
 }
 
 uint64_t blx__node_leader_age_ms(struct blx__node *node)
@@ -141,13 +146,14 @@ void blx__node_poll(struct blx__node *node)
 		return;
 	}
 	changed = blx__group_poll(group);
-	blx__refresh_poll(&node->refresh);
-	blx__watches_poll(&node->watches);
+	blx__refresh_poll(&node->system.refresh);
+	blx__watches_poll(&node->system.watches);
 	blx__channels_poll(&node->channels);
 	blx__keeper_poll(&node->keeper);
 	settle_poll(node);
+	blx__shards_poll(&node->shards);
 	if (blx__group_catch_up(group)) {
-		blx__node_wake_waiting(node);
+		blx__node_wake_waiting(&node->system);
 	}
 	if (node->clients.changed || changed) {
 		node->clients.changed = false;
@@ -160,10 +166,8 @@ void blx__node_poll(struct blx__node *node)
 	view_update(node);
 	blx__changes_poll(&group->changes);
 	if (changed) {
-		if (group->leader != 0) {
-			blx__forward_take_back(group);
-		}
-		blx__node_wake_waiting(node);
+		blx__forward_take_back(group);
+		blx__node_wake_waiting(&node->system);
 		if (node->opts.on_change != NULL) {
 			node->opts.on_change(node->opts.data);
 		}

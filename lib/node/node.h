@@ -83,6 +83,7 @@ void blx__node_free(struct blx__node *node);
 /* ANY THREAD: for local reads. */
 struct blx__views *blx__node_views(struct blx__node *node);
 struct blx__machine *blx__node_machine(struct blx__node *node);
+struct blx__shards *blx__node_shards(struct blx__node *node);
 
 /* ANY THREAD: time since a leader was last heard. 0 on the leader; UINT64_MAX: never. */
 uint64_t blx__node_leader_age_ms(struct blx__node *node);

@@ -123,8 +123,8 @@ static json_t *counters_json(struct blx__node *node)
 	struct blx__wal_stats wal;
 
 	blx__wal_stats_get(group->wal, &wal);
-	add_counter(root, "requests", node->desk.count);
-	add_counter(root, "requests_failed", node->desk.failed);
+	add_counter(root, "requests", node->system.desk.count);
+	add_counter(root, "requests_failed", node->system.desk.failed);
 	add_counter(root, "proposals", c->proposals);
 	add_counter(root, "entries", c->entries);
 	add_counter(root, "applied_commands", c->applied_commands);
@@ -136,8 +136,8 @@ static json_t *counters_json(struct blx__node *node)
 	add_counter(root, "snapshots_installed", c->snapshots_installed);
 	add_counter(root, "log_bytes_written", wal.bytes_written);
 	add_counter(root, "log_syncs", wal.syncs);
-	add_counter(root, "watch_events", node->watches.events_told);
-	add_counter(root, "watches_compacted", node->watches.compacted_told);
+	add_counter(root, "watch_events", node->system.watches.events_told);
+	add_counter(root, "watches_compacted", node->system.watches.compacted_told);
 	add_counter(root, "read_leases", group->read_lease.taken);
 	add_counter(root, "read_lease_reads", group->read_lease.reads);
 	return root;

@@ -300,8 +300,8 @@ static int begin_empty(struct blx__wal *wal, const struct conf *conf, blx_error 
 
 	PRE(conf->len % 8 == 0); /* libraft misreads other lengths (LIBRAFT cd3bd28) */
 
-	rv = blx__wal_write_hard_state_sync(wal, BLX__GROUP, FIRST_TERM, 0, error);
-	return rv != 0 ? rv : blx__wal_append_sync(wal, BLX__GROUP, &entry, 1, error);
+	rv = blx__wal_write_hard_state_sync(wal, BLX__SYSTEM_GROUP, FIRST_TERM, 0, error);
+	return rv != 0 ? rv : blx__wal_append_sync(wal, BLX__SYSTEM_GROUP, &entry, 1, error);
 }
 
 static int write_image(const struct blx__found_opts *opts, const struct founders *founders,
@@ -362,7 +362,7 @@ static int put_record(struct blx__wal *wal, const struct blx__snapshot_info *inf
 	record.meta = bytes.data;
 	record.meta_len = bytes.len;
 	rv = blx__buf_ok(&manifest_bytes) && blx__buf_ok(&bytes)
-		     ? blx__wal_snapshot_sync(wal, BLX__GROUP, &record, error)
+		     ? blx__wal_snapshot_sync(wal, BLX__SYSTEM_GROUP, &record, error)
 		     : blx__error_set(error, BLX_ENOMEM, "write the log: out of memory");
 	blx__buf_finish(&manifest_bytes);
 	blx__buf_finish(&bytes);
@@ -377,7 +377,8 @@ static int begin_image(struct blx__wal *wal, const struct blx__found_opts *opts,
 	int rv = write_image(opts, founders, &info, error);
 
 	if (rv == 0) {
-		rv = blx__wal_write_hard_state_sync(wal, BLX__GROUP, info.meta.term, 0, error);
+		rv = blx__wal_write_hard_state_sync(
+			wal, BLX__SYSTEM_GROUP, info.meta.term, 0, error);
 	}
 	if (rv == 0) {
 		rv = put_record(wal, &info, conf, error);

@@ -200,7 +200,7 @@ static int replay(struct blx__env *env, const char *dir, struct blx__wal *wal,
 	struct blx__machine *machine, struct blx__salvage *salvage, blx_error *error)
 {
 	struct blx__wal_state state;
-	int rv = blx__wal_state_take(wal, BLX__GROUP, &state);
+	int rv = blx__wal_state_take(wal, BLX__SYSTEM_GROUP, &state);
 
 	if (rv != 0) {
 		return blx__error_set(error, rv, "read %s: %s", dir, blx_strerror(rv));

@@ -2,6 +2,7 @@
 #include "record/settings.h"
 
 #include "base/assert.h"
+#include "base/groups.h"
 #include "base/time.h"
 #include "store/path.h"
 
@@ -54,10 +55,21 @@ static const struct {
 	[BLX__SETTING_VERSION] = {"version", false, 1, UINT32_MAX, 1, "a decimal number from 1"},
 	[BLX__SETTING_ACL_ENABLED] = {"acl.enabled", false, 0, 1, 0,
 		"1, so that the rules below /:acl apply, or 0"},
+	[BLX__SETTING_REPLICAS] = {"groups.replicas", false, 1, BLX__REPLICAS_MAX, 3,
+		"a decimal number from 1 to 7"},
+	[BLX__SETTING_REPAIR_AFTER] = {"groups.repair_after", true, 0, DURATION_MAX_NS, 0,
+		"a duration of at most a day, like 30s or 10m; 0: never"},
+	[BLX__SETTING_GROUP_LEARNERS] = {"groups.learners", false, 0, 1, 0,
+		"1, so that learners hold replicas of groups, or 0"},
+	[BLX__SETTING_GROUP_BYTES] = {"groups.quota_bytes", false, 0, NUMBER_MAX, 0,
+		"a decimal number; 0: no limit"},
+	[BLX__SETTING_GROUP_KEYS] = {"groups.quota_keys", false, 0, NUMBER_MAX, 0,
+		"a decimal number; 0: no limit"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */
-static const char *const families[] = {"health.", "quota.", "host.", "fence.", "drain.", "acl."};
+static const char *const families[] = {
+	"health.", "quota.", "host.", "fence.", "drain.", "acl.", "groups."};
 
 const char *blx__setting_name(int setting)
 {

@@ -15,16 +15,21 @@
 #include <stdint.h>
 
 enum blx__setting {
-	BLX__SETTING_DEGRADED_AFTER = 0, /* health.degraded_after */
-	BLX__SETTING_FAILED_AFTER = 1,   /* health.failed_after */
-	BLX__SETTING_QUOTA_BYTES = 2,    /* quota.bytes; 0: no limit */
-	BLX__SETTING_QUOTA_KEYS = 3,     /* quota.keys; 0: no limit */
-	BLX__SETTING_HOST_LEASE = 4,     /* host.lease */
-	BLX__SETTING_FENCE_MARGIN = 5,   /* fence.margin */
-	BLX__SETTING_DRAIN_PARALLEL = 6, /* drain.parallel */
-	BLX__SETTING_VERSION = 7,        /* version; only members write it, group/version.h */
-	BLX__SETTING_ACL_ENABLED = 8,    /* acl.enabled; 1: access rules apply */
-	BLX__SETTINGS = 9
+	BLX__SETTING_DEGRADED_AFTER = 0,  /* health.degraded_after */
+	BLX__SETTING_FAILED_AFTER = 1,    /* health.failed_after */
+	BLX__SETTING_QUOTA_BYTES = 2,     /* quota.bytes; 0: no limit */
+	BLX__SETTING_QUOTA_KEYS = 3,      /* quota.keys; 0: no limit */
+	BLX__SETTING_HOST_LEASE = 4,      /* host.lease */
+	BLX__SETTING_FENCE_MARGIN = 5,    /* fence.margin */
+	BLX__SETTING_DRAIN_PARALLEL = 6,  /* drain.parallel */
+	BLX__SETTING_VERSION = 7,         /* version; only members write it, group/version.h */
+	BLX__SETTING_ACL_ENABLED = 8,     /* acl.enabled; 1: access rules apply */
+	BLX__SETTING_REPLICAS = 9,        /* groups.replicas */
+	BLX__SETTING_REPAIR_AFTER = 10,   /* groups.repair_after; 0: never */
+	BLX__SETTING_GROUP_LEARNERS = 11, /* groups.learners; 1: they hold replicas, too */
+	BLX__SETTING_GROUP_BYTES = 12,    /* groups.quota_bytes; 0: no limit */
+	BLX__SETTING_GROUP_KEYS = 13,     /* groups.quota_keys; 0: no limit */
+	BLX__SETTINGS = 14
 };
 
 /* Key of /:config/version. */

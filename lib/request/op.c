@@ -16,6 +16,7 @@
 
 #define WRITES   .is_write = true
 #define READS    .is_read = true
+#define GROUPS   .is_of_groups = true
 
 #define FREE     .needs = BLX__NEEDS_NOTHING
 #define KEY      .needs = BLX__NEEDS_KEY
@@ -23,11 +24,11 @@
 
 /* name, askers, performer, rights. Operations without rights are for administrators. */
 static const struct blx__op_row rows[] = {
-	[BLX__OP_WRITE] = {"write", CLIENT | FORWARDS, LEADER, ROWS, WRITES},
-	[BLX__OP_GET] = {"get", CLIENT, ANY, KEY, READS},
-	[BLX__OP_LIST] = {"list", CLIENT, ANY, ROWS, READS},
-	[BLX__OP_BARRIER] = {"barrier", CLIENT, ANY, FREE},
-	[BLX__OP_READ_INDEX] = {"read-index", FORWARDS, LEADER, FREE},
+	[BLX__OP_WRITE] = {"write", CLIENT | FORWARDS, LEADER, ROWS, WRITES, GROUPS},
+	[BLX__OP_GET] = {"get", CLIENT, ANY, KEY, READS, GROUPS},
+	[BLX__OP_LIST] = {"list", CLIENT, ANY, ROWS, READS, GROUPS},
+	[BLX__OP_BARRIER] = {"barrier", CLIENT, ANY, FREE, GROUPS},
+	[BLX__OP_READ_INDEX] = {"read-index", FORWARDS, LEADER, FREE, GROUPS},
 	[BLX__OP_STATUS] = {"status", CLIENT, ANY, FREE},
 	[BLX__OP_PROMOTE] = {"promote", CLIENT | FORWARDS, LEADER, WRITES},
 	[BLX__OP_DEMOTE] = {"demote", CLIENT | FORWARDS, LEADER, WRITES},
@@ -36,11 +37,11 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_JOIN] = {"join", JOINER | FORWARDS, LEADER, FREE, WRITES},
 	[BLX__OP_SNAP_MAKE] = {"snapshot-make", CLIENT, ANY},
 	[BLX__OP_SNAP_PIECE] = {"snapshot-piece", CLIENT, ANY},
-	[BLX__OP_IMAGE_PIECE] = {"image-piece", MEMBER, ANY, FREE},
-	[BLX__OP_WATCH] = {"watch", CLIENT, ANY, ROWS, READS},
+	[BLX__OP_IMAGE_PIECE] = {"image-piece", MEMBER, ANY, FREE, GROUPS},
+	[BLX__OP_WATCH] = {"watch", CLIENT, ANY, ROWS, READS, GROUPS},
 	[BLX__OP_SQL] = {"sql", CLIENT, ANY, ROWS, READS},
 	[BLX__OP_LEASE_KEEP] = {"lease-renew", CLIENT | FORWARDS, LEADER, KEY},
-	[BLX__OP_VIEW] = {"view", CLIENT, ANY, KEY, READS},
+	[BLX__OP_VIEW] = {"view", CLIENT, ANY, KEY, READS, GROUPS},
 	[BLX__OP_HEALTH] = {"health", CLIENT | FORWARDS, LEADER, FREE},
 	[BLX__OP_HOST_KEEP] = {"host-lease-renew", FORWARDS, LEADER, FREE},
 	[BLX__OP_CAN_RUN] = {"can-run", CLIENT | FORWARDS, NAMED, KEY},
@@ -82,4 +83,17 @@ bool blx__op_may_be_asked(uint8_t op, uint8_t role, uint8_t flags)
 	const struct blx__op_row *row = blx__op_row(op);
 
 	return row != NULL && (row->askers & asker_of(role, flags)) != 0;
+}
+
+bool blx__op_may_be_asked_of_group(uint8_t op, uint8_t role, uint8_t flags)
+{
+	const struct blx__op_row *row = blx__op_row(op);
+	uint8_t asker = asker_of(role, flags);
+
+	if (row == NULL || !row->is_of_groups) {
+		return false;
+	}
+	return asker == CLIENT
+		       ? op == BLX__OP_WATCH
+		       : asker == FORWARDS || (asker == MEMBER && (row->askers & MEMBER) != 0);
 }

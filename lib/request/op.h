@@ -79,6 +79,7 @@ struct blx__op_row {
 	bool is_write;     /* a failure has an outcome: applied or not */
 	uint8_t needs;     /* enum blx__needs */
 	bool is_read;      /* reads the replica, which must have caught up after a start */
+	bool is_of_groups; /* each group performs it; otherwise only the system group */
 };
 
 /* Returns NULL for an operation that this version does not know. */
@@ -90,5 +91,9 @@ bool blx__op_is_write(uint8_t op);
 /* Returns whether this asker may ask for the operation. role: enum blx__hello_role; flags:
  * enum blx__call_flags. Unknown operations and unknown flags are refused. */
 bool blx__op_may_be_asked(uint8_t op, uint8_t role, uint8_t flags);
+
+/* The same for a call that names another group than the system group. A member without a replica
+ * forwards reads, too. A client names a group only to watch it. */
+bool blx__op_may_be_asked_of_group(uint8_t op, uint8_t role, uint8_t flags);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/ext.h"
 #include "base/fresh.h"
+#include "base/groups.h"
 #include "request/op.h"
 #include "base/subject.h"
 
@@ -19,8 +20,8 @@
 #include <stdint.h>
 
 /* Kinds of frames after the handshake. rpc/ reserves the numbers below 16. The frame id of RAFT,
- * PROBE and PROBE_REPLY is the number of the group that they concern. A member that does not have
- * this group answers with NO_GROUP. */
+ * PROBE and PROBE_REPLY is the number of the group that they concern. A member whose version has no
+ * such group answers with NO_GROUP. */
 enum blx__kind {
 	BLX__KIND_RAFT = 16,        /* a raft message, raft/wire.h */
 	BLX__KIND_PROBE = 17,       /* u64 nonce, u32 promise_ms: asks for the receiver's term
@@ -37,12 +38,10 @@ enum blx__kind {
 				     * seen it, among the calls up to the frame id */
 	BLX__KIND_PART = 26,        /* struct blx__response: an answer to a call that goes on */
 	BLX__KIND_UNWANTED = 27,    /* frame id: such a call, for which nobody waits any more */
-	BLX__KIND_ECHO = 28,      /* frame id: any number; asks for the next kind (net/echoes.h) */
-	BLX__KIND_ECHO_REPLY = 29 /* the same frame id; u64 wall time in ms */
+	BLX__KIND_ECHO = 28,       /* frame id: any number; asks for the next kind (net/echoes.h) */
+	BLX__KIND_ECHO_REPLY = 29, /* the same frame id; u64 wall time in ms */
+	BLX__KIND_BEAT = 30        /* the groups that the sender holds and leads: shard/beat.h */
 };
-
-/* Number of replicated groups that a member has. Their numbers begin at 0. */
-#define BLX__GROUPS_MAX 1
 
 /* Returns whether name is valid in BLX__OP_CALL for a member, a function or an id: 1 to
  * BLX_CALL_NAME_SIZE - 1 bytes. */

@@ -87,6 +87,12 @@ void blx__request_finish(struct blx__request *request, const struct blx__respons
 	PRE(response->code <= 0);
 
 	request_detach(request);
+	if (blx__code_is_again(response->code) && desk->ops->again != NULL &&
+		!blx__request_is_direct(request)) {
+		request->maybe_applied = response->outcome == BLX_OUTCOME_UNKNOWN;
+		desk->ops->again(desk, request, response->code);
+		return;
+	}
 	request->state = BLX__REQUEST_DONE;
 	blx__timer_stop(desk->env, &request->timer);
 	desk->count++;
@@ -116,6 +122,13 @@ void blx__request_fail(struct blx__request *request, int code, const char *forma
 	response.message = text;
 	response.message_len = strlen(text);
 	blx__request_finish(request, &response);
+}
+
+void blx__requests_fail(struct blx__list *list, int code, const char *text)
+{
+	while (!blx__list_empty(list)) {
+		blx__request_fail(request_of(list->next), code, "%s", text);
+	}
 }
 
 static void on_deadline(struct blx__timer *timer)
@@ -286,6 +299,8 @@ static void request_reset(struct blx__desk *desk, struct blx__request *request)
 	request->since_ns = 0;
 	request->maybe_applied = false;
 	request->is_at_fault = false;
+	request->tries = 0;
+	request->moves = 0;
 	request->holder = NULL;
 	request->place = NULL;
 }

@@ -70,8 +70,12 @@ struct blx__backlog {
 
 struct blx__request {
 	/* set by the asker */
-	uint8_t op;          /* enum blx__op */
-	uint8_t flags;       /* enum blx__call_flags */
+	uint8_t op;    /* enum blx__op */
+	uint8_t flags; /* enum blx__call_flags */
+	/* The group that performs it. Unless is_direct is set, the member chooses it by the keys.
+	 */
+	uint8_t group;
+	bool is_direct;
 	uint32_t timeout_ms; /* from when the loop takes the request */
 	uint32_t after_ms;   /* the loop takes the request this much later */
 	const uint8_t *body; /* borrowed until done */
@@ -99,6 +103,8 @@ struct blx__request {
 			       BLX_OUTCOME_UNKNOWN */
 	bool is_at_fault;   /* every member refuses it, so the refusal holds for all its copies */
 	bool sent_before;   /* maybe_applied before its latest copy; belongs to client/remote.h */
+	uint8_t tries;      /* how often it was refused with a code of blx__code_is_again() */
+	uint8_t moves;      /* how often that was BLX__EMOVED; may wrap around */
 	uint64_t since_ns;
 	uint64_t index;              /* APPLYING: the index to reach; READING: unused */
 	uint64_t min_revision;       /* APPLYING: the revision to reach */
@@ -125,6 +131,10 @@ struct blx__desk_ops {
 	void (*dispatched)(struct blx__desk *desk);
 	/* The deadline has passed. Ends the request and says what it was waiting for. */
 	void (*expire)(struct blx__desk *desk, struct blx__request *request);
+
+	/* Takes back a request that a group has refused for now (base/groups.h), unless it is
+	 * direct. NULL: it ends with that refusal. */
+	void (*again)(struct blx__desk *desk, struct blx__request *request, int code);
 
 	const char *closing; /* why blx__desk_close() ends requests */
 	int closed_code;     /* refuses later requests */
@@ -188,6 +198,15 @@ __attribute__((format(printf, 3, 4))) void blx__request_fail(
 /* Loop thread, any time before done. Ends the request with BLX_ECANCELED because its asker
  * no longer waits. */
 void blx__request_cancel(struct blx__request *request, const char *why);
+
+/* Returns whether the asker has chosen the group. */
+static inline bool blx__request_is_direct(const struct blx__request *request)
+{
+	return request->is_direct || (request->flags & BLX__CALL_FORWARDED) != 0;
+}
+
+/* Fails all requests of the list. */
+void blx__requests_fail(struct blx__list *list, int code, const char *text);
 
 /* Returns whether only the member that the request names can perform it. */
 bool blx__request_is_of_a_member(const struct blx__request *request);

@@ -36,6 +36,7 @@ static void on_answer(int code, const struct blx__response *response, void *data
 	struct blx__group *group = forward->group;
 
 	blx__free(forward);
+	group->calls--;
 	if (request == NULL) {
 		return;
 	}
@@ -81,12 +82,14 @@ static int send(struct blx__group *group, struct forward *forward)
 		.op = request->op,
 		.flags = BLX__CALL_FORWARDED,
 		.timeout_ms = blx__request_left_ms(request),
+		.group = request->group,
 	};
 	struct blx__buf items;
 	int rv = BLX_ENOMEM;
 
 	blx__buf_init(&items);
-	if (blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
+	if (request->group != BLX__SYSTEM_GROUP ||
+		blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
 		blx__call_subject_put(&items, &request->subject);
 	}
 	if (blx__buf_ok(&items)) {
@@ -126,6 +129,7 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 		return;
 	}
 	request->maybe_applied = true;
+	group->calls++;
 	group->counters.forwarded++;
 	blx__request_hold(
 		request, BLX__REQUEST_FORWARDED, &group->desk->forwarded, &holder, forward);
@@ -137,8 +141,9 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 static bool is_stuck(const struct blx__group *group, const struct forward *forward)
 {
 	uint64_t limit = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS / 2;
+	bool leads = forward->to == group->leader && forward->request->group == group->number;
 
-	return forward->to != group->leader && !blx__request_is_of_a_member(forward->request) &&
+	return !leads && !blx__request_is_of_a_member(forward->request) &&
 	       blx__mono_ns(group->env) - blx__peers_heard_ns(group->peers, forward->to) > limit;
 }
 
@@ -147,13 +152,13 @@ void blx__forward_take_back(struct blx__group *group)
 	struct blx__list *link;
 	struct blx__list *tmp;
 
-	PRE(group->leader != 0); /* or the old leader may still be the only one */
-
 	blx__list_foreach_safe (link, tmp, &group->desk->forwarded) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 		struct forward *forward = request->place;
 
-		if (is_stuck(group, forward)) {
+		/* Without a new leader, the old one may still be the only one. */
+		if ((group->leader != 0 || request->group != group->number) &&
+			is_stuck(group, forward)) {
 			forward->request = NULL; /* a late answer is ignored */
 			blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
 		}

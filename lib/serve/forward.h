@@ -17,8 +17,9 @@ struct blx__group;
  * connected. */
 void blx__forward_begin(struct blx__group *group, struct blx__request *request, uint64_t leader);
 
-/* Call when there is a new leader. Requests that a silent former leader has not answered are
- * WAITING again. A retry is safe for the same reason as after a lost connection. */
+/* Call when there is a new leader, and regularly if requests go to other groups. Requests that a
+ * silent former leader has not answered are WAITING again. A retry is safe for the same reason as
+ * after a lost connection. */
 void blx__forward_take_back(struct blx__group *group);
 
 /*

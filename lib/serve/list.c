@@ -417,7 +417,7 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	int rv;
 
 	blx__buf_init(&entries);
-	blx__permit_begin(lists->group->machine, &request->subject, &rows);
+	blx__permit_begin(blx__group_system(lists->group)->machine, &request->subject, &rows);
 	rv = blx__list_fill(image, spec, &page, &entries);
 	blx__permit_end(&rows);
 	head.more = page.more;

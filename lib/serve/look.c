@@ -159,7 +159,7 @@ bool blx__look_on(struct blx__request *request, struct blx__look *look, uint64_t
 	uint32_t count = 0;
 	int rv;
 
-	blx__permit_begin(watches->group->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_system(watches->group)->machine, &request->subject, &permit);
 	if (permit.pass.is_bound &&
 		((!is_audit(look) && has_lost_rights(request, look, &permit.pass, work)) ||
 			!may_watch(request, look, &permit.pass))) {

@@ -86,8 +86,8 @@ static bool need_view(
 		return false;
 	}
 	memcpy(key + BLX__VIEWS_DIR_LEN + 1, spec.name, spec.name_len);
-	if (blx__machine_get(group->machine, key, BLX__VIEWS_DIR_LEN + 1 + spec.name_len, &item,
-		    &revision) != 0) {
+	if (blx__machine_get(blx__group_system(group)->machine, key,
+		    BLX__VIEWS_DIR_LEN + 1 + spec.name_len, &item, &revision) != 0) {
 		return false;
 	}
 	ok = blx__view_spec_parse(blx__item_value(item), item->value_len, &view, NULL) == 0;
@@ -231,7 +231,7 @@ bool blx__request_permitted(struct blx__group *group, struct blx__request *reque
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
-	blx__permit_begin(group->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_system(group)->machine, &request->subject, &permit);
 	rv = permit.pass.is_bound ? check(group, request, &permit.pass, &why) : 0;
 	blx__permit_end(&permit);
 	if (rv != 0) {

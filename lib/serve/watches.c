@@ -394,7 +394,9 @@ int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machin
 
 	PRE(blx__machine_revision(machine) == 0); /* the history begins with the first change */
 
-	rv = blx__history_create(BLX__HISTORY_BYTES, &watches->history);
+	rv = blx__history_create(
+		watches->group->system == NULL ? BLX__HISTORY_BYTES : BLX__HISTORY_SHARD_BYTES,
+		&watches->history);
 	if (rv == 0) {
 		blx__history_set_release(watches->history, on_release, watches->group);
 		observer = blx__history_observer(watches->history);

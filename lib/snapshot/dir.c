@@ -13,6 +13,16 @@
 #define NUMBER_DIGITS 20
 #define CRC_DIGITS    8
 
+char *blx__snapshot_dir_path(const char *data_dir, unsigned group)
+{
+	char below[sizeof BLX__SNAPSHOT_GROUPS_DIR + 16] = "snapshots";
+
+	if (group != 0) {
+		(void)snprintf(below, sizeof below, BLX__SNAPSHOT_GROUPS_DIR "/%u", group);
+	}
+	return blx__strjoin(data_dir, "/", below);
+}
+
 void blx__snapshot_name(uint64_t index, uint64_t term, char ret_name[BLX__SNAPSHOT_NAME_SIZE])
 {
 	int len = snprintf(ret_name, BLX__SNAPSHOT_NAME_SIZE,

@@ -35,6 +35,13 @@ struct blx__snapshot_dir {
 	size_t count;
 };
 
+/* The directory below the data directory that has one for each group but the system group. */
+#define BLX__SNAPSHOT_GROUPS_DIR "groups"
+
+/* Returns the directory of a group's snapshots, or NULL if out of memory. The caller frees it. Does
+ * not block. */
+char *blx__snapshot_dir_path(const char *data_dir, unsigned group);
+
 void blx__snapshot_name(uint64_t index, uint64_t term, char ret_name[BLX__SNAPSHOT_NAME_SIZE]);
 
 /* True only for the exact name of a complete snapshot. The outputs may be NULL. */

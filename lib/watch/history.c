@@ -21,6 +21,7 @@ struct who {
 };
 
 struct entry {
+	uint64_t revision;
 	struct who *who; /* owned reference */
 	uint64_t session;
 	uint64_t seq;
@@ -35,9 +36,10 @@ struct entry {
 struct blx__history {
 	size_t bytes_max;
 	size_t bytes; /* of all entries; never above bytes_max */
+	uint64_t floor;
 	uint64_t last;
 
-	/* A ring. The transaction of revision last is at first + count - 1. */
+	/* A ring, in ascending order of revisions. */
 	struct entry *places; /* owned */
 	size_t places_count;  /* 0 or a power of two */
 	size_t first;
@@ -184,6 +186,7 @@ static void forget_first(struct blx__history *history)
 		prefetch(&place(history, AHEAD)->first);
 	}
 	history->bytes -= entry->bytes;
+	history->floor = entry->revision;
 	entry_release(history, entry);
 	history->first = (history->first + 1) & (history->places_count - 1);
 	history->count--;
@@ -194,6 +197,7 @@ static void forget_all(struct blx__history *history)
 	while (history->count > 0) {
 		forget_first(history);
 	}
+	history->floor = history->last;
 	POST(history->bytes == 0);
 }
 
@@ -230,6 +234,7 @@ static void ring_push(struct blx__history *history)
 	while (history->bytes + history->open.bytes > history->bytes_max) {
 		forget_first(history);
 	}
+	history->open.revision = history->last;
 	*place(history, history->count) = history->open;
 	history->count++;
 	history->bytes += history->open.bytes;
@@ -309,9 +314,12 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	size_t bytes = sizeof *open->changes + item_bytes(change->old_item) +
 		       item_bytes(change->new_item) + change->cause_len;
 
-	PRE(revision == history->last + 1);
+	PRE(revision > history->last);
 	PRE(change->old_item != NULL || change->new_item != NULL);
 
+	if (change->is_move) {
+		return false;
+	}
 	if (open->count == 0 && !history->open_lost && !open_begin(history, change)) {
 		history->open_lost = true;
 	}
@@ -333,9 +341,12 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 	struct blx__history *history = data;
 
 	(void)tree;
-	PRE(revision == history->last + 1);
+	PRE(revision > history->last);
 
 	history->last = revision;
+	if (history->open.count == 0 && !history->open_lost) {
+		return; /* a move has used the revision */
+	}
 	if (history->open_lost || !ring_make_room(history)) {
 		forget_all(history);
 		open_finish(history);
@@ -349,9 +360,9 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 	struct blx__history *history = data;
 
 	(void)tree;
+	history->last = revision;
 	forget_all(history);
 	open_finish(history);
-	history->last = revision;
 }
 
 struct blx__machine_observer blx__history_observer(struct blx__history *history)
@@ -397,9 +408,9 @@ void blx__history_set_release(struct blx__history *history, blx__history_release
 
 uint64_t blx__history_floor(const struct blx__history *history)
 {
-	INVARIANT(history->count <= history->last);
+	INVARIANT(history->count <= history->last - history->floor);
 
-	return history->last - history->count;
+	return history->floor;
 }
 
 uint64_t blx__history_last(const struct blx__history *history)
@@ -412,12 +423,49 @@ size_t blx__history_bytes(const struct blx__history *history)
 	return history->bytes;
 }
 
-static struct entry *entry_at(const struct blx__history *history, uint64_t revision)
+/* Returns the number of entries below the revision. */
+static size_t count_below(const struct blx__history *history, uint64_t revision)
 {
-	PRE(revision > blx__history_floor(history));
+	uint64_t newer =
+		history->last - revision + 1; /* at most; exactly, unless slots have moved */
+	size_t low = newer < history->count ? history->count - (size_t)newer : 0;
+	size_t high = history->count;
+
+	PRE(revision > history->floor);
 	PRE(revision <= history->last);
 
-	return place(history, (size_t)(revision - blx__history_floor(history) - 1));
+	if (low < high && place(history, low)->revision >= revision) {
+		return low;
+	}
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (place(history, middle)->revision < revision) {
+			low = middle + 1;
+		} else {
+			high = middle;
+		}
+	}
+	return low;
+}
+
+uint64_t blx__history_next(const struct blx__history *history, uint64_t revision)
+{
+	size_t i;
+
+	if (revision > history->last) {
+		return revision;
+	}
+	i = count_below(history, revision);
+	return i < history->count ? place(history, i)->revision : history->last + 1;
+}
+
+static struct entry *entry_at(const struct blx__history *history, uint64_t revision)
+{
+	struct entry *entry = place(history, count_below(history, revision));
+
+	PRE(entry->revision == revision);
+	return entry;
 }
 
 const struct blx__change *blx__history_at(

@@ -25,6 +25,9 @@
  * second, a watcher can be away for a minute and continue without a gap. */
 #define BLX__HISTORY_BYTES (16 * 1024 * 1024)
 
+/* The same for each group that holds shards. */
+#define BLX__HISTORY_SHARD_BYTES (4 * 1024 * 1024)
+
 struct blx__history;
 
 struct blx__change {
@@ -63,8 +66,12 @@ uint64_t blx__history_floor(const struct blx__history *history);
 uint64_t blx__history_last(const struct blx__history *history);
 size_t blx__history_bytes(const struct blx__history *history);
 
+/* Returns the first revision from this one on that is a transaction, or is after the last. A move
+ * of slots uses revisions for none. revision must be above the floor. */
+uint64_t blx__history_next(const struct blx__history *history, uint64_t revision);
+
 /* Returns the changes of one transaction in the order in which they were made. revision must be
- * above the floor and at most the last. Borrowed until the next transaction is applied. */
+ * that of a transaction above the floor. Borrowed until the next transaction is applied. */
 const struct blx__change *blx__history_at(
 	const struct blx__history *history, uint64_t revision, size_t *ret_count);
 

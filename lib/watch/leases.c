@@ -201,10 +201,16 @@ int blx__leases_follow(struct blx__leases *leases, const struct blx__history *hi
 		return BLX_ECOMPACTED;
 	}
 	while (rv == 0 && leases->seen < blx__history_last(history)) {
-		if (blx__history_by(history, leases->seen + 1).system) {
-			rv = take_changes(leases, history, leases->seen + 1);
+		uint64_t next = blx__history_next(history, leases->seen + 1);
+
+		if (next > blx__history_last(history)) {
+			leases->seen = blx__history_last(history);
+			break;
 		}
-		leases->seen++;
+		if (blx__history_by(history, next).system) {
+			rv = take_changes(leases, history, next);
+		}
+		leases->seen = next;
 	}
 	return rv;
 }

@@ -177,7 +177,13 @@ int blx__watch_fill(const struct blx__history *history, const struct blx__watch_
 		return BLX_ECOMPACTED;
 	}
 	while (whole && next.revision <= blx__history_last(history) && !is_full(&batch)) {
-		whole = take_transaction(&batch, history, &next);
+		uint64_t revision = blx__history_next(history, next.revision);
+
+		if (revision == next.revision) {
+			whole = take_transaction(&batch, history, &next);
+		} else {
+			next = (struct blx__watch_at){.revision = revision};
+		}
 	}
 	if (whole && (look->flags & BLX__WATCH_AUDIT) != 0) {
 		take_denials(&batch, next.revision);

@@ -24,7 +24,7 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 	struct blx__views *views = data;
 
 	(void)pthread_mutex_lock(&views->lock);
-	PRE(revision == views->revision + 1);
+	PRE(revision > views->revision);
 	blx__views_settle(views, tree);
 	views->revision = revision;
 	(void)pthread_mutex_unlock(&views->lock);

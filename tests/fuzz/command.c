@@ -134,7 +134,7 @@ static void apply_command(struct world *world, const struct blx__buf *command)
 		return;
 	}
 	world->command = command;
-	(void)blx__command_has_session(command->data, command->len);
+	(void)blx__command_may_repeat(command->data, command->len);
 	(void)blx__command_is_own(command->data, command->len);
 	if (blx__command_check_first(command->data, command->len, &first, &error) != 0) {
 		FUZZ_HOLDS(error.message[0] != '\0');

@@ -124,11 +124,12 @@ static void check_views(struct blx__node *node)
 {
 	struct blx__image *image;
 
-	if (blx__views_count(node->refresh.views) == 0) {
+	if (blx__views_count(node->system.refresh.views) == 0) {
 		return;
 	}
 	image = blx__machine_pin(node->group->machine);
-	if (image != NULL && !blx__views_are_right(node->refresh.views, blx__image_tree(image))) {
+	if (image != NULL &&
+		!blx__views_are_right(node->system.refresh.views, blx__image_tree(image))) {
 		sim_fail(taps->world, "%s: a view is not what is there",
 			sim_env_current()->host.name);
 	}
@@ -163,8 +164,8 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 		rv = __real_blx__machine_apply(machine, index, term, data, len, on_reply, &tap);
 	}
 	if (rv == 0 && sim_checks_is_first(taps, index)) {
-		sim_checks_changed(
-			taps, node->watches.history, before + 1, blx__machine_revision(machine));
+		sim_checks_changed(taps, node->system.watches.history, before + 1,
+			blx__machine_revision(machine));
 	}
 	if (rv == 0 && index % 16 == 0) {
 		check_views(node);

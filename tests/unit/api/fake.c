@@ -202,7 +202,7 @@ static void dispatch(struct fake *fake, struct blx__request *request)
 		break;
 	case BLX__OP_LIST:
 		fake->lists++;
-		blx__lists_answer(&fake->node.lists, request);
+		blx__lists_answer(&fake->node.system.lists, request);
 		break;
 	case BLX__OP_BARRIER:
 		answer(fake, request, &(struct blx__response){.code = 0});
@@ -274,11 +274,12 @@ static bool replica_lease_holds(blx_client *client)
 	return fake_of(client)->lease_holds;
 }
 
-static int replica_get(blx_client *client, const uint8_t *key, size_t key_len,
-	struct blx__item **ret_item, uint64_t *ret_revision)
+static int replica_get(blx_client *client, const struct blx__replica_get *get,
+	struct blx__item **ret_item, blx_read_info *ret_info)
 {
-	return blx__machine_get(
-		fake_of(client)->node.group->machine, key, key_len, ret_item, ret_revision);
+	ret_info->age_ms = replica_age_ms(client);
+	return blx__machine_get(fake_of(client)->node.group->machine, get->key, get->key_len,
+		ret_item, &ret_info->revision);
 }
 
 static int replica_list(blx_client *client, const struct blx__list_spec *spec,
@@ -318,11 +319,11 @@ void fake_init(struct fake *fake, bool remote)
 	fake->now_ns = UINT64_C(1000000000000);
 	fake->env = (struct blx__env){.ops = &env_ops, .impl = fake};
 	fake->node.env = &fake->env;
-	fake->node.group = &fake->node.groups[0];
+	fake->node.group = &fake->node.system.group;
 	fake->node.group->env = &fake->env;
 	blx__list_init(&fake->held);
 	cr_assert_eq(blx__machine_create(cluster_id, &fake->node.group->machine), 0);
-	blx__lists_init(&fake->node.lists, fake->node.group);
+	blx__lists_init(&fake->node.system.lists, fake->node.group);
 	fake->desk.env = &fake->env;
 	cr_assert_eq(blx__client_init(&fake->client, &fake_ops, &fake->desk, 0, NULL), 0);
 	fake->client.replica = remote ? NULL : &replica_ops;
@@ -330,7 +331,7 @@ void fake_init(struct fake *fake, bool remote)
 
 void fake_finish(struct fake *fake)
 {
-	blx__lists_finish(&fake->node.lists);
+	blx__lists_finish(&fake->node.system.lists);
 	blx__client_finish(&fake->client);
 	blx__machine_destroy(fake->node.group->machine);
 }

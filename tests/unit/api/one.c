@@ -83,7 +83,7 @@ static void init(struct one *one, size_t members_count, uint32_t election_timeou
 	one_start(one);
 	one->client = blx_node_client(one->node);
 	if (members_count == 1) {
-		one_wait_for(one, "/:config/version", "2"); /* or it would come at any time */
+		one_wait_for(one, "/:config/version", "3"); /* or it would come at any time */
 	}
 	if (remote) {
 		(void)snprintf(address, sizeof address, "unix:%s", one->socket_path);

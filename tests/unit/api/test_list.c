@@ -198,7 +198,7 @@ static int forgetful_submit(blx_client *handle, struct blx__request *request, bl
 {
 	if (request->op == BLX__OP_LIST && fake.lists == 1 && forget_cursors) {
 		forget_cursors = false;
-		blx__lists_finish(&fake.node.lists);
+		blx__lists_finish(&fake.node.system.lists);
 	}
 	return fake_client_ops()->submit(handle, request, why);
 }

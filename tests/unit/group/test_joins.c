@@ -94,6 +94,9 @@ void blx__changes_make(
 			&world.group.members, 300, BLX__SPARE, member->name, member->address)
 			->pins = member->pins;
 		break;
+	case BLX__CHANGE_ADD_KNOWN:
+		cr_assert_fail("a join makes a new id");
+		break;
 	case BLX__CHANGE_LEARN:
 		there->role = BLX__LEARNER;
 		break;

@@ -98,6 +98,12 @@ void blx__guard_poll(struct blx__guard *guard)
 	world.polls++;
 }
 
+void blx__io_wake(struct blx__io *io)
+{
+	(void)io;
+	cr_assert_fail("the system group does not hibernate");
+}
+
 bool blx__group_is_leader(const struct blx__group *group)
 {
 	(void)group;

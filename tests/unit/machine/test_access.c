@@ -319,7 +319,7 @@ static int may(const struct blx__subject *subject, uint64_t session)
 	blx__txn_encode(&txn, &body);
 	command.body = body.data;
 	command.body_len = body.len;
-	rv = blx__machine_may(e.machine, subject, &command, &effort, NULL);
+	rv = blx__machine_may(e.machine, e.machine, subject, &command, &effort, NULL);
 	blx__buf_finish(&body);
 	return rv;
 }

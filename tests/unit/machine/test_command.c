@@ -39,7 +39,7 @@ Test(command, comes_back_as_it_was_sent)
 	cr_assert_eq(command.acked, 12);
 	cr_assert_eq(command.body_len, 4);
 	cr_assert_arr_eq(command.body, "body", 4);
-	cr_assert(blx__command_has_session(bytes.data, bytes.len));
+	cr_assert(blx__command_may_repeat(bytes.data, bytes.len));
 	blx__buf_finish(&bytes);
 }
 
@@ -52,7 +52,7 @@ Test(command, without_a_session_has_no_numbers)
 	encode(&command, &bytes);
 
 	cr_assert_eq(bytes.len, 1 + 8 + 1 + 4, "an absent extension takes one byte");
-	cr_assert_not(blx__command_has_session(bytes.data, bytes.len));
+	cr_assert_not(blx__command_may_repeat(bytes.data, bytes.len));
 	cr_assert_eq(blx__command_decode(bytes.data, bytes.len, &command), 0);
 	cr_assert_eq(command.session, 0);
 	cr_assert_eq(command.body_len, 4);
@@ -96,7 +96,7 @@ Test(command, with_numbers_that_no_caller_sends_is_malformed)
 	cr_assert_eq(decode_changed(1, 0, 0, BLX__COMMAND_TXN), BLX_EPROTO);
 	cr_assert_eq(decode_changed(1, 1, 2, BLX__COMMAND_TXN), BLX_EPROTO);
 	cr_assert_eq(decode_changed((uint64_t)INT64_MAX + 1, 1, 1, BLX__COMMAND_TXN), BLX_EPROTO);
-	cr_assert_eq(decode_changed(1, 1, 1, BLX__COMMAND_OWN + 1), BLX_EVERSION);
+	cr_assert_eq(decode_changed(1, 1, 1, BLX__COMMAND_LEDGER + 1), BLX_EVERSION);
 	cr_assert_eq(decode_changed(1, 1, 1, 0), BLX_EVERSION);
 }
 

@@ -130,7 +130,7 @@ Test(machine, an_entry_passed_over_moves_the_index_alone, .init = begin, .fini =
 Test(machine, a_command_of_a_later_version_keeps_the_whole_entry_from_being_done, .init = begin,
 	.fini = end)
 {
-	struct blx__command command = {.kind = BLX__COMMAND_OWN + 1};
+	struct blx__command command = {.kind = BLX__COMMAND_LEDGER + 1};
 	struct blx__machine_stats stats;
 
 	entries_begin(&e);

@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies one transaction: its session, its admission, its changes and what follows from them. */
+#include "base/assert.h"
+#include "machine/machine_impl.h"
+#include "machine/rules.h"
+#include "record/settings.h"
+
+void blx__machine_take_change(
+	struct blx__machine *machine, const struct blx__machine_change *change)
+{
+	struct blx__item *item = change->new_item != NULL ? change->new_item : change->old_item;
+	bool is_system;
+	unsigned i;
+
+	PRE(item != NULL);
+	if (change->new_item != NULL && !change->is_move) {
+		PRE(change->new_item->mod_revision == machine->meta.revision + 1);
+	}
+
+	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
+	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
+	if (is_system && blx__quota_is_setting(item)) {
+		machine->settings_stale = true;
+	}
+	if (is_system && blx__rights_concern(item)) {
+		machine->settings_stale = true;
+		blx__rights_log_note(&machine->rights_log, change->old_item, change->new_item,
+			machine->meta.revision + 1);
+	}
+	for (i = 0; i < machine->watchers_count; i++) {
+		struct blx__watcher *watcher = &machine->watchers[i];
+
+		if (!watcher->done && (is_system || !watcher->observer.only_system)) {
+			watcher->done = !watcher->observer.changed(
+				watcher->observer.data, machine->meta.revision + 1, change);
+		}
+	}
+}
+
+static bool on_changed(void *data, struct blx__item *old_item, struct blx__item *new_item)
+{
+	struct blx__machine *machine = data;
+	struct blx__machine_change change = {.old_item = old_item,
+		.new_item = new_item,
+		.subject = &machine->subjects->now,
+		.command = machine->command,
+		.time_ms = machine->meta.time_ms};
+
+	blx__machine_take_change(machine, &change);
+	return true;
+}
+
+/* Removes an item whose conditions no longer hold. */
+static int keep_remove(struct blx__item *item, const uint8_t *cause, size_t cause_len, void *data)
+{
+	struct blx__machine *machine = data;
+	struct blx__machine_change change = {.old_item = item,
+		.cause = cause,
+		.cause_len = cause_len,
+		.subject = &machine->subjects->now,
+		.command = machine->command,
+		.time_ms = machine->meta.time_ms};
+	bool found;
+	int rv = blx__tree_delete(&machine->tree, blx__item_key(item), item->key_len, &found);
+
+	if (rv == 0) {
+		INVARIANT(found);
+		machine->removed = true;
+		blx__machine_take_change(machine, &change);
+	}
+	return rv;
+}
+
+/* A quota below BLX__REPLIES_BYTES_MAX limits the stored replies too. */
+static uint64_t replies_max(const struct blx__quota *quota)
+{
+	if (quota->bytes == 0 || quota->bytes > BLX__REPLIES_BYTES_MAX) {
+		return BLX__REPLIES_BYTES_MAX;
+	}
+	return quota->bytes > BLX__REPLIES_BYTES_MIN ? quota->bytes : BLX__REPLIES_BYTES_MIN;
+}
+
+int blx__machine_read_settings(struct blx__machine *machine)
+{
+	int rv;
+
+	machine->quota = blx__quota_of(machine->tree);
+	machine->version = (uint32_t)blx__setting_of(machine->tree, BLX__SETTING_VERSION);
+	machine->settings_stale = false;
+	rv = blx__machine_compile_rights(machine);
+	return rv != 0 ? rv : blx__callers_limit(&machine->callers, replies_max(&machine->quota));
+}
+
+int blx__machine_revision_up(struct blx__machine *machine)
+{
+	unsigned i;
+
+	machine->meta.revision++;
+	for (i = 0; i < machine->watchers_count; i++) {
+		struct blx__watcher *watcher = &machine->watchers[i];
+
+		watcher->observer.committed(
+			watcher->observer.data, machine->meta.revision, machine->tree);
+		watcher->done = false;
+	}
+	return machine->settings_stale ? blx__machine_read_settings(machine) : 0;
+}
+
+/* ---- admission -------------------------------------------------------------------- */
+
+struct custody {
+	struct blx__machine *machine;
+	uint64_t own;
+};
+
+static int check_line(void *data, const struct blx__txn_line *line)
+{
+	const struct custody *custody = data;
+	struct blx__machine *machine = custody->machine;
+	const struct blx__holdings *holdings = &machine->holdings;
+	struct blx__lock_question question = {.is_writer = blx__txn_writes(line->kind),
+		.ticket_max = UINT64_MAX,
+		.own = custody->own};
+	unsigned i;
+
+	for (i = 0; i < holdings->count; i++) {
+		if (blx__prefix_check_line(&holdings->slices[i].prefix, line, &machine->refusal) !=
+			0) {
+			return BLX_EINVAL;
+		}
+	}
+	if (blx__holdings_custody(holdings, machine->group, line->key, line->key_len) !=
+		BLX__CUSTODY_HELD) {
+		return BLX__EMOVED;
+	}
+	if (machine->group == BLX__SYSTEM_GROUP) {
+		return 0; /* it prepares nothing */
+	}
+	question.hash = blx__shard_hash(
+		line->key, blx__holdings_shard_len(holdings, line->key, line->key_len));
+	return blx__ledger_is_locked(machine->ledger, &question) ? BLX__ELOCKED : 0;
+}
+
+int blx__machine_check_custody(
+	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own)
+{
+	struct custody custody = {.machine = machine, .own = own};
+
+	if (machine->group == BLX__SYSTEM_GROUP && machine->holdings.count == 0) {
+		return 0;
+	}
+	return blx__txn_visit(txn, check_line, &custody);
+}
+
+static uint64_t lesser_limit(uint64_t a, uint64_t b)
+{
+	return a != 0 && (b == 0 || a < b) ? a : b;
+}
+
+int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len)
+{
+	const struct blx__quota *part = &machine->holdings.limit;
+	struct blx__quota quota = {.bytes = lesser_limit(machine->quota.bytes, part->bytes),
+		.keys = lesser_limit(machine->quota.keys, part->keys)};
+
+	return blx__quota_admits(&quota, machine->tree, machine->meta.revision + 1, txn, len);
+}
+
+/* Returns 0, the code to refuse the command with, or BLX_ENOMEM. */
+static int admit(struct blx__machine *machine, const struct blx__command *command, bool is_plain)
+{
+	const struct blx__subject *subject = &machine->subjects->now;
+	struct blx__pass pass = blx__pass_of(machine->rights, subject);
+	struct blx__rules_txn txn = {.tree = machine->tree,
+		.revision = machine->meta.revision + 1,
+		.data = command->body,
+		.len = command->body_len,
+		.subject = subject,
+		.pass = &pass,
+		.is_plain = is_plain};
+	size_t bound;
+	int rv = 0;
+
+	PRE(machine->subjects != NULL);
+
+	if (machine->group != BLX__SYSTEM_GROUP) {
+		/* It has neither access rules nor records. Its leader has checked the rights. */
+		return blx__machine_check_quota(machine, txn.data, txn.len);
+	}
+	if (command->kind != BLX__COMMAND_OWN) {
+		rv = blx__machine_admit(
+			machine, &pass, subject, command, &bound, &machine->refusal);
+	}
+	if (rv == 0) {
+		rv = blx__machine_check_quota(machine, txn.data, txn.len);
+	}
+	if (rv == 0 && command->kind != BLX__COMMAND_OWN) {
+		rv = blx__rules_admit(&txn, &machine->refusal);
+	} else if (rv == 0 && subject->kind == BLX__SUBJECT_MEMBER) {
+		rv = blx__rules_admit_agent(&txn, &machine->refusal);
+	}
+	return rv;
+}
+
+/* ---- changes ---------------------------------------------------------------------- */
+
+/* The limit is per log entry, not per transaction, because an entry applies many
+ * transactions in one turn. */
+static int settle(struct blx__machine *machine)
+{
+	uint64_t work;
+	int rv = blx__keeps_settle(&machine->keeps, &machine->tree,
+		machine->settled < BLX__KEEPS_WORK_MAX ? BLX__KEEPS_WORK_MAX - machine->settled : 0,
+		keep_remove, machine, &work);
+
+	machine->settled += work;
+	return rv;
+}
+
+/* Applies the transaction of a command that was admitted. read_code: that of reading it. */
+static int txn_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__txn_outcome *ret_outcome)
+{
+	struct blx__txn_changes changes = {.cb = on_changed, .data = machine};
+	struct blx__txn_target target = {.tree = &machine->tree,
+		.revision = machine->meta.revision + 1,
+		.changes = &changes};
+
+	blx__buf_reset(&machine->result);
+	if (read_code != 0) {
+		*ret_outcome = (struct blx__txn_outcome){.code = read_code};
+		return read_code == BLX_ENOMEM ? read_code
+					       : 0; /* others that have memory apply it */
+	}
+	return blx__txn_apply_read(&target, txn, ret_outcome, &machine->result);
+}
+
+int blx__machine_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__reply *ret_reply)
+{
+	struct blx__txn_outcome outcome;
+	int rv = txn_change(machine, txn, read_code, &outcome);
+
+	if (rv == 0) {
+		rv = settle(machine);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	if (outcome.code != 0) {
+		INVARIANT(!outcome.changed); /* a refused transaction has no effect */
+	}
+	INVARIANT(outcome.conflict_revision <= machine->meta.revision);
+	INVARIANT(blx__tree_count(machine->keeps.kept) <= blx__tree_count(machine->tree));
+	rv = outcome.changed || machine->removed ? blx__machine_revision_up(machine) : 0;
+	machine->removed = false;
+	if (rv != 0) {
+		return rv;
+	}
+	*ret_reply = (struct blx__reply){.code = outcome.code,
+		.why = outcome.why,
+		.revision = outcome.code == BLX_ECONFLICT ? outcome.conflict_revision
+							  : machine->meta.revision};
+	if (outcome.code == 0) {
+		ret_reply->body = machine->result.data;
+		ret_reply->body_len = machine->result.len;
+	}
+	return 0;
+}
+
+int blx__machine_settle(struct blx__machine *machine)
+{
+	struct blx__reply reply;
+
+	return blx__machine_change(machine, NULL, BLX_ENOENT, &reply);
+}
+
+/* Makes the reply that of the whole transaction, before the session stores it. */
+static int join(struct blx__machine *machine, struct blx__reply *reply)
+{
+	struct blx__buf own = machine->result;
+
+	blx__buf_init(&machine->result);
+	blx__txn_results_join(
+		(struct blx__span){own.data, own.len}, machine->foreign, &machine->result);
+	blx__buf_finish(&own);
+	reply->body = machine->result.data;
+	reply->body_len = machine->result.len;
+	return blx__buf_ok(&machine->result) ? 0 : BLX_ENOMEM;
+}
+
+struct blx__reply blx__machine_refusal(const struct blx__machine *machine, int code)
+{
+	return (struct blx__reply){.code = code,
+		.revision = code == BLX_EQUOTA ? machine->meta.revision : 0,
+		.why = machine->refusal.code != 0 ? machine->refusal.message : NULL};
+}
+
+int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__command *command,
+	struct blx__reply *ret_reply)
+{
+	struct blx__txn_reader txn;
+	int read_code = blx__txn_read(command->body, command->body_len, true, &txn, NULL);
+	int rv;
+
+	blx_error_init(&machine->refusal);
+	rv = read_code == 0 ? blx__machine_check_custody(machine, &txn, 0) : 0;
+	if (rv == 0) {
+		rv = admit(machine, command,
+			read_code == 0 && !txn.ops.system && !txn.else_ops.system);
+	}
+	machine->command = command;
+	if (rv != 0) {
+		*ret_reply = blx__machine_refusal(machine, rv);
+		return rv == BLX_ENOMEM ? rv : 0;
+	}
+	rv = blx__machine_change(machine, &txn, read_code, ret_reply);
+	return rv == 0 && ret_reply->code == 0 && machine->foreign != NULL
+		       ? join(machine, ret_reply)
+		       : rv;
+}
+
+int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
+	struct blx__reply *ret_reply, bool *ret_is_new)
+{
+	struct blx__callers_now now = blx__machine_now(machine);
+	enum blx__callers_verdict verdict = BLX__CALLERS_REFUSED;
+	uint32_t slot;
+	int rv;
+
+	PRE(command->session != 0);
+
+	rv = blx__callers_begin(&machine->callers, command, &now, &verdict, ret_reply, &slot);
+	*ret_is_new = verdict == BLX__CALLERS_APPLY;
+	if (rv != 0 || verdict != BLX__CALLERS_APPLY) {
+		return rv;
+	}
+	rv = blx__machine_apply_txn(machine, command, ret_reply);
+	if (rv == 0 && blx__code_is_again(ret_reply->code)) {
+		return 0; /* a retry must be applied */
+	}
+	return rv != 0 ? rv : blx__callers_record(&machine->callers, slot, command, ret_reply);
+}

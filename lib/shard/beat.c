@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The bytes of a beat: varint version of the sender's map, a bit for each group that it runs, and
+ * for each group that it leads u8 number and a report.
+ */
+#include "shard/beat.h"
+
+#include "base/assert.h"
+#include "base/time.h"
+#include "shard/replica.h"
+
+#include <string.h>
+
+/* Ticks from one beat to the next, and without a write before a leader sleeps. */
+#define BEAT_TICKS 3
+#define IDLE_TICKS 3
+
+/* The load of a group is the mean over this time. */
+#define LOAD_NS (5 * BLX__NS_PER_S)
+
+static uint64_t now_of(const struct blx__shards *shards)
+{
+	return blx__mono_ns(shards->system->env);
+}
+
+/* Returns the time after which a beat is overdue. */
+static uint64_t patience_ns(const struct blx__shards *shards)
+{
+	return (2 * BEAT_TICKS + 3) * (uint64_t)shards->system->opts.heartbeat_ms * BLX__NS_PER_MS /
+	       2;
+}
+
+/* ---- reports -------------------------------------------------------------------- */
+
+static struct blx__group_report report_of(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__members *members = blx__group_members(group);
+	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	struct blx__group_report report = {.leader = group->identity->id,
+		.term = blx__raft_term(group->raft),
+		.commit = blx__raft_committed(group->raft),
+		.revision = inside.meta->revision,
+		.keys = blx__tree_count(inside.tree),
+		.bytes = blx__tree_bytes(inside.tree),
+		.done = inside.holdings->done};
+	unsigned i;
+
+	if (group->system == NULL) {
+		return report; /* every member has its configuration */
+	}
+	report.load = replica->load;
+	report.is_asleep = blx__io_is_asleep(group->io);
+	report.is_settled = blx__guard_may_change(group->guard);
+	for (i = 0; i < members->count; i++) {
+		blx__replicas_add(
+			members->list[i].role == BLX__VOTER ? &report.voters : &report.others,
+			members->list[i].id);
+	}
+	return report;
+}
+
+/* Returns whether the news concerns deciders or requests that wait. */
+static bool take_report(
+	struct blx__shards *shards, unsigned number, const struct blx__group_report *report)
+{
+	struct blx__group_report *known = &shards->reports[number];
+	bool is_news = known->leader != report->leader || known->done != report->done ||
+		       known->is_settled != report->is_settled ||
+		       !blx__replicas_equal(&known->voters, &report->voters);
+
+	if (known->leader != 0 && report->term < known->term) {
+		return false; /* of a leader that does not know yet that it is deposed */
+	}
+	*known = *report;
+	shards->reported_ns[number] = now_of(shards);
+	shards->is_plan_due = shards->is_plan_due || is_news;
+	return is_news;
+}
+
+static void forget_leader(struct blx__shards *shards, unsigned number, uint64_t id)
+{
+	if (shards->reports[number].leader == id) {
+		shards->reports[number].leader = 0;
+	}
+}
+
+static void on_beat_post(struct blx__post *post)
+{
+	struct blx__shards *shards = post->data;
+	struct blx__group *system = shards->system;
+	uint8_t open[BLX__GROUPS_MAX / 8] = {0};
+	const struct blx__members *members;
+	struct blx__buf beat;
+	bool has_news = blx__group_is_leader(system);
+	unsigned i;
+
+	if (system->closing || system->failed) {
+		return;
+	}
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		bool runs = blx__shards_replica(shards, i) != NULL;
+
+		open[i / 8] |= (uint8_t)((runs && !system->stopping) << i % 8);
+		has_news = has_news || runs;
+	}
+	blx__buf_init(&beat);
+	blx__put_varint(&beat, shards->map != NULL ? shards->map->version : 0);
+	blx__buf_append(&beat, open, sizeof open);
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (shards->reports[i].leader == system->identity->id) {
+			blx__put_u8(&beat, (uint8_t)i);
+			blx__group_report_put(&beat, &shards->reports[i]);
+		}
+	}
+	members = blx__group_members(system);
+	for (i = 0; has_news && blx__buf_ok(&beat) && i < members->count; i++) {
+		if (members->list[i].id != system->identity->id) {
+			shards->counters.beats +=
+				blx__peers_send(system->peers, members->list[i].id, BLX__KIND_BEAT,
+					beat.data, beat.len) == 0;
+		}
+	}
+	blx__buf_finish(&beat);
+}
+
+void blx__beat_init(struct blx__shards *shards)
+{
+	blx__post_init(&shards->beat_post, on_beat_post, shards);
+}
+
+void blx__beat_soon(struct blx__shards *shards)
+{
+	blx__env_post(shards->system->env, &shards->beat_post);
+}
+
+/* Brings the report of a group that this member leads, or has led, up to date. */
+static void report_own(struct blx__replica *replica)
+{
+	struct blx__shards *shards = replica->shards;
+	struct blx__group *group = &replica->group;
+	struct blx__group_report report;
+
+	if (blx__group_is_leader(group)) {
+		report = report_of(replica);
+		if (take_report(shards, group->number, &report)) {
+			blx__beat_soon(shards);
+		}
+	} else if (shards->reports[group->number].leader == group->identity->id) {
+		forget_leader(shards, group->number, group->identity->id);
+		blx__beat_soon(shards);
+	}
+}
+
+void blx__beat_poll(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__group_report *known = &replica->shards->reports[group->number];
+	bool leads = blx__group_is_leader(group);
+
+	if (leads != (known->leader == group->identity->id) ||
+		(leads && known->done != blx__machine_inside(group->machine).holdings->done)) {
+		report_own(replica);
+	}
+}
+
+/* ---- sleep ---------------------------------------------------------------------- */
+
+static bool has_applied_all(const struct blx__group *group)
+{
+	uint64_t last = blx__raft_last(group->raft);
+
+	return blx__raft_applied(group->raft) == last && blx__raft_stored(group->raft) == last &&
+	       blx__guard_drained(group->guard);
+}
+
+static bool may_lead_asleep(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	unsigned i;
+
+	if (!has_applied_all(group) || !blx__guard_may_change(group->guard) ||
+		group->proposals.queued_count > 0 || !blx__group_has_contact(group)) {
+		return false;
+	}
+	for (i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id != group->identity->id && blx__peers_connected(group->peers, id) &&
+			blx__raft_match(group->raft, id) != blx__raft_last(group->raft)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void tick_leader(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	bool was_asleep = replica->shards->reports[group->number].is_asleep;
+	bool is_asleep = blx__io_is_asleep(group->io);
+
+	if (replica->last_seen != blx__raft_last(group->raft) || (was_asleep && !is_asleep)) {
+		replica->last_seen = blx__raft_last(group->raft);
+		replica->idle_ticks = 0;
+	}
+	if (is_asleep && !blx__group_has_contact(group)) {
+		blx__io_wake(group->io);
+	} else if (!is_asleep && replica->idle_ticks++ >= IDLE_TICKS && may_lead_asleep(group)) {
+		blx__io_sleep(group->io);
+		blx__beat_soon(replica->shards);
+	}
+}
+
+static void measure_load(struct blx__replica *replica, uint64_t now)
+{
+	uint64_t commands = replica->group.counters.applied_commands;
+
+	if (now - replica->load_ns >= LOAD_NS) {
+		replica->load = (commands - replica->load_commands) * BLX__NS_PER_S /
+				(now - replica->load_ns);
+		replica->load_commands = commands;
+		replica->load_ns = now;
+	}
+}
+
+static void tick_replica(struct blx__replica *replica, uint64_t now)
+{
+	struct blx__group *group = &replica->group;
+
+	if (group->system != NULL && blx__group_is_leader(group)) {
+		tick_leader(replica);
+	} else if (group->system != NULL &&
+		   now - atomic_load(&group->heard_ns) > patience_ns(replica->shards)) {
+		blx__io_wake(group->io);
+	}
+	measure_load(replica, now);
+	report_own(replica);
+}
+
+void blx__beat_tick(struct blx__shards *shards)
+{
+	uint64_t now = now_of(shards);
+	uint64_t late_ns = 2 * patience_ns(shards);
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL) {
+			tick_replica(replica, now);
+		}
+		if (shards->reported_ns[i] == 0 && shards->map != NULL &&
+			blx__shard_map_has(shards->map, i)) {
+			shards->reported_ns[i] = now;
+		}
+		if (shards->reported_ns[i] + late_ns < now) {
+			shards->reports[i].leader = 0;
+		}
+	}
+	if (shards->ticks % BEAT_TICKS == 0) {
+		blx__beat_soon(shards);
+	}
+}
+
+/* ---- beats of other members ------------------------------------------------------ */
+
+/* Lets the replica follow what a leader reports. */
+static void follow(struct blx__replica *replica, const struct blx__group_report *report)
+{
+	struct blx__group *group = &replica->group;
+	uint64_t term = blx__raft_term(group->raft);
+
+	if (report->is_asleep && report->term == term && !blx__group_is_leader(group) &&
+		blx__raft_leader(group->raft) == report->leader && has_applied_all(group) &&
+		blx__raft_committed(group->raft) == report->commit &&
+		blx__group_report_has(report, group->identity->id)) {
+		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
+		blx__io_sleep(group->io);
+	} else if (report->term >= term) {
+		blx__io_wake(group->io);
+	}
+}
+
+/* Returns the member's place. That of a removed member is used again. NULL: all are in use. */
+static struct blx__beat_heard *heard_of(struct blx__shards *shards, uint64_t id)
+{
+	const struct blx__members *members = blx__group_members(shards->system);
+	size_t i;
+
+	for (i = 0; i < BLX__MEMBERS_MAX; i++) {
+		if (shards->heard[i].id == id || shards->heard[i].id == 0) {
+			return &shards->heard[i];
+		}
+	}
+	for (i = 0; i < BLX__MEMBERS_MAX; i++) {
+		if (blx__members_find(members, shards->heard[i].id) == NULL) {
+			return &shards->heard[i];
+		}
+	}
+	return NULL;
+}
+
+/* A member that may not hold replicas must not draw requests, or steer the deciders. */
+static bool may_lead(const struct blx__shards *shards, unsigned number, uint64_t id)
+{
+	const struct blx__member *member =
+		blx__members_find(blx__group_members(shards->system), id);
+
+	if (number == BLX__SYSTEM_GROUP) {
+		return id == shards->system->leader;
+	}
+	return member != NULL && (member->role == BLX__VOTER || shards->settings.has_learners ||
+					 blx__group_report_has(&shards->reports[number], id) ||
+					 shards->reports[number].leader == 0);
+}
+
+static bool hear_reports(struct blx__shards *shards, uint64_t from, struct blx__reader *reader)
+{
+	bool is_listed[BLX__GROUPS_MAX] = {false};
+	bool has_news = false;
+	unsigned i;
+
+	while (blx__reader_left(reader) > 0) {
+		unsigned number = blx__get_u8(reader);
+		struct blx__group_report report = blx__group_report_get(reader);
+
+		if (!blx__reader_ok(reader) || number >= BLX__GROUPS_MAX) {
+			break;
+		}
+		if (!may_lead(shards, number, from)) {
+			continue;
+		}
+		report.leader = from;
+		is_listed[number] = true;
+		has_news = take_report(shards, number, &report) || has_news;
+		if (number != BLX__SYSTEM_GROUP && blx__shards_replica(shards, number) != NULL) {
+			follow(shards->replicas[number], &report);
+		}
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (!is_listed[i]) {
+			forget_leader(shards, i, from);
+		}
+	}
+	return has_news;
+}
+
+void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reader *reader)
+{
+	struct blx__beat_heard *heard = heard_of(shards, from);
+	const struct blx__member *member =
+		blx__members_find(blx__group_members(shards->system), from);
+	uint64_t version = blx__get_varint(reader);
+	const uint8_t *open = blx__get_raw(reader, sizeof heard->open);
+
+	if (open == NULL || heard == NULL) {
+		return;
+	}
+	heard->id = from;
+	heard->heard_ns = now_of(shards);
+	memcpy(heard->open, open, sizeof heard->open);
+	if (version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
+		shards->newest_version = version;
+	}
+	if (hear_reports(shards, from, reader)) {
+		shards->wake_waiting(shards->replicas[BLX__SYSTEM_GROUP]);
+	}
+}
+
+void blx__beat_on_link(struct blx__shards *shards, uint64_t id, bool connected)
+{
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (!connected) {
+			forget_leader(shards, i, id);
+		}
+		if (replica != NULL &&
+			blx__members_find(blx__group_members(&replica->group), id) != NULL) {
+			blx__io_wake(replica->group.io);
+			replica->idle_ticks = 0;
+		}
+	}
+	if (connected) {
+		blx__beat_soon(shards);
+	}
+}

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: Apache-2.0
+lib_shard = static_library('blx-shard',
+  files('beat.c', 'commit.c', 'errand.c', 'life.c', 'mover.c', 'planner.c', 'route.c', 'run.c',
+    'shards.c', 'sweep.c', 'tend.c'),
+  dependencies: [dep_jansson, dep_threads],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/planner.h"
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/time.h"
+#include "group/version.h"
+#include "record/fields.h"
+#include "record/structs.h"
+#include "shard/errand.h"
+#include "shard/replica.h"
+
+#include <string.h>
+
+/* Ticks between two runs without a cause. */
+#define PLAN_TICKS 3
+
+/* The time between two changes of leaders because of their load, in election timeouts. */
+#define WEIGH_TIMEOUTS 10
+
+/* For this long after a request to remove it, a member gets no replica. */
+#define LEAVING_NS (600 * BLX__NS_PER_S)
+
+static uint64_t now_of(const struct blx__shards *shards)
+{
+	return blx__mono_ns(shards->system->env);
+}
+
+static const struct blx__item *first_rule(struct blx__cursor *cursor, const struct blx__tree *tree)
+{
+	const struct blx__item *item = blx__cursor_seek(
+		cursor, tree, (const uint8_t *)BLX__SHARDS_DIR, sizeof BLX__SHARDS_DIR);
+
+	return blx__item_begins(item, BLX__SHARDS_DIR, sizeof BLX__SHARDS_DIR) ? item : NULL;
+}
+
+/* ---- the facts -------------------------------------------------------------------- */
+
+/* A rule that cannot be read for lack of memory must not look removed. BLX_ENOMEM. */
+static int read_rules(const struct blx__tree *tree, struct blx__planner_facts *all)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item = first_rule(&cursor, tree);
+	unsigned *count = &all->facts.rules_count;
+
+	for (; blx__item_begins(item, BLX__SHARDS_DIR, sizeof BLX__SHARDS_DIR) &&
+		*count < sizeof all->rules / sizeof all->rules[0];
+		item = blx__cursor_next(&cursor)) {
+		int rv = blx__shard_rule_key_is(blx__item_key(item), item->key_len)
+				 ? blx__shard_rule_parse(blx__item_value(item), item->value_len,
+					   &all->rules[*count], NULL)
+				 : BLX_EINVAL;
+
+		if (rv == BLX_ENOMEM) {
+			return rv;
+		}
+		*count += rv == 0;
+	}
+	return 0;
+}
+
+/* The zone is that of the node with the member's name. */
+static int read_zone(const struct blx__tree *tree, const char *name, uint64_t *ret_zone)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	BLX__CLEANUP_FREE struct blx__host *host = NULL;
+	const struct blx__item *item = NULL;
+	struct blx__key key;
+	int rv;
+
+	*ret_zone = 0;
+	if (blx__key_child(of->what, of->dir, name, &key, NULL) == 0) {
+		item = blx__tree_get(tree, key.bytes, key.len);
+	}
+	if (item == NULL) {
+		return 0;
+	}
+	host = blx__malloc(sizeof *host);
+	rv = host != NULL
+		     ? blx__record_decode(of, blx__item_value(item), item->value_len, host, NULL)
+		     : BLX_ENOMEM;
+	if (rv == 0) {
+		*ret_zone =
+			host->zone[0] != '\0' ? blx__shard_hash(host->zone, strlen(host->zone)) : 0;
+		blx__free(host->extra);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
+static bool is_leaving(const struct blx__shards *shards, uint64_t id)
+{
+	size_t i;
+
+	for (i = 0; i < BLX__LEAVING_MAX; i++) {
+		if (shards->leaving[i].id == id &&
+			now_of(shards) - shards->leaving[i].asked_ns < LEAVING_NS) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool has_role(const struct blx__shards *shards, const struct blx__member *member)
+{
+	return member->role == BLX__VOTER ||
+	       (member->role == BLX__LEARNER && shards->settings.has_learners);
+}
+
+static bool is_up(const struct blx__shards *shards, uint64_t id)
+{
+	const struct blx__group *system = shards->system;
+
+	return id == system->identity->id ||
+	       (blx__peers_connected(system->peers, id) &&
+		       now_of(shards) - blx__peers_heard_ns(system->peers, id) <
+			       blx__shards_timeout_ns(shards));
+}
+
+/* A new leader gives each member its full time. */
+static struct blx__holder_facts facts_of(
+	const struct blx__shards *shards, const struct blx__member *member)
+{
+	uint64_t heard_ns = blx__peers_heard_ns(shards->system->peers, member->id);
+	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
+	struct blx__holder_facts facts = {.id = member->id,
+		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
+		.is_up = is_up(shards, member->id)};
+
+	facts.is_lost = !facts.is_up && shards->settings.repair_after_ns != 0 &&
+			now_of(shards) - since_ns >= shards->settings.repair_after_ns;
+	return facts;
+}
+
+struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
+{
+	struct blx__machine_inside inside = blx__machine_inside(shards->system->machine);
+	const struct blx__members *members = blx__group_committed(shards->system);
+	struct blx__planner_facts *all = blx__malloc(sizeof *all);
+	unsigned i;
+	int rv;
+
+	if (all == NULL) {
+		return NULL;
+	}
+	all->facts = (struct blx__shards_facts){.rules = all->rules,
+		.kept = inside.kept,
+		.groups = {.members = all->members,
+			.members_count = members->count,
+			.reports = shards->reports,
+			.replicas = shards->settings.replicas}};
+	rv = read_rules(inside.tree, all);
+	for (i = 0; rv == 0 && i < members->count; i++) {
+		all->members[i] = facts_of(shards, &members->list[i]);
+		rv = read_zone(inside.tree, members->list[i].name, &all->members[i].zone);
+	}
+	if (rv != 0) {
+		blx__free(all);
+		return NULL;
+	}
+	return all;
+}
+
+/* ---- a run ------------------------------------------------------------------------ */
+
+static void on_written(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct blx__shards *shards = data;
+
+	(void)tag;
+	shards->is_planning = false;
+	shards->is_plan_due = response->code == 0;
+}
+
+static bool is_same(struct blx__shard_map *next, const struct blx__item *now)
+{
+	struct blx__buf bytes;
+	bool is;
+
+	if (now == NULL) {
+		return next->count == 0;
+	}
+	blx__buf_init(&bytes);
+	next->version--;
+	blx__shard_map_put(&bytes, next);
+	next->version++;
+	is = !blx__buf_ok(&bytes) ||
+	     (bytes.len == now->value_len &&
+		     memcmp(bytes.data, blx__item_value(now), bytes.len) == 0);
+	blx__buf_finish(&bytes);
+	return is;
+}
+
+static void write_map(struct blx__shards *shards, const struct blx__shard_map *map)
+{
+	struct blx__errand_opts opts = {
+		.owner = shards->system, .here_only = true, .cb = on_written, .data = shards};
+	struct blx__buf bytes;
+
+	blx__buf_init(&bytes);
+	blx__shard_map_put(&bytes, map);
+	shards->is_planning =
+		blx__buf_ok(&bytes) &&
+		blx__errand_command(&opts, &(struct blx__ledger_command){.verb = BLX__VERB_MAP,
+						   .bytes = {bytes.data, bytes.len}});
+	blx__buf_finish(&bytes);
+}
+
+static void run(struct blx__shards *shards)
+{
+	const struct blx__tree *ledger = blx__machine_inside(shards->system->machine).ledger;
+	BLX__CLEANUP_FREE struct blx__planner_facts *all = blx__planner_facts(shards);
+	BLX__CLEANUP_FREE struct blx__shard_map *map = blx__malloc(sizeof *map);
+	uint64_t now = now_of(shards);
+
+	if (all == NULL || map == NULL) {
+		return;
+	}
+	all->facts.groups.may_weigh =
+		now - shards->weighed_ns >= WEIGH_TIMEOUTS * blx__shards_timeout_ns(shards);
+	if (all->facts.groups.may_weigh) {
+		shards->weighed_ns = now;
+	}
+	blx__ledger_map(ledger, map);
+	blx__plan_shards(&all->facts, map);
+	if (!is_same(map, blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP)))) {
+		write_map(shards, map);
+	}
+}
+
+void blx__planner_poll(struct blx__shards *shards)
+{
+	struct blx__group *system = shards->system;
+
+	/* The members of a change that is not committed may stay what they were. */
+	if (!shards->is_plan_due || shards->is_planning || shards->leads_since_ns == 0 ||
+		!blx__replica_leads(shards->replicas[BLX__SYSTEM_GROUP]) ||
+		blx__raft_conf_index(system->raft) > blx__raft_committed(system->raft) ||
+		blx__group_version(system) < BLX__FORMAT_GROUPS) {
+		return;
+	}
+	shards->is_plan_due = false;
+	run(shards);
+}
+
+void blx__planner_tick(struct blx__shards *shards)
+{
+	struct blx__cursor cursor;
+
+	if (!blx__group_is_leader(shards->system)) {
+		shards->leads_since_ns = 0;
+		return;
+	}
+	if (shards->leads_since_ns == 0) {
+		shards->leads_since_ns = now_of(shards);
+		shards->weighed_ns = shards->leads_since_ns;
+	}
+	if (shards->map != NULL
+			? shards->ticks % PLAN_TICKS == 0
+			: first_rule(&cursor, blx__machine_inside(shards->system->machine).tree) !=
+				  NULL) {
+		shards->is_plan_due = true;
+	}
+	blx__planner_poll(shards);
+}
+
+/* ---- members ---------------------------------------------------------------------- */
+
+/* Returns whether the member has a replica of the group, or is to have one. */
+static bool holds(const struct blx__shards *shards, unsigned group, uint64_t id)
+{
+	return shards->map != NULL && blx__shard_map_has(shards->map, group) &&
+	       (blx__replicas_have(&shards->map->groups[group].wanted, id) ||
+		       blx__group_report_has(&shards->reports[group], id));
+}
+
+bool blx__planner_may_hold(const struct blx__shards *shards, const char *name)
+{
+	const struct blx__member *member =
+		blx__members_find_name(blx__group_members(shards->system), name);
+	unsigned i;
+
+	for (i = 1; member != NULL && i < BLX__GROUPS_MAX; i++) {
+		if (has_role(shards, member) || holds(shards, i, member->id)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void note_leaving(struct blx__shards *shards, uint64_t id)
+{
+	size_t at = 0;
+	size_t i;
+
+	for (i = 0; i < BLX__LEAVING_MAX && shards->leaving[at].id != id; i++) {
+		if (shards->leaving[i].id == id ||
+			shards->leaving[i].asked_ns < shards->leaving[at].asked_ns) {
+			at = i;
+		}
+	}
+	shards->is_plan_due = shards->is_plan_due || !is_leaving(shards, id);
+	shards->leaving[at].id = id;
+	shards->leaving[at].asked_ns = now_of(shards);
+}
+
+/* Returns a group that needs the member. A member that runs must have given up its replicas. One
+ * that is down is not missed by a group that has a leader. 0: none. */
+static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
+{
+	bool runs = is_up(shards, id);
+	unsigned i;
+
+	for (i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
+		const struct blx__group_report *report = &shards->reports[i];
+		bool is_known = report->leader != 0 && report->leader != id;
+
+		if (holds(shards, i, id)
+				? runs || !is_known
+				: blx__shard_map_has(shards->map, i) && report->voters.count == 0) {
+			return i;
+		}
+	}
+	return 0;
+}
+
+bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
+{
+	struct blx__group *system = shards->system;
+	char name[BLX__NAME_LEN_MAX + 1] = "";
+	uint64_t id;
+	unsigned group;
+
+	if (request->body_len > 0 && request->body_len < sizeof name) {
+		memcpy(name, request->body, request->body_len);
+	}
+	id = blx__group_member_id(system, name);
+	group = id != 0 && id != system->identity->id ? group_in_need(shards, id) : 0;
+	if (group == 0) {
+		return true;
+	}
+	note_leaving(shards, id);
+	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+	} else if (shards->reports[group].leader == 0) {
+		blx__request_fail(request, BLX_ENOQUORUM,
+			"group %u has no leader, and may need %s for a majority; start its members "
+			"first",
+			group, name);
+	} else {
+		blx__request_fail(request, BLX_ECHANGING,
+			"%s still has a replica of group %u; its replicas are moving to other "
+			"members, "
+			"see \"blixard shard status\"; remove it again when they have",
+			name, group);
+	}
+	return false;
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A member's replica of one group, with the parts that answer from it and work on it. Loop thread
+ * only.
+ *
+ * The member opens and closes that of the system group itself. The others come and go while it runs
+ * (shard/life.h):
+ *
+ *	OPENING --> RUNNING --> DRAINING --> CLOSING --> WIPING --> (freed)
+ *	                                        |
+ *	                                        +--> CLOSED, if the member stops
+ */
+#ifndef BLX_SHARD_REPLICA_H
+#define BLX_SHARD_REPLICA_H
+
+#include "group/group.h"
+#include "serve/images.h"
+#include "serve/list.h"
+#include "serve/refresh.h"
+#include "serve/watches.h"
+#include "shard/mover.h"
+#include "shard/shards.h"
+#include "shard/sweep.h"
+#include "shard/tend.h"
+
+enum blx__replica_phase {
+	BLX__REPLICA_OPENING = 0, /* its directory and its first entry are being written */
+	BLX__REPLICA_RUNNING,
+	BLX__REPLICA_DRAINING, /* until no work and no call refers to it */
+	BLX__REPLICA_CLOSING,  /* raft */
+	BLX__REPLICA_WIPING,   /* the log forgets its entries, and its files are removed */
+	BLX__REPLICA_CLOSED
+};
+
+struct blx__replica {
+	struct blx__shards *shards; /* borrowed */
+	enum blx__replica_phase phase;
+	/* That of the system group accepts all requests. The others only list those that wait. */
+	struct blx__desk desk;
+	struct blx__lists lists;
+	struct blx__images images;
+	struct blx__watches watches;
+	struct blx__refresh refresh;
+	struct blx__mover mover;
+	struct blx__sweep sweep;
+	struct blx__tend tend;
+	struct blx__list touched; /* in the list of that name */
+
+	/* It runs, votes and has caught up, so local reads use it. ANY THREAD. */
+	atomic_bool is_readable;
+
+	/* shard/beat.c */
+	uint64_t last_seen;  /* index of the last entry at the last tick */
+	unsigned idle_ticks; /* since that has changed, or the group was woken */
+	uint64_t load;
+	uint64_t load_commands; /* when the load was last measured */
+	uint64_t load_ns;
+
+	/* shard/life.c */
+	struct blx__wal_state stored;
+	bool is_dropped; /* the group does not need it any more */
+	bool is_busy;    /* a step of the phase is under way */
+	struct blx__work work;
+	struct blx__wal_req reqs[2];
+	blx_error error; /* of the work */
+
+	struct blx__group group; /* last, because it is large */
+};
+
+static inline struct blx__replica *blx__replica_of(struct blx__group *group)
+{
+	return blx__container_of(group, struct blx__replica, group);
+}
+
+/* Returns the replica of the group if it runs here. NULL: it does not. */
+static inline struct blx__replica *blx__shards_replica(
+	const struct blx__shards *shards, unsigned group)
+{
+	struct blx__replica *replica = shards->replicas[group];
+
+	return replica != NULL && replica->phase == BLX__REPLICA_RUNNING ? replica : NULL;
+}
+
+/* Returns whether this member leads the group, and has applied all that earlier leaders have
+ * committed. */
+static inline bool blx__replica_leads(const struct blx__replica *replica)
+{
+	const struct blx__group *group = &replica->group;
+	bool ok = false;
+
+	if (blx__group_is_leader(group) && !blx__group_system(group)->stopping) {
+		(void)blx__guard_read_index(group->guard, &ok);
+	}
+	return ok;
+}
+
+#endif

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/route.h"
+
+#include "base/assert.h"
+#include "base/texts.h"
+#include "base/time.h"
+#include "serve/forward.h"
+#include "shard/commit.h"
+#include "shard/replica.h"
+
+/* The pause before a retry is random, up to a bound that doubles with every second one. */
+#define PAUSE_NS        (BLX__NS_PER_MS)
+#define PAUSE_SHIFT_MAX 5
+
+/* More than any number of a group. */
+#define NO_GROUP BLX__GROUPS_MAX
+
+static struct blx__request *request_of(struct blx__list *link)
+{
+	return blx__container_of(link, struct blx__request, link);
+}
+
+/* ---- retries ---------------------------------------------------------------------- */
+
+/* Without memory for the timer, the request ends at its deadline. */
+static void retry_at(struct blx__shards *shards, uint64_t due_ns, uint64_t now)
+{
+	struct blx__env *env = shards->system->env;
+
+	if ((shards->retry_ns == 0 || due_ns < shards->retry_ns) &&
+		env->ops->timer_start(env, &shards->retry_timer, due_ns - now) == 0) {
+		shards->retry_ns = due_ns;
+	}
+}
+
+static void on_retry(struct blx__timer *timer)
+{
+	struct blx__shards *shards = timer->data;
+	struct blx__desk *desk = shards->system->desk;
+	uint64_t now = blx__mono_ns(desk->env);
+	struct blx__list all;
+
+	shards->retry_ns = 0;
+	blx__list_init(&all);
+	blx__list_splice(&all, &shards->retries);
+	while (!blx__list_empty(&all)) {
+		struct blx__request *request = request_of(blx__list_pop_front(&all));
+
+		if (request->index <= now) {
+			desk->ops->dispatch(desk, request);
+		} else {
+			blx__list_push_back(&shards->retries, &request->link);
+			retry_at(shards, request->index, now);
+		}
+	}
+	desk->ops->dispatched(desk);
+}
+
+void blx__route_init(struct blx__shards *shards)
+{
+	blx__list_init(&shards->retries);
+	blx__timer_init(&shards->retry_timer, on_retry, shards);
+}
+
+void blx__route_again(struct blx__shards *shards, struct blx__request *request, int code)
+{
+	struct blx__env *env = shards->system->env;
+	unsigned shift =
+		request->tries / 2 < PAUSE_SHIFT_MAX ? request->tries / 2 : PAUSE_SHIFT_MAX;
+	uint64_t now = blx__mono_ns(env);
+
+	if (shards->system->closing || shards->system->failed) {
+		blx__request_fail(request, BLX_ECANCELED, "the member is stopping");
+		return;
+	}
+	shards->counters.retries++;
+	request->tries += request->tries < UINT8_MAX;
+	request->moves += code == BLX__EMOVED;
+	request->index = now + 1 + blx__random_u64(env) % ((uint64_t)PAUSE_NS << shift);
+	blx__request_move(request, BLX__REQUEST_WAITING, &shards->retries);
+	retry_at(shards, request->index, now);
+}
+
+void blx__route_fail(struct blx__shards *shards, int code, const char *text)
+{
+	blx__requests_fail(&shards->retries, code, text);
+	blx__timer_stop(shards->system->env, &shards->retry_timer);
+	shards->retry_ns = 0;
+}
+
+/* ---- the group -------------------------------------------------------------------- */
+
+struct choice {
+	const struct blx__shard_map *map;
+	bool is_ahead;
+	unsigned group;
+};
+
+static int stop_at_second(void *data, const struct blx__txn_line *line)
+{
+	struct choice *choice = data;
+	unsigned group =
+		blx__shard_map_group(choice->map, line->key, line->key_len, choice->is_ahead);
+
+	if (choice->group != NO_GROUP && choice->group != group) {
+		return 1;
+	}
+	choice->group = group;
+	return 0;
+}
+
+/* Returns NO_GROUP if the write needs several. The system group refuses a malformed one. */
+static unsigned group_of_write(const struct blx__request *request, struct choice *choice)
+{
+	struct blx__command command;
+	int rv = blx__command_decode(request->body, request->body_len, &command);
+
+	if (rv == 0 && command.kind == BLX__COMMAND_TXN) {
+		rv = blx__txn_each_line(command.body, command.body_len, stop_at_second, choice);
+	}
+	if (rv > 0) {
+		return NO_GROUP;
+	}
+	return rv == 0 && choice->group != NO_GROUP ? choice->group : BLX__SYSTEM_GROUP;
+}
+
+/* Returns NO_GROUP if the request needs several groups, and has been taken over. */
+static unsigned choose(struct blx__shards *shards, struct blx__request *request)
+{
+	struct choice choice = {
+		.map = shards->map, .is_ahead = request->moves % 2 != 0, .group = NO_GROUP};
+	struct blx__get get;
+	unsigned group;
+
+	switch (shards->map != NULL ? request->op : 0) {
+	case BLX__OP_WRITE:
+		group = group_of_write(request, &choice);
+		if (group == NO_GROUP) {
+			blx__commit_begin(shards, request, choice.is_ahead);
+		}
+		return group;
+	case BLX__OP_GET:
+		return blx__get_get(request->body, request->body_len, &get) == 0
+			       ? blx__shard_map_group(
+					 shards->map, get.key, get.key_len, choice.is_ahead)
+			       : BLX__SYSTEM_GROUP;
+	default:
+		return BLX__SYSTEM_GROUP;
+	}
+}
+
+/* ---- the way there ---------------------------------------------------------------- */
+
+void blx__route_fail_without_quorum(struct blx__shards *shards, struct blx__request *request)
+{
+	blx__request_fail(request, BLX_ENOQUORUM,
+		BLX__TEXT_NO_QUORUM
+		": %s knows no leader of group %u; see \"blixard shard status\"",
+		shards->system->identity->name, request->group);
+}
+
+static bool is_local_read(const struct blx__request *request)
+{
+	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
+	struct blx__fresh fresh;
+
+	if (request->op == BLX__OP_WATCH) {
+		return true;
+	}
+	if (!blx__op_row(request->op)->is_read) {
+		return false;
+	}
+	fresh = blx__fresh_get(&reader);
+	return fresh.mode == BLX__FRESH_LOCAL && fresh.min_revision == 0;
+}
+
+/* Returns the member to ask. Without a leader, any replica can answer a local read. 0: none. */
+static uint64_t member_for(const struct blx__shards *shards, const struct blx__request *request)
+{
+	const struct blx__group_report *report = &shards->reports[request->group];
+	const struct blx__replicas *voters = &report->voters;
+	unsigned i;
+
+	if (report->leader != 0 || !is_local_read(request)) {
+		return report->leader;
+	}
+	if (voters->count == 0 && shards->map != NULL) {
+		voters = &shards->map->groups[request->group].wanted;
+	}
+	for (i = 0; i < voters->count; i++) {
+		if (blx__shards_is_open_at(shards, voters->ids[i], request->group)) {
+			return voters->ids[i];
+		}
+	}
+	return 0;
+}
+
+/* A replica that is new, or that was removed and does not know it, hears no leader that others do
+ * hear. */
+static bool is_usable(const struct blx__shards *shards, struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__member *own =
+		blx__members_find(blx__group_members(group), group->identity->id);
+
+	return own != NULL && own->role == BLX__VOTER && !blx__io_is_below_floor(group->io) &&
+	       (group->leader != 0 || shards->reports[group->number].leader == 0);
+}
+
+static struct blx__replica *reach(struct blx__shards *shards, struct blx__request *request)
+{
+	struct blx__replica *replica = blx__shards_replica(shards, request->group);
+	struct blx__group *system = shards->system;
+	bool is_forwarded = (request->flags & BLX__CALL_FORWARDED) != 0;
+	uint64_t id;
+
+	if (replica != NULL && (is_forwarded || request->op == BLX__OP_IMAGE_PIECE ||
+				       is_usable(shards, replica))) {
+		return replica;
+	}
+	id = member_for(shards, request);
+	if (is_forwarded || request->op == BLX__OP_IMAGE_PIECE) {
+		blx__request_fail(request, BLX_ENOTLEADER, "%s has no replica of group %u",
+			system->identity->name, request->group);
+	} else if (request->maybe_applied && blx__request_is_write(request) &&
+		   !blx__command_may_repeat(request->body, request->body_len)) {
+		blx__request_fail(request, BLX_ENOTLEADER,
+			"the leader was lost during this operation; check whether it took effect");
+	} else if (id != 0 && id != system->identity->id) {
+		blx__forward_begin(system, request, id);
+	} else if (blx__shards_is_leaderless(shards, request->group)) {
+		blx__route_fail_without_quorum(shards, request);
+	} else {
+		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+	}
+	return NULL;
+}
+
+struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request *request)
+{
+	request->index = 0;
+	if (!blx__request_is_direct(request)) {
+		unsigned group = choose(shards, request);
+
+		if (group == NO_GROUP) {
+			return NULL;
+		}
+		request->group = (uint8_t)group;
+	}
+	return request->group == BLX__SYSTEM_GROUP ? shards->replicas[BLX__SYSTEM_GROUP]
+						   : reach(shards, request);
+}
+
+bool blx__route_expire(struct blx__shards *shards, struct blx__request *request)
+{
+	const char *why = request->moves > 0 ? "its slot is moving to another group"
+					     : "a transaction over several groups holds a lock";
+	bool is_retry = request->tries > 0 && request->state == BLX__REQUEST_WAITING;
+	bool has_leader = shards->reports[request->group].leader != 0;
+
+	if (request->group == BLX__SYSTEM_GROUP && !is_retry) {
+		return false;
+	}
+	if (!has_leader && request->group != BLX__SYSTEM_GROUP) {
+		blx__route_fail_without_quorum(shards, request);
+	} else if (is_retry || request->tries > 1) {
+		blx__request_fail(request, BLX_ETIMEOUT,
+			"timed out after %u ms: %s; see \"blixard shard status\"",
+			(unsigned)request->timeout_ms, why);
+	} else {
+		blx__request_fail(request, BLX_ETIMEOUT,
+			"timed out after %u ms: group %u has not answered",
+			(unsigned)request->timeout_ms, request->group);
+	}
+	return true;
+}
+
+/* ---- reads ------------------------------------------------------------------------ */
+
+/* A transaction that was decided before the read began had its locks by then. Later locks do not
+ * matter, so a read cannot starve. */
+static bool waits_for_lock(
+	struct blx__replica *replica, struct blx__request *request, const struct blx__get *get)
+{
+	struct blx__machine_inside inside = blx__machine_inside(replica->group.machine);
+	struct blx__lock_question question = {.hash = 0};
+
+	if (request->index == 0) {
+		request->index = inside.meta->index;
+	}
+	question.ticket_max = blx__ticket_of(request->index, UINT32_MAX);
+	if (get == NULL) {
+		return blx__ledger_has_prepared(inside.ledger, question.ticket_max);
+	}
+	question.hash = blx__shard_hash(
+		get->key, blx__holdings_shard_len(inside.holdings, get->key, get->key_len));
+	return blx__ledger_is_locked(inside.ledger, &question);
+}
+
+bool blx__route_may_read(struct blx__replica *replica, struct blx__request *request)
+{
+	struct blx__group *group = &replica->group;
+	struct blx__get get;
+	bool is_get = request->op == BLX__OP_GET &&
+		      blx__get_get(request->body, request->body_len, &get) == 0;
+
+	if (!blx__op_row(request->op)->is_read || is_local_read(request)) {
+		return true;
+	}
+	if (is_get && blx__holdings_custody(blx__machine_inside(group->machine).holdings,
+			      group->number, get.key, get.key_len) != BLX__CUSTODY_HELD) {
+		blx__request_fail(request, BLX__EMOVED, "the key has moved");
+		return false;
+	}
+	if (group->system == NULL || !waits_for_lock(replica, request, is_get ? &get : NULL)) {
+		return true;
+	}
+	if (request->state != BLX__REQUEST_APPLYING) {
+		blx__request_move(request, BLX__REQUEST_APPLYING, &replica->desk.applying);
+	}
+	return false;
+}
+
+int blx__route_get(struct blx__shards *shards, const uint8_t *key, size_t len, bool is_local,
+	struct blx__got_here *ret_got)
+{
+	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&shards->lock);
+	bool is_in_slot = shards->map != NULL && blx__shard_map_find(shards->map, key, len) != NULL;
+	unsigned number = is_in_slot ? blx__shard_map_group(shards->map, key, len, false) : 0;
+	struct blx__replica *replica = shards->replicas[number];
+	int rv = BLX__EMOVED;
+
+	if (replica != NULL && (is_local || !is_in_slot) &&
+		(number == BLX__SYSTEM_GROUP || atomic_load(&replica->is_readable))) {
+		rv = blx__machine_get(
+			replica->group.machine, key, len, &ret_got->item, &ret_got->revision);
+		ret_got->age_ms = blx__group_leader_age_ms(&replica->group);
+	}
+	blx__rwlock_read_end(slot);
+	return rv;
+}

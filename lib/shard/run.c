@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/run.h"
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "record/settings.h"
+#include "serve/forward.h"
+#include "shard/beat.h"
+#include "shard/life.h"
+#include "shard/planner.h"
+#include "shard/route.h"
+
+/* Each replica counts at least as this part of the log's limit. Even the snapshot of an empty group
+ * takes some writes and syncs. */
+#define REPLICA_PART 32
+
+static void on_pump_post(struct blx__post *post)
+{
+	blx__shards_pump(post->data);
+}
+
+void blx__shards_init(struct blx__shards *shards)
+{
+	shards->replicas[BLX__SYSTEM_GROUP] = blx__replica_of(shards->system);
+	shards->replicas[BLX__SYSTEM_GROUP]->phase = BLX__REPLICA_RUNNING;
+	blx__rwlock_init(&shards->lock);
+	blx__list_init(&shards->touched);
+	blx__post_init(&shards->pump_post, on_pump_post, shards);
+	blx__beat_init(shards);
+	blx__route_init(shards);
+}
+
+void blx__shards_finish(struct blx__shards *shards)
+{
+	blx__life_free(shards);
+	blx__free(shards->map);
+	blx__rwlock_finish(&shards->lock);
+}
+
+/* ---- the system group ------------------------------------------------------------- */
+
+static void read_settings(struct blx__shards *shards)
+{
+	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+
+	shards->settings = (struct blx__shards_settings){
+		.replicas = (unsigned)blx__setting_of(tree, BLX__SETTING_REPLICAS),
+		.has_learners = blx__setting_of(tree, BLX__SETTING_GROUP_LEARNERS) != 0,
+		.repair_after_ns = blx__setting_of(tree, BLX__SETTING_REPAIR_AFTER),
+		.quota = blx__quota_of(tree),
+		.group_quota = {.bytes = blx__setting_of(tree, BLX__SETTING_GROUP_BYTES),
+			.keys = blx__setting_of(tree, BLX__SETTING_GROUP_KEYS)}};
+}
+
+/* Returns whether there is a new map. Without memory, the next poll tries again. */
+static bool read_map(struct blx__shards *shards, const struct blx__tree *ledger)
+{
+	const struct blx__item *item = blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP));
+	struct blx__shard_map *old = shards->map;
+	struct blx__shard_map *map;
+
+	if (item == NULL || item->hash == shards->map_hash) {
+		shards->ledger_hash = blx__tree_hash(ledger);
+		return false;
+	}
+	map = blx__malloc(sizeof *map);
+	if (map == NULL) {
+		return false;
+	}
+	blx__ledger_map(ledger, map);
+	blx__rwlock_write_begin(&shards->lock);
+	shards->map = map;
+	blx__rwlock_write_end(&shards->lock);
+	blx__free(old);
+	atomic_store(&shards->is_on, true);
+	shards->map_hash = item->hash;
+	return true;
+}
+
+static void poll_parts(struct blx__replica *replica)
+{
+	blx__beat_poll(replica);
+	blx__sweep_poll(replica);
+	blx__mover_poll(replica);
+}
+
+void blx__shards_poll(struct blx__shards *shards)
+{
+	const struct blx__tree *ledger = blx__machine_inside(shards->system->machine).ledger;
+
+	if (blx__tree_hash(ledger) != shards->ledger_hash && read_map(shards, ledger)) {
+		struct blx__replica *source = blx__shards_replica(shards, shards->map->move.from);
+
+		read_settings(shards);
+		blx__life_follow(shards);
+		if (source != NULL) {
+			blx__mover_poll(source);
+		}
+	}
+	if (blx__shards_are_on(shards)) {
+		poll_parts(shards->replicas[BLX__SYSTEM_GROUP]);
+		blx__planner_poll(shards);
+	}
+}
+
+/* ---- the other groups ------------------------------------------------------------- */
+
+static bool is_readable(struct blx__group *group)
+{
+	const struct blx__member *own =
+		blx__members_find(blx__group_members(group), group->identity->id);
+
+	return group->caught_up && own != NULL && own->role == BLX__VOTER;
+}
+
+void blx__replica_poll(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	bool changed;
+
+	PRE(group->system != NULL);
+
+	if (!group->raft_started || group->failed || group->closing) {
+		return;
+	}
+	changed = blx__group_poll(group);
+	changed = blx__group_catch_up(group) || changed;
+	blx__refresh_poll(&replica->refresh);
+	blx__watches_poll(&replica->watches);
+	blx__reads_on_change(&group->reads);
+	poll_parts(replica);
+	if (changed) {
+		atomic_store(&group->is_leader, blx__group_is_leader(group));
+		atomic_store(&replica->is_readable, is_readable(group));
+		blx__forward_take_back(group);
+		replica->shards->wake_waiting(replica);
+	}
+	blx__reads_pump(&group->reads);
+	blx__proposals_pump(&group->proposals);
+	blx__planner_poll(replica->shards);
+}
+
+void blx__replica_touch(struct blx__replica *replica)
+{
+	if (replica->group.system != NULL && blx__list_empty(&replica->touched)) {
+		blx__list_push_back(&replica->shards->touched, &replica->touched);
+	}
+}
+
+void blx__shards_pump(struct blx__shards *shards)
+{
+	struct blx__list *link;
+
+	while ((link = blx__list_pop_front(&shards->touched)) != NULL) {
+		blx__replica_poll(blx__container_of(link, struct blx__replica, touched));
+	}
+}
+
+void blx__shards_pump_soon(struct blx__shards *shards)
+{
+	if (!blx__list_empty(&shards->touched)) {
+		blx__env_post(shards->system->env, &shards->pump_post);
+	}
+}
+
+static void tick_replica(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+
+	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
+		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
+	}
+	blx__disk_tick(&group->disk);
+	blx__replica_poll(replica);
+	blx__reads_tick(&group->reads);
+	blx__lists_tick(&replica->lists);
+	blx__tend_tick(replica);
+	replica->shards->wake_waiting(replica);
+}
+
+/* The groups share the limit of the log (group/disk.h). */
+static void count_bytes(struct blx__shards *shards)
+{
+	struct blx__disk *disk = &shards->system->disk;
+	unsigned i;
+
+	disk->shared_bytes = 0;
+	disk->largest_bytes = 0;
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+		uint64_t bytes;
+
+		if (replica != NULL) {
+			bytes = blx__tree_bytes(blx__machine_inside(replica->group.machine).tree);
+			disk->shared_bytes += bytes + disk->base / REPLICA_PART + 1;
+			disk->largest_bytes =
+				bytes > disk->largest_bytes ? bytes : disk->largest_bytes;
+		}
+	}
+}
+
+void blx__shards_tick(struct blx__shards *shards)
+{
+	unsigned i;
+
+	shards->ticks++;
+	if (blx__shards_are_on(shards) || blx__group_is_leader(shards->system)) {
+		read_settings(shards);
+		blx__planner_tick(shards);
+	}
+	if (!blx__shards_are_on(shards)) {
+		return;
+	}
+	count_bytes(shards);
+	for (i = 0; i < BLX__GROUPS_MAX && !shards->system->failed; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL && i != BLX__SYSTEM_GROUP) {
+			tick_replica(replica);
+		}
+		if (replica != NULL) {
+			blx__sweep_tick(replica);
+		}
+	}
+	blx__beat_tick(shards);
+	blx__life_follow(shards);
+	blx__forward_take_back(shards->system);
+}
+
+/* ---- other members ---------------------------------------------------------------- */
+
+void blx__shards_on_link(struct blx__shards *shards, uint64_t id, bool connected)
+{
+	unsigned i;
+
+	if (!blx__shards_are_on(shards)) {
+		return;
+	}
+	blx__beat_on_link(shards, id, connected);
+	for (i = 1; connected && i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL && replica->group.raft_started) {
+			blx__group_offer_again(&replica->group, id);
+			shards->wake_waiting(replica);
+			blx__reads_pump(&replica->group.reads);
+		}
+	}
+}
+
+void blx__shards_on_gone(struct blx__shards *shards, uint64_t id)
+{
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL && replica->group.raft_started &&
+			blx__raft_leader(replica->group.raft) == id) {
+			blx__io_leader_gone(replica->group.io, id);
+		}
+	}
+}
+
+/* ---- the end ---------------------------------------------------------------------- */
+
+bool blx__shards_hand_over(struct blx__shards *shards)
+{
+	bool is_busy = false;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		is_busy = (replica != NULL && blx__tend_hand_over(replica)) || is_busy;
+	}
+	if (is_busy) {
+		blx__beat_soon(shards); /* so that nobody hands a group back */
+	}
+	return is_busy;
+}
+
+void blx__shards_on_failure(struct blx__shards *shards)
+{
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (shards->replicas[i] != NULL) {
+			shards->replicas[i]->group.failed = true;
+			atomic_store(&shards->replicas[i]->group.is_leader, false);
+		}
+	}
+}
+
+void blx__shards_fail_requests(struct blx__shards *shards, int code, const char *text)
+{
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (shards->replicas[i] != NULL) {
+			blx__replica_fail_requests(shards->replicas[i], code, text);
+		}
+	}
+	blx__route_fail(shards, code, text);
+}

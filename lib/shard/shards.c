@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/shards.h"
+
+#include "base/time.h"
+#include "group/group.h"
+
+uint64_t blx__shards_timeout_ns(const struct blx__shards *shards)
+{
+	return (uint64_t)shards->system->opts.election_timeout_ms * BLX__NS_PER_MS;
+}
+
+bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group)
+{
+	uint64_t now = blx__mono_ns(shards->system->env);
+	size_t i;
+
+	for (i = 0; i < BLX__MEMBERS_MAX && shards->heard[i].id != 0; i++) {
+		const struct blx__beat_heard *heard = &shards->heard[i];
+
+		if (heard->id == id) {
+			return (heard->open[group / 8] >> group % 8 & 1) != 0 &&
+			       now - heard->heard_ns < blx__shards_timeout_ns(shards);
+		}
+	}
+	return false;
+}
+
+bool blx__shards_is_leaderless(const struct blx__shards *shards, unsigned group)
+{
+	return shards->reports[group].leader == 0 && shards->reported_ns[group] != 0 &&
+	       blx__mono_ns(shards->system->env) - shards->reported_ns[group] >
+		       2 * blx__shards_timeout_ns(shards);
+}
+
+bool blx__shards_map_is_current(const struct blx__shards *shards)
+{
+	return shards->map != NULL && shards->map->version >= shards->newest_version &&
+	       shards->system->caught_up;
+}
+
+unsigned blx__shards_count(const struct blx__shards *shards)
+{
+	unsigned count = 0;
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		count += shards->replicas[i] != NULL;
+	}
+	return count;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/tend.h"
+
+#include "base/log.h"
+#include "shard/replica.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A learner is promoted when it lacks no more entries than this. libraft sees to the rest. */
+#define LAG_MAX 64
+
+/* In election timeouts: how long a learner may make no progress, and the pause between two attempts
+ * to hand over. */
+#define STUCK_TIMEOUTS    10
+#define TRANSFER_TIMEOUTS 3
+
+struct blx__member blx__tend_member(uint64_t id)
+{
+	struct blx__member member = {.id = id, .role = BLX__VOTER};
+
+	(void)snprintf(member.name, sizeof member.name, "m%" PRIu64, id);
+	(void)snprintf(member.address, sizeof member.address, "m%" PRIu64 ":1", id);
+	return member;
+}
+
+static bool change(struct blx__replica *replica, enum blx__own_change what, uint64_t id)
+{
+	static const char *const texts[] = {[BLX__CHANGE_ADD_KNOWN] = "gets a replica on",
+		[BLX__CHANGE_PROMOTE] = "promotes",
+		[BLX__CHANGE_REMOVE] = "gives up the replica on"};
+	struct blx__group *group = &replica->group;
+	struct blx__member member = blx__tend_member(id);
+	char name[BLX__NAME_LEN_MAX + 32];
+
+	if (texts[what] != NULL) {
+		blx__log(BLX__LOG_INFO, "group", "%s: group %u %s %s", group->identity->name,
+			group->number, texts[what],
+			blx__group_member_name(group, id, name, sizeof name));
+	}
+	blx__io_wake(group->io);
+	blx__changes_make(&group->changes, what, &member);
+	return true;
+}
+
+static bool is_there(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__group *group = &replica->group;
+
+	return id == group->identity->id ||
+	       (blx__peers_connected(group->peers, id) &&
+		       blx__shards_is_open_at(replica->shards, id, group->number));
+}
+
+static bool has_caught_up(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__raft *raft = replica->group.raft;
+	uint64_t match = blx__raft_match(raft, id);
+
+	return is_there(replica, id) && match >= blx__raft_conf_index(raft) &&
+	       match + LAG_MAX >= blx__raft_committed(raft);
+}
+
+/* A learner may have dropped its replica and begun another. libraft does not believe that a log has
+ * become shorter. */
+static bool is_stuck(struct blx__replica *replica, uint64_t id)
+{
+	struct blx__tend *tend = &replica->tend;
+	const struct blx__group *group = &replica->group;
+	uint64_t match = blx__raft_match(group->raft, id);
+	uint64_t now = blx__mono_ns(group->env);
+
+	if (tend->learner != id || tend->match != match ||
+		blx__raft_offered(group->raft, id) != 0 || !is_there(replica, id)) {
+		tend->learner = id;
+		tend->match = match;
+		tend->match_ns = now;
+	}
+	return now - tend->match_ns > STUCK_TIMEOUTS * blx__shards_timeout_ns(replica->shards);
+}
+
+/* Takes a step towards a vote for the member. Returns whether it has begun a change. */
+static bool bring_in(struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__member *member =
+		blx__members_find(blx__group_members(&replica->group), id);
+
+	if (member == NULL) {
+		replica->tend.learner = 0;
+		return is_there(replica, id) && change(replica, BLX__CHANGE_ADD_KNOWN, id);
+	}
+	if (member->role == BLX__SPARE) {
+		return change(replica, BLX__CHANGE_LEARN, id);
+	}
+	if (member->role == BLX__VOTER) {
+		return false;
+	}
+	if (has_caught_up(replica, id)) {
+		return change(replica, BLX__CHANGE_PROMOTE, id);
+	}
+	return is_stuck(replica, id) && change(replica, BLX__CHANGE_REMOVE, id);
+}
+
+static bool transfer(struct blx__replica *replica, uint64_t id)
+{
+	struct blx__group *group = &replica->group;
+	uint64_t now = blx__mono_ns(group->env);
+
+	if (replica->tend.transfer_ns != 0 &&
+		now - replica->tend.transfer_ns <
+			TRANSFER_TIMEOUTS * blx__shards_timeout_ns(replica->shards)) {
+		return false;
+	}
+	replica->tend.transfer_ns = now;
+	blx__io_wake(group->io);
+	return blx__changes_transfer_begin(group, id) == 0;
+}
+
+/* Returns a wanted voter that could lead at once. 0: none. */
+static uint64_t successor(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__members *members = blx__group_members(group);
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && member->id != group->identity->id &&
+			(wanted == NULL || blx__replicas_have(wanted, member->id)) &&
+			has_caught_up(replica, member->id)) {
+			return member->id;
+		}
+	}
+	return 0;
+}
+
+/* Returns whether the wanted members all vote, and a majority of them is there. */
+static bool can_do_with(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	const struct blx__members *members = blx__group_members(&replica->group);
+	unsigned there = 0;
+	unsigned i;
+
+	for (i = 0; i < wanted->count; i++) {
+		const struct blx__member *member = blx__members_find(members, wanted->ids[i]);
+
+		if (member == NULL || member->role != BLX__VOTER) {
+			return false;
+		}
+		there += is_there(replica, member->id);
+	}
+	return 2 * there > wanted->count;
+}
+
+/* Removes a member that is not wanted: first those that are away, and this one last. */
+static bool take_out(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	const struct blx__members *members = blx__group_members(&replica->group);
+	uint64_t own = replica->group.identity->id;
+	uint64_t voter = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id == own || blx__replicas_have(wanted, id)) {
+			continue;
+		}
+		if (members->list[i].role != BLX__VOTER) {
+			return change(replica, BLX__CHANGE_REMOVE, id);
+		}
+		voter = voter == 0 || !is_there(replica, id) ? id : voter;
+	}
+	if (!can_do_with(replica, wanted)) {
+		return false;
+	}
+	if (voter != 0) {
+		return change(replica, BLX__CHANGE_REMOVE, voter);
+	}
+	voter = blx__replicas_have(wanted, own) ? 0 : successor(replica, wanted);
+	return voter != 0 && transfer(replica, voter);
+}
+
+void blx__tend_tick(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__map_group *planned;
+	const struct blx__member *leader;
+	unsigned i;
+
+	if (!blx__replica_leads(replica) || !blx__guard_may_change(group->guard) ||
+		group->changes.running || !blx__shards_map_is_current(replica->shards) ||
+		!blx__shard_map_has(replica->shards->map, group->number)) {
+		return;
+	}
+	planned = &replica->shards->map->groups[group->number];
+	if (take_out(replica, &planned->wanted)) {
+		return;
+	}
+	for (i = 0; i < planned->wanted.count; i++) {
+		if (bring_in(replica, planned->wanted.ids[i])) {
+			return;
+		}
+	}
+	leader = blx__members_find(blx__group_members(group), planned->leader);
+	if (leader != NULL && leader->id != group->identity->id && leader->role == BLX__VOTER &&
+		has_caught_up(replica, leader->id) &&
+		!blx__disk_is_full(&group->disk, leader->id)) {
+		(void)transfer(replica, leader->id);
+	}
+}
+
+bool blx__tend_hand_over(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	uint64_t id;
+
+	if (!blx__group_is_leader(group) || !blx__group_has_contact(group)) {
+		return false;
+	}
+	if (blx__raft_transferring(group->raft)) {
+		return true;
+	}
+	id = successor(replica, NULL);
+	blx__io_wake(group->io);
+	return id != 0 && blx__changes_transfer_begin(group, id) == 0;
+}

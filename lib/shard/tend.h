@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader of a group brings its configuration in line with the map, and hands over to the member
+ * that is to lead. A new replica becomes a learner, catches up and is promoted. Only then is an old
+ * one removed. Loop thread only.
+ */
+#ifndef BLX_SHARD_TEND_H
+#define BLX_SHARD_TEND_H
+
+#include "raft/members.h"
+
+struct blx__replica;
+
+struct blx__tend {
+	uint64_t learner; /* that was last seen to lag */
+	uint64_t match;   /* how far it had got */
+	uint64_t match_ns;
+	uint64_t transfer_ns; /* when this member last tried to hand over */
+};
+
+/* Takes the next step, if this member leads. */
+void blx__tend_tick(struct blx__replica *replica);
+
+/* Starts to hand over to any voter. Returns whether a transfer is under way. */
+bool blx__tend_hand_over(struct blx__replica *replica);
+
+/* Returns the member as the configuration of a group with shards has it. Its name and address only
+ * depend on its id, so that all founders write the same first entry. The real ones are those of the
+ * system group. */
+struct blx__member blx__tend_member(uint64_t id);
+
+#endif
