@@ -7,7 +7,7 @@ bench=$(dirname "$0")/../../bench/run
 : "${BLX_BENCH_BUILD:?the build directory}"
 
 mkdir "$dir/data"
-measure() { "$bench" -d "$dir/data" -o "$dir/results" -t 1000 -k 5000 -r 1 "$@" >"$dir/out" 2>"$dir/err"; }
+measure() { "$bench" -d "$dir/data" -o "$dir/results" -t 400 -k 5000 -r 1 "$@" >"$dir/out" 2>"$dir/err"; }
 figure() { # SECTION WHAT: whether there is one
 	jq -se --arg section "$1" --arg what "$2" \
 		'any(.section == $section and (.what | startswith($what)) and .median > 0)' \
