@@ -37,6 +37,8 @@ static int usage(void)
 		"  --keys N         that are written and read (10000)\n"
 		"  --prefix PATH    of these keys (/bench)\n"
 		"  --reads PERCENT  of the operations (0)\n"
+		"  --hot PERCENT    of the operations take the same key (0)\n"
+		"  --puts N         writes are transactions, with a put below PATH1 to PATHN\n"
 		"  --local          reads are not linearizable\n"
 		"  --ms N           that count (2000)\n"
 		"  --warm-ms N      before these (500)\n"
@@ -65,6 +67,8 @@ struct numbers {
 	uint64_t watches;
 	uint64_t watch_connections;
 	uint64_t idle_watches;
+	uint64_t hot;
+	uint64_t puts;
 };
 
 struct options {
@@ -109,7 +113,7 @@ static int parse(struct options *options, int argc, char **argv)
 	uint64_t *const targets[] = {&numbers->writers, &numbers->connections, &numbers->size,
 		&numbers->keys, &numbers->reads, &numbers->ms, &numbers->warm_ms,
 		&numbers->every_ms, &numbers->timeout_ms, &numbers->watches,
-		&numbers->watch_connections, &numbers->idle_watches};
+		&numbers->watch_connections, &numbers->idle_watches, &numbers->hot, &numbers->puts};
 	static const struct option known[] = {
 		{"writers", required_argument, NULL, 0},
 		{"connections", required_argument, NULL, 1},
@@ -123,6 +127,8 @@ static int parse(struct options *options, int argc, char **argv)
 		{"watches", required_argument, NULL, 9},
 		{"watch-connections", required_argument, NULL, 10},
 		{"idle-watches", required_argument, NULL, 11},
+		{"hot", required_argument, NULL, 12},
+		{"puts", required_argument, NULL, 13},
 		{"prefix", required_argument, NULL, 'p'},
 		{"credentials", required_argument, NULL, 'c'},
 		{"local", no_argument, NULL, 'l'},
@@ -169,6 +175,8 @@ static bool settle(struct options *options, int addresses)
 	loop->size = numbers->size;
 	loop->keys = numbers->keys;
 	loop->reads = (unsigned)numbers->reads;
+	loop->hot = (unsigned)numbers->hot;
+	loop->puts = (unsigned)numbers->puts;
 	loop->ms = (unsigned)numbers->ms;
 	loop->warm_ms = (unsigned)numbers->warm_ms;
 	loop->every_ms = (unsigned)numbers->every_ms;
@@ -176,6 +184,8 @@ static bool settle(struct options *options, int addresses)
 	loop->stamp = numbers->watches > 0;
 	return addresses > 0 && numbers->watch_connections > 0 && loop->writers > 0 &&
 	       loop->keys > 0 && loop->reads <= 100 && loop->ms > 0 && strlen(loop->prefix) < 24 &&
+	       loop->hot <= 100 && loop->puts <= BENCH_PUTS_MAX &&
+	       (loop->puts == 0 || loop->api->put_all != NULL) &&
 	       (!loop->stamp || loop->size >= sizeof(uint64_t));
 }
 

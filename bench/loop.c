@@ -156,6 +156,21 @@ static uint64_t draw(struct writer *writer)
 	return writer->random >> 33;
 }
 
+static int start_transaction(struct writer *writer, uint64_t key)
+{
+	const struct bench_loop *loop = writer->run->loop;
+	char paths[BENCH_PUTS_MAX][BENCH_PATH_SIZE];
+	char prefix[BENCH_PATH_SIZE];
+	unsigned i;
+
+	for (i = 0; i < loop->puts; i++) {
+		*append_number(stpcpy(prefix, loop->prefix), i + 1) = '\0';
+		bench_path(paths[i], prefix, key);
+	}
+	return loop->api->put_all(loop->connections[writer->connection], paths, loop->puts,
+		writer->value, loop->size, loop->timeout_ms, on_done, writer);
+}
+
 /* Returns 0 if on_done will be called. */
 static int start(struct writer *writer)
 {
@@ -164,10 +179,14 @@ static int start(struct writer *writer)
 	bool reads = draw(writer) % 100 < loop->reads;
 	uint64_t key = loop->fill ? atomic_fetch_add(&writer->run->filled, 1) : draw(writer);
 
-	bench_path(writer->path, loop->prefix, key % loop->keys);
+	key = loop->hot > 0 && draw(writer) % 100 < loop->hot ? 0 : key % loop->keys;
+	bench_path(writer->path, loop->prefix, key);
 	writer->begun_ns = bench_ns();
 	if (loop->stamp) {
 		memcpy(writer->value, &writer->begun_ns, sizeof writer->begun_ns);
+	}
+	if (!reads && loop->puts > 0) {
+		return start_transaction(writer, key);
 	}
 	return reads ? loop->api->get(connection, writer->path, !loop->local, loop->timeout_ms,
 			       on_done, writer)

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #define BENCH_PATH_SIZE 64
+#define BENCH_PUTS_MAX  9
 
 /* code 0: done. Must be called once for each operation that was accepted. */
 typedef void (*bench_done_cb)(int code, void *data);
@@ -35,6 +36,9 @@ struct bench_api {
 	void *(*watch)(void *connection, const char *dir, bench_event_cb cb, void *data);
 	void (*unwatch)(void *watch); /* before its connection is closed */
 	void (*close)(void *connection);
+	/* Puts the value at all paths in one transaction. The paths are copied. May be NULL. */
+	int (*put_all)(void *connection, char paths[][BENCH_PATH_SIZE], unsigned count,
+		const void *value, size_t len, uint32_t timeout_ms, bench_done_cb cb, void *data);
 };
 
 extern const struct bench_api bench_blixard; /* a connection is a blx_client */
@@ -51,8 +55,11 @@ struct bench_loop {
 	uint64_t keys;      /* each operation draws one of so many */
 	size_t size;        /* of the values */
 	unsigned reads;     /* of 100 operations */
-	bool local;         /* reads are not linearizable */
-	unsigned warm_ms;   /* not counted */
+	unsigned hot;       /* of 100 operations, these take the first key */
+	unsigned puts; /* not 0: writes are transactions, with a put below each of <prefix>1, 2, ...
+			*/
+	bool local;    /* reads are not linearizable */
+	unsigned warm_ms; /* not counted */
 	unsigned ms;
 	unsigned every_ms; /* 0: a closed loop */
 	bool stamp;        /* values begin with the time of their put, in ns */

@@ -83,6 +83,36 @@ static int own_put(void *connection, const char *path, const void *value, size_t
 	return rv;
 }
 
+static void on_committed(int code, const blx_error *error, blx_txn_result *result, void *data)
+{
+	(void)error;
+	blx_txn_result_free(result);
+	finish(data, code);
+}
+
+static int own_put_all(void *connection, char paths[][BENCH_PATH_SIZE], unsigned count,
+	const void *value, size_t len, uint32_t timeout_ms, bench_done_cb cb, void *data)
+{
+	struct call *call = call_create(cb, data);
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_txn *txn = NULL;
+	int rv = call != NULL ? blx_txn_create(&txn) : BLX_ENOMEM;
+	unsigned i;
+
+	opts.timeout_ms = timeout_ms;
+	for (i = 0; rv == 0 && i < count; i++) {
+		rv = blx_txn_put(txn, paths[i], value, len);
+	}
+	if (rv == 0) {
+		rv = blx_txn_commit_async(connection, txn, &opts, on_committed, call, NULL, NULL);
+	}
+	if (rv != 0) {
+		free(call);
+	}
+	blx_txn_free(txn);
+	return rv;
+}
+
 static int own_get(void *connection, const char *path, bool consistent, uint32_t timeout_ms,
 	bench_done_cb cb, void *data)
 {
@@ -151,4 +181,4 @@ static void own_unwatch(void *data)
 }
 
 const struct bench_api bench_blixard = {
-	own_open, own_put, own_get, own_watch, own_unwatch, own_close};
+	own_open, own_put, own_get, own_watch, own_unwatch, own_close, own_put_all};
