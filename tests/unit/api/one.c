@@ -2,13 +2,17 @@
 #include "one.h"
 
 #include "client/client.h"
+#include "embed/node.h"
 #include "machine/command.h"
+#include "plan/slots.h"
+#include "shard/shards.h"
 #include "store/path.h"
 #include "support/port.h"
 #include "support/test.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 void one_start(struct one *one)
 {
@@ -138,6 +142,127 @@ void one_wait_for(struct one *one, const char *path, const char *text)
 		 memmem(event.value, event.value_len, text, strlen(text)) == NULL);
 	blx_watch_free(watch);
 }
+
+/* ---- shards ---- */
+
+static struct blx__key key_of(const char *path)
+{
+	struct blx__key key;
+
+	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
+	return key;
+}
+
+/* The rule of "/a/b" is at "/:shards/a-b". */
+static void rule_path(const char *prefix, char ret_path[ONE_PATH_SIZE])
+{
+	char *slash;
+
+	(void)snprintf(ret_path, ONE_PATH_SIZE, "/:shards%s", prefix);
+	while ((slash = strchr(ret_path + sizeof "/:shards", '/')) != NULL) {
+		*slash = '-';
+	}
+}
+
+void one_shard_begin(struct one *one, const char *prefix, const char *groups)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_client *client = blx_node_client(one->node);
+	char path[ONE_PATH_SIZE];
+	char rule[512];
+	int rv;
+
+	rule_path(prefix, path);
+	opts.timeout_ms = ONE_LONG_MS;
+	(void)snprintf(rule, sizeof rule, "{\"prefix\":\"%s\",\"slots\":%d,\"groups\":[%s]}",
+		prefix, ONE_SLOTS, groups != NULL ? groups : "");
+	rv = groups != NULL ? blx_put(client, path, rule, strlen(rule), &opts, NULL, &one->error)
+			    : blx_delete(client, path, &opts, NULL, &one->error);
+	cr_assert_eq(rv, 0, "%s", one->error.message);
+}
+
+/* rule: NULL if the prefix is to leave the map. */
+static bool is_at_goal(
+	const struct blx__shard_map *map, const char *prefix, const struct blx__shard_rule *rule)
+{
+	const struct blx__map_shard *shard;
+	uint8_t goal[BLX__SLOTS_MAX];
+	char child[ONE_PATH_SIZE];
+	struct blx__key key;
+
+	(void)snprintf(child, sizeof child, "%s/x", prefix);
+	key = key_of(child);
+	shard = map != NULL ? blx__shard_map_find(map, key.bytes, key.len) : NULL;
+	if (shard == NULL || rule == NULL) {
+		return shard == NULL && rule == NULL;
+	}
+	blx__plan_slots(rule, shard->owners, goal);
+	return map->move.id == 0 && memcmp(goal, shard->owners, shard->prefix.slots) == 0;
+}
+
+bool one_shard_is_done(struct one *one, const char *prefix)
+{
+	struct blx__shards *shards = blx__node_shards(one->node->node);
+	struct blx__rwlock_slot *slot;
+	struct blx__shard_rule rule;
+	char path[ONE_PATH_SIZE];
+	blx_value *value = NULL;
+	bool is_done;
+
+	rule_path(prefix, path);
+	if (blx_get(blx_node_client(one->node), path, NULL, &value, NULL, NULL) == 0) {
+		cr_assert_eq(blx__shard_rule_parse(
+				     blx_value_data(value), blx_value_len(value), &rule, NULL),
+			0);
+	}
+	slot = blx__rwlock_read_begin(&shards->lock);
+	is_done = is_at_goal(shards->map, prefix, value != NULL ? &rule : NULL);
+	blx__rwlock_read_end(slot);
+	blx_value_free(value);
+	return is_done;
+}
+
+/* No watch reports the map. */
+void one_shard(struct one *one, const char *prefix, const char *groups)
+{
+	const struct timespec step = {.tv_nsec = 2000000};
+	unsigned left = ONE_LONG_MS / 2;
+
+	one_shard_begin(one, prefix, groups);
+	while (!one_shard_is_done(one, prefix)) {
+		cr_assert(--left > 0, "the slots of %s have not moved", prefix);
+		(void)nanosleep(&step, NULL);
+	}
+}
+
+unsigned one_group_of(struct one *one, const char *path)
+{
+	struct blx__shards *shards = blx__node_shards(one->node->node);
+	struct blx__key key = key_of(path);
+	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&shards->lock);
+	unsigned group = shards->map != NULL
+				 ? blx__shard_map_group(shards->map, key.bytes, key.len, false)
+				 : BLX__SYSTEM_GROUP;
+
+	blx__rwlock_read_end(slot);
+	return group;
+}
+
+const char *one_path_in(struct one *one, const char *prefix, unsigned group, unsigned i,
+	char ret_path[ONE_PATH_SIZE])
+{
+	unsigned found = 0;
+	unsigned n;
+
+	for (n = 0; found <= i; n++) {
+		cr_assert(n < 1000 * (i + 1), "group %u has no slot of %s", group, prefix);
+		(void)snprintf(ret_path, ONE_PATH_SIZE, "%s/k%u", prefix, n);
+		found += one_group_of(one, ret_path) == group;
+	}
+	return ret_path;
+}
+
+/* ---- the member's own writes ---- */
 
 int one_own_txn(struct one *one, blx_client *client, const struct blx__txn *txn)
 {

@@ -46,6 +46,29 @@ uint64_t one_put(struct one *one, const char *path, const char *value);
 /* Watches the path until its value contains the text. Counts values of before, too. */
 void one_wait_for(struct one *one, const char *path, const char *text);
 
+/* ---- shards ---- */
+
+#define ONE_SLOTS     16
+#define ONE_PATH_SIZE 128
+
+/* Spreads the children of the prefix over groups, such as "1,2,3", or with NULL takes them back.
+ * Waits until all slots have moved. */
+void one_shard(struct one *one, const char *prefix, const char *groups);
+
+/* The same in two steps. The second one returns whether all slots have moved. */
+void one_shard_begin(struct one *one, const char *prefix, const char *groups);
+bool one_shard_is_done(struct one *one, const char *prefix);
+
+/* Returns the group that the map has for the path. */
+unsigned one_group_of(struct one *one, const char *path);
+
+/* Finds child number i of the prefix among those that the map has in the group. Returns ret_path.
+ */
+const char *one_path_in(struct one *one, const char *prefix, unsigned group, unsigned i,
+	char ret_path[ONE_PATH_SIZE]);
+
+/* ---- the member's own writes ---- */
+
 /* As the member itself does, whatever rules there are for clients. */
 void one_own_put(struct one *one, const char *path, const char *value);
 /* Sends a transaction as a member's own. Returns its code. */
