@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "machine/keeps.h"
 #include "machine/machine.h"
 #include "group/group.h"
 #include "group/io_meta.h"
@@ -371,6 +372,8 @@ static int on_item(const struct blx__item *item, void *data)
 		.key_len = item->key_len,
 		.value = blx__item_value(item),
 		.value_len = blx__item_value_len(item),
+		.keep = blx__item_keep(item),
+		.keep_len = item->keep_len,
 		.create_revision = item->create_revision,
 		.mod_revision = item->mod_revision,
 		.version = item->version};
@@ -393,14 +396,20 @@ static int on_item(const struct blx__item *item, void *data)
 	return rv != 0 ? rv : add_item(rebase, item, &copy);
 }
 
-static int on_due(unsigned map, const struct blx__item *item, void *data)
+/* Makes the conditions of an item due. The recovery may have changed what they refer to. */
+static int on_kept(const struct blx__item *item, void *data)
 {
+	static const uint8_t not_begun = 0;
 	struct rebase *rebase = data;
-	struct blx__key key = {.len = item->key_len};
+	struct blx__key key;
 
+	if (item->keep_len == 0) {
+		return 0;
+	}
+	key.len = item->key_len;
 	memcpy(key.bytes, blx__item_key(item), item->key_len);
 	return blx__image_builder_add_due(
-		rebase->builder, map, &key, blx__item_value(item), blx__item_value_len(item));
+		rebase->builder, BLX__KEEPS_PUT, &key, &not_begun, sizeof not_begun);
 }
 
 static int rebase_build(
@@ -415,7 +424,7 @@ static int rebase_build(
 		rv = add_fence(rebase);
 	}
 	if (rv == 0) {
-		rv = blx__image_each_due(image, on_due, rebase);
+		rv = blx__image_each_item(image, on_kept, rebase);
 	}
 	return rv != 0 ? rv : blx__image_builder_finish(rebase->builder, ret_image);
 }

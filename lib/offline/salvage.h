@@ -60,6 +60,7 @@ uint64_t blx__salvage_salt(const struct blx__image *image);
  *   - Index and term are one higher, and the revision is BLX__RECOVERY_STEP higher.
  *     The revisions between count as compacted.
  *   - BLX__SALVAGE_KEY records the origin.
+ *   - Values keep their conditions, and the new cluster checks all of them again.
  *   - No node owns a service. An exclusive service does not start until hosts of the
  *     old cluster must have stopped it (record/recover.h).
  */

@@ -8,6 +8,7 @@
 #include "machine/machine.h"
 #include "offline/found.h"
 #include "offline/salvage.h"
+#include "store/keep.h"
 #include "store/txn.h"
 #include "wal/wal.h"
 
@@ -272,4 +273,52 @@ Test(salvage, what_was_rebased_is_recognised_and_may_be_rebased_again, .init = b
 	blx__image_unref(second);
 	blx__image_unref(image);
 	blx__salvage_finish(&salvage);
+}
+
+/* An image with one value, "lock", that lives while "lease" exists. */
+static struct blx__image *image_of_orphan(void)
+{
+	struct blx__txn_line guard = {
+		.kind = BLX__TXN_IF_EXISTS, .key = (const uint8_t *)"lease", .key_len = 5};
+	struct blx__image_item item = {.key = (const uint8_t *)"lock",
+		.key_len = 4,
+		.create_revision = 1,
+		.mod_revision = 1,
+		.version = 1};
+	struct blx__image_builder *builder;
+	struct blx__image *image;
+	struct blx__txn guards;
+	struct blx__buf keep = {0};
+
+	blx__txn_init(&guards);
+	cr_assert_eq(blx__txn_add(&guards, &guard), 0);
+	blx__keep_encode(&guards, &keep);
+	item.keep = keep.data;
+	item.keep_len = keep.len;
+	cr_assert_eq(
+		blx__image_builder_create(&(struct blx__image_meta){.revision = 1}, &builder), 0);
+	cr_assert_eq(blx__image_builder_add_item(builder, &item), 0);
+	cr_assert_eq(blx__image_builder_finish(builder, &image), 0);
+	blx__image_builder_destroy(builder);
+	blx__buf_finish(&keep);
+	blx__txn_finish(&guards);
+	return image;
+}
+
+Test(salvage, values_keep_their_conditions_and_these_are_due, .init = begin, .fini = end)
+{
+	struct blx__image *old = image_of_orphan();
+	struct blx__image *image = rebase(old, "0123456789abcdef");
+	struct blx__machine_stats stats;
+	struct blx__machine *machine;
+
+	cr_assert_eq(blx__machine_create(blx__image_meta(image)->cluster_id, &machine), 0);
+	cr_assert_eq(blx__machine_restore(machine, image), 0);
+
+	blx__machine_stats_get(machine, &stats);
+	cr_assert_eq(stats.kept, 1);
+	cr_assert(blx__machine_behind(machine));
+	blx__machine_destroy(machine);
+	blx__image_unref(image);
+	blx__image_unref(old);
 }
