@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['bundle', 'found', 'salvage']
+foreach name : ['bundle', 'fold', 'found', 'salvage']
   test('unit-offline-' + name,
     executable('test-offline-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
