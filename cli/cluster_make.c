@@ -213,14 +213,34 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 	return EXIT_FAILED;
 }
 
+/* Takes each --from. One more than the library allows is enough for its error. */
+static void take_sources(const struct opt_args *args, blx_recover_opts *opts, const char **more)
+{
+	size_t i;
+
+	opts->more = more;
+	for (i = 0; i < args->given_count && opts->more_count <= BLX_RECOVER_MORE_MAX; i++) {
+		if (strcmp(args->given[i].opt->name, "from") != 0) {
+			continue;
+		}
+		if (opts->from == NULL) {
+			opts->from = args->given[i].value;
+		} else {
+			more[opts->more_count++] = args->given[i].value;
+		}
+	}
+}
+
 static int recover_members(struct ctx *ctx, const struct members *members)
 {
 	blx_recover_opts opts = BLX_RECOVER_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
+	const char *more[BLX_RECOVER_MORE_MAX + 1];
 	char *plan = NULL;
 	int rv;
 
-	opts.from = opt_text(&ctx->args, "from");
+	take_sources(&ctx->args, &opts, more);
+	opts.accept_loss = opt_flag(&ctx->args, "accept-loss");
 	opts.data_dir = ctx_data_dir(ctx);
 	opts.name = opt_text(&ctx->args, "name");
 	opts.cluster = cluster_name(ctx);

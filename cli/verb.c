@@ -372,7 +372,8 @@ const struct verb verbs[] = {
 		"found a new cluster after the loss of a majority",
 		"Works offline. Data that only the lost members had is lost. The new cluster "
 		"has\n"
-		"a new id and refuses members of the old one.\n",
+		"a new id and refuses members of the old one. Give --from for each member that\n"
+		"is left: with shards, no member needs to have all groups.\n",
 		opts_recover, recover},
 	{"version", NULL, "", 0, 0, 0, "print the version", NULL, NULL, version},
 	{"completion", "bash", "", 0, 0, 0, "print a completion script", NULL, NULL,

@@ -439,13 +439,15 @@ const struct opt opts_token[] = {
 };
 
 const struct opt opts_recover[] = {
-	{"from", 0, "FILE|DIR", "a snapshot file, or the data directory of a stopped member"},
+	{"from", 0, "FILE|DIR",
+		"a snapshot file, or the directory of a stopped member; repeatable"},
 	OPT_DATA_DIR,
 	{"name", 0, "NAME", "name of this member, one of --member"},
 	{"cluster", 0, "NAME", "name of the new cluster (blixard)"},
 	OPT_MEMBER,
 	OPT_INSECURE,
 	{"i-understand", 0, NULL, "recover; without this option only the plan is printed"},
+	{"accept-loss", 0, NULL, "recover even if the plan lists missing data of shards"},
 	{0},
 };
 

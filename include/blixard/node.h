@@ -341,17 +341,26 @@ typedef struct blx_recover_opts {
 	size_t members_count;
 	int confirmed;  /* 0: only describe the plan */
 	uint32_t flags; /* as for blx_cluster_init(); likewise the pins of members */
+	/* Further sources: the directories of other stopped members. Each group is taken from
+	 * the directory with its newest log. Beside directories, one snapshot file may be
+	 * given. It supplies only the slots of shards that no directory has. */
+	const char *const *more;
+	uint32_t more_count; /* at most BLX_RECOVER_MORE_MAX */
+	int accept_loss;     /* recover even if the plan lists missing data of shards */
 } blx_recover_opts;
+
+#define BLX_RECOVER_MORE_MAX 255
 
 #define BLX_RECOVER_OPTS_INIT                                                                      \
 	{                                                                                          \
-		sizeof(blx_recover_opts), NULL, NULL, NULL, NULL, NULL, 0, 0, 0                    \
+		sizeof(blx_recover_opts), NULL, NULL, NULL, NULL, NULL, 0, 0, 0, NULL, 0, 0        \
 	}
 BLX_API void blx_recover_opts_init(blx_recover_opts *opts);
 
 /* Recovers, or only plans to. *ret_plan describes, for people, what was done or would be
  * done; free it with blx_free(). BLX_ENOENT: from has no data. BLX_EINUSE: data_dir is not
- * empty. */
+ * empty. BLX_ECLUSTER: the sources are of different clusters. BLX_ECONFLICT: it is confirmed, but
+ * data is missing and accept_loss is 0. */
 BLX_API int blx_cluster_recover(const blx_recover_opts *opts, char **ret_plan, blx_error *error);
 
 #ifdef __cplusplus

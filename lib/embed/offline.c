@@ -11,14 +11,14 @@
 #include "offline/cut_off.h"
 #include "offline/found.h"
 #include "net/identity.h"
-#include "offline/salvage.h"
+#include "offline/say.h"
+#include "offline/sources.h"
 #include "snapshot/snapshot.h"
 #include "store/json.h"
 #include "sys/files.h"
 #include "sys/uv_env.h"
 
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -122,8 +122,8 @@ struct recovery {
 	const blx_recover_opts *opts;
 	struct blx__founder founders[BLX__FOUNDERS_MAX];
 	struct blx__found_opts found;
-	struct blx__salvage salvage; /* identity.id 0: the source is a snapshot file */
-	struct blx__image *image;    /* owned; the initial content of the new cluster */
+	struct blx__sources *sources; /* owned */
+	struct blx__image *image;     /* owned; the initial content of the new cluster */
 	/* the source is the initial content of this same cluster, from another founder */
 	bool continued;
 	uint8_t cluster_id[BLX__CLUSTER_ID_LEN];
@@ -131,21 +131,41 @@ struct recovery {
 
 static int recovery_read(struct recovery *recovery, blx_error *error)
 {
-	struct blx__snapshot_ctl ctl = {.files = &blx__files_posix};
-	const char *from = recovery->opts->from;
-	int rv = blx__salvage(recovery->found.env, from, &recovery->salvage, error);
+	const blx_recover_opts *opts = recovery->opts;
+	const char *paths[BLX_RECOVER_MORE_MAX + 1] = {opts->from};
+	uint32_t i;
 
-	if (rv == BLX_ENOENT) {
-		rv = blx__snapshot_load(from, &ctl, &recovery->salvage.image, NULL, error);
+	if (opts->more_count > BLX_RECOVER_MORE_MAX) {
+		return blx__error_set(error, BLX_EINVAL, "recover: at most %d sources can be read",
+			BLX_RECOVER_MORE_MAX + 1);
 	}
-	if (rv != 0) {
-		return rv;
+	for (i = 0; i < opts->more_count; i++) {
+		if (opts->more == NULL || opts->more[i] == NULL) {
+			return blx__error_set(
+				error, BLX_EINVAL, "recover: opts.more must have more_count paths");
+		}
+		paths[i + 1] = opts->more[i];
 	}
-	if (blx__image_meta(recovery->salvage.image)->index == 0) {
-		return blx__error_set(error, BLX_ENOENT,
-			"recover from %s: the source has no committed entries", from);
+	return blx__sources_read(
+		recovery->found.env, paths, opts->more_count + 1, &recovery->sources, error);
+}
+
+/* Refuses to go on with losses that the caller has not accepted. */
+static int check_losses(const struct recovery *recovery, blx_error *error)
+{
+	const struct blx__buf *losses = blx__sources_losses(recovery->sources);
+	const char *first = (const char *)losses->data;
+	const char *end;
+
+	if (losses->len == 0 || recovery->opts->accept_loss) {
+		return 0;
 	}
-	return 0;
+	first += strspn(first, " ");
+	end = memchr(losses->data, '\n', losses->len);
+	return blx__error_set(error, BLX_ECONFLICT,
+		"recover: data is missing, see the plan; add the directories of other members, or "
+		"accept the loss with --accept-loss; nothing was changed: %.*s",
+		(int)(end - first), first);
 }
 
 /*
@@ -155,7 +175,7 @@ static int recovery_read(struct recovery *recovery, blx_error *error)
  */
 static int recovery_rebase(struct recovery *recovery, blx_error *error)
 {
-	const struct blx__image *old = recovery->salvage.image;
+	struct blx__image *old = blx__sources_image(recovery->sources);
 	int rv;
 
 	if (blx__salvage_is_rebased(old, &recovery->found.salt)) {
@@ -166,7 +186,7 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 		if (memcmp(recovery->cluster_id, blx__image_meta(old)->cluster_id,
 			    BLX__CLUSTER_ID_LEN) == 0) {
 			recovery->continued = true;
-			recovery->image = blx__image_ref(recovery->salvage.image);
+			recovery->image = blx__image_ref(old);
 			return 0;
 		}
 	}
@@ -176,69 +196,19 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 		       : blx__salvage_rebase(old, recovery->cluster_id, &recovery->image, error);
 }
 
-__attribute__((format(printf, 2, 3))) static void say(struct blx__buf *buf, const char *format, ...)
-{
-	char line[1024];
-	va_list args;
-	int len;
-
-	va_start(args, format);
-	len = vsnprintf(line, sizeof line, format, args);
-	va_end(args);
-	if (len > 0) {
-		blx__buf_append(
-			buf, line, (size_t)len < sizeof line ? (size_t)len : sizeof line - 1);
-	}
-}
-
-static void say_damaged(const struct blx__salvage *salvage, struct blx__buf *buf)
-{
-	if (salvage->damaged_index == 0) {
-		return;
-	}
-	say(buf,
-		"  The newest snapshot, at index %llu, is damaged or missing; this is an older "
-		"one.\n",
-		(unsigned long long)salvage->damaged_index);
-	if (salvage->upto_index < salvage->last_index) {
-		say(buf,
-			"  The log does not reach back to it: the entries after index %llu are "
-			"lost. Another member may have them.\n",
-			(unsigned long long)salvage->upto_index);
-	} else {
-		say(buf, "  The log reaches back to it, so nothing is lost by that.\n");
-	}
-}
-
 static void say_source(const struct recovery *recovery, struct blx__buf *buf)
 {
-	const struct blx__salvage *salvage = &recovery->salvage;
-	const struct blx__image_meta *meta = blx__image_meta(salvage->image);
-	char id[BLX__CLUSTER_ID_TEXT];
+	const struct blx__buf *losses = blx__sources_losses(recovery->sources);
 
-	blx__cluster_id_text(meta->cluster_id, id);
-	say(buf, "source: %s, cluster %s, revision %llu, %llu keys, log index %llu, term %llu\n",
-		recovery->opts->from, id, (unsigned long long)meta->revision,
-		(unsigned long long)blx__image_items(salvage->image),
-		(unsigned long long)meta->index, (unsigned long long)meta->term);
-	if (salvage->identity.id != 0) {
-		say(buf,
-			"  what is left of member %s (id %llu): its snapshot at index %llu and its "
-			"log up to %llu.\n"
-			"%s"
-			"  Which of the last entries were committed cannot be known\n"
-			"  from one member: writes that were never acknowledged may be among them, "
-			"and writes that\n"
-			"  were acknowledged are missing if this member did not have them.\n",
-			salvage->identity.name, (unsigned long long)salvage->identity.id,
-			(unsigned long long)salvage->snapshot_index,
-			(unsigned long long)salvage->last_index,
-			salvage->upto_index == salvage->last_index
-				? "  All entries of the log are included.\n"
-				: "");
-		say_damaged(salvage, buf);
-	} else if (!recovery->continued) {
-		say(buf, "  a snapshot file: what was written after it was made is lost.\n");
+	blx__sources_describe(recovery->sources, buf);
+	if (blx__sources_are_a_file(recovery->sources) && !recovery->continued) {
+		blx__say(buf, "  a snapshot file: what was written after it was made is lost.\n");
+	}
+	if (losses->len > 0) {
+		blx__say(buf, "missing (%s):\n",
+			recovery->opts->accept_loss ? "accepted"
+						    : "add other directories, or --accept-loss");
+		blx__buf_append(buf, losses->data, losses->len);
 	}
 }
 
@@ -256,29 +226,30 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 
 	blx__cluster_id_text(recovery->cluster_id, id);
 	say_source(recovery, buf);
-	say(buf, "new cluster: %s, id %s, begins at revision %llu, log index %llu\n",
+	blx__say(buf, "new cluster: %s, id %s, begins at revision %llu, log index %llu\n",
 		recovery->found.cluster, id, (unsigned long long)meta->revision,
 		(unsigned long long)meta->index);
 	for (i = 0; i < recovery->found.count; i++) {
-		say(buf, "  voter %s at %s\n", recovery->founders[i].name,
+		blx__say(buf, "  voter %s at %s\n", recovery->founders[i].name,
 			recovery->founders[i].address);
 	}
 	if (recovery->continued) {
-		say(buf, "  the source is what another founder of this cluster began with: it is "
-			 "taken as it is.\n");
+		blx__say(buf,
+			"  the source is what another founder of this cluster began with: it is "
+			"taken as it is.\n");
 	} else {
-		say(buf,
+		blx__say(buf,
 			"  its members and those of the old cluster refuse each other; callers' "
 			"sessions are not kept;\n  a note of the source is written to %s.\n"
 			"  Services that are not shared start when no host of the old cluster can "
 			"run them:\n  after 75 s and 2.5 times their stop timeout.\n",
 			BLX__SALVAGE_KEY);
 	}
-	say(buf, "%s: %s, for member %s\n",
+	blx__say(buf, "%s: %s, for member %s\n",
 		opts->confirmed ? "made" : "would make, once it is confirmed", opts->data_dir,
 		opts->name);
 	if (recovery->found.count > 1) {
-		say(buf,
+		blx__say(buf,
 			"next: make the other members in the same way from the same source, or "
 			"from the file in\n  %s/snapshots, before any of them is started.%s\n",
 			opts->data_dir,
@@ -335,6 +306,9 @@ static int recovery_run(struct recovery *recovery, char **ret_plan, blx_error *e
 	if (rv == 0) {
 		rv = recovery_read(recovery, error);
 	}
+	if (rv == 0 && recovery->opts->confirmed) {
+		rv = check_losses(recovery, error);
+	}
 	if (rv == 0) {
 		rv = recovery_rebase(recovery, error);
 	}
@@ -390,7 +364,7 @@ int blx_cluster_recover(const blx_recover_opts *user_opts, char **ret_plan, blx_
 	}
 	rv = recovery_run(&recovery, ret_plan, error);
 	blx__image_unref(recovery.image);
-	blx__salvage_finish(&recovery.salvage);
+	blx__sources_destroy(recovery.sources);
 	blx__uv_env_destroy(recovery.found.env);
 	return rv;
 }

@@ -32,7 +32,7 @@ static int open_wal(struct blx__env *env, const char *dir, const struct blx__ide
 		.dir = path,
 		.member_id = identity->id,
 		.segment_size = SEGMENT_SIZE,
-		.groups_max = 1};
+		.groups_max = BLX__GROUPS_MAX};
 
 	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir);
@@ -41,19 +41,19 @@ static int open_wal(struct blx__env *env, const char *dir, const struct blx__ide
 	return blx__wal_open(&opts, ret_wal, error);
 }
 
-static int load_file(struct blx__env *env, const char *dir, const struct blx__manifest *manifest,
-	struct blx__image **ret_image, blx_error *error)
+static int load_file(const struct blx__salvage_dir *dir, unsigned group,
+	const struct blx__manifest *manifest, struct blx__image **ret_image, blx_error *error)
 {
-	BLX__CLEANUP_FREE char *snapshots = blx__strjoin(dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *snapshots = blx__snapshot_dir_path(dir->path, group);
 	BLX__CLEANUP_FREE char *path = NULL;
-	struct blx__snapshot_ctl ctl = {.files = env->files};
+	struct blx__snapshot_ctl ctl = {.files = dir->env->files};
 	struct blx__snapshot_info info = {0};
 	struct blx__image *image = NULL;
 	int rv;
 
 	path = snapshots != NULL ? blx__strjoin(snapshots, "/", manifest->name) : NULL;
 	if (path == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir);
+		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir->path);
 	}
 	rv = blx__snapshot_load(path, &ctl, &image, &info, error);
 	if (rv != 0) {
@@ -88,25 +88,26 @@ static void on_name(const char *name, void *data)
 }
 
 /* Loads the newest intact snapshot before the index `below`. NULL: none. */
-static struct blx__image *load_older(struct blx__env *env, const char *dir,
-	const uint8_t cluster_id[BLX__CLUSTER_ID_LEN], uint64_t below)
+static struct blx__image *load_older(
+	const struct blx__salvage_dir *dir, unsigned group, uint64_t below)
 {
-	BLX__CLEANUP_FREE char *snapshots = blx__strjoin(dir, "/", "snapshots");
-	struct blx__snapshot_ctl ctl = {.files = env->files};
+	BLX__CLEANUP_FREE char *snapshots = blx__snapshot_dir_path(dir->path, group);
+	const struct blx__files *files = dir->env->files;
+	struct blx__snapshot_ctl ctl = {.files = files};
 
 	while (snapshots != NULL) {
 		struct older older = {.below = below};
 		BLX__CLEANUP_FREE char *path = NULL;
 		struct blx__image *image = NULL;
 
-		if (env->files->ops->list(env->files, snapshots, on_name, &older, NULL) != 0 ||
+		if (files->ops->list(files, snapshots, on_name, &older, NULL) != 0 ||
 			older.index == 0) {
 			return NULL;
 		}
 		INVARIANT(older.index < below); /* so the search ends */
 		path = blx__strjoin(snapshots, "/", older.name);
 		if (path != NULL && blx__snapshot_load(path, &ctl, &image, NULL, NULL) == 0) {
-			if (memcmp(blx__image_meta(image)->cluster_id, cluster_id,
+			if (memcmp(blx__image_meta(image)->cluster_id, dir->identity.cluster_id,
 				    BLX__CLUSTER_ID_LEN) == 0 &&
 				blx__image_meta(image)->index == older.index) {
 				return image;
@@ -118,29 +119,33 @@ static struct blx__image *load_older(struct blx__env *env, const char *dir,
 	return NULL;
 }
 
+/* One group of a directory, while it is read. */
+struct reading {
+	const struct blx__salvage_dir *dir; /* borrowed */
+	unsigned group;
+	struct blx__wal_state state;
+	struct blx__io_snapshot_meta meta; /* borrowed from state */
+	struct blx__machine *machine;      /* owned */
+};
+
 /* Loads the snapshot that the log continues from, or an older one if that is damaged. */
-static int load_snapshot(struct blx__env *env, const char *dir, const struct blx__wal_state *state,
-	struct blx__machine *machine, struct blx__salvage *salvage, blx_error *error)
+static int load_snapshot(
+	const struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
-	struct blx__io_snapshot_meta meta;
+	const char *path = reading->dir->path;
+	uint64_t index = reading->state.snapshot_index;
 	struct blx__manifest manifest;
 	struct blx__image *image = NULL;
-	int rv = blx__io_snapshot_meta_get(state->snapshot_meta, state->snapshot_meta_len, &meta);
+	int rv = blx__manifest_decode(
+		reading->meta.manifest, reading->meta.manifest_len, &manifest, error);
 
-	if (rv != 0) {
-		return blx__error_set(error, rv,
-			"read %s: the log's record of the snapshot at index %llu is malformed; "
-			"recover from a snapshot file instead",
-			dir, (unsigned long long)state->snapshot_index);
-	}
-	rv = blx__manifest_decode(meta.manifest, meta.manifest_len, &manifest, error);
 	if (rv == 0) {
-		rv = load_file(env, dir, &manifest, &image, error);
+		rv = load_file(reading->dir, reading->group, &manifest, &image, error);
 	}
 	if (rv == BLX_ECORRUPT || rv == BLX_ENOENT) {
-		image = load_older(env, dir, salvage->identity.cluster_id, state->snapshot_index);
+		image = load_older(reading->dir, reading->group, index);
 		if (image != NULL) {
-			salvage->damaged_index = state->snapshot_index;
+			salvage->damaged_index = index;
 			salvage->snapshot_index = blx__image_meta(image)->index;
 			INVARIANT(salvage->snapshot_index < salvage->damaged_index);
 			rv = 0;
@@ -148,15 +153,15 @@ static int load_snapshot(struct blx__env *env, const char *dir, const struct blx
 			rv = blx__error_set(error, BLX_ECORRUPT,
 				"read %s: the snapshot at index %llu is missing, and no older one "
 				"is whole; recover from another member or a snapshot file",
-				dir, (unsigned long long)state->snapshot_index);
+				path, (unsigned long long)index);
 		}
 	}
 	if (rv != 0) {
 		return rv;
 	}
-	rv = blx__machine_restore(machine, image);
+	rv = blx__machine_restore(reading->machine, image);
 	blx__image_unref(image);
-	return rv != 0 ? blx__error_set(error, rv, "read %s: %s", dir, blx_strerror(rv)) : 0;
+	return rv != 0 ? blx__error_set(error, rv, "read %s: %s", path, blx_strerror(rv)) : 0;
 }
 
 static void on_reply(void *data, const struct blx__entry_header *header, unsigned position,
@@ -177,7 +182,7 @@ static int apply_entries(const char *dir, const struct blx__wal_state *state,
 		const struct blx__wal_entry *entry = &state->entries[i];
 		int rv = 0;
 
-		if (state->has_snapshot && entry->index <= salvage->snapshot_index) {
+		if (entry->index <= salvage->snapshot_index) {
 			continue;
 		}
 		if (entry->index > salvage->upto_index) {
@@ -197,77 +202,126 @@ static int apply_entries(const char *dir, const struct blx__wal_state *state,
 	return 0;
 }
 
-static int replay(struct blx__env *env, const char *dir, struct blx__wal *wal,
-	struct blx__machine *machine, struct blx__salvage *salvage, blx_error *error)
+/* Notes what the log alone says. A snapshot at index 0 is the record of a dropped replica. */
+static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
-	struct blx__wal_state state;
-	int rv = blx__wal_state_take(wal, BLX__SYSTEM_GROUP, &state);
+	const struct blx__wal_state *state = &reading->state;
+	struct blx__io_floor last = {0};
 
-	if (rv != 0) {
-		return blx__error_set(error, rv, "read %s: %s", dir, blx_strerror(rv));
+	if (state->has_snapshot) {
+		salvage->snapshot_index = state->snapshot_index;
+		last = (struct blx__io_floor){state->snapshot_term, state->snapshot_index};
 	}
-	if (state.has_snapshot) {
-		salvage->snapshot_index = state.snapshot_index;
-		rv = load_snapshot(env, dir, &state, machine, salvage, error);
-	}
-	salvage->last_index = state.first_index + state.count - 1;
+	salvage->last_index = state->first_index + state->count - 1;
 	salvage->upto_index = salvage->last_index;
+	if (state->count > 0 && salvage->last_index > last.index) {
+		last = (struct blx__io_floor){
+			state->entries[state->count - 1].term, salvage->last_index};
+	}
+	salvage->reached = last;
+	if (state->has_snapshot && blx__io_snapshot_meta_get(state->snapshot_meta,
+					   state->snapshot_meta_len, &reading->meta) != 0) {
+		return blx__error_set(error, BLX_ECORRUPT,
+			"read %s: the log's record of the snapshot at index %llu is malformed; "
+			"recover from a snapshot file instead",
+			reading->dir->path, (unsigned long long)state->snapshot_index);
+	}
+	if (blx__io_floor_is_above(reading->meta.floor, last.term, last.index)) {
+		salvage->reached = reading->meta.floor;
+	}
+	return 0;
+}
+
+/* Without a valid configuration there are no voters, so the replica never counts as complete. */
+static void read_voters(const struct reading *reading, struct blx__voters *voters)
+{
+	const struct blx__wal_entry *entries = reading->state.entries;
+	size_t i = reading->state.count;
+
+	while (i > 0 && entries[i - 1].type != BLX__RAFT_ENTRY_CHANGE) {
+		i--;
+	}
+	if (i > 0) {
+		(void)blx__voters_decode(entries[i - 1].data, entries[i - 1].len, voters);
+	} else if (reading->meta.conf_len > 0) {
+		(void)blx__voters_decode(reading->meta.conf, reading->meta.conf_len, voters);
+	}
+}
+
+static int replay(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
+{
+	const struct blx__salvage_dir *dir = reading->dir;
+	int rv;
+
+	if (blx__machine_create(dir->identity.cluster_id, &reading->machine) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir->path);
+	}
+	blx__machine_set_group(reading->machine, reading->group);
+	rv = salvage->snapshot_index != 0 ? load_snapshot(reading, salvage, error) : 0;
 	/* If the log does not reach back to the older snapshot, its entries cannot be
 	 * applied. */
-	if (salvage->damaged_index != 0 && state.first_index > salvage->snapshot_index + 1) {
+	if (salvage->damaged_index != 0 &&
+		reading->state.first_index > salvage->snapshot_index + 1) {
 		salvage->upto_index = salvage->snapshot_index;
 	}
 	POST(salvage->upto_index <= salvage->last_index);
 	if (rv == 0) {
-		rv = apply_entries(dir, &state, machine, salvage, error);
-	}
-	blx__wal_state_finish(&state);
-	return rv;
-}
-
-static int salvage_locked(
-	struct blx__env *env, const char *dir, struct blx__salvage *salvage, blx_error *error)
-{
-	struct blx__machine *machine = NULL;
-	struct blx__wal *wal = NULL;
-	int rv = open_wal(env, dir, &salvage->identity, &wal, error);
-
-	if (rv == 0 && blx__machine_create(salvage->identity.cluster_id, &machine) != 0) {
-		rv = blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir);
-	}
-	if (rv == 0) {
-		rv = replay(env, dir, wal, machine, salvage, error);
-	}
-	if (rv == 0) {
-		salvage->image = blx__machine_pin(machine);
-		rv = salvage->image != NULL
-			     ? 0
-			     : blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir);
-	}
-	blx__machine_destroy(machine);
-	blx__wal_close_sync(wal);
-	return rv;
-}
-
-int blx__salvage(
-	struct blx__env *env, const char *dir, struct blx__salvage *ret_salvage, blx_error *error)
-{
-	struct blx__salvage salvage = {0};
-	struct blx__file *lock;
-	int rv = blx__identity_read(env->files, dir, &salvage.identity, error);
-
-	if (rv == 0) {
-		rv = blx__identity_lock(env->files, dir, &lock, error);
+		rv = apply_entries(dir->path, &reading->state, reading->machine, salvage, error);
 	}
 	if (rv != 0) {
 		return rv;
 	}
-	rv = salvage_locked(env, dir, &salvage, error);
-	env->files->ops->close(lock);
-	if (rv == 0) {
-		*ret_salvage = salvage;
+	read_voters(reading, &salvage->voters);
+	salvage->image = blx__machine_pin(reading->machine);
+	return salvage->image != NULL
+		       ? 0
+		       : blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", dir->path);
+}
+
+int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
+	struct blx__salvage *ret_salvage, blx_error *error)
+{
+	struct reading reading = {.dir = dir, .group = group};
+	int rv = blx__wal_state_take(dir->wal, group, &reading.state);
+
+	*ret_salvage = (struct blx__salvage){0};
+	if (rv != 0) {
+		return blx__error_set(error, rv, "read %s: %s", dir->path, blx_strerror(rv));
 	}
+	rv = read_log(&reading, ret_salvage, error);
+	if (rv == 0 && (ret_salvage->snapshot_index != 0 || reading.state.count > 0)) {
+		rv = replay(&reading, ret_salvage, error);
+	}
+	blx__machine_destroy(reading.machine);
+	blx__wal_state_finish(&reading.state);
 	return rv;
+}
+
+int blx__salvage_open(
+	struct blx__env *env, const char *path, struct blx__salvage_dir *ret_dir, blx_error *error)
+{
+	struct blx__salvage_dir dir = {.env = env, .path = path};
+	int rv = blx__identity_read(env->files, path, &dir.identity, error);
+
+	if (rv == 0) {
+		rv = blx__identity_lock(env->files, path, &dir.lock, error);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	rv = open_wal(env, path, &dir.identity, &dir.wal, error);
+	if (rv != 0) {
+		blx__salvage_close(&dir);
+		return rv;
+	}
+	*ret_dir = dir;
+	return 0;
+}
+
+void blx__salvage_close(struct blx__salvage_dir *dir)
+{
+	blx__wal_close_sync(dir->wal);
+	dir->env->files->ops->close(dir->lock);
 }
 
 void blx__salvage_finish(struct blx__salvage *salvage)
@@ -437,6 +491,8 @@ int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id
 	uint8_t key[BLX__KEY_LEN_MAX];
 	char *text = note_text(image);
 	int rv;
+
+	PRE(blx__tree_count(blx__image_ledger(image)) == 0);
 
 	memcpy(meta.cluster_id, cluster_id, sizeof meta.cluster_id);
 	meta.index++;

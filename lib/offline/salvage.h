@@ -3,27 +3,46 @@
  * Recovers the content of a stopped member from its data directory, and builds the first
  * state of a new cluster from it. Offline and blocking.
  *
- * The content is the newest snapshot and all log entries after it. The directory does not
- * show which of the last entries a majority had, so all are applied. The result may include
- * writes that were never acknowledged. It includes every acknowledged write that this member
- * had.
+ * The content of a group is its newest snapshot and all log entries after it. The directory
+ * does not show which of the last entries a majority had, so all are applied. The result may
+ * include writes that were never acknowledged. It includes every acknowledged write that this
+ * member had.
  */
 #ifndef BLX_OFFLINE_SALVAGE_H
 #define BLX_OFFLINE_SALVAGE_H
 
 #include "base/error.h"
+#include "group/io_meta.h"
 #include "machine/image.h"
 #include "net/identity.h"
+#include "raft/voters.h"
 #include "sys/env.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct blx__salvage {
+struct blx__salvage_dir {
+	struct blx__env *env;          /* borrowed */
+	const char *path;              /* borrowed */
 	struct blx__identity identity; /* of the stopped member */
-	struct blx__image *image;      /* owned */
-	uint64_t snapshot_index;       /* 0: no snapshot */
-	uint64_t last_index;           /* last index of the log */
+	struct blx__file *lock;        /* owned */
+	struct blx__wal *wal;          /* owned */
+};
+
+/* Locks the directory, and reads its log. Truncates an incomplete end of the log after a crash,
+ * like a normal start. BLX_EINUSE: the member is running. BLX_ENOENT: there is no member. */
+int blx__salvage_open(
+	struct blx__env *env, const char *path, struct blx__salvage_dir *ret_dir, blx_error *error);
+void blx__salvage_close(struct blx__salvage_dir *dir);
+
+/* What a member has of one group. */
+struct blx__salvage {
+	struct blx__image *image;  /* owned; NULL: the member has no replica */
+	struct blx__voters voters; /* of the last configuration in the log */
+	/* The newest entry that the member has had, even in a replica that it has dropped. */
+	struct blx__io_floor reached;
+	uint64_t snapshot_index; /* 0: no snapshot */
+	uint64_t last_index;     /* last index of the log */
 	/* If the newest snapshot is damaged or missing, its index; snapshot_index is then
 	 * that of an older one. 0: the newest is intact. */
 	uint64_t damaged_index;
@@ -32,11 +51,10 @@ struct blx__salvage {
 	uint64_t upto_index;
 };
 
-/* Reads the member's content. Holds the lock of the directory meanwhile. Truncates an
- * incomplete end of the log after a crash, like a normal start. BLX_EINUSE: the member is
- * running. */
-int blx__salvage(
-	struct blx__env *env, const char *dir, struct blx__salvage *ret_salvage, blx_error *error);
+/* Call at most once for each group. BLX_ECORRUPT: no snapshot is intact. Sets ret_salvage->reached
+ * even if it fails. */
+int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
+	struct blx__salvage *ret_salvage, blx_error *error);
 void blx__salvage_finish(struct blx__salvage *salvage);
 
 /* The key where the new cluster records its origin, as JSON. */
@@ -53,8 +71,9 @@ uint64_t blx__salvage_salt(const struct blx__image *image);
 #define BLX__RECOVERY_REVISION_MAX ((UINT64_C(1) << 53) - 2 * BLX__RECOVERY_STEP)
 
 /*
- * Builds the first state of the cluster with that id from the old content. The result is the
- * same on every host that starts from the same image. Differences from the old content:
+ * Builds the first state of the cluster with that id from the old content, which has no
+ * ledger (offline/fold.h). The result is the same on every host that starts from the same image.
+ * Differences from the old content:
  *
  *   - The sessions of the old clients are gone.
  *   - Index and term are one higher, and the revision is BLX__RECOVERY_STEP higher.

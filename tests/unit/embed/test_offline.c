@@ -219,13 +219,16 @@ static int recover(struct recovered *recovered)
 
 static uint64_t content_of(const char *name, uint8_t ret_cluster_id[16])
 {
+	struct blx__salvage_dir dir;
 	struct blx__salvage salvage;
 	uint64_t hash;
 
-	cr_assert_eq(blx__salvage(&dirs.env, dirs_path(&dirs, name), &salvage, &error), 0, "%s",
+	cr_assert_eq(blx__salvage_open(&dirs.env, dirs_path(&dirs, name), &dir, &error), 0, "%s",
 		error.message);
+	cr_assert_eq(blx__salvage_group(&dir, 0, &salvage, &error), 0, "%s", error.message);
+	blx__salvage_close(&dir);
 	hash = blx__image_hash(salvage.image);
-	memcpy(ret_cluster_id, salvage.identity.cluster_id, 16);
+	memcpy(ret_cluster_id, dir.identity.cluster_id, 16);
 	cr_assert_arr_eq(ret_cluster_id, blx__image_meta(salvage.image)->cluster_id, 16);
 	blx__salvage_finish(&salvage);
 	return hash;

@@ -112,7 +112,12 @@ static void log_fill(unsigned puts)
 
 static void read_back(struct blx__salvage *salvage)
 {
-	cr_assert_eq(blx__salvage(&dirs.env, dir, salvage, &error), 0, "%s", error.message);
+	struct blx__salvage_dir old;
+
+	cr_assert_eq(blx__salvage_open(&dirs.env, dir, &old, &error), 0, "%s", error.message);
+	cr_assert_str_eq(old.identity.name, "a");
+	cr_assert_eq(blx__salvage_group(&old, 0, salvage, &error), 0, "%s", error.message);
+	blx__salvage_close(&old);
 }
 
 Test(salvage, every_entry_of_the_log_is_applied, .init = begin, .fini = end)
@@ -123,7 +128,7 @@ Test(salvage, every_entry_of_the_log_is_applied, .init = begin, .fini = end)
 	read_back(&salvage);
 	cr_assert_eq(salvage.last_index, 7);
 	cr_assert_eq(salvage.snapshot_index, 0);
-	cr_assert_str_eq(salvage.identity.name, "a");
+	cr_assert_eq(salvage.voters.count, 1);
 	cr_assert_eq(blx__image_items(salvage.image), 5);
 	cr_assert_eq(blx__image_meta(salvage.image)->index, 7);
 	cr_assert_eq(blx__image_meta(salvage.image)->term, 2);
@@ -133,14 +138,14 @@ Test(salvage, every_entry_of_the_log_is_applied, .init = begin, .fini = end)
 
 Test(salvage, a_member_that_runs_is_left_alone, .init = begin, .fini = end)
 {
-	struct blx__salvage salvage;
+	struct blx__salvage_dir old;
 	struct blx__file *lock;
 
 	cr_assert_eq(blx__identity_lock(dirs.env.files, dir, &lock, &error), 0);
-	cr_assert_eq(blx__salvage(&dirs.env, dir, &salvage, &error), BLX_EINUSE);
+	cr_assert_eq(blx__salvage_open(&dirs.env, dir, &old, &error), BLX_EINUSE);
 	dirs.env.files->ops->close(lock);
 	cr_assert_eq(
-		blx__salvage(&dirs.env, dirs_path(&dirs, "none"), &salvage, &error), BLX_ENOENT);
+		blx__salvage_open(&dirs.env, dirs_path(&dirs, "none"), &old, &error), BLX_ENOENT);
 }
 
 static struct blx__image *rebase(const struct blx__image *image, const char *id)
