@@ -200,7 +200,8 @@ static void low_check(struct blx__disk *disk)
 	uint64_t more = limit > log.disk_bytes ? limit - log.disk_bytes : log.segment_size;
 	bool low;
 
-	disk->low_below = more + blx__space_reserve_size(state_bytes(disk), 0);
+	disk->low_below =
+		more + blx__space_reserve_size(larger(state_bytes(disk), disk->largest_bytes), 0);
 	low = disk->free_bytes < (disk->low ? disk->low_below / 4 * 5 : disk->low_below);
 	if (low == disk->low) {
 		return;

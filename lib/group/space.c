@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "snapshot/dir.h"
 
 #include <string.h>
 
@@ -65,6 +66,25 @@ static uint64_t bytes_in(const struct blx__files *files, const char *dir, const 
 	return sum.bytes;
 }
 
+static void on_group(const char *name, void *data)
+{
+	struct sum *sum = data;
+
+	sum->bytes += bytes_in(sum->files, sum->dir, name);
+}
+
+/* Returns the size of the log, and of the snapshots of all groups. */
+static uint64_t bytes_used(const struct blx__files *files, const char *dir)
+{
+	BLX__CLEANUP_FREE char *groups = blx__strjoin(dir, "/", BLX__SNAPSHOT_GROUPS_DIR);
+	struct sum sum = {.files = files, .dir = groups};
+
+	if (groups != NULL) {
+		(void)files->ops->list(files, groups, on_group, &sum, NULL);
+	}
+	return sum.bytes + bytes_in(files, dir, "wal") + bytes_in(files, dir, "snapshots");
+}
+
 static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
 {
 	PRE(low <= high);
@@ -92,10 +112,7 @@ int blx__space_plan(const struct blx__files *files, const char *dir, uint64_t lo
 	if (rv != 0) {
 		return rv;
 	}
-	part = clamp(
-		(free_bytes + bytes_in(files, dir, "wal") + bytes_in(files, dir, "snapshots")) /
-			DISK_PART,
-		LOG_MIN, UINT64_MAX);
+	part = clamp((free_bytes + bytes_used(files, dir)) / DISK_PART, LOG_MIN, UINT64_MAX);
 	*ret_plan = (struct blx__space_plan){.free_bytes = free_bytes,
 		.log_bytes = log_bytes != 0 ? log_bytes : clamp(BLX__LOG_BYTES, 0, part),
 		.log_max = log_bytes != 0 ? UINT64_MAX : part};
