@@ -152,6 +152,7 @@ struct rest {
 	struct blx__txn txn;
 	size_t at[BLX__GROUPS_MAX]; /* in the findings of each group */
 	int code;                   /* the first error */
+	bool has_failed;            /* a foreign guard has ruled out the first branch */
 };
 
 static void rest_add(struct rest *rest, const struct blx__txn_line *line)
@@ -204,6 +205,7 @@ static void rest_add_guards(struct rest *rest, uint8_t kind, bool is_outermost)
 		}
 	}
 	if (is_decided && rest->code == 0) {
+		rest->has_failed = is_outermost;
 		rest->txn.guards.len = len;
 		rest->txn.guards_count = count;
 		rest_add_kind(rest, kind == BLX__TXN_ANY ? BLX__TXN_ALL : BLX__TXN_ANY);
@@ -240,6 +242,8 @@ static int add_foreign(
 	return blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
 }
 
+/* Leaves out a branch that is ruled out. The empty group in the place of one guard is a line more,
+ * which may be beyond the limit. */
 static void rest_add_ops(struct rest *rest, int branch, struct blx__buf *foreign)
 {
 	struct blx__txn_line line;
@@ -250,10 +254,10 @@ static void rest_add_ops(struct rest *rest, int branch, struct blx__buf *foreign
 	for (position = 0; rest->code == 0 && lines_next(&rest->lines, &line); position++) {
 		unsigned group = *rest->lines.groups++;
 
-		if (group == rest->split->home) {
-			rest_add(rest, &line);
-		} else {
+		if (group != rest->split->home) {
 			rest->code = add_foreign(rest, group, branch, position, foreign);
+		} else if (branch == BLX__ELSE || !rest->has_failed) {
+			rest_add(rest, &line);
 		}
 	}
 }

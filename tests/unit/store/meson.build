@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name, extra : {'effort': [], 'guards': [], 'json': [], 'mark': [], 'path': [], 'pattern_below': [], 'tree': ['oracle.c'],
-  'tree_build': ['oracle.c'], 'txn': [], 'txn_move': [], 'txn_model': ['oracle.c']}
+  'tree_build': ['oracle.c'], 'txn': [], 'txn_split': ['test_slots.c'],
+  'txn_move': [], 'txn_model': ['oracle.c']}
   test('unit-store-' + name.replace('_', '-'),
     executable('test-store-' + name.replace('_', '-'), files('test_' + name + '.c', extra),
       include_directories: [inc_public, inc_lib, inc_tests],
