@@ -17,6 +17,12 @@ test('unit-plan-scene',
     link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
+test('unit-plan-shards',
+  executable('test-plan-shards', files('test_shards.c', 'test_slots.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 foreach name : ['agent', 'failover', 'moves', 'told']
   test('unit-plan-' + name,
     executable('test-plan-' + name, files('test_' + name + '.c'),
