@@ -77,11 +77,14 @@ static int second_check(struct peer *peer, const struct blx__hello *hello, blx_e
 	bool is_asked = peer->asked_ns != 0 && now - peer->asked_ns < ASKED_NS;
 	bool has_answered = is_asked && blx__conn_heard_ns(peer->conn) > peer->asked_ns;
 
+	if (peer->incarnation == hello->incarnation && peer->id > peer->peers->opts.identity->id) {
+		return 0;
+	}
 	if (peer->incarnation == hello->incarnation) {
-		return peer->id < peer->peers->opts.identity->id
-			       ? blx__error_set(
-					 refusal, BLX_EBUSY, "%s is connected already", hello->name)
-			       : 0;
+		/* Both have dialed at once, or the member has given up the connection during a
+		 * partition. A follower would send nothing on it, and never find out. */
+		blx__conn_ping(peer->conn);
+		return blx__error_set(refusal, BLX_EBUSY, "%s is connected already", hello->name);
 	}
 	if (is_asked && !has_answered && now - peer->asked_ns >= ANSWER_NS) {
 		return 0;
