@@ -200,28 +200,36 @@ static void plan_replicas(const struct look *look)
 	}
 }
 
+bool blx__plan_may_found(const struct blx__groups_facts *facts)
+{
+	unsigned possible = 0;
+	unsigned ready = 0;
+	unsigned i;
+
+	for (i = 0; i < facts->members_count; i++) {
+		possible += facts->members[i].may_hold;
+		ready += is_ready(&facts->members[i]);
+	}
+	return 2 * ready > (possible < facts->replicas ? possible : facts->replicas);
+}
+
 void blx__plan_group_found(
 	const struct blx__groups_facts *facts, struct blx__shard_map *map, unsigned number)
 {
 	struct look look = {.facts = facts, .map = map};
 	struct blx__replicas set = {0};
 	const struct blx__holder_facts *best;
-	unsigned possible = 0;
 	unsigned cost = 0;
-	unsigned i;
 
 	PRE(!blx__shard_map_has(map, number));
 
-	for (i = 0; i < facts->members_count; i++) {
-		possible += facts->members[i].may_hold;
+	if (!blx__plan_may_found(facts)) {
+		return;
 	}
-	possible = possible < facts->replicas ? possible : facts->replicas;
-	while (set.count < possible && (best = best_for(&look, &set, 0, &cost)) != NULL) {
+	while (set.count < facts->replicas && (best = best_for(&look, &set, 0, &cost)) != NULL) {
 		blx__replicas_add(&set, best->id);
 	}
-	if (2 * set.count > possible) {
-		map->groups[number] = (struct blx__map_group){.wanted = set};
-	}
+	map->groups[number] = (struct blx__map_group){.wanted = set};
 }
 
 /* ---- leaders -------------------------------------------------------------------- */

@@ -25,6 +25,9 @@ struct blx__groups_facts {
 	bool may_weigh; /* leaders may move because of their load, which was not done lately */
 };
 
+/* Returns whether enough members are up to found a group. */
+bool blx__plan_may_found(const struct blx__groups_facts *facts);
+
 /* Chooses the first replicas of a group that does not exist. Does nothing while too few members are
  * up. */
 void blx__plan_group_found(

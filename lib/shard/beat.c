@@ -32,7 +32,20 @@ static uint64_t patience_ns(const struct blx__shards *shards)
 
 /* ---- reports -------------------------------------------------------------------- */
 
-static struct blx__group_report report_of(struct blx__replica *replica)
+static uint64_t count_of(const struct blx__tree *ledger, enum blx__ledger_kind kind)
+{
+	struct blx__ledger_key key = blx__ledger_key(kind);
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__ledger_first(&cursor, ledger, key);
+	uint64_t count = 0;
+
+	for (; item != NULL; item = blx__ledger_next(&cursor, key)) {
+		count++;
+	}
+	return count;
+}
+
+struct blx__group_report blx__beat_report(struct blx__replica *replica)
 {
 	struct blx__group *group = &replica->group;
 	const struct blx__members *members = blx__group_members(group);
@@ -43,13 +56,16 @@ static struct blx__group_report report_of(struct blx__replica *replica)
 		.revision = inside.meta->revision,
 		.keys = blx__tree_count(inside.tree),
 		.bytes = blx__tree_bytes(inside.tree),
-		.done = inside.holdings->done};
+		.done = inside.holdings->done,
+		.is_purging = inside.holdings->is_dirty};
 	unsigned i;
 
 	if (group->system == NULL) {
 		return report; /* every member has its configuration */
 	}
 	report.load = replica->load;
+	report.prepared = count_of(inside.ledger, BLX__LEDGER_PREPARED);
+	report.locks = count_of(inside.ledger, BLX__LEDGER_LOCK);
 	report.is_asleep = blx__io_is_asleep(group->io);
 	report.is_settled = blx__guard_may_change(group->guard);
 	for (i = 0; i < members->count; i++) {
@@ -142,7 +158,7 @@ static void report_own(struct blx__replica *replica)
 	struct blx__group_report report;
 
 	if (blx__group_is_leader(group)) {
-		report = report_of(replica);
+		report = blx__beat_report(replica);
 		if (take_report(shards, group->number, &report)) {
 			blx__beat_soon(shards);
 		}

@@ -27,6 +27,9 @@ void blx__beat_soon(struct blx__shards *shards);
 /* Call after the replica may have changed. */
 void blx__beat_poll(struct blx__replica *replica);
 
+/* Returns the report that this member would give as the leader of the group. */
+struct blx__group_report blx__beat_report(struct blx__replica *replica);
+
 void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reader *reader);
 
 /* The connection to a member was made or lost. */
