@@ -14,6 +14,7 @@
 #include "serve/permit.h"
 #include "shard/planner.h"
 #include "shard/route.h"
+#include "shard/status.h"
 
 #include <stddef.h>
 
@@ -108,6 +109,16 @@ static void answer_watch(struct blx__node *node, struct blx__request *request)
 	blx__watches_add(&replica_of(node, request)->watches, request);
 }
 
+static void answer_shards(struct blx__node *node, struct blx__request *request)
+{
+	blx__shards_answer_status(&node->shards, request);
+}
+
+static void answer_locate(struct blx__node *node, struct blx__request *request)
+{
+	blx__shards_answer_locate(&node->shards, request);
+}
+
 static void answer_sql(struct blx__node *node, struct blx__request *request)
 {
 	blx__queries_add(&node->queries, request);
@@ -181,6 +192,8 @@ static const struct performer {
 	[BLX__OP_UPDATE] = {.lead = lead_change},
 	[BLX__OP_ROTATE] = {.answer = answer_rotate},
 	[BLX__OP_METRICS] = {.answer = blx__node_answer_metrics},
+	[BLX__OP_SHARDS] = {.is_fresh = true, .answer = answer_shards},
+	[BLX__OP_LOCATE] = {.is_fresh = true, .answer = answer_locate},
 	[BLX__OP_CHANNEL] = {.is_fresh = true, .answer = answer_channel},
 };
 

@@ -6,6 +6,7 @@
 #include "net/echoes.h"
 #include "node/impl.h"
 #include "serve/forward.h"
+#include "shard/status.h"
 #include "sys/small_file.h"
 #include "sys/stalls.h"
 
@@ -102,8 +103,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 		BLX__LABELS("member", node->identity.name, "cluster", node->identity.cluster,
 			"version", BLX_VERSION_STRING),
 		1);
-	blx__metric_gauge(
-		out, "groups", blx__shards_count(&node->shards), "Raft groups of this member.");
+	blx__shards_metrics(&node->shards, out);
 	blx__group_metrics(node->group, out);
 	blx__echoes_metrics(node->group->peers, out);
 	add_keys(node, out);

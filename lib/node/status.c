@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/version.h"
+#include "shard/status.h"
 #include "store/json.h"
 #include "sys/stalls.h"
 
@@ -273,6 +274,9 @@ static char *status_text(struct blx__node *node, bool all)
 	(void)json_object_set_new(root, "members", members_json(node));
 	(void)json_object_set_new(root, "counters", counters_json(node));
 	(void)json_object_set_new(root, "loop_stalls", stalls_json(node->env->stalls));
+	if (blx__shards_are_on(&node->shards)) {
+		(void)json_object_set_new(root, "shards", blx__shards_summary(&node->shards));
+	}
 	text = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
 	return text;

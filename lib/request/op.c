@@ -49,6 +49,8 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_UPDATE] = {"update", CLIENT | FORWARDS, LEADER, WRITES},
 	[BLX__OP_ROTATE] = {"rotate-key", CLIENT, ANY, WRITES},
 	[BLX__OP_METRICS] = {"metrics", CLIENT | FORWARDS, NAMED, KEY},
+	[BLX__OP_SHARDS] = {"shards", CLIENT, ANY, KEY, READS},
+	[BLX__OP_LOCATE] = {"locate", CLIENT, ANY, KEY, READS},
 	[BLX__OP_CHANNEL] = {"channel", CLIENT | FORWARDS, NAMED, ROWS},
 };
 

@@ -41,7 +41,9 @@ enum blx__op {
 	BLX__OP_UPDATE = 23,      /* request/update.h: the address or the keys of a member */
 	BLX__OP_ROTATE = 24,      /* node/rotation.h: a new key for this member; answer: its pin */
 	BLX__OP_METRICS = 25,     /* name of a member, or nothing; answer: base/metric.h */
-	BLX__OP_CHANNEL = 27      /* request/channel.h; performed by the member that it names */
+	BLX__OP_CHANNEL = 27,     /* request/channel.h; performed by the member that it names */
+	BLX__OP_SHARDS = 32,      /* base/fresh.h; answer: JSON text */
+	BLX__OP_LOCATE = 33       /* struct blx__get; answer: request/locate.h */
 };
 
 enum blx__call_flags {

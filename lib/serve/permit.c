@@ -6,6 +6,7 @@
 #include "group/group.h"
 #include "machine/access.h"
 #include "machine/lease_record.h"
+#include "machine/shard_rule.h"
 #include "machine/view_record.h"
 #include "request/op.h"
 #include "request/update.h"
@@ -159,6 +160,17 @@ static bool need_metrics(
 	return true;
 }
 
+static bool need_shards(
+	struct blx__group *group, const struct blx__request *request, struct need *need)
+{
+	(void)group;
+	(void)request;
+	need->right = BLX__RIGHT_READ;
+	need->below = true;
+	need->key = (struct blx__key){.bytes = BLX__SHARDS_DIR, .len = sizeof BLX__SHARDS_DIR - 1};
+	return true;
+}
+
 static const struct {
 	uint8_t op;
 	bool (*need)(
@@ -170,6 +182,8 @@ static const struct {
 	{BLX__OP_CAN_RUN, need_can_run},
 	{BLX__OP_CALL, need_call},
 	{BLX__OP_METRICS, need_metrics},
+	{BLX__OP_SHARDS, need_shards},
+	{BLX__OP_LOCATE, need_get},
 };
 
 /* ---- decisions --------------------------------------------------------------------- */

@@ -54,6 +54,7 @@ static int read_rules(const struct blx__tree *tree, struct blx__planner_facts *a
 		if (rv == BLX_ENOMEM) {
 			return rv;
 		}
+		all->items[*count] = item;
 		*count += rv == 0;
 	}
 	return 0;

@@ -16,6 +16,7 @@ struct blx__planner_facts {
 	struct blx__shards_facts facts;
 	struct blx__holder_facts members[BLX__MEMBERS_MAX];
 	struct blx__shard_rule rules[2 * BLX__SHARDS_MAX];
+	const struct blx__item *items[2 * BLX__SHARDS_MAX]; /* borrowed; of the rules */
 };
 
 /* Returns NULL if out of memory. Valid until the next entry is applied. Free it with blx__free().
