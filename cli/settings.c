@@ -38,6 +38,16 @@ static const struct {
 		"the newest format version that all members support; only members write it"},
 	{"acl.enabled", offsetof(blx_config, acl_enabled), false,
 		"1: the access rules apply (\"blixard acl\"), also to those that no rule names"},
+	{"groups.replicas", offsetof(blx_config, groups_replicas), false,
+		"the number of voters of each group that holds shards"},
+	{"groups.repair_after", offsetof(blx_config, groups_repair_after_ms), true,
+		"a member without contact for this long is replaced in its groups; 0: never"},
+	{"groups.learners", offsetof(blx_config, groups_learners), false,
+		"1: learners of the cluster may be voters of groups, too"},
+	{"groups.quota_bytes", offsetof(blx_config, groups_quota_bytes), false,
+		"limit of the bytes of keys and values in each group; 0: no limit"},
+	{"groups.quota_keys", offsetof(blx_config, groups_quota_keys), false,
+		"limit of the number of keys in each group; 0: no limit"},
 };
 
 #define KNOWN (sizeof known / sizeof known[0])

@@ -426,8 +426,8 @@ BLX_API int blx_record_cas(blx_client *client, const char *name, const char *exp
  * number or a duration: "5s", "500ms", "2m", or milliseconds.
  *
  * A put of an invalid or out-of-range value fails with BLX_EINVAL. So does a put of an
- * unknown name that begins with "health.", "quota.", "host.", "fence.", "drain." or "acl.".
- * All other names are free for any use.
+ * unknown name that begins with "health.", "quota.", "host.", "fence.", "drain.", "acl." or
+ * "groups.". All other names are free for any use.
  *
  * Each comment gives the name, the default and the range of a setting.
  */
@@ -453,11 +453,20 @@ typedef struct blx_config {
 	/* acl.enabled; 0. 1: the access rules below /:acl apply, and nobody but administrators
 	 * may do what no rule allows. */
 	uint64_t acl_enabled;
+	/* groups.replicas; 3; 1 to 7. Voters of each group that holds shards (shard.h). */
+	uint64_t groups_replicas;
+	/* groups.repair_after; 0: never. Other members take over the replicas of a member that is
+	 * not heard for this long. */
+	uint64_t groups_repair_after_ms;
+	/* groups.learners; 0. 1: learners of the cluster may be voters of such groups, too. */
+	uint64_t groups_learners;
+	uint64_t groups_quota_bytes; /* groups.quota_bytes, of each such group; 0: no limit */
+	uint64_t groups_quota_keys;  /* groups.quota_keys, likewise */
 } blx_config;
 
 #define BLX_CONFIG_INIT                                                                            \
 	{                                                                                          \
-		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0                                      \
+		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                       \
 	}
 BLX_API void blx_config_init(blx_config *config);
 

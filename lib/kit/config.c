@@ -100,7 +100,12 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 		.fence_margin_ms = values[BLX__SETTING_FENCE_MARGIN] / BLX__NS_PER_MS,
 		.drain_parallel = values[BLX__SETTING_DRAIN_PARALLEL],
 		.version = values[BLX__SETTING_VERSION],
-		.acl_enabled = values[BLX__SETTING_ACL_ENABLED]};
+		.acl_enabled = values[BLX__SETTING_ACL_ENABLED],
+		.groups_replicas = values[BLX__SETTING_REPLICAS],
+		.groups_repair_after_ms = values[BLX__SETTING_REPAIR_AFTER] / BLX__NS_PER_MS,
+		.groups_learners = values[BLX__SETTING_GROUP_LEARNERS],
+		.groups_quota_bytes = values[BLX__SETTING_GROUP_BYTES],
+		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS]};
 	BLX__OUT(ret_config, &config);
 	return blx__error_leave(0, error);
 }
