@@ -15,6 +15,7 @@ public_headers = files(
   'blixard/record.h',
   'blixard/serve.h',
   'blixard/service.h',
+  'blixard/shard.h',
   'blixard/sql.h',
   'blixard/store.h',
   'blixard/txn.h',

@@ -21,6 +21,7 @@
 #include <blixard/placement.h>
 #include <blixard/record.h>
 #include <blixard/service.h>
+#include <blixard/shard.h>
 #include <blixard/sql.h>
 #include <blixard/store.h>
 #include <blixard/txn.h>

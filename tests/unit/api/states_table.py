@@ -34,7 +34,7 @@ READS = set("""
     blx_health_get blx_health_get_async blx_status_async blx_lease_renew blx_list_children
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_serve blx_node_unserve
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
-    blx_place_model_update blx_metrics_text
+    blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
@@ -101,7 +101,7 @@ TEXTS_OF = {
     ("blx_snapshot_inspect", "path"): "/dev/null/states.db",
     ("blx_member_remove", "name"): "nobody", ("blx_member_demote", "name"): "nobody",
     ("blx_member_promote", "name"): "nobody", ("blx_leader_transfer", "name"): "nobody",
-    ("blx_member_set_address", "name"): "nobody",
+    ("blx_member_set_address", "name"): "nobody", ("blx_shard_add", "prefix"): "/sharded",
     ("blx_config_set", "name"): "drain.parallel", ("blx_config_set", "value"): "2",
     ("blx_host_drain", "node"): "nobody", ("blx_host_undrain", "node"): "nobody",
     ("blx_host_failover", "node"): "nobody", ("blx_record_set_text", "text"): "Running",
@@ -186,6 +186,8 @@ class Call:
             self.before.append(f"{param}.consistency = env->consistency;")
         if kind == "blx_place_request":
             self.before.append(f'{param}.name = "a";')
+        if kind == "blx_shard_opts":
+            self.before.append(f"{param}.groups = 1;")
         if kind == "blx_token_opts":
             self.before.append(f'{param}.name = "nobody";')
         self.before.append(f"if (env->odd_struct == {self.structs}) {{")
