@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies one transaction: its session, its admission, its changes and what follows from them. */
 #include "base/assert.h"
+#include "base/format.h"
 #include "machine/machine_impl.h"
 #include "machine/rules.h"
 #include "record/settings.h"
@@ -193,6 +194,10 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
 	}
 	if (rv == 0) {
 		rv = blx__machine_check_quota(machine, txn.data, txn.len);
+	}
+	if (rv == 0 && command->kind != BLX__COMMAND_OWN &&
+		machine->version >= BLX__FORMAT_GROUPS) {
+		rv = blx__rules_admit_shards(&txn, &machine->refusal);
 	}
 	if (rv == 0 && command->kind != BLX__COMMAND_OWN) {
 		rv = blx__rules_admit(&txn, &machine->refusal);

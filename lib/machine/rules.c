@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "machine/access.h"
+#include "machine/shard_rule.h"
 #include "record/by_agent.h"
 #include "record/rule.h"
 #include "record/together.h"
@@ -103,6 +104,27 @@ int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
 	}
 	rv = try_it(&trial);
 	return rv != 0 ? rv : blx__together_check_addresses(txn->data, txn->len, txn->tree, error);
+}
+
+/* ---- shards ------------------------------------------------------------------------ */
+
+static bool is_of_shard_rule(const struct blx__txn_line *op)
+{
+	return blx__shard_rule_key_is(op->key, op->key_len);
+}
+
+static int check_shards(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	return blx__shard_rule_check_change(trial->after, old_item, new_item, trial->error);
+}
+
+int blx__rules_admit_shards(const struct blx__rules_txn *txn, blx_error *error)
+{
+	struct trial trial = {.txn = txn, .check = check_shards, .error = error};
+
+	return !txn->is_plain && blx__txn_has_op(txn->data, txn->len, is_of_shard_rule)
+		       ? try_it(&trial)
+		       : 0;
 }
 
 /* ---- agents ------------------------------------------------------------------------ */

@@ -32,6 +32,10 @@ struct blx__rules_txn {
  * error. Changes nothing. Costs little if no rule concerns the transaction. */
 int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error);
 
+/* Checks likewise that its shard rules do not conflict with others. Older members do not, so call
+ * it only from the version that has groups. */
+int blx__rules_admit_shards(const struct blx__rules_txn *txn, blx_error *error);
+
 /* Checks the transaction of a node's agent likewise. */
 int blx__rules_admit_agent(const struct blx__rules_txn *txn, blx_error *error);
 

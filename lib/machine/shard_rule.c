@@ -135,3 +135,81 @@ int blx__shard_rule_put_check(const struct blx__txn_line *put, blx_error *error)
 	}
 	return 0;
 }
+
+/* ---- among other rules ------------------------------------------------------------ */
+
+/* A value that is no valid rule has no prefix, and conflicts with none: len is 0. BLX_ENOMEM. */
+static int prefix_of(const struct blx__item *item, struct blx__prefix *ret_prefix)
+{
+	struct blx__shard_rule rule;
+	int rv =
+		item != NULL && blx__shard_rule_key_is(blx__item_key(item), item->key_len)
+			? blx__shard_rule_parse(blx__item_value(item), item->value_len, &rule, NULL)
+			: BLX_EINVAL;
+
+	*ret_prefix = rv == 0 ? rule.prefix : (struct blx__prefix){.len = 0};
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
+static int refuse_overlap(
+	const struct blx__item *other, const struct blx__prefix *prefix, blx_error *error)
+{
+	char rule[BLX__PATH_TEXT_SIZE];
+	char path[BLX__PATH_TEXT_SIZE];
+
+	(void)blx__path_format(blx__item_key(other), other->key_len, rule);
+	(void)blx__path_format(prefix->key, prefix->len, path);
+	return blx__error_set(error, BLX_EINVAL,
+		"the prefix overlaps %.64s, that of %.64s; choose another, or remove that rule",
+		path, rule);
+}
+
+static int check_others(const struct blx__tree *tree, const struct blx__item *own,
+	const struct blx__prefix *prefix, blx_error *error)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(
+		&cursor, tree, (const uint8_t *)BLX__SHARDS_DIR, sizeof BLX__SHARDS_DIR);
+	struct blx__prefix other;
+	unsigned count = 0;
+
+	for (; blx__item_begins(item, BLX__SHARDS_DIR, sizeof BLX__SHARDS_DIR);
+		item = blx__cursor_next(&cursor)) {
+		if (blx__key_compare(blx__item_key(item), item->key_len, blx__item_key(own),
+			    own->key_len) == 0) {
+			continue;
+		}
+		if (prefix_of(item, &other) != 0) {
+			return BLX_ENOMEM;
+		}
+		if (other.len != 0 && blx__prefix_overlaps(prefix, &other)) {
+			return refuse_overlap(item, &other, error);
+		}
+		if (++count == BLX__SHARDS_MAX) {
+			return blx__error_set(error, BLX_EINVAL,
+				"a cluster has at most %d shard rules; remove one first",
+				BLX__SHARDS_MAX);
+		}
+	}
+	return 0;
+}
+
+int blx__shard_rule_check_change(const struct blx__tree *tree, const struct blx__item *old_item,
+	const struct blx__item *new_item, blx_error *error)
+{
+	struct blx__prefix old;
+	struct blx__prefix prefix;
+
+	if (prefix_of(new_item, &prefix) != 0 || prefix_of(old_item, &old) != 0) {
+		return BLX_ENOMEM;
+	}
+	if (prefix.len == 0 || blx__prefix_equal(&old, &prefix)) {
+		return 0;
+	}
+	if (old.len != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"the prefix and the slots of a shard rule cannot be changed; remove it, "
+			"which moves its keys to group 0, and add another");
+	}
+	return check_others(tree, new_item, &prefix, error);
+}

@@ -9,6 +9,7 @@
 
 #include "base/groups.h"
 #include "store/slots.h"
+#include "store/tree.h"
 #include "store/txn.h"
 
 #define BLX__SHARDS_DIR     ":shards"
@@ -30,5 +31,10 @@ bool blx__shard_rule_key_is(const uint8_t *key, size_t key_len);
 
 /* Refuses puts below /:shards that are not valid rules: BLX_EINVAL. */
 blx__put_check blx__shard_rule_put_check;
+
+/* Refuses a rule that replaces one with another prefix or number of slots, that overlaps another
+ * rule of the tree, or that is one too many: BLX_EINVAL; BLX_ENOMEM. Either item may be NULL. */
+int blx__shard_rule_check_change(const struct blx__tree *tree, const struct blx__item *old_item,
+	const struct blx__item *new_item, blx_error *error);
 
 #endif
