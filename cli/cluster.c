@@ -3,6 +3,7 @@
  * rotate-key. */
 #include "ctx.h"
 #include "out.h"
+#include "shards.h"
 #include "status.h"
 
 #include <poll.h>
@@ -37,6 +38,7 @@ int cluster_status(struct ctx *ctx)
 		rv = status_print_members(ctx, status);
 	}
 	if (rv == EXIT_OK) {
+		shards_print_summary(status);
 		rv = status_print_stalls(ctx, status);
 	}
 	json_decref(status);

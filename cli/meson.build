@@ -26,7 +26,7 @@ blixard_exe = executable('blixard',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
     'tokens.c', 'top.c', 'trace.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
-  files('console.c', 'logs.c', 'vm_host.c'),
+  files('console.c', 'logs.c', 'shard_status.c', 'shards.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 
 if dep_systemd.found()
@@ -52,5 +52,5 @@ if get_option('docs')
   install_subdir('../docs/schema', install_dir: doc_dir)
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
     '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions',
-    '../docs/microvm-runners.md', '../docs/microvms.md', install_dir: doc_dir)
+    '../docs/microvm-runners.md', '../docs/microvms.md', '../docs/shards.md', install_dir: doc_dir)
 endif

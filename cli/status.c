@@ -42,7 +42,7 @@ const char *status_text(const json_t *status, const char *key)
 	return text != NULL ? text : "";
 }
 
-static void add_cell(struct out_table *table, const json_t *value)
+void status_add_cell(struct out_table *table, const json_t *value)
 {
 	if (json_is_string(value)) {
 		out_table_add_bytes(table, json_string_value(value), json_string_length(value));
@@ -66,7 +66,7 @@ int status_print_fields(const struct ctx *ctx, const json_t *status)
 	{
 		if (!json_is_object(value) && !json_is_array(value)) {
 			out_table_add(&table, key);
-			add_cell(&table, value);
+			status_add_cell(&table, value);
 		}
 	}
 	return out_table_finish(ctx, &table);
@@ -84,7 +84,7 @@ static void add_member(struct out_table *table, const json_t *member, const char
 		name[0] != '\0' && strcmp(name, leader) == 0 ? "*" : "");
 	out_table_add(table, marked);
 	for (i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-		add_cell(table, json_object_get(member, keys[i]));
+		status_add_cell(table, json_object_get(member, keys[i]));
 	}
 }
 
@@ -116,7 +116,7 @@ static void add_stall(struct out_table *table, const json_t *stall)
 	char text[UTC_SIZE];
 
 	out_table_add(table, status_text(stall, "doing"));
-	add_cell(table, json_object_get(stall, "count"));
+	status_add_cell(table, json_object_get(stall, "count"));
 	add_ms(table, json_object_get(stall, "longest_ms"));
 	out_table_add(table,
 		utc_text((int64_t)json_integer_value(json_object_get(stall, "longest_at_ms")),

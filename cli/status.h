@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 struct ctx;
+struct out_table;
 
 /* Reads the member's status, which the caller releases. Returns 0 or the library's code. */
 int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error);
@@ -17,6 +18,9 @@ int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json);
 
 /* Returns a text field, or "" if it is null or absent. Borrowed from the status. */
 const char *status_text(const json_t *status, const char *key);
+
+/* Adds a text, a number or a truth value to the table, and "-" for anything else. */
+void status_add_cell(struct out_table *table, const json_t *value);
 
 /* Prints the fields that are neither objects nor arrays, one per line. */
 int status_print_fields(const struct ctx *ctx, const json_t *status);

@@ -117,6 +117,50 @@ const struct opt opts_acl[] = {
 	{0},
 };
 
+const struct opt opts_locate[] = {
+	OPT_CONSISTENT,
+	{0},
+};
+
+#define OPT_GROUPS                                                                                 \
+	{                                                                                          \
+		"groups", 0, "N", "how many groups hold the slots"                                 \
+	}
+#define OPT_NUMBERS                                                                                \
+	{                                                                                          \
+		"numbers", 0, "LIST", "which groups hold them, such as 1,4-6"                      \
+	}
+#define OPT_SETTLE                                                                                 \
+	{                                                                                          \
+		"wait", 0, NULL, "wait until nothing is pending (10m without --timeout)"           \
+	}
+
+const struct opt opts_shard_add[] = {
+	OPT_GROUPS,
+	OPT_NUMBERS,
+	{"slots", 0, "N", "how many slots there are; cannot be changed later (256)"},
+	OPT_SETTLE,
+	{0},
+};
+
+const struct opt opts_shard_rebalance[] = {
+	OPT_GROUPS,
+	OPT_NUMBERS,
+	OPT_SETTLE,
+	{0},
+};
+
+const struct opt opts_shard_wait[] = {
+	OPT_SETTLE,
+	{0},
+};
+
+const struct opt opts_shard_status[] = {
+	OPT_SETTLE,
+	OPT_CONSISTENT,
+	{0},
+};
+
 const struct opt opts_view[] = {
 	{"limit", 0, "N", "list at most N"},
 	{"after", 0, "NAME", "begin after this group or path"},

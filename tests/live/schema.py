@@ -423,6 +423,22 @@ def of_the_cluster():
         member.wait()
 
 
+def of_shards():
+    both("shard", "status")
+    both("kv", "locate", f"/s/{PERCENT}")
+    json_run("shard", "add", f"s{PERCENT}", f"/s/%FF{PERCENT}", "--groups", "2", "--slots", "4")
+    both("shard", "add", "t", "/s", "--groups", "1", code=2, lines=0)
+    refused("shard", "add", f"t{ESC}", "/t", "--groups", "1")
+    json_run("shard", "move", f"s{PERCENT}", "0", "2")
+    both("shard", "status", "--wait")
+    both("shard", "map")
+    both("kv", "locate", f"/s/%FF{PERCENT}/x")
+    both("cluster", "status")
+    json_run("shard", "rebalance", f"s{PERCENT}")
+    json_run("shard", "rm", f"s{PERCENT}")
+    both("shard", "rm", f"s{PERCENT}", code=4, lines=0)
+
+
 def of_files():
     file = f"{DIR}/saved"
     json_run("snapshot", "save", file)
@@ -493,6 +509,7 @@ def main():
     of_files()
     of_runners()
     of_others()
+    of_shards()
     without = sorted(set(TABLE) - ran)
     if without:
         faults.append(f"verbs without a run: {without}")

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* shard add, rebalance, move, rm: the rules below /:shards. kv locate. */
+#include "ctx.h"
+#include "out.h"
+#include "shards.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* How long --wait waits without --timeout. */
+#define WAIT_MS 600000
+
+int shards_wait(struct ctx *ctx)
+{
+	bool has_timeout = opt_text(&ctx->args, "timeout") != NULL;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (!opt_flag(&ctx->args, "wait")) {
+		return 0;
+	}
+	if (blx_shard_wait(ctx->client, has_timeout ? ctx_left_ms(ctx) : WAIT_MS, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	ctx_restart(ctx);
+	return 0;
+}
+
+/* Ends a verb that has changed a rule with this result. */
+static int finish(struct ctx *ctx, int code, const blx_error *error)
+{
+	int rv = code == 0 ? shards_wait(ctx) : fail(ctx, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (!opt_flag(&ctx->args, "wait")) {
+		hint(ctx, "the slots move now; see \"blixard shard status\"");
+	}
+	return out_done(ctx);
+}
+
+/* ---- groups --------------------------------------------------------------------- */
+
+struct groups {
+	blx_shard_opts opts;
+	uint32_t numbers[BLX_SHARD_GROUP_MAX];
+};
+
+/* Returns the number at *text, and moves past it. 0: there is none. */
+static uint32_t take_number(const char **text)
+{
+	size_t digits = strspn(*text, "0123456789");
+	unsigned long number = digits > 0 && digits < 4 ? strtoul(*text, NULL, 10) : 0;
+
+	*text += digits;
+	return number <= BLX_SHARD_GROUP_MAX ? (uint32_t)number : 0;
+}
+
+/* Parses a list such as "1,4-6". */
+static bool parse_numbers(const char *text, struct groups *groups)
+{
+	do {
+		uint32_t first = take_number(&text);
+		uint32_t last = first;
+
+		if (*text == '-') {
+			text++;
+			last = take_number(&text);
+		}
+		if (first == 0 || last < first ||
+			groups->opts.groups + (last - first) >= BLX_SHARD_GROUP_MAX) {
+			return false;
+		}
+		while (first <= last) {
+			groups->numbers[groups->opts.groups++] = first++;
+		}
+	} while (*text++ == ',');
+	groups->opts.numbers = groups->numbers;
+	return text[-1] == '\0';
+}
+
+/* Reads --groups or --numbers, and connects. Returns 0 or the exit code. */
+static int begin(struct ctx *ctx, struct groups *ret_groups)
+{
+	const char *numbers = opt_text(&ctx->args, "numbers");
+	char fault[OPT_FAULT_SIZE];
+	uint64_t count = 0;
+	int rv;
+
+	if (opt_number(&ctx->args, "groups", 1, BLX_SHARD_GROUP_MAX, &count, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	if (numbers != NULL && count != 0) {
+		return fail_usage(ctx, "--groups and --numbers exclude each other");
+	}
+	blx_shard_opts_init(&ret_groups->opts);
+	ret_groups->opts.groups = (uint32_t)count;
+	if (numbers != NULL && !parse_numbers(numbers, ret_groups)) {
+		return fail_usage(ctx,
+			"--numbers \"%.40s\": must be numbers from 1 to %d, such as 1,4-6", numbers,
+			BLX_SHARD_GROUP_MAX);
+	}
+	rv = ctx_connect(ctx);
+	ret_groups->opts.timeout_ms = ctx_left_ms(ctx);
+	return rv;
+}
+
+/* ---- rules ---------------------------------------------------------------------- */
+
+int shard_add(struct ctx *ctx)
+{
+	const char *const *words = ctx->args.words;
+	blx_error error = BLX_ERROR_INIT;
+	char fault[OPT_FAULT_SIZE];
+	struct groups groups;
+	uint64_t slots = 0;
+	int rv;
+
+	if (opt_number(&ctx->args, "slots", 1, BLX_SHARD_SLOTS_MAX, &slots, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	if (opt_text(&ctx->args, "groups") == NULL && opt_text(&ctx->args, "numbers") == NULL) {
+		return fail_usage(ctx, "needs --groups or --numbers");
+	}
+	rv = begin(ctx, &groups);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_shard_add(ctx->client, words[0], words[1], (uint32_t)slots, &groups.opts, &error);
+	return finish(ctx, rv, &error);
+}
+
+int shard_rebalance(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct groups groups;
+	int rv = begin(ctx, &groups);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_shard_rebalance(ctx->client, ctx->args.words[0], &groups.opts, &error);
+	return finish(ctx, rv, &error);
+}
+
+int shard_move(struct ctx *ctx)
+{
+	const char *const *words = ctx->args.words;
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t slot;
+	uint64_t group;
+	int rv;
+
+	if (!opt_parse_number(words[1], 0, UINT32_MAX, &slot) ||
+		!opt_parse_number(words[2], 0, UINT32_MAX, &group)) {
+		return fail_usage(ctx, "SLOT and GROUP must be numbers");
+	}
+	rv = ctx_connect(ctx);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_shard_move(
+		ctx->client, words[0], (uint32_t)slot, (uint32_t)group, ctx_left_ms(ctx), &error);
+	return finish(ctx, rv, &error);
+}
+
+int shard_rm(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_shard_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error);
+	return finish(ctx, rv, &error);
+}
+
+/* ---- paths ---------------------------------------------------------------------- */
+
+static json_t *location_json(const char *path, const blx_shard_location *at)
+{
+	return json_pack("{s:o, s:o, s:i, s:o, s:o, s:I}", "path", out_json_text(path), "slot",
+		at->slots != 0 ? json_integer(at->slot) : json_null(), "group", (int)at->group,
+		"moving_to",
+		at->next_group != at->group ? json_integer(at->next_group) : json_null(), "leader",
+		at->leader[0] != '\0' ? out_json_text(at->leader) : json_null(), "map_version",
+		(json_int_t)at->map_version);
+}
+
+int kv_locate(struct ctx *ctx)
+{
+	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
+	const char *path = ctx->args.words[0];
+	blx_error error = BLX_ERROR_INIT;
+	blx_read_opts opts;
+	int rv = ctx_connect(ctx);
+
+	if (rv != 0) {
+		return rv;
+	}
+	opts = ctx_read_opts(ctx);
+	if (blx_shard_locate(ctx->client, path, &opts, &at, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	if (ctx->json) {
+		return out_json(ctx, location_json(path, &at));
+	}
+	if (at.slots != 0) {
+		printf("slot %u of %u, ", at.slot, at.slots);
+	}
+	printf("group %u, %s", at.group, at.leader[0] != '\0' ? "leader " : "no leader");
+	out_text(stdout, at.leader);
+	if (at.next_group != at.group) {
+		printf(", moving to group %u", at.next_group);
+	}
+	printf("\n");
+	return EXIT_OK;
+}
