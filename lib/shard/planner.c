@@ -317,11 +317,21 @@ static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
 
 		if (holds(shards, i, id)
 				? runs || !is_known
-				: blx__shard_map_has(shards->map, i) && report->voters.count == 0) {
+				: shards->map->groups[i].is_founded && report->voters.count == 0) {
 			return i;
 		}
 	}
 	return 0;
+}
+
+/* Returns whether a map is on its way that may name the member as a founder. */
+static bool is_map_coming(const struct blx__shards *shards)
+{
+	const struct blx__item *item =
+		blx__ledger_get(blx__machine_inside(shards->system->machine).ledger,
+			blx__ledger_key(BLX__LEDGER_MAP));
+
+	return shards->is_planning || (item != NULL && item->hash != shards->map_hash);
 }
 
 bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
@@ -336,6 +346,10 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	}
 	id = blx__group_member_id(system, name);
 	group = id != 0 && id != system->identity->id ? group_in_need(shards, id) : 0;
+	if (group == 0 && is_map_coming(shards)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+		return false;
+	}
 	if (group == 0) {
 		return true;
 	}
