@@ -10,23 +10,29 @@ void blx__group_time_note(struct blx__group *group, const struct blx__entry_head
 
 	/* Entries applied before this replica caught up were proposed at an earlier time. */
 	if (group->caught_up) {
-		blx__clock_note(
-			&group->clock, header->time_ms, (int64_t)blx__mono_ms(group->env), own);
+		blx__clock_note(&blx__group_system(group)->clock, header->time_ms,
+			(int64_t)blx__mono_ms(group->env), own);
 	}
+}
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
 }
 
 /* Entries carry this time, so it must never go back. */
 int64_t blx__group_time_ms(struct blx__group *group)
 {
+	struct blx__group *system = blx__group_system(group);
 	int64_t wall_ms = blx__wall_ms(group->env);
-	int64_t time_ms = blx__machine_time_ms(group->machine);
+	int64_t time_ms =
+		later(blx__machine_time_ms(group->machine), atomic_load(&system->latest_ms));
 
-	if (blx__clock_has_line(&group->clock)) {
+	if (blx__clock_has_line(&system->clock)) {
 		wall_ms = blx__clock_believe(
-			&group->clock, wall_ms, (int64_t)blx__mono_ms(group->env));
+			&system->clock, wall_ms, (int64_t)blx__mono_ms(group->env));
 	}
-	wall_ms = wall_ms < BLX__TIME_MAX_MS ? wall_ms : BLX__TIME_MAX_MS;
-	return wall_ms > time_ms ? wall_ms : time_ms;
+	return later(wall_ms < BLX__TIME_MAX_MS ? wall_ms : BLX__TIME_MAX_MS, time_ms);
 }
 
 uint64_t blx__read_lease_ns(uint32_t promise_ms)

@@ -118,7 +118,9 @@ struct blx__group {
 	struct blx__joins joins;
 	struct blx__disk disk;
 	struct blx__quiet quiet;
-	struct blx__clock clock;
+	struct blx__clock clock; /* that of the system group serves all */
+	/* ANY THREAD. Of the system group: the latest time that any group is known to have. */
+	_Atomic int64_t latest_ms;
 
 	/* The members by the latest configuration and by the committed one, as members.c last
 	 * copied them, and what identifies these configurations. */
@@ -275,7 +277,8 @@ uint64_t blx__group_member_id(struct blx__group *group, const char *name);
 void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header);
 
 /* ANY THREAD: returns the cluster's time as this member estimates it. That is its own wall
- * clock, or the time of the last applied entry if that is later. */
+ * clock, or the time of the last entry of any group if that is later. All groups share one time,
+ * because a session that is born by the time of one must be valid in the others. */
 int64_t blx__group_time_ms(struct blx__group *group);
 
 /* ---- fsm.c: the raft_fsm ---- */

@@ -13,7 +13,7 @@ enum {
 	ATTEMPT = 1 << 2,
 	TXN = 1 << 3,     /* digest, version, txn */
 	FOREIGN = 1 << 4, /* tickets, foreign */
-	MOVE = 1 << 5,    /* move, run, part, revision, floor_ms */
+	MOVE = 1 << 5,    /* move, run, part, revision, floor_ms, time_ms */
 	BYTES = 1 << 6
 };
 
@@ -114,6 +114,7 @@ void blx__ledger_command_put(struct blx__buf *buf, const struct blx__ledger_comm
 		blx__put_varint(buf, command->part);
 		blx__put_varint(buf, command->revision);
 		blx__put_varint(buf, (uint64_t)command->floor_ms);
+		blx__put_varint(buf, (uint64_t)command->time_ms);
 	}
 	if ((fields & BYTES) != 0) {
 		span_put(buf, command->bytes);
@@ -123,6 +124,7 @@ void blx__ledger_command_put(struct blx__buf *buf, const struct blx__ledger_comm
 static void move_get(struct blx__reader *reader, struct blx__ledger_command *command)
 {
 	uint64_t floor_ms;
+	uint64_t time_ms;
 
 	blx__slot_move_get(reader, &command->move);
 	command->run = blx__get_varint(reader);
@@ -130,9 +132,12 @@ static void move_get(struct blx__reader *reader, struct blx__ledger_command *com
 	command->revision = blx__get_varint(reader);
 	floor_ms = blx__get_varint(reader);
 	command->floor_ms = (int64_t)floor_ms;
+	time_ms = blx__get_varint(reader);
+	command->time_ms = (int64_t)time_ms;
 	reader->failed = reader->failed || command->move.id == 0 ||
 			 command->revision >= BLX__REVISION_PENDING / 2 ||
-			 floor_ms > (uint64_t)BLX__TIME_MAX_MS;
+			 floor_ms > (uint64_t)BLX__TIME_MAX_MS ||
+			 time_ms > (uint64_t)BLX__TIME_MAX_MS;
 }
 
 static void fields_get(struct blx__reader *reader, struct blx__ledger_command *command)

@@ -27,7 +27,7 @@ enum blx__ledger_verb {
 	/* Moves of slots: shard/mover.h. Answer: u64, the revision of the arrival, or 0. */
 	BLX__VERB_BEGIN = 10,   /* move, run */
 	BLX__VERB_IMPORT = 11,  /* move, run, part, revision, bytes: machine/cargo.h */
-	BLX__VERB_ARRIVE = 12,  /* the same for the last part, and floor_ms */
+	BLX__VERB_ARRIVE = 12,  /* the same for the last part, floor_ms and time_ms */
 	BLX__VERB_FREEZE = 13,  /* move */
 	BLX__VERB_RELEASE = 14, /* move, revision: that of the arrival */
 	BLX__VERB_PURGE = 15,
@@ -62,6 +62,7 @@ struct blx__ledger_command {
 	uint64_t part;
 	uint64_t revision; /* of the source */
 	int64_t floor_ms;  /* of the source's sessions */
+	int64_t time_ms;   /* of the source */
 };
 
 void blx__ledger_command_put(struct blx__buf *buf, const struct blx__ledger_command *command);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The bytes of a beat: varint version of the sender's map, a bit for each group that it runs, and
- * for each group that it leads u8 number and a report.
+ * The bytes of a beat: varint version of the sender's map, varint latest time of any group, a bit
+ * for each group that it runs, and for each group that it leads u8 number and a report.
  */
 #include "shard/beat.h"
 
@@ -28,6 +28,14 @@ static uint64_t patience_ns(const struct blx__shards *shards)
 {
 	return (2 * BEAT_TICKS + 3) * (uint64_t)shards->system->opts.heartbeat_ms * BLX__NS_PER_MS /
 	       2;
+}
+
+static void note_time(struct blx__shards *shards, uint64_t time_ms)
+{
+	if (time_ms <= (uint64_t)BLX__TIME_MAX_MS &&
+		(int64_t)time_ms > atomic_load(&shards->system->latest_ms)) {
+		atomic_store(&shards->system->latest_ms, (int64_t)time_ms);
+	}
 }
 
 /* ---- reports -------------------------------------------------------------------- */
@@ -122,6 +130,7 @@ static void on_beat_post(struct blx__post *post)
 	}
 	blx__buf_init(&beat);
 	blx__put_varint(&beat, shards->map != NULL ? shards->map->version : 0);
+	blx__put_varint(&beat, (uint64_t)atomic_load(&system->latest_ms));
 	blx__buf_append(&beat, open, sizeof open);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		if (shards->reports[i].leader == system->identity->id) {
@@ -250,6 +259,7 @@ static void tick_replica(struct blx__replica *replica, uint64_t now)
 		   now - atomic_load(&group->heard_ns) > patience_ns(replica->shards)) {
 		blx__io_wake(group->io);
 	}
+	note_time(replica->shards, (uint64_t)blx__machine_inside(group->machine).meta->time_ms);
 	measure_load(replica, now);
 	report_own(replica);
 }
@@ -368,6 +378,7 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 	const struct blx__member *member =
 		blx__members_find(blx__group_members(shards->system), from);
 	uint64_t version = blx__get_varint(reader);
+	uint64_t time_ms = blx__get_varint(reader);
 	const uint8_t *open = blx__get_raw(reader, sizeof heard->open);
 
 	if (open == NULL || heard == NULL) {
@@ -378,6 +389,9 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 	memcpy(heard->open, open, sizeof heard->open);
 	if (version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
 		shards->newest_version = version;
+	}
+	if (member != NULL && (member->role == BLX__VOTER || shards->settings.has_learners)) {
+		note_time(shards, time_ms);
 	}
 	if (hear_reports(shards, from, reader)) {
 		shards->wake_waiting(shards->replicas[BLX__SYSTEM_GROUP]);

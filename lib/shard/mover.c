@@ -263,6 +263,7 @@ static void send(struct blx__replica *replica, uint8_t verb)
 		.revision = verb == BLX__VERB_RELEASE ? mover->arrival
 						      : inside_of(replica).meta->revision,
 		.floor_ms = mover->sessions.floor_ms,
+		.time_ms = inside_of(replica).meta->time_ms,
 		.bytes = {mover->cargo.data, mover->cargo.len}};
 
 	mover->is_waiting = blx__errand_command(&opts, &command);
