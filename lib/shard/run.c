@@ -10,9 +10,11 @@
 #include "shard/planner.h"
 #include "shard/route.h"
 
-/* Each replica counts at least as this part of the log's limit. Even the snapshot of an empty group
- * takes some writes and syncs. */
-#define REPLICA_PART 32
+/* Each replica counts at least as this part of the log's limit, and as these bytes. Even the
+ * snapshot of an empty group takes some writes and syncs. With less, the records of one round of
+ * snapshots would make the next round due. */
+#define REPLICA_PART  32
+#define REPLICA_BYTES (128 * 1024)
 
 static void on_pump_post(struct blx__post *post)
 {
@@ -192,7 +194,7 @@ static void count_bytes(struct blx__shards *shards)
 
 		if (replica != NULL) {
 			bytes = blx__tree_bytes(blx__machine_inside(replica->group.machine).tree);
-			disk->shared_bytes += bytes + disk->base / REPLICA_PART + 1;
+			disk->shared_bytes += bytes + disk->base / REPLICA_PART + REPLICA_BYTES;
 			disk->largest_bytes =
 				bytes > disk->largest_bytes ? bytes : disk->largest_bytes;
 		}
