@@ -15,31 +15,37 @@ void sim_checks_init(struct sim_checks *checks, struct sim_world *world)
 
 void sim_checks_finish(struct sim_checks *checks)
 {
-	free(checks->applied);
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		free(checks->logs[i].applied);
+		free(checks->logs[i].leaders);
+	}
 	free(checks->done);
 	free(checks->denied);
-	free(checks->leaders);
 	sim_feed_finish(&checks->feed);
 }
 
 /* ---- one sequence ---- */
 
-static struct sim_applied *applied_at(struct sim_checks *checks, uint64_t index)
+static struct sim_applied *applied_at(struct sim_log *log, uint64_t index)
 {
-	if (index >= checks->applied_size) {
+	if (index >= log->applied_size) {
 		size_t size = (size_t)(index + 1) * 2 + 256;
 
-		checks->applied = sim_resize(checks->applied, size * sizeof checks->applied[0]);
-		memset(checks->applied + checks->applied_size, 0,
-			(size - checks->applied_size) * sizeof checks->applied[0]);
-		checks->applied_size = size;
+		log->applied = sim_resize(log->applied, size * sizeof log->applied[0]);
+		memset(log->applied + log->applied_size, 0,
+			(size - log->applied_size) * sizeof log->applied[0]);
+		log->applied_size = size;
 	}
-	return &checks->applied[index];
+	return &log->applied[index];
 }
 
-bool sim_checks_is_first(const struct sim_checks *checks, uint64_t index)
+bool sim_checks_is_first(const struct sim_checks *checks, unsigned group, uint64_t index)
 {
-	return index >= checks->applied_size || checks->applied[index].term == 0;
+	const struct sim_log *log = &checks->logs[group];
+
+	return index >= log->applied_size || log->applied[index].term == 0;
 }
 
 void sim_checks_changed(struct sim_checks *checks, const struct blx__history *history,
@@ -65,7 +71,8 @@ void sim_checks_changed(struct sim_checks *checks, const struct blx__history *hi
 
 void sim_checks_applied(struct sim_checks *checks, const struct sim_apply *apply)
 {
-	struct sim_applied *known = applied_at(checks, apply->index);
+	struct sim_log *log = &checks->logs[apply->group];
+	struct sim_applied *known = applied_at(log, apply->index);
 
 	sim_world_mix(checks->world, apply->index, apply->state);
 	if (known->term == 0) {
@@ -74,39 +81,38 @@ void sim_checks_applied(struct sim_checks *checks, const struct sim_apply *apply
 			.state = apply->state,
 			.revision = apply->revision,
 			.first = apply->member};
-		if (apply->index > checks->last_index) {
-			checks->last_index = apply->index;
+		if (apply->index > log->last_index) {
+			log->last_index = apply->index;
 		}
 		return;
 	}
 	if (known->term != apply->term || known->digest != apply->digest) {
 		sim_fail(checks->world,
-			"one log: %s applies another entry at index %llu (term %llu) "
-			"than was "
-			"applied there before (term %llu): what was committed is lost",
-			apply->name, (ull)apply->index, (ull)apply->term, (ull)known->term);
+			"one log: %s applies another entry at index %llu of group %u (term %llu) "
+			"than was applied there before (term %llu): what was committed is lost",
+			apply->name, (ull)apply->index, apply->group, (ull)apply->term,
+			(ull)known->term);
 	} else if (known->state != apply->state) {
 		sim_fail(checks->world,
-			"equal states: behind index %llu %s is at revision %llu with "
-			"state %016llx, "
-			"another was at revision %llu with state %016llx",
-			(ull)apply->index, apply->name, (ull)apply->revision, (ull)apply->state,
-			(ull)known->revision, (ull)known->state);
+			"equal states: behind index %llu of group %u %s is at revision %llu with "
+			"state %016llx, another was at revision %llu with state %016llx",
+			(ull)apply->index, apply->group, apply->name, (ull)apply->revision,
+			(ull)apply->state, (ull)known->revision, (ull)known->state);
 	}
 }
 
 void sim_checks_restored(
-	struct sim_checks *checks, const char *name, uint64_t index, uint64_t state)
+	struct sim_checks *checks, unsigned group, const char *name, uint64_t index, uint64_t state)
 {
-	const struct sim_applied *known = applied_at(checks, index);
+	const struct sim_applied *known = applied_at(&checks->logs[group], index);
 
 	sim_world_mix(checks->world, index, state);
 	if (known->term != 0 && known->state != state) {
 		sim_fail(checks->world,
-			"equal states: the snapshot that %s takes at index %llu has the "
-			"state %016llx, "
-			"members had %016llx there",
-			name, (ull)index, (ull)state, (ull)known->state);
+			"equal states: the snapshot that %s takes at index %llu of group %u has "
+			"the "
+			"state %016llx, members had %016llx there",
+			name, (ull)index, group, (ull)state, (ull)known->state);
 	}
 }
 
@@ -217,23 +223,29 @@ void sim_checks_finally(struct sim_checks *checks)
 
 /* ---- one leader ---- */
 
-void sim_checks_leads(struct sim_checks *checks, unsigned member, const char *name, uint64_t term)
+void sim_checks_leads(
+	struct sim_checks *checks, unsigned group, unsigned member, const char *name, uint64_t term)
 {
-	if (term >= checks->leaders_size) {
+	struct sim_log *log = &checks->logs[group];
+
+	if (term >= log->leaders_size) {
 		size_t size = (size_t)term * 2 + 64;
 
-		checks->leaders = sim_resize(checks->leaders, size * sizeof checks->leaders[0]);
-		memset(checks->leaders + checks->leaders_size, 0,
-			(size - checks->leaders_size) * sizeof checks->leaders[0]);
-		checks->leaders_size = size;
+		log->leaders = sim_resize(log->leaders, size * sizeof log->leaders[0]);
+		memset(log->leaders + log->leaders_size, 0,
+			(size - log->leaders_size) * sizeof log->leaders[0]);
+		log->leaders_size = size;
 	}
-	if (checks->leaders[term] == 0) {
-		checks->leaders[term] = member + 1;
+	if (log->leaders[term] == 0) {
+		log->leaders[term] = member + 1;
 		checks->terms++;
 		sim_world_mix(checks->world, term, member);
-		sim_tell(checks->world, name, "leads in term %llu", (ull)term);
-	} else if (checks->leaders[term] != member + 1) {
-		sim_fail(checks->world, "one leader a term: %s leads in term %llu, and %c did",
-			name, (ull)term, (char)('A' + checks->leaders[term] - 1));
+		if (group == BLX__SYSTEM_GROUP) { /* the library logs the others */
+			sim_tell(checks->world, name, "leads in term %llu", (ull)term);
+		}
+	} else if (log->leaders[term] != member + 1) {
+		sim_fail(checks->world,
+			"one leader a term: %s leads group %u in term %llu, and %c did", name,
+			group, (ull)term, (char)('A' + log->leaders[term] - 1));
 	}
 }

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What must be true of a cluster at all times, held against each thing that
- * happens as it happens: the one sequence of entries that all members apply,
- * the same state after each of them, one leader a term, each command of a
- * session done once, and nothing acknowledged that is not in the sequence.
+ * happens as it happens: in each group the one sequence of entries that all
+ * members apply, the same state after each of them, and one leader a term; in the
+ * system group each command of a session done once, and nothing acknowledged that
+ * is not in the sequence.
  */
 #ifndef SIM_CHECKS_H
 #define SIM_CHECKS_H
 
+#include "base/groups.h"
 #include "feed.h"
 #include "world.h"
 
@@ -39,19 +41,24 @@ struct sim_denied {
 	uint64_t seq;
 };
 
-struct sim_checks {
-	struct sim_world *world;     /* borrowed */
+/* What is known of one group. */
+struct sim_log {
 	struct sim_applied *applied; /* owned; by index */
 	size_t applied_size;
 	uint64_t last_index;
+	unsigned *leaders; /* owned; by term: member + 1 */
+	size_t leaders_size;
+};
+
+struct sim_checks {
+	struct sim_world *world; /* borrowed */
+	struct sim_log logs[BLX__GROUPS_MAX];
 	struct sim_done *done; /* owned; a table */
 	size_t done_count;
 	size_t done_size;
 	struct sim_denied *denied; /* owned */
 	size_t denied_count;
 	size_t denied_size;
-	unsigned *leaders; /* owned; by term: member + 1 */
-	size_t leaders_size;
 	uint64_t terms; /* counter: terms that had a leader */
 	struct sim_feed feed;
 	/* Told of each change when a member is the first to apply it. May be NULL. */
@@ -64,6 +71,7 @@ void sim_checks_finish(struct sim_checks *checks);
 
 /* A member applied an entry. First: nobody did before. */
 struct sim_apply {
+	unsigned group;
 	unsigned member;
 	const char *name;
 	uint64_t index;
@@ -76,11 +84,11 @@ void sim_checks_applied(struct sim_checks *checks, const struct sim_apply *apply
 /* The first member that applied it has changed what its history tells of these. */
 void sim_checks_changed(struct sim_checks *checks, const struct blx__history *history,
 	uint64_t from_revision, uint64_t to_revision);
-bool sim_checks_is_first(const struct sim_checks *checks, uint64_t index);
+bool sim_checks_is_first(const struct sim_checks *checks, unsigned group, uint64_t index);
 
 /* A member became what a snapshot says. */
-void sim_checks_restored(
-	struct sim_checks *checks, const char *name, uint64_t index, uint64_t state);
+void sim_checks_restored(struct sim_checks *checks, unsigned group, const char *name,
+	uint64_t index, uint64_t state);
 
 /* A command changed something, as the first member that applied it says. */
 void sim_checks_done(struct sim_checks *checks, const struct sim_done *done);
@@ -95,6 +103,7 @@ void sim_checks_denied(struct sim_checks *checks, unsigned client, uint64_t sess
 /* At the end: is all that was denied true? */
 void sim_checks_finally(struct sim_checks *checks);
 
-void sim_checks_leads(struct sim_checks *checks, unsigned member, const char *name, uint64_t term);
+void sim_checks_leads(struct sim_checks *checks, unsigned group, unsigned member, const char *name,
+	uint64_t term);
 
 #endif

@@ -242,11 +242,11 @@ bool sim_cluster_settled(struct sim_cluster *cluster, char *ret_why, size_t size
 		return false;
 	}
 	lead = leader->node->group->raft;
-	if (blx__raft_committed(lead) < cluster->checks.last_index ||
+	if (blx__raft_committed(lead) < cluster->checks.logs[0].last_index ||
 		blx__raft_snapshot_index(lead) > blx__raft_committed(lead)) {
 		(void)snprintf(ret_why, size, "the leader has committed up to %llu of %llu",
 			(unsigned long long)blx__raft_committed(lead),
-			(unsigned long long)cluster->checks.last_index);
+			(unsigned long long)cluster->checks.logs[0].last_index);
 		return false;
 	}
 	for (i = 0; i < cluster->count; i++) {

@@ -15,7 +15,8 @@ struct sim_cluster {
 	struct sim_net net;
 	struct sim_checks checks;
 	struct sim_copies copies;
-	struct sim_vms *vms; /* borrowed; NULL: the units are those of plain services */
+	struct sim_vms *vms;       /* borrowed; NULL: the units are those of plain services */
+	struct sim_groups *groups; /* borrowed; NULL: there is only the system group */
 	struct sim_member members[SIM_HOSTS_MAX];
 	unsigned count; /* that were ever made */
 	bool over;      /* who stops now is not started again */

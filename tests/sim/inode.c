@@ -404,8 +404,10 @@ void sim_inode_each_name(
 	const struct sim_inode *dir, void (*cb)(const char *name, void *data), void *data)
 {
 	const struct sim_name *name;
+	const struct sim_name *next;
 
-	for (name = dir->names; name != NULL; name = name->next) {
+	for (name = dir->names; name != NULL; name = next) {
+		next = name->next; /* cb may remove the name */
 		cb(name->name, data);
 	}
 }

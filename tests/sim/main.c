@@ -44,6 +44,7 @@ struct wanted {
 	bool upgrade;
 	bool services;
 	bool vms;
+	bool groups;
 	unsigned crowd;
 	bool expect_failure;
 	bool no_shrink;
@@ -74,6 +75,9 @@ static void adjust(struct sim_plan *plan, void *data)
 
 	if (wanted->vms) {
 		sim_plan_vms(plan, wanted->crowd);
+	}
+	if (wanted->groups) {
+		sim_plan_groups(plan);
 	}
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
@@ -165,6 +169,9 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	total->hung += outcome->hung;
 	total->crashed += outcome->crashed;
 	total_add_vms(&total->vms, &outcome->vms);
+	for (i = 0; i < SIM_GROUP_COUNTERS; i++) {
+		total->groups[i] += outcome->groups[i];
+	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
 	}
@@ -240,6 +247,16 @@ static void print_vms(const struct wanted *wanted)
 	}
 }
 
+static void print_groups(const struct wanted *wanted)
+{
+	unsigned i;
+
+	for (i = 0; wanted->groups && i < SIM_GROUP_COUNTERS; i++) {
+		printf("%" PRIu64 " %s%s", wanted->total.groups[i], sim_group_counter_name(i),
+			i + 1 < SIM_GROUP_COUNTERS ? ", " : "\n");
+	}
+}
+
 static void print_total(const struct wanted *wanted, double took)
 {
 	const struct sim_outcome *total = &wanted->total;
@@ -294,6 +311,7 @@ static void print_total(const struct wanted *wanted, double took)
 		(unsigned long long)total->guarded, (unsigned long long)total->gated,
 		(unsigned long long)total->hung, (unsigned long long)total->crashed);
 	print_vms(wanted);
+	print_groups(wanted);
 	printf("faults:");
 	for (i = 0; i < SIM_FAULTS; i++) {
 		printf(" %s %llu", sim_fault_name(i), (unsigned long long)total->faults[i]);
@@ -404,6 +422,7 @@ static const char usage[] =
 	"  --services       operators have services run, and few clients disturb them\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
+	"  --groups         accounts in shards whose slots move, and transactions over them\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
 	"stale-read\n"
 	"                   early-ack lying-disk apply-twice forget-vote skip-entry\n"
@@ -413,6 +432,8 @@ static const char usage[] =
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
 	"                   (with --vms)\n"
+	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
+	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
 	"                   cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
@@ -440,6 +461,7 @@ enum option_id {
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_VMS,
+	OPT_GROUPS,
 	OPT_CROWD,
 	OPT_MUTATE,
 	OPT_FOUND_BY,
@@ -463,7 +485,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"leases", no_argument, NULL, OPT_LEASES}, {"rules", no_argument, NULL, OPT_RULES},
 	{"grow", no_argument, NULL, OPT_GROW}, {"upgrade", no_argument, NULL, OPT_UPGRADE},
 	{"services", no_argument, NULL, OPT_SERVICES}, {"vms", no_argument, NULL, OPT_VMS},
-	{"crowd", required_argument, NULL, OPT_CROWD},
+	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
@@ -537,8 +559,45 @@ static bool parse_size(int id, const char *arg, struct wanted *wanted)
 	}
 }
 
+/* Returns what an option without an argument sets. NULL: it is another option. */
+static bool *flag_of(int id, struct wanted *wanted)
+{
+	switch (id) {
+	case OPT_TRACE:
+		return &wanted->trace;
+	case OPT_TWICE:
+		return &wanted->twice;
+	case OPT_LEASES:
+		return &wanted->leases;
+	case OPT_RULES:
+		return &wanted->rules;
+	case OPT_GROW:
+		return &wanted->grow;
+	case OPT_UPGRADE:
+		return &wanted->upgrade;
+	case OPT_SERVICES:
+		return &wanted->services;
+	case OPT_VMS:
+		return &wanted->vms;
+	case OPT_GROUPS:
+		return &wanted->groups;
+	case OPT_NO_SHRINK:
+		return &wanted->no_shrink;
+	case OPT_UPDATE:
+		return &wanted->update;
+	default:
+		return NULL;
+	}
+}
+
 static bool parse_one(int id, const char *arg, struct wanted *wanted)
 {
+	bool *flag = flag_of(id, wanted);
+
+	if (flag != NULL) {
+		*flag = true;
+		return true;
+	}
 	switch (id) {
 	case OPT_SEED:
 		if (!parse_number(arg, 0, UINT64_MAX - 1, &wanted->first)) {
@@ -553,36 +612,6 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 		return true;
 	case OPT_STORY:
 		wanted->story = arg;
-		return true;
-	case OPT_TRACE:
-		wanted->trace = true;
-		return true;
-	case OPT_TWICE:
-		wanted->twice = true;
-		return true;
-	case OPT_LEASES:
-		wanted->leases = true;
-		return true;
-	case OPT_RULES:
-		wanted->rules = true;
-		return true;
-	case OPT_GROW:
-		wanted->grow = true;
-		return true;
-	case OPT_UPGRADE:
-		wanted->upgrade = true;
-		return true;
-	case OPT_SERVICES:
-		wanted->services = true;
-		return true;
-	case OPT_VMS:
-		wanted->vms = true;
-		return true;
-	case OPT_NO_SHRINK:
-		wanted->no_shrink = true;
-		return true;
-	case OPT_UPDATE:
-		wanted->update = true;
 		return true;
 	case OPT_FAULTS:
 		wanted->faults_given = true;

@@ -161,7 +161,8 @@ static void on_after(struct sim_env *env, void *data)
 		on_failed(member);
 	}
 	if (view.is_leader && !member->leads) {
-		sim_checks_leads(&member->cluster->checks, member->number, member->name, view.term);
+		sim_checks_leads(&member->cluster->checks, BLX__SYSTEM_GROUP, member->number,
+			member->name, view.term);
 	} else if (!view.is_leader && member->leads) {
 		sim_tell(env->world, member->name, "no longer leads, in term %llu",
 			(unsigned long long)view.term);

@@ -8,6 +8,8 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns',
   'blx__record_decode',
+  'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
+  'blx__holdings_custody', 'blx__callers_merge',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin']
 sim_link_args = []
 foreach name : sim_taps
@@ -20,6 +22,7 @@ blixard_sim = executable('blixard-sim',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
+    'books.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'tellers.c',
     'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -66,6 +69,14 @@ test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('
   suite: 'sim', timeout: 300)
 test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
   suite: 'sim', timeout: 300)
+
+# Shards: strictly serializable over all groups, while slots move.
+test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..50', '1..8', '1..3'][part], '-j', '2'],
+  suite: 'sim', timeout: 300)
+if plain
+  test('sim-groups-regressions', blixard_sim,
+    args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
+endif
 
 # A disk that is full is no reason to end, nor not to start; and what members write does not fill
 # even a small one.

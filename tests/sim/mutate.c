@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "checks.h"
 #include "env.h"
+#include "groups.h"
 #include "machine/callers.h"
 #include "machine/command.h"
 #include "machine/access.h"
@@ -27,15 +28,18 @@
 
 struct sim_mutations sim_mutations;
 
+static struct sim_cluster *tapped;
 static struct sim_checks *taps;
 static unsigned taps_trailing;
+static bool is_applying;
 
 static const char *const names[] = {"none", "stale-read", "early-ack", "lying-disk", "apply-twice",
 	"forget-vote", "skip-entry", "long-lease", "old-age", "skip-event", "fast-lease",
 	"stale-view", "no-guard", "short-fence", "stale-report", "keep-always", "no-rules",
 	"keep-strays", "keep-departed", "take-node", "forget-lease", "forget-left", "early-format",
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
-	"open-gate", "stale-copy", "unsent"};
+	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
+	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver"};
 
 bool sim_mutations_parse(const char *text)
 {
@@ -56,10 +60,21 @@ bool sim_mutations_parse(const char *text)
 	return false;
 }
 
-void sim_taps_set(struct sim_checks *checks, unsigned trailing)
+void sim_taps_set(struct sim_cluster *cluster, unsigned trailing)
 {
-	taps = checks;
+	tapped = cluster;
+	taps = &cluster->checks;
 	taps_trailing = trailing;
+}
+
+struct sim_cluster *sim_taps_cluster(void)
+{
+	return tapped;
+}
+
+bool sim_taps_applying(void)
+{
+	return is_applying;
 }
 
 /* ---- what is applied ---- */
@@ -75,6 +90,7 @@ int __wrap_blx__machine_restore(struct blx__machine *machine, const struct blx__
 struct tap {
 	blx__reply_cb cb;
 	void *data;
+	struct blx__machine *machine;
 	struct blx__entry entry;
 	bool first;
 	uint64_t index;
@@ -89,7 +105,11 @@ static void on_reply(void *data, const struct blx__entry_header *header, unsigne
 	const uint8_t *bytes;
 	size_t len;
 
-	if (tap->first && blx__entry_next(&tap->entry, &bytes, &len) &&
+	if (tap->first && tapped->groups != NULL) {
+		sim_groups_see(tapped->groups, tap->machine, reply);
+	}
+	if (tap->first && tap->machine->group == BLX__SYSTEM_GROUP &&
+		blx__entry_next(&tap->entry, &bytes, &len) &&
 		blx__command_decode(bytes, len, &command) == 0 && command.session != 0 &&
 		reply->code == 0 && reply->revision > tap->revision) {
 		sim_checks_done(taps, &(struct sim_done){.session = command.session,
@@ -110,7 +130,8 @@ static void tell_applied(
 	struct blx__machine_stats stats;
 
 	blx__machine_stats_get(machine, &stats);
-	sim_checks_applied(taps, &(struct sim_apply){.member = env->host.number,
+	sim_checks_applied(taps, &(struct sim_apply){.group = machine->group,
+					 .member = env->host.number,
 					 .name = env->host.name,
 					 .index = index,
 					 .term = term,
@@ -146,28 +167,32 @@ static bool skips(uint64_t index)
 int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data)
 {
-	struct tap tap = {.cb = cb, .data = cb_data, .index = index};
+	struct tap tap = {.cb = cb, .data = cb_data, .machine = machine, .index = index};
 	struct blx__node *node = ((struct blx__group *)cb_data)->member;
+	bool is_system = machine->group == BLX__SYSTEM_GROUP;
 	uint64_t before;
 	int rv;
 
 	if (sim_env_current() == NULL) {
 		return __real_blx__machine_apply(machine, index, term, data, len, cb, cb_data);
 	}
-	tap.first = sim_checks_is_first(taps, index) && blx__entry_read(data, len, &tap.entry) == 0;
+	tap.first = sim_checks_is_first(taps, machine->group, index) &&
+		    blx__entry_read(data, len, &tap.entry) == 0;
 	before = blx__machine_revision(machine);
 	tap.revision = before;
 	if (skips(index)) {
 		blx__machine_skip(machine, index, term);
 		rv = 0;
 	} else {
+		is_applying = true;
 		rv = __real_blx__machine_apply(machine, index, term, data, len, on_reply, &tap);
+		is_applying = false;
 	}
-	if (rv == 0 && sim_checks_is_first(taps, index)) {
+	if (rv == 0 && tapped->groups == NULL && sim_checks_is_first(taps, machine->group, index)) {
 		sim_checks_changed(taps, node->system.watches.history, before + 1,
 			blx__machine_revision(machine));
 	}
-	if (rv == 0 && index % 16 == 0) {
+	if (rv == 0 && is_system && index % 16 == 0) {
 		check_views(node);
 	}
 	if (rv == 0) {
@@ -185,7 +210,7 @@ int __wrap_blx__machine_restore(struct blx__machine *machine, const struct blx__
 
 	if (rv == 0 && env != NULL) {
 		blx__machine_stats_get(machine, &stats);
-		sim_checks_restored(taps, env->host.name, stats.index, stats.hash);
+		sim_checks_restored(taps, machine->group, env->host.name, stats.index, stats.hash);
 	}
 	return rv;
 }
@@ -378,7 +403,11 @@ void __wrap_raft_set_snapshot_trailing(struct raft *r, unsigned n);
  * no member would ever need a snapshot from another. */
 void __wrap_raft_set_snapshot_trailing(struct raft *r, unsigned n)
 {
-	__real_raft_set_snapshot_trailing(r, taps_trailing > 0 ? taps_trailing : n);
+	/* In a shared log, an idle group that keeps more than it wants to would keep old segments.
+	 */
+	bool is_own = taps_trailing == 0 || (tapped->groups != NULL && n < taps_trailing);
+
+	__real_raft_set_snapshot_trailing(r, is_own ? n : taps_trailing);
 }
 
 /* ---- who runs what -------------------------------------------------------------- */

@@ -47,6 +47,14 @@ enum sim_mutation {
 	SIM_MUTATE_STALE_COPY,    /* the source wakes its guest to shut it down, which outdates the
 				     copy */
 	SIM_MUTATE_UNSENT,        /* the leader hands a VM over on the word of the target alone */
+	SIM_MUTATE_LOST_DECISION, /* a home commits, and does not store its decision */
+	SIM_MUTATE_EARLY_UNLOCK,  /* writers pass the locks of a part that is not finished */
+	SIM_MUTATE_BLIND_READ,    /* linearizable reads do */
+	SIM_MUTATE_LATE_ABORT,    /* a part is aborted although its home has committed */
+	SIM_MUTATE_STALE_MAP,     /* a group answers reads of slots that have left */
+	SIM_MUTATE_NO_FREEZE,     /* the source of a move takes writes until the release */
+	SIM_MUTATE_LOST_SESSIONS, /* slots move without the sessions */
+	SIM_MUTATE_NO_RESOLVER,   /* leaders do not ask about old parts */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 
@@ -61,9 +69,13 @@ extern struct sim_mutations sim_mutations;
 /* "stale-read" and so on, or "cure:NUMBER". */
 bool sim_mutations_parse(const char *text);
 
-struct sim_checks;
+struct sim_cluster;
 
 /* Whom what is applied is told, and with how many entries kept behind a snapshot. */
-void sim_taps_set(struct sim_checks *checks, unsigned trailing);
+void sim_taps_set(struct sim_cluster *cluster, unsigned trailing);
+struct sim_cluster *sim_taps_cluster(void);
+
+/* Returns whether an entry is being applied. */
+bool sim_taps_applying(void);
 
 #endif

@@ -2,6 +2,7 @@
 #include "nemesis.h"
 
 #include "base/assert.h"
+#include "groups.h"
 #include "request/protocol.h"
 
 #include <stddef.h>
@@ -267,6 +268,9 @@ static struct sim_member *lose(struct sim_nemesis *nemesis)
 		victim->state == SIM_MEMBER_GONE || victim->damaged) {
 		return NULL;
 	}
+	if (cluster->groups != NULL && !sim_groups_bear_loss(cluster->groups, nemesis->lost + 1)) {
+		return NULL;
+	}
 	nemesis->lost++;
 	sim_member_end(victim, SIM_END_POWER);
 	victim->damaged = true;
@@ -483,12 +487,25 @@ static void on_next(struct sim_event *event)
 	again(nemesis);
 }
 
+static bool may_aim(const struct sim_nemesis *nemesis)
+{
+	return sim_event_pending(&nemesis->next) && (nemesis->cluster->plan->faults & AIMED) != 0;
+}
+
 void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member)
 {
-	if (sim_event_pending(&nemesis->next) && (nemesis->cluster->plan->faults & AIMED) != 0) {
+	if (may_aim(nemesis)) {
+		sim_nemesis_aim_after(
+			nemesis, member, sim_spread(&nemesis->rng, 100 * SIM_US, 100 * SIM_MS));
+	}
+}
+
+void sim_nemesis_aim_after(
+	struct sim_nemesis *nemesis, struct sim_member *member, uint64_t delay_ns)
+{
+	if (may_aim(nemesis)) {
 		nemesis->aim = member;
-		sim_event_after(nemesis->cluster->world, &nemesis->next,
-			sim_spread(&nemesis->rng, 100 * SIM_US, 100 * SIM_MS));
+		sim_event_after(nemesis->cluster->world, &nemesis->next, delay_ns);
 	}
 }
 

@@ -26,6 +26,10 @@ void sim_nemesis_begin(struct sim_nemesis *nemesis);
 /* Lets the next fault come in a moment, and end or hold up this member if the plan allows that. */
 void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member);
 
+/* The same after exactly that time. */
+void sim_nemesis_aim_after(
+	struct sim_nemesis *nemesis, struct sim_member *member, uint64_t delay_ns);
+
 /* No more of it, and all that can be mended is. */
 void sim_nemesis_end(struct sim_nemesis *nemesis);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "plan.h"
 
+#include "machine/ledger_command.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -164,11 +166,42 @@ void sim_plan_vms(struct sim_plan *plan, unsigned crowd)
 	}
 }
 
+void sim_plan_groups(struct sim_plan *plan)
+{
+	static const unsigned replicas[] = {1, 2, 3, 3, 3, 3, 3, 5};
+	struct blx__rng rng;
+
+	blx__rng_init(&rng, ~plan->seed * UINT64_C(0x9e3779b97f4a7c15));
+	(void)blx__rng_u64(&rng);
+	plan->groups = sim_chance(&rng, 100) ? (unsigned)sim_between(&rng, 7, SIM_GROUPS_MAX)
+					     : (unsigned)sim_between(&rng, 1, 6);
+	plan->tellers = (unsigned)sim_between(&rng, 2, SIM_TELLERS_MAX);
+	plan->accounts = (unsigned)sim_between(&rng, 3, SIM_ACCOUNTS_MAX);
+	plan->replicas = replicas[blx__rng_below(&rng, sizeof replicas / sizeof replicas[0])];
+	plan->rule_ns = sim_spread(&rng, 300 * SIM_MS, 3 * SIM_S);
+	plan->aims = 1u << blx__rng_below(&rng, BLX__VERBS);
+	plan->aims |= sim_chance(&rng, 500) ? (unsigned)blx__rng_below(&rng, 1u << BLX__VERBS) : 0;
+	plan->members = plan->members == 3 && sim_chance(&rng, 200) ? 5 : plan->members;
+	plan->faults |= sim_chance(&rng, 500) ? SIM_FAULT_KILL : 0;
+	plan->services = false;
+	plan->operators = plan->starters = plan->watchers = plan->tenants = 0;
+	plan->clients = 1;
+	plan->think_ms = (unsigned)sim_spread(&rng, 40, 300);
+	plan->value_max = plan->value_max / 16 + 16;
+	plan->log_bytes = 16 * plan->log_bytes; /* snapshots cost most of the time */
+	plan->snapshot_entries += 40;
+}
+
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size)
 {
 	char faults[256];
+	char groups[96] = "";
 
 	sim_faults_format(plan->faults, faults, sizeof faults);
+	if (plan->groups > 0) {
+		(void)snprintf(groups, sizeof groups, ", %u groups of %u, %u tellers, %u accounts",
+			plan->groups, plan->replicas, plan->tellers, plan->accounts);
+	}
 	(void)snprintf(ret_text, size,
 		"%u members, %u clients, %u watchers, %u tenants, %u starters, "
 		"%u operators, %u keys, "
@@ -176,11 +209,11 @@ void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size)
 		"heartbeat %u ms, latency %.1f ms, "
 		"disk %.1f to %.1f ms, snapshot every %llu entries or %llu bytes, faults "
 		"%s every "
-		"%.1f s for %.1f s%s",
+		"%.1f s for %.1f s%s%s",
 		plan->members, plan->clients, plan->watchers, plan->tenants, plan->starters,
 		plan->operators, plan->keys, plan->election_ms, plan->heartbeat_ms,
 		(double)plan->latency_ns / 1e6, (double)plan->disk.low_ns / 1e6,
 		(double)plan->disk.high_ns / 1e6, (unsigned long long)plan->snapshot_entries,
 		(unsigned long long)plan->log_bytes, faults, (double)plan->fault_ns / 1e9,
-		(double)plan->chaos_ns / 1e9, plan->keys_shown ? ", with keys" : "");
+		(double)plan->chaos_ns / 1e9, plan->keys_shown ? ", with keys" : "", groups);
 }

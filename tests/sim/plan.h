@@ -35,7 +35,11 @@ enum sim_fault {
 	SIM_FAULT_ALL = (1 << 17) - 1
 };
 
-#define SIM_FAULTS 17
+#define SIM_FAULTS       17
+
+#define SIM_GROUPS_MAX   16
+#define SIM_TELLERS_MAX  6
+#define SIM_ACCOUNTS_MAX 12
 
 /* The name of fault number i. */
 const char *sim_fault_name(unsigned i);
@@ -55,7 +59,13 @@ struct sim_plan {
 	unsigned operators; /* who have services run there */
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */
-	int64_t node_cpu;   /* the capacity of each member's node */
+	unsigned groups;    /* that shard rules name, besides the system group */
+	unsigned tellers;   /* who keep accounts in the shards */
+	unsigned accounts;
+	unsigned replicas; /* of each group, at first */
+	unsigned aims;     /* bits: faults follow these verbs of machine/ledger_command.h */
+	uint64_t rule_ns;  /* mean time between two changes of the rules */
+	int64_t node_cpu;  /* the capacity of each member's node */
 	unsigned keys;
 	unsigned value_max;
 	unsigned faults;
@@ -92,6 +102,9 @@ void sim_plan_make(struct sim_plan *plan, uint64_t seed);
 /* Makes it a run with VMs. crowd: how many start at once; 0: a few, and operators do all sorts of
  * things to them. */
 void sim_plan_vms(struct sim_plan *plan, unsigned crowd);
+
+/* Makes it a run with shards. */
+void sim_plan_groups(struct sim_plan *plan);
 
 /* One line. */
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size);

@@ -54,8 +54,16 @@ struct run {
 
 static void count_member(struct run *run, const struct sim_member *member)
 {
-	run->snapshots += member->node->group->counters.snapshots_taken;
-	run->installs += member->node->group->counters.snapshots_installed;
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = member->node->shards.replicas[i];
+
+		if (replica != NULL) {
+			run->snapshots += replica->group.counters.snapshots_taken;
+			run->installs += replica->group.counters.snapshots_installed;
+		}
+	}
 }
 
 static void on_end(struct sim_member *member, void *data)
@@ -171,6 +179,9 @@ static void run_quiet(struct run *run)
 			(void)snprintf(why, sizeof why, "something is reserved for nobody");
 		} else if (!sim_watchers_done(&run->watchers)) {
 			(void)snprintf(why, sizeof why, "a watcher was not told all");
+		} else if (run->cluster.groups != NULL &&
+			   !sim_groups_done(run->cluster.groups, why, sizeof why)) {
+			until += LIVE_NS; /* moves follow each other */
 		} else if (sim_cluster_settled(&run->cluster, why, sizeof why)) {
 			return;
 		}
@@ -233,10 +244,20 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		sim_grower_end(&run->grower);
 		sim_upgrader_finish(&run->upgrader);
 		sim_replacer_end(&run->replacer);
+		if (run->cluster.groups != NULL) {
+			sim_groups_calm(run->cluster.groups);
+		}
 		run_load(run, plan);
 	}
 	if (!run->world.failed) {
 		run_quiet(run);
+	}
+	if (!run->world.failed && run->cluster.groups != NULL) {
+		sim_groups_check_sleep(run->cluster.groups);
+		if (sim_groups_check_outage(run->cluster.groups)) {
+			run_quiet(run);
+		}
+		sim_books_check(&run->cluster.groups->books);
 	}
 	if (!run->world.failed) {
 		check_disks(run, plan);
@@ -266,7 +287,6 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.retries = run->workload.retries,
 		.too_hard = run->workload.too_hard,
 		.terms = run->cluster.checks.terms,
-		.applied = run->cluster.checks.last_index,
 		.messages = run->cluster.net.messages,
 		.snapshots = run->snapshots,
 		.installs = run->installs,
@@ -293,6 +313,12 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 	if (run->cluster.vms != NULL) {
 		ret->vms = run->cluster.vms->counters;
 	}
+	if (run->cluster.groups != NULL) {
+		memcpy(ret->groups, run->cluster.groups->counters, sizeof ret->groups);
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		ret->applied += run->cluster.checks.logs[i].last_index;
+	}
 	memcpy(ret->failure, run->world.failure, sizeof ret->failure);
 	memcpy(ret->faults, run->nemesis.count, sizeof ret->faults);
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
@@ -316,7 +342,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 		sim_plan_format(plan, text, sizeof text);
 		sim_tell(&run->world, NULL, "seed %llu: %s", (unsigned long long)plan->seed, text);
 	}
-	sim_taps_set(&run->cluster.checks, plan->trailing);
+	sim_taps_set(&run->cluster, plan->trailing);
 	run->cluster.on_end = on_end;
 	run->cluster.data = run;
 	run->cluster.plan = plan;
@@ -331,18 +357,24 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_strangers_init(&run->strangers, &run->guests);
 	sim_operators_init(&run->operators, &run->guests);
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
+	run->cluster.groups =
+		plan->groups > 0 ? sim_groups_create(&run->guests, &run->nemesis) : NULL;
 	sim_nemesis_init(&run->nemesis, &run->cluster, &run->admin);
 	sim_upgrader_init(&run->upgrader, &run->cluster);
 	sim_grower_init(&run->grower, &run->cluster, &run->admin);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);
 	run_all(run, plan);
+	if (run->world.failed && run->cluster.groups != NULL) {
+		sim_groups_tell(run->cluster.groups);
+	}
 	outcome_of(run, ret_outcome);
 	sim_workload_finish(&run->workload);
 	sim_guests_finish(&run->guests);
 	sim_admin_finish(&run->admin);
 	sim_cluster_finish(&run->cluster);
 	sim_vm_operators_finish(&run->vm_operators);
+	sim_groups_destroy(run->cluster.groups);
 	sim_vms_destroy(run->cluster.vms);
 	sim_world_finish(&run->world);
 	blx__log_set(NULL, 0, NULL);

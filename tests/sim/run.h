@@ -6,6 +6,7 @@
 #ifndef SIM_RUN_H
 #define SIM_RUN_H
 
+#include "groups.h"
 #include "plan.h"
 #include "vms.h"
 
@@ -56,6 +57,7 @@ struct sim_outcome {
 	uint64_t hung;
 	uint64_t crashed;
 	struct sim_vm_counters vms;
+	uint64_t groups[SIM_GROUP_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
 };
 

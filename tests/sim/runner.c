@@ -272,9 +272,10 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		(unsigned long long)plan->seed, faults, plan->members, plan->clients, plan->keys,
 		plan->value_max, (unsigned long long)(plan->chaos_ns / SIM_MS), disk,
 		plan->leases ? " --leases" : "", plan->rules ? " --rules" : "",
-		plan->grow      ? " --grow"
-		: plan->upgrade ? " --upgrade"
-				: "",
+		plan->grow         ? " --grow"
+		: plan->upgrade    ? " --upgrade"
+		: plan->groups > 0 ? " --groups"
+				   : "",
 		plan->operators > 0 ? " --services"
 		: plan->vms > 0     ? vms
 				    : "",

@@ -705,7 +705,7 @@ bool sim_stage_create(struct sim_stage *stage, unsigned members, bool leases)
 			.disk = {100 * SIM_US, SIM_MS},
 			.work = {5 * SIM_MS, 20 * SIM_MS}}};
 	sim_world_init(&stage->world, stage->plan.seed, NULL);
-	sim_taps_set(&stage->cluster.checks, stage->plan.trailing);
+	sim_taps_set(&stage->cluster, stage->plan.trailing);
 	stage->cluster.world = &stage->world;
 	stage->cluster.plan = &stage->plan;
 	stage->cluster.on_end = on_end;

@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What must come true in the groups when the faults have ended. */
+#include "base/mem.h"
+#include "groups.h"
+#include "node/impl.h"
+#include "shard/planner.h"
+#include "shard/replica.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+typedef unsigned long long ull;
+
+#define STEP_NS (100 * SIM_MS)
+
+/* Idle groups are asleep within this time, and a write is done. */
+#define PATIENCE_NS (30 * SIM_S)
+
+/* For this many election timeouts they must stay asleep. */
+#define SLEEP_TIMEOUTS 3
+
+struct look {
+	struct sim_groups *groups;
+	struct blx__shards *shards; /* of the leader of the system group */
+	char *why;
+	size_t size;
+};
+
+__attribute__((format(printf, 2, 3))) static bool not_yet(
+	const struct look *look, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(look->why, look->size, format, args);
+	va_end(args);
+	return false;
+}
+
+void sim_groups_calm(struct sim_groups *groups)
+{
+	groups->calm_ns = groups->cluster->world->now_ns;
+}
+
+/* Returns the member with this id if it runs, and is in the cluster. NULL: it does not. */
+static struct sim_member *member_of(struct sim_cluster *cluster, uint64_t id)
+{
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		struct sim_member *member = &cluster->members[i];
+
+		if (sim_member_is_up(member) && !member->ghost && member->node->identity.id == id &&
+			sim_cluster_has(cluster, member)) {
+			return member;
+		}
+	}
+	return NULL;
+}
+
+/* ---- nothing is left to do ---- */
+
+static bool is_map_done(const struct look *look)
+{
+	BLX__CLEANUP_FREE struct blx__planner_facts *all = blx__planner_facts(look->shards);
+	const struct blx__shard_map *map = look->shards->map;
+	uint8_t goal[BLX__SLOTS_MAX];
+	unsigned i;
+
+	if (map == NULL) {
+		/* Shards need a version that only a cluster with all its members can reach. */
+		return all->facts.rules_count == 0 ||
+		       blx__group_version(look->shards->system) < BLX__FORMAT_GROUPS ||
+		       not_yet(look, "there is no map");
+	}
+	if (map->move.id != 0) {
+		return not_yet(
+			look, "slots move from group %u to %u", map->move.from, map->move.to);
+	}
+	for (i = 0; i < map->count; i++) {
+		blx__shards_goal(&all->facts, &map->shards[i], goal);
+		if (blx__shards_rule_of(&all->facts, &map->shards[i].prefix) == NULL ||
+			memcmp(goal, map->shards[i].owners, map->shards[i].prefix.slots) != 0) {
+			return not_yet(look, "prefix %u of the map is not as its rule wishes", i);
+		}
+	}
+	for (i = 0; i < look->groups->books.accounts; i++) {
+		const struct blx__key *key = &look->groups->keys[i];
+
+		if ((look->groups->writable[blx__shard_map_group(
+			     map, key->bytes, key->len, false)] >>
+				    i &
+			    1) == 0) {
+			return not_yet(look, "account %u is not where the map says", i);
+		}
+	}
+	return map->count == all->facts.rules_count || not_yet(look, "a rule is not in the map");
+}
+
+static bool is_state_done(const struct look *look, const struct blx__group *group)
+{
+	static const enum blx__ledger_kind kinds[] = {
+		BLX__LEDGER_PREPARED, BLX__LEDGER_LOCK, BLX__LEDGER_GATE, BLX__LEDGER_DECISION};
+	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	bool is_time_right = (look->groups->cluster->plan->faults & SIM_FAULT_CLOCK) == 0;
+	struct blx__cursor cursor;
+	unsigned i;
+
+	/* After a clock was hours ahead, a deadline may be as far away. */
+	for (i = 0; i < sizeof kinds / sizeof kinds[0] - !is_time_right; i++) {
+		if (blx__ledger_first(&cursor, inside.ledger, blx__ledger_key(kinds[i])) != NULL) {
+			return not_yet(
+				look, "group %u has '%c' in its ledger", group->number, kinds[i]);
+		}
+	}
+	for (i = 0; i < look->groups->books.accounts; i++) {
+		const struct blx__key *key = &look->groups->keys[i];
+
+		if (look->groups->holder[i] != group->number &&
+			blx__tree_get(inside.tree, key->bytes, key->len) != NULL) {
+			return not_yet(
+				look, "group %u has not purged account %u", group->number, i);
+		}
+	}
+	return (inside.holdings->move.id == 0 && !inside.holdings->is_dirty) ||
+	       not_yet(look, "group %u is in a move", group->number);
+}
+
+/* A member that is gone for good keeps its replicas unless they are repaired. */
+static bool are_voters_done(const struct look *look, struct blx__group *group)
+{
+	const struct blx__replicas *wanted = &look->shards->map->groups[group->number].wanted;
+	const struct blx__members *members = blx__group_committed(group);
+	unsigned there = 0;
+	unsigned i;
+
+	for (i = 0; i < wanted->count; i++) {
+		const struct blx__member *member = blx__members_find(members, wanted->ids[i]);
+		struct sim_member *host = member_of(look->groups->cluster, wanted->ids[i]);
+
+		if (host != NULL && (member == NULL || member->role != BLX__VOTER)) {
+			return not_yet(
+				look, "%s does not vote in group %u", host->name, group->number);
+		}
+		there += host != NULL;
+	}
+	return there < wanted->count || members->count == wanted->count ||
+	       not_yet(look, "group %u has %u replicas, and is to have %u", group->number,
+		       members->count, wanted->count);
+}
+
+static bool are_replicas_done(const struct look *look, struct blx__group *group)
+{
+	struct sim_cluster *cluster = look->groups->cluster;
+	uint64_t last = blx__raft_last(group->raft);
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		struct sim_member *member = &cluster->members[i];
+		struct blx__replica *replica = sim_groups_replica(member, group->number);
+
+		if (!sim_member_is_up(member) ||
+			member_of(cluster, member->node->identity.id) != member) {
+			continue;
+		}
+		if (blx__members_find(blx__group_members(group), member->node->identity.id) ==
+			NULL) {
+			if (replica != NULL) {
+				return not_yet(look, "%s keeps a replica of group %u", member->name,
+					group->number);
+			}
+		} else if (replica == NULL || blx__raft_applied(replica->group.raft) != last) {
+			return not_yet(look, "%s has not applied all of group %u", member->name,
+				group->number);
+		}
+	}
+	return last >= cluster->checks.logs[group->number].last_index ||
+	       not_yet(look, "the leader of group %u is deposed", group->number);
+}
+
+static bool is_group_done(const struct look *look, unsigned number)
+{
+	struct sim_member *leader = sim_groups_leader(look->groups, number);
+	struct blx__group *group;
+
+	if (leader == NULL) {
+		return not_yet(look, "nobody leads group %u", number);
+	}
+	group = &sim_groups_replica(leader, number)->group;
+	return is_state_done(look, group) &&
+	       (number == BLX__SYSTEM_GROUP ||
+		       (are_voters_done(look, group) && are_replicas_done(look, group)));
+}
+
+bool sim_groups_done(struct sim_groups *groups, char *ret_why, size_t size)
+{
+	struct sim_member *leader = sim_cluster_leader(groups->cluster);
+	struct look look = {.groups = groups, .why = ret_why, .size = size};
+	unsigned i;
+
+	if (leader == NULL) {
+		sim_cluster_tell_leaderless(groups->cluster, ret_why, size);
+		return false;
+	}
+	look.shards = &leader->node->shards;
+	for (i = 0; look.shards->map != NULL && i <= SIM_GROUPS_MAX; i++) {
+		if (blx__shard_map_has(look.shards->map, i) && !is_group_done(&look, i)) {
+			return false;
+		}
+	}
+	for (i = 0; i < groups->cluster->plan->tellers; i++) {
+		const struct sim_teller *teller = &groups->tellers[i];
+
+		if (!teller->is_served || teller->deal != 0 ||
+			sim_event_pending(&teller->guest.next) ||
+			!blx__list_empty(&teller->guest.calls)) {
+			return not_yet(&look, "teller %u is not served", i);
+		}
+	}
+	return is_map_done(&look) && (blx__list_empty(&groups->sharder.guest.calls) ||
+					     not_yet(&look, "a rule is being written"));
+}
+
+/* ---- for the reader of a failed run ---- */
+
+static void tell_replica(struct sim_member *member, struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	const struct blx__shard_map *map = member->node->shards.map;
+	char text[256] = "";
+	int len = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		len += sprintf(text + len, " %u%s", (unsigned)members->list[i].id,
+			members->list[i].role == BLX__VOTER ? "" : "?");
+	}
+	for (i = 0; map != NULL && i < map->groups[group->number].wanted.count; i++) {
+		len += sprintf(text + len, "%s %u", i == 0 ? ", wanted" : "",
+			(unsigned)map->groups[group->number].wanted.ids[i]);
+	}
+	sim_tell(member->env.world, member->name,
+		"(%llu) in group %u: state %d%s, term %llu, leader %llu, applied %llu of %llu, "
+		"floor %llu, time %lld s, map %llu, members%s",
+		(ull)group->identity->id, group->number, (int)blx__raft_state(group->raft),
+		blx__io_is_asleep(group->io) ? " asleep" : "", (ull)blx__raft_term(group->raft),
+		(ull)group->leader, (ull)blx__raft_applied(group->raft),
+		(ull)blx__raft_last(group->raft), (ull)group->floor.index,
+		(long long)blx__machine_time_ms(group->machine) / 1000,
+		(ull)(map != NULL ? map->version : 0), text);
+}
+
+void sim_groups_tell(struct sim_groups *groups)
+{
+	struct sim_cluster *cluster = groups->cluster;
+	unsigned group;
+	unsigned i;
+
+	for (group = 0; group <= cluster->plan->groups; group++) {
+		for (i = 0; i < cluster->count; i++) {
+			struct blx__replica *replica =
+				sim_groups_replica(&cluster->members[i], group);
+
+			if (replica != NULL) {
+				tell_replica(&cluster->members[i], &replica->group);
+			}
+		}
+	}
+}
+
+/* ---- sleep ---- */
+
+static void pass(struct sim_world *world, uint64_t ns)
+{
+	uint64_t until_ns = world->now_ns + ns;
+
+	while (sim_world_step(world, until_ns)) {
+	}
+}
+
+/* Returns a group that is awake on some member. 0: none. */
+static unsigned find_awake(struct sim_cluster *cluster)
+{
+	unsigned group;
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		for (group = 1; group <= cluster->plan->groups; group++) {
+			struct blx__replica *replica =
+				sim_groups_replica(&cluster->members[i], group);
+
+			if (replica != NULL && !blx__io_is_asleep(replica->group.io) &&
+				sim_cluster_has(cluster, &cluster->members[i])) {
+				return group;
+			}
+		}
+	}
+	return 0;
+}
+
+/* A leader may still be moved for balance. That needs one term for each group. */
+void sim_groups_check_sleep(struct sim_groups *groups)
+{
+	struct sim_cluster *cluster = groups->cluster;
+	struct sim_world *world = cluster->world;
+	uint64_t began_ns = world->now_ns;
+	uint64_t awake_ns = began_ns;
+	uint64_t terms = cluster->checks.terms;
+
+	while (!world->failed &&
+		world->now_ns - awake_ns < SLEEP_TIMEOUTS * SIM_MS * cluster->plan->election_ms) {
+		unsigned group = find_awake(cluster);
+
+		awake_ns = group != 0 ? world->now_ns : awake_ns;
+		if (awake_ns - began_ns > PATIENCE_NS) {
+			sim_fail(world, "sleep: group %u is awake after %llu s without load", group,
+				(ull)(PATIENCE_NS / SIM_S));
+		}
+		pass(world, STEP_NS);
+	}
+	if (cluster->checks.terms - terms > 2 * cluster->plan->groups + 2) {
+		sim_fail(world, "sleep: %llu elections without load",
+			(ull)(cluster->checks.terms - terms));
+	}
+	groups->counters[SIM_COUNT_SLEEPS]++;
+}
+
+/* ---- an outage of one group ---- */
+
+/* Returns whether the group has a majority without these members. */
+static bool works_without(struct sim_groups *groups, unsigned group, unsigned killed)
+{
+	struct sim_member *leader = sim_groups_leader(groups, group);
+	const struct blx__members *members;
+	unsigned voters = 0;
+	unsigned left = 0;
+	unsigned i;
+
+	if (leader == NULL) {
+		return false;
+	}
+	members = blx__group_members(&sim_groups_replica(leader, group)->group);
+	for (i = 0; i < members->count; i++) {
+		struct sim_member *member = member_of(groups->cluster, members->list[i].id);
+
+		voters += members->list[i].role == BLX__VOTER;
+		left += members->list[i].role == BLX__VOTER && member != NULL &&
+			(killed >> member->number & 1) == 0;
+	}
+	return 2 * left > voters;
+}
+
+static void write_without(struct sim_groups *groups, unsigned account, unsigned killed)
+{
+	struct sim_cluster *cluster = groups->cluster;
+	struct sim_teller *teller = &groups->tellers[0];
+	uint64_t until_ns = cluster->world->now_ns + PATIENCE_NS;
+	uint32_t ended = groups->books.ended;
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		if ((killed >> i & 1) != 0) {
+			sim_member_end(&cluster->members[i], SIM_END_KILL);
+		}
+	}
+	pass(cluster->world, sim_spread(&groups->rng, SIM_MS, 2 * SIM_S));
+	while (!cluster->world->failed && groups->books.ended == ended) {
+		if (teller->deal == 0) {
+			sim_teller_touch(teller, account);
+		}
+		if (cluster->world->now_ns > until_ns) {
+			sim_fail(cluster->world,
+				"outage: group %u has a majority, and takes no write",
+				groups->holder[account]);
+		}
+		pass(cluster->world, STEP_NS);
+	}
+	for (i = 0; i < cluster->count; i++) {
+		if ((killed >> i & 1) != 0) {
+			sim_member_start_after(&cluster->members[i], 0);
+		}
+	}
+}
+
+bool sim_groups_check_outage(struct sim_groups *groups)
+{
+	struct sim_cluster *cluster = groups->cluster;
+	unsigned tries;
+
+	for (tries = 0; tries < 4 && !cluster->world->failed; tries++) {
+		unsigned killed = (unsigned)blx__rng_below(&groups->rng, 1u << cluster->count);
+		unsigned account = (unsigned)blx__rng_below(&groups->rng, groups->books.accounts);
+		unsigned other = (unsigned)blx__rng_below(&groups->rng, cluster->plan->groups + 1);
+
+		if (sim_groups_leader(groups, other) != NULL &&
+			!works_without(groups, other, killed) &&
+			works_without(groups, groups->holder[account], killed)) {
+			sim_tell(cluster->world, NULL, "group %u loses its majority", other);
+			groups->counters[SIM_COUNT_OUTAGES]++;
+			write_without(groups, account, killed);
+			return true;
+		}
+	}
+	return false;
+}

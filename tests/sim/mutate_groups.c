@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The taps and the planted faults of runs with shards; mutate.h says how they get in. */
+#include "groups.h"
+#include "machine/callers.h"
+#include "mutate.h"
+#include "shard/beat.h"
+#include "shard/errand.h"
+#include "shard/replica.h"
+
+/* ---- taps ---- */
+
+void __real_blx__beat_poll(struct blx__replica *replica);
+void __wrap_blx__beat_poll(struct blx__replica *replica);
+
+void __wrap_blx__beat_poll(struct blx__replica *replica)
+{
+	struct sim_groups *groups = sim_taps_cluster()->groups;
+
+	if (groups != NULL && replica->group.system != NULL &&
+		blx__group_is_leader(&replica->group)) {
+		sim_groups_see_leader(groups, replica);
+	}
+	__real_blx__beat_poll(replica);
+}
+
+bool __real_blx__errand_command(
+	const struct blx__errand_opts *opts, const struct blx__ledger_command *command);
+bool __wrap_blx__errand_command(
+	const struct blx__errand_opts *opts, const struct blx__ledger_command *command);
+
+bool __wrap_blx__errand_command(
+	const struct blx__errand_opts *opts, const struct blx__ledger_command *command)
+{
+	struct sim_groups *groups = sim_taps_cluster()->groups;
+
+	if (sim_mutations.which == SIM_MUTATE_NO_RESOLVER && command->verb == BLX__VERB_ASK) {
+		return false;
+	}
+	if (groups != NULL) {
+		sim_groups_see_errand(groups, opts->group, command->verb);
+	}
+	return __real_blx__errand_command(opts, command);
+}
+
+/* ---- commits ---- */
+
+int __real_blx__ledger_put(
+	struct blx__tree **ledger, struct blx__ledger_key key, struct blx__buf *value);
+int __wrap_blx__ledger_put(
+	struct blx__tree **ledger, struct blx__ledger_key key, struct blx__buf *value);
+
+int __wrap_blx__ledger_put(
+	struct blx__tree **ledger, struct blx__ledger_key key, struct blx__buf *value)
+{
+	if (sim_mutations.which == SIM_MUTATE_LOST_DECISION &&
+		key.bytes[0] == BLX__LEDGER_DECISION) {
+		blx__buf_finish(value);
+		return 0;
+	}
+	return __real_blx__ledger_put(ledger, key, value);
+}
+
+bool __real_blx__ledger_is_locked(
+	const struct blx__tree *ledger, const struct blx__lock_question *question);
+bool __wrap_blx__ledger_is_locked(
+	const struct blx__tree *ledger, const struct blx__lock_question *question);
+
+/* Only a read ignores the locks that came after it. */
+bool __wrap_blx__ledger_is_locked(
+	const struct blx__tree *ledger, const struct blx__lock_question *question)
+{
+	enum sim_mutation passes = question->ticket_max == UINT64_MAX ? SIM_MUTATE_EARLY_UNLOCK
+								      : SIM_MUTATE_BLIND_READ;
+
+	return sim_mutations.which != passes && __real_blx__ledger_is_locked(ledger, question);
+}
+
+uint8_t __real_blx__decision_for(
+	const struct blx__decision *decision, unsigned group, uint64_t ticket);
+uint8_t __wrap_blx__decision_for(
+	const struct blx__decision *decision, unsigned group, uint64_t ticket);
+
+uint8_t __wrap_blx__decision_for(
+	const struct blx__decision *decision, unsigned group, uint64_t ticket)
+{
+	return sim_mutations.which == SIM_MUTATE_LATE_ABORT
+		       ? BLX__VERDICT_ABORT
+		       : __real_blx__decision_for(decision, group, ticket);
+}
+
+/* ---- moves ---- */
+
+enum blx__custody __real_blx__holdings_custody(
+	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len);
+enum blx__custody __wrap_blx__holdings_custody(
+	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len);
+
+enum blx__custody __wrap_blx__holdings_custody(
+	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len)
+{
+	enum blx__custody custody = __real_blx__holdings_custody(holdings, group, key, len);
+
+	if ((sim_mutations.which == SIM_MUTATE_STALE_MAP && !sim_taps_applying()) ||
+		(sim_mutations.which == SIM_MUTATE_NO_FREEZE && custody == BLX__CUSTODY_FROZEN)) {
+		return BLX__CUSTODY_HELD;
+	}
+	return custody;
+}
+
+int __real_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now);
+int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now);
+
+int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now)
+{
+	return sim_mutations.which == SIM_MUTATE_LOST_SESSIONS
+		       ? 0
+		       : __real_blx__callers_merge(callers, from, now);
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An operator who adds, changes, pins and removes shard rules, and changes how groups are placed.
+ */
+#include "base/assert.h"
+#include "groups.h"
+#include "machine/command.h"
+#include "store/path.h"
+
+#include <string.h>
+
+#define TIMEOUT_MS 1000
+
+static struct sim_sharder *sharder_of(struct sim_guest *guest)
+{
+	return blx__container_of(guest, struct sim_sharder, guest);
+}
+
+/* value NULL: removes the path. */
+static void add(struct blx__txn *txn, const char *path, const char *value)
+{
+	uint8_t key[BLX__KEY_LEN_MAX];
+	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
+		.key = key,
+		.value = (const uint8_t *)value,
+		.value_len = value != NULL ? strlen(value) : 0};
+
+	INVARIANT(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0);
+	INVARIANT(blx__txn_add(txn, &line) == 0);
+}
+
+static void set(struct sim_guest *guest, struct blx__txn *txn, const char *path, const char *value)
+{
+	sim_tell(guest->cluster->world, NULL, "the operator sets %s to %s", path,
+		value != NULL ? value : "nothing");
+	add(txn, path, value);
+}
+
+/* Another number of slots is another prefix: all slots go back to the system group first. */
+static void set_rule(struct sim_guest *guest, struct blx__txn *txn, bool is_deep)
+{
+	const struct sim_plan *plan = guest->cluster->plan;
+	unsigned slots =
+		(is_deep ? 2 : 4 + (unsigned)(plan->seed % 8)) + sim_chance(&guest->rng, 50);
+	unsigned first = (unsigned)sim_between(&guest->rng, 1, plan->groups);
+	unsigned part = (unsigned)sim_between(&guest->rng, 200, 1000);
+	char text[256];
+	int len = snprintf(text, sizeof text, "{\"prefix\":\"%s\",\"slots\":%u,\"groups\":[%u",
+		is_deep ? SIM_PREFIX_DEEP : SIM_PREFIX_FLAT, slots, first);
+	unsigned i;
+
+	for (i = 1; i <= plan->groups; i++) {
+		if (i != first && sim_chance(&guest->rng, part)) {
+			len += snprintf(text + len, sizeof text - (size_t)len, ",%u", i);
+		}
+	}
+	(void)snprintf(text + len, sizeof text - (size_t)len,
+		sim_chance(&guest->rng, 400) ? "],\"pinned\":{\"%u\":%u}}" : "]}",
+		(unsigned)blx__rng_below(&guest->rng, slots), first);
+	set(guest, txn, is_deep ? "/:shards/deep" : "/:shards/flat", text);
+}
+
+static void set_replicas(struct sim_guest *guest, struct blx__txn *txn, unsigned replicas)
+{
+	char text[16];
+
+	(void)snprintf(text, sizeof text, "%u", replicas);
+	set(guest, txn, "/:config/groups.replicas", text);
+}
+
+static void change(struct sim_guest *guest, struct blx__txn *txn)
+{
+	bool has_losses = (guest->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0;
+	bool is_deep = sim_chance(&guest->rng, 300);
+	uint64_t what = blx__rng_below(&guest->rng, 12);
+
+	if (what == 0) {
+		set(guest, txn, is_deep ? "/:shards/deep" : "/:shards/flat", NULL);
+	} else if (what == 1) {
+		set(guest, txn, "/:config/groups.repair_after",
+			sim_chance(&guest->rng, 800) ? "1s" : NULL);
+	} else if (what == 2 && !has_losses) {
+		set_replicas(guest, txn, (unsigned)sim_between(&guest->rng, 1, 5));
+	} else if (what == 3) {
+		set(guest, txn, "/:config/groups.learners",
+			sim_chance(&guest->rng, 500) ? "1" : NULL);
+	} else {
+		set_rule(guest, txn, is_deep);
+	}
+}
+
+static void on_turn(struct sim_guest *guest, struct sim_member *member)
+{
+	struct sim_sharder *sharder = sharder_of(guest);
+	struct blx__txn txn;
+	struct blx__buf body;
+
+	if (sharder->groups->calm_ns != 0) {
+		return;
+	}
+	blx__txn_init(&txn);
+	blx__buf_init(&body);
+	if (sharder->done == 0) {
+		set_replicas(guest, &txn, guest->cluster->plan->replicas);
+		set_rule(guest, &txn, false);
+	} else {
+		change(guest, &txn);
+	}
+	blx__command_of_txn(&txn, &body);
+	blx__txn_finish(&txn);
+	sim_guest_ask(guest, member, BLX__OP_WRITE, &body, TIMEOUT_MS);
+}
+
+static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+{
+	uint64_t mean_ns = guest->cluster->plan->rule_ns;
+	bool is_done = response != NULL && response->code == 0;
+
+	if (response != NULL && response->code == BLX_EINVAL) {
+		sim_fail(guest->cluster->world, "a rule is refused: %.*s",
+			(int)response->message_len, response->message);
+	}
+	sharder_of(guest)->done += is_done;
+	sim_guest_turn_after(
+		guest, is_done ? sim_between(&guest->rng, mean_ns / 8, 2 * mean_ns) : 50 * SIM_MS);
+}
+
+void sim_sharder_init(struct sim_groups *groups, struct sim_guests *guests)
+{
+	groups->sharder = (struct sim_sharder){
+		.guest = {.turn = on_turn, .answer = on_answer}, .groups = groups};
+	sim_guest_init(&groups->sharder.guest, guests, "sharder", 0);
+}
