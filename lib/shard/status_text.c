@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "store/keep.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -123,18 +124,43 @@ static json_t *say_overlap(const struct blx__shards_look *look, const struct blx
 		blx__status_rule_name(look->all, other, text));
 }
 
+struct link {
+	const struct blx__prefix *prefix;
+	char *path;
+};
+
+static int name_if_below(const uint8_t *key, size_t key_len, bool children, void *data)
+{
+	const struct link *link = data;
+
+	(void)children;
+	if (blx__prefix_shard_len(link->prefix, key, key_len) == 0) {
+		return 0;
+	}
+	(void)blx__path_format(key, key_len, link->path);
+	return 1;
+}
+
+/* Names a path below the prefix if there is one: the record of a lease tells nobody anything. */
 static json_t *say_obstacle(const struct blx__shards_look *look, const struct blx__pending *pending)
 {
+	const struct blx__item *item = pending->item;
 	char prefix[BLX__PATH_TEXT_SIZE];
 	char path[BLX__PATH_TEXT_SIZE] = "a value";
+	struct link link = {.prefix = &pending->shard->prefix, .path = path};
 
 	if (look->is_admin) {
-		(void)blx__path_format(blx__item_key(pending->item), pending->item->key_len, path);
+		(void)blx__path_format(blx__item_key(item), item->key_len, path);
+		if (blx__prefix_shard_len(link.prefix, blx__item_key(item), item->key_len) == 0) {
+			(void)blx__keep_each(
+				blx__item_keep(item), item->keep_len, name_if_below, &link);
+		}
 	}
 	return say("obstacle",
-		"%.100s has a lease, a time to live or a condition that keeps the slots of %.100s "
-		"in group 0; remove it, or put it again without that",
-		path, path_of(&pending->shard->prefix, prefix));
+		"a lease, a time to live or a condition links %.100s with another path, which "
+		"keeps "
+		"the slots of %.100s in group 0; remove the value, or end that link",
+		path, path_of(link.prefix, prefix));
 }
 
 /* ---- groups ----------------------------------------------------------------------- */
