@@ -106,9 +106,30 @@ int cluster_promote(struct ctx *ctx)
 	return change(ctx, blx_member_promote);
 }
 
+/* The groups of shards follow the change afterwards. */
+static void hint_replicas(struct ctx *ctx)
+{
+	blx_config config = BLX_CONFIG_INIT;
+	json_t *status = NULL;
+
+	if (status_read(ctx->client, ctx_left_ms(ctx), &status, NULL) == 0 &&
+		json_object_get(status, "shards") != NULL &&
+		blx_config_get(ctx->client, NULL, &config, NULL) == 0 &&
+		config.groups_learners == 0) {
+		hint(ctx, "its replicas move to other members now; keep it running until \"blixard "
+			  "shard status --wait\" returns");
+	}
+	json_decref(status);
+}
+
 int cluster_demote(struct ctx *ctx)
 {
-	return change(ctx, blx_member_demote);
+	int rv = change(ctx, blx_member_demote);
+
+	if (rv == EXIT_OK && !ctx->json) {
+		hint_replicas(ctx);
+	}
+	return rv;
 }
 
 int cluster_remove(struct ctx *ctx)

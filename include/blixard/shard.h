@@ -11,6 +11,10 @@
  * return when it is written. The cluster then moves the slots while they stay in use; see
  * blx_shard_wait(). With access rules, a change needs the rights "read" and "admin" at the rule.
  *
+ * blx_member_remove() first moves the member's replicas to others. BLX_ECHANGING: that takes longer
+ * than its timeout; call it again. After blx_member_demote() they move, too, unless groups.learners
+ * is 1.
+ *
  * All functions block, and are safe from any thread.
  */
 #ifndef BLIXARD_SHARD_H
