@@ -31,6 +31,9 @@ enum check {
 	NO_LEADER,
 	UNREACHABLE,
 	QUORUM,
+	GROUP_LEADER,
+	GROUP_QUORUM,
+	SHARDS,
 	LINK,
 	LEADER_CHANGES,
 	LAG,
@@ -69,6 +72,11 @@ static const struct {
 					"for good: \"blixard cluster remove NAME\"."},
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
+	[GROUP_LEADER] = {"group-leader",
+		"Start its members. If they are lost for good, see \"blixard recover --help\"."},
+	[GROUP_QUORUM] = {"group-quorum",
+		"Stop no member until the missing ones are back, or are removed and replaced."},
+	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
 	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
 			  "refused keys."},
 	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
@@ -245,6 +253,70 @@ static void check_quorum(struct exam *exam)
 	}
 }
 
+/* Returns how many of the named members cannot be reached. */
+static size_t count_absent(const struct exam *exam, const json_t *names)
+{
+	const json_t *members = json_object_get(exam->status, "members");
+	size_t count = 0;
+	size_t i;
+	size_t j;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		for (j = 0; absence_of(exam, member) != NULL && j < json_array_size(names); j++) {
+			count += json_equal(
+				json_array_get(names, j), json_object_get(member, "name"));
+		}
+	}
+	return count;
+}
+
+/* A group has fewer voters than the cluster, so it is in danger earlier. */
+static void check_groups(struct exam *exam, const json_t *groups)
+{
+	unsigned count = 0;
+	double first = 0;
+	size_t i;
+
+	for (i = 0; i < json_array_size(groups); i++) {
+		const json_t *group = json_array_get(groups, i);
+		const json_t *voters = json_object_get(group, "voters");
+		size_t absent = count_absent(exam, voters);
+
+		if (survey_number(group, "group") > 0 && !is(group, "leader", "") && absent > 0 &&
+			json_array_size(voters) - absent <= json_array_size(voters) / 2 + 1) {
+			first = count++ == 0 ? survey_number(group, "group") : first;
+		}
+	}
+	if (count > 0) {
+		add(exam, WARNING, GROUP_QUORUM,
+			"%u of the groups with shards cannot lose another voter, such as group "
+			"%.0f",
+			count, first);
+	}
+}
+
+/* What the cluster does by itself, such as a move, is no finding. */
+static void check_shards(struct exam *exam, const json_t *shards)
+{
+	const json_t *pending = json_object_get(shards, "pending");
+	size_t i;
+
+	for (i = 0; i < json_array_size(pending); i++) {
+		const json_t *one = json_array_get(pending, i);
+
+		if (is(one, "reason", "no-quorum") && survey_number(one, "group") > 0) {
+			add(exam, CRITICAL, GROUP_LEADER, "%s", survey_text(one, "text"));
+		} else if (is(one, "reason", "old-members") || is(one, "reason", "few-members") ||
+			   is(one, "reason", "overlap") || is(one, "reason", "map-full") ||
+			   is(one, "reason", "obstacle")) {
+			add(exam, WARNING, SHARDS, "%s", survey_text(one, "text"));
+		}
+	}
+	check_groups(exam, json_object_get(shards, "groups"));
+}
+
 static void check_quota(struct exam *exam, const char *unit, double used, double limit)
 {
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
@@ -269,6 +341,7 @@ static void check_cluster(struct exam *exam)
 	size_t i;
 
 	check_quorum(exam);
+	check_shards(exam, json_object_get(exam->survey, "shards"));
 	check_quota(
 		exam, "bytes", scrape_value(own, "store_bytes"), scrape_value(own, "quota_bytes"));
 	check_quota(exam, "keys", scrape_value(own, "store_keys"), scrape_value(own, "quota_keys"));

@@ -145,6 +145,23 @@ static void add_settings(blx_client *client, json_t *survey)
 		survey, "host_lease_ms", json_integer((json_int_t)config.host_lease_ms));
 }
 
+static void add_shards(blx_client *client, json_t *survey)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_error error = BLX_ERROR_INIT;
+	char *text;
+
+	if (json_object_get(json_object_get(survey, "status"), "shards") == NULL) {
+		return;
+	}
+	if (blx_shard_status(client, &opts, &text, &error) != 0) {
+		add_unseen(survey, "", "the shards", error.message);
+		return;
+	}
+	(void)json_object_set_new(survey, "shards", json_loads(text, 0, NULL));
+	blx_free(text);
+}
+
 /* Only "node run --services" has the function, and only administrators may call it. */
 static void add_units(blx_client *client, const char *name, json_t *survey)
 {
@@ -200,6 +217,7 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	add_settings(client, survey);
+	add_shards(client, survey);
 	*ret_survey = survey;
 	return 0;
 }

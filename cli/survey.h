@@ -9,6 +9,7 @@
  *	unseen         list of texts: what else could not be read
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state
+ *	shards         of blx_shard_status(), if the cluster has shards
  *	host_lease_ms  the setting
  *	units          after survey_add_units(); by node, then by service: examiner.h
  */

@@ -129,6 +129,17 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'silent': {'b': 'x', 'c': 'x'}}", "no-leader! unreachable unreachable"},
 		{"{'services': {'s': {'wanted': 'Running', 'state_ms': 130000}}}", "service"},
 		{"{'unseen': ['x']}", "unseen"},
+		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 2}]}}", "group-leader!"},
+		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 0}]}}", ""},
+		{"{'shards': {'pending': [{'reason': 'slots'}, {'reason': 'obstacle'}]}}",
+			"shards"},
+		{"{'silent': {'b': 'x'}, 'shards': {'groups': ["
+		 " {'group': 1, 'leader': 'a', 'voters': ['a', 'b', 'c']},"
+		 " {'group': 2, 'leader': 'a', 'voters': ['a', 'b', 'c']}]}}",
+			"unreachable quorum group-quorum"},
+		{"{'silent': {'b': 'x'}, 'shards': {'groups': ["
+		 " {'group': 1, 'leader': 'a', 'voters': ['a', 'c']}]}}",
+			"unreachable quorum"},
 		{"{'host_lease_ms': 1900}", "timeouts"},
 		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
 		{"{'services': {'s': {'wanted': 'Running', 'state': 'Starting'}}}", ""},
