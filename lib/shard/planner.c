@@ -359,7 +359,7 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	} else if (shards->reports[group].leader == 0) {
 		blx__request_fail(request, BLX_ENOQUORUM,
 			"group %u has no leader, and may need %s for a majority; start its members "
-			"first",
+			"first, or see \"blixard recover --help\" if they are lost",
 			group, name);
 	} else {
 		blx__request_fail(request, BLX_ECHANGING,
