@@ -12,6 +12,7 @@
 #include "host/vmm_wire.h"
 #include "request/channel.h"
 #include "request/list.h"
+#include "request/locate.h"
 #include "request/protocol.h"
 #include "request/query.h"
 #include "request/update.h"
@@ -183,6 +184,17 @@ static int pass_response(const uint8_t *data, size_t len, struct blx__buf *again
 	return rv;
 }
 
+static int pass_location(const uint8_t *data, size_t len, struct blx__buf *again)
+{
+	struct blx__location location;
+
+	if (!blx__location_get(data, len, &location)) {
+		return BLX_EPROTO;
+	}
+	blx__location_put(again, &location);
+	return 0;
+}
+
 static int pass_got(const uint8_t *data, size_t len, struct blx__buf *again)
 {
 	struct blx__got got;
@@ -303,7 +315,7 @@ static int pass_snapshot(const uint8_t *data, size_t len, struct blx__buf *again
 static pass_fn *const formats[] = {pass_call, pass_get, pass_list, pass_query, pass_watch,
 	pass_view, pass_subject, pass_response, pass_got, pass_listed, pass_rows, pass_events,
 	pass_viewed, pass_result, pass_snapshot, pass_update, pass_channel, pass_helper_line,
-	pass_text};
+	pass_text, pass_location};
 
 #define FORMATS (sizeof formats / sizeof formats[0])
 
@@ -436,6 +448,9 @@ static void seed_answers(struct blx__buf *buf)
 		.value_len = KEY_LEN};
 	struct blx__query_head rows = {.revision = 9, .columns = 1, .rows = 1};
 
+	begin(buf, pass_location);
+	blx__location_put(buf, &(struct blx__location){7, 256, 92, 1, 2, "n1"});
+	fuzz_seed_buf("location", buf);
 	begin(buf, pass_response);
 	blx__response_put(buf, &response);
 	fuzz_seed_buf("response", buf);

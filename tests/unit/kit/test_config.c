@@ -76,6 +76,22 @@ Test(config, settings_are_set_and_unset_by_the_socket, .init = begin_remote, .fi
 	are_set_and_unset();
 }
 
+Test(config, each_setting_of_groups_has_its_field, .init = begin, .fini = end)
+{
+	cr_assert_eq(set("groups.repair_after", "2m"), 0);
+	cr_assert_eq(set("groups.learners", "1"), 0);
+	cr_assert_eq(set("groups.quota_bytes", "5"), 0);
+	cr_assert_eq(set("groups.quota_keys", "7"), 0);
+
+	get();
+
+	cr_assert_eq(config.groups_replicas, 3);
+	cr_assert_eq(config.groups_repair_after_ms, 120000);
+	cr_assert_eq(config.groups_learners, 1);
+	cr_assert_eq(config.groups_quota_bytes, 5);
+	cr_assert_eq(config.groups_quota_keys, 7);
+}
+
 Test(config, what_cannot_be_is_refused, .init = begin, .fini = end)
 {
 	cr_assert_eq(set("health.failed_after", "soon"), BLX_EINVAL);

@@ -3,6 +3,7 @@
 #include "plan/shards.h"
 
 #include "base/rng.h"
+#include "plan/pending.h"
 #include "store/keep.h"
 #include "support/test.h"
 
@@ -482,7 +483,7 @@ Test(groups, the_deciders_come_to_rest_after_any_change, .init = begin, .fini = 
 Test(report, is_read_back_unless_its_sums_could_overflow)
 {
 	struct blx__group_report report = {
-		0, 2, 3, 4, 5, 6, 7, 8, true, false, {1, {9}}, {1, {10}}};
+		0, 2, 3, 4, 5, 6, 7, 8, 11, 12, true, true, false, {1, {9}}, {1, {10}}};
 	struct blx__group_report back;
 	struct blx__reader reader;
 	struct blx__buf buf = {0};
@@ -496,8 +497,114 @@ Test(report, is_read_back_unless_its_sums_could_overflow)
 	cr_assert(blx__reader_ok(&reader) && back.is_asleep && !back.is_settled);
 	cr_assert(back.term == 2 && back.commit == 3 && back.revision == 4 && back.keys == 5 &&
 		  back.bytes == 6 && back.load == 7 && back.done == 8);
+	cr_assert(back.prepared == 11 && back.locks == 12 && back.is_purging);
 	cr_assert(blx__replicas_have(&back.voters, 9) && blx__group_report_has(&back, 10));
 	(void)blx__group_report_get(&reader);
 	cr_assert_not(blx__reader_ok(&reader));
 	blx__buf_finish(&buf);
+}
+
+/* ---- what is pending ---- */
+
+static struct blx__pending found[BLX__GROUPS_MAX];
+static unsigned found_count;
+
+static void note(const struct blx__pending *pending, void *data)
+{
+	(void)data;
+	cr_assert_lt(found_count, BLX__GROUPS_MAX);
+	found[found_count++] = *pending;
+}
+
+/* Returns the reason of the first finding. -1: there is none. */
+static int first_reason(void)
+{
+	facts.kept = kept;
+	reports[BLX__SYSTEM_GROUP].leader = 1;
+	found_count = 0;
+	blx__plan_pending(&facts, &map, note, NULL);
+	return found_count > 0 ? (int)found[0].reason : -1;
+}
+
+Test(pending, follows_a_rule_from_its_first_map_to_its_removal, .init = begin, .fini = end)
+{
+	join("aaa");
+	cr_assert_eq(first_reason(), -1);
+	want_groups(2);
+	cr_assert_eq(first_reason(), BLX__PENDING_PLANNING);
+	(void)plan();
+	cr_assert_eq(first_reason(), BLX__PENDING_NO_QUORUM);
+	follow();
+	cr_assert_eq(first_reason(), BLX__PENDING_SLOTS);
+	cr_assert_eq(found[0].count, 256);
+	(void)settle();
+	cr_assert_eq(first_reason(), -1);
+	reports[BLX__SYSTEM_GROUP].is_purging = true;
+	cr_assert_eq(first_reason(), BLX__PENDING_PURGING);
+	reports[BLX__SYSTEM_GROUP].is_purging = false;
+
+	facts.rules_count = 0;
+
+	cr_assert_eq(first_reason(), BLX__PENDING_SLOTS);
+	(void)settle();
+	cr_assert_eq(first_reason(), -1);
+}
+
+Test(pending, names_the_prefix_that_a_rule_waits_for, .init = begin, .fini = end)
+{
+	join("aaa");
+	want_groups(1);
+	(void)settle();
+	rules[1] = rules[0];
+	facts.rules_count = 2;
+	cr_assert_eq(first_reason(), BLX__PENDING_DUPLICATE);
+
+	rules[1].prefix.slots = 8;
+
+	cr_assert_eq(first_reason(), BLX__PENDING_OVERLAP);
+	cr_assert(found[0].rule == &rules[1] && found[0].shard == &map.shards[0]);
+}
+
+Test(pending, says_that_members_are_too_few_or_down, .init = begin, .fini = end)
+{
+	join("aa");
+	members[1].is_up = false;
+	want_groups(2);
+	(void)settle();
+	cr_assert_eq(first_reason(), BLX__PENDING_FEW_MEMBERS);
+	cr_assert_eq(found[0].count, 2);
+
+	members[1].is_up = true;
+	(void)settle();
+	members[1].is_up = false;
+
+	cr_assert_eq(first_reason(), BLX__PENDING_FEW_REPLICAS);
+	cr_assert_eq(found_count, 2);
+	cr_assert(found[1].reason == BLX__PENDING_MEMBER_DOWN && found[1].member == 2);
+	cr_assert(blx__pending_is_warning(&found[0]) && blx__pending_is_warning(&found[1]));
+}
+
+/* Otherwise a wait would never end. */
+Test(pending, has_only_warnings_whenever_the_deciders_rest, .init = begin, .fini = end)
+{
+	unsigned state;
+	unsigned i;
+
+	join("aabb");
+	want_groups(2);
+	(void)settle();
+	/* Each member is up, down, lost or about to leave. */
+	for (state = 0; state < 3 * 256; state++) {
+		for (i = 0; i < 4; i++) {
+			unsigned own = state >> 2 * i & 3;
+
+			members[i].is_up = own == 0 || own == 3;
+			members[i].is_lost = own == 2;
+			members[i].may_hold = own != 3;
+		}
+		facts.groups.replicas = 1 + state / 256;
+		(void)settle();
+		cr_assert(first_reason() == -1 || blx__pending_is_warning(&found[0]), "%u: %d",
+			state, found[0].reason);
+	}
 }
