@@ -41,7 +41,7 @@ void blx__shards_finish(struct blx__shards *shards)
 
 /* ---- the system group ------------------------------------------------------------- */
 
-static void read_settings(struct blx__shards *shards)
+void blx__shards_read_settings(struct blx__shards *shards)
 {
 	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
 
@@ -93,7 +93,7 @@ void blx__shards_poll(struct blx__shards *shards)
 	if (blx__tree_hash(ledger) != shards->ledger_hash && read_map(shards, ledger)) {
 		struct blx__replica *source = blx__shards_replica(shards, shards->map->move.from);
 
-		read_settings(shards);
+		blx__shards_read_settings(shards);
 		blx__life_follow(shards);
 		if (source != NULL) {
 			blx__mover_poll(source);
@@ -207,7 +207,7 @@ void blx__shards_tick(struct blx__shards *shards)
 
 	shards->ticks++;
 	if (blx__shards_are_on(shards) || blx__group_is_leader(shards->system)) {
-		read_settings(shards);
+		blx__shards_read_settings(shards);
 		blx__planner_tick(shards);
 	}
 	if (!blx__shards_are_on(shards)) {

@@ -23,6 +23,9 @@ void blx__shards_pump(struct blx__shards *shards);
 /* The same at the end of this turn of the loop. */
 void blx__shards_pump_soon(struct blx__shards *shards);
 
+/* Takes the settings from the system group now. Each tick does so. */
+void blx__shards_read_settings(struct blx__shards *shards);
+
 void blx__shards_tick(struct blx__shards *shards);
 
 /* The connection to a member was made or lost; its process has ended. */

@@ -6,7 +6,7 @@
 #include "machine/rights.h"
 #include "request/locate.h"
 #include "shard/beat.h"
-#include "shard/replica.h"
+#include "shard/run.h"
 #include "shard/status_text.h"
 #include "store/json.h"
 
@@ -252,6 +252,8 @@ static bool look_begin(struct blx__shards *shards, struct blx__shards_look *look
 {
 	struct blx__group_report *system = &look->reports[BLX__SYSTEM_GROUP];
 
+	/* A caller who has just changed a setting must see what is pending because of it. */
+	blx__shards_read_settings(shards);
 	look->shards = shards;
 	look->all = blx__planner_facts(shards);
 	look->map = blx__calloc(1, sizeof *look->map);
