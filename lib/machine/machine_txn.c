@@ -163,8 +163,16 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 	const struct blx__quota *part = &machine->holdings.limit;
 	struct blx__quota quota = {.bytes = lesser_limit(machine->quota.bytes, part->bytes),
 		.keys = lesser_limit(machine->quota.keys, part->keys)};
+	int rv = blx__quota_admits(&quota, machine->tree, machine->meta.revision + 1, txn, len);
 
-	return blx__quota_admits(&quota, machine->tree, machine->meta.revision + 1, txn, len);
+	if (rv == BLX_EQUOTA && machine->group != BLX__SYSTEM_GROUP) {
+		(void)blx__error_set(&machine->refusal, rv,
+			"group %u is full; if groups.quota_bytes or groups.quota_keys is set, "
+			"raise "
+			"that or add a group",
+			machine->group);
+	}
+	return rv;
 }
 
 /* Returns 0, the code to refuse the command with, or BLX_ENOMEM. */

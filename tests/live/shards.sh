@@ -39,7 +39,7 @@ shards() { b shard status -o json | jq -r "$@"; }
 holds() { shards -e "$@"; }
 check() { holds "$1" >/dev/null || fail "not $1: $(b shard status)"; }
 settle() { expect 0 "settled" b shard status --wait; }
-group_of() { b kv locate "$1" -o json | jq .group; }
+group_of() { [[ $(b kv locate "$1") =~ group\ ([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
 key_in() { # GROUP
 	local i=1
 	until [ "$(group_of "/acct/u$i")" = "$1" ]; do i=$((i + 1)); done
@@ -127,7 +127,7 @@ is_refused() { # PATH
 until_true 10 holds "[.groups[1:][].keys] | add == $keys"
 expect 0 "" b config set groups.quota_keys 100
 until_true 10 is_refused "$one"
-expect 7 "quota" txn b "put /plain x" "put $one/more x"
+expect 7 "group 1 is full" txn b "put /plain x" "put $one/more x"
 expect 4 "" b kv get --consistent /plain
 expect 0 "" b kv put /plain x
 expect 0 "" b kv put "$one" "${one##*/}"
@@ -216,6 +216,13 @@ for pid in "${writers[@]}"; do wait "$pid" || fail "a write has failed"; done
 for name in n1 n2; do has_all $(<"$dir/written.$name"); done
 expect 0 "" b config unset groups.repair_after
 expect 0 "done" b cluster remove n5
+
+echo "-- groups follow groups.replicas"
+for count in 4 3; do
+	expect 0 "" b config set groups.replicas $count
+	settle
+	check "all(.groups[1:][].voters; length == $count)"
+done
 
 echo "-- a learner gives up its replicas, and so does a member that leaves"
 b cluster transfer n1 >/dev/null 2>&1 || status_is n1 leader n1 || fail "n1 does not lead"
