@@ -18,6 +18,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} knows no leader"}
+      - alert: BlixardGroupNoLeader
+        expr: blixard_groups_without_leader > 0 unless blixard_is_removed == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} knows no leader of a group that holds shards"}
       - alert: BlixardRemoved
         expr: blixard_is_removed == 1
         for: 10m

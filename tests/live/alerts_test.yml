@@ -152,3 +152,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: blixard, severity: critical}
             exp_annotations: {summary: No member answers}
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_groups_without_leader{instance="good"}', values: 0x59 1x0}
+      - {series: 'blixard_groups_without_leader{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardGroupNoLeader", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
