@@ -7,3 +7,9 @@ foreach name : ['denials', 'history', 'index', 'leases', 'stream', 'views']
       dependencies: [dep_criterion, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-watch-gaps',
+  executable('test-watch-gaps', files('test_gaps.c', '../machine/groups.c', '../machine/entries.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
