@@ -201,6 +201,77 @@ Test(wal, a_silent_group_keeps_its_term_vote_and_snapshot, .init = begin, .fini 
 	world_close(world);
 }
 
+/* Writes to the first group until old segments are recycled. */
+static void turn_over(void)
+{
+	unsigned i;
+
+	for (i = 0; i < 40; i++) {
+		world_append(world, 0, 1, 20000);
+		world_snapshot(world, 0, world->state[0].next - 1, world->state[0].next);
+		fake_run(&world->fake);
+	}
+	cr_assert_gt(world_stats(world).segments_recycled, 0);
+}
+
+/* The floor of the replica is in the snapshot's meta, which world_reopen() compares. */
+Test(wal, a_dropped_replica_keeps_term_vote_and_meta_and_can_begin_again, .init = begin,
+	.fini = end)
+{
+	world_hard_state(world, 2, 9, 2);
+	world_append(world, 2, 4, 100);
+	world_snapshot(world, 2, 3, 2);
+	world_snapshot(world, 2, 0, 1);
+	world_reopen(world);
+	turn_over();
+	world_reopen(world);
+	cr_assert(world->state[2].term == 9 && world->state[2].vote == 2);
+	cr_assert(world->state[2].has_snapshot && world->state[2].next == 1);
+
+	world_append(world, 2, 2, 100);
+	fake_run(&world->fake);
+	world_snapshot(world, 2, 0, 1);
+	world_append(world, 2, 1, 200);
+	world_reopen(world);
+
+	cr_assert_eq(world->state[2].next, 2);
+	world_close(world);
+}
+
+static void reopen_with_groups(unsigned count)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	blx__wal_close_sync(world->wal);
+	world->groups = count;
+	cr_assert_eq(world_open(world, false, &error), 0, "%s", error.message);
+	world->groups = GROUPS;
+}
+
+Test(wal, many_groups_outlive_the_segments_of_their_records, .init = begin, .fini = end)
+{
+	struct blx__wal_state state;
+	unsigned i;
+
+	reopen_with_groups(128);
+	for (i = 127; i > 1; i -= 2) {
+		cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, i, i, i + 1, NULL), 0);
+	}
+	reopen_with_groups(128);
+	turn_over();
+	reopen_with_groups(128);
+
+	for (i = 1; i < 128; i++) {
+		bool is_used = i > 1 && i % 2 != 0;
+
+		cr_assert_eq(blx__wal_state_take(world->wal, i, &state), 0);
+		cr_assert(state.term == is_used * i && state.vote == is_used * (i + 1), "%u", i);
+		cr_assert(state.count == 0 && state.first_index == 1 && !state.has_snapshot);
+		blx__wal_state_finish(&state);
+	}
+	world_close(world);
+}
+
 /* Requests under way when the log is closed come to their end first. */
 Test(wal, closing_waits_for_what_is_pending, .init = begin, .fini = end)
 {
