@@ -552,6 +552,8 @@ static void seed_rows(void)
 		const char *types;
 		const char *texts[3];
 	} rows[] = {{"row-due-key", DUE, "01b", {"x"}}, {"row-due-state", DUE, "0b1", {"b"}},
+		{"row-due-gate", DUE, "4bb", {"g12345678", "12345678"}},
+		{"row-due-ledger", DUE, "4bb", {"p12345678", "x"}},
 		{"row-kv-created-later", KV, "tt321-", {"/a", "x"}},
 		{"row-kv-created-never", KV, "tt011-", {"/a", "x"}},
 		{"row-kv-future", KV, "tt191-", {"/a", "x"}},

@@ -11,6 +11,7 @@ extern const struct fuzz_target fuzz_conn;     /* frames on a connection */
 extern const struct fuzz_target fuzz_hello;    /* hello and welcome */
 extern const struct fuzz_target fuzz_json;     /* fields of JSON texts */
 extern const struct fuzz_target fuzz_keys;     /* files with keys */
+extern const struct fuzz_target fuzz_ledger;   /* commands, records and messages of shards */
 extern const struct fuzz_target fuzz_manifest; /* of a snapshot */
 extern const struct fuzz_target fuzz_path;     /* paths, patterns, names and addresses */
 extern const struct fuzz_target fuzz_record;   /* records below "/:" */
