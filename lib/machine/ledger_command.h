@@ -16,8 +16,8 @@ enum blx__ledger_verb {
 
 	/* Transactions over groups: shard/commit.h. The first two have the session of the write. */
 	BLX__VERB_PREPARE = 3, /* attempt, digest, version, txn; answer: struct blx__vote */
-	BLX__VERB_DECIDE = 4,  /* the same, tickets, foreign, and bytes: a key that the home must
-				  hold; answer: struct blx__ruling */
+	BLX__VERB_DECIDE = 4,  /* the same, tickets, foreign, and bytes: those of
+				  blx__txn_home_keys(); answer: struct blx__ruling */
 	BLX__VERB_ASK = 5,     /* attempt: aborts it unless it is decided; answer: its decision */
 	BLX__VERB_FINISH = 6,  /* bytes: for each part u64 id, u64 ticket (0: any), u8 verdict */
 	BLX__VERB_FORGET = 7,  /* bytes: for each decision u64 deadline, u64 id */

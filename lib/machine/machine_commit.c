@@ -288,12 +288,28 @@ static int store_decision(struct blx__machine *machine, const struct blx__attemp
 	return blx__ledger_put(&machine->ledger, decision_key(attempt), &value);
 }
 
+/* The home must hold all its keys, also those whose lines the rest leaves out. If one has gone to
+ * the system group, other attempts have their home there, and this group does not learn their
+ * reply.
+ */
 static int check_home(const struct blx__machine *machine, const struct blx__ledger_command *command)
 {
-	if (is_of_old_map(machine, command) ||
-		blx__holdings_custody(&machine->holdings, machine->group, command->bytes.data,
-			command->bytes.len) != BLX__CUSTODY_HELD) {
+	struct blx__reader keys = blx__reader_of(command->bytes.data, command->bytes.len);
+
+	if (is_of_old_map(machine, command)) {
 		return BLX__EMOVED;
+	}
+	while (blx__reader_left(&keys) > 0) {
+		size_t len;
+		const uint8_t *key = blx__get_bytes(&keys, BLX__KEY_LEN_MAX, &len);
+
+		if (!blx__reader_ok(&keys)) {
+			return BLX_EPROTO;
+		}
+		if (blx__holdings_custody(&machine->holdings, machine->group, key, len) !=
+			BLX__CUSTODY_HELD) {
+			return BLX__EMOVED;
+		}
 	}
 	return blx__ledger_is_gated(machine->ledger) ? BLX__ELOCKED : 0;
 }

@@ -230,8 +230,8 @@ static struct blx__txn_split split_of(const struct commit *commit)
 		.txn = &commit->txn, .groups = commit->groups, .home = commit->attempt.home};
 }
 
-/* bytes: for the foreign results of both branches, the rest, and the tickets. */
-static int send_rest(struct commit *commit, struct blx__buf bytes[4])
+/* bytes: for the foreign results of both branches, the rest, the tickets, and the home's keys. */
+static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 {
 	struct blx__errand_opts opts = errand_of(commit, commit->attempt.home, on_ruling);
 	struct blx__txn_split split = split_of(commit);
@@ -247,21 +247,25 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[4])
 		blx__put_u64(&bytes[3], commit->parts[i].ticket);
 	}
 	command = command_of(commit, BLX__VERB_DECIDE, &bytes[2]);
-	command.bytes = commit->anchor;
+	blx__txn_home_keys(&split, &bytes[4]);
+	command.bytes = (struct blx__span){bytes[4].data, bytes[4].len};
 	command.tickets = (struct blx__span){bytes[3].data, bytes[3].len};
 	for (i = BLX__THEN; i <= BLX__ELSE; i++) {
 		command.foreign[i] = (struct blx__span){bytes[i].data, bytes[i].len};
 	}
-	return blx__buf_ok(&bytes[3]) && blx__errand_command(&opts, &command) ? 0 : BLX_ENOMEM;
+	return blx__buf_ok(&bytes[3]) && blx__buf_ok(&bytes[4]) &&
+			       blx__errand_command(&opts, &command)
+		       ? 0
+		       : BLX_ENOMEM;
 }
 
 static void decide(struct commit *commit)
 {
-	struct blx__buf bytes[4] = {{0}};
+	struct blx__buf bytes[5] = {{0}};
 	int rv = send_rest(commit, bytes);
 	unsigned i;
 
-	for (i = 0; i < 4; i++) {
+	for (i = 0; i < 5; i++) {
 		blx__buf_finish(&bytes[i]);
 	}
 	if (rv == 0) {

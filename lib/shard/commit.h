@@ -23,7 +23,8 @@
  * its own only before it has sent DECIDE.
  *
  * A write is applied once, because its reply is in the session of its home. Sessions move with
- * slots, so a retry finds the reply in its home or in a group that it prepares.
+ * slots, so a retry finds the reply in its home or in a group that it prepares. Each group checks
+ * that it holds all keys that the attempt has given it, so attempts agree on the home.
  */
 #ifndef BLX_SHARD_COMMIT_H
 #define BLX_SHARD_COMMIT_H

@@ -278,6 +278,29 @@ int blx__txn_rest(const struct blx__txn_split *split, const struct blx__findings
 	return encode_and_finish(rest.code, &rest.txn, buf);
 }
 
+struct home_keys {
+	const uint8_t *groups;
+	unsigned home;
+	struct blx__buf *buf;
+};
+
+static int put_home_key(void *data, const struct blx__txn_line *line)
+{
+	struct home_keys *keys = data;
+
+	if (*keys->groups++ == keys->home) {
+		blx__put_bytes(keys->buf, line->key, line->key_len);
+	}
+	return 0;
+}
+
+void blx__txn_home_keys(const struct blx__txn_split *split, struct blx__buf *buf)
+{
+	struct home_keys keys = {.groups = split->groups, .home = split->home, .buf = buf};
+
+	(void)blx__txn_visit(split->txn, put_home_key, &keys);
+}
+
 /* ---- the result ----------------------------------------------------------------- */
 
 static uint32_t count_foreign(struct blx__span foreign)

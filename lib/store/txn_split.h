@@ -46,6 +46,10 @@ int blx__txn_part(const struct blx__txn_split *split, unsigned group, struct blx
 int blx__txn_rest(const struct blx__txn_split *split, const struct blx__findings *findings,
 	struct blx__buf *buf, struct blx__buf foreign[2]);
 
+/* Appends the key of each line of the home, with its length. The rest may lack some of these lines.
+ * Check blx__buf_ok() afterwards. */
+void blx__txn_home_keys(const struct blx__txn_split *split, struct blx__buf *buf);
+
 /* Appends the result of the whole transaction. own is the result of the rest. Foreign results that
  * do not fit are left out. */
 void blx__txn_results_join(

@@ -182,7 +182,7 @@ static void bytes_put(const struct world *world, const struct blx__ledger_comman
 	if (command->verb == BLX__VERB_MAP) {
 		map_put(command, buf);
 	} else if (command->verb == BLX__VERB_DECIDE) {
-		blx__buf_append(buf, "a\0b", 3);
+		blx__put_bytes(buf, "a\0b", 3);
 	} else if (command->verb == BLX__VERB_FINISH) {
 		blx__put_u64(buf, command->id);
 		blx__put_u64(buf, blx__ticket_of(command->version, 0));

@@ -385,8 +385,6 @@ static int note_line(void *data, const struct blx__txn_line *line)
 	}
 	if (dividing->lines == 0) {
 		attempt->attempt.home = group;
-		attempt->anchor.len = line->key_len;
-		memcpy(attempt->anchor.bytes, line->key, line->key_len);
 	}
 	cr_assert_lt(dividing->lines, sizeof attempt->groups);
 	attempt->groups[dividing->lines++] = group;
@@ -450,7 +448,7 @@ int attempt_prepare(struct attempt *attempt, unsigned group)
 
 uint8_t attempt_decide(struct attempt *attempt)
 {
-	struct blx__buf bytes[4] = {{0}}; /* the foreign results, the rest, and the tickets */
+	struct blx__buf bytes[5] = {{0}}; /* the foreign results, the rest, tickets and keys */
 	const struct blx__buf *answer = &groups[attempt->attempt.home].answer;
 	struct blx__findings findings[GROUPS];
 	struct blx__ledger_command command;
@@ -467,13 +465,14 @@ uint8_t attempt_decide(struct attempt *attempt)
 	}
 	cr_assert_eq(blx__txn_rest(&split, findings, &bytes[2], bytes), 0);
 	command = command_of(attempt, BLX__VERB_DECIDE, &bytes[2]);
-	command.bytes = (struct blx__span){attempt->anchor.bytes, attempt->anchor.len};
+	blx__txn_home_keys(&split, &bytes[4]);
+	command.bytes = span_of(&bytes[4]);
 	command.tickets = span_of(&bytes[3]);
 	command.foreign[BLX__THEN] = span_of(&bytes[BLX__THEN]);
 	command.foreign[BLX__ELSE] = span_of(&bytes[BLX__ELSE]);
 	cr_assert_eq(apply_ledger(attempt->attempt.home, attempt->seq, &command), 0);
 	cr_assert(blx__ruling_get(answer->data, answer->len, &attempt->ruling));
-	for (i = 0; i < 4; i++) {
+	for (i = 0; i < 5; i++) {
 		blx__buf_finish(&bytes[i]);
 	}
 	return attempt->ruling.verdict;

@@ -77,7 +77,6 @@ struct attempt {
 	uint64_t version;
 	struct blx__buf txn;
 	uint8_t groups[16];
-	struct blx__key anchor;
 	struct blx__buf bytes[GROUPS]; /* of each vote */
 	struct blx__vote votes[GROUPS];
 	struct blx__ruling ruling; /* borrows from the answer of the home */

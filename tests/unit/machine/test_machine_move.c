@@ -290,6 +290,28 @@ Test(machine_move, a_group_that_has_lost_the_key_of_the_home_does_not_decide, SH
 	cr_assert_str_eq(group_get(2, "c"), "absent");
 }
 
+/* During a move, a member tries both places of a key in turn. So both attempts have the same map.
+ */
+Test(machine_move, a_write_is_applied_once_when_its_home_becomes_the_system_group, SHARDED)
+{
+	struct attempt *behind = attempt_of(1, "?b ?e ?c | b=1");
+	struct attempt *ahead;
+
+	move_all(1, 0, SLOT_E);
+	ahead = attempt_of(1, "?b ?e ?c | b=1");
+	ahead->attempt.home = 0;
+	behind->version = ahead->version;
+	cr_assert_eq(attempt_prepare(ahead, 1), 0);
+	cr_assert_eq(attempt_prepare(ahead, 2), 0);
+	cr_assert_eq(attempt_end(ahead), 0);
+
+	cr_assert_eq(attempt_prepare(behind, 2), 0);
+	(void)attempt_end(behind);
+
+	cr_assert_str_eq(group_get(1, "b"), "1/1");
+	cr_assert_eq(behind->ruling.reply.code, BLX__EMOVED);
+}
+
 Test(machine_move, a_map_from_before_the_last_arrival_is_refused, SHARDED)
 {
 	struct attempt *attempt = attempt_of(1, "b=1 c=1");
