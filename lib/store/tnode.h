@@ -90,4 +90,14 @@ void blx__tnode_resum(struct blx__tree *node);
 void blx__tnode_open(struct blx__tree *node, unsigned i);
 void blx__tnode_shut(struct blx__tree *node, unsigned i);
 
+/* An item that is in another tree has its hash already, and other threads may be reading it. */
+static inline void blx__item_set_hash(struct blx__item *item)
+{
+	uint64_t hash = blx__item_hash(item);
+
+	if (item->hash != hash) {
+		item->hash = hash;
+	}
+}
+
 #endif

@@ -327,7 +327,7 @@ void blx__tree_slot_put(const struct blx__tree_slot *slot, struct blx__item *ite
 
 	PRE(atomic_load_explicit(&slot->way.nodes[0]->refs, memory_order_relaxed) == 1);
 
-	item->hash = blx__item_hash(item);
+	blx__item_set_hash(item);
 	if (slot->item != NULL) {
 		PRE(slot->item == leaf->keys[i]);
 		PRE(slot->item->key_len == item->key_len);

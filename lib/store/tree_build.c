@@ -67,7 +67,7 @@ int blx__tree_build_add(struct blx__tree_build *build, struct blx__item *item)
 		PRE(blx__key_compare(before->bytes, before->key_len, item->bytes, item->key_len) <
 			0);
 	}
-	item->hash = blx__item_hash(item);
+	blx__item_set_hash(item);
 	leaf->keys[leaf->count++] = item;
 	leaf->items++;
 	leaf->bytes += blx__item_bytes(item);
