@@ -16,7 +16,8 @@ machine_tests = {
   'rights': [],
   'rules': [],
   'sessions': ['entries.c'],
-  'shard_map': ['test_machine_commit.c', 'test_machine_move.c', 'groups.c', 'entries.c'],
+  'shard_map': ['test_machine_commit.c', 'test_machine_move.c', 'test_merge.c', 'groups.c',
+    'entries.c'],
   'subjects': ['entries.c'],
 }
 foreach name, extra : machine_tests
