@@ -337,7 +337,10 @@ BLX_API int blx_leader_transfer(
 
 /* Makes the member write a snapshot of its current state, an SQLite file, and copies the
  * file to path. The file appears there complete or not at all. Works without a quorum: the file
- * records its revision. timeout_ms 0: 60 s. BLX_EEXIST: path exists. */
+ * records its revision. timeout_ms 0: 60 s. BLX_EEXIST: path exists.
+ *
+ * With shards the file has a consistent cut of all groups: each write that was acknowledged before
+ * the call, and no half transaction. BLX_ENOQUORUM: the message names a group without a quorum. */
 BLX_API int blx_snapshot_save(
 	blx_client *client, const char *path, uint32_t timeout_ms, blx_error *error);
 

@@ -22,6 +22,11 @@
  * handle of blx_client_open() it runs on a thread of the member, one statement at a time.
  * Up to 16 statements wait; one more fails with BLX_EBUSY.
  *
+ * A statement that scans below a sharded prefix runs on a thread of the member, over a
+ * consistent cut of all groups. The cut has each write that was acknowledged before the call,
+ * and no half transaction. It takes time in proportion to all keys, and a quorum in each
+ * group. The revision of the result is the greatest of all groups.
+ *
  * A statement fails with BLX_ETOOBIG in these cases:
  *
  * - sorting and grouping need more than 256 MiB;

@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/codec.h"
 #include "base/error.h"
+#include "base/groups.h"
 #include "base/mem.h"
 #include "base/opts.h"
 #include "base/time.h"
@@ -260,6 +261,20 @@ static int query_there(blx_client *client, const struct ask *ask, blx_sql *sql, 
 	return rv;
 }
 
+/* The replica in this process lacks sharded keys, so its member must make a cut. */
+static int query_over_shards(blx_client *client, struct ask *ask, blx_sql *sql, blx_error *error)
+{
+	uint64_t now = blx__client_now_ns();
+
+	ask->timeout_ms =
+		1 + (uint32_t)(ask->until_ns > now ? (ask->until_ns - now) / BLX__NS_PER_MS : 0);
+	blx__buf_reset(&sql->bytes);
+	if (error != NULL) {
+		blx_error_init(error);
+	}
+	return query_there(client, ask, sql, error);
+}
+
 /* ---- the public calls ------------------------------------------------------------ */
 
 static int ask_init(struct ask *ask, const blx_client *client, const char *text,
@@ -320,6 +335,9 @@ int blx_sql_query(blx_client *client, const char *text, const blx_sql_opts *opts
 	}
 	rv = client->replica != NULL ? query_here(client, &ask, sql, error)
 				     : query_there(client, &ask, sql, error);
+	if (rv == BLX__EMOVED && client->replica != NULL) {
+		rv = query_over_shards(client, &ask, sql, error);
+	}
 	if (rv != 0) {
 		blx_sql_free(sql);
 		return rv;

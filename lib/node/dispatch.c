@@ -104,6 +104,25 @@ static void answer_image(struct blx__node *node, struct blx__request *request)
 	blx__images_add(&replica_of(node, request)->images, request);
 }
 
+static void answer_save(struct blx__node *node, struct blx__request *request)
+{
+	if (blx__machine_inside(node->group->machine).holdings->count > 0) {
+		blx__cuts_add(&node->cuts, request);
+	} else {
+		answer_image(node, request);
+	}
+}
+
+static void answer_cut_pin(struct blx__node *node, struct blx__request *request)
+{
+	blx__cut_pins_add(&node->cuts.pins, group_of(node, request), request);
+}
+
+static void answer_cut_piece(struct blx__node *node, struct blx__request *request)
+{
+	blx__cut_pins_read(&node->cuts.pins, request);
+}
+
 static void answer_watch(struct blx__node *node, struct blx__request *request)
 {
 	blx__watches_add(&replica_of(node, request)->watches, request);
@@ -178,7 +197,7 @@ static const struct performer {
 	[BLX__OP_REMOVE] = {.lead = lead_removal},
 	[BLX__OP_TRANSFER] = {.lead = lead_change},
 	[BLX__OP_JOIN] = {.lead = lead_join},
-	[BLX__OP_SNAP_MAKE] = {.answer = answer_image},
+	[BLX__OP_SNAP_MAKE] = {.answer = answer_save},
 	[BLX__OP_SNAP_PIECE] = {.answer = answer_image},
 	[BLX__OP_IMAGE_PIECE] = {.answer = answer_image},
 	[BLX__OP_WATCH] = {.answer = answer_watch},
@@ -195,6 +214,8 @@ static const struct performer {
 	[BLX__OP_SHARDS] = {.is_fresh = true, .answer = answer_shards},
 	[BLX__OP_LOCATE] = {.is_fresh = true, .answer = answer_locate},
 	[BLX__OP_CHANNEL] = {.is_fresh = true, .answer = answer_channel},
+	[BLX__OP_CUT_PIN] = {.is_fresh = true, .answer = answer_cut_pin},
+	[BLX__OP_CUT_PIECE] = {.answer = answer_cut_piece},
 };
 
 /* Returns how current the replica must be. A malformed body asks for nothing, and the answer
@@ -284,6 +305,30 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 	} else {
 		blx__node_answer(request, node);
 	}
+}
+
+/* ---- cuts ------------------------------------------------------------------------ */
+
+static void want_cut(struct blx__queries *queries, struct blx__request *request)
+{
+	blx__cuts_add(&blx__container_of(queries, struct blx__node, queries)->cuts, request);
+}
+
+static void on_cut(struct blx__request *request, struct blx__image *image, void *data)
+{
+	struct blx__node *node = data;
+
+	if (request->op == BLX__OP_SQL) {
+		blx__queries_add_cut(&node->queries, request, image);
+	} else {
+		blx__images_save(&node->system.images, request, image);
+	}
+}
+
+void blx__node_cuts_init(struct blx__node *node)
+{
+	blx__cuts_init(&node->cuts, &node->shards, node->group, on_cut, node);
+	node->queries.want_cut = want_cut;
 }
 
 /* ---- routing --------------------------------------------------------------------- */
@@ -520,7 +565,7 @@ static void on_expire(struct blx__desk *desk, struct blx__request *request)
 	bool leader = blx__group_is_leader(node->group);
 	blx_error why = BLX_ERROR_INIT;
 
-	if (blx__route_expire(&node->shards, request)) {
+	if (blx__cuts_expire(&node->cuts, request) || blx__route_expire(&node->shards, request)) {
 		return;
 	}
 	if ((leader && !blx__group_has_contact(node->group)) ||

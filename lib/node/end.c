@@ -128,6 +128,7 @@ static void shut_doors(struct blx__node *node)
 	blx__read_lease_end(&node->group->read_lease);
 	blx__timer_stop(node->env, &node->tick);
 	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
+	blx__cuts_stop(&node->cuts);
 	blx__life_stop(&node->shards);
 	blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
 	blx__turns_finish(&node->turns);
@@ -159,7 +160,7 @@ static void shut_drain(struct blx__node *node)
 		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__vmm_socket_idle(&node->steward.helper)) {
+		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts)) {
 		shut_next(node);
 		return;
 	}
@@ -259,6 +260,7 @@ static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 		break;
 	case SHUT_DRAIN:
 		left_add(text, !blx__queries_idle(&node->queries), "a SQL statement");
+		left_add(text, !blx__cuts_idle(&node->cuts), "a cut of the shards");
 		left_add(text, !blx__images_idle(&node->system.images), "work on a snapshot file");
 		left_add(text,
 			!blx__tls_watch_idle(&node->tls_watch) ||

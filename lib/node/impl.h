@@ -25,6 +25,7 @@
 #include "serve/keeper.h"
 #include "serve/queries.h"
 #include "serve/turns.h"
+#include "shard/cut.h"
 #include "shard/run.h"
 
 #include <pthread.h>
@@ -58,6 +59,7 @@ struct blx__node {
 	/* Parts that answer requests. */
 	struct blx__keeper keeper;
 	struct blx__queries queries;
+	struct blx__cuts cuts;
 	struct blx__turns turns;
 	struct blx__functions functions;
 	struct blx__channels channels;
@@ -112,6 +114,9 @@ int blx__node_begin_network(struct blx__node *node, blx_error *error);
 
 /* In dispatch.c. */
 extern const struct blx__desk_ops blx__node_desk_ops;
+
+/* Prepares the cuts, and the requests that need them. */
+void blx__node_cuts_init(struct blx__node *node);
 
 /* Answers a request now, if its subject may ask for it. data is the node. */
 void blx__node_answer(struct blx__request *request, void *data);

@@ -127,6 +127,7 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__turns_init(&node->turns, opts->env, blx__node_answer, node);
 	blx__keeper_init(&node->keeper, group, &node->system.watches);
 	blx__queries_init(&node->queries, group);
+	blx__node_cuts_init(node);
 	blx__channels_init(&node->channels, group);
 	blx__hosts_init(&node->hosts, group);
 	blx__heard_init(&node->heard, group);
@@ -362,6 +363,7 @@ static void on_tick(struct blx__timer *timer)
 	}
 	blx__lists_tick(&node->system.lists);
 	blx__images_tick(&node->system.images);
+	blx__cut_pins_tick(&node->cuts.pins);
 	blx__channels_tick(&node->channels);
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);

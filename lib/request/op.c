@@ -52,6 +52,8 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_SHARDS] = {"shards", CLIENT, ANY, KEY, READS},
 	[BLX__OP_LOCATE] = {"locate", CLIENT, ANY, KEY, READS},
 	[BLX__OP_CHANNEL] = {"channel", CLIENT | FORWARDS, NAMED, ROWS},
+	[BLX__OP_CUT_PIN] = {"cut-pin", FORWARDS, ANY, FREE, GROUPS},
+	[BLX__OP_CUT_PIECE] = {"cut-piece", FORWARDS, NAMED, FREE},
 };
 
 const struct blx__op_row *blx__op_row(uint8_t op)

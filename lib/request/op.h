@@ -42,6 +42,8 @@ enum blx__op {
 	BLX__OP_ROTATE = 24,      /* node/rotation.h: a new key for this member; answer: its pin */
 	BLX__OP_METRICS = 25,     /* name of a member, or nothing; answer: base/metric.h */
 	BLX__OP_CHANNEL = 27,     /* request/channel.h; performed by the member that it names */
+	BLX__OP_CUT_PIN = 28,     /* shard/cut_pins.h, between members */
+	BLX__OP_CUT_PIECE = 29,   /* likewise; performed by the member that it names */
 	BLX__OP_SHARDS = 32,      /* base/fresh.h; answer: JSON text */
 	BLX__OP_LOCATE = 33       /* struct blx__get; answer: request/locate.h */
 };

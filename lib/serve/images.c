@@ -198,7 +198,8 @@ static void remove_save(struct blx__images *images, size_t i)
 	}
 }
 
-static void save_begin(struct blx__images *images, struct blx__request *request)
+void blx__images_save(
+	struct blx__images *images, struct blx__request *request, struct blx__image *image)
 {
 	struct blx__group *group = images->group;
 	struct image_work *work;
@@ -217,7 +218,8 @@ static void save_begin(struct blx__images *images, struct blx__request *request)
 	images->saves[i].ready = false;
 	work = work_create(images, request, save_path(group, images->saves[i].token));
 	if (work != NULL) {
-		work->image = blx__machine_pin(group->machine);
+		work->image =
+			image != NULL ? blx__image_ref(image) : blx__machine_pin(group->machine);
 		work->token = images->saves[i].token;
 	}
 	if (work == NULL || work->image == NULL) {
@@ -285,7 +287,7 @@ static void piece(struct blx__images *images, struct blx__request *request)
 void blx__images_add(struct blx__images *images, struct blx__request *request)
 {
 	if (request->op == BLX__OP_SNAP_MAKE) {
-		save_begin(images, request);
+		blx__images_save(images, request, NULL);
 	} else {
 		piece(images, request);
 	}

@@ -37,6 +37,12 @@ bool blx__images_idle(const struct blx__images *images);
 /* Takes over a request with op SNAP_MAKE, SNAP_PIECE or IMAGE_PIECE. */
 void blx__images_add(struct blx__images *images, struct blx__request *request);
 
+/* Takes over a request with op SNAP_MAKE, and writes this image. It is borrowed until return.
+ * NULL: that of the replica. */
+struct blx__image;
+void blx__images_save(
+	struct blx__images *images, struct blx__request *request, struct blx__image *image);
+
 /* Removes files that a killed process left. Call before the loop runs. */
 void blx__images_clean(struct blx__group *group);
 

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "group/release.h"
 #include "machine/access.h"
 #include "request/account.h"
 #include "snapshot/query.h"
@@ -67,6 +68,10 @@ static void answer(struct query_work *work)
 	struct blx__response response = {.revision = work->head.revision};
 	struct blx__buf body;
 
+	if (work->code == BLX__EMOVED) {
+		work->queries->want_cut(work->queries, request);
+		return;
+	}
 	if (work->code != 0) {
 		blx__request_fail(request, work->code, "%s", work->error.message);
 		return;
@@ -213,9 +218,9 @@ static void on_done(struct blx__work *job)
 
 /* ---- requests ---------------------------------------------------------------------- */
 
-/* Returns NULL when out of memory. */
+/* image NULL: that of the replica. Returns NULL when out of memory. */
 static struct query_work *work_create(
-	struct blx__queries *queries, const struct blx__request *request)
+	struct blx__queries *queries, const struct blx__request *request, struct blx__image *image)
 {
 	struct query_work *work = blx__calloc(1, sizeof *work);
 
@@ -229,7 +234,8 @@ static struct query_work *work_create(
 	work->queries = queries;
 	work->subject = request->subject;
 	blx__permit_begin(queries->group->machine, &request->subject, &work->permit);
-	work->image = blx__machine_pin(queries->group->machine);
+	work->image =
+		image != NULL ? blx__image_ref(image) : blx__machine_pin(queries->group->machine);
 	work->body = blx__memdup(request->body, request->body_len);
 	if (work->image == NULL || work->body == NULL) {
 		work_free(work);
@@ -238,6 +244,11 @@ static struct query_work *work_create(
 	work->work = (struct blx__work){.run = work_run, .done = on_done, .data = work};
 	blx__list_init(&work->work.link);
 	return work;
+}
+
+static void release(void *image)
+{
+	blx__image_unref(image);
 }
 
 static void forget(const struct blx__holder *holder, struct blx__request *request)
@@ -252,6 +263,9 @@ static void forget(const struct blx__holder *holder, struct blx__request *reques
 		/* It does not run yet. */
 		blx__list_remove(&work->link);
 		work->queries->count--;
+		/* This may be the last reference to the image of a cut. */
+		blx__release_later(work->queries->group, release, work->image);
+		work->image = NULL;
 		work_free(work);
 	}
 }
@@ -281,6 +295,12 @@ static bool may_ask(const struct blx__queries *queries, struct blx__request *req
 
 void blx__queries_add(struct blx__queries *queries, struct blx__request *request)
 {
+	blx__queries_add_cut(queries, request, NULL);
+}
+
+void blx__queries_add_cut(
+	struct blx__queries *queries, struct blx__request *request, struct blx__image *image)
+{
 	struct query_work *work;
 
 	if (!may_ask(queries, request)) {
@@ -292,7 +312,7 @@ void blx__queries_add(struct blx__queries *queries, struct blx__request *request
 			queries->count);
 		return;
 	}
-	work = work_create(queries, request);
+	work = work_create(queries, request, image);
 	if (work == NULL) {
 		blx__request_fail(request, BLX_ENOMEM, "sql: out of memory");
 		return;

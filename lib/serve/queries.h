@@ -24,6 +24,8 @@ struct blx__queries {
 	struct blx__timer turn;   /* of the running statement */
 	unsigned count;
 	uint64_t done; /* counter */
+	/* Takes over a request whose statement reads sharded keys. The owner sets it. */
+	void (*want_cut)(struct blx__queries *queries, struct blx__request *request);
 };
 
 void blx__queries_init(struct blx__queries *queries, struct blx__group *group);
@@ -34,5 +36,10 @@ bool blx__queries_idle(const struct blx__queries *queries);
 
 /* Takes over a BLX__OP_SQL request. Refuses it if its subject may read nothing at all. */
 void blx__queries_add(struct blx__queries *queries, struct blx__request *request);
+
+/* The same with the image of a cut, which is borrowed until return. NULL: that of the replica. */
+struct blx__image;
+void blx__queries_add_cut(
+	struct blx__queries *queries, struct blx__request *request, struct blx__image *image);
 
 #endif

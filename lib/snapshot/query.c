@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "snapshot/db.h"
+#include "machine/ledger.h"
 #include "snapshot/query_impl.h"
 
 #include <string.h>
@@ -107,6 +108,10 @@ static int fail(struct run *run, int rc)
 {
 	if (run->guard.stopped) {
 		return blx__error_set(run->error, BLX_ECANCELED, "sql: canceled");
+	}
+	if (run->guard.needs_shards) {
+		return blx__error_set(
+			run->error, BLX__EMOVED, "sql: the statement reads sharded keys");
 	}
 	if (run->guard.greedy) {
 		return blx__error_set(run->error, BLX_ETOOBIG,
@@ -355,6 +360,7 @@ int blx__query_run(const struct blx__query *query, const struct blx__query_opts 
 			"in total",
 			BLX_SQL_TEXT_MAX, BLX_SQL_PARAMS_MAX, BLX_SQL_PARAMS_LEN_MAX);
 	}
+	blx__ledger_holdings(blx__image_ledger(opts->image), &run.guard.holdings);
 	rv = run_all(&run);
 	(void)sqlite3_finalize(run.stmt);
 	rc = sqlite3_close(run.db);

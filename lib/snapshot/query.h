@@ -33,7 +33,8 @@ struct blx__query_opts {
 	size_t temp_max; /* 0: BLX__QUERY_TEMP_MAX */
 };
 
-/* Appends the names and the rows to buf. Returns the codes of blx_sql_query(). */
+/* Appends the names and the rows to buf. Returns the codes of blx_sql_query(). BLX__EMOVED: the
+ * statement reads below a sharded prefix, so it needs the image of a cut (shard/cut.h). */
 int blx__query_run(const struct blx__query *query, const struct blx__query_opts *opts,
 	struct blx__query_head *ret_head, struct blx__buf *buf, blx_error *error);
 

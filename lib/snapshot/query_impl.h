@@ -3,6 +3,7 @@
 #ifndef BLX_SNAPSHOT_QUERY_IMPL_H
 #define BLX_SNAPSHOT_QUERY_IMPL_H
 
+#include "machine/holdings.h"
 #include "machine/image.h"
 #include "snapshot/query.h"
 
@@ -29,6 +30,8 @@ struct blx__query_guard {
 	sqlite3_int64 memory_begin;         /* memory that SQLite used before */
 	bool stopped;                       /* the caller no longer waits */
 	bool greedy;                        /* the statement used too much memory */
+	struct blx__holdings holdings;      /* of the image */
+	bool needs_shards;                  /* a scan has reached one of their prefixes */
 };
 
 /* Checks the limits. Called between steps and before anything that may take long. */

@@ -251,20 +251,50 @@ static void limit_by_range(
 	}
 }
 
-static void find_exact(struct scanner *scanner, sqlite3_value *value)
+/* Returns whether a key of the scan may be below a sharded prefix. */
+static bool meets_shards(const struct scanner *scanner)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
+	const struct blx__holdings *holdings = &scanner->guard->holdings;
+	size_t len = scanner->prefix_len;
+	unsigned i;
+
+	for (i = 0; i < holdings->count; i++) {
+		const struct blx__prefix *prefix = &holdings->slices[i].prefix;
+
+		if (memcmp(scanner->prefix, prefix->key, len < prefix->len ? len : prefix->len) ==
+				0 &&
+			(len > prefix->len ? scanner->prefix[prefix->len] == BLX__KEY_SEPARATOR
+					   : !scanner->exact)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int refuse_shards(const struct scanner *scanner)
+{
+	scanner->guard->needs_shards = true;
+	return SQLITE_ERROR;
+}
+
+static int find_exact(struct scanner *scanner, sqlite3_value *value)
+{
 	const char *text = (const char *)sqlite3_value_text(value);
-	size_t key_len;
 
 	scanner->exact = true;
-	if (blx__path_parse(text, (size_t)sqlite3_value_bytes(value), key, &key_len, NULL, NULL) ==
-		0) {
-		scanner->item = blx__tree_get(blx__image_tree(scanner->image), key, key_len);
+	if (blx__path_parse(text, (size_t)sqlite3_value_bytes(value), scanner->prefix,
+		    &scanner->prefix_len, NULL, NULL) != 0) {
+		return SQLITE_OK;
 	}
+	if (meets_shards(scanner)) {
+		return refuse_shards(scanner);
+	}
+	scanner->item = blx__tree_get(
+		blx__image_tree(scanner->image), scanner->prefix, scanner->prefix_len);
 	if (scanner->item != NULL && !may_see(scanner, scanner->item)) {
 		scanner->item = NULL;
 	}
+	return SQLITE_OK;
 }
 
 /* Returns whether the caller may see everything in the directory that the scan is limited to. */
@@ -294,14 +324,16 @@ static int filter(
 	scanner->exact = false;
 	scanner->sees_all = scanner->guard->opts->pass == NULL;
 	if ((scan & SCAN_EQUAL) != 0 && is_text(argv[0])) {
-		find_exact(scanner, argv[0]);
-		return SQLITE_OK;
+		return find_exact(scanner, argv[0]);
 	}
 	if ((scan & SCAN_GLOB) != 0) {
 		limit_by_glob(scanner, argv[i++], &none);
 	}
 	if ((scan & SCAN_FROM) != 0) {
 		limit_by_range(scanner, argv[i], argv[i + 1], &none);
+	}
+	if (!none && meets_shards(scanner)) {
+		return refuse_shards(scanner);
 	}
 	if (!none) {
 		scanner->sees_all = sees_all(scanner);
