@@ -61,7 +61,7 @@ endif
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
 foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'limits',
-  'full_disk', 'leases', 'views', 'sql', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
+  'full_disk', 'leases', 'views', 'sql', 'cut', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'shards', 'timeline', 'trace', 'why'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,

@@ -35,6 +35,12 @@ foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'root', '
       dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-api-cut',
+  executable('test-api-cut', files('test_cut.c', 'one.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_args: '-Wl,--wrap=blx__errand_command', link_with: member_libs,
+    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 # Every public function in every state: the table is written from the headers.
 states_table = custom_target('states_table.c', output: 'states_table.c',
   input: ['states_table.py', '../../../lib/libblixard.sym'],
