@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What must come true in the groups when the faults have ended. */
 #include "base/mem.h"
+#include "group/version.h"
 #include "groups.h"
 #include "node/impl.h"
 #include "shard/planner.h"
