@@ -23,8 +23,9 @@
  * its own only before it has sent DECIDE.
  *
  * A write is applied once, because its reply is in the session of its home. Sessions move with
- * slots, so a retry finds the reply in its home or in a group that it prepares. Each group checks
- * that it holds all keys that the attempt has given it, so attempts agree on the home.
+ * slots, so a retry finds the reply in its home or in a group that it prepares. For that, each
+ *group must hold all keys that the attempt gives it, and the system group becomes the home only
+ *after its key has arrived (route.c).
  */
 #ifndef BLX_SHARD_COMMIT_H
 #define BLX_SHARD_COMMIT_H

@@ -124,6 +124,17 @@ static unsigned group_of_write(const struct blx__request *request, struct choice
 	return rv == 0 && choice->group != NO_GROUP ? choice->group : BLX__SYSTEM_GROUP;
 }
 
+/* Slots that move to the system group change the home of a transaction. Its parts must be prepared
+ * after they have arrived. Before that, another attempt may still commit in the old home, and a
+ * part that was prepared there earlier would not have found its reply. */
+static bool may_write_ahead(const struct blx__shards *shards)
+{
+	const struct blx__slot_move *move = &shards->map->move;
+
+	return move->to != BLX__SYSTEM_GROUP ||
+	       blx__machine_inside(shards->system->machine).holdings->arrived >= move->id;
+}
+
 /* Returns NO_GROUP if the request needs several groups, and has been taken over. */
 static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 {
@@ -134,6 +145,7 @@ static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 
 	switch (shards->map != NULL ? request->op : 0) {
 	case BLX__OP_WRITE:
+		choice.is_ahead = choice.is_ahead && may_write_ahead(shards);
 		group = group_of_write(request, &choice);
 		if (group == NO_GROUP) {
 			blx__commit_begin(shards, request, choice.is_ahead);

@@ -312,6 +312,23 @@ Test(machine_move, a_write_is_applied_once_when_its_home_becomes_the_system_grou
 	cr_assert_eq(behind->ruling.reply.code, BLX__EMOVED);
 }
 
+/* The new home has got the sessions of another group than the old home. */
+Test(machine_move, a_part_in_the_old_home_finds_the_reply, SHARDED)
+{
+	struct attempt *first = attempt_of(1, "b c=1");
+	struct attempt *retry;
+
+	cr_assert_eq(attempt_prepare(first, 2), 0);
+	cr_assert_eq(attempt_end(first), 0);
+	move_all(2, 0, SLOT_C);
+	retry = attempt_of(1, "b c=1");
+	retry->attempt.home = 0;
+
+	cr_assert_eq(attempt_prepare(retry, 1), 0);
+
+	cr_assert(retry->votes[1].ticket == 0 && retry->votes[1].reply.code == 0);
+}
+
 Test(machine_move, a_map_from_before_the_last_arrival_is_refused, SHARDED)
 {
 	struct attempt *attempt = attempt_of(1, "b=1 c=1");
