@@ -23,6 +23,10 @@ endif
 live_units = executable('live-units', files('units.c'), dependencies: [dep_blixard, dep_threads])
 test('live-units', find_program('units.sh'), suite: 'live', is_parallel: false, timeout: 120,
   env: {'BLIXARD': blixard_exe.full_path(), 'UNITS': live_units.full_path()}, depends: live_units)
+live_bank = executable('live-bank', files('bank.c'), dependencies: [dep_blixard, dep_threads])
+test('live-bank', find_program('bank.sh'), suite: 'live', is_parallel: false, timeout: 240,
+  env: {'BLIXARD': blixard_exe.full_path(), 'BANK': live_bank.full_path()},
+  depends: [blixard_exe, live_bank])
 if with_examples
   test('live-tinyblix', find_program('tinyblix.sh'), suite: 'live', is_parallel: false, timeout: 120,
     env: {'BLIXARD': blixard_exe.full_path(), 'TINYBLIX': examples['tinyblix'].full_path()},
