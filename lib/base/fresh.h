@@ -25,6 +25,16 @@ struct blx__fresh {
 	uint64_t max_age_ms;   /* only with BLX__FRESH_MAX_AGE */
 };
 
+/* Returns whether any replica may answer at once, however old it is. */
+static inline bool blx__fresh_is_any(const struct blx__fresh *fresh)
+{
+	return fresh->mode == BLX__FRESH_LOCAL && fresh->min_revision == 0;
+}
+
+/* This byte may follow in a barrier. The barrier is then only about the replica of one group, and
+ * waits for no lock. */
+#define BLX__BARRIER_OF_REPLICA 1
+
 void blx__fresh_put(struct blx__buf *buf, const struct blx__fresh *fresh);
 /* Makes the reader fail if the mode is unknown. */
 struct blx__fresh blx__fresh_get(struct blx__reader *reader);

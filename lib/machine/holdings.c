@@ -105,7 +105,50 @@ size_t blx__holdings_shard_len(const struct blx__holdings *holdings, const uint8
 				   : 0;
 }
 
+size_t blx__holdings_foreign_len(
+	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len)
+{
+	static const struct blx__slots none;
+	unsigned i = blx__holdings_find(holdings, key, len);
+	const struct blx__prefix *prefix;
+
+	if (blx__holdings_custody(holdings, group, key, len) != BLX__CUSTODY_NONE) {
+		return 0;
+	}
+	if (i < holdings->count) {
+		prefix = &holdings->slices[i].prefix;
+		return memcmp(&holdings->slices[i].slots, &none, sizeof none) != 0
+			       ? blx__prefix_shard_len(prefix, key, len)
+			       : prefix->len;
+	}
+	prefix = holdings->is_dirty ? &holdings->purge : &holdings->move.slice.prefix;
+	return (holdings->is_dirty || holdings->move.id != 0) &&
+			       blx__prefix_shard_len(prefix, key, len) != 0
+		       ? prefix->len
+		       : len;
+}
+
 /* ---- what concerns several slots ------------------------------------------------- */
+
+bool blx__holdings_have_tree(const struct blx__holdings *holdings, unsigned group,
+	const uint8_t *key, size_t len, bool is_stale_ok)
+{
+	enum blx__custody custody = blx__holdings_custody(holdings, group, key, len);
+	unsigned i;
+
+	for (i = 0; i < holdings->count; i++) {
+		const struct blx__slice *slice = &holdings->slices[i];
+		bool is_frozen = holdings->move.id != 0 &&
+				 blx__prefix_equal(&holdings->move.slice.prefix, &slice->prefix);
+
+		if (blx__prefix_is_within(&slice->prefix, key, len) &&
+			(blx__slots_count(&slice->slots) < slice->prefix.slots ||
+				(is_frozen && !is_stale_ok))) {
+			return false;
+		}
+	}
+	return custody == BLX__CUSTODY_HELD || (custody == BLX__CUSTODY_FROZEN && is_stale_ok);
+}
 
 /* A value with conditions. */
 struct bound {

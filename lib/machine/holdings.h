@@ -58,6 +58,16 @@ enum blx__custody blx__holdings_custody(
 size_t blx__holdings_shard_len(
 	const struct blx__holdings *holdings, const uint8_t *key, size_t len);
 
+/* Returns whether the group holds the key and everything below it. is_stale_ok: frozen slots count.
+ */
+bool blx__holdings_have_tree(const struct blx__holdings *holdings, unsigned group,
+	const uint8_t *key, size_t len, bool is_stale_ok);
+
+/* Returns 0 if the group holds the key, or has frozen it. Otherwise returns the length of a key
+ * that it begins with, and below which the group holds nothing either. */
+size_t blx__holdings_foreign_len(
+	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len);
+
 /* Refuses a line that concerns several slots: BLX_EINVAL. These are conditions that cross the
  * border of <prefix>/<x>, and lines about a whole subtree that has the prefix in it. */
 int blx__prefix_check_line(

@@ -251,3 +251,24 @@ bool blx__shard_map_spans(const struct blx__shard_map *map, const uint8_t *key, 
 	}
 	return false;
 }
+
+void blx__shard_map_groups(const struct blx__shard_map *map, const uint8_t *key, size_t len,
+	struct blx__group_set *groups)
+{
+	unsigned slot;
+	unsigned i;
+
+	blx__group_set_add(groups, blx__shard_map_group(map, key, len, false));
+	blx__group_set_add(groups, blx__shard_map_group(map, key, len, true));
+	if (map->move.id != 0 && blx__prefix_is_within(&map->move.slice.prefix, key, len)) {
+		blx__group_set_add(groups, map->move.to);
+	}
+	for (i = 0; i < map->count; i++) {
+		const struct blx__map_shard *shard = &map->shards[i];
+		bool is_below = blx__prefix_is_within(&shard->prefix, key, len);
+
+		for (slot = 0; is_below && slot < shard->prefix.slots; slot++) {
+			blx__group_set_add(groups, shard->owners[slot]);
+		}
+	}
+}

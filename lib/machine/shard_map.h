@@ -76,6 +76,10 @@ unsigned blx__shard_map_group(
 /* Returns whether a prefix is at or below the key, so that its subtree is in several groups. */
 bool blx__shard_map_spans(const struct blx__shard_map *map, const uint8_t *key, size_t len);
 
+/* Adds the groups that hold the key or anything below it, before or after the move. */
+void blx__shard_map_groups(const struct blx__shard_map *map, const uint8_t *key, size_t len,
+	struct blx__group_set *groups);
+
 /* Returns whether the group exists. */
 static inline bool blx__shard_map_has(const struct blx__shard_map *map, unsigned group)
 {
