@@ -20,6 +20,9 @@ void blx__list_spec_put(struct blx__buf *buf, const struct blx__list_spec *spec)
 	if ((spec->flags & BLX__LIST_KEYS) != 0) {
 		blx__put_bytes(buf, spec->keys, spec->keys_len);
 	}
+	if ((spec->flags & BLX__LIST_PART) != 0) {
+		blx__put_u8(buf, spec->parts);
+	}
 }
 
 static bool keys_are_valid(const struct blx__list_spec *spec)
@@ -44,13 +47,17 @@ int blx__list_spec_get(const void *data, size_t len, struct blx__list_spec *ret_
 	struct blx__reader reader = blx__reader_of(data, len);
 	struct blx__list_spec spec = {.fresh = blx__fresh_get(&reader)};
 
-	spec.flags = blx__get_flags(&reader, BLX__LIST_NO_VALUES | BLX__LIST_TREE | BLX__LIST_KEYS);
+	spec.flags = blx__get_flags(
+		&reader, BLX__LIST_NO_VALUES | BLX__LIST_TREE | BLX__LIST_KEYS | BLX__LIST_PART);
 	spec.limit = blx__get_u32(&reader);
 	spec.cursor = blx__get_u64(&reader);
 	spec.key = blx__get_bytes(&reader, BLX__KEY_LEN_MAX, &spec.key_len);
 	spec.after = blx__get_bytes(&reader, BLX__KEY_LEN_MAX, &spec.after_len);
 	if ((spec.flags & BLX__LIST_KEYS) != 0) {
 		spec.keys = blx__get_bytes(&reader, len, &spec.keys_len);
+	}
+	if ((spec.flags & BLX__LIST_PART) != 0) {
+		spec.parts = blx__get_u8(&reader);
 	}
 	if (!blx__reader_done(&reader) || !blx__key_valid(spec.key, spec.key_len) ||
 		!blx__key_valid(spec.after, spec.after_len) || !keys_are_valid(&spec)) {
@@ -137,4 +144,14 @@ int blx__list_head_get(struct blx__reader *reader, struct blx__list_head *ret_he
 	}
 	*ret_head = head;
 	return 0;
+}
+
+const uint8_t *blx__list_revisions_get(struct blx__reader *reader, size_t *ret_count)
+{
+	*ret_count = 0;
+	if (blx__reader_left(reader) <= BLX__LIST_REVISION_LEN) {
+		return NULL;
+	}
+	*ret_count = blx__get_u8(reader);
+	return blx__get_raw(reader, *ret_count * BLX__LIST_REVISION_LEN);
 }

@@ -14,8 +14,25 @@
 enum blx__list_flags {
 	BLX__LIST_NO_VALUES = 1,
 	BLX__LIST_TREE = 2,
-	BLX__LIST_KEYS = 4 /* the named keys, present or not, instead of a directory */
+	BLX__LIST_KEYS = 4, /* the named keys, present or not, instead of a directory */
+	/* Between members: only what the group holds. Its holdings precede the first page, and
+	 * empty bytes the others (shard/fan.h). */
+	BLX__LIST_PART = 8
 };
+
+/* The lowest byte of a cursor is the group that has it, or this: the pages are merged. */
+#define BLX__LIST_CURSOR_MERGED 0xff
+
+static inline unsigned blx__list_cursor_group(uint64_t cursor)
+{
+	return (unsigned)(cursor & 0xff);
+}
+
+/* Never returns 0. */
+static inline uint64_t blx__list_cursor_of(uint64_t random, unsigned group)
+{
+	return UINT64_C(1) << 63 | random << 8 | group;
+}
 
 struct blx__list_spec {
 	struct blx__fresh fresh;
@@ -31,6 +48,7 @@ struct blx__list_spec {
 	 * blx__put_bytes(); borrowed. */
 	const uint8_t *keys;
 	size_t keys_len;
+	uint8_t parts; /* only with BLX__LIST_PART: the number of groups that share a page */
 };
 
 void blx__list_spec_put(struct blx__buf *buf, const struct blx__list_spec *spec);
@@ -63,5 +81,12 @@ struct blx__list_head {
 };
 void blx__list_head_put(struct blx__buf *buf, const struct blx__list_head *head);
 int blx__list_head_get(struct blx__reader *reader, struct blx__list_head *ret_head);
+
+/* After its entries, a merged answer has a u8 count, and for each group its u8 number and u64
+ * revision. */
+#define BLX__LIST_REVISION_LEN 9
+
+/* Reads that, if anything is left. Returns the groups, borrowed. */
+const uint8_t *blx__list_revisions_get(struct blx__reader *reader, size_t *ret_count);
 
 #endif

@@ -22,6 +22,7 @@
 #define BLX_REQUEST_REQUEST_H
 
 #include "base/error.h"
+#include "base/groups.h"
 #include "base/list.h"
 #include "base/table.h"
 #include "request/protocol.h"
@@ -66,6 +67,10 @@ struct blx__holder {
 struct blx__backlog {
 	unsigned watching; /* its waiting watches that have seen everything */
 	size_t unread;     /* bytes of answers that are not sent yet */
+	/* For its barriers: the groups that its writes were sent to, and those in which they may
+	 * have taken locks. */
+	struct blx__group_set written;
+	struct blx__group_set locked;
 };
 
 struct blx__request {
@@ -203,6 +208,14 @@ void blx__request_cancel(struct blx__request *request, const char *why);
 static inline bool blx__request_is_direct(const struct blx__request *request)
 {
 	return request->is_direct || (request->flags & BLX__CALL_FORWARDED) != 0;
+}
+
+/* Call when the group of a request is chosen. */
+static inline void blx__request_note_group(const struct blx__request *request)
+{
+	if (request->op == BLX__OP_WRITE && request->backlog != NULL) {
+		blx__group_set_add(&request->backlog->written, request->group);
+	}
 }
 
 /* Fails all requests of the list. */

@@ -4,12 +4,11 @@
 #include "base/assert.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "machine/claims.h"
+#include "machine/ledger.h"
 #include "store/path.h"
 
 #include <string.h>
-
-/* A cursor that was used within this time is not evicted for another client. */
-#define CURSOR_STEAL_MS 1000
 
 /* The key of a directory, a separator, a name, and one byte to seek past the name. */
 #define SEEK_LEN_MAX (2 * BLX__KEY_LEN_MAX + 2)
@@ -19,17 +18,74 @@
  * name therefore continue with 1 or more. */
 #define BEHIND_SUBTREE 1
 
+/* A part has a share of a page, but at least this one. */
+#define SHARES_MAX 16
+
+/* ---- what the group holds -------------------------------------------------------- */
+
+struct source {
+	const struct blx__tree *tree;
+	const struct blx__holdings *holdings; /* NULL: no key is left out */
+	unsigned group;
+};
+
+/* Returns the first item from this one on that the group holds, or that is beyond the directory. */
+static struct blx__item *skip_foreign(const struct source *source, struct blx__cursor *cursor,
+	struct blx__item *item, const uint8_t *dir, size_t dir_len)
+{
+	while (source->holdings != NULL && item != NULL &&
+		(dir_len == 0 || blx__item_begins(item, dir, dir_len))) {
+		size_t len = blx__holdings_foreign_len(
+			source->holdings, source->group, blx__item_key(item), item->key_len);
+		uint8_t behind[BLX__KEY_LEN_MAX + 1];
+
+		if (len == 0) {
+			break;
+		}
+		memcpy(behind, blx__item_key(item), len);
+		behind[len] = BEHIND_SUBTREE;
+		item = blx__cursor_seek(cursor, source->tree, behind, len + 1);
+	}
+	return item;
+}
+
+/* Returns whether the group can answer without the others. */
+static bool holds_all(
+	const struct blx__holdings *holdings, unsigned group, const struct blx__list_spec *spec)
+{
+	struct blx__reader keys = blx__reader_of(spec->keys, spec->keys_len);
+	bool is_stale_ok = blx__fresh_is_any(&spec->fresh);
+	bool holds = true;
+
+	if ((spec->flags & BLX__LIST_KEYS) == 0) {
+		return blx__holdings_have_tree(
+			holdings, group, spec->key, spec->key_len, is_stale_ok);
+	}
+	while (holds && blx__reader_left(&keys) > 0) {
+		size_t len;
+		const uint8_t *key = blx__get_bytes(&keys, BLX__KEY_LEN_MAX, &len);
+
+		holds = blx__holdings_have_tree(holdings, group, key, len, is_stale_ok);
+	}
+	return holds;
+}
+
 /* ---- iterating over a directory -------------------------------------------------- */
 
 /* An iteration over the directory of a spec. */
 struct walk {
-	const struct blx__tree *tree;
+	const struct source *source;
 	const struct blx__list_spec *spec;
 	struct blx__cursor cursor;
 	struct blx__item *item;     /* the current item, borrowed; NULL: at the end */
 	size_t prefix_len;          /* length of the directory's key with its separator */
 	uint8_t seek[SEEK_LEN_MAX]; /* always starts with the prefix */
 };
+
+static void walk_to(struct walk *walk, struct blx__item *item)
+{
+	walk->item = skip_foreign(walk->source, &walk->cursor, item, walk->seek, walk->prefix_len);
+}
 
 /* Seeks to the first item at or after prefix + name + byte. */
 static void walk_seek(struct walk *walk, const uint8_t *name, size_t name_len, const uint8_t *byte)
@@ -45,7 +101,7 @@ static void walk_seek(struct walk *walk, const uint8_t *name, size_t name_len, c
 	if (byte != NULL) {
 		walk->seek[len++] = *byte;
 	}
-	walk->item = blx__cursor_seek(&walk->cursor, walk->tree, walk->seek, len);
+	walk_to(walk, blx__cursor_seek(&walk->cursor, walk->source->tree, walk->seek, len));
 }
 
 /* Returns whether the current item is below the directory. */
@@ -63,14 +119,14 @@ static size_t first_component(const uint8_t *name, size_t len)
 }
 
 static void walk_begin(
-	struct walk *walk, const struct blx__tree *tree, const struct blx__list_spec *spec)
+	struct walk *walk, const struct source *source, const struct blx__list_spec *spec)
 {
 	static const uint8_t behind = BEHIND_SUBTREE;
 	static const uint8_t separator = BLX__KEY_SEPARATOR;
 
 	PRE(spec->key_len <= BLX__KEY_LEN_MAX);
 
-	walk->tree = tree;
+	walk->source = source;
 	walk->spec = spec;
 	walk->prefix_len = 0;
 	if (spec->key_len > 0) {
@@ -82,7 +138,7 @@ static void walk_begin(
 		walk_seek(walk, NULL, 0, NULL);
 		if (spec->key_len == 0 && walk->item != NULL && walk->item->key_len == 0) {
 			/* skip the root, which has no name */
-			walk->item = blx__cursor_next(&walk->cursor);
+			walk_to(walk, blx__cursor_next(&walk->cursor));
 		}
 	} else if ((spec->flags & BLX__LIST_TREE) != 0) {
 		walk_seek(walk, spec->after, spec->after_len, &separator);
@@ -127,14 +183,14 @@ static void walk_take(struct walk *walk, struct blx__list_entry *ret_entry)
 
 	if ((walk->spec->flags & BLX__LIST_TREE) != 0) {
 		entry_of_item(walk->spec, item, &entry);
-		walk->item = blx__cursor_next(&walk->cursor);
+		walk_to(walk, blx__cursor_next(&walk->cursor));
 		*ret_entry = entry;
 		return;
 	}
 	entry.name_len = first_component(name, rest);
 	if (entry.name_len == rest) {
 		entry_of_item(walk->spec, item, &entry);
-		walk->item = blx__cursor_next(&walk->cursor);
+		walk_to(walk, blx__cursor_next(&walk->cursor));
 		/* The keys below a key follow it directly. */
 		entry.has_children = walk->item != NULL &&
 				     is_below(walk->item, blx__item_key(item), item->key_len);
@@ -160,23 +216,24 @@ static bool page_has_room(
 }
 
 /* Returns the entry of a named key. */
-static struct blx__list_entry entry_of_key(const struct blx__tree *tree,
+static struct blx__list_entry entry_of_key(const struct source *source,
 	const struct blx__list_spec *spec, const uint8_t *key, size_t key_len)
 {
 	struct blx__list_entry entry = {.name = key, .name_len = key_len};
 	struct blx__cursor cursor;
-	const struct blx__item *item = blx__cursor_seek(&cursor, tree, key, key_len);
+	struct blx__item *item = blx__cursor_seek(&cursor, source->tree, key, key_len);
 
+	item = skip_foreign(source, &cursor, item, key, key_len);
 	if (item != NULL && item->key_len == key_len &&
 		(key_len == 0 || memcmp(blx__item_key(item), key, key_len) == 0)) {
 		entry_of_item(spec, item, &entry);
-		item = blx__cursor_next(&cursor);
+		item = skip_foreign(source, &cursor, blx__cursor_next(&cursor), key, key_len);
 	}
 	entry.has_children = item != NULL && is_below(item, key, key_len);
 	return entry;
 }
 
-static int fill_keys(const struct blx__tree *tree, const struct blx__list_spec *spec,
+static int fill_keys(const struct source *source, const struct blx__list_spec *spec,
 	struct blx__list_page *page, struct blx__buf *buf)
 {
 	struct blx__reader keys = blx__reader_of(spec->keys, spec->keys_len);
@@ -193,7 +250,7 @@ static int fill_keys(const struct blx__tree *tree, const struct blx__list_spec *
 			!blx__pass_allows(page->pass, BLX__RIGHT_READ, key, key_len)) {
 			return BLX_EPERM;
 		}
-		entry = entry_of_key(tree, spec, key, key_len);
+		entry = entry_of_key(source, spec, key, key_len);
 		blx__list_entry_put(buf, &entry);
 		page->count++;
 		if (!blx__buf_ok(buf)) {
@@ -223,7 +280,7 @@ static bool may_see(
 	return blx__pass_allows(pass, rights, key.bytes, key.len);
 }
 
-int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *spec,
+static int fill_dir(const struct source *source, const struct blx__list_spec *spec,
 	struct blx__list_page *page, struct blx__buf *buf)
 {
 	size_t begin = buf->len;
@@ -231,11 +288,7 @@ int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *
 	unsigned hidden = 0;
 	struct walk walk;
 
-	page->count = 0;
-	if ((spec->flags & BLX__LIST_KEYS) != 0) {
-		return fill_keys(blx__image_tree(image), spec, page, buf);
-	}
-	walk_begin(&walk, blx__image_tree(image), spec);
+	walk_begin(&walk, source, spec);
 	while (walk_inside(&walk) && page_has_room(page, spec, buf->len - begin)) {
 		struct blx__list_entry entry;
 
@@ -257,6 +310,26 @@ int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *
 		POST(page->count > 0); /* or a reader would repeat the request for ever */
 	}
 	return 0;
+}
+
+int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *spec,
+	struct blx__list_page *page, struct blx__buf *buf)
+{
+	struct source source = {.tree = blx__image_tree(image), .group = page->group};
+	const struct blx__tree *ledger = blx__image_ledger(image);
+	struct blx__holdings holdings;
+
+	page->count = 0;
+	if (page->group != BLX__SYSTEM_GROUP || blx__tree_count(ledger) > 0) {
+		blx__ledger_holdings(ledger, &holdings);
+		if ((spec->flags & BLX__LIST_PART) != 0) {
+			source.holdings = &holdings;
+		} else if (!holds_all(&holdings, page->group, spec)) {
+			return BLX__EMOVED;
+		}
+	}
+	return (spec->flags & BLX__LIST_KEYS) != 0 ? fill_keys(&source, spec, page, buf)
+						   : fill_dir(&source, spec, page, buf);
 }
 
 /* ---- pages ---------------------------------------------------------------- */
@@ -353,7 +426,7 @@ static size_t cursor_place(struct blx__lists *lists, const struct blx__subject *
 	}
 	i = cursor_oldest(lists, has_many ? &subject : NULL);
 	if (!reader->is_admin &&
-		now - lists->cursors[i].used_ns < CURSOR_STEAL_MS * BLX__NS_PER_MS) {
+		now - lists->cursors[i].used_ns < BLX__LIST_CURSOR_STEAL_MS * BLX__NS_PER_MS) {
 		return BLX__LIST_CURSORS_MAX;
 	}
 	cursor_release(lists, i);
@@ -372,32 +445,62 @@ static uint64_t cursor_keep(
 		return 0;
 	}
 	INVARIANT(lists->cursors[i].image == NULL);
-	do {
-		lists->cursors[i].id = blx__random_u64(env);
-	} while (lists->cursors[i].id == 0);
+	lists->cursors[i].id = blx__list_cursor_of(blx__random_u64(env), lists->group->number);
 	lists->cursors[i].subject = blx__subject_number(reader);
 	lists->cursors[i].image = image;
 	lists->cursors[i].used_ns = blx__mono_ns(env);
 	return lists->cursors[i].id;
 }
 
-static void answer_page(struct blx__request *request, const struct blx__list_head *head,
-	const struct blx__buf *entries)
+/* body: what precedes the head. */
+static void answer_page(struct blx__request *request, struct blx__buf *body,
+	const struct blx__list_head *head, const struct blx__buf *entries)
 {
 	struct blx__response response = {.code = 0};
-	struct blx__buf body;
 
-	blx__buf_init(&body);
-	blx__list_head_put(&body, head);
-	blx__buf_append(&body, entries->data, entries->len);
-	if (!blx__buf_ok(&body)) {
+	blx__list_head_put(body, head);
+	blx__buf_append(body, entries->data, entries->len);
+	if (!blx__buf_ok(body)) {
 		blx__request_fail(request, BLX_ENOMEM, "list: out of memory");
 	} else {
-		response.body = body.data;
-		response.body_len = body.len;
+		response.body = body->data;
+		response.body_len = body->len;
 		blx__request_finish(request, &response);
 	}
-	blx__buf_finish(&body);
+}
+
+void blx__list_refuse(struct blx__request *request, int code)
+{
+	if (code == BLX_EBUSY) {
+		blx__request_fail(request, code,
+			"list: too many long lists are being read: at most %u at this member, and "
+			"%u for each user; try again",
+			(unsigned)BLX__LIST_CURSORS_MAX, (unsigned)BLX__LIST_CURSORS_OF_ONE);
+	} else if (code == BLX_EPERM) {
+		blx__request_fail(request, code,
+			"list: the access rules hide these paths, or too many of them; name a "
+			"directory or keys that you may read");
+	} else if (code == BLX_ESESSION) {
+		blx__request_fail(request, code,
+			"list: the remaining pages were discarded, because the reader paused for "
+			"too long; list again");
+	} else if (code == BLX__EMOVED) {
+		blx__request_fail(request, code, "list: the keys have moved");
+	} else {
+		blx__request_fail(request, code, "list: %s", blx_strerror(code));
+	}
+}
+
+static struct blx__list_page page_of(
+	const struct blx__lists *lists, const struct blx__list_spec *spec)
+{
+	unsigned shares = spec->parts == 0           ? 1
+			  : spec->parts < SHARES_MAX ? spec->parts
+						     : SHARES_MAX;
+
+	return (struct blx__list_page){.bytes_max = BLX__LIST_PAGE_BYTES / shares,
+		.entries_max = BLX__LIST_PAGE_ENTRIES / shares,
+		.group = lists->group->number};
 }
 
 /* Answers with a page. For the first page (cursor 0) takes the reference to the image, and
@@ -406,18 +509,22 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	const struct blx__list_spec *spec, struct blx__image *image)
 {
 	struct blx__permit rows;
-	struct blx__list_page page = {.bytes_max = BLX__LIST_PAGE_BYTES,
-		.entries_max = BLX__LIST_PAGE_ENTRIES,
-		.pass = &rows.pass};
+	struct blx__list_page page = page_of(lists, spec);
 	struct blx__list_head head = {.revision = blx__image_meta(image)->revision,
 		.age_ms = blx__group_leader_age_ms(lists->group),
 		.cursor = spec->cursor};
 	struct blx__buf entries;
+	struct blx__buf body;
 	bool goes_on;
 	int rv;
 
 	blx__buf_init(&entries);
+	blx__buf_init(&body);
+	if ((spec->flags & BLX__LIST_PART) != 0) {
+		blx__claim_put(&body, spec->cursor == 0 ? blx__image_ledger(image) : NULL);
+	}
 	blx__permit_begin(blx__group_system(lists->group)->machine, &request->subject, &rows);
+	page.pass = &rows.pass;
 	rv = blx__list_fill(image, spec, &page, &entries);
 	blx__permit_end(&rows);
 	head.more = page.more;
@@ -434,21 +541,13 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 		cursor_release(lists, cursor_find(lists, spec->cursor));
 		head.cursor = 0;
 	}
-	if (rv == BLX_EBUSY) {
-		blx__request_fail(request, rv,
-			"list: too many long lists are being read: at most %u at this member, and "
-			"%u for each user; try again",
-			(unsigned)BLX__LIST_CURSORS_MAX, (unsigned)BLX__LIST_CURSORS_OF_ONE);
-	} else if (rv == BLX_EPERM) {
-		blx__request_fail(request, rv,
-			"list: the access rules hide these paths, or too many of them; name a "
-			"directory or keys that you may read");
-	} else if (rv != 0) {
-		blx__request_fail(request, rv, "list: out of memory");
+	if (rv != 0) {
+		blx__list_refuse(request, rv);
 	} else {
-		answer_page(request, &head, &entries);
+		answer_page(request, &body, &head, &entries);
 	}
 	blx__buf_finish(&entries);
+	blx__buf_finish(&body);
 }
 
 void blx__lists_answer(struct blx__lists *lists, struct blx__request *request)
@@ -457,7 +556,8 @@ void blx__lists_answer(struct blx__lists *lists, struct blx__request *request)
 	struct blx__image *image;
 	size_t i;
 
-	if (blx__list_spec_get(request->body, request->body_len, &spec) != 0) {
+	if (blx__list_spec_get(request->body, request->body_len, &spec) != 0 ||
+		((spec.flags & BLX__LIST_PART) != 0 && !blx__request_is_direct(request))) {
 		blx__request_fail(request, BLX_EPROTO, "list: the request is malformed");
 		return;
 	}
@@ -472,9 +572,7 @@ void blx__lists_answer(struct blx__lists *lists, struct blx__request *request)
 	}
 	i = cursor_find(lists, spec.cursor);
 	if (i == BLX__LIST_CURSORS_MAX) {
-		blx__request_fail(request, BLX_ESESSION,
-			"list: the remaining pages were discarded, because the reader paused for "
-			"too long; list again");
+		blx__list_refuse(request, BLX_ESESSION);
 		return;
 	}
 	lists->cursors[i].used_ns = blx__mono_ns(lists->group->env);

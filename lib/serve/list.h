@@ -33,6 +33,9 @@
  * a place. */
 #define BLX__LIST_CURSORS_OF_ONE 8
 
+/* A cursor that was used within this time is not evicted for another client. */
+#define BLX__LIST_CURSOR_STEAL_MS 1000
+
 /* Maximum number of entries that a page leaves out because the reader may not see them. Checking
  * more would block the loop. */
 #define BLX__LIST_HIDDEN_MAX 16384
@@ -42,12 +45,14 @@ struct blx__list_page {
 	size_t bytes_max;             /* 0: unlimited */
 	uint32_t entries_max;         /* 0: unlimited */
 	const struct blx__pass *pass; /* of the reader; NULL: everything */
+	unsigned group;               /* of the image */
 	uint32_t count;
 	bool more; /* more entries follow after this page */
 };
 
 /* Appends the entries of a page to buf. An entry needs the right to list it, and with its value the
- * right to read it. BLX_EPERM: a named key may not be read, or too many entries are left out. */
+ * right to read it. BLX_EPERM: a named key may not be read, or too many entries are left out.
+ * BLX__EMOVED: the spec is not for a part, and the group does not hold all that it asks for. */
 int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *spec,
 	struct blx__list_page *page, struct blx__buf *buf);
 
@@ -65,6 +70,9 @@ struct blx__lists {
 void blx__lists_init(struct blx__lists *lists, struct blx__group *group);
 void blx__lists_finish(struct blx__lists *lists);
 void blx__lists_tick(struct blx__lists *lists);
+
+/* Ends a list request with the message for this code. */
+void blx__list_refuse(struct blx__request *request, int code);
 
 /* Answers a list request. */
 void blx__lists_answer(struct blx__lists *lists, struct blx__request *request);
