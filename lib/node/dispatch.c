@@ -90,8 +90,10 @@ static void answer_read_index(struct blx__node *node, struct blx__request *reque
 
 static void answer_view(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_view(
-		group_of(node, request), replica_of(node, request)->refresh.views, request);
+	struct blx__replica *replica = replica_of(node, request);
+
+	blx__refresh_follow(&replica->refresh);
+	blx__answer_view(&replica->group, replica->refresh.views, request);
 }
 
 static void answer_list(struct blx__node *node, struct blx__request *request)
@@ -434,6 +436,7 @@ static bool is_for_here(struct blx__node *node, struct blx__request *request)
 	struct blx__replica *replica;
 
 	if (!blx__shards_are_on(&node->shards) && request->group == BLX__SYSTEM_GROUP) {
+		blx__request_note_group(request);
 		return true;
 	}
 	replica = blx__route(&node->shards, request);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "machine/claims.h"
 
 #include <string.h>
 
@@ -56,6 +57,9 @@ void blx__answer_barrier(struct blx__group *group, struct blx__request *request)
 
 	(void)group;
 	(void)blx__fresh_get(&reader); /* the caller has waited for it */
+	if (blx__reader_left(&reader) > 0) {
+		(void)blx__get_flags(&reader, BLX__BARRIER_OF_REPLICA);
+	}
 	if (!blx__reader_done(&reader)) {
 		blx__request_fail(request, BLX_EPROTO, "barrier: the request is malformed");
 		return;
@@ -78,22 +82,48 @@ void blx__answer_read_index(struct blx__group *group, struct blx__request *reque
 	blx__buf_finish(&body);
 }
 
+/* Checks what the group holds, and appends what precedes the head of a part. BLX__EMOVED also if
+ * this member has not applied the declaration that the system group answers by. */
+static int view_begin(struct blx__group *group, struct blx__views *views,
+	const struct blx__views_spec *spec, struct blx__buf *body)
+{
+	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	struct blx__views_scope scope;
+
+	if (!blx__views_scope(views, spec, &scope)) {
+		return group->system != NULL ? BLX__EMOVED : 0;
+	}
+	if ((spec->flags & BLX__VIEWS_PART) != 0) {
+		blx__claim_put(body, inside.ledger);
+		blx__put_u64(body, scope.declared);
+		return 0;
+	}
+	return blx__holdings_have_tree(inside.holdings, group->number, scope.dir.bytes,
+		       scope.dir.len, blx__fresh_is_any(&spec->fresh))
+		       ? 0
+		       : BLX__EMOVED;
+}
+
 void blx__answer_view(
 	struct blx__group *group, struct blx__views *views, struct blx__request *request)
 {
 	struct blx__views_spec spec;
-	struct blx__views_head head;
+	struct blx__views_head head = {0};
 	struct blx__buf entries;
 	struct blx__buf body;
 	int rv;
 
-	if (blx__views_spec_get(request->body, request->body_len, &spec) != 0) {
+	if (blx__views_spec_get(request->body, request->body_len, &spec) != 0 ||
+		((spec.flags & BLX__VIEWS_PART) != 0 && !blx__request_is_direct(request))) {
 		blx__request_fail(request, BLX_EPROTO, "view: the request is malformed");
 		return;
 	}
 	blx__buf_init(&entries);
 	blx__buf_init(&body);
-	rv = blx__views_read(views, &spec, &head, &entries);
+	rv = view_begin(group, views, &spec, &body);
+	if (rv == 0) {
+		rv = blx__views_read(views, &spec, &head, &entries);
+	}
 	head.age_ms = blx__group_leader_age_ms(group);
 	blx__views_head_put(&body, &head);
 	blx__buf_append(&body, entries.data, entries.len);

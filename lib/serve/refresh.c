@@ -47,11 +47,19 @@ static void on_timer(struct blx__timer *timer)
 	rest(refresh);
 }
 
+void blx__refresh_follow(struct blx__refresh *refresh)
+{
+	if (blx__views_follow(refresh->views)) {
+		blx__machine_look(refresh->group->machine, work, refresh->views);
+	}
+}
+
 void blx__refresh_poll(struct blx__refresh *refresh)
 {
 	if (refresh->views == NULL) {
 		return;
 	}
+	blx__refresh_follow(refresh);
 	bury(refresh);
 	if (!refresh->is_busy) {
 		rest(refresh);
@@ -72,13 +80,21 @@ void blx__refresh_init(struct blx__refresh *refresh, struct blx__group *group)
 	blx__timer_init(&refresh->timer, on_timer, refresh);
 }
 
-int blx__refresh_begin(struct blx__refresh *refresh, struct blx__machine *machine)
+int blx__refresh_begin(struct blx__refresh *refresh, struct blx__machine *machine,
+	const struct blx__refresh *system)
 {
 	int rv = blx__views_create(&refresh->group->env->hash_key, &refresh->views);
 
 	if (rv == 0) {
 		struct blx__machine_observer observer = blx__views_observer(refresh->views);
+		struct blx__views_home home = {.group = refresh->group->number,
+			.holdings = blx__machine_inside(machine).holdings};
 
+		if (system != refresh) {
+			home.system_machine = system->group->machine;
+			home.system_views = system->views;
+		}
+		blx__views_set_home(refresh->views, &home);
 		blx__machine_observe(machine, &observer);
 	}
 	return rv;

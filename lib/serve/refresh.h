@@ -23,15 +23,20 @@ struct blx__refresh {
 
 void blx__refresh_init(struct blx__refresh *refresh, struct blx__group *group);
 
-/* Creates the views, which observe the machine. Call before any entry is applied. Returns 0 or
- * BLX_ENOMEM. */
-int blx__refresh_begin(struct blx__refresh *refresh, struct blx__machine *machine);
+/* Creates the views, which observe the machine. Call before any entry is applied. system: that of
+ * the system group, which may be the same. Returns 0 or BLX_ENOMEM. */
+int blx__refresh_begin(struct blx__refresh *refresh, struct blx__machine *machine,
+	const struct blx__refresh *system);
 
 /* Call after the machine was destroyed. */
 void blx__refresh_finish(struct blx__refresh *refresh);
 
 /* Continues, once in each turn of the loop. */
 void blx__refresh_poll(struct blx__refresh *refresh);
+
+/* Takes over the declarations of the system group, if they have changed. Each poll does that, too.
+ */
+void blx__refresh_follow(struct blx__refresh *refresh);
 
 /* Stops the work, because the member is closing. */
 void blx__refresh_stop(struct blx__refresh *refresh);

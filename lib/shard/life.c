@@ -42,7 +42,9 @@ int blx__replica_begin_machine(struct blx__replica *replica)
 		blx__machine_set_group(group->machine, group->number);
 		rv = blx__watches_begin(&replica->watches, group->machine);
 	}
-	return rv != 0 ? rv : blx__refresh_begin(&replica->refresh, group->machine);
+	return rv != 0 ? rv
+		       : blx__refresh_begin(&replica->refresh, group->machine,
+				 &blx__replica_of(blx__group_system(group))->refresh);
 }
 
 void blx__replica_fail_requests(struct blx__replica *replica, int code, const char *text)

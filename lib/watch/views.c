@@ -42,11 +42,43 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 	(void)pthread_mutex_unlock(&views->lock);
 }
 
+/* The slots count from now on, or no longer. The machine reports their revision next. */
+static void on_moved(
+	void *data, uint64_t revision, const struct blx__slot_move *move, uint64_t other)
+{
+	struct blx__views *views = data;
+
+	(void)revision;
+	(void)other;
+	(void)pthread_mutex_lock(&views->lock);
+	blx__views_begin_again_at(views, &move->slice.prefix);
+	(void)pthread_mutex_unlock(&views->lock);
+}
+
+void blx__views_set_home(struct blx__views *views, const struct blx__views_home *home)
+{
+	PRE(views->count == 0);
+
+	views->home = *home;
+}
+
+bool blx__views_follow(struct blx__views *views)
+{
+	const struct blx__views *system = views->home.system_views;
+
+	if (system == NULL || system->declarations == views->declarations) {
+		return false;
+	}
+	views->declared = true;
+	return true;
+}
+
 struct blx__machine_observer blx__views_observer(struct blx__views *views)
 {
 	return (struct blx__machine_observer){.changed = on_changed,
 		.committed = on_committed,
 		.replaced = on_replaced,
+		.moved = on_moved,
 		.data = views};
 }
 
@@ -177,6 +209,27 @@ static const struct blx__views_kept *find(
 		}
 	}
 	return NULL;
+}
+
+bool blx__views_scope(struct blx__views *views, const struct blx__views_spec *spec,
+	struct blx__views_scope *ret_scope)
+{
+	const struct blx__views_kept *kept;
+	bool is_maintained;
+
+	(void)pthread_mutex_lock(&views->lock);
+	kept = find(views, spec->name, spec->name_len);
+	is_maintained = kept != NULL && kept->view != NULL;
+	if (is_maintained) {
+		const struct blx__pattern *pattern = &kept->view->spec.pattern;
+
+		(void)blx__pattern_dir(pattern, &ret_scope->dir.len);
+		INVARIANT(ret_scope->dir.len <= BLX__KEY_LEN_MAX);
+		memcpy(ret_scope->dir.bytes, pattern->key, ret_scope->dir.len);
+		ret_scope->declared = kept->mod_revision;
+	}
+	(void)pthread_mutex_unlock(&views->lock);
+	return is_maintained;
 }
 
 /* The result of a read, pinned. */

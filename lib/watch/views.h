@@ -29,6 +29,22 @@ struct blx__views;
 int blx__views_create(const struct blx__hash_key *hash_key, struct blx__views **ret_views);
 void blx__views_destroy(struct blx__views *views); /* NULL is allowed */
 
+/* Where the views are in a cluster with shards. All borrowed, and read on the applying thread. */
+struct blx__views_home {
+	unsigned group;
+	const struct blx__holdings *holdings; /* only keys that the group holds count */
+	/* Those of the system group, which has the declarations. NULL: these are. */
+	const struct blx__machine *system_machine;
+	const struct blx__views *system_views;
+};
+
+/* Call before the views observe a machine. Without it, all keys of the tree count. */
+void blx__views_set_home(struct blx__views *views, const struct blx__views_home *home);
+
+/* Applying thread. Returns whether the declarations of the system group have changed. The caller
+ * must then call blx__views_work(). */
+bool blx__views_follow(struct blx__views *views);
+
 /* Returns the observer for blx__machine_observe(). It borrows the views. */
 struct blx__machine_observer blx__views_observer(struct blx__views *views);
 
@@ -60,6 +76,15 @@ void blx__views_free_dead(struct blx__view *dead);
  */
 int blx__views_read(struct blx__views *views, const struct blx__views_spec *spec,
 	struct blx__views_head *ret_head, struct blx__buf *buf);
+
+struct blx__views_scope {
+	struct blx__key dir; /* all values of the view are at or below it */
+	uint64_t declared;   /* the revision of its record */
+};
+
+/* ANY THREAD. Returns false if the view is not maintained. */
+bool blx__views_scope(struct blx__views *views, const struct blx__views_spec *spec,
+	struct blx__views_scope *ret_scope);
 
 /* Compares all views with the result of a full scan of the tree, and costs as much. For tests. */
 bool blx__views_are_right(struct blx__views *views, const struct blx__tree *tree);

@@ -47,6 +47,10 @@ struct blx__views {
 	struct blx__hash_key hash_key; /* for the tables of the views */
 	uint64_t spent;                /* work done in this turn; applying thread only */
 
+	/* Applying thread only. */
+	struct blx__views_home home;
+	uint64_t declarations; /* how often the system group's have changed */
+
 	/* Applying thread only: the changes that wait, from first on. */
 	struct blx__views_change *changes; /* owned */
 	size_t first;
@@ -69,6 +73,9 @@ void blx__views_settle(struct blx__views *views, const struct blx__tree *tree);
 
 /* Fills all views from the tree again. */
 void blx__views_begin_again(struct blx__views *views);
+
+/* Does that for the views that may have values below the prefix. */
+void blx__views_begin_again_at(struct blx__views *views, const struct blx__prefix *prefix);
 
 void blx__views_drop_all(struct blx__views *views);
 

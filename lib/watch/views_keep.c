@@ -65,13 +65,22 @@ static bool is_declaration(const struct blx__item *item)
 	return blx__view_key_is(blx__item_key(item), item->key_len, &name, &name_len);
 }
 
+/* Copies that arrive, and keys that have left, count only in the group that holds them. */
+static bool is_held(const struct blx__views *views, const struct blx__item *item)
+{
+	return views->home.holdings == NULL ||
+	       blx__holdings_custody(views->home.holdings, views->home.group, blx__item_key(item),
+		       item->key_len) != BLX__CUSTODY_NONE;
+}
+
 bool blx__views_note(
 	struct blx__views *views, struct blx__item *old_item, struct blx__item *new_item)
 {
 	PRE(old_item != NULL || new_item != NULL);
 
 	views->declared = views->declared || is_declaration(new_item != NULL ? new_item : old_item);
-	if (views->count == 0 || views->lost) {
+	if (views->count == 0 || views->lost ||
+		!is_held(views, new_item != NULL ? new_item : old_item)) {
 		return true; /* no view needs the change; declarations are noted above */
 	}
 	views->changes_bytes += bytes_of(old_item) + bytes_of(new_item);
@@ -167,6 +176,27 @@ void blx__views_begin_again(struct blx__views *views)
 		}
 	}
 	views->lost = false;
+}
+
+void blx__views_begin_again_at(struct blx__views *views, const struct blx__prefix *prefix)
+{
+	struct blx__list *link;
+
+	blx__list_foreach (link, &views->kept) {
+		struct blx__views_kept *kept = kept_of(link);
+		struct blx__view_spec spec;
+		size_t len;
+
+		if (kept->view == NULL) {
+			continue;
+		}
+		spec = kept->view->spec;
+		(void)blx__pattern_dir(&spec.pattern, &len);
+		if (blx__prefix_is_within(prefix, spec.pattern.key, len) ||
+			blx__prefix_shard_len(prefix, spec.pattern.key, len) != 0) {
+			kept_begin(views, kept, &spec);
+		}
+	}
 }
 
 /* Adds a view. If it cannot be maintained, its readers get the error. */
@@ -287,6 +317,9 @@ static void declared_take(struct blx__views *views, const struct blx__tree *tree
 	size_t records = 0;
 
 	views->declared = false;
+	views->declarations = views->home.system_views != NULL
+				      ? views->home.system_views->declarations
+				      : views->declarations + 1;
 	views->more = false;
 	blx__list_foreach (link, &views->kept) {
 		kept_of(link)->seen = false;
@@ -473,7 +506,11 @@ static void fill(struct blx__views *views, struct blx__views_kept *kept,
 		blx__item_begins(item, pattern.key, fixed)) {
 		struct taking taking = {.views = views, .new_value = {.item = item}, .work = work};
 
-		take_by(&taking, kept);
+		if (is_held(views, item)) {
+			take_by(&taking, kept);
+		} else {
+			*work += 1;
+		}
 		taking_finish(&taking);
 		last = item;
 		item = blx__cursor_next(&cursor);
@@ -496,7 +533,9 @@ void blx__views_settle(struct blx__views *views, const struct blx__tree *tree)
 	}
 	changes_take(views, &views->spent);
 	if (views->declared) {
-		declared_take(views, tree);
+		const struct blx__machine *system = views->home.system_machine;
+
+		declared_take(views, system != NULL ? blx__machine_inside(system).tree : tree);
 	}
 	views->behind = views->first < views->changes_count;
 	blx__list_foreach (link, &views->kept) {

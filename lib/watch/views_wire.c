@@ -31,7 +31,7 @@ int blx__views_spec_get(const void *data, size_t len, struct blx__views_spec *re
 	has_after = blx__get_bool(&reader);
 	spec.after = blx__get_bytes(&reader, BLX__KEY_LEN_MAX, &spec.after_len);
 	if (!blx__reader_done(&reader) ||
-		(spec.flags & ~(BLX__VIEWS_GROUP | BLX__VIEWS_NO_VALUES)) != 0) {
+		(spec.flags & ~(BLX__VIEWS_GROUP | BLX__VIEWS_NO_VALUES | BLX__VIEWS_PART)) != 0) {
 		return BLX_EPROTO;
 	}
 	if (!has_after) {

@@ -20,7 +20,10 @@ struct blx__view_totals {
 
 enum blx__views_flags {
 	BLX__VIEWS_GROUP = 1, /* return the values of a group, not the groups */
-	BLX__VIEWS_NO_VALUES = 2
+	BLX__VIEWS_NO_VALUES = 2,
+	/* Between members: the view of what one raft group holds. Its holdings and the u64 revision
+	 * of the declaration precede the answer. A merged answer ends as a merged list does. */
+	BLX__VIEWS_PART = 4
 };
 
 /* A request, the body of BLX__OP_VIEW. All borrowed. */
