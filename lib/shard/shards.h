@@ -78,6 +78,9 @@ struct blx__shards {
 	struct blx__timer retry_timer;
 	uint64_t retry_ns; /* when it fires; 0: it does not run */
 
+	/* shard/gather.h: the lists that wait for a request for their next page. */
+	struct blx__list gathers;
+
 	/* shard/commit.h: by how much the time of each group was ahead of this member's. */
 	int64_t ahead_ms[BLX__GROUPS_MAX];
 
