@@ -139,8 +139,21 @@ BLX_API int blx_get_async(blx_client *client, const char *path, const blx_read_o
 	blx_read_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
 /*
+ * Reads nothing, but waits as a read with these options would. Local reads at the same member are
+ * then at least that current, through any handle. Needs no right.
+ *
+ * With shards it waits for all groups. BLX_READ_OWN_WRITES at a socket waits only for those that
+ * the handle has written to, if it has written since it last connected.
+ */
+BLX_API int blx_barrier(blx_client *client, const blx_read_opts *opts, blx_error *error);
+
+/*
  * A list of entries at one revision: a part of a directory, several values, or a part of a
  * view (view.h). Immutable; safe from any thread. Free it with blx_list_free().
+ *
+ * A list whose keys may be in several groups of shards is merged from them, and shows each group at
+ * one revision: see blx_list_revisions_count(). It may show a part of a transaction over groups
+ * that commits during the read.
  */
 typedef struct blx_list blx_list;
 
@@ -227,7 +240,14 @@ BLX_API size_t blx_list_count(const blx_list *list);
 /* The caller must set ret_entry->size. BLX_EINVAL: i is out of range. */
 BLX_API int blx_list_at(const blx_list *list, size_t i, blx_list_entry *ret_entry);
 BLX_API int blx_list_more(const blx_list *list); /* 1: more entries follow */
+/* Of a merged list: the revision of the system group, or 0 if that has no part in it. */
 BLX_API uint64_t blx_list_revision(const blx_list *list);
+/* Returns the number of groups that the list is merged from. 0: it is of one revision. */
+BLX_API size_t blx_list_revisions_count(const blx_list *list);
+/* Returns one of these groups, in ascending order, and its revision. BLX_EINVAL: i is out of
+ * range. */
+BLX_API int blx_list_revision_at(
+	const blx_list *list, size_t i, size_t *ret_group, uint64_t *ret_revision);
 BLX_API uint64_t blx_list_age_ms(const blx_list *list); /* as in blx_read_info */
 /* Of a view: the number of all its groups, or of all values of the group; otherwise 0. */
 BLX_API uint64_t blx_list_total(const blx_list *list);

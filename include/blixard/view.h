@@ -13,6 +13,10 @@
  * Each read of a view shows one revision of the store. Building a view over many values takes time,
  * and after a large transaction all views may lag behind the store. A read then fails with
  * BLX_EBUSY; try again. Writes never wait for views.
+ *
+ * A view over shards is merged from their groups, like a list (store.h), and is built again after
+ * each move of slots. blx_view_groups() then fails with BLX_ETOOBIG if one of these has more than
+ * BLX_VIEW_ENTRIES_MAX entries for it.
  */
 #ifndef BLIXARD_VIEW_H
 #define BLIXARD_VIEW_H

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/opts.h"
+#include "request/list.h"
 
 #include <string.h>
 
@@ -32,6 +33,7 @@ blx_list *blx__list_create(void)
 	if (list != NULL) {
 		blx__buf_init(&list->bytes);
 		blx__buf_init(&list->names);
+		blx__buf_init(&list->revisions);
 	}
 	return list;
 }
@@ -41,6 +43,7 @@ void blx_list_free(blx_list *list)
 	if (list != NULL) {
 		blx__buf_finish(&list->bytes);
 		blx__buf_finish(&list->names);
+		blx__buf_finish(&list->revisions);
 		blx__free(list->at);
 		blx__free(list->entry_sums);
 		blx__free(list);
@@ -63,6 +66,19 @@ int blx__list_reserve(blx_list *list, bool is_groups)
 		return BLX_ENOMEM;
 	}
 	return blx__buf_reserve(&list->names, count * NAME_GUESS) ? 0 : BLX_ENOMEM;
+}
+
+int blx__list_take_end(blx_list *list, struct blx__reader *reader)
+{
+	size_t count;
+	const uint8_t *revisions = blx__list_revisions_get(reader, &count);
+
+	if (!blx__reader_done(reader)) {
+		return BLX_EPROTO;
+	}
+	blx__buf_reset(&list->revisions);
+	blx__buf_append(&list->revisions, revisions, count * BLX__LIST_REVISION_LEN);
+	return blx__buf_ok(&list->revisions) ? 0 : BLX_ENOMEM;
 }
 
 void blx__list_add(blx_list *list, const blx_list_entry *entry, const void *name, size_t name_len)
@@ -111,6 +127,24 @@ int blx_list_more(const blx_list *list)
 uint64_t blx_list_revision(const blx_list *list)
 {
 	return list != NULL ? list->revision : 0;
+}
+
+size_t blx_list_revisions_count(const blx_list *list)
+{
+	return list != NULL ? list->revisions.len / BLX__LIST_REVISION_LEN : 0;
+}
+
+int blx_list_revision_at(const blx_list *list, size_t i, size_t *ret_group, uint64_t *ret_revision)
+{
+	const uint8_t *at;
+
+	if (i >= blx_list_revisions_count(list) || ret_group == NULL || ret_revision == NULL) {
+		return BLX_EINVAL;
+	}
+	at = list->revisions.data + i * BLX__LIST_REVISION_LEN;
+	*ret_group = at[0];
+	*ret_revision = blx__load_u64(at + 1);
+	return 0;
 }
 
 uint64_t blx_list_age_ms(const blx_list *list)

@@ -7,6 +7,7 @@
 #define BLX_API_LIST_H
 
 #include "base/buf.h"
+#include "base/codec.h"
 
 #include <blixard/store.h>
 #include <blixard/view.h>
@@ -18,6 +19,7 @@ struct blx_list {
 	uint64_t revision;
 	uint64_t age_ms;
 	bool more;
+	struct blx__buf revisions; /* of the groups that it is merged from (request/list.h) */
 	/* Of a view: the totals over all entries, also those that the list does not have. */
 	uint64_t total;
 	int64_t sums[BLX_VIEW_SUMS_MAX];
@@ -40,6 +42,9 @@ blx_list *blx__list_create(void);
 /* Makes room for the encoded entries. is_groups: each has as many sums as the list.
  * BLX_ENOMEM. */
 int blx__list_reserve(blx_list *list, bool is_groups);
+
+/* Takes what follows the entries of an answer. BLX_EPROTO, BLX_ENOMEM. */
+int blx__list_take_end(blx_list *list, struct blx__reader *reader);
 
 /* Adds an entry. The name and the sums are copied. */
 void blx__list_add(blx_list *list, const blx_list_entry *entry, const void *name, size_t name_len);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads directories and several values. A replica in this process is read directly, without its
- * loop. Any other member sends the list in pages, all of one revision.
+ * loop. Any other member sends the list in pages, all of one revision. So does this one, if it
+ * needs other groups.
  */
 #include "api/list.h"
 
@@ -93,6 +94,7 @@ static int list_index(const struct ask *ask, blx_list *list)
 
 /* ---- from the replica in this process -------------------------------------------- */
 
+/* BLX__EMOVED: the list needs a request. */
 static int list_here(blx_client *client, const struct ask *ask, blx_list *list, blx_error *error)
 {
 	struct blx__list_head head;
@@ -103,7 +105,7 @@ static int list_here(blx_client *client, const struct ask *ask, blx_list *list, 
 	}
 	rv = client->replica->list(client, &ask->whole, &head, &list->bytes);
 	if (rv != 0) {
-		return told(rv, ask, error);
+		return rv == BLX__EMOVED ? rv : told(rv, ask, error);
 	}
 	list->encoded = head.count;
 	list->more = head.more;
@@ -144,7 +146,7 @@ static int page_take(struct ask *ask, blx_list *list, struct blx__reader *reader
 {
 	struct blx__reader keys = blx__reader_of(ask->left.keys, ask->left.keys_len);
 	const uint8_t *bytes = reader->data + reader->at;
-	size_t len = blx__reader_left(reader);
+	size_t begin = reader->at;
 	struct blx__list_entry entry = {0};
 	uint32_t i;
 
@@ -152,9 +154,6 @@ static int page_take(struct ask *ask, blx_list *list, struct blx__reader *reader
 		if (blx__list_entry_get(reader, &entry) != 0 || !is_expected(ask, &entry, &keys)) {
 			return BLX_EPROTO;
 		}
-	}
-	if (!blx__reader_done(reader)) {
-		return BLX_EPROTO;
 	}
 	if (is_of_keys(ask)) {
 		ask->left.keys += keys.at;
@@ -164,9 +163,9 @@ static int page_take(struct ask *ask, blx_list *list, struct blx__reader *reader
 		ask->left.after = ask->left_after;
 		ask->left.after_len = entry.name_len;
 	}
-	blx__buf_append(&list->bytes, bytes, len);
+	blx__buf_append(&list->bytes, bytes, reader->at - begin);
 	list->encoded += head->count;
-	return blx__buf_ok(&list->bytes) ? 0 : BLX_ENOMEM;
+	return blx__buf_ok(&list->bytes) ? blx__list_take_end(list, reader) : BLX_ENOMEM;
 }
 
 static int page_read(
@@ -344,8 +343,11 @@ static int read_list(blx_client *client, struct ask *ask, blx_list **ret_list, b
 	if (list == NULL) {
 		return told(BLX_ENOMEM, ask, error);
 	}
-	rv = client->replica != NULL ? list_here(client, ask, list, error)
-				     : list_there(client, ask, list, error);
+	rv = blx__read_is_here(client, &ask->whole.fresh) ? list_here(client, ask, list, error)
+							  : BLX__EMOVED;
+	if (rv == BLX__EMOVED) {
+		rv = list_there(client, ask, list, error);
+	}
 	if (rv == 0) {
 		rv = list_index(ask, list);
 		rv = rv != 0 ? told(rv, ask, error) : 0;

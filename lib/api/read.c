@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/read.h"
 
+#include "base/opts.h"
+
 int blx__read_fresh(const blx_client *client, const blx_read_opts *opts,
 	struct blx__fresh *ret_fresh, blx_error *error)
 {
@@ -43,6 +45,12 @@ bool blx__read_is_fresh(blx_client *client, const struct blx__fresh *fresh)
 	}
 }
 
+bool blx__read_is_here(blx_client *client, const struct blx__fresh *fresh)
+{
+	return client->replica != NULL &&
+	       (blx__fresh_is_any(fresh) || !client->replica->has_shards(client));
+}
+
 int blx__read_wait(
 	blx_client *client, const struct blx__fresh *fresh, uint32_t timeout_ms, blx_error *error)
 {
@@ -59,6 +67,36 @@ int blx__read_wait(
 	}
 	blx__buf_init(&body);
 	blx__fresh_put(&body, fresh);
+	blx__put_u8(&body, BLX__BARRIER_OF_REPLICA);
+	rv = blx__client_call(client, &ask, &answer, error);
+	blx__answer_finish(&answer);
+	return rv;
+}
+
+int blx_barrier(blx_client *client, const blx_read_opts *user_opts, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct blx__buf body;
+	struct blx__ask ask = {.op = BLX__OP_BARRIER, .encoded = &body, .what = "barrier"};
+	struct blx__answer answer;
+	struct blx__fresh fresh;
+	blx_read_opts opts;
+	int rv;
+
+	if (client == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "barrier: client must not be NULL");
+	}
+	if (BLX__OPTS(&opts, user_opts, BLX_READ_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	rv = blx__read_fresh(client, &opts, &fresh, error);
+	if (rv != 0) {
+		return rv;
+	}
+	ask.timeout_ms = opts.timeout_ms;
+	blx__buf_init(&body);
+	blx__fresh_put(&body, &fresh);
 	rv = blx__client_call(client, &ask, &answer, error);
 	blx__answer_finish(&answer);
 	return rv;

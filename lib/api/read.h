@@ -40,4 +40,8 @@ bool blx__read_is_fresh(blx_client *client, const struct blx__fresh *fresh);
 int blx__read_wait(
 	blx_client *client, const struct blx__fresh *fresh, uint32_t timeout_ms, blx_error *error);
 
+/* Returns whether to try the replica in this process for a list or a view. With shards, a read that
+ * has to wait is a request: it may not need the system group. */
+bool blx__read_is_here(blx_client *client, const struct blx__fresh *fresh);
+
 #endif

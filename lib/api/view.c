@@ -175,7 +175,7 @@ static int view_index(
 	if (!blx__buf_ok(&list->names)) {
 		return BLX_ENOMEM;
 	}
-	return blx__reader_done(&reader) ? 0 : BLX_EPROTO;
+	return blx__list_take_end(list, &reader);
 }
 
 static int told_failed(int code, const struct ask *ask, blx_error *error)
@@ -196,6 +196,7 @@ static int told_failed(int code, const struct ask *ask, blx_error *error)
 	}
 }
 
+/* BLX__EMOVED: the read needs a request. */
 static int read_here(blx_client *client, const struct ask *ask, blx_list *list, blx_error *error)
 {
 	struct blx__views_head head;
@@ -205,6 +206,10 @@ static int read_here(blx_client *client, const struct ask *ask, blx_list *list, 
 		return rv;
 	}
 	rv = client->replica->view(client, &ask->spec, &head, &list->bytes);
+	if (rv == BLX__EMOVED) {
+		blx__buf_reset(&list->bytes);
+		return rv;
+	}
 	if (rv == 0) {
 		rv = view_index(list, 0, &head, (ask->spec.flags & BLX__VIEWS_GROUP) != 0);
 	}
@@ -346,8 +351,11 @@ static int view_read(blx_client *client, const char *name, const char *group,
 	if (list == NULL) {
 		return told_failed(BLX_ENOMEM, &ask, error);
 	}
-	rv = client->replica != NULL ? read_here(client, &ask, list, error)
-				     : read_there(client, &ask, list, error);
+	rv = blx__read_is_here(client, &ask.spec.fresh) ? read_here(client, &ask, list, error)
+							: BLX__EMOVED;
+	if (rv == BLX__EMOVED) {
+		rv = read_there(client, &ask, list, error);
+	}
 	if (rv != 0) {
 		blx_list_free(list);
 		return rv;

@@ -65,13 +65,15 @@ struct blx__replica_ops {
 	/* Returns whether the replica is known to hold all writes acknowledged until now. */
 	bool (*lease_holds)(blx_client *client);
 	uint64_t (*revision)(blx_client *client);
+	/* Returns whether there are other groups, of which the functions above know nothing. */
+	bool (*has_shards)(blx_client *client);
 	/* Like blx__machine_get(). BLX__EMOVED: the read needs a request. */
 	int (*get)(blx_client *client, const struct blx__replica_get *get,
 		struct blx__item **ret_item, blx_read_info *ret_info);
-	/* Appends all entries to buf. BLX_ENOMEM. */
+	/* Appends all entries to buf. BLX_ENOMEM; BLX__EMOVED. */
 	int (*list)(blx_client *client, const struct blx__list_spec *spec,
 		struct blx__list_head *ret_head, struct blx__buf *buf);
-	/* Like blx__views_read(). */
+	/* Like blx__views_read(). Also BLX__EMOVED. */
 	int (*view)(blx_client *client, const struct blx__views_spec *spec,
 		struct blx__views_head *ret_head, struct blx__buf *buf);
 	/* Like blx__query_run(). BLX_ECANCELED: not finished at until_ns of the monotonic

@@ -8,6 +8,7 @@
 #include "request/query.h"
 #include "serve/list.h"
 #include "shard/route.h"
+#include "shard/route_read.h"
 #include "snapshot/query.h"
 #include "watch/views.h"
 
@@ -86,6 +87,11 @@ static uint64_t replica_revision(blx_client *client)
 	return blx__machine_revision(blx__node_machine(node_of(client)));
 }
 
+static bool replica_has_shards(blx_client *client)
+{
+	return blx__shards_are_on(blx__node_shards(node_of(client)));
+}
+
 static int replica_get(blx_client *client, const struct blx__replica_get *get,
 	struct blx__item **ret_item, blx_read_info *ret_info)
 {
@@ -110,29 +116,48 @@ static int replica_get(blx_client *client, const struct blx__replica_get *get,
 static int replica_list(blx_client *client, const struct blx__list_spec *spec,
 	struct blx__list_head *ret_head, struct blx__buf *buf)
 {
-	struct blx__image *image = blx__machine_pin(blx__node_machine(node_of(client)));
+	struct blx__pinned_here pinned;
 	struct blx__list_page page = {0};
-	int rv;
+	int rv = blx__route_pin(blx__node_shards(node_of(client)), spec, &pinned);
 
-	if (image == NULL) {
-		return BLX_ENOMEM;
+	if (rv != 0) {
+		return rv;
 	}
-	rv = blx__list_fill(image, spec, &page, buf);
-	*ret_head = (struct blx__list_head){.revision = blx__image_meta(image)->revision,
-		.age_ms = replica_age_ms(client),
+	page.group = pinned.group;
+	rv = blx__list_fill(pinned.image, spec, &page, buf);
+	*ret_head = (struct blx__list_head){.revision = blx__image_meta(pinned.image)->revision,
+		.age_ms = pinned.age_ms,
 		.more = page.more,
 		.count = page.count};
-	blx__image_unref(image);
+	blx__image_unref(pinned.image);
 	return rv;
 }
 
+/* Returns whether other groups have values of the view. */
+static bool is_sharded(struct blx__node *node, const struct blx__views_spec *spec)
+{
+	struct blx__views_scope scope;
+
+	return blx__views_scope(blx__node_views(node), spec, &scope) &&
+	       !blx__machine_has_tree(
+		       blx__node_machine(node), scope.dir.bytes, scope.dir.len, false);
+}
+
+/* Slots may leave or come back during the read, so it checks before and after. */
 static int replica_view(blx_client *client, const struct blx__views_spec *spec,
 	struct blx__views_head *ret_head, struct blx__buf *buf)
 {
-	int rv = blx__views_read(blx__node_views(node_of(client)), spec, ret_head, buf);
+	struct blx__node *node = node_of(client);
+	bool may_move = replica_has_shards(client) || !blx__fresh_is_any(&spec->fresh);
+	int rv;
 
+	if (may_move && is_sharded(node, spec)) {
+		return BLX__EMOVED;
+	}
+	rv = blx__views_read(blx__node_views(node), spec, ret_head, buf);
 	ret_head->age_ms = replica_age_ms(client);
-	return rv;
+	return (may_move || replica_has_shards(client)) && is_sharded(node, spec) ? BLX__EMOVED
+										  : rv;
 }
 
 static bool is_late(void *data)
@@ -161,6 +186,7 @@ static const struct blx__replica_ops replica_ops = {
 	.current_within = replica_current_within,
 	.lease_holds = replica_lease_holds,
 	.revision = replica_revision,
+	.has_shards = replica_has_shards,
 	.get = replica_get,
 	.list = replica_list,
 	.view = replica_view,

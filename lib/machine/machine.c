@@ -270,6 +270,11 @@ int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t ke
 		rv = BLX__EMOVED;
 	} else if (item != NULL) {
 		blx__item_ref(item);
+	} else if (machine->holdings.count > 0 && machine->group == BLX__SYSTEM_GROUP &&
+		   blx__holdings_shard_len(&machine->holdings, key, key_len) == 0 &&
+		   !blx__holdings_have_tree(
+			   &machine->holdings, machine->group, key, key_len, false)) {
+		rv = BLX__EMOVED; /* other groups may have its children */
 	} else {
 		rv = blx__tree_has_below(machine->tree, key, key_len) ? BLX_ENOVALUE : BLX_ENOENT;
 	}
@@ -278,6 +283,17 @@ int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t ke
 		*ret_item = item;
 	}
 	return rv;
+}
+
+bool blx__machine_has_tree(
+	struct blx__machine *machine, const uint8_t *key, size_t key_len, bool is_stale_ok)
+{
+	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&machine->lock);
+	bool has = blx__holdings_have_tree(
+		&machine->holdings, machine->group, key, key_len, is_stale_ok);
+
+	blx__rwlock_read_end(slot);
+	return has;
 }
 
 bool blx__machine_behind(struct blx__machine *machine)

@@ -151,10 +151,14 @@ struct blx__machine_inside blx__machine_inside(const struct blx__machine *machin
 /* The functions from here on are safe from any thread, unless their comment says otherwise. */
 
 /* The caller owns the reference in *ret_item. BLX_ENOENT: no such key. BLX_ENOVALUE: the key
- * has no value but children. BLX__EMOVED: another group holds it. *ret_revision, the revision of
- * the store, is always set. */
+ * has no value but children. BLX__EMOVED: another group holds it, or may hold these. *ret_revision,
+ * the revision of the store, is always set. */
 int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t key_len,
 	struct blx__item **ret_item, uint64_t *ret_revision);
+
+/* As blx__holdings_have_tree(). */
+bool blx__machine_has_tree(
+	struct blx__machine *machine, const uint8_t *key, size_t key_len, bool is_stale_ok);
 
 uint64_t blx__machine_revision(struct blx__machine *machine);
 

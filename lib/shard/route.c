@@ -5,8 +5,10 @@
 #include "base/texts.h"
 #include "base/time.h"
 #include "serve/forward.h"
+#include "shard/barrier.h"
 #include "shard/commit.h"
 #include "shard/replica.h"
+#include "shard/route_read.h"
 
 /* The pause before a retry is random, up to a bound that doubles with every second one. */
 #define PAUSE_NS        (BLX__NS_PER_MS)
@@ -94,6 +96,7 @@ struct choice {
 	const struct blx__shard_map *map;
 	bool is_ahead;
 	unsigned group;
+	struct blx__backlog *backlog; /* of the request */
 };
 
 static int stop_at_second(void *data, const struct blx__txn_line *line)
@@ -109,6 +112,17 @@ static int stop_at_second(void *data, const struct blx__txn_line *line)
 	return 0;
 }
 
+static int note_locked(void *data, const struct blx__txn_line *line)
+{
+	struct choice *choice = data;
+	unsigned group =
+		blx__shard_map_group(choice->map, line->key, line->key_len, choice->is_ahead);
+
+	blx__group_set_add(&choice->backlog->written, group);
+	blx__group_set_add(&choice->backlog->locked, group);
+	return 0;
+}
+
 /* Returns NO_GROUP if the write needs several. The system group refuses a malformed one. */
 static unsigned group_of_write(const struct blx__request *request, struct choice *choice)
 {
@@ -117,6 +131,9 @@ static unsigned group_of_write(const struct blx__request *request, struct choice
 
 	if (rv == 0 && command.kind == BLX__COMMAND_TXN) {
 		rv = blx__txn_each_line(command.body, command.body_len, stop_at_second, choice);
+	}
+	if (rv > 0 && choice->backlog != NULL) {
+		(void)blx__txn_each_line(command.body, command.body_len, note_locked, choice);
 	}
 	if (rv > 0) {
 		return NO_GROUP;
@@ -138,9 +155,10 @@ static bool may_write_ahead(const struct blx__shards *shards)
 /* Returns NO_GROUP if the request needs several groups, and has been taken over. */
 static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 {
-	struct choice choice = {
-		.map = shards->map, .is_ahead = request->moves % 2 != 0, .group = NO_GROUP};
-	struct blx__get get;
+	struct choice choice = {.map = shards->map,
+		.is_ahead = request->moves % 2 != 0,
+		.group = NO_GROUP,
+		.backlog = request->backlog};
 	unsigned group;
 
 	switch (shards->map != NULL ? request->op : 0) {
@@ -152,10 +170,11 @@ static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 		}
 		return group;
 	case BLX__OP_GET:
-		return blx__get_get(request->body, request->body_len, &get) == 0
-			       ? blx__shard_map_group(
-					 shards->map, get.key, get.key_len, choice.is_ahead)
-			       : BLX__SYSTEM_GROUP;
+	case BLX__OP_LIST:
+	case BLX__OP_VIEW:
+		return blx__route_read(shards, request, choice.is_ahead);
+	case BLX__OP_BARRIER:
+		return blx__barrier_begin(shards, request) ? NO_GROUP : BLX__SYSTEM_GROUP;
 	default:
 		return BLX__SYSTEM_GROUP;
 	}
@@ -183,7 +202,7 @@ static bool is_local_read(const struct blx__request *request)
 		return false;
 	}
 	fresh = blx__fresh_get(&reader);
-	return fresh.mode == BLX__FRESH_LOCAL && fresh.min_revision == 0;
+	return blx__fresh_is_any(&fresh);
 }
 
 /* Returns the member to ask. Without a leader, any replica can answer a local read. 0: none. */
@@ -258,6 +277,7 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 			return NULL;
 		}
 		request->group = (uint8_t)group;
+		blx__request_note_group(request);
 	}
 	return request->group == BLX__SYSTEM_GROUP ? shards->replicas[BLX__SYSTEM_GROUP]
 						   : reach(shards, request);
@@ -289,42 +309,62 @@ bool blx__route_expire(struct blx__shards *shards, struct blx__request *request)
 
 /* ---- reads ------------------------------------------------------------------------ */
 
+/* Returns the key of a get, or the directory of a list. Empty: the read has no single key. */
+static struct blx__span key_of(const struct blx__request *request)
+{
+	struct blx__list_spec spec;
+	struct blx__get get;
+
+	if (request->op == BLX__OP_GET &&
+		blx__get_get(request->body, request->body_len, &get) == 0) {
+		return (struct blx__span){get.key, get.key_len};
+	}
+	if (request->op == BLX__OP_LIST &&
+		blx__list_spec_get(request->body, request->body_len, &spec) == 0 &&
+		(spec.flags & BLX__LIST_KEYS) == 0) {
+		return (struct blx__span){spec.key, spec.key_len};
+	}
+	return (struct blx__span){NULL, 0};
+}
+
 /* A transaction that was decided before the read began had its locks by then. Later locks do not
  * matter, so a read cannot starve. */
 static bool waits_for_lock(
-	struct blx__replica *replica, struct blx__request *request, const struct blx__get *get)
+	struct blx__replica *replica, struct blx__request *request, struct blx__span key)
 {
 	struct blx__machine_inside inside = blx__machine_inside(replica->group.machine);
+	size_t shard_len = blx__holdings_shard_len(inside.holdings, key.data, key.len);
 	struct blx__lock_question question = {.hash = 0};
 
 	if (request->index == 0) {
 		request->index = inside.meta->index;
 	}
 	question.ticket_max = blx__ticket_of(request->index, UINT32_MAX);
-	if (get == NULL) {
+	if (shard_len == 0) {
 		return blx__ledger_has_prepared(inside.ledger, question.ticket_max);
 	}
-	question.hash = blx__shard_hash(
-		get->key, blx__holdings_shard_len(inside.holdings, get->key, get->key_len));
+	question.hash = blx__shard_hash(key.data, shard_len);
 	return blx__ledger_is_locked(inside.ledger, &question);
 }
 
 bool blx__route_may_read(struct blx__replica *replica, struct blx__request *request)
 {
 	struct blx__group *group = &replica->group;
-	struct blx__get get;
-	bool is_get = request->op == BLX__OP_GET &&
-		      blx__get_get(request->body, request->body_len, &get) == 0;
+	struct blx__span key;
 
-	if (!blx__op_row(request->op)->is_read || is_local_read(request)) {
+	if (request->op == BLX__OP_BARRIER
+			? !blx__barrier_waits_for_locks(request)
+			: !blx__op_row(request->op)->is_read || is_local_read(request)) {
 		return true;
 	}
-	if (is_get && blx__holdings_custody(blx__machine_inside(group->machine).holdings,
-			      group->number, get.key, get.key_len) != BLX__CUSTODY_HELD) {
+	key = key_of(request);
+	if (request->op == BLX__OP_GET &&
+		blx__holdings_custody(blx__machine_inside(group->machine).holdings, group->number,
+			key.data, key.len) != BLX__CUSTODY_HELD) {
 		blx__request_fail(request, BLX__EMOVED, "the key has moved");
 		return false;
 	}
-	if (group->system == NULL || !waits_for_lock(replica, request, is_get ? &get : NULL)) {
+	if (group->system == NULL || !waits_for_lock(replica, request, key)) {
 		return true;
 	}
 	if (request->state != BLX__REQUEST_APPLYING) {

@@ -6,6 +6,7 @@
 #include "record/settings.h"
 #include "serve/forward.h"
 #include "shard/beat.h"
+#include "shard/gather.h"
 #include "shard/life.h"
 #include "shard/planner.h"
 #include "shard/route.h"
@@ -27,6 +28,7 @@ void blx__shards_init(struct blx__shards *shards)
 	shards->replicas[BLX__SYSTEM_GROUP]->phase = BLX__REPLICA_RUNNING;
 	blx__rwlock_init(&shards->lock);
 	blx__list_init(&shards->touched);
+	blx__list_init(&shards->gathers);
 	blx__post_init(&shards->pump_post, on_pump_post, shards);
 	blx__beat_init(shards);
 	blx__route_init(shards);
@@ -34,6 +36,7 @@ void blx__shards_init(struct blx__shards *shards)
 
 void blx__shards_finish(struct blx__shards *shards)
 {
+	blx__gathers_finish(shards);
 	blx__life_free(shards);
 	blx__free(shards->map);
 	blx__rwlock_finish(&shards->lock);
@@ -214,6 +217,7 @@ void blx__shards_tick(struct blx__shards *shards)
 		return;
 	}
 	count_bytes(shards);
+	blx__gathers_tick(shards);
 	for (i = 0; i < BLX__GROUPS_MAX && !shards->system->failed; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 

@@ -299,9 +299,16 @@ static int replica_list(blx_client *client, const struct blx__list_spec *spec,
 	return rv;
 }
 
+static bool replica_has_shards(blx_client *client)
+{
+	(void)client;
+	return false;
+}
+
 static const struct blx__replica_ops replica_ops = {.age_ms = replica_age_ms,
 	.current_within = replica_current_within,
 	.lease_holds = replica_lease_holds,
+	.has_shards = replica_has_shards,
 	.get = replica_get,
 	.list = replica_list};
 

@@ -29,7 +29,7 @@ ENDERS = re.compile(r"^blx_(\w+_)?free$")
 # members. What fails of all others says whether it was applied.
 READS = set("""
     blx_acl_test blx_async blx_cache_open blx_config_get blx_elected blx_get blx_get_async blx_get_consistent
-    blx_get_many blx_get_many_async blx_list_children_async blx_sql_query_async
+    blx_barrier blx_get_many blx_get_many_async blx_list_children_async blx_sql_query_async
     blx_view_values_async blx_view_groups_async
     blx_health_get blx_health_get_async blx_status_async blx_lease_renew blx_list_children
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_serve blx_node_unserve
