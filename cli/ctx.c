@@ -2,7 +2,6 @@
 #include "ctx.h"
 
 #include "out.h"
-#include "status.h"
 #include "stopper.h"
 #include "wait.h"
 
@@ -226,32 +225,15 @@ int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list)
 
 /* After a write through a follower, the next command there must read that write. This limits the
  * wait for a follower that lags behind. */
-#define APPLIED_MS      1000
-#define APPLIED_STEP_MS 5
-
-/* Asks for the status, because that needs no right. */
-static bool has_applied(blx_client *client, uint64_t revision)
-{
-	json_t *root;
-	bool has;
-
-	if (status_read(client, APPLIED_MS, &root, NULL) != 0) {
-		return true; /* it cannot be found out */
-	}
-	has = (uint64_t)json_integer_value(json_object_get(root, "revision")) >= revision;
-	json_decref(root);
-	return has;
-}
+#define APPLIED_MS 1000
 
 static void wait_applied(blx_client *client)
 {
-	const struct timespec step = {0, APPLIED_STEP_MS * 1000000L};
-	int left;
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
 
-	for (left = APPLIED_MS / APPLIED_STEP_MS;
-		left > 0 && !has_applied(client, blx_client_written(client)); left--) {
-		(void)nanosleep(&step, NULL);
-	}
+	opts.timeout_ms = APPLIED_MS;
+	opts.consistency = BLX_READ_OWN_WRITES;
+	(void)blx_barrier(client, &opts, NULL); /* the write has succeeded in any case */
 }
 
 void ctx_finish(struct ctx *ctx)

@@ -92,10 +92,21 @@ static json_t *entries_json(
 
 static json_t *list_json(const char *path, const blx_list *list, bool with_values, bool tree)
 {
-	return json_pack("{s:o, s:I, s:o, s:b, s:o}", "path", out_json_text(path), "revision",
-		(json_int_t)blx_list_revision(list), "age_ms", age_json(blx_list_age_ms(list)),
-		"more", blx_list_more(list), "entries",
+	json_t *root = json_pack("{s:o, s:I, s:o, s:b, s:o}", "path", out_json_text(path),
+		"revision", (json_int_t)blx_list_revision(list), "age_ms",
+		age_json(blx_list_age_ms(list)), "more", blx_list_more(list), "entries",
 		entries_json("name", list, with_values, !tree));
+
+	return out_json_revisions(root, list);
+}
+
+static json_t *values_json(const blx_list *list)
+{
+	json_t *root = json_pack("{s:I, s:o, s:o}", "revision", (json_int_t)blx_list_revision(list),
+		"age_ms", age_json(blx_list_age_ms(list)), "entries",
+		entries_json("path", list, true, true));
+
+	return out_json_revisions(root, list);
 }
 
 static void print_names(const blx_list *list)
@@ -203,11 +214,7 @@ static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 		    &error) != 0) {
 		return fail(ctx, &error);
 	}
-	rv = ctx->json ? out_json(ctx, json_pack("{s:I, s:o, s:o}", "revision",
-					       (json_int_t)blx_list_revision(list), "age_ms",
-					       age_json(blx_list_age_ms(list)), "entries",
-					       entries_json("path", list, true, true)))
-		       : print_values(ctx, list, "PATH", "");
+	rv = ctx->json ? out_json(ctx, values_json(list)) : print_values(ctx, list, "PATH", "");
 	hint_age(ctx, blx_list_age_ms(list));
 	blx_list_free(list);
 	return rv;

@@ -180,8 +180,6 @@ static int rm_in_parts(struct ctx *ctx, const char *path, uint64_t *ret_revision
 	size_t count = 1;
 	int rv = 0;
 
-	hint(ctx, "blixard: %s has more keys than one transaction may remove; removing it in parts",
-		path);
 	while (rv == 0 && count > 0) {
 		rv = rm_part(ctx, path, &count, ret_revision, error);
 	}
@@ -191,6 +189,26 @@ static int rm_in_parts(struct ctx *ctx, const char *path, uint64_t *ret_revision
 		rv = rv == BLX_ENOENT || rv == BLX_ENOVALUE ? 0 : rv;
 	}
 	return rv;
+}
+
+/* Returns whether the subtree is in several groups, and is to be removed in parts. */
+static bool is_sharded(const struct ctx *ctx, const char *path)
+{
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list *list = NULL;
+	bool is;
+
+	if (path[strspn(path, "/")] == '\0') {
+		return false; /* the root has the cluster's own records, and the rules of shards */
+	}
+	opts.flags = BLX_LIST_NO_VALUES;
+	opts.limit = 1;
+	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	is = blx_list_children(ctx->client, path, &opts, &list, NULL) == 0 &&
+	     blx_list_revisions_count(list) > 0;
+	blx_list_free(list);
+	return is;
 }
 
 int kv_rm(struct ctx *ctx)
@@ -207,7 +225,11 @@ int kv_rm(struct ctx *ctx)
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.flags = tree ? (uint32_t)BLX_DELETE_TREE : 0u;
 	rv = blx_delete(ctx->client, ctx->args.words[0], &opts, &revision, &error);
-	if (rv == BLX_ETOOBIG && tree) {
+	if (tree &&
+		(rv == BLX_ETOOBIG || (rv == BLX_EINVAL && is_sharded(ctx, ctx->args.words[0])))) {
+		hint(ctx, "blixard: %s %s; removing it in parts", ctx->args.words[0],
+			rv == BLX_ETOOBIG ? "has more keys than one transaction may remove"
+					  : "is in several groups");
 		rv = rm_in_parts(ctx, ctx->args.words[0], &revision, &error);
 	}
 	return rv == 0 ? out_revision(ctx, ctx->args.words[0], revision) : fail(ctx, &error);

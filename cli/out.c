@@ -194,6 +194,31 @@ static char *base64(const unsigned char *p, size_t len)
 	return text;
 }
 
+json_t *out_json_revisions(json_t *object, const blx_list *list)
+{
+	uint64_t revision;
+	json_t *revisions;
+	size_t group;
+	size_t i;
+	int rv;
+
+	if (object == NULL || blx_list_revisions_count(list) == 0) {
+		return object;
+	}
+	revisions = json_array();
+	rv = json_object_set_new(object, "revisions", revisions);
+	for (i = 0; rv == 0 && blx_list_revision_at(list, i, &group, &revision) == 0; i++) {
+		rv = json_array_append_new(
+			revisions, json_pack("{s:I, s:I}", "group", (json_int_t)group, "revision",
+					   (json_int_t)revision));
+	}
+	if (rv != 0) {
+		json_decref(object);
+		return NULL;
+	}
+	return object;
+}
+
 int out_json_set(json_t *object, const char *name, json_t *value)
 {
 	json_t *key = out_json_text(name);

@@ -4,6 +4,7 @@
 #ifndef BLX_CLI_OUT_H
 #define BLX_CLI_OUT_H
 
+#include <blixard/store.h>
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -40,6 +41,10 @@ json_t *out_json_text(const char *text);
 int out_json_set(json_t *object, const char *name, json_t *value);
 /* Sets "value", or "value_base64" if the bytes are not UTF-8. Returns -1 if out of memory. */
 int out_json_value(json_t *object, const void *bytes, size_t len);
+
+/* Sets "revisions" in the object if the list is merged from groups. Takes ownership of the object,
+ * and returns it. NULL: out of memory. */
+json_t *out_json_revisions(json_t *object, const blx_list *list);
 
 /* Rows of cells, printed in columns. */
 struct out_table {

@@ -110,9 +110,11 @@ static json_t *view_json(const blx_list *list, bool group)
 			return NULL;
 		}
 	}
-	return json_pack("{s:I, s:I, s:b, s:o}", "revision", (json_int_t)blx_list_revision(list),
-		"total", (json_int_t)blx_list_total(list), "more", blx_list_more(list), "entries",
-		entries);
+	return out_json_revisions(
+		json_pack("{s:I, s:I, s:b, s:o}", "revision", (json_int_t)blx_list_revision(list),
+			"total", (json_int_t)blx_list_total(list), "more", blx_list_more(list),
+			"entries", entries),
+		list);
 }
 
 static void row(struct out_table *table, const blx_list_entry *entry, bool group, size_t sums)
