@@ -304,6 +304,18 @@ static void note_leaving(struct blx__shards *shards, uint64_t id)
 	shards->leaving[at].asked_ns = now_of(shards);
 }
 
+static void forget_leaving(struct blx__shards *shards, uint64_t id)
+{
+	size_t i;
+
+	for (i = 0; i < BLX__LEAVING_MAX; i++) {
+		if (shards->leaving[i].id == id) {
+			shards->leaving[i].id = 0;
+			shards->leaving[i].asked_ns = 0;
+		}
+	}
+}
+
 /* Returns a group that needs the member. A member that runs must have given up its replicas. One
  * that is down is not missed by a group that has a leader. 0: none. */
 static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
@@ -357,15 +369,15 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
 		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
 	} else if (shards->reports[group].leader == 0) {
+		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
 		blx__request_fail(request, BLX_ENOQUORUM,
 			"group %u has no leader, and may need %s for a majority; start its members "
 			"first, or see \"blixard recover --help\" if they are lost",
 			group, name);
 	} else {
 		blx__request_fail(request, BLX_ECHANGING,
-			"%s still has a replica of group %u; its replicas are moving to other "
-			"members, "
-			"see \"blixard shard status\"; remove it again when they have",
+			"%s still has a replica of group %u, which is moving to another member; "
+			"repeat the removal after \"blixard shard status --wait\"",
 			name, group);
 	}
 	return false;

@@ -144,10 +144,11 @@ cut_off "$y"
 until_true 20 holds "any(.pending[]; .reason == \"no-quorum\" and .group == $j)"
 until_true 20 b kv put "$in_k/during" 1
 expect 0 "1" b kv get --consistent "$in_k/during"
-is_without_quorum() { [[ $(on "$via" --timeout 2s kv put "$in_j/during" 1 2>&1) == *"of group $j;"* ]]; }
-until_true 20 is_without_quorum
+says() { [[ $(on "$via" --timeout 1s "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
+until_true 20 says "knows no leader of group $j" kv put "$in_j/during" 1
 expect 0 "$x is not heard" b shard status
 expect 0 "blixard_group_has_leader{group=\"$j\"} 0" b metrics
+until_true 20 says "may need $x for a majority" cluster remove "$x"
 mend "$x"
 mend "$y"
 until_true 30 b kv put "$in_j/during" 2
@@ -180,7 +181,7 @@ for name in n1 n2; do has_all $(<"$dir/written.$name"); done
 expect 0 "" b config unset groups.repair_after
 expect 0 "done" b cluster remove n5
 
-echo "-- groups follow groups.replicas"
+echo "-- groups follow groups.replicas, also onto a member whose removal was refused"
 for count in 4 3; do
 	expect 0 "" b config set groups.replicas $count
 	settle
