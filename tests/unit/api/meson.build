@@ -38,7 +38,8 @@ endforeach
 test('unit-api-cut',
   executable('test-api-cut', files('test_cut.c', 'one.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_args: '-Wl,--wrap=blx__errand_command', link_with: member_libs,
+    link_args: '-Wl,--wrap=blx__errand_command,--wrap=blx__cut_pins_add',
+    link_with: member_libs,
     dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
 # Every public function in every state: the table is written from the headers.

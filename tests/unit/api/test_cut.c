@@ -3,8 +3,10 @@
 #include "one.h"
 
 #include "embed/node.h"
+#include "shard/cut_pins.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
+#include "shard/route.h"
 #include "snapshot/snapshot.h"
 #include "support/port.h"
 #include "support/test.h"
@@ -94,6 +96,22 @@ bool __wrap_blx__errand_command(
 		(void)__real_blx__errand_command(&early, command);
 	}
 	return __real_blx__errand_command(opts, command);
+}
+
+void __real_blx__cut_pins_add(
+	struct blx__cut_pins *pins, struct blx__group *group, struct blx__request *request);
+void __wrap_blx__cut_pins_add(
+	struct blx__cut_pins *pins, struct blx__group *group, struct blx__request *request);
+
+/* One member would pin all groups in the same turn, and so need no gates. Odd groups come late. */
+void __wrap_blx__cut_pins_add(
+	struct blx__cut_pins *pins, struct blx__group *group, struct blx__request *request)
+{
+	if (group->number % 2 != 0 && request->tries < 3) {
+		blx__route_again(blx__replica_of(group)->shards, request, BLX__ELOCKED);
+	} else {
+		__real_blx__cut_pins_add(pins, group, request);
+	}
 }
 
 /* ---- SQL ---- */
