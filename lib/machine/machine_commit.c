@@ -203,8 +203,10 @@ static int apply_branch(struct blx__machine *machine, const struct blx__prepared
 {
 	const struct blx__command *command = machine->command;
 	const struct blx__subjects *subjects = machine->subjects;
-	struct blx__command write = {
-		.kind = BLX__COMMAND_TXN, .session = prepared->session, .seq = prepared->seq};
+	struct blx__command write = {.kind = BLX__COMMAND_TXN,
+		.session = prepared->session,
+		.seq = prepared->seq,
+		.digest = 1}; /* observers only ask whether it is a part */
 	struct blx__subjects writer = {.now = prepared->subject};
 	struct blx__txn_reader txn;
 	struct blx__reply reply;

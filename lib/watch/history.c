@@ -14,9 +14,10 @@
 /* How many changes ahead their items are loaded. */
 #define AHEAD 8
 
-/* A subject, shared by the transactions that it makes in a row. */
+/* A subject and a stamp, shared by the transactions that have them in a row. */
 struct who {
 	uint32_t refs;
+	uint64_t stamp;
 	struct blx__subject subject;
 };
 
@@ -31,6 +32,7 @@ struct entry {
 	size_t count;
 	size_t bytes;
 	bool system; /* a key of a change is one of the cluster */
+	bool is_part;
 };
 
 struct blx__history {
@@ -49,6 +51,12 @@ struct blx__history {
 
 	blx__history_release_cb *release; /* may be NULL */
 	void *release_data;
+	uint64_t (*stamp)(void *data); /* may be NULL */
+	void *stamp_data;
+
+	struct blx__history_move *moves; /* owned */
+	size_t moves_count;
+	uint64_t lost_move;
 
 	/* The transaction being applied. */
 	struct entry open; /* its changes have room for open_room entries */
@@ -283,19 +291,21 @@ static bool change_keep(
 static bool open_begin(struct blx__history *history, const struct blx__machine_change *change)
 {
 	struct entry *open = &history->open;
+	uint64_t stamp = history->stamp != NULL ? history->stamp(history->stamp_data) : 0;
 
 	open->bytes = sizeof *open - sizeof open->first; /* each change counts for itself */
 	open->session = change->command->session;
 	open->seq = change->command->seq;
 	open->time_ms = change->time_ms;
-	if (history->last_who == NULL ||
+	open->is_part = change->command->digest != 0;
+	if (history->last_who == NULL || history->last_who->stamp != stamp ||
 		!blx__subject_identical(&history->last_who->subject, change->subject)) {
 		struct who *who = blx__malloc(sizeof *who);
 
 		if (who == NULL) {
 			return false;
 		}
-		*who = (struct who){.refs = 1, .subject = *change->subject};
+		*who = (struct who){.refs = 1, .stamp = stamp, .subject = *change->subject};
 		who_unref(history->last_who);
 		history->last_who = who;
 		open->bytes += sizeof *who;
@@ -355,12 +365,52 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 	ring_push(history);
 }
 
+/* The floor rises to the move, because a reader must not pass it unawares. */
+static void forget_move(struct blx__history *history)
+{
+	const struct blx__history_move *oldest = &history->moves[0];
+
+	while (history->count > 0 && place(history, 0)->revision < oldest->revision) {
+		forget_first(history);
+	}
+	if (history->floor < oldest->revision) {
+		history->floor = oldest->revision;
+	}
+	history->lost_move = oldest->move.id;
+	history->moves_count--;
+	memmove(history->moves, history->moves + 1, history->moves_count * sizeof *oldest);
+}
+
+static void on_moved(
+	void *data, uint64_t revision, const struct blx__slot_move *move, uint64_t other)
+{
+	struct blx__history *history = data;
+	struct blx__history_move *moves;
+
+	PRE(revision > history->last);
+
+	if (history->moves_count == BLX__HISTORY_MOVES_MAX) {
+		forget_move(history);
+	}
+	moves = blx__realloc(history->moves, (history->moves_count + 1) * sizeof *moves);
+	if (moves == NULL) {
+		history->moves_count = 0;
+		history->lost_move = move->id;
+		history->open_lost = true;
+		return;
+	}
+	history->moves = moves;
+	moves[history->moves_count++] =
+		(struct blx__history_move){.revision = revision, .other = other, .move = *move};
+}
+
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)
 {
 	struct blx__history *history = data;
 
 	(void)tree;
 	history->last = revision;
+	history->moves_count = 0;
 	forget_all(history);
 	open_finish(history);
 }
@@ -370,6 +420,7 @@ struct blx__machine_observer blx__history_observer(struct blx__history *history)
 	return (struct blx__machine_observer){.changed = on_changed,
 		.committed = on_committed,
 		.replaced = on_replaced,
+		.moved = on_moved,
 		.data = history};
 }
 
@@ -396,6 +447,7 @@ void blx__history_destroy(struct blx__history *history)
 	forget_all(history);
 	open_finish(history);
 	who_unref(history->last_who);
+	blx__free(history->moves);
 	blx__free(history->places);
 	blx__free(history);
 }
@@ -404,6 +456,12 @@ void blx__history_set_release(struct blx__history *history, blx__history_release
 {
 	history->release = cb;
 	history->release_data = data;
+}
+
+void blx__history_set_stamp(struct blx__history *history, uint64_t (*cb)(void *data), void *data)
+{
+	history->stamp = cb;
+	history->stamp_data = data;
 }
 
 uint64_t blx__history_floor(const struct blx__history *history)
@@ -485,5 +543,24 @@ struct blx__history_by blx__history_by(const struct blx__history *history, uint6
 		.session = entry->session,
 		.seq = entry->seq,
 		.time_ms = entry->time_ms,
-		.system = entry->system};
+		.system = entry->system,
+		.is_part = entry->is_part,
+		.stamp = entry->who->stamp};
+}
+
+const struct blx__history_move *blx__history_moves(
+	const struct blx__history *history, size_t *ret_count)
+{
+	*ret_count = history->moves_count;
+	return history->moves;
+}
+
+uint64_t blx__history_lost_move(const struct blx__history *history)
+{
+	return history->lost_move;
+}
+
+void blx__history_set_lost_move(struct blx__history *history, uint64_t id)
+{
+	history->lost_move = id;
 }

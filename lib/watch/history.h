@@ -28,6 +28,9 @@
 /* The same for each group that holds shards. */
 #define BLX__HISTORY_SHARD_BYTES (4 * 1024 * 1024)
 
+/* The most moves of slots that a history has. */
+#define BLX__HISTORY_MOVES_MAX 256
+
 struct blx__history;
 
 struct blx__change {
@@ -45,6 +48,15 @@ struct blx__history_by {
 	uint64_t seq;     /* its number in the session */
 	int64_t time_ms;  /* cluster time when it was made, the same on every member */
 	bool system;      /* it changed a value of the cluster, "/:...", such as a lease */
+	bool is_part;     /* of a transaction over several groups */
+	uint64_t stamp;   /* see blx__history_set_stamp() */
+};
+
+/* Slots have arrived or left. The fields are those of blx__machine_observer.moved. */
+struct blx__history_move {
+	uint64_t revision;
+	uint64_t other;
+	struct blx__slot_move move;
 };
 
 /* Creates an empty history with the floor at 0. Fails with BLX_ENOMEM. */
@@ -56,6 +68,9 @@ void blx__history_destroy(struct blx__history *history); /* NULL is allowed */
 typedef void blx__history_release_cb(void *data, void (*release)(void *garbage), void *garbage);
 void blx__history_set_release(
 	struct blx__history *history, blx__history_release_cb *cb, void *data);
+
+/* Stores with each transaction what cb returns when it is applied. Without this, that is 0. */
+void blx__history_set_stamp(struct blx__history *history, uint64_t (*cb)(void *data), void *data);
 
 /* Returns the observer for blx__machine_observe(). It borrows the history. */
 struct blx__machine_observer blx__history_observer(struct blx__history *history);
@@ -77,5 +92,13 @@ const struct blx__change *blx__history_at(
 
 /* Returns who made that transaction, and when. Borrowed likewise. */
 struct blx__history_by blx__history_by(const struct blx__history *history, uint64_t revision);
+
+/* Returns the latest moves in their order, at least all above the floor. Borrowed likewise. */
+const struct blx__history_move *blx__history_moves(
+	const struct blx__history *history, size_t *ret_count);
+
+/* The id of the last move that is not among them; 0: none. Set it when the state was replaced. */
+uint64_t blx__history_lost_move(const struct blx__history *history);
+void blx__history_set_lost_move(struct blx__history *history, uint64_t id);
 
 #endif
