@@ -86,6 +86,10 @@ static void add(struct batch *batch, const struct blx__change *change, uint64_t 
 		event.session = batch->by.session;
 		event.seq = batch->by.seq;
 		event.time_ms = batch->by.time_ms;
+	} else if (batch->by.is_part) {
+		event.has_subject = true;
+		event.session = batch->by.session;
+		event.seq = batch->by.seq;
 	}
 	if (change->cause != NULL && may(batch, BLX__RIGHT_LIST, change->cause)) {
 		event.cause = blx__item_key(change->cause);
@@ -113,11 +117,14 @@ static bool take_transaction(
 {
 	size_t count;
 	const struct blx__change *changes = blx__history_at(history, at->revision, &count);
+	uint64_t rules = batch->look->rules;
 	size_t i;
 
-	batch->pass.at = at->revision;
-	i = next_match(batch, changes, count, at->skip);
 	batch->by = blx__history_by(history, at->revision);
+	batch->pass.at = rules == 0                ? at->revision
+			 : batch->by.stamp > rules ? batch->by.stamp
+						   : rules;
+	i = next_match(batch, changes, count, at->skip);
 	while (i < count && !is_full(batch)) {
 		size_t next = next_match(batch, changes, count, i + 1);
 
@@ -168,6 +175,7 @@ int blx__watch_fill(const struct blx__history *history, const struct blx__watch_
 		.events = events,
 		.begin = events->len};
 	struct blx__watch_at next = *at;
+	uint64_t end = look->until != 0 ? look->until : blx__history_last(history) + 1;
 	bool whole = true;
 
 	if (next.revision == 0) {
@@ -176,13 +184,14 @@ int blx__watch_fill(const struct blx__history *history, const struct blx__watch_
 	if (next.revision <= blx__history_floor(history)) {
 		return BLX_ECOMPACTED;
 	}
-	while (whole && next.revision <= blx__history_last(history) && !is_full(&batch)) {
-		uint64_t revision = blx__history_next(history, next.revision);
+	while (whole && next.revision < end && !is_full(&batch)) {
+		uint64_t revision = blx__history_next(
+			history, next.revision > look->least ? next.revision : look->least);
 
 		if (revision == next.revision) {
 			whole = take_transaction(&batch, history, &next);
 		} else {
-			next = (struct blx__watch_at){.revision = revision};
+			next = (struct blx__watch_at){.revision = revision < end ? revision : end};
 		}
 	}
 	if (whole && (look->flags & BLX__WATCH_AUDIT) != 0) {

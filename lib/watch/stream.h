@@ -35,6 +35,12 @@ struct blx__watch_look {
 	/* With BLX__WATCH_AUDIT: the refused requests, and the number of the next one. */
 	const struct blx__denials *denials;
 	uint64_t denial;
+
+	uint64_t least; /* changes before this revision are left out */
+	uint64_t until; /* the batch ends before this revision; 0: at the end of the history */
+	/* Not 0 outside the system group, whose revisions the rules have. A change is as old as its
+	 * stamp, or as this revision if that is later. */
+	uint64_t rules;
 };
 
 /* Returns the rights that a watch with these flags needs at a path to report a change there. */

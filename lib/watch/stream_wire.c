@@ -9,10 +9,13 @@
 
 #include <blixard/store.h>
 
-#define FLAGS_KNOWN (BLX__WATCH_PREV | BLX__WATCH_NO_VALUES | BLX__WATCH_AUDIT)
+#define FLAGS_KNOWN (BLX__WATCH_PREV | BLX__WATCH_NO_VALUES | BLX__WATCH_AUDIT | BLX__WATCH_GROUPS)
 
 /* Length of an encoded struct blx__watch_head. */
 #define HEAD_LEN 24
+
+/* The same for a struct blx__watch_tail. */
+#define TAIL_LEN (35 + BLX__GROUPS_MAX / 8)
 
 enum event_flags {
 	EVENT_DELETE = 1,
@@ -60,6 +63,12 @@ void blx__watch_spec_put(struct blx__buf *buf, const struct blx__watch_spec *spe
 	if ((spec->flags & BLX__WATCH_AUDIT) != 0) {
 		blx__put_u64(buf, spec->denial);
 	}
+	if ((spec->flags & BLX__WATCH_GROUPS) != 0) {
+		blx__put_u8(buf, spec->start);
+		blx__put_varint(buf, spec->move);
+		blx__put_varint(buf, spec->least);
+		blx__put_varint(buf, spec->rules);
+	}
 }
 
 int blx__watch_spec_get(const void *data, size_t len, struct blx__watch_spec *ret_spec)
@@ -73,8 +82,14 @@ int blx__watch_spec_get(const void *data, size_t len, struct blx__watch_spec *re
 	if ((spec.flags & BLX__WATCH_AUDIT) != 0) {
 		spec.denial = blx__get_u64(&reader);
 	}
+	if ((spec.flags & BLX__WATCH_GROUPS) != 0) {
+		spec.start = blx__get_u8(&reader);
+		spec.move = blx__get_varint(&reader);
+		spec.least = blx__get_varint(&reader);
+		spec.rules = blx__get_varint(&reader);
+	}
 	if (!blx__reader_done(&reader) || (spec.flags & ~FLAGS_KNOWN) != 0 ||
-		(spec.from.revision == 0 && spec.from.skip != 0)) {
+		spec.start > BLX__WATCH_SEEK || (spec.from.revision == 0 && spec.from.skip != 0)) {
 		return BLX_EPROTO;
 	}
 	*ret_spec = spec;
@@ -222,5 +237,46 @@ int blx__watch_head_get(struct blx__reader *reader, struct blx__watch_head *ret_
 		return BLX_EPROTO;
 	}
 	*ret_head = head;
+	return 0;
+}
+
+void blx__watch_tail_put(struct blx__buf *buf, const struct blx__watch_tail *tail)
+{
+	blx__put_u8(buf, tail->turn);
+	blx__put_u8(buf, tail->is_wide);
+	blx__put_u8(buf, tail->group);
+	blx__put_u64(buf, tail->move);
+	blx__put_u64(buf, tail->other);
+	blx__put_u64(buf, tail->done);
+	blx__put_u64(buf, tail->rules);
+	blx__buf_append(buf, tail->founded, sizeof tail->founded);
+}
+
+int blx__watch_tail_take(struct blx__reader *reader, struct blx__watch_tail *ret_tail)
+{
+	struct blx__watch_tail tail;
+	struct blx__reader end;
+	size_t i;
+
+	if (blx__reader_left(reader) < TAIL_LEN) {
+		return BLX_EPROTO;
+	}
+	reader->len -= TAIL_LEN;
+	end = blx__reader_of(reader->data + reader->len, TAIL_LEN);
+	tail.turn = blx__get_u8(&end);
+	tail.is_wide = blx__get_bool(&end);
+	tail.group = blx__get_u8(&end);
+	tail.move = blx__get_u64(&end);
+	tail.other = blx__get_u64(&end);
+	tail.done = blx__get_u64(&end);
+	tail.rules = blx__get_u64(&end);
+	for (i = 0; i < sizeof tail.founded; i++) {
+		tail.founded[i] = blx__get_u8(&end);
+	}
+	if (!blx__reader_done(&end) || tail.turn > BLX__TURN_EARLIER ||
+		tail.group >= BLX__GROUPS_MAX || tail.other == UINT64_MAX) {
+		return BLX_EPROTO;
+	}
+	*ret_tail = tail;
 	return 0;
 }

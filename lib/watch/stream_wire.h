@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/codec.h"
+#include "base/groups.h"
 #include "base/subject.h"
 
 #include <stdbool.h>
@@ -17,7 +18,19 @@
 enum blx__watch_flags {
 	BLX__WATCH_PREV = 1,      /* send the previous value */
 	BLX__WATCH_NO_VALUES = 2, /* do not send the new value */
-	BLX__WATCH_AUDIT = 4      /* report who made each change, and refused requests */
+	BLX__WATCH_AUDIT = 4,     /* report who made each change, and refused requests */
+	/* The watcher follows moves of slots, and the answer has a tail. A request without this
+	 * flag gets BLX_EVERSION where it would miss the changes of other groups. */
+	BLX__WATCH_GROUPS = 8
+};
+
+/* How a request with BLX__WATCH_GROUPS starts. Only the first kind gets events. The others are
+ * answered at once, with a position or a turn. */
+enum blx__watch_start {
+	BLX__WATCH_AT = 0, /* at a position in this group */
+	BLX__WATCH_FIND,   /* at a revision of its keys, whichever group had them then */
+	BLX__WATCH_TRACE,  /* the same after BLX__TURN_EARLIER */
+	BLX__WATCH_SEEK    /* at the first move with this id or a later one, or else at the end */
 };
 
 /* The position of the next change to check. Every member makes the changes of a transaction in
@@ -37,6 +50,14 @@ struct blx__watch_spec {
 	uint32_t wait_ms; /* how long to wait for the first event; 0: do not wait */
 	const char *text; /* of the pattern, borrowed; not terminated */
 	size_t text_len;
+
+	/* With GROUPS: */
+	uint8_t start;  /* enum blx__watch_start */
+	uint64_t move;  /* for BLX__WATCH_SEEK */
+	uint64_t least; /* changes before this revision are left out, but moves are not */
+	/* The revision of the system group from which changes of access rules concern the watch. 0:
+	 * unknown. */
+	uint64_t rules;
 };
 
 void blx__watch_spec_put(struct blx__buf *buf, const struct blx__watch_spec *spec);
@@ -61,7 +82,8 @@ struct blx__watch_event {
 	const uint8_t *cause;
 	size_t cause_len;
 
-	/* With AUDIT: */
+	/* With AUDIT. A part of a transaction over several groups always has the session and its
+	 * number, and then an unknown subject. */
 	bool has_subject;
 	struct blx__subject subject; /* who asked */
 	uint64_t session;            /* of the command; 0: none */
@@ -93,5 +115,39 @@ void blx__watch_head_put(struct blx__buf *buf, const struct blx__watch_head *hea
 void blx__watch_head_begin(struct blx__buf *buf);
 void blx__watch_head_set(struct blx__buf *buf, const struct blx__watch_head *head);
 int blx__watch_head_get(struct blx__reader *reader, struct blx__watch_head *ret_head);
+
+enum blx__watch_turn {
+	BLX__TURN_NONE = 0,
+	BLX__TURN_LEFT,      /* at the next revision, keys of the watch leave for the group */
+	BLX__TURN_ARRIVED,   /* at the next revision, keys of the watch arrive from the group */
+	BLX__TURN_ELSEWHERE, /* the start is not here; the map has the keys in the group */
+	BLX__TURN_EARLIER    /* the start is before the keys arrived from the group */
+};
+
+/* With BLX__WATCH_GROUPS, this follows the events. */
+struct blx__watch_tail {
+	uint8_t turn; /* enum blx__watch_turn */
+	bool is_wide; /* with a turn: the watch must read all groups */
+	uint8_t group;
+	/* LEFT and ARRIVED: its id. For a start now: that of the last move here, and group is its
+	 * source. 0: none is known. */
+	uint64_t move;
+	/* LEFT: the group's revision at the arrival. ARRIVED: a revision of the group after which
+	 * it has not changed the keys. */
+	uint64_t other;
+	uint64_t done;  /* the id of the last move that has ended in the group that answers */
+	uint64_t rules; /* for the next request */
+	uint8_t founded[BLX__GROUPS_MAX / 8]; /* a bit for each group of the map */
+};
+
+void blx__watch_tail_put(struct blx__buf *buf, const struct blx__watch_tail *tail);
+
+/* Takes the tail off the end of the reader. Fails with BLX_EPROTO. */
+int blx__watch_tail_take(struct blx__reader *reader, struct blx__watch_tail *ret_tail);
+
+static inline bool blx__watch_tail_has(const struct blx__watch_tail *tail, unsigned group)
+{
+	return (tail->founded[group / 8] >> group % 8 & 1) != 0;
+}
 
 #endif
