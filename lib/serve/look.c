@@ -5,7 +5,9 @@
 #include "group/group.h"
 #include "machine/access.h"
 #include "machine/rights_log.h"
+#include "serve/look_start.h"
 #include "serve/watches.h"
+#include "watch/custody.h"
 #include "watch/stream.h"
 
 #include <inttypes.h>
@@ -23,6 +25,36 @@ static bool is_audit(const struct blx__look *look)
 	return (look->flags & BLX__WATCH_AUDIT) != 0;
 }
 
+static bool knows_groups(const struct blx__look *look)
+{
+	return (look->flags & BLX__WATCH_GROUPS) != 0;
+}
+
+static bool is_of_system(const struct blx__look *look)
+{
+	return look->watches->group->system == NULL;
+}
+
+static struct blx__machine *system_of(const struct blx__look *look)
+{
+	return blx__group_system(look->watches->group)->machine;
+}
+
+/* Returns whether a slot has ever moved here, as far as a watch can tell. */
+static bool has_shards(const struct blx__watches *watches)
+{
+	return watches->holdings->done != 0;
+}
+
+/* Returns the first move from the position on that concerns the watch. NULL: none. */
+static const struct blx__history_move *next_move(const struct blx__look *look)
+{
+	return has_shards(look->watches) && look->at.revision != 0
+		       ? blx__custody_next_move(
+				 look->watches->history, &look->pattern, look->at.revision)
+		       : NULL;
+}
+
 /* ---- answers ------------------------------------------------------------------- */
 
 /* Returns whether the request stays open after an answer of this length: the watch has seen all
@@ -30,6 +62,7 @@ static bool is_audit(const struct blx__look *look)
 static bool goes_on(const struct blx__request *request, const struct blx__look *look, size_t len)
 {
 	return request->part != NULL && look->wait_ms > 0 && !is_audit(look) &&
+	       !knows_groups(look) &&
 	       look->at.revision > blx__history_last(look->watches->history) &&
 	       len < request->part_bytes;
 }
@@ -48,16 +81,49 @@ static bool answer_part(struct blx__request *request, const struct blx__response
 	return is_wanted;
 }
 
+/* Returns the revision up to which the answer may report progress. While slots leave, the target
+ * may already change them with smaller revisions than this group has. */
+static uint64_t revision_sure(const struct blx__look *look)
+{
+	const struct blx__history_move *move = next_move(look);
+
+	return move != NULL && move->other < look->watches->thawed ? move->other
+								   : look->watches->thawed;
+}
+
+static void tail_add(const struct blx__look *look, struct blx__buf *body)
+{
+	const struct blx__shard_map *map = *look->watches->map;
+	struct blx__watch_tail tail = look->tail;
+	size_t count;
+	const struct blx__history_move *moves = blx__history_moves(look->watches->history, &count);
+	unsigned i;
+
+	if (look->from == 0 && look->start == BLX__WATCH_AT && count > 0) {
+		tail.move = moves[count - 1].move.id;
+		tail.group = moves[count - 1].move.from;
+	}
+	tail.done = look->watches->holdings->done;
+	tail.rules = look->rules;
+	for (i = 0; map != NULL && i < BLX__GROUPS_MAX; i++) {
+		tail.founded[i / 8] |= (uint8_t)(map->groups[i].is_founded << i % 8);
+	}
+	blx__watch_tail_put(body, &tail);
+}
+
 /* Answers with the events in the scratch buffer. Returns whether the request has ended. */
 static bool answer_events(
 	struct blx__request *request, const struct blx__look *look, uint32_t count)
 {
 	struct blx__watches *watches = look->watches;
 	struct blx__watch_head head = {
-		.next = look->at, .revision = blx__history_last(watches->history), .count = count};
+		.next = look->at, .revision = revision_sure(look), .count = count};
 	struct blx__response response = {.revision = head.revision};
 	struct blx__buf *body = &watches->events;
 
+	if (knows_groups(look)) {
+		tail_add(look, body);
+	}
 	if (!blx__buf_ok(body)) {
 		blx__request_fail(request, BLX_ENOMEM, "watch: out of memory");
 		return true;
@@ -86,6 +152,12 @@ static void answer_compacted(struct blx__request *request, const struct blx__loo
 		" are no longer kept; read the current state, at revision %" PRIu64
 		" or later, and watch from the revision after it",
 		look->at.revision, blx__history_floor(watches->history), response.revision);
+	if (knows_groups(look)) {
+		(void)snprintf(text, sizeof text,
+			"group %u no longer keeps the changes up to its revision %" PRIu64
+			"; open a new watch, and then read the current state",
+			watches->group->number, blx__history_floor(watches->history));
+	}
 	response.message_len = strlen(text);
 	watches->compacted_told++;
 	blx__request_finish(request, &response);
@@ -101,14 +173,17 @@ static bool has_lost_rights(struct blx__request *request, const struct blx__look
 		.pass = pass,
 		.pattern = &look->pattern,
 		.rights = BLX__RIGHT_LIST | blx__watch_rights(look->flags),
-		.from = look->at.revision,
+		.from = is_of_system(look) ? look->at.revision : look->rules,
 		.compared = &compared};
-	uint64_t lost = change.from != 0
-				? blx__machine_rights_lost(look->watches->group->machine, &change)
-				: 0;
+	uint64_t lost = change.from != 0 ? blx__machine_rights_lost(system_of(look), &change) : 0;
 
 	*work += compared * (CHANGE_WORK + RULE_WORK * blx__pass_rules(pass));
-	if (lost != 0) {
+	if (lost != 0 && knows_groups(look)) {
+		blx__request_fail(request, BLX_EPERM,
+			"the access rules for this client changed at revision %" PRIu64
+			"; open a new watch, and then read the current state",
+			lost);
+	} else if (lost != 0) {
 		blx__request_fail(request, BLX_EPERM,
 			"watch from revision %" PRIu64
 			": the access rules for this client changed at revision %" PRIu64
@@ -136,49 +211,122 @@ static bool may_watch(
 	return false;
 }
 
+/* If the watcher does not say since when the rules concern it, they do since its next change. */
+static void rules_begin(struct blx__look *look)
+{
+	const struct blx__history *history = look->watches->history;
+	uint64_t next;
+
+	if (look->rules != 0 || is_of_system(look)) {
+		return;
+	}
+	next = look->at.revision > blx__history_floor(history)
+		       ? blx__history_next(history, look->at.revision)
+		       : UINT64_MAX;
+	look->rules = next <= blx__history_last(history)
+			      ? blx__history_by(history, next).stamp
+			      : blx__machine_revision(system_of(look)) + 1;
+}
+
+/* The rules so far have been checked, but they still concern the changes that have not. */
+static void rules_advance(struct blx__look *look)
+{
+	uint64_t rules = blx__machine_revision(system_of(look)) + 1;
+
+	if (look->at.revision <= blx__history_last(look->watches->history)) {
+		rules = is_of_system(look) ? look->at.revision : 0;
+	}
+	look->rules = rules > look->rules ? rules : look->rules;
+}
+
+/* Stops before a move, so that the watcher can follow it. */
 static int fill(
 	struct blx__look *look, const struct blx__pass *pass, uint32_t *ret_count, uint64_t *work)
 {
 	struct blx__watches *watches = look->watches;
+	const struct blx__history_move *move = next_move(look);
 	struct blx__watch_look what = {.pattern = &look->pattern,
 		.flags = look->flags,
 		.denials = &watches->denials,
 		.denial = look->denial,
-		.pass = pass->is_bound && !is_audit(look) ? pass : NULL};
+		.pass = pass->is_bound && !is_audit(look) ? pass : NULL,
+		.least = look->least,
+		.until = move != NULL ? move->revision : 0,
+		.rules = is_of_system(look) ? 0 : look->rules};
+	int rv;
 
-	blx__watch_head_begin(&watches->events);
-	return blx__watch_fill(
-		watches->history, &what, &look->at, &watches->events, ret_count, work);
+	if (what.pass != NULL && !is_of_system(look) && look->rules == 0) {
+		return BLX_ECOMPACTED; /* the rules at the time of the changes are unknown */
+	}
+	rv = blx__watch_fill(watches->history, &what, &look->at, &watches->events, ret_count, work);
+	if (rv == 0 && knows_groups(look)) {
+		rules_advance(look);
+	}
+	if (rv == 0 && move != NULL && look->at.revision == move->revision) {
+		blx__look_turn(look, move);
+	}
+	return rv;
 }
 
-bool blx__look_on(struct blx__request *request, struct blx__look *look, uint64_t *work)
+/* Returns whether the request may go on. If not, it has ended. */
+static bool is_allowed(struct blx__request *request, struct blx__look *look,
+	const struct blx__pass *pass, uint64_t *work)
+{
+	bool is_at = look->start == BLX__WATCH_AT;
+
+	if (is_at) {
+		rules_begin(look);
+	}
+	if (!knows_groups(look) && has_shards(look->watches) && blx__look_needs_groups(look)) {
+		blx__request_fail(request, BLX_EVERSION,
+			"watch: the pattern reaches sharded keys; upgrade the library of this "
+			"client");
+		return false;
+	}
+	return !pass->is_bound ||
+	       ((!is_at || is_audit(look) || !has_lost_rights(request, look, pass, work)) &&
+		       may_watch(request, look, pass));
+}
+
+/* is_last: answers even if nothing has matched. */
+static bool look_now(
+	struct blx__request *request, struct blx__look *look, bool is_last, uint64_t *work)
 {
 	struct blx__watches *watches = look->watches;
+	bool is_at = look->start == BLX__WATCH_AT;
 	uint64_t from = look->at.revision;
 	struct blx__permit permit;
 	uint32_t count = 0;
 	int rv;
 
-	blx__permit_begin(blx__group_system(watches->group)->machine, &request->subject, &permit);
-	if (permit.pass.is_bound &&
-		((!is_audit(look) && has_lost_rights(request, look, &permit.pass, work)) ||
-			!may_watch(request, look, &permit.pass))) {
+	blx__permit_begin(system_of(look), &request->subject, &permit);
+	if (!is_allowed(request, look, &permit.pass, work)) {
 		blx__permit_end(&permit);
 		return true;
 	}
-	rv = fill(look, &permit.pass, &count, work);
+	blx__watch_head_begin(&watches->events);
+	rv = is_at ? fill(look, &permit.pass, &count, work) : blx__look_start(look);
 	blx__permit_end(&permit);
-	INVARIANT(look->at.revision >= from); /* or it would report changes twice */
+	INVARIANT(!is_at || look->at.revision >= from); /* or it would report changes twice */
+	if (rv == 0 && !is_at && look->tail.turn == BLX__TURN_NONE) {
+		rules_begin(look);
+	}
 	if (rv == BLX_ECOMPACTED) {
 		answer_compacted(request, look);
 	} else if (rv != 0) {
 		blx__request_fail(request, rv, "watch: out of memory");
-	} else if (count > 0 || look->at.revision <= blx__history_last(watches->history)) {
+	} else if (count > 0 || look->at.revision <= blx__history_last(watches->history) ||
+		   is_last || !is_at) {
 		return answer_events(request, look, count);
 	} else {
 		return false;
 	}
 	return true;
+}
+
+bool blx__look_on(struct blx__request *request, struct blx__look *look, uint64_t *work)
+{
+	return look_now(request, look, false, work);
 }
 
 bool blx__look_get(
@@ -188,7 +336,8 @@ bool blx__look_get(
 	struct blx__watch_spec spec;
 	int rv;
 
-	if (blx__watch_spec_get(request->body, request->body_len, &spec) != 0) {
+	if (blx__watch_spec_get(request->body, request->body_len, &spec) != 0 ||
+		(watches->group->system != NULL && (spec.flags & BLX__WATCH_GROUPS) == 0)) {
 		blx__request_fail(request, BLX_EPROTO, "watch: the request is malformed");
 		return false;
 	}
@@ -202,14 +351,25 @@ bool blx__look_get(
 	ret_look->wait_ms = spec.wait_ms;
 	ret_look->denial = spec.denial;
 	ret_look->at = spec.from;
+	ret_look->from = spec.from.revision;
+	ret_look->start = spec.start;
+	ret_look->move = spec.move;
+	ret_look->least = spec.least;
+	ret_look->rules = spec.rules;
+	ret_look->tail = (struct blx__watch_tail){.turn = BLX__TURN_NONE};
 	return true;
 }
 
-void blx__look_end(
-	struct blx__request *request, struct blx__watches *watches, const struct blx__watch_at *at)
+/* A change of the rules wakes only the watches of the system group. The others notice it here. */
+void blx__look_end(struct blx__request *request, struct blx__look *look)
 {
-	struct blx__look look = {.watches = watches, .at = *at};
+	uint64_t work = 0;
 
-	blx__watch_head_begin(&watches->events);
-	(void)answer_events(request, &look, 0);
+	if (knows_groups(look) && look->at.revision > blx__history_last(look->watches->history)) {
+		(void)look_now(request, look, true, &work);
+		return;
+	}
+	look->wait_ms = 0;
+	blx__watch_head_begin(&look->watches->events);
+	(void)answer_events(request, look, 0);
 }

@@ -22,6 +22,16 @@ struct blx__look {
 	uint32_t wait_ms;
 	uint64_t denial;         /* number of the next refused request to report */
 	struct blx__watch_at at; /* everything before this position has been checked */
+
+	uint64_t from; /* the revision that the request began with */
+
+	/* As in struct blx__watch_spec. */
+	uint8_t start;
+	uint64_t move;
+	uint64_t least;
+	uint64_t rules;
+
+	struct blx__watch_tail tail; /* of the answer */
 };
 
 /* Decodes a BLX__OP_WATCH request. Returns false if the request was malformed and has failed. */
@@ -33,8 +43,7 @@ bool blx__look_get(
  * blx__watch_fill(). */
 bool blx__look_on(struct blx__request *request, struct blx__look *look, uint64_t *work);
 
-/* Answers that nothing has matched before this position. */
-void blx__look_end(
-	struct blx__request *request, struct blx__watches *watches, const struct blx__watch_at *at);
+/* Answers that nothing has matched before look->at. */
+void blx__look_end(struct blx__request *request, struct blx__look *look);
 
 #endif

@@ -45,12 +45,14 @@ static void on_wait_end(struct blx__timer *timer)
 	const struct waiting *waiting = timer->data;
 	const struct blx__watches *watches = waiting->watches;
 	uint64_t since = blx__watch_index_since(&watches->index, &waiting->entry);
-	struct blx__watch_at at = waiting->at;
+	struct blx__look look;
 
-	if (blx__list_empty(&waiting->held)) {
-		at = position(waiting, since != 0 ? since : watches->seen + 1);
+	if (blx__look_get(waiting->watches, waiting->request, &look)) {
+		look.at = blx__list_empty(&waiting->held)
+				  ? position(waiting, since != 0 ? since : watches->seen + 1)
+				  : waiting->at;
+		blx__look_end(waiting->request, &look);
 	}
-	blx__look_end(waiting->request, waiting->watches, &at);
 }
 
 /* Returns 0 or BLX_ENOMEM. */
@@ -200,7 +202,8 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 	if (!blx__look_get(watches, request, &look)) {
 		return;
 	}
-	if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0) {
+	if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0 &&
+		look.start == BLX__WATCH_AT) {
 		waiting = wait_begin(request, &look);
 		if (waiting != NULL) {
 			hold(waiting);
@@ -208,7 +211,7 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 	} else if (blx__look_on(request, &look, &work)) {
 		return;
 	} else if (look.wait_ms == 0) {
-		blx__look_end(request, watches, &look.at);
+		blx__look_end(request, &look);
 	} else {
 		(void)wait_begin(request, &look);
 	}
@@ -332,7 +335,7 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 
-	if (watches->count == 0) {
+	if (watches->count == 0 || change->is_move) {
 		return false;
 	}
 	if (blx__rights_concern(item)) {
@@ -348,6 +351,20 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 
 	(void)tree;
 	watches->seen = revision;
+	if (watches->holdings->move.id == 0 ||
+		watches->holdings->move.from != watches->group->number) {
+		watches->thawed = revision;
+	}
+}
+
+static void on_moved(
+	void *data, uint64_t revision, const struct blx__slot_move *move, uint64_t other)
+{
+	struct blx__watches *watches = data;
+
+	(void)move;
+	(void)other;
+	blx__watch_index_mark_all(&watches->index, revision);
 }
 
 /* The changes in between are unknown, so all watches that have not seen this revision end. */
@@ -355,16 +372,30 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 {
 	struct blx__watches *watches = data;
 
-	(void)tree;
 	blx__watch_index_mark_all(&watches->index, watches->seen + 1);
-	watches->seen = revision;
+	blx__history_set_lost_move(watches->history, watches->holdings->done);
+	on_committed(watches, revision, tree);
+}
+
+/* Returns the revision of the system group that a change in another group counts as, for the access
+ * rules. 0: unknown, because the member applies old entries. */
+static uint64_t stamp_now(void *data)
+{
+	const struct blx__group *group = data;
+
+	return group->caught_up && group->system->caught_up
+		       ? blx__machine_inside(group->system->machine).meta->revision + 1
+		       : 0;
 }
 
 /* ---- creation and destruction ---------------------------------------------------- */
 
 void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 {
-	*watches = (struct blx__watches){.group = group, .holder = {.forget = forget}};
+	static struct blx__shard_map *const no_map = NULL;
+
+	*watches =
+		(struct blx__watches){.group = group, .map = &no_map, .holder = {.forget = forget}};
 	blx__list_init(&watches->waiting);
 	blx__list_init(&watches->held);
 	blx__timer_init(&watches->held_timer, on_held_timer, watches);
@@ -399,11 +430,16 @@ int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machin
 		&watches->history);
 	if (rv == 0) {
 		blx__history_set_release(watches->history, on_release, watches->group);
+		if (watches->group->system != NULL) {
+			blx__history_set_stamp(watches->history, stamp_now, watches->group);
+		}
+		watches->holdings = blx__machine_inside(machine).holdings;
 		observer = blx__history_observer(watches->history);
 		blx__machine_observe(machine, &observer);
 		observer = (struct blx__machine_observer){.changed = on_changed,
 			.committed = on_committed,
 			.replaced = on_replaced,
+			.moved = on_moved,
 			.data = watches};
 		blx__machine_observe(machine, &observer);
 	}

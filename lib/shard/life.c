@@ -28,6 +28,7 @@ void blx__replica_init(struct blx__replica *replica, struct blx__shards *shards)
 	blx__lists_init(&replica->lists, group);
 	blx__images_init(&replica->images, group);
 	blx__watches_init(&replica->watches, group);
+	replica->watches.map = &shards->map;
 	blx__refresh_init(&replica->refresh, group);
 	blx__mover_init(replica);
 }
