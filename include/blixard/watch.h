@@ -20,6 +20,13 @@
  * shows one revision, and open a new watch from the revision after it. A watch never skips a
  * change silently.
  *
+ * With shards (docs/shards.md) the keys of a pattern may be in several groups, each with revisions
+ * of its own. The events of each path are still complete and in order, with growing revisions, also
+ * when its slot moves. A move itself makes no events. Events of different groups come in no
+ * certain order. Such a watch resumes from blx_watch_position(), not from a revision. To catch up
+ * with the current state, open it first, then read, and skip each event whose revision is not
+ * above that of the value read.
+ *
  * A program takes the events with blx_watch_next(), or receives them in a callback
  * (blx_watch_opts.on_event). One thread at a time may use a watch. Close it before its
  * client.
@@ -38,6 +45,9 @@ extern "C" {
 #endif
 
 typedef struct blx_watch blx_watch;
+
+/* Room for the text of any position, with its NUL. */
+#define BLX_WATCH_POSITION_SIZE 4096
 
 enum blx_watch_flags {
 	BLX_WATCH_PREV_VALUE = 1, /* include the previous value */
@@ -83,7 +93,8 @@ typedef struct blx_event {
 	/* With BLX_WATCH_AUDIT. subject: who asked for it, such as "uid:0", "client:alice",
 	 * "member:n1" or "system". origin: the member that accepted the request, and the process
 	 * or address, such as "n1 pid 4321". request: identifies the write, and is the same for
-	 * its retries; empty for members' own writes and for other requests. */
+	 * its retries; empty for members' own writes and for other requests. Without the flag,
+	 * request is set only for the changes of a transaction over several groups. */
 	const char *subject;
 	const char *origin;
 	const char *request;
@@ -92,12 +103,14 @@ typedef struct blx_event {
 	/* With BLX_WATCH_AUDIT: the time of the change or refusal, in ms since 1970, by the
 	 * cluster's clock. The time of a change is the same on every member. 0: unknown. */
 	int64_t time_ms;
+	/* The group whose revision this is; 0 without shards. more looks only at this group. */
+	uint64_t group;
 } blx_event;
 
 #define BLX_EVENT_INIT                                                                             \
 	{                                                                                          \
 		sizeof(blx_event), 0, 0, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0, NULL, NULL, NULL,     \
-			NULL, NULL, NULL, 0                                                        \
+			NULL, NULL, NULL, 0, 0                                                     \
 	}
 BLX_API void blx_event_init(blx_event *event);
 
@@ -119,7 +132,8 @@ typedef void (*blx_watch_cb)(int code, const blx_error *error, const blx_event *
 typedef struct blx_watch_opts {
 	size_t size;
 	/* The first revision to report; 0: changes after the open. May be in the future;
-	 * the watch waits for it. */
+	 * the watch waits for it. The watch ends with BLX_EINVAL if its keys were in several
+	 * groups at that revision. */
 	uint64_t from_revision;
 	uint32_t flags; /* enum blx_watch_flags */
 	/* Report BLX_EVENT_PROGRESS after this long without a matching change: 100 to
@@ -139,21 +153,25 @@ typedef struct blx_watch_opts {
 	 */
 	blx_watch_cb on_event;
 	void *data; /* for on_event */
+	/* Instead of from_revision: a text of blx_watch_position() for the same pattern. */
+	const char *from_position;
 } blx_watch_opts;
 
 #define BLX_WATCH_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_watch_opts), 0, 0, 0, 0, 0, NULL, NULL                                  \
+		sizeof(blx_watch_opts), 0, 0, 0, 0, 0, NULL, NULL, NULL                            \
 	}
 BLX_API void blx_watch_opts_init(blx_watch_opts *opts);
 
 /*
  * Opens a watch. pattern and opts (may be NULL) are borrowed until return, the client until
- * blx_watch_free(). The call returns at once, with one exception: a client of
- * blx_client_open() without a from_revision asks the member for its current revision.
+ * blx_watch_free(). The call returns at once, unless it has no start and must ask for the current
+ * revisions. A client of blx_client_open() must. So must that of a member in this process if the
+ * pattern reaches sharded keys, except on the loop thread.
  *
  * BLX_EINVAL: the pattern or an option is invalid. BLX_ETIMEOUT, BLX_ECONNECT. With
- * on_event also BLX_EUNAVAILABLE: the member in this process does not run.
+ * on_event also BLX_EUNAVAILABLE: the member in this process does not run. With shards also
+ * BLX_ENOQUORUM and BLX_EBUSY: a group cannot be reached, or a slot is just moving.
  */
 BLX_API int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts *opts,
 	blx_watch **ret_watch, blx_error *error);
@@ -175,6 +193,16 @@ BLX_API void blx_watch_free(blx_watch *watch);
  */
 BLX_API int blx_watch_next(
 	blx_watch *watch, uint32_t timeout_ms, blx_event *ret_event, blx_error *error);
+
+/*
+ * Writes the position after the last event that the program has got, as a line of printable ASCII
+ * without spaces or quotes. A watch with this from_position reports exactly the later events, on
+ * any member. If the last event has `more` set, it repeats the changes of that transaction. Does
+ * not wait, and is allowed in on_event.
+ *
+ * BLX_ETOOBIG: size is too small; BLX_WATCH_POSITION_SIZE never is. BLX_EFORK.
+ */
+BLX_API int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error *error);
 
 /*
  * Returns a descriptor for poll(). It is readable when blx_watch_next() has an event or

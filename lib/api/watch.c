@@ -49,6 +49,9 @@ static blx_watch *watch_create(const char *pattern)
 	watch->spec.text_len = strlen(pattern);
 	watch->refs = 1;
 	watch->fd = -1;
+	watch->only.watch = watch;
+	watch->lanes = &watch->only;
+	watch->lanes_count = 1;
 	blx__list_init(&watch->batches);
 	blx_error_init(&watch->end);
 	blx_error_init(&watch->last);
@@ -65,6 +68,9 @@ static void watch_free(blx_watch *watch)
 		blx__free(blx__container_of(link, struct blx__batch, link));
 	}
 	blx__free(watch->reading);
+	if (watch->lanes != &watch->only) {
+		blx__free(watch->lanes);
+	}
 	if (watch->fd >= 0) {
 		(void)close(watch->fd);
 	}
@@ -92,6 +98,11 @@ static int opts_check(const char *pattern, const blx_watch_opts *opts, blx_error
 		return blx__error_set(error, BLX_EINVAL, "watch %.100s: unknown flags: %#x",
 			pattern, (unsigned)opts->flags);
 	}
+	if (opts->from_revision != 0 && opts->from_position != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"watch %.100s: give a revision or a position to start from, not both",
+			pattern);
+	}
 	if (opts->progress_ms != 0 &&
 		(opts->progress_ms < PROGRESS_MIN_MS || opts->progress_ms > PROGRESS_MAX_MS)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -107,7 +118,6 @@ static void watch_set(blx_watch *watch, blx_client *client, const blx_watch_opts
 	watch->client = client;
 	watch->root = client->root;
 	watch->forks = blx__forks();
-	watch->spec.from.revision = opts->from_revision;
 	watch->spec.wait_ms = opts->progress_ms; /* 0: blx__watch_ask() decides */
 	watch->want_progress = opts->progress_ms != 0;
 	watch->on_event = opts->on_event;
@@ -135,6 +145,7 @@ static int begin(blx_watch *watch, blx_watch **ret_watch, blx_error *error)
 	if (rv != 0 && watch->on_event != NULL) {
 		/* No answer will come, so report the end here. */
 		blx__error_copy(error, &watch->end);
+		watch->closed = true; /* other lanes may have sent their requests */
 		blx__watch_unref_unlock(watch);
 		return rv;
 	}
@@ -181,9 +192,7 @@ int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts
 		return blx__error_set(error, BLX_ENOMEM, "watch %.100s: out of memory", pattern);
 	}
 	watch_set(watch, client, &opts);
-	if (opts.from_revision == 0) {
-		rv = blx__watch_begin_now(watch, opts.timeout_ms, error);
-	}
+	rv = blx__watch_start(watch, &opts, error);
 	if (rv != 0) {
 		watch_free(watch);
 		return rv;

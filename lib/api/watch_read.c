@@ -40,11 +40,11 @@ static void reading_next(blx_watch *watch)
 static void take_audit(blx_watch *watch, const struct blx__watch_event *from, blx_event *event)
 {
 	event->time_ms = from->time_ms;
-	if (from->has_subject) {
+	event->request = from->has_subject ? watch->request : NULL;
+	watch->request[0] = '\0';
+	if (from->has_subject && (watch->spec.flags & BLX__WATCH_AUDIT) != 0) {
 		event->subject = blx__subject_text(&from->subject, watch->subject);
 		event->origin = blx__subject_origin(&from->subject, watch->origin);
-		event->request = watch->request;
-		watch->request[0] = '\0';
 	}
 	if (from->session != 0) {
 		(void)snprintf(watch->request, sizeof watch->request, "%016" PRIx64 "-%" PRIu64,
@@ -76,6 +76,8 @@ static void event_take(blx_watch *watch, blx_event *event)
 	INVARIANT(rv == 0); /* events_are_sound() has decoded it */
 	batch->at = reader.at;
 	batch->left--;
+	batch->mark.revision = from.revision + (!from.more && from.denial == 0);
+	event->group = batch->mark.group;
 	(void)blx__root_format(&watch->root, from.key, from.key_len, watch->path);
 	event->path = watch->path;
 	event->kind = from.is_delete ? BLX_EVENT_DELETE : BLX_EVENT_PUT;
@@ -104,10 +106,12 @@ static bool take(blx_watch *watch, blx_event *event)
 	} else if (watch->progress != 0) {
 		event->kind = BLX_EVENT_PROGRESS;
 		event->revision = watch->progress;
+		event->group = watch->group;
 		watch->progress = 0;
 	} else if (watch->compacted != 0) {
 		event->kind = BLX_EVENT_COMPACTED;
 		event->revision = watch->compacted;
+		event->group = watch->group;
 		watch->compacted = 0;
 		blx__watch_end(watch, BLX_ECOMPACTED, watch->last.message);
 	} else {
@@ -132,18 +136,16 @@ static void call(blx_watch *watch, const blx_error *error, const blx_event *even
 
 void blx__watch_deliver(blx_watch *watch)
 {
-	bool ended = false;
-
 	/* The callback may free the watch. The request whose answer is being handled still
 	 * holds a reference. */
-	while (!watch->closed && !ended) {
+	while (!watch->closed && !watch->has_told_end) {
 		blx_event event = BLX_EVENT_INIT;
 		blx_error none = BLX_ERROR_INIT;
 
 		if (take(watch, &event)) {
 			call(watch, &none, &event);
 		} else if (watch->end.code != 0) {
-			ended = true; /* no request is under way, so nothing follows */
+			watch->has_told_end = true; /* other lanes may still get answers */
 			call(watch, &watch->end, NULL);
 		} else if (blx__watch_ask(watch) == 0) { /* the buffer may have space again */
 			return;

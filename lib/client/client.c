@@ -229,6 +229,8 @@ static int pending_send(struct pending *pending, blx_error *error)
 	struct blx__request *request = &pending->call.request;
 
 	*request = (struct blx__request){.op = pending->ask.op,
+		.group = pending->ask.group,
+		.is_direct = pending->ask.group != 0,
 		.timeout_ms = pending->ask.timeout_ms,
 		.after_ms = pending->ask.after_ms,
 		.body = pending->body.data,

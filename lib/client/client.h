@@ -41,6 +41,8 @@ struct blx__client_ops {
 struct blx__item;
 struct blx__list_head;
 struct blx__list_spec;
+struct blx__pattern;
+struct blx__position;
 struct blx__query;
 struct blx__query_head;
 struct blx__views_head;
@@ -67,6 +69,9 @@ struct blx__replica_ops {
 	uint64_t (*revision)(blx_client *client);
 	/* Returns whether there are other groups, of which the functions above know nothing. */
 	bool (*has_shards)(blx_client *client);
+	/* Returns the position for a watch that starts now. BLX__EMOVED: that needs requests. */
+	int (*position)(blx_client *client, const struct blx__pattern *pattern, bool is_audit,
+		struct blx__position *ret_position);
 	/* Like blx__machine_get(). BLX__EMOVED: the read needs a request. */
 	int (*get)(blx_client *client, const struct blx__replica_get *get,
 		struct blx__item **ret_item, blx_read_info *ret_info);
@@ -117,6 +122,7 @@ void blx__answer_finish(struct blx__answer *answer);
 /* A request. */
 struct blx__ask {
 	uint8_t op;
+	uint8_t group;       /* only for watches */
 	uint32_t timeout_ms; /* 0: the default */
 	uint32_t after_ms;   /* asynchronous calls: send the request this much later */
 	const void *body;    /* borrowed until return; asynchronous calls copy it */

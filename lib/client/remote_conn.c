@@ -48,7 +48,8 @@ static void send_one(struct remote *remote, struct blx__request *request)
 {
 	uint32_t left = blx__request_left_ms(request);
 	uint32_t margin = left / MARGIN_PART < MARGIN_MS ? left / MARGIN_PART : MARGIN_MS;
-	struct blx__call_head head = {.op = request->op, .timeout_ms = left - margin};
+	struct blx__call_head head = {
+		.op = request->op, .timeout_ms = left - margin, .group = request->group};
 	struct blx__buf *bytes = &remote->scratch;
 	int rv;
 
@@ -267,7 +268,8 @@ static uint64_t seen_by(const struct remote *remote, const struct blx__request *
 	struct blx__watch_spec spec;
 
 	if (request->op != BLX__OP_WATCH ||
-		blx__watch_spec_get(request->body, request->body_len, &spec) != 0) {
+		blx__watch_spec_get(request->body, request->body_len, &spec) != 0 ||
+		(spec.flags & BLX__WATCH_GROUPS) != 0) {
 		return 0;
 	}
 	if (request->call.hash <= remote->seen_call && remote->seen > seen) {

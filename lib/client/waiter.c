@@ -104,6 +104,8 @@ static struct waiter *waiter_create(blx_client *client, const struct blx__ask *a
 		memcpy(waiter->body, ask->body, ask->body_len);
 	}
 	waiter->call.request = (struct blx__request){.op = ask->op,
+		.group = ask->group,
+		.is_direct = ask->group != 0,
 		.timeout_ms = ask->timeout_ms,
 		.body = waiter->body,
 		.body_len = ask->body_len,

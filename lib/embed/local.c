@@ -7,6 +7,7 @@
 #include "request/list.h"
 #include "request/query.h"
 #include "serve/list.h"
+#include "shard/position.h"
 #include "shard/route.h"
 #include "shard/route_read.h"
 #include "snapshot/query.h"
@@ -90,6 +91,22 @@ static uint64_t replica_revision(blx_client *client)
 static bool replica_has_shards(blx_client *client)
 {
 	return blx__shards_are_on(blx__node_shards(node_of(client)));
+}
+
+/* Reports of other groups are some ticks old, so they serve only where no request can be sent. */
+static int replica_position(blx_client *client, const struct blx__pattern *pattern, bool is_audit,
+	struct blx__position *ret_position)
+{
+	struct blx__shards *shards = blx__node_shards(node_of(client));
+	uint64_t revision = replica_revision(client);
+
+	if (!blx__shards_are_on(shards) || blx__shards_is_plain(shards, pattern)) {
+		*ret_position = (struct blx__position){
+			.kind = BLX__POSITION_BARE, .revisions[BLX__SYSTEM_GROUP] = revision + 1};
+		return 0;
+	}
+	return local_on_loop(client) ? blx__shards_position(shards, pattern, is_audit, ret_position)
+				     : BLX__EMOVED;
 }
 
 static int replica_get(blx_client *client, const struct blx__replica_get *get,
@@ -187,6 +204,7 @@ static const struct blx__replica_ops replica_ops = {
 	.lease_holds = replica_lease_holds,
 	.revision = replica_revision,
 	.has_shards = replica_has_shards,
+	.position = replica_position,
 	.get = replica_get,
 	.list = replica_list,
 	.view = replica_view,

@@ -2,6 +2,7 @@
 #include "fake.h"
 
 #include "support/test.h"
+#include "watch/position.h"
 
 #include "base/rng.h"
 #include "machine/command.h"
@@ -305,7 +306,18 @@ static bool replica_has_shards(blx_client *client)
 	return false;
 }
 
-static const struct blx__replica_ops replica_ops = {.age_ms = replica_age_ms,
+static int replica_position(blx_client *client, const struct blx__pattern *pattern, bool is_audit,
+	struct blx__position *ret_position)
+{
+	(void)pattern;
+	(void)is_audit;
+	*ret_position = (struct blx__position){
+		.kind = BLX__POSITION_BARE, .revisions = {client->replica->revision(client) + 1}};
+	return 0;
+}
+
+static const struct blx__replica_ops replica_ops = {.position = replica_position,
+	.age_ms = replica_age_ms,
 	.current_within = replica_current_within,
 	.lease_holds = replica_lease_holds,
 	.has_shards = replica_has_shards,

@@ -296,7 +296,7 @@ def main(include, sym, out):
             owner = any(p[0] in ("blx_client *", "blx_node *") for p in call.params)
             calls_back = any(p[0] == "blx_op **" for p in call.params)
             is_asking = call.has_error and call.returns == "int" and not calls_back and \
-                asks(call.params)
+                asks(call.params) and call.name != "blx_watch_position"  # it never waits
             file.write(f'\t{{"{call.name}", call_{call.name}, {call.handles}, {call.structs}, '
                        f'{int(call.has_error)}, {int(call.returns == "int")}, '
                        f'{int(ENDERS.match(call.name) is not None)}, {int(owner)}, '
