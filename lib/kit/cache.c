@@ -47,7 +47,8 @@ struct blx_cache {
 	size_t bytes_max;
 	uint32_t timeout_ms;
 	blx_watch *watch; /* owned; NULL: it has ended and must be reopened */
-	uint64_t seen;    /* latest revision that the watch has reported */
+	uint64_t seen;    /* greatest revision that the watch has reported, of any group */
+	uint64_t events;  /* number of its events */
 	struct blx__table table;
 	struct blx__list used; /* least recently used first */
 	size_t absent;         /* number of entries without a value */
@@ -154,6 +155,7 @@ static void take_event(struct blx_cache *cache, const blx_event *event)
 {
 	struct entry *entry;
 
+	cache->events++;
 	if (event->revision > cache->seen) {
 		cache->seen = event->revision;
 	}
@@ -197,13 +199,13 @@ static int watch_open(struct blx_cache *cache, blx_error *error)
 static void follow(struct blx_cache *cache)
 {
 	blx_event event = BLX_EVENT_INIT;
-	uint64_t seen = cache->seen;
+	uint64_t events = cache->events;
 	int rv = 0;
 
 	while (cache->watch != NULL && (rv = blx_watch_next(cache->watch, 0, &event, NULL)) == 0) {
 		take_event(cache, &event);
 	}
-	if (cache->seen != seen && cache->absent > 0) {
+	if (cache->events != events && cache->absent > 0) {
 		drop_absent(cache);
 	}
 	if (cache->watch != NULL && rv != BLX_ETIMEOUT) {
@@ -218,6 +220,7 @@ static void follow(struct blx_cache *cache)
 struct want {
 	char path[BLX__PATH_TEXT_SIZE]; /* in the store's own form */
 	bool kept;                      /* the path matches the cache's pattern */
+	uint64_t events;                /* of the cache, before the read */
 };
 
 static int want_of(
@@ -270,12 +273,13 @@ static bool look(
 }
 
 /* Stores a result, unless a change was reported during the read. That change may concern this
- * value. */
+ * value. The revision alone cannot say that, because it may be of another group. */
 static void keep_read(struct blx_cache *cache, const struct want *want, const struct entry *read,
 	bool was_watched)
 {
 	(void)pthread_mutex_lock(&cache->lock);
-	if (was_watched && cache->watch != NULL && cache->seen <= read->revision) {
+	if (was_watched && cache->watch != NULL &&
+		(cache->events == want->events || cache->seen <= read->revision)) {
 		entry_keep(cache, read, want->path);
 	}
 	(void)pthread_mutex_unlock(&cache->lock);
@@ -337,6 +341,7 @@ int blx_cache_get(blx_cache *cache, const char *path, blx_value **ret_value, blx
 		cache->retry_ns = blx__client_now_ns() + RETRY_MS * BLX__NS_PER_MS;
 	}
 	watched = cache->watch != NULL;
+	want.events = cache->events;
 	found = look(cache, &want, ret_value, &code);
 	(void)pthread_mutex_unlock(&cache->lock);
 	if (!found) {
