@@ -18,6 +18,7 @@
 #include "request/update.h"
 #include "rpc/hello.h"
 #include "store/txn.h"
+#include "watch/position.h"
 #include "watch/stream_wire.h"
 #include "watch/views_wire.h"
 
@@ -105,11 +106,29 @@ static int pass_query(const uint8_t *data, size_t len, struct blx__buf *again)
 	return rv;
 }
 
+/* These two only have to survive any bytes. */
+static void try_groups(const uint8_t *data, size_t len)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	char text[BLX_WATCH_POSITION_SIZE] = "";
+	struct blx__position position;
+	struct blx__watch_tail tail;
+
+	(void)blx__watch_tail_take(&reader, &tail);
+	if (len > 0 && len < sizeof text) {
+		memcpy(text, data, len);
+	}
+	if (blx__position_parse(text, &position)) {
+		blx__position_format(&position, text);
+	}
+}
+
 static int pass_watch(const uint8_t *data, size_t len, struct blx__buf *again)
 {
 	struct blx__watch_spec spec;
 	int rv = blx__watch_spec_get(data, len, &spec);
 
+	try_groups(data, len);
 	if (rv == 0) {
 		blx__watch_spec_put(again, &spec);
 	}
