@@ -4,8 +4,8 @@
 #include "ctx.h"
 #include "out.h"
 #include "utc.h"
+#include "watch.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -44,11 +44,11 @@ json_t *audit_json(const blx_event *event)
 	return root;
 }
 
-static void print_line(const blx_event *event)
+static void print_line(const blx_event *event, const char *position)
 {
 	char time[UTC_SIZE];
 
-	printf("%" PRIu64 " ", event->revision);
+	watch_print_place(event, position);
 	if (event->time_ms != 0) { /* members of an older version do not report it */
 		printf("%s ", utc_text(event->time_ms, time));
 	}
@@ -71,11 +71,11 @@ static void print_line(const blx_event *event)
 	printf("\n");
 }
 
-int audit_show(const struct ctx *ctx, const blx_event *event)
+int audit_show(const struct ctx *ctx, const blx_event *event, const char *position)
 {
 	if (ctx->json) {
-		return out_json(ctx, audit_json(event));
+		return out_json(ctx, watch_json_place(audit_json(event), event, position));
 	}
-	print_line(event);
+	print_line(event, position);
 	return EXIT_OK;
 }

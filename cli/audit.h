@@ -12,6 +12,6 @@ struct ctx;
 json_t *audit_json(const blx_event *event);
 
 /* Prints a change or a refused request of a watch with BLX_WATCH_AUDIT. Returns the exit code. */
-int audit_show(const struct ctx *ctx, const blx_event *event);
+int audit_show(const struct ctx *ctx, const blx_event *event, const char *position);
 
 #endif

@@ -95,13 +95,15 @@ static int show_record(const struct ctx *ctx, const blx_event *event, bool *ret_
 	return rv;
 }
 
-static int show(const struct ctx *ctx, const blx_event *event, bool *ret_shown)
+static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, bool *ret_shown)
 {
+	char text[BLX_WATCH_POSITION_SIZE];
+
 	if (!opt_flag(&ctx->args, "audit")) {
 		return show_record(ctx, event, ret_shown);
 	}
 	*ret_shown = true;
-	return audit_show(ctx, event);
+	return audit_show(ctx, event, watch_position(ctx, watch, text));
 }
 
 /* ---- all of them ---------------------------------------------------------------- */
@@ -111,6 +113,9 @@ static int next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
 {
 	int rv = watch_next(ctx, watch, event);
 
+	if (rv == EXIT_OK && event->kind == BLX_EVENT_COMPACTED && event->group != 0) {
+		return watch_next(ctx, watch, event); /* its error names the group */
+	}
 	if (rv == EXIT_OK && event->kind == BLX_EVENT_COMPACTED) {
 		return fail_with(ctx, BLX_ECOMPACTED,
 			"%s: up to revision %" PRIu64 "; read the current records (\"blixard node "
@@ -130,7 +135,7 @@ static int show_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 	while (rv == EXIT_OK && (count == 0 || seen < count)) {
 		rv = next(ctx, watch, &event);
 		if (rv == EXIT_OK) {
-			rv = show(ctx, &event, &shown);
+			rv = show(ctx, watch, &event, &shown);
 			seen += shown;
 		}
 	}
@@ -147,11 +152,14 @@ int events(struct ctx *ctx)
 	blx_watch *watch;
 	int rv;
 
-	if (opt_number(&ctx->args, "from", 1, UINT64_MAX, &opts.from_revision, fault) != 0 ||
-		opt_number(&ctx->args, "count", 1, UINT64_MAX, &count, fault) != 0) {
+	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, &count, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
 	}
-	rv = ctx_connect(ctx);
+	if (!is_audit && opt_flag(&ctx->args, "position")) {
+		return fail_usage(ctx, "--position needs --audit; the records have one revision");
+	}
+	rv = watch_from(ctx, &opts);
+	rv = rv != 0 ? rv : ctx_connect(ctx);
 	if (rv != 0) {
 		return rv;
 	}

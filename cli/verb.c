@@ -308,7 +308,8 @@ const struct verb verbs[] = {
 		"BLX_PATH, BLX_REVISION and BLX_PREV_REVISION in its environment and the value on\n"
 		"its standard input; write -- before a command with options of its own. If the\n"
 		"command fails, the watch ends. --timeout applies to the connection only. Exit 1:\n"
-		"changes that the watch needs were discarded.\n",
+		"changes that the watch needs were discarded. A watch over several groups of\n"
+		"shards resumes only from a position: see --position, and BLX_POSITION.\n",
 		opts_watch, watch},
 	{"events", NULL, "", 0, 0, VERB_MEMBER,
 		"print changes to the records of nodes, services and so on",

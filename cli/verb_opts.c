@@ -408,13 +408,15 @@ const struct opt opts_sql[] = {
 
 #define OPT_FROM                                                                                   \
 	{                                                                                          \
-		"from", 0, "N", "begin at revision N (with the next change)"                       \
+		"from", 0, "N|POSITION",                                                           \
+			"begin at revision N, or at a position (with the next change)"             \
 	}
 
 const struct opt opts_events[] = {
 	OPT_FROM,
 	{"count", 0, "N", "end after N changes"},
 	{"audit", 0, NULL, "print who changed what, of all paths, and refused requests"},
+	{"position", 0, NULL, "with --audit: add the position after each event, for --from"},
 	{0},
 };
 
@@ -427,6 +429,7 @@ const struct opt opts_watch[] = {
 	OPT_FROM,
 	{"prev", 0, NULL, "add the previous value"},
 	{"no-values", 0, NULL, "omit the values"},
+	{"position", 0, NULL, "add the position after each event, for --from"},
 	{"count", 0, "N", "end after N changes"},
 	{"exec", 0, NULL, "run COMMAND for each change, one at a time"},
 	{0},

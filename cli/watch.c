@@ -11,7 +11,9 @@
 #include <string.h>
 
 /* Room for "BLX_PATH=" and a path. */
-#define VAR_SIZE (BLX_PATH_LEN_MAX + 32)
+#define VAR_SIZE     (BLX_PATH_LEN_MAX + 32)
+
+#define POSITION_VAR "BLX_POSITION="
 
 static const char *kind_text(const blx_event *event)
 {
@@ -30,6 +32,59 @@ static const char *kind_text(const blx_event *event)
 static bool is_change(const blx_event *event)
 {
 	return event->kind == BLX_EVENT_PUT || event->kind == BLX_EVENT_DELETE;
+}
+
+/* ---- positions ------------------------------------------------------------------- */
+
+int watch_from(const struct ctx *ctx, blx_watch_opts *opts)
+{
+	const char *from = opt_text(&ctx->args, "from");
+	char fault[OPT_FAULT_SIZE];
+
+	if (from != NULL && strchr(from, ':') != NULL) {
+		opts->from_position = from;
+	} else if (opt_number(&ctx->args, "from", 1, UINT64_MAX, &opts->from_revision, fault) !=
+		   0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	return 0;
+}
+
+/* Cannot fail: the buffer is large enough. */
+static const char *position_of(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
+{
+	(void)blx_watch_position(watch, ret_text, BLX_WATCH_POSITION_SIZE, NULL);
+	return ret_text;
+}
+
+const char *watch_position(
+	const struct ctx *ctx, blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
+{
+	return opt_flag(&ctx->args, "position") ? position_of(watch, ret_text) : NULL;
+}
+
+bool watch_is_wide(const char *position)
+{
+	return position[0] == 'w';
+}
+
+json_t *watch_json_place(json_t *root, const blx_event *event, const char *position)
+{
+	if (root != NULL && event->group != 0) {
+		(void)json_object_set_new(root, "group", json_integer((json_int_t)event->group));
+	}
+	if (root != NULL && position != NULL) {
+		(void)json_object_set_new(root, "position", json_string(position));
+	}
+	return root;
+}
+
+void watch_print_place(const blx_event *event, const char *position)
+{
+	if (position != NULL) {
+		printf("%s ", position);
+	}
+	printf("%" PRIu64 " ", event->revision);
 }
 
 /* ---- a line for each ------------------------------------------------------------ */
@@ -70,6 +125,9 @@ static json_t *event_json(const blx_event *event)
 	if (rv == 0 && event->cause != NULL) {
 		rv = json_object_set_new(root, "cause", out_json_text(event->cause));
 	}
+	if (rv == 0 && event->request != NULL) {
+		rv = json_object_set_new(root, "request", json_string(event->request));
+	}
 	if (rv != 0) {
 		json_decref(root);
 		return NULL;
@@ -77,12 +135,13 @@ static json_t *event_json(const blx_event *event)
 	return root;
 }
 
-static int print_event(const struct ctx *ctx, const blx_event *event)
+static int print_event(const struct ctx *ctx, const blx_event *event, const char *position)
 {
 	if (ctx->json) {
-		return out_json(ctx, event_json(event));
+		return out_json(ctx, watch_json_place(event_json(event), event, position));
 	}
-	printf("%" PRIu64 " %s", event->revision, kind_text(event));
+	watch_print_place(event, position);
+	printf("%s", kind_text(event));
 	if (event->path != NULL) {
 		printf(" ");
 		out_printable(stdout, event->path, strlen(event->path));
@@ -107,13 +166,30 @@ static int print_event(const struct ctx *ctx, const blx_event *event)
 
 /* ---- a program for each ----------------------------------------------------------- */
 
-static int run_for(const struct ctx *ctx, const blx_event *event)
+/* before: the position before the event. A message must not cut it off. */
+static int fail_run(const struct ctx *ctx, const blx_event *event, int status, const char *before)
 {
+	if (watch_is_wide(before)) {
+		return fail_with(ctx, BLX_ECANCELED,
+			"%.40s: exit code %d for %.60s; resume with --from %s", ctx->args.words[1],
+			status, event->path,
+			strlen(before) < BLX_ERROR_MESSAGE_SIZE - 150
+				? before
+				: "and the BLX_POSITION of the last successful run");
+	}
+	return fail_with(ctx, BLX_ECANCELED, "%s: exit code %d for %s; resume with --from %" PRIu64,
+		ctx->args.words[1], status, event->path, event->revision);
+}
+
+static int run_for(
+	const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
+{
+	char position[sizeof POSITION_VAR + BLX_WATCH_POSITION_SIZE] = POSITION_VAR;
 	char kind[32];
 	char path[VAR_SIZE];
 	char revision[64];
 	char prev[64];
-	const char *vars[] = {kind, path, revision, prev, NULL};
+	const char *vars[] = {kind, path, revision, prev, position, NULL};
 	struct child_spec spec = {.argv = ctx->args.words + 1,
 		.vars = vars,
 		.input = event->value,
@@ -125,28 +201,26 @@ static int run_for(const struct ctx *ctx, const blx_event *event)
 	(void)snprintf(path, sizeof path, "BLX_PATH=%s", event->path);
 	(void)snprintf(revision, sizeof revision, "BLX_REVISION=%" PRIu64, event->revision);
 	(void)snprintf(prev, sizeof prev, "BLX_PREV_REVISION=%" PRIu64, event->prev_revision);
+	(void)position_of(watch, position + strlen(POSITION_VAR));
 	(void)fflush(stdout);
 	rv = child_run(&spec, &status);
 	if (rv != 0) {
 		return fail_with(ctx, BLX_EIO, "run %s: %s", spec.argv[0], strerror(-rv));
 	}
-	if (status != 0) {
-		return fail_with(ctx, BLX_ECANCELED,
-			"%s: exit code %d for %s; resume with --from %" PRIu64, spec.argv[0],
-			status, event->path, event->revision);
-	}
-	return EXIT_OK;
+	return status == 0 ? EXIT_OK : fail_run(ctx, event, status, before);
 }
 
 /* ---- both ----------------------------------------------------------------------------
  */
 
-static int show(const struct ctx *ctx, const blx_event *event)
+static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
 {
+	char text[BLX_WATCH_POSITION_SIZE];
+
 	if (opt_flag(&ctx->args, "exec") && is_change(event)) {
-		return run_for(ctx, event);
+		return run_for(ctx, watch, event, before);
 	}
-	return print_event(ctx, event);
+	return print_event(ctx, event, watch_position(ctx, watch, text));
 }
 
 int watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
@@ -166,14 +240,18 @@ int watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
 static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 {
 	blx_event event = BLX_EVENT_INIT;
+	char before[BLX_WATCH_POSITION_SIZE] = "";
 	uint64_t seen = 0;
 	int rv = EXIT_OK;
 
 	while (rv == EXIT_OK && (count == 0 || seen < count)) {
+		if (opt_flag(&ctx->args, "exec")) {
+			(void)position_of(watch, before);
+		}
 		rv = watch_next(ctx, watch, &event);
 		if (rv == EXIT_OK) {
 			seen += is_change(&event);
-			rv = show(ctx, &event);
+			rv = show(ctx, watch, &event, before);
 		}
 	}
 	return rv;
@@ -190,8 +268,7 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 	if (!exec && ctx->args.words_count > 1) {
 		return fail_usage(ctx, "one argument too many: \"%s\"", ctx->args.words[1]);
 	}
-	if (opt_number(&ctx->args, "from", 1, UINT64_MAX, &opts->from_revision, fault) != 0 ||
-		opt_number(&ctx->args, "count", 1, UINT64_MAX, count, fault) != 0) {
+	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, count, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
 	}
 	if (opt_flag(&ctx->args, "prev")) {
@@ -200,7 +277,7 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 	if (opt_flag(&ctx->args, "no-values")) {
 		opts->flags |= BLX_WATCH_NO_VALUES;
 	}
-	return 0;
+	return watch_from(ctx, opts);
 }
 
 int watch(struct ctx *ctx)

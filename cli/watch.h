@@ -3,11 +3,30 @@
 #define BLX_CLI_WATCH_H
 
 #include <blixard/watch.h>
+#include <jansson.h>
+#include <stdbool.h>
 
 struct ctx;
 
 /* Waits for the next event without a limit. Flushes standard output before it waits. Returns 0,
  * or the exit code after printing the error. */
 int watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event);
+
+/* Reads --from into opts, which then borrows from the arguments. Returns 0, or the exit code. */
+int watch_from(const struct ctx *ctx, blx_watch_opts *opts);
+
+/* Returns ret_text with the position of the watch, or NULL without --position. */
+const char *watch_position(
+	const struct ctx *ctx, blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE]);
+
+/* Returns whether the position is in several groups, so that no revision can stand for it. */
+bool watch_is_wide(const char *position);
+
+/* Adds the group unless it is 0, and the position unless it is NULL. Returns root, which may be
+ * NULL. */
+json_t *watch_json_place(json_t *root, const blx_event *event, const char *position);
+
+/* Begins the line of an event with the position unless it is NULL, and with the revision. */
+void watch_print_place(const blx_event *event, const char *position);
 
 #endif

@@ -7,6 +7,7 @@
 #include "records.h"
 #include "status.h"
 #include "survey.h"
+#include "watch.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -58,6 +59,26 @@ static void add_change(struct search *search, const blx_event *event)
 	json_decref(after);
 }
 
+/* The search compares revisions, which needs a single group. */
+static int check_unsharded(const struct search *search, blx_watch *watch, int rv, blx_error *error)
+{
+	char position[BLX_WATCH_POSITION_SIZE] = "";
+
+	if (watch == NULL) {
+		return rv;
+	}
+	(void)blx_watch_position(watch, position, sizeof position, NULL);
+	if (rv != BLX_EINVAL && !watch_is_wide(position)) {
+		return rv;
+	}
+	error->code = BLX_EINVAL;
+	(void)snprintf(error->message, sizeof error->message,
+		"%.100s has been sharded, and \"why\" searches only the system group; use "
+		"\"blixard events --audit\"",
+		search->pattern);
+	return BLX_EINVAL;
+}
+
 static int read_changes(const struct ctx *ctx, struct search *search, blx_error *error)
 {
 	blx_watch_opts opts = {.size = sizeof opts,
@@ -80,6 +101,7 @@ static int read_changes(const struct ctx *ctx, struct search *search, blx_error 
 		is_done = event.kind != BLX_EVENT_COMPACTED && event.revision >= search->to &&
 			  !event.more;
 	}
+	rv = check_unsharded(search, watch, rv, error);
 	blx_watch_free(watch);
 	return rv;
 }

@@ -183,7 +183,7 @@ def of_the_store():
     text_run("sql", f"select '{ESC}' as \"{ESC}\"")
     both("sql", f"select {ESC}", code=2, lines=0)
     both("watch", "/a/**", "--from", "1", "--count", "4", "--prev", lines=None)
-    json_run("watch", "/a/**", "--from", "1", "--count", "1", "--no-values")
+    json_run("watch", "/a/**", "--from", "1", "--count", "1", "--no-values", "--position")
     json_run("kv", "rm", f"/a/{PERCENT}")
     both("kv", "rm", f"/a/{PERCENT}", code=4, lines=0)
     refused("kv", "rm", f"/a/{ESC}")
