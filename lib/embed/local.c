@@ -142,7 +142,7 @@ static int replica_list(blx_client *client, const struct blx__list_spec *spec,
 	}
 	page.group = pinned.group;
 	rv = blx__list_fill(pinned.image, spec, &page, buf);
-	*ret_head = (struct blx__list_head){.revision = blx__image_meta(pinned.image)->revision,
+	*ret_head = (struct blx__list_head){.revision = page.revision,
 		.age_ms = pinned.age_ms,
 		.more = page.more,
 		.count = page.count};

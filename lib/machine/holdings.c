@@ -97,6 +97,15 @@ enum blx__custody blx__holdings_custody(
 		       : BLX__CUSTODY_HELD;
 }
 
+uint64_t blx__holdings_revision(
+	const struct blx__holdings *holdings, const uint8_t *key, size_t len, uint64_t revision)
+{
+	return holdings->move.id != 0 && blx__holdings_custody(holdings, holdings->move.from, key,
+						 len) == BLX__CUSTODY_FROZEN
+		       ? holdings->frozen_revision
+		       : revision;
+}
+
 size_t blx__holdings_shard_len(const struct blx__holdings *holdings, const uint8_t *key, size_t len)
 {
 	unsigned i = blx__holdings_find(holdings, key, len);

@@ -22,8 +22,11 @@ struct blx__holdings {
 
 	/* At its source: the slots are frozen. At its target: they are being copied. */
 	struct blx__slot_move move;
-	uint64_t run;  /* at the target: identifies the attempt to copy them; a later one is greater
-			*/
+	union {
+		/* At the target: identifies the attempt to copy them; a later one is greater. */
+		uint64_t run;
+		uint64_t frozen_revision; /* at the source: its revision when they froze */
+	};
 	uint64_t part; /* the number of parts of that attempt so far */
 
 	uint64_t done;          /* the id of the last move that has ended here */
@@ -53,6 +56,12 @@ enum blx__custody {
 
 enum blx__custody blx__holdings_custody(
 	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len);
+
+/* Returns the revision to report for a read at or below the key, in a group that has this one.
+ * While the key is frozen, the target may change it with smaller revisions than the group's. A
+ * watch that starts after the group's revision would miss these changes. */
+uint64_t blx__holdings_revision(
+	const struct blx__holdings *holdings, const uint8_t *key, size_t len, uint64_t revision);
 
 /* Returns the length of <prefix>/<x> in the key. 0: none of the prefixes covers it. */
 size_t blx__holdings_shard_len(

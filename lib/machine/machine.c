@@ -262,7 +262,10 @@ int blx__machine_get(struct blx__machine *machine, const uint8_t *key, size_t ke
 	struct blx__item *item;
 	int rv = 0;
 
-	*ret_revision = machine->meta.revision;
+	*ret_revision = machine->holdings.move.id == 0
+				? machine->meta.revision
+				: blx__holdings_revision(
+					  &machine->holdings, key, key_len, machine->meta.revision);
 	item = blx__tree_get(machine->tree, key, key_len);
 	if ((machine->group != BLX__SYSTEM_GROUP || machine->holdings.count > 0) &&
 		blx__holdings_custody(&machine->holdings, machine->group, key, key_len) ==

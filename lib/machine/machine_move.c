@@ -234,6 +234,7 @@ static int freeze(struct blx__machine *machine, const struct blx__slot_move *mov
 		return BLX__ELOCKED;
 	}
 	holdings->move = *move;
+	holdings->frozen_revision = machine->meta.revision;
 	return 0;
 }
 

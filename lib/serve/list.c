@@ -320,12 +320,16 @@ int blx__list_fill(const struct blx__image *image, const struct blx__list_spec *
 	struct blx__holdings holdings;
 
 	page->count = 0;
+	page->revision = blx__image_meta(image)->revision;
 	if (page->group != BLX__SYSTEM_GROUP || blx__tree_count(ledger) > 0) {
 		blx__ledger_holdings(ledger, &holdings);
 		if ((spec->flags & BLX__LIST_PART) != 0) {
 			source.holdings = &holdings;
 		} else if (!holds_all(&holdings, page->group, spec)) {
 			return BLX__EMOVED;
+		} else if ((spec->flags & BLX__LIST_KEYS) == 0) {
+			page->revision = blx__holdings_revision(
+				&holdings, spec->key, spec->key_len, page->revision);
 		}
 	}
 	return (spec->flags & BLX__LIST_KEYS) != 0 ? fill_keys(&source, spec, page, buf)
@@ -510,9 +514,8 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 {
 	struct blx__permit rows;
 	struct blx__list_page page = page_of(lists, spec);
-	struct blx__list_head head = {.revision = blx__image_meta(image)->revision,
-		.age_ms = blx__group_leader_age_ms(lists->group),
-		.cursor = spec->cursor};
+	struct blx__list_head head = {
+		.age_ms = blx__group_leader_age_ms(lists->group), .cursor = spec->cursor};
 	struct blx__buf entries;
 	struct blx__buf body;
 	bool goes_on;
@@ -527,6 +530,7 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	page.pass = &rows.pass;
 	rv = blx__list_fill(image, spec, &page, &entries);
 	blx__permit_end(&rows);
+	head.revision = page.revision;
 	head.more = page.more;
 	head.count = page.count;
 	goes_on = page.more && (spec->limit == 0 || page.count < spec->limit);

@@ -46,6 +46,7 @@ struct blx__list_page {
 	uint32_t entries_max;         /* 0: unlimited */
 	const struct blx__pass *pass; /* of the reader; NULL: everything */
 	unsigned group;               /* of the image */
+	uint64_t revision;            /* to report */
 	uint32_t count;
 	bool more; /* more entries follow after this page */
 };

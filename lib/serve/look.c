@@ -85,10 +85,16 @@ static bool answer_part(struct blx__request *request, const struct blx__response
  * may already change them with smaller revisions than this group has. */
 static uint64_t revision_sure(const struct blx__look *look)
 {
+	const struct blx__watches *watches = look->watches;
+	const struct blx__slot_move *leaving = &watches->holdings->move;
 	const struct blx__history_move *move = next_move(look);
+	uint64_t revision = blx__history_last(watches->history);
 
-	return move != NULL && move->other < look->watches->thawed ? move->other
-								   : look->watches->thawed;
+	if (leaving->id != 0 && leaving->from == watches->group->number &&
+		blx__reach_count(&look->pattern, &leaving->slice) > 0) {
+		revision = watches->holdings->frozen_revision;
+	}
+	return move != NULL && move->other < revision ? move->other : revision;
 }
 
 static void tail_add(const struct blx__look *look, struct blx__buf *body)

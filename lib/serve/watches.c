@@ -351,10 +351,6 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 
 	(void)tree;
 	watches->seen = revision;
-	if (watches->holdings->move.id == 0 ||
-		watches->holdings->move.from != watches->group->number) {
-		watches->thawed = revision;
-	}
 }
 
 static void on_moved(
@@ -372,9 +368,10 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 {
 	struct blx__watches *watches = data;
 
+	(void)tree;
 	blx__watch_index_mark_all(&watches->index, watches->seen + 1);
 	blx__history_set_lost_move(watches->history, watches->holdings->done);
-	on_committed(watches, revision, tree);
+	watches->seen = revision;
 }
 
 /* Returns the revision of the system group that a change in another group counts as, for the access

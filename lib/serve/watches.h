@@ -39,7 +39,6 @@ struct blx__watches {
 	struct blx__history *history;
 	const struct blx__holdings *holdings; /* borrowed from the machine */
 	struct blx__shard_map *const *map;    /* borrowed; the member's, which may be NULL */
-	uint64_t thawed; /* the latest revision at which no slot was frozen here */
 	struct blx__denials denials;
 	struct blx__list waiting;      /* requests in BLX__REQUEST_WATCHING */
 	unsigned count;                /* number of waiting requests */

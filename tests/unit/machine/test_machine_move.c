@@ -81,6 +81,31 @@ Test(machine_move, the_revisions_of_a_key_never_go_back, SHARDED)
 	cr_assert_gt(groups[2].revision, last);
 }
 
+Test(machine_move, a_read_of_a_frozen_key_is_older_than_its_next_change, SHARDED)
+{
+	struct blx__ledger_command move = move_of(1, 2, SLOT_E);
+	struct blx__item *item;
+	uint64_t revision;
+	unsigned i;
+
+	cr_assert_eq(group_write(1, 0, "e=1"), 0);
+	step(&move, BLX__VERB_BEGIN);
+	step(&move, BLX__VERB_FREEZE);
+	step(&move, BLX__VERB_ARRIVE);
+	for (i = 0; i < 20; i++) {
+		cr_assert_eq(group_write(1, 0, "b=1"), 0);
+	}
+	cr_assert_eq(group_write(2, 0, "e=2"), 0);
+
+	cr_assert_eq(blx__machine_get(groups[1].restarted.machine, (const uint8_t *)"s\0e", 3,
+			     &item, &revision),
+		0);
+
+	cr_assert_geq(revision, item->mod_revision);
+	cr_assert_lt(revision, groups[2].revision);
+	blx__item_unref(item);
+}
+
 Test(machine_move, late_copies_of_all_steps_change_nothing, SHARDED)
 {
 	struct blx__ledger_command move = move_of(1, 2, SLOT_E);
