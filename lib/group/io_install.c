@@ -94,6 +94,11 @@ void blx__io_install_refuse(struct blx__timer *timer)
 	if (io->closed || io->group->failed || blx__group_is_leader(io->group)) {
 		return;
 	}
+	/* An earlier offer has brought that snapshot meanwhile. A refusal would make the leader
+	 * offer it again, and then wait in vain for news from this member. */
+	if (io->refused_index <= blx__raft_applied(io->group->raft)) {
+		return;
+	}
 	result->term = blx__raft_term(io->group->raft);
 	result->rejected = io->refused_index;
 	result->last_log_index = blx__raft_stored(io->group->raft);
