@@ -63,7 +63,12 @@ static uint32_t least_of_members(struct blx__group *group)
 
 bool blx__group_version_is_due(struct blx__group *group)
 {
-	return group->system == NULL && least_of_members(group) > blx__group_version(group);
+	bool is_current;
+
+	/* A new leader may have the write of the version in its log, and not have applied it. */
+	(void)blx__guard_read_index(group->guard, &is_current);
+	return group->system == NULL &&
+	       (!is_current || least_of_members(group) > blx__group_version(group));
 }
 
 static void on_written(int code, void *data, uint64_t number)

@@ -17,7 +17,7 @@ struct blx__group;
 
 uint32_t blx__group_version(struct blx__group *group);
 
-/* Returns whether the leader is about to raise it. */
+/* Returns whether the leader is about to raise it, or to apply what may raise it. */
 bool blx__group_version_is_due(struct blx__group *group);
 
 /* Raises the cluster version if this member leads and the others allow it. Stops this member if
