@@ -173,6 +173,16 @@ static int check(struct blx__group *group, struct blx__request *request, blx_err
 	return rv;
 }
 
+/* Returns whether the system group here may lack what the checks of the write go by. */
+static bool is_too_early(struct blx__group *group, const struct blx__request *request)
+{
+	const struct blx__subject *subject = &request->subject;
+
+	/* Until then the replica may be from before the access rules were enabled. */
+	return group->system != NULL && !group->system->caught_up && !subject->is_admin &&
+	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
+}
+
 void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *request)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -184,6 +194,10 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 		blx__request_fail(request, BLX_EBUSY,
 			"%u writes are waiting already; try again later",
 			(unsigned)BLX__PROPOSALS_QUEUE_MAX);
+		return;
+	}
+	if (is_too_early(proposals->group, request)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
 		return;
 	}
 	rv = check(proposals->group, request, &why);

@@ -788,3 +788,18 @@ Test(proposals, write_that_needs_the_next_version_waits_only_if_that_is_due, .in
 	cr_assert_eq(world.desk.waiting.next, &writes[1].request.link);
 	cr_assert_eq(world.given_count, 0);
 }
+
+Test(proposals, a_write_to_a_shard_waits_until_the_access_rules_have_caught_up, .init = begin,
+	.fini = end)
+{
+	static struct blx__group system;
+
+	world.group.system = &system;
+
+	add(0, 1);
+
+	cr_assert_eq(writes[0].done, 0);
+	cr_assert_eq(world.desk.waiting.next, &writes[0].request.link);
+	cr_assert_eq(world.given_count, 0);
+	world.group.system = NULL;
+}
