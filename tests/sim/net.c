@@ -158,14 +158,20 @@ static void conn_free_if_gone(struct conn *conn)
 
 /* ---- an end of a connection ---- */
 
+static void stream_room(struct blx__stream *stream);
+
 static void stream_free(struct blx__stream *stream)
 {
 	struct conn *conn = stream->conn;
+	bool is_full = conn->pipes[stream->side].bytes >= SEND_BUFFER;
 
 	sim_event_cancel(world_of(conn), &stream->close_event);
 	sim_event_cancel(world_of(conn), &stream->written_event);
 	conn->ends[stream->side] = NULL;
 	pipe_clear(&conn->pipes[stream->side]);
+	if (is_full && conn->ends[1 - stream->side] != NULL) {
+		stream_room(conn->ends[1 - stream->side]); /* its next write brings it a reset */
+	}
 	free(stream);
 }
 
