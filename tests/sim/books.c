@@ -58,6 +58,16 @@ void sim_books_apply(struct sim_books *books, uint32_t id, unsigned account, uin
 	books->latest[account] = id;
 }
 
+void sim_books_glance(struct sim_books *books, uint32_t id, unsigned account, uint32_t value)
+{
+	uint32_t glance = sim_books_begin(books);
+
+	books->deals[glance].began = books->deals[id].began;
+	books->deals[glance].reads = 1u << account;
+	books->deals[glance].read[account] = value;
+	sim_books_end(books, glance);
+}
+
 static void check_sum(struct sim_books *books, const uint32_t *values, uint32_t id)
 {
 	int sum = 0;
@@ -74,6 +84,7 @@ static void check_sum(struct sim_books *books, const uint32_t *values, uint32_t 
 
 void sim_books_audit(struct sim_books *books, uint32_t id)
 {
+	books->deals[id].is_audit = true;
 	check_sum(books, books->deals[id].read, id);
 }
 
@@ -200,12 +211,49 @@ static void check_outcome(struct sim_books *books, uint32_t id)
 	}
 }
 
+/* Returns whether the audit has seen the deal, or a later one, in all accounts that it writes. */
+static bool has_all_of(
+	const struct sim_books *books, const struct sim_deal *audit, const struct sim_deal *deal)
+{
+	unsigned i = 0;
+
+	while (i < books->accounts &&
+		books->deals[audit->read[i]].revision[i] >= deal->revision[i]) {
+		i++;
+	}
+	return i == books->accounts;
+}
+
+/* A cut may show a part before its group has applied it, so this waits for the end. */
+static void check_reads(struct sim_books *books, uint32_t id)
+{
+	const struct sim_deal *deal = &books->deals[id];
+	unsigned i;
+
+	for (i = 0; i < books->accounts; i++) {
+		const struct sim_deal *writer = &books->deals[deal->read[i]];
+
+		if ((writer->applied >> i & 1) == 0) {
+			sim_fail(books->world,
+				"dirty read: deal %u reads account %u from deal %u, which is not "
+				"applied",
+				id, i, deal->read[i]);
+		} else if (deal->is_audit && !has_all_of(books, deal, writer)) {
+			sim_fail(books->world, "not serializable: deal %u sees a part of deal %u",
+				id, deal->read[i]);
+		}
+	}
+}
+
 void sim_books_check(struct sim_books *books)
 {
 	uint32_t id;
 
 	for (id = 1; id < books->count; id++) {
 		check_outcome(books, id);
+	}
+	for (id = 1; id < books->count; id++) {
+		check_reads(books, id);
 	}
 	check_order(books);
 	check_sum(books, books->latest, books->count);

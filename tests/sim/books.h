@@ -28,6 +28,7 @@ struct sim_deal {
 	uint64_t revision[SIM_ACCOUNTS_MAX]; /* at which it was applied */
 	uint32_t began;                      /* the number of deals that had ended by then */
 	uint32_t ended;                      /* the same with itself; 0: its outcome is not known */
+	bool is_audit;
 	bool is_denied; /* the teller has learned that it will never be applied */
 };
 
@@ -53,7 +54,10 @@ void sim_books_end(struct sim_books *books, uint32_t id);
 /* A group has applied the deal to an account. */
 void sim_books_apply(struct sim_books *books, uint32_t id, unsigned account, uint64_t revision);
 
-/* The deal has read a value of every account. */
+/* At some moment since it began, the deal has read this value. That becomes a deal of its own. */
+void sim_books_glance(struct sim_books *books, uint32_t id, unsigned account, uint32_t value);
+
+/* The deal has read every account, and must have all or nothing of each other deal. */
 void sim_books_audit(struct sim_books *books, uint32_t id);
 
 /* Judges all deals. No part may be prepared any more. */

@@ -20,9 +20,9 @@ typedef unsigned long long ull;
 
 const char *sim_group_counter_name(unsigned i)
 {
-	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "unknown",
-		"commits over groups", "aborts", "questions to homes", "moves", "accounts moved",
-		"changes of replicas", "aimed faults", "sleeps", "outages"};
+	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
+		"unknown", "commits over groups", "aborts", "questions to homes", "moves",
+		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages"};
 
 	return names[i];
 }
@@ -82,6 +82,23 @@ bool sim_groups_bear_loss(struct sim_groups *groups, unsigned lost)
 
 /* ---- accounts ---- */
 
+static void see_ballast(struct sim_groups *groups, const struct blx__machine *machine)
+{
+	static const char dir[] = "acct\0001\0pad";
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, machine->tree, (const uint8_t *)dir, sizeof dir);
+	unsigned count = 0;
+
+	for (; blx__item_begins(item, dir, sizeof dir); item = blx__cursor_next(&cursor)) {
+		count++;
+	}
+	if (count != groups->cluster->plan->ballast) {
+		sim_fail(groups->cluster->world, "moved: %u keys of the ballast arrive in group %u",
+			count, machine->group);
+	}
+}
+
 static void see_value(struct sim_groups *groups, struct blx__machine *machine, unsigned account)
 {
 	const struct blx__key *key = &groups->keys[account];
@@ -100,6 +117,9 @@ static void see_value(struct sim_groups *groups, struct blx__machine *machine, u
 		sim_tell(world, NULL, "account %u is in group %u", account, machine->group);
 		groups->holder[account] = machine->group;
 		groups->counters[SIM_COUNT_CARRIED]++;
+		if (account == 1) {
+			see_ballast(groups, machine);
+		}
 		if (!is_same) {
 			sim_fail(world,
 				"moved: account %u arrives in group %u from deal %u, and was last "

@@ -18,6 +18,8 @@ struct blx__replica;
 enum sim_group_counter {
 	SIM_COUNT_DEALS,
 	SIM_COUNT_AUDITS,
+	SIM_COUNT_LISTS,
+	SIM_COUNT_CUTS,
 	SIM_COUNT_UNKNOWN,
 	SIM_COUNT_COMMITS,
 	SIM_COUNT_ABORTS,
@@ -33,6 +35,15 @@ enum sim_group_counter {
 
 const char *sim_group_counter_name(unsigned i);
 
+enum sim_deal_kind {
+	SIM_DEAL_TXN,
+	SIM_DEAL_GET,
+	SIM_DEAL_GET_LOCAL,
+	SIM_DEAL_LIST, /* this one and the rest: surveys.c */
+	SIM_DEAL_KEYS,
+	SIM_DEAL_CUT
+};
+
 struct sim_teller {
 	struct sim_guest guest;
 	struct sim_groups *groups; /* borrowed */
@@ -43,7 +54,7 @@ struct sim_teller {
 
 	/* The deal under way. */
 	uint32_t deal; /* 0: none */
-	enum { SIM_DEAL_GET, SIM_DEAL_GET_LOCAL, SIM_DEAL_TXN } kind;
+	enum sim_deal_kind kind;
 	unsigned gets;        /* bits: the accounts that it reads if it writes none */
 	unsigned by_revision; /* bits: the guards that name a revision instead of the value */
 	unsigned attempts;
@@ -55,6 +66,7 @@ struct sim_sharder {
 	struct sim_guest guest;
 	struct sim_groups *groups; /* borrowed */
 	unsigned done;             /* writes */
+	unsigned extra_slots;      /* in the next rule */
 };
 
 /* A part that waits for its verdict. */
@@ -145,6 +157,17 @@ uint32_t sim_tellers_deal_of(
 
 /* Lets an idle teller write to this account, and to no other. */
 void sim_teller_touch(struct sim_teller *teller, unsigned account);
+
+/* ---- surveys.c ---- */
+
+/* Returns the bits of the accounts that such a deal reads. */
+unsigned sim_survey_accounts(const struct sim_groups *groups, enum sim_deal_kind kind);
+
+/* Returns the operation. */
+uint8_t sim_survey_encode(const struct sim_teller *teller, struct blx__buf *body);
+
+/* Returns false if the answer is malformed. */
+bool sim_survey_take(struct sim_teller *teller, const struct blx__response *response);
 
 /* ---- sharder.c ---- */
 

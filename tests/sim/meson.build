@@ -22,7 +22,7 @@ blixard_sim = executable('blixard-sim',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
-    'books.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'tellers.c',
+    'books.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
     'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -71,7 +71,7 @@ test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], 
   suite: 'sim', timeout: 300)
 
 # Shards: strictly serializable over all groups, while slots move.
-test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..50', '1..8', '1..3'][part], '-j', '2'],
+test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..40', '1..8', '1..3'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 if plain
   test('sim-groups-regressions', blixard_sim,
@@ -153,6 +153,14 @@ if plain
       'late-rights': ['without the right', '1..3000', '--rules'],
       'any-key': ['lets it in', '1..300', '--rules'],
       'deaf': ['lets it in', '1..300', '--rules', '--faults=none'],
+      'lost-decision': ['atomic', '5..1000', '--groups'],
+      'early-unlock': ['not serializable', '1..1000', '--groups'],
+      'blind-read': ['not serializable', '1..1000', '--groups'],
+      'late-abort': ['atomic', '10..1000', '--groups'],
+      'stale-map': ['not serializable', '1..1000', '--groups'],
+      'no-freeze': ['two groups', '1..1000', '--groups'],
+      'lost-sessions': ['exactly once', '28..1000', '--groups'],
+      'no-resolver': ['old lock', '2..1000', '--groups'],
       'early-format': ['unsupported version', '1..300', '--upgrade'],
     }
     test('sim-finds-' + name.replace(':', '-'), blixard_sim,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "plan.h"
 
+#include "machine/cargo.h"
 #include "machine/ledger_command.h"
 
 #include <stdio.h>
@@ -183,6 +184,7 @@ void sim_plan_groups(struct sim_plan *plan)
 	plan->aims |= sim_chance(&rng, 500) ? (unsigned)blx__rng_below(&rng, 1u << BLX__VERBS) : 0;
 	plan->members = plan->members == 3 && sim_chance(&rng, 200) ? 5 : plan->members;
 	plan->faults |= sim_chance(&rng, 500) ? SIM_FAULT_KILL : 0;
+	plan->ballast = sim_chance(&rng, 150) ? BLX__CARGO_PIECES + 8 : 0;
 	plan->services = false;
 	plan->operators = plan->starters = plan->watchers = plan->tenants = 0;
 	plan->clients = 1;

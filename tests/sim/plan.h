@@ -62,6 +62,7 @@ struct sim_plan {
 	unsigned groups;    /* that shard rules name, besides the system group */
 	unsigned tellers;   /* who keep accounts in the shards */
 	unsigned accounts;
+	unsigned ballast;  /* keys in the slot of account 1, so that it moves in several parts */
 	unsigned replicas; /* of each group, at first */
 	unsigned aims;     /* bits: faults follow these verbs of machine/ledger_command.h */
 	uint64_t rule_ns;  /* mean time between two changes of the rules */

@@ -35,12 +35,12 @@ static void set(struct sim_guest *guest, struct blx__txn *txn, const char *path,
 	add(txn, path, value);
 }
 
-/* Another number of slots is another prefix: all slots go back to the system group first. */
+/* The number of slots can only change after the rule was removed. */
 static void set_rule(struct sim_guest *guest, struct blx__txn *txn, bool is_deep)
 {
 	const struct sim_plan *plan = guest->cluster->plan;
 	unsigned slots =
-		(is_deep ? 2 : 4 + (unsigned)(plan->seed % 8)) + sim_chance(&guest->rng, 50);
+		(is_deep ? 2 : 4 + (unsigned)(plan->seed % 8)) + sharder_of(guest)->extra_slots;
 	unsigned first = (unsigned)sim_between(&guest->rng, 1, plan->groups);
 	unsigned part = (unsigned)sim_between(&guest->rng, 200, 1000);
 	char text[256];
@@ -67,6 +67,16 @@ static void set_replicas(struct sim_guest *guest, struct blx__txn *txn, unsigned
 	set(guest, txn, "/:config/groups.replicas", text);
 }
 
+static void add_ballast(struct blx__txn *txn, unsigned count)
+{
+	char path[64];
+
+	while (count-- > 0) {
+		(void)snprintf(path, sizeof path, SIM_PREFIX_FLAT "/1/pad/%u", count);
+		add(txn, path, "");
+	}
+}
+
 static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
 	bool has_losses = (guest->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0;
@@ -74,6 +84,7 @@ static void change(struct sim_guest *guest, struct blx__txn *txn)
 	uint64_t what = blx__rng_below(&guest->rng, 12);
 
 	if (what == 0) {
+		sharder_of(guest)->extra_slots = sim_chance(&guest->rng, 300);
 		set(guest, txn, is_deep ? "/:shards/deep" : "/:shards/flat", NULL);
 	} else if (what == 1) {
 		set(guest, txn, "/:config/groups.repair_after",
@@ -102,6 +113,7 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 	if (sharder->done == 0) {
 		set_replicas(guest, &txn, guest->cluster->plan->replicas);
 		set_rule(guest, &txn, false);
+		add_ballast(&txn, guest->cluster->plan->ballast);
 	} else {
 		change(guest, &txn);
 	}
@@ -115,7 +127,9 @@ static void on_answer(struct sim_guest *guest, const struct blx__response *respo
 	uint64_t mean_ns = guest->cluster->plan->rule_ns;
 	bool is_done = response != NULL && response->code == 0;
 
-	if (response != NULL && response->code == BLX_EINVAL) {
+	if (response != NULL && response->code == BLX_EINVAL && sharder_of(guest)->done > 0) {
+		sharder_of(guest)->extra_slots ^= 1;
+	} else if (response != NULL && response->code == BLX_EINVAL) {
 		sim_fail(guest->cluster->world, "a rule is refused: %.*s",
 			(int)response->message_len, response->message);
 	}

@@ -141,10 +141,31 @@ static void encode_txn(const struct sim_teller *teller, struct blx__buf *body)
 	blx__txn_finish(&txn);
 }
 
+/* Returns the operation. */
+static uint8_t encode(const struct sim_teller *teller, struct blx__buf *body)
+{
+	const struct blx__key *key;
+
+	if (teller->kind == SIM_DEAL_TXN) {
+		encode_txn(teller, body);
+		return BLX__OP_WRITE;
+	}
+	if (teller->kind >= SIM_DEAL_LIST) {
+		return sim_survey_encode(teller, body);
+	}
+	key = &teller->groups->keys[__builtin_ctz(teller->gets)];
+	blx__get_put(body, &(struct blx__get){.key = key->bytes,
+				   .key_len = key->len,
+				   .fresh.mode = teller->kind == SIM_DEAL_GET ? BLX__FRESH_CONFIRMED
+									      : BLX__FRESH_LOCAL});
+	return BLX__OP_GET;
+}
+
 static void ask(struct sim_teller *teller, struct sim_member *member)
 {
 	uint32_t timeout_ms = (uint32_t)sim_spread(&teller->guest.rng, 200, 2000);
 	struct blx__buf body;
+	uint8_t op;
 
 	blx__buf_init(&body);
 	teller->attempts++;
@@ -152,19 +173,14 @@ static void ask(struct sim_teller *teller, struct sim_member *member)
 		"gets deal %u of teller %u: guards %#x, puts %#x, gets %#x", teller->deal,
 		teller->guest.number, deal_of(teller)->reads, deal_of(teller)->writes,
 		teller->gets);
-	if (teller->kind == SIM_DEAL_TXN) {
-		encode_txn(teller, &body);
-	} else {
-		const struct blx__key *key = &teller->groups->keys[__builtin_ctz(teller->gets)];
-
-		blx__get_put(&body,
-			&(struct blx__get){.key = key->bytes,
-				.key_len = key->len,
-				.fresh.mode = teller->kind == SIM_DEAL_GET ? BLX__FRESH_CONFIRMED
-									   : BLX__FRESH_LOCAL});
+	op = encode(teller, &body);
+	sim_guest_ask(&teller->guest, member, op, &body, timeout_ms);
+	/* Sometimes the retry comes so soon that both copies race. */
+	if (op == BLX__OP_WRITE && teller->groups->calm_ns == 0 &&
+		sim_chance(&teller->guest.rng, 150)) {
+		sim_event_after(world_of(teller), &teller->guest.patience,
+			sim_spread(&teller->guest.rng, 100 * SIM_US, 30 * SIM_MS));
 	}
-	sim_guest_ask(&teller->guest, member,
-		teller->kind == SIM_DEAL_TXN ? BLX__OP_WRITE : BLX__OP_GET, &body, timeout_ms);
 }
 
 /* ---- new deals ---- */
@@ -226,7 +242,12 @@ static void plan_deal(struct sim_teller *teller)
 	uint64_t what = blx__rng_below(rng, 16);
 
 	begin(teller);
-	if (what < 5) {
+	if (what == 4) {
+		teller->kind = sim_chance(rng, 300)   ? SIM_DEAL_CUT
+			       : sim_chance(rng, 600) ? SIM_DEAL_LIST
+						      : SIM_DEAL_KEYS;
+		teller->gets = sim_survey_accounts(teller->groups, teller->kind);
+	} else if (what < 4) {
 		teller->kind = what == 0 ? SIM_DEAL_GET_LOCAL : SIM_DEAL_GET;
 		teller->gets = pick(teller, all, 1);
 	} else if (what < 7) {
@@ -294,11 +315,6 @@ static void take_value(
 
 	sim_tell(world_of(teller), NULL, "deal %u reads account %u from deal %u", teller->deal,
 		account, id);
-	if (!has(teller->groups->books.deals[id].applied, account)) {
-		sim_fail(world_of(teller),
-			"dirty read: deal %u reads account %u from deal %u, which is not applied",
-			teller->deal, account, id);
-	}
 	deal_of(teller)->reads |= 1u << account;
 	deal_of(teller)->read[account] = id;
 }
@@ -392,13 +408,23 @@ static void take_failure(struct sim_teller *teller, const struct blx__response *
 			blx__response_outcome(response, teller->maybe) == BLX_OUTCOME_UNKNOWN;
 	if (teller->attempts < ATTEMPTS && !is_session) {
 		sim_guest_turn_after(
-			&teller->guest, sim_spread(&teller->guest.rng, SIM_MS, 300 * SIM_MS));
+			&teller->guest, sim_spread(&teller->guest.rng, 100 * SIM_US,
+						(response != NULL ? 300 : 3) * SIM_MS));
 		return;
 	}
 	teller->session = is_session ? 0 : teller->session;
 	deal_of(teller)->is_denied = !teller->maybe;
 	teller->groups->counters[SIM_COUNT_UNKNOWN] += teller->maybe;
 	end(teller);
+}
+
+static bool take(struct sim_teller *teller, const struct blx__response *response)
+{
+	if (teller->kind >= SIM_DEAL_LIST) {
+		return sim_survey_take(teller, response);
+	}
+	return teller->kind == SIM_DEAL_TXN ? take_results(teller, response)
+					    : take_get(teller, response);
 }
 
 static void on_answer(struct sim_guest *guest, const struct blx__response *response)
@@ -418,7 +444,7 @@ static void on_answer(struct sim_guest *guest, const struct blx__response *respo
 	}
 	if (response->code == BLX_ECONFLICT) {
 		take_conflict(teller);
-	} else if (!(is_txn ? take_results : take_get)(teller, response)) {
+	} else if (!take(teller, response)) {
 		sim_fail(world_of(teller), "the answer to deal %u is malformed", teller->deal);
 	}
 	teller->is_served |= teller->groups->calm_ns != 0 && is_txn;
@@ -444,7 +470,7 @@ void sim_tellers_init(struct sim_groups *groups, struct sim_guests *guests)
 	unsigned i;
 
 	for (i = 0; i < groups->books.accounts; i++) {
-		key_make(i, "", &groups->keys[i]);
+		key_make(i, i % 2 != 0 ? "/value" : "", &groups->keys[i]);
 		key_make(i, "/odd", &groups->marks[i]);
 	}
 	for (i = 0; i < guests->cluster->plan->tellers; i++) {
