@@ -18,8 +18,8 @@ CIRCLES = {
         "a cursor walks the tree's nodes, and the tree lists by cursors",
     frozenset("store/effort store/keep store/txn store/txn_guard".split()):
         "a put carries conditions, which are guards, which are lines of a transaction",
-    frozenset("api/watch api/watch_fetch api/watch_read".split()):
-        "one watch: its life, fetching its events, and reading them",
+    frozenset("api/watch api/watch_fetch api/watch_lanes api/watch_read api/watch_start".split()):
+        "one watch: its life, its start, its lanes, fetching its events, and reading them",
     frozenset("machine/keeps machine/keeps_settle".split()):
         "one state in two files: what follows from a change, and its portions",
     frozenset("raft/guard raft/guard_0xx raft/guard_append raft/guard_check raft/guard_conf raft/guard_install "
