@@ -47,6 +47,21 @@ expect 0 "shards: 4 groups, 0 without a leader" b cluster status
 expect 0 'blixard_group_voters{group="3"} 3' b metrics
 has_all "${names[@]}"
 
+echo "-- each member lists all groups, and reads what was written through it"
+expect 0 "" b view declare accounts '/acct/*'
+for via in n5 n4 n3 n2 n1; do
+	txn b "put /acct/alice/$via 1" "put /acct/bob/$via 1" "put /acct/carol/$via 1" >/dev/null
+	[ "$(b kv ls --tree /acct | grep -c "/$via$")" = 3 ] || fail "$via lacks its transaction"
+	expect 0 "" b kv put "/acct/alice/$via" 2
+	expect 0 '"value":"2"' b kv ls --values /acct/alice --after "n$((${via#n} - 1))" --limit 1 -o json
+	[ "$(b kv ls /acct -o json | jq -c '[(.entries | length), [.revisions[].group]]')" = \
+		"[$((keys + 3)),[0,1,2,3]]" ] || fail "$via lists other keys"
+	until_true 10 b view get accounts --consistent
+	expect 0 "\"count\":$keys" b view get accounts -o json
+done
+expect 0 "" b view rm accounts
+for name in alice bob carol; do expect 0 "" b kv rm -r /acct/$name; done
+
 echo "-- rules that conflict are refused"
 expect 5 "another rule" b shard add acct /acct --groups 2
 expect 2 "overlaps /acct, that of /:shards/acct" b shard add other /acct/u1 --groups 1
@@ -110,12 +125,16 @@ if [ "$(id -u)" = 0 ]; then
 	}
 	chmod 755 "$dir"
 	chmod 666 "$dir"/*.sock
-	expect 0 "" b acl set one uid:1234 "$one/**" read,write
+	expect 0 "" b acl set one uid:1234 "$one/**" list,read,write
 	expect 0 "" b config set acl.enabled 1
 	for via in n5 n4 n3 n2 n1; do
 		until_true 10 user kv put "$one/own" 1
 		expect 7 'no right to "write"' user kv put "$two/own" 1
 		expect 7 'no right to "read"' user kv get "$two"
+		expect 7 "access rules hide" user kv get "$one/own" "$two"
+		user kv ls --tree /acct >"$dir/listed"
+		grep -q "^${one##*/}/own$" "$dir/listed" || fail "$via hides the user's key"
+		! grep -qv "^${one##*/}\b" "$dir/listed" || fail "$via lists keys of others"
 	done
 	expect 7 "$two/own" txn user "put $one/own 2" "put $two/own 2"
 	expect 0 "1" user kv get --consistent "$one/own"
@@ -146,6 +165,10 @@ until_true 20 b kv put "$in_k/during" 1
 expect 0 "1" b kv get --consistent "$in_k/during"
 says() { [[ $(on "$via" --timeout 1s "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
 until_true 20 says "knows no leader of group $j" kv put "$in_j/during" 1
+expect 0 "during" b kv ls --consistent "$in_k"
+if on "$via" --timeout 500ms kv ls --consistent /acct >/dev/null 2>&1; then
+	fail "a list has left out group $j"
+fi
 expect 0 "$x is not heard" b shard status
 expect 0 "blixard_group_has_leader{group=\"$j\"} 0" b metrics
 until_true 20 says "may need $x for a majority" cluster remove "$x"
@@ -213,3 +236,9 @@ expect 0 "" b shard rm acct --wait
 check '.rules == []'
 until_true 10 holds '[.groups[1:][].keys] | add == 0'
 has_all "${names[@]}"
+
+echo "-- a tree in several groups is removed in parts"
+expect 0 "" b shard add acct /acct --groups 2 --wait
+expect 2 "" b kv rm -r /
+expect 0 "in parts" b kv rm -r /acct
+expect 4 "" b kv get --consistent /acct
