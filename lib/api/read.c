@@ -51,35 +51,42 @@ bool blx__read_is_here(blx_client *client, const struct blx__fresh *fresh)
 	       (blx__fresh_is_any(fresh) || !client->replica->has_shards(client));
 }
 
-int blx__read_wait(
-	blx_client *client, const struct blx__fresh *fresh, uint32_t timeout_ms, blx_error *error)
+static int ask_barrier(blx_client *client, const struct blx__fresh *fresh, uint32_t timeout_ms,
+	bool is_wide, blx_error *error)
 {
 	struct blx__buf body;
-	struct blx__ask ask = {.op = BLX__OP_BARRIER, .timeout_ms = timeout_ms, .encoded = &body};
+	struct blx__ask ask = {.op = BLX__OP_BARRIER,
+		.timeout_ms = timeout_ms,
+		.encoded = &body,
+		.what = is_wide ? "barrier" : NULL};
 	struct blx__answer answer;
 	int rv;
 
-	if (blx__client_forked(client)) {
-		return blx__client_may_wait(client, error); /* returns BLX_EFORK with its message */
-	}
-	if (blx__read_is_fresh(client, fresh)) {
-		return 0;
-	}
 	blx__buf_init(&body);
 	blx__fresh_put(&body, fresh);
-	blx__put_u8(&body, BLX__BARRIER_OF_REPLICA);
+	if (is_wide) {
+		blx__put_u8(&body, BLX__BARRIER_WIDE);
+	}
 	rv = blx__client_call(client, &ask, &answer, error);
 	blx__answer_finish(&answer);
 	return rv;
+}
+
+int blx__read_wait(
+	blx_client *client, const struct blx__fresh *fresh, uint32_t timeout_ms, blx_error *error)
+{
+	if (blx__client_forked(client)) {
+		return blx__client_may_wait(client, error); /* returns BLX_EFORK with its message */
+	}
+	return blx__read_is_fresh(client, fresh)
+		       ? 0
+		       : ask_barrier(client, fresh, timeout_ms, false, error);
 }
 
 int blx_barrier(blx_client *client, const blx_read_opts *user_opts, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	struct blx__buf body;
-	struct blx__ask ask = {.op = BLX__OP_BARRIER, .encoded = &body, .what = "barrier"};
-	struct blx__answer answer;
 	struct blx__fresh fresh;
 	blx_read_opts opts;
 	int rv;
@@ -91,13 +98,12 @@ int blx_barrier(blx_client *client, const blx_read_opts *user_opts, blx_error *e
 		return BLX_EINVAL;
 	}
 	rv = blx__read_fresh(client, &opts, &fresh, error);
-	if (rv != 0) {
-		return rv;
+	if (rv == 0) {
+		rv = ask_barrier(client, &fresh, opts.timeout_ms, true, error);
 	}
-	ask.timeout_ms = opts.timeout_ms;
-	blx__buf_init(&body);
-	blx__fresh_put(&body, &fresh);
-	rv = blx__client_call(client, &ask, &answer, error);
-	blx__answer_finish(&answer);
-	return rv;
+	if (rv == BLX_EPROTO) {
+		/* The member is too old for that, so its cluster has no shards. */
+		rv = ask_barrier(client, &fresh, opts.timeout_ms, false, error);
+	}
+	return blx__error_leave(rv, error);
 }

@@ -31,9 +31,9 @@ static inline bool blx__fresh_is_any(const struct blx__fresh *fresh)
 	return fresh->mode == BLX__FRESH_LOCAL && fresh->min_revision == 0;
 }
 
-/* This byte may follow in a barrier. The barrier is then only about the replica of one group, and
- * waits for no lock. */
-#define BLX__BARRIER_OF_REPLICA 1
+/* This byte may follow in a barrier. It is then about all groups that matter (shard/barrier.h), and
+ * waits for their locks. Without it, it is about the replica of one group. */
+#define BLX__BARRIER_WIDE 1
 
 void blx__fresh_put(struct blx__buf *buf, const struct blx__fresh *fresh);
 /* Makes the reader fail if the mode is unknown. */

@@ -58,7 +58,7 @@ void blx__answer_barrier(struct blx__group *group, struct blx__request *request)
 	(void)group;
 	(void)blx__fresh_get(&reader); /* the caller has waited for it */
 	if (blx__reader_left(&reader) > 0) {
-		(void)blx__get_flags(&reader, BLX__BARRIER_OF_REPLICA);
+		(void)blx__get_flags(&reader, BLX__BARRIER_WIDE);
 	}
 	if (!blx__reader_done(&reader)) {
 		blx__request_fail(request, BLX_EPROTO, "barrier: the request is malformed");

@@ -10,7 +10,8 @@ static bool is_wide(const struct blx__request *request, struct blx__fresh *ret_f
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 
 	*ret_fresh = blx__fresh_get(&reader);
-	return blx__reader_done(&reader) && !blx__fresh_is_any(ret_fresh);
+	return blx__get_u8(&reader) == BLX__BARRIER_WIDE && blx__reader_done(&reader) &&
+	       !blx__fresh_is_any(ret_fresh);
 }
 
 bool blx__barrier_waits_for_locks(const struct blx__request *request)
@@ -81,8 +82,8 @@ bool blx__barrier_begin(struct blx__shards *shards, struct blx__request *request
 		struct blx__buf body = {0};
 
 		blx__fresh_put(&body, &fresh);
-		if (!blx__group_set_has(&locked, fan->parts[i].group)) {
-			blx__put_u8(&body, BLX__BARRIER_OF_REPLICA);
+		if (blx__group_set_has(&locked, fan->parts[i].group)) {
+			blx__put_u8(&body, BLX__BARRIER_WIDE);
 		}
 		blx__fan_ask(fan, i, BLX__OP_BARRIER, &body);
 	}

@@ -165,6 +165,10 @@ until_true 20 b kv put "$in_k/during" 1
 expect 0 "1" b kv get --consistent "$in_k/during"
 says() { [[ $(on "$via" --timeout 1s "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
 until_true 20 says "knows no leader of group $j" kv put "$in_j/during" 1
+barriers() { b metrics | grep '^blixard_requests_total.*"barrier"' | grep -vi '"\(blx_\)\?ok"' || true; }
+failed=$(barriers)
+expect 0 "" b kv put "$in_k/during" 1
+[ "$(barriers)" = "$failed" ] || fail "a write to group $k has waited for group $j"
 expect 0 "during" b kv ls --consistent "$in_k"
 if on "$via" --timeout 500ms kv ls --consistent /acct >/dev/null 2>&1; then
 	fail "a list has left out group $j"
