@@ -145,7 +145,7 @@ static int look_after(struct run *run)
 		if (blx_node_state_get(run->node, &state) == 0) {
 			tell_ready(run, &state, now);
 			tell_status(run, &state);
-			trim_tick(&run->trim, state.revision, now);
+			trim_tick(&run->trim, state.revision + state.shard_revisions, now);
 		}
 		if (state.is_removed && run->config.exit_when_removed) {
 			journal(BLX_LOG_WARN, "stopping: removed from the cluster");

@@ -289,11 +289,14 @@ typedef struct blx_node_state {
 	int is_caught_up;
 	int is_failed;
 	int is_removed; /* removed from the cluster and idle; see blx_member_remove() */
+	/* The sum of the revisions of this member's other groups. It changes with each write to
+	 * their shards; revision does not. */
+	uint64_t shard_revisions;
 } blx_node_state;
 
 #define BLX_NODE_STATE_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_node_state), {0}, {0}, 0, 0, 0, 0, 0, 0, 0, 0, 0                        \
+		sizeof(blx_node_state), {0}, {0}, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                     \
 	}
 BLX_API void blx_node_state_init(blx_node_state *state);
 

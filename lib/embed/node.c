@@ -12,6 +12,7 @@
 #include "base/opts.h"
 #include "embed/local.h"
 #include "node/node.h"
+#include "shard/shards.h"
 #include "sys/drivers.h"
 #include "sys/host.h"
 #include "sys/tls_files.h"
@@ -283,6 +284,7 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	state.applied_index = view.applied_index;
 	state.commit_index = view.commit_index;
 	state.revision = stats.revision;
+	state.shard_revisions = blx__shards_revisions(blx__node_shards(node->node));
 	state.is_leader = view.is_leader;
 	state.is_caught_up = view.is_caught_up;
 	state.is_failed = view.is_failed;

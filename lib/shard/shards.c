@@ -2,7 +2,24 @@
 #include "shard/shards.h"
 
 #include "base/time.h"
-#include "group/group.h"
+#include "shard/replica.h"
+
+uint64_t blx__shards_revisions(struct blx__shards *shards)
+{
+	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&shards->lock);
+	uint64_t sum = 0;
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		struct blx__replica *replica = shards->replicas[i];
+
+		if (replica != NULL && atomic_load(&replica->is_readable)) {
+			sum += blx__machine_revision(replica->group.machine);
+		}
+	}
+	blx__rwlock_read_end(slot);
+	return sum;
+}
 
 uint64_t blx__shards_timeout_ns(const struct blx__shards *shards)
 {

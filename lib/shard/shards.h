@@ -121,6 +121,10 @@ bool blx__shards_map_is_current(const struct blx__shards *shards);
 /* Returns the number of this member's replicas, with that of the system group. */
 unsigned blx__shards_count(const struct blx__shards *shards);
 
+/* ANY THREAD. Returns the sum of the revisions of the replicas, without that of the system group.
+ */
+uint64_t blx__shards_revisions(struct blx__shards *shards);
+
 /* Returns the election timeout. */
 uint64_t blx__shards_timeout_ns(const struct blx__shards *shards);
 

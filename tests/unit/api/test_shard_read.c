@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads of keys that are in several groups: in this process, and by the socket. */
+#include "client/client.h"
 #include "one.h"
+#include "request/list.h"
 #include "support/test.h"
 
 #include <inttypes.h>
@@ -184,6 +186,7 @@ Test(shard_read, a_merged_list_has_the_revision_of_each_group, .init = begin, .f
 	char path[ONE_PATH_SIZE];
 	uint64_t written;
 	uint64_t revision;
+	blx_node_state state = BLX_NODE_STATE_INIT;
 	blx_list *list;
 	size_t group;
 
@@ -197,6 +200,9 @@ Test(shard_read, a_merged_list_has_the_revision_of_each_group, .init = begin, .f
 	cr_assert_eq(blx_list_revision_at(list, 2, &group, &revision), 0);
 	cr_assert(group == 5 && revision == written);
 	cr_assert_eq(blx_list_revision_at(list, 3, &group, &revision), BLX_EINVAL);
+	cr_assert_eq(blx_list_revision_at(list, 1, &group, &revision), 0);
+	cr_assert_eq(blx_node_state_get(one.node, &state), 0);
+	cr_assert_eq(state.shard_revisions, revision + written);
 	blx_list_free(list);
 }
 
@@ -213,6 +219,42 @@ Test(shard_read, no_key_is_missed_or_repeated_while_slots_move, .init = begin_re
 			check_many(BLX_READ_LOCAL, 250);
 		} while (!one_shard_is_done(&one, "/s"));
 	}
+}
+
+/* Asks for a page of "/s". */
+static int ask_page(uint64_t cursor, struct blx__list_head *ret_head)
+{
+	struct blx__buf body = {0};
+	struct blx__ask ask = {.op = BLX__OP_LIST, .encoded = &body, .what = "list"};
+	struct blx__answer answer;
+	struct blx__reader reader;
+	int rv;
+
+	blx__list_spec_put(
+		&body, &(struct blx__list_spec){
+			       .cursor = cursor, .key = (const uint8_t *)"s", .key_len = 1});
+	rv = blx__client_call(one.client, &ask, &answer, &one.error);
+	reader = blx__reader_of(answer.body, answer.body_len);
+	rv = rv != 0 ? rv : blx__list_head_get(&reader, ret_head);
+	blx__answer_finish(&answer);
+	return rv;
+}
+
+/* The member then stops with a list that is half read. */
+Test(shard_read, pages_outlast_a_move_and_are_not_repeated, .init = begin, .fini = end)
+{
+	struct blx__list_head first;
+	struct blx__list_head second;
+
+	put_many(LARGE_LEN);
+	one_shard(&one, "/s", "1,2");
+	cr_assert_eq(ask_page(0, &first), 0);
+
+	one_shard(&one, "/s", "2");
+
+	cr_assert_eq(ask_page(first.cursor, &second), 0, "%s", one.error.message);
+	cr_assert(second.more && second.count > 0 && second.revision == first.revision);
+	cr_assert_eq(ask_page(first.cursor, &second), BLX_ESESSION);
 }
 
 static int get_code(const char *path)
