@@ -21,7 +21,7 @@ typedef unsigned long long ull;
 const char *sim_group_counter_name(unsigned i)
 {
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
-		"unknown", "commits over groups", "aborts", "questions to homes", "moves",
+		"events", "unknown", "commits over groups", "aborts", "questions to homes", "moves",
 		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages"};
 
 	return names[i];
@@ -305,6 +305,7 @@ void sim_groups_see(
 		see_verb(groups, machine, reply);
 	}
 	see_accounts(groups, machine);
+	groups->revisions[machine->group] = machine->meta.revision;
 }
 
 void sim_groups_see_leader(struct sim_groups *groups, struct blx__replica *replica)
@@ -356,6 +357,7 @@ struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemes
 	sim_books_init(&groups->books, cluster->world, cluster->plan->accounts);
 	sim_tellers_init(groups, guests);
 	sim_sharder_init(groups, guests);
+	sim_follower_init(groups, guests);
 	sim_event_init(&groups->look, on_look, groups);
 	sim_event_after(cluster->world, &groups->look, LOOK_NS);
 	return groups;

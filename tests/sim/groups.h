@@ -12,6 +12,7 @@
 #include "machine/machine.h"
 #include "nemesis.h"
 #include "store/txn.h"
+#include "watch/stream_wire.h"
 
 struct blx__replica;
 
@@ -20,6 +21,7 @@ enum sim_group_counter {
 	SIM_COUNT_AUDITS,
 	SIM_COUNT_LISTS,
 	SIM_COUNT_CUTS,
+	SIM_COUNT_EVENTS,
 	SIM_COUNT_UNKNOWN,
 	SIM_COUNT_COMMITS,
 	SIM_COUNT_ABORTS,
@@ -69,6 +71,16 @@ struct sim_sharder {
 	unsigned extra_slots;      /* in the next rule */
 };
 
+/* The watcher of one account. */
+struct sim_follower {
+	struct sim_guest guest;
+	struct sim_groups *groups; /* borrowed */
+	unsigned account;
+	struct blx__watch_at at; /* in the group of the guest */
+	uint32_t seen;           /* the deal of the last event */
+	bool is_done;
+};
+
 /* A part that waits for its verdict. */
 struct sim_part {
 	uint64_t id;
@@ -87,6 +99,7 @@ struct sim_groups {
 	struct sim_books books;
 	struct sim_teller tellers[SIM_TELLERS_MAX];
 	struct sim_sharder sharder;
+	struct sim_follower follower;
 	uint64_t calm_ns; /* when the faults have ended; 0: they go on */
 	uint64_t aim_ns;  /* no fault is aimed before */
 
@@ -94,8 +107,9 @@ struct sim_groups {
 	struct blx__key marks[SIM_ACCOUNTS_MAX]; /* below these; they exist after odd deals */
 	unsigned holder[SIM_ACCOUNTS_MAX];       /* the group that has last taken each */
 	unsigned writable[SIM_GROUPS_MAX + 1];   /* bits of accounts */
-	uint64_t moved[SIM_GROUPS_MAX + 1];      /* the last move that has arrived there */
-	uint64_t conf[SIM_GROUPS_MAX + 1];       /* the index of the last configuration */
+	uint64_t revisions[SIM_GROUPS_MAX + 1];
+	uint64_t moved[SIM_GROUPS_MAX + 1]; /* the last move that has arrived there */
+	uint64_t conf[SIM_GROUPS_MAX + 1];  /* the index of the last configuration */
 
 	struct sim_event look; /* at the parts */
 	struct sim_part parts[SIM_PARTS_MAX];
@@ -155,6 +169,9 @@ void sim_tellers_init(struct sim_groups *groups, struct sim_guests *guests);
 uint32_t sim_tellers_deal_of(
 	struct sim_groups *groups, unsigned account, const uint8_t *value, size_t len);
 
+/* Returns whether all have been served after the faults, and have stopped. */
+bool sim_tellers_done(const struct sim_groups *groups);
+
 /* Lets an idle teller write to this account, and to no other. */
 void sim_teller_touch(struct sim_teller *teller, unsigned account);
 
@@ -168,6 +185,10 @@ uint8_t sim_survey_encode(const struct sim_teller *teller, struct blx__buf *body
 
 /* Returns false if the answer is malformed. */
 bool sim_survey_take(struct sim_teller *teller, const struct blx__response *response);
+
+/* ---- follower.c ---- */
+
+void sim_follower_init(struct sim_groups *groups, struct sim_guests *guests);
 
 /* ---- sharder.c ---- */
 

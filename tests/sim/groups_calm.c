@@ -209,14 +209,12 @@ bool sim_groups_done(struct sim_groups *groups, char *ret_why, size_t size)
 			return false;
 		}
 	}
-	for (i = 0; i < groups->cluster->plan->tellers; i++) {
-		const struct sim_teller *teller = &groups->tellers[i];
-
-		if (!teller->is_served || teller->deal != 0 ||
-			sim_event_pending(&teller->guest.next) ||
-			!blx__list_empty(&teller->guest.calls)) {
-			return not_yet(&look, "teller %u is not served", i);
-		}
+	if (!sim_tellers_done(groups)) {
+		return not_yet(&look, "a teller is not served");
+	}
+	if (!groups->follower.is_done) {
+		return not_yet(
+			&look, "the watch of account %u has not got all", groups->follower.account);
 	}
 	return is_map_done(&look) && (blx__list_empty(&groups->sharder.guest.calls) ||
 					     not_yet(&look, "a rule is being written"));

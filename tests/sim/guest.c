@@ -100,6 +100,8 @@ void sim_guest_ask(struct sim_guest *guest, struct sim_member *member, uint8_t o
 	call->body = *body;
 	blx__buf_init(body);
 	call->request = (struct blx__request){.op = op,
+		.group = guest->group,
+		.is_direct = guest->is_direct,
 		.timeout_ms = timeout_ms,
 		.body = call->body.data,
 		.body_len = call->body.len,

@@ -24,7 +24,9 @@ struct sim_guest {
 	unsigned number;             /* among those of its name */
 	struct blx__rng rng;
 	struct blx__subject subject; /* as whom it asks */
-	struct sim_event next;       /* its turn */
+	bool is_direct;              /* it asks this group, whatever the keys are */
+	uint8_t group;
+	struct sim_event next; /* its turn */
 	struct sim_event patience;
 	struct sim_guest_call *call; /* the one it waits for; NULL: none */
 	struct blx__list calls;      /* all that were not answered */

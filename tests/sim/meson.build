@@ -22,7 +22,7 @@ blixard_sim = executable('blixard-sim',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
-    'books.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
+    'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
     'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.

@@ -479,3 +479,19 @@ void sim_tellers_init(struct sim_groups *groups, struct sim_guests *guests)
 		sim_guest_init(&groups->tellers[i].guest, guests, "teller", i);
 	}
 }
+
+bool sim_tellers_done(const struct sim_groups *groups)
+{
+	unsigned i;
+
+	for (i = 0; i < groups->cluster->plan->tellers; i++) {
+		const struct sim_teller *teller = &groups->tellers[i];
+
+		if (!teller->is_served || teller->deal != 0 ||
+			sim_event_pending(&teller->guest.next) ||
+			!blx__list_empty(&teller->guest.calls)) {
+			return false;
+		}
+	}
+	return true;
+}
