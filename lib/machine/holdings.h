@@ -25,7 +25,8 @@ struct blx__holdings {
 	union {
 		/* At the target: identifies the attempt to copy them; a later one is greater. */
 		uint64_t run;
-		uint64_t frozen_revision; /* at the source: its revision when they froze */
+		uint64_t frozen_revision; /* at the source: of the freeze, or a later change to them
+					   */
 	};
 	uint64_t part; /* the number of parts of that attempt so far */
 

@@ -114,6 +114,9 @@ int blx__machine_commit(struct blx__machine *machine, const struct blx__command 
 	const struct blx__ledger_command *command);
 int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command);
 
+/* Writes machine->holdings to the ledger. BLX_ENOMEM. */
+int blx__machine_store_holdings(struct blx__machine *machine);
+
 /* ---- machine_rights.c ---- */
 
 /* Compiles the access rules of the tree. Applying thread, under the lock. BLX_ENOMEM. */

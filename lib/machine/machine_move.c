@@ -12,7 +12,7 @@
 /* The keys that one purge looks at. */
 #define PURGE_KEYS 2048
 
-static int holdings_store(struct blx__machine *machine)
+int blx__machine_store_holdings(struct blx__machine *machine)
 {
 	struct blx__buf value;
 
@@ -465,5 +465,5 @@ int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_com
 		blx__put_u64(&machine->answer,
 			command->move.id <= holdings->done ? holdings->done_revision : 0);
 	}
-	return rv != 0 ? rv : holdings_store(machine);
+	return rv != 0 ? rv : blx__machine_store_holdings(machine);
 }

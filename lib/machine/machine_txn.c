@@ -6,6 +6,11 @@
 #include "machine/rules.h"
 #include "record/settings.h"
 
+static bool has_frozen(const struct blx__machine *machine)
+{
+	return machine->holdings.move.id != 0 && machine->holdings.move.from == machine->group;
+}
+
 void blx__machine_take_change(
 	struct blx__machine *machine, const struct blx__machine_change *change)
 {
@@ -18,6 +23,11 @@ void blx__machine_take_change(
 		PRE(change->new_item->mod_revision == machine->meta.revision + 1);
 	}
 
+	/* Prepared parts and conditions still change frozen slots. The arrival waits for them. */
+	if (has_frozen(machine) &&
+		blx__slice_has(&machine->holdings.move.slice, blx__item_key(item), item->key_len)) {
+		machine->holdings.frozen_revision = machine->meta.revision + 1;
+	}
 	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
 	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
 	if (is_system && blx__quota_is_setting(item)) {
@@ -103,6 +113,10 @@ int blx__machine_revision_up(struct blx__machine *machine)
 		watcher->observer.committed(
 			watcher->observer.data, machine->meta.revision, machine->tree);
 		watcher->done = false;
+	}
+	if (has_frozen(machine) && machine->holdings.frozen_revision == machine->meta.revision &&
+		blx__machine_store_holdings(machine) != 0) {
+		return BLX_ENOMEM;
 	}
 	return machine->settings_stale ? blx__machine_read_settings(machine) : 0;
 }

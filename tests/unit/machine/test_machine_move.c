@@ -106,6 +106,26 @@ Test(machine_move, a_read_of_a_frozen_key_is_older_than_its_next_change, SHARDED
 	blx__item_unref(item);
 }
 
+Test(machine_move, a_read_of_a_frozen_key_is_as_new_as_the_part_that_changed_it, SHARDED)
+{
+	struct blx__ledger_command move = move_of(2, 1, SLOT_C);
+	struct attempt *attempt = attempt_of(1, "b=1 c=1");
+	struct blx__item *item;
+	uint64_t revision;
+
+	cr_assert_eq(attempt_prepare(attempt, 2), 0);
+	step(&move, BLX__VERB_FREEZE);
+	cr_assert_eq(attempt_end(attempt), 0);
+	cr_assert_eq(group_command(2, &(struct blx__ledger_command){.verb = BLX__VERB_NOTHING}), 0);
+
+	cr_assert_eq(blx__machine_get(groups[2].restarted.machine, (const uint8_t *)"s\0c", 3,
+			     &item, &revision),
+		0);
+
+	cr_assert_eq(revision, item->mod_revision);
+	blx__item_unref(item);
+}
+
 Test(machine_move, late_copies_of_all_steps_change_nothing, SHARDED)
 {
 	struct blx__ledger_command move = move_of(1, 2, SLOT_E);
