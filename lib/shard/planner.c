@@ -316,8 +316,24 @@ static void forget_leaving(struct blx__shards *shards, uint64_t id)
 	}
 }
 
+/* Returns whether the other voters that are up are a majority. The member counts as a voter,
+ * because it may be promoted at any moment. */
+static bool works_without(
+	const struct blx__shards *shards, const struct blx__group_report *report, uint64_t id)
+{
+	struct blx__replicas others = report->voters;
+	unsigned up = 0;
+	unsigned i;
+
+	blx__replicas_remove(&others, id);
+	for (i = 0; i < others.count; i++) {
+		up += is_up(shards, others.ids[i]);
+	}
+	return report->leader != 0 && report->leader != id && 2 * up > others.count + 1u;
+}
+
 /* Returns a group that needs the member. A member that runs must have given up its replicas. One
- * that is down is not missed by a group that has a leader. 0: none. */
+ * that is down is not missed by a group that has a leader and a majority. 0: none. */
 static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
 {
 	bool runs = is_up(shards, id);
@@ -325,10 +341,9 @@ static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
 
 	for (i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
 		const struct blx__group_report *report = &shards->reports[i];
-		bool is_known = report->leader != 0 && report->leader != id;
 
 		if (holds(shards, i, id)
-				? runs || !is_known
+				? runs || !works_without(shards, report, id)
 				: shards->map->groups[i].is_founded && report->voters.count == 0) {
 			return i;
 		}
