@@ -372,6 +372,21 @@ static bool hear_reports(struct blx__shards *shards, uint64_t from, struct blx__
 	return has_news;
 }
 
+/* A snapshot that was offered before the member had opened its replica is lost. */
+static void take_open(
+	struct blx__shards *shards, struct blx__beat_heard *heard, const uint8_t *open)
+{
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 &&
+			blx__shards_replica(shards, i) != NULL) {
+			blx__group_offer_again(&shards->replicas[i]->group, heard->id);
+		}
+	}
+	memcpy(heard->open, open, sizeof heard->open);
+}
+
 void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reader *reader)
 {
 	struct blx__beat_heard *heard = heard_of(shards, from);
@@ -386,7 +401,7 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 	}
 	heard->id = from;
 	heard->heard_ns = now_of(shards);
-	memcpy(heard->open, open, sizeof heard->open);
+	take_open(shards, heard, open);
 	if (version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
 		shards->newest_version = version;
 	}
@@ -402,6 +417,11 @@ void blx__beat_on_link(struct blx__shards *shards, uint64_t id, bool connected)
 {
 	unsigned i;
 
+	for (i = 0; !connected && i < BLX__MEMBERS_MAX; i++) {
+		if (shards->heard[i].id == id) {
+			memset(shards->heard[i].open, 0, sizeof shards->heard[i].open);
+		}
+	}
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
