@@ -75,6 +75,7 @@ struct blx__io {
 	struct blx__io_snapshot snapshot;
 	struct blx__image *given;     /* owned: pinned for the next snapshot_put */
 	struct blx__image *fetched;   /* owned: fetched for the next install */
+	uint32_t fetched_crc;         /* of its file */
 	bool installing;              /* raft is installing `fetched`, which must not change */
 	struct blx__install *install; /* owned; NULL: none under way */
 	/* leader that must be notified that its snapshot was not installed */

@@ -207,6 +207,7 @@ static void on_finished(struct blx__work *work)
 	INVARIANT(!io->installing); /* raft would restore this image instead */
 	blx__image_unref(io->fetched);
 	io->fetched = install->image;
+	io->fetched_crc = install->manifest.crc;
 	install->image = NULL;
 	io->install = NULL;
 	install_free(install);
@@ -371,6 +372,7 @@ static int install_create(struct blx__io *io, struct raft_message *message, raft
 	return 0;
 }
 
+/* Two members may have files of one state and one name that differ in their bytes. */
 static bool fetched_already(const struct blx__io *io, const struct raft_buffer *data)
 {
 	struct blx__manifest manifest;
@@ -378,7 +380,38 @@ static bool fetched_already(const struct blx__io *io, const struct raft_buffer *
 	return io->fetched != NULL &&
 	       blx__manifest_decode(data->base, data->len, &manifest, NULL) == 0 &&
 	       blx__image_meta(io->fetched)->index == manifest.index &&
-	       blx__image_meta(io->fetched)->revision == manifest.revision;
+	       blx__image_meta(io->fetched)->revision == manifest.revision &&
+	       io->fetched_crc == manifest.crc;
+}
+
+/* The leader's snapshot may differ from this member's only by raft's own entries. Its file would
+ * then replace the file of the log's record. So the offer gets this member's manifest. Returns
+ * whether it has. */
+static bool use_own_file(struct blx__io *io, struct raft_buffer *data)
+{
+	uint64_t index = blx__io_recorded_file(io);
+	struct blx__manifest manifest;
+	struct blx__image *image;
+	void *own;
+
+	if (index == 0 || index != blx__machine_inside(io->group->machine).meta->index ||
+		blx__manifest_decode(data->base, data->len, &manifest, NULL) != 0 ||
+		manifest.index != index) {
+		return false;
+	}
+	own = raft_malloc(io->snapshot.manifest_len);
+	image = own != NULL ? blx__machine_pin(io->group->machine) : NULL;
+	if (image == NULL) {
+		raft_free(own);
+		return false;
+	}
+	raft_free(data->base);
+	*data = (struct raft_buffer){
+		.base = memcpy(own, io->snapshot.manifest, io->snapshot.manifest_len),
+		.len = io->snapshot.manifest_len};
+	blx__image_unref(io->fetched);
+	io->fetched = image;
+	return true;
 }
 
 void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raft_id from)
@@ -396,6 +429,10 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 		/* one install at a time */
 		refuse_later(io, from, args->last_index, usual_pause_ms(io));
 		blx__wire_free(message);
+		return;
+	}
+	if (use_own_file(io, &message->install_snapshot.data)) {
+		blx__io_deliver(io, message, from);
 		return;
 	}
 	if (fetched_already(io, &args->data)) {
