@@ -446,6 +446,14 @@ static void drain(struct blx__replica *replica, int code, const char *text)
 	}
 }
 
+/* A removed replica may stand for election for ever, so its own term says nothing. */
+static uint64_t last_term(const struct blx__group *group)
+{
+	uint64_t last = blx__raft_last(group->raft);
+
+	return last != 0 ? blx__guard_term_of(group->guard, last) : 0;
+}
+
 /* Returns whether the group has done without this replica for a while. */
 static bool is_unwanted(const struct blx__replica *replica)
 {
@@ -458,7 +466,7 @@ static bool is_unwanted(const struct blx__replica *replica)
 	       blx__shard_map_has(shards->map, group->number) &&
 	       !blx__replicas_have(&shards->map->groups[group->number].wanted, own) &&
 	       report->leader != 0 && report->is_settled && !blx__group_report_has(report, own) &&
-	       report->term >= blx__raft_term(group->raft) &&
+	       report->term >= last_term(group) &&
 	       blx__mono_ns(group->env) - atomic_load(&group->heard_ns) >
 		       blx__shards_timeout_ns(shards);
 }
