@@ -232,6 +232,25 @@ static bool is_clear(struct sim_cluster *cluster)
 	return true;
 }
 
+/* Returns whether the group has kept its leader since the last look, and has committed what that
+ * had. A majority may need a member that still fetches a snapshot. */
+static bool look_at_group(struct sim_groups *groups, unsigned group)
+{
+	struct sim_member *leader = sim_groups_leader(groups, group);
+	struct blx__raft *raft;
+	bool is_steady;
+
+	if (leader == NULL) {
+		return false;
+	}
+	raft = sim_groups_replica(leader, group)->group.raft;
+	is_steady = blx__raft_term(raft) == groups->terms[group] &&
+		    blx__raft_committed(raft) >= groups->lasts[group];
+	groups->terms[group] = blx__raft_term(raft);
+	groups->lasts[group] = blx__raft_last(raft);
+	return is_steady;
+}
+
 static void on_look(struct sim_event *event)
 {
 	struct sim_groups *groups = event->data;
@@ -242,13 +261,7 @@ static void on_look(struct sim_event *event)
 	unsigned i;
 
 	for (i = 0; i <= groups->cluster->plan->groups; i++) {
-		struct sim_member *leader = sim_groups_leader(groups, i);
-		uint64_t term = leader != NULL
-					? blx__raft_term(sim_groups_replica(leader, i)->group.raft)
-					: 0;
-
-		is_steady[i] = term != 0 && term == groups->terms[i];
-		groups->terms[i] = term;
+		is_steady[i] = look_at_group(groups, i);
 	}
 	for (i = 0; i < groups->parts_count; i++) {
 		struct sim_part *part = &groups->parts[i];

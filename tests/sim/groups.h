@@ -114,7 +114,8 @@ struct sim_groups {
 	struct sim_event look; /* at the parts */
 	struct sim_part parts[SIM_PARTS_MAX];
 	unsigned parts_count;
-	uint64_t terms[SIM_GROUPS_MAX + 1]; /* at the last look */
+	uint64_t terms[SIM_GROUPS_MAX + 1]; /* at the last look, like the next one */
+	uint64_t lasts[SIM_GROUPS_MAX + 1]; /* the end of the leader's log */
 
 	uint64_t counters[SIM_GROUP_COUNTERS];
 };
