@@ -129,6 +129,9 @@ static void on_answer(struct sim_guest *guest, const struct blx__response *respo
 
 	if (response != NULL && response->code == BLX_EINVAL && sharder_of(guest)->done > 0) {
 		sharder_of(guest)->extra_slots ^= 1;
+	} else if (response != NULL && response->code == BLX_EINVAL &&
+		   guest->cluster->plan->ballast > 0) {
+		is_done = true; /* by an earlier attempt: the ballast is in another group by now */
 	} else if (response != NULL && response->code == BLX_EINVAL) {
 		sim_fail(guest->cluster->world, "a rule is refused: %.*s",
 			(int)response->message_len, response->message);
