@@ -109,8 +109,17 @@ static int check_version(struct blx__group *group, const struct blx__ext *ext, b
 		"cluster status\")");
 }
 
+/* Without a map nobody opens a gate that was left closed, and that gate would refuse the first map.
+ */
+static bool has_map(const struct blx__group *group)
+{
+	return group->system != NULL || blx__ledger_get(blx__machine_inside(group->machine).ledger,
+						blx__ledger_key(BLX__LEDGER_MAP)) != NULL;
+}
+
 /* Refuses a command of the ledger that its sender may not give. A part of a transaction has the
- * subject of its write, whose rights are checked like those of any write. */
+ * subject of its write, whose rights are checked like those of any write. The server has checked
+ * that a voter sent it. */
 static int check_verb(struct blx__group *group, const struct blx__subject *subject, uint8_t verb,
 	blx_error *error)
 {
@@ -124,7 +133,12 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for shards; upgrade all members");
 	}
-	return may ? 0 : blx__error_set(error, BLX_EPERM, "this member may not move slots");
+	if (verb == BLX__VERB_CLOSE && !has_map(group)) {
+		return blx__error_set(error, BLX__ELOCKED, "the cluster has no shards yet");
+	}
+	return may ? 0
+		   : blx__error_set(error, BLX_EPERM,
+			     "this member may neither move slots nor end transactions");
 }
 
 /* Checks the command by itself and against the current state. */

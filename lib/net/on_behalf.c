@@ -22,7 +22,11 @@ bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	}
 	subject.is_admin =
 		subject.is_admin && subject.kind == BLX__SUBJECT_USER && from->role == BLX__VOTER;
-	(void)snprintf(subject.member, sizeof subject.member, "%s", from != NULL ? from->name : "");
+	/* A voter that coordinates a write for a learner names that learner. */
+	if (from == NULL || from->role != BLX__VOTER || subject.member[0] == '\0') {
+		(void)snprintf(subject.member, sizeof subject.member, "%s",
+			from != NULL ? from->name : "");
+	}
 	*ret_subject = subject;
 	return true;
 }

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/table.h"
 #include "machine/command.h"
+#include "machine/ledger_command.h"
 #include "net/on_behalf.h"
 #include "net/server_impl.h"
 #include "request/join.h"
@@ -455,6 +456,23 @@ static void refuse_peer_call(
 	(void)blx__peers_reply(server->opts.peers, from, id, &response);
 }
 
+/* Only voters coordinate transactions over groups (shard/commit.h). A part names its home, and a
+ * decision names parts. With false ones, a learner could lock keys for ever, or commit half. */
+static bool is_step_of_learner(const struct blx__server *server, const struct call *call)
+{
+	const struct blx__member *member;
+	struct blx__command command;
+
+	if (call->request.op != BLX__OP_WRITE ||
+		blx__command_decode(call->body, call->request.body_len, &command) != 0 ||
+		command.kind != BLX__COMMAND_LEDGER || command.body_len == 0 ||
+		!blx__ledger_verb_has_txn(command.body[0])) {
+		return false;
+	}
+	member = server->opts.cbs->member(call->from, server->opts.data);
+	return member == NULL || member->role != BLX__VOTER;
+}
+
 void blx__server_on_peer_call(
 	struct blx__server *server, uint64_t from, const struct blx__frame *frame)
 {
@@ -487,6 +505,13 @@ void blx__server_on_peer_call(
 	if (!may_be_asked(&call->request, BLX__ROLE_MEMBER)) {
 		refuse_peer_call(server, from, frame->id, BLX_EPERM,
 			"members do not send this request to each other");
+		blx__free(call);
+		return;
+	}
+	if (is_step_of_learner(server, call)) {
+		/* Its role may just have changed, so it tries again. */
+		refuse_peer_call(server, from, frame->id, BLX__ELOCKED,
+			"only voters coordinate transactions over groups");
 		blx__free(call);
 		return;
 	}

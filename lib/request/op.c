@@ -86,6 +86,9 @@ bool blx__op_may_be_asked(uint8_t op, uint8_t role, uint8_t flags)
 {
 	const struct blx__op_row *row = blx__op_row(op);
 
+	if (op == BLX__OP_WRITE && flags == (BLX__CALL_FORWARDED | BLX__CALL_DELEGATED)) {
+		return role == BLX__ROLE_MEMBER;
+	}
 	return row != NULL && (row->askers & asker_of(role, flags)) != 0;
 }
 

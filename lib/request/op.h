@@ -49,8 +49,12 @@ enum blx__op {
 };
 
 enum blx__call_flags {
-	BLX__CALL_FORWARDED = 1 /* sent by a member that took the receiver for the performer; the
-				 * receiver does not forward it again */
+	/* Sent by a member that took the receiver for the performer. The receiver does not forward
+	 * it again. */
+	BLX__CALL_FORWARDED = 1,
+	/* With that flag: a write to several groups, which the receiver is to coordinate. */
+	BLX__CALL_DELEGATED = 2,
+	BLX__CALL_FLAGS = BLX__CALL_FORWARDED | BLX__CALL_DELEGATED
 };
 
 /* Who may ask, as bits. */

@@ -18,7 +18,7 @@ static const uint8_t for_all_copies = 1;
 
 void blx__call_head_put(struct blx__buf *buf, const struct blx__call_head *head)
 {
-	PRE((head->flags & ~BLX__CALL_FORWARDED) == 0); /* the receiver would refuse others */
+	PRE((head->flags & ~BLX__CALL_FLAGS) == 0); /* the receiver would refuse others */
 
 	blx__put_u8(buf, head->op);
 	blx__put_u8(buf, head->flags);
@@ -33,7 +33,7 @@ int blx__call_head_get(struct blx__reader *reader, struct blx__call_head *ret_he
 	int rv;
 
 	head.op = blx__get_u8(reader);
-	head.flags = blx__get_flags(reader, BLX__CALL_FORWARDED);
+	head.flags = blx__get_flags(reader, BLX__CALL_FLAGS);
 	head.timeout_ms = blx__get_u32(reader);
 	head.group = blx__get_varint(reader);
 	rv = blx__ext_get(reader, BLX__FORMAT_CALL, &head.ext);

@@ -80,7 +80,7 @@ static int send(struct blx__group *group, struct forward *forward)
 	struct blx__request *request = forward->request;
 	struct blx__call_head head = {
 		.op = request->op,
-		.flags = BLX__CALL_FORWARDED,
+		.flags = BLX__CALL_FORWARDED | (request->flags & BLX__CALL_DELEGATED),
 		.timeout_ms = blx__request_left_ms(request),
 		.group = request->group,
 	};

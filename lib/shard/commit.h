@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Commits a transaction whose keys are in several groups. The member that has accepted the write
- * coordinates. Loop thread only.
+ * coordinates. A learner may not, and delegates the write to the leader of the system group. Loop
+ * thread only.
  *
  * One group is the home: the system group if it has a key, otherwise that of the least key.
  *

@@ -152,6 +152,34 @@ static bool may_write_ahead(const struct blx__shards *shards)
 	       blx__machine_inside(shards->system->machine).holdings->arrived >= move->id;
 }
 
+static bool is_voter(struct blx__group *group)
+{
+	const struct blx__member *own =
+		blx__members_find(blx__group_members(group), group->identity->id);
+
+	return own != NULL && own->role == BLX__VOTER;
+}
+
+/* Returns whether the write of a learner needs several groups, and has been taken over. Otherwise
+ * the system group refuses it for now. The groups would take the subject of a member for this one.
+ */
+static bool takes_delegated(struct blx__shards *shards, struct blx__request *request)
+{
+	struct choice choice = {.map = shards->map, .group = NO_GROUP};
+
+	if (shards->map == NULL || !is_voter(shards->system) ||
+		request->subject.kind == BLX__SUBJECT_MEMBER) {
+		return false;
+	}
+	choice.is_ahead = shards->reports[shards->map->move.to].done >= shards->map->move.id &&
+			  may_write_ahead(shards);
+	if (group_of_write(request, &choice) != NO_GROUP) {
+		return false;
+	}
+	blx__commit_begin(shards, request, choice.is_ahead);
+	return true;
+}
+
 /* Returns NO_GROUP if the request needs several groups, and has been taken over. */
 static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 {
@@ -165,6 +193,11 @@ static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 	case BLX__OP_WRITE:
 		choice.is_ahead = choice.is_ahead && may_write_ahead(shards);
 		group = group_of_write(request, &choice);
+		request->flags &= (uint8_t)~BLX__CALL_DELEGATED;
+		if (group == NO_GROUP && !is_voter(shards->system)) {
+			request->flags |= BLX__CALL_DELEGATED;
+			return BLX__SYSTEM_GROUP; /* whose leader is a voter */
+		}
 		if (group == NO_GROUP) {
 			blx__commit_begin(shards, request, choice.is_ahead);
 		}
@@ -231,10 +264,8 @@ static uint64_t member_for(const struct blx__shards *shards, const struct blx__r
 static bool is_usable(const struct blx__shards *shards, struct blx__replica *replica)
 {
 	struct blx__group *group = &replica->group;
-	const struct blx__member *own =
-		blx__members_find(blx__group_members(group), group->identity->id);
 
-	return own != NULL && own->role == BLX__VOTER && !blx__io_is_below_floor(group->io) &&
+	return is_voter(group) && !blx__io_is_below_floor(group->io) &&
 	       (group->leader != 0 || shards->reports[group->number].leader == 0);
 }
 
@@ -278,6 +309,9 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 		}
 		request->group = (uint8_t)group;
 		blx__request_note_group(request);
+	} else if ((request->flags & BLX__CALL_DELEGATED) != 0 &&
+		   takes_delegated(shards, request)) {
+		return NULL;
 	}
 	return request->group == BLX__SYSTEM_GROUP ? shards->replicas[BLX__SYSTEM_GROUP]
 						   : reach(shards, request);

@@ -43,6 +43,15 @@ Test(on_behalf, root_on_the_host_of_a_learner_is_a_user_like_others)
 	cr_assert_str_eq(subject.member, "n7");
 }
 
+Test(on_behalf, only_a_voter_names_another_member_as_the_origin)
+{
+	struct blx__subject user = {.kind = BLX__SUBJECT_USER, .uid = 1000, .member = "n9"};
+
+	cr_assert_str_eq(heard(&voter, &user).member, "n9");
+	cr_assert_str_eq(heard(&learner, &user).member, "n7");
+	cr_assert_str_eq(heard(NULL, &user).member, "");
+}
+
 Test(on_behalf, member_is_itself_whatever_it_says)
 {
 	struct blx__subject other = blx__subject_of_member("n1");

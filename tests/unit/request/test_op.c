@@ -70,3 +70,14 @@ Test(op, clients_do_not_forward_and_unknown_flags_are_refused)
 	cr_assert_not(blx__op_may_be_asked(BLX__OP_WRITE, BLX__ROLE_MEMBER, 0x80));
 	cr_assert_not(blx__op_may_be_asked(BLX__OP_WRITE, 99, 0));
 }
+
+Test(op, only_members_delegate_and_only_writes)
+{
+	uint8_t flags = BLX__CALL_FORWARDED | BLX__CALL_DELEGATED;
+
+	cr_assert(blx__op_may_be_asked(BLX__OP_WRITE, BLX__ROLE_MEMBER, flags));
+	cr_assert_not(blx__op_may_be_asked(BLX__OP_WRITE, BLX__ROLE_CLIENT, flags));
+	cr_assert_not(blx__op_may_be_asked(BLX__OP_HEALTH, BLX__ROLE_MEMBER, flags));
+	cr_assert_not(blx__op_may_be_asked(BLX__OP_WRITE, BLX__ROLE_MEMBER, BLX__CALL_DELEGATED));
+	cr_assert_not(blx__op_may_be_asked_of_group(BLX__OP_WRITE, BLX__ROLE_MEMBER, flags));
+}
