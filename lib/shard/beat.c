@@ -327,7 +327,8 @@ static struct blx__beat_heard *heard_of(struct blx__shards *shards, uint64_t id)
 	return NULL;
 }
 
-/* A member that may not hold replicas must not draw requests, or steer the deciders. */
+/* A member that may not hold replicas must not draw requests, or steer the deciders. It is
+ * believed only while the map or the last report gives it a replica. */
 static bool may_lead(const struct blx__shards *shards, unsigned number, uint64_t id)
 {
 	const struct blx__member *member =
@@ -336,9 +337,11 @@ static bool may_lead(const struct blx__shards *shards, unsigned number, uint64_t
 	if (number == BLX__SYSTEM_GROUP) {
 		return id == shards->system->leader;
 	}
-	return member != NULL && (member->role == BLX__VOTER || shards->settings.has_learners ||
-					 blx__group_report_has(&shards->reports[number], id) ||
-					 shards->reports[number].leader == 0);
+	return member != NULL &&
+	       (member->role == BLX__VOTER || shards->settings.has_learners ||
+		       blx__group_report_has(&shards->reports[number], id) ||
+		       (shards->map != NULL &&
+			       blx__replicas_have(&shards->map->groups[number].wanted, id)));
 }
 
 static bool hear_reports(struct blx__shards *shards, uint64_t from, struct blx__reader *reader)
