@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "request/account.h"
 #include "shard/errand.h"
 
 #include <string.h>
@@ -422,6 +423,8 @@ static int check(struct commit *commit, blx_error *error)
 	}
 	rv = blx__machine_may(
 		system, system, &request->subject, &commit->write, &first.effort, error);
+	/* The steps have no account at this member. */
+	rv = rv != 0 ? rv : blx__account_charge(request, first.effort.ns, error);
 	return rv != 0 ? rv
 		       : blx__txn_read(commit->write.body, commit->write.body_len, false,
 				 &commit->txn, error);
