@@ -38,7 +38,11 @@ static struct blx__group *group_of(const struct blx__node *node, const struct bl
 
 static void lead_write(struct blx__node *node, struct blx__request *request)
 {
-	blx__proposals_add(&group_of(node, request)->proposals, request);
+	struct blx__replica *replica = replica_of(node, request);
+
+	if (request->group == BLX__SYSTEM_GROUP || blx__precedence_admits(replica, request)) {
+		blx__proposals_add(&replica->group.proposals, request);
+	}
 }
 
 static void lead_read(struct blx__node *node, struct blx__request *request)

@@ -19,6 +19,7 @@
 #include "serve/refresh.h"
 #include "serve/watches.h"
 #include "shard/mover.h"
+#include "shard/precedence.h"
 #include "shard/shards.h"
 #include "shard/sweep.h"
 #include "shard/tend.h"
@@ -44,6 +45,7 @@ struct blx__replica {
 	struct blx__mover mover;
 	struct blx__sweep sweep;
 	struct blx__tend tend;
+	struct blx__precedence precedence;
 	struct blx__list touched; /* in the list of that name */
 
 	/* It runs, votes and has caught up, so local reads use it. ANY THREAD. */

@@ -26,6 +26,7 @@ test('unit-api-watch',
     dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
 foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'root', 'shard_read',
+  'shard_abuse',
   'shard_watch',
   'sql', 'texts', 'ttl', 'view', 'watch_call']
   test('unit-api-' + name.replace('_', '-'),
