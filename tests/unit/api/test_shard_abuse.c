@@ -44,7 +44,7 @@ static void begin_with_learner(void)
 	char *text;
 
 	begin();
-	learner = (struct one){.election_timeout_ms = one.election_timeout_ms};
+	learner = (struct one){.election_timeout_ms = 1000}; /* so that it waits for late beats */
 	blx_error_init(&learner.error);
 	(void)snprintf(learner.data_dir, sizeof learner.data_dir, "%s", dirs_path(&one.dirs, "b"));
 	(void)snprintf(learner.socket_path, sizeof learner.socket_path, "%s",
@@ -215,7 +215,8 @@ Test(shard_abuse, a_learner_delegates_its_transactions, .init = begin_with_learn
 		opts.timeout_ms = ONE_LONG_MS;
 		opts.consistency = BLX_READ_LINEARIZABLE;
 		cr_assert_eq(blx_get(learner.client, paths[i], &opts, &got, NULL, NULL), 0);
-		cr_assert_str_eq(blx_value_data(got), "last");
+		cr_assert_eq(blx_value_len(got), 4);
+		cr_assert_arr_eq(blx_value_data(got), "last", 4);
 		blx_value_free(got);
 	}
 }
