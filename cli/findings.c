@@ -317,8 +317,10 @@ static void check_shards(struct exam *exam, const json_t *shards)
 	check_groups(exam, json_object_get(shards, "groups"));
 }
 
-static void check_quota(struct exam *exam, const char *unit, double used, double limit)
+static void check_quota(struct exam *exam, const char *unit, double own, double limit)
 {
+	double used = own + survey_sharded(exam->survey, unit);
+
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
 		add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
 			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);

@@ -81,6 +81,15 @@ static json_t *members_of(const json_t *survey)
 	return list;
 }
 
+static void add_sharded(json_t *root, const json_t *survey, const char *unit)
+{
+	double sum = survey_number(root, unit) + survey_sharded(survey, unit);
+
+	if (json_is_number(json_object_get(root, unit))) {
+		(void)json_object_set_new(root, unit, json_integer((json_int_t)sum));
+	}
+}
+
 json_t *overview_of(const json_t *survey)
 {
 	static const char *const copied[] = {
@@ -97,5 +106,7 @@ json_t *overview_of(const json_t *survey)
 	for (i = 0; i < sizeof copied / sizeof copied[0]; i++) {
 		(void)json_object_set(root, copied[i], json_object_get(status, copied[i]));
 	}
+	add_sharded(root, survey, "keys");
+	add_sharded(root, survey, "bytes");
 	return root;
 }

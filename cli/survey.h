@@ -43,4 +43,20 @@ static inline double survey_number(const json_t *object, const char *key)
 	return json_number_value(json_object_get(object, key));
 }
 
+/* Returns the "keys" or "bytes" of the groups besides group 0, which a member's own figures lack.
+ */
+static inline double survey_sharded(const json_t *survey, const char *unit)
+{
+	const json_t *groups = json_object_get(json_object_get(survey, "shards"), "groups");
+	double sum = 0;
+	size_t i;
+
+	for (i = 0; i < json_array_size(groups); i++) {
+		const json_t *group = json_array_get(groups, i);
+
+		sum += survey_number(group, "group") != 0 ? survey_number(group, unit) : 0;
+	}
+	return sum;
+}
+
 #endif

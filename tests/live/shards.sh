@@ -114,6 +114,8 @@ until_true 10 b kv put "$one/more" x
 expect 0 "" b config set quota.keys $keys # no single group has half of that
 until_true 10 is_refused "$two"
 until_true 10 is_refused /plain
+[ "$(b status -o json | jq .keys)" -ge $keys ] || fail "status counts only group 0"
+expect 1 "quota.keys is $keys" b doctor
 expect 0 "" b config unset quota.keys
 until_true 10 b kv put "$two/more" x
 
