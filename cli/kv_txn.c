@@ -188,6 +188,7 @@ static void print_op(const struct txn_line *line, const blx_txn_op_result *op)
 	printf(" ");
 	switch (line->kind) {
 	case TXN_PUT:
+	case TXN_PUT_WHILE:
 		printf("%s\n", op->existed ? "replaced" : "created");
 		break;
 	case TXN_RM:

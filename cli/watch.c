@@ -45,7 +45,7 @@ int watch_from(const struct ctx *ctx, blx_watch_opts *opts)
 		opts->from_position = from;
 	} else if (opt_number(&ctx->args, "from", 1, UINT64_MAX, &opts->from_revision, fault) !=
 		   0) {
-		return fail_usage(ctx, "%s", fault);
+		return fail_usage(ctx, "%s, or a position that --position has printed", fault);
 	}
 	return 0;
 }

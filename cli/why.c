@@ -73,7 +73,8 @@ static int check_unsharded(const struct search *search, blx_watch *watch, int rv
 	}
 	error->code = BLX_EINVAL;
 	(void)snprintf(error->message, sizeof error->message,
-		"%.100s has been sharded, and \"why\" searches only the system group; use "
+		"%.100s reaches keys that are or were sharded, and \"why\" searches only group 0; "
+		"use "
 		"\"blixard events --audit\"",
 		search->pattern);
 	return BLX_EINVAL;

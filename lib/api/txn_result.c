@@ -89,9 +89,12 @@ int blx__txn_result_get(const struct blx__response *response, bool has_else,
 		return ret_result != NULL ? result_make(response, has_else, ret_result, error) : 0;
 	}
 	if (response->code == BLX_ECONFLICT && !blx__is_of_rule(response)) {
+		/* Revision 0 need not mean that a path has no value. It is also that of a group of
+		 * guards, and of a guard outside the home of a transaction over shards. */
 		(void)blx__error_set_write(error, BLX_ECONFLICT, BLX_OUTCOME_NOT_APPLIED,
 			response->revision == 0
-				? "transaction: a guard did not hold: its path has no value"
+				? "transaction: a guard did not hold; a get in an else-branch "
+				  "shows why"
 				: "transaction: a guard did not hold: its path has a value of "
 				  "revision %llu",
 			(unsigned long long)response->revision);

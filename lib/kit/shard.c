@@ -54,9 +54,13 @@ static int no_rule(const char *name, blx_error *error)
 static int path_of(const blx_client *client, const char *name, char ret_path[BLX__PATH_TEXT_SIZE],
 	blx_error *error)
 {
-	if (client == NULL || !blx__path_child(BLX__SHARDS_DIR, name, ret_path)) {
-		return blx__error_set(
-			error, BLX_EINVAL, "a shard rule needs a client, and a name without \"/\"");
+	if (client == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "shard rule: client must not be NULL");
+	}
+	if (!blx__path_child(BLX__SHARDS_DIR, name, ret_path)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"a shard rule goes by a name without \"/\", not by its prefix; see "
+			"\"blixard shard map\"");
 	}
 	return 0;
 }
@@ -278,6 +282,10 @@ static int edit_pin(const struct order *order, const struct blx__shard_rule *rul
 	if (order->slot >= rule->prefix.slots) {
 		return blx__error_set(error, BLX_EINVAL, "rule %.64s has the slots 0 to %u, not %u",
 			order->name, rule->prefix.slots - 1u, order->slot);
+	}
+	if (order->group == BLX__SYSTEM_GROUP) {
+		return blx__error_set(error, BLX_EINVAL,
+			"a single slot cannot move to group 0; \"blixard shard rm\" moves all");
 	}
 	if (order->group >= BLX__GROUPS_MAX || !rule->groups[order->group]) {
 		return blx__error_set(error, BLX_EINVAL,

@@ -200,8 +200,8 @@ int blx__prefix_check_line(
 	return blx__error_set(error, BLX_EINVAL,
 		spans ? "%.200s is sharded, so its children cannot be removed or counted at once; "
 			"list them, and name each"
-		      : "%.200s is sharded, so no lease, time to live or condition can link one of "
-			"its children with another path",
+		      : "%.200s is sharded, so a value below it has no lease and no time to live, "
+			"and no condition can link one of its children with another path",
 		dir);
 }
 

@@ -71,6 +71,8 @@ expect 2 "too few for 3 groups" b shard add other /other --groups 3 --slots 2
 expect 2 "different numbers" b shard add other /other --numbers 1-3,2
 expect 2 "such as 1,4-6" b shard add other /other --numbers 1,
 expect 2 "has no group 4" b shard move acct 0 4
+expect 2 "cannot move to group 0" b shard move acct 0 0
+expect 2 "not by its prefix" b shard rm /acct
 expect 2 "0 to 255" b shard move acct 256 1
 expect 4 "no shard rule" b shard rebalance other
 mapfile -t lines < <(for i in $(seq 16); do
@@ -93,6 +95,11 @@ expect 0 "" b shard rebalance acct --wait
 check '.rules[0] | .pinned == [] and .groups == [1, 2, 3, 4]'
 one=$(key_in 1)
 two=$(key_in 2)
+
+echo "-- a transaction over groups says no more than it knows"
+expect 5 "else-branch shows why" txn b "if-absent $two" "put /plain x"
+expect 0 "$two/tied created" txn b "put-while $two/tied x" "if-exists $two" end "rm /plain"
+expect 0 "" b kv rm "$two/tied"
 
 echo "-- quotas, for each group and for all"
 fresh=0
