@@ -175,7 +175,8 @@ static json_t *say_no_quorum(const struct blx__shards_look *look, unsigned group
 			"group 0 has no leader, so the map cannot change; see \"blixard status\"");
 	}
 	if (!planned->is_founded) {
-		return say("founding", "group %u is electing its first leader among %s", group,
+		return say("founding",
+			"group %u is electing its first leader; it needs a majority of %s", group,
 			names_of(look, &planned->wanted).text);
 	}
 	return say("no-quorum", "group %u has no leader; it needs a majority of %s", group,
