@@ -106,6 +106,9 @@ void blx__machine_take_change(
 int blx__machine_revision_up(struct blx__machine *machine);
 int blx__machine_read_settings(struct blx__machine *machine);
 
+/* Writes machine->holdings to the ledger. BLX_ENOMEM. */
+int blx__machine_store_holdings(struct blx__machine *machine);
+
 /* ---- machine_commit.c and machine_move.c ---- */
 
 /* These apply a command of the ledger, and write its answer to machine->answer. They return 0, the
@@ -113,9 +116,6 @@ int blx__machine_read_settings(struct blx__machine *machine);
 int blx__machine_commit(struct blx__machine *machine, const struct blx__command *outer,
 	const struct blx__ledger_command *command);
 int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command);
-
-/* Writes machine->holdings to the ledger. BLX_ENOMEM. */
-int blx__machine_store_holdings(struct blx__machine *machine);
 
 /* ---- machine_rights.c ---- */
 

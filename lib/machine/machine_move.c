@@ -12,15 +12,6 @@
 /* The keys that one purge looks at. */
 #define PURGE_KEYS 2048
 
-int blx__machine_store_holdings(struct blx__machine *machine)
-{
-	struct blx__buf value;
-
-	blx__buf_init(&value);
-	blx__holdings_put(&value, &machine->holdings);
-	return blx__ledger_put(&machine->ledger, blx__ledger_key(BLX__LEDGER_HOLDINGS), &value);
-}
-
 static void slice_drop(struct blx__holdings *holdings, unsigned i)
 {
 	PRE(i < holdings->count);

@@ -102,6 +102,15 @@ int blx__machine_read_settings(struct blx__machine *machine)
 	return rv != 0 ? rv : blx__callers_limit(&machine->callers, replies_max(&machine->quota));
 }
 
+int blx__machine_store_holdings(struct blx__machine *machine)
+{
+	struct blx__buf value;
+
+	blx__buf_init(&value);
+	blx__holdings_put(&value, &machine->holdings);
+	return blx__ledger_put(&machine->ledger, blx__ledger_key(BLX__LEDGER_HOLDINGS), &value);
+}
+
 int blx__machine_revision_up(struct blx__machine *machine)
 {
 	unsigned i;
