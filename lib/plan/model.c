@@ -58,7 +58,8 @@ void blx__model_clear(blx_place_model *model)
 	blx__free(model->nodes);
 	names_finish(model);
 	blx__words_finish(&model->words);
-	*model = (blx_place_model){.reader = model->reader};
+	*model =
+		(blx_place_model){.reader = model->reader, .gives_services = model->gives_services};
 }
 
 void blx_place_model_free(blx_place_model *model)

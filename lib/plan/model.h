@@ -98,8 +98,9 @@ struct blx_place_model {
 	size_t nodes_count;
 	size_t nodes_room;
 	uint64_t revision;
-	bool follows;     /* it was read from a store, and no node was added or removed by hand */
-	uint64_t shifted; /* how often a node was moved in the list, in this update */
+	bool follows; /* it was read from a store, and no node was added or removed by hand */
+	bool gives_services;           /* the leader's; also after it was cleared */
+	uint64_t shifted;              /* how often a node was moved in the list, in this update */
 	struct blx__model_name *names; /* owned; indexed by word */
 	size_t names_count;
 	struct blx__buf added; /* a struct blx__model_added for each use that was added by hand */

@@ -125,7 +125,8 @@ static int take_node(
 	}
 	node = blx__model_node(model, name);
 	node->revision = revision;
-	node->unmanned = record->lease == 0 || record->member == 0;
+	/* A member could not claim the record while a service may run there (record/on_node.h). */
+	node->unmanned = record->lease == 0 || (model->gives_services && record->member == 0);
 	node->capacity_revision = model->names[node->name].capacity_revision;
 	return blx__sources_fill(model, node);
 }

@@ -421,8 +421,11 @@ blx_place_model *blx__scene_model(struct blx__scene *scene)
 	if (scene->has_model) {
 		return scene->model;
 	}
-	if ((scene->model == NULL && blx_place_model_create(&scene->model) != 0) ||
-		blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
+	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+		return NULL;
+	}
+	scene->model->gives_services = true;
+	if (blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
 		return NULL;
 	}
 	note_lost(scene, scene->model);

@@ -20,9 +20,9 @@ static void begin(void)
 	opts.timeout_ms = ONE_LONG_MS;
 	(void)one_put(&one, "/:config/health.failed_after", "60m");
 	(void)one_put(&one, "/:config/health.degraded_after", "60m");
-	one_own_put(&one, "/:nodes/n",
+	one_own_put(&one, "/:nodes/a",
 		"{\"status\":\"Active\",\"health\":\"Healthy\",\"cpu\":9,\"memory\":9,\"lease\":"
-		"60000}");
+		"60000,\"member\":1}");
 	(void)one_put(&one, "/:pools/lan",
 		"{\"kind\":\"ip\",\"first\":\"fd00::1/64\",\"last\":\"fd00::2\"}");
 }
@@ -98,7 +98,7 @@ Test(vm, a_start_without_room_returns_its_address, .init = begin, .fini = end)
 
 	says(blx_vm_start(one.client, "a", &opts, &one.error), BLX_ENOPLACE,
 		"No suitable nodes available: n ");
-	opts.node = "n";
+	opts.node = "a";
 	says(blx_vm_start(one.client, "a", &opts, &one.error), BLX_ENOPLACE,
 		"No suitable nodes available: n ");
 
@@ -194,7 +194,7 @@ Test(vm, a_client_cannot_change_what_a_host_relies_on, .init = begin, .fini = en
 {
 	cr_assert_eq(define("a", "{" POOLED "}"), 0);
 	cr_assert_eq(blx_vm_start(one.client, "a", &opts, &one.error), 0);
-	one_wait_for(&one, "/:vms/a", "\"host_node\":\"n\"");
+	one_wait_for(&one, "/:vms/a", "\"host_node\":\"a\"");
 
 	says(define("a", "{}"), BLX_ECONFLICT, "stop it first");
 	says(change(BLX_RECORD_VM, "a", "{\"networks\":[]}"), BLX_ECONFLICT, "stop it first");
@@ -231,7 +231,7 @@ Test(vm, a_vm_and_a_service_do_not_share_a_name, .init = begin, .fini = end)
 Test(vm, a_client_cannot_claim_that_a_copy_is_complete, .init = begin, .fini = end)
 {
 	static const char forged[] =
-		"{\"service\":\"a\",\"from\":\"n\",\"to\":\"m\",\"sent\":true}";
+		"{\"service\":\"a\",\"from\":\"a\",\"to\":\"m\",\"sent\":true}";
 
 	says(blx_put(one.client, "/:migrations/x", forged, strlen(forged), NULL, NULL, &one.error),
 		BLX_EPERM, "members lead it");
