@@ -97,10 +97,10 @@ Test(vm, a_start_without_room_returns_its_address, .init = begin, .fini = end)
 	opts.wait = 1;
 
 	says(blx_vm_start(one.client, "a", &opts, &one.error), BLX_ENOPLACE,
-		"No suitable nodes available: n ");
+		"No suitable nodes available: a ");
 	opts.node = "a";
 	says(blx_vm_start(one.client, "a", &opts, &one.error), BLX_ENOPLACE,
-		"No suitable nodes available: n ");
+		"No suitable nodes available: a ");
 
 	cr_assert(has("/:vms/a", "\"state\":\"Failed\"") && !has("/:vms/a", "fd00"));
 	cr_assert(!has(FIRST_CLAIM, ""));
