@@ -218,9 +218,9 @@ BLX_API int blx_list_children(blx_client *client, const char *path, const blx_li
 	blx_list **ret_list, blx_error *error);
 
 /*
- * Reads several values at one revision. The list has an entry for each path, in the same
- * order, with the path as its name; has_value tells whether the path has a value. opts may be
- * NULL. BLX_ETOOBIG: more than BLX_GET_MANY_MAX paths.
+ * Reads several values, at one revision of each raft group. The list has an entry for each path,
+ * in the same order, with the path as its name; has_value tells whether the path has a value.
+ * opts may be NULL. BLX_ETOOBIG: more than BLX_GET_MANY_MAX paths.
  */
 BLX_API int blx_get_many(blx_client *client, const char *const *paths, size_t count,
 	const blx_read_opts *opts, blx_list **ret_list, blx_error *error);
