@@ -182,14 +182,14 @@ Test(shard_abuse, a_learner_takes_no_step_of_a_transaction, .init = begin_with_l
 	part.txn = (struct blx__span){bytes.data, bytes.len};
 
 	part.verb = BLX__VERB_PREPARE;
-	cr_expect_eq(sends(2, part), BLX__ELOCKED);
+	cr_assert_eq(sends(2, part), BLX__ELOCKED);
 	part.verb = BLX__VERB_DECIDE;
-	cr_expect_eq(sends(1, part), BLX__ELOCKED);
+	cr_assert_eq(sends(1, part), BLX__ELOCKED);
 	part.verb = BLX__VERB_ASK;
-	cr_expect_eq(sends(1, part), BLX_EPERM);
+	cr_assert_eq(sends(1, part), BLX_EPERM);
 	part.verb = BLX__VERB_FINISH;
 	part.bytes = (struct blx__span){entry, sizeof entry};
-	cr_expect_eq(sends(2, part), BLX_EPERM);
+	cr_assert_eq(sends(2, part), BLX_EPERM);
 
 	blx__buf_finish(&bytes);
 	blx__txn_finish(&txn);
@@ -300,9 +300,9 @@ Test(shard_abuse, readers_do_not_starve_writers, .init = begin, .fini = end)
 
 	opts.timeout_ms = ONE_LONG_MS;
 	wait_for_reads();
-	cr_expect_eq(blx_put(one.client, paths[2], "1", 1, &opts, NULL, NULL), 0);
+	cr_assert_eq(blx_put(one.client, paths[2], "1", 1, &opts, NULL, NULL), 0);
 	wait_for_reads();
-	cr_expect_eq(commit_both(one.client, "2", opts.timeout_ms), 0);
+	cr_assert_eq(commit_both(one.client, "2", opts.timeout_ms), 0);
 	wait_for_reads();
 
 	atomic_store(&is_over, true);
