@@ -30,7 +30,14 @@ fail() {
 	exit 1
 }
 
-port() { "$(dirname "${BASH_SOURCE[0]}")/../support/port.py"; }
+# A port is free until its member starts, so those that were given out are remembered.
+port() {
+	local number
+	touch "$dir/.ports"
+	until number=$("$(dirname "${BASH_SOURCE[0]}")/../support/port.py") || return
+		! grep -qx "$number" "$dir/.ports"; do :; done
+	echo "$number" | tee -a "$dir/.ports"
+}
 
 # expect CODE TEXT COMMAND...: the exit code, and TEXT somewhere in what it says.
 expect() {
@@ -82,7 +89,8 @@ found() {
 		at[$name]=127.0.0.1:$(port)
 		members+=("$name=${at[$name]}")
 	done
-	"$BLIXARD" cluster init --bundle "$dir" "${plain[@]}" "${members[@]}" >/dev/null 2>&1
+	"$BLIXARD" cluster init --bundle "$dir" "${plain[@]}" "${members[@]}" &>"$dir/.found" ||
+		fail "$(cat "$dir/.found")"
 	for name in "$@"; do
 		"$BLIXARD" cluster init --data-dir "$dir/$name" --from "$dir/$name.bundle" >/dev/null
 	done
