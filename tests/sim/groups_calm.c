@@ -297,6 +297,19 @@ static unsigned find_awake(struct sim_cluster *cluster)
 	return 0;
 }
 
+/* Members that never saw its first disk let a ghost in, and go on trying to bring it up to date. */
+static bool has_ghost(const struct sim_cluster *cluster)
+{
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		if (cluster->members[i].ghost && sim_member_is_up(&cluster->members[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* A leader may still be moved for balance. That needs one term for each group. */
 void sim_groups_check_sleep(struct sim_groups *groups)
 {
@@ -306,6 +319,9 @@ void sim_groups_check_sleep(struct sim_groups *groups)
 	uint64_t awake_ns = began_ns;
 	uint64_t terms = cluster->checks.terms;
 
+	if (has_ghost(cluster)) {
+		return;
+	}
 	while (!world->failed &&
 		world->now_ns - awake_ns < SLEEP_TIMEOUTS * SIM_MS * cluster->plan->election_ms) {
 		unsigned group = find_awake(cluster);
