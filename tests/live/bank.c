@@ -120,6 +120,7 @@ static void *work(void *data)
 		int rv = client != NULL ? transfer(client, teller)
 					: blx_client_open(teller->address, NULL, &client, NULL);
 
+		/* The members need most of the processors, above all after a fault. */
 		(void)usleep(rv == 0 ? 2000 : 20000);
 	}
 	blx_client_free(client);
