@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "findings.h"
 
+#include "exam.h"
 #include "scrape.h"
 #include "survey.h"
 
-#include <stdarg.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -25,133 +25,6 @@
 #define TREND_MIN_S 500
 
 #define MIB         (1024.0 * 1024)
-
-enum check {
-	REMOVED,
-	NO_LEADER,
-	UNREACHABLE,
-	QUORUM,
-	GROUP_LEADER,
-	GROUP_QUORUM,
-	SHARDS,
-	LINK,
-	LEADER_CHANGES,
-	LAG,
-	CLOCK,
-	DISK_FULL,
-	DISK_FILLS,
-	DISK_SLOW,
-	DISK_HANGS,
-	QUOTA,
-	LIMITED,
-	SURGE,
-	VERSIONS,
-	TIMEOUTS,
-	CERTIFICATE,
-	INSECURE,
-	HOST_LEASE,
-	NODE,
-	SERVICE,
-	PLACE,
-	MIGRATION,
-	DROP_IN,
-	UNIT_FILES,
-	STOP_TIMEOUT,
-	UNSEEN
-};
-
-static const struct {
-	const char *name;
-	const char *remedy;
-} checks[] = {
-	[REMOVED] = {"removed", "Stop it and ask another member. To come back, it must join with "
-				"an empty data directory."},
-	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. If they are lost for "
-				    "good, see \"blixard recover --help\"."},
-	[UNREACHABLE] = {"unreachable", "Check its host, its log and the network. If it is lost "
-					"for good: \"blixard cluster remove NAME\"."},
-	[QUORUM] = {"quorum",
-		"Stop no voter until the missing ones are back, or until there are three."},
-	[GROUP_LEADER] = {"group-leader",
-		"Start its members. If they are lost for good, see \"blixard recover --help\"."},
-	[GROUP_QUORUM] = {"group-quorum",
-		"Stop no member until the missing ones are back, or are removed and replaced."},
-	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
-	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
-			  "refused keys."},
-	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
-					      "or raise election-timeout-ms on all members."},
-	[LAG] = {"lag",
-		"If this does not pass, check its disk, its log and the network to the leader."},
-	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
-			    "times in records depend on them."},
-	[DISK_FULL] = {"disk-full",
-		"Free space on the disk of its data directory. The member continues by itself."},
-	[DISK_FILLS] = {"disk-fills",
-		"Find out what grows. A member needs about six times the size of the store."},
-	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
-				    "\"blixard check perf\" measures it."},
-	[DISK_HANGS] = {"disk-hangs",
-		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
-	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
-	[LIMITED] = {"limited",
-		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
-	[SURGE] = {"surge",
-		"A client may flood it. \"blixard debug timeline\" names the main sender."},
-	[VERSIONS] = {"versions", "Complete the upgrade, one member after the other."},
-	[TIMEOUTS] = {"timeouts", "Give all members one election-timeout-ms, of at most half of "
-				  "the setting host.lease."},
-	[CERTIFICATE] = {"certificate",
-		"Put a new certificate into its key.pem. The member reads it without a restart."},
-	[INSECURE] = {"insecure",
-		"Give all members keys, and restart them without insecure-transport."},
-	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
-				      "and that of blixard-agentd."},
-	[NODE] = {"node",
-		"Check that host. The services of a Failed node move to others by themselves."},
-	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard svc logs NAME\"."},
-	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
-			    "\"blixard svc show NAME\" what it needs."},
-	[MIGRATION] = {"migration",
-		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
-	[DROP_IN] = {"drop-in", "See \"systemctl cat UNIT\" there. Remove what overrides "
-				"zz-blixard.conf. A restart of the member writes that file again."},
-	[UNIT_FILES] = {"unit-files",
-		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
-		"them, and run \"systemctl daemon-reload\"."},
-	[STOP_TIMEOUT] = {"stop-timeout",
-		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
-		"define NAME --stop-timeout\" instead."},
-	[UNSEEN] = {"unseen", "Ask as an administrator, at a member that has caught up."},
-};
-
-enum severity { CRITICAL, WARNING };
-
-/* All but the list are borrowed from the survey. */
-struct exam {
-	const json_t *survey;
-	const json_t *status;
-	const json_t *metrics;
-	const char *own; /* the member that was asked */
-	json_t *list;
-	size_t criticals;
-	bool failed;
-};
-
-__attribute__((format(printf, 4, 5))) static void add(
-	struct exam *exam, enum severity severity, enum check check, const char *format, ...)
-{
-	size_t at = severity == CRITICAL ? exam->criticals++ : json_array_size(exam->list);
-	va_list args;
-	json_t *finding;
-
-	va_start(args, format);
-	finding = json_pack("{s:s, s:s, s:o, s:s}", "severity",
-		severity == CRITICAL ? "critical" : "warning", "check", checks[check].name, "text",
-		json_vsprintf(format, args), "remedy", checks[check].remedy);
-	va_end(args);
-	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
-}
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
@@ -187,7 +60,7 @@ static void check_lag(struct exam *exam, const char *name)
 	double lag = scrape_of_peer(leader, "peer_lag_entries", name);
 
 	if (lag > LAG_MAX) {
-		add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
+		exam_add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
 	}
 }
 
@@ -203,20 +76,20 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 		at = json_object_iter_next(others, at);
 	}
 	if (hears(exam, exam->own, name)) {
-		add(exam, WARNING, LINK,
+		exam_add(exam, WARNING, LINK,
 			"the %s %s runs, but does not answer %s in time: the link is slow or full",
 			role, name, exam->own);
 	} else if (at != NULL) {
-		add(exam, WARNING, LINK,
+		exam_add(exam, WARNING, LINK,
 			"%s does not reach the %s %s, but %s does: the link is cut in one "
 			"direction or both (%s)",
 			exam->own, role, name, json_object_iter_key(at), why);
 	} else if (strstr(why, survey_text(member, "address")) != NULL) {
-		add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s: %s", exam->own, role,
-			name, why);
+		exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s: %s", exam->own,
+			role, name, why);
 	} else {
-		add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s", exam->own,
-			role, name, survey_text(member, "address"), why);
+		exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s",
+			exam->own, role, name, survey_text(member, "address"), why);
 	}
 }
 
@@ -239,15 +112,15 @@ static void check_quorum(struct exam *exam)
 		check_lag(exam, survey_text(member, "name"));
 	}
 	if (is(exam->status, "leader", "")) {
-		add(exam, CRITICAL, NO_LEADER,
+		exam_add(exam, CRITICAL, NO_LEADER,
 			"%s knows no leader, and reaches %u of %u voters: it only serves local "
 			"reads",
 			exam->own, reached, voters);
 	} else if (reached <= voters / 2) {
-		add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters", exam->own,
+		exam_add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters", exam->own,
 			reached, voters);
 	} else if (voters > 1 && reached <= voters / 2 + 1) {
-		add(exam, WARNING, QUORUM,
+		exam_add(exam, WARNING, QUORUM,
 			"%u of %u voters answer: the cluster cannot lose another one", reached,
 			voters);
 	}
@@ -290,7 +163,7 @@ static void check_groups(struct exam *exam, const json_t *groups)
 		}
 	}
 	if (count > 0) {
-		add(exam, WARNING, GROUP_QUORUM,
+		exam_add(exam, WARNING, GROUP_QUORUM,
 			"%u of the groups with shards cannot lose another voter, such as group "
 			"%.0f",
 			count, first);
@@ -307,11 +180,11 @@ static void check_shards(struct exam *exam, const json_t *shards)
 		const json_t *one = json_array_get(pending, i);
 
 		if (is(one, "reason", "no-quorum") && survey_number(one, "group") > 0) {
-			add(exam, CRITICAL, GROUP_LEADER, "%s", survey_text(one, "text"));
+			exam_add(exam, CRITICAL, GROUP_LEADER, "%s", survey_text(one, "text"));
 		} else if (is(one, "reason", "old-members") || is(one, "reason", "few-members") ||
 			   is(one, "reason", "overlap") || is(one, "reason", "map-full") ||
 			   is(one, "reason", "obstacle")) {
-			add(exam, WARNING, SHARDS, "%s", survey_text(one, "text"));
+			exam_add(exam, WARNING, SHARDS, "%s", survey_text(one, "text"));
 		}
 	}
 	check_groups(exam, json_object_get(shards, "groups"));
@@ -322,7 +195,7 @@ static void check_quota(struct exam *exam, const char *unit, double own, double 
 	double used = own + survey_sharded(exam->survey, unit);
 
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
-		add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
+		exam_add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
 			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);
 	}
 }
@@ -348,18 +221,18 @@ static void check_cluster(struct exam *exam)
 		exam, "bytes", scrape_value(own, "store_bytes"), scrape_value(own, "quota_bytes"));
 	check_quota(exam, "keys", scrape_value(own, "store_keys"), scrape_value(own, "quota_keys"));
 	if (changes > LEADER_CHANGES_MAX) {
-		add(exam, WARNING, LEADER_CHANGES, "the leader has changed %.0f times in %.0f min",
-			changes, minutes_of(own));
+		exam_add(exam, WARNING, LEADER_CHANGES,
+			"the leader has changed %.0f times in %.0f min", changes, minutes_of(own));
 	}
 	if (json_object_size(json_object_get(exam->survey, "nodes")) > 0 && lease_s > 0 &&
 		lease_s < 2 * election_s) {
-		add(exam, WARNING, TIMEOUTS,
+		exam_add(exam, WARNING, TIMEOUTS,
 			"an election may take %g s, but host.lease stops all exclusive services "
 			"after %g s",
 			2 * election_s, lease_s);
 	}
 	for (i = 0; i < json_array_size(unseen); i++) {
-		add(exam, WARNING, UNSEEN, "not checked: %s",
+		exam_add(exam, WARNING, UNSEEN, "not checked: %s",
 			json_string_value(json_array_get(unseen, i)));
 	}
 }
@@ -375,21 +248,21 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
 
 	if (scrape_value(scrape, "disk_is_full") > 0) {
-		add(exam, CRITICAL, DISK_FULL, "the disk of %s is full: it stores no more writes",
-			name);
+		exam_add(exam, CRITICAL, DISK_FULL,
+			"the disk of %s is full: it stores no more writes", name);
 	} else if (scrape_value(scrape, "disk_is_low") > 0) {
-		add(exam, WARNING, DISK_FULL, "the disk of %s has only %.0f MiB left", name,
+		exam_add(exam, WARNING, DISK_FULL, "the disk of %s has only %.0f MiB left", name,
 			free_bytes / MIB);
 	} else if (window_s >= TREND_MIN_S && used * FULL_WITHIN_S > free_bytes * window_s) {
-		add(exam, WARNING, DISK_FILLS,
+		exam_add(exam, WARNING, DISK_FILLS,
 			"the disk of %s will be full in %.1f h, at the rate of the last %.0f min",
 			name, free_bytes * window_s / used / 3600, minutes_of(scrape));
 	}
 	if (waiting_s > WAITING_MAX_S) {
-		add(exam, CRITICAL, DISK_HANGS,
+		exam_add(exam, CRITICAL, DISK_HANGS,
 			"the disk of %s hangs: a write has not ended for %.0f s", name, waiting_s);
 	} else if (sync_s > SYNC_MAX_S) {
-		add(exam, WARNING, DISK_SLOW,
+		exam_add(exam, WARNING, DISK_SLOW,
 			"the disk of %s is slow: the 99th percentile of its syncs is up to %.0f "
 			"ms, and should be below %.0f",
 			name, sync_s * 1000, SYNC_MAX_S * 1000);
@@ -402,21 +275,22 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 	double limited = scrape_value(scrape, "recent_requests_limited");
 
 	if (left_s <= 0) {
-		add(exam, CRITICAL, CERTIFICATE,
+		exam_add(exam, CRITICAL, CERTIFICATE,
 			"the certificate of %s has expired: new connections fail", name);
 	} else if (left_s < CERTIFICATE_MIN_S) {
-		add(exam, WARNING, CERTIFICATE, "the certificate of %s expires in %.0f h", name,
-			left_s / 3600);
+		exam_add(exam, WARNING, CERTIFICATE, "the certificate of %s expires in %.0f h",
+			name, left_s / 3600);
 	}
 	if (scrape_value(scrape, "insecure_transport") > 0) {
-		add(exam, WARNING, INSECURE, "%s allows connections without encryption", name);
+		exam_add(exam, WARNING, INSECURE, "%s allows connections without encryption", name);
 	}
 	if (scrape_value(scrape, "surge_requests") > 0) {
-		add(exam, WARNING, SURGE, "%s gets %.0f requests a second, far more than usual",
-			name, scrape_value(scrape, "surge_requests"));
+		exam_add(exam, WARNING, SURGE,
+			"%s gets %.0f requests a second, far more than usual", name,
+			scrape_value(scrape, "surge_requests"));
 	}
 	if (limited > 0) {
-		add(exam, WARNING, LIMITED,
+		exam_add(exam, WARNING, LIMITED,
 			"%s has refused %.0f requests in %.0f min, because they exceeded a limit",
 			name, limited, minutes_of(scrape));
 	}
@@ -427,12 +301,12 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 	const char *leader = survey_text(exam->status, "leader");
 
 	if (leader[0] != '\0' && scrape_value(scrape, "has_leader") < 1) {
-		add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
+		exam_add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
 	} else if (leader[0] != '\0' && scrape_value(scrape, "is_caught_up") < 1) {
-		add(exam, WARNING, LAG, "%s has not caught up since its start", name);
+		exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	}
 	if (scrape_value(scrape, "host_lease_left_seconds") <= 0) {
-		add(exam, CRITICAL, HOST_LEASE,
+		exam_add(exam, CRITICAL, HOST_LEASE,
 			"%s has no host lease: it cannot run exclusive services", name);
 	}
 }
@@ -450,7 +324,7 @@ static void check_links(struct exam *exam, const char *name, const json_t *scrap
 
 		if (strcmp(name, peer) < 0 &&
 			survey_number(json_array_get(links, i), "value") + back < 2) {
-			add(exam, WARNING, LINK, "%s and %s run, but have no connection", name,
+			exam_add(exam, WARNING, LINK, "%s and %s run, but have no connection", name,
 				peer);
 		}
 	}
@@ -471,15 +345,15 @@ static void check_differences(struct exam *exam, const char *name, const json_t 
 	double own_election_s = scrape_value(own, "election_timeout_seconds");
 
 	if (apart_s - scrape_of_peer(own, "peer_clock_error_seconds", name) > CLOCK_OFFSET_MAX_S) {
-		add(exam, WARNING, CLOCK, "the clock of %s is %.1f s %s that of %s", name, apart_s,
-			offset_s < 0 ? "behind" : "ahead of", exam->own);
+		exam_add(exam, WARNING, CLOCK, "the clock of %s is %.1f s %s that of %s", name,
+			apart_s, offset_s < 0 ? "behind" : "ahead of", exam->own);
 	}
 	if (own != NULL && strcmp(version_of(scrape), version_of(own)) != 0) {
-		add(exam, WARNING, VERSIONS, "%s has version %s, and %s has %s", name,
+		exam_add(exam, WARNING, VERSIONS, "%s has version %s, and %s has %s", name,
 			version_of(scrape), exam->own, version_of(own));
 	}
 	if (election_s < own_election_s || election_s > own_election_s) {
-		add(exam, WARNING, TIMEOUTS,
+		exam_add(exam, WARNING, TIMEOUTS,
 			"the election timeout of %s is %g s, and that of %s is %g s", name,
 			election_s, exam->own, own_election_s);
 	}
@@ -499,8 +373,9 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 static void check_node(struct exam *exam, const char *name, const json_t *node)
 {
 	if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
-		add(exam, WARNING, NODE, "the node %s is %s since %s: the leader does not hear it",
-			name, survey_text(node, "health"), survey_text(node, "timestamp"));
+		exam_add(exam, WARNING, NODE,
+			"the node %s is %s since %s: the leader does not hear it", name,
+			survey_text(node, "health"), survey_text(node, "timestamp"));
 	}
 }
 
@@ -514,17 +389,18 @@ static void check_service(struct exam *exam, const char *name, const json_t *ser
 	double failures = survey_number(service, "failures");
 
 	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
-		add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
+		exam_add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
 			"the service %s does not run%s%s: %s", name, node[0] != '\0' ? " on " : "",
 			node, detail);
 	} else if (is(service, "reason", "StopFailed") || is(service, "reason", "ManagerSilent")) {
-		add(exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
+		exam_add(exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
 	} else if (is_wanted && !is(service, "state", "Running") &&
 		   state_ms > SERVICE_STATE_MAX_MS) {
-		add(exam, WARNING, SERVICE, "the service %s should run, but has been %s for %.0f s",
-			name, survey_text(service, "state"), state_ms / 1000);
+		exam_add(exam, WARNING, SERVICE,
+			"the service %s should run, but has been %s for %.0f s", name,
+			survey_text(service, "state"), state_ms / 1000);
 	} else if (is_wanted && failures > FAILURES_MAX) {
-		add(exam, WARNING, SERVICE,
+		exam_add(exam, WARNING, SERVICE,
 			"the service %s on %s has lately failed %.0f times, last at %s", name, node,
 			failures, survey_text(service, "failed_at"));
 	}
@@ -538,7 +414,7 @@ static void check_migration(struct exam *exam, const char *id, const json_t *mig
 	if (state_ms > MIGRATION_STATE_MAX_MS &&
 		(strcmp(survey_text(migration, "state"), "Copying") != 0 ||
 			survey_number(migration, "copied") == 0)) {
-		add(exam, WARNING, MIGRATION,
+		exam_add(exam, WARNING, MIGRATION,
 			"the migration %s of %s from %s to %s has been %s for %.0f s", id,
 			survey_text(migration, "service"), survey_text(migration, "from"),
 			survey_text(migration, "to"), survey_text(migration, "state"),
@@ -560,13 +436,13 @@ static void check_gate(
 		return;
 	}
 	if (!json_is_true(json_object_get(files, "is_gated"))) {
-		add(exam, WARNING, DROP_IN,
+		exam_add(exam, WARNING, DROP_IN,
 			"the drop-in of %s on %s is missing or changed: the unit can run there and "
 			"elsewhere at once",
 			unit, node);
 	} else if (is(service, "owner", node) && is(service, "state", "Running") && agreed_ms > 0 &&
 		   survey_number(files, "stop_timeout_ms") > agreed_ms) {
-		add(exam, WARNING, STOP_TIMEOUT,
+		exam_add(exam, WARNING, STOP_TIMEOUT,
 			"%s on %s may take longer to stop than the %g s that a failover allows for",
 			unit, node, agreed_ms / 1000);
 	}
@@ -590,7 +466,7 @@ static void check_units(struct exam *exam, const char *name, const json_t *servi
 		}
 		check_gate(exam, node, service, files);
 		if (json_is_true(json_object_get(files, "is_stale"))) {
-			add(exam, WARNING, UNIT_FILES,
+			exam_add(exam, WARNING, UNIT_FILES,
 				"a file of %s on %s has changed or is gone, and systemd has not "
 				"noticed yet",
 				survey_text(files, "unit"), node);
@@ -598,7 +474,8 @@ static void check_units(struct exam *exam, const char *name, const json_t *servi
 			first = node;
 			first_sum = sum;
 		} else if (sum > 0 && (sum < first_sum || sum > first_sum)) {
-			add(exam, WARNING, UNIT_FILES, "the files of %s differ between %s and %s",
+			exam_add(exam, WARNING, UNIT_FILES,
+				"the files of %s differ between %s and %s",
 				survey_text(files, "unit"), first, node);
 		}
 	}
@@ -626,8 +503,8 @@ json_t *findings_of(const json_t *survey)
 
 	exam.own = survey_text(exam.status, "name");
 	if (is(exam.status, "state", "removed")) { /* all that it knows is out of date */
-		add(&exam, CRITICAL, REMOVED, "%s was removed from the cluster, but still runs",
-			exam.own);
+		exam_add(&exam, CRITICAL, REMOVED,
+			"%s was removed from the cluster, but still runs", exam.own);
 	} else {
 		check_cluster(&exam);
 		check_each(&exam, "metrics", check_member);

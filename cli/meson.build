@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
-cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exit.c', 'findings.c',
-  'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
+cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exam.c', 'exit.c',
+  'findings.c', 'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
   'timeline.c',
   'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c')
 cli_http = files('http_none.c')

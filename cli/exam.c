@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "exam.h"
+
+#include <stdarg.h>
+
+static const struct {
+	const char *name;
+	const char *remedy;
+} checks[] = {
+	[REMOVED] = {"removed", "Stop it and ask another member. To come back, it must join with "
+				"an empty data directory."},
+	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. If they are lost for "
+				    "good, see \"blixard recover --help\"."},
+	[UNREACHABLE] = {"unreachable", "Check its host, its log and the network. If it is lost "
+					"for good: \"blixard cluster remove NAME\"."},
+	[QUORUM] = {"quorum",
+		"Stop no voter until the missing ones are back, or until there are three."},
+	[GROUP_LEADER] = {"group-leader",
+		"Start its members. If they are lost for good, see \"blixard recover --help\"."},
+	[GROUP_QUORUM] = {"group-quorum",
+		"Stop no member until the missing ones are back, or are removed and replaced."},
+	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
+	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
+			  "refused keys."},
+	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
+					      "or raise election-timeout-ms on all members."},
+	[LAG] = {"lag",
+		"If this does not pass, check its disk, its log and the network to the leader."},
+	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
+			    "times in records depend on them."},
+	[DISK_FULL] = {"disk-full",
+		"Free space on the disk of its data directory. The member continues by itself."},
+	[DISK_FILLS] = {"disk-fills",
+		"Find out what grows. A member needs about six times the size of the store."},
+	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
+				    "\"blixard check perf\" measures it."},
+	[DISK_HANGS] = {"disk-hangs",
+		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
+	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
+	[LIMITED] = {"limited",
+		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
+	[SURGE] = {"surge",
+		"A client may flood it. \"blixard debug timeline\" names the main sender."},
+	[VERSIONS] = {"versions", "Complete the upgrade, one member after the other."},
+	[TIMEOUTS] = {"timeouts", "Give all members one election-timeout-ms, of at most half of "
+				  "the setting host.lease."},
+	[CERTIFICATE] = {"certificate",
+		"Put a new certificate into its key.pem. The member reads it without a restart."},
+	[INSECURE] = {"insecure",
+		"Give all members keys, and restart them without insecure-transport."},
+	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
+				      "and that of blixard-agentd."},
+	[NODE] = {"node",
+		"Check that host. The services of a Failed node move to others by themselves."},
+	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard svc logs NAME\"."},
+	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
+			    "\"blixard svc show NAME\" what it needs."},
+	[MIGRATION] = {"migration",
+		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
+	[DROP_IN] = {"drop-in", "See \"systemctl cat UNIT\" there. Remove what overrides "
+				"zz-blixard.conf. A restart of the member writes that file again."},
+	[UNIT_FILES] = {"unit-files",
+		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
+		"them, and run \"systemctl daemon-reload\"."},
+	[STOP_TIMEOUT] = {"stop-timeout",
+		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
+		"define NAME --stop-timeout\" instead."},
+	[UNSEEN] = {"unseen", "Ask as an administrator, at a member that has caught up."},
+};
+
+void exam_add(struct exam *exam, enum severity severity, enum check check, const char *format, ...)
+{
+	size_t at = severity == CRITICAL ? exam->criticals++ : json_array_size(exam->list);
+	va_list args;
+	json_t *finding;
+
+	va_start(args, format);
+	finding = json_pack("{s:s, s:s, s:o, s:s}", "severity",
+		severity == CRITICAL ? "critical" : "warning", "check", checks[check].name, "text",
+		json_vsprintf(format, args), "remedy", checks[check].remedy);
+	va_end(args);
+	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
+}

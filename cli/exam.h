@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The checks of the doctor, and the list of their findings. */
+#ifndef BLX_EXAM_H
+#define BLX_EXAM_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+enum check {
+	REMOVED,
+	NO_LEADER,
+	UNREACHABLE,
+	QUORUM,
+	GROUP_LEADER,
+	GROUP_QUORUM,
+	SHARDS,
+	LINK,
+	LEADER_CHANGES,
+	LAG,
+	CLOCK,
+	DISK_FULL,
+	DISK_FILLS,
+	DISK_SLOW,
+	DISK_HANGS,
+	QUOTA,
+	LIMITED,
+	SURGE,
+	VERSIONS,
+	TIMEOUTS,
+	CERTIFICATE,
+	INSECURE,
+	HOST_LEASE,
+	NODE,
+	SERVICE,
+	PLACE,
+	MIGRATION,
+	DROP_IN,
+	UNIT_FILES,
+	STOP_TIMEOUT,
+	UNSEEN
+};
+
+enum severity { CRITICAL, WARNING };
+
+/* All but the list are borrowed from the survey. */
+struct exam {
+	const json_t *survey;
+	const json_t *status;
+	const json_t *metrics;
+	const char *own; /* the member that was asked */
+	json_t *list;
+	size_t criticals;
+	bool failed;
+};
+
+/* Adds a finding with the name and the remedy of its check. The critical ones come first. */
+__attribute__((format(printf, 4, 5))) void exam_add(
+	struct exam *exam, enum severity severity, enum check check, const char *format, ...);
+
+#endif
