@@ -6,6 +6,6 @@ lib_group = static_library('blx-group',
     'joiner.c', 'joins.c', 'lost_key.c', 'measures.c',
     'members.c', 'own_write.c', 'proposals.c', 'quiet.c', 'read_lease.c', 'reads.c',
     'release.c', 'removed.c', 'rotate_step.c', 'space.c', 'state.c', 'tokens.c', 'trace.c',
-    'update.c', 'version.c'),
+    'update.c', 'version.c', 'vet.c'),
   dependencies: [dep_raft, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

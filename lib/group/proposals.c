@@ -3,15 +3,12 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "base/time.h"
 #include "group/batch.h"
 #include "machine/command.h"
-#include "machine/ledger_command.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "group/vet.h"
 #include "raft/libraft.h"
-#include "record/together.h"
-#include "request/account.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -93,100 +90,6 @@ static void queue_drop(struct blx__proposals *proposals, struct blx__request *re
 	}
 }
 
-/* Refuses a command that some members of the cluster could not apply. */
-static int check_version(struct blx__group *group, const struct blx__ext *ext, blx_error *error)
-{
-	uint64_t known = 0;
-
-	if (ext->len > 0) {
-		known = blx__format_items(BLX__FORMAT_COMMAND, blx__group_version(group));
-	}
-	if (blx__ext_check(ext, known) == 0) {
-		return 0;
-	}
-	return blx__error_set(error, BLX_EVERSION,
-		"some members are too old for this write; upgrade all members (see \"blixard "
-		"cluster status\")");
-}
-
-/* Without a map nobody opens a gate that was left closed, and that gate would refuse the first map.
- */
-static bool has_map(const struct blx__group *group)
-{
-	return group->system != NULL || blx__ledger_get(blx__machine_inside(group->machine).ledger,
-						blx__ledger_key(BLX__LEDGER_MAP)) != NULL;
-}
-
-/* Refuses a command of the ledger that its sender may not give. A part of a transaction has the
- * subject of its write, whose rights are checked like those of any write. The server has checked
- * that a voter sent it. */
-static int check_verb(struct blx__group *group, const struct blx__subject *subject, uint8_t verb,
-	blx_error *error)
-{
-	struct blx__group *system = blx__group_system(group);
-	enum blx__sender sender = blx__ledger_verb_sender(verb);
-	bool may = subject->kind == BLX__SUBJECT_SYSTEM || sender == BLX__SENDER_MEMBER ||
-		   (sender == BLX__SENDER_HOLDER && subject->kind == BLX__SUBJECT_MEMBER &&
-			   system->may_hold(system, subject->name));
-
-	if (group->system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
-		return blx__error_set(error, BLX_EVERSION,
-			"some members are too old for shards; upgrade all members");
-	}
-	if (verb == BLX__VERB_CLOSE && !has_map(group)) {
-		return blx__error_set(error, BLX__ELOCKED, "the cluster has no shards yet");
-	}
-	return may ? 0
-		   : blx__error_set(error, BLX_EPERM,
-			     "this member may neither move slots nor end transactions");
-}
-
-/* Checks the command by itself and against the current state. */
-static int check(struct blx__group *group, struct blx__request *request, blx_error *error)
-{
-	uint64_t lease_min_ns =
-		BLX__LEASE_ELECTIONS * BLX__NS_PER_MS * (uint64_t)group->opts.election_timeout_ms;
-	struct blx__image *image;
-	struct blx__command_first first;
-	int rv = blx__command_check_first(request->body, request->body_len, &first, error);
-
-	if (rv != 0) {
-		/* A member of a later version may have applied an earlier copy. */
-		request->is_at_fault = rv != BLX_ENOMEM && rv != BLX_EVERSION;
-		return rv;
-	}
-	rv = check_version(group, &first.command.ext, error);
-	if (rv == 0 && first.verb >= 0) {
-		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
-	} else if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_TXN) {
-		rv = blx__error_set(error, BLX_EPERM, "members write only to the system group");
-	}
-	if (rv == 0) {
-		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,
-			&request->subject, &first.command, &first.effort, error);
-	}
-	if (rv == 0 && blx__trace_is_wanted(&first.command)) {
-		rv = blx__trace_receive(group, request, &first.command, error);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	request->effort = first.effort;
-	rv = blx__account_charge(request, first.effort.ns, error);
-	/* The deciders change no setting, and claim each address that they give to a VM. */
-	if (rv != 0 || first.together == NULL || request->subject.kind == BLX__SUBJECT_SYSTEM) {
-		return rv;
-	}
-	image = blx__machine_pin(group->machine);
-	if (image == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "write: out of memory");
-	}
-	rv = blx__together_check(
-		first.together, first.together_len, blx__image_tree(image), lease_min_ns, error);
-	blx__image_unref(image);
-	return rv;
-}
-
 /* Returns whether the system group here may lack what the checks of the write go by. */
 static bool is_too_early(struct blx__group *group, const struct blx__request *request)
 {
@@ -214,7 +117,7 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
 		return;
 	}
-	rv = check(proposals->group, request, &why);
+	rv = blx__vet_write(proposals->group, request, &why);
 	if (rv == BLX_EVERSION && blx__group_version_is_due(proposals->group)) {
 		/* The cluster was just founded or upgraded. Each tick tries the write again. */
 		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
