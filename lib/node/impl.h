@@ -112,8 +112,14 @@ void blx__node_fail(struct blx__node *node, const blx_error *why);
 /* In network.c: creates the peers and the server, and listens. */
 int blx__node_begin_network(struct blx__node *node, blx_error *error);
 
+/* In expire.c: ends a request whose deadline has passed. */
+void blx__node_expire(struct blx__desk *desk, struct blx__request *request);
+
 /* In dispatch.c. */
 extern const struct blx__desk_ops blx__node_desk_ops;
+
+/* Returns whether the request changes the members. */
+bool blx__node_is_change(const struct blx__request *request);
 
 /* Prepares the cuts, and the requests that need them. */
 void blx__node_cuts_init(struct blx__node *node);
