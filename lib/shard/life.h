@@ -12,24 +12,6 @@
 
 #include "shard/replica.h"
 
-/* The caller has set the fields of replica->group that blx__group_init() needs. */
-void blx__replica_init(struct blx__replica *replica, struct blx__shards *shards);
-
-/* Creates its machine. BLX_ENOMEM. */
-int blx__replica_begin_machine(struct blx__replica *replica);
-
-/* Ends the requests that wait at the replica. */
-void blx__replica_fail_requests(struct blx__replica *replica, int code, const char *text);
-
-/* Stops its timers and workers, and raft's messages. */
-void blx__replica_stop(struct blx__replica *replica);
-
-/* Returns whether nothing refers to it any more but raft, and calls to other members. */
-bool blx__replica_is_idle(const struct blx__replica *replica);
-
-/* Frees its parts. */
-void blx__replica_finish(struct blx__replica *replica);
-
 /* Takes what the log has of the groups, before the log is written to. */
 int blx__life_open(struct blx__shards *shards, blx_error *error);
 

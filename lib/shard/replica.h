@@ -69,6 +69,24 @@ struct blx__replica {
 	struct blx__group group; /* last, because it is large */
 };
 
+/* The caller has set the fields of replica->group that blx__group_init() needs. */
+void blx__replica_init(struct blx__replica *replica, struct blx__shards *shards);
+
+/* Creates its machine. BLX_ENOMEM. */
+int blx__replica_begin_machine(struct blx__replica *replica);
+
+/* Ends the requests that wait at the replica. */
+void blx__replica_fail_requests(struct blx__replica *replica, int code, const char *text);
+
+/* Stops its timers and workers, and raft's messages. */
+void blx__replica_stop(struct blx__replica *replica);
+
+/* Returns whether nothing refers to it any more but raft, and calls to other members. */
+bool blx__replica_is_idle(const struct blx__replica *replica);
+
+/* Frees its parts. */
+void blx__replica_finish(struct blx__replica *replica);
+
 static inline struct blx__replica *blx__replica_of(struct blx__group *group)
 {
 	return blx__container_of(group, struct blx__replica, group);
