@@ -20,6 +20,8 @@ if with_bench
     env: {'BLIXARD': blixard_exe.full_path(), 'BLX_BENCH_BUILD': meson.project_build_root()},
     depends: blixard_exe)
 endif
+live_link = executable('link', files('rig/link.c'))
+live_env.set('LINK', live_link.full_path())
 live_units = executable('live-units', files('units.c'), dependencies: [dep_blixard, dep_threads])
 test('live-units', find_program('units.sh'), suite: 'live', is_parallel: false, timeout: 120,
   env: {'BLIXARD': blixard_exe.full_path(), 'UNITS': live_units.full_path()}, depends: live_units)
