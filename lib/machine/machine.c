@@ -42,6 +42,7 @@ void blx__machine_destroy(struct blx__machine *machine)
 
 	blx__tree_unref(machine->tree);
 	blx__rights_unref(machine->rights);
+	blx__unit_filter_finish(&machine->units);
 	blx__keeps_finish(&machine->keeps);
 	blx__callers_finish(&machine->callers);
 	blx__buf_finish(&machine->result);

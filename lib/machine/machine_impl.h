@@ -10,6 +10,7 @@
 #include "machine/keeps.h"
 #include "machine/ledger_command.h"
 #include "machine/machine.h"
+#include "record/unit_filter.h"
 #include "machine/quota.h"
 #include "machine/rights.h"
 #include "machine/rights_log.h"
@@ -40,6 +41,7 @@ struct blx__machine {
 	blx_error refusal;                  /* why the command was refused; applying thread */
 	struct blx__watcher watchers[BLX__OBSERVERS_MAX]; /* applying thread */
 	unsigned watchers_count;
+	struct blx__unit_filter units; /* applying thread */
 
 	unsigned group;
 	struct blx__tree *ledger; /* under lock; owned reference */

@@ -209,6 +209,7 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
 		.len = command->body_len,
 		.subject = subject,
 		.pass = &pass,
+		.units = &machine->units,
 		.is_plain = is_plain};
 	size_t bound;
 	int rv = 0;

@@ -91,7 +91,9 @@ static int check_client(struct trial *trial, struct blx__item *old_item, struct 
 	if (rv == 0 && old_item == NULL) {
 		rv = check_created(trial, new_item);
 	}
-	return rv != 0 ? rv : blx__rule_check(trial->after, old_item, new_item, trial->error);
+	return rv != 0 ? rv
+		       : blx__rule_check(
+				 trial->after, trial->txn->units, old_item, new_item, trial->error);
 }
 
 int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
@@ -101,6 +103,9 @@ int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
 
 	if (txn->is_plain || !blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)) {
 		return 0;
+	}
+	if (txn->units != NULL) {
+		blx__unit_filter_begin(txn->units, txn->tree);
 	}
 	rv = try_it(&trial);
 	return rv != 0 ? rv : blx__together_check_addresses(txn->data, txn->len, txn->tree, error);

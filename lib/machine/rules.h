@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "machine/rights.h"
+#include "record/unit_filter.h"
 #include "store/tree.h"
 
 #include <stdbool.h>
@@ -24,8 +25,9 @@ struct blx__rules_txn {
 	const void *data;
 	size_t len;
 	const struct blx__subject *subject;
-	const struct blx__pass *pass; /* what the subject may do */
-	bool is_plain;                /* no operation is on the system's keys, or on the root */
+	const struct blx__pass *pass;   /* what the subject may do */
+	struct blx__unit_filter *units; /* saves time; may be NULL */
+	bool is_plain;                  /* no operation is on the system's keys, or on the root */
 };
 
 /* Checks a client's transaction. Returns 0, BLX_ENOMEM, or the code of the violated rule and its

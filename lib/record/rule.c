@@ -17,7 +17,8 @@
 /* A change of one record. */
 struct change {
 	const struct blx__tree *tree;
-	const struct blx__item *item; /* the new item, or the removed one */
+	struct blx__unit_filter *units; /* NULL: none */
+	const struct blx__item *item;   /* the new item, or the removed one */
 	char name[BLX__PATH_TEXT_SIZE];
 	blx_error *error;
 };
@@ -202,6 +203,9 @@ static int check_unit(const struct change *change, const struct blx__service *be
 		if (is(own, was) && blx__manager_is(before->manager, after->manager)) {
 			return 0;
 		}
+	}
+	if (change->units != NULL && !blx__unit_filter_claim(change->units, own)) {
+		return 0;
 	}
 	rv = blx__unit_holder(
 		change->tree, after->manager, own, blx__manager_may_be, change->item, holder);
@@ -471,11 +475,13 @@ static int check(const struct change *change, int kind, const void *before, cons
 	}
 }
 
-int blx__rule_check(const struct blx__tree *tree, const struct blx__item *old_item,
-	const struct blx__item *new_item, blx_error *error)
+int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error)
 {
-	struct change change = {
-		.tree = tree, .item = new_item != NULL ? new_item : old_item, .error = error};
+	struct change change = {.tree = tree,
+		.units = units,
+		.item = new_item != NULL ? new_item : old_item,
+		.error = error};
 	const uint8_t *own;
 	size_t own_len;
 	void *before = NULL;

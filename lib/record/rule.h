@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "record/structs.h"
+#include "record/unit_filter.h"
 #include "store/tree.h"
 #include "store/txn.h"
 
@@ -32,9 +33,10 @@ bool blx__rule_concerns(const struct blx__txn_line *op);
 
 /* Checks whether a client may replace old_item by new_item (NULL: none). tree already has
  * the new item. BLX_EPERM: only members may make this change. BLX_ECONFLICT: another service
- * has the unit. BLX_EINVAL: the state or the node is not possible. BLX_ENOMEM. */
-int blx__rule_check(const struct blx__tree *tree, const struct blx__item *old_item,
-	const struct blx__item *new_item, blx_error *error);
+ * has the unit. BLX_EINVAL: the state or the node is not possible. BLX_ENOMEM.
+ * units, which may be NULL, must have been given each earlier change of the transaction. */
+int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
 
 /* Sets *ret_decides to whether the change decides what a service runs. That is so for a new
  * service, whose unit may be any unit of the host, and for a change of the unit, command, manager

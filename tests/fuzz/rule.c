@@ -93,7 +93,7 @@ static void check_change(
 	if (old_item == NULL && new_item == NULL) {
 		return;
 	}
-	if (blx__rule_check(after, old_item, new_item, &error) == 0) {
+	if (blx__rule_check(after, NULL, old_item, new_item, &error) == 0) {
 		check_allowed(old_item, new_item);
 	} else {
 		FUZZ_HOLDS(error.message[0] != '\0');
