@@ -170,6 +170,21 @@ static void look_at_services(struct blx__reconcile *reconcile)
 
 /* ---- the regular run ------------------------------------------------------------- */
 
+/* Decoding 10^5 services in one turn would take so long that the followers elect another leader. */
+static bool prepare(struct blx__reconcile *reconcile)
+{
+	struct blx__image *image;
+
+	if (!reconcile->is_prepared) {
+		image = reconcile->ops->pin(reconcile->data);
+		reconcile->is_prepared = image == NULL || blx__scene_prepare(&reconcile->scene,
+								  blx__image_tree(image),
+								  blx__image_meta(image)->revision);
+		blx__image_unref(image);
+	}
+	return reconcile->is_prepared;
+}
+
 void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 {
 	uint64_t now = reconcile->ops->mono_ns(reconcile->data);
@@ -178,11 +193,13 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	if (term != reconcile->term) {
 		reconcile->term = term;
 		reconcile->since_ns = now;
+		reconcile->is_prepared = false;
 		reconcile->looked_ns = now;
 	}
 	/* Do not decide again while transactions are under way. */
 	if (term == 0 || reconcile->under_way > 0 ||
-		now - reconcile->looked_ns < (reconcile->stirred ? SOON_NS : LOOK_NS)) {
+		now - reconcile->looked_ns < (reconcile->stirred ? SOON_NS : LOOK_NS) ||
+		!prepare(reconcile)) {
 		return;
 	}
 	reconcile->looked_ns = now;

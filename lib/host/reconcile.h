@@ -45,6 +45,7 @@ struct blx__reconcile {
 	uint64_t term;     /* the term in which this member leads; 0: it does not lead */
 	uint64_t since_ns; /* when it began to lead */
 	uint64_t looked_ns;
+	bool is_prepared;   /* the scene has read most records, in this term */
 	bool stirred;       /* a relevant change was applied since the last run */
 	unsigned under_way; /* number of transactions */
 	struct blx__scene scene;

@@ -163,6 +163,10 @@ bool blx__model_is_outrun(const blx_place_model *model);
  * call. The model must not get values in another way. After BLX_ENOMEM it is empty. */
 int blx__model_follow(blx_place_model *model, const struct blx__tree *tree, uint64_t revision);
 
+/* The same for a portion of each directory, like blx__mark_grow(). */
+int blx__model_grow(
+	blx_place_model *model, const struct blx__tree *tree, uint64_t revision, uint64_t more);
+
 /* Builds a model from a tree. Fails with BLX_ENOMEM. */
 int blx__model_of(const struct blx__tree *tree, uint64_t revision, blx_place_model **ret_model);
 

@@ -110,7 +110,7 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 		item->value_len, is_removed ? 0 : item->mod_revision);
 }
 
-static int take_changes(blx_place_model *model, const struct blx__tree *tree)
+static int take_changes(blx_place_model *model, const struct blx__tree *tree, uint64_t more)
 {
 	/* Nodes come last, so that a first read allocates the parts of each node together. */
 	static const char *const dirs[BLX__MODEL_DIRS] = {
@@ -119,7 +119,7 @@ static int take_changes(blx_place_model *model, const struct blx__tree *tree)
 	int rv = 0;
 
 	for (i = 0; rv == 0 && i < BLX__MODEL_DIRS; i++) {
-		rv = blx__mark_move(&model->marks[i], tree, dirs[i], take_item, model);
+		rv = blx__mark_grow(&model->marks[i], tree, dirs[i], more, take_item, model);
 	}
 	if (rv != 0) {
 		blx__model_clear(model);
@@ -129,12 +129,18 @@ static int take_changes(blx_place_model *model, const struct blx__tree *tree)
 
 int blx__model_follow(blx_place_model *model, const struct blx__tree *tree, uint64_t revision)
 {
+	return blx__model_grow(model, tree, revision, BLX__MARK_ALL);
+}
+
+int blx__model_grow(
+	blx_place_model *model, const struct blx__tree *tree, uint64_t revision, uint64_t more)
+{
 	int rv;
 
 	blx__model_begin(model);
-	rv = take_changes(model, tree);
+	rv = take_changes(model, tree, more);
 	if (rv == BLX_ETOOBIG) {
-		rv = take_changes(model, tree);
+		rv = take_changes(model, tree, more);
 	}
 	if (rv == 0) {
 		blx__model_end(model, revision);

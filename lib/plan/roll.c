@@ -143,8 +143,14 @@ static void close_gaps(const struct update *update)
 int blx__roll_update(
 	struct blx__roll *roll, const struct blx__roll_kind *kind, const struct blx__tree *tree)
 {
+	return blx__roll_grow(roll, kind, tree, BLX__MARK_ALL);
+}
+
+int blx__roll_grow(struct blx__roll *roll, const struct blx__roll_kind *kind,
+	const struct blx__tree *tree, uint64_t more)
+{
 	struct update update = {.roll = roll, .kind = kind, .sorted = roll->count};
-	int rv = blx__mark_move(&roll->mark, tree, kind->dir, take_item, &update);
+	int rv = blx__mark_grow(&roll->mark, tree, kind->dir, more, take_item, &update);
 
 	if (rv == 0 && roll->count > update.sorted) {
 		rv = merge(&update);

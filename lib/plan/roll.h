@@ -37,6 +37,10 @@ void blx__roll_finish(struct blx__roll *roll);
 int blx__roll_update(
 	struct blx__roll *roll, const struct blx__roll_kind *kind, const struct blx__tree *tree);
 
+/* The same for a portion of the directory, like blx__mark_grow(). */
+int blx__roll_grow(struct blx__roll *roll, const struct blx__roll_kind *kind,
+	const struct blx__tree *tree, uint64_t more);
+
 /* Searches a list of entries. NULL: none has the name. */
 void *blx__roll_find(void *list, size_t count, size_t size, const char *name);
 

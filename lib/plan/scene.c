@@ -190,14 +190,14 @@ static void forget(struct blx__scene *scene)
 	}
 }
 
-static int take_changes(struct blx__scene *scene)
+static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, uint64_t more)
 {
 	struct blx__roll *rolls = scene->rolls;
 	size_t i;
 	int rv = 0;
 
 	for (i = 0; rv == 0 && i < BLX__SCENE_ROLLS; i++) {
-		rv = blx__roll_update(&rolls[i], &kinds[i], scene->tree);
+		rv = blx__roll_grow(&rolls[i], &kinds[i], tree, more);
 	}
 	scene->services = rolls[SERVICES].list;
 	scene->services_count = rolls[SERVICES].count;
@@ -232,7 +232,37 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
-	return take_changes(scene);
+	return take_changes(scene, tree, BLX__MARK_ALL);
+}
+
+/* Discards what the scene has of services, if most of it may be outdated. */
+static void drop_outdated(struct blx__scene *scene, uint64_t revision)
+{
+	blx__has_member has_member = scene->has_member;
+
+	if (scene->revision != 0 && revision - scene->revision > BLX__SCENE_PORTION) {
+		blx__scene_finish(scene);
+		scene->has_member = has_member;
+	}
+}
+
+bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision)
+{
+	const char *dir = kinds[SERVICES].dir;
+
+	if (blx__tree_count_at(tree, (const uint8_t *)dir, strlen(dir)) <= BLX__SCENE_PORTION) {
+		return true;
+	}
+	drop_outdated(scene, revision);
+	scene->has_model = false;
+	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+		return true; /* the look does without */
+	}
+	scene->model->gives_services = true;
+	scene->revision = 0; /* of no look */
+	return take_changes(scene, tree, BLX__SCENE_PORTION) != 0 ||
+	       blx__model_grow(scene->model, tree, revision, BLX__SCENE_PORTION) != 0 ||
+	       !scene->rolls[SERVICES].mark.is_partial;
 }
 
 /* ---- lookups -------------------------------------------------------------------- */

@@ -145,6 +145,13 @@ void blx__scene_finish(struct blx__scene *scene);
 int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision,
 	int64_t time_ns, blx__kept_ago kept_ago, void *data);
 
+/* The most records of one directory that blx__scene_prepare() adds in a call. */
+#define BLX__SCENE_PORTION 1024
+
+/* Reads a portion of the services and VMs ahead of a look. Returns true if a look has little left
+ * to decode. Until that look, the scene must not be used for decisions. */
+bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision);
+
 /* Returns NULL if there is no such service. */
 const struct blx__scene_service *blx__scene_service_of(
 	const struct blx__scene *scene, const char *name);

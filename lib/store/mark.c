@@ -80,7 +80,8 @@ static bool gather(
 	return true;
 }
 
-static bool set(struct blx__mark *mark, const struct blx__tree *tree, const char *dir)
+static bool set(
+	struct blx__mark *mark, const struct blx__tree *tree, const char *dir, uint64_t items_max)
 {
 	const uint8_t *key = (const uint8_t *)dir;
 	size_t len = strlen(dir);
@@ -88,6 +89,9 @@ static bool set(struct blx__mark *mark, const struct blx__tree *tree, const char
 		blx__tree_count_at(tree, key, len) - (blx__tree_get(tree, key, len) != NULL);
 	struct blx__cursor cursor;
 
+	mark->is_partial = left > items_max;
+	left = mark->is_partial ? items_max : left;
+	mark->items = left;
 	(void)blx__cursor_seek(&cursor, tree, key, len + 1); /* the NUL separates the components */
 	return left == 0 || gather(mark, tree, cursor.at, &left);
 }
@@ -142,10 +146,17 @@ static int compare_key(struct walk *old, struct walk *now, blx__mark_fn fn, void
 int blx__mark_move(struct blx__mark *mark, const struct blx__tree *tree, const char *dir,
 	blx__mark_fn fn, void *data)
 {
+	return blx__mark_grow(mark, tree, dir, BLX__MARK_ALL, fn, data);
+}
+
+int blx__mark_grow(struct blx__mark *mark, const struct blx__tree *tree, const char *dir,
+	uint64_t more, blx__mark_fn fn, void *data)
+{
+	uint64_t items_max = more == BLX__MARK_ALL ? more : mark->items + more;
 	struct blx__mark moved = {0};
 	struct walk old = {.mark = mark};
 	struct walk now = {.mark = &moved};
-	int rv = set(&moved, tree, dir) ? 0 : BLX_ENOMEM;
+	int rv = set(&moved, tree, dir, items_max) ? 0 : BLX_ENOMEM;
 
 	while (rv == 0 && (leaf_of(&old) != NULL || leaf_of(&now) != NULL)) {
 		if (leaf_of(&old) == leaf_of(&now)) {

@@ -17,6 +17,8 @@ struct blx__mark {
 	struct blx__tree **leaves; /* owned references, in order; no leaf is empty */
 	size_t count;
 	size_t room;
+	uint64_t items;  /* in the leaves */
+	bool is_partial; /* the directory has more, behind these */
 };
 
 /* Leaves the mark zeroed. */
@@ -33,5 +35,12 @@ typedef int (*blx__mark_fn)(const struct blx__item *item, bool is_removed, void 
  */
 int blx__mark_move(struct blx__mark *mark, const struct blx__tree *tree, const char *dir,
 	blx__mark_fn fn, void *data);
+
+#define BLX__MARK_ALL UINT64_MAX
+
+/* The same, but as if the directory ended where the mark has grown by `more` items. Repeated calls
+ * read a large directory in portions. */
+int blx__mark_grow(struct blx__mark *mark, const struct blx__tree *tree, const char *dir,
+	uint64_t more, blx__mark_fn fn, void *data);
 
 #endif

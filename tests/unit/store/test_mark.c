@@ -112,3 +112,24 @@ Test(mark, a_mark_keeps_no_value_of_another_directory_alive)
 	blx__item_unref(other);
 	blx__mark_finish(&mark);
 }
+
+Test(mark, a_directory_is_read_in_portions_while_it_changes)
+{
+	unsigned i;
+
+	cr_assert_eq(blx__tree_create(&tree), 0);
+	for (i = 1; i < KEYS; i++) {
+		change("d", i, false);
+	}
+	cr_assert_eq(blx__mark_grow(&mark, tree, "d", 1000, report, NULL), 0);
+	cr_assert(mark.is_partial && reported[1000] != 0 && reported[1001] == 0);
+	change("d", 0, false);
+	change("d", 5, true);
+	cr_assert_eq(blx__mark_grow(&mark, tree, "d", 1000, report, NULL), 0);
+	cr_assert(mark.is_partial && reported[2000] != 0 && reported[2001] == 0);
+	cr_assert_eq(blx__mark_grow(&mark, tree, "d", 1000, report, NULL), 0);
+	cr_assert_not(mark.is_partial);
+	cr_assert_eq(memcmp(stored, reported, sizeof stored), 0);
+	blx__mark_finish(&mark);
+	blx__tree_unref(tree);
+}
