@@ -221,6 +221,7 @@ struct need {
 struct needs {
 	struct need *list; /* owned */
 	size_t count;
+	bool *lost; /* owned; for each node of the scene. Asking for each service takes too long. */
 };
 
 static void needs_add(struct needs *needs, const struct blx__scene_service *service,
@@ -239,12 +240,38 @@ static struct blx__order order_of(const struct need *need)
 		.name = service->name};
 }
 
-static int by_order(const void *left, const void *right)
+static int by_order(const struct need *left, const struct need *right)
 {
 	struct blx__order a = order_of(left);
 	struct blx__order b = order_of(right);
 
 	return blx__order_compare(&a, &b);
+}
+
+/* Moves a need down in a heap, whose root is the first in the order. */
+static void sink(struct needs *needs, size_t at)
+{
+	struct need *list = needs->list;
+	struct need need = list[at];
+	size_t child;
+
+	for (; (child = 2 * at + 1) < needs->count; at = child) {
+		child += child + 1 < needs->count && by_order(&list[child + 1], &list[child]) < 0;
+		if (by_order(&need, &list[child]) < 0) {
+			break;
+		}
+		list[at] = list[child];
+	}
+	list[at] = need;
+}
+
+static struct need take_first(struct needs *needs)
+{
+	struct need first = needs->list[0];
+
+	needs->list[0] = needs->list[--needs->count];
+	sink(needs, 0);
+	return first;
 }
 
 /* Places the services in order. A service that has to wait for the next look holds up those
@@ -255,15 +282,16 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 	bool waited = false;
 	size_t i;
 
-	if (needs->count > 1) {
-		qsort(needs->list, needs->count, sizeof *needs->list, by_order);
+	/* A look places only the first few, so a heap saves sorting the others. */
+	for (i = needs->count / 2; i-- > 0;) {
+		sink(needs, i);
 	}
-	for (i = 0; i < needs->count && unplaced < UNPLACED_MAX && !blx__moves_full(moves); i++) {
-		const struct need *need = &needs->list[i];
+	while (needs->count > 0 && unplaced < UNPLACED_MAX && !blx__moves_full(moves)) {
+		struct need need = take_first(needs);
 		enum outcome outcome;
 
-		INVARIANT(!need->service->moved); /* one move of a service at a time */
-		outcome = give(scene, need->service, moves, need->from, need->avoid);
+		INVARIANT(!need.service->moved); /* one move of a service at a time */
+		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
 		if (outcome == LATER || (outcome == GIVEN && waited)) {
 			return;
@@ -313,7 +341,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 	if (!wanted) {
 		/* Also if the service is down, because its node may just be restarting it. */
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
-	} else if (blx__scene_node_is_lost(scene, node)) {
+	} else if (node == NULL || needs->lost[node - scene->nodes]) {
 		if (blx__scene_is_fenced(scene, service, service->owner)) {
 			needs_add(needs, service, service->owner, service->owner);
 		}
@@ -350,11 +378,17 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
 {
-	struct needs needs = {.list = blx__calloc(scene->services_count + 1, sizeof *needs.list)};
+	struct needs needs = {.list = blx__calloc(scene->services_count + 1, sizeof *needs.list),
+		.lost = blx__calloc(scene->nodes_count + 1, sizeof *needs.lost)};
 	size_t i;
 
-	if (needs.list == NULL) {
+	if (needs.list == NULL || needs.lost == NULL) {
+		blx__free(needs.list);
+		blx__free(needs.lost);
 		return;
+	}
+	for (i = 0; scene->services_count > 0 && i < scene->nodes_count; i++) {
+		needs.lost[i] = blx__scene_node_is_lost(scene, &scene->nodes[i]);
 	}
 	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
 		const struct blx__scene_service *service = &scene->services[i];
@@ -367,4 +401,5 @@ void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
 	INVARIANT(needs.count <= scene->services_count);
 	place_all(scene, &needs, moves);
 	blx__free(needs.list);
+	blx__free(needs.lost);
 }
