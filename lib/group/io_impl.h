@@ -7,6 +7,7 @@
 #include "base/list.h"
 #include "machine/image.h"
 #include "group/io.h"
+#include "raft/members.h"
 #include "group/io_meta.h"
 #include "raft/libraft.h"
 #include "snapshot/manifest.h"
@@ -69,7 +70,7 @@ struct blx__io {
 		raft_id id;
 		raft_index commit;
 		raft_index offered;
-	} told[64];
+	} told[BLX__MEMBERS_MAX];
 	struct blx__post notice_post;
 
 	struct blx__io_snapshot snapshot;

@@ -22,14 +22,15 @@
 #ifndef BLX_HOST_HOSTS_H
 #define BLX_HOST_HOSTS_H
 
+#include "raft/members.h"
 #include "record/structs.h"
 #include "request/request.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The maximum number of members. */
-#define BLX__HOSTS_MAX 64
+/* Each member can be a host. */
+#define BLX__HOSTS_MAX BLX__MEMBERS_MAX
 
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
