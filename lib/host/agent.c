@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "record/fields.h"
+#include "record/on_node.h"
 #include "store/path.h"
 
 #include <stdio.h>
@@ -68,6 +69,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry->watching = false; /* the table is closed and needs no unwatch */
 		entry_destroy(entry);
 	}
+	blx__mark_finish(&agent->mark);
 	POST(agent->count == 0);
 }
 
@@ -219,54 +221,60 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_watch_unit(entry, service);
 }
 
-/* Finds the entry of a key, moving along with the walk through the tree. Returns the position
- * after the entry, or where it would be inserted. Entries that are passed have no record any
- * more. */
-static struct blx__list *seek(struct blx__agent *agent, struct blx__list *at, const uint8_t *key,
-	size_t key_len, struct blx__agent_entry **ret_entry)
+/* A walk through the entries, along with the changed records. */
+struct walk {
+	struct blx__agent *agent;
+	struct blx__list *at; /* the first entry that is not before the last key */
+};
+
+/* Returns the entry of a key, or NULL. The walk is then where the entry would be inserted. */
+static struct blx__agent_entry *seek(struct walk *walk, const uint8_t *key, size_t key_len)
 {
-	*ret_entry = NULL;
-	while (at != &agent->entries) {
-		struct blx__agent_entry *entry = entry_of(at);
+	for (; walk->at != &walk->agent->entries; walk->at = walk->at->next) {
+		struct blx__agent_entry *entry = entry_of(walk->at);
 		int order = blx__key_compare(entry->key, entry->key_len, key, key_len);
 
-		if (order == 0) {
-			*ret_entry = entry;
-			return at->next;
+		if (order >= 0) {
+			return order == 0 ? entry : NULL;
 		}
-		if (order > 0) {
-			break;
-		}
-		blx__agent_entry_lost(entry);
-		at = at->next;
 	}
-	return at;
+	return NULL;
 }
 
-static void take(struct blx__agent *agent, const struct blx__item *item,
-	struct blx__agent_entry *entry, struct blx__list *before)
+static bool is_name(const uint8_t *key, size_t key_len)
 {
+	char name[BLX__PATH_TEXT_SIZE];
+
+	return key_len <= BLX_NAME_SIZE &&
+	       blx__path_format_name(key, key_len, name) < BLX_NAME_SIZE;
+}
+
+/* entry NULL: the service has none so far. Fails with BLX_ENOMEM. */
+static int take(
+	const struct walk *walk, const struct blx__item *item, struct blx__agent_entry *entry)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	const uint8_t *key = blx__item_key(item) + DIR_LEN;
 	size_t key_len = item->key_len - DIR_LEN;
 	struct blx__agent_wish wish;
-	struct blx__service *service;
+	int rv = service == NULL ? BLX_ENOMEM
+				 : blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
+					   blx__item_value(item), item->value_len, service, NULL);
 
-	if (entry != NULL && entry->revision == item->mod_revision) {
-		return;
+	if (rv != 0) {
+		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	service = decode(item);
-	if (service == NULL) {
-		return;
-	}
-	blx__agent_wish_of(service, agent->node, &wish);
-	if (entry == NULL && concerns(&wish)) {
-		entry = blx__agent_entry_create(agent, key, key_len, before);
+	blx__agent_wish_of(service, walk->agent->node, &wish);
+	if (entry == NULL && concerns(&wish) && is_name(key, key_len) &&
+		blx__agent_admit(walk->agent, &wish)) {
+		entry = blx__agent_entry_create(walk->agent, key, key_len, walk->at);
+		rv = entry != NULL ? 0 : BLX_ENOMEM;
 	}
 	if (entry != NULL) {
 		entry_take(entry, service, item);
 	}
 	blx__free(service->extra);
-	blx__free(service);
+	return rv;
 }
 
 static bool is_service(const struct blx__item *item)
@@ -275,24 +283,50 @@ static bool is_service(const struct blx__item *item)
 	       NULL;
 }
 
-static void take_all(struct blx__agent *agent, const struct blx__tree *tree)
+static int on_item(const struct blx__item *item, bool is_removed, void *data)
 {
-	struct blx__list *at = agent->entries.next;
-	struct blx__cursor cursor;
-	struct blx__item *item =
-		blx__cursor_seek(&cursor, tree, (const uint8_t *)services_dir, DIR_LEN);
+	struct walk *walk = data;
+	const struct blx__agent *agent = walk->agent;
 	struct blx__agent_entry *entry;
 
-	for (; blx__item_begins(item, services_dir, DIR_LEN); item = blx__cursor_next(&cursor)) {
-		if (is_service(item)) {
-			at = seek(agent, at, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN,
-				&entry);
-			take(agent, item, entry, at);
+	if (!is_service(item)) {
+		return 0;
+	}
+	entry = seek(walk, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN);
+	if (is_removed) {
+		if (entry != NULL) {
+			blx__agent_entry_lost(entry);
+		}
+		return 0;
+	}
+	if (entry != NULL ? entry->revision == item->mod_revision
+			  : agent->lacks_foreign && agent->count >= BLX__AGENT_FOREIGN_MAX &&
+				    !blx__record_may_name(item, agent->node)) {
+		return 0;
+	}
+	return take(walk, item, entry);
+}
+
+/* Takes the records that have changed since the last look. Returns false if memory was lacking;
+ * the next call then takes all. */
+static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
+{
+	struct walk walk = {.agent = agent, .at = agent->entries.next};
+	bool is_anew = agent->mark.count == 0;
+	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, &walk);
+	struct blx__list *at;
+
+	/* The mark reports no removal of a record that it never had. A question may have seen one
+	 * between two looks. */
+	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		struct blx__agent_entry *entry = entry_of(at);
+
+		if (entry->revision != 0 && (is_anew || rv != 0 || entry->asked) &&
+			item_of(tree, entry->key, entry->key_len) == NULL) {
+			blx__agent_entry_lost(entry);
 		}
 	}
-	for (; at != &agent->entries; at = at->next) {
-		blx__agent_entry_lost(entry_of(at));
-	}
+	return rv == 0;
 }
 
 /* Frees the entries that are not needed any more. What this run has started must have stopped,
@@ -306,9 +340,10 @@ static void sweep(struct blx__agent *agent, uint64_t now)
 
 		at = at->next;
 		entry->asked = entry->asked && now - entry->asked_ns < ASKED_NS;
-		if (!entry->relevant && !entry->stray && !entry->inherited && !entry->asked &&
+		if (!entry->stray && !entry->inherited && !entry->asked &&
 			(entry->set_up == 0 || entry->revision == 0) &&
-			!blx__agent_is_busy(entry)) {
+			!blx__agent_is_busy(entry) &&
+			(!entry->relevant || blx__agent_evict(entry))) {
 			entry_destroy(entry);
 		}
 	}
@@ -374,6 +409,8 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	}
 	if (entry != NULL) {
 		entry->inherited = true;
+	} else if (agent->lacks_foreign && !service->shared) {
+		(void)blx__agent_ask(agent, tree, name); /* only an entry stops the unit */
 	}
 	blx__free(service->extra);
 }
@@ -492,10 +529,20 @@ void blx__agent_look(struct blx__agent *agent)
 	if (image == NULL) {
 		return;
 	}
+	if (blx__agent_reopen(agent)) {
+		blx__mark_finish(&agent->mark);
+		agent->revision = 0;
+	}
 	if (agent->ops->revision(agent->data) != agent->revision || agent->revision == 0) {
 		INVARIANT(blx__image_meta(image)->revision >= agent->revision);
+		if (!take_changes(agent, blx__image_tree(image))) {
+			/* The wishes may be older than the lease, so nothing may follow from them.
+			 */
+			agent->revision = 0;
+			blx__image_unref(image);
+			return;
+		}
 		agent->revision = blx__image_meta(image)->revision;
-		take_all(agent, blx__image_tree(image));
 	}
 	if (agent->lease_until_ns != 0 && !agent->found) {
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));

@@ -16,6 +16,7 @@
 #include "host/vmm.h"
 #include "machine/image.h"
 #include "plan/agent.h"
+#include "store/mark.h"
 #include "store/txn.h"
 #include "sys/unit.h"
 
@@ -23,7 +24,10 @@
 #include <stdint.h>
 
 /* Maximum number of units that the agent manages. */
-#define BLX__AGENT_UNITS_MAX 8192
+#define BLX__AGENT_UNITS_MAX 16384
+/* It also gates and watches the exclusive services of other hosts, but only while it has fewer
+ * units than this. The rest of the room is for the services of this host. */
+#define BLX__AGENT_FOREIGN_MAX 8192
 
 struct blx__agent_ops {
 	uint64_t (*mono_ns)(void *data);
@@ -46,8 +50,11 @@ struct blx__agent {
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;
-	uint64_t revision; /* of the image at the last look */
-	uint64_t number;   /* of the last report */
+	struct blx__mark mark; /* the services at the last look */
+	bool lacks_foreign;    /* an exclusive service of another host has no entry */
+	bool lacks_own;        /* a service of this host has none */
+	uint64_t revision;     /* of the image at the last look */
+	uint64_t number;       /* of the last report */
 	uint64_t begun_ns;
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */

@@ -128,6 +128,24 @@ struct blx__agent_entry *blx__agent_entry_create(
  * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so. */
 void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
 
+/* ---- agent_room.c: more services than entries ---- */
+
+/* Returns whether the record names this host. */
+static inline bool blx__agent_is_own(const struct blx__agent_wish *wish)
+{
+	return wish->owned || wish->here || wish->left || wish->receiving;
+}
+
+/* Returns whether such a service may get an entry. If not, notes and logs that. */
+bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish);
+
+/* Returns whether the entry is of another host's service, and must make room. Notes that. */
+bool blx__agent_evict(const struct blx__agent_entry *entry);
+
+/* Returns whether services that were left out have room now. The caller must then offer all
+ * services again. */
+bool blx__agent_reopen(struct blx__agent *agent);
+
 /* ---- agent_watch.c ---- */
 
 void blx__agent_watch_init(struct blx__agent_entry *entry);

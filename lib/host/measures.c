@@ -43,5 +43,11 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 	blx__metric_counter(out, "fenced_moves_total", overseer->takings,
 		"Moves that this member made as the leader because a host lease had expired, as in "
 		"a failover.");
+	blx__metric_begin(out, BLX__GAUGE, "host_services_left_out",
+		"1: this host has no room to gate all exclusive services of other hosts. 2: nor to "
+		"run all of its own. Only on hosts of services.");
+	if (overseer->steward->units != NULL) {
+		blx__metric_value(out, NULL, agent->lacks_own ? 2 : agent->lacks_foreign);
+	}
 	add_units(&agent->measures, out);
 }

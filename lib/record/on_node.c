@@ -24,9 +24,8 @@ bool blx__service_has_left(const struct blx__service *service, const char *node)
 	return false;
 }
 
-/* Skips decoding a record whose text does not contain the name. JSON can write a name
- * differently only with a backslash. */
-static bool may_name(const struct blx__item *item, const char *node)
+/* JSON can write a name differently only with a backslash. */
+bool blx__record_may_name(const struct blx__item *item, const char *node)
 {
 	const uint8_t *value = blx__item_value(item);
 
@@ -54,7 +53,7 @@ int blx__node_may_run(const struct blx__tree *tree, const char *node, bool *ret_
 
 	for (; rv != BLX_ENOMEM && !may && blx__item_begins(item, dir, sizeof dir - 1);
 		item = blx__cursor_next(&cursor)) {
-		if (!may_name(item, node)) {
+		if (!blx__record_may_name(item, node)) {
 			continue;
 		}
 		rv = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),

@@ -21,7 +21,7 @@
 #define HOLD "hold"
 
 /* Large enough for a file of BLX__AGENT_UNITS_MAX lines. */
-#define FILE_MAX (4 * 1024 * 1024)
+#define FILE_MAX (8 * 1024 * 1024)
 
 /* How often the guard checks whether the time was extended. */
 #define LOOK_MS 100

@@ -5,6 +5,7 @@
 #include "record/fields.h"
 #include "support/test.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -629,4 +630,66 @@ Test(agent_acts, what_is_beside_the_services_is_none, .init = begin, .fini = end
 
 	cr_assert_eq(agent.count, 1);
 	cr_assert_eq(fake.held, 1);
+}
+
+/* ---- more services than room ---------------------------------------------------- */
+
+static void put_foreign(unsigned count)
+{
+	char path[32];
+	unsigned i;
+
+	fake.others = true;
+	for (i = 0; i < count; i++) {
+		(void)snprintf(path, sizeof path, "/:services/f%05u", i);
+		feed_put(&feed, path,
+			"{\"state\":\"Running\",\"node\":\"B\",\"owner\":\"B\",\"epoch\":1}");
+	}
+}
+
+Test(agent_acts, services_of_other_hosts_never_crowd_out_its_own, .init = begin, .fini = end)
+{
+	put_foreign(BLX__AGENT_FOREIGN_MAX + 1);
+	put_web("A");
+	look();
+	cr_assert_eq(fake.held, 1);
+	cr_assert(agent.lacks_foreign && !agent.lacks_own);
+
+	put("/:services/f08192", NULL, "A"); /* it was left out */
+	look();
+	cr_assert_eq(fake.held, 2);
+	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 2, "each of the others may still run");
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 1);
+}
+
+Test(agent_acts, what_was_left_out_is_gated_once_there_is_room, .init = begin, .fini = end)
+{
+	char path[32];
+	unsigned i;
+
+	put_foreign(BLX__AGENT_FOREIGN_MAX + 5);
+	look();
+	for (i = 0; i < BLX__AGENT_FOREIGN_MAX / 4; i++) {
+		(void)snprintf(path, sizeof path, "/:services/f%05u", i);
+		feed_put(&feed, path, "{\"state\":\"Stopped\",\"node\":\"\"}");
+	}
+	look();
+	look();
+	cr_assert_not(agent.lacks_foreign);
+	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 5 - i);
+}
+
+Test(agent_acts, a_service_that_only_a_question_saw_can_be_removed, .init = begin, .fini = end)
+{
+	char why[BLX__DETAIL_MAX];
+
+	feed_put(&feed, "/:services/db", "{}");
+	look();
+	put_web("A");
+	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_EBUSY);
+	feed_delete_tree(&feed, "/:services/web");
+	look();
+	cr_assert_eq(fake.held, 0);
 }
