@@ -27,3 +27,9 @@ plan_operator = executable('plan-operator', files('cluster.c', 'operator.c', '..
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-operator', plan_operator, suite: 'unit')
+
+# With no arguments it is small. CONTRIBUTING.md has the full size.
+plan_scale = executable('plan-scale', files('crowd.c', 'scale.c', '../unit/watch/feed.c'),
+  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
+  link_with: member_libs, dependencies: member_deps)
+test('plan-scale', plan_scale, suite: 'unit', timeout: 120)

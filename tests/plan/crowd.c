@@ -1,0 +1,485 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "crowd.h"
+
+#include "feed.h"
+#include "host/agent.h"
+#include "host/reconcile.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define TURNS    50 /* of the leader in a second */
+#define LEASE_MS 5000
+#define SIZE     10 /* of a service, in cpu and in memory */
+
+struct unit {
+	struct blx__unit_watch *watch; /* borrowed */
+	bool runs;
+	bool is_changed; /* it is in the list of its host */
+};
+
+struct report {
+	uint64_t number;
+	int code;
+};
+
+struct host {
+	struct blx__units units; /* first */
+	struct blx__agent agent;
+	char name[BLX_NAME_SIZE];
+	struct blx__image *image; /* owned; its replica once it is cut off, else NULL */
+	uint64_t heard_ns;
+	uint64_t hold_until_ns;
+	unsigned running;
+	struct unit *list;       /* owned; one for each service */
+	struct blx__buf changed; /* unsigned: the numbers of units */
+	struct blx__buf calls;   /* struct blx__unit_call * */
+	struct blx__buf reports; /* struct report */
+};
+
+static struct {
+	struct feed feed;
+	struct blx__reconcile leader;
+	uint64_t term;
+	uint64_t revision; /* that the leader has seen */
+	unsigned submitted;
+	bool has_pinned;
+	uint64_t now_ns;
+	struct host *hosts; /* owned */
+	unsigned hosts_count;
+	unsigned services;
+	unsigned room;   /* services on a host */
+	uint8_t *copies; /* owned; of each service */
+	uint64_t writes;
+	struct crowd_costs costs;
+	uint64_t applied_ns;
+} world;
+
+void crowd_check(bool holds, const char *what)
+{
+	if (!holds) {
+		fprintf(stderr, "not true: %s\n", what);
+		exit(1);
+	}
+}
+
+static bool is_shared(unsigned service)
+{
+	return service % 4 == 3;
+}
+
+/* Of "h007" or "s000123.service". */
+static unsigned number_of(const char *name)
+{
+	return (unsigned)strtoul(name + 1, NULL, 10);
+}
+
+/* ---- processor time ------------------------------------------------------------- */
+
+/* Leaves out the time to apply writes. A member does that in other turns. */
+static uint64_t cpu_ns(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+	return (uint64_t)now.tv_sec * CROWD_S + (uint64_t)now.tv_nsec - world.applied_ns;
+}
+
+static uint64_t charge(struct crowd_cost *cost, uint64_t began_ns)
+{
+	uint64_t ns = cpu_ns() - began_ns;
+
+	cost->calls++;
+	cost->sum_ns += ns;
+	cost->max_ns = ns > cost->max_ns ? ns : cost->max_ns;
+	return ns;
+}
+
+static int apply(const struct blx__txn *txn)
+{
+	uint64_t began_ns = cpu_ns();
+	int code = feed_apply(&world.feed, txn);
+
+	world.applied_ns += charge(&world.costs.apply, began_ns);
+	world.writes++;
+	return code;
+}
+
+/* ---- the units of a host -------------------------------------------------------- */
+
+static void note_changed(struct host *host, unsigned service)
+{
+	if (!host->list[service].is_changed) {
+		host->list[service].is_changed = true;
+		blx__buf_append(&host->changed, &service, sizeof service);
+	}
+}
+
+static void set(struct host *host, unsigned service, bool runs)
+{
+	int more = runs - host->list[service].runs;
+
+	host->list[service].runs = runs;
+	host->running += (unsigned)more;
+	world.copies[service] = (uint8_t)(world.copies[service] + more);
+	crowd_check(is_shared(service) || world.copies[service] <= 1, "one copy at a time");
+	crowd_check(host->running <= world.room, "a host runs no more than it has room for");
+	note_changed(host, service);
+}
+
+static void op_call(struct blx__units *units, struct blx__unit_call *call)
+{
+	blx__buf_append(&((struct host *)units)->calls, &call, sizeof(struct blx__unit_call *));
+}
+
+static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
+{
+	((struct host *)units)->list[number_of(watch->unit)].watch = watch;
+	note_changed((struct host *)units, number_of(watch->unit));
+	return 0;
+}
+
+static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
+{
+	((struct host *)units)->list[number_of(watch->unit)].watch = NULL;
+}
+
+static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
+{
+	((struct host *)units)->hold_until_ns = hold->until_ns;
+	return 0;
+}
+
+static int op_found(struct blx__units *units, blx__units_found cb, void *data)
+{
+	return 0;
+}
+
+static const struct blx__units_ops units_ops = {.call = op_call,
+	.watch = op_watch,
+	.unwatch = op_unwatch,
+	.hold = op_hold,
+	.found = op_found};
+
+static void end_calls(struct host *host, int code)
+{
+	struct blx__unit_call **calls = (void *)host->calls.data;
+	blx_error error = {.code = code};
+	size_t i;
+
+	for (i = 0; i < host->calls.len / sizeof(struct blx__unit_call *); i++) {
+		if (code == 0) {
+			set(host, number_of(calls[i]->unit),
+				calls[i]->verb == BLX_UNIT_START ||
+					calls[i]->verb == BLX_UNIT_RESTART);
+		}
+		calls[i]->done(calls[i], &error);
+	}
+	blx__buf_reset(&host->calls);
+}
+
+static void guard(struct host *host)
+{
+	unsigned i;
+
+	for (i = 0; world.now_ns >= host->hold_until_ns && i < world.services; i++) {
+		if (host->list[i].runs && !is_shared(i)) {
+			set(host, i, false);
+		}
+	}
+}
+
+static void tell_changes(struct host *host)
+{
+	const unsigned *changed = (void *)host->changed.data;
+	size_t i;
+
+	for (i = 0; i < host->changed.len / sizeof *changed; i++) {
+		struct unit *unit = &host->list[changed[i]];
+		blx_unit_status status = {.size = sizeof status,
+			.load = BLX_UNIT_LOADED,
+			.active = unit->runs ? BLX_UNIT_ACTIVE : BLX_UNIT_INACTIVE};
+
+		unit->is_changed = false;
+		if (unit->watch != NULL) {
+			unit->watch->changed(unit->watch, &status);
+		}
+	}
+	blx__buf_reset(&host->changed);
+}
+
+/* ---- the agent of a host -------------------------------------------------------- */
+
+static uint64_t op_mono_ns(void *data)
+{
+	return world.now_ns;
+}
+
+static int64_t op_time_ns(void *data)
+{
+	return (int64_t)world.now_ns;
+}
+
+static struct blx__image *agent_pin(void *data)
+{
+	struct host *host = data;
+
+	return host->image != NULL ? blx__image_ref(host->image)
+				   : blx__machine_pin(world.feed.machine);
+}
+
+static uint64_t agent_revision(void *data)
+{
+	struct host *host = data;
+
+	return host->image != NULL ? blx__image_meta(host->image)->revision
+				   : blx__machine_revision(world.feed.machine);
+}
+
+static bool agent_submit(const struct blx__txn *txn, uint64_t number, void *data)
+{
+	struct host *host = data;
+	struct report report = {.number = number};
+
+	if (host->image == NULL) {
+		report.code = apply(txn);
+		blx__buf_append(&host->reports, &report, sizeof report);
+	}
+	return host->image == NULL;
+}
+
+static void agent_wake(void *data)
+{
+}
+
+static const struct blx__agent_ops agent_ops = {.mono_ns = op_mono_ns,
+	.time_ns = op_time_ns,
+	.pin = agent_pin,
+	.revision = agent_revision,
+	.submit = agent_submit,
+	.wake = agent_wake};
+
+static void host_step(struct host *host)
+{
+	const struct report *reports;
+	uint64_t began_ns;
+	size_t i;
+
+	end_calls(host, 0);
+	guard(host);
+	tell_changes(host);
+	if (host->image == NULL) {
+		host->heard_ns = world.now_ns;
+		blx__agent_lease(&host->agent, world.now_ns + LEASE_MS * (CROWD_S / 1000));
+	}
+	began_ns = cpu_ns();
+	blx__agent_look(&host->agent);
+	(void)charge(&world.costs.agent, began_ns);
+	reports = (void *)host->reports.data;
+	for (i = 0; i < host->reports.len / sizeof *reports; i++) {
+		blx__agent_ended(&host->agent, reports[i].number, reports[i].code);
+	}
+	blx__buf_reset(&host->reports);
+}
+
+/* ---- the leader ----------------------------------------------------------------- */
+
+static struct blx__image *leader_pin(void *data)
+{
+	world.has_pinned = true;
+	return blx__machine_pin(world.feed.machine);
+}
+
+static uint64_t leader_kept_ns(const char *name, void *data)
+{
+	return name[0] != '\0' ? world.hosts[number_of(name)].heard_ns : 0;
+}
+
+static uint64_t leader_member(const char *name, uint64_t *ret_heard_ns, void *data)
+{
+	*ret_heard_ns = leader_kept_ns(name, data);
+	return number_of(name) + 1;
+}
+
+static bool leader_submit(const struct blx__txn *txn, const char *from, void *data)
+{
+	world.submitted++;
+	(void)apply(txn); /* a conflict is decided again */
+	return true;
+}
+
+static const struct blx__reconcile_ops leader_ops = {.mono_ns = op_mono_ns,
+	.wall_ns = op_time_ns,
+	.pin = leader_pin,
+	.member = leader_member,
+	.kept_ns = leader_kept_ns,
+	.submit = leader_submit};
+
+static void leader_step(void)
+{
+	uint64_t revision = blx__machine_revision(world.feed.machine);
+	uint64_t began_ns = cpu_ns();
+
+	if (revision != world.revision) {
+		world.revision = revision;
+		blx__reconcile_stir(&world.leader);
+	}
+	world.has_pinned = false;
+	blx__reconcile_tick(&world.leader, world.term);
+	if (world.has_pinned) {
+		(void)charge(&world.costs.leader, began_ns);
+	}
+	for (; world.submitted > 0; world.submitted--) {
+		blx__reconcile_ended(&world.leader, 0);
+	}
+}
+
+/* ---- all of it ------------------------------------------------------------------ */
+
+static void host_init(struct host *host, unsigned number)
+{
+	char path[BLX_NAME_SIZE + 16];
+	char text[256];
+
+	(void)snprintf(host->name, sizeof host->name, "h%03u", number);
+	(void)snprintf(path, sizeof path, "/:nodes/%s", host->name);
+	(void)snprintf(text, sizeof text,
+		"{\"status\":\"Active\",\"health\":\"Healthy\",\"cpu\":%u,\"memory\":%u,"
+		"\"lease\":%d,\"member\":%u}",
+		world.room * SIZE, world.room * SIZE, LEASE_MS, number + 1);
+	feed_put(&world.feed, path, text);
+	host->units.ops = &units_ops;
+	host->list = calloc(world.services, sizeof *host->list);
+	crowd_check(host->list != NULL, "there is memory");
+	blx__buf_init(&host->changed);
+	blx__buf_init(&host->calls);
+	blx__buf_init(&host->reports);
+	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
+}
+
+void crowd_init(unsigned services, unsigned hosts)
+{
+	unsigned i;
+
+	memset(&world, 0, sizeof world);
+	world.now_ns = 1000 * CROWD_S;
+	world.term = 1;
+	world.services = services;
+	world.hosts_count = hosts;
+	world.room = services / (hosts - 1) + 1;
+	world.hosts = calloc(hosts, sizeof *world.hosts);
+	world.copies = calloc(services, 1);
+	crowd_check(world.hosts != NULL && world.copies != NULL, "there is memory");
+	feed_init(&world.feed, 1 << 20);
+	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	for (i = 0; i < hosts; i++) {
+		host_init(&world.hosts[i], i);
+	}
+}
+
+void crowd_finish(void)
+{
+	unsigned i;
+
+	for (i = 0; i < world.hosts_count; i++) {
+		struct host *host = &world.hosts[i];
+
+		blx__agent_end(&host->agent);
+		end_calls(host, BLX_ECANCELED);
+		blx__agent_finish(&host->agent);
+		blx__image_unref(host->image);
+		blx__buf_finish(&host->changed);
+		blx__buf_finish(&host->calls);
+		blx__buf_finish(&host->reports);
+		free(host->list);
+	}
+	blx__reconcile_finish(&world.leader);
+	feed_finish(&world.feed);
+	free(world.hosts);
+	free(world.copies);
+}
+
+int crowd_define(unsigned service, const char *unit)
+{
+	uint64_t began_ns = cpu_ns();
+	char path[64];
+	char text[512];
+	int code;
+
+	(void)snprintf(path, sizeof path, "/:services/s%06u", service);
+	(void)snprintf(text, sizeof text,
+		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\",\"cpu\":%d,"
+		"\"memory\":%d,\"stop_timeout\":1000,\"shared\":%s%s%s%s}",
+		SIZE, SIZE, is_shared(service) ? "true" : "false",
+		unit != NULL ? ",\"unit\":\"" : "", unit != NULL ? unit : "",
+		unit != NULL ? "\"" : "");
+	feed_line(&world.feed, BLX__TXN_PUT, path, text);
+	world.feed.is_of_client = true;
+	code = feed_commit(&world.feed);
+	world.feed.is_of_client = false;
+	(void)charge(&world.costs.define, began_ns);
+	return code;
+}
+
+void crowd_second(void)
+{
+	unsigned turn;
+	unsigned i;
+
+	for (turn = 0; turn < TURNS; turn++) {
+		world.now_ns += CROWD_S / TURNS;
+		for (i = turn; i < world.hosts_count; i += TURNS) {
+			host_step(&world.hosts[i]);
+		}
+		leader_step();
+	}
+}
+
+void crowd_cut(unsigned host)
+{
+	world.hosts[host].image = blx__machine_pin(world.feed.machine);
+}
+
+void crowd_elect(void)
+{
+	blx__reconcile_finish(&world.leader);
+	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	world.term++;
+}
+
+unsigned crowd_running(void)
+{
+	unsigned count = 0;
+	unsigned i;
+	unsigned k;
+
+	for (i = 0; i < world.services; i++) {
+		unsigned copies = world.copies[i];
+
+		for (k = 0; k < world.hosts_count; k++) {
+			copies -= world.hosts[k].image != NULL && world.hosts[k].list[i].runs;
+		}
+		count += copies > 0;
+	}
+	return count;
+}
+
+unsigned crowd_running_on(unsigned host)
+{
+	return world.hosts[host].running;
+}
+
+uint64_t crowd_writes(void)
+{
+	return world.writes;
+}
+
+struct crowd_costs crowd_take_costs(void)
+{
+	struct crowd_costs costs = world.costs;
+
+	memset(&world.costs, 0, sizeof world.costs);
+	return costs;
+}
