@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "record/fields.h"
-#include "record/on_node.h"
 #include "store/path.h"
 
 #include <stdio.h>
@@ -300,8 +299,7 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 		return 0;
 	}
 	if (entry != NULL ? entry->revision == item->mod_revision
-			  : agent->lacks_foreign && agent->count >= BLX__AGENT_FOREIGN_MAX &&
-				    !blx__record_may_name(item, agent->node)) {
+			  : !blx__agent_may_admit(agent, item)) {
 		return 0;
 	}
 	return take(walk, item, entry);

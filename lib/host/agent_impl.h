@@ -136,6 +136,9 @@ static inline bool blx__agent_is_own(const struct blx__agent_wish *wish)
 	return wish->owned || wish->here || wish->left || wish->receiving;
 }
 
+/* Returns false if the service will get no entry. That saves decoding its record. */
+bool blx__agent_may_admit(const struct blx__agent *agent, const struct blx__item *item);
+
 /* Returns whether such a service may get an entry. If not, notes and logs that. */
 bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish);
 

@@ -7,6 +7,8 @@
 #include "host/agent_impl.h"
 
 #include "base/log.h"
+#include "record/on_node.h"
+#include "store/json_scan.h"
 
 /* Offering all services again takes long, so it waits until a good part of the room is free. */
 #define REOPEN_BELOW (BLX__AGENT_FOREIGN_MAX - BLX__AGENT_FOREIGN_MAX / 8)
@@ -21,6 +23,34 @@ static void note_foreign(struct blx__agent *agent)
 			agent->node, BLX__AGENT_FOREIGN_MAX);
 	}
 	agent->lacks_foreign = true;
+}
+
+/* Returns whether the record's own field "shared" is true. */
+static bool says_shared(const struct blx__item *item)
+{
+	struct blx__json_scan scan = blx__json_scan_of(blx__item_value(item), item->value_len);
+	bool more = blx__json_next(&scan) == '{';
+	size_t i;
+
+	for (i = 0; more && blx__json_enter(&scan, '}', i, &more) && more; i++) {
+		struct blx__json_text name = {.same_as = "shared", .same_len = strlen("shared")};
+
+		if (blx__json_any_name(&scan, &name) && !name.differs &&
+			name.len == name.same_len) {
+			return blx__json_next(&scan) == 't';
+		}
+		more = blx__json_skip(&scan);
+	}
+	return false;
+}
+
+bool blx__agent_may_admit(const struct blx__agent *agent, const struct blx__item *item)
+{
+	if (blx__record_may_name(item, agent->node)) {
+		return true; /* also if it has an escape, which could hide a field */
+	}
+	return !(agent->lacks_foreign && agent->count >= BLX__AGENT_FOREIGN_MAX) &&
+	       blx__record_may_name(item, "epoch") && !says_shared(item);
 }
 
 bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish)

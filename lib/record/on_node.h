@@ -16,7 +16,7 @@ bool blx__node_is_of_another(const struct blx__host *node, uint64_t member);
 /* Returns whether a shared service has left the node, which may still be running it. */
 bool blx__service_has_left(const struct blx__service *service, const char *node);
 
-/* Returns false if no field of the record has the name. That saves decoding it. */
+/* Returns false if the name is nowhere in the record. That saves decoding it. */
 bool blx__record_may_name(const struct blx__item *item, const char *node);
 
 /* Sets *ret_may to whether the node may be running a service that is not shared. If so, the

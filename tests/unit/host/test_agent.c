@@ -693,3 +693,15 @@ Test(agent_acts, a_service_that_only_a_question_saw_can_be_removed, .init = begi
 	look();
 	cr_assert_eq(fake.held, 0);
 }
+
+Test(agent_acts, only_the_record_itself_says_whether_it_is_shared, .init = begin, .fini = end)
+{
+	feed_put(&feed, "/:services/a",
+		"{\"state\":\"Running\",\"node\":\"B\",\"epoch\":1,\"shared\":true}");
+	feed_put(&feed, "/:services/b",
+		"{\"x\":{\"shared\":true},\"share\":true,\"state\":\"Running\",\"node\":\"B\","
+		"\"epoch\":1,\"shared\":false}");
+	look();
+	cr_assert_eq(agent.count, 1);
+	cr_assert_str_eq(fake.watch->unit, "b.service");
+}
