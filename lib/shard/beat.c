@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The bytes of a beat: varint version of the sender's map, varint latest time of any group, a bit
- * for each group that it runs, and for each group that it leads u8 number and a report.
- */
 #include "shard/beat.h"
 
 #include "base/assert.h"
 #include "base/time.h"
+#include "shard/calm.h"
 #include "shard/replica.h"
 
 #include <string.h>
@@ -96,6 +93,9 @@ static bool take_report(
 	if (known->leader != 0 && report->term < known->term) {
 		return false; /* of a leader that does not know yet that it is deposed */
 	}
+	if (!blx__group_report_equal(known, report)) {
+		blx__calm_end(shards);
+	}
 	*known = *report;
 	shards->reported_ns[number] = now_of(shards);
 	shards->is_plan_due = shards->is_plan_due || is_news;
@@ -106,6 +106,7 @@ static void forget_leader(struct blx__shards *shards, unsigned number, uint64_t 
 {
 	if (shards->reports[number].leader == id) {
 		shards->reports[number].leader = 0;
+		blx__calm_end(shards);
 	}
 }
 
@@ -113,7 +114,8 @@ static void on_beat_post(struct blx__post *post)
 {
 	struct blx__shards *shards = post->data;
 	struct blx__group *system = shards->system;
-	uint8_t open[BLX__GROUPS_MAX / 8] = {0};
+	struct blx__beat_head head = {.version = shards->map != NULL ? shards->map->version : 0,
+		.time_ms = (uint64_t)atomic_load(&system->latest_ms)};
 	const struct blx__members *members;
 	struct blx__buf beat;
 	bool has_news = blx__group_is_leader(system);
@@ -125,17 +127,14 @@ static void on_beat_post(struct blx__post *post)
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		bool runs = blx__shards_replica(shards, i) != NULL;
 
-		open[i / 8] |= (uint8_t)((runs && !system->stopping) << i % 8);
+		head.open[i / 8] |= (uint8_t)((runs && !system->stopping) << i % 8);
 		has_news = has_news || runs;
 	}
 	blx__buf_init(&beat);
-	blx__put_varint(&beat, shards->map != NULL ? shards->map->version : 0);
-	blx__put_varint(&beat, (uint64_t)atomic_load(&system->latest_ms));
-	blx__buf_append(&beat, open, sizeof open);
+	blx__beat_head_put(&beat, &head);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		if (shards->reports[i].leader == system->identity->id) {
-			blx__put_u8(&beat, (uint8_t)i);
-			blx__group_report_put(&beat, &shards->reports[i]);
+			blx__beat_report_put(&beat, i, &shards->reports[i]);
 		}
 	}
 	members = blx__group_members(system);
@@ -264,7 +263,7 @@ static void tick_replica(struct blx__replica *replica, uint64_t now)
 	report_own(replica);
 }
 
-void blx__beat_tick(struct blx__shards *shards)
+void blx__beat_tick_groups(struct blx__shards *shards)
 {
 	uint64_t now = now_of(shards);
 	uint64_t late_ns = 2 * patience_ns(shards);
@@ -284,15 +283,34 @@ void blx__beat_tick(struct blx__shards *shards)
 			shards->reports[i].leader = 0;
 		}
 	}
+}
+
+void blx__beat_tick(struct blx__shards *shards)
+{
 	if (shards->ticks % BEAT_TICKS == 0) {
 		blx__beat_soon(shards);
 	}
 }
 
+bool blx__beat_note_overdue(struct blx__shards *shards)
+{
+	uint64_t now = now_of(shards);
+	bool has_changed = false;
+	size_t i;
+
+	for (i = 0; i < BLX__MEMBERS_MAX && shards->heard[i].id != 0; i++) {
+		bool is_overdue = now - shards->heard[i].heard_ns > patience_ns(shards);
+
+		has_changed = has_changed || is_overdue != shards->heard[i].is_overdue;
+		shards->heard[i].is_overdue = is_overdue;
+	}
+	return has_changed;
+}
+
 /* ---- beats of other members ------------------------------------------------------ */
 
-/* Lets the replica follow what a leader reports. */
-static void follow(struct blx__replica *replica, const struct blx__group_report *report)
+/* Lets the replica follow what a leader reports. Returns whether it sleeps on that. */
+static bool follow(struct blx__replica *replica, const struct blx__group_report *report)
 {
 	struct blx__group *group = &replica->group;
 	uint64_t term = blx__raft_term(group->raft);
@@ -303,9 +321,28 @@ static void follow(struct blx__replica *replica, const struct blx__group_report 
 		blx__group_report_has(report, group->identity->id)) {
 		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
 		blx__io_sleep(group->io);
-	} else if (report->term >= term) {
+		return true;
+	}
+	if (report->term >= term) {
 		blx__io_wake(group->io);
 	}
+	return false;
+}
+
+/* The short way for a report that says nothing new to a calm member. Returns false for others. */
+static bool follow_calmly(struct blx__shards *shards, unsigned number,
+	const struct blx__group_report *report, uint64_t now)
+{
+	struct blx__replica *replica = shards->replicas[number];
+
+	if (!shards->is_calm || !shards->follows_asleep[number] || replica == NULL ||
+		!blx__group_report_equal(&shards->reports[number], report) ||
+		!blx__io_is_asleep(replica->group.io)) {
+		return false;
+	}
+	shards->reported_ns[number] = now;
+	atomic_store(&replica->group.heard_ns, now);
+	return true;
 }
 
 /* Returns the member's place. That of a removed member is used again. NULL: all are in use. */
@@ -348,24 +385,24 @@ static bool hear_reports(struct blx__shards *shards, uint64_t from, struct blx__
 {
 	bool is_listed[BLX__GROUPS_MAX] = {false};
 	bool has_news = false;
+	uint64_t now = now_of(shards);
+	struct blx__group_report report;
+	unsigned number;
 	unsigned i;
 
-	while (blx__reader_left(reader) > 0) {
-		unsigned number = blx__get_u8(reader);
-		struct blx__group_report report = blx__group_report_get(reader);
-
-		if (!blx__reader_ok(reader) || number >= BLX__GROUPS_MAX) {
-			break;
-		}
+	while (blx__beat_report_get(reader, &number, &report)) {
 		if (!may_lead(shards, number, from)) {
 			continue;
 		}
 		report.leader = from;
 		is_listed[number] = true;
-		has_news = take_report(shards, number, &report) || has_news;
-		if (number != BLX__SYSTEM_GROUP && blx__shards_replica(shards, number) != NULL) {
-			follow(shards->replicas[number], &report);
+		if (follow_calmly(shards, number, &report, now)) {
+			continue;
 		}
+		has_news = take_report(shards, number, &report) || has_news;
+		shards->follows_asleep[number] = number != BLX__SYSTEM_GROUP &&
+						 blx__shards_replica(shards, number) != NULL &&
+						 follow(shards->replicas[number], &report);
 	}
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		if (!is_listed[i]) {
@@ -381,6 +418,10 @@ static void take_open(
 {
 	unsigned i;
 
+	if (memcmp(heard->open, open, sizeof heard->open) == 0) {
+		return;
+	}
+	blx__calm_end(shards);
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 &&
 			blx__shards_replica(shards, i) != NULL) {
@@ -395,21 +436,19 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 	struct blx__beat_heard *heard = heard_of(shards, from);
 	const struct blx__member *member =
 		blx__members_find(blx__group_members(shards->system), from);
-	uint64_t version = blx__get_varint(reader);
-	uint64_t time_ms = blx__get_varint(reader);
-	const uint8_t *open = blx__get_raw(reader, sizeof heard->open);
+	struct blx__beat_head head;
 
-	if (open == NULL || heard == NULL) {
+	if (!blx__beat_head_get(reader, &head) || heard == NULL) {
 		return;
 	}
 	heard->id = from;
 	heard->heard_ns = now_of(shards);
-	take_open(shards, heard, open);
-	if (version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
-		shards->newest_version = version;
+	take_open(shards, heard, head.open);
+	if (head.version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
+		shards->newest_version = head.version;
 	}
 	if (member != NULL && (member->role == BLX__VOTER || shards->settings.has_learners)) {
-		note_time(shards, time_ms);
+		note_time(shards, head.time_ms);
 	}
 	if (hear_reports(shards, from, reader)) {
 		shards->wake_waiting(shards->replicas[BLX__SYSTEM_GROUP]);

@@ -18,8 +18,12 @@
 
 void blx__beat_init(struct blx__shards *shards);
 
-/* Call at each tick. */
+/* Call at each tick: the first one unless the member is calm (shard/calm.h), then the second. */
+void blx__beat_tick_groups(struct blx__shards *shards);
 void blx__beat_tick(struct blx__shards *shards);
+
+/* Returns whether the beats of a member have stopped or come back since the last call. */
+bool blx__beat_note_overdue(struct blx__shards *shards);
 
 /* Sends a beat at the end of this turn of the loop. */
 void blx__beat_soon(struct blx__shards *shards);

@@ -4,6 +4,6 @@ lib_shard = static_library('blx-shard',
   files('metrics.c', 'status.c', 'status_text.c'),
   files('beat.c', 'commit.c', 'errand.c', 'life.c', 'mover.c', 'planner.c', 'route.c', 'run.c',
     'shards.c', 'sweep.c', 'tend.c', 'cut.c', 'cut_pins.c'),
-  files('position.c', 'precedence.c', 'replica.c'),
+  files('calm.c', 'position.c', 'precedence.c', 'replica.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -6,6 +6,7 @@
 #include "record/settings.h"
 #include "serve/forward.h"
 #include "shard/beat.h"
+#include "shard/calm.h"
 #include "shard/gather.h"
 #include "shard/life.h"
 #include "shard/planner.h"
@@ -96,6 +97,7 @@ void blx__shards_poll(struct blx__shards *shards)
 	if (blx__tree_hash(ledger) != shards->ledger_hash && read_map(shards, ledger)) {
 		struct blx__replica *source = blx__shards_replica(shards, shards->map->move.from);
 
+		blx__calm_end(shards);
 		blx__shards_read_settings(shards);
 		blx__life_follow(shards);
 		if (source != NULL) {
@@ -118,7 +120,7 @@ static bool is_readable(struct blx__group *group)
 	return group->caught_up && own != NULL && own->role == BLX__VOTER;
 }
 
-void blx__replica_poll(struct blx__replica *replica)
+static void poll_replica(struct blx__replica *replica)
 {
 	struct blx__group *group = &replica->group;
 	bool changed;
@@ -143,6 +145,12 @@ void blx__replica_poll(struct blx__replica *replica)
 	blx__reads_pump(&group->reads);
 	blx__proposals_pump(&group->proposals);
 	blx__planner_poll(replica->shards);
+}
+
+void blx__replica_poll(struct blx__replica *replica)
+{
+	blx__calm_end(replica->shards);
+	poll_replica(replica);
 }
 
 void blx__replica_touch(struct blx__replica *replica)
@@ -176,7 +184,7 @@ static void tick_replica(struct blx__replica *replica)
 		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
 	}
 	blx__disk_tick(&group->disk);
-	blx__replica_poll(replica);
+	poll_replica(replica);
 	blx__reads_tick(&group->reads);
 	blx__lists_tick(&replica->lists);
 	blx__tend_tick(replica);
@@ -204,20 +212,11 @@ static void count_bytes(struct blx__shards *shards)
 	}
 }
 
-void blx__shards_tick(struct blx__shards *shards)
+static void tick_groups(struct blx__shards *shards)
 {
 	unsigned i;
 
-	shards->ticks++;
-	if (blx__shards_are_on(shards) || blx__group_is_leader(shards->system)) {
-		blx__shards_read_settings(shards);
-		blx__planner_tick(shards);
-	}
-	if (!blx__shards_are_on(shards)) {
-		return;
-	}
 	count_bytes(shards);
-	blx__gathers_tick(shards);
 	for (i = 0; i < BLX__GROUPS_MAX && !shards->system->failed; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
@@ -228,8 +227,28 @@ void blx__shards_tick(struct blx__shards *shards)
 			blx__sweep_tick(replica);
 		}
 	}
-	blx__beat_tick(shards);
+	blx__beat_tick_groups(shards);
 	blx__life_follow(shards);
+}
+
+void blx__shards_tick(struct blx__shards *shards)
+{
+	bool is_skipped;
+
+	shards->ticks++;
+	is_skipped = blx__shards_are_on(shards) && blx__calm_skips_tick(shards);
+	if (!is_skipped && (blx__shards_are_on(shards) || blx__group_is_leader(shards->system))) {
+		blx__shards_read_settings(shards);
+		blx__planner_tick(shards);
+	}
+	if (!blx__shards_are_on(shards)) {
+		return;
+	}
+	blx__gathers_tick(shards);
+	if (!is_skipped) {
+		tick_groups(shards);
+	}
+	blx__beat_tick(shards);
 	blx__forward_take_back(shards->system);
 }
 
@@ -242,6 +261,7 @@ void blx__shards_on_link(struct blx__shards *shards, uint64_t id, bool connected
 	if (!blx__shards_are_on(shards)) {
 		return;
 	}
+	blx__calm_end(shards);
 	blx__beat_on_link(shards, id, connected);
 	for (i = 1; connected && i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);

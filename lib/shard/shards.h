@@ -23,6 +23,7 @@ struct blx__replica;
 struct blx__beat_heard {
 	uint64_t id; /* 0: a free place */
 	uint64_t heard_ns;
+	bool is_overdue;
 	uint8_t open[BLX__GROUPS_MAX / 8]; /* a bit for each group of which it runs a replica */
 };
 
@@ -70,8 +71,14 @@ struct blx__shards {
 	struct blx__group_report reports[BLX__GROUPS_MAX];
 	uint64_t reported_ns[BLX__GROUPS_MAX]; /* when a leader was last heard, or first missed */
 	struct blx__beat_heard heard[BLX__MEMBERS_MAX];
+	bool follows_asleep[BLX__GROUPS_MAX]; /* the last report has let the replica sleep */
 	struct blx__post beat_post;
 	unsigned ticks;
+
+	/* shard/calm.h */
+	bool is_calm;
+	bool is_stirred; /* since the last tick */
+	uint64_t stirred_ns;
 
 	/* shard/route.h */
 	struct blx__list retries;

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shard/calm.h"
+
+#include "shard/beat.h"
+#include "shard/replica.h"
+
+/* Election timeouts before a member is calm. A part that was left is resolved after two. */
+#define CALM_TIMEOUTS 3
+
+/* A calm member runs one of this many ticks. The planner's period divides it. */
+#define CALM_TICKS 15
+
+void blx__calm_end(struct blx__shards *shards)
+{
+	shards->is_calm = false;
+	shards->is_stirred = true;
+}
+
+static bool all_sleep(const struct blx__shards *shards)
+{
+	unsigned i;
+
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = shards->replicas[i];
+
+		if (replica != NULL && (replica->phase != BLX__REPLICA_RUNNING ||
+					       !blx__io_is_asleep(replica->group.io))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+bool blx__calm_skips_tick(struct blx__shards *shards)
+{
+	const struct blx__group *system = shards->system;
+	uint64_t now = blx__mono_ns(system->env);
+
+	if (blx__beat_note_overdue(shards) || shards->is_stirred || system->disk.full ||
+		system->quiet.since_ns > shards->stirred_ns || !all_sleep(shards)) {
+		shards->is_stirred = false;
+		shards->stirred_ns = now;
+	}
+	shards->is_calm = now - shards->stirred_ns > CALM_TIMEOUTS * blx__shards_timeout_ns(shards);
+	return shards->is_calm && shards->ticks % CALM_TICKS != 0;
+}
