@@ -47,8 +47,9 @@ static void look(struct blx__rotation *rotation, struct blx__rotate_facts *ret_f
 	}
 	facts.is_known =
 		blx__peers_unaware(group->peers, facts.has_next ? &facts.next : &facts.key) == 0;
-	facts.has_old_links =
-		facts.has_key && blx__peers_shown_other(group->peers, &facts.key) != 0;
+	/* This takes system calls, and each tick comes here. */
+	facts.has_old_links = facts.has_key && blx__rotate_has_begun(&facts) &&
+			      blx__peers_shown_other(group->peers, &facts.key) != 0;
 	*ret_facts = facts;
 }
 
