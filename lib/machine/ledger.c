@@ -138,6 +138,8 @@ void blx__prepared_put(struct blx__buf *buf, const struct blx__prepared *prepare
 	blx__put_u64(buf, prepared->session);
 	blx__put_varint(buf, prepared->seq);
 	blx__put_bytes(buf, prepared->part.data, prepared->part.len);
+	blx__put_u32(buf, prepared->more_bytes);
+	blx__put_u32(buf, prepared->more_keys);
 }
 
 static struct blx__prepared prepared_get(struct blx__reader *reader)
@@ -149,6 +151,8 @@ static struct blx__prepared prepared_get(struct blx__reader *reader)
 	prepared.session = blx__get_u64(reader);
 	prepared.seq = blx__get_varint(reader);
 	prepared.part.data = blx__get_bytes(reader, BLX_TXN_BYTES_MAX, &prepared.part.len);
+	prepared.more_bytes = blx__get_u32(reader);
+	prepared.more_keys = blx__get_u32(reader);
 	return prepared;
 }
 

@@ -86,6 +86,8 @@ struct blx__prepared {
 	uint64_t session;
 	uint64_t seq;
 	struct blx__span part; /* store/txn_split.h */
+	uint32_t more_bytes; /* with the next one: the most that either branch adds to the store */
+	uint32_t more_keys;
 };
 
 void blx__prepared_put(struct blx__buf *buf, const struct blx__prepared *prepared);

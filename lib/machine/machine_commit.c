@@ -74,10 +74,23 @@ static int unlock_line(void *data, const struct blx__txn_line *line)
 
 /* ---- a part --------------------------------------------------------------------- */
 
+/* What the vote on a part needs and finds. */
+struct trial {
+	uint64_t ticket;
+	bool has_room;       /* the part is prepared already, and holds it */
+	uint32_t more_bytes; /* as in struct blx__prepared */
+	uint32_t more_keys;
+};
+
+static uint32_t greater_growth(uint32_t most, uint64_t before, uint64_t after)
+{
+	return after > before + most ? (uint32_t)(after - before) : most;
+}
+
 /* Tries a branch on a root of its own. A branch that passes cannot fail later, because the locks
  * keep its keys as they are. */
 static int try_branch(struct blx__machine *machine, const struct blx__txn_reader *part, int branch,
-	struct blx__buf *result)
+	struct trial *trial, struct blx__buf *result)
 {
 	struct blx__txn_outcome outcome = {0};
 	struct blx__buf txn;
@@ -85,12 +98,18 @@ static int try_branch(struct blx__machine *machine, const struct blx__txn_reader
 
 	blx__buf_init(&txn);
 	rv = blx__txn_branch(part, branch, &txn);
-	rv = rv != 0 ? rv : blx__machine_check_quota(machine, txn.data, txn.len);
+	if (rv == 0 && !trial->has_room) {
+		rv = blx__machine_check_quota(machine, txn.data, txn.len);
+	}
 	if (rv == 0) {
 		struct blx__tree *tree = blx__tree_ref(machine->tree);
 
 		rv = blx__txn_apply(
 			&tree, txn.data, txn.len, BLX__REVISION_PENDING, &outcome, result);
+		trial->more_bytes = greater_growth(
+			trial->more_bytes, blx__tree_bytes(machine->tree), blx__tree_bytes(tree));
+		trial->more_keys = greater_growth(
+			trial->more_keys, blx__tree_count(machine->tree), blx__tree_count(tree));
 		blx__tree_unref(tree);
 	}
 	blx__buf_finish(&txn);
@@ -101,21 +120,22 @@ static int try_branch(struct blx__machine *machine, const struct blx__txn_reader
 }
 
 /* Answers with the findings. */
-static int vote(struct blx__machine *machine, const struct blx__txn_reader *part, uint64_t ticket)
+static int vote(
+	struct blx__machine *machine, const struct blx__txn_reader *part, struct trial *trial)
 {
 	struct blx__buf bytes[3] = {{0}}; /* the results of both branches, and the guards */
 	int rv = blx__txn_guards_each(machine->tree, part, &bytes[2]);
 	int i;
 
 	for (i = BLX__THEN; rv == 0 && i <= BLX__ELSE; i++) {
-		rv = try_branch(machine, part, i, &bytes[i]);
+		rv = try_branch(machine, part, i, trial, &bytes[i]);
 	}
 	if (rv == 0 && bytes[BLX__THEN].len + bytes[BLX__ELSE].len > BLX__FOREIGN_MAX) {
 		rv = blx__error_set(&machine->refusal, BLX_ETOOBIG,
 			"its paths are in several groups, so its gets may return at most 2 MiB");
 	}
 	if (rv == 0) {
-		struct blx__vote yes = {.ticket = ticket,
+		struct blx__vote yes = {.ticket = trial->ticket,
 			.findings = {.guards = span_of(&bytes[2]),
 				.results = {
 					span_of(&bytes[BLX__THEN]), span_of(&bytes[BLX__ELSE])}}};
@@ -129,7 +149,8 @@ static int vote(struct blx__machine *machine, const struct blx__txn_reader *part
 }
 
 static int store_part(struct blx__machine *machine, const struct blx__command *write,
-	const struct blx__ledger_command *command, const struct blx__txn_reader *part)
+	const struct blx__ledger_command *command, const struct blx__txn_reader *part,
+	const struct trial *trial)
 {
 	struct locking locking = {.machine = machine, .id = command->attempt.id};
 	struct blx__prepared prepared = {.attempt = command->attempt,
@@ -137,7 +158,9 @@ static int store_part(struct blx__machine *machine, const struct blx__command *w
 		.subject = machine->subjects->now,
 		.session = write->session,
 		.seq = write->seq,
-		.part = command->txn};
+		.part = command->txn,
+		.more_bytes = trial->more_bytes,
+		.more_keys = trial->more_keys};
 	struct blx__buf value;
 	int rv;
 
@@ -173,6 +196,7 @@ static int prepare(struct blx__machine *machine, const struct blx__command *writ
 	const struct blx__item *before = blx__ledger_get(
 		machine->ledger, blx__ledger_key1(BLX__LEDGER_PREPARED, command->attempt.id));
 	struct blx__callers_now now = blx__machine_now(machine);
+	struct trial trial = {.ticket = ticket_now(machine)};
 	struct blx__txn_reader part;
 	struct blx__reply reply;
 	enum blx__callers_verdict known = blx__callers_peek(&machine->callers, write, &now, &reply);
@@ -191,10 +215,11 @@ static int prepare(struct blx__machine *machine, const struct blx__command *writ
 	}
 	rv = check_part(machine, command, &part);
 	if (rv == 0 && before != NULL) {
-		return vote(machine, &part, blx__prepared_of(before).ticket);
+		trial = (struct trial){.ticket = blx__prepared_of(before).ticket, .has_room = true};
+		return vote(machine, &part, &trial);
 	}
-	rv = rv != 0 ? rv : vote(machine, &part, ticket_now(machine));
-	return rv != 0 ? rv : store_part(machine, write, command, &part);
+	rv = rv != 0 ? rv : vote(machine, &part, &trial);
+	return rv != 0 ? rv : store_part(machine, write, command, &part, &trial);
 }
 
 /* Applies a branch in the name of the write's subject. */

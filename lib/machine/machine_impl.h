@@ -94,7 +94,7 @@ int blx__machine_settle(struct blx__machine *machine);
 int blx__machine_check_custody(
 	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own);
 
-/* As blx__quota_admits(). */
+/* As blx__quota_admits(). The prepared parts hold their room. */
 int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len);
 
 /* Returns the reply with this code, and with the reason in machine->refusal if it has one. */

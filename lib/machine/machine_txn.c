@@ -181,13 +181,35 @@ static uint64_t lesser_limit(uint64_t a, uint64_t b)
 	return a != 0 && (b == 0 || a < b) ? a : b;
 }
 
+static struct blx__quota held_by_parts(const struct blx__tree *ledger)
+{
+	struct blx__ledger_key key = blx__ledger_key(BLX__LEDGER_PREPARED);
+	struct blx__quota held = {0};
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__ledger_first(&cursor, ledger, key);
+
+	for (; item != NULL; item = blx__ledger_next(&cursor, key)) {
+		struct blx__prepared prepared = blx__prepared_of(item);
+
+		held.bytes += prepared.more_bytes;
+		held.keys += prepared.more_keys;
+	}
+	return held;
+}
+
 int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len)
 {
 	const struct blx__quota *part = &machine->holdings.limit;
 	struct blx__quota quota = {.bytes = lesser_limit(machine->quota.bytes, part->bytes),
 		.keys = lesser_limit(machine->quota.keys, part->keys)};
-	int rv = blx__quota_admits(&quota, machine->tree, machine->meta.revision + 1, txn, len);
+	struct blx__quota held = {0};
+	int rv;
 
+	/* The system group is the home of its transactions, and so has no parts. */
+	if (machine->group != BLX__SYSTEM_GROUP && (quota.bytes != 0 || quota.keys != 0)) {
+		held = held_by_parts(machine->ledger);
+	}
+	rv = blx__quota_admits(&quota, &held, machine->tree, machine->meta.revision + 1, txn, len);
 	if (rv == BLX_EQUOTA && machine->group != BLX__SYSTEM_GROUP) {
 		(void)blx__error_set(&machine->refusal, rv,
 			"group %u is full; if groups.quota_bytes or groups.quota_keys is set, "

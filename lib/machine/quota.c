@@ -23,15 +23,18 @@ struct blx__quota blx__quota_of(const struct blx__tree *tree)
 
 /* Returns whether the transaction could exceed a limit. A transaction adds fewer bytes than
  * its own length, and at most one key per operation. */
-static bool is_near(const struct blx__quota *quota, const struct blx__tree *tree, size_t txn_len)
+static bool is_near(const struct blx__quota *quota, const struct blx__quota *held,
+	const struct blx__tree *tree, size_t txn_len)
 {
-	return (quota->bytes != 0 && blx__tree_bytes(tree) + txn_len > quota->bytes) ||
-	       (quota->keys != 0 && blx__tree_count(tree) + BLX_TXN_OPS_MAX > quota->keys);
+	return (quota->bytes != 0 &&
+		       blx__tree_bytes(tree) + held->bytes + txn_len > quota->bytes) ||
+	       (quota->keys != 0 &&
+		       blx__tree_count(tree) + held->keys + BLX_TXN_OPS_MAX > quota->keys);
 }
 
-static bool is_beyond(uint64_t limit, uint64_t before, uint64_t after)
+static bool is_beyond(uint64_t limit, uint64_t held, uint64_t before, uint64_t after)
 {
-	return limit != 0 && after > before && after > limit;
+	return limit != 0 && after > before && after + held > limit;
 }
 
 bool blx__quota_is_setting(const struct blx__item *item)
@@ -98,22 +101,22 @@ static uint64_t less(uint64_t after, int64_t exempt)
 	return after - (uint64_t)exempt;
 }
 
-int blx__quota_admits(const struct blx__quota *quota, struct blx__tree *tree, uint64_t revision,
-	const void *txn, size_t len)
+int blx__quota_admits(const struct blx__quota *quota, const struct blx__quota *held,
+	struct blx__tree *tree, uint64_t revision, const void *txn, size_t len)
 {
 	uint64_t hash = blx__tree_hash(tree);
 	struct blx__tree *after;
 	struct exempt exempt;
 	int rv;
 
-	if (!is_near(quota, tree, len)) {
+	if (!is_near(quota, held, tree, len)) {
 		return 0;
 	}
 	after = blx__tree_ref(tree);
 	rv = try_it(&after, revision, txn, len, &exempt);
-	if (rv == 0 && (is_beyond(quota->bytes, blx__tree_bytes(tree),
+	if (rv == 0 && (is_beyond(quota->bytes, held->bytes, blx__tree_bytes(tree),
 				less(blx__tree_bytes(after), exempt.bytes)) ||
-			       is_beyond(quota->keys, blx__tree_count(tree),
+			       is_beyond(quota->keys, held->keys, blx__tree_count(tree),
 				       less(blx__tree_count(after), exempt.keys)))) {
 		rv = BLX_EQUOTA;
 	}

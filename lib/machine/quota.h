@@ -34,8 +34,9 @@ struct blx__quota blx__quota_of(const struct blx__tree *tree);
 bool blx__quota_is_setting(const struct blx__item *item);
 
 /* Checks whether the transaction may be applied to the tree at that revision. Returns 0,
- * BLX_EQUOTA or BLX_ENOMEM. Changes nothing. Costs almost nothing unless a limit is near. */
-int blx__quota_admits(const struct blx__quota *quota, struct blx__tree *tree, uint64_t revision,
-	const void *txn, size_t len);
+ * BLX_EQUOTA or BLX_ENOMEM. Changes nothing. Costs almost nothing unless a limit is near. held is
+ * room that others were promised, and counts as used. */
+int blx__quota_admits(const struct blx__quota *quota, const struct blx__quota *held,
+	struct blx__tree *tree, uint64_t revision, const void *txn, size_t len);
 
 #endif

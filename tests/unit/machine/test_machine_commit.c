@@ -317,12 +317,30 @@ Test(machine_commit, a_part_is_refused_by_the_quota_before_the_verdict_and_never
 	cr_assert_eq(attempt_prepare(attempt_of(1, "b=1 c=1 i=1"), 2), BLX_EQUOTA);
 	cr_assert(is_free(2));
 	attempt = prepared(2, "b=1 c=1");
-	cr_assert_eq(group_write(2, 0, "i=1"), 0);
+	limit.limit.bytes = 1;
+	cr_assert_eq(group_command(2, &limit), 0);
 
 	cr_assert_eq(attempt_end(attempt), 0);
 
 	cr_assert_str_eq(group_get(2, "c"), "1/1");
 	cr_assert_eq(group_write(2, 0, "j=1"), BLX_EQUOTA);
+}
+
+Test(machine_commit, a_prepared_part_holds_its_room_in_the_quota, SHARDED)
+{
+	struct blx__ledger_command limit = {.verb = BLX__VERB_LIMIT, .limit.keys = 1};
+	struct attempt *attempt;
+
+	cr_assert_eq(group_command(2, &limit), 0);
+	attempt = prepared(2, "b=1 e=1 c=1");
+
+	cr_assert_eq(group_write(2, 0, "i=1"), BLX_EQUOTA);
+	cr_assert_eq(attempt_prepare(attempt_of(3, "/x=1 i=1"), 2), BLX_EQUOTA);
+	cr_assert_eq(attempt_prepare(attempt, 2), 0, "it does not count against itself");
+
+	cr_assert_eq(group_command(1, &limit), 0);
+	cr_assert_eq(attempt_end(attempt), BLX_EQUOTA);
+	cr_assert_eq(group_write(2, 0, "i=1"), 0, "the abort has freed the room");
 }
 
 Test(machine_commit, the_quota_of_the_home_aborts_all_parts, SHARDED)
