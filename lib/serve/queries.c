@@ -21,6 +21,7 @@ struct query_work {
 	struct blx__subject subject;  /* who asks */
 	uint64_t round;               /* each subject has one statement in a round */
 	struct blx__image *image;     /* owned */
+	bool has_cut;                 /* image is that of a cut */
 	struct blx__permit permit;    /* owned; the rights of the subject */
 	uint8_t *body;                /* owned; query points into it */
 	struct blx__query query;
@@ -233,6 +234,7 @@ static struct query_work *work_create(
 	atomic_init(&work->stop, false);
 	work->queries = queries;
 	work->subject = request->subject;
+	work->has_cut = image != NULL;
 	blx__permit_begin(queries->group->machine, &request->subject, &work->permit);
 	work->image =
 		image != NULL ? blx__image_ref(image) : blx__machine_pin(queries->group->machine);
@@ -293,6 +295,24 @@ static bool may_ask(const struct blx__queries *queries, struct blx__request *req
 	return ok;
 }
 
+/* Each cut is a copy of all groups. The statements that wait for the thread take the newest one, so
+ * that only the running one keeps another. They also take the rights of now. */
+static void share_cut(struct blx__queries *queries, struct blx__image *image)
+{
+	struct blx__list *link;
+
+	blx__list_foreach (link, &queries->works) {
+		struct query_work *work = work_of(link);
+
+		if (link != queries->works.next && work->has_cut && work->image != image) {
+			blx__release_later(queries->group, release, work->image);
+			work->image = blx__image_ref(image);
+			blx__permit_end(&work->permit);
+			blx__permit_begin(queries->group->machine, &work->subject, &work->permit);
+		}
+	}
+}
+
 void blx__queries_add(struct blx__queries *queries, struct blx__request *request)
 {
 	blx__queries_add_cut(queries, request, NULL);
@@ -303,6 +323,9 @@ void blx__queries_add_cut(
 {
 	struct query_work *work;
 
+	if (image != NULL) {
+		share_cut(queries, image);
+	}
 	if (!may_ask(queries, request)) {
 		return;
 	}

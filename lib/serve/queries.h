@@ -37,7 +37,8 @@ bool blx__queries_idle(const struct blx__queries *queries);
 /* Takes over a BLX__OP_SQL request. Refuses it if its subject may read nothing at all. */
 void blx__queries_add(struct blx__queries *queries, struct blx__request *request);
 
-/* The same with the image of a cut, which is borrowed until return. NULL: that of the replica. */
+/* The same with the image of a cut, which is borrowed until return. NULL: that of the replica.
+ * Queued statements with an older cut get this one instead. */
 struct blx__image;
 void blx__queries_add_cut(
 	struct blx__queries *queries, struct blx__request *request, struct blx__image *image);

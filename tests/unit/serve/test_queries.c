@@ -17,6 +17,7 @@
 struct asked {
 	struct blx__request request;
 	int code; /* 1: no answer yet */
+	uint64_t revision;
 	char why[BLX_ERROR_MESSAGE_SIZE];
 };
 
@@ -99,13 +100,15 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	struct asked *one = blx__container_of(request, struct asked, request);
 
 	one->code = response->code;
+	one->revision = response->revision;
 	(void)snprintf(one->why, sizeof one->why, "%.*s", (int)response->message_len,
 		response->message != NULL ? response->message : "");
 	order[strlen(order)] = request->subject.is_admin ? 'r' : request->subject.name[0];
 	blx__account_end(request);
 }
 
-static struct asked *ask(const struct blx__subject *subject)
+/* cut NULL: the statement reads the replica. */
+static struct asked *ask_with(const struct blx__subject *subject, struct blx__image *cut)
 {
 	struct asked *one = &asked[count++];
 
@@ -118,8 +121,13 @@ static struct asked *ask(const struct blx__subject *subject)
 		.subject = *subject};
 	blx__list_init(&one->request.link);
 	cr_assert_eq(blx__account_begin(&accounts, &one->request, NULL), 0);
-	blx__queries_add(&queries, &one->request);
+	blx__queries_add_cut(&queries, &one->request, cut);
 	return one;
+}
+
+static struct asked *ask(const struct blx__subject *subject)
+{
+	return ask_with(subject, NULL);
 }
 
 /* Lets the thread finish the statement that it runs. */
@@ -239,4 +247,24 @@ Test(queries, who_may_read_nothing_is_refused, .init = begin, .fini = end)
 	cr_assert_eq(ask(&bob)->code, 1);
 	run_all();
 	cr_assert_eq(asked[1].code, 0, "%s", asked[1].why);
+}
+
+Test(queries, those_that_wait_share_the_newest_cut, .init = begin, .fini = end)
+{
+	unsigned i;
+
+	for (i = 0; i < 4; i++) {
+		struct blx__image *cut;
+
+		store_put(group.machine, "/a", "1", NULL);
+		cut = blx__machine_pin(group.machine);
+		(void)ask_with(&root, i != 2 ? cut : NULL);
+		blx__image_unref(cut);
+	}
+	run_all();
+
+	cr_assert_eq(asked[0].revision, 1, "it was running");
+	cr_assert_eq(asked[1].revision, 4);
+	cr_assert_eq(asked[2].revision, 3, "it reads no cut");
+	cr_assert_eq(asked[3].revision, 4);
 }
