@@ -9,6 +9,8 @@
 #include "group/release.h"
 #include "serve/forward.h"
 
+#include <stdio.h>
+
 struct pin {
 	struct blx__list link;
 	uint64_t token;
@@ -75,16 +77,22 @@ static void answer(struct blx__request *request, struct blx__buf *body)
 	blx__buf_finish(body);
 }
 
+void blx__pinned_put(struct blx__buf *buf, const struct blx__pinned *pinned)
+{
+	blx__put_text(buf, pinned->member);
+	blx__put_u64(buf, pinned->token);
+	blx__put_u64(buf, pinned->meta.index);
+	blx__put_u64(buf, pinned->meta.term);
+	blx__put_u64(buf, pinned->meta.revision);
+	blx__put_u64(buf, (uint64_t)pinned->meta.time_ms);
+}
+
 static void pinned_put(struct blx__buf *buf, const char *member, const struct pin *pin)
 {
-	const struct blx__image_meta *meta = blx__image_meta(pin->image);
+	struct blx__pinned pinned = {.token = pin->token, .meta = *blx__image_meta(pin->image)};
 
-	blx__put_text(buf, member);
-	blx__put_u64(buf, pin->token);
-	blx__put_u64(buf, meta->index);
-	blx__put_u64(buf, meta->term);
-	blx__put_u64(buf, meta->revision);
-	blx__put_u64(buf, (uint64_t)meta->time_ms);
+	(void)snprintf(pinned.member, sizeof pinned.member, "%s", member);
+	blx__pinned_put(buf, &pinned);
 }
 
 bool blx__pinned_get(const void *data, size_t len, struct blx__pinned *ret_pinned)

@@ -37,6 +37,7 @@ struct blx__pinned {
 	struct blx__image_meta meta; /* without the id of the cluster */
 };
 
+void blx__pinned_put(struct blx__buf *buf, const struct blx__pinned *pinned);
 bool blx__pinned_get(const void *data, size_t len, struct blx__pinned *ret_pinned);
 
 void blx__cut_pins_init(struct blx__cut_pins *pins, struct blx__group *system);
