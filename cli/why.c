@@ -32,7 +32,23 @@ static bool concerns(const char *service, int kind, const char *name, const json
 	return kind == BLX_RECORD_SERVICE && strcmp(name, service) == 0;
 }
 
-static void add_change(struct search *search, const blx_event *event)
+/* Groups report in no certain order, but the changes of one path are in order. */
+static size_t place_of(const json_t *found, const json_t *change)
+{
+	size_t at = json_array_size(found);
+
+	for (; at > 0; at--) {
+		const json_t *before = json_array_get(found, at - 1);
+
+		if (strcmp(survey_text(before, "time"), survey_text(change, "time")) <= 0 ||
+			strcmp(survey_text(before, "path"), survey_text(change, "path")) == 0) {
+			break;
+		}
+	}
+	return at;
+}
+
+static void add_change(struct search *search, const blx_event *event, bool is_wide)
 {
 	const char *name = NULL;
 	int kind = blx_record_kind_at(event->path, &name);
@@ -50,7 +66,9 @@ static void add_change(struct search *search, const blx_event *event)
 		if (after != NULL) {
 			(void)json_object_set_new(change, "fields", changes_of(before, after));
 		}
-		(void)json_array_append_new(search->found, change);
+		(void)json_array_insert_new(search->found,
+			is_wide ? place_of(search->found, change) : json_array_size(search->found),
+			change);
 	}
 	if (json_array_size(search->found) > search->count_max) {
 		(void)json_array_remove(search->found, 0);
@@ -59,23 +77,21 @@ static void add_change(struct search *search, const blx_event *event)
 	json_decref(after);
 }
 
-/* The search compares revisions, which needs a single group. */
-static int check_unsharded(const struct search *search, blx_watch *watch, int rv, blx_error *error)
+static bool reads_all_groups(blx_watch *watch)
 {
 	char position[BLX_WATCH_POSITION_SIZE] = "";
 
-	if (watch == NULL) {
-		return rv;
-	}
 	(void)blx_watch_position(watch, position, sizeof position, NULL);
-	if (rv != BLX_EINVAL && !watch_is_wide(position)) {
-		return rv;
-	}
+	return watch_is_wide(position);
+}
+
+/* A watch of all groups starts only from a time when group 0 had all its keys. */
+static int fail_sharded(const struct search *search, blx_error *error)
+{
 	error->code = BLX_EINVAL;
 	(void)snprintf(error->message, sizeof error->message,
-		"%.100s reaches keys that are or were sharded, and \"why\" searches only group 0; "
-		"use "
-		"\"blixard events --audit\"",
+		"%.100s reaches sharded keys, and not all changes since they left group 0 are "
+		"kept; use \"blixard events --audit\"",
 		search->pattern);
 	return BLX_EINVAL;
 }
@@ -95,14 +111,19 @@ static int read_changes(const struct ctx *ctx, struct search *search, blx_error 
 	while (rv == 0 && !is_done &&
 		(rv = blx_watch_next(watch, ctx_left_ms(ctx), &event, error)) == 0) {
 		bool is_change = event.kind == BLX_EVENT_PUT || event.kind == BLX_EVENT_DELETE;
+		bool is_wide = reads_all_groups(watch);
 
 		if (is_change) {
-			add_change(search, &event);
+			add_change(search, &event, is_wide);
 		}
-		is_done = event.kind != BLX_EVENT_COMPACTED && event.revision >= search->to &&
-			  !event.more;
+		/* Revisions of different groups cannot be compared. */
+		is_done = is_wide ? event.kind == BLX_EVENT_PROGRESS
+				  : event.kind != BLX_EVENT_COMPACTED &&
+					    event.revision >= search->to && !event.more;
 	}
-	rv = check_unsharded(search, watch, rv, error);
+	if (rv == BLX_EINVAL && watch != NULL) {
+		rv = fail_sharded(search, error);
+	}
 	blx_watch_free(watch);
 	return rv;
 }

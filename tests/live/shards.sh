@@ -89,8 +89,12 @@ check ".groups[4].keys | . > 0 and . <= $keys * 0.30"
 
 echo "-- a slot moves to the group that it is pinned to"
 to=$(($(group_of /acct/alice) % 4 + 1))
+expect 0 "" b kv put /acct/alice/why before
 expect 0 "" b shard move acct 92 $to --wait
 expect 0 "group $to," b kv locate /acct/alice
+expect 0 "" b kv rm /acct/alice/why
+[ "$(b why /acct/alice/why -o json | jq -c '[.changes[].created]')" = "[true,false]" ] ||
+	fail "why does not follow a key over a move: $(b why /acct/alice/why 2>&1)"
 expect 0 "" b shard rebalance acct --wait
 check '.rules[0] | .pinned == [] and .groups == [1, 2, 3, 4]'
 one=$(key_in 1)
