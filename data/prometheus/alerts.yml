@@ -68,7 +68,9 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} will have a full disk within a day"}
       - alert: BlixardQuota
-        expr: blixard_store_bytes / (blixard_quota_bytes > 0) >= 0.9 or blixard_store_keys / (blixard_quota_keys > 0) >= 0.9
+        expr: >
+          (blixard_store_bytes + sum without (group) (blixard_group_bytes) or blixard_store_bytes) / (blixard_quota_bytes > 0) >= 0.9
+          or (blixard_store_keys + sum without (group) (blixard_group_keys) or blixard_store_keys) / (blixard_quota_keys > 0) >= 0.9
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has a store near its quota"}

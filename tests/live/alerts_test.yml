@@ -102,6 +102,19 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_store_bytes{instance="good"}', values: 10x60}
+      - {series: 'blixard_group_bytes{instance="good",group="1"}', values: 40x60}
+      - {series: 'blixard_quota_bytes{instance="good"}', values: 100x60}
+      - {series: 'blixard_store_bytes{instance="bad"}', values: 10x60}
+      - {series: 'blixard_group_bytes{instance="bad",group="1"}', values: 40x60}
+      - {series: 'blixard_group_bytes{instance="bad",group="2"}', values: 45x60}
+      - {series: 'blixard_quota_bytes{instance="bad"}', values: 100x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardQuota", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_writes_total{instance="good",outcome="applied"}', values: 0+5x60}
       - {series: 'blixard_writes_total{instance="bad",outcome="unknown"}', values: 0+5x60}
     promql_expr_test:
