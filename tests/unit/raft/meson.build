@@ -9,7 +9,7 @@ lib_raft_sim = static_library('blx-raft-sim',
 
 foreach name : ['change_text', 'conf', 'guard_ack', 'guard_chaos', 'guard_check', 'guard_conf', 'guard_disk',
     'guard_grow', 'guard_lead', 'guard_recv', 'guard_send', 'guard_turn', 'guard_vote', 'heap',
-    'guard_member', 'members', 'names', 'raft', 'text', 'suspect', 'wire']
+    'guard_member', 'members', 'names', 'raft', 'text', 'suspect', 'vouch', 'wire']
   test('unit-raft-' + name,
     executable('test-raft-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
