@@ -48,6 +48,17 @@ void blx__keyring_configure(struct blx__keyring *keyring, const struct blx__memb
 	}
 }
 
+/* Returns the place of the oldest rumor. newer_count: there is none. */
+static unsigned first_rumor(const struct blx__keyring *keyring)
+{
+	unsigned i = 0;
+
+	while (i < keyring->newer_count && !keyring->newer[i].is_rumor) {
+		i++;
+	}
+	return i;
+}
+
 void blx__keyring_add(struct blx__keyring *keyring, uint64_t id, const struct blx__pins *pins)
 {
 	unsigned i;
@@ -59,7 +70,8 @@ void blx__keyring_add(struct blx__keyring *keyring, uint64_t id, const struct bl
 	if (i < keyring->newer_count) {
 		remove_newer(keyring, i);
 	} else if (keyring->newer_count == BLX__KEYRING_NEWER_MAX) {
-		remove_newer(keyring, 0); /* heard of first */
+		remove_newer(
+			keyring, first_rumor(keyring) % BLX__KEYRING_NEWER_MAX); /* or the oldest */
 	}
 	keyring->newer[keyring->newer_count++] = (struct blx__key_owner){.id = id, .pins = *pins};
 	POST(keyring->newer_count <= BLX__KEYRING_NEWER_MAX);
@@ -152,7 +164,7 @@ void blx__keyring_put(struct blx__buf *buf, const struct blx__keyring *keyring)
 /* Returns false at the end, and if the rest is malformed or from a later version. */
 static bool owner_get(struct blx__reader *reader, uint32_t *count, struct blx__key_owner *ret_owner)
 {
-	struct blx__key_owner owner;
+	struct blx__key_owner owner = {.is_rumor = false};
 	const uint8_t *bytes;
 
 	if (*count == 0) {
@@ -181,6 +193,28 @@ void blx__keyring_hear(struct blx__keyring *keyring, struct blx__reader *reader,
 	while (owner_get(reader, &count, &owner)) {
 		if (owner.id > id_max) {
 			blx__keyring_add(keyring, owner.id, &owner.pins);
+		}
+	}
+}
+
+static bool takes_rumor(const struct blx__keyring *keyring, uint64_t id)
+{
+	unsigned at = 0;
+	const struct blx__key_owner *known = next_of(keyring, id, &at);
+
+	return known != NULL ? known->is_rumor : first_rumor(keyring) < BLX__KEYRING_NEWER_MAX;
+}
+
+void blx__keyring_hear_rumors(
+	struct blx__keyring *keyring, struct blx__reader *reader, uint64_t id_max)
+{
+	uint32_t count = blx__get_u32(reader);
+	struct blx__key_owner owner;
+
+	while (owner_get(reader, &count, &owner)) {
+		if (owner.id > id_max && takes_rumor(keyring, owner.id)) {
+			blx__keyring_add(keyring, owner.id, &owner.pins);
+			keyring->newer[keyring->newer_count - 1].is_rumor = true;
 		}
 	}
 }

@@ -22,6 +22,7 @@
 struct blx__key_owner {
 	uint64_t id;
 	struct blx__pins pins;
+	bool is_rumor; /* no known voter has told them */
 };
 
 /* Zeroed: no keys. */
@@ -54,6 +55,11 @@ struct blx__pins blx__keyring_of(const struct blx__keyring *keyring, uint64_t id
  * members with an id above id_max are stored. */
 void blx__keyring_put(struct blx__buf *buf, const struct blx__keyring *keyring);
 void blx__keyring_hear(struct blx__keyring *keyring, struct blx__reader *reader, uint64_t id_max);
+
+/* The same for a sender that is not known as a voter. It cannot replace or displace other keys than
+ * such rumors, or it could pose as a new voter. */
+void blx__keyring_hear_rumors(
+	struct blx__keyring *keyring, struct blx__reader *reader, uint64_t id_max);
 
 /* Returns the keys of the member that the sender accepts both by its latest and by its committed
  * configuration. It continues to accept them if the latest configuration is rolled back. */

@@ -27,6 +27,7 @@ static void configure_one(struct blx__peers *peers, const struct blx__member *me
 		memcpy(peer->name, member->name, sizeof peer->name);
 	}
 	memcpy(peer->address, member->address, sizeof peer->address);
+	peer->is_voter = member->role == BLX__VOTER;
 	if (!peer->is_member) {
 		peer->is_member = true;
 		peer->leaving = false;

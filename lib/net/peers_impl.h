@@ -33,6 +33,7 @@ struct peer {
 	char name[BLX__NAME_LEN_MAX + 1];
 	char address[BLX__ADDRESS_LEN_MAX + 1]; /* empty: unknown */
 	bool is_member;                         /* in the configuration; otherwise only admitted */
+	bool is_voter;                          /* by the latest configuration that has it */
 	/* removed from the configuration; destroyed when the timer fires */
 	bool leaving;
 	bool is_certified;             /* by a CA, on its latest connection, */

@@ -29,9 +29,19 @@ void blx__peer_hear_keys(struct peer *peer, const void *payload, size_t len)
 	struct blx__peers *peers = peer->peers;
 	struct blx__reader keys = blx__reader_of(payload, len);
 	struct blx__reader own = keys;
+	struct blx__list *link;
 
-	blx__keyring_hear(&peers->keyring, &keys, peers->id_max);
 	peer->told = blx__keyring_told(&own, peers->opts.identity->id);
+	if (peers->configured && !(peer->is_member && peer->is_voter)) {
+		blx__keyring_hear_rumors(&peers->keyring, &keys, peers->id_max);
+		return;
+	}
+	blx__keyring_hear(&peers->keyring, &keys, peers->id_max);
+	blx__list_foreach (link, &peers->list) {
+		if (peers->configured && !peer_of(link)->is_member) {
+			blx__peer_check_key(peer_of(link)); /* a rumor may have let it in */
+		}
+	}
 }
 
 bool blx__peer_needs_key(const struct blx__peers *peers, uint64_t id)

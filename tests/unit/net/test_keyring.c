@@ -229,3 +229,34 @@ RING_TEST(number_of_newer_members_is_bounded_and_the_last_ones_stay)
 	cr_assert(has(6, 1));
 	cr_assert(has(BLX__KEYRING_NEWER_MAX + 5, 1));
 }
+
+static void hear_rumor(uint64_t id, uint8_t number)
+{
+	struct blx__pin pin = pin_of(number);
+	struct blx__buf buf = {0};
+	struct blx__reader reader;
+
+	blx__put_u32(&buf, 1);
+	blx__put_u64(&buf, id);
+	blx__put_u8(&buf, 1);
+	blx__buf_append(&buf, pin.bytes, sizeof pin.bytes);
+	reader = blx__reader_of(buf.data, buf.len);
+	blx__keyring_hear_rumors(&ring, &reader, 0);
+	blx__buf_finish(&buf);
+}
+
+RING_TEST(rumor_neither_replaces_nor_displaces_the_word_of_a_voter)
+{
+	struct blx__pins pins = pins_of(1, 0);
+	uint64_t id;
+
+	hear_rumor(7, 66);
+	cr_assert(has(7, 66));
+	blx__keyring_add(&ring, 7, &pins);
+	for (id = 7; id < 7 + 2 * BLX__KEYRING_NEWER_MAX; id++) {
+		hear_rumor(id, 66);
+	}
+	cr_assert(has(7, 1));
+	cr_assert_not(has(7, 66));
+	cr_assert(has(id - 1, 66));
+}
