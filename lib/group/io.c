@@ -223,7 +223,11 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		blx__peers_break(io->group->peers, from, why);
 		return;
 	}
-	if (is_of_election(&message) && blx__io_is_below_floor(io)) {
+	if ((is_of_election(&message) && blx__io_is_below_floor(io)) ||
+		!blx__io_believes(io, &message, from)) {
+		if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
+			blx__io_install_decline(io, from, message.install_snapshot.last_index);
+		}
 		blx__wire_free(&message);
 		return;
 	}

@@ -33,6 +33,14 @@ struct raft_io *blx__io_raft(struct blx__io *io);
 /* Handles a raft message from a member. */
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
 
+/* Handle BLX__KIND_WHO_VOTES and BLX__KIND_VOTERS. */
+struct blx__reader;
+void blx__io_on_who_votes(struct blx__io *io, uint64_t from);
+void blx__io_on_voters(struct blx__io *io, uint64_t from, struct blx__reader *reader);
+
+/* Returns whether the member may lead the group by what this member has stored. */
+bool blx__io_knows_voter(struct blx__io *io, uint64_t id);
+
 /* The process of that member has ended. If it led, the others elect the next leader at once. */
 void blx__io_leader_gone(struct blx__io *io, uint64_t id);
 

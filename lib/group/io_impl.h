@@ -10,6 +10,7 @@
 #include "raft/members.h"
 #include "group/io_meta.h"
 #include "raft/libraft.h"
+#include "raft/vouch.h"
 #include "snapshot/manifest.h"
 #include "sys/env.h"
 #include "wal/wal.h"
@@ -73,6 +74,11 @@ struct blx__io {
 	} told[BLX__MEMBERS_MAX];
 	struct blx__post notice_post;
 
+	struct blx__vouch vouch;
+	uint64_t warned_ns;  /* that a member is believed unchecked; 0: never */
+	raft_term held_term; /* the last one in which this leader ignored a greater term, */
+	uint64_t held_ns;    /* and since when */
+
 	struct blx__io_snapshot snapshot;
 	struct blx__image *given;     /* owned: pinned for the next snapshot_put */
 	struct blx__image *fetched;   /* owned: fetched for the next install */
@@ -129,8 +135,13 @@ void blx__io_snapshot_finish(struct blx__io_snapshot *snapshot);
 
 /* In io_install.c. Handles an InstallSnapshot. Takes ownership of message. */
 void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raft_id from);
+/* Tells the sender of a dropped offer to try again. */
+void blx__io_install_decline(struct blx__io *io, raft_id from, raft_index index);
 void blx__io_install_destroy(struct blx__io *io);
 void blx__io_install_refuse(struct blx__timer *timer);
+
+/* In io_trust.c. Returns whether raft may see the message. */
+bool blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from);
 
 /* Passes a message to raft as if it had just arrived. Takes ownership of message. */
 void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from);

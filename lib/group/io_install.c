@@ -78,6 +78,11 @@ static unsigned usual_pause_ms(const struct blx__io *io)
 	return io->group->opts.election_timeout_ms / 2;
 }
 
+void blx__io_install_decline(struct blx__io *io, raft_id from, raft_index index)
+{
+	refuse_later(io, from, index, usual_pause_ms(io));
+}
+
 /* Notifies the leader that its snapshot was not installed. libraft expects a rejected
  * AppendEntries with the snapshot's index, and then checks again what the follower needs. It
  * ignores a late one. */

@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 /* Promise before reading the term. The member then stays in the reported term for the time of
- * the promise. */
+ * the promise. A learner gets none, or it could prevent all elections. */
 static void on_probe(struct blx__group *group, uint64_t id, struct blx__reader *reader)
 {
 	uint64_t nonce = blx__get_u64(reader);
@@ -21,7 +21,8 @@ static void on_probe(struct blx__group *group, uint64_t id, struct blx__reader *
 	if (!blx__reader_done(reader)) {
 		return;
 	}
-	reply[16] = blx__read_lease_promise(&group->read_lease, promise_ms);
+	reply[16] = blx__io_knows_voter(group->io, id) &&
+		    blx__read_lease_promise(&group->read_lease, promise_ms);
 	blx__store_u64(reply, nonce);
 	blx__store_u64(reply + 8, blx__raft_term(group->raft));
 	(void)blx__group_send(group, id, BLX__KIND_PROBE_REPLY, reply, sizeof reply);
@@ -41,7 +42,8 @@ static void on_probe_reply(struct blx__group *group, uint64_t id, struct blx__re
 static bool is_of_group(const struct blx__frame *frame)
 {
 	return frame->kind == BLX__KIND_RAFT || frame->kind == BLX__KIND_PROBE ||
-	       frame->kind == BLX__KIND_PROBE_REPLY;
+	       frame->kind == BLX__KIND_PROBE_REPLY || frame->kind == BLX__KIND_WHO_VOTES ||
+	       frame->kind == BLX__KIND_VOTERS;
 }
 
 /* Without a replica the frame is lost, as it may be in any network. */
@@ -57,6 +59,10 @@ static void on_group_frame(struct blx__node *node, uint64_t id, const struct blx
 		blx__io_on_frame(replica->group.io, id, frame);
 	} else if (frame->kind == BLX__KIND_PROBE) {
 		on_probe(&replica->group, id, &reader);
+	} else if (frame->kind == BLX__KIND_WHO_VOTES) {
+		blx__io_on_who_votes(replica->group.io, id);
+	} else if (frame->kind == BLX__KIND_VOTERS) {
+		blx__io_on_voters(replica->group.io, id, &reader);
 	} else {
 		on_probe_reply(&replica->group, id, &reader);
 	}
@@ -81,6 +87,8 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	case BLX__KIND_RAFT:
 	case BLX__KIND_PROBE:
 	case BLX__KIND_PROBE_REPLY:
+	case BLX__KIND_WHO_VOTES:
+	case BLX__KIND_VOTERS:
 		on_group_frame(node, id, frame);
 		break;
 	case BLX__KIND_HEARD:

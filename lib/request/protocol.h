@@ -40,7 +40,9 @@ enum blx__kind {
 	BLX__KIND_UNWANTED = 27,    /* frame id: such a call, for which nobody waits any more */
 	BLX__KIND_ECHO = 28,       /* frame id: any number; asks for the next kind (net/echoes.h) */
 	BLX__KIND_ECHO_REPLY = 29, /* the same frame id; u64 wall time in ms */
-	BLX__KIND_BEAT = 30        /* the groups that the sender holds and leads: shard/beat.h */
+	BLX__KIND_BEAT = 30,       /* the groups that the sender holds and leads: shard/beat.h */
+	BLX__KIND_WHO_VOTES = 31,  /* frame id: a group; asks for the next kind */
+	BLX__KIND_VOTERS = 32      /* the same frame id; its voters: group/io_trust.c */
 };
 
 /* Returns whether name is valid in BLX__OP_CALL for a member, a function or an id: 1 to

@@ -3,6 +3,7 @@
 #include "one.h"
 
 #include "embed/node.h"
+#include "raft/wire.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 #include "store/path.h"
@@ -239,6 +240,49 @@ Test(shard_abuse, the_reports_of_a_learner_do_not_count, .init = begin_with_lear
 
 	cr_assert_eq(blx_node_stop(one.node, 0, NULL), 0);
 	cr_assert_eq(blx__node_shards(one.node->node)->reports[9].keys, 0);
+}
+
+/* Says that it leads groups 0 and 1. The call after it shows that this has arrived. */
+static void send_heartbeats(struct blx__post *post)
+{
+	struct blx__group *group = sender_group();
+	struct raft_message message = {
+		.type = RAFT_IO_APPEND_ENTRIES, .append_entries = {.term = 1000}};
+	struct blx__frame frame = {.kind = BLX__KIND_RAFT};
+	struct blx__buf bytes = {0};
+
+	(void)blx__wire_put(&bytes, &message, 0, 0);
+	frame.payload = bytes.data;
+	frame.len = bytes.len;
+	for (frame.id = 0; frame.id <= 1; frame.id++) {
+		(void)blx__peers_send_frame(group->peers, group->leader, &frame);
+	}
+	blx__buf_finish(&bytes);
+	deed.group = BLX__SYSTEM_GROUP;
+	deed.command = (struct blx__ledger_command){.verb = BLX__VERB_NOTHING};
+	send_command(post);
+}
+
+static void read_terms(struct blx__post *post)
+{
+	struct blx__shards *shards = blx__node_shards(one.node->node);
+
+	(void)post;
+	deed.code = (int)(blx__raft_term(shards->system->raft) +
+			  blx__raft_term(shards->replicas[1]->group.raft));
+	(void)sem_post(&deed.done);
+}
+
+Test(shard_abuse, a_learner_leads_no_group, .init = begin_with_learner, .fini = end)
+{
+	shard();
+
+	do_deed(send_heartbeats);
+	cr_assert_eq(deed.code, 0);
+
+	deed.sender = &one;
+	do_deed(read_terms);
+	cr_assert(deed.code < 1000);
 }
 
 /* ---- readers ---- */

@@ -13,7 +13,8 @@ test('unit-group-joins',
     link_with: member_libs, dependencies: member_deps),
   suite: 'unit', timeout: 120)
 io_link_args = []
-foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'peers_send_frame']
+foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'io_believes',
+  'peers_send_frame']
   io_link_args += '-Wl,--wrap=blx__' + name
 endforeach
 test('unit-group-io',

@@ -27,7 +27,13 @@ uint64_t __wrap_blx__raft_last(struct blx__raft *raft);
 uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft);
 uint64_t __wrap_blx__raft_term(const struct blx__raft *raft);
 const char *__wrap_blx__suspect(const struct raft *raft, const struct raft_message *message);
+bool __wrap_blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from);
 int __wrap_blx__peers_send_frame(void *peers, uint64_t id, const struct blx__frame *frame);
+
+bool __wrap_blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from)
+{
+	return true;
+}
 
 uint64_t __wrap_blx__raft_last(struct blx__raft *raft)
 {
