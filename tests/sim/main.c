@@ -434,7 +434,7 @@ static const char usage[] =
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
-	"                   cure:0 to cure:31\n"
+	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
 	"  --failures N     stop after so many (1000)\n"

@@ -6,7 +6,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__wal_append', 'blx__wal_set_hard_state', 'blx__guard_create', 'raft_set_snapshot_trailing', 'blx__rules_admit', 'blx__agent_find_strays', 'blx__plan_departed',
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
-  'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns',
+  'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
   'blx__record_decode',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
@@ -18,7 +18,7 @@ endforeach
 sim_libs = blixard_layers
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
-  files('acks.c', 'admin.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'disk.c', 'env.c', 'feed.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c', 'inode.c',
+  files('acks.c', 'admin.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'disk.c', 'env.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c', 'inode.c',
     'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
@@ -172,7 +172,11 @@ endif
 
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
-  'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts']
+  'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
+  'forged-leader', 'unknown-voter']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach
+test('sim-finds-any-leader', blixard_sim,
+  args: ['--mutate', 'any-leader', '--story', files('stories/forged-leader.story')],
+  suite: 'sim', should_fail: true)

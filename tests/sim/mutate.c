@@ -39,7 +39,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"keep-strays", "keep-departed", "take-node", "forget-lease", "forget-left", "early-format",
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
 	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
-	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver"};
+	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader"};
 
 bool sim_mutations_parse(const char *text)
 {

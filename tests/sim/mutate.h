@@ -55,6 +55,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_FREEZE,     /* the source of a move takes writes until the release */
 	SIM_MUTATE_LOST_SESSIONS, /* slots move without the sessions */
 	SIM_MUTATE_NO_RESOLVER,   /* leaders do not ask about old parts */
+	SIM_MUTATE_ANY_LEADER,    /* members believe the messages of raft of a learner */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage.h"
 
+#include "forger.h"
 #include "formats.h"
 #include "inode.h"
 #include "memory.h"
@@ -635,6 +636,30 @@ static bool do_foreign(struct sim_stage *stage, char **words)
 		wait_for(stage, is_refused, from) ? "it does not have that group" : "no answer");
 }
 
+/* forge KIND FROM TO TIMEOUTS: forges a greater term, for that many election timeouts */
+static bool do_forge(struct sim_stage *stage, char **words)
+{
+	struct sim_member *from = member_of(stage, words[2]);
+	struct sim_member *to = member_of(stage, words[3]);
+	uint64_t term;
+	int i;
+
+	if (!is_there(stage, from) || !is_there(stage, to)) {
+		return false;
+	}
+	term = blx__raft_term(to->node->group->raft) + 1000;
+	for (i = 0; i < 4 * atoi(words[4]); i++) {
+		if (!sim_forge(from, to, words[1], term)) {
+			return false;
+		}
+		run(stage, to->node->group->opts.election_timeout_ms * SIM_MS / 4);
+		if (blx__raft_term(to->node->group->raft) >= term) {
+			return answer(stage, "believed");
+		}
+	}
+	return answer(stage, "ignored");
+}
+
 static const struct {
 	const char *verb;
 	unsigned words; /* with the verb */
@@ -649,7 +674,8 @@ static const struct {
 	{"fetching", 2, do_fetching}, {"fetched", 2, do_fetched}, {"grant", 4, do_grant},
 	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
 	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
-	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake}};
+	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
+	{"forge", 5, do_forge}};
 
 #define WORDS_MAX 5
 
