@@ -31,6 +31,7 @@ int exit_code_of(int code, int outcome)
 		return EXIT_UNKNOWN;
 	case BLX_EPERM:
 	case BLX_EQUOTA:
+	case BLX_EREADONLY:
 		return EXIT_DENIED;
 	default:
 		return EXIT_FAILED;

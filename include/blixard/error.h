@@ -85,7 +85,8 @@ enum blx_code {
 	BLX_EDEPENDENCY = -34,  /* a unit that this one needs failed */
 	BLX_ESKIPPED = -35,     /* a condition of a unit does not hold */
 	BLX_EMIGRATION = -36,   /* a migration failed; the service is on its source node */
-	BLX_EREMOVED = -37      /* this member was removed from the cluster */
+	BLX_EREMOVED = -37,     /* this member was removed from the cluster */
+	BLX_EREADONLY = -38     /* this cluster is a follower, or was demoted (region.h) */
 };
 
 /* Whether a write that failed can have been applied. */

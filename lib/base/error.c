@@ -53,6 +53,7 @@ static const struct {
 	{BLX_ESKIPPED, "BLX_ESKIPPED", "skipped: a condition does not hold"},
 	{BLX_EMIGRATION, "BLX_EMIGRATION", BLX__TEXT_MIGRATION_FAILED},
 	{BLX_EREMOVED, "BLX_EREMOVED", "removed from the cluster"},
+	{BLX_EREADONLY, "BLX_EREADONLY", "this cluster is not the primary"},
 };
 
 static const size_t codes_count = sizeof codes / sizeof codes[0];

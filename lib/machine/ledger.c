@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "machine/region.h"
 
 #include <string.h>
 
@@ -329,6 +330,13 @@ int blx__ledger_item_check(const struct blx__item *item)
 		return check_large(item, true);
 	case BLX__LEDGER_PREPARED:
 		is_valid = is_prepared_valid(item);
+		break;
+	case BLX__LEDGER_REGION:
+		is_valid = item->key_len == 1 &&
+			   blx__region_get(reader.data, reader.len, &(struct blx__region){0});
+		break;
+	case BLX__LEDGER_STAGED:
+		is_valid = item->key_len == 9; /* the machine checks the bytes as it reads them */
 		break;
 	default:
 		break;

@@ -2,7 +2,8 @@
 /*
  * The ledger: what a group stores about shards and about transactions over several groups. It is a
  * second tree beside the store. So it is in images, snapshots and the hash, but has no revisions,
- * and no client reads or writes it. Without shards it is empty. Pure.
+ * and no client reads or writes it. It also has the role of a cluster among regions. Without both
+ * it is empty. Pure.
  */
 #ifndef BLX_MACHINE_LEDGER_H
 #define BLX_MACHINE_LEDGER_H
@@ -19,7 +20,9 @@ enum blx__ledger_kind {
 	BLX__LEDGER_HOLDINGS = 'h', /* machine/holdings.h */
 	BLX__LEDGER_LOCK = 'l',     /* hash of <prefix>/<x>, id */
 	BLX__LEDGER_MAP = 'm',      /* machine/shard_map.h, in the system group */
-	BLX__LEDGER_PREPARED = 'p'  /* id */
+	BLX__LEDGER_PREPARED = 'p', /* id */
+	BLX__LEDGER_REGION = 'r',   /* machine/region.h, in the system group */
+	BLX__LEDGER_STAGED = 's'    /* number of a piece; machine/cargo.h */
 };
 
 /* The kind, and up to two numbers that sort as numbers. */

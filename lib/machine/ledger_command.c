@@ -45,6 +45,7 @@ static const struct {
 	[BLX__VERB_FREEZE] = {MOVE, LEADER},
 	[BLX__VERB_RELEASE] = {MOVE, LEADER, true},
 	[BLX__VERB_PURGE] = {0, LEADER, true, .ns = 1000000},
+	[BLX__VERB_REGION] = {BYTES, LEADER, .ns = 5000, .byte_ns = 8},
 };
 
 enum blx__sender blx__ledger_verb_sender(uint8_t verb)

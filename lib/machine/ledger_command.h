@@ -31,7 +31,8 @@ enum blx__ledger_verb {
 	BLX__VERB_FREEZE = 13,  /* move */
 	BLX__VERB_RELEASE = 14, /* move, revision: that of the arrival */
 	BLX__VERB_PURGE = 15,
-	BLX__VERBS = 16
+	BLX__VERB_REGION = 16, /* bytes: a command of machine/region.h */
+	BLX__VERBS = 17
 };
 
 #define BLX__FINISH_LEN 17

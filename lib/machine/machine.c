@@ -25,6 +25,7 @@ int blx__machine_create(const uint8_t cluster_id[16], struct blx__machine **ret_
 	}
 	machine->version = (uint32_t)blx__setting_default(BLX__SETTING_VERSION);
 	memcpy(machine->meta.cluster_id, cluster_id, sizeof machine->meta.cluster_id);
+	blx__region_init(&machine->region, cluster_id);
 	blx__rwlock_init(&machine->lock);
 	blx__callers_init(&machine->callers);
 	blx__buf_init(&machine->result);
@@ -41,6 +42,7 @@ void blx__machine_destroy(struct blx__machine *machine)
 	PRE(machine->subjects == NULL); /* no entry is being applied */
 
 	blx__tree_unref(machine->tree);
+	blx__machine_staged_free(machine);
 	blx__rights_unref(machine->rights);
 	blx__unit_filter_finish(&machine->units);
 	blx__keeps_finish(&machine->keeps);
@@ -77,6 +79,9 @@ static bool is_later(struct blx__command command, struct blx__preload *preload)
 		struct blx__ledger_command ledger;
 		int rv = blx__ledger_command_get(command.body, command.body_len, &ledger);
 
+		if (rv == 0 && ledger.verb == BLX__VERB_REGION) {
+			return ledger.bytes.len > 0 && ledger.bytes.data[0] >= BLX__REGION_VERBS;
+		}
 		if (rv != 0 || !blx__ledger_verb_has_txn(ledger.verb)) {
 			return rv == BLX_EVERSION;
 		}
@@ -116,6 +121,8 @@ static int ledger_apply(struct blx__machine *machine, const struct blx__command 
 		rv = blx__machine_settle(machine);
 	} else if (rv == 0 && command.verb >= BLX__VERB_PREPARE && command.verb <= BLX__VERB_OPEN) {
 		rv = blx__machine_commit(machine, outer, &command);
+	} else if (rv == 0 && command.verb == BLX__VERB_REGION) {
+		rv = blx__machine_change_region(machine, command.bytes);
 	} else if (rv == 0) {
 		rv = blx__machine_move(machine, &command);
 	}
@@ -305,7 +312,7 @@ bool blx__machine_behind(struct blx__machine *machine)
 	bool behind;
 
 	blx__machine_lock(machine);
-	behind = blx__keeps_behind(&machine->keeps);
+	behind = machine->region.role == BLX__REGION_PRIMARY && blx__keeps_behind(&machine->keeps);
 	blx__machine_unlock(machine);
 	return behind;
 }
@@ -402,7 +409,8 @@ int blx__machine_restore(struct blx__machine *machine, const struct blx__image *
 		blx__ledger_holdings(machine->ledger, &machine->holdings);
 		POST(blx__content_hash(machine->tree, machine->ledger, machine->keeps.due,
 			     &machine->callers.set) == blx__image_hash(image));
-		rv = blx__machine_read_settings(machine);
+		rv = blx__machine_read_region(machine);
+		rv = rv != 0 ? rv : blx__machine_read_settings(machine);
 		for (i = 0; i < machine->watchers_count; i++) {
 			const struct blx__machine_observer *observer =
 				&machine->watchers[i].observer;

@@ -12,6 +12,7 @@
 #include "machine/machine.h"
 #include "record/unit_filter.h"
 #include "machine/quota.h"
+#include "machine/region.h"
 #include "machine/rights.h"
 #include "machine/rights_log.h"
 #include "machine/subjects.h"
@@ -50,6 +51,12 @@ struct blx__machine {
 	const struct blx__span *foreign;
 	struct blx__buf answer;        /* to a command of the ledger; applying thread */
 	struct blx__holdings holdings; /* read from the ledger; under lock */
+
+	struct blx__region region; /* likewise */
+	/* Built from the staged pieces in the ledger: the image, and its items with conditions.
+	 * Owned references; NULL: none. Applying thread. */
+	struct blx__tree *staged;
+	struct blx__tree *staged_kept;
 };
 
 static inline void blx__machine_lock(struct blx__machine *machine)
@@ -70,7 +77,7 @@ static inline struct blx__callers_now blx__machine_now(const struct blx__machine
 		.subject = machine->subjects->number};
 }
 
-/* The functions of the next three files run on the applying thread, under the lock. */
+/* The functions of the next five files run on the applying thread, under the lock. */
 
 /* ---- machine_txn.c ---- */
 
@@ -118,6 +125,26 @@ int blx__machine_store_holdings(struct blx__machine *machine);
 int blx__machine_commit(struct blx__machine *machine, const struct blx__command *outer,
 	const struct blx__ledger_command *command);
 int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command);
+
+/* ---- machine_region.c and machine_follow.c ---- */
+
+/* These apply a command of machine/region.h: any, and one with data. They return 0, the code that
+ * refuses it, or BLX_ENOMEM. */
+int blx__machine_change_region(struct blx__machine *machine, struct blx__span bytes);
+int blx__machine_follow(struct blx__machine *machine, const struct blx__region_command *command);
+
+/* Puts the item, which is borrowed, or with NULL removes the key. Reports the change. BLX_ENOMEM.
+ */
+int blx__machine_set(
+	struct blx__machine *machine, const uint8_t *key, size_t len, struct blx__item *item);
+
+/* These make the staged image the data, and drop it. BLX_ENOMEM. */
+int blx__machine_install(struct blx__machine *machine);
+int blx__machine_unstage(struct blx__machine *machine);
+
+/* Reads the state and the staged image from the ledger. BLX_ECORRUPT, BLX_ENOMEM. */
+int blx__machine_read_region(struct blx__machine *machine);
+void blx__machine_staged_free(struct blx__machine *machine);
 
 /* ---- machine_rights.c ---- */
 

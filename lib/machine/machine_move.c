@@ -56,7 +56,9 @@ static int take_map(struct blx__machine *machine, struct blx__span bytes)
 		!blx__shard_map_get(bytes.data, bytes.len, map)) {
 		return BLX_EPROTO;
 	}
-	if (map->version != version + 1) {
+	/* Only the system group refuses the writes of a demoted cluster for certain. */
+	if (map->version != version + 1 || (machine->region.role != BLX__REGION_PRIMARY &&
+						   map->count > machine->holdings.count)) {
 		return BLX_ECONFLICT;
 	}
 	if (blx__ledger_is_gated(machine->ledger)) {

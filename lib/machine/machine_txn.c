@@ -19,7 +19,8 @@ void blx__machine_take_change(
 	unsigned i;
 
 	PRE(item != NULL);
-	if (change->new_item != NULL && !change->is_move) {
+	if (change->new_item != NULL && !change->is_move &&
+		machine->region.role != BLX__REGION_FOLLOWER) {
 		PRE(change->new_item->mod_revision == machine->meta.revision + 1);
 	}
 
@@ -300,7 +301,7 @@ int blx__machine_change(struct blx__machine *machine, const struct blx__txn_read
 	struct blx__txn_outcome outcome;
 	int rv = txn_change(machine, txn, read_code, &outcome);
 
-	if (rv == 0) {
+	if (rv == 0 && machine->region.role == BLX__REGION_PRIMARY) {
 		rv = settle(machine);
 	}
 	if (rv != 0) {
@@ -364,6 +365,10 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 
 	blx_error_init(&machine->refusal);
 	rv = read_code == 0 ? blx__machine_check_custody(machine, &txn, 0) : 0;
+	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
+		rv = blx__region_check_write(
+			&machine->region, command->body, command->body_len, &machine->refusal);
+	}
 	if (rv == 0) {
 		rv = admit(machine, command,
 			read_code == 0 && !txn.ops.system && !txn.else_ops.system);

@@ -46,6 +46,7 @@ static const int expected[] = {
 	[-BLX_ESKIPPED] = EXIT_FAILED,
 	[-BLX_EMIGRATION] = EXIT_FAILED,
 	[-BLX_EREMOVED] = EXIT_FAILED,
+	[-BLX_EREADONLY] = EXIT_DENIED,
 };
 
 Test(exit, each_code_of_the_library_has_its_exit_code)

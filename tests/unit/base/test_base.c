@@ -174,15 +174,15 @@ Test(error, every_code_has_a_name_and_a_text_of_its_own)
 	int a;
 	int b;
 
-	for (a = 0; a >= BLX_EREMOVED; a--) {
+	for (a = 0; a >= BLX_EREADONLY; a--) {
 		cr_assert_str_neq(blx_strerror(a), "unknown error", "code %d", a);
-		for (b = a - 1; b >= BLX_EREMOVED; b--) {
+		for (b = a - 1; b >= BLX_EREADONLY; b--) {
 			cr_assert_str_neq(blx_strerror(a), blx_strerror(b));
 			cr_assert_str_neq(blx_err_name(a), blx_err_name(b));
 		}
 	}
 	cr_assert_str_eq(blx_strerror(BLX_ENOQUORUM), "no quorum");
-	cr_assert_str_eq(blx_strerror(BLX_EREMOVED - 1), "unknown error");
+	cr_assert_str_eq(blx_strerror(BLX_EREADONLY - 1), "unknown error");
 	cr_assert_str_eq(blx_strerror(1), "unknown error");
 }
 

@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Changes the role of the cluster. machine/region.h has the protocol. */
+#include "base/assert.h"
+#include "base/mem.h"
+#include "machine/keeps_impl.h"
+#include "machine/machine_impl.h"
+#include "record/recover.h"
+
+const struct blx__region *blx__machine_region(const struct blx__machine *machine)
+{
+	return &machine->region;
+}
+
+const struct blx__tree *blx__machine_staged(const struct blx__machine *machine)
+{
+	return machine->staged;
+}
+
+static int refuse(struct blx__machine *machine, const char *why)
+{
+	return blx__error_set(&machine->refusal, BLX_ECONFLICT, "%s", why);
+}
+
+static struct blx__region_id own_id(const struct blx__machine *machine)
+{
+	return blx__region_id_of(machine->meta.cluster_id);
+}
+
+/* ---- promotion -------------------------------------------------------------------- */
+
+static int put_text(struct blx__machine *machine, const uint8_t *key, size_t len, const char *text)
+{
+	const struct blx__item *old = blx__tree_get(machine->tree, key, len);
+	struct blx__item *item = blx__item_create(key, len, text, strlen(text));
+	int rv;
+
+	if (item == NULL) {
+		return BLX_ENOMEM;
+	}
+	item->mod_revision = machine->meta.revision + 1;
+	item->create_revision = old != NULL ? old->create_revision : item->mod_revision;
+	item->version = old != NULL ? old->version + 1 : 1;
+	rv = blx__machine_set(machine, key, len, item);
+	blx__item_unref(item);
+	return rv;
+}
+
+/* Hosts of the old primary may still run its services, as after a recovery. */
+static int clear_owners(struct blx__machine *machine)
+{
+	struct blx__tree *before = blx__tree_ref(machine->tree);
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(&cursor, before, (const uint8_t *)":", 1);
+	int rv = 0;
+
+	for (; rv == 0 && blx__item_begins(item, ":", 1); item = blx__cursor_next(&cursor)) {
+		BLX__CLEANUP_FREE char *text = NULL;
+
+		rv = blx__record_recover(item, &text);
+		if (rv == 0 && text != NULL) {
+			rv = put_text(machine, blx__item_key(item), item->key_len, text);
+		}
+	}
+	blx__tree_unref(before);
+	return rv != 0 ? rv
+		       : put_text(machine, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
+				 BLX__RECOVER_FENCE_LEN, BLX__RECOVER_FENCE_TEXT);
+}
+
+static int make_conditions_due(struct blx__keeps *keeps)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(&cursor, keeps->kept, NULL, 0);
+	int rv = keeps->nomem ? BLX_ENOMEM : 0;
+
+	for (; rv == 0 && item != NULL; item = blx__cursor_next(&cursor)) {
+		rv = blx__keeps_mark(keeps, BLX__KEEPS_PUT, blx__item_key(item), item->key_len);
+	}
+	return rv;
+}
+
+/* A follower that never got the data of its source's family must not fence that source. */
+static int begin_epoch(struct blx__machine *machine, bool must_tell)
+{
+	struct blx__region *region = &machine->region;
+	bool is_related = blx__region_id_equal(region->family, region->claim.family);
+	uint64_t epoch = (is_related ? region->claim.epoch : region->position.epoch) + 1;
+	int rv;
+
+	if (epoch > BLX__REGION_NUMBER_MAX ||
+		machine->meta.revision >= BLX__REGION_NUMBER_MAX - BLX__REGION_STEP) {
+		return refuse(machine, "there are no revisions left for another promotion");
+	}
+	rv = blx__machine_unstage(machine);
+	region->origin.fork = region->position;
+	if (blx__region_id_equal(region->position.cluster, own_id(machine))) {
+		region->origin.fork.revision = machine->meta.revision;
+	}
+	machine->meta.revision += BLX__REGION_STEP;
+	region->origin.revision = machine->meta.revision + 1;
+	region->role = BLX__REGION_PRIMARY;
+	region->flags =
+		must_tell && is_related && region->addresses[0] != '\0' ? BLX__REGION_TELLING : 0;
+	region->claim = (struct blx__region_claim){
+		.family = region->family, .primary = own_id(machine), .epoch = epoch};
+	region->position =
+		(struct blx__region_position){.cluster = own_id(machine), .epoch = epoch};
+
+	rv = rv != 0 ? rv : clear_owners(machine);
+	rv = rv != 0 ? rv : make_conditions_due(&machine->keeps);
+	return rv != 0 ? rv : blx__machine_revision_up(machine);
+}
+
+static int promote(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	struct blx__region *region = &machine->region;
+
+	if (region->role == BLX__REGION_PRIMARY) {
+		return 0;
+	}
+	if (command->is_forced) {
+		return begin_epoch(machine, true);
+	}
+	if (region->role == BLX__REGION_DEMOTED) {
+		return blx__region_id_equal(region->claim.primary, own_id(machine))
+			       ? begin_epoch(machine, false)
+			       : refuse(machine, "another cluster is the primary; follow it first, "
+						 "or force the promotion if it is lost");
+	}
+	if ((region->flags & BLX__REGION_HELD) != 0) {
+		return refuse(machine, "this cluster has writes that its source lacks; look at the "
+				       "diff, and accept their loss first");
+	}
+	region->flags = (uint8_t)((region->flags & ~BLX__REGION_PAUSED) | BLX__REGION_PROMOTING);
+	return 0;
+}
+
+static int take_over(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	const struct blx__region *region = &machine->region;
+
+	return (region->flags & BLX__REGION_PROMOTING) != 0 &&
+			       blx__region_position_equal(&command->from, &region->position)
+		       ? begin_epoch(machine, false)
+		       : BLX_ECONFLICT;
+}
+
+/* ---- demotion --------------------------------------------------------------------- */
+
+static int demote(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	(void)command;
+	if (machine->region.role == BLX__REGION_PRIMARY) {
+		machine->region.role = BLX__REGION_DEMOTED;
+		machine->region.flags = 0;
+	}
+	return 0;
+}
+
+/* A claim that does not beat the known one changes nothing. Its sender sees that in the answer. */
+static int fence(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	struct blx__region *region = &machine->region;
+	bool is_source = region->role != BLX__REGION_FOLLOWER &&
+			 blx__region_same_history(&command->from, &region->position);
+
+	if (!blx__region_claim_beats(&command->claim, &region->claim) ||
+		blx__region_id_equal(command->claim.primary, own_id(machine)) ||
+		(!command->is_forced && !is_source)) {
+		return 0;
+	}
+	(void)demote(machine, command);
+	region->claim = command->claim;
+	region->flags &= (uint8_t)~BLX__REGION_PROMOTING;
+	region->generation++;
+	return blx__machine_unstage(machine);
+}
+
+static int told(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	(void)command;
+	machine->region.flags &= (uint8_t)~BLX__REGION_TELLING;
+	return 0;
+}
+
+/* ---- following -------------------------------------------------------------------- */
+
+static bool has_replicated_key(const struct blx__tree *tree)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(&cursor, tree, NULL, 0);
+
+	while (item != NULL && blx__region_key_is_local(blx__item_key(item), item->key_len)) {
+		item = blx__cursor_next(&cursor);
+	}
+	return item != NULL;
+}
+
+static int follow(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	struct blx__region *region = &machine->region;
+	struct blx__span text = command->bytes;
+
+	if (text.len == 0 || text.len >= sizeof region->addresses ||
+		memchr(text.data, 0, text.len) != NULL) {
+		return BLX_EPROTO;
+	}
+	if (region->role == BLX__REGION_PRIMARY &&
+		(machine->holdings.count > 0 || has_replicated_key(machine->tree))) {
+		return refuse(machine, "this cluster is a primary, and has data; demote it first");
+	}
+	region->role = BLX__REGION_FOLLOWER;
+	region->flags = command->is_forced ? BLX__REGION_DISCARDING : 0;
+	memcpy(region->addresses, text.data, text.len);
+	region->addresses[text.len] = '\0';
+	return blx__machine_unstage(machine);
+}
+
+static int bind_source(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	struct blx__region *region = &machine->region;
+	int rv;
+
+	if (region->role != BLX__REGION_FOLLOWER ||
+		blx__region_id_equal(command->claim.primary, own_id(machine))) {
+		return BLX_ECONFLICT;
+	}
+	rv = blx__region_check_source(region, &command->claim, &machine->refusal);
+	if (rv == 0 && !blx__region_claim_equal(&command->claim, &region->claim)) {
+		region->claim = command->claim;
+		rv = blx__machine_unstage(machine);
+	}
+	if (rv == 0) {
+		region->flags |= BLX__REGION_BOUND;
+	}
+	return rv;
+}
+
+static int pause_or_resume(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	struct blx__region *region = &machine->region;
+
+	if (region->role != BLX__REGION_FOLLOWER) {
+		return refuse(machine, "this cluster follows no other");
+	}
+	region->flags &= (uint8_t) ~(BLX__REGION_PAUSED | BLX__REGION_PROMOTING);
+	if (command->verb == BLX__REGION_PAUSE) {
+		region->flags |= BLX__REGION_PAUSED;
+	}
+	return 0;
+}
+
+static int accept_loss(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	(void)command;
+	return (machine->region.flags & BLX__REGION_HELD) != 0
+		       ? blx__machine_install(machine)
+		       : refuse(machine,
+				 "no image waits to be accepted; see the status of the region");
+}
+
+/* ---- the verbs -------------------------------------------------------------------- */
+
+static int (*const steps[BLX__REGION_VERBS])(
+	struct blx__machine *machine, const struct blx__region_command *command) = {
+	[BLX__REGION_FOLLOW] = follow,
+	[BLX__REGION_PAUSE] = pause_or_resume,
+	[BLX__REGION_RESUME] = pause_or_resume,
+	[BLX__REGION_ACCEPT] = accept_loss,
+	[BLX__REGION_DEMOTE] = demote,
+	[BLX__REGION_PROMOTE] = promote,
+	[BLX__REGION_FENCE] = fence,
+	[BLX__REGION_TAKE_OVER] = take_over,
+	[BLX__REGION_TOLD] = told,
+	[BLX__REGION_BIND] = bind_source,
+	[BLX__REGION_APPLY] = blx__machine_follow,
+	[BLX__REGION_STAGE] = blx__machine_follow,
+};
+
+int blx__machine_change_region(struct blx__machine *machine, struct blx__span bytes)
+{
+	struct blx__region_command command;
+	struct blx__buf value;
+	int rv = blx__region_command_get(bytes.data, bytes.len, &command);
+
+	if (rv != 0 || machine->group != BLX__SYSTEM_GROUP) {
+		return BLX_EPROTO;
+	}
+	if (command.verb != BLX__REGION_FENCE && command.generation != machine->region.generation) {
+		return refuse(machine, "the role of the cluster has just changed; see its status");
+	}
+	rv = steps[command.verb](machine, &command);
+	if (rv != 0) {
+		return rv;
+	}
+	machine->region.generation += command.verb <= BLX__REGION_PROMOTE;
+	blx__buf_init(&value);
+	blx__region_put(&value, &machine->region);
+	return blx__ledger_put(&machine->ledger, blx__ledger_key(BLX__LEDGER_REGION), &value);
+}

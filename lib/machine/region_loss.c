@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "machine/region_loss.h"
+
+void blx__tree_pair_begin(struct blx__tree_pair *pair, const struct blx__tree *first,
+	const struct blx__tree *second, const struct blx__key *from)
+{
+	pair->next[0] = first != NULL
+				? blx__cursor_seek(&pair->cursors[0], first, from->bytes, from->len)
+				: NULL;
+	pair->next[1] = blx__cursor_seek(&pair->cursors[1], second, from->bytes, from->len);
+}
+
+static int order_of(const struct blx__tree_pair *pair)
+{
+	const struct blx__item *a = pair->next[0];
+	const struct blx__item *b = pair->next[1];
+
+	if (a == b) {
+		return 0;
+	}
+	if (a == NULL || b == NULL) {
+		return a == NULL ? 1 : -1;
+	}
+	return blx__key_compare(blx__item_key(a), a->key_len, blx__item_key(b), b->key_len);
+}
+
+bool blx__tree_pair_next(struct blx__tree_pair *pair, const struct blx__item *ret_items[2])
+{
+	int order = order_of(pair);
+	unsigned i;
+
+	ret_items[0] = order <= 0 ? pair->next[0] : NULL;
+	ret_items[1] = order >= 0 ? pair->next[1] : NULL;
+	for (i = 0; i < 2; i++) {
+		if (ret_items[i] != NULL) {
+			pair->next[i] = blx__cursor_next(&pair->cursors[i]);
+		}
+	}
+	return ret_items[0] != NULL || ret_items[1] != NULL;
+}
+
+bool blx__tree_pair_peek(const struct blx__tree_pair *pair, struct blx__key *ret_key)
+{
+	const struct blx__item *item = pair->next[order_of(pair) > 0];
+
+	ret_key->len = 0;
+	if (item != NULL) {
+		ret_key->len = item->key_len;
+		memcpy(ret_key->bytes, blx__item_key(item), item->key_len);
+	}
+	return item != NULL;
+}
+
+static bool has_same_value(const struct blx__item *a, const struct blx__item *b)
+{
+	return b != NULL && a->value_len == b->value_len &&
+	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
+}
+
+bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2])
+{
+	const struct blx__region_origin *origin = &region->staging.origin;
+	const struct blx__item *any = items[0] != NULL ? items[0] : items[1];
+	bool is_fork = blx__region_same_history(&origin->fork, &region->position);
+	uint64_t shared = is_fork && origin->fork.cut == 0 ? origin->fork.revision : 0;
+
+	if (blx__region_key_is_local(blx__item_key(any), any->key_len)) {
+		return false;
+	}
+	if (items[0] == NULL) {
+		return is_fork && items[1]->mod_revision < origin->revision;
+	}
+	return items[0]->mod_revision > shared && !has_same_value(items[0], items[1]);
+}
+
+/* Returns whether the cluster has only followed the old history, and not beyond the fork. */
+static bool is_before_fork(const struct blx__region *region)
+{
+	const struct blx__region_position *fork = &region->staging.origin.fork;
+	const struct blx__region_position *own = &region->position;
+
+	return blx__region_position_equal(fork, own) ||
+	       (blx__region_same_history(fork, own) && fork->cut == 0 && own->cut == 0 &&
+		       own->revision != 0 && own->revision <= fork->revision);
+}
+
+bool blx__region_has_loss(const struct blx__region *region, const struct blx__tree *own,
+	const struct blx__tree *staged)
+{
+	bool is_fork = blx__region_same_history(&region->staging.origin.fork, &region->position);
+	const struct blx__item *items[2];
+	struct blx__tree_pair pair;
+
+	if (blx__region_same_history(&region->staging.to, &region->position) ||
+		is_before_fork(region)) {
+		return false;
+	}
+	blx__tree_pair_begin(&pair, own, staged, &(struct blx__key){.len = 0});
+	while ((is_fork || pair.next[0] != NULL) && blx__tree_pair_next(&pair, items)) {
+		if (blx__region_is_lost(region, items)) {
+			return true;
+		}
+	}
+	return false;
+}
