@@ -6,6 +6,7 @@
 #include "group/version.h"
 #include "machine/command.h"
 #include "machine/ledger_command.h"
+#include "machine/region.h"
 #include "record/together.h"
 #include "request/account.h"
 
@@ -47,7 +48,7 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 
 	if (group->system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
 		return blx__error_set(error, BLX_EVERSION,
-			"some members are too old for shards; upgrade all members");
+			"some members are too old for shards and regions; upgrade all members");
 	}
 	if (verb == BLX__VERB_CLOSE && !has_map(group)) {
 		return blx__error_set(error, BLX__ELOCKED, "the cluster has no shards yet");
@@ -75,6 +76,11 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
 	} else if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_TXN) {
 		rv = blx__error_set(error, BLX_EPERM, "members write only to the system group");
+	}
+	/* The system group refuses when it applies. The slots of the others move back to it. */
+	if (rv == 0 && group->system != NULL && first.command.kind == BLX__COMMAND_TXN) {
+		rv = blx__region_check_write(blx__machine_region(group->system->machine),
+			first.command.body, first.command.body_len, error);
 	}
 	if (rv == 0) {
 		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "machine/region.h"
 #include "group/own_write.h"
 #include "host/hosts.h"
 #include "host/steward.h"
@@ -353,7 +354,8 @@ void blx__overseer_finish(struct blx__overseer *overseer)
 static void reconcile(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
-	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group);
+	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
+		     blx__machine_is_primary(group->machine);
 	const char *before = blx__env_does(group->env, "placement");
 
 	if (blx__steward_leader_take(overseer->steward)) {

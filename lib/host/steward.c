@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "machine/region.h"
 #include "group/own_write.h"
 #include "host/hosts.h"
 #include "plan/scene.h"
@@ -354,7 +355,9 @@ void blx__steward_poll(struct blx__steward *steward)
 		return;
 	}
 	take_effect(steward);
-	if (steward->agent_due && group->caught_up) {
+	/* The owners that a follower shows are nodes of its source. */
+	if (steward->agent_due && group->caught_up &&
+		blx__machine_region(group->machine)->role != BLX__REGION_FOLLOWER) {
 		const char *before = blx__env_does(group->env, "agent");
 
 		steward->agent_due = false;
@@ -370,7 +373,7 @@ void blx__steward_tick(struct blx__steward *steward)
 	if (steward->units == NULL || group->stopping) {
 		return;
 	}
-	if (group->caught_up && group->leader != 0) {
+	if (group->caught_up && group->leader != 0 && blx__machine_is_primary(group->machine)) {
 		renew(steward);
 	}
 	steward->agent_due = true; /* the agent also depends on time */

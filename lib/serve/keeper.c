@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "machine/lease_record.h"
+#include "machine/region.h"
 #include "group/group.h"
 #include "group/own_write.h"
 
@@ -60,13 +61,13 @@ static void advance(struct blx__keeper *keeper)
 }
 
 /* Brings the leases up to date with the applied changes and the time. Returns false if this
- * member does not lead, or is not ready yet. */
+ * member does not lead a primary, or is not ready yet. */
 static bool follow(struct blx__keeper *keeper)
 {
 	struct blx__group *group = keeper->group;
 	int rv = 0;
 
-	if (!blx__group_is_leader(group)) {
+	if (!blx__group_is_leader(group) || !blx__machine_is_primary(group->machine)) {
 		if (keeper->term != 0) {
 			blx__leases_finish(&keeper->leases);
 			keeper->term = 0;
@@ -208,7 +209,10 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 	struct blx__response response = {.revision = blx__machine_revision(keeper->group->machine)};
 	uint64_t id;
 
-	if (!id_of(request, &id) || !follow(keeper)) {
+	if (!blx__machine_is_primary(keeper->group->machine)) {
+		blx__request_fail(request, BLX_EREADONLY,
+			"renew a lease: this cluster is not the primary; renew it there");
+	} else if (!id_of(request, &id) || !follow(keeper)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
 			"renew a lease: %s is no longer the leader", keeper->group->identity->name);
 	} else if (!blx__leases_keep(&keeper->leases, id)) {

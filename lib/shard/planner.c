@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/version.h"
+#include "machine/region.h"
 #include "record/fields.h"
 #include "record/structs.h"
 #include "shard/errand.h"
@@ -149,7 +150,8 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 			.members_count = members->count,
 			.reports = shards->reports,
 			.replicas = shards->settings.replicas}};
-	rv = read_rules(inside.tree, all);
+	/* Only a primary has shards: machine/region.h. */
+	rv = blx__machine_is_primary(shards->system->machine) ? read_rules(inside.tree, all) : 0;
 	for (i = 0; rv == 0 && i < members->count; i++) {
 		all->members[i] = facts_of(shards, &members->list[i]);
 		rv = read_zone(inside.tree, members->list[i].name, &all->members[i].zone);
