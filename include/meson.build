@@ -13,6 +13,7 @@ public_headers = files(
   'blixard/node.h',
   'blixard/placement.h',
   'blixard/record.h',
+  'blixard/region.h',
   'blixard/serve.h',
   'blixard/service.h',
   'blixard/shard.h',

@@ -23,6 +23,7 @@ subdir('net')
 subdir('group')
 subdir('serve')
 subdir('shard')
+subdir('region')
 subdir('agentd')
 subdir('host')
 subdir('offline')
@@ -32,7 +33,7 @@ subdir('embed')
 client_layers = [lib_base, lib_store, lib_record, lib_sys, lib_rpc, lib_request, lib_machine,
   lib_watch, lib_plan, lib_client, lib_api, lib_kit]
 blixard_layers = client_layers + [lib_wal, lib_snapshot, lib_raft, lib_net, lib_group, lib_serve,
-  lib_shard, lib_agentd, lib_host, lib_offline, lib_node, lib_embed]
+  lib_shard, lib_region, lib_agentd, lib_host, lib_offline, lib_node, lib_embed]
 blixard_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
   dep_threads]
 project_numbers = meson.project_version().split('.')

@@ -20,6 +20,7 @@
 #include <blixard/library.h>
 #include <blixard/placement.h>
 #include <blixard/record.h>
+#include <blixard/region.h>
 #include <blixard/service.h>
 #include <blixard/shard.h>
 #include <blixard/sql.h>

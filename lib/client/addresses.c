@@ -2,6 +2,7 @@
 #include "client/addresses.h"
 
 #include "base/assert.h"
+#include "client/hosts.h"
 #include "sys/address.h"
 
 #include <string.h>

@@ -184,6 +184,26 @@ static void answer_rotate(struct blx__node *node, struct blx__request *request)
 	blx__rotation_add(&node->rotation, request);
 }
 
+static void lead_region_order(struct blx__node *node, struct blx__request *request)
+{
+	blx__orders_add(&node->regions.orders, request);
+}
+
+static void answer_region(struct blx__node *node, struct blx__request *request)
+{
+	blx__regions_answer_status(&node->regions, request);
+}
+
+static void answer_region_diff(struct blx__node *node, struct blx__request *request)
+{
+	blx__regions_answer_diff(&node->regions, request);
+}
+
+static void answer_region_feed(struct blx__node *node, struct blx__request *request)
+{
+	blx__feed_add(&node->regions.feed, request);
+}
+
 static const struct performer {
 	/* Run on the leader. NULL: any member answers. */
 	void (*lead)(struct blx__node *node, struct blx__request *request);
@@ -220,6 +240,11 @@ static const struct performer {
 	[BLX__OP_SHARDS] = {.is_fresh = true, .answer = answer_shards},
 	[BLX__OP_LOCATE] = {.is_fresh = true, .answer = answer_locate},
 	[BLX__OP_CHANNEL] = {.is_fresh = true, .answer = answer_channel},
+	[BLX__OP_REGION] = {.lead = lead_read, .answer = answer_region},
+	[BLX__OP_REGION_ORDER] = {.lead = lead_region_order},
+	[BLX__OP_REGION_DIFF] = {.is_fresh = true, .answer = answer_region_diff},
+	[BLX__OP_REGION_FEED] = {.is_fresh = true, .answer = answer_region_feed},
+	[BLX__OP_REGION_FENCE] = {.lead = lead_region_order},
 	[BLX__OP_CUT_PIN] = {.is_fresh = true, .answer = answer_cut_pin},
 	[BLX__OP_CUT_PIECE] = {.answer = answer_cut_piece},
 };
@@ -331,6 +356,8 @@ static void on_cut(struct blx__request *request, struct blx__image *image, void 
 
 	if (request->op == BLX__OP_SQL) {
 		blx__queries_add_cut(&node->queries, request, image);
+	} else if (request->op == BLX__OP_REGION_FEED) {
+		blx__feed_add_cut(&node->regions.feed, request, image);
 	} else {
 		blx__images_save(&node->system.images, request, image);
 	}

@@ -43,6 +43,7 @@ static void on_fail_post(struct blx__post *post)
 	node->view.is_leader = false;
 	(void)pthread_mutex_unlock(&node->view_lock);
 	(void)blx__channels_stop(&node->channels); /* the shutdown waits for them */
+	blx__regions_stop(&node->regions);
 	blx__shards_fail_requests(&node->shards, BLX_EUNAVAILABLE, node->failure.message);
 	if (node->opts.on_change != NULL) {
 		node->opts.on_change(node->opts.data);
@@ -129,6 +130,7 @@ static void shut_doors(struct blx__node *node)
 	blx__timer_stop(node->env, &node->tick);
 	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
 	blx__cuts_stop(&node->cuts);
+	blx__regions_stop(&node->regions);
 	blx__life_stop(&node->shards);
 	blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
 	blx__turns_finish(&node->turns);
@@ -160,7 +162,8 @@ static void shut_drain(struct blx__node *node)
 		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts)) {
+		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts) &&
+		blx__regions_idle(&node->regions)) {
 		shut_next(node);
 		return;
 	}
@@ -313,6 +316,7 @@ static void shut_leave(struct blx__node *node)
 		blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
 		blx__life_stop(&node->shards);
 		blx__mover_stop(&node->system);
+		blx__regions_stop(&node->regions);
 		blx__guard_stop(node->group->guard);
 		if (node->server != NULL) {
 			blx__server_close(node->server, on_left_closed, node);

@@ -18,6 +18,7 @@
 #include "node/node.h"
 #include "node/recent.h"
 #include "node/rotation.h"
+#include "region/regions.h"
 #include "request/tally.h"
 #include "serve/answer.h"
 #include "serve/channels.h"
@@ -60,6 +61,7 @@ struct blx__node {
 	struct blx__keeper keeper;
 	struct blx__queries queries;
 	struct blx__cuts cuts;
+	struct blx__regions regions;
 	struct blx__turns turns;
 	struct blx__functions functions;
 	struct blx__channels channels;

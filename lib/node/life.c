@@ -128,6 +128,7 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__keeper_init(&node->keeper, group, &node->system.watches);
 	blx__queries_init(&node->queries, group);
 	blx__node_cuts_init(node);
+	blx__regions_init(&node->regions, &node->system, &node->cuts);
 	blx__channels_init(&node->channels, group);
 	blx__hosts_init(&node->hosts, group);
 	blx__heard_init(&node->heard, group);
@@ -376,6 +377,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__node_metrics_tick(node);
 	blx__rotation_tick(&node->rotation);
 	blx__shards_tick(&node->shards);
+	blx__regions_tick(&node->regions);
 	blx__node_wake_waiting(&node->system);
 	blx__proposals_pump(&node->group->proposals);
 }
@@ -394,6 +396,7 @@ void blx__node_free(struct blx__node *node)
 	blx__known_destroy(node->group->known);
 	blx__shards_finish(&node->shards);
 	blx__replica_finish(&node->system);
+	blx__regions_finish(&node->regions);
 	blx__keeper_finish(&node->keeper);
 	blx__overseer_finish(&node->overseer);
 	blx__steward_finish(&node->steward);

@@ -104,6 +104,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 			"version", BLX_VERSION_STRING),
 		1);
 	blx__shards_metrics(&node->shards, out);
+	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
 	blx__echoes_metrics(node->group->peers, out);
 	add_keys(node, out);

@@ -152,6 +152,7 @@ void blx__node_poll(struct blx__node *node)
 	blx__keeper_poll(&node->keeper);
 	settle_poll(node);
 	blx__shards_poll(&node->shards);
+	blx__regions_poll(&node->regions);
 	if (blx__group_catch_up(group)) {
 		blx__node_wake_waiting(&node->system);
 	}

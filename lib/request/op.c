@@ -52,6 +52,11 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_SHARDS] = {"shards", CLIENT, ANY, KEY, READS},
 	[BLX__OP_LOCATE] = {"locate", CLIENT, ANY, KEY, READS},
 	[BLX__OP_CHANNEL] = {"channel", CLIENT | FORWARDS, NAMED, ROWS},
+	[BLX__OP_REGION] = {"region", CLIENT | FORWARDS, LEADER, FREE},
+	[BLX__OP_REGION_ORDER] = {"region-order", CLIENT | FORWARDS, LEADER, WRITES},
+	[BLX__OP_REGION_DIFF] = {"region-diff", CLIENT, ANY},
+	[BLX__OP_REGION_FEED] = {"region-feed", CLIENT, ANY},
+	[BLX__OP_REGION_FENCE] = {"region-fence", CLIENT | FORWARDS, LEADER, WRITES},
 	[BLX__OP_CUT_PIN] = {"cut-pin", FORWARDS, ANY, FREE, GROUPS},
 	[BLX__OP_CUT_PIECE] = {"cut-piece", FORWARDS, NAMED, FREE},
 };

@@ -45,7 +45,12 @@ enum blx__op {
 	BLX__OP_CUT_PIN = 28,     /* shard/cut_pins.h, between members */
 	BLX__OP_CUT_PIECE = 29,   /* likewise; performed by the member that it names */
 	BLX__OP_SHARDS = 32,      /* base/fresh.h; answer: JSON text */
-	BLX__OP_LOCATE = 33       /* struct blx__get; answer: request/locate.h */
+	BLX__OP_LOCATE = 33,      /* struct blx__get; answer: request/locate.h */
+	BLX__OP_REGION = 34,      /* answer: the status of the region as JSON text */
+	BLX__OP_REGION_ORDER = 35, /* an order of machine/region.h */
+	BLX__OP_REGION_DIFF = 36,  /* base/fresh.h, the first key; answer: JSON text */
+	BLX__OP_REGION_FEED = 37,  /* region/wire.h, from a follower */
+	BLX__OP_REGION_FENCE = 38  /* that command of machine/region.h; answer: region/wire.h */
 };
 
 enum blx__call_flags {

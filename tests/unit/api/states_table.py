@@ -17,6 +17,8 @@ SKIPPED = {
     "blx_allocator_set": "before anything else only",
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_unit_files_get": "asks the service manager of this machine",
+    "blx_region_demote": "the calls after it could not write; test_region.c does it",
+    "blx_region_follow": "likewise",
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",
@@ -36,6 +38,7 @@ READS = set("""
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
+    blx_region_diff blx_region_status
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 

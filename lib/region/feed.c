@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "region/feed.h"
+
+#include "group/release.h"
+#include "region/pack.h"
+#include "shard/replica.h"
+
+/* The images of a follower that has not asked for this long are released. */
+#define KEEP_NS (300 * BLX__NS_PER_S)
+
+/* Between two cuts passes this many times as long as one has taken. */
+#define REST_FACTOR 4
+
+#define WAIT_NS     (BLX__FEED_WAIT_MS * BLX__NS_PER_MS)
+
+/* A request that is being answered. While it waits, its index says since when. */
+struct turn {
+	struct blx__feed *feed;
+	struct blx__request *request;
+	struct blx__feed_ask ask;
+	struct blx__feed_head head;
+	struct blx__buf commands;
+};
+
+static struct blx__group *group_of(const struct blx__feed *feed)
+{
+	return &feed->system->group;
+}
+
+static uint64_t now_of(const struct blx__feed *feed)
+{
+	return blx__mono_ns(group_of(feed)->env);
+}
+
+void blx__feed_init(struct blx__feed *feed, struct blx__replica *system, struct blx__cuts *cuts)
+{
+	*feed = (struct blx__feed){.system = system, .cuts = cuts};
+	blx__list_init(&feed->waiting);
+}
+
+/* ---- the images of a follower ----------------------------------------------------- */
+
+static void image_free(void *image)
+{
+	blx__image_unref(image);
+}
+
+static void release(struct blx__feed *feed, struct blx__image **image)
+{
+	if (*image != NULL) {
+		blx__release_later(group_of(feed), image_free, *image);
+		*image = NULL;
+	}
+}
+
+static void transfer_end(struct blx__feed *feed, struct blx__feed_transfer *transfer)
+{
+	release(feed, &transfer->image);
+	release(feed, &transfer->base);
+}
+
+/* Returns that of the follower, or else a free place. NULL: there is neither. */
+static struct blx__feed_transfer *transfer_of(const struct turn *turn)
+{
+	struct blx__feed_transfer *unused = NULL;
+	size_t i;
+
+	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
+		struct blx__feed_transfer *transfer = &turn->feed->transfers[i];
+
+		if (transfer->image == NULL) {
+			unused = transfer;
+		} else if (blx__region_id_equal(transfer->follower, turn->ask.follower)) {
+			return transfer;
+		}
+	}
+	return unused;
+}
+
+/* ---- answers ---------------------------------------------------------------------- */
+
+static void answer(struct turn *turn)
+{
+	struct blx__buf body = {0};
+
+	blx__feed_head_put(&body, &turn->head);
+	blx__buf_append(&body, turn->commands.data, turn->commands.len);
+	if (blx__buf_ok(&body) && blx__buf_ok(&turn->commands)) {
+		turn->feed->bytes += body.len;
+		blx__request_finish(turn->request,
+			&(struct blx__response){.body = body.data, .body_len = body.len});
+	} else {
+		blx__request_fail(turn->request, BLX_ENOMEM, "feed a follower: out of memory");
+	}
+	blx__buf_finish(&body);
+	blx__buf_finish(&turn->commands);
+}
+
+static void send_pieces(struct turn *turn, struct blx__feed_transfer *transfer)
+{
+	struct blx__region_command head = {.verb = BLX__REGION_STAGE,
+		.is_diff = transfer->base != NULL,
+		.from = transfer->from,
+		.to = transfer->to,
+		.origin = blx__machine_region(group_of(turn->feed)->machine)->origin,
+		.run = transfer->run};
+	struct blx__feed_cursor *cursor = &turn->ask.cursor;
+	bool is_first = cursor->piece == 0;
+
+	transfer->used_ns = now_of(turn->feed);
+	turn->head.is_end =
+		blx__pack_image(&turn->commands, transfer->base, transfer->image, &head, cursor) &&
+		is_first;
+	turn->head.next = cursor->next;
+	if (transfer->to.cut != 0) {
+		turn->head.revision = transfer->to.revision;
+	}
+	answer(turn);
+}
+
+/* Takes over the reference to the image. */
+static void send_image(struct turn *turn, struct blx__image *image, bool is_cut)
+{
+	struct blx__feed *feed = turn->feed;
+	struct blx__feed_transfer *transfer = transfer_of(turn);
+	struct blx__region_position from = turn->ask.cursor.position;
+	uint64_t run = blx__random_u64(group_of(feed)->env) | 1;
+
+	if (transfer == NULL || image == NULL) {
+		blx__request_fail(turn->request, image == NULL ? BLX_ENOMEM : BLX_EBUSY, "%s",
+			image == NULL ? "feed a follower: out of memory"
+				      : "this member sends images to too many followers");
+		release(feed, &image);
+		return;
+	}
+	if (transfer->image != NULL && blx__region_position_equal(&from, &transfer->to)) {
+		release(feed, &transfer->base);
+		transfer->base = transfer->image;
+		transfer->image = NULL;
+	} else if (!blx__region_position_equal(&from, &transfer->from)) {
+		release(feed, &transfer->base);
+	}
+	release(feed, &transfer->image);
+	transfer->follower = turn->ask.follower;
+	transfer->image = image;
+	transfer->from = from;
+	transfer->to = (struct blx__region_position){.cluster = turn->head.data.primary,
+		.epoch = turn->head.data.epoch,
+		.revision = blx__image_meta(image)->revision,
+		.cut = is_cut ? run : 0};
+	transfer->run = run;
+	if (!blx__region_same_history(&from, &transfer->to)) {
+		release(feed, &transfer->base);
+	}
+	turn->ask.cursor = (struct blx__feed_cursor){.position = from};
+	send_pieces(turn, transfer);
+}
+
+static bool is_of_own_history(const struct turn *turn, const struct blx__region_position *position)
+{
+	return blx__region_id_equal(position->cluster, turn->head.data.primary) &&
+	       position->epoch == turn->head.data.epoch;
+}
+
+static void hold(struct turn *turn)
+{
+	if (turn->request->state != BLX__REQUEST_WATCHING) {
+		blx__request_move(turn->request, BLX__REQUEST_WATCHING, &turn->feed->waiting);
+	}
+}
+
+/* Returns false if the follower needs an image. */
+static bool send_changes(struct turn *turn, struct blx__feed_transfer *transfer)
+{
+	const struct blx__history *history = turn->feed->system->watches.history;
+	struct blx__region_position *position = &turn->ask.cursor.position;
+	uint64_t last = blx__history_last(history);
+
+	if (!is_of_own_history(turn, position) || position->cut != 0 ||
+		!blx__pack_reaches(history, position->revision)) {
+		return false;
+	}
+	if (position->revision == last && !turn->ask.is_urgent &&
+		now_of(turn->feed) - turn->request->index < WAIT_NS) {
+		hold(turn);
+		return true;
+	}
+	if (!blx__pack_changes(&turn->commands, history, position)) {
+		return false;
+	}
+	if (transfer != NULL) {
+		transfer_end(turn->feed, transfer);
+	}
+	turn->head.is_end = position->revision == last;
+	turn->head.waited_ms = (now_of(turn->feed) - turn->request->index) / BLX__NS_PER_MS;
+	answer(turn);
+	return true;
+}
+
+/* Returns false if the request has ended. Without data, the head tells the follower why. */
+static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__request *request)
+{
+	*turn = (struct turn){.feed = feed,
+		.request = request,
+		.head = blx__feed_head_of(group_of(feed)->machine)};
+	if (!blx__feed_ask_get(request->body, request->body_len, &turn->ask)) {
+		blx__request_fail(request, BLX_EPROTO, "feed a follower: the request is malformed");
+		return false;
+	}
+	if (turn->head.role == BLX__REGION_FOLLOWER ||
+		blx__region_claim_beats(&turn->ask.claim, &turn->head.data)) {
+		answer(turn);
+		return false;
+	}
+	return true;
+}
+
+static void serve(struct blx__feed *feed, struct blx__request *request)
+{
+	struct blx__machine *machine = group_of(feed)->machine;
+	struct blx__feed_transfer *transfer;
+	struct turn turn;
+
+	if (!turn_begin(&turn, feed, request)) {
+		return;
+	}
+	transfer = transfer_of(&turn);
+	if (transfer != NULL && transfer->image != NULL && transfer->run == turn.ask.cursor.run &&
+		is_of_own_history(&turn, &transfer->to)) {
+		send_pieces(&turn, transfer);
+	} else if (blx__machine_inside(machine).holdings->count == 0) {
+		if (!send_changes(&turn, transfer)) {
+			send_image(&turn, blx__machine_pin(machine), false);
+		}
+	} else if (now_of(feed) < feed->rest_ns) {
+		hold(&turn);
+	} else {
+		feed->cut_ns = now_of(feed);
+		blx__cuts_add(feed->cuts, request);
+	}
+}
+
+void blx__feed_add(struct blx__feed *feed, struct blx__request *request)
+{
+	request->index = now_of(feed);
+	serve(feed, request);
+}
+
+void blx__feed_add_cut(
+	struct blx__feed *feed, struct blx__request *request, struct blx__image *image)
+{
+	uint64_t rest_ns = REST_FACTOR * (now_of(feed) - feed->cut_ns);
+	struct turn turn;
+
+	rest_ns = rest_ns > WAIT_NS ? rest_ns : WAIT_NS;
+	feed->rest_ns = now_of(feed) + (rest_ns < 20 * WAIT_NS ? rest_ns : 20 * WAIT_NS);
+	if (turn_begin(&turn, feed, request)) {
+		send_image(&turn, blx__image_ref(image), true);
+	}
+}
+
+/* ---- time ------------------------------------------------------------------------- */
+
+static void serve_waiting(struct blx__feed *feed)
+{
+	struct blx__list all;
+
+	blx__list_init(&all);
+	blx__list_splice(&all, &feed->waiting);
+	while (!blx__list_empty(&all)) {
+		struct blx__request *request =
+			blx__container_of(all.next, struct blx__request, link);
+
+		blx__request_move(request, BLX__REQUEST_WATCHING, &feed->waiting);
+		serve(feed, request);
+	}
+}
+
+void blx__feed_poll(struct blx__feed *feed)
+{
+	if (!blx__list_empty(&feed->waiting) &&
+		feed->seen != blx__history_last(feed->system->watches.history)) {
+		feed->seen = blx__history_last(feed->system->watches.history);
+		serve_waiting(feed);
+	}
+}
+
+void blx__feed_tick(struct blx__feed *feed)
+{
+	size_t i;
+
+	serve_waiting(feed);
+	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
+		struct blx__feed_transfer *transfer = &feed->transfers[i];
+
+		if (transfer->image != NULL && now_of(feed) - transfer->used_ns > KEEP_NS) {
+			transfer_end(feed, transfer);
+		}
+	}
+}
+
+void blx__feed_stop(struct blx__feed *feed)
+{
+	size_t i;
+
+	blx__requests_fail(&feed->waiting, BLX_ECANCELED, "the member is stopping");
+	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
+		transfer_end(feed, &feed->transfers[i]);
+	}
+}

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "region/orders.h"
+
+#include "region/propose.h"
+#include "shard/replica.h"
+
+/* A command under way. */
+struct order {
+	struct blx__orders *orders;
+	struct blx__request *request; /* borrowed; NULL: it has ended */
+	uint8_t verb;
+};
+
+static struct blx__group *group_of(const struct blx__orders *orders)
+{
+	return &orders->pull->system->group;
+}
+
+static void forget(const struct blx__holder *holder, struct blx__request *request)
+{
+	struct order *order = request->place;
+
+	(void)holder;
+	order->request = NULL;
+}
+
+void blx__orders_init(struct blx__orders *orders, struct blx__pull *pull)
+{
+	*orders = (struct blx__orders){.pull = pull, .holder.forget = forget};
+	blx__list_init(&orders->proposed);
+	blx__list_init(&orders->switching);
+}
+
+void blx__orders_stop(struct blx__orders *orders)
+{
+	blx__requests_fail(&orders->proposed, BLX_ECANCELED, "the member is stopping");
+	blx__requests_fail(&orders->switching, BLX_ECANCELED, "the member is stopping");
+}
+
+static void answer_head(struct blx__orders *orders, struct blx__request *request)
+{
+	struct blx__feed_head head = blx__feed_head_of(group_of(orders)->machine);
+	struct blx__buf body = {0};
+
+	blx__feed_head_put(&body, &head);
+	if (blx__buf_ok(&body)) {
+		blx__request_finish(
+			request, &(struct blx__response){.body = body.data, .body_len = body.len});
+	} else {
+		blx__request_fail(request, BLX_ENOMEM, "out of memory");
+	}
+	blx__buf_finish(&body);
+}
+
+static void on_applied(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct order order = *(struct order *)data;
+
+	(void)tag;
+	blx__free(data);
+	if (order.request == NULL) {
+		return;
+	}
+	blx__request_release(order.request);
+	if (response->code == 0 && order.verb == BLX__REGION_PROMOTE) {
+		blx__request_move(order.request, BLX__REQUEST_WORKING, &order.orders->switching);
+	} else if (response->code == 0 && order.verb == BLX__REGION_FENCE) {
+		answer_head(order.orders, order.request);
+	} else {
+		blx__request_finish(order.request, response);
+	}
+}
+
+/* Returns the command with only the fields that the asker may choose. */
+static int command_of(const struct blx__request *request, struct blx__region_command *ret_command,
+	blx_error *error)
+{
+	char addresses[BLX__REGION_ADDRESSES_SIZE] = "";
+	struct blx__region_command got;
+
+	if (blx__region_command_get(request->body, request->body_len, &got) != 0 ||
+		got.bytes.len >= sizeof addresses ||
+		(request->op == BLX__OP_REGION_FENCE ? got.verb != BLX__REGION_FENCE
+						     : got.verb > BLX__REGION_PROMOTE)) {
+		return blx__error_set(error, BLX_EPROTO, "region: the request is malformed");
+	}
+	*ret_command = (struct blx__region_command){.verb = got.verb,
+		.is_forced = got.is_forced,
+		.claim = got.claim,
+		.from = got.from,
+		.bytes = got.bytes};
+	if (got.verb != BLX__REGION_FOLLOW) {
+		return 0;
+	}
+	memcpy(addresses, got.bytes.data, got.bytes.len);
+	return blx__link_check(addresses, error);
+}
+
+void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
+{
+	struct blx__group *group = group_of(orders);
+	const struct blx__region *region = blx__machine_region(group->machine);
+	struct blx__region_command command = {0};
+	blx_error why = BLX_ERROR_INIT;
+	struct order *order;
+
+	if (command_of(request, &command, &why) != 0) {
+		blx__request_fail(request, why.code, "%s", why.message);
+		return;
+	}
+	if (!blx__replica_leads(orders->pull->system)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		return;
+	}
+	if (command.verb == BLX__REGION_FENCE &&
+		!blx__region_claim_beats(&command.claim, &region->claim)) {
+		answer_head(orders, request); /* repeated for as long as a conflict lasts */
+		return;
+	}
+	command.generation = region->generation;
+	order = blx__malloc(sizeof *order);
+	if (order == NULL || !blx__region_propose(group, &command, on_applied, order, 0)) {
+		blx__free(order);
+		blx__request_fail(request, BLX_ENOMEM, "region: out of memory");
+		return;
+	}
+	*order = (struct order){.orders = orders, .request = request, .verb = command.verb};
+	request->maybe_applied = true;
+	blx__request_hold(request, BLX__REQUEST_WORKING, &orders->proposed, &orders->holder, order);
+}
+
+void blx__orders_poll(struct blx__orders *orders)
+{
+	struct blx__group *group = group_of(orders);
+	const struct blx__region *region = blx__machine_region(group->machine);
+	const blx_error *why = &orders->pull->error;
+	struct blx__list *link = orders->switching.next;
+
+	while (link != &orders->switching) {
+		struct blx__request *request = blx__container_of(link, struct blx__request, link);
+
+		if (region->role == BLX__REGION_PRIMARY) {
+			blx__request_finish(request,
+				&(struct blx__response){.revision = region->origin.revision});
+		} else if ((region->flags & BLX__REGION_PROMOTING) == 0 ||
+			   (region->flags & BLX__REGION_HELD) != 0) {
+			blx__request_fail(request, BLX_ECONFLICT,
+				"the switchover was interrupted; see the status of the region");
+		} else if (blx__request_left_ms(request) <= 2 * group->opts.heartbeat_ms) {
+			blx__request_fail(request, BLX_ETIMEOUT,
+				"the switchover goes on (%.130s); if the source is lost, force the "
+				"promotion",
+				why->code != 0 ? why->message : "the follower is catching up");
+		} else {
+			link = link->next;
+			continue;
+		}
+		link = orders->switching.next; /* its callback may have ended other requests */
+	}
+}

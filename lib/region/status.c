@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The status of the region, and its metrics. <blixard/region.h> describes the fields. */
+#include "region/regions.h"
+
+#include "shard/replica.h"
+#include "store/json.h"
+
+void blx__regions_answer_json(struct blx__request *request, json_t *root)
+{
+	BLX__CLEANUP_FREE char *text = blx__json_text(root, JSON_COMPACT);
+
+	json_decref(root);
+	if (text == NULL) {
+		blx__request_fail(request, BLX_ENOMEM, "region: out of memory");
+		return;
+	}
+	blx__request_finish(request,
+		&(struct blx__response){.body = (const uint8_t *)text, .body_len = strlen(text)});
+}
+
+static const char *state_of(const struct blx__pull *pull, const struct blx__region *region)
+{
+	bool has_shards = blx__machine_inside(pull->system->group.machine).holdings->count > 0;
+
+	if (region->role == BLX__REGION_PRIMARY) {
+		return (region->flags & BLX__REGION_TELLING) != 0 ? "fencing" : "writable";
+	}
+	if (has_shards) {
+		return "folding";
+	}
+	if (region->role == BLX__REGION_DEMOTED) {
+		return "read-only";
+	}
+	if ((region->flags & (BLX__REGION_HELD | BLX__REGION_PAUSED)) != 0) {
+		return (region->flags & BLX__REGION_HELD) != 0 ? "diverged" : "paused";
+	}
+	if ((region->flags & BLX__REGION_PROMOTING) != 0) {
+		return "promoting";
+	}
+	if (!pull->has_answer || pull->error.code != 0 ||
+		(region->flags & BLX__REGION_BOUND) == 0) {
+		return "connecting";
+	}
+	return region->staging.run != 0 ||
+			       !blx__region_id_equal(
+				       region->position.cluster, region->claim.primary) ||
+			       region->position.epoch != region->claim.epoch
+		       ? "installing"
+		       : "streaming";
+}
+
+/* These return -1 if the lag is unknown. */
+static int64_t lag_revisions(const struct blx__pull *pull, const struct blx__region *region)
+{
+	if (region->role != BLX__REGION_FOLLOWER || pull->term == 0 || !pull->has_answer ||
+		region->position.cut != 0 ||
+		!blx__region_id_equal(region->position.cluster, region->claim.primary)) {
+		return -1;
+	}
+	return pull->revision > region->position.revision
+		       ? (int64_t)(pull->revision - region->position.revision)
+		       : 0;
+}
+
+static int64_t lag_ms(const struct blx__pull *pull, const struct blx__region *region)
+{
+	uint64_t now = blx__mono_ns(pull->system->group.env);
+
+	return region->role == BLX__REGION_FOLLOWER && pull->current_ns != 0 &&
+			       (region->flags & BLX__REGION_HELD) == 0
+		       ? (int64_t)((now - pull->current_ns) / BLX__NS_PER_MS)
+		       : -1;
+}
+
+static json_t *number_or_null(int64_t number)
+{
+	return number >= 0 ? json_integer(number) : json_null();
+}
+
+/* Texts from outside may not be UTF-8. */
+static json_t *text_or_null(const char *text)
+{
+	json_t *json = text[0] != '\0' ? json_string(text) : NULL;
+
+	return json != NULL ? json : json_null();
+}
+
+static json_t *id_json(struct blx__region_id id)
+{
+	char text[BLX__CLUSTER_ID_TEXT];
+
+	blx__cluster_id_text(id.bytes, text);
+	return json_string(text);
+}
+
+static json_t *position_json(const struct blx__region_position *position)
+{
+	if (position->revision == 0) {
+		return json_null();
+	}
+	return json_pack("{s:o, s:I, s:I, s:b}", "cluster", id_json(position->cluster), "epoch",
+		(json_int_t)position->epoch, "revision", (json_int_t)position->revision, "cut",
+		position->cut != 0);
+}
+
+void blx__regions_answer_status(struct blx__regions *regions, struct blx__request *request)
+{
+	static const char *const roles[] = {"primary", "demoted", "follower"};
+	const struct blx__pull *pull = &regions->pull;
+	const struct blx__group *group = &pull->system->group;
+	const struct blx__region *region = blx__machine_region(group->machine);
+	bool is_calling = pull->term != 0 && pull->generation == region->generation;
+
+	blx__regions_answer_json(request,
+		json_pack("{s:o, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o}", "cluster",
+			id_json(blx__region_id_of(group->identity->cluster_id)), "role",
+			roles[region->role], "state", state_of(pull, region), "epoch",
+			(json_int_t)region->claim.epoch, "primary", id_json(region->claim.primary),
+			"source", text_or_null(region->addresses), "position",
+			position_json(&region->position), "fork",
+			position_json(&region->origin.fork), "lag_revisions",
+			number_or_null(lag_revisions(pull, region)), "lag_ms",
+			number_or_null(lag_ms(pull, region)), "bytes_per_s",
+			(json_int_t)pull->bytes_per_s, "error",
+			text_or_null(is_calling ? pull->error.message : "")));
+}
+
+void blx__regions_metrics(struct blx__regions *regions, struct blx__metrics *out)
+{
+	const struct blx__pull *pull = &regions->pull;
+	const struct blx__group *group = &pull->system->group;
+	const struct blx__region *region = blx__machine_region(group->machine);
+	bool leads = blx__group_is_leader(group);
+
+	blx__metric_gauge(out, "region_is_primary", region->role == BLX__REGION_PRIMARY,
+		"1 if the cluster takes writes; 0 if it is demoted or follows another.");
+	blx__metric_gauge(out, "region_epoch", region->claim.epoch,
+		"The highest epoch that the cluster knows. Each promotion raises it.");
+	blx__metric_begin(out, BLX__GAUGE, "region_lag_revisions",
+		"Revisions of the source that a follower lacks. Only on its leader.");
+	if (leads && lag_revisions(pull, region) >= 0) {
+		blx__metric_value(out, NULL, lag_revisions(pull, region));
+	}
+	blx__metric_begin(out, BLX__GAUGE, "region_lag_seconds",
+		"Time since a follower was last known to be current. Only on its leader.");
+	if (leads && lag_ms(pull, region) >= 0) {
+		blx__metric_value(out, NULL, lag_ms(pull, region) * (int64_t)BLX__NS_PER_MS);
+	}
+	blx__metric_counter(out, "region_received_bytes_total", pull->bytes,
+		"Bytes that this member has got from the source of its cluster.");
+	blx__metric_counter(out, "region_sent_bytes_total", regions->feed.bytes,
+		"Bytes that this member has sent to follower clusters.");
+}

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Clusters that follow each other. Each has one member in this process. */
+#include "one.h"
+#include "support/test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* More of these than the history of a member holds. */
+#define LARGE_LEN     (512 * 1024)
+#define LARGE_COUNT   20
+
+#define OK(one, call) cr_assert_eq(call, 0, "%s", (one)->error.message)
+
+static struct one a;
+static struct one b;
+static struct one c;
+
+static void begin(void)
+{
+	one_init(&a, false);
+	one_init(&b, false);
+}
+
+static void end(void)
+{
+	one_finish(&a);
+	one_finish(&b);
+}
+
+static void start(struct one *one)
+{
+	one_start(one);
+	one->client = blx_node_client(one->node);
+}
+
+static int try_follow(struct one *one, const struct one *source, uint32_t flags)
+{
+	char address[192];
+
+	(void)snprintf(address, sizeof address, "unix:%s", source->socket_path);
+	return blx_region_follow(one->client, address, flags, ONE_LONG_MS, &one->error);
+}
+
+/* Asks until the status has the text. Each answer takes a round of the member. */
+static void wait_for_status(struct one *one, const char *text)
+{
+	bool has = false;
+
+	while (!has) {
+		char *json = NULL;
+		int rv = blx_region_status(one->client, ONE_LONG_MS, &json, &one->error);
+
+		cr_assert(rv == 0 || rv == BLX_ENOQUORUM, "%s", one->error.message);
+		has = rv == 0 && strstr(json, text) != NULL;
+		blx_free(json);
+	}
+}
+
+static void follow(struct one *one, const struct one *source)
+{
+	OK(one, try_follow(one, source, 0));
+	wait_for_status(one, "streaming");
+}
+
+static void promote(struct one *one, uint32_t flags)
+{
+	OK(one, blx_region_promote(one->client, flags, ONE_LONG_MS, &one->error));
+}
+
+static int try_put(struct one *one, const char *path)
+{
+	return blx_put(one->client, path, "x", 1, NULL, NULL, &one->error);
+}
+
+/* Returns the revision of the value. 0: there is none. */
+static uint64_t revision_of(struct one *one, const char *path)
+{
+	blx_value *value = NULL;
+	int rv = blx_get_consistent(one->client, path, NULL, &value, NULL, &one->error);
+	uint64_t revision = rv == 0 ? blx_value_revision(value) : 0;
+
+	cr_assert(rv == 0 || rv == BLX_ENOENT, "%s", one->error.message);
+	blx_value_free(value);
+	return revision;
+}
+
+/* Returns when the follower has all that the source has now. */
+static void catch_up(struct one *one, struct one *source)
+{
+	uint64_t revision = one_put(source, "/mark", "x");
+
+	while (revision_of(one, "/mark") != revision) {
+	}
+}
+
+static void erase(struct one *one, const char *path)
+{
+	OK(one, blx_delete(one->client, path, NULL, NULL, &one->error));
+}
+
+Test(region, a_follower_has_the_values_and_revisions_of_its_source, .init = begin, .fini = end)
+{
+	uint64_t before = one_put(&a, "/before", "1");
+	uint64_t after;
+
+	one_put(&a, "/:config/drain.parallel", "2");
+	follow(&b, &a);
+	after = one_put(&a, "/after", "2");
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, "/before"), before);
+	cr_assert_eq(revision_of(&b, "/after"), after);
+	cr_assert_eq(revision_of(&b, "/:config/drain.parallel"), 0);
+
+	cr_assert_eq(try_put(&b, "/own"), BLX_EREADONLY);
+	cr_assert_not_null(strstr(b.error.message, a.socket_path));
+	one_put(&b, "/:config/drain.parallel", "3");
+
+	one_stop(&b);
+	erase(&a, "/before");
+	start(&b);
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, "/before"), 0);
+	wait_for_status(&b, "\"lag_revisions\":0");
+}
+
+Test(region, a_follower_gets_an_image_if_the_history_is_too_short, .init = begin, .fini = end)
+{
+	char *large = calloc(1, LARGE_LEN + 1);
+	uint64_t own;
+	char path[32];
+	int i;
+
+	one_put(&a, "/gone", "1");
+	follow(&b, &a);
+	own = one_put(&b, "/:config/drain.parallel", "3");
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	erase(&a, "/gone");
+	memset(large, 'x', LARGE_LEN);
+	for (i = 0; i < LARGE_COUNT + 6; i++) {
+		(void)snprintf(path, sizeof path, "/large/%d", i % 6);
+		one_put(&a, path, large);
+	}
+	free(large);
+	cr_assert_neq(revision_of(&b, "/gone"), 0);
+
+	OK(&b, blx_region_resume(b.client, ONE_LONG_MS, &b.error));
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, "/gone"), 0);
+	cr_assert_eq(revision_of(&b, "/:config/drain.parallel"), own);
+	for (i = 0; i < 6; i++) {
+		(void)snprintf(path, sizeof path, "/large/%d", i);
+		cr_assert_eq(revision_of(&b, path), revision_of(&a, path));
+	}
+}
+
+Test(region, a_planned_switchover_and_the_way_back_lose_nothing, .init = begin, .fini = end)
+{
+	uint64_t last;
+	uint64_t next;
+
+	follow(&b, &a);
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	last = one_put(&a, "/last", "1");
+	promote(&b, 0);
+	cr_assert_eq(revision_of(&b, "/last"), last);
+	cr_assert_eq(try_put(&a, "/late"), BLX_EREADONLY);
+	cr_assert_eq(blx_region_promote(a.client, 0, ONE_LONG_MS, &a.error), BLX_ECONFLICT);
+	next = one_put(&b, "/next", "2");
+	cr_assert_gt(next, last + UINT32_MAX);
+
+	cr_assert_eq(try_follow(&b, &a, 0), BLX_ECONFLICT);
+	follow(&a, &b);
+	promote(&a, 0);
+	cr_assert_eq(revision_of(&a, "/next"), next);
+	cr_assert_gt(one_put(&a, "/back", "3"), next + UINT32_MAX);
+	cr_assert_eq(try_put(&b, "/late"), BLX_EREADONLY);
+	wait_for_status(&b, "\"epoch\":2");
+}
+
+Test(region, the_old_primary_is_fenced_and_lists_what_it_would_lose, .init = begin, .fini = end)
+{
+	char *diff;
+
+	one_put(&a, "/changed", "old");
+	one_put(&a, "/removed", "old");
+	one_put(&a, "/theirs", "old");
+	follow(&b, &a);
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	one_put(&a, "/changed", "unsent");
+	erase(&a, "/removed");
+	one_stop(&a);
+	cr_assert_eq(blx_region_promote(b.client, 0, 300, &b.error), BLX_ETIMEOUT);
+	promote(&b, BLX_REGION_FORCE);
+	one_put(&b, "/theirs", "new");
+	one_put(&b, "/theirs-too", "new");
+
+	start(&a);
+	wait_for_status(&b, "writable");
+	cr_assert_eq(try_put(&a, "/late"), BLX_EREADONLY);
+	OK(&a, try_follow(&a, &b, 0));
+	wait_for_status(&a, "diverged");
+	one_stop(&a);
+	start(&a);
+	wait_for_status(&a, "diverged");
+	OK(&a, blx_region_diff(a.client, NULL, ONE_LONG_MS, &diff, &a.error));
+	cr_assert(strstr(diff, "\"/changed\"") != NULL && strstr(diff, "\"unsent\"") != NULL &&
+			  strstr(diff, "\"/removed\",\"removed\":true") != NULL &&
+			  strstr(diff, "theirs") == NULL,
+		"%s", diff);
+	blx_free(diff);
+	cr_assert_eq(revision_of(&a, "/removed"), 0);
+
+	OK(&a, blx_region_accept(a.client, ONE_LONG_MS, &a.error));
+	catch_up(&a, &b);
+	cr_assert_eq(revision_of(&a, "/changed"), revision_of(&b, "/changed"));
+	cr_assert_neq(revision_of(&a, "/removed"), 0);
+}
+
+Test(region, two_promoted_followers_are_told_apart, .init = begin, .fini = end)
+{
+	one_init(&c, false);
+	follow(&b, &a);
+	follow(&c, &a);
+	promote(&b, BLX_REGION_FORCE);
+	wait_for_status(&b, "writable");
+	wait_for_status(&c, "epoch 1 has begun");
+	OK(&c, try_follow(&c, &b, 0));
+	catch_up(&c, &b);
+
+	follow(&a, &b);
+	one_stop(&b);
+	promote(&a, BLX_REGION_FORCE);
+	promote(&c, BLX_REGION_FORCE);
+	one_stop(&c);
+	start(&b);
+	wait_for_status(&a, "writable");
+	start(&c);
+	wait_for_status(&c, "demote one of the two");
+	one_finish(&c);
+}
+
+Test(region, a_cluster_with_other_data_keeps_them_unless_told_otherwise, .init = begin, .fini = end)
+{
+	one_put(&b, "/own", "1");
+	OK(&b, blx_region_demote(b.client, ONE_LONG_MS, &b.error));
+	OK(&b, try_follow(&b, &a, 0));
+	wait_for_status(&b, "diverged");
+
+	promote(&b, BLX_REGION_FORCE);
+	wait_for_status(&b, "writable");
+	cr_assert_neq(revision_of(&b, "/own"), 0);
+	one_put(&a, "/unfenced", "1");
+
+	OK(&b, blx_region_demote(b.client, ONE_LONG_MS, &b.error));
+	OK(&b, try_follow(&b, &a, BLX_REGION_DISCARD));
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, "/own"), 0);
+}
+
+Test(region, leases_end_only_at_the_primary, .init = begin, .fini = end)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+
+	follow(&b, &a);
+	opts.ttl_ms = 1000;
+	OK(&a, blx_put(a.client, "/short", "x", 1, &opts, NULL, &a.error));
+	catch_up(&b, &a);
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	while (revision_of(&a, "/short") != 0) {
+	}
+	cr_assert_neq(revision_of(&b, "/short"), 0);
+	promote(&b, BLX_REGION_FORCE);
+	while (revision_of(&b, "/short") != 0) {
+	}
+}
+
+Test(region, a_cluster_with_shards_feeds_gives_way_and_follows, .init = begin, .fini = end)
+{
+	char first[ONE_PATH_SIZE];
+	char second[ONE_PATH_SIZE];
+	uint64_t revision;
+
+	follow(&b, &a);
+	one_shard(&a, "/s", "1,2");
+	one_put(&a, one_path_in(&a, "/s", 1, 0, first), "1");
+	one_put(&a, one_path_in(&a, "/s", 2, 0, second), "2");
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, first), revision_of(&a, first));
+	erase(&a, first);
+	catch_up(&b, &a);
+	cr_assert_eq(revision_of(&b, first), 0);
+
+	revision = one_put(&a, second, "3");
+	promote(&b, 0);
+	cr_assert_eq(revision_of(&b, second), revision);
+	cr_assert_eq(try_put(&a, second), BLX_EREADONLY);
+	OK(&b, blx_shard_wait(b.client, ONE_LONG_MS, &b.error));
+	cr_assert_eq(one_group_of(&b, second), 2);
+
+	revision = one_put(&b, second, "4");
+	follow(&a, &b);
+	cr_assert_eq(revision_of(&a, second), revision);
+}
