@@ -54,7 +54,7 @@ BLX_API int blx_region_pause(blx_client *client, uint32_t timeout_ms, blx_error 
 BLX_API int blx_region_resume(blx_client *client, uint32_t timeout_ms, blx_error *error);
 
 /*
- * Makes the cluster the primary. Its revisions jump ahead, leases begin anew with their full time,
+ * Makes the cluster the primary. Its revisions jump ahead, leases begin again with their full time,
  * and services lose their owners as after a recovery. Succeeds if it is the primary already.
  *
  * Without flags this is a planned switchover, which loses nothing: the source is demoted, and the

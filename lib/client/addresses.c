@@ -2,7 +2,6 @@
 #include "client/addresses.h"
 
 #include "base/assert.h"
-#include "client/hosts.h"
 #include "sys/address.h"
 
 #include <string.h>

@@ -9,11 +9,10 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "client/hosts.h"
 
 #include <stdbool.h>
 #include <stddef.h>
-
-struct blx__hosts;
 
 struct blx__addresses {
 	struct blx__buf texts; /* as connections need them, each with a NUL at its end */

@@ -19,31 +19,30 @@ void blx__link_init(struct blx__link *link, struct blx__env *env, blx__link_cb c
 
 void blx__link_finish(struct blx__link *link)
 {
-	blx__addresses_finish(&link->addresses);
 	blx__buf_finish(&link->body);
-}
-
-static int addresses_of(const char *text, struct blx__addresses *ret_addresses, blx_error *error)
-{
-	int rv = blx__addresses_init(ret_addresses, text, error);
-
-	if (rv == 0 && ret_addresses->is_encrypted) {
-		blx__addresses_finish(ret_addresses);
-		return blx__error_set(error, BLX_ENOSYS,
-			"this cluster has no credentials for %.150s; use unix: addresses", text);
-	}
-	return rv;
 }
 
 int blx__link_check(const char *addresses, blx_error *error)
 {
-	struct blx__addresses list;
-	int rv = addresses_of(addresses, &list, error);
+	static const char local[] = "unix:";
+	static const char far[] = "tls://";
+	const char *at = addresses;
 
-	if (rv == 0) {
-		blx__addresses_finish(&list);
-	}
-	return rv;
+	do {
+		size_t len = strcspn(at, ",");
+
+		if (strncmp(at, far, sizeof far - 1) == 0) {
+			return blx__error_set(error, BLX_ENOSYS,
+				"this cluster has no credentials for %.150s; use unix: addresses",
+				at);
+		}
+		if (len < sizeof local || strncmp(at, local, sizeof local - 1) != 0) {
+			return blx__error_set(error, BLX_EINVAL,
+				"\"%.150s\" is no list like unix:PATH,unix:PATH", addresses);
+		}
+		at += len;
+	} while (*at++ != '\0');
+	return 0;
 }
 
 void blx__link_hang_up(struct blx__link *link, bool go_on)
@@ -54,8 +53,10 @@ void blx__link_hang_up(struct blx__link *link, bool go_on)
 		link->is_closing = true;
 		blx__conn_close(link->conn);
 	}
-	if (go_on && link->addresses.count > 0) {
-		blx__addresses_next(&link->addresses);
+	if (go_on) {
+		const char *comma = strchr(link->list + link->at, ',');
+
+		link->at = comma != NULL ? (size_t)(comma + 1 - link->list) : 0;
 	}
 }
 
@@ -66,8 +67,7 @@ static void fail(struct blx__link *link, int code, const char *why)
 	char message[BLX_ERROR_MESSAGE_SIZE];
 	bool had_call = link->call != 0;
 
-	(void)snprintf(message, sizeof message, "%.100s: %.150s",
-		blx__addresses_current(&link->addresses), why);
+	(void)snprintf(message, sizeof message, "%.100s: %.150s", link->address, why);
 	response.message = message;
 	response.message_len = strlen(message);
 	blx__link_hang_up(link, !link->is_open);
@@ -136,21 +136,16 @@ static int dial(struct blx__link *link, const char *addresses, blx_error *error)
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_CLIENT,
 		.format = blx__format()};
-	struct blx__dial how = {.hello = &hello};
-	int rv;
+	struct blx__dial how = {.address = link->address, .hello = &hello};
+	const char *current;
 
-	if (strcmp(addresses, link->text) != 0 || link->addresses.count == 0) {
-		struct blx__addresses list;
-
-		rv = addresses_of(addresses, &list, error);
-		if (rv != 0) {
-			return rv;
-		}
-		blx__addresses_finish(&link->addresses);
-		link->addresses = list;
-		(void)snprintf(link->text, sizeof link->text, "%s", addresses);
+	if (strcmp(addresses, link->list) != 0) {
+		(void)snprintf(link->list, sizeof link->list, "%s", addresses);
+		link->at = 0;
 	}
-	how.address = blx__addresses_current(&link->addresses);
+	current = link->list + link->at;
+	(void)snprintf(
+		link->address, sizeof link->address, "%.*s", (int)strcspn(current, ","), current);
 	return blx__conn_connect(link->env, &how, &cbs, link, &link->conn, error);
 }
 

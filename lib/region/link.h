@@ -6,7 +6,6 @@
 #ifndef BLX_REGION_LINK_H
 #define BLX_REGION_LINK_H
 
-#include "client/addresses.h"
 #include "machine/region.h"
 #include "request/protocol.h"
 #include "rpc/conn.h"
@@ -19,9 +18,10 @@ typedef void (*blx__link_cb)(struct blx__link *link, const struct blx__response 
 struct blx__link {
 	struct blx__env *env; /* borrowed */
 	blx__link_cb cb;
-	char text[BLX__REGION_ADDRESSES_SIZE]; /* of the addresses; empty: there are none */
-	struct blx__addresses addresses;
-	struct blx__conn *conn; /* NULL: none */
+	char list[BLX__REGION_ADDRESSES_SIZE];    /* addresses, with commas between them */
+	size_t at;                                /* where the current one begins */
+	char address[BLX__REGION_ADDRESSES_SIZE]; /* of the last connection */
+	struct blx__conn *conn;                   /* NULL: none */
 	bool is_open;
 	bool is_closing;
 	uint64_t calls;
@@ -35,7 +35,7 @@ void blx__link_init(struct blx__link *link, struct blx__env *env, blx__link_cb c
 /* Call when there is no connection. */
 void blx__link_finish(struct blx__link *link);
 
-/* Returns whether the link can use this list of addresses. BLX_EINVAL, BLX_ENOSYS, BLX_ENOMEM. */
+/* Returns whether the link can use this list of addresses. BLX_EINVAL, BLX_ENOSYS. */
 int blx__link_check(const char *addresses, blx_error *error);
 
 /* Returns whether a call may begin. */

@@ -179,8 +179,7 @@ static int on_data(struct blx__pull *pull, const struct blx__feed_head *head,
 
 	if (head->role == BLX__REGION_FOLLOWER) {
 		return blx__error_set(error, BLX_ECLUSTER,
-			"%.150s is a follower itself; follow its primary",
-			blx__addresses_current(&pull->link.addresses));
+			"%.150s is a follower itself; follow its primary", pull->link.address);
 	}
 	rv = blx__region_check_source(region, &head->data, error);
 	if (rv != 0) {
@@ -226,8 +225,8 @@ static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, bl
 	if (!blx__region_claim_equal(&head->claim, &region->claim) ||
 		(!blx__region_id_equal(head->cluster, old) &&
 			!blx__region_id_equal(old, own_id(pull)))) {
-		return blx__error_set(error, BLX_ECLUSTER, "%.150s is not the old primary",
-			blx__addresses_current(&pull->link.addresses));
+		return blx__error_set(
+			error, BLX_ECLUSTER, "%.150s is not the old primary", pull->link.address);
 	}
 	propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_TOLD});
 	return 0;
@@ -320,7 +319,7 @@ static bool has_work(const struct blx__pull *pull)
 	       blx__replica_leads(pull->system);
 }
 
-static void begin_anew(struct blx__pull *pull)
+static void start_over(struct blx__pull *pull)
 {
 	const struct blx__region *region = region_of(pull);
 
@@ -348,7 +347,7 @@ void blx__pull_poll(struct blx__pull *pull)
 		if (!works || pull->proposed > 0) {
 			return;
 		}
-		begin_anew(pull);
+		start_over(pull);
 	}
 	if (!pull->is_ending && pull->proposed < PROPOSED_MAX && blx__link_is_free(&pull->link) &&
 		now_of(pull) >= pull->retry_ns) {

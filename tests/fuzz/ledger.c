@@ -207,7 +207,7 @@ static void step_verb(struct world *world, struct blx__reader *reader, uint8_t s
 {
 	static const uint8_t ticket[BLX__DECISION_TICKET_LEN] = {2, 1};
 	static const uint8_t foreign[] = {0, BLX__TXN_PUT, 0};
-	struct blx__ledger_command command = {.verb = blx__get_u8(reader) % BLX__VERBS,
+	struct blx__ledger_command command = {.verb = blx__get_u8(reader) % BLX__VERB_REGION,
 		.tickets = {ticket, sizeof ticket},
 		.foreign = {{foreign, sizeof foreign}}};
 	struct blx__buf bufs[3] = {{0}}; /* the transaction, the bytes, and the command */
@@ -268,7 +268,8 @@ static void step_bytes(struct world *world, struct blx__reader *reader, uint8_t 
 		FUZZ_ALWAYS(ruling.reply.code <= 0);
 	}
 	check_rule(bytes);
-	if (bytes.len == 0 || bytes.data[0] < BLX__VERBS) { /* otherwise the machine would stop */
+	/* Otherwise the machine may stop. */
+	if (bytes.len == 0 || bytes.data[0] < BLX__VERB_REGION) {
 		apply(world, BLX__COMMAND_LEDGER, seq, bytes);
 	}
 }

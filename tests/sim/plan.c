@@ -180,8 +180,9 @@ void sim_plan_groups(struct sim_plan *plan)
 	plan->accounts = (unsigned)sim_between(&rng, 3, SIM_ACCOUNTS_MAX);
 	plan->replicas = replicas[blx__rng_below(&rng, sizeof replicas / sizeof replicas[0])];
 	plan->rule_ns = sim_spread(&rng, 300 * SIM_MS, 3 * SIM_S);
-	plan->aims = 1u << blx__rng_below(&rng, BLX__VERBS);
-	plan->aims |= sim_chance(&rng, 500) ? (unsigned)blx__rng_below(&rng, 1u << BLX__VERBS) : 0;
+	plan->aims = 1u << blx__rng_below(&rng, BLX__VERB_REGION);
+	plan->aims |=
+		sim_chance(&rng, 500) ? (unsigned)blx__rng_below(&rng, 1u << BLX__VERB_REGION) : 0;
 	plan->members = plan->members == 3 && sim_chance(&rng, 200) ? 5 : plan->members;
 	plan->faults |= sim_chance(&rng, 500) ? SIM_FAULT_KILL : 0;
 	plan->ballast = sim_chance(&rng, 150) ? BLX__CARGO_PIECES + 8 : 0;

@@ -39,7 +39,7 @@ static int try_follow(struct one *one, const struct one *source, uint32_t flags)
 {
 	char address[192];
 
-	(void)snprintf(address, sizeof address, "unix:%s", source->socket_path);
+	(void)snprintf(address, sizeof address, "unix:/dev/null/s,unix:%s", source->socket_path);
 	return blx_region_follow(one->client, address, flags, ONE_LONG_MS, &one->error);
 }
 
@@ -103,12 +103,16 @@ static void erase(struct one *one, const char *path)
 Test(region, a_follower_has_the_values_and_revisions_of_its_source, .init = begin, .fini = end)
 {
 	uint64_t before = one_put(&a, "/before", "1");
+	blx_event event = BLX_EVENT_INIT;
+	blx_watch *watch;
 	uint64_t after;
 
 	one_put(&a, "/:config/drain.parallel", "2");
 	follow(&b, &a);
+	OK(&b, blx_watch_open(b.client, "/after", NULL, &watch, &b.error));
 	after = one_put(&a, "/after", "2");
-	catch_up(&b, &a);
+	OK(&b, blx_watch_next(watch, ONE_LONG_MS, &event, &b.error));
+	blx_watch_free(watch);
 	cr_assert_eq(revision_of(&b, "/before"), before);
 	cr_assert_eq(revision_of(&b, "/after"), after);
 	cr_assert_eq(revision_of(&b, "/:config/drain.parallel"), 0);

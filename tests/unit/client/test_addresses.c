@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a handle connects to, and what it says if it cannot. */
 #include "client/addresses.h"
-#include "client/hosts.h"
 #include "client/reasons.h"
 #include "support/test.h"
 

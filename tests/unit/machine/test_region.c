@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A follower's machine, with the commands that its leader would propose. */
+#include "entries.h"
+#include "machine/cargo.h"
+#include "machine/ledger_command.h"
+#include "machine/region.h"
+#include "support/test.h"
+
+static const struct blx__region_claim source = {.family = {{9}}, .primary = {{9}}, .epoch = 1};
+
+static struct entries one;
+
+static const struct blx__region *region(void)
+{
+	return blx__machine_region(one.machine);
+}
+
+static int run(struct blx__region_command command)
+{
+	struct blx__buf bytes = {0};
+	struct blx__buf body = {0};
+
+	command.generation = region()->generation;
+	blx__region_command_put(&bytes, &command);
+	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
+					       .bytes = {bytes.data, bytes.len}});
+	entries_begin(&one);
+	entries_add(&one,
+		&(struct blx__command){
+			.kind = BLX__COMMAND_LEDGER, .body = body.data, .body_len = body.len});
+	cr_assert_eq(entries_end(&one), 0);
+	blx__buf_finish(&bytes);
+	blx__buf_finish(&body);
+	return one.replies[0].code;
+}
+
+static void begin(void)
+{
+	entries_init(&one);
+	cr_assert_eq(run((struct blx__region_command){
+			     .verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}}),
+		0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = source}), 0);
+}
+
+static void end(void)
+{
+	entries_finish(&one);
+}
+
+static struct blx__region_position at(uint64_t revision)
+{
+	return (struct blx__region_position){source.primary, source.epoch, revision, 0};
+}
+
+/* Runs the command with one item, of this revision. */
+static int run_with(struct blx__region_command command, const char *key, uint64_t revision)
+{
+	struct blx__item *item = blx__item_create(key, strlen(key), "x", 1);
+	struct blx__buf cargo = {0};
+	struct blx__buf txn = {0};
+	int rv;
+
+	item->create_revision = item->mod_revision = revision;
+	item->version = 1;
+	blx__cargo_put_item(&cargo, item);
+	blx__put_varint(&txn, revision);
+	blx__put_bytes(&txn, cargo.data, cargo.len);
+	command.bytes = command.verb == BLX__REGION_APPLY
+				? (struct blx__span){txn.data, txn.len}
+				: (struct blx__span){cargo.data, cargo.len};
+	rv = run(command);
+	blx__item_unref(item);
+	blx__buf_finish(&cargo);
+	blx__buf_finish(&txn);
+	return rv;
+}
+
+static int stage(uint64_t piece, bool is_last, const char *key)
+{
+	return run_with((struct blx__region_command){.verb = BLX__REGION_STAGE,
+				.from = region()->position,
+				.to = at(10),
+				.run = 1,
+				.piece = piece,
+				.is_last = is_last},
+		key, 5);
+}
+
+static int apply(uint64_t from, const char *key, uint64_t revision)
+{
+	return run_with(
+		(struct blx__region_command){
+			.verb = BLX__REGION_APPLY, .from = at(from), .to = at(from + 1)},
+		key, revision);
+}
+
+static uint64_t keys(void)
+{
+	return blx__tree_count(blx__machine_inside(one.machine).tree);
+}
+
+Test(region, an_image_appears_at_once_also_after_a_snapshot, .init = begin, .fini = end)
+{
+	struct blx__image *image;
+	struct blx__image *copy;
+
+	cr_assert_eq(stage(0, false, "a"), 0);
+	cr_assert_eq(stage(2, true, "c"), BLX_ECONFLICT);
+	cr_assert_eq(keys(), 0);
+
+	image = blx__machine_pin(one.machine);
+	copy = entries_copy_image(image);
+	blx__machine_destroy(one.machine);
+	one.machine = entries_machine();
+	cr_assert_eq(blx__machine_restore(one.machine, copy), 0);
+	blx__image_unref(image);
+	blx__image_unref(copy);
+
+	cr_assert_eq(stage(1, true, "b"), 0);
+	cr_assert_eq(keys(), 2);
+	cr_assert_eq(blx__tree_count(blx__machine_inside(one.machine).ledger), 1);
+}
+
+Test(region, a_gap_a_copy_and_an_older_epoch_are_refused, .init = begin, .fini = end)
+{
+	struct blx__region_command fence = {
+		.verb = BLX__REGION_FENCE, .is_forced = true, .claim = {source.family, {{8}}, 2}};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(apply(11, "gap", 12), BLX_ECONFLICT);
+	cr_assert_eq(apply(10, "beyond", 12), BLX_EPROTO);
+	cr_assert_eq(apply(10, "b", 11), 0);
+	cr_assert_eq(apply(10, "copy", 11), BLX_ECONFLICT);
+	cr_assert_eq(entries_put(&one, "own", "x")->code, BLX_EREADONLY);
+
+	cr_assert_eq(run(fence), 0);
+	cr_assert_eq(apply(11, "old", 12), BLX_ECONFLICT);
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = source}),
+		BLX_ECLUSTER);
+	cr_assert_eq(keys(), 2);
+}
