@@ -29,8 +29,8 @@ CIRCLES = {
     frozenset("wal/open wal/space wal/wal".split()):
         "one log: opening it, its space, and writing to it",
     frozenset("group/batch group/changes group/disk group/disk_leader group/io group/io_install "
-              "group/io_log group/io_send group/io_snapshot group/joiner group/joins group/proposals "
-              "group/read_lease group/reads group/state group/version".split()):
+              "group/io_log group/io_send group/io_snapshot group/io_trust group/joiner group/joins "
+              "group/proposals group/read_lease group/reads group/state group/version group/vet".split()):
         "one state machine: each part asks state.c who leads, and state.c tells each what changed",
     frozenset("rpc/conn rpc/conn_hello rpc/conn_proof".split()):
         "one connection: its frames, its handshake, and the proof of the secret",
@@ -40,7 +40,9 @@ CIRCLES = {
         "one agent: what it looks after, what it does, and its units",
     frozenset("snapshot/query snapshot/query_func snapshot/query_table".split()):
         "one connection with its functions and its table",
-    frozenset("node/dispatch node/node node/status".split()):
+    frozenset("shard/beat shard/calm".split()):
+        "a beat with news ends the calm, and so does a beat that is overdue",
+    frozenset("node/dispatch node/expire node/node node/status".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_manager "
               "sys/unit_outcome sys/unit_steps sys/unit_watch".split()):
