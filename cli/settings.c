@@ -48,9 +48,17 @@ static const struct {
 		"limit of the bytes of keys and values in each group; 0: no limit"},
 	{"groups.quota_keys", offsetof(blx_config, groups_quota_keys), false,
 		"limit of the number of keys in each group; 0: no limit"},
+	{"leader.stable_after", offsetof(blx_config, leader_stable_after_ms), true,
+		"a zone of leader.prefer that has lost leadership must be healthy for this long"},
+	{"snapshot.install_rate", offsetof(blx_config, snapshot_install_rate), false,
+		"limit of the bytes a second that a member sends of snapshots to learners; 0: "
+		"none"},
 };
 
-#define KNOWN (sizeof known / sizeof known[0])
+/* A list of zones, and not a number. A group may have its own, with its number at the end. */
+#define PREFER "leader.prefer"
+
+#define KNOWN  (sizeof known / sizeof known[0])
 
 static const char *what_is(const char *name)
 {
@@ -61,7 +69,9 @@ static const char *what_is(const char *name)
 			return known[i].what;
 		}
 	}
-	return NULL;
+	return strncmp(name, PREFER, strlen(PREFER)) == 0
+		       ? "the zones or regions that are to have the leader, the best one first"
+		       : NULL;
 }
 
 /* Runs a kv verb on the path of the setting. */
@@ -133,6 +143,7 @@ static void hint_unknown(const struct ctx *ctx, const char *name)
 	for (i = 0; i < KNOWN; i++) {
 		near_try(&near, known[i].name);
 	}
+	near_try(&near, PREFER);
 	meant = near_best(&near);
 	hint(ctx, "blixard: no member acts on %s: %s%s%s", name,
 		meant != NULL ? "did you mean " : "see config ls", meant != NULL ? meant : "",

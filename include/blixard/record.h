@@ -462,11 +462,18 @@ typedef struct blx_config {
 	uint64_t groups_learners;
 	uint64_t groups_quota_bytes; /* groups.quota_bytes, of each such group; 0: no limit */
 	uint64_t groups_quota_keys;  /* groups.quota_keys, likewise */
+	/* leader.stable_after; 30000; 100ms to a day. A preferred zone that has lost leadership
+	 * lately must be healthy for this long before it leads again. The zones themselves are the
+	 * text at /:config/leader.prefer; see docs/regions.md. */
+	uint64_t leader_stable_after_ms;
+	/* snapshot.install_rate; 0: no limit. The bytes a second that a member sends of snapshots,
+	 * to all learners together. */
+	uint64_t snapshot_install_rate;
 } blx_config;
 
 #define BLX_CONFIG_INIT                                                                            \
 	{                                                                                          \
-		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                       \
+		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                 \
 	}
 BLX_API void blx_config_init(blx_config *config);
 

@@ -6,6 +6,7 @@
 #include "base/opts.h"
 #include "base/time.h"
 #include "record/settings.h"
+#include "record/zone.h"
 #include "store/path.h"
 
 #include <blixard/record.h>
@@ -105,7 +106,9 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 		.groups_repair_after_ms = values[BLX__SETTING_REPAIR_AFTER] / BLX__NS_PER_MS,
 		.groups_learners = values[BLX__SETTING_GROUP_LEARNERS],
 		.groups_quota_bytes = values[BLX__SETTING_GROUP_BYTES],
-		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS]};
+		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS],
+		.leader_stable_after_ms = values[BLX__SETTING_STABLE_AFTER] / BLX__NS_PER_MS,
+		.snapshot_install_rate = values[BLX__SETTING_INSTALL_RATE]};
 	BLX__OUT(ret_config, &config);
 	return blx__error_leave(0, error);
 }
@@ -123,7 +126,8 @@ int blx_config_set(blx_client *client, const char *name, const char *value, uint
 		strcmp(name, blx__setting_name(known)) != 0) {
 		known++;
 	}
-	if (name == NULL || known == BLX__SETTINGS) {
+	if (name == NULL ||
+		(known == BLX__SETTINGS && !blx__preference_name_is(name, strlen(name)))) {
 		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
 			"config: \"%.80s\" is not a setting of the cluster",
 			name != NULL ? name : "(null)");

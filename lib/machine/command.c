@@ -21,6 +21,7 @@
 #include "record/acl.h"
 #include "record/check.h"
 #include "record/settings.h"
+#include "record/zone.h"
 #include "record/together.h"
 
 #include <inttypes.h>
@@ -106,9 +107,9 @@ int blx__command_decode(const void *data, size_t len, struct blx__command *ret_c
 /* Refuses invalid values for the records that members act on. */
 static int check_put(const struct blx__txn_line *put, blx_error *error)
 {
-	static blx__put_check *const checks[] = {blx__setting_put_check, blx__lease_put_check,
-		blx__view_put_check, blx__record_put_check, blx__acl_put_check,
-		blx__shard_rule_put_check};
+	static blx__put_check *const checks[] = {blx__setting_put_check, blx__zone_put_check,
+		blx__lease_put_check, blx__view_put_check, blx__record_put_check,
+		blx__acl_put_check, blx__shard_rule_put_check};
 	int rv = 0;
 	size_t i;
 

@@ -22,6 +22,7 @@ static const struct {
 	{":nodes", NULL, true},
 	{":reservations", NULL, true},
 	{":tokens", NULL, true},
+	{":zones", NULL, true},
 };
 
 bool blx__region_key_is_local(const uint8_t *key, size_t len)

@@ -7,6 +7,7 @@
 #include "record/on_node.h"
 #include "record/same.h"
 #include "record/structs.h"
+#include "record/zone.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -96,13 +97,20 @@ static int compare(int kind, const struct blx__item *old_item, const struct blx_
 	return rv == BLX_ENOMEM ? rv : 0;
 }
 
+static bool is_own(const struct blx__item *item, const char *dir, const char *node)
+{
+	struct blx__key own;
+
+	return blx__key_child("a node", dir, node, &own, NULL) == 0 && item->key_len == own.len &&
+	       memcmp(blx__item_key(item), own.bytes, own.len) == 0;
+}
+
 int blx__by_agent_check(const char *node, const struct blx__item *old_item,
 	const struct blx__item *new_item, blx_error *error)
 {
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	const uint8_t *name;
 	size_t name_len;
-	struct blx__key own;
 	int kind;
 	bool ok = false;
 	int rv = 0;
@@ -110,11 +118,8 @@ int blx__by_agent_check(const char *node, const struct blx__item *old_item,
 	PRE(item != NULL);
 
 	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &name_len);
-	if (kind == BLX_RECORD_HOST) {
-		ok = new_item != NULL &&
-		     blx__key_child("a node", ":nodes", node, &own, NULL) == 0 &&
-		     item->key_len == own.len &&
-		     memcmp(blx__item_key(item), own.bytes, own.len) == 0;
+	if (is_own(item, ":nodes", node) || is_own(item, BLX__ZONES_DIR, node)) {
+		ok = new_item != NULL;
 	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) &&
 		   old_item != NULL && new_item != NULL) {
 		rv = compare(kind, old_item, new_item, node, &ok);

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/groups.h"
 #include "base/time.h"
+#include "record/zone.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -23,6 +24,10 @@
  * election. */
 #define LEASE_MIN_NS  (40 * BLX__NS_PER_MS)
 #define HEALTH_MIN_NS (10 * BLX__NS_PER_MS)
+#define STABLE_MIN_NS (100 * BLX__NS_PER_MS)
+
+/* A rate times the milliseconds of a tick must fit into 63 bits. */
+#define RATE_MAX UINT64_C(1000000000000)
 
 /* Maximum for migrations from a node at the same time. No host manages more services than
  * this. */
@@ -65,11 +70,15 @@ static const struct {
 		"a decimal number; 0: no limit"},
 	[BLX__SETTING_GROUP_KEYS] = {"groups.quota_keys", false, 0, NUMBER_MAX, 0,
 		"a decimal number; 0: no limit"},
+	[BLX__SETTING_STABLE_AFTER] = {"leader.stable_after", true, STABLE_MIN_NS, DURATION_MAX_NS,
+		30 * BLX__NS_PER_S, "a duration from 100ms to a day, like 30s or 2m"},
+	[BLX__SETTING_INSTALL_RATE] = {"snapshot.install_rate", false, 0, RATE_MAX, 0,
+		"a decimal number of bytes a second, up to 10^12; 0: no limit"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */
-static const char *const families[] = {
-	"health.", "quota.", "host.", "fence.", "drain.", "acl.", "groups."};
+static const char *const families[] = {"health.", "quota.", "host.", "fence.", "drain.", "acl.",
+	"groups.", "leader.", "snapshot."};
 
 const char *blx__setting_name(int setting)
 {
@@ -219,6 +228,9 @@ int blx__setting_put_check(const struct blx__txn_line *put, blx_error *error)
 
 	if (name == NULL) {
 		return 0;
+	}
+	if (blx__preference_name_is(name, len)) {
+		return blx__preference_check(put->value, put->value_len, error);
 	}
 	if (setting < 0 && family_of(name, len) != NULL) {
 		char path[BLX__PATH_TEXT_SIZE];

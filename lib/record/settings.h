@@ -29,7 +29,9 @@ enum blx__setting {
 	BLX__SETTING_GROUP_LEARNERS = 11, /* groups.learners; 1: they hold replicas, too */
 	BLX__SETTING_GROUP_BYTES = 12,    /* groups.quota_bytes; 0: no limit */
 	BLX__SETTING_GROUP_KEYS = 13,     /* groups.quota_keys; 0: no limit */
-	BLX__SETTINGS = 14
+	BLX__SETTING_STABLE_AFTER = 14,   /* leader.stable_after */
+	BLX__SETTING_INSTALL_RATE = 15,   /* snapshot.install_rate; bytes a second; 0: no limit */
+	BLX__SETTINGS = 16
 };
 
 /* Key of /:config/version. */

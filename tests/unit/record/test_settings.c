@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "record/settings.h"
 #include "store/txn.h"
+#include "record/zone.h"
 #include "support/test.h"
 
 #include <string.h>
@@ -72,6 +73,35 @@ Test(settings, what_one_cannot_be_is_refused_before_it_is_logged)
 	cr_assert_eq(CHECK(":config\0health.failed_after", "20s"), 0);
 	cr_assert_eq(CHECK(":config\0health.failed_after", "soon"), BLX_EINVAL);
 	cr_assert_eq(CHECK(":config\0health.degraded_after", "2d"), BLX_EINVAL);
+}
+
+Test(settings, a_preference_is_a_list_of_zones_for_the_cluster_or_a_group)
+{
+	cr_assert_eq(CHECK(":config\0leader.prefer", "eu/a,eu,us-1\n"), 0);
+	cr_assert_eq(CHECK(":config\0leader.prefer.127", ""), 0);
+	cr_assert_eq(CHECK(":config\0leader.prefer.0", "eu"), 0);
+	cr_assert_eq(CHECK(":config\0leader.prefer", "eu,"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.prefer", "eu, us"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.prefer", "eu/"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.prefer.128", "eu"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.prefer.01", "eu"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.prefer.", "eu"), BLX_EINVAL);
+	cr_assert_eq(CHECK(":config\0leader.preferred", "eu"), BLX_EINVAL);
+}
+
+Test(settings, a_zone_has_the_rank_of_the_first_entry_that_contains_it)
+{
+	struct blx__preference preference = {.text = "eu/a,us,eu", .len = 10};
+
+	cr_assert_eq(blx__preference_rank(&preference, "eu/a"), 0);
+	cr_assert_eq(blx__preference_rank(&preference, "us/a"), 1);
+	cr_assert_eq(blx__preference_rank(&preference, "eu/ab"), 2);
+	cr_assert_eq(blx__preference_rank(&preference, "europe"), 3);
+	cr_assert_eq(blx__preference_rank(&preference, ""), 3);
+	cr_assert_eq(blx__zone_distance("eu/a", "eu/a"), BLX__SAME_ZONE);
+	cr_assert_eq(blx__zone_distance("eu", "eu/a"), BLX__SAME_REGION);
+	cr_assert_eq(blx__zone_distance("eu/a", "europe/a"), BLX__FAR);
+	cr_assert_eq(blx__zone_distance("", ""), BLX__FAR);
 }
 
 /* What is taken is what holds. */
