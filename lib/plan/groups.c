@@ -12,9 +12,15 @@
 /* Below this number of commands a second in all, load does not count. */
 #define LOAD_MIN 100
 
+/* What a replica costs beside the load of its member, which is below BLX__GROUPS_MAX: for each
+ * other replica in its region or its zone, and if none is in the zone that is to lead. */
+#define COST_SHARED       (2 * BLX__GROUPS_MAX)
+#define COST_NO_PREFERRED BLX__GROUPS_MAX
+
 struct look {
 	const struct blx__groups_facts *facts;
 	struct blx__shard_map *map;
+	unsigned group; /* whose replicas are being chosen */
 };
 
 static const struct blx__holder_facts *member_of(const struct look *look, uint64_t id)
@@ -47,6 +53,20 @@ static unsigned replicas_on(const struct look *look, uint64_t id)
 	return count;
 }
 
+static bool has_preferred(const struct look *look, const struct blx__replicas *set)
+{
+	unsigned i;
+
+	for (i = 0; i < set->count; i++) {
+		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
+
+		if (member != NULL && member->ranks[look->group] == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the cost of a replica on the member, beside those of the set. */
 static unsigned cost_of(const struct look *look, const struct blx__replicas *set,
 	const struct blx__holder_facts *member)
@@ -57,9 +77,13 @@ static unsigned cost_of(const struct look *look, const struct blx__replicas *set
 	for (i = 0; i < set->count; i++) {
 		const struct blx__holder_facts *other = member_of(look, set->ids[i]);
 
-		if (other != NULL && other != member && other->zone == member->zone) {
-			cost += BLX__GROUPS_MAX;
+		if (other != NULL && other != member) {
+			cost += other->region == member->region ? COST_SHARED : 0;
+			cost += other->zone == member->zone ? COST_SHARED : 0;
 		}
+	}
+	if (member->ranks[look->group] != 0 && !has_preferred(look, set)) {
+		cost += COST_NO_PREFERRED;
 	}
 	return cost;
 }
@@ -158,6 +182,20 @@ static bool is_steady(const struct look *look, unsigned number)
 	       blx__replicas_equal(&report->voters, &look->map->groups[number].wanted);
 }
 
+/* Finds a replica that can move to the preferred zone without harm to the spread. */
+static bool replace_any(const struct look *look, struct blx__replicas *set)
+{
+	unsigned i;
+
+	for (i = 0; i < set->count; i++) {
+		if (replace(look, set, set->ids[i],
+			    cost_of(look, set, member_of(look, set->ids[i])))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns whether a change begins that the group could do without. */
 static bool improve(const struct look *look, struct blx__replicas *set, bool may_balance)
 {
@@ -173,10 +211,12 @@ static bool improve(const struct look *look, struct blx__replicas *set, bool may
 		blx__replicas_remove(set, worst);
 		return true;
 	}
-	return may_balance && cost != UINT32_MAX && replace(look, set, worst, cost);
+	return may_balance && cost != UINT32_MAX &&
+	       (replace(look, set, worst, cost) ||
+		       (!has_preferred(look, set) && replace_any(look, set)));
 }
 
-static void plan_replicas(const struct look *look)
+static void plan_replicas(struct look *look)
 {
 	unsigned changing = 0;
 	unsigned i;
@@ -192,6 +232,7 @@ static void plan_replicas(const struct look *look)
 			continue;
 		}
 		group->is_founded = true;
+		look->group = i;
 		if (repair(look, &group->wanted, report) ||
 			(is_steady(look, i) &&
 				improve(look, &group->wanted, changing < BALANCING_MAX))) {
@@ -216,7 +257,7 @@ bool blx__plan_may_found(const struct blx__groups_facts *facts)
 void blx__plan_group_found(
 	const struct blx__groups_facts *facts, struct blx__shard_map *map, unsigned number)
 {
-	struct look look = {.facts = facts, .map = map};
+	struct look look = {.facts = facts, .map = map, .group = number};
 	struct blx__replicas set = {0};
 	const struct blx__holder_facts *best;
 	unsigned cost = 0;
@@ -269,6 +310,47 @@ static uint64_t led_by(const struct look *look, const struct weights *weights, u
 	return sum;
 }
 
+/* Returns the rank of the zone that is to lead the group. While no member there is steady, the
+ * elected leader stays, so that one failure causes only one move. */
+static unsigned plan_rank(const struct look *look, unsigned number)
+{
+	struct blx__map_group *group = &look->map->groups[number];
+	const struct blx__holder_facts *leader = member_of(look, group->leader);
+	uint64_t elected = look->facts->reports[number].leader;
+	struct blx__candidate candidates[sizeof group->wanted.ids / sizeof group->wanted.ids[0]];
+	unsigned count = 0;
+	unsigned i;
+
+	if (leader == NULL || leader->standing == BLX__STANDING_UNFIT) {
+		leader = member_of(look, elected);
+		group->leader = is_ready(leader) && blx__replicas_have(&group->wanted, elected)
+					? elected
+					: 0;
+	}
+	for (i = 0; i < group->wanted.count; i++) {
+		const struct blx__holder_facts *member = member_of(look, group->wanted.ids[i]);
+
+		if (is_ready(member)) {
+			candidates[count++] = (struct blx__candidate){.id = member->id,
+				.rank = member->ranks[number],
+				.standing = member->standing};
+		}
+	}
+	if (group->leader == 0) {
+		return blx__prefer_judge(candidates, count, UINT8_MAX).rank;
+	}
+	return blx__prefer_judge(candidates, count, leader->ranks[number]).rank;
+}
+
+static bool may_take_over(const struct look *look, unsigned number, uint64_t id, unsigned rank)
+{
+	const struct blx__holder_facts *member = member_of(look, id);
+
+	return is_ready(member) &&
+	       (!look->facts->prefers[number] ||
+		       (member->ranks[number] == rank && member->standing == BLX__STANDING_STEADY));
+}
+
 /* A group changes its leader only if that narrows the gap between both members by a margin. So two
  * members never pass a group back and forth. */
 static void plan_leader(const struct look *look, const struct weights *weights, unsigned number)
@@ -276,10 +358,17 @@ static void plan_leader(const struct look *look, const struct weights *weights, 
 	struct blx__map_group *group = &look->map->groups[number];
 	uint64_t least = UINT64_MAX;
 	uint64_t best = 0;
+	unsigned rank = 0;
 	unsigned i;
 
 	if (!blx__replicas_have(&group->wanted, group->leader) ||
 		!is_ready(member_of(look, group->leader))) {
+		group->leader = 0;
+	}
+	if (look->facts->prefers[number]) {
+		rank = plan_rank(look, number);
+	}
+	if (group->leader != 0 && member_of(look, group->leader)->ranks[number] > rank) {
 		group->leader = 0;
 	}
 	if (group->leader != 0 && !look->facts->may_weigh) {
@@ -287,8 +376,8 @@ static void plan_leader(const struct look *look, const struct weights *weights, 
 	}
 	for (i = 0; i < group->wanted.count; i++) {
 		uint64_t id = group->wanted.ids[i];
-		uint64_t led =
-			is_ready(member_of(look, id)) ? led_by(look, weights, id) : UINT64_MAX;
+		uint64_t led = may_take_over(look, number, id, rank) ? led_by(look, weights, id)
+								     : UINT64_MAX;
 
 		if (led < least ||
 			(led == least && best != 0 && id == look->facts->reports[number].leader)) {
@@ -296,8 +385,8 @@ static void plan_leader(const struct look *look, const struct weights *weights, 
 			best = id;
 		}
 	}
-	if (group->leader == 0 ||
-		led_by(look, weights, group->leader) > least + weights->of[number] * 3 / 2) {
+	if (best != 0 && (group->leader == 0 || led_by(look, weights, group->leader) >
+							least + weights->of[number] * 3 / 2)) {
 		group->leader = best;
 	}
 }

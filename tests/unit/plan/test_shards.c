@@ -42,7 +42,8 @@ static void join(const char *zones)
 	for (; *zones != '\0'; zones++) {
 		unsigned i = facts.groups.members_count++;
 
-		members[i] = (struct blx__holder_facts){i + 1, (uint64_t)*zones, true, true, false};
+		members[i] = (struct blx__holder_facts){
+			.id = i + 1, .zone = (uint64_t)*zones, .may_hold = true, .is_up = true};
 	}
 }
 
@@ -607,4 +608,87 @@ Test(pending, has_only_warnings_whenever_the_deciders_rest, .init = begin, .fini
 		cr_assert(first_reason() == -1 || blx__pending_is_warning(&found[0]), "%u: %d",
 			state, found[0].reason);
 	}
+}
+
+/* ---- regions and preferred zones ---- */
+
+/* Ranks the zones by the position of their letters, for all groups. All members are steady. */
+static void prefer(const char *zones)
+{
+	unsigned i;
+
+	memset(facts.groups.prefers, true, sizeof facts.groups.prefers);
+	for (i = 0; i < facts.groups.members_count; i++) {
+		const char *at = strchr(zones, (int)members[i].zone);
+
+		memset(members[i].ranks, at != NULL ? (int)(at - zones) : (int)strlen(zones),
+			sizeof members[i].ranks);
+		members[i].standing = BLX__STANDING_STEADY;
+	}
+}
+
+Test(shards, replicas_are_spread_over_regions_before_zones, .init = begin, .fini = end)
+{
+	join("abcdxy");
+	members[4].region = 1;
+	members[5].region = 2;
+	want_groups(8);
+	(void)settle();
+
+	cr_assert(held_by(5) == 8 && held_by(6) == 8);
+	cr_assert(held_by(1) == 2 && held_by(4) == 2);
+}
+
+Test(shards, each_group_gets_a_replica_in_the_preferred_zone_and_keeps_its_spread, .init = begin,
+	.fini = end)
+{
+	join("abxy");
+	members[2].region = 1;
+	members[3].region = 2;
+	want_groups(8);
+	(void)settle();
+	cr_assert_eq(held_by(1), 4);
+
+	prefer("a");
+	(void)settle();
+
+	cr_assert(held_by(1) == 8 && held_by(3) == 8 && held_by(4) == 8);
+	cr_assert_eq(led_by(1), 8);
+}
+
+Test(shards, leaders_are_balanced_within_the_preferred_zone_only, .init = begin, .fini = end)
+{
+	join("aab");
+	want_groups(12);
+	(void)settle();
+	cr_assert_gt(led_by(3), 0);
+
+	prefer("ab");
+	(void)settle();
+
+	cr_assert_eq(led_by(3), 0);
+	cr_assert(led_by(1) >= 5 && led_by(2) >= 5);
+}
+
+Test(shards, leaders_return_to_the_preferred_zone_only_when_it_is_steady, .init = begin,
+	.fini = end)
+{
+	join("abc");
+	prefer("ab");
+	want_groups(4);
+	(void)settle();
+	cr_assert_eq(led_by(1), 4);
+
+	members[0].is_up = false;
+	members[0].standing = BLX__STANDING_UNFIT;
+	(void)settle();
+	cr_assert_eq(led_by(2), 4);
+
+	members[0].is_up = true;
+	members[0].standing = BLX__STANDING_PROBATION;
+	cr_assert_eq(settle(), 0);
+
+	members[0].standing = BLX__STANDING_STEADY;
+	cr_assert_eq(settle(), 1);
+	cr_assert_eq(led_by(1), 4);
 }
