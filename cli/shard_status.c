@@ -139,6 +139,23 @@ static void print_findings(const char *kind, const json_t *list)
 	}
 }
 
+/* Explains the leaders of the groups that have preferred zones. */
+static void print_leaders(const json_t *groups)
+{
+	const json_t *group;
+	size_t i;
+
+	json_array_foreach(groups, i, group)
+	{
+		if (json_is_string(json_object_get(group, "leader_prefer"))) {
+			printf("leader of group %" JSON_INTEGER_FORMAT ": ",
+				number_in(group, "group"));
+			out_text(stdout, status_text(group, "leader_why"));
+			printf("\n");
+		}
+	}
+}
+
 static void print_state(const json_t *status)
 {
 	const json_t *move = json_object_get(status, "move");
@@ -151,6 +168,7 @@ static void print_state(const json_t *status)
 		printf(" from group %" JSON_INTEGER_FORMAT " to group %" JSON_INTEGER_FORMAT "\n",
 			number_in(move, "from"), number_in(move, "to"));
 	}
+	print_leaders(json_object_get(status, "groups"));
 	print_findings("pending", json_object_get(status, "pending"));
 	print_findings("warning", json_object_get(status, "warnings"));
 }

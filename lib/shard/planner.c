@@ -6,8 +6,7 @@
 #include "base/time.h"
 #include "group/version.h"
 #include "machine/region.h"
-#include "record/fields.h"
-#include "record/structs.h"
+#include "record/zone.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 
@@ -61,32 +60,33 @@ static int read_rules(const struct blx__tree *tree, struct blx__planner_facts *a
 	return 0;
 }
 
-/* The zone is that of the node with the member's name. */
-static int read_zone(const struct blx__tree *tree, const char *name, uint64_t *ret_zone)
+/* Fills in where the members are, and how each group ranks them. BLX_ENOMEM. */
+static int read_zones(const struct blx__shards *shards, const struct blx__members *members,
+	struct blx__planner_facts *all)
 {
-	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
-	BLX__CLEANUP_FREE struct blx__host *host = NULL;
-	const struct blx__item *item = NULL;
-	struct blx__key key;
-	int rv;
+	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+	bool has_any = blx__preference_exists(tree);
+	char zone[BLX_NAME_SIZE];
+	unsigned group;
+	unsigned i;
 
-	*ret_zone = 0;
-	if (blx__key_child(of->what, of->dir, name, &key, NULL) == 0) {
-		item = blx__tree_get(tree, key.bytes, key.len);
+	for (i = 0; i < members->count; i++) {
+		struct blx__holder_facts *member = &all->members[i];
+
+		if (blx__zone_of(tree, members->list[i].name, zone) != 0) {
+			return BLX_ENOMEM;
+		}
+		member->zone = blx__shard_hash(zone, strlen(zone));
+		member->region = blx__shard_hash(zone, blx__zone_region_len(zone));
+		member->standing = blx__prefer_standing(&shards->leading.prefer, member->id);
+		for (group = 1; has_any && group < BLX__GROUPS_MAX; group++) {
+			struct blx__preference preference = blx__preference_of(tree, group);
+
+			all->facts.groups.prefers[group] = preference.len > 0;
+			member->ranks[group] = (uint8_t)blx__preference_rank(&preference, zone);
+		}
 	}
-	if (item == NULL) {
-		return 0;
-	}
-	host = blx__malloc(sizeof *host);
-	rv = host != NULL
-		     ? blx__record_decode(of, blx__item_value(item), item->value_len, host, NULL)
-		     : BLX_ENOMEM;
-	if (rv == 0) {
-		*ret_zone =
-			host->zone[0] != '\0' ? blx__shard_hash(host->zone, strlen(host->zone)) : 0;
-		blx__free(host->extra);
-	}
-	return rv == BLX_ENOMEM ? rv : 0;
+	return 0;
 }
 
 static bool is_leaving(const struct blx__shards *shards, uint64_t id)
@@ -152,11 +152,10 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 			.replicas = shards->settings.replicas}};
 	/* Only a primary has shards: machine/region.h. */
 	rv = blx__machine_is_primary(shards->system->machine) ? read_rules(inside.tree, all) : 0;
-	for (i = 0; rv == 0 && i < members->count; i++) {
+	for (i = 0; i < members->count; i++) {
 		all->members[i] = facts_of(shards, &members->list[i]);
-		rv = read_zone(inside.tree, members->list[i].name, &all->members[i].zone);
 	}
-	if (rv != 0) {
+	if (rv != 0 || read_zones(shards, members, all) != 0) {
 		blx__free(all);
 		return NULL;
 	}

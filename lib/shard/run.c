@@ -236,6 +236,7 @@ void blx__shards_tick(struct blx__shards *shards)
 	bool is_skipped;
 
 	shards->ticks++;
+	blx__leading_tick(shards);
 	is_skipped = blx__shards_are_on(shards) && blx__calm_skips_tick(shards);
 	if (!is_skipped && (blx__shards_are_on(shards) || blx__group_is_leader(shards->system))) {
 		blx__shards_read_settings(shards);

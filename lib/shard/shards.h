@@ -12,6 +12,7 @@
 #include "plan/report.h"
 #include "raft/members.h"
 #include "request/request.h"
+#include "shard/leading.h"
 
 #include <stdatomic.h>
 
@@ -90,6 +91,8 @@ struct blx__shards {
 
 	/* shard/commit.h: by how much the time of each group was ahead of this member's. */
 	int64_t ahead_ms[BLX__GROUPS_MAX];
+
+	struct blx__leading leading;
 
 	/* shard/planner.h */
 	bool is_plan_due;

@@ -174,9 +174,9 @@ static json_t *group_json(const struct blx__shards_look *look, unsigned group)
 {
 	const struct blx__shards *shards = look->shards;
 	const struct blx__group_report *report = &look->reports[group];
-
-	return json_pack("{s:i, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:I, s:b, s:I, s:I}",
-		"group", (int)group, "slots", (int)blx__shards_slots_of(shards, group), "leader",
+	json_t *root = json_pack(
+		"{s:i, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:I, s:b, s:I, s:I}", "group",
+		(int)group, "slots", (int)blx__shards_slots_of(shards, group), "leader",
 		name_json(shards, report->leader), "voters",
 		members_json(shards, group, &report->voters, true), "learners",
 		members_json(shards, group, &report->others, false), "wanted",
@@ -185,6 +185,12 @@ static json_t *group_json(const struct blx__shards_look *look, unsigned group)
 		size_json(look, report->keys), "bytes", size_json(look, report->bytes), "load",
 		(json_int_t)report->load, "asleep", report->is_asleep && report->leader != 0,
 		"prepared", (json_int_t)report->prepared, "locks", (json_int_t)report->locks);
+
+	if (root != NULL && blx__leading_explain(shards, group, root) != 0) {
+		json_decref(root);
+		return NULL;
+	}
+	return root;
 }
 
 static json_t *groups_json(const struct blx__shards_look *look)

@@ -61,6 +61,16 @@ static bool has_caught_up(const struct blx__replica *replica, uint64_t id)
 	       match + LAG_MAX >= blx__raft_committed(raft);
 }
 
+/* A far member is always some entries behind a busy leader. */
+static bool keeps_up(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__raft *raft = replica->group.raft;
+
+	return has_caught_up(replica, id) ||
+	       (is_there(replica, id) && blx__raft_match(raft, id) >= blx__raft_conf_index(raft) &&
+		       blx__commit_marks_reached(&replica->tend.marks, &replica->group, id));
+}
+
 /* A learner may have dropped its replica and begun another. libraft does not believe that a log has
  * become shorter. */
 static bool is_stuck(struct blx__replica *replica, uint64_t id)
@@ -95,7 +105,7 @@ static bool bring_in(struct blx__replica *replica, uint64_t id)
 	if (member->role == BLX__VOTER) {
 		return false;
 	}
-	if (has_caught_up(replica, id)) {
+	if (keeps_up(replica, id)) {
 		return change(replica, BLX__CHANGE_PROMOTE, id);
 	}
 	return is_stuck(replica, id) && change(replica, BLX__CHANGE_REMOVE, id);
@@ -189,6 +199,7 @@ void blx__tend_tick(struct blx__replica *replica)
 	const struct blx__member *leader;
 	unsigned i;
 
+	blx__commit_marks_tick(&replica->tend.marks, group);
 	if (!blx__replica_leads(replica) || !blx__guard_may_change(group->guard) ||
 		group->changes.running || !blx__shards_map_is_current(replica->shards) ||
 		!blx__shard_map_has(replica->shards->map, group->number)) {
@@ -205,8 +216,7 @@ void blx__tend_tick(struct blx__replica *replica)
 	}
 	leader = blx__members_find(blx__group_members(group), planned->leader);
 	if (leader != NULL && leader->id != group->identity->id && leader->role == BLX__VOTER &&
-		has_caught_up(replica, leader->id) &&
-		!blx__disk_is_full(&group->disk, leader->id)) {
+		keeps_up(replica, leader->id) && !blx__disk_is_full(&group->disk, leader->id)) {
 		(void)transfer(replica, leader->id);
 	}
 }

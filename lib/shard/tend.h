@@ -8,6 +8,7 @@
 #define BLX_SHARD_TEND_H
 
 #include "raft/members.h"
+#include "shard/leading.h"
 
 struct blx__replica;
 
@@ -16,6 +17,7 @@ struct blx__tend {
 	uint64_t match;   /* how far it had got */
 	uint64_t match_ns;
 	uint64_t transfer_ns; /* when this member last tried to hand over */
+	struct blx__commit_marks marks;
 };
 
 /* Takes the next step, if this member leads. */
