@@ -220,6 +220,10 @@ typedef struct blx_node_opts {
 	 * and BLX_LOGS_SOCKET with BLX_NODE_SERVICES, otherwise none. */
 	const char *vm_socket;
 	const char *logs_socket;
+	/* Where this member runs: "ZONE" or "REGION/ZONE", up to 63 letters, digits and "-_./".
+	 * The member keeps it at /:zones/<name>, and in the record of its node. NULL: the zone
+	 * that the cluster has for it stays. */
+	const char *zone;
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET "/run/blixard-agentd/socket"
@@ -229,7 +233,7 @@ typedef struct blx_node_opts {
 #define BLX_NODE_OPTS_INIT                                                                         \
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL                       \
+			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL                 \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 

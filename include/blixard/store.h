@@ -64,8 +64,8 @@ BLX_API uint64_t blx_value_version(const blx_value *value);
 typedef struct blx_read_info {
 	size_t size;
 	uint64_t revision; /* of the store at the time of the read */
-	uint64_t age_ms;   /* ms since this member last heard from a leader; 0 on the leader;
-			    * UINT64_MAX: not since it started */
+	uint64_t age_ms;   /* ms since this replica last had all that a leader called committed;
+			    * 0 on the leader; UINT64_MAX: not since the member started */
 } blx_read_info;
 
 #define BLX_READ_INFO_INIT                                                                         \

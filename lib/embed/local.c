@@ -70,7 +70,7 @@ static const struct blx__client_ops local_ops = {
 
 static uint64_t replica_age_ms(blx_client *client)
 {
-	return blx__node_leader_age_ms(node_of(client));
+	return blx__node_age_ms(node_of(client));
 }
 
 static bool replica_current_within(blx_client *client, uint64_t max_age_ms)

@@ -52,12 +52,15 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 
 	if (services) {
 		blx__host_detect(host);
+		(void)snprintf(
+			host->zone, sizeof host->zone, "%s", opts->zone != NULL ? opts->zone : "");
 	}
 	*ret = (struct blx__node_opts){
 		.env = node->env,
 		.data_dir = opts->data_dir,
 		.socket_path = opts->socket_path,
 		.listen = opts->listen,
+		.zone = opts->zone,
 		.tls = node->tls,
 		.tls_dir = node->tls_dir,
 		.insecure_transport = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0,

@@ -12,6 +12,7 @@
 #define BLX_GROUP_GROUP_H
 
 #include "base/error.h"
+#include "group/behind.h"
 #include "group/changes.h"
 #include "group/disk.h"
 #include "group/io.h"
@@ -118,6 +119,7 @@ struct blx__group {
 	struct blx__joins joins;
 	struct blx__disk disk;
 	struct blx__quiet quiet;
+	struct blx__behind behind;
 	struct blx__clock clock; /* that of the system group serves all */
 	/* ANY THREAD. Of the system group: the latest time that any group is known to have. */
 	_Atomic int64_t latest_ms;
@@ -156,6 +158,10 @@ struct blx__group {
 	unsigned calls;       /* to other members, under way */
 	unsigned hard_states; /* of the system group: records of term and vote of all groups that
 				 are not durable yet */
+	/* Of the system group: the bytes of snapshots that all groups may send now, and when that
+	 * was last increased. See serve/images.h. */
+	int64_t install_credit;
+	uint64_t install_credit_ns;
 	bool snapshot_wanted; /* after the next entry, however little was written */
 	bool version_writing; /* a write of the cluster version is under way; version.h */
 
@@ -230,6 +236,12 @@ uint64_t blx__group_leader(struct blx__group *group);
 
 /* ANY THREAD: time since a leader was last heard. 0 on the leader; UINT64_MAX: never. */
 uint64_t blx__group_leader_age_ms(struct blx__group *group);
+
+/* ANY THREAD: the same since this replica last had all that a leader called committed. */
+uint64_t blx__group_age_ms(struct blx__group *group);
+
+/* Notes a message of the leader that says that this index is committed. */
+void blx__group_hear_leader(struct blx__group *group, uint64_t commit);
 
 /* Leader only: returns whether a majority of the voters was heard within the last election
  * timeout. */

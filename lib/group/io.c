@@ -139,9 +139,12 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 		return;
 	}
 	if (is_from_leader(io, message)) {
-		atomic_store(&io->group->heard_ns, blx__mono_ns(io->group->env));
-		if (message->type == RAFT_IO_APPEND_ENTRIES) {
-			blx__group_hear_commit(io->group, message->append_entries.leader_commit);
+		bool has_commit = message->type == RAFT_IO_APPEND_ENTRIES;
+		uint64_t commit = has_commit ? message->append_entries.leader_commit : 0;
+
+		blx__group_hear_leader(io->group, commit);
+		if (has_commit) {
+			blx__group_hear_commit(io->group, commit);
 		}
 	}
 	if (io->group->traces.count > 0) {

@@ -453,7 +453,7 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 		return;
 	}
 	io->install = install;
-	atomic_store(&io->group->heard_ns, blx__mono_ns(io->group->env));
+	blx__group_hear_leader(io->group, args->last_index);
 	work_submit(install, open_run, on_opened);
 }
 

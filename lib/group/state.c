@@ -77,6 +77,29 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group)
 	return heard == 0 ? UINT64_MAX : (blx__mono_ns(group->env) - heard) / BLX__NS_PER_MS;
 }
 
+uint64_t blx__group_age_ms(struct blx__group *group)
+{
+	/* In this order, because a message sets them in the other one. */
+	uint64_t heard_ns = atomic_load(&group->heard_ns);
+	uint64_t current_ns = blx__behind_current_ns(&group->behind, heard_ns);
+
+	if (atomic_load(&group->is_leader)) {
+		return 0;
+	}
+	return current_ns == 0 ? UINT64_MAX
+			       : (blx__mono_ns(group->env) - current_ns) / BLX__NS_PER_MS;
+}
+
+void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
+{
+	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__mono_ns(group->env)};
+
+	if (commit > blx__raft_applied(group->raft)) {
+		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
+	}
+	atomic_store(&group->heard_ns, mark.at_ns);
+}
+
 static void log_leader(struct blx__group *group)
 {
 	unsigned long long term = blx__raft_term(group->raft);
@@ -203,6 +226,7 @@ bool blx__group_poll(struct blx__group *group)
 	PRE(group->raft_started);
 
 	blx__guard_poll(group->guard);
+	blx__behind_apply(&group->behind, blx__raft_applied(group->raft));
 	changed = role_changed(group);
 	if (group->system == NULL) {
 		blx__lost_key_check(group);

@@ -165,6 +165,7 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	bool memory = record->memory != host->memory && !is_fixed(record, "memory");
 	bool capabilities = !same_capabilities(record, host) && !is_fixed(record, "capabilities");
 	bool address = strcmp(record->address, host->address) != 0;
+	bool zone = host->zone[0] != '\0' && strcmp(record->zone, host->zone) != 0;
 	bool lease = record->lease != host->lease;
 	bool member = record->member != host->member;
 
@@ -181,9 +182,12 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	if (address) {
 		memcpy(record->address, host->address, sizeof record->address);
 	}
+	if (zone) {
+		memcpy(record->zone, host->zone, sizeof record->zone);
+	}
 	record->lease = host->lease;
 	record->member = host->member;
-	return cpu || memory || capabilities || address || lease || member;
+	return cpu || memory || capabilities || address || zone || lease || member;
 }
 
 static void on_written(int code, void *data, uint64_t number)

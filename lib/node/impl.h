@@ -16,6 +16,7 @@
 #include "sys/keys.h"
 #include "sys/tls_files.h"
 #include "node/node.h"
+#include "node/own_zone.h"
 #include "node/recent.h"
 #include "node/rotation.h"
 #include "region/regions.h"
@@ -45,6 +46,7 @@ struct blx__node {
 	uint8_t *secret; /* owned; the cluster's secret for plain connections; NULL: none */
 	struct blx__tls_watch tls_watch;
 	struct blx__rotation rotation;
+	struct blx__own_zone own_zone;
 	struct blx__file *lock;
 	struct blx__timer tick;
 

@@ -49,7 +49,7 @@ static int opts_check(const struct blx__node_opts *opts, blx_error *error)
 			"segment size %llu: must be from 64 KiB to 1 GiB",
 			(unsigned long long)opts->segment_bytes);
 	}
-	return 0;
+	return opts->zone != NULL ? blx__zone_check(opts->zone, strlen(opts->zone), error) : 0;
 }
 
 static void on_tick(struct blx__timer *timer);
@@ -136,6 +136,7 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__overseer_init(&node->overseer, group, &node->hosts, &node->steward);
 	blx__chronicle_init(&node->chronicle, group);
 	blx__tls_watch_init(&node->tls_watch, opts->env, opts->tls, opts->tls_dir);
+	blx__own_zone_init(&node->own_zone, group, opts->zone);
 	blx__rotation_init(&node->rotation, group, &node->tls_watch);
 }
 
@@ -376,6 +377,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__tls_watch_tick(&node->tls_watch);
 	blx__node_metrics_tick(node);
 	blx__rotation_tick(&node->rotation);
+	blx__own_zone_tick(&node->own_zone);
 	blx__shards_tick(&node->shards);
 	blx__regions_tick(&node->regions);
 	blx__node_wake_waiting(&node->system);

@@ -55,9 +55,9 @@ struct blx__desk *blx__node_desk(struct blx__node *node)
 	return &node->system.desk;
 }
 
-uint64_t blx__node_leader_age_ms(struct blx__node *node)
+uint64_t blx__node_age_ms(struct blx__node *node)
 {
-	return blx__group_leader_age_ms(node->group);
+	return blx__group_age_ms(node->group);
 }
 
 int64_t blx__node_time_ms(struct blx__node *node)

@@ -30,6 +30,7 @@ struct blx__node_opts {
 	const char *data_dir;
 	const char *socket_path; /* NULL: none */
 	const char *listen;      /* NULL: the identity's address */
+	const char *zone;        /* borrowed until open returns; NULL: none */
 	uint32_t join_ms;        /* as for the group; 0: the default */
 	bool insecure_transport;
 	struct blx__tls *tls; /* borrowed; the net of env, if it encrypts; NULL: it does not */
@@ -85,8 +86,8 @@ struct blx__views *blx__node_views(struct blx__node *node);
 struct blx__machine *blx__node_machine(struct blx__node *node);
 struct blx__shards *blx__node_shards(struct blx__node *node);
 
-/* ANY THREAD: time since a leader was last heard. 0 on the leader; UINT64_MAX: never. */
-uint64_t blx__node_leader_age_ms(struct blx__node *node);
+/* ANY THREAD: time since the replica was last current. 0 on the leader; UINT64_MAX: never. */
+uint64_t blx__node_age_ms(struct blx__node *node);
 
 /* ANY THREAD: returns whether the replica holds all writes acknowledged up to max_age_ms ago. */
 bool blx__node_current_within(struct blx__node *node, uint64_t max_age_ms);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/version.h"
+#include "record/zone.h"
 #include "shard/status.h"
 #include "store/json.h"
 #include "sys/stalls.h"
@@ -67,6 +68,16 @@ static json_t *pins_json(const struct blx__pins *pins)
 	return list;
 }
 
+static json_t *zone_json(struct blx__node *node, const char *name)
+{
+	char zone[BLX_NAME_SIZE];
+
+	return blx__zone_of(blx__machine_inside(node->group->machine).tree, name, zone) == 0 &&
+			       zone[0] != '\0'
+		       ? json_string(zone)
+		       : json_null();
+}
+
 static json_t *member_json(struct blx__node *node, const struct blx__member *member)
 {
 	bool self = member->id == node->identity.id;
@@ -85,6 +96,7 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		if (why[0] != '\0') {
 			(void)json_object_set_new(root, "dial_error", json_string(why));
 		}
+		(void)json_object_set_new(root, "zone", zone_json(node, member->name));
 		(void)json_object_set_new(root, "pins", pins_json(&pins));
 		(void)json_object_set_new(root, "last_heartbeat",
 			heard_s != 0 ? json_integer((json_int_t)heard_s) : json_null());
@@ -184,6 +196,7 @@ static void add_identity(struct blx__node *node, json_t *root)
 	(void)json_object_set_new(root, "id", json_integer((json_int_t)node->identity.id));
 	(void)json_object_set_new(root, "cluster", json_string(node->identity.cluster));
 	(void)json_object_set_new(root, "cluster_id", json_string(cluster_id));
+	(void)json_object_set_new(root, "zone", zone_json(node, node->identity.name));
 	(void)json_object_set_new(root, "role",
 		json_string(node->group->removed ? "removed" : role_text(own_role(node))));
 	(void)json_object_set_new(root, "state", json_string(state_text(node)));
@@ -192,6 +205,7 @@ static void add_identity(struct blx__node *node, json_t *root)
 			? json_string(blx__group_member_name(node->group,
 				  blx__group_leader(node->group), leader, sizeof leader))
 			: json_null());
+	(void)blx__leading_explain(&node->shards, BLX__SYSTEM_GROUP, root);
 }
 
 /* The number of keys, the bytes and the hash reveal something about values that the subject may not
@@ -211,7 +225,8 @@ static void add_contents(const struct blx__machine_stats *stats, bool all, json_
 
 static void add_progress(struct blx__node *node, bool all, json_t *root)
 {
-	uint64_t age = blx__node_leader_age_ms(node);
+	uint64_t age = blx__group_leader_age_ms(node->group);
+	uint64_t replica_age = blx__group_age_ms(node->group);
 	struct blx__machine_stats stats;
 
 	blx__machine_stats_get(node->group->machine, &stats);
@@ -230,6 +245,8 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 	(void)json_object_set_new(root, "sessions", json_integer((json_int_t)stats.sessions));
 	(void)json_object_set_new(root, "leader_age_ms",
 		age == UINT64_MAX ? json_null() : json_integer((json_int_t)age));
+	(void)json_object_set_new(root, "replica_age_ms",
+		replica_age == UINT64_MAX ? json_null() : json_integer((json_int_t)replica_age));
 	(void)json_object_set_new(root, "caught_up", json_boolean(node->group->caught_up));
 }
 

@@ -33,7 +33,7 @@ void blx__answer_get(struct blx__group *group, struct blx__request *request)
 		return;
 	}
 	rv = blx__machine_get(group->machine, get.key, get.key_len, &item, &got.revision);
-	got.age_ms = blx__group_leader_age_ms(group);
+	got.age_ms = blx__group_age_ms(group);
 	if (rv == 0) {
 		got.create_revision = item->create_revision;
 		got.mod_revision = item->mod_revision;
@@ -124,7 +124,7 @@ void blx__answer_view(
 	if (rv == 0) {
 		rv = blx__views_read(views, &spec, &head, &entries);
 	}
-	head.age_ms = blx__group_leader_age_ms(group);
+	head.age_ms = blx__group_age_ms(group);
 	blx__views_head_put(&body, &head);
 	blx__buf_append(&body, entries.data, entries.len);
 	answer_body(request, rv, &body);

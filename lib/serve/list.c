@@ -515,7 +515,7 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	struct blx__permit rows;
 	struct blx__list_page page = page_of(lists, spec);
 	struct blx__list_head head = {
-		.age_ms = blx__group_leader_age_ms(lists->group), .cursor = spec->cursor};
+		.age_ms = blx__group_age_ms(lists->group), .cursor = spec->cursor};
 	struct blx__buf entries;
 	struct blx__buf body;
 	bool goes_on;

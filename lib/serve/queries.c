@@ -78,7 +78,7 @@ static void answer(struct query_work *work)
 		return;
 	}
 	blx__buf_init(&body);
-	work->head.age_ms = blx__group_leader_age_ms(work->queries->group);
+	work->head.age_ms = blx__group_age_ms(work->queries->group);
 	blx__query_head_put(&body, &work->head);
 	blx__buf_append(&body, work->rows.data, work->rows.len);
 	if (blx__buf_ok(&body)) {

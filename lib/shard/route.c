@@ -420,7 +420,7 @@ int blx__route_get(struct blx__shards *shards, const uint8_t *key, size_t len, b
 		(number == BLX__SYSTEM_GROUP || atomic_load(&replica->is_readable))) {
 		rv = blx__machine_get(
 			replica->group.machine, key, len, &ret_got->item, &ret_got->revision);
-		ret_got->age_ms = blx__group_leader_age_ms(&replica->group);
+		ret_got->age_ms = blx__group_age_ms(&replica->group);
 	}
 	blx__rwlock_read_end(slot);
 	return rv;

@@ -144,7 +144,7 @@ int blx__route_pin(struct blx__shards *shards, const struct blx__list_spec *spec
 	}
 	pinned = (struct blx__pinned_here){.image = blx__machine_pin(replica->group.machine),
 		.group = replica->group.number,
-		.age_ms = blx__group_leader_age_ms(&replica->group)};
+		.age_ms = blx__group_age_ms(&replica->group)};
 	blx__rwlock_read_end(slot);
 	if (pinned.image == NULL) {
 		return BLX_ENOMEM;

@@ -50,7 +50,7 @@ void blx__request_cancel(struct blx__request *request, const char *why)
 	blx__request_fail(request, BLX_ECANCELED, "%s", why);
 }
 
-uint64_t blx__group_leader_age_ms(struct blx__group *group)
+uint64_t blx__group_age_ms(struct blx__group *group)
 {
 	(void)group;
 	return 7;
@@ -260,7 +260,7 @@ static const struct blx__client_ops fake_ops = {.submit = fake_submit,
 
 static uint64_t replica_age_ms(blx_client *client)
 {
-	return blx__group_leader_age_ms(fake_of(client)->node.group);
+	return blx__group_age_ms(fake_of(client)->node.group);
 }
 
 static bool replica_current_within(blx_client *client, uint64_t max_age_ms)

@@ -499,7 +499,7 @@ void blx__request_fail(struct blx__request *request, int code, const char *forma
 	request->done(request, &response);
 }
 
-uint64_t blx__group_leader_age_ms(struct blx__group *group)
+uint64_t blx__group_age_ms(struct blx__group *group)
 {
 	(void)group;
 	return 3;
