@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "record/settings.h"
 #include "snapshot/dir.h"
 #include "snapshot/pieces.h"
 #include "snapshot/snapshot.h"
@@ -14,6 +15,11 @@
 #include <string.h>
 
 #define SAVE_NAME_SIZE 40
+
+/* Under a limit, a piece and the credit are at most the bytes of this time. Short pieces delay the
+ * entries on the same link less, and let many installs take turns within their deadlines. */
+#define BURST_MS  250
+#define PIECE_MIN 4096
 
 /* A job on a file for one request. The request may end first. */
 struct image_work {
@@ -255,12 +261,62 @@ static char *piece_path(
 	return NULL;
 }
 
+static uint64_t install_rate(const struct blx__group *group)
+{
+	return blx__setting_of(blx__machine_inside(blx__group_system(group)->machine).tree,
+		BLX__SETTING_INSTALL_RATE);
+}
+
+static bool is_limited(struct blx__group *group, const struct blx__request *request)
+{
+	const struct blx__member *member = blx__members_find(blx__group_members(group),
+		blx__group_member_id(blx__group_system(group), request->subject.member));
+
+	return request->op == BLX__OP_IMAGE_PIECE && (member == NULL || member->role != BLX__VOTER);
+}
+
+/* Returns how many bytes the request gets. 0: it must wait for a tick. */
+static size_t take_credit(struct blx__group *group, const struct blx__request *request)
+{
+	struct blx__group *system = blx__group_system(group);
+	uint64_t rate = is_limited(group, request) ? install_rate(group) : 0;
+	uint64_t len = rate * BURST_MS / 1000;
+
+	if (rate == 0) {
+		return BLX__SNAPSHOT_PIECE_SIZE;
+	}
+	if (system->install_credit <= 0) {
+		return 0;
+	}
+	len = len < PIECE_MIN ? PIECE_MIN : len;
+	len = len > BLX__SNAPSHOT_PIECE_SIZE ? BLX__SNAPSHOT_PIECE_SIZE : len;
+	system->install_credit -= (int64_t)len;
+	return (size_t)len;
+}
+
+static void add_credit(struct blx__group *system, uint64_t now)
+{
+	uint64_t tick_ms = system->opts.heartbeat_ms;
+	uint64_t most_ms = tick_ms > BURST_MS ? tick_ms : BURST_MS;
+	uint64_t past_ms = (now - system->install_credit_ns) / BLX__NS_PER_MS;
+	uint64_t rate = install_rate(system);
+	int64_t most = (int64_t)(rate * most_ms / 1000) + 1;
+	int64_t more = (int64_t)(rate * (past_ms < most_ms ? past_ms : most_ms) / 1000);
+
+	if (more > 0) { /* or a low rate would never add up to a byte */
+		system->install_credit_ns += past_ms * BLX__NS_PER_MS;
+		more += system->install_credit;
+		system->install_credit = more < most ? more : most;
+	}
+}
+
 static void piece(struct blx__images *images, struct blx__request *request)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	char *path = piece_path(images, request, &reader);
 	uint64_t offset = blx__get_u64(&reader);
 	struct image_work *work;
+	size_t len;
 
 	if (path == NULL || !blx__reader_done(&reader)) {
 		blx__free(path);
@@ -268,11 +324,18 @@ static void piece(struct blx__images *images, struct blx__request *request)
 			request, BLX_ENOENT, "the snapshot is no longer here; ask for a new one");
 		return;
 	}
+	len = take_credit(images->group, request);
+	if (len == 0) {
+		blx__free(path);
+		blx__request_move(request, BLX__REQUEST_WAITING,
+			&blx__group_system(images->group)->desk->waiting);
+		return;
+	}
 	work = work_create(images, request, path);
 	if (work != NULL) {
 		work->piece.offset = offset;
-		work->piece.len = BLX__SNAPSHOT_PIECE_SIZE;
-		work->piece.data = blx__malloc(BLX__SNAPSHOT_PIECE_SIZE);
+		work->piece.len = len;
+		work->piece.data = blx__malloc(len);
 	}
 	if (work == NULL || work->piece.data == NULL) {
 		if (work != NULL) {
@@ -298,6 +361,9 @@ void blx__images_tick(struct blx__images *images)
 	uint64_t now = blx__mono_ns(images->group->env);
 	size_t i;
 
+	PRE(images->group->system == NULL);
+
+	add_credit(images->group, now);
 	for (i = 0; i < BLX__SAVES_MAX; i++) {
 		if (images->saves[i].token != 0 && images->saves[i].ready &&
 			now - images->saves[i].used_ns > BLX__SAVE_MS * BLX__NS_PER_MS) {

@@ -2,6 +2,10 @@
 /*
  * Sends snapshot files: pieces of the durable snapshots to members that lag, and snapshots
  * made for a client that saves one. A worker does all file work. Loop thread only.
+ *
+ * snapshot.install_rate limits the pieces for learners, over all groups of this member. Each tick
+ * adds to a credit. Requests without credit wait in one queue, so installs take turns. Pieces for
+ * voters are not limited, because a majority may depend on them.
  */
 #ifndef BLX_SERVE_IMAGES_H
 #define BLX_SERVE_IMAGES_H
