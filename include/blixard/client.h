@@ -69,11 +69,16 @@ typedef struct blx_client_opts {
 	/* Not 0: connect only to the members in address, for requests about a certain member. 0: a
 	 * handle with credentials also tries the other members that it knows. */
 	int32_t only_address;
+	/* Where this program runs, such as "eu/a". A handle with credentials prefers members of
+	 * this zone, and then those of its region, "eu". If they are lost, it uses another member,
+	 * and returns when one of them has caught up. Requests and watches continue. Members of
+	 * this host are all equally near. NULL: none. */
+	const char *zone;
 } blx_client_opts;
 
 #define BLX_CLIENT_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0                                       \
+		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0, NULL                                 \
 	}
 BLX_API void blx_client_opts_init(blx_client_opts *opts);
 
@@ -95,8 +100,9 @@ BLX_API void blx_client_opts_init(blx_client_opts *opts);
  *
  * BLX_ECONNECT: no member answers at any address; the message has the reason for each. BLX_EPERM:
  * this user or client may not connect, or a member has another key than the credentials say.
- * BLX_EINVAL: the address is malformed, needs credentials or takes none, or writes_max is too
- * large. BLX_ENOENT, BLX_ECORRUPT: the credentials are missing or damaged. BLX_ETIMEOUT.
+ * BLX_EINVAL: the address is malformed, needs credentials or takes none, the zone is malformed,
+ * or writes_max is too large. BLX_ENOENT, BLX_ECORRUPT: the credentials are missing or damaged.
+ * BLX_ETIMEOUT.
  */
 BLX_API int blx_client_open(const char *address, const blx_client_opts *opts,
 	blx_client **ret_client, blx_error *error);
@@ -331,7 +337,9 @@ BLX_API void blx_enroll_opts_init(blx_enroll_opts *opts);
  */
 BLX_API int blx_client_enroll(const blx_enroll_opts *opts, blx_error *error);
 
-/* Transfers leadership to the named voter, or to the best one if name is NULL. */
+/* Transfers leadership to the named voter, or to the best one if name is NULL. If
+ * /:config/leader.prefer puts another zone first, leadership returns there after
+ * leader.stable_after. */
 BLX_API int blx_leader_transfer(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 

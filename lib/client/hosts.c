@@ -37,9 +37,11 @@ bool blx__host_read(const json_t *member, struct blx__host_at *ret_host)
 }
 
 /* Appends the host, unless it has no pins or the list is full. */
-static void keep(struct blx__hosts *hosts, const struct blx__host_at *host)
+static void keep(struct blx__hosts *hosts, const struct blx__host_at *host, const char *zone)
 {
 	if (host->pins.count > 0 && hosts->count < BLX__HOSTS_MAX) {
+		(void)snprintf(hosts->zones[hosts->count], BLX_NAME_SIZE, "%s",
+			zone != NULL && strlen(zone) < BLX_NAME_SIZE ? zone : "");
 		hosts->list[hosts->count++] = *host;
 	}
 }
@@ -54,7 +56,7 @@ void blx__hosts_read(const json_t *members, struct blx__hosts *ret_hosts)
 	json_array_foreach(members, i, member)
 	{
 		if (blx__host_read(member, &host)) {
-			keep(ret_hosts, &host);
+			keep(ret_hosts, &host, json_string_value(json_object_get(member, "zone")));
 		}
 	}
 }
@@ -67,7 +69,7 @@ bool blx__hosts_get(struct blx__reader *reader, struct blx__hosts *ret_hosts)
 	ret_hosts->count = 0;
 	for (; left > 0 && blx__host_get(reader, &host); left--) {
 		if (is_address(host.address)) {
-			keep(ret_hosts, &host);
+			keep(ret_hosts, &host, NULL);
 		}
 	}
 	return left == 0 && blx__reader_done(reader);
@@ -75,7 +77,7 @@ bool blx__hosts_get(struct blx__reader *reader, struct blx__hosts *ret_hosts)
 
 /* ---- writing ------------------------------------------------------------------------- */
 
-static json_t *host_write(const struct blx__host_at *host)
+static json_t *host_write(const struct blx__host_at *host, const char *zone)
 {
 	json_t *pins = json_array();
 	char text[BLX__PIN_TEXT_SIZE];
@@ -88,7 +90,8 @@ static json_t *host_write(const struct blx__host_at *host)
 			return NULL;
 		}
 	}
-	return json_pack("{s:s, s:o}", "address", host->address, "pins", pins);
+	return json_pack("{s:s, s:o, s:s*}", "address", host->address, "pins", pins, "zone",
+		zone[0] != '\0' ? zone : NULL);
 }
 
 json_t *blx__hosts_write(const struct blx__hosts *hosts)
@@ -97,7 +100,8 @@ json_t *blx__hosts_write(const struct blx__hosts *hosts)
 	unsigned i;
 
 	for (i = 0; i < hosts->count; i++) {
-		if (json_array_append_new(members, host_write(&hosts->list[i])) != 0) {
+		if (json_array_append_new(members, host_write(&hosts->list[i], hosts->zones[i])) !=
+			0) {
 			json_decref(members);
 			return NULL;
 		}
@@ -113,6 +117,7 @@ bool blx__hosts_equal(const struct blx__hosts *a, const struct blx__hosts *b)
 
 	for (i = 0; i < a->count && i < b->count; i++) {
 		if (strcmp(a->list[i].address, b->list[i].address) != 0 ||
+			strcmp(a->zones[i], b->zones[i]) != 0 ||
 			!blx__pins_equal(&a->list[i].pins, &b->list[i].pins)) {
 			return false;
 		}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The members that a client of another host knows: where they are, and which keys they have. Their
- * JSON form is a list of objects with "address" and "pins", both in the status of a member and in
- * the client's file (client/enrolled.h). Pure.
+ * JSON form is a list of objects with "address", "pins" and perhaps "zone", both in the status of a
+ * member and in the client's file (client/enrolled.h). Pure.
  */
 #ifndef BLX_CLIENT_HOSTS_H
 #define BLX_CLIENT_HOSTS_H
@@ -10,6 +10,7 @@
 #include "base/codec.h"
 #include "request/invite.h"
 
+#include <blixard/client.h>
 #include <jansson.h>
 #include <stdbool.h>
 
@@ -20,6 +21,7 @@
 struct blx__hosts {
 	unsigned count;
 	struct blx__host_at list[BLX__HOSTS_MAX];
+	char zones[BLX__HOSTS_MAX][BLX_NAME_SIZE]; /* of the same; empty: unknown */
 };
 
 /* Reads one member. Returns false if it has no address "HOST:PORT". It may have no pins. */

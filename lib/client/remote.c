@@ -106,6 +106,7 @@ static void on_close_post(struct blx__post *post)
 	blx__desk_close(&remote->desk); /* ends what callbacks have submitted meanwhile */
 	blx__timer_stop(remote->env, &remote->redial);
 	blx__secure_stop(&remote->secure);
+	blx__near_stop(remote);
 	if (remote->conn != NULL) {
 		blx__conn_close(remote->conn);
 	}
@@ -115,6 +116,7 @@ static void on_close_post(struct blx__post *post)
 /* Also frees an env of which some parts were not started. */
 static void env_finish(struct remote *remote)
 {
+	blx__free(remote->near);
 	blx__secure_finish(&remote->secure);
 	if (remote->env != NULL) {
 		blx__desk_finish(&remote->desk);
@@ -188,12 +190,17 @@ static void on_hosts(void *data)
 	}
 }
 
+static void on_members(const json_t *members, void *data)
+{
+	blx__near_learn(data, members);
+}
+
 static void on_lost(void *data)
 {
 	struct remote *remote = data;
 
 	if (remote->conn != NULL && remote->addresses.count > 1) {
-		blx__conn_close(remote->conn);
+		blx__remote_drop(remote);
 	}
 }
 
@@ -203,7 +210,7 @@ static void on_idle(void *data)
 }
 
 static const struct blx__secure_cbs secure_cbs = {
-	.on_hosts = on_hosts, .on_lost = on_lost, .on_idle = on_idle};
+	.on_hosts = on_hosts, .on_members = on_members, .on_lost = on_lost, .on_idle = on_idle};
 
 /* Spreads the clients over the members. All handles of one client start with the same member, so
  * that a new handle finds what an earlier one has written. */
@@ -262,6 +269,9 @@ static int parts_begin(
 	if (rv == 0) {
 		blx__desk_init(&remote->desk, &desk_ops, remote->env, remote->address);
 		rv = opts->credentials != NULL ? secure_begin(remote, opts->credentials, error) : 0;
+	}
+	if (rv == 0 && opts->zone != NULL) {
+		rv = blx__near_begin(remote, opts->zone, error);
 	}
 	return rv == 0 ? blx__client_init(&remote->client, &remote_ops, &remote->desk,
 				 opts->writes_max, error)

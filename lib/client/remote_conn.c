@@ -3,6 +3,7 @@
 #include "base/format.h"
 #include "base/assert.h"
 #include "base/list.h"
+#include "base/time.h"
 #include "client/reasons.h"
 #include "client/remote_impl.h"
 #include "machine/command.h"
@@ -19,6 +20,9 @@
  * then arrives first. */
 #define MARGIN_PART 10
 #define MARGIN_MS   100
+
+/* For this long after the last step of a series, the handle does not leave its member by choice. */
+#define BOUND_NS (10 * BLX__NS_PER_S)
 
 static struct blx__request *request_of(struct blx__list *link)
 {
@@ -42,6 +46,13 @@ static void head_put(
 	blx__buf_reset(bytes);
 	blx__call_head_put(bytes, &head);
 	blx__buf_finish(&items);
+}
+
+/* Returns whether the request is a step of a series that ends with its connection. */
+static bool is_bound(const struct blx__request *request)
+{
+	return request->op == BLX__OP_SNAP_MAKE || request->op == BLX__OP_SNAP_PIECE ||
+	       request->op == BLX__OP_CHANNEL;
 }
 
 static void send_one(struct remote *remote, struct blx__request *request)
@@ -82,6 +93,9 @@ void blx__remote_forget(const struct blx__holder *holder, struct blx__request *r
 	struct remote *remote = blx__container_of(holder, struct remote, holder);
 
 	blx__table_remove(&remote->calls, &request->call);
+	if (is_bound(request)) {
+		remote->bound_ns = blx__mono_ns(remote->env);
+	}
 }
 
 void blx__remote_send_waiting(struct remote *remote)
@@ -105,7 +119,27 @@ static bool may_repeat(const struct blx__request *request)
 		       blx__command_may_repeat(request->body, request->body_len));
 }
 
+bool blx__remote_may_move(const struct remote *remote)
+{
+	const struct blx__list *sent = &remote->desk.forwarded;
+	struct blx__list *link;
+
+	for (link = sent->next; link != sent; link = link->next) {
+		if (is_bound(request_of(link)) || !may_repeat(request_of(link))) {
+			return false;
+		}
+	}
+	return remote->bound_ns == 0 || blx__mono_ns(remote->env) - remote->bound_ns >= BOUND_NS;
+}
+
 /* ---- the connection ---- */
+
+/* A connection that is closing refuses frames, and its requests would fail. */
+void blx__remote_drop(struct remote *remote)
+{
+	remote->open = false;
+	blx__conn_close(remote->conn);
+}
 
 void blx__remote_fail_all(struct remote *remote, int code, const char *why)
 {
@@ -161,6 +195,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 	if (remote->secure.tls != NULL) {
 		blx__secure_ask(&remote->secure);
 	}
+	blx__near_look(remote);
 	blx__remote_send_waiting(remote);
 }
 
@@ -180,7 +215,7 @@ static bool pass_on(
 		request->maybe_applied = request->sent_before; /* this copy did nothing */
 	}
 	request->passed_on++;
-	blx__conn_close(remote->conn);
+	blx__remote_drop(remote);
 	return true;
 }
 
@@ -333,7 +368,8 @@ static void sent_take_back(struct remote *remote)
 
 void blx__remote_stop_if_done(struct remote *remote)
 {
-	if (remote->closing && remote->conn == NULL && blx__secure_idle(&remote->secure)) {
+	if (remote->closing && remote->conn == NULL && blx__secure_idle(&remote->secure) &&
+		blx__near_idle(remote)) {
 		blx__uv_env_stop(remote->env);
 	}
 }
@@ -391,7 +427,7 @@ static void go_on(struct remote *remote)
 {
 	uint64_t pause_ms = 0;
 
-	blx__addresses_next(&remote->addresses);
+	blx__near_next(remote);
 	if (++remote->failed >= remote->addresses.count) {
 		pause_ms = round_end(remote);
 	}
@@ -423,26 +459,33 @@ static const struct blx__conn_cbs conn_cbs = {
 	.on_close = on_close,
 };
 
-void blx__remote_dial(struct blx__timer *timer)
+int blx__remote_connect(struct remote *remote, const char *address, const struct blx__conn_cbs *cbs,
+	struct blx__conn **ret_conn, blx_error *error)
 {
-	struct remote *remote = timer->data;
 	struct blx__hello hello = {.major = BLX__HELLO_MAJOR,
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_CLIENT,
 		.format = blx__format()};
-	struct blx__dial dial = {.hello = &hello};
+	struct blx__dial dial = {.address = address, .hello = &hello};
+
+	if (remote->secure.tls != NULL) {
+		dial.channel = &remote->secure.channel;
+		memcpy(hello.name, remote->secure.client.name, sizeof hello.name);
+	}
+	return blx__conn_connect(remote->env, &dial, cbs, remote, ret_conn, error);
+}
+
+void blx__remote_dial(struct blx__timer *timer)
+{
+	struct remote *remote = timer->data;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
 	if (remote->closing || remote->conn != NULL) {
 		return;
 	}
-	dial.address = blx__remote_address(remote);
-	if (remote->secure.tls != NULL) {
-		dial.channel = &remote->secure.channel;
-		memcpy(hello.name, remote->secure.client.name, sizeof hello.name);
-	}
-	rv = blx__conn_connect(remote->env, &dial, &conn_cbs, remote, &remote->conn, &why);
+	rv = blx__remote_connect(
+		remote, blx__remote_address(remote), &conn_cbs, &remote->conn, &why);
 	if (rv != 0) {
 		if (!remote->is_foreign) {
 			reason_add(remote, &why);

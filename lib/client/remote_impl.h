@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A remote handle, shared by remote.c and remote_conn.c. */
+/* A remote handle, shared by remote.c, remote_conn.c and near.c. */
 #ifndef BLX_CLIENT_REMOTE_IMPL_H
 #define BLX_CLIENT_REMOTE_IMPL_H
 
 #include "client/addresses.h"
 #include "client/client.h"
+#include "client/near.h"
 #include "client/opening.h"
 #include "client/secure.h"
 #include "rpc/conn.h"
@@ -28,6 +29,7 @@ struct remote {
 	struct blx__addresses addresses;
 	bool only_given;           /* the addresses are those of the caller */
 	struct blx__secure secure; /* zeroed: the members are of this host */
+	struct blx__near *near;    /* owned; NULL: all members are equally near */
 	unsigned failed; /* addresses that failed since the last connection, or the last pause */
 	struct blx__conn *conn; /* NULL: not connected and not dialing */
 	bool open;
@@ -39,7 +41,8 @@ struct remote {
 				   handshake */
 	uint32_t backoff_ms;
 	struct blx__timer redial;
-	uint64_t call_id;          /* of the last call */
+	uint64_t bound_ns; /* when a request last ended whose next step needs this connection */
+	uint64_t call_id;  /* of the last call */
 	struct blx__table calls;   /* requests in "forwarded", by the id of their call */
 	struct blx__holder holder; /* of the same */
 	uint64_t seen_call;        /* of the last BLX__KIND_SEEN: the calls that it is about, */
@@ -62,6 +65,13 @@ static inline const char *blx__remote_address(const struct remote *remote)
 
 /* Callback of the timer redial: connects to the current address. */
 void blx__remote_dial(struct blx__timer *timer);
+/* Starts a connection to the address, as this client. Errors of blx__conn_connect(). */
+int blx__remote_connect(struct remote *remote, const char *address, const struct blx__conn_cbs *cbs,
+	struct blx__conn **ret_conn, blx_error *error);
+/* Closes the connection, which must exist. Requests wait for the next one. */
+void blx__remote_drop(struct remote *remote);
+/* Returns whether all requests can continue at another member. */
+bool blx__remote_may_move(const struct remote *remote);
 /* Sends the waiting requests, if there is a connection. */
 void blx__remote_send_waiting(struct remote *remote);
 /* Forgets the call of a request that has ended. */

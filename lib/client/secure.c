@@ -77,7 +77,7 @@ static void hosts_take(struct blx__secure *secure, const json_t *members)
 	struct blx__hosts hosts;
 
 	blx__hosts_read(members, &hosts);
-	if (hosts.count > 0 && !secure->is_writing &&
+	if (secure->is_enrolled && hosts.count > 0 && !secure->is_writing &&
 		!blx__hosts_equal(&hosts, &secure->client.hosts)) {
 		secure->client.hosts = hosts;
 		file_write(secure);
@@ -94,6 +94,7 @@ static void learn(struct blx__secure *secure, const struct blx__response *respon
 
 	if (json_is_string(leader)) {
 		hosts_take(secure, json_object_get(status, "members"));
+		secure->cbs->on_members(json_object_get(status, "members"), secure->data);
 	} else if (json_is_null(leader) && !secure->is_new) {
 		secure->cbs->on_lost(secure->data);
 	}
@@ -127,7 +128,7 @@ static void ask(struct blx__secure *secure, bool is_new)
 
 void blx__secure_ask(struct blx__secure *secure)
 {
-	if (blx__secure_knows(secure)) {
+	if (blx__secure_knows(secure) || secure->wants_members) {
 		ask(secure, true);
 	}
 }

@@ -20,6 +20,8 @@
 struct blx__secure_cbs {
 	/* The list of known members has changed. */
 	void (*on_hosts)(void *data);
+	/* A member with a leader has listed the members; see blx__hosts_read(). */
+	void (*on_members)(const json_t *members, void *data);
 	/* The member has had no leader for an interval. It may be cut off from the others, or
 	 * removed without having noticed, so try another member. */
 	void (*on_lost)(void *data);
@@ -35,6 +37,7 @@ struct blx__secure {
 	char *path;                  /* owned; of the credentials */
 	struct blx__enrolled client; /* without the text of its key */
 	bool is_enrolled;            /* path is a file of credentials, not a directory with a CA */
+	bool wants_members;          /* on_members is needed even if not enrolled */
 	struct blx__channel channel; /* for connections */
 	struct blx__timer timer;     /* until the next request */
 	struct blx__request question;

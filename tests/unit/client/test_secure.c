@@ -60,6 +60,10 @@ static void on_hosts(void *data)
 	changes++;
 }
 
+static void on_members(const json_t *members, void *data)
+{
+}
+
 static void on_lost(void *data)
 {
 	losses++;
@@ -71,7 +75,7 @@ static void on_idle(void *data)
 }
 
 static const struct blx__secure_cbs cbs = {
-	.on_hosts = on_hosts, .on_lost = on_lost, .on_idle = on_idle};
+	.on_hosts = on_hosts, .on_members = on_members, .on_lost = on_lost, .on_idle = on_idle};
 
 static void begin(void)
 {
