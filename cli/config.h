@@ -16,6 +16,7 @@ struct config {
 	char *data_dir; /* the text fields are owned; NULL: not set */
 	char *socket;   /* NULL: no socket */
 	char *listen;
+	char *zone;
 	char *http;
 	char *http_tokens;
 	char *http_key;

@@ -198,6 +198,7 @@ static int open_node(struct run *run)
 	opts.data_dir = config->data_dir;
 	opts.socket_path = config->socket;
 	opts.listen = config->listen;
+	opts.zone = config->zone;
 	opts.flags = (config->insecure_transport ? (uint32_t)BLX_NODE_INSECURE_TRANSPORT : 0u) |
 		     (config->lease_reads ? (uint32_t)BLX_NODE_LEASE_READS : 0u) |
 		     (config->services ? (uint32_t)BLX_NODE_SERVICES : 0u);

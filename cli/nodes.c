@@ -45,7 +45,7 @@ static int change_once(struct ctx *ctx, node_change change, int *ret_code)
 static int change_node(struct ctx *ctx, node_change change)
 {
 	int code = BLX_ECONFLICT;
-	int rv = ctx_connect(ctx);
+	int rv = ctx->client != NULL ? EXIT_OK : ctx_connect(ctx);
 	int tries;
 
 	for (tries = 0; rv == EXIT_OK && code == BLX_ECONFLICT && tries < TRIES_MAX; tries++) {
@@ -222,9 +222,89 @@ static int set_fields(const struct ctx *ctx, blx_record *node)
 	return rv;
 }
 
+/* Returns the value of the last word "zone=". NULL: there is none. */
+static const char *zone_given(const struct ctx *ctx)
+{
+	const char *zone = NULL;
+	size_t i;
+
+	for (i = 1; i < ctx->args.words_count; i++) {
+		if (strncmp(ctx->args.words[i], "zone=", 5) == 0) {
+			zone = ctx->args.words[i] + 5;
+		}
+	}
+	return zone;
+}
+
+static int find_member(struct ctx *ctx, bool *ret_is_member)
+{
+	json_t *status = NULL;
+	const json_t *member;
+	int rv = ctx_connect(ctx);
+	size_t i;
+
+	if (rv == EXIT_OK) {
+		rv = status_get(ctx, &status);
+	}
+	*ret_is_member = false;
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		*ret_is_member = *ret_is_member ||
+				 strcmp(status_text(member, "name"), ctx->args.words[0]) == 0;
+	}
+	json_decref(status);
+	return rv;
+}
+
+/* Writes the zone that applies to a member without a node. Returns a code of the library. */
+static int write_zone(const struct ctx *ctx, const char *zone, blx_error *error)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char path[BLX_PATH_LEN_MAX + 1];
+	int rv;
+
+	(void)snprintf(path, sizeof path, "/:zones/%s", ctx->args.words[0]);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	if (zone[0] != '\0') {
+		return blx_put(ctx->client, path, zone, strlen(zone), &opts, NULL, error);
+	}
+	rv = blx_delete(ctx->client, path, &opts, NULL, error);
+	return rv == BLX_ENOENT ? 0 : rv;
+}
+
+static bool lacks_node(const struct ctx *ctx)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_record *node = NULL;
+	int rv;
+
+	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx_record_get(ctx->client, BLX_RECORD_HOST, ctx->args.words[0], &opts, &node, NULL);
+	blx_record_free(node);
+	return rv == BLX_ENOENT;
+}
+
+/* A member's zone goes to /:zones and to the record of its node, if it has one. */
 int node_set(struct ctx *ctx)
 {
-	return change_node(ctx, set_fields);
+	blx_error error = BLX_ERROR_INIT;
+	const char *zone = zone_given(ctx);
+	bool is_member = false;
+	int rv = zone != NULL ? find_member(ctx, &is_member) : ctx_connect(ctx);
+	bool is_zone_only = is_member && lacks_node(ctx);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (is_zone_only && ctx->args.words_count > 2) {
+		return fail_with(ctx, BLX_ENOENT, "%s runs no services, so it only has a zone",
+			ctx->args.words[0]);
+	}
+	if (is_member && write_zone(ctx, zone, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return is_zone_only ? out_done(ctx) : change_node(ctx, set_fields);
 }
 
 /* ---- health --------------------------------------------------------------------- */

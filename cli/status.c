@@ -75,7 +75,7 @@ int status_print_fields(const struct ctx *ctx, const json_t *status)
 static void add_member(struct out_table *table, const json_t *member, const char *leader)
 {
 	static const char *const keys[] = {
-		"id", "address", "role", "connected", "match_index", "format"};
+		"id", "address", "role", "connected", "match_index", "format", "zone"};
 	const char *name = status_text(member, "name");
 	char marked[80];
 	size_t i;
@@ -91,7 +91,7 @@ static void add_member(struct out_table *table, const json_t *member, const char
 int status_print_members(const struct ctx *ctx, const json_t *status)
 {
 	static const char *const heads[] = {
-		"NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH", "VERSION"};
+		"NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH", "VERSION", "ZONE"};
 	const json_t *members = json_object_get(status, "members");
 	struct out_table table;
 	size_t i;

@@ -35,7 +35,9 @@ const struct verb verbs[] = {
 	{"node", "set", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY, VERB_MEMBER,
 		"set cpu, memory, capabilities, taints or zone of a node",
 		"cpu, memory and capabilities override the values of the host until they are set\n"
-		"to nothing (cpu=). Lists are comma-separated: taints=gpu,old.\n",
+		"to nothing (cpu=). Lists are comma-separated: taints=gpu,old.\n"
+		"Any member can have a zone, also one that is no node: zone=REGION/ZONE. A member\n"
+		"that runs with --zone restores that one.\n",
 		NULL, node_set},
 	{"node", "set-address", "NAME HOST:PORT", 2, 2, VERB_MEMBER,
 		"change the address at which the others reach a member",
@@ -349,7 +351,10 @@ const struct verb verbs[] = {
 	{"cluster", "members", "", 0, 0, VERB_MEMBER, "list the members", NULL, NULL,
 		cluster_members},
 	{"cluster", "transfer", "[NAME]", 0, 1, VERB_MEMBER,
-		"transfer leadership to a voter, or to the best one", NULL, NULL, cluster_transfer},
+		"transfer leadership to a voter, or to the best one",
+		"If leader.prefer puts another zone first, leadership returns there after\n"
+		"leader.stable_after.\n",
+		NULL, cluster_transfer},
 	{"cluster", "promote", "NAME", 1, 1, VERB_MEMBER, "make a learner a voter",
 		"Waits until the learner has caught up.\n", NULL, cluster_promote},
 	{"cluster", "demote", "NAME", 1, 1, VERB_MEMBER, "make a voter a learner",
@@ -434,7 +439,7 @@ bool verb_takes(const struct verb *verb, const struct opt *opt)
 		return true;
 	}
 	if (strcmp(opt->name, "socket") == 0 || strcmp(opt->name, "credentials") == 0 ||
-		strcmp(opt->name, "wait-ready") == 0) {
+		strcmp(opt->name, "zone") == 0 || strcmp(opt->name, "wait-ready") == 0) {
 		return (verb->flags & VERB_MEMBER) != 0;
 	}
 	if (strcmp(opt->name, "timeout") == 0) {
