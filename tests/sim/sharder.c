@@ -77,6 +77,30 @@ static void add_ballast(struct blx__txn *txn, unsigned count)
 	}
 }
 
+static bool has_zones(const struct sim_guest *guest)
+{
+	return guest->cluster->plan->seed % 16 == 9;
+}
+
+/* Moves the members between zones, and the leaders after them. */
+static void set_zones(struct sim_guest *guest, struct blx__txn *txn)
+{
+	static const char *const zones[] = {"eu/a", "eu/b", "us/a", NULL};
+	static const char *const lists[] = {"eu/a,us", "eu", "us,eu/b", NULL};
+	struct blx__rng *rng = &guest->rng;
+	char path[128];
+	unsigned i;
+
+	for (i = 0; i < guest->cluster->count; i++) {
+		(void)snprintf(path, sizeof path, "/:zones/%s", guest->cluster->members[i].name);
+		set(guest, txn, path, zones[blx__rng_below(rng, 4)]);
+	}
+	set(guest, txn, "/:config/leader.prefer", lists[blx__rng_below(rng, 4)]);
+	set(guest, txn, "/:config/leader.prefer.1", lists[blx__rng_below(rng, 4)]);
+	set(guest, txn, "/:config/leader.stable_after", "300ms");
+	set(guest, txn, "/:config/snapshot.install_rate", sim_chance(rng, 500) ? "1000000" : NULL);
+}
+
 static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
 	bool has_losses = (guest->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0;
@@ -94,6 +118,8 @@ static void change(struct sim_guest *guest, struct blx__txn *txn)
 	} else if (what == 3) {
 		set(guest, txn, "/:config/groups.learners",
 			sim_chance(&guest->rng, 500) ? "1" : NULL);
+	} else if (what >= 8 && has_zones(guest)) {
+		set_zones(guest, txn);
 	} else {
 		set_rule(guest, txn, is_deep);
 	}
@@ -114,6 +140,9 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 		set_replicas(guest, &txn, guest->cluster->plan->replicas);
 		set_rule(guest, &txn, false);
 		add_ballast(&txn, guest->cluster->plan->ballast);
+		if (has_zones(guest)) {
+			set_zones(guest, &txn);
+		}
 	} else {
 		change(guest, &txn);
 	}
