@@ -52,5 +52,6 @@ if get_option('docs')
   install_subdir('../docs/schema', install_dir: doc_dir)
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
     '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions',
-    '../docs/microvm-runners.md', '../docs/microvms.md', '../docs/shards.md', install_dir: doc_dir)
+    '../docs/microvm-runners.md', '../docs/microvms.md', '../docs/regions.md',
+    '../docs/shards.md', install_dir: doc_dir)
 endif
