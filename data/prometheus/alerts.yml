@@ -74,6 +74,15 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has a store near its quota"}
+      - alert: BlixardRegionLag
+        expr: blixard_region_lag_seconds > 30 or blixard_region_link_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is behind or cut off from the other region"}
+      - alert: BlixardRegionSplit
+        expr: blixard_region_diverged == 1 or blixard_region_conflict == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has writes that the other region lacks"}
       - alert: BlixardWritesUnknown
         expr: sum without (code, outcome) (rate(blixard_writes_total{outcome="unknown"}[5m])) > 0
         for: 10m

@@ -79,15 +79,16 @@ BLX_API int blx_region_demote(blx_client *client, uint32_t timeout_ms, blx_error
  *	 "lag_revisions": 0, "lag_ms": 90, "bytes_per_s": 4096, "error": null}
  *
  *	role      states
- *	primary   writable; fencing: writable, and the old primary does not know it yet
+ *	primary   writable; fencing: writable, and the old primary does not know it yet;
+ *	          conflict: writable, and so is another cluster of the same epoch
  *	demoted   folding: its shards move back; read-only
  *	follower  folding, connecting, installing, streaming, paused, diverged, promoting
  *
  * epoch is the highest that the cluster knows, and primary is the cluster of that epoch. position
- *is what a follower has applied, and fork is what it had at its last promotion. "cut" means that
- *the source has shards. The follower has all that the source had lag_ms ago; without writes that
- *goes up to half a second. Lags are null if unknown. error is why the other cluster was last not
- *usable.
+ * is what a follower has applied, and fork is what it had at its last promotion. "cut" means that
+ * the source has shards. The follower has all that the source had lag_ms ago; without writes that
+ * goes up to half a second. Lags are null if unknown. error is why the last call to the other
+ * cluster has failed.
  */
 BLX_API int blx_region_status(
 	blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error);
@@ -96,13 +97,17 @@ BLX_API int blx_region_status(
  * Lists the writes that blx_region_accept() would drop, as JSON text. Free it with blx_free().
  *
  *	{"lost": [{"path": "/a", "removed": false, "revision": 9, "value": "x",
- *		   "source_revision": 0}],
- *	 "next": "/b"}
+ *		   "conditional": false, "superseded": false, "source_revision": 0}],
+ *	 "kept": [{"path": "/aa", "revision": 10}], "exact": true, "next": "/b"}
  *
- * "removed" marks a removal that is lost. A value that is no text is in "value_hex".
- * source_revision is that of the source's value; 0: it has none. The list begins at path, or with
- * NULL at the first one. Call again with "next" until that is null. If the clusters have no common
- * past, or the old primary had shards, every value counts that the source does not have.
+ * "removed" marks a removal that is lost. A value that is no text is in "value_hex". "conditional"
+ * marks a value with conditions, and "superseded" a path that the source has changed since its
+ * promotion. source_revision is that of the source's value; 0: it has none. "kept" lists writes
+ * after the fork whose values the source has, too. Of several writes to a path only the last shows.
+ *
+ * The list begins at path, or with NULL at the first one. Call again with "next" until that is
+ * null. "exact" is false if the clusters have no common past, or the old primary had shards. Then
+ * every value counts as lost that the source does not have, and "kept" is empty.
  *
  * BLX_ECONFLICT: the state is not "diverged".
  */

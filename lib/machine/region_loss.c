@@ -57,12 +57,20 @@ static bool has_same_value(const struct blx__item *a, const struct blx__item *b)
 	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
 }
 
+uint64_t blx__region_shared(const struct blx__region *region)
+{
+	const struct blx__region_position *fork = &region->staging.origin.fork;
+
+	return blx__region_same_history(fork, &region->position) && fork->cut == 0 ? fork->revision
+										   : 0;
+}
+
 bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2])
 {
 	const struct blx__region_origin *origin = &region->staging.origin;
 	const struct blx__item *any = items[0] != NULL ? items[0] : items[1];
 	bool is_fork = blx__region_same_history(&origin->fork, &region->position);
-	uint64_t shared = is_fork && origin->fork.cut == 0 ? origin->fork.revision : 0;
+	uint64_t shared = blx__region_shared(region);
 
 	if (blx__region_key_is_local(blx__item_key(any), any->key_len)) {
 		return false;

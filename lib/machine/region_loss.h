@@ -37,4 +37,7 @@ bool blx__region_is_lost(const struct blx__region *region, const struct blx__ite
 bool blx__region_has_loss(const struct blx__region *region, const struct blx__tree *own,
 	const struct blx__tree *staged);
 
+/* Returns the last revision that the staged image shares with the data. 0: none is known. */
+uint64_t blx__region_shared(const struct blx__region *region);
+
 #endif

@@ -294,6 +294,7 @@ static char *status_text(struct blx__node *node, bool all)
 	if (blx__shards_are_on(&node->shards)) {
 		(void)json_object_set_new(root, "shards", blx__shards_summary(&node->shards));
 	}
+	blx__regions_add_summary(&node->regions, root);
 	text = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
 	return text;

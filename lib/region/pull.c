@@ -218,6 +218,7 @@ static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, bl
 	blx__cluster_id_text(head->claim.primary.bytes, id);
 	if (blx__region_id_equal(head->claim.family, region->claim.family) &&
 		!blx__region_claim_equal(&head->claim, &region->claim)) {
+		pull->has_rival = head->role == BLX__REGION_PRIMARY;
 		return blx__error_set(error, BLX_ECLUSTER,
 			"cluster %s was promoted to epoch %" PRIu64 ", too; demote one of the two",
 			id, head->claim.epoch);
@@ -326,6 +327,7 @@ static void start_over(struct blx__pull *pull)
 	if (pull->generation != region->generation) {
 		blx_error_init(&pull->error);
 		pull->retry_ns = 0;
+		pull->has_rival = false;
 	}
 	pull->term = blx__raft_term(group_of(pull)->raft);
 	pull->generation = region->generation;

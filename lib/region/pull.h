@@ -40,6 +40,7 @@ struct blx__pull {
 	unsigned proposed;   /* commands under way */
 	uint64_t retry_ns;   /* no call begins before */
 	blx_error error;     /* why the last call failed; code 0: it did not */
+	bool has_rival;      /* another cluster has answered as the primary of the same epoch */
 	bool has_answer;     /* in this term and generation */
 	uint64_t revision;   /* of the source, at the last answer */
 	uint64_t current_ns; /* the follower has all that the source had then; 0: unknown */

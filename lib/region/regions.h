@@ -43,4 +43,7 @@ void blx__regions_metrics(struct blx__regions *regions, struct blx__metrics *out
 struct json_t;
 void blx__regions_answer_json(struct blx__request *request, struct json_t *root);
 
+/* Adds "region" to the status of the member, if the cluster has had a role among regions. */
+void blx__regions_add_summary(const struct blx__regions *regions, struct json_t *status);
+
 #endif

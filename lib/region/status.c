@@ -18,10 +18,26 @@ void blx__regions_answer_json(struct blx__request *request, json_t *root)
 		&(struct blx__response){.body = (const uint8_t *)text, .body_len = strlen(text)});
 }
 
+static const char *const roles[] = {"primary", "demoted", "follower"};
+
+/* Returns whether the last call to the other cluster has failed. */
+static bool is_failing(const struct blx__pull *pull, const struct blx__region *region)
+{
+	return pull->term != 0 && pull->generation == region->generation && pull->error.code != 0;
+}
+
+static bool is_in_conflict(const struct blx__pull *pull, const struct blx__region *region)
+{
+	return is_failing(pull, region) && pull->has_rival;
+}
+
 static const char *state_of(const struct blx__pull *pull, const struct blx__region *region)
 {
 	bool has_shards = blx__machine_inside(pull->system->group.machine).holdings->count > 0;
 
+	if (is_in_conflict(pull, region)) {
+		return "conflict";
+	}
 	if (region->role == BLX__REGION_PRIMARY) {
 		return (region->flags & BLX__REGION_TELLING) != 0 ? "fencing" : "writable";
 	}
@@ -105,11 +121,9 @@ static json_t *position_json(const struct blx__region_position *position)
 
 void blx__regions_answer_status(struct blx__regions *regions, struct blx__request *request)
 {
-	static const char *const roles[] = {"primary", "demoted", "follower"};
 	const struct blx__pull *pull = &regions->pull;
 	const struct blx__group *group = &pull->system->group;
 	const struct blx__region *region = blx__machine_region(group->machine);
-	bool is_calling = pull->term != 0 && pull->generation == region->generation;
 
 	blx__regions_answer_json(request,
 		json_pack("{s:o, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o}", "cluster",
@@ -122,7 +136,18 @@ void blx__regions_answer_status(struct blx__regions *regions, struct blx__reques
 			number_or_null(lag_revisions(pull, region)), "lag_ms",
 			number_or_null(lag_ms(pull, region)), "bytes_per_s",
 			(json_int_t)pull->bytes_per_s, "error",
-			text_or_null(is_calling ? pull->error.message : "")));
+			text_or_null(is_failing(pull, region) ? pull->error.message : "")));
+}
+
+void blx__regions_add_summary(const struct blx__regions *regions, json_t *status)
+{
+	const struct blx__region *region = blx__machine_region(regions->pull.system->group.machine);
+
+	if (region->generation != 0) {
+		(void)json_object_set_new(status, "region",
+			json_pack("{s:s, s:I}", "role", roles[region->role], "epoch",
+				(json_int_t)region->claim.epoch));
+	}
 }
 
 void blx__regions_metrics(struct blx__regions *regions, struct blx__metrics *out)
@@ -136,6 +161,12 @@ void blx__regions_metrics(struct blx__regions *regions, struct blx__metrics *out
 		"1 if the cluster takes writes; 0 if it is demoted or follows another.");
 	blx__metric_gauge(out, "region_epoch", region->claim.epoch,
 		"The highest epoch that the cluster knows. Each promotion raises it.");
+	blx__metric_gauge(out, "region_diverged", (region->flags & BLX__REGION_HELD) != 0,
+		"1 if a follower has stopped, because it has writes that its source lacks.");
+	blx__metric_gauge(out, "region_conflict", is_in_conflict(pull, region),
+		"1 if another cluster is the primary of the same epoch. Only on the leader.");
+	blx__metric_gauge(out, "region_link_failing", is_failing(pull, region),
+		"1 if the last call to the other cluster has failed. Only on the leader.");
 	blx__metric_begin(out, BLX__GAUGE, "region_lag_revisions",
 		"Revisions of the source that a follower lacks. Only on its leader.");
 	if (leads && lag_revisions(pull, region) >= 0) {

@@ -173,3 +173,18 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="BlixardGroupNoLeader", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_region_lag_seconds{instance="good"}', values: 30x60}
+      - {series: 'blixard_region_lag_seconds{instance="late"}', values: 31x60}
+      - {series: 'blixard_region_link_failing{instance="cut"}', values: 1x60}
+      - {series: 'blixard_region_diverged{instance="good"}', values: 0x60}
+      - {series: 'blixard_region_diverged{instance="old"}', values: 1x60}
+      - {series: 'blixard_region_conflict{instance="rival"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardRegionLag", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="late"}', value: 1}, {labels: '{instance="cut"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="BlixardRegionSplit", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="old"}', value: 1}, {labels: '{instance="rival"}', value: 1}]
