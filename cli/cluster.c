@@ -3,6 +3,7 @@
  * rotate-key. */
 #include "ctx.h"
 #include "out.h"
+#include "regions.h"
 #include "shards.h"
 #include "status.h"
 
@@ -39,6 +40,7 @@ int cluster_status(struct ctx *ctx)
 	}
 	if (rv == EXIT_OK) {
 		shards_print_summary(status);
+		regions_print_summary(ctx, status);
 		rv = status_print_stalls(ctx, status);
 	}
 	json_decref(status);

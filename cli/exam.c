@@ -20,6 +20,14 @@ static const struct {
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing ones are back, or are removed and replaced."},
 	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
+	[REGION_LAG] = {"region-lag",
+		"Check the other cluster and the link to it. See \"blixard region status\"."},
+	[REGION_DIVERGED] = {"region-diverged",
+		"Save \"blixard region diff -o json\", then run \"blixard region accept\"."},
+	[REGION_CONFLICT] = {"region-conflict",
+		"Run \"blixard region demote\" in one of them, and let it follow the other."},
+	[REGION_DEMOTED] = {"region-demoted",
+		"Let it follow the primary (\"blixard region follow\"), or promote it."},
 	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
 			  "refused keys."},
 	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "

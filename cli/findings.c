@@ -17,6 +17,7 @@
 #define CERTIFICATE_MIN_S      (14 * 24 * 3600.0)
 #define QUOTA_PART_MAX         0.9
 #define LAG_MAX                1000
+#define REGION_LAG_MAX_MS      30000
 #define FAILURES_MAX           2
 #define SERVICE_STATE_MAX_MS   120000
 #define MIGRATION_STATE_MAX_MS 20000
@@ -190,6 +191,31 @@ static void check_shards(struct exam *exam, const json_t *shards)
 	check_groups(exam, json_object_get(shards, "groups"));
 }
 
+static void check_region(struct exam *exam, const json_t *region)
+{
+	const char *why = survey_text(region, "error");
+
+	if (is(region, "state", "diverged")) {
+		exam_add(exam, CRITICAL, REGION_DIVERGED,
+			"this follower has writes that its source lacks, and has stopped");
+	} else if (is(region, "state", "conflict")) {
+		exam_add(exam, CRITICAL, REGION_CONFLICT, "two clusters take writes: %s", why);
+	} else if (is(region, "role", "demoted")) {
+		exam_add(exam, WARNING, REGION_DEMOTED,
+			"this cluster is demoted: it takes no writes, and follows no other");
+	} else if (is(region, "state", "fencing")) {
+		exam_add(exam, WARNING, REGION_LAG, "the old primary may still take writes: %s",
+			why[0] != '\0' ? why : "it has not answered yet");
+	} else if (is(region, "state", "paused")) {
+		exam_add(exam, WARNING, REGION_LAG, "this follower is paused");
+	} else if (why[0] != '\0') {
+		exam_add(exam, WARNING, REGION_LAG, "this follower gets no changes: %s", why);
+	} else if (survey_number(region, "lag_ms") > REGION_LAG_MAX_MS) {
+		exam_add(exam, WARNING, REGION_LAG, "this follower is %.0f s behind its source",
+			survey_number(region, "lag_ms") / 1000);
+	}
+}
+
 static void check_quota(struct exam *exam, const char *unit, double own, double limit)
 {
 	double used = own + survey_sharded(exam->survey, unit);
@@ -217,6 +243,7 @@ static void check_cluster(struct exam *exam)
 
 	check_quorum(exam);
 	check_shards(exam, json_object_get(exam->survey, "shards"));
+	check_region(exam, json_object_get(exam->survey, "region"));
 	check_quota(
 		exam, "bytes", scrape_value(own, "store_bytes"), scrape_value(own, "quota_bytes"));
 	check_quota(exam, "keys", scrape_value(own, "store_keys"), scrape_value(own, "quota_keys"));

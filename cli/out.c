@@ -38,9 +38,10 @@ int out_done(const struct ctx *ctx)
 	if (!ctx->json) {
 		return EXIT_OK;
 	}
-	return out_json(
-		ctx, json_pack("{s:s, s:o}", "done", verb->name != NULL ? verb->name : verb->noun,
-			     "name", out_json_text(ctx->args.words[0])));
+	return out_json(ctx, json_pack("{s:s, s:o}", "done",
+				     verb->name != NULL ? verb->name : verb->noun, "name",
+				     ctx->args.words_count > 0 ? out_json_text(ctx->args.words[0])
+							       : json_null()));
 }
 
 int out_finish(const struct ctx *ctx, int exit_code)

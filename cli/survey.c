@@ -162,6 +162,22 @@ static void add_shards(blx_client *client, json_t *survey)
 	blx_free(text);
 }
 
+static void add_region(blx_client *client, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *text;
+
+	if (json_object_get(json_object_get(survey, "status"), "region") == NULL) {
+		return;
+	}
+	if (blx_region_status(client, ASK_MS, &text, &error) != 0) {
+		add_unseen(survey, "", "the region", error.message);
+		return;
+	}
+	(void)json_object_set_new(survey, "region", json_loads(text, 0, NULL));
+	blx_free(text);
+}
+
 /* Only "node run --services" has the function, and only administrators may call it. */
 static void add_units(blx_client *client, const char *name, json_t *survey)
 {
@@ -218,6 +234,7 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	add_settings(client, survey);
 	add_shards(client, survey);
+	add_region(client, survey);
 	*ret_survey = survey;
 	return 0;
 }

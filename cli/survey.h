@@ -10,6 +10,7 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state
  *	shards         of blx_shard_status(), if the cluster has shards
+ *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting
  *	units          after survey_add_units(); by node, then by service: examiner.h
  */

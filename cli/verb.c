@@ -116,6 +116,40 @@ const struct verb verbs[] = {
 		"Works without a quorum.\n", opts_shard_status, shard_map},
 	{"shard", "status", "", 0, 0, VERB_MEMBER, "show the groups, and what is pending and why",
 		"Works without a quorum.\n", opts_shard_status, shard_status},
+	{"region", "follow", "ADDRESSES", 1, 1, VERB_MEMBER,
+		"make this cluster a read-only copy of another one",
+		"ADDRESSES are those of the source's members, with commas between them. A cluster\n"
+		"with data must be demoted first. If it has writes that the source lacks, it "
+		"stops\n"
+		"in the state \"diverged\", and drops nothing.\n",
+		opts_region_follow, region_follow},
+	{"region", "status", "", 0, 0, VERB_MEMBER, "show the role of this cluster, and its lag",
+		"With --wait, exit 5: the state is diverged, paused or conflict.\n",
+		opts_region_wait, region_status},
+	{"region", "pause", "", 0, 0, VERB_MEMBER, "stop applying the changes of the source", NULL,
+		NULL, region_pause},
+	{"region", "resume", "", 0, 0, VERB_MEMBER, "apply the changes of the source again", NULL,
+		opts_region_wait, region_resume},
+	{"region", "promote", "", 0, 0, VERB_MEMBER, "make this cluster the primary",
+		"Demotes the source and takes its last changes, so no write is lost. Exit 6: the\n"
+		"switchover goes on. --force is for a source that is lost.\n",
+		opts_region_promote, region_promote},
+	{"region", "demote", "", 0, 0, VERB_MEMBER, "make this cluster refuse writes", NULL,
+		opts_region_wait, region_demote},
+	{"region", "diff", "", 0, 0, VERB_MEMBER, "list the writes that the new primary lacks",
+		"For a follower in the state \"diverged\". -o json prints whole values, as the "
+		"input\n"
+		"of \"region replay\". Exit 5: the state is another.\n",
+		NULL, region_diff},
+	{"region", "accept", "", 0, 0, VERB_MEMBER,
+		"drop the writes of \"region diff\", and follow", NULL, opts_region_wait,
+		region_accept},
+	{"region", "replay", "FILE|-", 1, 1, VERB_MEMBER, "apply lost writes at the new primary",
+		"FILE is from \"region diff -o json\". Each line is one write. Records below /: "
+		"and\n"
+		"values with conditions are skipped. Exit 5: this cluster has changed some of the\n"
+		"paths since its promotion; these keep their values.\n",
+		opts_region_replay, region_replay},
 	{"config", "get", "NAME", 1, 1, VERB_MEMBER, "print a setting of the cluster", NULL,
 		opts_get, config_get},
 	{"config", "set", "NAME VALUE", 2, 2, VERB_MEMBER, "change a setting of the cluster",

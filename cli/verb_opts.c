@@ -136,6 +136,33 @@ const struct opt opts_locate[] = {
 		"wait", 0, NULL, "wait until nothing is pending (10m without --timeout)"           \
 	}
 
+#define OPT_REGION_WAIT                                                                            \
+	{                                                                                          \
+		"wait", 0, NULL, "wait until the region is settled, and a follower is current"     \
+	}
+
+const struct opt opts_region_wait[] = {
+	OPT_REGION_WAIT,
+	{0},
+};
+
+const struct opt opts_region_follow[] = {
+	{"discard", 0, NULL, "drop the writes that the source lacks, without showing them"},
+	OPT_REGION_WAIT,
+	{0},
+};
+
+const struct opt opts_region_promote[] = {
+	{"force", 0, NULL, "do not wait for the source; its last writes stay there"},
+	OPT_REGION_WAIT,
+	{0},
+};
+
+const struct opt opts_region_replay[] = {
+	{"force", 0, NULL, "also overwrite what this cluster has changed"},
+	{0},
+};
+
 const struct opt opts_shard_add[] = {
 	OPT_GROUPS,
 	OPT_NUMBERS,

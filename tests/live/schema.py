@@ -439,6 +439,42 @@ def of_shards():
     both("shard", "rm", f"s{PERCENT}", code=4, lines=0)
 
 
+def of_regions():
+    """A second cluster gets a write of its own, and then follows a."""
+    socket = f"{DIR}/r.sock"
+    address = f"127.0.0.1:{PORT}"
+    json_run("cluster", "init", "--name", "r", "--member", f"r={address}", "--data-dir", f"{DIR}/r")
+    with open(f"{DIR}/r.log", "wb") as log:
+        member = subprocess.Popen([BLIXARD, "node", "run", "--data-dir", f"{DIR}/r", "--socket",
+            socket, "--election-timeout-ms", "200"], stderr=log)
+    try:
+        until(lambda: run(["--timeout", "1s", "cluster", "wait"], socket).returncode == 0, "r")
+        json_run("kv", "put", f"/own/{PERCENT}", ESC, socket=socket)
+        json_run("kv", "put", "/own/%FF", "-", stdin=b"\xff\x00", socket=socket)
+        both("region", "pause", code=5, lines=0)
+        json_run("region", "demote", "--wait", socket=socket)
+        json_run("region", "follow", f"unix:{SOCKET}", "--wait", code=5, lines=0, socket=socket)
+        text_run("region", "diff", socket=socket)
+        lost = json_run("region", "diff", lines=None, socket=socket)
+        saved = "".join(json.dumps(one) + "\n" for one in lost if "/own" in one["path"]).encode()
+        json_run("region", "replay", "-", stdin=saved, lines=2)
+        text_run("region", "replay", "-", stdin=saved)
+        json_run("region", "replay", "-", stdin=b"{}", code=2, lines=0)
+        json_run("region", "accept", "--wait", socket=socket)
+        json_run("region", "follow", f"unix:{SOCKET}", "--wait", socket=socket)
+        json_run("region", "pause", socket=socket)
+        json_run("region", "resume", socket=socket)
+        for noun in ("region", "cluster"):
+            json_run(noun, "status", socket=socket)
+            text_run(noun, "status", socket=socket)
+        json_run("region", "promote", "--force", socket=socket)
+        if run(["kv", "get", "/own/%FF"], socket).stdout[:2] != b"\xff\x00":
+            faults.append("region replay: the value has not come back")
+    finally:
+        member.kill()
+        member.wait()
+
+
 def of_files():
     file = f"{DIR}/saved"
     json_run("snapshot", "save", file)
@@ -510,6 +546,7 @@ def main():
     of_runners()
     of_others()
     of_shards()
+    of_regions()
     without = sorted(set(TABLE) - ran)
     if without:
         faults.append(f"verbs without a run: {without}")

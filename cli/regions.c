@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* region follow, status, pause, resume, promote, demote, accept. */
+#include "regions.h"
+
+#include "ctx.h"
+#include "out.h"
+#include "status.h"
+
+#include <poll.h>
+#include <string.h>
+
+/* How long --wait waits without --timeout, and how often it asks. */
+#define WAIT_MS      600000
+#define WAIT_POLL_MS 20
+
+/* "cluster status" works without a quorum, so it waits no longer for the leader. */
+#define SUMMARY_MS 1000
+
+/* Returns NULL after an error. */
+static json_t *read_status(const struct ctx *ctx, uint32_t timeout_ms, blx_error *error)
+{
+	json_t *status;
+	char *text;
+
+	if (blx_region_status(ctx->client, timeout_ms, &text, error) != 0) {
+		return NULL;
+	}
+	status = json_loads(text, 0, NULL);
+	blx_free(text);
+	if (status == NULL) {
+		error->code = BLX_EPROTO;
+		(void)snprintf(error->message, sizeof error->message, "the answer is not JSON");
+	}
+	return status;
+}
+
+static bool is_in_state(const json_t *status, const char *state)
+{
+	return strcmp(status_text(status, "state"), state) == 0;
+}
+
+/* ---- waiting ---------------------------------------------------------------------- */
+
+/* Returns whether a follower has all that its source had waited_ms ago. */
+static bool is_current(const json_t *status, int64_t waited_ms)
+{
+	const json_t *lag = json_object_get(status, "lag_ms");
+
+	return json_is_integer(lag) && json_integer_value(lag) < waited_ms;
+}
+
+/* Returns 0, the exit code, or -1 to ask again. */
+static int judge(const struct ctx *ctx, const json_t *status, int64_t waited_ms, bool is_late)
+{
+	const char *why = status_text(status, "error");
+
+	if (is_in_state(status, "writable") || is_in_state(status, "read-only") ||
+		(is_in_state(status, "streaming") && is_current(status, waited_ms))) {
+		return 0;
+	}
+	if (is_in_state(status, "diverged")) {
+		return fail_with(ctx, BLX_ECONFLICT,
+			"this cluster has writes that its source lacks; see \"blixard region "
+			"diff\", then run \"blixard region accept\"");
+	}
+	if (is_in_state(status, "paused")) {
+		return fail_with(ctx, BLX_ECONFLICT, "paused; run \"blixard region resume\"");
+	}
+	if (is_in_state(status, "conflict")) {
+		return fail_with(ctx, BLX_ECONFLICT, "%s", why);
+	}
+	return is_late ? fail_with(ctx, BLX_ETIMEOUT, "the state is still \"%s\"%s%s",
+				 status_text(status, "state"), why[0] != '\0' ? ": " : "", why)
+		       : -1;
+}
+
+/* With --wait, waits until the region has nothing left to do. Returns 0 or the exit code. */
+static int settle(struct ctx *ctx)
+{
+	int64_t began_ms = ctx_now_ms();
+	int64_t limit_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : WAIT_MS;
+	int rv = opt_flag(&ctx->args, "wait") ? -1 : 0;
+
+	while (rv < 0) {
+		int64_t waited_ms = ctx_now_ms() - began_ms;
+		blx_error error = BLX_ERROR_INIT;
+		json_t *status;
+
+		ctx_restart(ctx);
+		status = read_status(ctx, ctx_left_ms(ctx), &error);
+		rv = status != NULL ? judge(ctx, status, waited_ms, waited_ms >= limit_ms)
+				    : fail(ctx, &error);
+		json_decref(status);
+		if (rv < 0) {
+			(void)poll(NULL, 0, WAIT_POLL_MS);
+		}
+	}
+	return rv;
+}
+
+/* ---- orders ----------------------------------------------------------------------- */
+
+/* Ends a verb whose order had this result. */
+static int finish(struct ctx *ctx, int code, const blx_error *error)
+{
+	int rv = code == 0 ? settle(ctx) : fail(ctx, error);
+
+	return rv != 0 ? rv : out_done(ctx);
+}
+
+static int order(struct ctx *ctx, int (*give)(blx_client *, uint32_t, blx_error *))
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	return rv != 0 ? rv : finish(ctx, give(ctx->client, ctx_left_ms(ctx), &error), &error);
+}
+
+int region_pause(struct ctx *ctx)
+{
+	return order(ctx, blx_region_pause);
+}
+
+int region_resume(struct ctx *ctx)
+{
+	return order(ctx, blx_region_resume);
+}
+
+int region_demote(struct ctx *ctx)
+{
+	return order(ctx, blx_region_demote);
+}
+
+int region_accept(struct ctx *ctx)
+{
+	return order(ctx, blx_region_accept);
+}
+
+int region_follow(struct ctx *ctx)
+{
+	uint32_t flags = opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_region_follow(ctx->client, ctx->args.words[0], flags, ctx_left_ms(ctx), &error);
+	return finish(ctx, rv, &error);
+}
+
+int region_promote(struct ctx *ctx)
+{
+	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), &error);
+	return finish(ctx, rv, &error);
+}
+
+/* ---- status ----------------------------------------------------------------------- */
+
+static void add_position(struct out_table *table, const json_t *position)
+{
+	char text[160];
+
+	(void)snprintf(text, sizeof text, "%s %.0f of cluster %s, epoch %.0f",
+		json_is_true(json_object_get(position, "cut")) ? "a cut at revision" : "revision",
+		json_number_value(json_object_get(position, "revision")),
+		status_text(position, "cluster"),
+		json_number_value(json_object_get(position, "epoch")));
+	out_table_add(table, text);
+}
+
+static int print_status(const struct ctx *ctx, json_t *status)
+{
+	struct out_table table;
+	const char *key;
+	json_t *value;
+
+	out_table_init(&table, 2);
+	json_object_foreach(status, key, value)
+	{
+		out_table_add(&table, key);
+		if (json_object_get(value, "revision") != NULL) {
+			add_position(&table, value);
+		} else {
+			status_add_cell(&table, value);
+		}
+	}
+	json_decref(status);
+	return out_table_finish(ctx, &table);
+}
+
+int region_status(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *status;
+	int rv = ctx_connect(ctx);
+
+	rv = rv != 0 ? rv : settle(ctx);
+	if (rv != 0) {
+		return rv;
+	}
+	status = read_status(ctx, ctx_left_ms(ctx), &error);
+	if (status == NULL) {
+		return fail(ctx, &error);
+	}
+	return ctx->json ? out_json(ctx, status) : print_status(ctx, status);
+}
+
+void regions_print_summary(const struct ctx *ctx, const json_t *status)
+{
+	const json_t *own = json_object_get(status, "region");
+	blx_error error = BLX_ERROR_INIT;
+	json_t *region;
+
+	if (own == NULL) {
+		return;
+	}
+	region = read_status(ctx, SUMMARY_MS, &error);
+	printf("\nregion: %s, epoch %.0f, %s", status_text(own, "role"),
+		json_number_value(json_object_get(own, "epoch")),
+		region != NULL ? status_text(region, "state") : "the leader does not answer");
+	if (json_is_integer(json_object_get(region, "lag_ms"))) {
+		printf(", lag %.0f ms", json_number_value(json_object_get(region, "lag_ms")));
+	}
+	if (status_text(region, "error")[0] != '\0') {
+		printf(": ");
+		out_text(stdout, status_text(region, "error"));
+	}
+	printf("\n");
+	json_decref(region);
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the verbs of regions share with those of the cluster. */
+#ifndef BLX_REGIONS_H
+#define BLX_REGIONS_H
+
+#include <jansson.h>
+
+struct ctx;
+
+/* Prints a line about the region, if the status of the member has one. */
+void regions_print_summary(const struct ctx *ctx, const json_t *status);
+
+#endif
