@@ -44,6 +44,7 @@ enum blx__op {
 	BLX__OP_CHANNEL = 27,     /* request/channel.h; performed by the member that it names */
 	BLX__OP_CUT_PIN = 28,     /* shard/cut_pins.h, between members */
 	BLX__OP_CUT_PIECE = 29,   /* likewise; performed by the member that it names */
+	BLX__OP_LANE = 30,        /* region/lane.h, between members */
 	BLX__OP_SHARDS = 32,      /* base/fresh.h; answer: JSON text */
 	BLX__OP_LOCATE = 33,      /* struct blx__get; answer: request/locate.h */
 	BLX__OP_REGION = 34,      /* answer: the status of the region as JSON text */
