@@ -42,7 +42,9 @@ CIRCLES = {
         "one connection with its functions and its table",
     frozenset("shard/beat shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
-    frozenset("node/dispatch node/expire node/node node/status".split()):
+    frozenset("client/near client/remote_conn".split()):
+        "one handle: its connection asks for the next address, and a probe ends that connection",
+    frozenset("node/dispatch node/expire node/node".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_manager "
               "sys/unit_outcome sys/unit_steps sys/unit_watch".split()):
