@@ -53,6 +53,8 @@ static const struct {
 	{"snapshot.install_rate", offsetof(blx_config, snapshot_install_rate), false,
 		"limit of the bytes a second that a member sends of snapshots to learners; 0: "
 		"none"},
+	{"history.bytes", offsetof(blx_config, history_bytes), false,
+		"memory of a member for the latest changes; 0: 16 MiB, or 256 MiB while paired"},
 };
 
 /* A list of zones, and not a number. A group may have its own, with its number at the end. */

@@ -469,11 +469,14 @@ typedef struct blx_config {
 	/* snapshot.install_rate; 0: no limit. The bytes a second that a member sends of snapshots,
 	 * to all learners together. */
 	uint64_t snapshot_install_rate;
+	/* history.bytes. The latest changes of group 0 that each member keeps in memory; at least
+	 * 16 MiB. 0: that, or 256 MiB while the cluster is paired with another. */
+	uint64_t history_bytes;
 } blx_config;
 
 #define BLX_CONFIG_INIT                                                                            \
 	{                                                                                          \
-		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                 \
+		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0              \
 	}
 BLX_API void blx_config_init(blx_config *config);
 

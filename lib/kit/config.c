@@ -108,7 +108,8 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 		.groups_quota_bytes = values[BLX__SETTING_GROUP_BYTES],
 		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS],
 		.leader_stable_after_ms = values[BLX__SETTING_STABLE_AFTER] / BLX__NS_PER_MS,
-		.snapshot_install_rate = values[BLX__SETTING_INSTALL_RATE]};
+		.snapshot_install_rate = values[BLX__SETTING_INSTALL_RATE],
+		.history_bytes = values[BLX__SETTING_HISTORY_BYTES]};
 	BLX__OUT(ret_config, &config);
 	return blx__error_leave(0, error);
 }

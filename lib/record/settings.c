@@ -26,6 +26,8 @@
 #define HEALTH_MIN_NS (10 * BLX__NS_PER_MS)
 #define STABLE_MIN_NS (100 * BLX__NS_PER_MS)
 
+#define HISTORY_MAX   (UINT64_C(64) << 30)
+
 /* A rate times the milliseconds of a tick must fit into 63 bits. */
 #define RATE_MAX UINT64_C(1000000000000)
 
@@ -74,6 +76,8 @@ static const struct {
 		30 * BLX__NS_PER_S, "a duration from 100ms to a day, like 30s or 2m"},
 	[BLX__SETTING_INSTALL_RATE] = {"snapshot.install_rate", false, 0, RATE_MAX, 0,
 		"a decimal number of bytes a second, up to 10^12; 0: no limit"},
+	[BLX__SETTING_HISTORY_BYTES] = {"history.bytes", false, 0, HISTORY_MAX, 0,
+		"a decimal number of bytes, up to 68719476736 (64 GiB); 0: automatic"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */

@@ -31,7 +31,8 @@ enum blx__setting {
 	BLX__SETTING_GROUP_KEYS = 13,     /* groups.quota_keys; 0: no limit */
 	BLX__SETTING_STABLE_AFTER = 14,   /* leader.stable_after */
 	BLX__SETTING_INSTALL_RATE = 15,   /* snapshot.install_rate; bytes a second; 0: no limit */
-	BLX__SETTINGS = 16
+	BLX__SETTING_HISTORY_BYTES = 16,  /* history.bytes */
+	BLX__SETTINGS = 17
 };
 
 /* Key of /:config/version. */

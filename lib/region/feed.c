@@ -2,11 +2,15 @@
 #include "region/feed.h"
 
 #include "group/release.h"
+#include "record/settings.h"
 #include "region/pack.h"
 #include "shard/replica.h"
 
 /* The images of a follower that has not asked for this long are released. */
 #define KEEP_NS (300 * BLX__NS_PER_S)
+
+/* With 1000 puts of 256 bytes a second, a follower can be away for five minutes. */
+#define PAIRED_HISTORY_BYTES (256 * 1024 * 1024)
 
 /* Between two cuts passes this many times as long as one has taken. */
 #define REST_FACTOR 4
@@ -285,10 +289,34 @@ void blx__feed_poll(struct blx__feed *feed)
 	}
 }
 
+static bool is_paired(const struct blx__tree *tree)
+{
+	static const char dir[] = ":pairs";
+	struct blx__cursor cursor;
+
+	return blx__item_begins(
+		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir), dir, sizeof dir);
+}
+
+/* Every member keeps that much, because a follower may ask any of them after an outage. */
+static void size_history(struct blx__feed *feed)
+{
+	const struct blx__tree *tree = blx__machine_inside(group_of(feed)->machine).tree;
+	uint64_t bytes = blx__setting_of(tree, BLX__SETTING_HISTORY_BYTES);
+
+	if (bytes == 0 && is_paired(tree)) {
+		bytes = PAIRED_HISTORY_BYTES;
+	}
+	bytes = bytes > BLX__HISTORY_BYTES ? bytes : BLX__HISTORY_BYTES;
+	blx__history_resize(
+		feed->system->watches.history, bytes < SIZE_MAX / 4 ? (size_t)bytes : SIZE_MAX / 4);
+}
+
 void blx__feed_tick(struct blx__feed *feed)
 {
 	size_t i;
 
+	size_history(feed);
 	serve_waiting(feed);
 	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
 		struct blx__feed_transfer *transfer = &feed->transfers[i];

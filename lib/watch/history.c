@@ -11,6 +11,9 @@
 /* The initial size of the ring, a power of two. The ring doubles when it is full. */
 #define PLACES_MIN 64
 
+/* Dropping this much takes about a millisecond. */
+#define SHRINK_BYTES (4 * 1024 * 1024)
+
 /* How many changes ahead their items are loaded. */
 #define AHEAD 8
 
@@ -436,6 +439,18 @@ int blx__history_create(size_t bytes_max, struct blx__history **ret_history)
 	history->bytes_max = bytes_max;
 	*ret_history = history;
 	return 0;
+}
+
+void blx__history_resize(struct blx__history *history, size_t bytes_max)
+{
+	size_t least = history->bytes > SHRINK_BYTES ? history->bytes - SHRINK_BYTES : 0;
+
+	PRE(history->open.count == 0);
+
+	history->bytes_max = bytes_max > least ? bytes_max : least;
+	while (history->bytes > history->bytes_max) {
+		forget_first(history);
+	}
 }
 
 void blx__history_destroy(struct blx__history *history)

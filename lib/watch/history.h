@@ -21,8 +21,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The bound for keys and values, old and new, with their overhead. With 1000 small writes a
- * second, a watcher can be away for a minute and continue without a gap. */
+/* The bound for keys and values, old and new, with their overhead, unless history.bytes raises it.
+ * With 1000 small writes a second, a watcher can be away for a minute and continue without a gap.
+ */
 #define BLX__HISTORY_BYTES (16 * 1024 * 1024)
 
 /* The same for each group that holds shards. */
@@ -62,6 +63,10 @@ struct blx__history_move {
 /* Creates an empty history with the floor at 0. Fails with BLX_ENOMEM. */
 int blx__history_create(size_t bytes_max, struct blx__history **ret_history);
 void blx__history_destroy(struct blx__history *history); /* NULL is allowed */
+
+/* Changes the bound. One call drops only a few megabytes, so repeat it to reach a much lower bound.
+ * Call between transactions. */
+void blx__history_resize(struct blx__history *history, size_t bytes_max);
 
 /* Takes a dropped transaction that has removed a large subtree. Must call release(garbage) once, on
  * any thread, and may do so after the history is destroyed. Without it, the history frees them. */

@@ -39,6 +39,28 @@ Test(history, every_change_of_a_transaction_in_order, .init = begin, .fini = end
 	cr_assert_str_eq(feed_text(&feed, 2), "/b=1 /a=2<0 /b=3<1 /a<2");
 }
 
+Test(history, a_higher_bound_keeps_more_and_a_lower_one_is_reached_in_steps, .init = begin,
+	.fini = end)
+{
+	static char value[128 * 1024];
+	unsigned i;
+
+	memset(value, 'x', sizeof value - 1);
+	blx__history_resize(feed.history, 2 * BLX__HISTORY_BYTES);
+	for (i = 0; i < 100; i++) {
+		feed_put(&feed, "/a", value);
+	}
+	cr_assert_eq(blx__history_floor(feed.history), 0);
+
+	blx__history_resize(feed.history, BLX__HISTORY_BYTES);
+	cr_assert_gt(blx__history_floor(feed.history), 0);
+	cr_assert_gt(blx__history_bytes(feed.history), BLX__HISTORY_BYTES);
+	blx__history_resize(feed.history, BLX__HISTORY_BYTES);
+	blx__history_resize(feed.history, BLX__HISTORY_BYTES);
+	cr_assert_leq(blx__history_bytes(feed.history), BLX__HISTORY_BYTES);
+	cr_assert_eq(blx__history_last(feed.history), 100);
+}
+
 Test(history, a_removed_tree_is_one_change_for_each_value, .init = begin, .fini = end)
 {
 	feed_put(&feed, "/a/x", "1");
