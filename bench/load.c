@@ -44,9 +44,11 @@ static int usage(void)
 		"  --warm-ms N      before these (500)\n"
 		"  --fill           put each key once, for as long as that takes\n"
 		"  --every MS       start one operation each MS instead, and find the longest gap\n"
+		"  --rate N         start N operations a second instead, up to 1000 at once\n"
 		"  --timeout MS     of an operation (30000)\n"
 		"  --watches N      of all written keys, beside the load (0)\n"
 		"  --watch-connections N  for these (1)\n"
+		"  --watch-at ADDRESS     for these, such as one of a follower cluster\n"
 		"  --idle-watches N of other keys (0)\n"
 		"  --credentials F  for addresses of TLS\n"
 		"  --wait           when connected, print an empty line and wait for input\n"
@@ -69,12 +71,14 @@ struct numbers {
 	uint64_t idle_watches;
 	uint64_t hot;
 	uint64_t puts;
+	uint64_t rate;
 };
 
 struct options {
 	struct numbers numbers;
 	struct bench_loop loop;
 	const char *credentials;
+	const char *watch_at; /* NULL: at the addresses */
 	bool waits;
 	char **addresses;
 	unsigned addresses_count;
@@ -113,7 +117,8 @@ static int parse(struct options *options, int argc, char **argv)
 	uint64_t *const targets[] = {&numbers->writers, &numbers->connections, &numbers->size,
 		&numbers->keys, &numbers->reads, &numbers->ms, &numbers->warm_ms,
 		&numbers->every_ms, &numbers->timeout_ms, &numbers->watches,
-		&numbers->watch_connections, &numbers->idle_watches, &numbers->hot, &numbers->puts};
+		&numbers->watch_connections, &numbers->idle_watches, &numbers->hot, &numbers->puts,
+		&numbers->rate};
 	static const struct option known[] = {
 		{"writers", required_argument, NULL, 0},
 		{"connections", required_argument, NULL, 1},
@@ -129,6 +134,8 @@ static int parse(struct options *options, int argc, char **argv)
 		{"idle-watches", required_argument, NULL, 11},
 		{"hot", required_argument, NULL, 12},
 		{"puts", required_argument, NULL, 13},
+		{"rate", required_argument, NULL, 14},
+		{"watch-at", required_argument, NULL, 'a'},
 		{"prefix", required_argument, NULL, 'p'},
 		{"credentials", required_argument, NULL, 'c'},
 		{"local", no_argument, NULL, 'l'},
@@ -146,6 +153,8 @@ static int parse(struct options *options, int argc, char **argv)
 			options->loop.prefix = optarg;
 		} else if (c == 'c') {
 			options->credentials = optarg;
+		} else if (c == 'a') {
+			options->watch_at = optarg;
 		} else if (c == 'l') {
 			options->loop.local = true;
 		} else if (c == 'f') {
@@ -179,7 +188,8 @@ static bool settle(struct options *options, int addresses)
 	loop->puts = (unsigned)numbers->puts;
 	loop->ms = (unsigned)numbers->ms;
 	loop->warm_ms = (unsigned)numbers->warm_ms;
-	loop->every_ms = (unsigned)numbers->every_ms;
+	loop->rate = (unsigned)numbers->rate;
+	loop->every_ms = loop->rate > 0 ? 1 : (unsigned)numbers->every_ms;
 	loop->timeout_ms = (unsigned)numbers->timeout_ms;
 	loop->stamp = numbers->watches > 0;
 	return addresses > 0 && numbers->watch_connections > 0 && loop->writers > 0 &&
@@ -189,8 +199,8 @@ static bool settle(struct options *options, int addresses)
 	       (!loop->stamp || loop->size >= sizeof(uint64_t));
 }
 
-/* Returns open connections, or NULL. */
-static void **open_all(const struct options *options, unsigned count)
+/* Returns open connections, or NULL. at: their address; NULL: those of the load, in turn. */
+static void **open_all(const struct options *options, const char *at, unsigned count)
 {
 	const struct bench_api *api = options->loop.api;
 	void **connections = calloc(count, sizeof *connections);
@@ -198,7 +208,8 @@ static void **open_all(const struct options *options, unsigned count)
 
 	for (i = 0; connections != NULL && i < count; i++) {
 		connections[i] = api->open(
-			options->addresses[i % options->addresses_count], options->credentials);
+			at != NULL ? at : options->addresses[i % options->addresses_count],
+			options->credentials);
 		if (connections[i] == NULL) {
 			return NULL; /* and the program ends */
 		}
@@ -223,13 +234,13 @@ static int run(
 	const struct numbers *numbers = &options->numbers;
 	struct bench_loop *loop = &options->loop;
 	unsigned count = (unsigned)numbers->watch_connections;
-	void **connections = open_all(options, count);
+	void **connections = open_all(options, options->watch_at, count);
 	struct bench_watchers *busy;
 	struct bench_watchers *idle;
 	struct bench_heard nothing;
 	int rv;
 
-	loop->connections = open_all(options, loop->connections_count);
+	loop->connections = open_all(options, NULL, loop->connections_count);
 	if (connections == NULL || loop->connections == NULL) {
 		return -1;
 	}

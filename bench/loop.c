@@ -247,6 +247,8 @@ static unsigned start_closed(struct run *run, struct writer *writers)
 
 static unsigned start_open(struct run *run, struct writer *writers)
 {
+	uint64_t begin = bench_ns();
+	uint64_t turns = 0;
 	unsigned started = 0;
 	unsigned i;
 
@@ -260,7 +262,9 @@ static unsigned start_open(struct run *run, struct writer *writers)
 				atomic_store(&writers[i].busy, false);
 			}
 		}
-		(void)usleep(run->loop->every_ms * 1000);
+		if (++turns >= (bench_ns() - begin) / 1000 * run->loop->rate / 1000000) {
+			(void)usleep(run->loop->every_ms * 1000);
+		}
 	}
 	return started;
 }

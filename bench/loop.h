@@ -62,8 +62,9 @@ struct bench_loop {
 	unsigned warm_ms; /* not counted */
 	unsigned ms;
 	unsigned every_ms; /* 0: a closed loop */
-	bool stamp;        /* values begin with the time of their put, in ns */
-	bool fill;         /* put each key once, for as long as that takes */
+	unsigned rate; /* not 0: an open loop starts this many a second, in bursts each every_ms */
+	bool stamp;    /* values begin with the time of their put, in ns */
+	bool fill;     /* put each key once, for as long as that takes */
 	unsigned timeout_ms;
 	const atomic_bool *stop; /* ends the loop early when it becomes true; may be NULL */
 };
