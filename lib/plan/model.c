@@ -132,6 +132,22 @@ static bool label_add(
 	return label->key != 0 && label->value != 0;
 }
 
+/* The region is the first part of the zone. A label of that name overrides it. */
+static bool region_add(
+	blx_place_model *model, struct blx__plan_node *node, const struct blx__host *info)
+{
+	char region[BLX_NAME_SIZE] = "";
+	size_t i;
+
+	for (i = 0; i < info->labels_count; i++) {
+		if (strcmp(info->labels[i].key, "region") == 0) {
+			return true;
+		}
+	}
+	memcpy(region, info->zone, strcspn(info->zone, "/"));
+	return label_add(model, node, "region", region);
+}
+
 static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const char *name,
 	const struct blx__host *info)
 {
@@ -147,9 +163,9 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		.memory = info->memory,
 		.capabilities_count = info->capabilities_count,
 		.taints_count = info->taints_count};
-	node->labels = blx__calloc(info->labels_count + 2, sizeof *node->labels);
+	node->labels = blx__calloc(info->labels_count + 3, sizeof *node->labels);
 	if (node->name == 0 || node->labels == NULL || !label_add(model, node, "node", name) ||
-		!label_add(model, node, "zone", info->zone)) {
+		!label_add(model, node, "zone", info->zone) || !region_add(model, node, info)) {
 		return false;
 	}
 	for (i = 0; i < info->labels_count; i++) {
@@ -157,7 +173,7 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 			return false;
 		}
 	}
-	POST(node->labels_count <= info->labels_count + 2);
+	POST(node->labels_count <= info->labels_count + 3);
 	return words_of(&model->words, info->capabilities[0], BLX_NAME_SIZE,
 		       info->capabilities_count, &node->capabilities) &&
 	       words_of(&model->words, info->taints[0], BLX_NAME_SIZE, info->taints_count,

@@ -67,7 +67,7 @@ struct blx__plan_node {
 	int64_t memory;
 	int64_t cpu_used; /* of all uses */
 	int64_t memory_used;
-	struct blx__plan_label *labels; /* owned; "zone" and "node" among them */
+	struct blx__plan_label *labels; /* owned; "region", "zone" and "node" among them */
 	size_t labels_count;
 	blx__word *capabilities; /* owned */
 	size_t capabilities_count;
