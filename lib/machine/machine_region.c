@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "machine/keeps_impl.h"
 #include "machine/machine_impl.h"
+#include "record/promote.h"
 #include "record/recover.h"
 
 const struct blx__region *blx__machine_region(const struct blx__machine *machine)
@@ -14,6 +15,23 @@ const struct blx__region *blx__machine_region(const struct blx__machine *machine
 const struct blx__tree *blx__machine_staged(const struct blx__machine *machine)
 {
 	return machine->staged;
+}
+
+#define FENCE_KEY ((const uint8_t *)BLX__RECOVER_FENCE_KEY)
+
+/* The most unseen epochs that a promotion allows for. A claim of another cluster must not use up
+ * the revisions. */
+#define UNSEEN_MAX 1024
+
+bool blx__machine_awaits_halt(const struct blx__machine *machine)
+{
+	const struct blx__region *region = &machine->region;
+
+	/* A recovery gives the cluster another id, and a fence that no report ends. */
+	return (region->flags & BLX__REGION_AWAITING) != 0 &&
+	       blx__region_id_equal(
+		       region->claim.primary, blx__region_id_of(machine->meta.cluster_id)) &&
+	       blx__tree_get(machine->tree, FENCE_KEY, BLX__RECOVER_FENCE_LEN) != NULL;
 }
 
 static int refuse(struct blx__machine *machine, const char *why)
@@ -45,10 +63,41 @@ static int put_text(struct blx__machine *machine, const uint8_t *key, size_t len
 	return rv;
 }
 
-/* Hosts of the old primary may still run its services, as after a recovery. */
-static int clear_owners(struct blx__machine *machine)
+/* Frees the room that the cluster's own migrations have reserved. No leader will end them here.
+ * Sets *ret_any if a key was removed. */
+static int end_reservations(struct blx__machine *machine, bool *ret_any)
+{
+	static const char dir[] = ":migrations"; /* the NUL separates the components */
+	struct blx__tree *before = blx__tree_ref(machine->tree);
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, before, (const uint8_t *)dir, sizeof dir);
+	int rv = 0;
+
+	*ret_any = false;
+	for (; rv != BLX_ENOMEM && blx__item_begins(item, dir, sizeof dir);
+		item = blx__cursor_next(&cursor)) {
+		struct blx__key key;
+
+		rv = blx__record_reserved_by(item, &key);
+		if (rv == 0 && blx__tree_get(machine->tree, key.bytes, key.len) != NULL) {
+			*ret_any = true;
+			rv = blx__machine_set(machine, key.bytes, key.len, NULL);
+		}
+	}
+	blx__tree_unref(before);
+	return rv == BLX_ENOENT ? 0 : rv;
+}
+
+/* Unless the cluster only resumes, hosts of the old primary may still run its services. The leader
+ * then waits as after a recovery. */
+static int clear_owners(struct blx__machine *machine, bool is_resumed)
 {
 	struct blx__tree *before = blx__tree_ref(machine->tree);
+	struct blx__promotion promotion = {.tree = before,
+		.from = machine->region.origin.fork.cluster.bytes,
+		.to = machine->meta.cluster_id,
+		.is_resumed = is_resumed};
 	struct blx__cursor cursor;
 	const struct blx__item *item = blx__cursor_seek(&cursor, before, (const uint8_t *)":", 1);
 	int rv = 0;
@@ -56,15 +105,15 @@ static int clear_owners(struct blx__machine *machine)
 	for (; rv == 0 && blx__item_begins(item, ":", 1); item = blx__cursor_next(&cursor)) {
 		BLX__CLEANUP_FREE char *text = NULL;
 
-		rv = blx__record_recover(item, &text);
+		rv = blx__record_promote(&promotion, item, &text);
 		if (rv == 0 && text != NULL) {
 			rv = put_text(machine, blx__item_key(item), item->key_len, text);
 		}
 	}
 	blx__tree_unref(before);
-	return rv != 0 ? rv
-		       : put_text(machine, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
-				 BLX__RECOVER_FENCE_LEN, BLX__RECOVER_FENCE_TEXT);
+	return rv != 0 || is_resumed ? rv
+				     : put_text(machine, FENCE_KEY, BLX__RECOVER_FENCE_LEN,
+					       BLX__RECOVER_FENCE_TEXT);
 }
 
 static int make_conditions_due(struct blx__keeps *keeps)
@@ -79,16 +128,34 @@ static int make_conditions_due(struct blx__keeps *keeps)
 	return rv;
 }
 
+/* Fencing tokens are revisions, and must exceed those of epochs whose data the cluster lacks. Each
+ * of these is at most two steps, and its own writes, ahead of the one before. */
+static uint64_t jump_of(const struct blx__region *region, uint64_t epoch)
+{
+	uint64_t unseen = epoch > region->position.epoch ? epoch - region->position.epoch - 1 : 0;
+
+	return BLX__REGION_STEP * (1 + 3 * (unseen < UNSEEN_MAX ? unseen : UNSEEN_MAX));
+}
+
+enum promotion {
+	FORCED,
+	SWITCHED, /* the source has given way */
+	RESUMED   /* the cluster was demoted, and has no successor */
+};
+
 /* A follower that never got the data of its source's family must not fence that source. */
-static int begin_epoch(struct blx__machine *machine, bool must_tell)
+static int begin_epoch(struct blx__machine *machine, enum promotion how)
 {
 	struct blx__region *region = &machine->region;
 	bool is_related = blx__region_id_equal(region->family, region->claim.family);
 	uint64_t epoch = (is_related ? region->claim.epoch : region->position.epoch) + 1;
+	uint64_t jump = jump_of(region, epoch);
+	bool is_own = region->role == BLX__REGION_DEMOTED;
+	bool any;
 	int rv;
 
 	if (epoch > BLX__REGION_NUMBER_MAX ||
-		machine->meta.revision >= BLX__REGION_NUMBER_MAX - BLX__REGION_STEP) {
+		machine->meta.revision >= BLX__REGION_NUMBER_MAX - jump) {
 		return refuse(machine, "there are no revisions left for another promotion");
 	}
 	rv = blx__machine_unstage(machine);
@@ -96,17 +163,22 @@ static int begin_epoch(struct blx__machine *machine, bool must_tell)
 	if (blx__region_id_equal(region->position.cluster, own_id(machine))) {
 		region->origin.fork.revision = machine->meta.revision;
 	}
-	machine->meta.revision += BLX__REGION_STEP;
+	machine->meta.revision += jump;
 	region->origin.revision = machine->meta.revision + 1;
 	region->role = BLX__REGION_PRIMARY;
-	region->flags =
-		must_tell && is_related && region->addresses[0] != '\0' ? BLX__REGION_TELLING : 0;
+	region->flags = how == SWITCHED ? BLX__REGION_AWAITING : 0;
+	if (how == FORCED && is_related && region->addresses[0] != '\0') {
+		region->flags = BLX__REGION_TELLING;
+	}
 	region->claim = (struct blx__region_claim){
 		.family = region->family, .primary = own_id(machine), .epoch = epoch};
 	region->position =
 		(struct blx__region_position){.cluster = own_id(machine), .epoch = epoch};
 
-	rv = rv != 0 ? rv : clear_owners(machine);
+	if (rv == 0 && is_own && how == FORCED) {
+		rv = end_reservations(machine, &any);
+	}
+	rv = rv != 0 ? rv : clear_owners(machine, how == RESUMED);
 	rv = rv != 0 ? rv : make_conditions_due(&machine->keeps);
 	return rv != 0 ? rv : blx__machine_revision_up(machine);
 }
@@ -119,11 +191,11 @@ static int promote(struct blx__machine *machine, const struct blx__region_comman
 		return 0;
 	}
 	if (command->is_forced) {
-		return begin_epoch(machine, true);
+		return begin_epoch(machine, FORCED);
 	}
 	if (region->role == BLX__REGION_DEMOTED) {
 		return blx__region_id_equal(region->claim.primary, own_id(machine))
-			       ? begin_epoch(machine, false)
+			       ? begin_epoch(machine, RESUMED)
 			       : refuse(machine, "another cluster is the primary; follow it first, "
 						 "or force the promotion if it is lost");
 	}
@@ -141,8 +213,21 @@ static int take_over(struct blx__machine *machine, const struct blx__region_comm
 
 	return (region->flags & BLX__REGION_PROMOTING) != 0 &&
 			       blx__region_position_equal(&command->from, &region->position)
-		       ? begin_epoch(machine, false)
+		       ? begin_epoch(machine, SWITCHED)
 		       : BLX_ECONFLICT;
+}
+
+static int release(struct blx__machine *machine, const struct blx__region_command *command)
+{
+	int rv;
+
+	(void)command;
+	if (!blx__machine_awaits_halt(machine)) {
+		return 0;
+	}
+	machine->region.flags &= (uint8_t)~BLX__REGION_AWAITING;
+	rv = blx__machine_set(machine, FENCE_KEY, BLX__RECOVER_FENCE_LEN, NULL);
+	return rv != 0 ? rv : blx__machine_revision_up(machine);
 }
 
 /* ---- demotion --------------------------------------------------------------------- */
@@ -200,6 +285,8 @@ static int follow(struct blx__machine *machine, const struct blx__region_command
 {
 	struct blx__region *region = &machine->region;
 	struct blx__span text = command->bytes;
+	bool any = false;
+	int rv;
 
 	if (text.len == 0 || text.len >= sizeof region->addresses ||
 		memchr(text.data, 0, text.len) != NULL) {
@@ -208,6 +295,11 @@ static int follow(struct blx__machine *machine, const struct blx__region_command
 	if (region->role == BLX__REGION_PRIMARY &&
 		(machine->holdings.count > 0 || has_replicated_key(machine->tree))) {
 		return refuse(machine, "this cluster is a primary, and has data; demote it first");
+	}
+	rv = region->role == BLX__REGION_DEMOTED ? end_reservations(machine, &any) : 0;
+	rv = rv != 0 || !any ? rv : blx__machine_revision_up(machine);
+	if (rv != 0) {
+		return rv;
 	}
 	region->role = BLX__REGION_FOLLOWER;
 	region->flags = command->is_forced ? BLX__REGION_DISCARDING : 0;
@@ -272,6 +364,7 @@ static int (*const steps[BLX__REGION_VERBS])(
 	[BLX__REGION_FENCE] = fence,
 	[BLX__REGION_TAKE_OVER] = take_over,
 	[BLX__REGION_TOLD] = told,
+	[BLX__REGION_RELEASE] = release,
 	[BLX__REGION_BIND] = bind_source,
 	[BLX__REGION_APPLY] = blx__machine_follow,
 	[BLX__REGION_STAGE] = blx__machine_follow,

@@ -75,7 +75,8 @@ enum blx__region_flags {
 	BLX__REGION_DISCARDING = 8, /* the next image needs no ACCEPT */
 	BLX__REGION_TELLING = 16,   /* the old source has not confirmed the new epoch */
 	BLX__REGION_HELD = 32,      /* the staged image is complete, and waits for ACCEPT */
-	BLX__REGION_FLAGS = 63
+	BLX__REGION_AWAITING = 64,  /* a report of the old source may end the wait of services */
+	BLX__REGION_FLAGS = 127
 };
 
 /* The image that is being staged. Its pieces are items of the ledger. */
@@ -161,10 +162,11 @@ enum blx__region_verb {
 	/* Of the leader. */
 	BLX__REGION_TAKE_OVER = 8, /* from: the end of the history of the demoted source */
 	BLX__REGION_TOLD = 9,
-	BLX__REGION_BIND = 10,  /* claim */
-	BLX__REGION_APPLY = 11, /* from, to; bytes: for each transaction a revision, and cargo */
-	BLX__REGION_STAGE = 12, /* from, to, origin, run, piece, is_diff, is_last; bytes: cargo */
-	BLX__REGION_VERBS = 13
+	BLX__REGION_BIND = 10,    /* claim */
+	BLX__REGION_APPLY = 11,   /* from, to; bytes: for each transaction a revision, and cargo */
+	BLX__REGION_STAGE = 12,   /* from, to, origin, run, piece, is_diff, is_last; bytes: cargo */
+	BLX__REGION_RELEASE = 13, /* the hosts of the old source are halted: services may start */
+	BLX__REGION_VERBS = 14
 };
 
 /* Each verb uses only some of the fields. */
@@ -199,6 +201,9 @@ static inline bool blx__machine_is_primary(const struct blx__machine *machine)
 {
 	return blx__machine_region(machine)->role == BLX__REGION_PRIMARY;
 }
+
+/* Returns whether services wait for the old source, which may end that by its report. */
+bool blx__machine_awaits_halt(const struct blx__machine *machine);
 
 /* Returns the image as far as it is staged. Its local keys mean nothing. NULL: there is none. */
 const struct blx__tree *blx__machine_staged(const struct blx__machine *machine);

@@ -141,3 +141,18 @@ Test(region, a_gap_a_copy_and_an_older_epoch_are_refused, .init = begin, .fini =
 		BLX_ECLUSTER);
 	cr_assert_eq(keys(), 2);
 }
+
+Test(region, a_promotion_passes_the_revisions_of_epochs_that_it_has_not_seen, .init = begin,
+	.fini = end)
+{
+	struct blx__region_command fence = {
+		.verb = BLX__REGION_FENCE, .is_forced = true, .claim = {source.family, {{8}}, 3}};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(run(fence), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+	/* Epochs 2 and 3 began two steps later each, and have had writes. */
+	cr_assert_gt(blx__machine_revision(one.machine), 5 * BLX__REGION_STEP);
+}
