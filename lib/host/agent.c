@@ -185,13 +185,17 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	struct blx__agent_wish before = entry->wish;
 	uint64_t revision = item->mod_revision;
 
-	PRE(revision > 0);                /* 0 means that there is no record */
-	PRE(revision >= entry->revision); /* images never go back */
+	PRE(revision > 0); /* 0 means that there is no record */
+	/* Images never go back, but a follower may get the records of another history. */
+	PRE(revision >= entry->revision || agent->stands_down);
 
 	if (entry->revision != revision) {
 		agent->hold_due = true;
 	}
 	blx__agent_wish_of(service, agent->node, &entry->wish);
+	if (agent->stands_down) {
+		blx__agent_wish_stand_down(&entry->wish);
+	}
 	choose_driver(entry);
 	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {
 		entry->prepared = entry->wish.epoch; /* maybe by a previous run */
@@ -402,7 +406,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	if (service == NULL) {
 		return;
 	}
-	if (service->epoch == 0 && service->owner[0] == '\0') {
+	if ((service->epoch == 0 && service->owner[0] == '\0') || agent->stands_down) {
 		entry = blx__agent_ask(agent, tree, name);
 	}
 	if (entry != NULL) {
@@ -451,8 +455,11 @@ static void hold(struct blx__agent *agent)
 	struct blx__list *at;
 
 	PRE(!agent->holding);
-	PRE(agent->lease_until_ns != 0); /* without a lease nothing may run */
+	PRE(agent->lease_until_ns != 0 || agent->stands_down); /* without a lease nothing may run */
 
+	if (hold.until_ns == 0) {
+		hold.until_ns = agent->ops->mono_ns(agent->data); /* ends that of a previous run */
+	}
 	if (units == NULL) {
 		return;
 	}
@@ -542,11 +549,11 @@ void blx__agent_look(struct blx__agent *agent)
 		}
 		agent->revision = blx__image_meta(image)->revision;
 	}
-	if (agent->lease_until_ns != 0 && !agent->found) {
+	if ((agent->lease_until_ns != 0 || agent->stands_down) && !agent->found) {
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
 	}
 	blx__agent_settle_units(agent, blx__image_tree(image));
-	if (agent->hold_due && agent->lease_until_ns > now) {
+	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down)) {
 		hold(agent);
 	}
 	if (!agent->holding) {

@@ -65,6 +65,7 @@ struct blx__agent {
 	bool found;              /* units running here without a record have been searched for */
 	bool units_due;          /* units that several services claim must be resolved again */
 	uint32_t strays;         /* number of the last stray */
+	bool stands_down;        /* the cluster is not the primary */
 	bool ending;
 	unsigned under_way;      /* reports, unit calls and jobs of drivers */
 	uint64_t write_again_ns; /* earliest time of the next report */
@@ -86,6 +87,14 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 /* Extends this host's lease to until_ns. The replica must be at least as recent as the
  * renewal. */
 void blx__agent_lease(struct blx__agent *agent, uint64_t until_ns);
+
+/* Call when the role of the cluster may have changed. Unless it is the primary, the agent closes
+ * the gate, stops all units, and writes nothing. A promotion must change the record of each
+ * service (record/promote.h). */
+void blx__agent_stand_down(struct blx__agent *agent, bool stands_down);
+
+/* Returns whether the agent stands down, its gate is closed, and all its units are down. */
+bool blx__agent_is_halted(const struct blx__agent *agent);
 
 /* Call on each tick, and after wake. */
 void blx__agent_look(struct blx__agent *agent);

@@ -317,6 +317,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.licensed = blx__agent_is_licensed(agent),
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,
+		.stands_down = agent->stands_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
 		.ran = entry->ran,
 		.proven = now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),

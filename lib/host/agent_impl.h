@@ -88,7 +88,8 @@ struct blx__service *blx__agent_read(
 /* Returns whether this host's lease is valid, and the guard and the gate know its units. */
 static inline bool blx__agent_is_licensed(const struct blx__agent *agent)
 {
-	return agent->held && agent->lease_until_ns > agent->ops->mono_ns(agent->data);
+	return agent->held && !agent->stands_down &&
+	       agent->lease_until_ns > agent->ops->mono_ns(agent->data);
 }
 
 /* Returns whether the state of the unit is known. */

@@ -240,3 +240,42 @@ void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *t
 		agent->units_due = !settle_losers(agent);
 	}
 }
+
+/* ---- units of a cluster that is not the primary ---------------------------------- */
+
+void blx__agent_stand_down(struct blx__agent *agent, bool stands_down)
+{
+	struct blx__list *at;
+
+	if (agent->stands_down == stands_down) {
+		return;
+	}
+	agent->stands_down = stands_down;
+	agent->hold_due = true;
+	for (at = agent->entries.next; stands_down && at != &agent->entries; at = at->next) {
+		blx__agent_wish_stand_down(&entry_of(at)->wish);
+	}
+}
+
+/* A unit with an invalid name never runs, and that of a loser has another entry. */
+static bool may_run(const struct blx__agent_entry *entry)
+{
+	return (entry->relevant || entry->stray || entry->inherited || entry->set_up != 0) &&
+	       !entry->loser && entry->refused.code != BLX_EINVAL && !blx__agent_is_down(entry);
+}
+
+bool blx__agent_is_halted(const struct blx__agent *agent)
+{
+	struct blx__list *at;
+
+	if (!agent->stands_down || !agent->found || !agent->held || agent->hold_due ||
+		agent->holding || agent->lacks_own || agent->revision == 0) {
+		return false;
+	}
+	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		if (blx__agent_is_busy(entry_of(at)) || may_run(entry_of(at))) {
+			return false;
+		}
+	}
+	return true;
+}

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "machine/region.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -89,15 +90,57 @@ void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code)
 	}
 }
 
+/* ---- a cluster that is not the primary -------------------------------------------- */
+
+static bool has_reported(const char *name, void *data)
+{
+	struct blx__hosts *hosts = data;
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL && host->halted_in == hosts->generation;
+}
+
+bool blx__hosts_are_halted(struct blx__hosts *hosts)
+{
+	struct blx__machine *machine = hosts->group->machine;
+	const struct blx__region *region = blx__machine_region(machine);
+	uint64_t now = blx__mono_ns(hosts->group->env);
+
+	if (region->role == BLX__REGION_PRIMARY) {
+		return false;
+	}
+	INVARIANT(region->generation != 0);
+	if (hosts->generation != region->generation) {
+		hosts->generation = region->generation;
+		hosts->generation_ns = now;
+		hosts->halt = (struct blx__halt){.has_reported = has_reported, .data = hosts};
+	}
+	return blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
+		(int64_t)(now - hosts->generation_ns));
+}
+
+/* Returns false if the cluster is the primary. */
+static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request *request)
+{
+	if (blx__machine_is_primary(hosts->group->machine)) {
+		return false;
+	}
+	blx__request_fail(
+		request, BLX_EREADONLY, "renew a host lease: this cluster is not the primary");
+	return true;
+}
+
 /* ---- renewals -------------------------------------------------------------------- */
 
-static bool host_of_request(
-	const struct blx__request *request, char ret_name[BLX_NAME_SIZE], uint64_t *ret_id)
+/* *ret_halted_in is 0 for a renewal. */
+static bool host_of_request(const struct blx__request *request, char ret_name[BLX_NAME_SIZE],
+	uint64_t *ret_id, uint64_t *ret_halted_in)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
 	uint64_t id = blx__get_u64(&reader);
 
+	*ret_halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
 	if (!blx__reader_done(&reader) || name == NULL || name[0] == '\0') {
 		return false;
 	}
@@ -127,9 +170,10 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 	struct blx__host_kept *host;
 	char name[BLX_NAME_SIZE];
 	uint64_t id;
+	uint64_t halted_in;
 	bool known;
 
-	if (!host_of_request(request, name, &id)) {
+	if (!host_of_request(request, name, &id, &halted_in)) {
 		blx__request_fail(
 			request, BLX_EPROTO, "renew a host lease: the request is malformed");
 		return;
@@ -141,9 +185,17 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 			request->subject.name);
 		return;
 	}
+	if (halted_in == 0 && refuse_unless_primary(hosts, request)) {
+		return;
+	}
 	known = is_to_be_kept(group, name, id);
 	/* unknown hosts must not use up the list */
 	host = known ? host_of(hosts, name, true) : NULL;
+	if (host != NULL && halted_in != 0) {
+		host->halted_in = halted_in;
+		blx__request_finish(request, &(struct blx__response){.code = 0});
+		return;
+	}
 	if (host == NULL || host->taking > 0 || host->settled > blx__raft_applied(group->raft)) {
 		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
 			group->identity->name, name,
@@ -172,5 +224,7 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 			hosts->group->identity->name);
 		return;
 	}
-	blx__request_finish(request, &response);
+	if (!refuse_unless_primary(hosts, request)) {
+		blx__request_finish(request, &response);
+	}
 }

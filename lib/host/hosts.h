@@ -16,12 +16,16 @@
  *     that transaction is known to be applied or never to be. Otherwise the host
  *     would have a lease with an outdated state.
  *   - The answer names the revision that the host's own replica must have reached.
+ *   - Only a primary answers renewals. The hosts of any other cluster send the same request to
+ *     report that they are halted. A report counts only in the generation of machine/region.h
+ *     that it names. Each demotion begins a new one.
  *
  * Loop thread only.
  */
 #ifndef BLX_HOST_HOSTS_H
 #define BLX_HOST_HOSTS_H
 
+#include "plan/halt.h"
 #include "raft/members.h"
 #include "record/structs.h"
 #include "request/request.h"
@@ -34,9 +38,10 @@
 
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
-	uint64_t kept_ns; /* when the last renewal arrived; 0: none in this term */
-	unsigned taking;  /* transactions under way that take something from the host */
-	uint64_t settled; /* this index must be applied before the next renewal */
+	uint64_t kept_ns;   /* when the last renewal arrived; 0: none in this term */
+	unsigned taking;    /* transactions under way that take something from the host */
+	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
+	uint64_t settled;   /* this index must be applied before the next renewal */
 };
 
 struct blx__hosts {
@@ -44,6 +49,10 @@ struct blx__hosts {
 	uint64_t term;            /* the term that the list belongs to */
 	struct blx__host_kept list[BLX__HOSTS_MAX];
 	unsigned count;
+	/* This member has known since then that the cluster is no primary in this generation. */
+	uint64_t generation;
+	uint64_t generation_ns;
+	struct blx__halt halt;
 };
 
 void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group);
@@ -61,6 +70,10 @@ void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code);
 void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request);
 /* Answers the renewal. Call when this leader has been confirmed since the request arrived. */
 void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request);
+
+/* Returns whether the cluster is no primary, and none of its hosts runs an exclusive service. The
+ * wait for silent hosts begins with the first call. */
+bool blx__hosts_are_halted(struct blx__hosts *hosts);
 
 /* In record.c. Reads the record of a node from the replica. Returns false if it does not
  * exist or is malformed; ret_info is then zeroed. The caller frees its extra. *ret_revision

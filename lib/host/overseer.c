@@ -226,7 +226,10 @@ static bool may_claim(struct blx__group *group, const struct blx__host *record)
 	struct blx__image *image = blx__machine_pin(group->machine);
 	bool may = false; /* without memory, the next look decides */
 
-	if (image != NULL) {
+	if (blx__machine_region(group->machine)->role == BLX__REGION_FOLLOWER) {
+		/* The services name nodes of the source, which may have the same names. */
+		may = !blx__node_is_of_another(record, group->identity->id);
+	} else if (image != NULL) {
 		(void)blx__node_may_claim(blx__image_tree(image), group->identity->name, record,
 			group->identity->id, &may);
 	}
@@ -360,12 +363,15 @@ static void reconcile(struct blx__overseer *overseer)
 	struct blx__group *group = overseer->group;
 	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
 		     blx__machine_is_primary(group->machine);
+	/* A promotion counts like an election: all waits begin again. */
+	uint64_t term =
+		blx__raft_term(group->raft) + blx__machine_region(group->machine)->claim.epoch;
 	const char *before = blx__env_does(group->env, "placement");
 
 	if (blx__steward_leader_take(overseer->steward)) {
 		blx__reconcile_stir(&overseer->reconcile);
 	}
-	blx__reconcile_tick(&overseer->reconcile, leads ? blx__raft_term(group->raft) : 0);
+	blx__reconcile_tick(&overseer->reconcile, leads ? term : 0);
 	(void)blx__env_does(group->env, before);
 }
 

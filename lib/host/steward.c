@@ -21,6 +21,9 @@
 /* Number of renewals within the length of a lease. */
 #define ASKS_A_LEASE 4
 
+/* Interval between the reports that this host is halted. */
+#define REPORT_NS (500 * BLX__NS_PER_MS)
+
 /* ---- functions for the agent ----------------------------------------------------- */
 
 static uint64_t op_mono_ns(void *data)
@@ -206,6 +209,9 @@ static uint64_t told_before(const struct blx__steward *steward)
 	if (steward->told_ns != 0) {
 		return steward->told_ns;
 	}
+	if (blx__machine_region(steward->group->machine)->role == BLX__REGION_FOLLOWER) {
+		return 0; /* the records name nodes of its source */
+	}
 	image = blx__machine_pin(steward->group->machine);
 	if (image != NULL) { /* without memory it stays true */
 		(void)blx__node_may_run(
@@ -224,7 +230,7 @@ static bool has_short_lease(const struct blx__steward *steward)
 
 int64_t blx__steward_lease_ms(struct blx__steward *steward)
 {
-	bool asked = steward->keeping || steward->confirmed;
+	bool asked = (steward->keeping && !steward->is_reporting) || steward->confirmed;
 	uint64_t before_ns;
 	uint64_t lease_ns;
 
@@ -277,7 +283,8 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward)
 {
 	uint64_t until_ns = steward->agent.lease_until_ns;
 
-	return until_ns != 0 && until_ns < blx__mono_ns(steward->group->env);
+	return until_ns != 0 && !steward->agent.stands_down &&
+	       until_ns < blx__mono_ns(steward->group->env);
 }
 
 static void on_kept(struct blx__request *request, const struct blx__response *response)
@@ -288,29 +295,31 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
 	steward->group->own_writes--;
-	if (response->code == 0) {
+	if (response->code == 0 && !steward->is_reporting) {
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
 		take_effect(steward);
 	}
 }
 
-static void keep(struct blx__steward *steward, uint64_t lease_ns)
+/* Returns false if out of memory. */
+static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_report)
 {
 	struct blx__group *group = steward->group;
 
 	PRE(!steward->keeping);
-	PRE(lease_ns != 0);
-	PRE(lease_ns <= steward->told_ns); /* other hosts wait no longer than that */
 
 	blx__buf_reset(&steward->body);
 	blx__put_text(&steward->body, group->identity->name);
 	blx__put_u64(&steward->body, group->identity->id);
+	if (is_report) {
+		blx__put_u64(&steward->body, blx__machine_region(group->machine)->generation);
+	}
 	if (!blx__buf_ok(&steward->body)) {
-		return;
+		return false;
 	}
 	steward->keep = (struct blx__request){.op = BLX__OP_HOST_KEEP,
-		.timeout_ms = (uint32_t)(lease_ns / 2 / BLX__NS_PER_MS) + 1,
+		.timeout_ms = (uint32_t)(timeout_ns / BLX__NS_PER_MS) + 1,
 		.body = steward->body.data,
 		.body_len = steward->body.len,
 		.done = on_kept,
@@ -318,12 +327,34 @@ static void keep(struct blx__steward *steward, uint64_t lease_ns)
 	steward->keep.subject = blx__subject_of_member(group->identity->name);
 	blx__list_init(&steward->keep.link);
 	steward->keeping = true;
+	steward->is_reporting = is_report;
 	/* only one renewal at a time, or their times would be mixed up */
 	steward->confirmed = false;
-	steward->sent_ns = blx__mono_ns(group->env);
-	steward->sent_lease_ns = lease_ns;
 	group->own_writes++;
-	blx__request_submit(group->desk, &steward->keep);
+	return true;
+}
+
+static void keep(struct blx__steward *steward, uint64_t lease_ns)
+{
+	PRE(lease_ns != 0);
+	PRE(lease_ns <= steward->told_ns); /* other hosts wait no longer than that */
+
+	if (prepare(steward, lease_ns / 2, false)) {
+		steward->sent_ns = blx__mono_ns(steward->group->env);
+		steward->sent_lease_ns = lease_ns;
+		blx__request_submit(steward->group->desk, &steward->keep);
+	}
+}
+
+static void report_halt(struct blx__steward *steward)
+{
+	uint64_t now = blx__mono_ns(steward->group->env);
+
+	if (!steward->keeping && now - steward->reported_ns >= REPORT_NS &&
+		blx__agent_is_halted(&steward->agent) && prepare(steward, REPORT_NS, true)) {
+		steward->reported_ns = now;
+		blx__request_submit(steward->group->desk, &steward->keep);
+	}
 }
 
 static void renew(struct blx__steward *steward)
@@ -347,6 +378,14 @@ static void renew(struct blx__steward *steward)
 
 /* ---- the regular run ------------------------------------------------------------- */
 
+static void follow_role(struct blx__steward *steward)
+{
+	bool stands_down = !blx__machine_is_primary(steward->group->machine);
+
+	steward->agent_due = steward->agent_due || stands_down != steward->agent.stands_down;
+	blx__agent_stand_down(&steward->agent, stands_down);
+}
+
 void blx__steward_poll(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
@@ -355,9 +394,8 @@ void blx__steward_poll(struct blx__steward *steward)
 		return;
 	}
 	take_effect(steward);
-	/* The owners that a follower shows are nodes of its source. */
-	if (steward->agent_due && group->caught_up &&
-		blx__machine_region(group->machine)->role != BLX__REGION_FOLLOWER) {
+	follow_role(steward);
+	if (steward->agent_due && group->caught_up) {
 		const char *before = blx__env_does(group->env, "agent");
 
 		steward->agent_due = false;
@@ -378,6 +416,9 @@ void blx__steward_tick(struct blx__steward *steward)
 	}
 	steward->agent_due = true; /* the agent also depends on time */
 	blx__steward_poll(steward);
+	if (group->caught_up && group->leader != 0 && !blx__machine_is_primary(group->machine)) {
+		report_halt(steward);
+	}
 }
 
 static void on_wake(struct blx__post *post)
@@ -396,6 +437,7 @@ static void answer_can_run(
 	int rv = BLX_ENOSYS;
 
 	if (steward->units != NULL && !steward->agent.ending) {
+		follow_role(steward);
 		rv = blx__agent_can_run(&steward->agent, service, why);
 	}
 	if (rv != 0 && rv != BLX_ENOPLACE) {

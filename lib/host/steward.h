@@ -6,6 +6,9 @@
  * The leader must know how long to wait for a lease to expire, so the record of the node
  * contains the length. A longer lease is written there before it is used. A shorter one is
  * used first, and written when all longer leases have expired.
+ *
+ * Unless the cluster is the primary, the host gets no lease. It stops its units, and then tells
+ * the leader so again and again, because a leader keeps that only in memory (plan/halt.h).
  */
 #ifndef BLX_HOST_STEWARD_H
 #define BLX_HOST_STEWARD_H
@@ -35,6 +38,8 @@ struct blx__steward {
 	struct blx__request keep;
 	struct blx__buf body; /* of keep */
 	bool keeping;         /* a renewal is under way */
+	bool is_reporting;    /* that request only says that this host is halted */
+	uint64_t reported_ns;
 	uint64_t sent_ns;
 	uint64_t sent_lease_ns;
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */

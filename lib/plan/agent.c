@@ -40,6 +40,20 @@ void blx__agent_wish_of(
 	POST(ret_wish->stop_ms > 0);
 }
 
+void blx__agent_wish_stand_down(struct blx__agent_wish *wish)
+{
+	if (wish->owned && wish->epoch == 0) {
+		wish->epoch = 1; /* it was adopted, so it runs without a token */
+	}
+	wish->left = wish->left || wish->owned || wish->here || wish->receiving;
+	wish->owned = false;
+	wish->here = false;
+	wish->sending = false;
+	wish->receiving = false;
+	wish->migrating = false;
+	memset(wish->migration, 0, sizeof wish->migration);
+}
+
 bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish)
 {
 	return wish->owned && wish->epoch > 0 && wish->wanted == BLX_SERVICE_RUNNING;
@@ -206,7 +220,7 @@ static void send_guest(const struct blx__agent_view *view, struct blx__agent_ste
 static bool must_stop(const struct blx__agent_view *view)
 {
 	const struct blx__agent_wish *wish = view->wish;
-	bool sure = view->confirmed || view->alone;
+	bool sure = view->confirmed || view->alone || view->stands_down;
 
 	if (wish->owned) {
 		/* An operator stopped the service, or the host lease has expired. */
@@ -238,7 +252,8 @@ static void rest(const struct blx__agent_view *view, struct blx__agent_step *ste
 	} else if (view->calling == 0 && view->licensed && wish->here && !told &&
 		   !blx__agent_wish_is_to_run(wish)) {
 		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_NONE, "");
-	} else if (view->calling == 0 && view->confirmed && wish->left && !wish->owned) {
+	} else if (view->calling == 0 && view->confirmed && wish->left && !wish->owned &&
+		   !view->stands_down) {
 		step->has_left = true;
 	} else if (view->calling == 0 && view->untidy && view->may_stop && must_stop(view)) {
 		step->verb = BLX_UNIT_STOP;
@@ -268,6 +283,10 @@ static void note_silence(const struct blx__agent_view *view, struct blx__agent_s
 void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
 	const struct blx__agent_wish *wish = view->wish;
+
+	if (view->stands_down) { /* so it neither starts nor reports anything below */
+		PRE(!wish->owned && !wish->here && !wish->receiving);
+	}
 
 	*ret_step = (struct blx__agent_step){.verb = 0};
 	if (wish->owned && wish->epoch == 0) {

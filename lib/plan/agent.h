@@ -45,6 +45,9 @@ struct blx__agent_wish {
 void blx__agent_wish_of(
 	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish);
 
+/* Turns it into the wish of a cluster that is not the primary: the unit must not run here. */
+void blx__agent_wish_stand_down(struct blx__agent_wish *wish);
+
 /* True if the service should run here, provided that the host lease is valid. */
 bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish);
 
@@ -60,7 +63,8 @@ struct blx__agent_view {
 	/* No host lease was valid for a whole lease time, so that of a previous run has expired,
 	 * too. */
 	bool alone;
-	bool settled;  /* the unit's state has been stable for a moment */
+	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
+	bool settled;     /* the unit's state has been stable for a moment */
 	bool ran;      /* the unit was started here or seen running, and its end was not reported */
 	bool proven;   /* the unit has run long enough to report it as running */
 	bool calm;     /* the unit has run long enough to forget failures */
