@@ -108,6 +108,11 @@ static void group_init(struct blx__node *node)
 	blx__shards_init(&node->shards);
 }
 
+static bool hosts_are_halted(void *hosts)
+{
+	return blx__hosts_are_halted(hosts);
+}
+
 static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 {
 	struct blx__group *group;
@@ -131,6 +136,8 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__regions_init(&node->regions, &node->system, &node->cuts);
 	blx__channels_init(&node->channels, group);
 	blx__hosts_init(&node->hosts, group);
+	node->regions.orders.is_halted = hosts_are_halted;
+	node->regions.orders.data = &node->hosts;
 	blx__heard_init(&node->heard, group);
 	blx__steward_init(&node->steward, group);
 	blx__overseer_init(&node->overseer, group, &node->hosts, &node->steward);

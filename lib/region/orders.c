@@ -42,6 +42,7 @@ static void answer_head(struct blx__orders *orders, struct blx__request *request
 	struct blx__feed_head head = blx__feed_head_of(group_of(orders)->machine);
 	struct blx__buf body = {0};
 
+	head.is_halted = orders->is_halted != NULL && orders->is_halted(orders->data);
 	blx__feed_head_put(&body, &head);
 	if (blx__buf_ok(&body)) {
 		blx__request_finish(

@@ -7,6 +7,9 @@
 #include "request/request.h"
 
 struct blx__orders {
+	/* Set by the member: whether all hosts have stopped their services. NULL: unknown. */
+	bool (*is_halted)(void *data);
+	void *data;
 	struct blx__pull *pull; /* borrowed */
 	struct blx__holder holder;
 	struct blx__list proposed;  /* requests whose command is under way */

@@ -229,7 +229,13 @@ static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, bl
 		return blx__error_set(
 			error, BLX_ECLUSTER, "%.150s is not the old primary", pull->link.address);
 	}
-	propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_TOLD});
+	if ((region->flags & BLX__REGION_TELLING) != 0) {
+		propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_TOLD});
+	} else if (head->is_halted) {
+		propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_RELEASE});
+	} else {
+		pull->retry_ns = now_of(pull) + RETRY_NS;
+	}
 	return 0;
 }
 
@@ -316,7 +322,8 @@ static bool has_work(const struct blx__pull *pull)
 		     (region->flags & (BLX__REGION_PAUSED | BLX__REGION_HELD)) == 0 &&
 		     blx__machine_inside(group_of(pull)->machine).holdings->count == 0;
 
-	return (pulls || (region->flags & BLX__REGION_TELLING) != 0) &&
+	return (pulls || (region->flags & BLX__REGION_TELLING) != 0 ||
+		       blx__machine_awaits_halt(group_of(pull)->machine)) &&
 	       blx__replica_leads(pull->system);
 }
 

@@ -17,6 +17,9 @@
  *
  * The source stores only one claim for an epoch, so only one follower takes over. Both sides store
  * each step, so the switchover continues after any crash. In between, no cluster takes writes.
+ *
+ * The new primary then repeats its FENCE until an answer says that the old hosts are halted, and
+ * proposes RELEASE. Without that answer, exclusive services wait for the longest lease.
  */
 #ifndef BLX_REGION_PULL_H
 #define BLX_REGION_PULL_H

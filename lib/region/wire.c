@@ -63,6 +63,7 @@ void blx__feed_head_put(struct blx__buf *buf, const struct blx__feed_head *head)
 	blx__put_varint(buf, head->revision);
 	blx__put_varint(buf, head->waited_ms);
 	blx__put_u8(buf, head->is_end);
+	blx__put_u8(buf, head->is_halted);
 	blx__put_bytes(buf, head->next.bytes, head->next.len);
 }
 
@@ -75,6 +76,7 @@ void blx__feed_head_get(struct blx__reader *reader, struct blx__feed_head *ret_h
 	ret_head->revision = blx__get_varint(reader);
 	ret_head->waited_ms = blx__get_varint(reader);
 	ret_head->is_end = blx__get_bool(reader);
+	ret_head->is_halted = blx__get_bool(reader);
 	blx__feed_key_get(reader, &ret_head->next);
 	reader->failed = reader->failed || ret_head->role > BLX__REGION_FOLLOWER ||
 			 ret_head->revision > INT64_MAX || ret_head->waited_ms > UINT32_MAX;

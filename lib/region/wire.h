@@ -35,6 +35,7 @@ struct blx__feed_head {
 	uint64_t revision;
 	uint64_t waited_ms;   /* for a change, since the request was confirmed */
 	bool is_end;          /* after the commands, the follower has all up to that revision */
+	bool is_halted;       /* to a fence: no host of the cluster runs a service (plan/halt.h) */
 	struct blx__key next; /* for the cursor, if an image goes on */
 };
 
