@@ -154,6 +154,38 @@ static int print_json(
 	return out_json(ctx, root);
 }
 
+bool record_warn_elsewhere(struct ctx *ctx)
+{
+	char *text = NULL;
+	json_t *status = blx_status(ctx->client, ctx_left_ms(ctx), &text, NULL) == 0
+				 ? json_loads(text, 0, NULL)
+				 : NULL;
+	const char *role =
+		json_string_value(json_object_get(json_object_get(status, "region"), "role"));
+	bool is_elsewhere = role != NULL && strcmp(role, "primary") != 0;
+
+	if (is_elsewhere) {
+		hint(ctx, "blixard: %s",
+			strcmp(role, "follower") == 0 ? "this cluster is a follower and runs "
+							"nothing; states and nodes are "
+							"those of its primary"
+						      : "this cluster is demoted and stops "
+							"everything; states and nodes are "
+							"those of before");
+	}
+	json_decref(status);
+	blx_free(text);
+	return is_elsewhere;
+}
+
+static void warn_of_kind(struct ctx *ctx, int kind)
+{
+	if (!ctx->json && (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM ||
+				  kind == BLX_RECORD_PLACEMENT || kind == BLX_RECORD_MIGRATION)) {
+		(void)record_warn_elsewhere(ctx);
+	}
+}
+
 int record_ls(struct ctx *ctx, int kind, const struct record_more *more)
 {
 	blx_list *list = NULL;
@@ -162,6 +194,7 @@ int record_ls(struct ctx *ctx, int kind, const struct record_more *more)
 	if (rv != 0) {
 		return rv;
 	}
+	warn_of_kind(ctx, kind);
 	rv = more != NULL ? more->begin(ctx, more->data) : 0;
 	if (rv == 0) {
 		rv = ctx->json ? print_json(ctx, kind, more, list)
@@ -220,6 +253,7 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 	if (blx_get(ctx->client, path, &opts, &value, NULL, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	warn_of_kind(ctx, kind);
 	root = shown_json(ctx, kind, blx_value_data(value), blx_value_len(value));
 	blx_value_free(value);
 	if (more != NULL && json_is_object(root)) {

@@ -5,6 +5,7 @@
 
 #include <blixard/vm.h>
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct ctx;
@@ -37,5 +38,9 @@ struct record_more {
 /* List all records of a kind, or show the record named by the first argument. more may be NULL. */
 int record_ls(struct ctx *ctx, int kind, const struct record_more *more);
 int record_show(struct ctx *ctx, int kind, const struct record_more *more);
+
+/* Returns whether the cluster is not the primary, so that its records of services do not say what
+ * runs here. Then also prints that. Needs a connection. */
+bool record_warn_elsewhere(struct ctx *ctx);
 
 #endif

@@ -227,7 +227,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service)
 	return out_table_finish(ctx, &table);
 }
 
-/* Returns exit code 1 if the service is not in the wanted state. */
+/* Returns exit code 1 if the service is not in the wanted state in this cluster. */
 int svc_status(struct ctx *ctx)
 {
 	blx_record *service = NULL;
@@ -237,7 +237,8 @@ int svc_status(struct ctx *ctx)
 	if (rv != EXIT_OK) {
 		return rv;
 	}
-	well = blx_record_integer(service, "wanted") == blx_record_integer(service, "state");
+	well = !record_warn_elsewhere(ctx) &&
+	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state");
 	rv = ctx->json ? out_json(ctx, record_whole(service)) : print_status(ctx, service);
 	blx_record_free(service);
 	return rv == EXIT_OK && !well ? EXIT_FAILED : rv;
@@ -283,6 +284,7 @@ int svc_owner(struct ctx *ctx)
 	if (rv != EXIT_OK) {
 		return rv;
 	}
+	(void)record_warn_elsewhere(ctx);
 	node = blx_record_text(service, "node");
 	if (ctx->json) {
 		rv = out_json(ctx, json_pack("{s:s, s:I}", "node", node, "epoch",

@@ -267,7 +267,8 @@ int vm_status(struct ctx *ctx)
 		return fail_with(ctx, BLX_ENOMEM, "read the record");
 	}
 	add_runner(ctx->args.words[0], vm, ctx);
-	is_well = strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
+	is_well = !record_warn_elsewhere(ctx) &&
+		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(vm)) : print_status(ctx, vm);
 	json_decref(vm);
 	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;

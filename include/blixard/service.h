@@ -90,7 +90,8 @@ BLX_API int blx_service_restart(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error);
 
 /* Checks whether the service is on the node. Linearizable. Returns 0 and sets *ret_is, or
- * an error, in which case nothing is known. */
+ * an error, in which case nothing is known. A cluster that is not the primary never says yes: it
+ * fails with BLX_EREADONLY instead. */
 BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, int *ret_is, blx_error *error);
 

@@ -16,8 +16,30 @@
 #include "plan/place.h"
 
 #include <blixard/placement.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+
+/* The records of any other cluster name nodes that run nothing, or those of its source. */
+static int check_primary(blx_client *client, uint32_t timeout_ms, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_status(client, timeout_ms, &text, error);
+	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	const char *role =
+		json_string_value(json_object_get(json_object_get(status, "region"), "role"));
+
+	if (rv == 0 && status == NULL) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "check the node of a service: out of memory");
+	} else if (role != NULL && strcmp(role, "primary") != 0) {
+		rv = blx__error_set(error, BLX_EREADONLY,
+			"check the node of a service: this cluster runs none; ask the primary");
+	}
+	json_decref(status);
+	blx_free(text);
+	return rv;
+}
 
 int blx_service_is_on(blx_client *client, const char *name, const char *node, uint32_t timeout_ms,
 	int *ret_is, blx_error *error)
@@ -25,6 +47,7 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 	BLX__ENTER(error);
 
 	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	bool is;
 	int rv;
 
 	if (client == NULL || name == NULL || node == NULL || ret_is == NULL) {
@@ -41,9 +64,13 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? blx__service_absent(error, name) : rv;
 	}
-	*ret_is = strcmp(service->node, node) == 0;
+	is = strcmp(service->node, node) == 0;
 	blx__record_clear(BLX_RECORD_SERVICE, service);
-	return 0;
+	rv = is ? check_primary(client, timeout_ms, error) : 0;
+	if (rv == 0) {
+		*ret_is = is;
+	}
+	return rv;
 }
 
 struct verdict {
