@@ -39,6 +39,16 @@ void cluster_remove(const char *host);
 /* Another member leads, which has heard nothing so far. */
 void cluster_elect(void);
 
+/* Orders of an operator. A cluster that was demoted can be promoted again. */
+void cluster_demote(void);
+void cluster_promote(bool is_forced);
+/* The cluster is replaced by a follower of that name, which has all its data and no hosts yet. */
+void cluster_hand_over(const char *to, bool is_forced);
+/* The old primary reports that its hosts are halted. */
+void cluster_release(void);
+/* Returns whether a demoted cluster would report that. */
+bool cluster_is_halted(void);
+
 void cluster_set_fault(const char *service, const char *host, enum cluster_fault fault);
 /* The agent begins again. Its units run on. */
 void cluster_restart(const char *host);

@@ -17,7 +17,8 @@ foreach name : [
     'beside', 'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'long-name', 'migration',
     'migration-aborted', 'migration-silent-target', 'prefers-its-host', 'rebalance',
-    'recovery', 'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
+    'recovery', 'region-demoted', 'region-promoted', 'region-vms',
+    'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
     'vm-start-overtaken']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')

@@ -391,6 +391,33 @@ static void elect(char **args)
 	cluster_elect();
 }
 
+static void demote(char **args)
+{
+	(void)args;
+	cluster_demote();
+}
+
+static void promote(char **args)
+{
+	cluster_promote(args[0] != NULL);
+}
+
+static void switch_over(char **args)
+{
+	cluster_hand_over(args[0], false);
+}
+
+static void force_over(char **args)
+{
+	cluster_hand_over(args[0], true);
+}
+
+static void release(char **args)
+{
+	(void)args;
+	cluster_release();
+}
+
 static void pass(char **args)
 {
 	uint64_t until = cluster_now_ns() + strtoull(args[0], NULL, 10) * CLUSTER_S;
@@ -447,6 +474,40 @@ static bool recovery_is_over(char **args)
 	(void)args;
 	json_decref(fence);
 	return fence == NULL;
+}
+
+static bool has_reservation(char **args)
+{
+	json_t *record = record_of("reservations", args[0]);
+
+	json_decref(record);
+	return record != NULL;
+}
+
+static bool has_no_reservation(char **args)
+{
+	return !has_reservation(args);
+}
+
+static bool is_halted(char **args)
+{
+	(void)args;
+	return cluster_is_halted();
+}
+
+static bool is_not_halted(char **args)
+{
+	return !is_halted(args);
+}
+
+static bool has_token_above(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	bool has =
+		json_integer_value(json_object_get(service, "epoch")) > strtoll(args[1], NULL, 10);
+
+	json_decref(service);
+	return has;
 }
 
 static bool is_in_state(char **args)
@@ -582,6 +643,13 @@ static const struct {
 	{"when host * is back", mend},
 	{"when host * is removed from the cluster", remove_host},
 	{"when another member leads", elect},
+	{"when the cluster is demoted", demote},
+	{"when the cluster is promoted", promote},
+	{"when the cluster is promoted by *", promote}, /* force */
+	/* The first cluster is "feed". The new one needs its hosts. */
+	{"when cluster * takes over", switch_over},
+	{"when cluster * takes over by force", force_over},
+	{"when the old primary reports that it is halted", release},
 	{"when * s pass", pass},
 };
 
@@ -593,6 +661,11 @@ static const struct {
 	{"* runs nowhere", runs_nowhere},
 	{"* runs nowhere but on *", runs_only_on},
 	{"* has a copy on *", has_copy_on}, /* beside others */
+	{"the cluster is halted", is_halted},
+	{"the cluster is not halted", is_not_halted},
+	{"* has a reservation", has_reservation},
+	{"* has no reservation", has_no_reservation},
+	{"* has a token above *", has_token_above},
 	{"* is *", is_in_state},
 	{"* says ...", says},
 	{"the VM * is *", vm_is_in_state},

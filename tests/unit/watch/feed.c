@@ -62,19 +62,17 @@ static struct blx__ext subject_ext(const struct feed *feed, struct blx__buf *ite
 	return (struct blx__ext){.data = items->data, .len = items->len};
 }
 
-int feed_apply(struct feed *feed, const struct blx__txn *txn)
+/* Frees the bytes of the command. */
+static int apply(struct feed *feed, struct blx__buf bytes)
 {
 	struct blx__entry_header header = {.origin = 1, .time_ms = feed->time_ms};
-	struct blx__buf bytes;
 	struct blx__buf entry;
 	struct blx__buf items;
 	int code = 1;
 
 	blx__buf_init(&items);
 	header.ext = subject_ext(feed, &items);
-	blx__buf_init(&bytes);
 	blx__buf_init(&entry);
-	(feed->is_of_client ? blx__command_of_txn : blx__command_of_own)(txn, &bytes);
 	blx__entry_begin(&entry, &header);
 	blx__entry_add(&entry, bytes.data, bytes.len);
 	blx__entry_end(&entry);
@@ -86,6 +84,22 @@ int feed_apply(struct feed *feed, const struct blx__txn *txn)
 	blx__buf_finish(&bytes);
 	blx__buf_finish(&entry);
 	return code;
+}
+
+int feed_apply(struct feed *feed, const struct blx__txn *txn)
+{
+	struct blx__buf bytes = {0};
+
+	(feed->is_of_client ? blx__command_of_txn : blx__command_of_own)(txn, &bytes);
+	return apply(feed, bytes);
+}
+
+int feed_command(struct feed *feed, const struct blx__command *command)
+{
+	struct blx__buf bytes = {0};
+
+	blx__command_encode(command, &bytes);
+	return apply(feed, bytes);
 }
 
 int feed_commit(struct feed *feed)

@@ -29,6 +29,10 @@ int feed_commit(struct feed *feed);
 /* Likewise, of one that was made elsewhere. */
 int feed_apply(struct feed *feed, const struct blx__txn *txn);
 
+/* Likewise, of any other command. */
+struct blx__command;
+int feed_command(struct feed *feed, const struct blx__command *command);
+
 /* A transaction of one line. */
 void feed_put(struct feed *feed, const char *path, const char *value);
 void feed_delete_tree(struct feed *feed, const char *path);
