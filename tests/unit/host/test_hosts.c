@@ -3,7 +3,10 @@
 #include "host/hosts.h"
 
 #include "base/buf.h"
+#include "feed.h"
+#include "machine/ledger_command.h"
 #include "machine/machine.h"
+#include "machine/region.h"
 #include "group/group.h"
 #include "support/test.h"
 
@@ -16,6 +19,8 @@ static struct {
 	struct blx__desk desk;
 	struct blx__hosts hosts;
 	struct blx__env env;
+	struct feed feed;
+	uint64_t halted_in; /* 0: hosts ask for a lease */
 	bool leader;
 	bool evicted;
 	unsigned kept;
@@ -81,7 +86,7 @@ void blx__request_fail(struct blx__request *request, int code, const char *forma
 	(void)request;
 	(void)format;
 	cr_assert(code == BLX_EPERM || code == BLX_EBUSY || code == BLX_EPROTO ||
-		  code == BLX_ENOTLEADER);
+		  code == BLX_ENOTLEADER || code == BLX_EREADONLY);
 	world.refused++;
 }
 
@@ -110,7 +115,14 @@ static void begin(void)
 	memcpy(world.identity.name, "a", 2);
 	world.term = 3;
 	world.leader = true;
+	feed_init(&world.feed, 1 << 16);
+	world.group.machine = world.feed.machine;
 	blx__hosts_init(&world.hosts, &world.group);
+}
+
+static void end(void)
+{
+	feed_finish(&world.feed);
 }
 
 /* Whether the request of that member for its host goes on as a read. */
@@ -123,6 +135,9 @@ static bool asks_as(const char *name, uint64_t id)
 	blx__buf_init(&body);
 	blx__put_text(&body, name);
 	blx__put_u64(&body, id);
+	if (world.halted_in != 0) {
+		blx__put_u64(&body, world.halted_in);
+	}
 	request.body = body.data;
 	request.body_len = body.len;
 	blx__hosts_hear(&world.hosts, &request);
@@ -145,7 +160,7 @@ static void taken(const char *name, int code)
 	blx__hosts_taken(&world.hosts, name, code);
 }
 
-Test(hosts, one_from_which_something_is_being_taken_is_not_kept, .init = begin)
+Test(hosts, one_from_which_something_is_being_taken_is_not_kept, .init = begin, .fini = end)
 {
 	cr_assert(asks("h"));
 	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 1000);
@@ -159,14 +174,14 @@ Test(hosts, one_from_which_something_is_being_taken_is_not_kept, .init = begin)
 	cr_assert(asks("h"));
 }
 
-Test(hosts, one_is_kept_only_by_its_own_member, .init = begin)
+Test(hosts, one_is_kept_only_by_its_own_member, .init = begin, .fini = end)
 {
 	world.subject = blx__subject_of_member("h");
 	cr_assert(asks("h"));
 	cr_assert_not(asks("i"));
 }
 
-Test(hosts, what_may_yet_be_applied_is_waited_for, .init = begin)
+Test(hosts, what_may_yet_be_applied_is_waited_for, .init = begin, .fini = end)
 {
 	cr_assert(take("h"));
 	world.last_index = 20;
@@ -179,7 +194,7 @@ Test(hosts, what_may_yet_be_applied_is_waited_for, .init = begin)
 	cr_assert(asks("h"));
 }
 
-Test(hosts, a_leader_of_another_term_knows_when_none_was_kept, .init = begin)
+Test(hosts, a_leader_of_another_term_knows_when_none_was_kept, .init = begin, .fini = end)
 {
 	cr_assert(asks("h"));
 	cr_assert(take("i"));
@@ -190,7 +205,7 @@ Test(hosts, a_leader_of_another_term_knows_when_none_was_kept, .init = begin)
 	cr_assert(asks("i"));
 }
 
-Test(hosts, one_that_is_dead_or_no_member_is_not_kept, .init = begin)
+Test(hosts, one_that_is_dead_or_no_member_is_not_kept, .init = begin, .fini = end)
 {
 	cr_assert_not(asks("gone"));
 	world.evicted = true;
@@ -200,7 +215,7 @@ Test(hosts, one_that_is_dead_or_no_member_is_not_kept, .init = begin)
 	cr_assert_eq(world.refused, 3);
 }
 
-Test(hosts, a_member_has_no_lease_for_the_host_of_another_of_its_name, .init = begin)
+Test(hosts, a_member_has_no_lease_for_the_host_of_another_of_its_name, .init = begin, .fini = end)
 {
 	cr_assert_not(asks_as("h", 'h' + 1));
 	cr_assert_not(asks_as("gone", 'g'), "the record is of the one before");
@@ -208,7 +223,7 @@ Test(hosts, a_member_has_no_lease_for_the_host_of_another_of_its_name, .init = b
 	cr_assert(asks_as("h", 'h'));
 }
 
-Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin)
+Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin, .fini = end)
 {
 	char name[3] = "aa";
 	unsigned i;
@@ -220,4 +235,41 @@ Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin)
 	}
 	cr_assert_not(take("zz"));
 	cr_assert(take("aa"), "one that is noted");
+}
+
+static void order(uint8_t verb)
+{
+	struct blx__buf bytes = {0};
+	struct blx__buf body = {0};
+
+	blx__region_command_put(
+		&bytes, &(struct blx__region_command){.verb = verb,
+				.generation = blx__machine_region(world.feed.machine)->generation});
+	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
+					       .bytes = {bytes.data, bytes.len}});
+	cr_assert_eq(feed_command(&world.feed, &(struct blx__command){.kind = BLX__COMMAND_LEDGER,
+						       .body = body.data,
+						       .body_len = body.len}),
+		0);
+	blx__buf_finish(&bytes);
+	blx__buf_finish(&body);
+}
+
+Test(hosts, a_demoted_cluster_renews_no_lease_and_believes_no_old_report, .init = begin,
+	.fini = end)
+{
+	feed_put(&world.feed, "/:nodes/h",
+		"{\"status\":\"Active\",\"health\":\"Healthy\",\"member\":104,\"lease\":5000}");
+	order(BLX__REGION_DEMOTE);
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.halted_in = blx__machine_region(world.feed.machine)->generation;
+	cr_assert_not(asks("h"), "a report is no renewal");
+	cr_assert(blx__hosts_are_halted(&world.hosts));
+
+	order(BLX__REGION_PROMOTE);
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	order(BLX__REGION_DEMOTE);
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
 }
