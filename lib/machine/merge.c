@@ -206,15 +206,14 @@ static int stop_at_foreign(void *data, const struct blx__txn_line *line)
 	return !holds(data, line->key, line->key_len);
 }
 
-/* The group will apply the part at a revision that nobody knows yet. Here it gets the group's
- * present revision, which is less. A guard with that revision therefore fails, and cannot match a
- * later value by chance. */
+/* The group will apply the part at a revision that nobody knows yet. Here it gets the least one
+ * possible. Its keys are locked until then, so they never have another value at that revision. */
 static int apply_part(
 	struct merge *merge, struct source *source, struct blx__span bytes, int branch)
 {
 	struct blx__txn_changes changes = {.cb = on_changed, .data = &merge->keeps};
 	struct blx__txn_target target = {.tree = &merge->image->tree,
-		.revision = source->image->meta.revision,
+		.revision = source->image->meta.revision + 1,
 		.changes = &changes};
 	struct blx__txn_outcome outcome = {0};
 	struct blx__txn_reader part;
@@ -223,8 +222,12 @@ static int apply_part(
 	int rv = blx__txn_read(bytes.data, bytes.len, false, &part, NULL);
 
 	INVARIANT(rv == 0); /* the ledger has only parts that were read */
-	if (target.revision == 0 || blx__txn_visit(&part, stop_at_foreign, source) != 0) {
+	if (source->image->meta.revision == 0 ||
+		blx__txn_visit(&part, stop_at_foreign, source) != 0) {
 		return no_cut(merge, source->group, "has locked a key that it does not hold");
+	}
+	if (merge->image->meta.revision < target.revision) {
+		merge->image->meta.revision = target.revision;
 	}
 	rv = blx__txn_branch(&part, branch, &txn);
 	rv = rv != 0 ? rv : blx__txn_apply_to(&target, txn.data, txn.len, &outcome, &result);

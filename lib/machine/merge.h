@@ -7,8 +7,8 @@
  * until they have arrived. A prepared part is applied if its home has committed it, and otherwise
  * left out. All due conditions are checked. The result has no ledger and no sessions.
  *
- * Its revision and its time are the greatest of all groups. Its index and term are those of the
- * system group. It shares its items with the images.
+ * Its revision and its time are the greatest of all groups and applied parts. Its index and term
+ * are those of the system group. It shares its items with the images.
  */
 #ifndef BLX_MACHINE_MERGE_H
 #define BLX_MACHINE_MERGE_H

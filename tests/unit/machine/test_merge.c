@@ -173,19 +173,25 @@ Test(merge, leaves_out_a_late_copy_of_a_committed_part, SHARDED)
 	EXPECT("b=1 c=2");
 }
 
-Test(merge, the_revision_of_a_prepared_value_is_below_its_final_one, SHARDED)
+Test(merge, a_prepared_value_gets_no_revision_of_another_value, SHARDED)
 {
 	static const uint8_t key[] = {'s', BLX__KEY_SEPARATOR, 'c'};
 	struct attempt *attempt = attempt_of(1, "b=1 c=1");
 	struct blx__image *image;
+	uint64_t before;
+	uint64_t revision;
 
+	cr_assert_eq(group_write(2, 0, "c=0"), 0);
+	before = blx__tree_get(group_inside(2).tree, key, sizeof key)->mod_revision;
 	cr_assert_eq(attempt_prepare(attempt, 2), 0);
 	cr_assert_eq(attempt_decide(attempt), BLX__VERDICT_THEN);
 	image = merged();
 	attempt_finish(attempt, 2, attempt->votes[2].ticket, BLX__VERDICT_THEN);
 
-	cr_assert_lt(blx__tree_get(blx__image_tree(image), key, sizeof key)->mod_revision,
-		blx__tree_get(group_inside(2).tree, key, sizeof key)->mod_revision);
+	revision = blx__tree_get(blx__image_tree(image), key, sizeof key)->mod_revision;
+	cr_assert_gt(revision, before);
+	cr_assert_leq(revision, blx__tree_get(group_inside(2).tree, key, sizeof key)->mod_revision);
+	cr_assert_leq(revision, blx__image_meta(image)->revision);
 	blx__image_unref(image);
 }
 
