@@ -106,8 +106,9 @@ BLX_API int blx_region_status(
  * after the fork whose values the source has, too. Of several writes to a path only the last shows.
  *
  * The list begins at path, or with NULL at the first one. Call again with "next" until that is
- * null. "exact" is false if the clusters have no common past, or the old primary had shards. Then
- * every value counts as lost that the source does not have, and "kept" is empty.
+ * null. "exact" is false if the clusters have no common past, if one was promoted again since they
+ * parted, or if the old primary had shards. Then every value counts as lost that the source does
+ * not have, older values that only the source has may count as removed, and "kept" is empty.
  *
  * BLX_ECONFLICT: the state is not "diverged".
  */

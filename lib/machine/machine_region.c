@@ -322,10 +322,16 @@ static int bind_source(struct blx__machine *machine, const struct blx__region_co
 		region->claim = command->claim;
 		rv = blx__machine_unstage(machine);
 	}
-	if (rv == 0) {
-		region->flags |= BLX__REGION_BOUND;
+	if (rv != 0) {
+		return rv;
 	}
-	return rv;
+	region->flags |= BLX__REGION_BOUND;
+	/* There is nothing to discard, and the order must not hold for a later fork. */
+	if (blx__region_id_equal(region->position.cluster, region->claim.primary) &&
+		region->position.epoch == region->claim.epoch) {
+		region->flags &= (uint8_t)~BLX__REGION_DISCARDING;
+	}
+	return 0;
 }
 
 static int pause_or_resume(struct blx__machine *machine, const struct blx__region_command *command)

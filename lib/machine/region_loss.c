@@ -65,18 +65,26 @@ uint64_t blx__region_shared(const struct blx__region *region)
 										   : 0;
 }
 
+/* Returns whether the cluster may have had a key that only the image has. A position without a
+ * revision is that of its own writes. */
+static bool may_have_removed(const struct blx__region *region)
+{
+	return blx__region_same_history(&region->staging.origin.fork, &region->position) ||
+	       (region->position.revision == 0 &&
+		       blx__region_id_equal(region->family, region->claim.family));
+}
+
 bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2])
 {
 	const struct blx__region_origin *origin = &region->staging.origin;
 	const struct blx__item *any = items[0] != NULL ? items[0] : items[1];
-	bool is_fork = blx__region_same_history(&origin->fork, &region->position);
 	uint64_t shared = blx__region_shared(region);
 
 	if (blx__region_key_is_local(blx__item_key(any), any->key_len)) {
 		return false;
 	}
 	if (items[0] == NULL) {
-		return is_fork && items[1]->mod_revision < origin->revision;
+		return may_have_removed(region) && items[1]->mod_revision < origin->revision;
 	}
 	return items[0]->mod_revision > shared && !has_same_value(items[0], items[1]);
 }
@@ -95,7 +103,7 @@ static bool is_before_fork(const struct blx__region *region)
 bool blx__region_has_loss(const struct blx__region *region, const struct blx__tree *own,
 	const struct blx__tree *staged)
 {
-	bool is_fork = blx__region_same_history(&region->staging.origin.fork, &region->position);
+	bool sees_removals = may_have_removed(region);
 	const struct blx__item *items[2];
 	struct blx__tree_pair pair;
 
@@ -104,7 +112,7 @@ bool blx__region_has_loss(const struct blx__region *region, const struct blx__tr
 		return false;
 	}
 	blx__tree_pair_begin(&pair, own, staged, &(struct blx__key){.len = 0});
-	while ((is_fork || pair.next[0] != NULL) && blx__tree_pair_next(&pair, items)) {
+	while ((sees_removals || pair.next[0] != NULL) && blx__tree_pair_next(&pair, items)) {
 		if (blx__region_is_lost(region, items)) {
 			return true;
 		}

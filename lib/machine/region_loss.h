@@ -6,6 +6,8 @@
  * If that history has forked from this one, a value is lost if it was written after the fork and
  * the image has another one or none. A removal is lost if the image still has the value of before
  * the fork. If the fork is unknown, or is a cut, every value counts that the image does not have.
+ * An old primary of the same family then takes each key of an earlier epoch that it lacks as
+ * removed.
  */
 #ifndef BLX_MACHINE_REGION_LOSS_H
 #define BLX_MACHINE_REGION_LOSS_H

@@ -4,6 +4,7 @@
 #include "machine/cargo.h"
 #include "machine/ledger_command.h"
 #include "machine/region.h"
+#include "store/txn.h"
 #include "support/test.h"
 
 static const struct blx__region_claim source = {.family = {{9}}, .primary = {{9}}, .epoch = 1};
@@ -96,6 +97,20 @@ static int apply(uint64_t from, const char *key, uint64_t revision)
 		key, revision);
 }
 
+static void erase(const char *key)
+{
+	struct blx__buf body = {0};
+
+	entries_body(&body, BLX__TXN_DELETE, key, NULL, 0);
+	entries_begin(&one);
+	entries_add(
+		&one, &(struct blx__command){
+			      .kind = BLX__COMMAND_TXN, .body = body.data, .body_len = body.len});
+	cr_assert_eq(entries_end(&one), 0);
+	cr_assert_eq(one.replies[0].code, 0);
+	blx__buf_finish(&body);
+}
+
 static uint64_t keys(void)
 {
 	return blx__tree_count(blx__machine_inside(one.machine).tree);
@@ -121,6 +136,47 @@ Test(region, an_image_appears_at_once_also_after_a_snapshot, .init = begin, .fin
 	cr_assert_eq(stage(1, true, "b"), 0);
 	cr_assert_eq(keys(), 2);
 	cr_assert_eq(blx__tree_count(blx__machine_inside(one.machine).ledger), 1);
+}
+
+Test(region, an_order_to_discard_ends_if_there_is_nothing_to_discard, .init = begin, .fini = end)
+{
+	struct blx__region_command follow = {.verb = BLX__REGION_FOLLOW,
+		.is_forced = true,
+		.bytes = {(const uint8_t *)"unix:/s", 7}};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(run(follow), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = source}), 0);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND);
+}
+
+Test(region, a_removal_is_not_dropped_unseen_if_the_fork_is_unknown, .init = begin, .fini = end)
+{
+	struct blx__region_claim later = {source.family, source.primary, 5};
+	struct blx__region_command image = {.verb = BLX__REGION_STAGE,
+		.to = {source.primary, later.epoch, 30, 0},
+		.origin = {.fork = {source.primary, 4, 19, 0}, .revision = 20},
+		.run = 2,
+		.is_last = true};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+	erase("a");
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_DEMOTE}), 0);
+	cr_assert_eq(run((struct blx__region_command){
+			     .verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}}),
+		0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = later}), 0);
+
+	image.from = region()->position;
+	cr_assert_eq(run_with(image, "a", 5), 0);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
 }
 
 Test(region, a_gap_a_copy_and_an_older_epoch_are_refused, .init = begin, .fini = end)
