@@ -19,7 +19,10 @@ void sim_cluster_link_all(struct sim_cluster *cluster)
 		for (to = 0; to < SIM_HOSTS_MAX; to++) {
 			struct sim_link *link = &cluster->net.links[from][to];
 
-			link->latency_ns = cluster->plan->latency_ns;
+			link->latency_ns =
+				sim_cluster_side(cluster, from) == sim_cluster_side(cluster, to)
+					? cluster->plan->latency_ns
+					: cluster->plan->far_ns;
 			link->jitter_ns = cluster->plan->jitter_ns;
 			sim_net_cut(&cluster->net, from, to, false);
 		}
@@ -37,6 +40,7 @@ bool sim_cluster_create(
 	sim_net_init(&cluster->net, world);
 	cluster->net.give_up_ns = plan->give_up_ns;
 	sim_checks_init(&cluster->checks, world);
+	sim_checks_init(&cluster->far_checks, world);
 	sim_copies_init(&cluster->copies, world);
 	if (cluster->vms != NULL) {
 		cluster->copies.kind = &sim_vm_units;
@@ -68,6 +72,7 @@ void sim_cluster_finish(struct sim_cluster *cluster)
 	}
 	sim_net_finish(&cluster->net);
 	sim_checks_finish(&cluster->checks);
+	sim_checks_finish(&cluster->far_checks);
 }
 
 struct sim_member *sim_cluster_leader(struct sim_cluster *cluster)

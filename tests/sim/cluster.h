@@ -14,9 +14,11 @@ struct sim_cluster {
 	const struct sim_plan *plan; /* borrowed */
 	struct sim_net net;
 	struct sim_checks checks;
+	struct sim_checks far_checks; /* of the members from plan->near on, if that is not 0 */
 	struct sim_copies copies;
-	struct sim_vms *vms;       /* borrowed; NULL: the units are those of plain services */
-	struct sim_groups *groups; /* borrowed; NULL: there is only the system group */
+	struct sim_regions *regions; /* borrowed; NULL: all members are of one cluster */
+	struct sim_vms *vms;         /* borrowed; NULL: the units are those of plain services */
+	struct sim_groups *groups;   /* borrowed; NULL: there is only the system group */
 	struct sim_member members[SIM_HOSTS_MAX];
 	unsigned count; /* that were ever made */
 	bool over;      /* who stops now is not started again */
@@ -25,6 +27,17 @@ struct sim_cluster {
 	void (*on_end)(struct sim_member *member, void *data);
 	void *data;
 };
+
+/* Returns 1 for a member of the second cluster, and otherwise 0. */
+static inline unsigned sim_cluster_side(const struct sim_cluster *cluster, unsigned number)
+{
+	return cluster->plan->near > 0 && number >= cluster->plan->near;
+}
+
+static inline struct sim_checks *sim_cluster_checks(struct sim_cluster *cluster, unsigned number)
+{
+	return sim_cluster_side(cluster, number) == 0 ? &cluster->checks : &cluster->far_checks;
+}
 
 /* Founded, and started. False: that failed, and the world says how. */
 bool sim_cluster_create(

@@ -45,6 +45,7 @@ struct wanted {
 	bool services;
 	bool vms;
 	bool groups;
+	bool regions;
 	unsigned crowd;
 	bool expect_failure;
 	bool no_shrink;
@@ -79,6 +80,9 @@ static void adjust(struct sim_plan *plan, void *data)
 	if (wanted->groups) {
 		sim_plan_groups(plan);
 	}
+	if (wanted->regions) {
+		sim_plan_regions(plan);
+	}
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
 	plan->keys = wanted->keys != 0 ? wanted->keys : plan->keys;
@@ -107,6 +111,10 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->clients = 2;
 	}
 	plan->faults = wanted->faults_given ? wanted->faults : plan->faults;
+	if (wanted->regions) {
+		plan->members = plan->members > plan->near ? plan->members : plan->near + 1;
+		plan->faults &= ~(unsigned)SIM_FAULTS_OF_ONE;
+	}
 }
 
 static void total_add_vms(struct sim_vm_counters *total, const struct sim_vm_counters *run)
@@ -171,6 +179,9 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	total_add_vms(&total->vms, &outcome->vms);
 	for (i = 0; i < SIM_GROUP_COUNTERS; i++) {
 		total->groups[i] += outcome->groups[i];
+	}
+	for (i = 0; i < SIM_REGION_COUNTERS; i++) {
+		total->regions[i] += outcome->regions[i];
 	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
@@ -254,6 +265,10 @@ static void print_groups(const struct wanted *wanted)
 	for (i = 0; wanted->groups && i < SIM_GROUP_COUNTERS; i++) {
 		printf("%" PRIu64 " %s%s", wanted->total.groups[i], sim_group_counter_name(i),
 			i + 1 < SIM_GROUP_COUNTERS ? ", " : "\n");
+	}
+	for (i = 0; wanted->regions && i < SIM_REGION_COUNTERS; i++) {
+		printf("%" PRIu64 " %s%s", wanted->total.regions[i], sim_region_counter_name(i),
+			i + 1 < SIM_REGION_COUNTERS ? ", " : "\n");
 	}
 }
 
@@ -423,6 +438,7 @@ static const char usage[] =
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them\n"
+	"  --regions        two clusters far apart, which follow each other and are promoted\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
 	"stale-read\n"
 	"                   early-ack lying-disk apply-twice forget-vote skip-entry\n"
@@ -434,6 +450,8 @@ static const char usage[] =
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
+	"                   stream-gap old-epoch half-deal blind-diff short-lease\n"
+	"                   (with --regions)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
@@ -462,6 +480,7 @@ enum option_id {
 	OPT_SERVICES,
 	OPT_VMS,
 	OPT_GROUPS,
+	OPT_REGIONS,
 	OPT_CROWD,
 	OPT_MUTATE,
 	OPT_FOUND_BY,
@@ -486,6 +505,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"grow", no_argument, NULL, OPT_GROW}, {"upgrade", no_argument, NULL, OPT_UPGRADE},
 	{"services", no_argument, NULL, OPT_SERVICES}, {"vms", no_argument, NULL, OPT_VMS},
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
+	{"regions", no_argument, NULL, OPT_REGIONS},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
@@ -581,6 +601,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->vms;
 	case OPT_GROUPS:
 		return &wanted->groups;
+	case OPT_REGIONS:
+		return &wanted->regions;
 	case OPT_NO_SHRINK:
 		return &wanted->no_shrink;
 	case OPT_UPDATE:

@@ -40,6 +40,7 @@ void sim_member_init(struct sim_member *member, struct sim_cluster *cluster, uns
 	member->state = SIM_MEMBER_NONE;
 	(void)snprintf(member->name, sizeof member->name, "%c", (char)('A' + number));
 	(void)snprintf(member->address, sizeof member->address, "10.0.0.%u:7000", number + 1);
+	(void)snprintf(member->socket, sizeof member->socket, SIM_SOCKET, number + 1);
 	sim_env_init(&member->env, &cluster->net, number, member->name);
 	sim_manager_init(&member->manager, &member->env, &cluster->copies, number);
 	member->env.after = on_after;
@@ -69,17 +70,21 @@ bool sim_member_found(struct sim_member *member, unsigned founders)
 		.dir = DIR,
 		.cluster = "sim",
 		.name = member->name,
-		.founders = list,
-		.count = founders};
+		.founders = list};
+	const struct sim_cluster *cluster = member->cluster;
 	blx_error error = BLX_ERROR_INIT;
 	unsigned i;
 	int rv;
 
 	for (i = 0; i < founders; i++) {
-		list[i] = (struct blx__founder){.name = member->cluster->members[i].name,
-			.address = member->cluster->members[i].address};
-		if (member->cluster->plan->keys_shown) {
-			list[i].pins = (struct blx__pins){.count = 1, .list = {sim_host_pin(i)}};
+		struct blx__founder founder = {
+			.name = cluster->members[i].name, .address = cluster->members[i].address};
+
+		if (cluster->plan->keys_shown) {
+			founder.pins = (struct blx__pins){.count = 1, .list = {sim_host_pin(i)}};
+		}
+		if (sim_cluster_side(cluster, i) == sim_cluster_side(cluster, member->number)) {
+			list[opts.count++] = founder;
 		}
 	}
 	sim_env_enter(&member->env, true);
@@ -161,8 +166,8 @@ static void on_after(struct sim_env *env, void *data)
 		on_failed(member);
 	}
 	if (view.is_leader && !member->leads) {
-		sim_checks_leads(&member->cluster->checks, BLX__SYSTEM_GROUP, member->number,
-			member->name, view.term);
+		sim_checks_leads(sim_cluster_checks(member->cluster, member->number),
+			BLX__SYSTEM_GROUP, member->number, member->name, view.term);
 	} else if (!view.is_leader && member->leads) {
 		sim_tell(env->world, member->name, "no longer leads, in term %llu",
 			(unsigned long long)view.term);
@@ -179,6 +184,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	const struct sim_plan *plan = member->cluster->plan;
 	struct blx__node_opts opts = {.env = &member->env.env,
 		.data_dir = DIR,
+		.socket_path = plan->near > 0 ? member->socket : NULL,
 		.insecure_transport = !plan->keys_shown,
 		.join_ms = JOIN_MS,
 		.lease_reads = plan->leases,

@@ -28,6 +28,7 @@ struct sim_member {
 	unsigned number;
 	char name[8];
 	char address[32];
+	char socket[32];
 	enum sim_member_state state;
 	struct blx__node *node;
 	unsigned incarnation;

@@ -10,6 +10,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__record_decode',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
+  'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin']
 sim_link_args = []
 foreach name : sim_taps
@@ -23,6 +24,7 @@ blixard_sim = executable('blixard-sim',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
+    'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'watchers.c', 'wish.c', 'workload.c', 'world.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -76,6 +78,16 @@ test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..40', '1..8', 
 if plain
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
+endif
+
+# Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
+test('sim-regions', blixard_sim, args: ['--regions', '--seeds', ['1..100', '1..10', '1..3'][part], '-j', '2'],
+  suite: 'sim', timeout: 300)
+if plain
+  test('sim-regions-twice', blixard_sim, args: ['--regions', '--seeds', '1..6', '--twice'], suite: 'sim',
+    timeout: 300)
+  test('sim-regions-regressions', blixard_sim,
+    args: ['--regions', '--seeds-file', files('regressions-regions')], suite: 'sim', timeout: 300)
 endif
 
 # A disk that is full is no reason to end, nor not to start; and what members write does not fill
@@ -161,6 +173,11 @@ if plain
       'no-freeze': ['two groups', '1..1000', '--groups'],
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
+      'stream-gap': ['has a gap', '1..300', '--regions'],
+      'old-epoch': ['fenced', '1..300', '--regions'],
+      'half-deal': ['over groups', '1..300', '--regions'],
+      'blind-diff': ['diff', '1..300', '--regions'],
+      'short-lease': ['full time', '1..300', '--regions'],
       'early-format': ['unsupported version', '1..300', '--upgrade'],
     }
     test('sim-finds-' + name.replace(':', '-'), blixard_sim,

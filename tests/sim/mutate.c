@@ -18,6 +18,7 @@
 #include "group/reads.h"
 #include "plan/deciders.h"
 #include "raft/libraft.h"
+#include "regions.h"
 #include "wal/wal.h"
 #include "watch/leases.h"
 #include "watch/stream.h"
@@ -29,7 +30,6 @@
 struct sim_mutations sim_mutations;
 
 static struct sim_cluster *tapped;
-static struct sim_checks *taps;
 static unsigned taps_trailing;
 static bool is_applying;
 
@@ -39,7 +39,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"keep-strays", "keep-departed", "take-node", "forget-lease", "forget-left", "early-format",
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
 	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
-	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader"};
+	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader",
+	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease"};
 
 bool sim_mutations_parse(const char *text)
 {
@@ -63,7 +64,6 @@ bool sim_mutations_parse(const char *text)
 void sim_taps_set(struct sim_cluster *cluster, unsigned trailing)
 {
 	tapped = cluster;
-	taps = &cluster->checks;
 	taps_trailing = trailing;
 }
 
@@ -78,6 +78,12 @@ bool sim_taps_applying(void)
 }
 
 /* ---- what is applied ---- */
+
+/* Returns those of the running member's cluster. */
+static struct sim_checks *taps(void)
+{
+	return sim_cluster_checks(tapped, sim_env_current()->host.number);
+}
 
 int __real_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data);
@@ -108,14 +114,17 @@ static void on_reply(void *data, const struct blx__entry_header *header, unsigne
 	if (tap->first && tapped->groups != NULL) {
 		sim_groups_see(tapped->groups, tap->machine, reply);
 	}
+	if (tap->first && tapped->regions != NULL) {
+		sim_regions_see(tapped->regions, tap->machine, reply);
+	}
 	if (tap->first && tap->machine->group == BLX__SYSTEM_GROUP &&
 		blx__entry_next(&tap->entry, &bytes, &len) &&
 		blx__command_decode(bytes, len, &command) == 0 && command.session != 0 &&
 		reply->code == 0 && reply->revision > tap->revision) {
-		sim_checks_done(taps, &(struct sim_done){.session = command.session,
-					      .seq = command.seq,
-					      .index = tap->index,
-					      .revision = reply->revision});
+		sim_checks_done(taps(), &(struct sim_done){.session = command.session,
+						.seq = command.seq,
+						.index = tap->index,
+						.revision = reply->revision});
 	}
 	if (reply->code == 0 && reply->revision > tap->revision) {
 		tap->revision = reply->revision;
@@ -130,14 +139,14 @@ static void tell_applied(
 	struct blx__machine_stats stats;
 
 	blx__machine_stats_get(machine, &stats);
-	sim_checks_applied(taps, &(struct sim_apply){.group = machine->group,
-					 .member = env->host.number,
-					 .name = env->host.name,
-					 .index = index,
-					 .term = term,
-					 .digest = digest,
-					 .state = stats.hash,
-					 .revision = stats.revision});
+	sim_checks_applied(taps(), &(struct sim_apply){.group = machine->group,
+					   .member = env->host.number,
+					   .name = env->host.name,
+					   .index = index,
+					   .term = term,
+					   .digest = digest,
+					   .state = stats.hash,
+					   .revision = stats.revision});
 }
 
 /* Are the views what a look at everything gives? */
@@ -151,7 +160,7 @@ static void check_views(struct blx__node *node)
 	image = blx__machine_pin(node->group->machine);
 	if (image != NULL &&
 		!blx__views_are_right(node->system.refresh.views, blx__image_tree(image))) {
-		sim_fail(taps->world, "%s: a view is not what is there",
+		sim_fail(tapped->world, "%s: a view is not what is there",
 			sim_env_current()->host.name);
 	}
 	blx__image_unref(image);
@@ -176,7 +185,7 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 	if (sim_env_current() == NULL) {
 		return __real_blx__machine_apply(machine, index, term, data, len, cb, cb_data);
 	}
-	tap.first = sim_checks_is_first(taps, machine->group, index) &&
+	tap.first = sim_checks_is_first(taps(), machine->group, index) &&
 		    blx__entry_read(data, len, &tap.entry) == 0;
 	before = blx__machine_revision(machine);
 	tap.revision = before;
@@ -188,11 +197,13 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 		rv = __real_blx__machine_apply(machine, index, term, data, len, on_reply, &tap);
 		is_applying = false;
 	}
-	if (rv == 0 && tapped->groups == NULL && sim_checks_is_first(taps, machine->group, index)) {
-		sim_checks_changed(taps, node->system.watches.history, before + 1,
+	if (rv == 0 && tapped->groups == NULL && tapped->regions == NULL &&
+		sim_checks_is_first(taps(), machine->group, index)) {
+		sim_checks_changed(taps(), node->system.watches.history, before + 1,
 			blx__machine_revision(machine));
 	}
-	if (rv == 0 && is_system && index % 16 == 0) {
+	/* With shards, the tree also has keys that do not count. */
+	if (rv == 0 && is_system && index % 16 == 0 && machine->holdings.count == 0) {
 		check_views(node);
 	}
 	if (rv == 0) {
@@ -210,7 +221,8 @@ int __wrap_blx__machine_restore(struct blx__machine *machine, const struct blx__
 
 	if (rv == 0 && env != NULL) {
 		blx__machine_stats_get(machine, &stats);
-		sim_checks_restored(taps, machine->group, env->host.name, stats.index, stats.hash);
+		sim_checks_restored(
+			taps(), machine->group, env->host.name, stats.index, stats.hash);
 	}
 	return rv;
 }
@@ -286,8 +298,11 @@ void __wrap_blx__leases_pass(struct blx__leases *leases, uint64_t ns);
 /* The leader's clock is far faster than it may be. */
 void __wrap_blx__leases_pass(struct blx__leases *leases, uint64_t ns)
 {
-	__real_blx__leases_pass(
-		leases, ns * (sim_mutations.which == SIM_MUTATE_FAST_LEASE ? 2 : 1));
+	bool is_fast = sim_mutations.which == SIM_MUTATE_FAST_LEASE ||
+		       (sim_mutations.which == SIM_MUTATE_SHORT_LEASE && tapped->regions != NULL &&
+			       sim_regions_here(tapped->regions)->region.claim.epoch > 0);
+
+	__real_blx__leases_pass(leases, ns * (is_fast ? 2 : 1));
 }
 
 int __real_blx__callers_record(struct blx__callers *callers, uint32_t slot,
@@ -405,7 +420,7 @@ void __wrap_raft_set_snapshot_trailing(struct raft *r, unsigned n)
 {
 	/* In a shared log, an idle group that keeps more than it wants to would keep old segments.
 	 */
-	bool is_own = taps_trailing == 0 || (tapped->groups != NULL && n < taps_trailing);
+	bool is_own = taps_trailing == 0 || (tapped->plan->groups > 0 && n < taps_trailing);
 
 	__real_raft_set_snapshot_trailing(r, is_own ? n : taps_trailing);
 }

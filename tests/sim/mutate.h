@@ -56,6 +56,11 @@ enum sim_mutation {
 	SIM_MUTATE_LOST_SESSIONS, /* slots move without the sessions */
 	SIM_MUTATE_NO_RESOLVER,   /* leaders do not ask about old parts */
 	SIM_MUTATE_ANY_LEADER,    /* members believe the messages of raft of a learner */
+	SIM_MUTATE_STREAM_GAP,    /* a source leaves a transaction out of its feed */
+	SIM_MUTATE_OLD_EPOCH,     /* a cluster takes writes although it knows a higher epoch */
+	SIM_MUTATE_HALF_DEAL,     /* a follower misses a part of a transaction over groups */
+	SIM_MUTATE_BLIND_DIFF,    /* the diff leaves out removals */
+	SIM_MUTATE_SHORT_LEASE,   /* the time of leases passes twice as fast after a promotion */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 

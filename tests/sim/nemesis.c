@@ -53,10 +53,9 @@ static void on_mend(struct sim_event *event)
 	sim_tell(nemesis->cluster->world, NULL, "the network is whole again");
 }
 
-static void partition(struct sim_nemesis *nemesis)
+static void partition(struct sim_nemesis *nemesis, uint64_t sides)
 {
 	struct sim_cluster *cluster = nemesis->cluster;
-	uint64_t sides = blx__rng_u64(&nemesis->rng);
 	char left[SIM_HOSTS_MAX + 1] = "";
 	unsigned i;
 	unsigned k;
@@ -403,7 +402,7 @@ static void inflict(struct sim_nemesis *nemesis, enum sim_fault fault)
 {
 	switch (fault) {
 	case SIM_FAULT_PARTITION:
-		partition(nemesis);
+		partition(nemesis, blx__rng_u64(&nemesis->rng));
 		break;
 	case SIM_FAULT_ONE_WAY:
 		one_way(nemesis);
@@ -522,6 +521,15 @@ void sim_nemesis_init(
 void sim_nemesis_begin(struct sim_nemesis *nemesis)
 {
 	again(nemesis);
+}
+
+void sim_nemesis_sever(struct sim_nemesis *nemesis)
+{
+	const struct sim_plan *plan = nemesis->cluster->plan;
+
+	if (sim_event_pending(&nemesis->next) && (plan->faults & SIM_FAULT_PARTITION) != 0) {
+		partition(nemesis, (1u << plan->near) - 1);
+	}
 }
 
 static void mend_member(struct sim_nemesis *nemesis, struct sim_member *member)

@@ -30,6 +30,9 @@ void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member);
 void sim_nemesis_aim_after(
 	struct sim_nemesis *nemesis, struct sim_member *member, uint64_t delay_ns);
 
+/* Cuts the links between two clusters for some time, if the plan allows that. */
+void sim_nemesis_sever(struct sim_nemesis *nemesis);
+
 /* No more of it, and all that can be mended is. */
 void sim_nemesis_end(struct sim_nemesis *nemesis);
 

@@ -46,6 +46,7 @@ struct conn {
 	struct sim_event syn;
 	uint64_t syn_until_ns;
 	char *address; /* owned */
+	bool is_unix;
 	bool has_keys; /* both ends show theirs */
 	struct blx__channel channel;
 };
@@ -410,6 +411,9 @@ static struct blx__far_end far_end_of(const struct conn *conn, unsigned side)
 {
 	unsigned key = conn->net->hosts[conn->hosts[1 - side]]->key;
 
+	if (conn->is_unix) {
+		return (struct blx__far_end){.kind = BLX__FAR_USER};
+	}
 	return conn->has_keys ? (struct blx__far_end){.kind = BLX__FAR_KEY,
 					.protocol = conn->channel.protocol,
 					.pin = sim_host_pin(key)}
@@ -423,7 +427,7 @@ static bool is_accepted(struct conn *conn, const struct sim_host *host)
 	struct blx__pin own = sim_host_pin(host->key);
 
 	if (!conn->has_keys) {
-		return !host->table.has_key || host->trust.plain;
+		return conn->is_unix || !host->table.has_key || host->trust.plain;
 	}
 	if (!blx__pins_have(&conn->channel.pins, &own)) {
 		stream_end(conn->ends[0], BLX_EPERM, "the other end has another key");
@@ -479,15 +483,16 @@ static bool parse_host(const char *address, unsigned *ret_number)
 	unsigned number;
 	unsigned port;
 
-	if (sscanf(address, "10.0.0.%u:%u", &number, &port) != 2 || number == 0 ||
-		number > SIM_HOSTS_MAX) {
+	if ((sscanf(address, "10.0.0.%u:%u", &number, &port) != 2 &&
+		    sscanf(address, "unix:" SIM_SOCKET, &number) != 1) ||
+		number == 0 || number > SIM_HOSTS_MAX) {
 		return false;
 	}
 	*ret_number = number - 1;
 	return true;
 }
 
-static struct conn *conn_create(struct sim_net *net, unsigned from, unsigned to)
+static struct conn *conn_create(struct sim_net *net, unsigned from, unsigned to, bool is_unix)
 {
 	struct conn *conn = sim_alloc(sizeof *conn);
 	char address[32];
@@ -496,7 +501,8 @@ static struct conn *conn_create(struct sim_net *net, unsigned from, unsigned to)
 	conn->net = net;
 	conn->hosts[0] = from;
 	conn->hosts[1] = to;
-	(void)snprintf(address, sizeof address, HOST_PORT, to + 1);
+	conn->is_unix = is_unix;
+	(void)snprintf(address, sizeof address, is_unix ? "unix:" SIM_SOCKET : HOST_PORT, to + 1);
 	conn->address = sim_text(address);
 	sim_event_init(&conn->syn, on_syn, conn);
 	for (side = 0; side < 2; side++) {
@@ -559,7 +565,7 @@ static int on_connect(struct blx__net *table, const char *address,
 	if (!parse_host(address, &to)) {
 		return blx__error_set(error, BLX_EINVAL, "connect to %s: no such address", address);
 	}
-	conn = conn_create(host->net, host->number, to);
+	conn = conn_create(host->net, host->number, to, address[0] == 'u');
 	if (host->net->hosts[to] == host->net->diverted && host->number != host->net->diverted_to) {
 		conn->hosts[1] = host->net->diverted_to;
 	}

@@ -18,6 +18,9 @@
 
 #define SIM_HOSTS_MAX 16
 
+/* The unix socket of a host, from 1. Others reach it over their links, as through a tunnel. */
+#define SIM_SOCKET "/run/%u"
+
 struct sim_link {
 	bool cut;
 	uint64_t latency_ns;

@@ -3,6 +3,7 @@
 
 #include "machine/cargo.h"
 #include "machine/ledger_command.h"
+#include "machine/region.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -195,13 +196,50 @@ void sim_plan_groups(struct sim_plan *plan)
 	plan->snapshot_entries += 40;
 }
 
+void sim_plan_regions(struct sim_plan *plan)
+{
+	static const unsigned sizes[] = {1, 1, 2, 3, 3};
+	struct blx__rng rng;
+
+	blx__rng_init(&rng, ~plan->seed * UINT64_C(0xbf58476d1ce4e5b9));
+	(void)blx__rng_u64(&rng);
+	plan->near = sizes[blx__rng_below(&rng, 5)];
+	plan->members = plan->near + sizes[blx__rng_below(&rng, 5)];
+	plan->far_ns = sim_spread(&rng, 5 * SIM_MS, 120 * SIM_MS);
+	plan->history_bytes = sim_chance(&rng, 600) ? sim_spread(&rng, 1024, 32768) : 0;
+	plan->groups = sim_chance(&rng, 400) ? (unsigned)sim_between(&rng, 1, 3) : 0;
+	plan->tellers = (unsigned)sim_between(&rng, 1, 3);
+	plan->accounts = (unsigned)sim_between(&rng, 3, SIM_ACCOUNTS_MAX);
+	plan->rule_ns = sim_spread(&rng, 500 * SIM_MS, 4 * SIM_S);
+	plan->aims = 1u << sim_between(&rng, 1, BLX__REGION_VERBS - 1);
+	plan->aims |= (unsigned)blx__rng_below(&rng, 1u << BLX__REGION_APPLY);
+	/* An image then has several pieces, or even needs several answers. */
+	plan->ballast = sim_chance(&rng, 200) ? 70 * 1024 : 0;
+	plan->ballast = sim_chance(&rng, 20) ? 1024 * 1024 : plan->ballast;
+	plan->faults |= sim_chance(&rng, 500) ? SIM_FAULT_KILL : 0;
+	plan->faults |= sim_chance(&rng, 500) ? SIM_FAULT_PARTITION : 0;
+	plan->fault_ns *= 3; /* others are aimed */
+	plan->chaos_ns += 4 * SIM_S;
+	plan->services = false;
+	plan->operators = plan->starters = plan->watchers = plan->tenants = 0;
+	plan->clients = 1;
+	plan->think_ms = (unsigned)sim_spread(&rng, 60, 400);
+	plan->log_bytes = 16 * plan->log_bytes; /* snapshots cost most of the time */
+	plan->snapshot_entries += 40;
+}
+
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size)
 {
 	char faults[256];
 	char groups[96] = "";
 
 	sim_faults_format(plan->faults, faults, sizeof faults);
-	if (plan->groups > 0) {
+	if (plan->near > 0) {
+		(void)snprintf(groups, sizeof groups,
+			", clusters of %u and %u, %u ms apart, %u groups, history of %zu bytes",
+			plan->near, plan->members - plan->near, (unsigned)(plan->far_ns / SIM_MS),
+			plan->groups, plan->history_bytes);
+	} else if (plan->groups > 0) {
 		(void)snprintf(groups, sizeof groups, ", %u groups of %u, %u tellers, %u accounts",
 			plan->groups, plan->replicas, plan->tellers, plan->accounts);
 	}

@@ -35,6 +35,10 @@ enum sim_fault {
 	SIM_FAULT_ALL = (1 << 17) - 1
 };
 
+/* These assume that all members are of one cluster. */
+#define SIM_FAULTS_OF_ONE                                                                          \
+	(SIM_FAULT_MEMBERS | SIM_FAULT_TRANSFER | SIM_FAULT_WIPE | SIM_FAULT_GHOST)
+
 #define SIM_FAULTS       17
 
 #define SIM_GROUPS_MAX   16
@@ -68,6 +72,9 @@ struct sim_plan {
 	uint64_t rule_ns;  /* mean time between two changes of the rules */
 	int64_t node_cpu;  /* the capacity of each member's node */
 	unsigned keys;
+	unsigned near;        /* members of the first of two clusters; 0: there is one cluster */
+	uint64_t far_ns;      /* the latency between the two */
+	size_t history_bytes; /* of each replica; 0: as the library wants */
 	unsigned value_max;
 	unsigned faults;
 	uint64_t fault_ns;    /* mean time between two */
@@ -106,6 +113,10 @@ void sim_plan_vms(struct sim_plan *plan, unsigned crowd);
 
 /* Makes it a run with shards. */
 void sim_plan_groups(struct sim_plan *plan);
+
+/* Makes it a run with two clusters. Its aims are verbs of machine/region.h, and its ballast is the
+ * size of three values. */
+void sim_plan_regions(struct sim_plan *plan);
 
 /* One line. */
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size);

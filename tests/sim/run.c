@@ -272,6 +272,24 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	}
 }
 
+static void run_regions(struct run *run, const struct sim_plan *plan)
+{
+	if (!sim_cluster_create(&run->cluster, &run->world, plan)) {
+		return;
+	}
+	sim_regions_begin(run->cluster.regions);
+	sim_guests_begin(&run->guests);
+	sim_nemesis_begin(&run->nemesis);
+	run_until(run, plan->chaos_ns, plan->steps_max);
+	if (!run->world.failed) {
+		sim_nemesis_end(&run->nemesis);
+		sim_regions_settle(run->cluster.regions);
+	}
+	if (!run->world.failed) {
+		run_down(run);
+	}
+}
+
 static void outcome_of(const struct run *run, struct sim_outcome *ret)
 {
 	unsigned i;
@@ -316,8 +334,12 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 	if (run->cluster.groups != NULL) {
 		memcpy(ret->groups, run->cluster.groups->counters, sizeof ret->groups);
 	}
+	if (run->cluster.regions != NULL) {
+		memcpy(ret->regions, run->cluster.regions->counters, sizeof ret->regions);
+	}
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		ret->applied += run->cluster.checks.logs[i].last_index;
+		ret->applied += run->cluster.checks.logs[i].last_index +
+				run->cluster.far_checks.logs[i].last_index;
 	}
 	memcpy(ret->failure, run->world.failure, sizeof ret->failure);
 	memcpy(ret->faults, run->nemesis.count, sizeof ret->faults);
@@ -357,14 +379,17 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_strangers_init(&run->strangers, &run->guests);
 	sim_operators_init(&run->operators, &run->guests);
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
-	run->cluster.groups =
-		plan->groups > 0 ? sim_groups_create(&run->guests, &run->nemesis) : NULL;
+	if (plan->near > 0) {
+		run->cluster.regions = sim_regions_create(&run->guests, &run->nemesis);
+	} else if (plan->groups > 0) {
+		run->cluster.groups = sim_groups_create(&run->guests, &run->nemesis);
+	}
 	sim_nemesis_init(&run->nemesis, &run->cluster, &run->admin);
 	sim_upgrader_init(&run->upgrader, &run->cluster);
 	sim_grower_init(&run->grower, &run->cluster, &run->admin);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);
-	run_all(run, plan);
+	(plan->near > 0 ? run_regions : run_all)(run, plan);
 	if (run->world.failed && run->cluster.groups != NULL) {
 		sim_groups_tell(run->cluster.groups);
 	}
@@ -375,6 +400,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_cluster_finish(&run->cluster);
 	sim_vm_operators_finish(&run->vm_operators);
 	sim_groups_destroy(run->cluster.groups);
+	sim_regions_destroy(run->cluster.regions);
 	sim_vms_destroy(run->cluster.vms);
 	sim_world_finish(&run->world);
 	blx__log_set(NULL, 0, NULL);

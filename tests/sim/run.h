@@ -8,6 +8,7 @@
 
 #include "groups.h"
 #include "plan.h"
+#include "regions.h"
 #include "vms.h"
 
 #include <stdbool.h>
@@ -58,6 +59,7 @@ struct sim_outcome {
 	uint64_t crashed;
 	struct sim_vm_counters vms;
 	uint64_t groups[SIM_GROUP_COUNTERS];
+	uint64_t regions[SIM_REGION_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
 };
 

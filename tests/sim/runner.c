@@ -274,6 +274,7 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		plan->leases ? " --leases" : "", plan->rules ? " --rules" : "",
 		plan->grow         ? " --grow"
 		: plan->upgrade    ? " --upgrade"
+		: plan->near > 0   ? " --regions"
 		: plan->groups > 0 ? " --groups"
 				   : "",
 		plan->operators > 0 ? " --services"
