@@ -344,7 +344,8 @@ enum blx_pool_kind {
 enum blx_token_role {
 	BLX_TOKEN_VOTER = 0, /* "voter": joins as a learner, and is promoted once it runs */
 	BLX_TOKEN_LEARNER = 1,
-	BLX_TOKEN_CLIENT = 2
+	BLX_TOKEN_CLIENT = 2,
+	BLX_TOKEN_REGION = 3 /* another cluster, which pairs with this one: blixard/region.h */
 };
 
 enum blx_token_state {

@@ -46,8 +46,10 @@ static int invite_check(const char *token, struct blx__invite *ret_invite, blx_e
 					     "\"blixard token create\" printed");
 	}
 	if (ret_invite->role != BLX_TOKEN_CLIENT) {
-		return blx__error_set(error, BLX_EINVAL,
-			"enroll: this token is for a member; use \"blixard cluster join\"");
+		return blx__error_set(error, BLX_EINVAL, "enroll: this token is for %s",
+			ret_invite->role == BLX_TOKEN_REGION
+				? "a cluster; use \"blixard region follow\""
+				: "a member; use \"blixard cluster join\"");
 	}
 	if (ret_invite->hosts[0].pins.count == 0) {
 		return blx__error_set(error, BLX_EINVAL,

@@ -92,6 +92,10 @@ static int request_sign(struct join *join, struct blx__join *request)
 	*request = (struct blx__join){.is_made = opts->is_made};
 	memcpy(request->name, opts->invite->name, sizeof request->name);
 	(void)snprintf(request->address, sizeof request->address, "%s", opts->address);
+	if (opts->pair != NULL) {
+		request->pair = (const uint8_t *)opts->pair;
+		request->pair_len = strlen(opts->pair);
+	}
 	if (opts->key != NULL) {
 		blx__conn_far_end(join->conn, &far_end);
 		request->pin = opts->key->pin;

@@ -19,6 +19,7 @@ struct blx__join_opts {
 	const struct blx__invite *invite;
 	const struct blx__keypair *key; /* NULL: the cluster does not encrypt */
 	const char *address;            /* of the new member for the others; empty: a client */
+	const char *pair;               /* request/pair.h; NULL: this process joins itself */
 	bool is_made;                   /* report that the data directory is complete */
 	uint32_t timeout_ms;
 };

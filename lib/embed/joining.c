@@ -50,6 +50,10 @@ static int invite_check(const blx_join_opts *opts, struct blx__invite *ret_invit
 					   : "not the whole text of a token: copy all that "
 					     "\"blixard token create\" printed");
 	}
+	if (ret_invite->role == BLX_TOKEN_REGION) {
+		return blx__error_set(error, BLX_EINVAL,
+			"join: this token is for a cluster; use \"blixard region follow\"");
+	}
 	if (ret_invite->role == BLX_TOKEN_CLIENT) {
 		return blx__error_set(error, BLX_EINVAL,
 			"join: this token is for a client; use \"blixard client enroll\"");

@@ -6,6 +6,7 @@
 #include "group/changes.h"
 #include "group/group.h"
 #include "group/join_step.h"
+#include "group/pairs.h"
 #include "group/tokens.h"
 #include "request/invite.h"
 
@@ -171,6 +172,9 @@ static void use(struct blx__joins *joins, struct blx__request *request,
 
 	if (blx__joins_now_ns(joins) > token->expires_at) {
 		blx__request_fail(request, BLX_EPERM, NOT_VALID);
+	} else if (token->role == BLX_TOKEN_REGION) {
+		blx__request_fail(request, BLX_EINVAL,
+			"this token is for a cluster; use \"blixard region follow\"");
 	} else if ((token->role == BLX_TOKEN_CLIENT) != (join->address[0] == '\0')) {
 		blx__request_fail(request, BLX_EINVAL, "this token is for a %s",
 			token->role == BLX_TOKEN_CLIENT ? "client; use \"blixard client enroll\""
@@ -224,6 +228,10 @@ void blx__joiner_serve(struct blx__joins *joins, struct blx__request *request)
 	if (blx__join_get(request->body, request->body_len, &join) != 0 ||
 		!blx__name_valid(join.name)) {
 		blx__request_fail(request, BLX_EINVAL, "malformed request");
+		return;
+	}
+	if (join.pair_len > 0) {
+		blx__pairing_serve(joins, request, &join);
 		return;
 	}
 	revision = blx__joins_find(joins, BLX_RECORD_TOKEN, join.name, &token);

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "group/group.h"
 #include "group/own_write.h"
+#include "group/pairs.h"
 #include "record/fields.h"
 #include "record/replace.h"
 
@@ -165,4 +166,15 @@ void blx__token_use_for_client(struct blx__joins *joins, const struct blx__join 
 			key.bytes, key.len, before_revision);
 	}
 	write(joins, rv, &txn);
+}
+
+void blx__token_use_for_pair(
+	struct blx__joins *joins, const char *name, const struct blx__pair *pair, uint64_t revision)
+{
+	struct blx__txn txn;
+	int rv;
+
+	blx__txn_init(&txn);
+	rv = token_remove(&txn, name, revision);
+	write(joins, rv == 0 ? blx__pairs_put(&txn, pair, 0) : rv, &txn);
 }

@@ -8,6 +8,7 @@
 #include "group/joins.h"
 #include "record/structs.h"
 #include "request/join.h"
+#include "request/pair.h"
 
 #include <stdint.h>
 
@@ -31,5 +32,9 @@ void blx__token_finish(struct blx__joins *joins, const char *name, const struct 
  * trusted if access rules were disabled when the token was made, and are disabled now. */
 void blx__token_use_for_client(struct blx__joins *joins, const struct blx__join *join,
 	const struct blx__token *token, uint64_t revision);
+
+/* Removes the token and stores the pair, in place of one with the same id. */
+void blx__token_use_for_pair(struct blx__joins *joins, const char *name,
+	const struct blx__pair *pair, uint64_t revision);
 
 #endif

@@ -164,7 +164,8 @@ static int on_op(void *data, const struct blx__txn_line *line)
 	/* Records that programs maintain for themselves (views, leases) do not matter to an
 	 * operator. */
 	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":config",
-		":reservations", ":vms", ":pools", ":acl", ":tokens", ":clients", ":zones"};
+		":reservations", ":vms", ":pools", ":acl", ":tokens", ":clients", ":pairs",
+		":zones"};
 	size_t i;
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0] && line->kind != BLX__TXN_GET; i++) {

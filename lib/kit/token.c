@@ -155,7 +155,7 @@ static int opts_check(blx_token_opts *opts, blx_error *error)
 			"make a token: needs the name of the new member or client, 1 to 63 of "
 			"a-z A-Z 0-9 - _ .");
 	}
-	if (opts->role < BLX_TOKEN_VOTER || opts->role > BLX_TOKEN_CLIENT) {
+	if (opts->role < BLX_TOKEN_VOTER || opts->role > BLX_TOKEN_REGION) {
 		return blx__error_set(
 			error, BLX_EINVAL, "make a token: invalid role %d", opts->role);
 	}

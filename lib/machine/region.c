@@ -20,6 +20,7 @@ static const struct {
 	{":config", "acl.enabled", false}, /* or the follower would show what the source hides */
 	{":config", NULL, true},
 	{":nodes", NULL, true},
+	{":pairs", NULL, true},
 	{":reservations", NULL, true},
 	{":tokens", NULL, true},
 	{":zones", NULL, true},

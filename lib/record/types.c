@@ -284,7 +284,7 @@ static const struct blx__field migration_fields[] = {
 	TEXT(struct blx__migration, copy_error),
 };
 
-static const char *const token_roles[] = {"voter", "learner", "client", NULL};
+static const char *const token_roles[] = {"voter", "learner", "client", "region", NULL};
 static const char *const token_states[] = {"Open", "Joining", "Joined", NULL};
 
 static const struct blx__field token_fields[] = {

@@ -145,6 +145,11 @@ static size_t bytes_of(const char *text, size_t len, uint8_t ret_bytes[LEN_MAX])
 	return blx__get_u32(&crc) == blx__crc32c(0, ret_bytes, bytes_len - CRC_LEN) ? bytes_len : 0;
 }
 
+bool blx__invite_is_meant(const char *text)
+{
+	return strncmp(text + strspn(text, " \t\r\n"), PREFIX, PREFIX_LEN) == 0;
+}
+
 int blx__invite_parse(const char *text, struct blx__invite *ret_invite)
 {
 	static const char space[] = " \t\r\n";

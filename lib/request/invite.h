@@ -44,6 +44,9 @@ bool blx__host_get(struct blx__reader *reader, struct blx__host_at *ret_host);
 /* BLX_ENOMEM. */
 int blx__invite_text(const struct blx__invite *invite, char ret_text[BLX__INVITE_TEXT_SIZE]);
 
+/* Returns whether the text begins like a token. */
+bool blx__invite_is_meant(const char *text);
+
 /* Ignores white space at both ends. BLX_EINVAL: the text is not a token, or is incomplete.
  * BLX_EVERSION: from a newer version. */
 int blx__invite_parse(const char *text, struct blx__invite *ret_invite);

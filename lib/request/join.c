@@ -10,6 +10,13 @@
 /* A signature for one purpose must not serve another. */
 #define PURPOSE "blixard join 1"
 
+static void put_pair(struct blx__buf *buf, const struct blx__join *join)
+{
+	if (join->pair_len > 0) {
+		blx__put_bytes(buf, join->pair, join->pair_len);
+	}
+}
+
 /* Appends what is signed. */
 static void put_signed(struct blx__buf *buf, const struct blx__join *join,
 	const uint8_t cluster_id[BLX__JOIN_CLUSTER_LEN])
@@ -20,6 +27,7 @@ static void put_signed(struct blx__buf *buf, const struct blx__join *join,
 	blx__put_text(buf, join->address);
 	blx__buf_append(buf, join->pin.bytes, BLX__PIN_LEN);
 	blx__buf_append(buf, join->binding, BLX__BINDING_LEN);
+	put_pair(buf, join);
 }
 
 int blx__join_sign(struct blx__join *join, const uint8_t cluster_id[BLX__JOIN_CLUSTER_LEN],
@@ -66,6 +74,7 @@ void blx__join_put(struct blx__buf *buf, const struct blx__join *join)
 	blx__buf_append(buf, join->pin.bytes, BLX__PIN_LEN);
 	blx__buf_append(buf, join->binding, BLX__BINDING_LEN);
 	blx__buf_append(buf, join->signature, BLX__SIGNATURE_LEN);
+	put_pair(buf, join);
 }
 
 static void get_into(struct blx__reader *reader, void *to, size_t len)
@@ -88,6 +97,10 @@ int blx__join_get(const void *data, size_t len, struct blx__join *ret_join)
 	get_into(&reader, join.pin.bytes, BLX__PIN_LEN);
 	get_into(&reader, join.binding, BLX__BINDING_LEN);
 	get_into(&reader, join.signature, BLX__SIGNATURE_LEN);
+	if (blx__reader_left(&reader) > 0) {
+		join.pair = blx__get_bytes(&reader, len, &join.pair_len);
+		reader.failed = reader.failed || join.pair_len == 0;
+	}
 	if (!blx__reader_done(&reader)) {
 		return BLX_EPROTO;
 	}

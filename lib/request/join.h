@@ -33,6 +33,10 @@ struct blx__join {
 	struct blx__pin pin;                  /* of the joiner's key; zeroed: it has none */
 	uint8_t binding[BLX__BINDING_LEN];    /* of the connection (sys/stream.h) */
 	uint8_t signature[BLX__SIGNATURE_LEN];
+	/* Borrowed. The cluster that the joiner wants to pair (request/pair.h). The answer is then
+	 * the same for the asked cluster. pair_len 0: the joiner speaks for itself. */
+	const uint8_t *pair;
+	size_t pair_len;
 };
 
 /* Sets the signature. BLX_ENOMEM. */

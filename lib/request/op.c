@@ -20,6 +20,7 @@
 
 #define FREE     .needs = BLX__NEEDS_NOTHING
 #define KEY      .needs = BLX__NEEDS_KEY
+#define PAIR     .needs = BLX__NEEDS_PAIR
 #define ROWS     .needs = BLX__NEEDS_ROWS
 
 /* name, askers, performer, rights. Operations without rights are for administrators. */
@@ -55,8 +56,9 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_REGION] = {"region", CLIENT | FORWARDS, LEADER, FREE},
 	[BLX__OP_REGION_ORDER] = {"region-order", CLIENT | FORWARDS, LEADER, WRITES},
 	[BLX__OP_REGION_DIFF] = {"region-diff", CLIENT, ANY},
-	[BLX__OP_REGION_FEED] = {"region-feed", CLIENT, ANY},
-	[BLX__OP_REGION_FENCE] = {"region-fence", CLIENT | FORWARDS, LEADER, WRITES},
+	[BLX__OP_REGION_FEED] = {"region-feed", CLIENT, ANY, PAIR},
+	[BLX__OP_REGION_FENCE] = {"region-fence", CLIENT | FORWARDS, LEADER, PAIR, WRITES},
+	[BLX__OP_REGION_GREET] = {"region-greet", CLIENT | FORWARDS, LEADER, PAIR, WRITES},
 	[BLX__OP_CUT_PIN] = {"cut-pin", FORWARDS, ANY, FREE, GROUPS},
 	[BLX__OP_CUT_PIECE] = {"cut-piece", FORWARDS, NAMED, FREE},
 };

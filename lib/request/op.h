@@ -45,9 +45,10 @@ enum blx__op {
 	BLX__OP_CUT_PIN = 28,     /* shard/cut_pins.h, between members */
 	BLX__OP_CUT_PIECE = 29,   /* likewise; performed by the member that it names */
 	BLX__OP_LANE = 30,        /* region/lane.h, between members */
-	BLX__OP_SHARDS = 32,      /* base/fresh.h; answer: JSON text */
-	BLX__OP_LOCATE = 33,      /* struct blx__get; answer: request/locate.h */
-	BLX__OP_REGION = 34,      /* answer: the status of the region as JSON text */
+	BLX__OP_REGION_GREET = 31, /* request/pair.h, from a paired cluster */
+	BLX__OP_SHARDS = 32,       /* base/fresh.h; answer: JSON text */
+	BLX__OP_LOCATE = 33,       /* struct blx__get; answer: request/locate.h */
+	BLX__OP_REGION = 34,       /* answer: the status of the region as JSON text */
 	BLX__OP_REGION_ORDER = 35, /* an order of machine/region.h */
 	BLX__OP_REGION_DIFF = 36,  /* base/fresh.h, the first key; answer: JSON text */
 	BLX__OP_REGION_FEED = 37,  /* region/wire.h, from a follower */
@@ -82,8 +83,11 @@ enum blx__performer {
 enum blx__needs {
 	BLX__NEEDS_ADMIN = 0,
 	BLX__NEEDS_NOTHING,
-	BLX__NEEDS_KEY, /* a right at the key that the request names: serve/permit.c */
-	BLX__NEEDS_ROWS /* rights at each key; its performer omits or refuses other keys */
+	BLX__NEEDS_KEY,  /* a right at the key that the request names: serve/permit.c */
+	BLX__NEEDS_ROWS, /* rights at each key; its performer omits or refuses other keys */
+	/* For paired clusters, which may use no other operation, and for administrators. Rules give
+	 * nobody this right. */
+	BLX__NEEDS_PAIR
 };
 
 struct blx__op_row {
