@@ -8,8 +8,9 @@
  * fail with BLX_EREADONLY. No lease expires there, and no service starts.
  *
  * Each cluster keeps its own members, and its own values below /:nodes, /:capacity, /:reservations,
- * /:tokens, /:clients and /:config, except for acl.enabled. All other values are replicated. The
- * sessions of clients are not: a write that is repeated in another cluster may be applied twice.
+ * /:tokens, /:clients, /:pairs and /:config, except for acl.enabled. All other values are
+ * replicated. The sessions of clients are not: a write that is repeated in another cluster may be
+ * applied twice.
  *
  * Each promotion begins an epoch. A primary that learns of a higher epoch is demoted.
  *
@@ -31,14 +32,22 @@ extern "C" {
 #define BLX_REGION_ADDRESSES_LEN_MAX 1023
 
 enum blx_region_flags {
-	BLX_REGION_FORCE = 1,  /* for blx_region_promote() */
-	BLX_REGION_DISCARD = 2 /* for blx_region_follow() */
+	BLX_REGION_FORCE = 1,    /* for blx_region_promote() */
+	BLX_REGION_DISCARD = 2,  /* for blx_region_follow() */
+	BLX_REGION_ONLY_PAIR = 4 /* likewise: use the token, but do not follow */
 };
 
 /*
- * Makes the cluster a follower, or gives a follower another source. addresses are those of the
- * source's members, as for blx_client_open(). The members of this cluster connect to them. The call
- * returns when the order is stored; see blx_region_status() for what follows.
+ * Makes the cluster a follower, or gives a follower another source. The call returns when the order
+ * is stored; see blx_region_status() for what follows. addresses is one of these:
+ *
+ *	a token               of the source: blx_token_create() with BLX_TOKEN_REGION. This process
+ *	                      connects to the source, and pairs both clusters. It may repeat that.
+ *	cluster:ID            a paired cluster, wherever its voters are
+ *	tls://HOST:PORT,...   a paired cluster, only at these addresses
+ *	unix:PATH,...         a cluster on the hosts of this one, which runs as the same user
+ *
+ * Each cluster lists its pairs below /:pairs. To delete one there ends the pairing.
  *
  * If the cluster has writes that the source lacks, it keeps its data and stops in the state
  * "diverged". See blx_region_diff() and blx_region_accept(). BLX_REGION_DISCARD drops them unseen.

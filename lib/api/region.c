@@ -2,6 +2,7 @@
 /* Gives orders to a cluster about its role among regions, and asks about it. */
 #include <blixard/region.h>
 
+#include "api/region_pair.h"
 #include "base/fresh.h"
 #include "base/mem.h"
 #include "base/opts.h"
@@ -45,13 +46,27 @@ int blx_region_follow(blx_client *client, const char *addresses, uint32_t flags,
 {
 	BLX__ENTER(error);
 
-	struct blx__region_command command = {.verb = BLX__REGION_FOLLOW, .is_forced = flags != 0};
+	struct blx__region_command command = {
+		.verb = BLX__REGION_FOLLOW, .is_forced = (flags & BLX_REGION_DISCARD) != 0};
+	bool is_token = addresses != NULL && blx__invite_is_meant(addresses);
+	char source[BLX__PAIR_SOURCE_SIZE];
 
-	if (addresses == NULL || strlen(addresses) > BLX_REGION_ADDRESSES_LEN_MAX) {
+	if (addresses == NULL || (!is_token && strlen(addresses) > BLX_REGION_ADDRESSES_LEN_MAX)) {
 		return refuse("region follow", "the addresses are NULL, or too long", error);
 	}
-	if ((flags & ~(uint32_t)BLX_REGION_DISCARD) != 0) {
-		return refuse("region follow", "the only flag is BLX_REGION_DISCARD", error);
+	if (flags != 0 && flags != BLX_REGION_DISCARD &&
+		(flags != BLX_REGION_ONLY_PAIR || !is_token)) {
+		return refuse("region follow",
+			"the flag must be BLX_REGION_DISCARD, or with a token BLX_REGION_ONLY_PAIR",
+			error);
+	}
+	if (is_token && client != NULL) {
+		int rv = blx__region_pair(client, addresses, timeout_ms, source, error);
+
+		if (rv != 0 || flags == BLX_REGION_ONLY_PAIR) {
+			return rv;
+		}
+		addresses = source;
 	}
 	command.bytes = (struct blx__span){(const uint8_t *)addresses, strlen(addresses)};
 	return order(client, "region follow", command, timeout_ms, error);

@@ -8,6 +8,7 @@
 #include "raft/names.h"
 #include "record/fields.h"
 #include "record/structs.h"
+#include "request/pair.h"
 
 #include <blixard/record.h>
 #include <stdio.h>
@@ -163,7 +164,8 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	struct known *known;
 
 	(void)revision;
-	clients->changed = clients->changed || blx__rights_concern(item);
+	clients->changed = clients->changed || blx__rights_concern(item) ||
+			   blx__item_begins(item, BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR);
 	if (!name_of(item, name)) {
 		return true;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/on_behalf.h"
 
+#include "request/pair.h"
 #include "request/protocol.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@ bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	if (!blx__call_subject_get(ext, &subject)) {
 		return false;
 	}
-	if (from == NULL) {
+	if (from == NULL || (from->role != BLX__VOTER && blx__subject_is_pair(&subject))) {
 		subject = (struct blx__subject){0};
 	} else if (subject.kind == BLX__SUBJECT_MEMBER || subject.kind == BLX__SUBJECT_SYSTEM) {
 		/* Only the leader writes for the system itself, and it does not forward these

@@ -10,6 +10,7 @@
 #include "net/server_impl.h"
 #include "request/join.h"
 #include "request/op.h"
+#include "request/pair.h"
 
 #include <string.h>
 
@@ -376,7 +377,9 @@ static bool may_ask(const struct guest *guest, const struct call *call)
 {
 	struct blx__join join;
 
-	if (!may_be_asked(&call->request, guest->role)) {
+	if (!may_be_asked(&call->request, guest->role) ||
+		(blx__subject_is_pair(&guest->subject) &&
+			blx__op_row(call->request.op)->needs != BLX__NEEDS_PAIR)) {
 		return false;
 	}
 	switch (call->request.op) {

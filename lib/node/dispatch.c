@@ -189,6 +189,11 @@ static void lead_region_order(struct blx__node *node, struct blx__request *reque
 	blx__orders_add(&node->regions.orders, request);
 }
 
+static void lead_region_greeting(struct blx__node *node, struct blx__request *request)
+{
+	blx__greeter_hear(&node->regions.greeter, request);
+}
+
 static void answer_region(struct blx__node *node, struct blx__request *request)
 {
 	blx__regions_answer_status(&node->regions, request);
@@ -245,6 +250,7 @@ static const struct performer {
 	[BLX__OP_REGION_DIFF] = {.is_fresh = true, .answer = answer_region_diff},
 	[BLX__OP_REGION_FEED] = {.is_fresh = true, .answer = answer_region_feed},
 	[BLX__OP_REGION_FENCE] = {.lead = lead_region_order},
+	[BLX__OP_REGION_GREET] = {.lead = lead_region_greeting},
 	[BLX__OP_CUT_PIN] = {.is_fresh = true, .answer = answer_cut_pin},
 	[BLX__OP_CUT_PIECE] = {.answer = answer_cut_piece},
 };

@@ -383,7 +383,9 @@ static void on_tick(struct blx__timer *timer)
 	}
 	blx__tls_watch_tick(&node->tls_watch);
 	blx__node_metrics_tick(node);
-	blx__rotation_tick(&node->rotation);
+	if (!blx__greeter_is_behind(&node->regions.greeter)) {
+		blx__rotation_tick(&node->rotation);
+	}
 	blx__own_zone_tick(&node->own_zone);
 	blx__shards_tick(&node->shards);
 	blx__regions_tick(&node->regions);

@@ -2,6 +2,7 @@
 /* How a member is connected: its peers, its server, and what both ask it. */
 #include "base/assert.h"
 #include "base/log_event.h"
+#include "group/pairs.h"
 #include "group/version.h"
 #include "node/impl.h"
 #include "shard/beat.h"
@@ -193,9 +194,15 @@ static int client_of(
 	const struct blx__far_end *far_end, struct blx__client_known *ret_client, void *data)
 {
 	struct blx__node *node = data;
+	struct blx__pair pair;
 
 	if (node->group->removed) {
 		return BLX_EREMOVED;
+	}
+	if (blx__pairs_find_key(node->group, &far_end->pin, &pair)) {
+		*ret_client = (struct blx__client_known){.is_trusted = true}; /* needs no rules */
+		blx__subject_pair_name(pair.id, ret_client->name);
+		return 0;
 	}
 	if (blx__clients_find(&node->clients, far_end, ret_client)) {
 		return 0;

@@ -2,6 +2,9 @@
 #include "region/link.h"
 
 #include "base/format.h"
+#include "group/group.h"
+#include "group/pairs.h"
+#include "sys/address.h"
 
 #include <stdio.h>
 
@@ -12,9 +15,14 @@
 #define PING_NS BLX__NS_PER_S
 #define LOST_NS (4 * BLX__NS_PER_S)
 
-void blx__link_init(struct blx__link *link, struct blx__env *env, blx__link_cb cb)
+#define LOCAL   "unix:"
+#define FAR     "tls://"
+
+#define NO_PAIR "its key is not that of a paired cluster"
+
+void blx__link_init(struct blx__link *link, struct blx__group *system, blx__link_cb cb)
 {
-	*link = (struct blx__link){.env = env, .cb = cb};
+	*link = (struct blx__link){.env = system->env, .system = system, .cb = cb};
 }
 
 void blx__link_finish(struct blx__link *link)
@@ -22,27 +30,83 @@ void blx__link_finish(struct blx__link *link)
 	blx__buf_finish(&link->body);
 }
 
-int blx__link_check(const char *addresses, blx_error *error)
+static bool begins(const char *text, const char *with)
 {
-	static const char local[] = "unix:";
-	static const char far[] = "tls://";
-	const char *at = addresses;
+	return strncmp(text, with, strlen(with)) == 0;
+}
 
+static int refuse_unpaired(const char *what, blx_error *error)
+{
+	return blx__error_set(error, BLX_EINVAL,
+		"this cluster is not paired with %.100s; follow a token of \"blixard region "
+		"token\"",
+		what);
+}
+
+static bool is_address(const char *text, size_t len)
+{
+	char host[BLX__JOIN_ADDRESS_SIZE];
+	struct blx__address address;
+
+	if (!begins(text, FAR)) {
+		return len > strlen(LOCAL) && begins(text, LOCAL);
+	}
+	len -= strlen(FAR);
+	(void)snprintf(host, sizeof host, "%.*s", (int)len, text + strlen(FAR));
+	return len < sizeof host && blx__address_parse(host, &address, NULL) == 0 &&
+	       !address.is_unix;
+}
+
+int blx__link_check(struct blx__group *system, const char *addresses, blx_error *error)
+{
+	uint8_t id[BLX__CLUSTER_ID_LEN];
+	const char *at = addresses;
+	struct blx__pair pair;
+
+	if (blx__pair_source_parse(addresses, id)) {
+		return blx__pairs_find(system, id, &pair) != 0 ? 0
+							       : refuse_unpaired(addresses, error);
+	}
 	do {
 		size_t len = strcspn(at, ",");
 
-		if (strncmp(at, far, sizeof far - 1) == 0) {
-			return blx__error_set(error, BLX_ENOSYS,
-				"this cluster has no credentials for %.150s; use unix: addresses",
-				at);
-		}
-		if (len < sizeof local || strncmp(at, local, sizeof local - 1) != 0) {
+		if (!is_address(at, len)) {
 			return blx__error_set(error, BLX_EINVAL,
-				"\"%.150s\" is no list like unix:PATH,unix:PATH", addresses);
+				"\"%.120s\" is neither a token, nor cluster:ID, nor a list of "
+				"tls://HOST:PORT or unix:PATH",
+				addresses);
+		}
+		if (begins(at, FAR) && !blx__pairs_at(system, 0, &pair)) {
+			return refuse_unpaired("any other", error);
 		}
 		at += len;
 	} while (*at++ != '\0');
 	return 0;
+}
+
+static bool is_trusted(const struct blx__far_end *far_end, void *data)
+{
+	const struct blx__link *link = data;
+	uint8_t id[BLX__CLUSTER_ID_LEN];
+	struct blx__pair pair;
+
+	if (!blx__pair_source_parse(link->list, id)) {
+		return blx__pairs_find_key(link->system, &far_end->pin, &pair);
+	}
+	return blx__pairs_find(link->system, id, &pair) != 0 && blx__pair_has(&pair, &far_end->pin);
+}
+
+/* The handshake also accepts what the CA of this cluster has signed, and a pairing may end later.
+ */
+static bool is_still_trusted(struct blx__link *link)
+{
+	struct blx__far_end far_end;
+
+	if (!begins(link->address, FAR)) {
+		return true;
+	}
+	blx__conn_far_end(link->conn, &far_end);
+	return far_end.kind == BLX__FAR_KEY && is_trusted(&far_end, link);
 }
 
 void blx__link_hang_up(struct blx__link *link, bool go_on)
@@ -57,6 +121,7 @@ void blx__link_hang_up(struct blx__link *link, bool go_on)
 		const char *comma = strchr(link->list + link->at, ',');
 
 		link->at = comma != NULL ? (size_t)(comma + 1 - link->list) : 0;
+		link->turn++;
 	}
 }
 
@@ -89,6 +154,10 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 
 	(void)conn;
 	(void)hello;
+	if (!is_still_trusted(link)) {
+		fail(link, BLX_EPERM, NO_PAIR);
+		return;
+	}
 	link->is_open = true;
 	rv = link->call != 0 ? send_call(link) : 0;
 	if (rv != 0) {
@@ -107,6 +176,10 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 	}
 	if (blx__response_get(frame->payload, frame->len, &response) != 0) {
 		fail(link, BLX_EPROTO, "malformed answer");
+		return;
+	}
+	if (!is_still_trusted(link)) {
+		fail(link, BLX_EPERM, NO_PAIR);
 		return;
 	}
 	link->call = 0;
@@ -128,6 +201,29 @@ static void on_close(struct blx__conn *conn, const blx_error *why, void *data)
 	}
 }
 
+static int choose_address(struct blx__link *link, const char *addresses, blx_error *error)
+{
+	uint8_t id[BLX__CLUSTER_ID_LEN];
+	struct blx__pair pair;
+	const char *current;
+
+	if (strcmp(addresses, link->list) != 0) {
+		(void)snprintf(link->list, sizeof link->list, "%s", addresses);
+		link->at = 0;
+	}
+	current = link->list + link->at;
+	if (!blx__pair_source_parse(addresses, id)) {
+		(void)snprintf(link->address, sizeof link->address, "%.*s",
+			(int)strcspn(current, ","), current);
+	} else if (blx__pairs_find(link->system, id, &pair) != 0) {
+		(void)snprintf(link->address, sizeof link->address, FAR "%s",
+			pair.hosts[link->turn % pair.count].address);
+	} else {
+		return refuse_unpaired(addresses, error);
+	}
+	return 0;
+}
+
 static int dial(struct blx__link *link, const char *addresses, blx_error *error)
 {
 	static const struct blx__conn_cbs cbs = {
@@ -137,15 +233,17 @@ static int dial(struct blx__link *link, const char *addresses, blx_error *error)
 		.role = BLX__ROLE_CLIENT,
 		.format = blx__format()};
 	struct blx__dial how = {.address = link->address, .hello = &hello};
-	const char *current;
+	struct blx__channel channel = {
+		.protocol = BLX__PROTOCOL_CLIENT, .is_trusted = is_trusted, .data = link};
+	int rv = choose_address(link, addresses, error);
 
-	if (strcmp(addresses, link->list) != 0) {
-		(void)snprintf(link->list, sizeof link->list, "%s", addresses);
-		link->at = 0;
+	if (rv != 0) {
+		return rv;
 	}
-	current = link->list + link->at;
-	(void)snprintf(
-		link->address, sizeof link->address, "%.*s", (int)strcspn(current, ","), current);
+	if (begins(link->address, FAR)) {
+		how.address += strlen(FAR);
+		how.channel = &channel;
+	}
 	return blx__conn_connect(link->env, &how, &cbs, link, &link->conn, error);
 }
 

@@ -2,6 +2,9 @@
 /*
  * A member's connection to another cluster, as a client of that. It has one call at a time, and
  * tries the addresses in turn. Loop thread only.
+ *
+ * The addresses are a list of unix:PATH or tls://HOST:PORT, or cluster:ID for all voters of a
+ * paired cluster. By TLS, the member shows its own key, and accepts only those of paired clusters.
  */
 #ifndef BLX_REGION_LINK_H
 #define BLX_REGION_LINK_H
@@ -10,16 +13,19 @@
 #include "request/protocol.h"
 #include "rpc/conn.h"
 
+struct blx__group;
 struct blx__link;
 
 /* Gets the answer, or the reason why there is none. Never called inside blx__link_call(). */
 typedef void (*blx__link_cb)(struct blx__link *link, const struct blx__response *response);
 
 struct blx__link {
-	struct blx__env *env; /* borrowed */
+	struct blx__env *env;      /* borrowed */
+	struct blx__group *system; /* borrowed; has the pairs */
 	blx__link_cb cb;
 	char list[BLX__REGION_ADDRESSES_SIZE];    /* addresses, with commas between them */
 	size_t at;                                /* where the current one begins */
+	unsigned turn;                            /* the same among the voters of a pair */
 	char address[BLX__REGION_ADDRESSES_SIZE]; /* of the last connection */
 	struct blx__conn *conn;                   /* NULL: none */
 	bool is_open;
@@ -30,13 +36,13 @@ struct blx__link {
 	uint64_t sent_ns;
 };
 
-void blx__link_init(struct blx__link *link, struct blx__env *env, blx__link_cb cb);
+void blx__link_init(struct blx__link *link, struct blx__group *system, blx__link_cb cb);
 
 /* Call when there is no connection. */
 void blx__link_finish(struct blx__link *link);
 
-/* Returns whether the link can use this list of addresses. BLX_EINVAL, BLX_ENOSYS. */
-int blx__link_check(const char *addresses, blx_error *error);
+/* Returns whether the link can use this list of addresses. BLX_EINVAL. */
+int blx__link_check(struct blx__group *system, const char *addresses, blx_error *error);
 
 /* Returns whether a call may begin. */
 static inline bool blx__link_is_free(const struct blx__link *link)

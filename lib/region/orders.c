@@ -73,8 +73,8 @@ static void on_applied(const struct blx__response *response, void *data, uint64_
 }
 
 /* Returns the command with only the fields that the asker may choose. */
-static int command_of(const struct blx__request *request, struct blx__region_command *ret_command,
-	blx_error *error)
+static int command_of(struct blx__group *group, const struct blx__request *request,
+	struct blx__region_command *ret_command, blx_error *error)
 {
 	char addresses[BLX__REGION_ADDRESSES_SIZE] = "";
 	struct blx__region_command got;
@@ -94,7 +94,7 @@ static int command_of(const struct blx__request *request, struct blx__region_com
 		return 0;
 	}
 	memcpy(addresses, got.bytes.data, got.bytes.len);
-	return blx__link_check(addresses, error);
+	return blx__link_check(group, addresses, error);
 }
 
 void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
@@ -105,7 +105,7 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 	blx_error why = BLX_ERROR_INIT;
 	struct order *order;
 
-	if (command_of(request, &command, &why) != 0) {
+	if (command_of(group, request, &command, &why) != 0) {
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}

@@ -381,5 +381,5 @@ void blx__pull_init(struct blx__pull *pull, struct blx__replica *system)
 {
 	*pull = (struct blx__pull){.system = system};
 	blx_error_init(&pull->error);
-	blx__link_init(&pull->link, system->group.env, on_answer);
+	blx__link_init(&pull->link, &system->group, on_answer);
 }

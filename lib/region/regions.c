@@ -14,6 +14,7 @@ void blx__regions_init(
 	blx__feed_init(&regions->feed, system, cuts);
 	blx__pull_init(&regions->pull, system);
 	blx__orders_init(&regions->orders, &regions->pull);
+	blx__greeter_init(&regions->greeter, &system->group);
 }
 
 static void image_free(void *image)
@@ -33,6 +34,7 @@ void blx__regions_stop(struct blx__regions *regions)
 {
 	blx__feed_stop(&regions->feed);
 	blx__orders_stop(&regions->orders);
+	blx__greeter_stop(&regions->greeter);
 	regions->pull.term = 0;
 	blx__link_hang_up(&regions->pull.link, false);
 	release_before(regions);
@@ -40,12 +42,13 @@ void blx__regions_stop(struct blx__regions *regions)
 
 bool blx__regions_idle(const struct blx__regions *regions)
 {
-	return regions->pull.link.conn == NULL;
+	return regions->pull.link.conn == NULL && regions->greeter.link.conn == NULL;
 }
 
 void blx__regions_finish(struct blx__regions *regions)
 {
 	blx__link_finish(&regions->pull.link);
+	blx__link_finish(&regions->greeter.link);
 }
 
 void blx__regions_poll(struct blx__regions *regions)
@@ -76,5 +79,6 @@ void blx__regions_poll(struct blx__regions *regions)
 void blx__regions_tick(struct blx__regions *regions)
 {
 	blx__feed_tick(&regions->feed);
+	blx__greeter_tick(&regions->greeter);
 	blx__pull_tick(&regions->pull);
 }

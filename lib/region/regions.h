@@ -8,12 +8,14 @@
 
 #include "base/metric.h"
 #include "region/feed.h"
+#include "region/greeter.h"
 #include "region/orders.h"
 
 struct blx__regions {
 	struct blx__feed feed;
 	struct blx__pull pull;
 	struct blx__orders orders;
+	struct blx__greeter greeter;
 	/* Owned. The state from before a staged image. A worker frees it, and not the entry that
 	 * replaces it. NULL: none. */
 	struct blx__image *before;

@@ -9,6 +9,7 @@
 #include "machine/shard_rule.h"
 #include "machine/view_record.h"
 #include "request/op.h"
+#include "request/pair.h"
 #include "request/update.h"
 #include "store/path.h"
 #include "watch/views_wire.h"
@@ -239,12 +240,27 @@ static int check(struct blx__group *group, const struct blx__request *request,
 		       : 0;
 }
 
+static bool is_pair_or_admin(struct blx__request *request)
+{
+	char who[BLX__SUBJECT_TEXT_SIZE];
+	bool ok = request->subject.is_admin || blx__subject_is_pair(&request->subject);
+
+	if (!ok) {
+		blx__request_fail(request, BLX_EPERM, "%s: %s is no paired cluster",
+			blx__op_row(request->op)->name, blx__subject_text(&request->subject, who));
+	}
+	return ok;
+}
+
 bool blx__request_permitted(struct blx__group *group, struct blx__request *request)
 {
 	struct blx__permit permit;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
+	if (blx__op_row(request->op)->needs == BLX__NEEDS_PAIR) {
+		return is_pair_or_admin(request);
+	}
 	blx__permit_begin(blx__group_system(group)->machine, &request->subject, &permit);
 	rv = permit.pass.is_bound ? check(group, request, &permit.pass, &why) : 0;
 	blx__permit_end(&permit);
