@@ -26,7 +26,7 @@ blixard_exe = executable('blixard',
     'snapshot.c', 'sql.c', 'status.c', 'stopper.c', 'survey.c', 'svc.c', 'timeline_show.c',
     'tokens.c', 'top.c', 'trace.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
-  files('console.c', 'logs.c', 'region_diff.c', 'regions.c'),
+  files('console.c', 'logs.c', 'region_diff.c', 'region_pairs.c', 'regions.c'),
   files('shard_status.c', 'shards.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
 

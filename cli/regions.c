@@ -139,14 +139,9 @@ int region_accept(struct ctx *ctx)
 int region_follow(struct ctx *ctx)
 {
 	uint32_t flags = opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0;
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv = regions_follow_source(ctx, flags);
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_region_follow(ctx->client, ctx->args.words[0], flags, ctx_left_ms(ctx), &error);
-	return finish(ctx, rv, &error);
+	return rv != 0 ? rv : finish(ctx, 0, NULL);
 }
 
 int region_promote(struct ctx *ctx)

@@ -11,26 +11,31 @@
 #include <stdio.h>
 #include <string.h>
 
-int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
+int token_read(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
 {
-	const char *text = opt_text(&ctx->args, "token");
 	struct input input;
-	int rv;
+	int rv = input_read(ctx, "-", TOKEN_SIZE - 1, &input);
 
-	if (text == NULL) {
-		return fail_usage(ctx, "needs --token");
-	}
-	if (strcmp(text, "-") != 0) {
-		(void)snprintf(ret_token, TOKEN_SIZE, "%s", text);
-		return 0;
-	}
-	rv = input_read(ctx, "-", TOKEN_SIZE - 1, &input);
 	if (rv == 0) {
 		memcpy(ret_token, input.bytes, input.len);
 		ret_token[input.len] = '\0';
 		input_finish(&input);
 	}
 	return rv;
+}
+
+int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
+{
+	const char *text = opt_text(&ctx->args, "token");
+
+	if (text == NULL) {
+		return fail_usage(ctx, "needs --token");
+	}
+	if (strcmp(text, "-") == 0) {
+		return token_read(ctx, ret_token);
+	}
+	(void)snprintf(ret_token, TOKEN_SIZE, "%s", text);
+	return 0;
 }
 
 static int role_of(const struct ctx *ctx, int *ret_role)
@@ -48,20 +53,6 @@ static int role_of(const struct ctx *ctx, int *ret_role)
 	return fail_usage(ctx, "--role \"%.40s\": must be voter, learner or client", text);
 }
 
-static int opts_of(const struct ctx *ctx, blx_token_opts *opts)
-{
-	const char *ttl = opt_text(&ctx->args, "ttl");
-
-	opts->name = opt_text(&ctx->args, "name");
-	if (opts->name == NULL) {
-		return fail_usage(ctx, "needs --name");
-	}
-	if (ttl != NULL && (!opt_parse_duration(ttl, &opts->ttl_ms) || opts->ttl_ms == 0)) {
-		return fail_usage(ctx, "--ttl \"%.40s\": must be a time like 15m", ttl);
-	}
-	return role_of(ctx, &opts->role);
-}
-
 static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const char *token)
 {
 	if (ctx->json) {
@@ -72,6 +63,8 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 	if (opts->role == BLX_TOKEN_CLIENT) {
 		hint(ctx, "next, on the client's host: blixard client enroll --token - "
 			  "--credentials FILE");
+	} else if (opts->role == BLX_TOKEN_REGION) {
+		hint(ctx, "next, at the other cluster: blixard region follow -");
 	} else {
 		hint(ctx,
 			"next, on the host of %s: blixard cluster join --token - --address "
@@ -81,26 +74,40 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 	return EXIT_OK;
 }
 
-int token_create(struct ctx *ctx)
+int token_make(struct ctx *ctx, blx_token_opts *opts)
 {
-	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
+	const char *ttl = opt_text(&ctx->args, "ttl");
 	blx_error error = BLX_ERROR_INIT;
 	char *token = NULL;
-	int rv = opts_of(ctx, &opts);
+	int rv;
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
+	if (ttl != NULL && (!opt_parse_duration(ttl, &opts->ttl_ms) || opts->ttl_ms == 0)) {
+		return fail_usage(ctx, "--ttl \"%.40s\": must be a time like 15m", ttl);
 	}
+	rv = ctx_connect(ctx);
 	if (rv != 0) {
 		return rv;
 	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_token_create(ctx->client, &opts, &token, &error) != 0) {
+	opts->timeout_ms = ctx_left_ms(ctx);
+	if (blx_token_create(ctx->client, opts, &token, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	rv = print_token(ctx, &opts, token);
+	rv = print_token(ctx, opts, token);
 	blx_free(token);
 	return rv;
+}
+
+int token_create(struct ctx *ctx)
+{
+	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
+	int rv;
+
+	opts.name = opt_text(&ctx->args, "name");
+	if (opts.name == NULL) {
+		return fail_usage(ctx, "needs --name");
+	}
+	rv = role_of(ctx, &opts.role);
+	return rv != 0 ? rv : token_make(ctx, &opts);
 }
 
 int token_ls(struct ctx *ctx)
@@ -141,7 +148,7 @@ int client_ls(struct ctx *ctx)
 	return record_ls(ctx, BLX_RECORD_CLIENT, NULL);
 }
 
-static int record_rm(struct ctx *ctx, const char *dir)
+int tokens_remove_below(struct ctx *ctx, const char *dir)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -161,10 +168,10 @@ static int record_rm(struct ctx *ctx, const char *dir)
 
 int token_rm(struct ctx *ctx)
 {
-	return record_rm(ctx, "/:tokens");
+	return tokens_remove_below(ctx, "/:tokens");
 }
 
 int client_rm(struct ctx *ctx)
 {
-	return record_rm(ctx, "/:clients");
+	return tokens_remove_below(ctx, "/:clients");
 }

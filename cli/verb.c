@@ -116,9 +116,19 @@ const struct verb verbs[] = {
 		"Works without a quorum.\n", opts_shard_status, shard_map},
 	{"shard", "status", "", 0, 0, VERB_MEMBER, "show the groups, and what is pending and why",
 		"Works without a quorum.\n", opts_shard_status, shard_status},
-	{"region", "follow", "ADDRESSES", 1, 1, VERB_MEMBER,
+	{"region", "token", "", 0, 0, VERB_MEMBER, "print a token that pairs another cluster",
+		"It works once. That cluster can then read all data, and demote this one.\n",
+		opts_region_token, region_token},
+	{"region", "pair", "TOKEN|-", 1, 1, VERB_MEMBER,
+		"pair with a cluster, without following it", NULL, NULL, region_pair},
+	{"region", "pairs", "", 0, 0, VERB_MEMBER, "list the paired clusters", NULL, NULL,
+		region_pairs},
+	{"region", "unpair", "ID", 1, 1, VERB_MEMBER, "refuse a paired cluster from now on", NULL,
+		NULL, region_unpair},
+	{"region", "follow", "SOURCE|-", 1, 1, VERB_MEMBER,
 		"make this cluster a read-only copy of another one",
-		"ADDRESSES are those of the source's members, with commas between them. A cluster\n"
+		"SOURCE is a token of \"region token\", which - reads from standard input. For a\n"
+		"paired cluster it is cluster:ID, or a list of tls://HOST:PORT. A cluster\n"
 		"with data must be demoted first. If it has writes that the source lacks, it "
 		"stops\n"
 		"in the state \"diverged\", and drops nothing.\n",

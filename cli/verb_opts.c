@@ -146,6 +146,11 @@ const struct opt opts_region_wait[] = {
 	{0},
 };
 
+const struct opt opts_region_token[] = {
+	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
+	{0},
+};
+
 const struct opt opts_region_follow[] = {
 	{"discard", 0, NULL, "drop the writes that the source lacks, without showing them"},
 	OPT_REGION_WAIT,

@@ -44,6 +44,7 @@ extern const struct opt opts_run[];
 extern const struct opt opts_region_follow[];
 extern const struct opt opts_region_promote[];
 extern const struct opt opts_region_replay[];
+extern const struct opt opts_region_token[];
 extern const struct opt opts_region_wait[];
 extern const struct opt opts_runner_create[];
 extern const struct opt opts_runner_import[];

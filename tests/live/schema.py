@@ -467,6 +467,10 @@ def of_regions():
         for noun in ("region", "cluster"):
             json_run(noun, "status", socket=socket)
             text_run(noun, "status", socket=socket)
+        token = json_run("region", "token")[0]["token"]
+        json_run("region", "pair", "-", stdin=token.encode(), socket=socket)
+        text_run("region", "pairs")
+        json_run("region", "unpair", json_run("region", "pairs")[0]["pairs"][0]["cluster_id"])
         json_run("region", "promote", "--force", socket=socket)
         if run(["kv", "get", "/own/%FF"], socket).stdout[:2] != b"\xff\x00":
             faults.append("region replay: the value has not come back")

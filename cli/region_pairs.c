@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* region token, pair, pairs, unpair: the clusters that this one trusts. */
+#include "ctx.h"
+#include "input.h"
+#include "out.h"
+#include "regions.h"
+#include "status.h"
+#include "tokens.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#define DIR "/:pairs"
+
+int region_token(struct ctx *ctx)
+{
+	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
+	unsigned number;
+	char name[32];
+
+	if (getrandom(&number, sizeof number, 0) != (ssize_t)sizeof number) {
+		return fail_with(ctx, BLX_EIO, "the kernel has no random numbers");
+	}
+	(void)snprintf(name, sizeof name, "region-%08x", number);
+	opts.name = name;
+	opts.role = BLX_TOKEN_REGION;
+	return token_make(ctx, &opts);
+}
+
+int regions_follow_source(struct ctx *ctx, uint32_t flags)
+{
+	const char *source = ctx->args.words[0];
+	blx_error error = BLX_ERROR_INIT;
+	char token[TOKEN_SIZE];
+	int rv = 0;
+
+	if (strcmp(source, "-") == 0) {
+		rv = token_read(ctx, token);
+		source = token;
+	}
+	rv = rv != 0 ? rv : ctx_connect(ctx);
+	if (rv == 0 &&
+		blx_region_follow(ctx->client, source, flags, ctx_left_ms(ctx), &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	return rv;
+}
+
+int region_pair(struct ctx *ctx)
+{
+	int rv = regions_follow_source(ctx, BLX_REGION_ONLY_PAIR);
+
+	return rv != 0 ? rv : out_done(ctx);
+}
+
+/* Leaves out values that are no JSON, as members do. NULL: out of memory. */
+static json_t *pairs_of(const blx_list *list)
+{
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	json_t *pairs = json_array();
+	size_t i;
+
+	for (i = 0; pairs != NULL && blx_list_at(list, i, &entry) == 0; i++) {
+		json_t *pair = json_loadb(entry.value, entry.value_len, 0, NULL);
+
+		if (pair != NULL && json_array_append_new(pairs, pair) != 0) {
+			json_decref(pairs);
+			return NULL;
+		}
+	}
+	return pairs;
+}
+
+static int print_pairs(const struct ctx *ctx, json_t *pairs)
+{
+	static const char *const heads[] = {"CLUSTER", "NAME", "VOTER", "KEY"};
+	struct out_table table;
+	const json_t *member;
+	const json_t *pair;
+	size_t i;
+	size_t k;
+
+	out_table_init(&table, 4);
+	for (i = 0; i < 4; i++) {
+		out_table_add(&table, heads[i]);
+	}
+	json_array_foreach(pairs, i, pair)
+	{
+		json_array_foreach(json_object_get(pair, "members"), k, member)
+		{
+			status_add_cell(&table, json_object_get(pair, "cluster_id"));
+			status_add_cell(&table, json_object_get(pair, "cluster"));
+			status_add_cell(&table, json_object_get(member, "address"));
+			status_add_cell(&table, json_array_get(json_object_get(member, "pins"), 0));
+		}
+	}
+	json_decref(pairs);
+	return out_table_finish(ctx, &table);
+}
+
+int region_pairs(struct ctx *ctx)
+{
+	blx_list *list = NULL;
+	json_t *pairs;
+	int rv = ctx_list(ctx, DIR, &list);
+
+	if (rv != 0) {
+		return rv;
+	}
+	pairs = pairs_of(list);
+	blx_list_free(list);
+	if (pairs == NULL) {
+		return fail_with(ctx, BLX_ENOMEM, "out of memory");
+	}
+	return ctx->json ? out_json(ctx, json_pack("{s:o}", "pairs", pairs))
+			 : print_pairs(ctx, pairs);
+}
+
+int region_unpair(struct ctx *ctx)
+{
+	return tokens_remove_below(ctx, DIR);
+}
