@@ -88,17 +88,47 @@ static void add_member(struct out_table *table, const json_t *member, const char
 	}
 }
 
-int status_print_members(const struct ctx *ctx, const json_t *status)
+static json_int_t trip_us(const json_t *member)
 {
-	static const char *const heads[] = {
-		"NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH", "VERSION", "ZONE"};
-	const json_t *members = json_object_get(status, "members");
-	struct out_table table;
+	return json_integer_value(json_object_get(member, "round_trip_us"));
+}
+
+static bool has_far_member(const json_t *members)
+{
+	enum { FAR_US = 5000 }; /* as in lib/net/trips.h */
 	size_t i;
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (i = 0; i < json_array_size(members); i++) {
+		if (trip_us(json_array_get(members, i)) >= FAR_US) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void add_trip(struct out_table *table, const json_t *member)
+{
+	char text[32];
+
+	(void)snprintf(text, sizeof text, "%.1f ms", (double)trip_us(member) / 1000);
+	out_table_add(table, trip_us(member) != 0 ? text : "-");
+}
+
+int status_print_members(const struct ctx *ctx, const json_t *status)
+{
+	static const char *const heads[] = {"NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH",
+		"VERSION", "ZONE", "ROUND TRIP"};
+	const json_t *members = json_object_get(status, "members");
+	struct out_table table;
+	bool has_trips = has_far_member(members);
+	size_t i;
+
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0] - !has_trips);
 	for (i = 0; i < json_array_size(members); i++) {
 		add_member(&table, json_array_get(members, i), status_text(status, "leader"));
+		if (has_trips) {
+			add_trip(&table, json_array_get(members, i));
+		}
 	}
 	return out_table_finish(ctx, &table);
 }

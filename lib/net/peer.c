@@ -292,6 +292,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	INVARIANT(peer->conn == NULL); /* each pair of members shares one */
 	peer->conn = conn;
 	blx__peer_note_key(peer);
+	blx__trip_begin(peer);
 	peer->backoff_ms = BLX__REDIAL_MIN_MS;
 	peer->asked_ns = 0;
 	peer->made_ns = blx__mono_ns(peers->opts.env);

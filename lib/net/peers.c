@@ -220,6 +220,13 @@ uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id)
 
 /* ---- messages ---- */
 
+size_t blx__peers_queued(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return peer != NULL && peer->conn != NULL ? blx__conn_queued(peer->conn) : 0;
+}
+
 int blx__peers_send_frame(struct blx__peers *peers, uint64_t id, const struct blx__frame *frame)
 {
 	struct peer *peer = blx__peer_find(peers, id);

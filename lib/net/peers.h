@@ -124,6 +124,9 @@ uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id);
 /* Returns when the member's last frame arrived. 0: never. */
 uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id);
 
+/* Returns how many bytes wait to be sent to the member. */
+size_t blx__peers_queued(const struct blx__peers *peers, uint64_t id);
+
 /* Returns why the last attempt to connect has failed; empty: none has. Borrowed. */
 const char *blx__peers_dial_error(const struct blx__peers *peers, uint64_t id);
 

@@ -10,6 +10,7 @@
 #include "net/keyring.h"
 #include "net/peers.h"
 #include "net/refusals.h"
+#include "net/trips.h"
 #include "rpc/conn.h"
 #include "sys/env.h"
 
@@ -55,6 +56,7 @@ struct peer {
 	struct blx__list calls; /* calls over conn, managed by peers->calls */
 	struct blx__pins told;  /* this member's keys that the peer says it accepts */
 	struct blx__echo echo;
+	struct blx__trip trip; /* of conn */
 };
 
 struct blx__peers {

@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "host/measures.h"
 #include "net/echoes.h"
+#include "net/trips.h"
 #include "node/impl.h"
 #include "serve/forward.h"
 #include "shard/status.h"
@@ -107,6 +108,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
 	blx__echoes_metrics(node->group->peers, out);
+	blx__trips_metrics(node->group->peers, out);
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);
 	blx__tally_metrics(&node->tally, out);

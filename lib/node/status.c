@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/version.h"
+#include "net/trips.h"
 #include "record/zone.h"
 #include "shard/status.h"
 #include "store/json.h"
@@ -92,7 +93,12 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		uint64_t match = blx__raft_match(node->group->raft, member->id);
 		struct blx__pins pins = blx__group_pins(node->group, member);
 		const char *why = blx__peers_dial_error(node->group->peers, member->id);
+		uint64_t trip_ns = blx__trip_ns(node->group->peers, member->id);
 
+		if (trip_ns != 0) {
+			(void)json_object_set_new(
+				root, "round_trip_us", json_integer((json_int_t)(trip_ns / 1000)));
+		}
 		if (why[0] != '\0') {
 			(void)json_object_set_new(root, "dial_error", json_string(why));
 		}

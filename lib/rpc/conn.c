@@ -471,3 +471,19 @@ uint64_t blx__conn_heard_ns(const struct blx__conn *conn)
 {
 	return conn->heard_ns;
 }
+
+uint64_t blx__conn_trip_ns(struct blx__conn *conn)
+{
+	const struct blx__net_ops *ops = conn->env->net->ops;
+
+	return conn->state == OPEN && ops->trip_ns != NULL ? ops->trip_ns(conn->stream) : 0;
+}
+
+void blx__conn_tune_far(struct blx__conn *conn)
+{
+	const struct blx__net_ops *ops = conn->env->net->ops;
+
+	if (conn->state == OPEN && ops->tune_far != NULL) {
+		ops->tune_far(conn->stream);
+	}
+}

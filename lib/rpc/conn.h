@@ -129,6 +129,12 @@ void blx__conn_pause(struct blx__conn *conn, bool pause);
 /* For a connection that has received a hello. */
 void blx__conn_far_end(struct blx__conn *conn, struct blx__far_end *ret_far_end);
 
+/* Returns the shortest recent round trip of the network. 0: not open, or not known. */
+uint64_t blx__conn_trip_ns(struct blx__conn *conn);
+
+/* Prepares an open connection for a long link. */
+void blx__conn_tune_far(struct blx__conn *conn);
+
 /* Asks the peer of an open connection for a sign of life. */
 void blx__conn_ping(struct blx__conn *conn);
 

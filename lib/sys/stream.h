@@ -127,6 +127,11 @@ struct blx__net_ops {
 	void (*read_pause)(struct blx__stream *stream, bool pause);
 	/* For a stream that is connected. A key is known once something has come in. */
 	void (*far_end)(struct blx__stream *stream, struct blx__far_end *ret_far_end);
+	/* Returns the shortest recent round trip of a stream that is connected; 0: not known. NULL
+	 * in a net that measures none. */
+	uint64_t (*trip_ns)(struct blx__stream *stream);
+	/* Prepares a connected stream for a long link. NULL in a net that has nothing to do. */
+	void (*tune_far)(struct blx__stream *stream);
 	/* Starts closing; on_close follows. May be called twice. */
 	void (*close)(struct blx__stream *stream);
 };

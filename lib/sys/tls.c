@@ -83,6 +83,8 @@ static const struct blx__net_ops ops = {
 	.write = blx__tls_write,
 	.read_pause = blx__tls_read_pause,
 	.far_end = blx__tls_far_end,
+	.trip_ns = blx__tls_trip_ns,
+	.tune_far = blx__tls_tune_far,
 	.close = blx__tls_close,
 };
 

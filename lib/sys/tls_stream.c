@@ -464,6 +464,25 @@ void blx__tls_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_e
 	memcpy(ret_far_end->address, below.address, sizeof below.address);
 }
 
+static bool is_connected(const struct blx__stream *stream)
+{
+	return stream->state == TLS_OPEN || stream->state == TLS_PLAIN;
+}
+
+uint64_t blx__tls_trip_ns(struct blx__stream *stream)
+{
+	return is_connected(stream) && below_of(stream)->trip_ns != NULL
+		       ? below_of(stream)->trip_ns(stream->below)
+		       : 0;
+}
+
+void blx__tls_tune_far(struct blx__stream *stream)
+{
+	if (is_connected(stream) && below_of(stream)->tune_far != NULL) {
+		below_of(stream)->tune_far(stream->below);
+	}
+}
+
 void blx__tls_close(struct blx__stream *stream)
 {
 	if (stream->state == TLS_CLOSED) {

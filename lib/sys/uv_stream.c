@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/tcp_far.h"
 #include "sys/thread.h"
 #include "sys/trust.h"
 
@@ -472,6 +473,16 @@ void blx__uv_read_pause(struct blx__stream *stream, bool pause)
 {
 	stream->paused = pause;
 	watch(stream);
+}
+
+uint64_t blx__uv_trip_ns(struct blx__stream *stream)
+{
+	return blx__tcp_trip_ns(stream->fd);
+}
+
+void blx__uv_tune_far(struct blx__stream *stream)
+{
+	blx__tcp_tune_far(stream->fd);
 }
 
 void blx__uv_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_end)
