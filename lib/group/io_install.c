@@ -6,6 +6,9 @@
  *
  *   open -> (ask -> add)* -> commit and load -> deliver
  *
+ * A near leader is asked for one piece at a time. A far one is asked for more while its answers
+ * come soon: then the link has room, and other messages do not wait long behind the pieces.
+ *
  * Any failure ends the install; the pieces fetched so far stay on disk. The leader is
  * notified and sends the message again at once. Otherwise it would wait for its timeout,
  * which is long because fetching may take long.
@@ -16,6 +19,7 @@
 #include "base/time.h"
 #include "group/group.h"
 #include "group/io_impl.h"
+#include "net/trips.h"
 #include "raft/wire.h"
 #include "snapshot/pieces.h"
 #include "snapshot/snapshot.h"
@@ -28,6 +32,22 @@
 /* Pause before the next attempt after one failed for lack of space. */
 #define SPACE_PAUSE_MS 2000
 
+#define AHEAD_MAX      8
+
+/* More pieces are asked for after an answer within the first number of round trips, and fewer after
+ * one that took over the second. */
+#define SOON_TRIPS 4
+#define LATE_TRIPS 8
+
+/* A piece from the question until it is written. */
+struct asked {
+	struct blx__install *install; /* borrowed */
+	struct blx__piece piece;      /* data owned; NULL: not used yet */
+	uint64_t asked_ns;
+	bool is_answered;
+	int code;
+};
+
 struct blx__install {
 	struct blx__io *io;
 	struct blx__work work;
@@ -35,20 +55,28 @@ struct blx__install {
 	raft_id from;
 	struct blx__manifest manifest;
 	struct blx__snapshot_recv *recv; /* owned */
-	struct blx__piece piece;         /* data owned */
 	struct blx__image *image;        /* owned */
 	char *path;                      /* owned */
 	int code;
 	blx_error error;
-	bool asking;
+	struct asked ring[AHEAD_MAX]; /* in the order of the file */
+	unsigned first;
+	unsigned count;
+	unsigned ahead;  /* limit for count */
+	unsigned asking; /* questions without an answer */
+	bool is_working; /* a worker has recv, code and error */
 	uint64_t began_ns;
 };
 
 static void install_free(struct blx__install *install)
 {
+	unsigned i;
+
 	blx__snapshot_recv_destroy(install->recv);
 	blx__image_unref(install->image);
-	blx__free(install->piece.data);
+	for (i = 0; i < AHEAD_MAX; i++) {
+		blx__free(install->ring[i].piece.data);
+	}
 	blx__free(install->path);
 	blx__free(install);
 }
@@ -120,7 +148,7 @@ static void install_end(struct blx__install *install)
 	struct blx__io *io = install->io;
 
 	PRE(io->install == install);
-	PRE(!install->asking); /* the answer would find it freed */
+	PRE(install->asking == 0); /* the answer would find it freed */
 
 	if (install->code != 0) {
 		blx__log(BLX__LOG_WARN, "node", "%s: fetching %s failed: %s",
@@ -146,19 +174,20 @@ static bool given_up(const struct blx__install *install)
 static void work_submit(struct blx__install *install, void (*run)(struct blx__work *),
 	void (*done)(struct blx__work *))
 {
-	PRE(!install->asking); /* either a worker or the leader has it */
+	PRE(!install->is_working);
 
+	install->is_working = true;
 	install->work = (struct blx__work){.run = run, .done = done, .data = install};
 	blx__list_init(&install->work.link);
 	install->io->works++;
 	blx__env_submit(install->io->group->env, BLX__QUEUE_WORK, &install->work);
 }
 
-/* A job has ended, or the leader has answered. */
 static void work_ended(struct blx__install *install)
 {
 	INVARIANT(install->io->works > 0);
 	install->io->works--;
+	install->is_working = false;
 }
 
 /* ---- 3. commit, load, deliver ---------------------------------------------------- */
@@ -223,26 +252,16 @@ static void on_finished(struct blx__work *work)
 
 /* ---- 2. fetch the pieces --------------------------------------------------------- */
 
-static void ask(struct blx__install *install);
+static void go_on(struct blx__install *install);
 
 static void add_run(struct blx__work *work)
 {
 	struct blx__install *install = work->data;
 
-	install->code = blx__snapshot_recv_add(install->recv, &install->piece, &install->error);
+	install->code = blx__snapshot_recv_add(
+		install->recv, &install->ring[install->first].piece, &install->error);
 	if (install->code == BLX_ENOSPC) {
 		blx__disk_reserve_free(install->io->group); /* frees space for the next attempt */
-	}
-}
-
-static void go_on(struct blx__install *install)
-{
-	if (given_up(install)) {
-		install_end(install);
-	} else if (blx__snapshot_recv_complete(install->recv)) {
-		work_submit(install, finish_run, on_finished);
-	} else {
-		ask(install);
 	}
 }
 
@@ -252,71 +271,123 @@ static void on_added(struct blx__work *work)
 
 	INVARIANT(install->io->install == install);
 	work_ended(install);
+	install->count--;
+	/* With one piece at a time, one buffer is enough. */
+	install->first = install->count > 0 ? (install->first + 1) % AHEAD_MAX : 0;
 	go_on(install);
+}
+
+static int piece_read(struct blx__piece *piece, const struct blx__response *response)
+{
+	struct blx__reader reader = blx__reader_of(response->body, response->body_len);
+	const uint8_t *bytes;
+
+	if (response->code != 0) {
+		return response->code;
+	}
+	piece->crc = blx__get_u32(&reader);
+	bytes = blx__get_bytes(&reader, BLX__SNAPSHOT_PIECE_SIZE, &piece->len);
+	if (!blx__reader_done(&reader) || piece->len == 0) {
+		return BLX_EPROTO;
+	}
+	memcpy(piece->data, bytes, piece->len);
+	return 0;
+}
+
+static void ahead_adapt(struct blx__install *install, uint64_t took_ns)
+{
+	uint64_t trip_ns = blx__trip_far_ns(install->io->group->peers, install->from);
+
+	if (took_ns < SOON_TRIPS * trip_ns && install->ahead < AHEAD_MAX) {
+		install->ahead++;
+	} else if (took_ns > LATE_TRIPS * trip_ns && install->ahead > 1) {
+		install->ahead--;
+	}
 }
 
 static void on_piece(int code, const struct blx__response *response, void *data)
 {
-	struct blx__install *install = data;
-	struct blx__reader reader;
-	const uint8_t *bytes;
-	size_t len;
+	struct asked *asked = data;
+	struct blx__install *install = asked->install;
 
-	INVARIANT(install->asking);
-	install->asking = false;
-	work_ended(install);
-	if (code != 0 || response->code != 0) {
-		install->code = code != 0 ? code : response->code;
-		(void)blx__error_set(&install->error, install->code, "ask the leader: %s",
-			blx_strerror(install->code));
-		install_end(install);
-		return;
+	INVARIANT(install->asking > 0);
+	INVARIANT(install->io->works > 0);
+	install->asking--;
+	install->io->works--;
+	asked->is_answered = true;
+	asked->code = code != 0 ? code : piece_read(&asked->piece, response);
+	ahead_adapt(install, blx__mono_ns(install->io->group->env) - asked->asked_ns);
+	if (!install->is_working) {
+		go_on(install);
 	}
-	reader = blx__reader_of(response->body, response->body_len);
-	install->piece.crc = blx__get_u32(&reader);
-	bytes = blx__get_bytes(&reader, BLX__SNAPSHOT_PIECE_SIZE, &len);
-	if (!blx__reader_done(&reader) || len == 0) {
-		install->code = blx__error_set(
-			&install->error, BLX_EPROTO, "the leader's answer is malformed");
-		install_end(install);
-		return;
-	}
-	memcpy(install->piece.data, bytes, len);
-	install->piece.len = len;
-	if (given_up(install)) {
-		install_end(install);
-		return;
-	}
-	work_submit(install, add_run, on_added);
 }
 
-static void ask(struct blx__install *install)
+static int ask(struct blx__install *install, uint64_t offset)
 {
 	struct blx__group *group = install->io->group;
+	struct asked *asked = &install->ring[(install->first + install->count) % AHEAD_MAX];
 	struct blx__call_head head = {
 		.op = BLX__OP_IMAGE_PIECE, .timeout_ms = PIECE_TIMEOUT_MS, .group = group->number};
-	struct blx__buf body;
+	uint8_t *data = asked->piece.data;
+	uint8_t body[24];
 	int rv;
 
-	PRE(!install->asking);
+	PRE(install->count < AHEAD_MAX);
 
-	install->piece.offset = blx__snapshot_recv_offset(install->recv);
-	blx__buf_init(&body);
-	blx__put_u64(&body, install->manifest.index);
-	blx__put_u64(&body, install->manifest.term);
-	blx__put_u64(&body, install->piece.offset);
-	rv = blx__buf_ok(&body) ? blx__peers_call(group->peers, install->from, &head, body.data,
-					  body.len, on_piece, install)
-				: BLX_ENOMEM;
-	blx__buf_finish(&body);
+	data = data != NULL ? data : blx__malloc(BLX__SNAPSHOT_PIECE_SIZE);
+	if (data == NULL) {
+		return BLX_ENOMEM;
+	}
+	*asked = (struct asked){.install = install,
+		.piece = {.offset = offset, .data = data},
+		.asked_ns = blx__mono_ns(group->env)};
+	blx__store_u64(body, install->manifest.index);
+	blx__store_u64(body + 8, install->manifest.term);
+	blx__store_u64(body + 16, offset);
+	rv = blx__peers_call(
+		group->peers, install->from, &head, body, sizeof body, on_piece, asked);
+	if (rv == 0) {
+		install->count++;
+		install->asking++;
+		install->io->works++;
+	}
+	return rv;
+}
+
+/* Asks for as many pieces as may be under way. Returns why the first one will not come, or 0. */
+static int ask_ahead(struct blx__install *install)
+{
+	uint64_t offset = blx__snapshot_recv_offset(install->recv) +
+			  (uint64_t)install->count * BLX__SNAPSHOT_PIECE_SIZE;
+	int rv = 0;
+
+	if (install->count > 0 && install->ring[install->first].code != 0) {
+		return install->ring[install->first].code;
+	}
+	while (rv == 0 && install->count < install->ahead && offset < install->manifest.size) {
+		rv = ask(install, offset);
+		offset += BLX__SNAPSHOT_PIECE_SIZE;
+	}
+	return install->count > 0 ? 0 : rv;
+}
+
+static void go_on(struct blx__install *install)
+{
+	int rv = given_up(install) ? 0 : ask_ahead(install);
+
 	if (rv != 0) {
 		install->code =
 			blx__error_set(&install->error, rv, "ask the leader: %s", blx_strerror(rv));
-		install_end(install);
-		return;
 	}
-	install->asking = true;
-	install->io->works++;
+	if (given_up(install)) {
+		if (install->asking == 0) {
+			install_end(install);
+		}
+	} else if (install->count == 0) {
+		work_submit(install, finish_run, on_finished);
+	} else if (install->ring[install->first].is_answered) {
+		work_submit(install, add_run, on_added);
+	}
 }
 
 /* ---- 1. open --------------------------------------------------------------------- */
@@ -356,11 +427,9 @@ static int install_create(struct blx__io *io, struct raft_message *message, raft
 		return BLX_ENOMEM;
 	}
 	blx_error_init(&install->error);
-	install->piece.data = blx__malloc(BLX__SNAPSHOT_PIECE_SIZE);
-	rv = install->piece.data == NULL
-		     ? BLX_ENOMEM
-		     : blx__manifest_decode(message->install_snapshot.data.base,
-			       message->install_snapshot.data.len, &install->manifest, NULL);
+	install->ahead = 1;
+	rv = blx__manifest_decode(message->install_snapshot.data.base,
+		message->install_snapshot.data.len, &install->manifest, NULL);
 	if (rv == 0 && memcmp(install->manifest.cluster_id, io->group->identity->cluster_id,
 			       BLX__CLUSTER_ID_LEN) != 0) {
 		rv = BLX_ECLUSTER;
