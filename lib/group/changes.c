@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "raft/guard_member.h"
+#include "group/distance.h"
 #include "group/group.h"
 #include "group/update.h"
 #include "raft/libraft.h"
@@ -208,6 +209,7 @@ static void change_one(struct blx__changes *changes, struct blx__request *reques
 	}
 	if (request->op == BLX__OP_PROMOTE) {
 		rv = blx__member_may_promote(group->guard, member->id, &why);
+		rv = rv != 0 ? rv : blx__distance_check_voter(group, member->id, &why);
 	} else if (request->op == BLX__OP_DEMOTE) {
 		rv = blx__member_may_demote(group->guard, member->id, &why);
 	} else {

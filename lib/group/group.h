@@ -113,6 +113,8 @@ struct blx__group {
 	bool raft_closed;
 
 	struct blx__proposals proposals;
+	uint64_t farthest_ns;    /* round trip to a voter; 0: all are near (distance.h) */
+	bool is_distance_logged; /* that it is too long */
 	struct blx__reads reads;
 	struct blx__read_lease read_lease;
 	struct blx__changes changes;

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "group/distance.h"
 #include "group/group.h"
 #include "group/io_impl.h"
 #include "raft/suspect.h"
@@ -49,6 +50,7 @@ static void on_tick(struct blx__timer *timer)
 
 	/* Below its floor, a replica may have an old configuration in which it votes alone. */
 	if (!io->closed && !blx__io_is_below_floor(io)) {
+		blx__distance_tick(io->group);
 		io->tick_cb(&io->io);
 	}
 	if (!io->closed) {
@@ -243,6 +245,10 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 	}
 	if (message.type == RAFT_IO_APPEND_ENTRIES) {
 		deliver_entries(io, &message, from);
+		return;
+	}
+	if (message.type == RAFT_IO_APPEND_ENTRIES_RESULT &&
+		!blx__io_take_answer(io, &message.append_entries_result, from)) {
 		return;
 	}
 	blx__io_refusal_translate(io, &message, from);

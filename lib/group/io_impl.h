@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "machine/image.h"
+#include "group/flow.h"
 #include "group/io.h"
 #include "raft/members.h"
 #include "group/io_meta.h"
@@ -71,6 +72,7 @@ struct blx__io {
 		raft_id id;
 		raft_index commit;
 		raft_index offered;
+		struct blx__flow flow;
 	} told[BLX__MEMBERS_MAX];
 	struct blx__post notice_post;
 
@@ -107,6 +109,9 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
  * with the start of its log at the time of the offer, which may differ. This function
  * translates the first into the second. */
 void blx__io_refusal_translate(struct blx__io *io, struct raft_message *message, raft_id from);
+/* Notes a follower's answer. Returns whether raft needs it. */
+bool blx__io_take_answer(
+	struct blx__io *io, const struct raft_append_entries_result *result, raft_id from);
 /* Calls the callbacks of what was sent. */
 void blx__io_sent_run(struct blx__post *post);
 void blx__io_sent_free(struct blx__io *io);

@@ -5,8 +5,11 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "net/trips.h"
 #include "raft/wire.h"
 #include "rpc/outbox.h"
+
+#define SLOW_QUEUE_MIN ((size_t)4 * BLX__BATCHES_MAX * BLX__BATCH_BYTES_MAX)
 
 /* The result of a send. raft gets it after the call that sent the message has returned. */
 struct sent {
@@ -154,9 +157,38 @@ void blx__io_refusal_translate(struct blx__io *io, struct raft_message *message,
 	}
 }
 
+/* For each answer of a follower whose entries are held, libraft walks all entries that it lacks.
+ * That would slow the leader. An answer may be lost if it commits nothing and the queue has no room
+ * to fill. One in each heartbeat still shows that the follower lives. */
+bool blx__io_take_answer(
+	struct blx__io *io, const struct raft_append_entries_result *result, raft_id from)
+{
+	struct blx__group *group = io->group;
+	struct blx__io_told *told = blx__group_is_leader(group) ? told_of(io, from) : NULL;
+	uint64_t now;
+
+	if (told == NULL || result->term != told->flow.term) {
+		return true;
+	}
+	now = blx__mono_ns(group->env);
+	blx__flow_answer(&told->flow, result, now,
+		(uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS);
+	if (!told->flow.is_held || result->rejected != 0) {
+		return true;
+	}
+	if (result->last_log_index <= blx__raft_committed(group->raft) &&
+		blx__peers_queued(group->peers, from) > BLX__FLOW_QUEUE_MAX / 2 &&
+		now - told->flow.answered_ns <
+			(uint64_t)group->opts.heartbeat_ms * BLX__NS_PER_MS) {
+		return false;
+	}
+	told->flow.answered_ns = now;
+	return true;
+}
+
 /* Sends the entries in pieces that a receiver accepts one by one. Each piece is a complete
  * AppendEntries. */
-static int send_append_entries(struct blx__io *io, const struct raft_message *message)
+static int send_all(struct blx__io *io, const struct raft_message *message)
 {
 	const struct raft_append_entries *args = &message->append_entries;
 	unsigned first = 0;
@@ -169,6 +201,61 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 		rv = count > 0 ? send_entries(io, message, first, count) : send_frame(io, message);
 		first += count;
 	} while (rv == 0 && first < args->n_entries);
+	return rv;
+}
+
+/* Sends the entries that the flow admits. BLX_EBUSY: some are held. raft then offers them again
+ * after the follower's next answer. */
+static int send_flow(struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
+{
+	const struct raft_append_entries *args = &message->append_entries;
+	struct blx__group *group = io->group;
+	uint64_t match = blx__raft_match(group->raft, message->server_id);
+	unsigned first = blx__flow_begin(flow, args);
+
+	if (first == args->n_entries) {
+		return send_entries(io, message, first, 0); /* asks whether they have arrived */
+	}
+	while (first < args->n_entries) {
+		unsigned count = blx__flow_fit(args, first);
+		int rv;
+
+		if (!blx__flow_admits(
+			    flow, blx__peers_queued(group->peers, message->server_id), match)) {
+			return BLX_EBUSY;
+		}
+		rv = send_entries(io, message, first, count);
+		if (rv != 0) {
+			return rv;
+		}
+		first += count;
+		flow->sent = args->prev_log_index + first;
+	}
+	return 0;
+}
+
+/* A near follower whose queue is much longer than all entries under way is slow or stopped. */
+static bool needs_flow(struct blx__io *io, raft_id id)
+{
+	return blx__trip_far_ns(io->group->peers, id) != 0 ||
+	       blx__peers_queued(io->group->peers, id) > SLOW_QUEUE_MIN;
+}
+
+static int send_append_entries(struct blx__io *io, const struct raft_message *message)
+{
+	const struct raft_append_entries *args = &message->append_entries;
+	struct blx__io_told *told = told_of(io, message->server_id);
+	int rv;
+
+	if (told != NULL && args->n_entries > 0 &&
+		(told->flow.is_held || needs_flow(io, message->server_id))) {
+		rv = send_flow(io, message, &told->flow);
+	} else {
+		rv = send_all(io, message);
+	}
+	if (rv == BLX_ECONNECT && told != NULL) {
+		blx__flow_reset(&told->flow);
+	}
 	if (rv == 0) {
 		told_set(io, message->server_id, args->leader_commit);
 		blx__group_trace(io->group, BLX__TRACE_SENT, message->server_id,
@@ -194,6 +281,7 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 
 		if (told != NULL) {
 			told->offered = message->install_snapshot.last_index;
+			blx__flow_reset(&told->flow);
 		}
 	}
 	if (message->type == RAFT_IO_APPEND_ENTRIES) {

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_group = static_library('blx-group',
   files(
-    'batch.c', 'behind.c', 'changes.c', 'clock.c', 'disk.c', 'disk_leader.c', 'fsm.c', 'group.c', 'io.c',
+    'batch.c', 'behind.c', 'changes.c', 'clock.c', 'disk.c', 'disk_leader.c', 'distance.c',
+    'flow.c', 'fsm.c', 'group.c', 'io.c',
     'io_install.c', 'io_log.c', 'io_meta.c', 'io_send.c', 'io_snapshot.c', 'io_trust.c',
     'join_step.c', 'joiner.c', 'joins.c', 'lost_key.c', 'measures.c',
     'members.c', 'own_write.c', 'pairing.c', 'pairs.c', 'proposals.c', 'quiet.c', 'read_lease.c', 'reads.c',

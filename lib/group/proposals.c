@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/time.h"
 #include "group/batch.h"
 #include "machine/command.h"
 #include "group/group.h"
@@ -37,6 +38,7 @@ struct batch {
 	uint64_t token;
 	uint64_t proposed_ns;
 	struct blx__effort effort; /* effort to apply it */
+	size_t bytes;              /* of its commands */
 	unsigned count;
 	struct slot slots[];
 };
@@ -72,6 +74,7 @@ void blx__proposals_finish(struct blx__proposals *proposals)
 		blx__free(batch_of(link));
 	}
 	proposals->batches_count = 0;
+	proposals->batches_bytes = 0;
 }
 
 /* ---- the queue ---------------------------------------------------------- */
@@ -187,6 +190,7 @@ static void on_raft_done(struct raft_apply *req, int status, void *result)
 	blx__list_remove(&batch->link);
 	INVARIANT(batch->proposals->batches_count > 0);
 	batch->proposals->batches_count--;
+	batch->proposals->batches_bytes -= batch->bytes;
 	batch->proposals->waits = false;
 	blx__free(batch);
 }
@@ -228,6 +232,19 @@ static struct blx__effort effort_under_way(const struct blx__proposals *proposal
 	return effort;
 }
 
+/* Returns the limit for the time to apply all entries under way. */
+static uint64_t under_way_max_ns(const struct blx__proposals *proposals)
+{
+	uint64_t election_ns =
+		(uint64_t)proposals->group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t ns = proposals->trip_ns / BLX__FAR_TRIP_PART;
+
+	if (ns > election_ns / BLX__FAR_ELECTION_PART) {
+		ns = election_ns / BLX__FAR_ELECTION_PART;
+	}
+	return ns > BLX__BATCHES_NS_MAX ? ns : BLX__BATCHES_NS_MAX;
+}
+
 /* Returns how many of the queued writes fit in the next entry: at least one, or 0 if the
  * entries under way must be applied first. *ret_effort is the effort to apply it. */
 static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__effort *ret_effort)
@@ -262,7 +279,8 @@ static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__ef
 	}
 	POST(count > 0 && count <= proposals->queued_count);
 	*ret_effort = effort;
-	return under_way_ns > 0 && under_way_ns + effort.ns > BLX__BATCHES_NS_MAX ? 0 : count;
+	return under_way_ns > 0 && under_way_ns + effort.ns > under_way_max_ns(proposals) ? 0
+											  : count;
 }
 
 static void batch_take(struct batch *batch)
@@ -276,6 +294,7 @@ static void batch_take(struct batch *batch)
 		struct blx__request *request = request_of(proposals->queued.next);
 
 		queue_drop(proposals, request);
+		batch->bytes += request->body_len;
 		batch->slots[i] =
 			(struct slot){.request = request, .sent_before = request->maybe_applied};
 		request->maybe_applied = true;
@@ -373,23 +392,36 @@ static bool propose(struct blx__proposals *proposals)
 	batch_take(batch);
 	blx__list_push_back(&proposals->batches, &batch->link);
 	proposals->batches_count++;
-	INVARIANT(proposals->batches_count <= BLX__BATCHES_MAX);
+	proposals->batches_bytes += batch->bytes;
+	INVARIANT(proposals->batches_count <= BLX__FAR_BATCHES_MAX);
 	group->counters.proposals += count;
 	group->counters.entries++;
 	return true;
 }
 
+/* Returns whether another entry may be under way. */
+static bool has_room(const struct blx__proposals *proposals)
+{
+	unsigned count = proposals->batches_count;
+	bool full = proposals->queued_count >= BLX__BATCH_COMMANDS_MAX ||
+		    proposals->queued_bytes >= BLX__BATCH_BYTES_MAX;
+
+	if (proposals->trip_ns == 0) {
+		return count < (full ? BLX__BATCHES_MAX : BLX__BATCHES_PART_MAX);
+	}
+	return count < BLX__FAR_BATCHES_MAX && proposals->batches_bytes < BLX__FAR_BYTES_MAX &&
+	       (full || count < BLX__FAR_BATCHES_FREE +
+					BLX__FAR_BATCHES_STEP * (proposals->queued_count - 1));
+}
+
 static bool may_propose(const struct blx__proposals *proposals)
 {
 	const struct blx__group *group = proposals->group;
-	bool full = proposals->queued_count >= BLX__BATCH_COMMANDS_MAX ||
-		    proposals->queued_bytes >= BLX__BATCH_BYTES_MAX;
 
 	/* A leader that is transferring leadership proposes nothing: its successor would
 	 * never catch up. */
 	return proposals->queued_count > 0 && !proposals->waits && blx__group_is_leader(group) &&
-	       !blx__raft_transferring(group->raft) &&
-	       proposals->batches_count < (full ? BLX__BATCHES_MAX : BLX__BATCHES_PART_MAX);
+	       !blx__raft_transferring(group->raft) && has_room(proposals);
 }
 
 void blx__proposals_pump(struct blx__proposals *proposals)

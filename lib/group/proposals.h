@@ -45,6 +45,24 @@
  */
 #define BLX__BATCHES_NS_MAX 3000000
 
+/*
+ * The limits if a majority is far (distance.h). With those above, a write would wait most of a
+ * round trip for its turn, and a round trip would carry 1024 writes at most.
+ *
+ * The first BLX__FAR_BATCHES_FREE entries are proposed at once. After each further
+ * BLX__FAR_BATCHES_STEP, an entry must have one more write. So entries grow with the load, and are
+ * spread over the round trip.
+ *
+ * After a lost packet, all entries under way commit together. The time to apply them is therefore
+ * at most a part of the round trip, and a small part of the election timeout.
+ */
+#define BLX__FAR_BATCHES_MAX   512
+#define BLX__FAR_BATCHES_FREE  64
+#define BLX__FAR_BATCHES_STEP  4
+#define BLX__FAR_BYTES_MAX     ((size_t)16 * 1024 * 1024)
+#define BLX__FAR_TRIP_PART     4
+#define BLX__FAR_ELECTION_PART 20
+
 /* Maximum bytes of commands in an entry. A larger command gets an entry of its own. */
 #define BLX__BATCH_BYTES_MAX (512 * 1024)
 
@@ -59,6 +77,8 @@ struct blx__proposals {
 	size_t queued_bytes;      /* bytes of their commands */
 	struct blx__list batches; /* in the order of their entries */
 	unsigned batches_count;
+	size_t batches_bytes; /* of their commands */
+	uint64_t trip_ns;     /* to a majority; 0: it is near */
 	/* applying the next entry too would take too long; wait for those under way */
 	bool waits;
 	uint64_t token; /* token of the last batch */

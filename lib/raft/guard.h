@@ -147,6 +147,9 @@ void blx__guard_stop(struct blx__guard *guard);
  * blx__guard_next_tick_ms() then. */
 void blx__guard_leader_gone(struct blx__guard *guard, uint64_t id);
 
+/* Sets the round trip to the farthest voter. 0: all are near. */
+void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms);
+
 /* Leader only: appends an entry without content. libraft looks whether a snapshot is due only after
  * it has applied an entry. */
 void blx__guard_nudge(struct blx__guard *guard);

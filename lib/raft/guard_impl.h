@@ -65,6 +65,7 @@ struct blx__guard {
 		bool is_gone; /* the leader's process has ended */
 		raft_time gone_ms;
 		raft_time busy_ms; /* when this member last waited for its disk */
+		raft_time trip_ms; /* to the farthest voter; 0: all are near */
 	} turn;
 
 	/* guard_append.c, guard_snapshot.c */

@@ -11,6 +11,8 @@
  * - The voters stand one after the other, in the order of the configuration, beginning after the
  *   leader. So votes do not split, although all miss the leader at the same moment. If the first
  *   one is away or its log is too short, the next one stands a heartbeat later.
+ * - Among far voters, the next one waits two round trips if that is longer. The pre-vote and the
+ *   request for its vote need one and a half to reach it.
  * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
  *   sends it late. In a quiet cluster it is due a heartbeat after the last one, under load sooner.
  * - Time in which this process itself was held up is not silence of the others, whose messages wait
@@ -78,7 +80,9 @@ static raft_time later(raft_time a, raft_time b)
 static raft_time due_of(const struct blx__guard *guard)
 {
 	raft_time turn_ms = guard->opts.turn_ms;
-	raft_time slack_ms = turn_ms / 4; /* until all know, and for messages on their way */
+	raft_time trip_ms = guard->turn.trip_ms;
+	/* until all know, and for messages on their way */
+	raft_time slack_ms = later(turn_ms / 4, trip_ms);
 	raft_time next_ms =
 		guard->turn.pace_ms + turn_ms / 2; /* until the next message is overdue */
 	raft_time due = guard->turn.is_gone ? guard->turn.gone_ms + slack_ms
@@ -87,7 +91,7 @@ static raft_time due_of(const struct blx__guard *guard)
 
 	due = later(due, guard->silent_until_ms + slack_ms);
 	due = later(due, guard->turn.busy_ms + slack_ms);
-	return due + turn_of(guard) * turn_ms;
+	return due + turn_of(guard) * later(turn_ms, 2 * trip_ms);
 }
 
 /* Lets raft's timer stand still while this process did. */
@@ -152,6 +156,14 @@ void blx__guard_turn_hear(struct blx__guard *guard, raft_id leader, raft_term te
 	guard->turn.leader = leader;
 	guard->turn.term = term;
 	guard->turn.is_gone = false;
+}
+
+void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms)
+{
+	/* The turns of all voters must not take much longer than the silence before them. */
+	unsigned max_ms = guard->opts.patience_ms / 4;
+
+	guard->turn.trip_ms = trip_ms < max_ms ? trip_ms : max_ms;
 }
 
 void blx__guard_leader_gone(struct blx__guard *guard, uint64_t id)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['behind', 'changes', 'join_step', 'lost_key', 'members', 'proposals', 'read_lease',
+foreach name : ['behind', 'changes', 'flow', 'join_step', 'lost_key', 'members', 'proposals', 'read_lease',
   'rotate_step', 'space', 'update']
   test('unit-group-' + name,
     executable('test-group-' + name, files('test_' + name + '.c'),

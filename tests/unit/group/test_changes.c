@@ -4,6 +4,7 @@
 #include "support/desk.h"
 #include "support/test.h"
 
+#include "group/distance.h"
 #include "group/group.h"
 #include "raft/libraft.h"
 #include "request/update.h"
@@ -124,6 +125,11 @@ int blx__member_may_promote(const struct blx__guard *guard, uint64_t id, blx_err
 int blx__member_may_demote(const struct blx__guard *guard, uint64_t id, blx_error *error)
 {
 	return blx__member_may_promote(guard, id, error);
+}
+
+int blx__distance_check_voter(struct blx__group *group, uint64_t id, blx_error *error)
+{
+	return 0;
 }
 
 int blx__member_may_remove(const struct blx__guard *guard, uint64_t id, blx_error *error)

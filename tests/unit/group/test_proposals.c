@@ -29,7 +29,7 @@ static struct {
 	bool leader;
 	bool transferring;
 	int apply_fails;
-	struct given given[64]; /* entries that raft has, oldest first */
+	struct given given[BLX__FAR_BATCHES_MAX]; /* entries that raft has, oldest first */
 	unsigned given_count;
 	unsigned polls;
 	bool full;   /* the log has no place but for what frees space */
@@ -802,4 +802,37 @@ Test(proposals, a_write_to_a_shard_waits_until_the_access_rules_have_caught_up, 
 	cr_assert_eq(world.desk.waiting.next, &writes[0].request.link);
 	cr_assert_eq(world.given_count, 0);
 	world.group.system = NULL;
+}
+
+/* ---- a far majority ------------------------------------------------------------- */
+
+static void begin_far(void)
+{
+	begin();
+	world.group.opts.election_timeout_ms = 1000;
+	world.group.proposals.trip_ns = 80000000;
+}
+
+Test(proposals, entries_for_a_far_majority_leave_at_once_and_then_grow, .init = begin_far,
+	.fini = end)
+{
+	unsigned i;
+
+	command_make(8);
+	for (i = 0; i < WRITES_MAX; i++) {
+		add(i, 1);
+	}
+
+	cr_assert_eq(given_commands(BLX__FAR_BATCHES_FREE - 1), 1);
+	cr_assert_eq(given_commands(BLX__FAR_BATCHES_FREE), 2);
+	cr_assert_lt(world.given_count, 200);
+	cr_assert_lt(world.group.proposals.queued_count, 40, "more than 3 ms are under way");
+}
+
+Test(proposals, bytes_for_a_far_majority_are_bounded, .init = begin_far, .fini = end)
+{
+	command_make(BLX__BATCH_BYTES_MAX);
+	add(0, 100);
+
+	cr_assert_eq(world.given_count, BLX__FAR_BYTES_MAX / BLX__BATCH_BYTES_MAX);
 }
