@@ -13,6 +13,9 @@
 /* The keys that one turn of the loop looks at. */
 #define SCAN_KEYS 4096
 
+/* Each part takes a round trip. Among far members, parts of values are this many times as large. */
+#define FAR_SCALE 4
+
 /* The pause while the group waits for locks or the target for its purge, and after an error. */
 #define WAIT_MS  2
 #define RETRY_MS 100
@@ -114,9 +117,9 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 
 /* ---- parts ------------------------------------------------------------------------ */
 
-static bool is_full(const struct blx__mover *mover, unsigned pieces)
+static bool is_full(const struct blx__mover *mover, unsigned pieces, unsigned scale)
 {
-	return pieces >= BLX__CARGO_PIECES || mover->cargo.len >= BLX__CARGO_BYTES;
+	return pieces >= scale * BLX__CARGO_PIECES || mover->cargo.len >= scale * BLX__CARGO_BYTES;
 }
 
 /* Returns whether all values are loaded. */
@@ -127,6 +130,7 @@ static bool load_values(struct blx__replica *replica)
 	struct blx__cursor cursor;
 	const struct blx__item *item = blx__cursor_seek(
 		&cursor, inside_of(replica).tree, mover->next.bytes, mover->next.len);
+	unsigned scale = replica->shards->system->farthest_ns != 0 ? FAR_SCALE : 1;
 	unsigned pieces = 0;
 	unsigned seen;
 
@@ -136,7 +140,7 @@ static bool load_values(struct blx__replica *replica)
 		if (blx__prefix_shard_len(&slice->prefix, key, item->key_len) == 0) {
 			break;
 		}
-		if (seen++ == SCAN_KEYS || is_full(mover, pieces)) {
+		if (seen++ == scale * SCAN_KEYS || is_full(mover, pieces, scale)) {
 			memcpy(mover->next.bytes, key, item->key_len);
 			mover->next.len = item->key_len;
 			return false;
@@ -154,7 +158,8 @@ static void load_changes(struct blx__replica *replica)
 	struct blx__mover *mover = &replica->mover;
 	unsigned pieces;
 
-	for (pieces = 0; blx__tree_count(mover->changed) > 0 && !is_full(mover, pieces); pieces++) {
+	for (pieces = 0; blx__tree_count(mover->changed) > 0 && !is_full(mover, pieces, 1);
+		pieces++) {
 		struct blx__cursor cursor;
 		const struct blx__item *note = blx__cursor_seek(&cursor, mover->changed, NULL, 0);
 		struct blx__key key = {.len = note->key_len};
@@ -193,7 +198,7 @@ static bool load_sessions(struct blx__mover *mover)
 {
 	unsigned pieces;
 
-	for (pieces = 0; mover->session < mover->sessions.count && !is_full(mover, pieces);
+	for (pieces = 0; mover->session < mover->sessions.count && !is_full(mover, pieces, 1);
 		pieces++) {
 		blx__cargo_put_session(&mover->cargo, mover->sessions.list[mover->session++]);
 	}
