@@ -52,6 +52,8 @@ static const struct {
 	[VERSIONS] = {"versions", "Complete the upgrade, one member after the other."},
 	[TIMEOUTS] = {"timeouts", "Give all members one election-timeout-ms, of at most half of "
 				  "the setting host.lease."},
+	[DISTANCE] = {"distance", "Set election-timeout-ms to ten round trips on all members, or "
+				  "demote the far voter."},
 	[CERTIFICATE] = {"certificate",
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",

@@ -25,7 +25,11 @@
 /* A shorter time shows the log and the first snapshots grow to their usual size. */
 #define TREND_MIN_S 500
 
-#define MIB         (1024.0 * 1024)
+/* As in lib/net/trips.h and lib/group/distance.h. */
+#define FAR_S              0.005
+#define ELECTION_TRIPS_MIN 4
+
+#define MIB                (1024.0 * 1024)
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
@@ -357,6 +361,45 @@ static void check_links(struct exam *exam, const char *name, const json_t *scrap
 	}
 }
 
+static bool is_voter(const struct exam *exam, const char *name)
+{
+	const json_t *members = json_object_get(exam->status, "members");
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		if (is(json_array_get(members, i), "name", name)) {
+			return is(json_array_get(members, i), "role", "voter");
+		}
+	}
+	return false;
+}
+
+/* Reports only the farthest voter of each voter. */
+static void check_distance(struct exam *exam, const char *name, const json_t *scrape)
+{
+	const json_t *trips = scrape_samples(scrape, "peer_distance_seconds");
+	double election_s = scrape_value(scrape, "election_timeout_seconds");
+	double longest_s = FAR_S;
+	const char *farthest = NULL;
+	size_t i;
+
+	for (i = 0; is_voter(exam, name) && i < json_array_size(trips); i++) {
+		const json_t *trip = json_array_get(trips, i);
+		const char *peer = scrape_label(trip, "peer");
+
+		if (is_voter(exam, peer) && survey_number(trip, "value") > longest_s) {
+			longest_s = survey_number(trip, "value");
+			farthest = peer;
+		}
+	}
+	if (farthest != NULL && longest_s * ELECTION_TRIPS_MIN > election_s) {
+		exam_add(exam, WARNING, DISTANCE,
+			"the round trip from %s to the voter %s takes %.0f ms, too long for an "
+			"election timeout of %.0f ms",
+			name, farthest, longest_s * 1000, election_s * 1000);
+	}
+}
+
 static const char *version_of(const json_t *scrape)
 {
 	return scrape_label(json_array_get(scrape_samples(scrape, "member_info"), 0), "version");
@@ -392,6 +435,7 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 	check_security(exam, name, scrape);
 	check_progress(exam, name, scrape);
 	check_links(exam, name, scrape);
+	check_distance(exam, name, scrape);
 	check_differences(exam, name, scrape);
 }
 

@@ -111,6 +111,8 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"b", "peer_connected{peer=\"c\"} 0", "link"},
 		{"b", "member_info{version=\"2\"} 1", "versions"},
 		{"b", "election_timeout_seconds 2", "timeouts"},
+		{"b", "peer_distance_seconds{peer=\"c\"} 0.24", ""},
+		{"b", "peer_distance_seconds{peer=\"c\"} 0.26", "distance"},
 	};
 	size_t i;
 
