@@ -21,7 +21,7 @@ void sim_cluster_link_all(struct sim_cluster *cluster)
 
 			link->latency_ns =
 				sim_cluster_side(cluster, from) == sim_cluster_side(cluster, to)
-					? cluster->plan->latency_ns
+					? sim_plan_latency_ns(cluster->plan, from, to)
 					: cluster->plan->far_ns;
 			link->jitter_ns = cluster->plan->jitter_ns;
 			sim_net_cut(&cluster->net, from, to, false);
@@ -39,6 +39,7 @@ bool sim_cluster_create(
 	cluster->count = plan->members;
 	sim_net_init(&cluster->net, world);
 	cluster->net.give_up_ns = plan->give_up_ns;
+	cluster->net.tells_trips = plan->apart_ns != 0;
 	sim_checks_init(&cluster->checks, world);
 	sim_checks_init(&cluster->far_checks, world);
 	sim_copies_init(&cluster->copies, world);

@@ -224,7 +224,8 @@ static bool is_clear(struct sim_cluster *cluster)
 		}
 		for (k = 0; k < cluster->count; k++) {
 			if (cluster->net.links[i][k].cut ||
-				cluster->net.links[i][k].latency_ns != cluster->plan->latency_ns) {
+				cluster->net.links[i][k].latency_ns !=
+					sim_plan_latency_ns(cluster->plan, i, k)) {
 				return false;
 			}
 		}
@@ -340,7 +341,8 @@ void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t ve
 {
 	struct sim_cluster *cluster = groups->cluster;
 	const struct sim_plan *plan = cluster->plan;
-	uint64_t trip_ns = 4 * (plan->latency_ns + plan->jitter_ns / 2) + plan->disk.high_ns;
+	uint64_t trip_ns =
+		4 * (plan->latency_ns + plan->apart_ns + plan->jitter_ns / 2) + plan->disk.high_ns;
 	struct sim_member *victim;
 
 	if ((plan->aims >> verb & 1) == 0 || cluster->world->now_ns < groups->aim_ns ||

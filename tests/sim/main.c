@@ -46,6 +46,7 @@ struct wanted {
 	bool vms;
 	bool groups;
 	bool regions;
+	bool far;
 	unsigned crowd;
 	bool expect_failure;
 	bool no_shrink;
@@ -82,6 +83,9 @@ static void adjust(struct sim_plan *plan, void *data)
 	}
 	if (wanted->regions) {
 		sim_plan_regions(plan);
+	}
+	if (wanted->far) {
+		sim_plan_far(plan);
 	}
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
@@ -439,6 +443,7 @@ static const char usage[] =
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them\n"
 	"  --regions        two clusters far apart, which follow each other and are promoted\n"
+	"  --far            one cluster is in two regions, with a long link between them\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
 	"stale-read\n"
 	"                   early-ack lying-disk apply-twice forget-vote skip-entry\n"
@@ -481,6 +486,7 @@ enum option_id {
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
+	OPT_FAR,
 	OPT_CROWD,
 	OPT_MUTATE,
 	OPT_FOUND_BY,
@@ -505,7 +511,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"grow", no_argument, NULL, OPT_GROW}, {"upgrade", no_argument, NULL, OPT_UPGRADE},
 	{"services", no_argument, NULL, OPT_SERVICES}, {"vms", no_argument, NULL, OPT_VMS},
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
-	{"regions", no_argument, NULL, OPT_REGIONS},
+	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
@@ -599,6 +605,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->services;
 	case OPT_VMS:
 		return &wanted->vms;
+	case OPT_FAR:
+		return &wanted->far;
 	case OPT_GROUPS:
 		return &wanted->groups;
 	case OPT_REGIONS:

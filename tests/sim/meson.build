@@ -56,6 +56,10 @@ test('sim-twice', blixard_sim, args: ['--seeds', ['1..50', '1..10', '1..5'][part
 test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')],
   suite: 'sim', timeout: 300)
 
+# Two regions: many entries under way, and entries that are not sent again.
+test('sim-far', blixard_sim, args: ['--far', '--seeds', ['1..60', '1..10', '1..3'][part], '-j', '2'],
+  suite: 'sim', timeout: 300)
+
 # Services with their managers: one copy at a time, whatever happens.
 test('sim-services', blixard_sim,
   args: ['--services', '--seeds', ['1..300', '1..40', '1..10'][part], '-j', '2'],

@@ -620,6 +620,14 @@ static void on_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_
 	*ret_far_end = far_end_of(stream->conn, stream->side);
 }
 
+static uint64_t on_trip_ns(struct blx__stream *stream)
+{
+	struct conn *conn = stream->conn;
+
+	return conn->net->tells_trips ? link_to(conn, 0)->latency_ns + link_to(conn, 1)->latency_ns
+				      : 0;
+}
+
 static void on_set_trust(struct blx__net *table, const struct blx__trust *trust)
 {
 	host_of(table)->trust = *trust;
@@ -640,6 +648,7 @@ static const struct blx__net_ops ops = {
 	.write = on_write,
 	.read_pause = on_read_pause,
 	.far_end = on_far_end,
+	.trip_ns = on_trip_ns,
 	.close = on_stream_close,
 };
 

@@ -36,6 +36,7 @@ struct sim_net {
 	const struct sim_host *diverted; /* who dials it reaches another host; NULL: none */
 	unsigned diverted_to;
 	uint64_t give_up_ns; /* a TCP that gets nothing through ends after this */
+	bool tells_trips;    /* otherwise members take each other for near, as behind a proxy */
 	uint64_t messages;   /* counters */
 	uint64_t bytes;
 	uint64_t resets;

@@ -74,7 +74,7 @@ static void put_setting(struct blx__txn *txn, const char *name, const char *valu
  * for two renewals, each begun by a tick, on a clock that is a tenth too fast. */
 static uint64_t least_lease_ms(const struct sim_plan *plan)
 {
-	uint64_t trip_ms = 2 * (plan->latency_ns + plan->jitter_ns) / SIM_MS;
+	uint64_t trip_ms = 2 * (plan->latency_ns + plan->apart_ns + plan->jitter_ns) / SIM_MS;
 	uint64_t needed_ms = 7 * trip_ms + plan->heartbeat_ms;
 	uint64_t allowed_ms = 2 * (uint64_t)plan->election_ms;
 

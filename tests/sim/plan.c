@@ -228,6 +228,25 @@ void sim_plan_regions(struct sim_plan *plan)
 	plan->snapshot_entries += 40;
 }
 
+void sim_plan_far(struct sim_plan *plan)
+{
+	struct blx__rng rng;
+
+	blx__rng_init(&rng, (plan->seed + 0xfa5) * UINT64_C(0x9e3779b97f4a7c15));
+	(void)blx__rng_u64(&rng);
+	/* A round trip takes a 20th to an 8th of the election timeout. */
+	plan->apart_ns = plan->election_ms * SIM_MS / sim_between(&rng, 16, 40);
+	plan->far_hosts = (unsigned)blx__rng_below(&rng, 1u << 14) << 2 | 2;
+	plan->members = plan->members < 3 ? 3 : plan->members;
+}
+
+uint64_t sim_plan_latency_ns(const struct sim_plan *plan, unsigned from, unsigned to)
+{
+	bool is_far = ((plan->far_hosts >> from ^ plan->far_hosts >> to) & 1) != 0;
+
+	return plan->latency_ns + (is_far ? plan->apart_ns : 0);
+}
+
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size)
 {
 	char faults[256];

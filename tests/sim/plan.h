@@ -100,6 +100,8 @@ struct sim_plan {
 
 	uint64_t latency_ns;
 	uint64_t jitter_ns;
+	uint64_t apart_ns;  /* more latency between two regions; 0: there is one */
+	unsigned far_hosts; /* a bit for each host of the second region */
 	uint64_t give_up_ns;
 	struct sim_pace disk;
 	struct sim_pace work;
@@ -110,6 +112,12 @@ void sim_plan_make(struct sim_plan *plan, uint64_t seed);
 /* Makes it a run with VMs. crowd: how many start at once; 0: a few, and operators do all sorts of
  * things to them. */
 void sim_plan_vms(struct sim_plan *plan, unsigned crowd);
+
+/* Spreads the hosts over two regions. */
+void sim_plan_far(struct sim_plan *plan);
+
+/* Returns the latency between two hosts while no fault changes it. */
+uint64_t sim_plan_latency_ns(const struct sim_plan *plan, unsigned from, unsigned to);
 
 /* Makes it a run with shards. */
 void sim_plan_groups(struct sim_plan *plan);
