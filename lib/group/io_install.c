@@ -265,15 +265,20 @@ static void add_run(struct blx__work *work)
 	}
 }
 
+static void drop_first(struct blx__install *install)
+{
+	install->count--;
+	/* With one piece at a time, one buffer is enough. */
+	install->first = install->count > 0 ? (install->first + 1) % AHEAD_MAX : 0;
+}
+
 static void on_added(struct blx__work *work)
 {
 	struct blx__install *install = work->data;
 
 	INVARIANT(install->io->install == install);
 	work_ended(install);
-	install->count--;
-	/* With one piece at a time, one buffer is enough. */
-	install->first = install->count > 0 ? (install->first + 1) % AHEAD_MAX : 0;
+	drop_first(install);
 	go_on(install);
 }
 
@@ -294,11 +299,15 @@ static int piece_read(struct blx__piece *piece, const struct blx__response *resp
 	return 0;
 }
 
-static void ahead_adapt(struct blx__install *install, uint64_t took_ns)
+static void ahead_adapt(struct blx__install *install, const struct asked *asked)
 {
-	uint64_t trip_ns = blx__trip_far_ns(install->io->group->peers, install->from);
+	struct blx__group *group = install->io->group;
+	uint64_t trip_ns = blx__trip_far_ns(group->peers, install->from);
+	uint64_t took_ns = blx__mono_ns(group->env) - asked->asked_ns;
 
-	if (took_ns < SOON_TRIPS * trip_ns && install->ahead < AHEAD_MAX) {
+	if (asked->piece.len < BLX__SNAPSHOT_PIECE_SIZE) {
+		install->ahead = 1; /* the leader limits the rate, or the file ends */
+	} else if (took_ns < SOON_TRIPS * trip_ns && install->ahead < AHEAD_MAX) {
 		install->ahead++;
 	} else if (took_ns > LATE_TRIPS * trip_ns && install->ahead > 1) {
 		install->ahead--;
@@ -316,7 +325,7 @@ static void on_piece(int code, const struct blx__response *response, void *data)
 	install->io->works--;
 	asked->is_answered = true;
 	asked->code = code != 0 ? code : piece_read(&asked->piece, response);
-	ahead_adapt(install, blx__mono_ns(install->io->group->env) - asked->asked_ns);
+	ahead_adapt(install, asked);
 	if (!install->is_working) {
 		go_on(install);
 	}
@@ -354,6 +363,21 @@ static int ask(struct blx__install *install, uint64_t offset)
 	return rv;
 }
 
+/* After a short piece, those that were asked for behind it begin at the wrong offset. Drops them,
+ * and returns whether some have still to arrive. */
+static bool drop_misplaced(struct blx__install *install)
+{
+	uint64_t offset = blx__snapshot_recv_offset(install->recv);
+
+	while (install->count > 0 && install->ring[install->first].piece.offset != offset) {
+		if (!install->ring[install->first].is_answered) {
+			return true;
+		}
+		drop_first(install);
+	}
+	return false;
+}
+
 /* Asks for as many pieces as may be under way. Returns why the first one will not come, or 0. */
 static int ask_ahead(struct blx__install *install)
 {
@@ -373,8 +397,12 @@ static int ask_ahead(struct blx__install *install)
 
 static void go_on(struct blx__install *install)
 {
-	int rv = given_up(install) ? 0 : ask_ahead(install);
+	int rv;
 
+	if (!given_up(install) && drop_misplaced(install)) {
+		return;
+	}
+	rv = given_up(install) ? 0 : ask_ahead(install);
 	if (rv != 0) {
 		install->code =
 			blx__error_set(&install->error, rv, "ask the leader: %s", blx_strerror(rv));
