@@ -143,7 +143,8 @@ static const char *miss(struct sim_regions *regions)
 	unsigned i;
 
 	if (source->role != BLX__REGION_PRIMARY || follower->role != BLX__REGION_FOLLOWER ||
-		source->flags != 0 || follower->flags != BLX__REGION_BOUND ||
+		(source->flags & BLX__REGION_TELLING) != 0 ||
+		follower->flags != BLX__REGION_BOUND ||
 		!blx__region_same_history(&source->position, &follower->position) ||
 		regions->admin.must_switch) {
 		return "the roles are not settled";
