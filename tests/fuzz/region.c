@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a cluster gets from another one, and from its operator: steps, each u8 kind and what it
+ * needs (enum step). Commands go to two replicas, which must stay equal, also over a restart with a
+ * staged image. A refused command must change nothing.
+ */
+#include "targets.h"
+
+#include "fuzz_pair.h"
+#include "fuzz_txn.h"
+#include "machine/ledger_command.h"
+#include "region/wire.h"
+
+#include <string.h>
+
+#define STEPS_MAX 48
+
+enum step {
+	STEP_VERB,    /* u8 verb, u8 bits, u8 number; with data: a transaction, or bytes of cargo */
+	STEP_BYTES,   /* bytes, as a command, and as both messages of the feed */
+	STEP_TXN,     /* a transaction of lines */
+	STEP_RESTART, /* of the second replica */
+	STEP_ITEM,    /* bytes key, bytes value: both restart from a file with this in its ledger */
+	STEPS
+};
+
+/* Without these, a command fits the state of the replicas. */
+enum bits {
+	FORCED = 1,
+	DIFF = 2,
+	LAST = 4,
+	CUT = 8,
+	FIRST = 16,
+	RAW = 32,
+	FORK = 64,
+	STRANGE = 128
+};
+
+static struct blx__span span_of(const struct blx__buf *buf)
+{
+	return (struct blx__span){buf->data, buf->len};
+}
+
+static bool is_equal(const struct blx__buf *a, const struct blx__buf *b)
+{
+	return a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
+}
+
+static void raw_put(struct blx__buf *raw, struct blx__buf *bytes)
+{
+	blx__put_u8(raw, STEP_BYTES);
+	blx__put_bytes(raw, bytes->data, bytes->len);
+	blx__buf_reset(bytes);
+}
+
+/* ---- commands ---- */
+
+static void state_put(const struct fuzz_pair *pair, struct blx__buf *buf)
+{
+	struct blx__machine_inside inside = blx__machine_inside(pair->machines[0]);
+
+	blx__region_put(buf, blx__machine_region(pair->machines[0]));
+	blx__put_u64(buf, inside.meta->revision);
+	blx__put_u64(buf, blx__tree_hash(inside.tree));
+	blx__put_u64(buf, blx__tree_hash(inside.ledger));
+}
+
+static bool is_refused(const struct fuzz_pair *pair)
+{
+	return pair->code == 0 && pair->answer != 0;
+}
+
+static void apply(struct fuzz_pair *pair, struct blx__span bytes)
+{
+	struct blx__buf bufs[3] = {{0}}; /* the command, and the state before and after */
+	unsigned i;
+
+	blx__ledger_command_put(
+		&bufs[0], &(struct blx__ledger_command){.verb = BLX__VERB_REGION, .bytes = bytes});
+	state_put(pair, &bufs[1]);
+	fuzz_pair_apply(pair, BLX__COMMAND_LEDGER, 0, span_of(&bufs[0]));
+	if (is_refused(pair)) {
+		state_put(pair, &bufs[2]);
+		FUZZ_HOLDS(is_equal(&bufs[1], &bufs[2]));
+	}
+	for (i = 0; i < 3; i++) {
+		blx__buf_finish(&bufs[i]);
+	}
+}
+
+static struct blx__region_command command_of(
+	const struct blx__region *region, uint8_t verb, unsigned bits, uint8_t number)
+{
+	struct blx__region_id source = {{(bits & STRANGE) != 0 ? 1 + number / 128 * 2 : 2}};
+	struct blx__region_command command = {.verb = verb % BLX__REGION_VERBS,
+		.is_forced = (bits & FORCED) != 0,
+		.is_diff = (bits & DIFF) != 0,
+		.is_last = (bits & LAST) != 0,
+		.generation = region->generation,
+		.claim = {{{2}}, source, number % 8},
+		.from = region->position,
+		.to = {region->claim.primary, region->claim.epoch,
+			region->position.revision + number, (bits & CUT) != 0},
+		.run = region->staging.run + 1};
+
+	if ((bits & FORK) != 0) {
+		command.origin = (struct blx__region_origin){region->position, number};
+	}
+	if (command.verb == BLX__REGION_STAGE && (bits & FIRST) == 0) {
+		command.to = region->staging.to;
+		command.run = region->staging.run;
+		command.piece = region->staging.pieces;
+	}
+	return command;
+}
+
+static void take_cargo(struct blx__reader *reader, unsigned bits, struct blx__buf *cargo)
+{
+	struct blx__buf txn = {0};
+	size_t len = 0;
+
+	if ((bits & RAW) != 0) {
+		const uint8_t *bytes = blx__get_bytes(reader, reader->len, &len);
+
+		blx__buf_append(cargo, bytes, bytes != NULL ? len : 0);
+		return;
+	}
+	fuzz_txn_get(reader, &txn);
+	fuzz_cargo_put(&txn, cargo);
+	blx__buf_finish(&txn);
+}
+
+static void step_verb(struct fuzz_pair *pair, struct blx__reader *reader)
+{
+	uint8_t verb = blx__get_u8(reader);
+	unsigned bits = blx__get_u8(reader);
+	struct blx__region_command command =
+		command_of(blx__machine_region(pair->machines[0]), verb, bits, blx__get_u8(reader));
+	struct blx__buf bufs[3] = {{0}}; /* the cargo, the bytes of APPLY, and the command */
+	unsigned i;
+
+	if (command.verb == BLX__REGION_FOLLOW) {
+		command.bytes = (struct blx__span){(const uint8_t *)"unix:/s", 7};
+	} else if (command.verb == BLX__REGION_APPLY || command.verb == BLX__REGION_STAGE) {
+		take_cargo(reader, bits, &bufs[0]);
+		blx__put_varint(&bufs[1], (bits & STRANGE) != 0 ? 0 : command.to.revision);
+		blx__put_bytes(&bufs[1], bufs[0].data, bufs[0].len);
+		command.bytes = span_of(&bufs[command.verb == BLX__REGION_APPLY]);
+	}
+	blx__region_command_put(&bufs[2], &command);
+	apply(pair, span_of(&bufs[2]));
+	if (pair->raw != NULL) {
+		FUZZ_ALWAYS(pair->code == 0 && pair->answer == 0); /* or the seed is outdated */
+		raw_put(pair->raw, &bufs[2]);
+	}
+	for (i = 0; i < 3; i++) {
+		blx__buf_finish(&bufs[i]);
+	}
+}
+
+/* ---- raw bytes ---- */
+
+static void check_ask(struct blx__span bytes)
+{
+	struct blx__buf bufs[2] = {{0}};
+	struct blx__feed_ask ask;
+
+	if (!blx__feed_ask_get(bytes.data, bytes.len, &ask)) {
+		return;
+	}
+	FUZZ_ALWAYS(ask.cursor.next.len <= BLX__KEY_LEN_MAX);
+	blx__feed_ask_put(&bufs[0], &ask);
+	if (blx__buf_ok(&bufs[0])) {
+		FUZZ_ALWAYS(blx__feed_ask_get(bufs[0].data, bufs[0].len, &ask));
+		blx__feed_ask_put(&bufs[1], &ask);
+		FUZZ_HOLDS(is_equal(&bufs[0], &bufs[1]));
+	}
+	blx__buf_finish(&bufs[0]);
+	blx__buf_finish(&bufs[1]);
+}
+
+static void check_head(struct blx__span bytes)
+{
+	struct blx__reader reader = blx__reader_of(bytes.data, bytes.len);
+	struct blx__feed_head head;
+
+	blx__feed_head_get(&reader, &head);
+	FUZZ_ALWAYS(!blx__reader_ok(&reader) ||
+		    (head.role <= BLX__REGION_FOLLOWER && head.next.len <= BLX__KEY_LEN_MAX &&
+			    head.claim.epoch <= BLX__REGION_NUMBER_MAX));
+}
+
+static void step_bytes(struct fuzz_pair *pair, struct blx__reader *reader)
+{
+	struct blx__span bytes;
+
+	bytes.data = blx__get_bytes(reader, reader->len, &bytes.len);
+	if (bytes.data == NULL) {
+		return;
+	}
+	check_ask(bytes);
+	check_head(bytes);
+	/* Otherwise the machine may stop. */
+	if (bytes.len == 0 || bytes.data[0] < BLX__REGION_VERBS) {
+		apply(pair, bytes);
+	}
+}
+
+/* ---- the run ---- */
+
+static void step(struct fuzz_pair *pair, struct blx__reader *reader)
+{
+	enum step kind = (enum step)(blx__get_u8(reader) % STEPS);
+	struct blx__buf txn = {0};
+
+	if (kind == STEP_VERB) {
+		step_verb(pair, reader);
+	} else if (kind == STEP_BYTES) {
+		step_bytes(pair, reader);
+	} else if (kind == STEP_TXN) {
+		fuzz_txn_get(reader, &txn);
+		fuzz_pair_apply(pair, BLX__COMMAND_TXN, 0, span_of(&txn));
+	} else {
+		fuzz_pair_restart(pair, kind == STEP_ITEM ? reader : NULL);
+	}
+	blx__buf_finish(&txn);
+}
+
+static void run_steps(struct fuzz_pair *pair, const uint8_t *data, size_t len)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	unsigned i;
+
+	fuzz_pair_begin(pair, BLX__SYSTEM_GROUP);
+	for (i = 0; i < STEPS_MAX && pair->code == 0 && blx__reader_left(&reader) > 0; i++) {
+		step(pair, &reader);
+	}
+	if (pair->code == 0) {
+		fuzz_pair_restart(pair, NULL);
+	}
+}
+
+static void run(const uint8_t *data, size_t len)
+{
+	struct fuzz_pair pair = {.raw = NULL};
+
+	run_steps(&pair, data, len);
+	fuzz_pair_end(&pair);
+}
+
+/* ---- seeds ---- */
+
+/* Lines, as fuzz_txn.c reads them. */
+#define PUT_B                    14, 2, 1
+#define PUT_C                    14, 3, 1
+#define GONE_C                   14, 3, 0
+#define PUT_WHILE                18, 4, 1, 2, 2, 0 /* a/b/d, while a/b exists */
+#define STOP                     0
+
+#define VERB(verb, bits, number) STEP_VERB, BLX__REGION_##verb, bits, number
+#define JOIN(epoch)              VERB(FOLLOW, 0, 0), VERB(BIND, 0, epoch)
+
+static const uint8_t of_follower[] = {JOIN(1), VERB(STAGE, FIRST, 5), PUT_B, PUT_WHILE, STOP,
+	STEP_RESTART, VERB(STAGE, LAST, 0), PUT_C, STOP, VERB(APPLY, 0, 1), GONE_C, STOP,
+	VERB(PAUSE, 0, 0), VERB(RESUME, 0, 0), VERB(STAGE, FIRST | LAST | DIFF | CUT, 3), PUT_C,
+	STOP, VERB(PROMOTE, 0, 0), VERB(TAKE_OVER, 0, 0), VERB(DEMOTE, 0, 0)};
+
+/* Ends with an image that waits. */
+static const uint8_t of_fork[] = {JOIN(1), VERB(STAGE, FIRST | LAST, 5), PUT_B, STOP,
+	VERB(PROMOTE, FORCED, 0), VERB(TOLD, 0, 0), STEP_TXN, PUT_C, STOP, VERB(FENCE, FORCED, 3),
+	JOIN(3), VERB(STAGE, FIRST | LAST | FORK, 9), PUT_WHILE, STOP};
+
+static const uint8_t of_accept[] = {VERB(ACCEPT, 0, 0), VERB(APPLY, 0, 1), PUT_C, STOP};
+
+/* Writes the steps as they are, as raw commands, and as the ledger that they leave. */
+static void seed_steps(const char *const names[3], const uint8_t *steps, size_t len)
+{
+	struct blx__buf buf = {0};
+	struct fuzz_pair pair = {.raw = &buf};
+	const struct blx__item *item;
+	struct blx__cursor cursor;
+
+	fuzz_seed(names[0], steps, len);
+	run_steps(&pair, steps, len);
+	fuzz_seed_buf(names[1], &buf);
+	item = blx__cursor_seek(&cursor, blx__machine_inside(pair.machines[0]).ledger, NULL, 0);
+	for (; item != NULL; item = blx__cursor_next(&cursor)) {
+		blx__put_u8(&buf, STEP_ITEM);
+		blx__put_bytes(&buf, blx__item_key(item), item->key_len);
+		blx__put_bytes(&buf, blx__item_value(item), item->value_len);
+	}
+	blx__buf_append(&buf, of_accept, sizeof of_accept);
+	fuzz_seed_buf(names[2], &buf);
+	fuzz_pair_end(&pair);
+}
+
+static void seed_messages(void)
+{
+	struct blx__feed_cursor cursor = {
+		.position = {{{2}}, 1, 7, 1}, .run = 3, .piece = 1, .next = {{'a'}, 1}};
+	struct blx__buf message = {0};
+	struct blx__buf buf = {0};
+
+	blx__feed_ask_put(&message, &(struct blx__feed_ask){.claim.epoch = 1, .cursor = cursor});
+	raw_put(&buf, &message);
+	blx__feed_head_put(&message, &(struct blx__feed_head){.role = BLX__REGION_DEMOTED,
+					     .revision = 9,
+					     .is_end = true,
+					     .next = cursor.next});
+	raw_put(&buf, &message);
+	blx__buf_finish(&message);
+	fuzz_seed_buf("messages", &buf);
+}
+
+static void seed(void)
+{
+	seed_steps((const char *[]){"follower", "follower-raw", "follower-file"}, of_follower,
+		sizeof of_follower);
+	seed_steps((const char *[]){"fork", "fork-raw", "fork-file"}, of_fork, sizeof of_fork);
+	seed_messages();
+}
+
+const struct fuzz_target fuzz_region = {
+	.name = "region", .run = run, .seed = seed, .len_max = 2048};
