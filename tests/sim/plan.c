@@ -211,7 +211,7 @@ void sim_plan_regions(struct sim_plan *plan)
 	plan->tellers = (unsigned)sim_between(&rng, 1, 3);
 	plan->accounts = (unsigned)sim_between(&rng, 3, SIM_ACCOUNTS_MAX);
 	plan->rule_ns = sim_spread(&rng, 500 * SIM_MS, 4 * SIM_S);
-	plan->aims = 1u << sim_between(&rng, 1, BLX__REGION_VERBS - 1);
+	plan->aims = 1u << sim_between(&rng, 1, BLX__REGION_STAGE);
 	plan->aims |= (unsigned)blx__rng_below(&rng, 1u << BLX__REGION_APPLY);
 	/* An image then has several pieces, or even needs several answers. */
 	plan->ballast = sim_chance(&rng, 200) ? 70 * 1024 : 0;

@@ -414,7 +414,7 @@ static void see_leases(const struct step *step)
 static void see_verb(const struct step *step)
 {
 	static const char *const names[] = {"", "FOLLOW", "PAUSE", "RESUME", "ACCEPT", "DEMOTE",
-		"PROMOTE", "FENCE", "TAKE_OVER", "TOLD", "BIND", "APPLY", "STAGE"};
+		"PROMOTE", "FENCE", "TAKE_OVER", "TOLD", "BIND", "APPLY", "STAGE", "RELEASE"};
 	const struct blx__region *before = &step->side->region;
 	const struct blx__region *region = &step->machine->region;
 	uint8_t verb = step->command.verb;
