@@ -103,6 +103,20 @@ struct blx__machine_change {
 	bool is_move;
 };
 
+enum blx__mark_kind { BLX__MARK_PREPARE = 1, BLX__MARK_DECIDE = 2, BLX__MARK_FINISH = 3 };
+
+/* A step of a transaction over several groups (shard/commit.h). An abort has no mark. */
+struct blx__machine_mark {
+	uint8_t kind;
+	bool has_revision; /* it has made the changes of that revision */
+	uint8_t home;
+	uint8_t parts;     /* DECIDE: the number of prepared parts */
+	uint64_t revision; /* of the group afterwards */
+	uint64_t ticket;   /* of its command (machine/ledger.h) */
+	uint64_t id;       /* of the attempt */
+	uint64_t since;    /* FINISH: the ticket of its PREPARE */
+};
+
 /*
  * Receives the changes that transactions make. The functions run on the applying thread
  * under the machine's lock. They must be short and must not call the machine. Their effects
@@ -123,6 +137,8 @@ struct blx__machine_observer {
 	 * arrival. May be NULL. */
 	void (*moved)(
 		void *data, uint64_t revision, const struct blx__slot_move *move, uint64_t other);
+	/* Reports such a step, after its changes if it has any. May be NULL. */
+	void (*marked)(void *data, const struct blx__machine_mark *mark);
 	void *data;
 	bool only_system; /* changed() is not needed for keys outside "/:..." */
 };

@@ -33,6 +33,26 @@ static bool is_of_old_map(
 	return command->version < machine->holdings.arrived;
 }
 
+/* Tells the observers of a step. before: the revision at which it began. */
+static void report(const struct blx__machine *machine, const struct blx__attempt *attempt,
+	uint64_t before, struct blx__machine_mark mark)
+{
+	unsigned i;
+
+	mark.has_revision = machine->meta.revision != before;
+	mark.home = attempt->home;
+	mark.revision = machine->meta.revision;
+	mark.ticket = ticket_now(machine);
+	mark.id = attempt->id;
+	for (i = 0; i < machine->watchers_count; i++) {
+		const struct blx__machine_observer *observer = &machine->watchers[i].observer;
+
+		if (observer->marked != NULL) {
+			observer->marked(observer->data, &mark);
+		}
+	}
+}
+
 /* ---- locks ---------------------------------------------------------------------- */
 
 struct locking {
@@ -164,6 +184,8 @@ static int store_part(struct blx__machine *machine, const struct blx__command *w
 	struct blx__buf value;
 	int rv;
 
+	report(machine, &command->attempt, machine->meta.revision,
+		(struct blx__machine_mark){.kind = BLX__MARK_PREPARE});
 	blx__buf_init(&value);
 	blx__prepared_put(&value, &prepared);
 	rv = blx__ledger_put(
@@ -271,8 +293,12 @@ static int finish_part(struct blx__machine *machine, uint64_t id, uint64_t ticke
 	rv = blx__txn_read(prepared.part.data, prepared.part.len, false, &part, NULL);
 	INVARIANT(rv == 0); /* it was read before it was stored */
 	if (verdict == BLX__VERDICT_THEN || verdict == BLX__VERDICT_ELSE) {
+		uint64_t before = machine->meta.revision;
+
 		rv = apply_branch(machine, &prepared, &part,
 			verdict == BLX__VERDICT_THEN ? BLX__THEN : BLX__ELSE);
+		report(machine, &prepared.attempt, before,
+			(struct blx__machine_mark){.kind = BLX__MARK_FINISH, .since = ticket});
 	}
 	rv = rv != 0 ? rv : blx__txn_visit(&part, unlock_line, &locking);
 	return rv != 0 ? rv : blx__ledger_delete(&machine->ledger, key);
@@ -348,6 +374,7 @@ static int decide_now(struct blx__machine *machine, const struct blx__command *w
 {
 	struct blx__decision decision = {.verdict = BLX__VERDICT_ABORT};
 	struct blx__reply reply = {.code = check_home(machine, command)};
+	uint64_t before = machine->meta.revision;
 	bool is_new = false;
 	int rv = 0;
 
@@ -362,6 +389,10 @@ static int decide_now(struct blx__machine *machine, const struct blx__command *w
 	if (is_new && reply.code == 0) {
 		decision.verdict = reply.body[0] != 0 ? BLX__VERDICT_THEN : BLX__VERDICT_ELSE;
 		decision.tickets = command->tickets;
+		report(machine, &command->attempt, before,
+			(struct blx__machine_mark){.kind = BLX__MARK_DECIDE,
+				.parts = (uint8_t)(command->tickets.len /
+						   BLX__DECISION_TICKET_LEN)});
 	}
 	ruling->verdict = decision.verdict;
 	ruling->reply = write_reply_of(&reply);

@@ -7,6 +7,7 @@
 #include "group/release.h"
 #include "machine/command.h"
 #include "request/op.h"
+#include "machine/ledger.h"
 #include "serve/look.h"
 #include "watch/stream.h"
 
@@ -367,8 +368,12 @@ static void on_moved(
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)
 {
 	struct blx__watches *watches = data;
+	uint64_t index = blx__machine_inside(watches->group->machine).meta->index;
 
 	(void)tree;
+	/* A group without a revision has never held a key, so it has taken no step. */
+	blx__history_reset_marks(
+		watches->history, revision != 0 ? blx__ticket_of(index, UINT32_MAX) : 0);
 	blx__watch_index_mark_all(&watches->index, watches->seen + 1);
 	blx__history_set_lost_move(watches->history, watches->holdings->done);
 	watches->seen = revision;

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/prefetch.h"
+#include "watch/marks.h"
 
 #include <blixard/txn.h>
 #include <string.h>
@@ -60,6 +61,7 @@ struct blx__history {
 	struct blx__history_move *moves; /* owned */
 	size_t moves_count;
 	uint64_t lost_move;
+	struct blx__marks marks;
 
 	/* The transaction being applied. */
 	struct entry open; /* its changes have room for open_room entries */
@@ -407,6 +409,13 @@ static void on_moved(
 		(struct blx__history_move){.revision = revision, .other = other, .move = *move};
 }
 
+static void on_marked(void *data, const struct blx__machine_mark *mark)
+{
+	struct blx__history *history = data;
+
+	blx__marks_add(&history->marks, mark, history->floor);
+}
+
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)
 {
 	struct blx__history *history = data;
@@ -424,6 +433,7 @@ struct blx__machine_observer blx__history_observer(struct blx__history *history)
 		.committed = on_committed,
 		.replaced = on_replaced,
 		.moved = on_moved,
+		.marked = on_marked,
 		.data = history};
 }
 
@@ -462,6 +472,7 @@ void blx__history_destroy(struct blx__history *history)
 	forget_all(history);
 	open_finish(history);
 	who_unref(history->last_who);
+	blx__marks_reset(&history->marks, 0);
 	blx__free(history->moves);
 	blx__free(history->places);
 	blx__free(history);
@@ -578,4 +589,14 @@ uint64_t blx__history_lost_move(const struct blx__history *history)
 void blx__history_set_lost_move(struct blx__history *history, uint64_t id)
 {
 	history->lost_move = id;
+}
+
+const struct blx__marks *blx__history_marks(const struct blx__history *history)
+{
+	return &history->marks;
+}
+
+void blx__history_reset_marks(struct blx__history *history, uint64_t ticket)
+{
+	blx__marks_reset(&history->marks, ticket);
 }

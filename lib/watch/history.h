@@ -106,4 +106,9 @@ const struct blx__history_move *blx__history_moves(
 uint64_t blx__history_lost_move(const struct blx__history *history);
 void blx__history_set_lost_move(struct blx__history *history, uint64_t id);
 
+/* The steps of transactions over groups (watch/marks.h). Reset them when the state was replaced. */
+struct blx__marks;
+const struct blx__marks *blx__history_marks(const struct blx__history *history);
+void blx__history_reset_marks(struct blx__history *history, uint64_t ticket);
+
 #endif
