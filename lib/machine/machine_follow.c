@@ -266,6 +266,7 @@ int blx__machine_install(struct blx__machine *machine)
 		rv = rv != 0 ? rv : blx__machine_revision_up(machine);
 	}
 	region->position = staging->to;
+	region->points = staging->points;
 	region->family = region->claim.family;
 	region->flags &= (uint8_t)~BLX__REGION_DISCARDING;
 	rv = rv != 0 ? rv : forget_due(machine);
@@ -281,6 +282,7 @@ static int stage_begin(struct blx__machine *machine, const struct blx__region_co
 	machine->region.staging = (struct blx__region_staging){.run = command->run,
 		.is_diff = command->is_diff,
 		.to = command->to,
+		.points = command->points,
 		.origin = command->origin};
 	return rv != 0 ? rv : staged_begin(machine);
 }
@@ -339,6 +341,20 @@ static int stage(struct blx__machine *machine, const struct blx__region_command 
 	return blx__machine_install(machine);
 }
 
+/* Takes the item only if it is the present one with a later revision. */
+static int amend(
+	struct blx__machine *machine, const uint8_t *key, size_t len, struct blx__item *item)
+{
+	const struct blx__item *old = blx__tree_get(machine->tree, key, len);
+
+	if (item == NULL || old == NULL || old->mod_revision >= item->mod_revision ||
+		old->version != item->version || old->value_len != item->value_len ||
+		memcmp(blx__item_value(old), blx__item_value(item), item->value_len) != 0) {
+		return 0;
+	}
+	return blx__machine_set(machine, key, len, item);
+}
+
 /* The transactions are read twice. The first time changes nothing, so that a malformed command has
  * no effect. */
 static int replay(
@@ -350,32 +366,46 @@ static int replay(
 
 	while (rv == 0 && blx__reader_left(&reader) > 0) {
 		uint64_t revision = blx__get_varint(&reader);
+		take_fn *take = blx__machine_set;
 		struct blx__span cargo;
 		uint64_t count;
 
 		cargo.data = blx__get_bytes(&reader, reader.len, &cargo.len);
-		if (!blx__reader_ok(&reader) || revision <= last ||
+		/* The revisions of different groups come in any order. */
+		if (!blx__reader_ok(&reader) || (revision <= last && command->from.cut == 0) ||
 			revision > command->to.revision) {
 			return BLX_EPROTO;
+		}
+		if (revision == BLX__REGION_AMENDMENT) {
+			revision = command->to.revision;
+			take = amend;
 		}
 		last = revision;
 		if (is_trial) {
 			rv = unload(machine, cargo, revision, NULL, &count);
 		} else {
 			keep_ahead(machine, revision);
-			rv = unload(machine, cargo, revision, blx__machine_set, &count);
+			rv = unload(machine, cargo, revision, take, &count);
 			rv = rv != 0 ? rv : blx__machine_revision_up(machine);
 		}
 	}
 	return rv;
 }
 
+/* A source that has given up its shards leads from a cut to a revision. The way back is an image.
+ */
+static bool is_step_ahead(const struct blx__region_command *command)
+{
+	return blx__region_same_history(&command->from, &command->to) &&
+	       (command->from.cut != 0 ||
+		       (command->to.cut == 0 && command->to.revision > command->from.revision));
+}
+
 static int apply(struct blx__machine *machine, const struct blx__region_command *command)
 {
 	int rv;
 
-	if (!blx__region_same_history(&command->from, &command->to) || command->from.cut != 0 ||
-		command->to.cut != 0 || command->to.revision <= command->from.revision) {
+	if (!is_step_ahead(command)) {
 		return BLX_EPROTO;
 	}
 	rv = replay(machine, command, true);
@@ -385,6 +415,7 @@ static int apply(struct blx__machine *machine, const struct blx__region_command 
 		return rv;
 	}
 	machine->region.position = command->to;
+	machine->region.points = command->points;
 	return forget_due(machine);
 }
 

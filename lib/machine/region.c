@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "machine/region.h"
 
+#include "machine/image.h"
+#include "machine/ledger.h"
+#include "store/slots.h"
 #include "store/txn.h"
 
 #include <blixard/txn.h>
@@ -163,6 +166,69 @@ struct blx__region_position blx__region_position_get(struct blx__reader *reader)
 	return position;
 }
 
+void blx__region_point_put(struct blx__buf *buf, struct blx__region_point point)
+{
+	blx__put_varint(buf, point.revision);
+	blx__put_varint(buf, point.ticket);
+}
+
+struct blx__region_point blx__region_point_get(struct blx__reader *reader)
+{
+	struct blx__region_point point = {.revision = number_get(reader)};
+
+	point.ticket = blx__get_varint(reader);
+	return point;
+}
+
+void blx__region_points_put(struct blx__buf *buf, const struct blx__region_position *position,
+	const struct blx__region_points *points)
+{
+	unsigned count = BLX__GROUPS_MAX;
+	unsigned i;
+
+	if (position->cut == 0) {
+		return;
+	}
+	while (count > 0 && (points->of[count - 1].revision | points->of[count - 1].ticket) == 0) {
+		count--;
+	}
+	blx__put_varint(buf, count);
+	for (i = 0; i < count; i++) {
+		blx__region_point_put(buf, points->of[i]);
+	}
+}
+
+void blx__region_points_get(struct blx__reader *reader, const struct blx__region_position *position,
+	struct blx__region_points *ret_points)
+{
+	uint64_t count = position->cut != 0 ? blx__get_varint(reader) : 0;
+	unsigned i;
+
+	memset(ret_points, 0, sizeof *ret_points);
+	reader->failed = reader->failed || count > BLX__GROUPS_MAX;
+	for (i = 0; i < count && blx__reader_ok(reader); i++) {
+		ret_points->of[i] = blx__region_point_get(reader);
+	}
+}
+
+struct blx__region_point blx__region_point_of(const struct blx__image_meta *meta)
+{
+	return (struct blx__region_point){
+		.revision = meta->revision, .ticket = blx__ticket_of(meta->index, UINT32_MAX)};
+}
+
+uint64_t blx__region_points_name(const struct blx__region_points *points)
+{
+	uint8_t bytes[BLX__GROUPS_MAX][16];
+	unsigned i;
+
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		blx__store_u64(bytes[i], points->of[i].revision);
+		blx__store_u64(bytes[i] + 8, points->of[i].ticket);
+	}
+	return blx__shard_hash(bytes, sizeof bytes) | 1;
+}
+
 void blx__region_claim_put(struct blx__buf *buf, const struct blx__region_claim *claim)
 {
 	blx__region_id_put(buf, claim->family);
@@ -211,12 +277,14 @@ void blx__region_put(struct blx__buf *buf, const struct blx__region *region)
 	blx__region_claim_put(buf, &region->claim);
 	blx__region_id_put(buf, region->family);
 	blx__region_position_put(buf, &region->position);
+	blx__region_points_put(buf, &region->position, &region->points);
 	origin_put(buf, &region->origin);
 	blx__put_varint(buf, staging->run);
 	blx__put_varint(buf, staging->pieces);
 	blx__put_varint(buf, staging->changes);
 	blx__put_u8(buf, staging->is_diff);
 	blx__region_position_put(buf, &staging->to);
+	blx__region_points_put(buf, &staging->to, &staging->points);
 	origin_put(buf, &staging->origin);
 	blx__put_text(buf, region->addresses);
 }
@@ -232,12 +300,14 @@ bool blx__region_get(const void *data, size_t len, struct blx__region *ret_regio
 	ret_region->claim = blx__region_claim_get(&reader);
 	ret_region->family = blx__region_id_get(&reader);
 	ret_region->position = blx__region_position_get(&reader);
+	blx__region_points_get(&reader, &ret_region->position, &ret_region->points);
 	ret_region->origin = origin_get(&reader);
 	staging->run = blx__get_varint(&reader);
 	staging->pieces = blx__get_varint(&reader);
 	staging->changes = blx__get_varint(&reader);
 	staging->is_diff = blx__get_bool(&reader);
 	staging->to = blx__region_position_get(&reader);
+	blx__region_points_get(&reader, &staging->to, &staging->points);
 	staging->origin = origin_get(&reader);
 	blx__get_text_into(&reader, ret_region->addresses, sizeof ret_region->addresses);
 	return blx__reader_done(&reader) && ret_region->role <= BLX__REGION_FOLLOWER &&
@@ -255,6 +325,7 @@ void blx__region_command_put(struct blx__buf *buf, const struct blx__region_comm
 	blx__region_claim_put(buf, &command->claim);
 	blx__region_position_put(buf, &command->from);
 	blx__region_position_put(buf, &command->to);
+	blx__region_points_put(buf, &command->to, &command->points);
 	origin_put(buf, &command->origin);
 	blx__put_varint(buf, command->run);
 	blx__put_varint(buf, command->piece);
@@ -276,6 +347,7 @@ int blx__region_command_get(const void *data, size_t len, struct blx__region_com
 	ret_command->claim = blx__region_claim_get(&reader);
 	ret_command->from = blx__region_position_get(&reader);
 	ret_command->to = blx__region_position_get(&reader);
+	blx__region_points_get(&reader, &ret_command->to, &ret_command->points);
 	ret_command->origin = origin_get(&reader);
 	ret_command->run = blx__get_varint(&reader);
 	ret_command->piece = blx__get_varint(&reader);

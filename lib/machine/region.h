@@ -6,10 +6,11 @@
  *
  *	PRIMARY --DEMOTE, FENCE--> DEMOTED --FOLLOW--> FOLLOWER --PROMOTE, TAKE_OVER--> PRIMARY
  *
- * A follower shows a prefix of its source's history. Its data and its position change only
- * together, in one command. APPLY must begin at the stored position, so a copy or a gap is refused,
- * whichever leader proposes it. An image is staged beside the data, and replaces them in one step.
- * Nothing else changes replicated keys: writes are refused, and conditions are not checked.
+ * A follower shows a prefix of its source's history; for shards, see region/braid.h. Its data and
+ *its position change only together, in one command. APPLY must begin at the stored position, so a
+ *copy or a gap is refused, whichever leader proposes it. An image is staged beside the data, and
+ *replaces them in one step. Nothing else changes replicated keys: writes are refused, and
+ *conditions are not checked.
  *
  * No acknowledged write is dropped unseen. An image of another history waits for ACCEPT, unless it
  * has all that the cluster holds (machine/region_loss.h).
@@ -28,6 +29,7 @@
 #include "base/cluster_id.h"
 #include "base/codec.h"
 #include "base/error.h"
+#include "base/groups.h"
 #include "store/txn_split.h"
 
 #define BLX__REGION_STEP (UINT64_C(1) << 32)
@@ -52,7 +54,19 @@ struct blx__region_position {
 	struct blx__region_id cluster;
 	uint64_t epoch;
 	uint64_t revision;
-	uint64_t cut; /* names a cut of shards, which has no single revision; otherwise 0 */
+	/* Not 0 for a source with shards. It then names a point in each group. The revision only
+	 * counts transactions, and is at least that of each item. */
+	uint64_t cut;
+};
+
+/* A place in the history of one group. Zeroed: its beginning. */
+struct blx__region_point {
+	uint64_t revision;
+	uint64_t ticket; /* machine/ledger.h; for the steps of transactions that change nothing */
+};
+
+struct blx__region_points {
+	struct blx__region_point of[BLX__GROUPS_MAX];
 };
 
 /* Which cluster may write. Only epochs of one family can be compared. */
@@ -86,6 +100,7 @@ struct blx__region_staging {
 	uint64_t changes;
 	bool is_diff; /* it has only what differs from the present data */
 	struct blx__region_position to;
+	struct blx__region_points points; /* of that, if it is a cut */
 	struct blx__region_origin origin; /* of the epoch of that position */
 };
 
@@ -96,6 +111,7 @@ struct blx__region {
 	struct blx__region_claim claim;
 	struct blx__region_id family;         /* of the data */
 	struct blx__region_position position; /* of the data; no revision if they are its own */
+	struct blx__region_points points;     /* of that, if it is a cut */
 	struct blx__region_origin origin;     /* of its last promotion */
 	struct blx__region_staging staging;
 	char addresses[BLX__REGION_ADDRESSES_SIZE]; /* of the source, or of the last one */
@@ -111,6 +127,28 @@ void blx__region_position_put(struct blx__buf *buf, const struct blx__region_pos
 struct blx__region_position blx__region_position_get(struct blx__reader *reader);
 void blx__region_claim_put(struct blx__buf *buf, const struct blx__region_claim *claim);
 struct blx__region_claim blx__region_claim_get(struct blx__reader *reader);
+
+void blx__region_point_put(struct blx__buf *buf, struct blx__region_point point);
+struct blx__region_point blx__region_point_get(struct blx__reader *reader);
+
+/* The points of a position. They take no bytes unless it is a cut. */
+void blx__region_points_put(struct blx__buf *buf, const struct blx__region_position *position,
+	const struct blx__region_points *points);
+void blx__region_points_get(struct blx__reader *reader, const struct blx__region_position *position,
+	struct blx__region_points *ret_points);
+
+/* Returns the point of a group in this state. */
+struct blx__image_meta;
+struct blx__region_point blx__region_point_of(const struct blx__image_meta *meta);
+
+/* Returns the field cut of a position with these points. */
+uint64_t blx__region_points_name(const struct blx__region_points *points);
+
+/* Returns whether the first point is at or after the second. */
+static inline bool blx__region_point_reaches(struct blx__region_point a, struct blx__region_point b)
+{
+	return a.revision >= b.revision && a.ticket >= b.ticket;
+}
 
 static inline bool blx__region_id_equal(struct blx__region_id a, struct blx__region_id b)
 {
@@ -169,6 +207,10 @@ enum blx__region_verb {
 	BLX__REGION_VERBS = 14
 };
 
+/* In the place of a revision, between cuts: the follower has these changes already. An item that a
+ * cut has given too low a revision is replaced, and nothing else changes. */
+#define BLX__REGION_AMENDMENT 0
+
 /* Each verb uses only some of the fields. */
 struct blx__region_command {
 	uint8_t verb;
@@ -179,6 +221,7 @@ struct blx__region_command {
 	struct blx__region_claim claim;
 	struct blx__region_position from;
 	struct blx__region_position to;
+	struct blx__region_points points; /* of that, if it is a cut */
 	struct blx__region_origin origin;
 	uint64_t run;
 	uint64_t piece;

@@ -55,7 +55,7 @@ static struct blx__region_position at(uint64_t revision)
 	return (struct blx__region_position){source.primary, source.epoch, revision, 0};
 }
 
-/* Runs the command with one item, of this revision. */
+/* Runs the command with one item, of this revision. is_diff makes a transaction an amendment. */
 static int run_with(struct blx__region_command command, const char *key, uint64_t revision)
 {
 	struct blx__item *item = blx__item_create(key, strlen(key), "x", 1);
@@ -66,7 +66,7 @@ static int run_with(struct blx__region_command command, const char *key, uint64_
 	item->create_revision = item->mod_revision = revision;
 	item->version = 1;
 	blx__cargo_put_item(&cargo, item);
-	blx__put_varint(&txn, revision);
+	blx__put_varint(&txn, command.is_diff ? BLX__REGION_AMENDMENT : revision);
 	blx__put_bytes(&txn, cargo.data, cargo.len);
 	command.bytes = command.verb == BLX__REGION_APPLY
 				? (struct blx__span){txn.data, txn.len}
@@ -211,4 +211,27 @@ Test(region, a_promotion_passes_the_revisions_of_epochs_that_it_has_not_seen, .i
 		0);
 	/* Epochs 2 and 3 began two steps later each, and have had writes. */
 	cr_assert_gt(blx__machine_revision(one.machine), 5 * BLX__REGION_STEP);
+}
+
+Test(region, an_amendment_only_corrects_the_revisions_of_a_cut, .init = begin, .fini = end)
+{
+	struct blx__region_command command = {.verb = BLX__REGION_STAGE,
+		.from = region()->position,
+		.to = {source.primary, source.epoch, 10, 1},
+		.points.of[2] = {5, 70},
+		.run = 1,
+		.is_last = true};
+
+	cr_assert_eq(run_with(command, "a", 5), 0);
+	cr_assert_eq(region()->points.of[2].ticket, 70);
+	command.verb = BLX__REGION_APPLY;
+	command.from = command.to;
+	command.is_diff = true;
+	cr_assert_eq(run_with(command, "a", 7), 0);
+	cr_assert_eq(run_with(command, "a", 6), 0);
+	cr_assert_eq(run_with(command, "removed", 7), 0);
+	cr_assert_eq(keys(), 1);
+	cr_assert_eq(blx__tree_get(blx__machine_inside(one.machine).tree, (const uint8_t *)"a", 1)
+			     ->mod_revision,
+		7);
 }
