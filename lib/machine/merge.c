@@ -310,11 +310,7 @@ static int settle(struct merge *merge)
 	rv = rv != 0 ? rv
 		     : blx__keeps_settle(
 			       keeps, &merge->image->tree, UINT64_MAX, on_unkept, merge, &work);
-	if (rv == 0) {
-		POST(!blx__keeps_behind(keeps));
-		blx__tree_unref(merge->image->kept);
-		merge->image->kept = blx__tree_ref(keeps->kept);
-	}
+	POST(rv != 0 || !blx__keeps_behind(keeps));
 	return rv;
 }
 
@@ -359,7 +355,14 @@ static int run(struct merge *merge)
 	for (i = 0; rv == 0 && i < merge->count; i++) {
 		rv = finish_parts(merge, &merge->sources[i]);
 	}
-	return rv != 0 ? rv : settle(merge);
+	if (rv == 0 && !merge->opts->is_unsettled) {
+		rv = settle(merge);
+	}
+	if (rv == 0) {
+		blx__tree_unref(merge->image->kept);
+		merge->image->kept = blx__tree_ref(merge->keeps.kept);
+	}
+	return rv;
 }
 
 int blx__merge(const struct blx__merge_opts *opts, struct blx__image **ret_image, blx_error *error)

@@ -23,6 +23,7 @@ struct blx__merge_opts {
 	/* Borrowed; by the number of the group. NULL: no such group. */
 	const struct blx__image *images[BLX__GROUPS_MAX];
 	struct blx__hash_key hash_key; /* for an index; the result does not depend on it */
+	bool is_unsettled;             /* conditions are not checked, and due ones are forgotten */
 	const atomic_bool *cancel;     /* may be NULL */
 };
 

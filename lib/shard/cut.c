@@ -44,6 +44,7 @@ struct blx__cut {
 	struct blx__cuts *cuts;
 	enum step step;
 	uint64_t id; /* of its gates */
+	bool is_for_followers;
 	unsigned waiting;
 	unsigned turn; /* the group of the last piece */
 	uint64_t closed_ns;
@@ -315,8 +316,9 @@ static void begin(struct blx__cuts *cuts);
 static void merge_run(struct blx__work *work)
 {
 	struct blx__cut *cut = work->data;
-	struct blx__merge_opts opts = {
-		.hash_key = system_of(cut->cuts)->env->hash_key, .cancel = &cut->cuts->cancel};
+	struct blx__merge_opts opts = {.hash_key = system_of(cut->cuts)->env->hash_key,
+		.is_unsettled = cut->is_for_followers,
+		.cancel = &cut->cuts->cancel};
 	unsigned i;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
@@ -372,6 +374,12 @@ static void on_merged(struct blx__work *work)
 	begin(cuts);
 }
 
+static struct blx__region_point point_of(const struct blx__image *image)
+{
+	return image != NULL ? blx__region_point_of(blx__image_meta(image))
+			     : (struct blx__region_point){0};
+}
+
 static void end(struct blx__cut *cut)
 {
 	struct blx__errand_opts opts = {.owner = system_of(cut->cuts)};
@@ -379,6 +387,7 @@ static void end(struct blx__cut *cut)
 
 	fail_if_final(cut);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		cut->cuts->points.of[i] = point_of(cut->parts[i].image);
 		if (cut->parts[i].pinned.token != 0) {
 			cut->parts[i].place.stage = BLX__IMAGE_END;
 			(void)ask_piece(opts, &cut->parts[i]); /* otherwise the pin expires */
@@ -401,13 +410,32 @@ static void note_opened(struct blx__cut *cut)
 	cut->rest_until_ns = now + (rest_ns < max_ns ? rest_ns : max_ns);
 }
 
+/* Takes the first request that waits, and all that need the same kind of cut. */
+static void take_requests(struct blx__cut *cut)
+{
+	struct blx__cuts *cuts = cut->cuts;
+	struct blx__list *link;
+	struct blx__list *tmp;
+
+	blx__list_foreach_safe (link, tmp, &cuts->wanted) {
+		bool is_follower = blx__container_of(link, struct blx__request, link)->op ==
+				   BLX__OP_REGION_FEED;
+
+		if (blx__list_empty(&cuts->round) || is_follower == cut->is_for_followers) {
+			cut->is_for_followers = is_follower;
+			blx__list_remove(link);
+			blx__list_push_back(&cuts->round, link);
+		}
+	}
+}
+
 /* Begins the next step. Returns false if there is none. */
 static bool next_step(struct blx__cut *cut)
 {
 	struct blx__cuts *cuts = cut->cuts;
 
 	if (cut->step == STEP_PROBE && cut->error.code == 0) {
-		blx__list_splice(&cuts->round, &cuts->wanted);
+		take_requests(cut);
 	}
 	if (blx__list_empty(&cuts->round)) {
 		note_failure(cut, BLX__SYSTEM_GROUP, BLX_ECANCELED, "an earlier request has ended");

@@ -32,10 +32,14 @@
  *
  * A member makes one cut at a time. It serves all requests that have come before its step 2. If the
  * coordinator dies, the leaders open the gates (shard/sweep.h), and the pins expire.
+ *
+ * Follower clusters get cuts of their own, in which no condition is checked. They continue with the
+ * history of each group, which may yet keep a value whose conditions were due.
  */
 #ifndef BLX_SHARD_CUT_H
 #define BLX_SHARD_CUT_H
 
+#include "machine/region.h"
 #include "shard/cut_pins.h"
 
 struct blx__cut;
@@ -50,13 +54,14 @@ struct blx__cuts {
 	void *data;
 	struct blx__cut_pins pins;
 
-	struct blx__list wanted; /* requests for the next attempt */
-	struct blx__list round;  /* those of the attempt under way */
-	struct blx__cut *cut;    /* owned; that attempt. NULL: none */
-	struct blx__timer timer; /* for the next one */
-	bool is_resting;         /* the timer runs */
-	blx_error setback;       /* why the last attempt has failed */
-	atomic_bool cancel;      /* ANY THREAD */
+	struct blx__list wanted;          /* requests for the next attempt */
+	struct blx__list round;           /* those of the attempt under way */
+	struct blx__cut *cut;             /* owned; that attempt. NULL: none */
+	struct blx__region_points points; /* of its images; for the callback */
+	struct blx__timer timer;          /* for the next one */
+	bool is_resting;                  /* the timer runs */
+	blx_error setback;                /* why the last attempt has failed */
+	atomic_bool cancel;               /* ANY THREAD */
 };
 
 void blx__cuts_init(struct blx__cuts *cuts, struct blx__shards *shards, struct blx__group *system,
