@@ -209,6 +209,11 @@ static void answer_region_feed(struct blx__node *node, struct blx__request *requ
 	blx__feed_add(&node->regions.feed, request);
 }
 
+static void answer_lane(struct blx__node *node, struct blx__request *request)
+{
+	blx__round_answer_lane(replica_of(node, request), request);
+}
+
 static const struct performer {
 	/* Run on the leader. NULL: any member answers. */
 	void (*lead)(struct blx__node *node, struct blx__request *request);
@@ -253,6 +258,7 @@ static const struct performer {
 	[BLX__OP_REGION_GREET] = {.lead = lead_region_greeting},
 	[BLX__OP_CUT_PIN] = {.is_fresh = true, .answer = answer_cut_pin},
 	[BLX__OP_CUT_PIECE] = {.answer = answer_cut_piece},
+	[BLX__OP_LANE] = {.is_fresh = true, .answer = answer_lane},
 };
 
 bool blx__node_is_change(const struct blx__request *request)

@@ -36,10 +36,13 @@ static uint64_t now_of(const struct blx__feed *feed)
 	return blx__mono_ns(group_of(feed)->env);
 }
 
+static void on_round(void *feed);
+
 void blx__feed_init(struct blx__feed *feed, struct blx__replica *system, struct blx__cuts *cuts)
 {
 	*feed = (struct blx__feed){.system = system, .cuts = cuts};
 	blx__list_init(&feed->waiting);
+	blx__feed_streams_init(&feed->streams, system->shards, on_round, feed);
 }
 
 /* ---- the images of a follower ----------------------------------------------------- */
@@ -106,6 +109,7 @@ static void send_pieces(struct turn *turn, struct blx__feed_transfer *transfer)
 		.is_diff = transfer->base != NULL,
 		.from = transfer->from,
 		.to = transfer->to,
+		.points = transfer->points,
 		.origin = blx__machine_region(group_of(turn->feed)->machine)->origin,
 		.run = transfer->run};
 	struct blx__feed_cursor *cursor = &turn->ask.cursor;
@@ -152,6 +156,7 @@ static void send_image(struct turn *turn, struct blx__image *image, bool is_cut)
 		.epoch = turn->head.data.epoch,
 		.revision = blx__image_meta(image)->revision,
 		.cut = is_cut ? run : 0};
+	transfer->points = feed->cuts->points;
 	transfer->run = run;
 	if (!blx__region_same_history(&from, &transfer->to)) {
 		release(feed, &transfer->base);
@@ -201,6 +206,40 @@ static bool send_changes(struct turn *turn, struct blx__feed_transfer *transfer)
 	return true;
 }
 
+/* The same for a follower that has a point in each group. */
+static bool send_stream(struct turn *turn, struct blx__feed_transfer *transfer)
+{
+	struct blx__request *request = turn->request;
+	blx_error why = BLX_ERROR_INIT;
+	struct blx__feed_call call = {.ask = &turn->ask,
+		.asked_ns = request->index,
+		.may_wait = !turn->ask.is_urgent && now_of(turn->feed) - request->index < WAIT_NS,
+		.head = &turn->head,
+		.commands = &turn->commands,
+		.error = &why};
+
+	if (!is_of_own_history(turn, &turn->ask.cursor.position) ||
+		turn->ask.cursor.position.cut == 0) {
+		return false;
+	}
+	switch (blx__feed_streams_serve(&turn->feed->streams, &call)) {
+	case BLX__FEED_ANSWER:
+		if (transfer != NULL) {
+			transfer_end(turn->feed, transfer);
+		}
+		answer(turn);
+		return true;
+	case BLX__FEED_HOLD:
+		hold(turn);
+		return true;
+	case BLX__FEED_FAIL:
+		blx__request_fail(request, why.code, "%s", why.message);
+		return true;
+	default:
+		return false;
+	}
+}
+
 /* Returns false if the request has ended. Without data, the head tells the follower why. */
 static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__request *request)
 {
@@ -232,6 +271,8 @@ static void serve(struct blx__feed *feed, struct blx__request *request)
 	if (transfer != NULL && transfer->image != NULL && transfer->run == turn.ask.cursor.run &&
 		is_of_own_history(&turn, &transfer->to)) {
 		send_pieces(&turn, transfer);
+	} else if (send_stream(&turn, transfer)) {
+		return;
 	} else if (blx__machine_inside(machine).holdings->count == 0) {
 		if (!send_changes(&turn, transfer)) {
 			send_image(&turn, blx__machine_pin(machine), false);
@@ -280,11 +321,23 @@ static void serve_waiting(struct blx__feed *feed)
 	}
 }
 
+static void on_round(void *feed)
+{
+	serve_waiting(feed);
+}
+
 void blx__feed_poll(struct blx__feed *feed)
 {
-	if (!blx__list_empty(&feed->waiting) &&
-		feed->seen != blx__history_last(feed->system->watches.history)) {
-		feed->seen = blx__history_last(feed->system->watches.history);
+	const struct blx__shards *shards = feed->system->shards;
+	uint64_t seen;
+
+	if (blx__list_empty(&feed->waiting)) {
+		return;
+	}
+	seen = blx__shards_are_on(shards) ? blx__round_hint(shards)
+					  : blx__history_last(feed->system->watches.history);
+	if (feed->seen != seen) {
+		feed->seen = seen;
 		serve_waiting(feed);
 	}
 }
@@ -318,6 +371,7 @@ void blx__feed_tick(struct blx__feed *feed)
 
 	size_history(feed);
 	serve_waiting(feed);
+	blx__feed_streams_tick(&feed->streams);
 	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
 		struct blx__feed_transfer *transfer = &feed->transfers[i];
 
@@ -332,6 +386,7 @@ void blx__feed_stop(struct blx__feed *feed)
 	size_t i;
 
 	blx__requests_fail(&feed->waiting, BLX_ECANCELED, "the member is stopping");
+	blx__feed_streams_stop(&feed->streams);
 	for (i = 0; i < BLX__FEED_TRANSFERS_MAX; i++) {
 		transfer_end(feed, &feed->transfers[i]);
 	}

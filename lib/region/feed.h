@@ -7,13 +7,13 @@
  * reach back to that image when it has arrived. The next image then has only what differs from the
  * last. So each round is shorter than the one before, and the follower gets back to the history.
  *
- * A cluster with shards has no single history. Its followers get one cut after the other
- * (shard/cut.h), each as a difference. A cut has a prefix of each group's log, each transaction
- * completely or not at all, and each slot once. It takes time in proportion to the store.
+ * A cluster with shards has no single history. The image for its followers is a cut (shard/cut.h),
+ * which has a point in the history of each group. region/stream.h continues from these points.
  */
 #ifndef BLX_REGION_FEED_H
 #define BLX_REGION_FEED_H
 
+#include "region/stream.h"
 #include "region/wire.h"
 #include "shard/cut.h"
 #include "watch/history.h"
@@ -32,6 +32,7 @@ struct blx__feed_transfer {
 	struct blx__image *base;  /* owned; what the follower has at from. NULL: unknown */
 	struct blx__region_position from;
 	struct blx__region_position to;
+	struct blx__region_points points; /* of that, if it is a cut */
 	uint64_t run;
 };
 
@@ -39,10 +40,11 @@ struct blx__feed {
 	struct blx__replica *system; /* borrowed */
 	struct blx__cuts *cuts;      /* borrowed */
 	struct blx__list waiting;    /* requests, for a change or for the time of the next cut */
-	uint64_t seen;               /* the revision at the last poll */
+	uint64_t seen;               /* the sum of the revisions at the last poll */
 	uint64_t cut_ns;             /* when the last cut was asked for */
 	uint64_t rest_ns;            /* no cut is asked for before */
 	struct blx__feed_transfer transfers[BLX__FEED_TRANSFERS_MAX];
+	struct blx__feed_streams streams;
 	uint64_t bytes; /* counter */
 };
 

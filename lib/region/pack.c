@@ -7,8 +7,7 @@
 /* The most keys that one answer compares. That takes a few milliseconds. */
 #define STEPS_MAX (256 * 1024)
 
-/* Appends the command with these bytes, and empties them. */
-static void put_command(
+void blx__pack_command(
 	struct blx__buf *buf, struct blx__region_command command, struct blx__buf *bytes)
 {
 	struct blx__buf encoded;
@@ -22,7 +21,7 @@ static void put_command(
 	blx__buf_reset(bytes);
 }
 
-static void put_change(
+void blx__pack_change(
 	struct blx__buf *cargo, const struct blx__item *old_item, const struct blx__item *new_item)
 {
 	const struct blx__item *any = new_item != NULL ? new_item : old_item;
@@ -58,7 +57,7 @@ static bool put_txn(struct blx__buf *bytes, struct blx__buf *cargo,
 
 	blx__buf_reset(cargo);
 	for (i = 0; i < count; i++) {
-		put_change(cargo, changes[i].old_item, changes[i].new_item);
+		blx__pack_change(cargo, changes[i].old_item, changes[i].new_item);
 		if (cargo->len > BLX__PACK_TXN_BYTES) {
 			return false;
 		}
@@ -91,7 +90,7 @@ bool blx__pack_changes(struct blx__buf *buf, const struct blx__history *history,
 		if ((!fits || position->revision == last || bytes.len >= BLX__PACK_COMMAND_BYTES) &&
 			position->revision > command.from.revision) {
 			command.to = *position;
-			put_command(buf, command, &bytes);
+			blx__pack_command(buf, command, &bytes);
 			command.from = *position;
 		}
 	}
@@ -127,12 +126,12 @@ bool blx__pack_image(struct blx__buf *buf, const struct blx__image *base,
 		while (bytes.len < BLX__PACK_COMMAND_BYTES && steps++ < STEPS_MAX &&
 			blx__tree_pair_next(&pair, items)) {
 			if (!is_same(items[0], items[1])) {
-				put_change(&bytes, items[0], items[1]);
+				blx__pack_change(&bytes, items[0], items[1]);
 			}
 		}
 		command.piece = cursor->piece++;
 		command.is_last = !blx__tree_pair_peek(&pair, &cursor->next);
-		put_command(buf, command, &bytes);
+		blx__pack_command(buf, command, &bytes);
 	}
 	blx__buf_finish(&bytes);
 	return command.is_last;

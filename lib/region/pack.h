@@ -17,6 +17,14 @@
 /* A transaction with more bytes of changes than this goes by an image. */
 #define BLX__PACK_TXN_BYTES (3 * 1024 * 1024)
 
+/* Appends the command with these bytes, and empties them. */
+void blx__pack_command(
+	struct blx__buf *buf, struct blx__region_command command, struct blx__buf *bytes);
+
+/* Appends a change, unless its key is local. */
+void blx__pack_change(
+	struct blx__buf *cargo, const struct blx__item *old_item, const struct blx__item *new_item);
+
 /* Returns whether the history has all that follows the revision, and no slots have moved since. */
 bool blx__pack_reaches(const struct blx__history *history, uint64_t revision);
 

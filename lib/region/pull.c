@@ -98,12 +98,22 @@ static struct blx__region_command fence_of(const struct blx__region_claim *claim
 		.verb = BLX__REGION_FENCE, .is_forced = true, .claim = *claim};
 }
 
+/* Returns a time at which the source had no more than an answer with is_end gives. 0: unknown. */
+static uint64_t current_ns_of(const struct blx__pull *pull, const struct blx__feed_head *head)
+{
+	uint64_t asked_ns = pull->link.sent_ns + head->waited_ms * BLX__NS_PER_MS;
+	uint64_t early_ns = head->early_ms * BLX__NS_PER_MS;
+	/* The request may have arrived as soon as it was sent. */
+	uint64_t ns = asked_ns < now_of(pull) ? asked_ns : now_of(pull);
+
+	return ns > early_ns ? ns - early_ns : 0;
+}
+
 /* Proposes the commands of an answer, and moves the cursor. BLX_EPROTO. */
 static int propose_data(
 	struct blx__pull *pull, const struct blx__feed_head *head, struct blx__reader *reader)
 {
-	uint64_t asked_ns = pull->link.sent_ns + head->waited_ms * BLX__NS_PER_MS;
-	uint64_t current_ns = asked_ns < now_of(pull) ? asked_ns : now_of(pull);
+	uint64_t current_ns = current_ns_of(pull, head);
 	struct blx__feed_cursor *cursor = &pull->cursor;
 
 	if (head->is_end && blx__reader_left(reader) == 0 && pull->proposed == 0) {
@@ -120,7 +130,8 @@ static int propose_data(
 		}
 		propose(pull, command, head->is_end && blx__reader_done(reader) ? current_ns : 0);
 		if (command.verb == BLX__REGION_APPLY || command.is_last) {
-			*cursor = (struct blx__feed_cursor){.position = command.to};
+			*cursor = (struct blx__feed_cursor){
+				.position = command.to, .points = command.points};
 		} else {
 			cursor->run = command.run;
 			cursor->piece = command.piece + 1;
@@ -338,7 +349,8 @@ static void start_over(struct blx__pull *pull)
 	}
 	pull->term = blx__raft_term(group_of(pull)->raft);
 	pull->generation = region->generation;
-	pull->cursor = (struct blx__feed_cursor){.position = region->position};
+	pull->cursor =
+		(struct blx__feed_cursor){.position = region->position, .points = region->points};
 	pull->is_fencing = false;
 	pull->is_urgent = true;
 	pull->is_ending = false;

@@ -69,7 +69,7 @@ static const char *state_of(const struct blx__pull *pull, const struct blx__regi
 static int64_t lag_revisions(const struct blx__pull *pull, const struct blx__region *region)
 {
 	if (region->role != BLX__REGION_FOLLOWER || pull->term == 0 || !pull->has_answer ||
-		region->position.cut != 0 ||
+		region->staging.to.cut != 0 ||
 		!blx__region_id_equal(region->position.cluster, region->claim.primary)) {
 		return -1;
 	}

@@ -20,6 +20,7 @@ void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask)
 	blx__region_claim_put(buf, &ask->claim);
 	blx__put_u8(buf, ask->is_urgent);
 	blx__region_position_put(buf, &ask->cursor.position);
+	blx__region_points_put(buf, &ask->cursor.position, &ask->cursor.points);
 	blx__put_varint(buf, ask->cursor.run);
 	blx__put_varint(buf, ask->cursor.piece);
 	blx__put_bytes(buf, ask->cursor.next.bytes, ask->cursor.next.len);
@@ -34,6 +35,7 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 	ret_ask->claim = blx__region_claim_get(&reader);
 	ret_ask->is_urgent = blx__get_bool(&reader);
 	ret_ask->cursor.position = blx__region_position_get(&reader);
+	blx__region_points_get(&reader, &ret_ask->cursor.position, &ret_ask->cursor.points);
 	ret_ask->cursor.run = blx__get_varint(&reader);
 	ret_ask->cursor.piece = blx__get_varint(&reader);
 	blx__feed_key_get(&reader, &ret_ask->cursor.next);
@@ -62,6 +64,7 @@ void blx__feed_head_put(struct blx__buf *buf, const struct blx__feed_head *head)
 	blx__region_claim_put(buf, &head->data);
 	blx__put_varint(buf, head->revision);
 	blx__put_varint(buf, head->waited_ms);
+	blx__put_varint(buf, head->early_ms);
 	blx__put_u8(buf, head->is_end);
 	blx__put_u8(buf, head->is_halted);
 	blx__put_bytes(buf, head->next.bytes, head->next.len);
@@ -75,9 +78,11 @@ void blx__feed_head_get(struct blx__reader *reader, struct blx__feed_head *ret_h
 	ret_head->data = blx__region_claim_get(reader);
 	ret_head->revision = blx__get_varint(reader);
 	ret_head->waited_ms = blx__get_varint(reader);
+	ret_head->early_ms = blx__get_varint(reader);
 	ret_head->is_end = blx__get_bool(reader);
 	ret_head->is_halted = blx__get_bool(reader);
 	blx__feed_key_get(reader, &ret_head->next);
 	reader->failed = reader->failed || ret_head->role > BLX__REGION_FOLLOWER ||
-			 ret_head->revision > INT64_MAX || ret_head->waited_ms > UINT32_MAX;
+			 ret_head->revision > INT64_MAX || ret_head->waited_ms > UINT32_MAX ||
+			 ret_head->early_ms > UINT32_MAX;
 }

@@ -9,7 +9,8 @@
 /* How far a follower has got. */
 struct blx__feed_cursor {
 	struct blx__region_position position;
-	uint64_t run; /* the image that it is getting; 0: none */
+	struct blx__region_points points; /* of that, if it is a cut */
+	uint64_t run;                     /* the image that it is getting; 0: none */
 	uint64_t piece;
 	struct blx__key next; /* the first key of that piece */
 };
@@ -34,6 +35,7 @@ struct blx__feed_head {
 	struct blx__region_claim data;  /* under which its data were written */
 	uint64_t revision;
 	uint64_t waited_ms;   /* for a change, since the request was confirmed */
+	uint64_t early_ms;    /* is_end holds only for a time that long before the request */
 	bool is_end;          /* after the commands, the follower has all up to that revision */
 	bool is_halted;       /* to a fence: no host of the cluster runs a service (plan/halt.h) */
 	struct blx__key next; /* for the cursor, if an image goes on */

@@ -61,6 +61,7 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_REGION_GREET] = {"region-greet", CLIENT | FORWARDS, LEADER, PAIR, WRITES},
 	[BLX__OP_CUT_PIN] = {"cut-pin", FORWARDS, ANY, FREE, GROUPS},
 	[BLX__OP_CUT_PIECE] = {"cut-piece", FORWARDS, NAMED, FREE},
+	[BLX__OP_LANE] = {"lane", FORWARDS, ANY, FREE, GROUPS},
 };
 
 const struct blx__op_row *blx__op_row(uint8_t op)
