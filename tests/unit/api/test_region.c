@@ -3,6 +3,8 @@
 #include "one.h"
 #include "support/test.h"
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -306,4 +308,178 @@ Test(region, a_cluster_with_shards_feeds_gives_way_and_follows, .init = begin, .
 	revision = one_put(&b, second, "4");
 	follow(&a, &b);
 	cr_assert_eq(revision_of(&a, second), revision);
+}
+
+/* ---- a bank with shards ---- */
+
+#define ACCOUNTS  12
+#define OPENING   100
+#define TELLERS   4
+#define TRANSFERS 40 /* in each phase */
+
+static atomic_uint transfers;
+static atomic_bool is_closed;
+
+static const char *account(unsigned i, char ret_path[ONE_PATH_SIZE])
+{
+	(void)snprintf(ret_path, ONE_PATH_SIZE, "/acct/%u", i);
+	return ret_path;
+}
+
+static long number_of(const void *value, size_t len)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof text, "%.*s", (int)len, (const char *)value);
+	return strtol(text, NULL, 10);
+}
+
+/* Without an amount, the account is only read. */
+static int book(blx_txn *txn, unsigned i, long amount)
+{
+	char path[ONE_PATH_SIZE];
+	char text[24];
+	blx_value *value;
+	long balance;
+	int rv = blx_get_consistent(a.client, account(i, path), NULL, &value, NULL, NULL);
+
+	if (rv != 0) {
+		return rv;
+	}
+	balance = number_of(blx_value_data(value), blx_value_len(value));
+	blx_value_free(value);
+	(void)snprintf(text, sizeof text, "%ld", balance);
+	rv = blx_txn_if_value(txn, path, text, strlen(text));
+	(void)snprintf(text, sizeof text, "%ld", balance + amount);
+	return rv != 0 || amount == 0 ? rv : blx_txn_put(txn, path, text, strlen(text));
+}
+
+static void *tell(void *data)
+{
+	unsigned *seed = data;
+
+	while (!atomic_load(&is_closed)) {
+		unsigned from = (unsigned)rand_r(seed) % ACCOUNTS;
+		long amount = 1 + rand_r(seed) % 50;
+		blx_txn *txn = NULL;
+		int rv = blx_txn_create(&txn);
+
+		rv = rv != 0 ? rv : book(txn, from, -amount);
+		rv = rv != 0 ? rv : book(txn, (from + 1 + (unsigned)amount % 5) % ACCOUNTS, amount);
+		rv = rv != 0 ? rv : book(txn, (from + 7) % ACCOUNTS, 0);
+		rv = rv != 0 ? rv : blx_txn_commit(a.client, txn, NULL, NULL, NULL);
+		blx_txn_free(txn);
+		atomic_fetch_add(&transfers, rv == 0);
+	}
+	return NULL;
+}
+
+/* What the follower has shown so far. */
+struct audit {
+	blx_watch *watch;
+	long sum;
+	long balances[ACCOUNTS];
+	uint64_t versions[ACCOUNTS];
+	unsigned transfers;
+};
+
+/* Each change must come once and in its order, so a cut in the place of the stream fails, too. */
+static void audit_until(struct audit *audit, unsigned count)
+{
+	while (audit->transfers < count) {
+		blx_event event = BLX_EVENT_INIT;
+		long balance;
+		long i;
+
+		OK(&b, blx_watch_next(audit->watch, ONE_LONG_MS, &event, &b.error));
+		cr_assert_eq(event.kind, BLX_EVENT_PUT);
+		i = strtol(event.path + strlen("/acct/"), NULL, 10);
+		balance = number_of(event.value, event.value_len);
+		cr_assert_eq(event.version, ++audit->versions[i], "%s", event.path);
+		audit->sum += balance - audit->balances[i];
+		audit->balances[i] = balance;
+		cr_assert(event.more || audit->sum == ACCOUNTS * OPENING, "%ld", audit->sum);
+		audit->transfers += !event.more;
+	}
+}
+
+static void audit_begin(struct audit *audit)
+{
+	char path[ONE_PATH_SIZE];
+	unsigned i;
+
+	*audit = (struct audit){.sum = ACCOUNTS * OPENING};
+	for (i = 0; i < ACCOUNTS; i++) {
+		one_put(&a, account(i, path), "100");
+		audit->balances[i] = OPENING;
+		audit->versions[i] = 1;
+	}
+	one_shard(&a, "/acct", "1,2");
+	follow(&b, &a);
+	OK(&b, blx_watch_open(b.client, "/acct/*", NULL, &audit->watch, &b.error));
+}
+
+Test(region, transfers_arrive_whole_while_slots_move, .init = begin, .fini = end)
+{
+	static const char *const phases[] = {"1,2,3", "2,3", NULL};
+	unsigned seeds[TELLERS] = {1, 2, 3, 4};
+	pthread_t tellers[TELLERS];
+	char path[ONE_PATH_SIZE];
+	struct audit audit;
+	unsigned i;
+
+	audit_begin(&audit);
+	for (i = 0; i < TELLERS; i++) {
+		cr_assert_eq(pthread_create(&tellers[i], NULL, tell, &seeds[i]), 0);
+	}
+	for (i = 0; i < sizeof phases / sizeof phases[0]; i++) {
+		audit_until(&audit, atomic_load(&transfers) + TRANSFERS);
+		if (i == 1) {
+			OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+		}
+		one_shard(&a, "/acct", phases[i]);
+		OK(&b, blx_region_resume(b.client, ONE_LONG_MS, &b.error));
+	}
+	atomic_store(&is_closed, true);
+	for (i = 0; i < TELLERS; i++) {
+		cr_assert_eq(pthread_join(tellers[i], NULL), 0);
+	}
+	audit_until(&audit, atomic_load(&transfers));
+	blx_watch_free(audit.watch);
+	for (i = 0; i < ACCOUNTS; i++) {
+		cr_assert_eq(revision_of(&b, account(i, path)), revision_of(&a, path));
+	}
+	wait_for_status(&b, "\"cut\":false");
+}
+
+Test(region, a_follower_of_shards_resumes_or_gets_a_cut, .init = begin, .fini = end)
+{
+	char *large = calloc(1, LARGE_LEN + 1);
+	char path[ONE_PATH_SIZE];
+	uint64_t revision = 0;
+	int i;
+
+	one_shard(&a, "/s", "1,2");
+	one_path_in(&a, "/s", 2, 0, path);
+	follow(&b, &a);
+	one_stop(&b);
+	revision = one_put(&a, path, "1");
+	start(&b);
+	while (revision_of(&b, path) != revision) {
+	}
+	wait_for_status(&b, "\"lag_revisions\":0");
+
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	erase(&a, path);
+	one_path_in(&a, "/s", 2, 1, path);
+	memset(large, 'x', LARGE_LEN);
+	for (i = 0; i < 6; i++) {
+		revision = one_put(&a, path, large);
+	}
+	free(large);
+	OK(&b, blx_region_resume(b.client, ONE_LONG_MS, &b.error));
+	while (revision_of(&b, path) != revision) {
+	}
+	cr_assert_eq(revision_of(&b, one_path_in(&a, "/s", 2, 0, path)), 0);
+	catch_up(&b, &a);
 }

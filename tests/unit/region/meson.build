@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+test('unit-region-braid',
+  executable('test-region-braid', files('test_braid.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_region, lib_watch, lib_machine, lib_record, lib_store, lib_base,
+      lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
