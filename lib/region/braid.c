@@ -75,7 +75,7 @@ int blx__braid_add(struct blx__braid *braid, unsigned group, struct blx__region_
 	while (blx__lane_event_get(&reader, &event)) {
 		lane->events[lane->count++] =
 			(struct blx__braid_event){.is = event, .group = group};
-		braid->left += event.cargo.len > 0;
+		braid->left += event.kind == BLX__LANE_GAP ? event.since : event.cargo.len > 0;
 	}
 	lane->is_read = true;
 	lane->end = end;
@@ -178,7 +178,7 @@ static bool may_pass(const struct blx__braid *braid, const struct blx__braid_eve
 	case BLX__LANE_ARRIVE:
 		return braid->points.of[event->is.other].revision >= event->is.since;
 	default:
-		return true;
+		return event->is.kind != BLX__LANE_GAP;
 	}
 }
 

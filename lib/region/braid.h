@@ -19,7 +19,8 @@
  * the source. The copies and purges of a move are in no lane.
  *
  * Each event waits only for events that happened before it. So the earliest one that is not passed
- * can always go, once the groups have finished its parts and the lanes were read after that.
+ * can always go, once the groups have finished its parts and the lanes were read after that. If it
+ * is behind a GAP, the events before that were passed, and the next lane begins there.
  *
  * A FINISH does not say where its DECIDE is. If the home's lane lacks that, it is either passed or
  * later than the lane. The horizons tell which: they are the ends of all groups, taken before any

@@ -9,7 +9,7 @@
 
 static bool is_mark(uint8_t kind)
 {
-	return kind != BLX__LANE_TXN && kind != BLX__LANE_ARRIVE;
+	return kind >= BLX__LANE_PREPARE && kind <= BLX__LANE_FINISH;
 }
 
 void blx__lane_event_put(struct blx__buf *buf, const struct blx__lane_event *event)
@@ -47,7 +47,7 @@ bool blx__lane_event_get(struct blx__reader *reader, struct blx__lane_event *ret
 		event.since = blx__get_varint(reader);
 		event.unkept.data = blx__get_bytes(reader, BLX__PACK_TXN_BYTES, &event.unkept.len);
 	}
-	reader->failed = reader->failed || event.kind > BLX__LANE_ARRIVE ||
+	reader->failed = reader->failed || event.kind > BLX__LANE_GAP ||
 			 event.other >= BLX__GROUPS_MAX || event.revision < event.has_revision ||
 			 is_mark(event.kind) != (event.ticket != 0);
 	*ret_event = event;
@@ -75,6 +75,7 @@ void blx__lane_ask_put(struct blx__buf *buf, const struct blx__lane_ask *ask)
 	blx__fresh_put(buf, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
 	blx__region_point_put(buf, ask->from);
 	blx__put_u8(buf, ask->wants_events);
+	blx__put_varint(buf, ask->bytes_max);
 }
 
 bool blx__lane_ask_get(const void *data, size_t len, struct blx__lane_ask *ret_ask)
@@ -84,6 +85,7 @@ bool blx__lane_ask_get(const void *data, size_t len, struct blx__lane_ask *ret_a
 
 	ret_ask->from = blx__region_point_get(&reader);
 	ret_ask->wants_events = blx__get_bool(&reader);
+	ret_ask->bytes_max = blx__get_varint(&reader);
 	return blx__reader_done(&reader) && fresh.mode == BLX__FRESH_CONFIRMED;
 }
 
@@ -192,7 +194,26 @@ static bool put_txn(struct walk *walk, uint64_t revision)
 	return true;
 }
 
-static bool put_events(struct walk *walk)
+/* Ends the lane after the revision. A FINISH in another lane must still find its DECIDE. */
+static void put_gap(struct walk *walk, uint64_t revision)
+{
+	const struct blx__marks *marks = blx__history_marks(walk->history);
+
+	blx__lane_event_put(
+		walk->buf, &(struct blx__lane_event){.kind = BLX__LANE_GAP,
+				   .revision = revision,
+				   .since = blx__history_last(walk->history) - revision});
+	for (; walk->mark < marks->count; walk->mark++) {
+		struct blx__lane_event event = event_of(&marks->list[walk->mark]);
+
+		if (event.kind == BLX__LANE_DECIDE &&
+			(event.revision > revision || !event.has_revision)) {
+			blx__lane_event_put(walk->buf, &event);
+		}
+	}
+}
+
+static bool put_events(struct walk *walk, uint64_t bytes_max)
 {
 	uint64_t last = blx__history_last(walk->history);
 	uint64_t revision = walk->from.revision;
@@ -203,6 +224,10 @@ static bool put_events(struct walk *walk)
 		revision = blx__history_next(walk->history, revision + 1);
 		put_between(walk, revision);
 		fits = revision > last || put_txn(walk, revision);
+		if (revision < last && bytes_max != 0 && walk->buf->len >= bytes_max) {
+			put_gap(walk, revision);
+			break;
+		}
 	}
 	blx__buf_finish(&walk->cargo);
 	blx__buf_finish(&walk->unkept);
@@ -218,7 +243,7 @@ void blx__lane_answer(struct blx__buf *buf, struct blx__lane_head head, unsigned
 		       ask->from.ticket < blx__history_marks(history)->floor ||
 		       !blx__region_point_reaches(head.end, ask->from);
 	blx__lane_head_put(buf, &head);
-	if (!head.is_lost && ask->wants_events && !put_events(&walk)) {
+	if (!head.is_lost && ask->wants_events && !put_events(&walk, ask->bytes_max)) {
 		head.is_lost = true;
 		blx__buf_reset(buf);
 		blx__lane_head_put(buf, &head);

@@ -2,7 +2,7 @@
 /*
  * A lane: what has happened in one group after a point of its history. Pure.
  *
- * BLX__OP_LANE, in a group: base/fresh.h, a point, and u8 whether events are wanted. The answer is
+ * BLX__OP_LANE, in a group: base/fresh.h, and a struct blx__lane_ask. The answer is
  * a head, and the events up to its end.
  */
 #ifndef BLX_REGION_LANE_H
@@ -17,7 +17,10 @@ enum blx__lane_kind {
 	BLX__LANE_PREPARE = BLX__MARK_PREPARE,
 	BLX__LANE_DECIDE = BLX__MARK_DECIDE,
 	BLX__LANE_FINISH = BLX__MARK_FINISH,
-	BLX__LANE_ARRIVE = 4
+	BLX__LANE_ARRIVE = 4,
+	/* The lane has enough bytes, and cannot be passed beyond this revision. Only the DECIDE
+	 * events follow, without changes. since: the number of revisions that are left out. */
+	BLX__LANE_GAP = 5
 };
 
 /* Fields without a comment are those of struct blx__machine_mark. All bytes are borrowed. */
@@ -27,7 +30,7 @@ struct blx__lane_event {
 	uint8_t other; /* FINISH: the home. ARRIVE: the source of the slots */
 	uint8_t parts;
 	uint64_t revision;
-	uint64_t ticket; /* 0 for TXN and ARRIVE */
+	uint64_t ticket; /* 0 for TXN, ARRIVE and GAP */
 	uint64_t id;
 	uint64_t since; /* ARRIVE: the source's revision, after its last change to the slots */
 	struct blx__span cargo; /* its changes: machine/cargo.h */
@@ -53,6 +56,9 @@ struct blx__lane_head blx__lane_head_get(struct blx__reader *reader);
 struct blx__lane_ask {
 	struct blx__region_point from;
 	bool wants_events;
+	/* A GAP follows the transaction that reaches this; 0: no limit. Only for a group without
+	 * parts, because a DECIDE in another lane would wait for their FINISH for ever. */
+	uint64_t bytes_max;
 };
 
 void blx__lane_ask_put(struct blx__buf *buf, const struct blx__lane_ask *ask);

@@ -7,6 +7,9 @@
 #include "shard/fan.h"
 #include "shard/replica.h"
 
+/* The history of the system group may be too long for one turn of the loop. */
+#define SYSTEM_LANE_BYTES BLX__HISTORY_SHARD_BYTES
+
 void blx__round_answer_lane(struct blx__replica *replica, struct blx__request *request)
 {
 	struct blx__machine_inside inside = blx__machine_inside(replica->group.machine);
@@ -71,9 +74,11 @@ static void ask_all(struct blx__round *round)
 			continue;
 		}
 		opts.tag = opts.group;
-		blx__lane_ask_put(
-			&body, &(struct blx__lane_ask){.from = round->braid.points.of[opts.group],
-				       .wants_events = round->has_horizons});
+		blx__lane_ask_put(&body,
+			&(struct blx__lane_ask){.from = round->braid.points.of[opts.group],
+				.wants_events = round->has_horizons,
+				.bytes_max =
+					opts.group == BLX__SYSTEM_GROUP ? SYSTEM_LANE_BYTES : 0});
 		if (blx__errand_start(&opts, BLX__OP_LANE, &body)) {
 			round->waiting++;
 		} else {

@@ -47,6 +47,7 @@ static struct world {
 
 	struct blx__region_points points; /* of the follower */
 	uint32_t shown[KEYS];
+	uint64_t gap_bytes; /* for group 0, which has no parts */
 } w;
 
 static struct {
@@ -118,7 +119,7 @@ static void prepare(struct attempt *attempt)
 		unsigned key = below(KEYS);
 		unsigned number = w.owners[key];
 
-		if (w.locks[key] != 0 || number == attempt->home) {
+		if (w.locks[key] != 0 || number == attempt->home || number == 0) {
 			continue;
 		}
 		w.locks[key] = attempt->id;
@@ -303,7 +304,9 @@ static bool read_lane(struct blx__braid *braid, unsigned number)
 	struct blx__reader reader;
 
 	blx__lane_answer(&buf, head, number, group->history,
-		&(struct blx__lane_ask){.from = w.points.of[number], .wants_events = true});
+		&(struct blx__lane_ask){.from = w.points.of[number],
+			.wants_events = true,
+			.bytes_max = number == 0 ? w.gap_bytes : 0});
 	reader = blx__reader_of(buf.data, buf.len);
 	head = blx__lane_head_get(&reader);
 	cr_assert_eq(blx__braid_add(braid, number, head.end,
@@ -352,7 +355,7 @@ static void run(unsigned seed, size_t history_bytes)
 {
 	unsigned i;
 
-	w = (struct world){.seed = seed};
+	w = (struct world){.seed = seed, .gap_bytes = seed % 2 * 60};
 	for (i = 0; i < GROUPS; i++) {
 		cr_assert_eq(blx__history_create(history_bytes, &w.groups[i].history), 0);
 		w.groups[i].observer = blx__history_observer(w.groups[i].history);
@@ -366,7 +369,9 @@ static void run(unsigned seed, size_t history_bytes)
 	for (i = 0; i < GROUPS; i++) {
 		finish(i, true);
 	}
-	cr_assert_eq(follow(0, UINT32_MAX), 0, "seed %u", seed);
+	for (i = 0; follow(0, UINT32_MAX) > 0; i++) {
+		cr_assert(w.gap_bytes != 0 && i < w.groups[0].meta.revision, "seed %u", seed);
+	}
 	cr_assert_arr_eq(w.shown, w.numbers, sizeof w.shown, "seed %u", seed);
 	for (i = 0; i < GROUPS; i++) {
 		cr_assert(blx__region_point_reaches(
