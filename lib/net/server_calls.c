@@ -8,6 +8,7 @@
 #include "machine/ledger_command.h"
 #include "net/on_behalf.h"
 #include "net/server_impl.h"
+#include "net/trips.h"
 #include "request/join.h"
 #include "request/op.h"
 #include "request/pair.h"
@@ -393,6 +394,15 @@ static bool may_ask(const struct guest *guest, const struct call *call)
 	}
 }
 
+/* The answers to a follower cluster are large, and cross a long link. */
+static void tune_for_feed(struct guest *guest)
+{
+	if (!guest->is_fed && blx__conn_trip_ns(guest->conn) >= BLX__FAR_NS) {
+		blx__conn_tune_far(guest->conn);
+	}
+	guest->is_fed = true;
+}
+
 void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame, void *data)
 {
 	struct guest *guest = data;
@@ -440,6 +450,9 @@ void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame,
 		refuse_call(guest, frame->id, why.code, why.message);
 		blx__free(call);
 		return;
+	}
+	if (call->request.op == BLX__OP_REGION_FEED) {
+		tune_for_feed(guest);
 	}
 	guest_call_began(guest, call);
 	blx__request_submit(server->opts.desk, &call->request);

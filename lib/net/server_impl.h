@@ -29,6 +29,7 @@ struct guest {
 	bool is_refused;                 /* the refusal was sent and logged */
 	bool gives_way;                  /* being closed, to make room or because it was removed */
 	bool has_asked;                  /* it has made a call before */
+	bool is_fed;                     /* it has asked for the changes as a follower cluster */
 	bool has_large_calls;            /* it is not read until some are answered */
 	struct blx__list waiting;        /* link, while it waits for its turn to be read */
 	size_t input_bytes;              /* in its connection's buffer, as its account has them */
