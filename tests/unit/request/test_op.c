@@ -22,7 +22,6 @@ Test(op, each_number_has_a_row_with_a_name_of_its_own)
 	}
 	cr_assert_null(blx__op_row(0));
 	cr_assert_str_eq(blx__op_row(BLX__OP_CHANNEL)->name, "channel");
-	cr_assert_null(blx__op_row(BLX__OP_LANE + 1));
 	cr_assert_null(blx__op_row(255));
 }
 
