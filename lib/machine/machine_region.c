@@ -6,6 +6,7 @@
 #include "machine/machine_impl.h"
 #include "record/promote.h"
 #include "record/recover.h"
+#include "store/slots.h"
 
 const struct blx__region *blx__machine_region(const struct blx__machine *machine)
 {
@@ -129,12 +130,17 @@ static int make_conditions_due(struct blx__keeps *keeps)
 }
 
 /* Fencing tokens are revisions, and must exceed those of epochs whose data the cluster lacks. Each
- * of these is at most two steps, and its own writes, ahead of the one before. */
-static uint64_t jump_of(const struct blx__region *region, uint64_t epoch)
+ * of these is at most two steps, and its own writes, ahead of the one before.
+ * Two clusters may be promoted from the same data. An offset from their ids keeps them apart. */
+static uint64_t jump_of(const struct blx__machine *machine, uint64_t epoch)
 {
+	const struct blx__region *region = &machine->region;
+	uint64_t offset =
+		blx__shard_hash(machine->meta.cluster_id, sizeof machine->meta.cluster_id);
 	uint64_t unseen = epoch > region->position.epoch ? epoch - region->position.epoch - 1 : 0;
 
-	return BLX__REGION_STEP * (1 + 3 * (unseen < UNSEEN_MAX ? unseen : UNSEEN_MAX));
+	return BLX__REGION_STEP * (1 + 3 * (unseen < UNSEEN_MAX ? unseen : UNSEEN_MAX)) +
+	       offset % (BLX__REGION_STEP / 4);
 }
 
 enum promotion {
@@ -149,7 +155,7 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 	struct blx__region *region = &machine->region;
 	bool is_related = blx__region_id_equal(region->family, region->claim.family);
 	uint64_t epoch = (is_related ? region->claim.epoch : region->position.epoch) + 1;
-	uint64_t jump = jump_of(region, epoch);
+	uint64_t jump = jump_of(machine, epoch);
 	bool is_own = region->role == BLX__REGION_DEMOTED;
 	bool any;
 	int rv;

@@ -21,7 +21,8 @@
  *
  * Replicated items keep the revisions of the source. The follower's own revision stays
  * BLX__REGION_STEP ahead of these, and jumps by as much at a promotion. So a revision that a client
- * has got from one cluster never matches another value in the other.
+ * has got from one cluster never matches another value in the other. Between clusters that were
+ * promoted without knowing of each other, that is only likely: they begin some 10^8 apart.
  */
 #ifndef BLX_MACHINE_REGION_H
 #define BLX_MACHINE_REGION_H

@@ -35,14 +35,19 @@ static int run(struct blx__region_command command)
 	return one.replies[0].code;
 }
 
-static void begin(void)
+static void join(void)
 {
-	entries_init(&one);
 	cr_assert_eq(run((struct blx__region_command){
 			     .verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}}),
 		0);
 	cr_assert_eq(
 		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = source}), 0);
+}
+
+static void begin(void)
+{
+	entries_init(&one);
+	join();
 }
 
 static void end(void)
@@ -234,4 +239,27 @@ Test(region, an_amendment_only_corrects_the_revisions_of_a_cut, .init = begin, .
 	cr_assert_eq(blx__tree_get(blx__machine_inside(one.machine).tree, (const uint8_t *)"a", 1)
 			     ->mod_revision,
 		7);
+}
+
+Test(region, clusters_that_are_promoted_from_the_same_data_use_other_revisions)
+{
+	uint64_t revisions[2];
+	uint8_t i;
+
+	for (i = 0; i < 2; i++) {
+		const uint8_t id[BLX__CLUSTER_ID_LEN] = {(uint8_t)(1 + i)};
+
+		entries_init(&one);
+		blx__machine_destroy(one.machine);
+		cr_assert_eq(blx__machine_create(id, &one.machine), 0);
+		join();
+		cr_assert_eq(stage(0, true, "a"), 0);
+		cr_assert_eq(run((struct blx__region_command){
+				     .verb = BLX__REGION_PROMOTE, .is_forced = true}),
+			0);
+		revisions[i] = blx__machine_revision(one.machine);
+		end();
+	}
+
+	cr_assert(revisions[0] > revisions[1] + 1000000 || revisions[1] > revisions[0] + 1000000);
 }
