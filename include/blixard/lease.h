@@ -93,6 +93,7 @@ BLX_API void blx_lease_opts_init(blx_lease_opts *opts);
 BLX_API int blx_lease_hold(
 	blx_client *client, const blx_lease_opts *opts, blx_lease **ret_lease, blx_error *error);
 
+/* Returns the id of the lease, for blx_write_opts.lease_id and blx_txn_put_leased(). */
 BLX_API uint64_t blx_lease_id(const blx_lease *lease);
 
 /* Returns how long the lease can still be relied on without a renewal, by this process's
@@ -133,9 +134,11 @@ BLX_API int blx_elect(blx_client *client, const char *name, const void *value, s
 BLX_API int blx_elected(blx_client *client, const char *name, const blx_read_opts *opts,
 	blx_value **ret_value, blx_error *error);
 
+/* Returns the fencing token: the revision at which the lock was acquired. */
 BLX_API uint64_t blx_lock_fence(const blx_lock *lock);
 /* The path of the lock's value, borrowed from the lock. */
 BLX_API const char *blx_lock_path(const blx_lock *lock);
+/* As blx_lease_left_ms(), for the lease of the lock. */
 BLX_API uint32_t blx_lock_left_ms(blx_lock *lock);
 
 /* Adds a guard that this holder still has the lock. */

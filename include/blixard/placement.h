@@ -30,6 +30,7 @@ extern "C" {
 
 typedef struct blx_place_model blx_place_model;
 
+/* Creates a model without nodes. Free it with blx_place_model_free(). BLX_ENOMEM. */
 BLX_API int blx_place_model_create(blx_place_model **ret_model);
 BLX_API void blx_place_model_free(blx_place_model *model); /* NULL is allowed */
 
@@ -76,12 +77,14 @@ typedef struct blx_place_use {
 		sizeof(blx_place_use), NULL, NULL, 0, 0, NULL                                      \
 	}
 BLX_API void blx_place_use_init(blx_place_use *use);
+/* Adds a use to a node. All arguments are copied. BLX_ENOENT: no such node. */
 BLX_API int blx_place_model_add_use(
 	blx_place_model *model, const char *node, const blx_place_use *use, blx_error *error);
 
 /* Removes a node and its uses from the model. BLX_ENOENT: no such node. */
 BLX_API int blx_place_model_remove_node(blx_place_model *model, const char *node);
 
+/* Returns the number of nodes. */
 BLX_API size_t blx_place_model_nodes(const blx_place_model *model);
 BLX_API uint64_t blx_place_model_revision(const blx_place_model *model); /* 0: the model was not
 									  * read from a store */
@@ -102,6 +105,7 @@ typedef struct blx_place_node {
 		sizeof(blx_place_node), NULL, 0, 0, 0, 0, 0                                        \
 	}
 BLX_API void blx_place_node_init(blx_place_node *node);
+/* Returns node number i. The caller must set ret_node->size. BLX_EINVAL: i is out of range. */
 BLX_API int blx_place_model_node_at(
 	const blx_place_model *model, size_t i, blx_place_node *ret_node);
 

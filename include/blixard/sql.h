@@ -95,8 +95,11 @@ BLX_API int blx_sql_query_async(blx_client *client, const char *sql, const blx_s
 	blx_sql_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
 /* The result has one current row, so one thread at a time may use it. */
+
+/* Returns the revision of the store that the statement has read. */
 BLX_API uint64_t blx_sql_revision(const blx_sql *sql);
 BLX_API uint64_t blx_sql_age_ms(const blx_sql *sql); /* as in blx_read_info */
+/* Return the number of rows, and of columns. */
 BLX_API size_t blx_sql_rows(const blx_sql *sql);
 BLX_API size_t blx_sql_columns(const blx_sql *sql);
 /* Returns the name of a column, borrowed from the result. NULL: no such column. */

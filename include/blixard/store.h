@@ -47,11 +47,13 @@ extern "C" {
 /* A value as it was read. Immutable and reference-counted; usable from any thread. */
 typedef struct blx_value blx_value;
 
+/* Takes another reference, and returns value. Drop it with blx_value_free(). */
 BLX_API blx_value *blx_value_ref(blx_value *value);
 /* Drops one reference; the last one frees the value. NULL is allowed. */
 BLX_API void blx_value_free(blx_value *value);
 /* Returns the bytes, without a terminating NUL. Valid while the caller holds a reference. */
 BLX_API const void *blx_value_data(const blx_value *value);
+/* Returns the number of bytes. */
 BLX_API size_t blx_value_len(const blx_value *value);
 /* Returns the revision of the last transaction that wrote the value. */
 BLX_API uint64_t blx_value_revision(const blx_value *value);
@@ -236,6 +238,7 @@ BLX_API int blx_list_children_async(blx_client *client, const char *path, const 
 BLX_API int blx_get_many_async(blx_client *client, const char *const *paths, size_t count,
 	const blx_read_opts *opts, blx_list_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
+/* Returns the number of entries. */
 BLX_API size_t blx_list_count(const blx_list *list);
 /* The caller must set ret_entry->size. BLX_EINVAL: i is out of range. */
 BLX_API int blx_list_at(const blx_list *list, size_t i, blx_list_entry *ret_entry);

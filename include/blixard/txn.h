@@ -36,6 +36,7 @@ extern "C" {
 typedef struct blx_txn blx_txn;
 typedef struct blx_txn_result blx_txn_result;
 
+/* Creates an empty transaction. Free it with blx_txn_free(). BLX_ENOMEM. */
 BLX_API int blx_txn_create(blx_txn **ret_txn);
 BLX_API void blx_txn_free(blx_txn *txn); /* NULL is allowed */
 
@@ -135,6 +136,8 @@ BLX_API int blx_txn_commit(blx_client *client, const blx_txn *txn, const blx_wri
 /* The callback owns result and must free it. result is NULL unless code is BLX_OK. */
 typedef void (*blx_txn_cb)(int code, const blx_error *error, blx_txn_result *result, void *data);
 
+/* The asynchronous form of blx_txn_commit(). It copies txn. Returns 0, or a negative code; cb
+ * then never fires. ret_op may be NULL. */
 BLX_API int blx_txn_commit_async(blx_client *client, const blx_txn *txn, const blx_write_opts *opts,
 	blx_txn_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
@@ -171,9 +174,12 @@ BLX_API void blx_txn_result_free(blx_txn_result *result); /* NULL is allowed */
  * together or not at all. */
 typedef blx_txn blx_batch;
 
+/* Creates an empty batch. Free it with blx_batch_free(). BLX_ENOMEM. */
 BLX_API int blx_batch_create(blx_batch **ret_batch);
+/* Add a write to the batch. Arguments are copied. BLX_ETOOBIG: as for a transaction. */
 BLX_API int blx_batch_put(blx_batch *batch, const char *path, const void *value, size_t len);
 BLX_API int blx_batch_delete(blx_batch *batch, const char *path);
+/* Applies all writes at one revision. opts and ret_revision may be NULL. Errors as in store.h. */
 BLX_API int blx_batch_commit(blx_client *client, const blx_batch *batch, const blx_write_opts *opts,
 	uint64_t *ret_revision, blx_error *error);
 BLX_API void blx_batch_free(blx_batch *batch); /* NULL is allowed */

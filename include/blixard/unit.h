@@ -93,7 +93,6 @@ BLX_API int blx_unit_reload(
 	blx_units *units, const char *unit, uint32_t timeout_ms, blx_error *error);
 BLX_API int blx_unit_reset_failed(
 	blx_units *units, const char *unit, uint32_t timeout_ms, blx_error *error);
-
 BLX_API int blx_unit_kill(
 	blx_units *units, const char *unit, uint32_t timeout_ms, blx_error *error);
 
