@@ -53,6 +53,9 @@ with_tests = get_option('tests') and is_alone
 
 subdir('include')
 subdir('lib')
+if is_alone
+  subdir('bindings')
+endif
 if with_cli
   dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
   dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))

@@ -61,6 +61,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_libdir}/libblixard*.so
 %{_libdir}/libblixard*.a
 %{_libdir}/pkgconfig/libblixard*.pc
+%{_datadir}/blixard/api.json
 
 %files -n blixard
 %doc README.md CHANGELOG.md

@@ -13,3 +13,5 @@ if cc.sizeof('void *') == 8 and meson.can_run_host_binaries()
   test('abi-layout', find_program('layout.py'), args: [meson.project_source_root(), cc.cmd_array()],
     suite: 'headers')
 endif
+test('abi-api', find_program('api.py'),
+  args: [meson.project_source_root(), api_json, link_blixard, link_blixard_client], suite: 'headers')

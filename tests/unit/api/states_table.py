@@ -10,6 +10,10 @@ import os
 import re
 import sys
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../../bindings/api"))
+from headers import Headers
+
 # Not called at all: why.
 SKIPPED = {
     "blx_guard_kill": "kills what is bound to a guard of this machine",
@@ -125,32 +129,19 @@ def fail(text):
     sys.exit("states_table.py: " + text)
 
 
-def headers(include):
-    directory = os.path.join(include, "blixard")
-    text = "".join(open(os.path.join(directory, name), encoding="utf-8").read()
-                   for name in sorted(os.listdir(directory)))
-    return re.sub(r"/\*.*?\*/", "", text, flags=re.S)
+def declarations(headers):
+    """By name: the type of the result, and the type, name and brackets of each parameter."""
+    def param(p):
+        return p["type"], p["name"], f"[{p['array_text']}]" if "array" in p else None
+
+    return {function["name"]: (function["returns"]["type"], [param(p) for p in function["params"]])
+            for function in headers.functions}
 
 
-def declarations(text):
-    found = {}
-    for match in re.finditer(r"BLX_API\s+([\w \*]*?)(blx_\w+)\(([^;]*)\);", text):
-        params = []
-        for param in re.split(r",(?![^(]*\))", " ".join(match.group(3).split())):
-            param = param.strip()
-            if param == "void":
-                continue
-            parts = re.match(r"(.*?)(\w+)(\[\w*\])?$", param)
-            params.append((parts.group(1).strip(), parts.group(2), parts.group(3)))
-        found[match.group(2)] = (match.group(1).strip(), params)
-    return found
-
-
-def structs(text):
+def structs(headers):
     """Those with a size in front, with the names of their fields."""
-    return {name: set(re.findall(r"(\w+)(?:\[\w*\])?;", body))
-            for body, name in re.findall(
-                r"typedef struct \w+ \{\s*size_t size;(.*?)\} (\w+);", text, re.S)}
+    return {struct["name"]: {field["name"] for field in struct["fields"][1:]}
+            for struct in headers.structs if struct["fields"][0]["name"] == "size"}
 
 
 def waits(params, sized):
@@ -274,9 +265,9 @@ class Call:
 
 
 def main(include, sym, out):
-    text = headers(include)
-    found = declarations(text)
-    sized = structs(text)
+    headers = Headers(include)
+    found = declarations(headers)
+    sized = structs(headers)
     exported = re.findall(r"\b(blx_\w+);", open(sym, encoding="utf-8").read())
     missing = [name for name in exported if name not in found]
     if missing:
