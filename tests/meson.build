@@ -35,6 +35,9 @@ endif
 if with_cli and dep_systemd.found() and get_option('b_sanitize') == 'none'
   subdir('live')
 endif
+if with_cli and get_option('b_sanitize') == 'none'
+  subdir('bindings')
+endif
 # These run in one thread.
 if get_option('b_sanitize') != 'thread'
   subdir('plan')
