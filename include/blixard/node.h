@@ -9,7 +9,7 @@
  *
  * A member runs on its own thread by default. With BLX_NODE_HOST_LOOP it runs in the host's
  * loop: poll blx_node_fd() for reading for at most blx_node_timeout_ms(), then call
- * blx_node_process().
+ * blx_node_process(). With BLX_NODE_NO_THREADS that loop also does its disk work.
  *
  * A member does not run before blx_node_start(), after a failed start, or after it was
  * stopped. During that time its calls fail at once with BLX_EUNAVAILABLE; only local reads
@@ -153,7 +153,14 @@ enum blx_node_flags {
 	/* Run services on this member's host. The member creates the record /:nodes/<member
 	 * name>, keeps it up to date with the host's resources (record.h), and the leader
 	 * monitors its health. */
-	BLX_NODE_SERVICES = 8
+	BLX_NODE_SERVICES = 8,
+	/*
+	 * Start no thread at all. Implies BLX_NODE_HOST_LOOP. blx_node_process() then writes the
+	 * log, and waits for the disk. It does snapshots and SQL in slices of about 2 ms. Addresses
+	 * of other members must be numeric. BLX_NODE_SERVICES, blx_async(), and leases and locks
+	 * that renew themselves need threads, and fail with BLX_EINVAL.
+	 */
+	BLX_NODE_NO_THREADS = 16
 };
 
 typedef struct blx_node_opts {
@@ -267,8 +274,24 @@ BLX_API int blx_node_stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 
 /* Starts to stop the member and returns at once. May be called from callbacks. In the
  * host's loop, keep calling blx_node_process() until it returns BLX_NODE_ENDED.
- * blx_node_stop() waits for the end and returns the result. blx_node_free() waits too. */
+ * blx_node_stop() waits for the end and returns the result. blx_node_free() waits too. After
+ * BLX_NODE_ENDED, both return at once. */
 BLX_API int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *error);
+
+/*
+ * Stops the member like blx_node_stop(), but returns at once. timeout_ms 0: 5000. May be called
+ * from any thread and from callbacks.
+ *
+ * cb fires once on the loop thread, as the last callback of this member. It gets the result: 0 or
+ * BLX_ETIMEOUT. data must stay valid until then. cb must not free the member. In the host's loop,
+ * the blx_node_process() that called cb returns BLX_NODE_ENDED. After cb, blx_node_free() waits
+ * for nothing; it only frees memory and closes descriptors.
+ *
+ * After an error, cb never fires. BLX_EINVAL: cb is NULL, or the member is stopping or stopped.
+ * BLX_EUNAVAILABLE: the member was not started; just free it. BLX_EFORK.
+ */
+BLX_API int blx_node_stop_async(
+	blx_node *node, uint32_t timeout_ms, blx_async_cb cb, void *data, blx_error *error);
 
 /* Frees a member, and stops it first if it still runs. NULL is allowed. Must not be called
  * from a callback: the call then does nothing but log an error. */

@@ -53,7 +53,12 @@ struct blx_node {
 	_Atomic uintptr_t loop_thread; /* the thread that runs the loop, or will run it; 0: none */
 	struct blx__post stop_post;
 	uint32_t stop_timeout_ms; /* set before stop_post is posted */
-	blx_node *left_next;      /* list in node_life.c */
+	blx_async_cb stop_cb;     /* likewise; may be NULL */
+	void *stop_data;
+	struct blx__timer tasks_timer; /* after the shutdown: polls the functions of blx_async() */
+	uint64_t tasks_until_ns;
+	blx_error stop_result; /* written by the loop before shut is set */
+	blx_node *left_next;   /* list in node_life.c */
 	void (*on_change)(blx_node *node, void *data);
 	void *data;
 };

@@ -20,6 +20,9 @@
  * not. */
 #define STOP_GRACE_MS 500
 
+/* Interval between checks whether the functions of blx_async() have returned. */
+#define TASKS_STEP_MS 2
+
 /* All members that did not stop in time. The list keeps them reachable for leak checkers. */
 static pthread_mutex_t left_lock = PTHREAD_MUTEX_INITIALIZER;
 static blx_node *left_nodes; /* under left_lock */
@@ -30,6 +33,7 @@ void blx__api_node_init(blx_node *node)
 {
 	node->forks = blx__forks();
 	blx_error_init(&node->left_why);
+	blx_error_init(&node->stop_result);
 	(void)pthread_mutex_init(&node->lock, NULL);
 	blx__cond_init(&node->moved);
 }
@@ -206,8 +210,8 @@ static void loop_give(blx_node *node)
 static void ended(blx_node *node)
 {
 	if (node->phase == BLX__PHASE_STOPPING) {
-		node->phase = blx__node_left(node->node, &node->left_why) != 0 ? BLX__PHASE_LEFT
-									       : BLX__PHASE_STOPPED;
+		blx__error_copy(&node->left_why, &node->stop_result);
+		node->phase = node->stop_result.code != 0 ? BLX__PHASE_LEFT : BLX__PHASE_STOPPED;
 		atomic_store(&node->loop_thread, 0);
 	}
 }
@@ -240,10 +244,17 @@ int blx_node_process(blx_node *node)
 
 /* ---- stopping -------------------------------------------------------------------- */
 
-static void on_shut(void *data)
+static void shut_tell(blx_node *node, bool have_returned)
 {
-	blx_node *node = data;
-
+	blx__tasks_leave(&node->client->tasks);
+	if (blx__node_left(node->node, &node->stop_result) == 0 && !have_returned) {
+		(void)blx__error_set(&node->stop_result, BLX_ETIMEOUT,
+			"stop a member: it has stopped, but a function of blx_async() has not "
+			"returned; its memory is kept until this process ends");
+	}
+	if (node->stop_cb != NULL) {
+		node->stop_cb(node->stop_result.code, &node->stop_result, node->stop_data);
+	}
 	blx__uv_env_stop(node->env);
 	(void)pthread_mutex_lock(&node->lock);
 	node->shut = true;
@@ -251,10 +262,30 @@ static void on_shut(void *data)
 	(void)pthread_mutex_unlock(&node->lock);
 }
 
+/* The loop also waits for the functions of blx_async(), so that blx_node_free() need not. */
+static void on_shut(void *data)
+{
+	blx_node *node = data;
+	bool have_returned = blx__tasks_wait(&node->client->tasks, &(struct timespec){0});
+
+	if (have_returned || blx__mono_ns(node->env) >= node->tasks_until_ns ||
+		blx__timer_start_ms(node->env, &node->tasks_timer, TASKS_STEP_MS) != 0) {
+		shut_tell(node, have_returned);
+	}
+}
+
+static void on_tasks_timer(struct blx__timer *timer)
+{
+	on_shut(timer->data);
+}
+
 static void on_stop_post(struct blx__post *post)
 {
 	blx_node *node = post->data;
+	uint64_t tasks_ms = (uint64_t)node->stop_timeout_ms + STOP_GRACE_MS / 2;
 
+	node->tasks_until_ns = blx__mono_ns(node->env) + tasks_ms * BLX__NS_PER_MS;
+	blx__timer_init(&node->tasks_timer, on_tasks_timer, node);
 	blx__node_shut(node->node, node->stop_timeout_ms, on_shut, node);
 }
 
@@ -281,6 +312,34 @@ int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *error)
 	if (node->phase >= BLX__PHASE_STOPPING) {
 		rv = blx__error_set(error, BLX_EINVAL, "stop a member: it was stopped already");
 	} else {
+		stop_begin(node, timeout_ms);
+	}
+	(void)pthread_mutex_unlock(&node->lock);
+	return rv;
+}
+
+int blx_node_stop_async(
+	blx_node *node, uint32_t timeout_ms, blx_async_cb cb, void *data, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = blx__api_node_usable(node, "stop", error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (cb == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "stop a member: cb must not be NULL");
+	}
+	(void)pthread_mutex_lock(&node->lock);
+	if (node->phase >= BLX__PHASE_STOPPING) {
+		rv = blx__error_set(error, BLX_EINVAL, "stop a member: it was stopped already");
+	} else if (node->phase != BLX__PHASE_RUNNING) { /* no loop would call cb */
+		rv = blx__error_set(error, BLX_EUNAVAILABLE,
+			"stop a member: it was not started; call blx_node_free()");
+	} else {
+		node->stop_cb = cb;
+		node->stop_data = data;
 		stop_begin(node, timeout_ms);
 	}
 	(void)pthread_mutex_unlock(&node->lock);
@@ -338,23 +397,13 @@ static void wait_shut(blx_node *node, const struct timespec *until)
 	}
 }
 
-/* Call with the lock held; releases it while waiting. Waits for the functions of blx_async(),
- * and calls their callbacks in place of the loop. */
-static void wait_tasks(blx_node *node, const struct timespec *until)
+/* Call with the lock held; releases it meanwhile. Calls the callbacks of blx_async() in place of a
+ * loop that is blocked. */
+static void leave_tasks(blx_node *node)
 {
-	struct blx__tasks *tasks = &node->client->tasks;
-	bool have_returned;
-
 	(void)pthread_mutex_unlock(&node->lock);
-	have_returned = blx__tasks_wait(tasks, until);
-	blx__tasks_leave(tasks);
+	blx__tasks_leave(&node->client->tasks);
 	(void)pthread_mutex_lock(&node->lock);
-	if (!have_returned && node->phase == BLX__PHASE_STOPPED) {
-		node->phase = BLX__PHASE_LEFT;
-		(void)blx__error_set(&node->left_why, BLX_ETIMEOUT,
-			"stop a member: it has stopped, but a function of blx_async() has not "
-			"returned; its memory is kept until this process ends");
-	}
 }
 
 /* Call with the lock held. */
@@ -374,7 +423,9 @@ static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 	if (node->phase == BLX__PHASE_STOPPING || node->has_thread) {
 		wait_shut(node, &until);
 	}
-	wait_tasks(node, &until);
+	if (!node->shut) {
+		leave_tasks(node);
+	}
 	node->told = true;
 	if (node->phase == BLX__PHASE_LEFT) {
 		blx__error_copy(error, &node->left_why);

@@ -26,6 +26,7 @@ SKIPPED = {
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",
+    "blx_node_stop_async": "tests/unit/embed/test_life.c does it",
 }
 
 # These end what they are given: only their NULL is tried here, test_states.c ends what it made.
@@ -62,6 +63,7 @@ CANCELED_BY = {
     "blx_client_open": "tests/unit/client/test_remote.c",
     "blx_cluster_join": "tests/unit/embed/test_join.c",
     "blx_node_stop": "a cancel does not end it",
+    "blx_node_stop_async": "does not wait",
     "blx_node_stop_begin": "does not wait",
     "blx_unit_status_get": "tests/unit/api/test_async.c, as a part of blx_units_open()",
     **dict.fromkeys("""

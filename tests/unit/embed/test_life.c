@@ -156,6 +156,104 @@ Test(life, a_stop_that_was_begun_is_driven_by_the_hosts_loop, .init = begin_host
 	cr_assert_eq(blx_put(one.client, "/a", "1", 1, NULL, NULL, &one.error), BLX_EUNAVAILABLE);
 }
 
+struct stop {
+	sem_t release; /* lets the function of blx_async() return */
+	sem_t told;
+	int functions_ended;
+	int functions_before_stop;
+	int calls;
+	int code;
+};
+
+static void stop_init(struct stop *stop)
+{
+	*stop = (struct stop){.code = 1};
+	cr_assert_eq(sem_init(&stop->release, 0, 0), 0);
+	cr_assert_eq(sem_init(&stop->told, 0, 0), 0);
+}
+
+static int wait_for_release(blx_client *client, void *data, blx_error *error)
+{
+	return sem_wait(&((struct stop *)data)->release);
+}
+
+static void on_released(int code, const blx_error *error, void *data)
+{
+	((struct stop *)data)->functions_ended++;
+}
+
+static void on_stopped(int code, const blx_error *error, void *data)
+{
+	struct stop *stop = data;
+
+	stop->functions_before_stop = stop->functions_ended;
+	stop->calls++;
+	stop->code = code == error->code ? code : 1;
+	(void)sem_post(&stop->told);
+}
+
+/* If a call waited for the function, this thread would never release it. */
+Test(life, an_asynchronous_stop_ends_after_the_functions_and_blocks_no_turn, .init = begin_host,
+	.fini = end)
+{
+	uint64_t since = now_ms();
+	struct stop stop;
+
+	stop_init(&stop);
+	cr_assert_eq(blx_async(one.client, wait_for_release, on_released, &stop, NULL, NULL), 0);
+	cr_assert_eq(blx_node_stop_async(one.node, 0, NULL, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_node_stop_async(one.node, ONE_LONG_MS, on_stopped, &stop, NULL), 0);
+	cr_assert_eq(blx_node_stop_async(one.node, 0, on_stopped, &stop, NULL), BLX_EINVAL);
+	while (now_ms() - since < 200) {
+		cr_assert_eq(process_once(), 0);
+	}
+	cr_assert_eq(stop.calls, 0);
+	(void)sem_post(&stop.release);
+	while (process_once() == 0) {
+		cr_assert_eq(stop.calls, 0);
+	}
+	cr_assert_eq(stop.calls, 1);
+	cr_assert_eq(stop.code, 0);
+	cr_assert_eq(stop.functions_before_stop, 1);
+}
+
+Test(life, an_asynchronous_stop_reports_a_function_that_hangs_and_the_free_does_not_wait,
+	.init = begin_host)
+{
+	static struct stop stop; /* the function outlives the test */
+	uint64_t since;
+
+	stop_init(&stop);
+	cr_assert_eq(blx_async(one.client, wait_for_release, on_released, &stop, NULL, NULL), 0);
+	cr_assert_eq(blx_node_stop_async(one.node, 100, on_stopped, &stop, NULL), 0);
+	while (process_once() == 0) {
+	}
+	cr_assert_eq(stop.code, BLX_ETIMEOUT);
+	since = now_ms();
+	blx_node_free(one.node);
+	cr_assert_lt(now_ms() - since, 4000); /* a wait would take the default of 5 s */
+	dirs_finish(&one.dirs);
+}
+
+Test(life, a_member_with_a_thread_stops_asynchronously_once_it_runs, .init = begin, .fini = end)
+{
+	blx_node_opts opts = BLX_NODE_OPTS_INIT;
+	struct stop stop;
+
+	stop_init(&stop);
+	one_stop(&one);
+	opts.data_dir = one.data_dir;
+	cr_assert_eq(blx_node_create(&opts, &one.node, NULL), 0);
+	cr_assert_eq(blx_node_stop_async(one.node, 0, on_stopped, &stop, NULL), BLX_EUNAVAILABLE);
+	cr_assert_eq(blx_node_start(one.node, NULL), 0);
+	cr_assert_eq(blx_node_stop_async(one.node, ONE_LONG_MS, on_stopped, &stop, NULL), 0);
+	cr_assert_eq(sem_wait(&stop.told), 0);
+	blx_node_free(one.node);
+	one.node = NULL;
+	cr_assert_eq(stop.code, 0);
+	cr_assert_eq(stop.calls, 1);
+}
+
 static atomic_bool host_over;
 
 static void *host(void *data)
