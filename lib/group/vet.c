@@ -58,6 +58,18 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 			     "this member may neither move slots nor end transactions");
 }
 
+static int check_role(
+	const struct blx__machine *system, const struct blx__command *command, blx_error *error)
+{
+	const struct blx__region *region = blx__machine_region(system);
+	int rv = blx__region_check_write(region, command->body, command->body_len, error);
+
+	if (rv != 0) {
+		blx__region_name_voters(region, blx__machine_inside(system).tree, error);
+	}
+	return rv;
+}
+
 int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
 {
 	uint64_t lease_min_ns =
@@ -79,8 +91,7 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 	}
 	/* The system group refuses when it applies. The slots of the others move back to it. */
 	if (rv == 0 && group->system != NULL && first.command.kind == BLX__COMMAND_TXN) {
-		rv = blx__region_check_write(blx__machine_region(group->system->machine),
-			first.command.body, first.command.body_len, error);
+		rv = check_role(group->system->machine, &first.command, error);
 	}
 	if (rv == 0) {
 		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,

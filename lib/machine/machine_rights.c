@@ -15,6 +15,11 @@ int blx__machine_compile_rights(struct blx__machine *machine)
 	int rv = machine->version >= BLX__ACL_VERSION ? blx__rights_of(machine->tree, &rights) : 0;
 
 	if (rv == 0) {
+		/* At a follower rules have the revisions of the source, and changes have its own.
+		 */
+		if (rights != NULL && machine->region.role == BLX__REGION_FOLLOWER) {
+			blx__rights_begin_at(rights, machine->meta.revision);
+		}
 		if (rights != NULL && machine->rights != NULL) {
 			blx__rights_continue(rights, machine->rights);
 		}

@@ -368,6 +368,9 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
 		rv = blx__region_check_write(
 			&machine->region, command->body, command->body_len, &machine->refusal);
+		if (rv != 0) {
+			blx__region_name_voters(&machine->region, machine->tree, &machine->refusal);
+		}
 	}
 	if (rv == 0) {
 		rv = admit(machine, command,

@@ -3,11 +3,14 @@
 
 #include "machine/image.h"
 #include "machine/ledger.h"
+#include "request/pair.h"
 #include "store/slots.h"
+#include "store/tree.h"
 #include "store/txn.h"
 
 #include <blixard/txn.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 /* ---- which keys are replicated ---------------------------------------------------- */
 
@@ -76,6 +79,45 @@ int blx__region_check_write(
 		"cluster %s is the primary since epoch %" PRIu64
 		"; write there, and let this cluster follow it",
 		primary, region->claim.epoch);
+}
+
+/* Searches the text, because a parser could run out of memory at one replica only. */
+void blx__region_name_voters(
+	const struct blx__region *region, const struct blx__tree *tree, blx_error *error)
+{
+	static const char field[] = "\"address\":\"";
+	struct blx__region_id id = region->claim.primary;
+	uint8_t key[BLX__PAIR_KEY_LEN + 1];
+	const struct blx__item *item;
+	const char *before = "; its voters are ";
+	const char *end;
+	const char *at;
+
+	if (region->role == BLX__REGION_FOLLOWER &&
+		!blx__pair_source_parse(region->addresses, id.bytes)) {
+		return; /* the refusal has the addresses of the order to follow */
+	}
+	blx__pair_key(id.bytes, key);
+	item = blx__tree_get(tree, key, BLX__PAIR_KEY_LEN);
+	if (item == NULL || error == NULL) {
+		return;
+	}
+	at = (const char *)blx__item_value(item);
+	end = at + item->value_len;
+	while ((at = memmem(at, (size_t)(end - at), field, strlen(field))) != NULL) {
+		size_t used = strlen(error->message);
+		size_t room = sizeof error->message - used;
+		const char *quote;
+
+		at += strlen(field);
+		quote = memchr(at, '"', (size_t)(end - at));
+		if (quote == NULL || (size_t)snprintf(error->message + used, room, "%stls://%.*s",
+					     before, (int)(quote - at), at) >= room) {
+			error->message[used] = '\0';
+			return;
+		}
+		before = ",";
+	}
 }
 
 /* ---- positions and claims --------------------------------------------------------- */

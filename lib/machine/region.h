@@ -186,6 +186,11 @@ bool blx__region_key_is_local(const uint8_t *key, size_t len);
 int blx__region_check_write(
 	const struct blx__region *region, const void *txn, size_t len, blx_error *error);
 
+/* Adds to that refusal where the primary is, if the tree has it as a pair (request/pair.h). */
+struct blx__tree;
+void blx__region_name_voters(
+	const struct blx__region *region, const struct blx__tree *tree, blx_error *error);
+
 /* ---- commands: the bytes of BLX__VERB_REGION ---- */
 
 enum blx__region_verb {
@@ -237,7 +242,6 @@ int blx__region_command_get(const void *data, size_t len, struct blx__region_com
 /* ---- in a machine; applying thread only, and borrowed until the next entry ---- */
 
 struct blx__machine;
-struct blx__tree;
 
 const struct blx__region *blx__machine_region(const struct blx__machine *machine);
 

@@ -194,6 +194,15 @@ static const struct blx__rights_rule *find_same(
 	return NULL;
 }
 
+void blx__rights_begin_at(struct blx__rights *rights, uint64_t revision)
+{
+	size_t i;
+
+	for (i = 0; i < rights->count; i++) {
+		rights->rules[i]->since = revision;
+	}
+}
+
 void blx__rights_continue(struct blx__rights *rights, const struct blx__rights *previous)
 {
 	size_t i;

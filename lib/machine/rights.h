@@ -27,6 +27,9 @@ int blx__rights_of(const struct blx__tree *tree, struct blx__rights **ret_rights
  * with the revision of that rule. */
 void blx__rights_continue(struct blx__rights *rights, const struct blx__rights *previous);
 
+/* Lets all rules count from this revision on. Call before blx__rights_continue(). */
+void blx__rights_begin_at(struct blx__rights *rights, uint64_t revision);
+
 /* Both allow NULL. */
 struct blx__rights *blx__rights_ref(struct blx__rights *rights);
 void blx__rights_unref(struct blx__rights *rights);
