@@ -149,6 +149,7 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 
 	opts.connect_timeout_ms = ctx_left_ms(ctx);
 	opts.credentials = ctx->credentials;
+	opts.other_credentials = opt_text(&ctx->args, "other-credentials");
 	opts.zone = text_or(opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL));
 	opts.only_address = (ctx->verb->flags & VERB_HERE) != 0;
 	return opts;

@@ -483,7 +483,8 @@ bool verb_takes(const struct verb *verb, const struct opt *opt)
 		return true;
 	}
 	if (strcmp(opt->name, "socket") == 0 || strcmp(opt->name, "credentials") == 0 ||
-		strcmp(opt->name, "zone") == 0 || strcmp(opt->name, "wait-ready") == 0) {
+		strcmp(opt->name, "other-credentials") == 0 || strcmp(opt->name, "zone") == 0 ||
+		strcmp(opt->name, "wait-ready") == 0) {
 		return (verb->flags & VERB_MEMBER) != 0;
 	}
 	if (strcmp(opt->name, "timeout") == 0) {

@@ -11,6 +11,7 @@ const struct opt verb_opts_common[] = {
 	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)"},
 	{"credentials", 0, "FILE",
 		"ask members of other hosts, as this client (BLIXARD_CREDENTIALS)"},
+	{"other-credentials", 0, "FILE", "those of a second cluster; asks the primary of the two"},
 	{"zone", 0, "ZONE", "of those, prefer members near this zone (BLIXARD_ZONE)"},
 	{"timeout", 0, "TIME", "limit for the whole command: 5s, 500ms, 2m (5s)"},
 	{"wait-ready", 0, NULL, "first wait, within --timeout, until the member has a leader"},

@@ -74,11 +74,17 @@ typedef struct blx_client_opts {
 	 * and returns when one of them has caught up. Requests and watches continue. Members of
 	 * this host are all equally near. NULL: none. */
 	const char *zone;
+	/* The file of blx_client_enroll() for a second cluster, if one of the two follows the other
+	 * (region.h). Needs such a file in credentials too, and no address. The handle uses the
+	 * primary of the highest epoch that it or an earlier one has seen, and moves after a
+	 * promotion. Writes that it has sent then fail with BLX_ECLUSTER and BLX_OUTCOME_UNKNOWN.
+	 * Watches end with BLX_EVENT_COMPACTED. Held leases and locks are lost. NULL: none. */
+	const char *other_credentials;
 } blx_client_opts;
 
 #define BLX_CLIENT_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0, NULL                                 \
+		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0, NULL, NULL                           \
 	}
 BLX_API void blx_client_opts_init(blx_client_opts *opts);
 

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/opts.h"
 #include "base/texts.h"
+#include "client/both.h"
 #include "client/client.h"
 #include "client/remote.h"
 #include "client/root.h"
@@ -39,12 +40,18 @@ int blx_client_open(const char *address, const blx_client_opts *user_opts, blx_c
 			"open a client: needs an address or credentials, and ret_client must not "
 			"be NULL");
 	}
+	if (opts.other_credentials != NULL && address != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"open a client: the credentials of two clusters take no address");
+	}
 	if (opts.connect_timeout_ms == 0) {
 		opts.connect_timeout_ms = BLX_TIMEOUT_DEFAULT_MS;
 	}
 	rv = blx__root_parse(opts.root, &root, error);
 	if (rv == 0) {
-		rv = blx__client_remote_open(address, &opts, ret_client, error);
+		rv = opts.other_credentials != NULL
+			     ? blx__both_open(&opts, ret_client, error)
+			     : blx__client_remote_open(address, &opts, ret_client, error);
 	}
 	if (rv == 0) {
 		(*ret_client)->root = root;

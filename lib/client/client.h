@@ -98,6 +98,7 @@ struct blx_client {
 	struct blx__key root;     /* see client/root.h; its length is 0 without one */
 	_Atomic bool closing;     /* callers must not retry requests that end now */
 	_Atomic uint64_t written; /* highest revision written through this handle */
+	_Atomic unsigned moves;   /* to another cluster: client/both.h */
 	/* The member reports how far each watch has got, so no watch starts from its old position
 	 * after a lost connection. */
 	_Atomic bool keeps_seen;

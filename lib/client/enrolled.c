@@ -54,6 +54,7 @@ static int parse(const json_t *root, struct blx__enrolled *enrolled)
 	const char *id = json_string_value(json_object_get(root, "cluster_id"));
 	const char *key = json_string_value(json_object_get(root, "key"));
 	json_int_t format = json_integer_value(json_object_get(root, "format"));
+	json_int_t rank = json_integer_value(json_object_get(root, "primary_rank"));
 
 	if (format > FORMAT) {
 		return BLX_EVERSION;
@@ -64,6 +65,7 @@ static int parse(const json_t *root, struct blx__enrolled *enrolled)
 		!text_take(root, "name", enrolled->name)) {
 		return BLX_ECORRUPT;
 	}
+	enrolled->primary_rank = rank > 0 ? (uint64_t)rank : 0;
 	blx__hosts_read(json_object_get(root, "members"), &enrolled->hosts);
 	return blx__keypair_parse(key, &enrolled->key, NULL);
 }
@@ -102,14 +104,18 @@ int blx__enrolled_read(const char *path, struct blx__enrolled *ret_enrolled, blx
 static char *text_of(const struct blx__enrolled *enrolled)
 {
 	char id[BLX__CLUSTER_ID_TEXT];
+	char *text = NULL;
 	json_t *root;
-	char *text;
 
 	blx__cluster_id_text(enrolled->cluster_id, id);
 	root = json_pack("{s:i, s:s, s:s, s:s, s:o, s:s}", "format", FORMAT, "cluster",
 		enrolled->cluster, "cluster_id", id, "name", enrolled->name, "members",
 		blx__hosts_write(&enrolled->hosts), "key", enrolled->key.text);
-	text = blx__json_text(root, JSON_INDENT(2));
+	if (enrolled->primary_rank == 0 ||
+		json_object_set_new(root, "primary_rank",
+			json_integer((json_int_t)enrolled->primary_rank)) == 0) {
+		text = blx__json_text(root, JSON_INDENT(2));
+	}
 	root_free(root);
 	return text;
 }

@@ -21,6 +21,8 @@ struct blx__enrolled {
 	char name[BLX__JOIN_NAME_SIZE]; /* of the client */
 	struct blx__keypair key;        /* owned */
 	struct blx__hosts hosts;        /* none: the client is not enrolled yet */
+	/* One more than the highest epoch in which the cluster was seen as primary; 0: never. */
+	uint64_t primary_rank;
 };
 
 /* BLX_ENOENT: there is no such file. BLX_ECORRUPT: it is damaged, or another kind of file.

@@ -113,6 +113,29 @@ static void on_close_post(struct blx__post *post)
 	blx__remote_stop_if_done(remote);
 }
 
+/* The next dial changes the credentials. */
+static void on_move_post(struct blx__post *post)
+{
+	struct remote *remote = post->data;
+
+	if (remote->conn != NULL) {
+		blx__remote_drop(remote);
+	}
+}
+
+void blx__client_remote_move(blx_client *client, const char *credentials)
+{
+	struct remote *remote = remote_of(client);
+
+	atomic_store(&remote->move_to, credentials);
+	blx__env_post(remote->env, &remote->move_post);
+}
+
+void blx__client_remote_attach(blx_client *client, const struct blx__remote_mover *mover)
+{
+	remote_of(client)->mover = *mover;
+}
+
 /* Also frees an env of which some parts were not started. */
 static void env_finish(struct remote *remote)
 {
@@ -153,12 +176,18 @@ static void remote_close(blx_client *client)
 		return;
 	}
 	atomic_store(&client->closing, true);
+	if (remote->mover.stop != NULL) {
+		remote->mover.stop(remote->mover.data);
+	}
 	blx__tasks_close(&client->tasks);
 	(void)blx__tasks_wait(&client->tasks, NULL);
 	blx__env_post(remote->env, &remote->close_post);
 	(void)pthread_join(remote->thread, NULL);
 	/* Run what the connection may have posted last. */
 	blx__uv_env_process(remote->env);
+	if (remote->mover.free != NULL) {
+		remote->mover.free(remote->mover.data);
+	}
 	remote_free(remote);
 }
 
@@ -305,6 +334,7 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	blx__buf_init(&remote->scratch);
 	blx__opening_init(&remote->opening);
 	blx__post_init(&remote->close_post, on_close_post, remote);
+	blx__post_init(&remote->move_post, on_move_post, remote);
 	blx__timer_init(&remote->redial, blx__remote_dial, remote);
 	blx__desk_open(&remote->desk);
 	*ret_remote = remote;

@@ -19,4 +19,18 @@
 int blx__client_remote_open(const char *address, const blx_client_opts *opts,
 	blx_client **ret_client, blx_error *error);
 
+/* The owner of a thread that moves the handle. Closing calls stop() first, and free() last. */
+struct blx__remote_mover {
+	void (*stop)(void *data);
+	void (*free)(void *data);
+	void *data;
+};
+
+void blx__client_remote_attach(blx_client *client, const struct blx__remote_mover *mover);
+
+/* Makes a handle with credentials use the cluster of these. The path is borrowed until free().
+ * Sessions are not replicated, so writes that were sent fail with an unknown outcome. Other
+ * requests go to the new cluster. ANY THREAD. */
+void blx__client_remote_move(blx_client *client, const char *credentials);
+
 #endif

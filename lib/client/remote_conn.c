@@ -475,13 +475,66 @@ int blx__remote_connect(struct remote *remote, const char *address, const struct
 	return blx__conn_connect(remote->env, &dial, cbs, remote, ret_conn, error);
 }
 
+/* Returns a write that the former cluster may have applied. NULL: there is none. */
+static struct blx__request *find_sent_write(struct remote *remote)
+{
+	struct blx__list *link;
+
+	blx__list_foreach (link, &remote->desk.waiting) {
+		if (blx__request_is_write(request_of(link)) && request_of(link)->maybe_applied) {
+			return request_of(link);
+		}
+	}
+	return NULL;
+}
+
+/* Changes over to the cluster of these credentials. Returns false if that must be tried again. */
+static bool move(struct remote *remote, const char *credentials)
+{
+	struct blx__addresses addresses;
+	struct blx__request *request;
+
+	PRE(remote->conn == NULL);
+
+	if (!blx__secure_idle(&remote->secure) ||
+		blx__secure_change(&remote->secure, credentials, &remote->why) != 0 ||
+		blx__addresses_init(&addresses, NULL, &remote->why) != 0) {
+		return false;
+	}
+	if (blx__addresses_know(&addresses, &remote->secure.client.hosts) != 0 ||
+		addresses.count == 0) {
+		blx__addresses_finish(&addresses);
+		return false;
+	}
+	blx__addresses_finish(&remote->addresses);
+	remote->addresses = addresses;
+	memcpy(remote->cluster_id, remote->secure.client.cluster_id, sizeof remote->cluster_id);
+	remote->is_foreign = false;
+	remote->failed = 0;
+	atomic_fetch_add(&remote->client.moves, 1);
+	while ((request = find_sent_write(remote)) != NULL) {
+		blx__request_fail(request, BLX_ECLUSTER,
+			"another cluster was promoted during this write; check there whether it "
+			"took "
+			"effect");
+	}
+	/* If it has changed again, its post closes the next connection. */
+	(void)atomic_compare_exchange_strong(&remote->move_to, &credentials, NULL);
+	return true;
+}
+
 void blx__remote_dial(struct blx__timer *timer)
 {
 	struct remote *remote = timer->data;
+	const char *move_to = atomic_load(&remote->move_to);
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
 	if (remote->closing || remote->conn != NULL) {
+		return;
+	}
+	if (move_to != NULL && !move(remote, move_to)) {
+		(void)blx__timer_start_ms(remote->env, &remote->redial, BLX__REMOTE_REDIAL_MIN_MS);
 		return;
 	}
 	rv = blx__remote_connect(

@@ -7,6 +7,7 @@
 #include "client/client.h"
 #include "client/near.h"
 #include "client/opening.h"
+#include "client/remote.h"
 #include "client/secure.h"
 #include "rpc/conn.h"
 #include "sys/env.h"
@@ -50,6 +51,9 @@ struct remote {
 	struct blx__buf scratch;
 	blx_error why; /* why the last connections failed */
 	struct blx__post close_post;
+	struct blx__remote_mover mover; /* zeroed: the handle stays with its cluster */
+	struct blx__post move_post;
+	_Atomic(const char *) move_to; /* the credentials for the next connection; NULL: the same */
 
 	struct blx__opening opening; /* has a lock of its own */
 

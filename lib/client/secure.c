@@ -220,6 +220,36 @@ int blx__secure_init(struct blx__secure *secure, struct blx__desk *desk, const c
 	return 0;
 }
 
+int blx__secure_change(struct blx__secure *secure, const char *path, blx_error *error)
+{
+	struct blx__enrolled next;
+	struct blx__pin pin;
+	char *copy;
+	int rv = blx__enrolled_read(path, &next, error);
+
+	PRE(blx__secure_idle(secure));
+
+	if (rv != 0) {
+		return rv;
+	}
+	copy = blx__strdup(path);
+	rv = copy != NULL ? blx__tls_set(secure->tls,
+				    &(struct blx__tls_texts){.key = next.key.text}, error)
+			  : blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", path);
+	pin = next.key.pin;
+	blx__enrolled_finish(&next);
+	if (rv != 0) {
+		blx__free(copy);
+		return rv;
+	}
+	blx__free(secure->path);
+	secure->path = copy;
+	secure->client = next;
+	secure->client.key.pin = pin;
+	secure->is_read_only = false;
+	return 0;
+}
+
 void blx__secure_finish(struct blx__secure *secure)
 {
 	PRE(blx__secure_idle(secure));

@@ -54,6 +54,10 @@ struct blx__secure {
 int blx__secure_init(struct blx__secure *secure, struct blx__desk *desk, const char *path,
 	const struct blx__secure_cbs *cbs, void *data, blx_error *error);
 
+/* Uses another file of credentials for new connections. Call when blx__secure_idle() is true. After
+ * an error nothing has changed. */
+int blx__secure_change(struct blx__secure *secure, const char *path, blx_error *error);
+
 /* Returns whether the credentials name the cluster and its members. Otherwise they are those of a
  * CA, and the caller must know an address. */
 bool blx__secure_knows(const struct blx__secure *secure);

@@ -210,6 +210,7 @@ struct blx_lease {
 	uint32_t ttl_ms;
 	void (*on_lost)(void *data);
 	void *data;
+	unsigned moves; /* of the client, when the lease was granted */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
@@ -225,11 +226,13 @@ void blx_lease_opts_init(blx_lease_opts *opts)
 	}
 }
 
+/* A promoted cluster may have the lease, but not the locks that were bound to it. */
 static uint32_t left_ms(const blx_lease *lease)
 {
 	uint64_t now = blx__client_now_ns();
 
-	return lease->lost || now >= lease->until_ns
+	return lease->lost || now >= lease->until_ns ||
+			       atomic_load(&lease->client->moves) != lease->moves
 		       ? 0
 		       : (uint32_t)((lease->until_ns - now) / BLX__NS_PER_MS);
 }
@@ -330,6 +333,7 @@ int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t tim
 	}
 	rv = blx_lease_grant(client, lease->ttl_ms, opts->holder, timeout_ms, &lease->id, error);
 	lease->until_ns = began_ns + lease->ttl_ms * BLX__NS_PER_MS;
+	lease->moves = atomic_load(&client->moves);
 	if (rv == 0 && blx__thread_start(&lease->thread, "blixard-lease", lease_run, lease) != 0) {
 		revoke_quietly(client, lease->id, timeout_ms);
 		rv = blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED,
