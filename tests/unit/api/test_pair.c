@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Paired clusters, who may ask them what, and a client of both. Each has one member here. */
+#include "base/mem.h"
+#include "client/client.h"
+#include "client/enrolled.h"
+#include "one.h"
+#include "request/pair.h"
+#include "support/test.h"
+#include "sys/private_file.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define OK(one, call) cr_assert_eq(call, 0, "%s", (one)->error.message)
+
+static struct one a;
+static struct one b;
+static char files[2][192];
+static blx_client *guest;
+
+static void begin(void)
+{
+	one_init(&a, false);
+	one_init(&b, false);
+	(void)snprintf(files[0], sizeof files[0], "%s", dirs_path(&a.dirs, "cred"));
+	(void)snprintf(files[1], sizeof files[1], "%s", dirs_path(&b.dirs, "cred"));
+}
+
+static void end(void)
+{
+	blx_client_free(guest);
+	guest = NULL;
+	one_finish(&a);
+	one_finish(&b);
+}
+
+static void start(struct one *one)
+{
+	one_start(one);
+	one->client = blx_node_client(one->node);
+}
+
+static char *token_of(struct one *one, const char *name, int role)
+{
+	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
+	char *token = NULL;
+
+	opts.name = name;
+	opts.role = role;
+	opts.timeout_ms = ONE_LONG_MS;
+	OK(one, blx_token_create(one->client, &opts, &token, &one->error));
+	return token;
+}
+
+static int try_follow(struct one *one, const char *source)
+{
+	return blx_region_follow(one->client, source, 0, ONE_LONG_MS, &one->error);
+}
+
+static bool has_status(struct one *one, const char *text)
+{
+	char *json = NULL;
+	bool has = blx_region_status(one->client, ONE_LONG_MS, &json, &one->error) == 0 &&
+		   strstr(json, text) != NULL;
+
+	blx_free(json);
+	return has;
+}
+
+static bool has_value(struct one *one, const char *path)
+{
+	blx_value *value = NULL;
+	int rv = blx_get_consistent(one->client, path, NULL, &value, NULL, &one->error);
+
+	blx_value_free(value);
+	return rv == 0;
+}
+
+static void catch_up(struct one *one, struct one *source, const char *path)
+{
+	one_put(source, path, "x");
+	while (!has_value(one, path)) {
+	}
+}
+
+static void pair_b_with_a(void)
+{
+	char *token = token_of(&a, "b", BLX_TOKEN_REGION);
+
+	OK(&b, try_follow(&b, token));
+	blx_free(token);
+	catch_up(&b, &a, "/paired");
+}
+
+static struct blx__pair pair_of(struct one *one)
+{
+	struct blx__pair pair;
+	char *status;
+
+	OK(one, blx_status(one->client, ONE_LONG_MS, &status, &one->error));
+	cr_assert(blx__pair_of_status(status, &pair));
+	blx_free(status);
+	return pair;
+}
+
+/* Returns the prefix and the id of the cluster, until the next call. */
+static const char *with_id(const char *prefix, struct one *one)
+{
+	static char text[64];
+	struct blx__pair pair = pair_of(one);
+
+	strcpy(text, prefix);
+	blx__cluster_id_text(pair.id, text + strlen(prefix));
+	return text;
+}
+
+static void enroll(struct one *one, const char *file)
+{
+	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
+	char *token = token_of(one, "alice", BLX_TOKEN_CLIENT);
+
+	opts.token = token;
+	opts.credentials = file;
+	opts.timeout_ms = ONE_LONG_MS;
+	OK(one, blx_client_enroll(&opts, &one->error));
+	blx_free(token);
+}
+
+static int open_guest(const char *file, const char *other)
+{
+	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
+
+	blx_client_free(guest);
+	guest = NULL;
+	opts.credentials = file;
+	opts.other_credentials = other;
+	opts.connect_timeout_ms = ONE_LONG_MS;
+	return blx_client_open(NULL, &opts, &guest, &a.error);
+}
+
+/* Writes credentials for a, with the key of the member of b. */
+static void steal_key(void)
+{
+	struct blx__enrolled thief = {.name = "thief", .cluster = "a", .hosts.count = 1};
+	struct blx__pair target = pair_of(&a);
+	char *text;
+
+	OK(&b, blx__private_read(&blx__files_posix, b.data_dir, "key.pem", &text, &b.error));
+	OK(&b, blx__keypair_parse(text, &thief.key, &b.error));
+	memcpy(thief.cluster_id, target.id, sizeof target.id);
+	thief.hosts.list[0] = target.hosts[0];
+	OK(&b, blx__enrolled_write(files[0], &thief, &b.error));
+	blx__private_free(text);
+	blx__enrolled_finish(&thief);
+}
+
+static int ask(uint8_t op, const char *body)
+{
+	struct blx__ask request = {
+		.op = op, .timeout_ms = ONE_LONG_MS, .body = body, .body_len = strlen(body)};
+	struct blx__answer answer;
+	int rv = blx__client_call(guest, &request, &answer, &a.error);
+
+	blx__answer_finish(&answer);
+	return rv;
+}
+
+static int put(const char *path)
+{
+	return blx_put(guest, path, "x", 1, NULL, NULL, &a.error);
+}
+
+Test(pair, a_token_pairs_one_cluster_and_nothing_else, .init = begin, .fini = end)
+{
+	char *for_client = token_of(&a, "alice", BLX_TOKEN_CLIENT);
+	char *removed = token_of(&a, "removed", BLX_TOKEN_REGION);
+	char *token = token_of(&a, "b", BLX_TOKEN_REGION);
+	struct one c;
+
+	OK(&a, blx_delete(a.client, "/:tokens/removed", NULL, NULL, &a.error));
+	cr_assert_eq(try_follow(&b, removed), BLX_EPERM);
+	cr_assert_eq(try_follow(&b, for_client), BLX_EINVAL);
+	cr_assert_eq(try_follow(&b, "tls://127.0.0.1:1"), BLX_EINVAL);
+	cr_assert_eq(try_follow(&a, token), BLX_EINVAL);
+
+	OK(&b, try_follow(&b, token));
+	OK(&b, try_follow(&b, token));
+	one_init(&c, false);
+	cr_assert_eq(try_follow(&c, token), BLX_EPERM);
+	one_finish(&c);
+	catch_up(&b, &a, "/x");
+	cr_assert_not(has_value(&b, with_id("/:pairs/", &b)));
+
+	OK(&a, blx_delete(a.client, with_id("/:pairs/", &b), NULL, NULL, &a.error));
+	while (has_status(&b, "\"error\":null")) {
+	}
+	cr_assert_eq(try_follow(&b, token), BLX_EPERM);
+	blx_free(for_client);
+	blx_free(removed);
+	blx_free(token);
+}
+
+Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini = end)
+{
+	char pin[BLX_PIN_SIZE];
+
+	pair_b_with_a();
+	OK(&a, blx_member_rotate_key(a.client, pin, ONE_LONG_MS, &a.error));
+	OK(&b, blx_member_rotate_key(b.client, pin, ONE_LONG_MS, &b.error));
+	OK(&b, blx_region_promote(b.client, 0, ONE_LONG_MS, &b.error));
+
+	cr_assert_eq(blx_put(a.client, "/late", "x", 1, NULL, NULL, &a.error), BLX_EREADONLY);
+	cr_assert_not_null(strstr(a.error.message, pair_of(&b).hosts[0].address));
+	OK(&a, try_follow(&a, with_id("cluster:", &b)));
+	catch_up(&a, &b, "/back");
+}
+
+Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = begin, .fini = end)
+{
+	struct blx__pair other;
+	unsigned op;
+	char *text;
+
+	pair_b_with_a();
+	steal_key();
+	OK(&a, open_guest(files[0], NULL));
+	for (op = 1; op < 64; op++) {
+		bool may = op == BLX__OP_REGION_FEED || op == BLX__OP_REGION_FENCE ||
+			   op == BLX__OP_REGION_GREET;
+
+		cr_assert_eq(ask((uint8_t)op, "") != BLX_EPERM, may, "%u: %s", op, a.error.message);
+	}
+
+	other = pair_of(&b);
+	other.id[0]++;
+	text = blx__pair_text(&other);
+	one_put(&a, "/:pairs/junk", text);
+	cr_assert_eq(ask(BLX__OP_REGION_GREET, text), BLX_EPERM);
+	blx__free(text);
+
+	other.id[0]--;
+	strcpy(other.hosts[0].address, "unix:/run/blixard/blixard.sock");
+	text = blx__pair_text(&other);
+	cr_assert_eq(ask(BLX__OP_REGION_GREET, text), BLX_EPROTO);
+	blx__free(text);
+
+	OK(&a, blx_delete(a.client, with_id("/:pairs/", &b), NULL, NULL, &a.error));
+	cr_assert_eq(open_guest(files[0], NULL), BLX_EPERM);
+}
+
+Test(pair, no_client_may_feed_or_fence_whatever_the_rules, .init = begin, .fini = end)
+{
+	int round;
+
+	enroll(&a, files[0]);
+	OK(&a, open_guest(files[0], NULL));
+	for (round = 0; round < 2; round++) {
+		OK(&a, put("/may"));
+		cr_assert_eq(ask(BLX__OP_REGION_FEED, ""), BLX_EPERM);
+		cr_assert_eq(ask(BLX__OP_REGION_FENCE, ""), BLX_EPERM);
+		cr_assert_eq(ask(BLX__OP_REGION_GREET, ""), BLX_EPERM);
+		one_put(&a, "/:acl/all",
+			"{\"subject\":\"client:alice\",\"pattern\":\"/"
+			"**\",\"rights\":[\"admin\"]}");
+		one_put(&a, "/:config/acl.enabled", "1");
+	}
+}
+
+Test(pair, the_rules_of_the_source_hold_at_its_follower, .init = begin, .fini = end)
+{
+	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
+	blx_event event = BLX_EVENT_INIT;
+	blx_value *value = NULL;
+	blx_watch *watch;
+
+	enroll(&b, files[1]);
+	one_put(&a, "/:config/acl.enabled", "1");
+	pair_b_with_a();
+	OK(&a, open_guest(files[1], NULL));
+	opts.from_revision = one_put(&b, "/:config/drain.parallel", "3") + 1;
+	one_put(&a, "/app/before", "x");
+	one_put(&a, "/:acl/app",
+		"{\"subject\":\"client:alice\",\"pattern\":\"/app/**\","
+		"\"rights\":[\"read\",\"write\",\"watch\"]}");
+	catch_up(&b, &a, "/app/after");
+
+	cr_assert_eq(blx_get(guest, "/paired", NULL, &value, NULL, &a.error), BLX_EPERM);
+	OK(&a, blx_watch_open(guest, "/app/**", &opts, &watch, &a.error));
+	OK(&a, blx_watch_next(watch, ONE_LONG_MS, &event, &a.error));
+	cr_assert_str_eq(event.path, "/app/after");
+	blx_watch_free(watch);
+
+	cr_assert_eq(blx_region_promote(guest, 0, ONE_LONG_MS, &a.error), BLX_EPERM);
+	OK(&b, blx_region_promote(b.client, 0, ONE_LONG_MS, &b.error));
+	OK(&a, put("/app/own"));
+	cr_assert_eq(put("/other"), BLX_EPERM);
+}
+
+Test(pair, a_client_of_both_moves_to_the_promoted_one_for_good, .init = begin, .fini = end)
+{
+	blx_lease_opts lease_opts = BLX_LEASE_OPTS_INIT;
+	blx_event event = BLX_EVENT_INIT;
+	blx_watch *watch;
+	blx_lock *lock;
+
+	enroll(&a, files[0]);
+	enroll(&b, files[1]);
+	pair_b_with_a();
+	OK(&a, open_guest(files[1], files[0]));
+	OK(&a, put("/first"));
+	lease_opts.ttl_ms = ONE_LONG_MS;
+	OK(&a, blx_lock_acquire(guest, "l", &lease_opts, &lock, &a.error));
+	OK(&a, blx_watch_open(guest, "/second", NULL, &watch, &a.error));
+
+	OK(&b, blx_delete(b.client, with_id("/:pairs/", &a), NULL, NULL, &b.error)); /* no fence */
+	OK(&b, blx_region_promote(b.client, BLX_REGION_FORCE, ONE_LONG_MS, &b.error));
+	OK(&a, blx_watch_next(watch, ONE_LONG_MS, &event, &a.error));
+	cr_assert_eq(event.kind, BLX_EVENT_COMPACTED);
+	cr_assert_eq(blx_lock_left_ms(lock), 0);
+	OK(&a, put("/second"));
+	cr_assert(has_value(&b, "/second") && !has_value(&a, "/second"));
+	blx_watch_free(watch);
+	blx_lock_free(lock);
+
+	one_stop(&b);
+	cr_assert(has_status(&a, "writable"));
+	cr_assert_eq(open_guest(files[0], files[1]), BLX_ECONNECT);
+	start(&b);
+	OK(&a, open_guest(files[0], files[1]));
+	OK(&a, put("/third"));
+	cr_assert(has_value(&b, "/third"));
+}
+
+/* Keeps the loop of a member from working, as if its host had stopped. */
+static pthread_mutex_t stall = PTHREAD_MUTEX_INITIALIZER;
+static atomic_bool is_stalled;
+
+static void on_stall(const struct blx__response *response, void *data)
+{
+	(void)response;
+	(void)data;
+	atomic_store(&is_stalled, true);
+	(void)pthread_mutex_lock(&stall);
+	(void)pthread_mutex_unlock(&stall);
+}
+
+Test(pair, a_write_that_was_sent_is_not_repeated_in_the_other_cluster, .init = begin, .fini = end)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	int rv;
+
+	enroll(&a, files[0]);
+	enroll(&b, files[1]);
+	pair_b_with_a();
+	OK(&a, open_guest(files[0], files[1]));
+	(void)pthread_mutex_lock(&stall);
+	OK(&a, blx__client_start(a.client, &(struct blx__ask){.op = BLX__OP_STATUS}, on_stall, NULL,
+		       &a.error));
+	while (!atomic_load(&is_stalled)) {
+	}
+
+	OK(&b, blx_region_promote(b.client, BLX_REGION_FORCE, ONE_LONG_MS, &b.error));
+	opts.timeout_ms = ONE_LONG_MS;
+	rv = blx_put(guest, "/sent", "x", 1, &opts, NULL, &a.error);
+	(void)pthread_mutex_unlock(&stall);
+
+	/* The handle may have moved before it got the write. */
+	cr_assert_eq(has_value(&b, "/sent"), rv == 0);
+	cr_assert(rv == 0 || (rv == BLX_ECLUSTER && a.error.outcome == BLX_OUTCOME_UNKNOWN));
+}
