@@ -3,7 +3,7 @@
 
 #include "machine/image.h"
 #include "machine/ledger.h"
-#include "request/pair.h"
+#include "record/pair_names.h"
 #include "store/slots.h"
 #include "store/tree.h"
 #include "store/txn.h"

@@ -135,12 +135,6 @@ bool blx__pair_has(const struct blx__pair *pair, const struct blx__pin *pin)
 	return false;
 }
 
-void blx__pair_key(const uint8_t id[BLX__CLUSTER_ID_LEN], uint8_t ret_key[BLX__PAIR_KEY_LEN + 1])
-{
-	memcpy(ret_key, BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR); /* the NUL separates components */
-	blx__cluster_id_text(id, (char *)ret_key + sizeof BLX__PAIRS_DIR);
-}
-
 void blx__subject_pair_name(
 	const uint8_t id[BLX__CLUSTER_ID_LEN], char ret_name[BLX__SUBJECT_NAME_SIZE])
 {
@@ -153,12 +147,4 @@ bool blx__subject_is_pair(const struct blx__subject *subject)
 {
 	return subject->kind == BLX__SUBJECT_CLIENT &&
 	       strncmp(subject->name, SUBJECT_PREFIX, strlen(SUBJECT_PREFIX)) == 0;
-}
-
-bool blx__pair_source_parse(const char *text, uint8_t ret_id[BLX__CLUSTER_ID_LEN])
-{
-	size_t len = strlen(BLX__PAIR_SOURCE);
-
-	return strncmp(text, BLX__PAIR_SOURCE, len) == 0 &&
-	       blx__cluster_id_parse(text + len, ret_id);
 }

@@ -10,16 +10,12 @@
 
 #include "base/cluster_id.h"
 #include "base/subject.h"
+#include "record/pair_names.h"
 #include "request/invite.h"
-
-#define BLX__PAIRS_DIR ":pairs"
 
 /* Maximum number of clusters that one is paired with, and of the voters that it knows of each. */
 #define BLX__PAIRS_MAX      16
 #define BLX__PAIR_HOSTS_MAX 16
-
-/* This and the id of a paired cluster stand for the addresses of its voters. */
-#define BLX__PAIR_SOURCE "cluster:"
 
 struct blx__pair {
 	uint8_t id[BLX__CLUSTER_ID_LEN];
@@ -42,18 +38,10 @@ bool blx__pair_of_status(const char *status, struct blx__pair *ret_pair);
 /* Returns whether one of its voters has the key. */
 bool blx__pair_has(const struct blx__pair *pair, const struct blx__pin *pin);
 
-#define BLX__PAIR_KEY_LEN (sizeof BLX__PAIRS_DIR + 2 * BLX__CLUSTER_ID_LEN)
-
-/* Writes the key in the store, and a NUL behind it. */
-void blx__pair_key(const uint8_t id[BLX__CLUSTER_ID_LEN], uint8_t ret_key[BLX__PAIR_KEY_LEN + 1]);
-
 /* A paired cluster is a client with the name "cluster/ID". No token or certificate gives a name
  * with a slash. */
 void blx__subject_pair_name(
 	const uint8_t id[BLX__CLUSTER_ID_LEN], char ret_name[BLX__SUBJECT_NAME_SIZE]);
 bool blx__subject_is_pair(const struct blx__subject *subject);
-
-/* Reads "cluster:ID". Returns false for any other text. */
-bool blx__pair_source_parse(const char *text, uint8_t ret_id[BLX__CLUSTER_ID_LEN]);
 
 #endif
