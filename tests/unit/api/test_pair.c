@@ -215,6 +215,16 @@ Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini =
 	catch_up(&a, &b, "/back");
 }
 
+Test(pair, a_pair_gets_the_shards_of_a_source_with_rules, .init = begin, .fini = end)
+{
+	char path[ONE_PATH_SIZE];
+
+	one_put(&a, "/:config/acl.enabled", "1");
+	one_shard(&a, "/s", "1,2");
+	pair_b_with_a();
+	catch_up(&b, &a, one_path_in(&a, "/s", 2, 0, path));
+}
+
 Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = begin, .fini = end)
 {
 	struct blx__pair other;
