@@ -65,6 +65,9 @@ if with_cli
   endif
   subdir('data')
 endif
+if is_alone
+  subdir('docs')
+endif
 if with_examples
   subdir('examples')
 endif

@@ -41,12 +41,6 @@ if dep_systemd.found()
     install: true, install_dir: get_option('sbindir'))
 endif
 
-if get_option('man')
-  install_man(files('../docs/blixard.1'))
-  if dep_systemd.found()
-    install_man(files('../docs/blixard-agentd.8', '../docs/blixard-helper.8'))
-  endif
-endif
 if get_option('docs')
   doc_dir = get_option('datadir') / 'doc' / 'blixard'
   install_subdir('../docs/pictures', install_dir: doc_dir)

@@ -37,6 +37,7 @@ if with_cli and dep_systemd.found() and get_option('b_sanitize') == 'none'
 endif
 if with_cli and get_option('b_sanitize') == 'none'
   subdir('bindings')
+  subdir('docs')
 endif
 # These run in one thread.
 if get_option('b_sanitize') != 'thread'

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # What the command does without a member: parsing, help, usage errors, configuration, input and
-# output. Arguments: the command, the man page.
+# output. Arguments: the command.
 set -u
 
 blixard=$1
-manual=$2
 dir=$(mktemp -d "${TMPDIR:-/tmp}/blx-cli-XXXXXX")
 trap 'rm -rf "$dir"' EXIT
 for variable in $(compgen -e BLIXARD_); do
@@ -51,10 +50,6 @@ while read -r noun verb; do
 	run 0 "$noun" "$verb" --help
 	no_err
 	out "usage: blixard $noun $verb"
-	grep -qF "blixard $noun ${verb//-/\\-}" "$manual" || no "the manual does not know: $noun $verb"
-	for option in $(grep -oE -- '--[a-z-]+' "$dir/out" | sort -u); do
-		grep -qF -- "${option//-/\\-}" "$manual" || no "the manual does not know: $option"
-	done
 done <"$dir/verbs"
 run 0 recover --help && out '--i-understand'
 

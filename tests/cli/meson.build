@@ -12,7 +12,7 @@ foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near',
 endforeach
 
 test('cli-command', find_program('bash'),
-  args: [files('command.sh'), blixard_exe, files('../../docs/blixard.1')],
+  args: [files('command.sh'), blixard_exe],
   suite: 'cli', timeout: 300)
 test('cli-bound-values', find_program('bash'), args: [files('bound_values.sh'), blixard_exe],
   suite: 'cli', timeout: 120)

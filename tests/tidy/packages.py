@@ -28,8 +28,8 @@ VERSIONS = {
     "alpine/APKBUILD": "pkgver={}\n",
     "data/libblixard.wrap": "libblixard-{}.tar.xz",
     "docs/blixard.1": "libblixard {}",
-    "docs/blixard-agentd.8": "libblixard {}",
-    "docs/blixard-helper.8": "libblixard {}",
+    "docs/man/man8/blixard-agentd.8": "libblixard {}",
+    "docs/man/man8/blixard-helper.8": "libblixard {}",
     "include/blixard/library.h": 'BLX_VERSION_STRING "{}"',
     "CHANGELOG.md": "## {}",
 }
