@@ -89,12 +89,17 @@ bool blx__region_is_lost(const struct blx__region *region, const struct blx__ite
 	return items[0]->mod_revision > shared && !has_same_value(items[0], items[1]);
 }
 
-/* Returns whether the cluster has only followed the old history, and not beyond the fork. */
+/* Returns whether the cluster has only followed the old history, and not beyond the fork. A source
+ * that was promoted on its own data has all of that history. */
 static bool is_before_fork(const struct blx__region *region)
 {
 	const struct blx__region_position *fork = &region->staging.origin.fork;
 	const struct blx__region_position *own = &region->position;
 
+	if (blx__region_same_history(fork, own) &&
+		blx__region_id_equal(fork->cluster, region->staging.to.cluster)) {
+		return true;
+	}
 	return blx__region_position_equal(fork, own) ||
 	       (blx__region_same_history(fork, own) && fork->cut == 0 && own->cut == 0 &&
 		       own->revision != 0 && own->revision <= fork->revision);

@@ -184,6 +184,28 @@ Test(region, a_removal_is_not_dropped_unseen_if_the_fork_is_unknown, .init = beg
 	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
 }
 
+Test(region, a_follower_at_a_cut_goes_on_if_its_source_is_promoted_again, .init = begin,
+	.fini = end)
+{
+	struct blx__region_claim later = {source.family, source.primary, 2};
+	struct blx__region_command image = {.verb = BLX__REGION_STAGE,
+		.from = region()->position,
+		.to = {source.primary, source.epoch, 10, 1},
+		.run = 1,
+		.is_last = true};
+
+	cr_assert_eq(run_with(image, "a", 5), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = later}), 0);
+
+	image.from = region()->position;
+	image.to = (struct blx__region_position){source.primary, later.epoch, 30, 0};
+	image.origin = (struct blx__region_origin){at(12), 20};
+	cr_assert_eq(run_with(image, "b", 11), 0);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND);
+}
+
 Test(region, a_gap_a_copy_and_an_older_epoch_are_refused, .init = begin, .fini = end)
 {
 	struct blx__region_command fence = {
