@@ -165,7 +165,10 @@ static int on_caught_up(struct blx__pull *pull, const struct blx__feed_head *hea
 		head->role == BLX__REGION_DEMOTED && head->is_end && pull->cursor.position.cut == 0;
 
 	if (blx__region_claim_equal(&head->claim, &head->data)) {
-		pull->is_fencing = is_promoting;
+		/* An image that was only proposed may yet wait for ACCEPT. */
+		pull->is_fencing =
+			is_promoting && blx__region_same_history(
+						&region_of(pull)->position, &pull->cursor.position);
 		pull->fence = (struct blx__region_command){
 			.verb = BLX__REGION_FENCE, .claim = next, .from = pull->cursor.position};
 	} else if (!is_final) {

@@ -364,6 +364,18 @@ static void check_switchover(const struct step *step)
 	}
 }
 
+/* The follower could not take over, so no cluster would take writes until an operator acts. */
+static void check_gives_way(const struct step *step)
+{
+	const struct sim_side *next = &step->regions->sides[step->side == &step->regions->sides[0]];
+
+	if ((next->region.flags & BLX__REGION_HELD) != 0 &&
+		blx__region_same_history(&next->region.staging.to, &step->side->region.position)) {
+		sim_fail(step->world, "switchover: %s gives way to a diverged follower",
+			step->side->name);
+	}
+}
+
 static void see_promotion(const struct step *step)
 {
 	struct sim_side *side = step->side;
@@ -431,6 +443,9 @@ static void see_verb(const struct step *step)
 	}
 	if (region->role == BLX__REGION_PRIMARY && before->role != BLX__REGION_PRIMARY) {
 		see_promotion(step);
+	}
+	if (verb == BLX__REGION_FENCE && !step->command.is_forced && region->role != before->role) {
+		check_gives_way(step);
 	}
 	if ((region->flags & ~before->flags & BLX__REGION_HELD) != 0) {
 		see_divergence(step);
