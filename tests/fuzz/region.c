@@ -6,9 +6,11 @@
  */
 #include "targets.h"
 
+#include "base/mem.h"
 #include "fuzz_pair.h"
 #include "fuzz_txn.h"
 #include "machine/ledger_command.h"
+#include "region/braid.h"
 #include "region/wire.h"
 
 #include <string.h>
@@ -21,6 +23,7 @@ enum step {
 	STEP_TXN,     /* a transaction of lines */
 	STEP_RESTART, /* of the second replica */
 	STEP_ITEM,    /* bytes key, bytes value: both restart from a file with this in its ledger */
+	STEP_LANES,   /* bytes, three times: the answers of groups 0 to 2, or a request for one */
 	STEPS
 };
 
@@ -206,6 +209,49 @@ static void step_bytes(struct fuzz_pair *pair, struct blx__reader *reader)
 	}
 }
 
+/* ---- lanes ---- */
+
+static int add_lane(struct blx__braid *braid, unsigned group, struct blx__span bytes)
+{
+	struct blx__reader reader = blx__reader_of(bytes.data, bytes.len);
+	struct blx__lane_head head = blx__lane_head_get(&reader);
+	struct blx__span events = {.len = blx__reader_left(&reader)};
+	struct blx__lane_ask ask;
+
+	(void)blx__lane_ask_get(bytes.data, bytes.len, &ask);
+	events.data = blx__get_raw(&reader, events.len);
+	braid->lanes[group].horizon = head.end;
+	return blx__reader_ok(&reader) ? blx__braid_add(braid, group, head.end, events)
+				       : BLX_EPROTO;
+}
+
+/* Each event is passed at most once. */
+static void step_lanes(struct blx__reader *reader)
+{
+	struct blx__braid *braid = blx__calloc(1, sizeof *braid);
+	struct blx__buf txns = {0};
+	size_t events = 0;
+	unsigned group;
+	int rv = braid != NULL ? 0 : BLX_ENOMEM;
+
+	for (group = 0; rv == 0 && group < 3; group++) {
+		struct blx__span bytes;
+
+		bytes.data = blx__get_bytes(reader, reader->len, &bytes.len);
+		rv = bytes.data != NULL ? add_lane(braid, group, bytes) : BLX_EPROTO;
+		events += braid->lanes[group].count;
+	}
+	rv = rv != 0 ? rv : blx__braid_begin(braid);
+	while (rv == 0 && blx__braid_next(braid, &txns) == 0) {
+		FUZZ_ALWAYS(events-- > 0);
+	}
+	if (braid != NULL) {
+		blx__braid_finish(braid);
+	}
+	blx__free(braid);
+	blx__buf_finish(&txns);
+}
+
 /* ---- the run ---- */
 
 static void step(struct fuzz_pair *pair, struct blx__reader *reader)
@@ -217,6 +263,8 @@ static void step(struct fuzz_pair *pair, struct blx__reader *reader)
 		step_verb(pair, reader);
 	} else if (kind == STEP_BYTES) {
 		step_bytes(pair, reader);
+	} else if (kind == STEP_LANES) {
+		step_lanes(reader);
 	} else if (kind == STEP_TXN) {
 		fuzz_txn_get(reader, &txn);
 		fuzz_pair_apply(pair, BLX__COMMAND_TXN, 0, span_of(&txn));
@@ -312,8 +360,45 @@ static void seed_messages(void)
 	fuzz_seed_buf("messages", &buf);
 }
 
+/* Group 0 decides a transaction with a part in group 1, whose slots then move to group 2. */
+static void seed_lanes(void)
+{
+	static const struct blx__lane_event events[] = {
+		{.kind = BLX__LANE_TXN, .has_revision = true, .revision = 1},
+		{.kind = BLX__LANE_DECIDE, .parts = 1, .revision = 1, .ticket = 2, .id = 7},
+		{.kind = BLX__LANE_PREPARE, .ticket = 1, .id = 7},
+		{.kind = BLX__LANE_FINISH, .revision = 1, .ticket = 2, .id = 7, .since = 1},
+		{.kind = BLX__LANE_ARRIVE, .other = 1, .revision = 2, .since = 1},
+		{.kind = BLX__LANE_GAP, .revision = 3, .since = 1}};
+	struct blx__buf lane = {0};
+	struct blx__buf buf = {0};
+	unsigned i;
+
+	blx__put_u8(&buf, STEP_LANES);
+	for (i = 0; i < 6; i++) {
+		struct blx__lane_event event = events[i];
+
+		if (i % 2 == 0) {
+			blx__buf_reset(&lane);
+			blx__lane_head_put(&lane, &(struct blx__lane_head){.end = {9, 9}});
+		}
+		event.cargo = (struct blx__span){(const uint8_t *)"x", 1};
+		blx__lane_event_put(&lane, &event);
+		if (i % 2 != 0) {
+			blx__put_bytes(&buf, lane.data, lane.len);
+		}
+	}
+	blx__buf_reset(&lane);
+	blx__lane_ask_put(&lane, &(struct blx__lane_ask){.from = {1, 2}, .wants_events = true});
+	blx__put_u8(&buf, STEP_LANES);
+	blx__put_bytes(&buf, lane.data, lane.len);
+	blx__buf_finish(&lane);
+	fuzz_seed_buf("lanes", &buf);
+}
+
 static void seed(void)
 {
+	seed_lanes();
 	seed_steps((const char *[]){"follower", "follower-raw", "follower-file"}, of_follower,
 		sizeof of_follower);
 	seed_steps((const char *[]){"fork", "fork-raw", "fork-file"}, of_fork, sizeof of_fork);
