@@ -29,6 +29,8 @@ subdir('host')
 subdir('offline')
 subdir('node')
 subdir('embed')
+# For tests only. Neither library has it.
+subdir('sim')
 
 client_layers = [lib_base, lib_store, lib_record, lib_sys, lib_rpc, lib_request, lib_machine,
   lib_watch, lib_plan, lib_client, lib_api, lib_kit]

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "machine/command.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "meddler.h"
 #include "node/impl.h"
 #include "request/join.h"

@@ -3,7 +3,7 @@
 
 #include "base/codec.h"
 #include "lincheck.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "serve/list.h"
 #include "store/txn.h"
 #include "wish.h"

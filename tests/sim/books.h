@@ -12,7 +12,7 @@
 #define BLX_SIM_BOOKS_H
 
 #include "plan.h"
-#include "world.h"
+#include "sim/world.h"
 
 /* What each account has at first, while it has no value. */
 #define SIM_BALANCE 100

@@ -11,7 +11,7 @@
 
 #include "base/groups.h"
 #include "feed.h"
-#include "world.h"
+#include "sim/world.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,9 +5,9 @@
 
 #include "checks.h"
 #include "member.h"
-#include "net.h"
+#include "sim/net.h"
 #include "plan.h"
-#include "world.h"
+#include "sim/world.h"
 
 struct sim_cluster {
 	struct sim_world *world;     /* borrowed */

@@ -5,7 +5,7 @@
  * mutate.h says how its calls come here.
  */
 #include "base/crc32c.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "record/fields.h"
 
 #include <string.h>

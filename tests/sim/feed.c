@@ -2,7 +2,7 @@
 #include "feed.h"
 
 #include "base/crc32c.h"
-#include "memory.h"
+#include "sim/memory.h"
 
 #include <stdlib.h>
 #include <string.h>

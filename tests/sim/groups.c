@@ -3,7 +3,7 @@
 #include "groups.h"
 
 #include "machine/machine_impl.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "node/impl.h"
 #include "shard/replica.h"
 

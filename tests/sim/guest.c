@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "guest.h"
 
-#include "memory.h"
+#include "sim/memory.h"
 #include "strangers.h"
 
 #include <stddef.h>

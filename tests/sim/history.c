@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "history.h"
 
-#include "memory.h"
+#include "sim/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

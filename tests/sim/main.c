@@ -8,8 +8,9 @@
  *	blixard-sim --story FILE               a scripted run, held against what it should
  *tell
  */
+#include "allocator.h"
 #include "operators.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "mutate.h"
 #include "runner.h"
 #include "story.h"

@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "mutate.h"
 
 #include <stdio.h>

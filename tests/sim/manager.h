@@ -13,10 +13,10 @@
 #ifndef SIM_MANAGER_H
 #define SIM_MANAGER_H
 
-#include "env.h"
-#include "net.h"
+#include "sim/env.h"
+#include "sim/net.h"
 #include "sys/unit.h"
-#include "world.h"
+#include "sim/world.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
 #ifndef SIM_MEMBER_H
 #define SIM_MEMBER_H
 
-#include "env.h"
+#include "sim/env.h"
 #include "manager.h"
 #include "node/node.h"
 #include "plan.h"

@@ -16,16 +16,16 @@ sim_link_args = []
 foreach name : sim_taps
   sim_link_args += '-Wl,--wrap=' + name
 endforeach
-sim_libs = blixard_layers
+sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
-  files('acks.c', 'admin.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'disk.c', 'env.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c', 'inode.c',
-    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'memory.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'net.c', 'operators.c', 'plan.c',
+  files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
+    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
-    'watchers.c', 'wish.c', 'workload.c', 'world.c'),
+    'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
@@ -33,8 +33,8 @@ blixard_sim = executable('blixard-sim',
 
 # The simulator's own parts.
 foreach name, sources : {
-    'lincheck': ['lincheck.c', 'history.c', 'memory.c', 'pool.c', 'world.c'],
-    'disk': ['disk.c', 'inode.c', 'memory.c', 'pool.c', 'world.c'],
+    'lincheck': ['lincheck.c', 'history.c'],
+    'disk': [],
   }
   test('sim-' + name,
     executable('test-sim-' + name, files(sources + ['test_' + name + '.c']),

@@ -5,7 +5,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "checks.h"
-#include "env.h"
+#include "sim/env.h"
 #include "groups.h"
 #include "machine/callers.h"
 #include "machine/command.h"

@@ -7,7 +7,7 @@
 #define SIM_PLAN_H
 
 #include "base/rng.h"
-#include "env.h"
+#include "sim/env.h"
 
 #include <stdbool.h>
 #include <stddef.h>

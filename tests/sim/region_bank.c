@@ -2,7 +2,7 @@
 /* Who writes in a run with two clusters: tellers, the holder of leases, and who changes shards. */
 #include "base/assert.h"
 #include "machine/command.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "node/impl.h"
 #include "regions.h"
 #include "store/txn.h"

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "machine/lease_record.h"
 #include "machine/machine_impl.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "node/impl.h"
 #include "regions.h"
 

@@ -3,7 +3,7 @@
 #include "regions.h"
 
 #include "machine/machine_impl.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "node/impl.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "cluster.h"
 #include "grower.h"
 #include "impostor.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "mutate.h"
 #include "nemesis.h"
 #include "node/impl.h"

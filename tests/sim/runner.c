@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "runner.h"
 
-#include "memory.h"
+#include "sim/memory.h"
 #include "mutate.h"
 
 #include <errno.h>

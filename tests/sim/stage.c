@@ -3,8 +3,8 @@
 
 #include "forger.h"
 #include "formats.h"
-#include "inode.h"
-#include "memory.h"
+#include "sim/inode.h"
+#include "sim/memory.h"
 #include "mutate.h"
 #include "raft/conf.h"
 #include "node/impl.h"

@@ -2,7 +2,7 @@
 #include "base/rng.h"
 #include "lincheck.h"
 #include "support/test.h"
-#include "world.h"
+#include "sim/world.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "cluster.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "record/fields.h"
 #include "record/vm.h"
 

@@ -6,7 +6,7 @@
 #include "vms.h"
 
 #include "base/assert.h"
-#include "memory.h"
+#include "sim/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

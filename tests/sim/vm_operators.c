@@ -4,7 +4,7 @@
 #include "kit/vm.h"
 #include "machine/command.h"
 #include "meddler.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "operators.h"
 #include "record/vm.h"
 

@@ -2,7 +2,7 @@
 #include "vms.h"
 
 #include "cluster.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "nemesis.h"
 #include "record/pool.h"
 

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "machine/command.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "serve/list.h"
 #include "store/path.h"
 #include "store/txn.h"

@@ -4,7 +4,7 @@
 #include "answers.h"
 #include "base/assert.h"
 #include "formats.h"
-#include "memory.h"
+#include "sim/memory.h"
 #include "request/request.h"
 #include "strangers.h"
 #include "wish.h"

@@ -34,6 +34,7 @@ OUTSIDE = re.compile(
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
 FOR_PEOPLE = re.compile(r"\b(message|detail|BLX__TEXT_\w+)\b")
 MAY_ABORT = {"lib/base/assert.c"}
+MAY_PRINT = {"lib/sim/world.c"}  # to the stream that its caller passes
 
 # Words that make a reader look twice. Name the subject and the action instead.
 # PLAIN_IN lists the folders and files in which they are refused.
@@ -182,7 +183,7 @@ def check_public_includes(path, text):
 def check_calls(path, text):
     code = bare(text)
     layer = path.split("/")[1]
-    if path not in MAY_ABORT:
+    if path not in MAY_ABORT | MAY_PRINT:
         for match in FORBIDDEN.finditer(code):
             fault(path, line_of(code, match.start()),
                   f"{match.group(1)}(): the library does not print, and does not end the host")

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The world a simulated cluster lives in: a virtual clock that jumps from event
- * to event, the seed that all chance comes from, the story that is told of it,
+ * to event, the seed that all chance comes from, the story of its run,
  * and the first thing that was found to be wrong. One thread.
  */
-#ifndef SIM_WORLD_H
-#define SIM_WORLD_H
+#ifndef BLX_SIM_WORLD_H
+#define BLX_SIM_WORLD_H
 
 #include "base/heap.h"
 #include "base/rng.h"

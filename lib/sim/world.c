@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "world.h"
+#include "sim/world.h"
 
 #include "base/assert.h"
-#include "memory.h"
+#include "sim/memory.h"
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -96,7 +96,7 @@ bool sim_world_step(struct sim_world *world, uint64_t until_ns)
 	return !world->failed;
 }
 
-/* ---- what is told ---- */
+/* ---- the story ---- */
 
 void sim_world_mix(struct sim_world *world, uint64_t a, uint64_t b)
 {

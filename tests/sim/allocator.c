@@ -1,27 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "memory.h"
+#include "allocator.h"
 
 #include "base/mem.h"
 #include "pool.h"
 #include "raft/heap.h"
+#include "sim/memory.h"
 
 #include <jansson.h>
 #include <sqlite3.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-struct block {
-	struct blx__list link;
-	struct sim_owner *owner; /* NULL: the simulator's */
-	size_t size;
-} __attribute__((aligned(16)));
-
-static struct sim_owner *current;
 
 static void *block_malloc(size_t size, void *data)
 {
-	struct block *block = sim_pool_alloc(sizeof *block + size);
+	struct sim_owner *current = sim_memory_owner();
+	struct sim_block *block = sim_pool_alloc(sizeof *block + size);
 
 	if (block == NULL) {
 		return NULL;
@@ -38,7 +30,7 @@ static void *block_malloc(size_t size, void *data)
 
 static void block_free(void *ptr, void *data)
 {
-	struct block *block = ptr;
+	struct sim_block *block = ptr;
 
 	if (block == NULL) {
 		return;
@@ -53,7 +45,7 @@ static void block_free(void *ptr, void *data)
 
 static void *block_realloc(void *ptr, size_t size, void *data)
 {
-	struct block *block = ptr;
+	struct sim_block *block = ptr;
 	void *moved = block_malloc(size, data);
 
 	if (moved != NULL && block != NULL) {
@@ -122,6 +114,7 @@ void sim_memory_install(void)
 		.xInit = sqlite_init,
 	};
 
+	sim_pages = (struct sim_pages){.alloc = sim_pool_alloc, .free = sim_pool_free};
 	blx__allocator_set(&allocator);
 	blx__raft_heap_set();
 	json_set_alloc_funcs(json_block_malloc, json_block_free);
@@ -132,71 +125,4 @@ void sim_memory_install(void)
 	(void)sqlite3_config(SQLITE_CONFIG_MALLOC, &methods);
 	/* Each connection would allocate 20 pages at once, and a snapshot here needs about 6. */
 	(void)sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
-}
-
-void sim_owner_init(struct sim_owner *owner)
-{
-	blx__list_init(&owner->blocks);
-	owner->count = 0;
-}
-
-struct sim_owner *sim_memory_enter(struct sim_owner *owner)
-{
-	struct sim_owner *was = current;
-
-	current = owner;
-	return was;
-}
-
-void sim_owner_drop(struct sim_owner *owner)
-{
-	struct blx__list *link;
-
-	while ((link = owner->blocks.next) != &owner->blocks) {
-		block_free(blx__container_of(link, struct block, link) + 1, NULL);
-	}
-}
-
-size_t sim_owner_first(const struct sim_owner *owner)
-{
-	if (blx__list_empty(&owner->blocks)) {
-		return 0;
-	}
-	return blx__container_of(owner->blocks.next, struct block, link)->size;
-}
-
-void sim_memory_exhausted(void)
-{
-	(void)fputs("simulator: out of memory\n", stderr);
-	exit(3);
-}
-
-void *sim_alloc(size_t size)
-{
-	void *ptr = calloc(1, size);
-
-	if (ptr == NULL) {
-		sim_memory_exhausted();
-	}
-	return ptr;
-}
-
-void *sim_resize(void *ptr, size_t size)
-{
-	void *moved = realloc(ptr, size);
-
-	if (moved == NULL) {
-		sim_memory_exhausted();
-	}
-	return moved;
-}
-
-char *sim_text(const char *text)
-{
-	char *copy = strdup(text);
-
-	if (copy == NULL) {
-		sim_memory_exhausted();
-	}
-	return copy;
 }

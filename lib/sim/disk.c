@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "disk.h"
+#include "sim/disk.h"
 
 #include "base/assert.h"
-#include "inode.h"
-#include "memory.h"
+#include "sim/inode.h"
+#include "sim/memory.h"
 
 #include <stddef.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net.h"
+#include "sim/net.h"
 
 #include "base/assert.h"
-#include "memory.h"
+#include "sim/memory.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -304,7 +304,7 @@ static bool reachable(struct conn *conn, unsigned side)
 	return !link_to(conn, side)->cut && conn->net->hosts[conn->hosts[side]]->up;
 }
 
-/* Nobody there any more: the kernel says so to the one who sent. */
+/* Nobody there any more: the kernel says so to the sender. */
 static void arrive_nowhere(struct conn *conn, unsigned side)
 {
 	bool data = !blx__list_empty(&conn->pipes[side].chunks);
@@ -344,7 +344,7 @@ static void on_pipe_event(struct sim_event *event)
 	}
 	host = stream->host;
 	if (stream->closing || stream->paused || stream->cbs == NULL || !host->enter(host, event)) {
-		return; /* wakes again when it goes on */
+		return; /* wakes again when the stream resumes */
 	}
 	conn->net->messages++;
 	arrive(stream, pipe, blx__container_of(pipe->chunks.next, struct chunk, link));

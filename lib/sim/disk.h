@@ -6,11 +6,11 @@
  * was synced. A loss of power takes the rest, sector by sector and name by
  * name, as chance has it; the end of the process alone takes nothing.
  */
-#ifndef SIM_DISK_H
-#define SIM_DISK_H
+#ifndef BLX_SIM_DISK_H
+#define BLX_SIM_DISK_H
 
 #include "sys/files.h"
-#include "world.h"
+#include "sim/world.h"
 
 #define SIM_SECTOR 512
 #define SIM_PAGE   4096

@@ -9,12 +9,12 @@
  * Nothing is encrypted. A host only declares its key, and can declare that of
  * another only if it has that.
  */
-#ifndef SIM_NET_H
-#define SIM_NET_H
+#ifndef BLX_SIM_NET_H
+#define BLX_SIM_NET_H
 
 #include "base/list.h"
 #include "sys/stream.h"
-#include "world.h"
+#include "sim/world.h"
 
 #define SIM_HOSTS_MAX 16
 

@@ -5,14 +5,14 @@
  * virtual time and take effect when that is over. It can be paused, and it can
  * be ended at any moment, in the middle of a work too.
  */
-#ifndef SIM_ENV_H
-#define SIM_ENV_H
+#ifndef BLX_SIM_ENV_H
+#define BLX_SIM_ENV_H
 
-#include "disk.h"
-#include "memory.h"
-#include "net.h"
+#include "sim/disk.h"
+#include "sim/memory.h"
+#include "sim/net.h"
 #include "sys/env.h"
-#include "world.h"
+#include "sim/world.h"
 
 #include <stdbool.h>
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "inode.h"
+#include "sim/inode.h"
 
 #include "base/assert.h"
-#include "disk.h"
-#include "memory.h"
-#include "pool.h"
+#include "sim/disk.h"
+#include "sim/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +50,7 @@ struct sim_inode *sim_inode_ref(struct sim_inode *inode)
 /* Returns a copy of the content of a page that the caller may change. */
 static uint8_t *content_copy(const uint8_t *content)
 {
-	uint8_t *copy = sim_pool_alloc(SIM_PAGE);
+	uint8_t *copy = sim_pages.alloc(SIM_PAGE);
 
 	if (copy == NULL) {
 		sim_memory_exhausted();
@@ -62,7 +61,7 @@ static uint8_t *content_copy(const uint8_t *content)
 static void content_free(uint8_t *content)
 {
 	if (content != zeros) {
-		sim_pool_free(content);
+		sim_pages.free(content);
 	}
 }
 
@@ -483,7 +482,7 @@ static void file_lose_power(
 		}
 	}
 	if (inode->size != inode->durable_size && sim_chance(rng, 500)) {
-		/* The size goes back; what the pages beyond it hold is of no more use. */
+		/* The size goes back; the pages beyond it are dropped. */
 		if (inode->durable_size < inode->size) {
 			sim_inode_truncate(inode, inode->durable_size);
 		}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "env.h"
+#include "sim/env.h"
 
 #include "base/assert.h"
 
@@ -11,7 +11,7 @@
 /* A kernel wakes nobody at the very nanosecond. */
 #define LATE_NS (100 * SIM_US)
 
-static struct sim_env *current;
+static _Thread_local struct sim_env *current;
 
 struct sim_env *sim_env_current(void)
 {

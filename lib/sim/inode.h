@@ -3,8 +3,8 @@
  * Files and directories of a virtual disk: of each what is seen and what is
  * durable. Pages that were never written take no memory.
  */
-#ifndef SIM_INODE_H
-#define SIM_INODE_H
+#ifndef BLX_SIM_INODE_H
+#define BLX_SIM_INODE_H
 
 #include "base/rng.h"
 
