@@ -10,9 +10,10 @@
 /* A command ends after the transaction or item that reaches this. It takes about a millisecond. */
 #define BLX__PACK_COMMAND_BYTES (128 * 1024)
 
-/* An answer ends after the command that reaches this. A follower has one request under way, so a
- * link of 80 ms carries up to 25 MiB a second. */
-#define BLX__PACK_ANSWER_BYTES (2 * 1024 * 1024)
+/* An answer ends after the command that reaches this. A follower has one request under way, and a
+ * lost packet costs it another round trip, so this bounds its rate. With the largest transaction
+ * behind it, the answer must still fit into a frame. */
+#define BLX__PACK_ANSWER_BYTES (4 * 1024 * 1024)
 
 /* A transaction with more bytes of changes than this goes by an image. */
 #define BLX__PACK_TXN_BYTES (3 * 1024 * 1024)

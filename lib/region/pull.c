@@ -7,9 +7,9 @@
 
 #include <inttypes.h>
 
-/* No more data are asked for while this many commands wait for the log. A full answer has 16, and
+/* No more data are asked for while this many commands wait for the log. A full answer has 32, and
  * the next one must be under way while those are applied. */
-#define PROPOSED_MAX 32
+#define PROPOSED_MAX 64
 
 /* The pause after a failed call, and after an answer that will not change soon. */
 #define RETRY_NS   (100 * BLX__NS_PER_MS)
