@@ -5,9 +5,6 @@
 
 #include <stddef.h>
 
-/* 2026, in ms since the epoch: where all clocks begin. */
-#define WALL_BASE_MS INT64_C(1767225600000)
-
 /* A kernel wakes nobody at the very nanosecond. */
 #define LATE_NS (100 * SIM_US)
 
@@ -64,11 +61,16 @@ static void host_leave(struct sim_host *host)
 
 /* ---- clock ---- */
 
+/* Returns ns * times / over, rounded down. The product may need more than 64 bits. */
+static uint64_t scale(uint64_t ns, uint64_t times, uint64_t over)
+{
+	return ns / over * times + ns % over * times / over;
+}
+
 static uint64_t mono_now(const struct sim_env *env)
 {
 	return env->mono_base_ns +
-	       (uint64_t)((unsigned __int128)(env->world->now_ns - env->world_base_ns) *
-			  env->rate_ppm / 1000000);
+	       scale(env->world->now_ns - env->world_base_ns, env->rate_ppm, 1000000);
 }
 
 static uint64_t world_time_of(const struct sim_env *env, uint64_t mono_ns)
@@ -76,9 +78,7 @@ static uint64_t world_time_of(const struct sim_env *env, uint64_t mono_ns)
 	if (mono_ns <= env->mono_base_ns) {
 		return env->world_base_ns;
 	}
-	return env->world_base_ns + 1 +
-	       (uint64_t)((unsigned __int128)(mono_ns - env->mono_base_ns) * 1000000 /
-			  env->rate_ppm);
+	return env->world_base_ns + 1 + scale(mono_ns - env->mono_base_ns, 1000000, env->rate_ppm);
 }
 
 static uint64_t on_mono_ns(struct blx__env *table)
@@ -90,7 +90,7 @@ static int64_t on_wall_ms(struct blx__env *table)
 {
 	const struct sim_env *env = env_of(table);
 
-	return WALL_BASE_MS + (int64_t)(env->world->now_ns / SIM_MS) + env->wall_offset_ms;
+	return SIM_WALL_BASE_MS + (int64_t)(env->world->now_ns / SIM_MS) + env->wall_offset_ms;
 }
 
 static uint64_t on_random_u64(struct blx__env *table)
@@ -347,6 +347,52 @@ void sim_env_end(struct sim_env *env, enum sim_end how)
 	}
 	sim_owner_drop(&env->owner);
 	env->paused_until_ns = 0;
+}
+
+void sim_env_sever(struct sim_env *env, enum sim_end how)
+{
+	unsigned i;
+
+	env->paused_until_ns = 0;
+	sim_env_enter(env, false);
+	sim_host_sever(&env->host, how == SIM_END_KILL);
+	sim_env_leave(env);
+	/* Some first calls of the works that are under way take effect. */
+	env->disk.budget = blx__rng_below(&env->rng, sim_chance(&env->rng, 500) ? 3 : 40);
+	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
+		env->queues[i].stall_until_ns = 0;
+		if (!blx__list_empty(&env->queues[i].works)) {
+			on_queue_event(&env->queues[i].event);
+		}
+	}
+	env->disk.budget = 0;
+}
+
+bool sim_env_turn(struct sim_env *env)
+{
+	const struct blx__heap_item *first = blx__heap_min(&env->timers);
+	unsigned i;
+
+	PRE(env->host.is_severed);
+
+	if (!blx__list_empty(&env->posts)) {
+		on_post_event(&env->post_event);
+		return true;
+	}
+	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
+		if (!blx__list_empty(&env->queues[i].works)) {
+			on_queue_event(&env->queues[i].event);
+			return true;
+		}
+	}
+	if (first == NULL) {
+		return false;
+	}
+	if (first->key > mono_now(env)) {
+		env->mono_base_ns += first->key - mono_now(env);
+	}
+	on_timer_event(&env->timer_event);
+	return true;
 }
 
 void sim_env_finish(struct sim_env *env)

@@ -79,6 +79,13 @@ enum sim_end {
 /* Ends it now. */
 void sim_env_end(struct sim_env *env, enum sim_end how);
 
+/* Ends it for all others: from now on its calls of disk and network fail. It can then free its own
+ * memory, by sim_env_turn(). Call sim_env_end() after that. */
+void sim_env_sever(struct sim_env *env, enum sim_end how);
+
+/* Runs the next post, work or timer of a severed process at once. False: it has none. */
+bool sim_env_turn(struct sim_env *env);
+
 /* It ended by itself, in good order: is anything left of it? Says what. */
 const char *sim_env_left(const struct sim_env *env);
 

@@ -474,10 +474,6 @@ static void on_syn(struct sim_event *event)
 	host->leave(host);
 }
 
-/* Hosts are at 10.0.0.1 and up. What comes to any of their ports reaches the first, so that the
- * address of a member can change while it runs. */
-#define HOST_PORT "10.0.0.%u:7000"
-
 static bool parse_host(const char *address, unsigned *ret_number)
 {
 	unsigned number;
@@ -502,7 +498,7 @@ static struct conn *conn_create(struct sim_net *net, unsigned from, unsigned to,
 	conn->hosts[0] = from;
 	conn->hosts[1] = to;
 	conn->is_unix = is_unix;
-	(void)snprintf(address, sizeof address, is_unix ? "unix:" SIM_SOCKET : HOST_PORT, to + 1);
+	(void)snprintf(address, sizeof address, is_unix ? "unix:" SIM_SOCKET : SIM_ADDRESS, to + 1);
 	conn->address = sim_text(address);
 	sim_event_init(&conn->syn, on_syn, conn);
 	for (side = 0; side < 2; side++) {
@@ -565,6 +561,10 @@ static int on_connect(struct blx__net *table, const char *address,
 	if (!parse_host(address, &to)) {
 		return blx__error_set(error, BLX_EINVAL, "connect to %s: no such address", address);
 	}
+	if (host->is_severed) {
+		return blx__error_set(
+			error, BLX_ECONNECT, "connect to %s: the host is gone", address);
+	}
 	conn = conn_create(host->net, host->number, to, address[0] == 'u');
 	if (host->net->hosts[to] == host->net->diverted && host->number != host->net->diverted_to) {
 		conn->hosts[1] = host->net->diverted_to;
@@ -592,7 +592,7 @@ static void on_write(struct blx__stream *stream, const uint8_t *bytes, size_t le
 {
 	struct conn *conn = stream->conn;
 
-	if (stream->closing) {
+	if (stream->closing || stream->host->is_severed) {
 		return;
 	}
 	if (stream->writing || !stream->connected || len == 0) {
@@ -708,6 +708,30 @@ void sim_host_end(struct sim_host *host, bool polite)
 		}
 	}
 	host->up = polite;
+	host->is_severed = false;
+}
+
+void sim_host_sever(struct sim_host *host, bool polite)
+{
+	struct blx__list *link;
+	struct blx__list *tmp;
+
+	host->is_severed = true; /* so callbacks neither make nor free a connection */
+	blx__list_foreach_safe (link, tmp, &host->net->conns) {
+		struct conn *conn = blx__container_of(link, struct conn, link);
+		unsigned side = conn->hosts[0] == host->number ? 0 : 1;
+		struct blx__stream *stream = conn->ends[side];
+
+		if (conn->hosts[side] != host->number || stream == NULL) {
+			continue;
+		}
+		stream_end(stream, BLX_ECONNECT, "the host is gone");
+		if (stream->cbs != NULL) {
+			stream->cbs->on_close(
+				stream, stream->close_status, stream->close_text, stream->data);
+		}
+		conn_end(conn, side, polite);
+	}
 }
 
 void sim_host_up(struct sim_host *host)

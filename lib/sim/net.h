@@ -18,6 +18,10 @@
 
 #define SIM_HOSTS_MAX 16
 
+/* Hosts are at 10.0.0.1 and up. What comes to any of their ports reaches the first, so that the
+ * address of a member can change while it runs. */
+#define SIM_ADDRESS "10.0.0.%u:7000"
+
 /* The unix socket of a host, from 1. Others reach it over their links, as through a tunnel. */
 #define SIM_SOCKET "/run/%u"
 
@@ -52,6 +56,7 @@ struct sim_host {
 	struct blx__list listeners;
 	struct blx__trust trust; /* of its process */
 	bool up;                 /* there is a kernel to answer */
+	bool is_severed;         /* its process sends nothing any more */
 	/* What follows is done as the host's process, until leave; false: it is paused
 	 * now, and the event comes again. */
 	bool (*enter)(struct sim_host *host, struct sim_event *event);
@@ -68,6 +73,10 @@ struct blx__pin sim_host_pin(unsigned number);
 
 /* Its process ended. Polite: the kernel tells the others; not: power went. */
 void sim_host_end(struct sim_host *host, bool polite);
+
+/* The same for a process that still runs, until sim_host_end(). Call as that process: each of its
+ * streams gets its last callback. */
+void sim_host_sever(struct sim_host *host, bool polite);
 
 /* Power is back. */
 void sim_host_up(struct sim_host *host);

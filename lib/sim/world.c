@@ -80,7 +80,7 @@ bool sim_world_step(struct sim_world *world, uint64_t until_ns)
 	struct blx__heap_item *item = blx__heap_min(&world->events);
 	struct sim_event *event;
 
-	if (world->failed) {
+	if (world->failed && !world->goes_on) {
 		return false;
 	}
 	if (item == NULL || item->key > until_ns) {
@@ -93,7 +93,7 @@ bool sim_world_step(struct sim_world *world, uint64_t until_ns)
 	world->steps++;
 	sim_world_mix(world, world->now_ns, world->steps);
 	event->cb(event);
-	return !world->failed;
+	return !world->failed || world->goes_on;
 }
 
 /* ---- the story ---- */
@@ -133,6 +133,9 @@ void sim_fail(struct sim_world *world, const char *format, ...)
 	(void)vsnprintf(world->failure, sizeof world->failure, format, args);
 	va_end(args);
 	sim_tell(world, NULL, "WRONG: %s", world->failure);
+	if (world->goes_on) {
+		world->story = NULL;
+	}
 }
 
 uint64_t sim_spread(struct blx__rng *rng, uint64_t low, uint64_t high)

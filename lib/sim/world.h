@@ -18,6 +18,9 @@
 #define SIM_MS UINT64_C(1000000)
 #define SIM_S  UINT64_C(1000000000)
 
+/* 2026, in ms since the epoch: where all wall clocks begin. */
+#define SIM_WALL_BASE_MS INT64_C(1767225600000)
+
 /* Something that will happen. Memory of its owner's, who cancels it before that goes. */
 struct sim_event {
 	struct blx__heap_item item;
@@ -33,6 +36,7 @@ struct sim_world {
 	struct blx__heap events;
 	FILE *story; /* borrowed; NULL: nobody listens */
 	bool failed;
+	bool goes_on; /* a failure ends the story, but not the events */
 	char failure[1024];
 };
 
