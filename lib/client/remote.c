@@ -63,10 +63,17 @@ static void on_dispatched(struct blx__desk *desk)
 
 /* ---- submitting ---- */
 
+static int check_thread(struct remote *remote, blx_error *error)
+{
+	return remote->loop != NULL ? remote->loop->check(remote->loop, error) : 0;
+}
+
 static int remote_submit(blx_client *client, struct blx__request *request, blx_error *error)
 {
+	int rv = check_thread(remote_of(client), error);
+
 	/* accepted even without a connection */
-	return blx__request_offer(&remote_of(client)->desk, request, error);
+	return rv != 0 ? rv : blx__request_offer(&remote_of(client)->desk, request, error);
 }
 
 static bool remote_withdraw(blx_client *client, struct blx__request *request)
@@ -76,7 +83,10 @@ static bool remote_withdraw(blx_client *client, struct blx__request *request)
 
 static bool remote_on_loop(blx_client *client)
 {
-	return pthread_equal(remote_of(client)->thread, pthread_self()) != 0;
+	struct remote *remote = remote_of(client);
+
+	return remote->loop != NULL ? remote->loop->is_inside(remote->loop)
+				    : pthread_equal(remote->thread, pthread_self()) != 0;
 }
 
 /* Returns the cluster's time. The local clock may differ from it by more than a session's
@@ -143,6 +153,10 @@ static void env_finish(struct remote *remote)
 	blx__secure_finish(&remote->secure);
 	if (remote->env != NULL) {
 		blx__desk_finish(&remote->desk);
+	}
+	if (remote->loop != NULL) {
+		remote->loop->release(remote->loop);
+	} else if (remote->env != NULL) {
 		blx__uv_env_destroy(remote->env);
 	}
 }
@@ -159,6 +173,17 @@ static void remote_free(struct remote *remote)
 	blx__free(remote);
 }
 
+static void loop_join(struct remote *remote)
+{
+	if (remote->loop != NULL) {
+		remote->loop->join(remote->loop);
+		return;
+	}
+	(void)pthread_join(remote->thread, NULL);
+	/* Run what the connection may have posted last. */
+	blx__uv_env_process(remote->env);
+}
+
 static void remote_close(blx_client *client)
 {
 	struct remote *remote = remote_of(client);
@@ -168,7 +193,8 @@ static void remote_close(blx_client *client)
 		 * may have been changing the memory at the fork, so it is not freed. */
 		return;
 	}
-	if (remote_on_loop(client) || blx__tasks_inside(client)) {
+	if (remote_on_loop(client) || blx__tasks_inside(client) ||
+		check_thread(remote, NULL) != 0) {
 		blx__log(BLX__LOG_ERROR, "client",
 			"close %s: not allowed in a callback or an asynchronous function of this "
 			"handle; it stays open",
@@ -182,9 +208,7 @@ static void remote_close(blx_client *client)
 	blx__tasks_close(&client->tasks);
 	(void)blx__tasks_wait(&client->tasks, NULL);
 	blx__env_post(remote->env, &remote->close_post);
-	(void)pthread_join(remote->thread, NULL);
-	/* Run what the connection may have posted last. */
-	blx__uv_env_process(remote->env);
+	loop_join(remote);
 	if (remote->mover.free != NULL) {
 		remote->mover.free(remote->mover.data);
 	}
@@ -292,7 +316,9 @@ static int parts_begin(
 						  : "open %.150s: credentials are for tls:// only",
 			address);
 	}
-	if (rv == 0) {
+	if (rv == 0 && remote->loop != NULL) {
+		remote->env = remote->loop->env;
+	} else if (rv == 0) {
 		rv = blx__uv_env_create(&remote->env, error);
 	}
 	if (rv == 0) {
@@ -308,7 +334,7 @@ static int parts_begin(
 }
 
 static int remote_create(const char *address, const blx_client_opts *opts,
-	struct remote **ret_remote, blx_error *error)
+	struct blx__remote_loop *loop, struct remote **ret_remote, blx_error *error)
 {
 	struct remote *remote = blx__calloc(1, sizeof *remote);
 	int rv;
@@ -318,8 +344,12 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	}
 	if (remote == NULL || remote->address == NULL) {
 		blx__free(remote);
+		if (loop != NULL) {
+			loop->release(loop);
+		}
 		return blx__error_set(error, BLX_ENOMEM, "open a client: out of memory");
 	}
+	remote->loop = loop;
 	rv = parts_begin(remote, address, opts, error);
 	if (rv != 0) {
 		env_finish(remote);
@@ -341,11 +371,26 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	return 0;
 }
 
+/* Closes the handle if it gets no connection. */
+static int await_open(struct remote *remote, const blx_client_opts *opts, blx_client **ret_client,
+	blx_error *error)
+{
+	int rv = blx__opening_wait(
+		&remote->opening, remote->address, opts->connect_timeout_ms, error);
+
+	if (rv != 0) {
+		remote_close(&remote->client);
+		return rv;
+	}
+	*ret_client = &remote->client;
+	return 0;
+}
+
 int blx__client_remote_open(
 	const char *address, const blx_client_opts *opts, blx_client **ret_client, blx_error *error)
 {
 	struct remote *remote = NULL;
-	int rv = remote_create(address, opts, &remote, error);
+	int rv = remote_create(address, opts, NULL, &remote, error);
 
 	if (rv != 0) {
 		return rv;
@@ -357,11 +402,24 @@ int blx__client_remote_open(
 		return blx__error_set(
 			error, BLX_EBUSY, "open a client: start a thread: %s", strerror(rv));
 	}
-	rv = blx__opening_wait(&remote->opening, remote->address, opts->connect_timeout_ms, error);
+	return await_open(remote, opts, ret_client, error);
+}
+
+static void on_dial_post(struct blx__post *post)
+{
+	blx__remote_dial(&((struct remote *)post->data)->redial);
+}
+
+int blx__client_remote_open_on(const char *address, const blx_client_opts *opts,
+	struct blx__remote_loop *loop, blx_client **ret_client, blx_error *error)
+{
+	struct remote *remote = NULL;
+	int rv = remote_create(address, opts, loop, &remote, error);
+
 	if (rv != 0) {
-		remote_close(&remote->client);
 		return rv;
 	}
-	*ret_client = &remote->client;
-	return 0;
+	blx__post_init(&remote->dial_post, on_dial_post, remote);
+	blx__env_post(remote->env, &remote->dial_post);
+	return await_open(remote, opts, ret_client, error);
 }

@@ -370,7 +370,11 @@ void blx__remote_stop_if_done(struct remote *remote)
 {
 	if (remote->closing && remote->conn == NULL && blx__secure_idle(&remote->secure) &&
 		blx__near_idle(remote)) {
-		blx__uv_env_stop(remote->env);
+		if (remote->loop != NULL) {
+			remote->loop->stop(remote->loop);
+		} else {
+			blx__uv_env_stop(remote->env);
+		}
 	}
 }
 

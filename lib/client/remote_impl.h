@@ -25,8 +25,10 @@ struct remote {
 	/* Requests wait in its list "waiting" for a connection, then in "forwarded" for an
 	 * answer. */
 	struct blx__desk desk;
+	struct blx__remote_loop *loop; /* borrowed; NULL: env and thread are its own */
 	pthread_t thread;
-	char *address; /* owned; as the caller gave it, or the credentials */
+	struct blx__post dial_post; /* of the first dial on a borrowed loop */
+	char *address;              /* owned; as the caller gave it, or the credentials */
 	struct blx__addresses addresses;
 	bool only_given;           /* the addresses are those of the caller */
 	struct blx__secure secure; /* zeroed: the members are of this host */
