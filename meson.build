@@ -49,6 +49,10 @@ is_alone = not meson.is_subproject()
 with_cli = get_option('cli') and is_alone
 with_examples = get_option('examples') and is_alone
 with_bench = get_option('bench') and is_alone
+# Another project gets it only if it asks. With 32 bits, the functions of time that it replaces have
+# other names.
+with_sim = get_option('sim').disable_auto_if(not is_alone).require(cc.sizeof('void *') == 8,
+  error_message: 'libblixard-sim needs a 64-bit host').allowed()
 with_tests = get_option('tests') and is_alone
 
 subdir('include')
@@ -79,5 +83,6 @@ if with_bench
   subdir('bench')
 endif
 
-summary({'systemd units': dep_systemd.found(), 'command': with_cli, 'tests': with_tests},
+summary({'systemd units': dep_systemd.found(), 'command': with_cli, 'libblixard-sim': with_sim,
+  'tests': with_tests},
   section: 'Features', bool_yn: true)

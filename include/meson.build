@@ -25,6 +25,10 @@ public_headers = files(
   'blixard/vm.h',
   'blixard/watch.h',
 )
+sim_headers = files('blixard/testcluster.h')
+if is_alone and with_sim
+  install_headers(sim_headers, subdir: 'blixard')
+endif
 if is_alone
   install_headers(public_headers, subdir: 'blixard')
 endif

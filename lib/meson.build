@@ -29,8 +29,9 @@ subdir('host')
 subdir('offline')
 subdir('node')
 subdir('embed')
-# For tests only. Neither library has it.
+# What tests need in addition. Only libblixard-sim has it.
 subdir('sim')
+subdir('testing')
 
 client_layers = [lib_base, lib_store, lib_record, lib_sys, lib_rpc, lib_request, lib_machine,
   lib_watch, lib_plan, lib_client, lib_api, lib_kit]
@@ -96,4 +97,26 @@ if is_alone
     libraries: ['-L${libdir}', '-lblixard-client'],
     libraries_private: ['-lpthread'],
     requires_private: ['libuv', 'jansson', 'openssl'])
+endif
+
+# For tests, which link it instead of libblixard. Its functions have the same symbol versions, so it
+# also serves a shared library that was linked with libblixard. It has no static form, because
+# virtual time rests on how it is linked.
+if with_sim
+  lib_blixard_sim = shared_library('blixard-sim',
+    link_whole: blixard_layers + [lib_sim, lib_testing],
+    dependencies: blixard_deps,
+    link_args: testing_link_args + member_library['link_args'] +
+      ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-sim.sym'],
+    link_depends: files('libblixard.sym', 'libblixard-sim.sym'),
+    soversion: soversion, version: library_version, install: is_alone)
+  dep_blixard_sim = declare_dependency(link_with: lib_blixard_sim, include_directories: inc_public)
+  meson.override_dependency('libblixard-sim', dep_blixard_sim)
+endif
+if with_sim and is_alone
+  pkgconfig.generate(
+    name: 'libblixard-sim',
+    filebase: 'libblixard-sim',
+    description: 'libblixard with simulated clusters, for the tests of programs',
+    libraries: ['-L${libdir}', '-lblixard-sim'])
 endif

@@ -7,7 +7,7 @@ repeat what the comments say about each handle and each exception.
 THREADS_OF_HANDLE = {
     **dict.fromkeys("""
         blx_cache blx_client blx_incoming blx_lease blx_list blx_lock blx_node blx_op blx_unit_watch
-        blx_units blx_value
+        blx_testcluster blx_units blx_value
     """.split(), "any"),
     **dict.fromkeys("""
         blx_batch blx_channel blx_place_model blx_place_moves blx_place_plan blx_record blx_sql
@@ -53,6 +53,7 @@ PARAMS = {
     ("blx_reserve_with", "model"): {"direction": "inout"},
     ("blx_place_what_if", "model"): {"direction": "inout", "ownership": "kept"},
     ("blx_place", "model"): {"ownership": "kept"},
+    ("blx_testcluster_client", "cluster"): {"ownership": "kept"},
     ("blx_unit_watch_open", "units"): {"ownership": "kept"},
     **{(function, "client"): {"ownership": "kept"} for function in """
         blx_cache_open blx_elect blx_lease_hold blx_lock_acquire blx_service_logs_open

@@ -44,8 +44,8 @@ def structs(include):
 
 def layout(root, compiler):
     """Returns a line for each struct, with its size and offsets, and one for each enumerator."""
-    lines = ["#include <blixard/blixard.h>", "#include <stddef.h>", "#include <stdio.h>",
-             "int main(void) {"]
+    lines = [f"#include <blixard/{path.name}>" for path in sorted(root.glob("include/blixard/*.h"))]
+    lines += ["#include <stddef.h>", "#include <stdio.h>", "int main(void) {"]
     for name, fields in structs(root / "include"):
         lines.append(f'printf("{name} %zu:", sizeof({name}));')
         lines += [f'printf(" {field} %zu", offsetof({name}, {field}));' for field in fields]

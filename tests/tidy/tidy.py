@@ -140,7 +140,7 @@ def check_own_include(path, line, layer, name, layers):
         fault(path, line, f'"{name}" is of no layer')
     elif layers.index(other) > layers.index(layer):
         fault(path, line, f'{layer}/ includes "{name}", which stands above it')
-    elif other in CLIENT and layer not in CLIENT | {"embed"}:
+    elif other in CLIENT and layer not in CLIENT | {"embed", "testing"}:
         fault(path, line, f'{layer}/ is of the member and includes "{name}", which is for clients')
     elif layer in PURE and other not in PURE | {"base"}:
         fault(path, line, f'{layer}/ is pure and includes "{name}"')
@@ -263,11 +263,15 @@ def check_names(root, sym, headers, where, library):
 
 
 CLIENT_HEADER = "blixard/blixard-client.h"
+SIM_HEADERS = {"blixard/sim.h", "blixard/testcluster.h"}
 
 
 def check_libraries(root, library, client_library):
-    check_names(root, "lib/libblixard.sym", files_of(os.path.join(root, "include")),
-                "include/blixard", library)
+    headers = set(files_of(os.path.join(root, "include")))
+    check_names(root, "lib/libblixard.sym", headers - SIM_HEADERS, "include/blixard", library)
+    if headers & SIM_HEADERS:
+        check_names(root, "lib/libblixard-sim.sym", headers & SIM_HEADERS,
+                    "the headers of libblixard-sim", None)
     check_names(root, "lib/libblixard-client.sym", included(root, CLIENT_HEADER), CLIENT_HEADER,
                 client_library)
 

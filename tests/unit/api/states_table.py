@@ -278,7 +278,7 @@ def main(include, sym, out):
                not asks(found[name][1]) and name not in CANCELED_BY and not name.endswith("_init")]
     if missing:
         fail("which test cancels " + " ".join(missing) + "? Name it in CANCELED_BY.")
-    missing = [f"{name}_init()" for name in sorted(sized) if f"{name}_init" not in exported]
+    missing = [f"{name}_init()" for name in sorted(sized) if f"{name}_init" not in found]
     if missing:
         fail("these structs have a size and no function that sets it: " + " ".join(missing))
     calls = [Call(name, *found[name], sized) for name in sorted(exported) if name not in SKIPPED]
