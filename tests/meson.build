@@ -10,6 +10,9 @@ member_deps = [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_sys
 
 # Each layer's tests are programs of their own: tests/unit/<layer>/test_<file>.c.
 subdir('unit')
+if with_sim
+  subdir('testing')
+endif
 # What looks at sources and at the finished libraries is the same in every build.
 if get_option('b_sanitize') == 'none'
   subdir('tidy')
