@@ -16,7 +16,7 @@ stdenv.mkDerivation {
   propagatedBuildInputs = [ raft-cowsql libuv sqlite jansson openssl systemdLibs ];
 
   # The tests need Criterion and hosts of their own: nix/test.nix tests the package.
-  mesonFlags = [ "-Dtests=false" "-Dbench=false" "-Dexamples=false" ];
+  mesonFlags = [ "-Dsim=auto" "-Dtests=false" "-Dbench=false" "-Dexamples=false" ];
 
   # NixOS would merge it with the unit of microvm.nix.
   postInstall = "rm $out/lib/systemd/system/microvm@.service";

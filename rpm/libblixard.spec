@@ -16,12 +16,23 @@ BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libm
 libblixard makes a program a member of a small cluster. The members agree by Raft on a tree of paths
 and values, and on which systemd service runs on which host.
 
+%if 0%{?__isa_bits} == 64
+%package sim
+Summary:        Simulated blixard clusters for the tests of programs
+
+%description sim
+All functions of libblixard, and clusters in memory with virtual time and faults.
+%endif
+
 %package devel
 Summary:        Headers and libraries to build programs with libblixard
 Requires:       %{name}%{?_isa} = %{version}-%{release}
+%if 0%{?__isa_bits} == 64
+Requires:       %{name}-sim%{?_isa} = %{version}-%{release}
+%endif
 
 %description devel
-Headers, libraries and pkg-config files of libblixard and libblixard-client.
+Headers, libraries and pkg-config files of libblixard, libblixard-client and libblixard-sim.
 
 %package -n blixard
 Summary:        Replicated store and service placement for small clusters
@@ -34,7 +45,7 @@ The command that creates, runs and operates a cluster, with its units.
 %autosetup
 
 %build
-%meson -Dtests=false -Dbench=false -Dexamples=false -Dsystemdsystemunitdir=%{_unitdir}
+%meson -Dsim=auto -Dtests=false -Dbench=false -Dexamples=false -Dsystemdsystemunitdir=%{_unitdir}
 %meson_build
 
 %install
@@ -54,7 +65,14 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 
 %files
 %license LICENSE
-%{_libdir}/libblixard*.so.*
+%{_libdir}/libblixard.so.*
+%{_libdir}/libblixard-client.so.*
+
+%if 0%{?__isa_bits} == 64
+%files sim
+%license LICENSE
+%{_libdir}/libblixard-sim.so.*
+%endif
 
 %files devel
 %{_includedir}/blixard
