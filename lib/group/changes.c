@@ -341,6 +341,28 @@ void blx__changes_make(
 
 /* ---- leadership ------------------------------------------------------- */
 
+/* Returns the connected voter with the longest log; 0: none. libraft would also choose a voter that
+ * is down, and choose it again after each timeout. */
+static uint64_t best_voter(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	uint64_t match = 0;
+	uint64_t id = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+		uint64_t has = blx__raft_match(group->raft, member->id);
+
+		if (member->id != group->identity->id && member->role == BLX__VOTER &&
+			has > match && blx__peers_connected(group->peers, member->id)) {
+			match = has;
+			id = member->id;
+		}
+	}
+	return id;
+}
+
 int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 {
 	int rv;
@@ -349,7 +371,7 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 		return BLX_EBUSY;
 	}
 	blx__read_lease_bar(&group->read_lease);
-	rv = blx__raft_transfer(group->raft, id);
+	rv = blx__raft_transfer(group->raft, id != 0 ? id : best_voter(group));
 	if (rv != 0) {
 		return rv == RAFT_NOTLEADER ? BLX_ENOTLEADER : BLX_EINVAL;
 	}

@@ -27,6 +27,9 @@ static struct {
 	void *change_data;
 	char server[BLX__SERVER_TEXT_SIZE]; /* the text that raft is to have */
 	uint64_t leader;
+	uint64_t down;       /* a member that is not connected */
+	uint64_t matches[6]; /* by id */
+	uint64_t transferee;
 } world;
 
 static struct blx__request request;
@@ -86,8 +89,14 @@ int blx__raft_update(
 int blx__raft_transfer(struct blx__raft *raft, uint64_t id)
 {
 	(void)raft;
-	(void)id;
+	world.transferee = id;
 	return 0;
+}
+
+uint64_t blx__raft_match(const struct blx__raft *raft, uint64_t id)
+{
+	(void)raft;
+	return world.matches[id];
 }
 
 bool blx__raft_transferring(const struct blx__raft *raft)
@@ -159,8 +168,7 @@ uint64_t blx__known_instance(const struct blx__known *known, uint64_t id)
 bool blx__peers_connected(const struct blx__peers *peers, uint64_t id)
 {
 	(void)peers;
-	(void)id;
-	return world.connected;
+	return world.connected && id != world.down;
 }
 
 bool blx__joins_end(struct blx__joins *joins, const char *name)
@@ -281,6 +289,17 @@ Test(changes, a_change_that_times_out_in_raft_may_be_applied, .init = begin, .fi
 		cr_assert_eq(outcome, BLX_OUTCOME_UNKNOWN, "operation %u", (unsigned)asked[i].op);
 		change_end(0);
 	}
+}
+
+Test(changes, a_transfer_to_anyone_chooses_the_connected_voter_with_the_longest_log, .init = begin,
+	.fini = end)
+{
+	blx__members_add(&world.group.members, 4, BLX__VOTER, "n4", "127.0.0.1:4");
+	blx__members_add(&world.group.members, 5, BLX__VOTER, "n5", "127.0.0.1:5");
+	memcpy(world.matches, (uint64_t[]){0, 9, 9, 9, 7, 8}, sizeof world.matches);
+	world.down = 2;
+	cr_assert_eq(blx__changes_transfer_begin(&world.group, 0), 0);
+	cr_assert_eq(world.transferee, 5);
 }
 
 Test(changes, a_transfer_that_times_out_in_raft_may_be_applied, .init = begin, .fini = end)
