@@ -160,6 +160,9 @@ static int add_items(const struct merge *merge, struct blx__image_builder *build
 	while (rv == 0 && line.count > 0) {
 		struct source *source = line.sources[--line.count];
 
+		if (merge->opts->yield != NULL) {
+			merge->opts->yield();
+		}
 		if (cancel != NULL && atomic_load_explicit(cancel, memory_order_relaxed)) {
 			return BLX_ECANCELED;
 		}

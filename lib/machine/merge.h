@@ -25,6 +25,7 @@ struct blx__merge_opts {
 	struct blx__hash_key hash_key; /* for an index; the result does not depend on it */
 	bool is_unsettled;             /* conditions are not checked, and due ones are forgotten */
 	const atomic_bool *cancel;     /* may be NULL */
+	void (*yield)(void);           /* called between items; may be NULL */
 };
 
 /* BLX_EPROTO: the images are no cut. BLX_ECANCELED, BLX_ENOMEM. */

@@ -11,6 +11,7 @@
 #include "machine/merge.h"
 #include "shard/errand.h"
 #include "shard/shards.h"
+#include "sys/fiber.h"
 
 #include <string.h>
 
@@ -318,7 +319,8 @@ static void merge_run(struct blx__work *work)
 	struct blx__cut *cut = work->data;
 	struct blx__merge_opts opts = {.hash_key = system_of(cut->cuts)->env->hash_key,
 		.is_unsettled = cut->is_for_followers,
-		.cancel = &cut->cuts->cancel};
+		.cancel = &cut->cuts->cancel,
+		.yield = blx__fiber_yield};
 	unsigned i;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {

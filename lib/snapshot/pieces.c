@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "sys/fiber.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -66,6 +67,7 @@ static int scan_with(struct scan *scan, struct blx__file *file, uint8_t *data, b
 	while (len == BLX__SNAPSHOT_PIECE_SIZE) {
 		int rv;
 
+		blx__fiber_yield();
 		if (scan->cancel != NULL && atomic_load(scan->cancel)) {
 			return blx__error_set(
 				error, BLX_ECANCELED, "reading %s: canceled", file->path);

@@ -6,6 +6,7 @@
 #include "snapshot/db.h"
 #include "machine/ledger.h"
 #include "snapshot/query_impl.h"
+#include "sys/fiber.h"
 
 #include <string.h>
 
@@ -46,6 +47,7 @@ bool blx__query_must_stop(struct blx__query_guard *guard)
 {
 	const struct blx__query_opts *opts = guard->opts;
 
+	blx__fiber_yield();
 	/* This is the memory of the whole process, including the host's own use of SQLite. The
 	 * limit is therefore well above what a statement needs. */
 	if (sqlite3_memory_used() - guard->memory_begin > BLX__QUERY_MEMORY_MAX) {

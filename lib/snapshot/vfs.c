@@ -2,6 +2,7 @@
 #include "snapshot/vfs.h"
 
 #include "base/assert.h"
+#include "sys/fiber.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +43,7 @@ static int fail(struct blx__vfs *vfs, const blx_error *error, int code)
 
 bool blx__vfs_cancelled(struct blx__vfs *vfs)
 {
+	blx__fiber_yield();
 	if (vfs->ctl->cancel == NULL || !atomic_load(vfs->ctl->cancel)) {
 		return false;
 	}

@@ -36,7 +36,7 @@ int blx__vfs_init(struct blx__vfs *vfs, const struct blx__snapshot_ctl *ctl, blx
 /* Call this after the database is closed. */
 void blx__vfs_finish(struct blx__vfs *vfs);
 
-/* True if the caller has canceled. Stores the cancel in vfs->error. */
+/* True if the caller has canceled. Stores the cancel in vfs->error. May pause (sys/fiber.h). */
 bool blx__vfs_cancelled(struct blx__vfs *vfs);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/uv_env.h"
 
 #include <pthread.h>
 
@@ -34,7 +35,8 @@ static bool ask_loop(const struct blx__far_end *claim, void *data)
 	struct blx__tls_step *step = data;
 	bool is_accepted;
 
-	if (pthread_equal(pthread_self(), step->caller)) { /* the env could start no thread */
+	/* The loop runs this step if the env has no threads, or could start none. */
+	if (blx__uv_env_is_threadless(step->env) || pthread_equal(pthread_self(), step->caller)) {
 		return step->judge.accepts(claim, step->judge.data);
 	}
 	if (step->claim.kind != BLX__FAR_UNKNOWN) {

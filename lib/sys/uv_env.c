@@ -153,6 +153,38 @@ static bool has_due(struct blx__uv *uv)
 	return due;
 }
 
+/* Returns whether the loop itself has works to run. */
+static bool has_works(const struct blx__uv *uv)
+{
+	unsigned i;
+
+	for (i = 0; uv->threads != BLX__UV_THREADS_ALL && i < BLX__QUEUE_COUNT; i++) {
+		if (!blx__list_empty(&uv->workers[i].pending)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Runs one work or slice of each queue, so that no queue starves another, or the sockets. */
+static void works_turn(struct blx__uv *uv)
+{
+	static const char *const doings[BLX__QUEUE_COUNT] = {
+		"disk", "slice", "slice", "host", "handshake"};
+	unsigned i;
+
+	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
+		struct blx__work *work;
+
+		(void)blx__env_does(&uv->env, doings[i]);
+		work = blx__worker_turn(&uv->workers[i]);
+		if (work != NULL) {
+			(void)blx__env_does(&uv->env, "work");
+			work->done(work);
+		}
+	}
+}
+
 /* Runs a few rounds, because most chains of posts end within three. Each post that is left
  * costs another look at the sockets. */
 static void posts_settle(struct blx__uv *uv)
@@ -210,7 +242,7 @@ static void on_prepare(uv_prepare_t *prepare)
 	bool more;
 
 	posts_settle(uv);
-	more = has_due(uv);
+	more = has_due(uv) || has_works(uv);
 	if (more != uv->idling) {
 		uv->idling = more;
 		(void)(more ? uv_idle_start(&uv->idle, on_idle) : uv_idle_stop(&uv->idle));
@@ -316,6 +348,29 @@ static const struct blx__env_ops uv_ops = {
 	.run_two = blx__thread_run_two,
 };
 
+static const struct blx__env_ops threadless_ops = {
+	.mono_ns = uv_mono_ns,
+	.wall_ms = uv_wall_ms,
+	.random_u64 = uv_random_u64,
+	.timer_start = uv_timer_start_ns,
+	.timer_stop = uv_timer_stop_it,
+	.post = uv_post,
+	.submit = uv_submit,
+};
+
+void blx__uv_env_limit_threads(struct blx__env *env, enum blx__uv_threads threads)
+{
+	PRE(threads != BLX__UV_THREADS_ALL);
+
+	blx__uv_of(env)->threads = threads;
+	env->ops = &threadless_ops;
+}
+
+bool blx__uv_env_is_threadless(const struct blx__env *env)
+{
+	return env->ops == &threadless_ops;
+}
+
 /* ---- create, run and destroy ----------------------------------------------------- */
 
 static int handles_init(struct blx__uv *uv)
@@ -394,6 +449,9 @@ void blx__uv_env_destroy(struct blx__env *env)
 	PRE(uv->streams == 0);
 	PRE(is_ours(uv));
 
+	while (has_works(uv)) {
+		works_turn(uv); /* steps of handshakes that were canceled */
+	}
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
 		blx__worker_finish(&uv->workers[i]);
 	}
@@ -437,7 +495,11 @@ void blx__uv_env_run(struct blx__env *env)
 
 	run_begin(uv);
 	while (!atomic_load(&uv->stop)) {
-		(void)uv_run(&uv->loop, UV_RUN_DEFAULT);
+		(void)uv_run(&uv->loop,
+			uv->threads == BLX__UV_THREADS_ALL ? UV_RUN_DEFAULT : UV_RUN_ONCE);
+		if (has_works(uv)) {
+			works_turn(uv);
+		}
 	}
 	atomic_store(&uv->stop, false);
 	run_end(uv);
@@ -465,22 +527,33 @@ int blx__uv_env_timeout_ms(struct blx__env *env)
 {
 	struct blx__uv *uv = blx__uv_of(env);
 
-	if (has_due(uv)) {
+	if (has_due(uv) || has_works(uv)) {
 		return 0;
 	}
 	uv_update_time(&uv->loop);
 	return uv_backend_timeout(&uv->loop);
 }
 
-void blx__uv_env_process(struct blx__env *env)
+static void process_ready(struct blx__uv *uv)
 {
-	struct blx__uv *uv = blx__uv_of(env);
 	unsigned rounds = 0;
 
-	run_begin(uv);
 	do {
 		(void)uv_run(&uv->loop, UV_RUN_NOWAIT);
 	} while (has_due(uv) && ++rounds < PROCESS_ROUNDS);
+}
+
+/* Messages go out before the works, so that other members write while this one does. */
+void blx__uv_env_process(struct blx__env *env)
+{
+	struct blx__uv *uv = blx__uv_of(env);
+
+	run_begin(uv);
+	process_ready(uv);
+	if (has_works(uv)) {
+		works_turn(uv);
+		process_ready(uv);
+	}
 	run_end(uv);
 }
 

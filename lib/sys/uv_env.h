@@ -17,6 +17,19 @@
 
 int blx__uv_env_create(struct blx__env **ret_env, blx_error *error);
 
+/* Which threads an env may start. Without workers, the loop runs the works. */
+enum blx__uv_threads {
+	BLX__UV_THREADS_ALL = 0,
+	BLX__UV_THREADS_LOOKUP, /* only those of libuv, if an address has a name */
+	BLX__UV_THREADS_NONE    /* a connection to a name fails */
+};
+
+/* Call before the first work. */
+void blx__uv_env_limit_threads(struct blx__env *env, enum blx__uv_threads threads);
+
+/* ANY THREAD, any env. Returns whether blx__uv_env_limit_threads() took its workers. */
+bool blx__uv_env_is_threadless(const struct blx__env *env);
+
 /* Call when nothing of the env is in use: all streams, listeners and works have ended. Joins
  * the worker threads. */
 void blx__uv_env_destroy(struct blx__env *env);

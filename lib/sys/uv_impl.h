@@ -6,15 +6,18 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "sys/env.h"
+#include "sys/fiber.h"
 #include "sys/stalls.h"
 #include "sys/stream.h"
+#include "sys/uv_env.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <uv.h>
 
-/* A thread that runs works one after the other. It starts with the first work. */
+/* A thread that runs works one after the other. It starts with the first work. In an env
+ * without threads the loop runs them, and a work stays pending until it has ended. */
 struct blx__worker {
 	struct blx__uv *uv;
 	pthread_t thread;
@@ -23,6 +26,7 @@ struct blx__worker {
 	struct blx__list pending; /* under lock */
 	bool started;             /* loop thread */
 	bool ending;              /* under lock */
+	struct blx__fiber *fiber; /* owned; for long works without a thread; may be NULL */
 };
 
 struct blx__uv {
@@ -38,6 +42,8 @@ struct blx__uv {
 	uint64_t armed_ns;      /* when the uv timer fires; UINT64_MAX: it does not run */
 	struct blx__post rearm; /* starts it again after it fired; armed_ns is 0 until then */
 	bool idling;
+	enum blx__uv_threads threads;
+	bool has_refused_name;
 
 	pthread_mutex_t lock;
 	struct blx__list posts;    /* under lock */
@@ -68,6 +74,9 @@ void blx__uv_wake(struct blx__uv *uv);
 
 int blx__worker_init(struct blx__worker *worker, struct blx__uv *uv);
 void blx__worker_submit(struct blx__worker *worker, struct blx__work *work, const char *name);
+/* For an env without threads. Runs the first work, or a slice of it. Returns the work if it has
+ * ended; the caller then calls its done(). */
+struct blx__work *blx__worker_turn(struct blx__worker *worker);
 /* Joins the thread. Nothing may be pending. */
 void blx__worker_finish(struct blx__worker *worker);
 

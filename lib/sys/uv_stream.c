@@ -2,6 +2,7 @@
 #include "sys/uv_stream.h"
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "sys/tcp_far.h"
 #include "sys/thread.h"
@@ -413,6 +414,19 @@ static void on_looked_up(uv_getaddrinfo_t *lookup, int status, struct addrinfo *
 	connect_next(stream, EADDRNOTAVAIL);
 }
 
+/* getaddrinfo() may wait for many seconds, and cannot be paused. */
+static void refuse_name(struct blx__stream *stream)
+{
+	(void)snprintf(stream->text, sizeof stream->text,
+		"connect %s: BLX_NODE_NO_THREADS cannot look up names; use a numeric address",
+		stream->peer);
+	if (!stream->uv->has_refused_name) { /* members retry often, and do not log why */
+		stream->uv->has_refused_name = true;
+		blx__log(BLX__LOG_ERROR, "net", "%s", stream->text);
+	}
+	stream_end(stream, BLX_ECONNECT);
+}
+
 static void look_up(struct blx__stream *stream)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
@@ -421,6 +435,10 @@ static void look_up(struct blx__stream *stream)
 
 	PRE(!stream->looking_up);
 
+	if (stream->uv->threads == BLX__UV_THREADS_NONE) {
+		refuse_name(stream);
+		return;
+	}
 	stream->lookup.data = stream;
 	blx__signals_block(&before); /* the first lookup starts libuv's threads */
 	rv = uv_getaddrinfo(&stream->uv->loop, &stream->lookup, on_looked_up, stream->address.host,

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The worker threads. */
+/* The worker threads, and what replaces them in an env without threads. */
 #include "base/assert.h"
 #include "sys/thread.h"
 #include "sys/uv_impl.h"
 
 #include <stddef.h>
+
+/* How long a long work may keep the loop waiting. */
+#define SLICE_NS (2 * BLX__NS_PER_MS)
 
 int blx__worker_init(struct blx__worker *worker, struct blx__uv *uv)
 {
@@ -54,6 +57,10 @@ static void *worker_main(void *data)
 
 void blx__worker_submit(struct blx__worker *worker, struct blx__work *work, const char *name)
 {
+	if (worker->uv->threads != BLX__UV_THREADS_ALL) {
+		blx__list_push_back(&worker->pending, &work->link);
+		return;
+	}
 	if (!worker->started) {
 		worker->started =
 			blx__thread_start(&worker->thread, name, worker_main, worker) == 0;
@@ -73,6 +80,40 @@ void blx__worker_submit(struct blx__worker *worker, struct blx__work *work, cons
 	(void)pthread_cond_signal(&worker->wake);
 }
 
+static void work_run(void *data)
+{
+	struct blx__work *work = data;
+
+	work->run(work);
+}
+
+static bool has_long_works(const struct blx__worker *worker)
+{
+	const struct blx__worker *all = worker->uv->workers;
+
+	return worker == &all[BLX__QUEUE_WORK] || worker == &all[BLX__QUEUE_READ];
+}
+
+struct blx__work *blx__worker_turn(struct blx__worker *worker)
+{
+	struct blx__work *work;
+
+	PRE(worker->uv->threads != BLX__UV_THREADS_ALL);
+
+	if (blx__list_empty(&worker->pending)) {
+		return NULL;
+	}
+	work = blx__container_of(worker->pending.next, struct blx__work, link);
+	if (worker->fiber == NULL && has_long_works(worker)) {
+		worker->fiber = blx__fiber_create();
+	}
+	if (!blx__fiber_run(worker->fiber, work_run, work, SLICE_NS)) {
+		return NULL;
+	}
+	blx__list_remove(&work->link);
+	return work;
+}
+
 void blx__worker_finish(struct blx__worker *worker)
 {
 	if (worker->started) {
@@ -83,6 +124,7 @@ void blx__worker_finish(struct blx__worker *worker)
 		(void)pthread_join(worker->thread, NULL);
 	}
 	POST(blx__list_empty(&worker->pending)); /* done() follows for each work */
+	blx__fiber_destroy(worker->fiber);
 	(void)pthread_mutex_destroy(&worker->lock);
 	(void)pthread_cond_destroy(&worker->wake);
 }
