@@ -261,6 +261,7 @@ int blx__join(const struct blx__join_opts *opts, struct blx__buf *ret_answer, bl
 	if (rv != 0) {
 		return rv;
 	}
+	blx__uv_env_limit_threads(env, BLX__UV_THREADS_LOOKUP); /* the caller waits anyway */
 	if (opts->key != NULL) {
 		struct blx__tls_texts texts = {.key = opts->key->text};
 

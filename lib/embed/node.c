@@ -200,6 +200,19 @@ static int open_units(const blx_node_opts *opts, blx_node *node, blx_error *erro
 	return rv;
 }
 
+static int flags_check(uint32_t flags, blx_error *error)
+{
+	if ((flags & BLX_NODE_NO_THREADS) != 0 && (flags & BLX_NODE_SERVICES) != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"create a member: BLX_NODE_SERVICES needs threads and child processes; use "
+			"BLX_NODE_HOST_LOOP instead of BLX_NODE_NO_THREADS");
+	}
+	return blx__flags_check(flags,
+		BLX_NODE_HOST_LOOP | BLX_NODE_INSECURE_TRANSPORT | BLX_NODE_LEASE_READS |
+			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS,
+		"blx_node_opts", BLX_OUTCOME_NONE, error);
+}
+
 int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_error *error)
 {
 	BLX__ENTER(error);
@@ -211,10 +224,7 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 	if (BLX__OPTS(&opts, user_opts, BLX_NODE_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	rv = blx__flags_check(opts.flags,
-		BLX_NODE_HOST_LOOP | BLX_NODE_INSECURE_TRANSPORT | BLX_NODE_LEASE_READS |
-			BLX_NODE_SERVICES,
-		"blx_node_opts", BLX_OUTCOME_NONE, error);
+	rv = flags_check(opts.flags, error);
 	if (rv != 0) {
 		return rv;
 	}
@@ -227,10 +237,13 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	}
 	blx__api_node_init(node);
-	node->host_loop = (opts.flags & BLX_NODE_HOST_LOOP) != 0;
+	node->host_loop = (opts.flags & (BLX_NODE_HOST_LOOP | BLX_NODE_NO_THREADS)) != 0;
 	node->on_change = opts.on_change;
 	node->data = opts.data;
 	rv = blx__uv_env_create(&node->env, error);
+	if (rv == 0 && (opts.flags & BLX_NODE_NO_THREADS) != 0) {
+		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
+	}
 	if (rv == 0) {
 		rv = open_tls(&opts, node, error);
 	}

@@ -19,6 +19,7 @@
 #include "client/client.h"
 #include "store/json.h"
 #include "sys/thread.h"
+#include "sys/uv_env.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -323,10 +324,16 @@ static blx_lease *lease_create(blx_client *client, const blx_lease_opts *opts)
 int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t timeout_ms,
 	blx_lease **ret_lease, blx_error *error)
 {
-	blx_lease *lease = lease_create(client, opts);
 	uint64_t began_ns = blx__client_now_ns();
+	blx_lease *lease;
 	int rv;
 
+	if (blx__uv_env_is_threadless(client->desk->env)) {
+		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
+			"lease: its renewal needs a thread, and the member has "
+			"BLX_NODE_NO_THREADS; use blx_lease_grant() and blx_lease_renew()");
+	}
+	lease = lease_create(client, opts);
 	if (lease == NULL) {
 		return blx__error_set_write(
 			error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED, "lease: out of memory");
