@@ -25,7 +25,7 @@ if grep -q 'define RAFT_VERSION_NUMBER' /usr/include/raft.h; then
 else
 	other='*_022.c'
 fi
-others=(! -name "$other")
+others=(! -name "$other" ! -name glib.c) # the headers of GLib fit one target only
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
