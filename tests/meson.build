@@ -20,6 +20,7 @@ if get_option('b_sanitize') == 'none'
   subdir('abi')
   subdir('consumer')
   subdir('cost')
+  subdir('loops')
 endif
 if with_cli
   subdir('cli')
