@@ -99,7 +99,8 @@ class Api:
         """The strictest rule of the handles that it takes."""
         if function["name"] in rules.THREADS:
             return rules.THREADS[function["name"]]
-        handles = [p for p in function["params"] if p["base"] in self.handles and p["pointers"] == 1]
+        handles = [p for p in function["params"]
+                   if p["base"] in self.handles and p["pointers"] == 1]
         found = {rules.THREADS_OF_HANDLE.get(p["base"]) for p in handles}
         if None in found:
             return None
@@ -143,7 +144,8 @@ class Api:
         return {"format": FORMAT, "version": found.values["BLX_VERSION_STRING"],
                 "common_errors": rules.COMMON_ERRORS,
                 **{part: getattr(found, part) for part in (
-                    "headers", "constants", "enums", "handles", "structs", "callbacks", "functions")}}
+                    "headers", "constants", "enums", "handles", "structs", "callbacks",
+                    "functions")}}
 
 
 def describe(root):

@@ -119,7 +119,8 @@ class Headers:
             fields = [{**self.variable(field), "doc": doc} for field, doc in members(match[2], ";")]
             self.structs.append({"name": match[1], **about, "fields": fields})
         elif match := re.fullmatch(r"enum (blx_\w+) \{(.*)\};", code, re.S):
-            values = [{**self.enumerator(value), "doc": doc} for value, doc in members(match[2], ",")]
+            values = [{**self.enumerator(value), "doc": doc}
+                      for value, doc in members(match[2], ",")]
             self.enums.append({"name": match[1], **about, "values": values})
         else:
             raise ValueError(f'cannot read "{line}"')

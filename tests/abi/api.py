@@ -33,7 +33,7 @@ def gaps(api):
         for param in function["params"]:
             params.add((function["name"], param["name"]))
             if None in (param["direction"], param["ownership"], param.get("free", "")):
-                yield f"{function['name']} needs a rule for {param['name']} in bindings/api/rules.py"
+                yield f"{function['name']}: {param['name']} needs a rule in bindings/api/rules.py"
     for handle in api["handles"]:
         if not handle["free"] or not handle["threads"]:
             yield f"{handle['name']} needs a rule in bindings/api/rules.py"

@@ -107,7 +107,7 @@ class Interpreter:
         if self.verdict is None:
             self.process.stdin.close()
             status = self.process.wait(ANSWER_TIMEOUT_S)
-            self.verdict = f"FAILED: exit status {status}" if status else f"{self.steps} steps passed"
+            self.verdict = f"FAILED: exit {status}" if status else f"{self.steps} steps passed"
         print(f"{self.name}: {self.verdict}")
 
 
