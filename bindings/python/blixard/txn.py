@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Transactions: guards and operations that are applied at one revision, or not at all."""
+import contextlib
+import ctypes
+import json
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from . import ffi
+from ._convert import Data, data, text, unsigned
+from .errors import Outcome, error_of
+from .ffi import lib
+from .held import HeldLock
+
+
+class Txn:
+    """A list of guards and operations. Each method adds one, and returns the transaction:
+
+        client.commit(Txn().if_value("/a", b"1").put("/a", b"2").otherwise().get("/a"))
+
+    It needs no release, and may be committed more than once.
+    """
+
+    def __init__(self) -> None:
+        self._steps: list[Callable[[ctypes.c_void_p], object]] = []
+
+    def _add(self, function: Any, *arguments: object) -> "Txn":
+        self._steps.append(lambda txn: function(txn, *arguments))
+        return self
+
+    def if_absent(self, path: str) -> "Txn":
+        return self._add(lib.blx_txn_if_absent, text(path))
+
+    def if_exists(self, path: str) -> "Txn":
+        return self._add(lib.blx_txn_if_exists, text(path))
+
+    def if_value(self, path: str, value: Data) -> "Txn":
+        return self._add(lib.blx_txn_if_value, text(path), *data(value))
+
+    def if_revision(self, path: str, revision: int) -> "Txn":
+        """The last change of the value was at this revision. 0: it has no value."""
+        return self._add(lib.blx_txn_if_revision, text(path), unsigned(revision))
+
+    def if_version(self, path: str, version: int) -> "Txn":
+        return self._add(lib.blx_txn_if_version, text(path), unsigned(version))
+
+    def if_fields(self, path: str, fields: Mapping[str, object]) -> "Txn":
+        """The value is a JSON object that has these fields."""
+        return self._add(lib.blx_txn_if_fields, text(path), text(json.dumps(dict(fields))))
+
+    def if_held(self, lock: HeldLock) -> "Txn":
+        """This holder still has the lock, by its fencing token."""
+        return self.if_revision(lock.path, lock.fence)
+
+    def if_any(self, guards: "Txn") -> "Txn":
+        """At least one guard of another transaction holds."""
+        return self._group(lib.blx_txn_if_any, guards)
+
+    def if_all(self, guards: "Txn") -> "Txn":
+        return self._group(lib.blx_txn_if_all, guards)
+
+    def if_none(self, guards: "Txn") -> "Txn":
+        return self._group(lib.blx_txn_if_none, guards)
+
+    def _group(self, begin: Any, guards: "Txn") -> "Txn":
+        self._add(begin)._steps.extend(guards._steps)
+        return self._add(lib.blx_txn_end)
+
+    def put(self, path: str, value: Data, *, lease: int | None = None) -> "Txn":
+        """With the id of a lease: also guards that it exists, and binds the value to it."""
+        if lease is None:
+            return self._add(lib.blx_txn_put, text(path), *data(value))
+        return self._add(lib.blx_txn_put_leased, text(path), *data(value), unsigned(lease))
+
+    def delete(self, path: str, *, tree: bool = False) -> "Txn":
+        return self._add(lib.blx_txn_delete_tree if tree else lib.blx_txn_delete, text(path))
+
+    def get(self, path: str) -> "Txn":
+        return self._add(lib.blx_txn_get, text(path))
+
+    def otherwise(self) -> "Txn":
+        """The operations after this are applied if a guard does not hold."""
+        return self._add(lib.blx_txn_else)
+
+    @contextlib.contextmanager
+    def _built(self) -> Iterator[ctypes.c_void_p]:
+        """The library remembers the first step that fails, and the commit reports it."""
+        txn = ctypes.c_void_p()
+        if lib.blx_txn_create(txn) < 0:
+            error = error_of(ffi.BLX_ENOMEM)
+            error.outcome = Outcome.NOT_APPLIED
+            raise error
+        try:
+            for step in self._steps:
+                step(txn)
+            yield txn
+        finally:
+            lib.blx_txn_free(txn)
