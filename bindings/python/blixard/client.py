@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The blocking client. Any number of threads may use one."""
+import concurrent.futures
+import math
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from typing import Concatenate, ParamSpec, TypeVar
+
+from . import _opening, _requests, ffi
+from ._convert import Data, File, ms
+from ._handle import Handle
+from ._requests import Request
+from .errors import Closed, Timeout
+from .held import Grant, Held, HeldLease, HeldLock
+from .results import Event
+
+P = ParamSpec("P")
+T = TypeVar("T")
+H = TypeVar("H", bound="_Releasing")
+
+# A watch returns to Python this often, so that it notices a signal or a close().
+_SLICE_MS = 100
+
+
+class Watch:
+    """The changes that match a pattern, each once and in order. Iterating waits for them without
+    limit, and ends when the watch or its client is closed."""
+
+    def __init__(self, stream: _opening.Stream) -> None:
+        self._stream = stream
+
+    def next(self, timeout: float = math.inf) -> Event:
+        """Waits for an event. After Timeout the watch continues. Compacted ends it."""
+        left_ms = ms(timeout)
+        while left_ms > 0:
+            event = self._stream.take(min(left_ms, _SLICE_MS))
+            if event is not None:
+                return event
+            left_ms -= 0 if timeout == math.inf else _SLICE_MS
+        raise Timeout(ffi.BLX_ETIMEOUT, f"watch: no event within {timeout} s")
+
+    @property
+    def position(self) -> str:
+        """The start of another watch that reports exactly the later events."""
+        return self._stream.position()
+
+    def close(self) -> None:
+        self._stream.handle.close()
+
+    def __iter__(self) -> "Watch":
+        return self
+
+    def __next__(self) -> Event:
+        try:
+            return self.next()
+        except Closed:
+            raise StopIteration from None
+
+    def __enter__(self) -> "Watch":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class _Releasing(Held):
+    def wait_lost(self, timeout: float = math.inf) -> bool:
+        """Waits until it is lost or released. False: it is still held after the timeout."""
+        return self._grant.handle.is_inherited or bool(concurrent.futures.wait(
+            [self._grant.ended], None if timeout == math.inf else timeout).done)
+
+    def release(self) -> None:
+        """Revokes the lease. If the cluster is unreachable, it expires instead."""
+        self._grant.handle.close()
+
+    def __enter__(self: H) -> H:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+
+class Lease(HeldLease, _Releasing):
+    """A lease that is renewed until release()."""
+
+
+class Lock(HeldLock, _Releasing):
+    """A lock or an election that was won. Its holder may be paused for longer than its lease, so
+    guard each write with Txn.if_held(), and give fence to other systems."""
+
+
+def _blocking(make: Callable[P, Request[T]]) -> Callable[Concatenate["Client", P], T]:
+    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return make(*args, **kwargs).wait(self._handle)
+
+    _requests.as_method(method, make)
+    return method
+
+
+class Client:
+    """A connection to a cluster, by connect() or from a Node. Durations are seconds, and a timeout
+    of None is 5 s."""
+
+    def __init__(self, handle: Handle) -> None:
+        self._handle = handle
+
+    get = _blocking(_requests.get)
+    get_many = _blocking(_requests.get_many)
+    children = _blocking(_requests.children)
+    sql = _blocking(_requests.sql)
+    put = _blocking(_requests.put)
+    put_if_absent = _blocking(_requests.put_if_absent)
+    cas = _blocking(_requests.cas)
+    cas_revision = _blocking(_requests.cas_revision)
+    delete = _blocking(_requests.delete)
+    commit = _blocking(_requests.commit)
+    lease_grant = _blocking(_requests.lease_grant)
+    lease_renew = _blocking(_requests.lease_renew)
+    lease_revoke = _blocking(_requests.lease_revoke)
+    elected = _blocking(_requests.elected)
+    status = _blocking(_requests.status)
+    health = _blocking(_requests.health)
+    call = _blocking(_requests.call)
+    wait_ready = _blocking(_requests.wait_ready)
+
+    def watch(self, pattern: str, *, start: int | str | None = None, previous: bool = False,
+              progress: float | None = None, timeout: float | None = None) -> Watch:
+        """Watches a path or a pattern, such as "/app/**". start is the first revision to report, or
+        the position of an earlier watch; None: from now on. With previous, events have the previous
+        value. With progress, an event of that kind follows after these seconds without a change."""
+        return Watch(_opening.watch(self._handle, pattern, start, previous, progress,
+                                    timeout).wait(self._handle))
+
+    def lease(self, ttl: float | None = None, *, holder: str | None = None,
+              timeout: float | None = None) -> Lease:
+        """Grants a lease for ttl seconds, 10 by default, and renews it in the background."""
+        return Lease(self._acquire(_opening.lease(self._handle, ttl, holder, timeout)))
+
+    def lock(self, name: str, *, ttl: float | None = None, holder: str | None = None,
+             timeout: float | None = math.inf) -> Lock:
+        """Waits for a lock. Raises Timeout if another holder keeps it."""
+        return Lock(self._acquire(_opening.lock(self._handle, name, None, ttl, holder, timeout)))
+
+    def elect(self, name: str, value: Data, *, ttl: float | None = None, holder: str | None = None,
+              timeout: float | None = math.inf) -> Lock:
+        """Waits to win an election. elected() then returns value to everyone."""
+        return Lock(self._acquire(_opening.lock(self._handle, name, value, ttl, holder, timeout)))
+
+    def _acquire(self, request: Request[Grant]) -> Grant:
+        """Waits in Python, where a signal or a close() can end the wait."""
+        pending = request.begin(self._handle)
+        try:
+            return pending.future.result()
+        except BaseException:
+            pending.cancel()
+            if pending.future.exception() is None:
+                pending.future.result().handle.close()
+            raise
+
+    def pointer(self) -> AbstractContextManager[int]:
+        """Gives the blx_client to a with statement, for the functions of blixard.ffi."""
+        return self._handle.hold()
+
+    def close(self) -> None:
+        """Waits for the calls of other threads, and closes the watches, leases and locks."""
+        self._handle.close()
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
+            zone: str | None = None, timeout: float | None = None) -> Client:
+    """Connects to a member: "unix:PATH", or "tls://HOST:PORT" with credentials. Several addresses
+    have commas between them; None: those in the credentials. With a root, the client sees only what
+    is below that path."""
+    return Client(_opening.client(address, root, credentials, zone, timeout))
