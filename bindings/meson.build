@@ -7,3 +7,15 @@ api_json = custom_target('api.json', output: 'api.json',
   depend_files: [public_headers, sim_headers, files('api/headers.py', 'api/rules.py', '../lib/libblixard.sym',
     '../lib/libblixard-client.sym', '../lib/libblixard-sim.sym', '../docs/symbols-in-versions')],
   install: true, install_dir: get_option('datadir') / 'blixard', install_tag: 'devel')
+
+# The package for Python, which pip installs: see python/README.md.
+python_sources = []
+foreach name : ['__init__', '_convert', '_handle', '_library', '_opening', '_pending', '_requests',
+  'aio', 'client', 'errors', 'held', 'node', 'results', 'txn']
+  python_sources += files('python/blixard' / name + '.py')
+endforeach
+python_wheel = custom_target('python-wheel',
+  output: 'blixard-@0@-py3-none-any.whl'.format(meson.project_version()),
+  command: [python3, files('python/backend.py'), '@OUTDIR@'], input: api_json,
+  depend_files: [python_sources, files('python/generate.py', 'python/README.md')],
+  build_by_default: with_tests)
