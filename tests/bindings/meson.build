@@ -3,6 +3,15 @@
 interpreters = []
 interpreter_depends = []
 
+foreach mode : ['blocking', 'asyncio']
+  interpreters += ['--', 'python-' + mode, python3.full_path(), files('interpreter.py'), python_wheel,
+    mode]
+endforeach
+test('bindings-python', python3, args: [files('test_python.py'), python_wheel, link_blixard],
+  suite: 'bindings', timeout: 120)
+test('bindings-python-types', find_program('types.sh'),
+  args: [python_wheel, meson.project_source_root()], suite: 'bindings', timeout: 120)
+
 test('bindings-conformance', find_program('conformance.py'),
   args: [blixard_exe, link_blixard, interpreters], depends: interpreter_depends,
   suite: 'bindings', is_parallel: false, timeout: 120)
