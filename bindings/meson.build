@@ -11,7 +11,7 @@ api_json = custom_target('api.json', output: 'api.json',
 # The package for Python, which pip installs: see python/README.md.
 python_sources = []
 foreach name : ['__init__', '_convert', '_handle', '_library', '_opening', '_pending', '_requests',
-  'aio', 'client', 'errors', 'held', 'node', 'results', 'txn']
+  'aio', 'client', 'errors', 'held', 'node', 'results', 'testing', 'txn']
   python_sources += files('python/blixard' / name + '.py')
 endforeach
 python_wheel = custom_target('python-wheel',

@@ -33,8 +33,10 @@ class Api:
     def __init__(self, root):
         self.found = Headers(root / "include")
         self.since = releases(root)
-        self.libraries = {name: exported(root, name) for name in ("libblixard", "libblixard-client")}
-        self.libraries["libblixard-sim"] = self.libraries["libblixard"] | exported(root, "libblixard-sim")
+        self.libraries = {name: exported(root, name)
+                          for name in ("libblixard", "libblixard-client")}
+        self.libraries["libblixard-sim"] = \
+            self.libraries["libblixard"] | exported(root, "libblixard-sim")
         self.names = {function["name"] for function in self.found.functions}
         self.handles = {handle["name"] for handle in self.found.handles}
         self.structs = {struct["name"] for struct in self.found.structs}

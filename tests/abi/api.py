@@ -56,8 +56,8 @@ def signature(function):
 def promises(api):
     """Yields a line for each thing that a binding has compiled in."""
     for function in api["functions"]:
-        for library in function["libraries"][1:]:
-            yield f"{function['name']} in {library}"
+        if "libblixard-client" in function["libraries"]:
+            yield f"{function['name']} in libblixard-client"
         yield f"{function['name']}{signature(function)}; threads {function['threads']}"
     for callback in api["callbacks"]:
         yield callback["name"] + signature(callback)

@@ -8,7 +8,12 @@ foreach mode : ['blocking', 'asyncio']
     mode]
 endforeach
 test('bindings-python', python3, args: [files('test_python.py'), python_wheel, link_blixard],
-  suite: 'bindings', timeout: 120)
+  depends: link_blixard_client, suite: 'bindings', timeout: 120)
+if with_sim
+  test('bindings-python-testing', python3,
+    args: [files('test_python_testing.py'), python_wheel, link_blixard], depends: lib_blixard_sim,
+    suite: 'bindings', timeout: 120)
+endif
 test('bindings-python-types', find_program('types.sh'),
   args: [python_wheel, meson.project_source_root()], suite: 'bindings', timeout: 120)
 

@@ -321,7 +321,8 @@ class Examples(unittest.TestCase):
         self.assertEqual(node.client.elected("example").data, b"second")
 
     def test_the_readme_runs(self):
-        blocks = (ROOT / "bindings/python/README.md").read_text().split("```python\n")[1:]
+        readme = (ROOT / "bindings/python/README.md").read_text().split("## Tests of your own")[0]
+        blocks = readme.split("```python\n")[1:]
         code = "".join(block.split("```")[0] for block in blocks)
         for before, after in (("unix:/run/blixard/blixard.sock", ADDRESS), ("7420", ports(1)[0]),
                               ("/var/lib/example", f"{work}/readme")):

@@ -10,21 +10,46 @@ import contextlib
 import os
 import threading
 from collections.abc import Callable
+from dataclasses import dataclass
 
 from . import ffi
 from .errors import Closed, Forked, Invalid, Outcome
 
 _changed = threading.Condition()  # guards the fields of all handles
 _roots: dict["Handle", None] = {}  # those without a parent, in the order of their creation
+_of_thread = threading.local()  # virtual: the VirtualTime in which it lives
+
+
+@dataclass(frozen=True, eq=False)
+class VirtualTime:
+    """The clock of a test cluster. It runs only while its thread waits in the library."""
+
+    sleep: Callable[[float], None]
+
+
+def check_time(virtual: VirtualTime | None) -> None:
+    """Refuses a call that would wait for a clock that does not run."""
+    if getattr(_of_thread, "virtual", None) is not virtual:
+        raise Invalid(ffi.BLX_EINVAL, "a test cluster in virtual time is only for the thread that "
+                      "created it, and that thread may use nothing else until it closes the cluster")
+
+
+def any_is_open() -> bool:
+    return any(not handle.is_inherited for handle in list(_roots))
 
 
 class Handle:
     def __init__(self, what: str, pointer: int | None, free: Callable[[int], object],
-                 parent: "Handle | None" = None, free_blocks: bool = True) -> None:
+                 parent: "Handle | None" = None, free_blocks: bool = True,
+                 virtual: VirtualTime | None = None) -> None:
         """The caller must hold the parent."""
         assert pointer
         self._what, self._pointer, self._free, self._free_blocks = what, pointer, free, free_blocks
         self._pid = os.getpid()
+        self.virtual: VirtualTime | None = parent.virtual if parent else virtual
+        self._owns_time = virtual is not None
+        if self._owns_time:
+            _of_thread.virtual = virtual
         self._is_closing = self._is_freed = False
         self._holders: list[int] = []  # threads, once for each call
         self._interrupts: set[Callable[[], object]] = set()
@@ -75,6 +100,7 @@ class Handle:
                 _changed.wait_for(lambda: self._is_freed or not self._is_closing)
             if self._is_freed:
                 return
+            check_time(self.virtual)
             self._is_closing = True
         try:
             self._drain()
@@ -86,6 +112,8 @@ class Handle:
         try:
             self._free(self._pointer)
         finally:
+            if self._owns_time:
+                _of_thread.virtual = None
             with _changed:
                 self._is_freed = True
                 del self._siblings[self]
@@ -115,6 +143,7 @@ class Hold:
         with _changed:
             if handle._is_closing:
                 raise Closed(ffi.BLX_ECANCELED, f"the {handle._what} is closed", self._outcome)
+            check_time(handle.virtual)
             handle._holders.append(threading.get_ident())
         return handle._pointer
 

@@ -2,6 +2,7 @@
 """Finds the shared library, and gives its functions their types."""
 import ctypes
 import os
+from collections.abc import Sequence
 from typing import Any
 
 NAMES = ("libblixard.so.0", "libblixard-client.so.0")
@@ -18,10 +19,9 @@ class Sized(ctypes.Structure):
         super().__init__(ctypes.sizeof(self), **fields)
 
 
-def load() -> ctypes.CDLL:
+def load(names: Sequence[str]) -> ctypes.CDLL:
     reasons = []
-    chosen = os.environ.get("BLIXARD_LIBRARY")
-    for name in [chosen] if chosen else NAMES:
+    for name in names:
         try:
             return ctypes.CDLL(name)
         except OSError as error:
@@ -35,7 +35,14 @@ class Library:
 
     def __init__(self, signatures: dict[str, list[Any]]) -> None:
         self._signatures = signatures
-        self._library = load()
+        chosen = os.environ.get("BLIXARD_LIBRARY")
+        self._library = load([chosen] if chosen else NAMES)
+
+    def switch_to(self, name: str) -> None:
+        """Uses another library, from the directory of the present one. No handle may be open."""
+        self._library = load([os.path.join(os.path.dirname(self._library._name), name)])
+        for function in self._signatures:
+            self.__dict__.pop(function, None)
 
     def __dir__(self) -> list[str]:
         return list(self._signatures)
@@ -46,8 +53,8 @@ class Library:
         try:
             function = self._library[name]
         except AttributeError:
-            raise AttributeError(f"{self._library._name} has no {name}(): it is the library for "
-                                 "clients only, or older than this package") from None
+            raise AttributeError(f"{self._library._name} has no {name}(): it is older than this "
+                                 "package, for clients only, or not for tests") from None
         function.restype, *arguments = self._signatures[name]
         function.argtypes = arguments
         setattr(self, name, function)

@@ -5,7 +5,7 @@ import threading
 
 from . import ffi
 from ._convert import Data, File, data, ms, optional, string, text, unsigned
-from ._handle import Handle
+from ._handle import Handle, check_time
 from ._requests import WRITE, Request
 from .errors import checked, error_of
 from .ffi import lib
@@ -18,6 +18,7 @@ def client(address: str | None, root: str | None, credentials: File | None, zone
     opts = ffi.blx_client_opts(root=optional(root), credentials=optional(credentials),
                                zone=optional(zone), connect_timeout_ms=ms(timeout))
     pointer = ctypes.c_void_p()
+    check_time(None)
     checked(lib.blx_client_open, optional(address), opts, pointer)
     return Handle("client", pointer.value, lib.blx_client_free)
 

@@ -26,7 +26,7 @@ class Pending(Generic[T]):
     def __init__(self, client: Handle, convert: Callable[..., T]) -> None:
         """convert() makes the result from what the callback gets between error and data."""
         self._client, self._convert = client, convert
-        self._op = ctypes.c_void_p()
+        self._op, self._free_op = ctypes.c_void_p(), lib.blx_op_free
         self.future: Future[T] = Future()
         self.future.set_running_or_notify_cancel()
         self.work: Callable[[], object] | None = None  # of a task
@@ -58,9 +58,9 @@ class Pending(Generic[T]):
         else:
             self.future.set_result(result)
 
-    def __del__(self, free: Any = lib.blx_op_free) -> None:
+    def __del__(self) -> None:
         """Only now can no thread call cancel() any more."""
-        free(self._op)
+        self._free_op(self._op)
 
 
 def _on_done(code: int, error: Any, *rest: Any) -> None:

@@ -66,8 +66,15 @@ class Watch:
 class _Releasing(Held):
     def wait_lost(self, timeout: float = math.inf) -> bool:
         """Waits until it is lost or released. False: it is still held after the timeout."""
-        return self._grant.handle.is_inherited or bool(concurrent.futures.wait(
-            [self._grant.ended], None if timeout == math.inf else timeout).done)
+        handle, ended = self._grant.handle, self._grant.ended
+        if handle.is_inherited:
+            return True
+        if handle.virtual is None:
+            concurrent.futures.wait([ended], None if timeout == math.inf else timeout)
+        while handle.virtual and timeout > 0 and not ended.done():
+            handle.virtual.sleep(min(timeout, _SLICE_MS / 1000))
+            timeout -= _SLICE_MS / 1000
+        return ended.done()
 
     def release(self) -> None:
         """Revokes the lease. If the cluster is unreachable, it expires instead."""
@@ -148,6 +155,8 @@ class Client:
 
     def _acquire(self, request: Request[Grant]) -> Grant:
         """Waits in Python, where a signal or a close() can end the wait."""
+        if self._handle.virtual:  # its time passes only in the library
+            return request.wait(self._handle)
         pending = request.begin(self._handle)
         try:
             return pending.future.result()

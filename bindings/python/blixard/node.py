@@ -10,7 +10,7 @@ from typing import Any
 
 from . import ffi
 from ._convert import File, ms, optional, string, text
-from ._handle import Handle
+from ._handle import Handle, check_time
 from .client import Client
 from .errors import checked, error_of
 from .ffi import lib
@@ -45,6 +45,7 @@ def found_from(data_dir: File, bundle: File) -> None:
 
 def join(data_dir: File, token: str, address: str, *, timeout: float | None = None) -> None:
     """Creates the directory of a new member of a running cluster, which has made the token."""
+    check_time(None)
     checked(lib.blx_cluster_join, ffi.blx_join_opts(
         data_dir=optional(data_dir), token=text(token), address=text(address),
         timeout_ms=ms(timeout)))
@@ -72,6 +73,7 @@ class BaseNode:
             listen=optional(listen), zone=optional(zone), election_timeout_ms=ms(election_timeout),
             flags=flags)
         pointer = ctypes.c_void_p()
+        check_time(None)
         checked(lib.blx_node_create, opts, pointer)
         self._handle = Handle("member", pointer.value, lib.blx_node_free)
         self._client = Handle("client", lib.blx_node_client(pointer), lambda _: None, self._handle,
