@@ -49,7 +49,7 @@ class Cluster:
                 f"{work}/keys/{name}.bundle")
             self.members.append(subprocess.Popen(
                 [blixard, "node", "run", "--data-dir", f"{work}/{name}", "--socket",
-                 f"{work}/{name}.sock", "--election-timeout-ms", "500"], stderr=subprocess.DEVNULL))
+                 f"{work}/{name}.sock"], stderr=subprocess.DEVNULL))
             stack.callback(end, self.members[-1])
         run("--socket", f"{work}/n1.sock", "--timeout", "30s", "cluster", "wait")
         self.address = f"unix:{work}/n1.sock"
