@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""api.py SOURCE_ROOT [API_JSON LIBBLIXARD LIBBLIXARD_CLIENT]: api.json describes each exported
+"""api.py SOURCE_ROOT [API_JSON LIBRARY...]: api.json describes each exported
 function completely, and still has each line of api.txt.
 
 Bindings rely on these lines, so a removed or changed symbol fails. An added one passes.
@@ -109,8 +109,8 @@ def main(root, built=None, *libraries):
     promised = known.read_text().splitlines()
     faults = [*gaps(api), *(f"removed or changed: {line}" for line in broken(api, promised)),
               *unnoticed(api, promised)]
-    for name, path in zip(("libblixard", "libblixard-client"), libraries):
-        faults += differences(api, name, path)
+    for path in libraries:
+        faults += differences(api, os.path.basename(path).split(".")[0], path)
     sys.exit("\n".join(faults) or None)
 
 
