@@ -25,7 +25,7 @@ public_headers = files(
   'blixard/vm.h',
   'blixard/watch.h',
 )
-sim_headers = files('blixard/testcluster.h')
+sim_headers = files('blixard/sim.h', 'blixard/testcluster.h')
 if is_alone and with_sim
   install_headers(sim_headers, subdir: 'blixard')
 endif

@@ -10,7 +10,7 @@ THREADS_OF_HANDLE = {
         blx_testcluster blx_units blx_value
     """.split(), "any"),
     **dict.fromkeys("""
-        blx_batch blx_channel blx_place_model blx_place_moves blx_place_plan blx_record blx_sql
+        blx_batch blx_channel blx_place_model blx_place_moves blx_place_plan blx_record blx_sim blx_sql
         blx_txn blx_txn_result blx_watch
     """.split(), "one"),
 }
@@ -32,7 +32,7 @@ INT_RESULTS = {
     **dict.fromkeys(("blx_node_fd", "blx_node_process", "blx_watch_fd"), "value_or_code"),
     **dict.fromkeys("""
         blx_list_more blx_node_timeout_ms blx_record_kind_at blx_record_kind_of blx_sql_next
-        blx_sql_type blx_txn_result_succeeded
+        blx_sql_type blx_sim_continues blx_txn_result_succeeded
     """.split(), "value"),
 }
 

@@ -301,8 +301,7 @@ void blx__lab_init(struct blx__lab *lab, const blx_testcluster_opts *opts, FILE 
 		member_init(lab, i);
 	}
 	for (unsigned i = 0; i < BLX__LAB_CLIENTS; i++) {
-		sim_env_init(
-			&lab->clients[i], &lab->net, BLX_TESTCLUSTER_MEMBERS_MAX + i, "client");
+		sim_env_init(&lab->clients[i], &lab->net, BLX_TESTCLUSTER_MEMBERS_MAX + i, "test");
 	}
 }
 

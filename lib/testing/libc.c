@@ -73,7 +73,21 @@ WRAP(int, clock_nanosleep, clockid_t clock, int flags, const struct timespec *ti
 	return 0;
 }
 
-/* ---- conditions ---- */
+/* ---- mutexes and conditions ---- */
+
+/* The owner may be waiting for its turn. A cache holds its mutex while it opens its watch again. */
+WRAP(int, pthread_mutex_lock, pthread_mutex_t *mutex)
+{
+	int rv;
+
+	if (is_real() || sim_env_current() != NULL) {
+		return __real_pthread_mutex_lock(mutex);
+	}
+	while ((rv = pthread_mutex_trylock(mutex)) == EBUSY) {
+		blx__scheduler_sleep(SIM_MS);
+	}
+	return rv;
+}
 
 static int cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, uint64_t until_ns)
 {

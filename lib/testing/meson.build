@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_testing = static_library('blx-testing',
-  files('cluster.c', 'lab.c', 'libc.c', 'pacer.c', 'scheduler.c', 'testcluster.c'),
+  files('cluster.c', 'faults.c', 'lab.c', 'libc.c', 'pacer.c', 'scheduler.c', 'sim.c', 'testcluster.c',
+    'trial.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_threads, dep_jansson], pic: true,
   build_by_default: false, install: false)
 
@@ -8,6 +9,6 @@ lib_testing = static_library('blx-testing',
 testing_link_args = []
 foreach name : ['clock_gettime', 'clock_nanosleep', 'getentropy', 'getrandom', 'nanosleep',
     'pthread_cond_broadcast', 'pthread_cond_signal', 'pthread_cond_timedwait', 'pthread_cond_wait',
-    'pthread_create', 'pthread_join', 'uv_loop_init']
+    'pthread_create', 'pthread_join', 'pthread_mutex_lock', 'uv_loop_init']
   testing_link_args += '-Wl,--wrap=' + name
 endforeach

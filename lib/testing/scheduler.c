@@ -154,7 +154,7 @@ int blx__scheduler_spawn(blx__thread_create_fn create, pthread_t *ret_thread,
 		return EAGAIN;
 	}
 	strand_init(strand, self->scheduler);
-	strand->host = sim_env_current() != NULL ? sim_env_current() : self->host;
+	strand->host = blx__scheduler_host();
 	strand->run = run;
 	strand->data = data;
 	rv = create(&strand->thread, attr, strand_run, strand);
@@ -243,4 +243,9 @@ bool blx__scheduler_is_root(void)
 void blx__scheduler_move(struct sim_env *host)
 {
 	self->host = host;
+}
+
+struct sim_env *blx__scheduler_host(void)
+{
+	return sim_env_current() != NULL ? sim_env_current() : self->host;
 }

@@ -56,6 +56,9 @@ bool blx__scheduler_is_root(void);
 /* The calling thread, and those that it starts from now on, stand still while host is paused. */
 void blx__scheduler_move(struct sim_env *host);
 
+/* Returns the host that the calling code runs on. NULL: it is the test itself. */
+struct sim_env *blx__scheduler_host(void);
+
 /* Waits for a signal of the object, or until that time of the world. Returns whether there is a
  * signal. No time passes inside an event, so there it returns false at once. */
 bool blx__scheduler_wait(const void *object, uint64_t until_ns);
