@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # These use libblixard-sim as a program does.
 test('unit-testing',
-  executable('test-testing', files('test_testcluster.c'),
+  executable('test-testing', files('test_sim.c', 'test_testcluster.c'),
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_threads]),
   suite: 'unit', timeout: 120)
+if with_examples and get_option('b_sanitize') == 'none'
+  test('example-testcluster', examples['testcluster'], suite: 'sim')
+  test('example-fencing', find_program('examples.sh'), args: examples['fencing'], suite: 'sim',
+    timeout: 120)
+endif
