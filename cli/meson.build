@@ -48,5 +48,5 @@ if get_option('docs')
   install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
     '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions',
     '../docs/microvm-runners.md', '../docs/microvms.md', '../docs/regions.md',
-    '../docs/shards.md', '../docs/embedding.md', install_dir: doc_dir)
+    '../docs/shards.md', '../docs/testing.md', '../docs/embedding.md', install_dir: doc_dir)
 endif
