@@ -19,3 +19,7 @@ python_wheel = custom_target('python-wheel',
   command: [python3, files('python/backend.py'), '@OUTDIR@'], input: api_json,
   depend_files: [python_sources, files('python/generate.py', 'python/README.md')],
   build_by_default: with_tests)
+
+# The C interface for LuaJIT: see lua/README.md.
+lua_api = custom_target('lua-api', output: 'blixard_api.lua', input: api_json,
+  command: [python3, files('lua/generate.py'), '@INPUT@', '@OUTPUT@'], build_by_default: with_tests)
