@@ -1,0 +1,3 @@
+module blixard
+
+go 1.19
