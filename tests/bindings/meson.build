@@ -17,6 +17,58 @@ endif
 test('bindings-python-types', find_program('types.sh'),
   args: [python_wheel, meson.project_source_root()], suite: 'bindings', timeout: 120)
 
+# A binding whose toolchain is missing is left out. scripts/deps installs them all.
+bindings_dir = meson.project_source_root() / 'bindings'
+library_dir = meson.project_build_root() / 'lib'
+with_member = find_program('with_member.sh')
+member_args = [blixard_exe, link_blixard_client]
+
+# The distribution's compiler comes first, because the crates must build with it.
+rustc = find_program('/usr/bin/rustc', 'rustc', version: '>= 1.63', required: false)
+if rustc.found() and not meson.is_cross_build()
+  rust_sources = files('interpreter.rs', '../../bindings/rust/blixard-sys/generate.py')
+  foreach name : ['-sys/src/lib', '/examples/daemon', '/tests/api', '/src/client', '/src/error',
+    '/src/lease', '/src/lib', '/src/node', '/src/raw', '/src/store', '/src/testcluster', '/src/txn',
+    '/src/watch']
+    rust_sources += files(bindings_dir / 'rust/blixard' + name + '.rs')
+  endforeach
+  rust = custom_target('rust', output: ['rust-interpreter', 'rust-layout', 'rust-api', 'rust-daemon'],
+    command: [find_program('build_rust.sh'), rustc, '@OUTDIR@', library_dir,
+      with_sim ? 'blixard-sim' : 'blixard'],
+    depend_files: rust_sources, depends: [api_json, link_blixard, with_sim ? lib_blixard_sim : []],
+    build_by_default: true)
+  interpreters += ['--', 'rust', rust[0]]
+  test('bindings-rust', find_program('rust.sh'), args: [rust[1], rust[2], rust[3]],
+    env: {'LD_LIBRARY_PATH': library_dir}, suite: 'bindings', timeout: 120)
+endif
+
+luajit = find_program('luajit', required: false)
+if luajit.found()
+  lua_dirs = [bindings_dir / 'lua', meson.project_build_root() / 'bindings']
+  interpreters += ['--', 'lua', luajit.full_path(), files('interpreter.lua'), lua_dirs]
+  interpreter_depends += lua_api
+  test('bindings-lua', with_member, args: [member_args, luajit.full_path(), files('handles.lua'), lua_dirs],
+    depends: lua_api, suite: 'bindings', timeout: 120)
+endif
+
+node = [files('node.sh'), api_json]
+interpreters += ['--', 'node', node, files('interpreter.js')]
+test('bindings-node', with_member, args: [member_args, node, files('handles.js')],
+  suite: 'bindings', timeout: 120)
+
+go = find_program('go', required: false)
+if go.found() and not meson.is_cross_build()
+  go_programs = custom_target('go', output: ['go-interpreter', 'go-example'],
+    command: [find_program('build_go.sh'), go, '@OUTDIR@', library_dir],
+    depend_files: files('go/interpreter.go', bindings_dir / 'go/blixard.go',
+      bindings_dir / 'go/example/main.go'),
+    depends: [api_json, link_blixard_client], build_by_default: true)
+  interpreters += ['--', 'go', go_programs[0]]
+  test('bindings-go', with_member,
+    args: [member_args, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
+    suite: 'bindings', timeout: 120)
+endif
+
 test('bindings-conformance', find_program('conformance.py'),
   args: [blixard_exe, link_blixard, interpreters], depends: interpreter_depends,
   suite: 'bindings', is_parallel: false, timeout: 120)

@@ -1,0 +1,7 @@
+module interpreter
+
+go 1.19
+
+require blixard v0.0.0
+
+replace blixard => ../../../bindings/go
