@@ -1,0 +1,70 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""guide.py GUIDE BUILD: runs the blocks of the guide, with the build's library and command.
+
+The blocks of C make the program. Those of the shell run in one bash, and each command must succeed.
+Each line of a block of text must be printed, in order, though perhaps with other numbers.
+Only the ports differ from the guide.
+"""
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+import common
+
+guide = pathlib.Path(sys.argv[1]).resolve()
+text = guide.read_text()
+build = pathlib.Path(sys.argv[2]).resolve()
+
+
+def blocks(kind):
+    return "\n".join(re.findall(rf"(?ms)^```{kind}\n(.*?)^```$", text))
+
+
+def run(work):
+    script = blocks("sh")
+    for number, address in enumerate(common.free_addresses(3), 1):
+        script = script.replace(f"127.0.0.1:740{number} ", address + " ")
+        script = script.replace(f"127.0.0.1:740{number}\n", address + "\n")
+    env = {name: value for name, value in os.environ.items() if not name.startswith("BLIXARD_")}
+    env.update(PATH=f"{build}/cli:{env['PATH']}", PKG_CONFIG_PATH=str(work),
+               LD_LIBRARY_PATH=f"{build}/lib")
+    (work / "libblixard.pc").write_text(
+        f"Name: libblixard\nDescription: not installed\nVersion: 0\n"
+        f"Cflags: -I{guide.parents[1]}/include\nLibs: -L{build}/lib -lblixard\n")
+    (work / "tickets.c").write_text(blocks("c"))
+    with open(work / "printed", "w") as printed:
+        shell = subprocess.Popen(["bash", "-ec", script], cwd=work, env=env, stdout=printed,
+                                 stderr=printed, start_new_session=True)
+    try:
+        return shell.wait(100)
+    except subprocess.TimeoutExpired:
+        return "none in time"
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(shell.pid, signal.SIGKILL)
+
+
+def faults(code, printed):
+    if code != 0:
+        yield f"the exit code is {code}"
+    if "warning:" in printed:
+        yield "the compiler warns"
+    lines = (" ".join(line.split()) for line in printed.splitlines())
+    for wanted in filter(None, blocks("text").splitlines()):
+        pattern = re.sub(r"\d+", r"\\d+", re.escape(wanted))
+        if not any(re.fullmatch(pattern, line) for line in lines):
+            yield f"not printed: {wanted}"
+
+
+with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as name:
+    result = run(pathlib.Path(name))
+    output = pathlib.Path(name, "printed").read_text()
+print(output)
+common.finish(faults(result, output))
