@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Examples of leases, locks and elections. */
+#include "reference.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Announces this program. The value ends with blx_lease_free(), or when the program dies. */
+int announce(blx_client *client, blx_lease **ret_lease, blx_error *error)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	int rv = blx_lease_hold(client, NULL, ret_lease, error);
+
+	if (rv == 0) {
+		opts.lease_id = blx_lease_id(*ret_lease);
+		rv = blx_put(client, "/alive/web1", "10.0.0.5", 8, &opts, NULL, error);
+	}
+	return rv;
+}
+
+/* Writes under a lock. The guard refuses the write if the lock was lost meanwhile. */
+int write_locked(blx_client *client, blx_error *error)
+{
+	blx_lock *lock = NULL;
+	blx_txn *txn = NULL;
+	int rv = blx_lock_acquire(client, "report", NULL, &lock, error);
+
+	if (rv == 0 && (rv = blx_txn_create(&txn)) == 0) {
+		blx_txn_if_held(txn, lock);
+		blx_txn_put(txn, "/report", "done", 4);
+		rv = blx_txn_commit(client, txn, NULL, NULL, error);
+	}
+	blx_txn_free(txn);
+	blx_lock_free(lock);
+	return rv;
+}
+
+/* Wins an election, shows what everybody now reads, and resigns. */
+int campaign(blx_client *client, blx_error *error)
+{
+	blx_lease_opts opts = BLX_LEASE_OPTS_INIT;
+	blx_value *value = NULL;
+	blx_lock *lock = NULL;
+	int rv;
+
+	opts.timeout_ms = BLX_FOREVER;
+	rv = blx_elect(client, "primary", "db1", 3, &opts, &lock, error);
+	if (rv == 0 && (rv = blx_elected(client, "primary", NULL, &value, error)) == 0) {
+		printf("%.*s leads\n", (int)blx_value_len(value),
+			(const char *)blx_value_data(value));
+	}
+	blx_value_free(value);
+	blx_lock_free(lock);
+	return rv;
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The examples of the reference. The entry of a function shows the shortest one that calls it
+ * (docs/tools/reference.py), and tests/docs/examples.c runs them all. A comment at the left margin
+ * begins an example.
+ *
+ * If an example fails, its caller still frees what the ret_ parameters point to.
+ */
+#ifndef BLX_EXAMPLES_REFERENCE_REFERENCE_H
+#define BLX_EXAMPLES_REFERENCE_REFERENCE_H
+
+#include <blixard/blixard.h>
+#include <semaphore.h>
+
+int put_later(blx_client *client, sem_t *done, blx_error *error);
+int tell_when_ready(blx_client *client, sem_t *done, blx_op **ret_op, blx_error *error);
+int print_change(blx_client *client, uint64_t revision, blx_error *error);
+int serve_greet(blx_node *node, blx_error *error);
+int call_greet(blx_client *client, blx_error *error);
+
+int announce(blx_client *client, blx_lease **ret_lease, blx_error *error);
+int write_locked(blx_client *client, blx_error *error);
+int campaign(blx_client *client, blx_error *error);
+
+int run_alone(const char *dir, const char *address, const char *socket_path, blx_node **ret_node,
+	blx_error *error);
+int connect_ready(const char *address, blx_client **ret_client, blx_error *error);
+int add_learner(blx_client *client, const char *dir, const char *address, blx_error *error);
+void log_to_stderr(void);
+
+int print_orders(blx_client *client, const char *user, blx_error *error);
+int declare_totals(blx_client *client, blx_error *error);
+int print_totals(blx_client *client, blx_error *error);
+int print_group(blx_client *client, const char *user, blx_error *error);
+
+int set_memory(blx_client *client, const char *name, int64_t mib, blx_error *error);
+int print_place(blx_client *client, blx_error *error);
+int print_moves(blx_client *client, const char *node, blx_error *error);
+int start_web(blx_client *client, blx_error *error);
+int move_guest(blx_client *client, blx_error *error);
+int print_logs(blx_client *client, const char *name, int is_vm, blx_error *error);
+int press_return(blx_client *client, blx_error *error);
+int restart_unit(const blx_units_opts *opts, const char *unit, sem_t *done, blx_error *error);
+
+int print_port(blx_client *client, blx_error *error);
+int increment(blx_client *client, blx_error *error);
+int print_children(blx_client *client, blx_error *error);
+int print_address(blx_client *client, blx_error *error);
+int set_address(blx_client *client, blx_error *error);
+int claim_job(blx_client *client, blx_error *error);
+int note_progress(blx_client *client, blx_error *error);
+int open_cache(blx_client *client, blx_cache **ret_cache, blx_value **ret_port, blx_error *error);
+
+#endif

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* examples DIR ADDRESS OTHER_ADDRESS: runs the examples of the reference against a member, and some
+ * small functions that have no other test. functions.py compares the output with examples.txt. */
+#include "reference.h"
+
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static blx_error error = BLX_ERROR_INIT;
+static atomic_long allocations;
+
+/* Prints the name of the function and its result, after the function's own output. */
+#define RUN(function, ...)                                                                         \
+	printf("- %s: %s\n", #function, blx_err_name(function(__VA_ARGS__, &error)))
+
+static void *count_malloc(size_t size, void *data)
+{
+	allocations++;
+	return malloc(size);
+}
+
+static void *plain_realloc(void *pointer, size_t size, void *data)
+{
+	return realloc(pointer, size);
+}
+
+static void plain_free(void *pointer, void *data)
+{
+	free(pointer);
+}
+
+static void put(blx_client *client, const char *path, const char *text)
+{
+	if (blx_put(client, path, text, strlen(text), NULL, NULL, &error) != 0) {
+		puts(error.message);
+	}
+}
+
+static void show(blx_client *client, const char *path)
+{
+	blx_value *value = NULL;
+	int rv = blx_get_consistent(client, path, NULL, &value, NULL, &error);
+
+	if (rv != 0) {
+		printf("%s: %s\n", path, blx_err_name(rv));
+		return;
+	}
+	blx_value_free(blx_value_ref(value)); /* the first reference stays */
+	printf("%s: version %d\n", path, (int)blx_value_version(value));
+	blx_value_free(value);
+}
+
+static void run_store(blx_client *client)
+{
+	uint64_t before = blx_client_written(client);
+	blx_cache *cache = NULL;
+	blx_value *port = NULL;
+
+	RUN(set_address, client);
+	RUN(print_port, client);
+	RUN(print_address, client);
+	RUN(print_children, client);
+	RUN(print_change, client, before);
+	RUN(open_cache, client, &cache, &port);
+	blx_value_free(port);
+	blx_cache_free(cache);
+	RUN(increment, client);
+	RUN(increment, client);
+	show(client, "/count");
+	RUN(claim_job, client);
+	RUN(claim_job, client);
+	RUN(note_progress, client);
+	show(client, "/jobs/7/progress");
+	RUN(blx_delete, client, "/jobs/7/owner", NULL, NULL);
+	show(client, "/jobs/7/progress");
+}
+
+static void run_leases_and_calls(blx_node *node, blx_client *client, sem_t *done)
+{
+	blx_lease *lease = NULL;
+	blx_op *op = NULL;
+
+	RUN(announce, client, &lease);
+	show(client, "/alive/web1");
+	blx_lease_free(lease);
+	show(client, "/alive/web1");
+	RUN(write_locked, client);
+	show(client, "/report");
+	RUN(campaign, client);
+	RUN(serve_greet, node);
+	RUN(call_greet, client);
+	if (put_later(client, done, &error) == 0) {
+		sem_wait(done);
+	}
+	if (tell_when_ready(client, done, &op, &error) == 0) {
+		sem_wait(done);
+	}
+	blx_op_free(op);
+}
+
+static void run_queries(blx_client *client)
+{
+	RUN(declare_totals, client);
+	put(client, "/orders/1", "{\"user\": \"ada\", \"sum\": 3}");
+	put(client, "/orders/2", "{\"user\": \"ada\", \"sum\": 4}");
+	put(client, "/orders/3", "{\"user\": \"bob\", \"sum\": 5}");
+	RUN(print_orders, client, "ada");
+	while (print_totals(client, &error) == BLX_EBUSY) {
+	}
+	RUN(print_group, client, "bob");
+}
+
+/* No host runs units here, so the examples that need one must fail with the documented code. */
+static void run_services(blx_client *client, sem_t *done)
+{
+	blx_units_opts no_bus = BLX_UNITS_OPTS_INIT;
+	blx_unit_files files = BLX_UNIT_FILES_INIT;
+	int rv;
+
+	put(client, "/:nodes/h1", "{\"cpu\": 1000, \"memory\": 256}");
+	RUN(print_place, client);
+	RUN(set_memory, client, "h1", 1024);
+	RUN(print_place, client);
+	put(client, "/:reservations/db", "{\"node\": \"h1\", \"memory\": 1, \"state\": \"Bound\"}");
+	RUN(print_moves, client, "h1");
+	RUN(start_web, client);
+	RUN(move_guest, client);
+	RUN(print_logs, client, "absent", 0);
+	RUN(print_logs, client, "absent", 1);
+	RUN(press_return, client);
+	no_bus.bus_address = "unix:path=/nonexistent";
+	rv = restart_unit(&no_bus, "web.service", done, &error);
+	printf("restart_unit fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
+	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);
+	printf("blx_unit_files_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
+	RUN(blx_gate_check, "/nonexistent", NULL, "web.service", NULL);
+	puts(blx_unit_load_text(BLX_UNIT_MASKED));
+}
+
+static void run_others(blx_node *node, blx_client *client)
+{
+	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
+	blx_sql *rows = NULL;
+	char *text = NULL;
+
+	put(client, "/:acl/app",
+		"{\"subject\": \"uid:7\", \"pattern\": \"/app/**\", \"rights\": [\"read\"]}");
+	RUN(blx_acl_test, client, "uid:7", "read", "/app/port", NULL, &verdict);
+	printf("allowed %d by \"%s\"\n", verdict.allowed, verdict.rule);
+	RUN(blx_acl_test, client, "uid:7", "write", "/app/port", NULL, &verdict);
+	printf("allowed %d by \"%s\"\n", verdict.allowed, verdict.rule);
+	RUN(blx_metrics_text, client, NULL, 0, &text);
+	printf("has metrics: %d\n", text != NULL && strstr(text, "# TYPE blixard_") != NULL);
+	blx_free(text);
+	RUN(blx_sql_query, client, "SELECT 1", NULL, &rows);
+	printf("age at the leader: %d\n", (int)blx_sql_age_ms(rows));
+	blx_sql_free(rows);
+	RUN(blx_node_failure, node);
+	printf("the loop was busy: %d\n", blx_node_loop_busy_max_ns(node) > 0);
+	printf("the allocator was used: %d\n", allocations > 0);
+}
+
+int main(int argc, char **argv)
+{
+	blx_allocator allocator = {sizeof allocator, count_malloc, plain_realloc, plain_free, NULL};
+	blx_client *client = NULL;
+	blx_node *node = NULL;
+	char dirs[2][512];
+	char address[512];
+	sem_t done;
+
+	if (argc != 4 || blx_allocator_set(&allocator) != 0 || sem_init(&done, 0, 0) != 0) {
+		return 2;
+	}
+	(void)snprintf(dirs[0], sizeof dirs[0], "%s/n1", argv[1]);
+	(void)snprintf(dirs[1], sizeof dirs[1], "%s/n2", argv[1]);
+	(void)snprintf(address, sizeof address, "unix:%s/socket", argv[1]);
+	log_to_stderr();
+	RUN(run_alone, dirs[0], argv[2], address + strlen("unix:"), &node);
+	RUN(connect_ready, address, &client);
+	put(client, "/first", "");
+	run_store(client);
+	run_leases_and_calls(node, client, &done);
+	run_queries(client);
+	run_services(client, &done);
+	run_others(node, client);
+	RUN(add_learner, client, dirs[1], argv[3]);
+	blx_client_free(client);
+	blx_node_free(node);
+	return 0;
+}
