@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""functions.py SOURCE_ROOT API_JSON [EXAMPLES]: each function has a complete entry and a test, and
+the examples print what examples.txt has.
+
+tests/abi/api.py checks that ownership, errors and thread safety are known for each function.
+"""
+import difflib
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+root = pathlib.Path(sys.argv[1])
+sys.path.insert(0, str(root / "docs/tools"))
+import common
+import reference
+
+# Functions that need hosts or several members. A script reaches each through the command: by a
+# verb, or by the units that the member writes.
+BY_COMMAND = {
+    "blx_guard_kill": ("tests/live/overtime.sh", "ExecStop"),
+    "blx_guard_run": ("tests/live/guard.sh", "guard"),
+    "blx_host_drain_wait": ("tests/live/drain.sh", "node drain"),
+    "blx_member_demote": ("tests/live/membership.sh", "cluster demote"),
+    "blx_member_promote": ("tests/live/membership.sh", "cluster promote"),
+    "blx_vm_copy_disks": ("tests/live/channels.sh", "vm copy-disks"),
+}
+
+
+def names_in(*patterns):
+    return {name for pattern in patterns for path in root.glob(pattern)
+            for name in re.findall(r"\bblx_\w+", path.read_text())}
+
+
+def is_plain(ref, function):
+    """A function that hands out a handle, or takes a callback, is not."""
+    handles = {handle["name"] for handle in ref.api["handles"]}
+    callbacks = {callback["name"] for callback in ref.api["callbacks"]}
+    return not any(param["base"] in callbacks or
+                   (param["base"] in handles and param["pointers"] == 2)
+                   for param in function["params"])
+
+
+def entries(ref):
+    for group in ref.groups():
+        for function in group:
+            name, text = function["name"], function["doc"] + " " + function["note"]
+            if not is_plain(ref, function) and not ref.example(group):
+                yield f"{name} needs an example in examples/reference/"
+            for param in filter(reference.is_number, function["params"]):
+                if not reference.unit(param) and not re.search(rf"\b{param['name']}\b", text):
+                    yield f"{name}: its comment must say what {param['name']} counts"
+
+
+def tests(ref):
+    tested = names_in("tests/**/*.c", "examples/reference/*.c")
+    # tests/unit/api/states_table.py calls these.
+    tested |= {struct["init"] for struct in ref.api["structs"]}
+    command = names_in("cli/*.c")
+    for name, (script, verb) in BY_COMMAND.items():
+        if name not in command or verb not in (root / script).read_text():
+            yield f"{script} does not reach {name}"
+    yield from (f"{name} needs a test" for name in set(ref.functions) - tested - set(BY_COMMAND))
+
+
+def examples(program):
+    with tempfile.TemporaryDirectory() as work:
+        printed = subprocess.run([program, work, *common.free_addresses(2)], check=True, text=True,
+                                 stdout=subprocess.PIPE, timeout=100).stdout
+    expected = (root / "tests/docs/examples.txt").read_text()
+    if printed != expected:
+        yield "".join(difflib.unified_diff(expected.splitlines(True), printed.splitlines(True),
+                                           "examples.txt", "printed"))
+
+
+made = reference.Reference(root, sys.argv[2])
+common.finish([*entries(made), *tests(made), *(examples(sys.argv[3]) if sys.argv[3:] else [])])
