@@ -40,13 +40,3 @@ if dep_systemd.found()
     dependencies: [dep_systemd, dep_uv, dep_jansson, dep_threads],
     install: true, install_dir: get_option('sbindir'))
 endif
-
-if get_option('docs')
-  doc_dir = get_option('datadir') / 'doc' / 'blixard'
-  install_subdir('../docs/pictures', install_dir: doc_dir)
-  install_subdir('../docs/schema', install_dir: doc_dir)
-  install_data('../docs/compatibility.md', '../docs/security.md', '../docs/services.md',
-    '../docs/metrics.md', '../docs/operating.md', '../docs/symbols-in-versions',
-    '../docs/microvm-runners.md', '../docs/microvms.md', '../docs/regions.md',
-    '../docs/shards.md', '../docs/testing.md', '../docs/embedding.md', install_dir: doc_dir)
-endif

@@ -1,7 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
+reference_examples = files('../examples/reference/async.c', '../examples/reference/lease.c',
+  '../examples/reference/member.c', '../examples/reference/query.c',
+  '../examples/reference/service.c', '../examples/reference/store.c')
+reference_sources = [reference_examples, files('tools/blocks.py', 'tools/reference.py')]
+
+# Section 3 is made from the headers, and parts of 5 and 7 from the guides.
+made_manual = custom_target('manual', input: api_json, output: ['man3', 'man5', 'man7'],
+  command: [python3, files('tools/man.py'), meson.project_source_root(), '@INPUT@', '@OUTDIR@'],
+  depend_files: [reference_sources, files('consistency.md', 'format-disk.md', 'format-wire.md',
+    'migration.md', 'overview.md', 'security.md', 'services.md')],
+  build_by_default: get_option('man') or with_tests, install: get_option('man'),
+  install_dir: [get_option('mandir'), get_option('mandir'), get_option('mandir')],
+  install_tag: 'man')
+
 if get_option('man') and with_cli
-  install_man('blixard.1')
   install_subdir('man/man1', install_dir: get_option('mandir'))
+  install_subdir('man/man5', install_dir: get_option('mandir'))
   install_subdir('man/man8', install_dir: get_option('mandir'),
     exclude_files: dep_systemd.found() ? [] : ['blixard-agentd.8', 'blixard-helper.8'])
+endif
+
+if get_option('docs') and with_cli
+  install_subdir('../docs', install_dir: get_option('datadir') / 'doc' / 'blixard',
+    strip_directory: true, exclude_directories: ['man', 'tools'], exclude_files: ['meson.build'])
+endif
+
+# Only on request: ninja docs/html.
+doxygen = find_program('doxygen', required: false)
+if doxygen.found()
+  custom_target('html', input: api_json, output: 'html', depend_files: reference_sources,
+    command: [python3, files('tools/doxygen.py'), meson.project_source_root(), '@INPUT@', '@OUTPUT@',
+      doxygen])
 endif

@@ -80,13 +80,14 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_libdir}/libblixard*.a
 %{_libdir}/pkgconfig/libblixard*.pc
 %{_datadir}/blixard/api.json
+%{_mandir}/man3/*
 
 %files -n blixard
 %doc README.md CHANGELOG.md
 %config(noreplace) %{_sysconfdir}/blixard.conf
 %{_bindir}/blixard
 %{_sbindir}/blixard*
-%{_mandir}/man?/blixard*
+%{_mandir}/man[1578]/blixard*
 %{_docdir}/blixard
 %{_datadir}/bash-completion/completions/blixard
 %{_unitdir}/blixard*

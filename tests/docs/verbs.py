@@ -28,7 +28,7 @@ def referred(entry):
 
 
 def faults(verbs):
-    front = plain(root / "docs/blixard.1")
+    front = plain(manual / "man1/blixard.1")
     common = front[front.index(".SH COMMON OPTIONS"):front.index(".SH NOUNS")]
     for verb in verbs:
         noun = verb["noun"]

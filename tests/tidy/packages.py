@@ -27,7 +27,7 @@ VERSIONS = {
     "rpm/libblixard.spec": "libblixard-{}.tar.gz",
     "alpine/APKBUILD": "pkgver={}\n",
     "data/libblixard.wrap": "libblixard-{}.tar.xz",
-    "docs/blixard.1": "libblixard {}",
+    "docs/man/man1/blixard.1": "libblixard {}",
     "docs/man/man8/blixard-agentd.8": "libblixard {}",
     "docs/man/man8/blixard-helper.8": "libblixard {}",
     "include/blixard/library.h": 'BLX_VERSION_STRING "{}"',

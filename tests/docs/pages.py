@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""pages.py SOURCE_ROOT API_JSON MADE_PAGES BLIXARD: the documents name only what exists.
+
+That holds for functions, constants, verbs, options, manual pages and links. The manual has a page
+for each function, and formats without a warning. The pictures are those that the scripts draw.
+"""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+import common
+
+root, api_json, made = map(pathlib.Path, sys.argv[1:4])
+docs = root / "docs"
+api = json.loads(api_json.read_text())
+verbs = json.loads(subprocess.check_output([sys.argv[4], "--help", "-o", "json"]))["verbs"]
+pages = {path.name: path for path in [*docs.glob("man/man?/*"), *made.glob("man?/*")]}
+guides = sorted(docs.glob("*.md"))
+
+
+def plain(path):
+    return re.sub(r"\\f[BIRP]", "", path.read_text()).replace("\\-", "-")
+
+
+def manual():
+    for function in api["functions"]:
+        if f"{function['name']}.3" not in pages:
+            yield f"{function['name']} has no page"
+    for path in [*pages.values(), *guides]:
+        for name, section in re.findall(r"\b((?:lib)?(?:blixard|blx_)[\w.-]*) ?\(([1-8]\w*)\)",
+                                        plain(path)):
+            if f"{name}.{section}" not in pages:
+                yield f"{path}: there is no page {name}({section})"
+
+
+def warnings():
+    """man --warnings runs groff with fewer of them. One run formats all pages."""
+    if not shutil.which("groff"):
+        print("groff is missing, so the pages are not formatted")
+        return
+    whole = [path for path in pages.values() if not path.read_text().startswith(".so ")]
+    done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", *whole], text=True,
+                          stderr=subprocess.PIPE, check=True)
+    yield from done.stderr.splitlines()
+
+
+def command(words):
+    """Yields what is wrong with the words after "blixard"."""
+    nouns = [verb for verb in verbs if verb["noun"] == words[0]]
+    is_noun = len(words) == 1 or not re.fullmatch(r"[a-z][a-z-]*", words[1])
+    found = [verb for verb in nouns if is_noun or verb["verb"] in (None, words[1])]
+    if not found:
+        yield "no such verb"
+    options = {f"--{option['name']}" for verb in found for option in verb["options"]}
+    own = words[:words.index("--")] if "--" in words else words
+    yield from (f"no option {word}" for word in own if re.fullmatch(r"--[a-z-]+", word)
+                and word not in options)
+
+
+def names(path):
+    text = path.read_text()
+    known = {item["name"] for part in ("functions", "structs", "handles", "enums", "callbacks",
+                                       "constants") for item in api[part]}
+    known |= {value["name"] for enum in api["enums"] for value in enum["values"]}
+    for name in re.findall(r"`(?:enum )?(blx_[a-z]\w*[a-z])(?:\(\))?`", text):
+        if name not in known:
+            yield f"{path}: {name} does not exist"
+    # Other guides also name variables of the environment, and fields of the log.
+    if path.name in ("coming-from.md", "original-design.md", "consistency.md"):
+        yield from (f"{path}: {name} does not exist"
+                    for name in re.findall(r"\bBLX_\w+", text) if name not in known)
+    for line in re.findall(r"`blixard\s+([a-z][^`]*)`", text):
+        yield from (f"{path}: blixard {line}: {fault}" for fault in command(line.split()))
+
+
+def links(path):
+    for file, anchor in re.findall(r"\]\((?!https?:)([^)# ]*)#?([^) ]*)\)", path.read_text()):
+        target = path.parent / file if file else path
+        if not target.exists():
+            yield f"{path}: {file} does not exist"
+        elif anchor:
+            titles = re.findall(r"(?m)^#+ (.*)", target.read_text())
+            if anchor not in [re.sub(r"[^\w -]", "", title).lower().replace(" ", "-")
+                              for title in titles]:
+                yield f"{path}: {file} has no section {anchor}"
+
+
+def index():
+    text = (docs / "README.md").read_text()
+    yield from (f"docs/README.md lacks {path.name}" for path in guides
+                if f"({path.name})" not in text and path.name != "README.md")
+
+
+def pictures():
+    with tempfile.TemporaryDirectory() as work:
+        for script in ("guide-pictures", "region-pictures"):
+            subprocess.run([sys.executable, root / "scripts" / script, work], check=True)
+        for path in pathlib.Path(work).iterdir():
+            if path.read_bytes() != (docs / "pictures" / path.name).read_bytes():
+                yield f"docs/pictures/{path.name} is not what its script draws"
+
+
+common.finish([*manual(), *warnings(), *index(), *pictures(),
+               *(fault for path in guides for check in (names, links) for fault in check(path))])
