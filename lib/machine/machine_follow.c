@@ -66,7 +66,8 @@ static int unload(struct blx__machine *machine, struct blx__span bytes, uint64_t
 		const struct blx__image_item *from = &cargo.item;
 		struct blx__item *item = NULL;
 
-		if (cargo.kind == BLX__CARGO_SESSION ||
+		/* A version that wraps to 0 after a promotion would spoil each snapshot. */
+		if (cargo.kind == BLX__CARGO_SESSION || from->version > BLX__REGION_NUMBER_MAX ||
 			blx__region_key_is_local(from->key, from->key_len)) {
 			return BLX_EPROTO;
 		}
@@ -335,6 +336,8 @@ static int stage(struct blx__machine *machine, const struct blx__region_command 
 	}
 	if ((region->flags & BLX__REGION_DISCARDING) == 0 &&
 		blx__region_has_loss(region, machine->tree, machine->staged)) {
+		/* The order to promote fails now, and must not come back to life with ACCEPT. */
+		region->flags &= (uint8_t)~BLX__REGION_PROMOTING;
 		region->flags |= BLX__REGION_HELD;
 		return 0;
 	}

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "machine/keeps_impl.h"
 #include "machine/machine_impl.h"
+#include "record/pair_names.h"
 #include "record/promote.h"
 #include "record/recover.h"
 #include "store/slots.h"
@@ -24,6 +25,9 @@ const struct blx__tree *blx__machine_staged(const struct blx__machine *machine)
  * the revisions. */
 #define UNSEEN_MAX 1024
 
+/* The most epochs by which a fence may be ahead. After the last epoch no promotion would work. */
+#define LEAP_MAX 65536
+
 bool blx__machine_awaits_halt(const struct blx__machine *machine)
 {
 	const struct blx__region *region = &machine->region;
@@ -33,6 +37,30 @@ bool blx__machine_awaits_halt(const struct blx__machine *machine)
 	       blx__region_id_equal(
 		       region->claim.primary, blx__region_id_of(machine->meta.cluster_id)) &&
 	       blx__tree_get(machine->tree, FENCE_KEY, BLX__RECOVER_FENCE_LEN) != NULL;
+}
+
+static bool is_paired(const struct blx__machine *machine, struct blx__region_id id)
+{
+	uint8_t key[BLX__PAIR_KEY_LEN + 1];
+
+	blx__pair_key(id.bytes, key);
+	return blx__tree_get(machine->tree, key, BLX__PAIR_KEY_LEN) != NULL;
+}
+
+bool blx__machine_is_fencing(const struct blx__machine *machine)
+{
+	const struct blx__region *region = &machine->region;
+	struct blx__region_id old = region->origin.fork.cluster;
+
+	if (region->role != BLX__REGION_PRIMARY || (region->flags & BLX__REGION_TELLING) == 0) {
+		return false;
+	}
+	if (blx__pair_source_parse(region->addresses, old.bytes)) {
+		return is_paired(machine, old);
+	}
+	/* A socket needs no pairing. A fork of its own does not say who is at the addresses. */
+	return strstr(region->addresses, "unix:") != NULL ||
+	       blx__region_id_equal(old, region->claim.primary) || is_paired(machine, old);
 }
 
 static int refuse(struct blx__machine *machine, const char *why)
@@ -149,6 +177,30 @@ enum promotion {
 	RESUMED   /* the cluster was demoted, and has no successor */
 };
 
+/* A forced promotion must fence the latest primary that the cluster knows. That is not always its
+ * last source: a demoted cluster may never have followed its successor. */
+static void aim_at_primary(struct blx__machine *machine)
+{
+	struct blx__region *region = &machine->region;
+	bool is_demoted = region->role == BLX__REGION_DEMOTED;
+	struct blx__region_id source = region->origin.fork.cluster;
+
+	if (!is_demoted && (region->flags & BLX__REGION_BOUND) == 0) {
+		return; /* the order to follow is newer than the claim */
+	}
+	/* A list of addresses may be the only way to that source. */
+	if (!blx__pair_source_parse(region->addresses, source.bytes) &&
+		region->addresses[0] != '\0' &&
+		(!is_demoted || blx__region_id_equal(source, region->claim.primary))) {
+		return;
+	}
+	if (is_paired(machine, region->claim.primary)) {
+		strcpy(region->addresses, BLX__PAIR_SOURCE);
+		blx__cluster_id_text(
+			region->claim.primary.bytes, region->addresses + strlen(BLX__PAIR_SOURCE));
+	}
+}
+
 /* A follower that never got the data of its source's family must not fence that source. */
 static int begin_epoch(struct blx__machine *machine, enum promotion how)
 {
@@ -164,6 +216,9 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 		machine->meta.revision >= BLX__REGION_NUMBER_MAX - jump) {
 		return refuse(machine, "there are no revisions left for another promotion");
 	}
+	if (how == FORCED && is_related) {
+		aim_at_primary(machine);
+	}
 	rv = blx__machine_unstage(machine);
 	region->origin.fork = region->position;
 	if (blx__region_id_equal(region->position.cluster, own_id(machine))) {
@@ -172,9 +227,11 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 	machine->meta.revision += jump;
 	region->origin.revision = machine->meta.revision + 1;
 	region->role = BLX__REGION_PRIMARY;
-	region->flags = how == SWITCHED ? BLX__REGION_AWAITING : 0;
-	if (how == FORCED && is_related && region->addresses[0] != '\0') {
-		region->flags = BLX__REGION_TELLING;
+	if (how == FORCED) {
+		region->flags =
+			is_related && region->addresses[0] != '\0' ? BLX__REGION_TELLING : 0;
+	} else if (how == SWITCHED) {
+		region->flags = BLX__REGION_AWAITING;
 	}
 	region->claim = (struct blx__region_claim){
 		.family = region->family, .primary = own_id(machine), .epoch = epoch};
@@ -243,7 +300,8 @@ static int demote(struct blx__machine *machine, const struct blx__region_command
 	(void)command;
 	if (machine->region.role == BLX__REGION_PRIMARY) {
 		machine->region.role = BLX__REGION_DEMOTED;
-		machine->region.flags = 0;
+		machine->region.flags &=
+			BLX__REGION_TELLING; /* it goes on if the cluster resumes */
 	}
 	return 0;
 }
@@ -259,6 +317,9 @@ static int fence(struct blx__machine *machine, const struct blx__region_command 
 		blx__region_id_equal(command->claim.primary, own_id(machine)) ||
 		(!command->is_forced && !is_source)) {
 		return 0;
+	}
+	if (command->claim.epoch - region->claim.epoch > LEAP_MAX) {
+		return refuse(machine, "the epoch of the other cluster is too far ahead");
 	}
 	(void)demote(machine, command);
 	region->claim = command->claim;

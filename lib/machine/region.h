@@ -7,17 +7,17 @@
  *	PRIMARY --DEMOTE, FENCE--> DEMOTED --FOLLOW--> FOLLOWER --PROMOTE, TAKE_OVER--> PRIMARY
  *
  * A follower shows a prefix of its source's history; for shards, see region/braid.h. Its data and
- *its position change only together, in one command. APPLY must begin at the stored position, so a
- *copy or a gap is refused, whichever leader proposes it. An image is staged beside the data, and
- *replaces them in one step. Nothing else changes replicated keys: writes are refused, and
- *conditions are not checked.
+ * its position change only together, in one command. APPLY must begin at the stored position, so a
+ * copy or a gap is refused, whichever leader proposes it. An image is staged beside the data, and
+ * replaces them in one step. Nothing else changes replicated keys: writes are refused, and
+ * conditions are not checked.
  *
  * No acknowledged write is dropped unseen. An image of another history waits for ACCEPT, unless it
  * has all that the cluster holds (machine/region_loss.h).
  *
- * Each promotion begins a higher epoch. A cluster stores the highest claim that it has heard of,
- *and neither writes nor follows below it. Two forced promotions may reach the same epoch. Their
- *claims differ in the primary, and neither fences the other.
+ * Each promotion begins a higher epoch. A cluster stores the highest claim that it has heard
+ * of, and neither writes nor follows below it. Two forced promotions may reach the same epoch.
+ * Their claims differ in the primary, and neither fences the other.
  *
  * Replicated items keep the revisions of the source. The follower's own revision stays
  * BLX__REGION_STEP ahead of these, and jumps by as much at a promotion. So a revision that a client
@@ -249,6 +249,10 @@ static inline bool blx__machine_is_primary(const struct blx__machine *machine)
 {
 	return blx__machine_region(machine)->role == BLX__REGION_PRIMARY;
 }
+
+/* Returns whether a primary has yet to tell the old one of its epoch. It cannot tell a cluster with
+ * which it is no longer paired. */
+bool blx__machine_is_fencing(const struct blx__machine *machine);
 
 /* Returns whether services wait for the old source, which may end that by its report. */
 bool blx__machine_awaits_halt(const struct blx__machine *machine);

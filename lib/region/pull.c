@@ -219,11 +219,21 @@ static int on_data(struct blx__pull *pull, const struct blx__feed_head *head,
 		       : 0;
 }
 
+/* The cluster may lack the data of the last primary, which its fork then does not name. */
+static bool is_old_primary(const struct blx__pull *pull, const struct blx__feed_head *head)
+{
+	const struct blx__region *region = region_of(pull);
+	struct blx__region_id old = region->origin.fork.cluster;
+
+	return blx__region_id_equal(head->cluster, old) ||
+	       blx__region_id_equal(old, own_id(pull)) ||
+	       (head->role == BLX__REGION_DEMOTED && head->data.epoch > region->origin.fork.epoch);
+}
+
 /* Takes the answer of the old source, or of another cluster at its addresses. */
 static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, blx_error *error)
 {
 	const struct blx__region *region = region_of(pull);
-	struct blx__region_id old = region->origin.fork.cluster;
 	char id[BLX__CLUSTER_ID_TEXT];
 
 	if (blx__region_claim_beats(&head->claim, &region->claim)) {
@@ -238,9 +248,7 @@ static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, bl
 			"cluster %s was promoted to epoch %" PRIu64 ", too; demote one of the two",
 			id, head->claim.epoch);
 	}
-	if (!blx__region_claim_equal(&head->claim, &region->claim) ||
-		(!blx__region_id_equal(head->cluster, old) &&
-			!blx__region_id_equal(old, own_id(pull)))) {
+	if (!blx__region_claim_equal(&head->claim, &region->claim) || !is_old_primary(pull, head)) {
 		return blx__error_set(
 			error, BLX_ECLUSTER, "%.150s is not the old primary", pull->link.address);
 	}
@@ -337,7 +345,7 @@ static bool has_work(const struct blx__pull *pull)
 		     (region->flags & (BLX__REGION_PAUSED | BLX__REGION_HELD)) == 0 &&
 		     blx__machine_inside(group_of(pull)->machine).holdings->count == 0;
 
-	return (pulls || (region->flags & BLX__REGION_TELLING) != 0 ||
+	return (pulls || blx__machine_is_fencing(group_of(pull)->machine) ||
 		       blx__machine_awaits_halt(group_of(pull)->machine)) &&
 	       blx__replica_leads(pull->system);
 }

@@ -39,7 +39,8 @@ static const char *state_of(const struct blx__pull *pull, const struct blx__regi
 		return "conflict";
 	}
 	if (region->role == BLX__REGION_PRIMARY) {
-		return (region->flags & BLX__REGION_TELLING) != 0 ? "fencing" : "writable";
+		return blx__machine_is_fencing(pull->system->group.machine) ? "fencing"
+									    : "writable";
 	}
 	if (has_shards) {
 		return "folding";

@@ -10,6 +10,7 @@
 static const struct blx__region_claim source = {.family = {{9}}, .primary = {{9}}, .epoch = 1};
 
 static struct entries one;
+static uint64_t version = 1; /* of the items that the source sends */
 
 static const struct blx__region *region(void)
 {
@@ -69,7 +70,7 @@ static int run_with(struct blx__region_command command, const char *key, uint64_
 	int rv;
 
 	item->create_revision = item->mod_revision = revision;
-	item->version = 1;
+	item->version = version;
 	blx__cargo_put_item(&cargo, item);
 	blx__put_varint(&txn, command.is_diff ? BLX__REGION_AMENDMENT : revision);
 	blx__put_bytes(&txn, cargo.data, cargo.len);
@@ -284,4 +285,47 @@ Test(region, clusters_that_are_promoted_from_the_same_data_use_other_revisions)
 	}
 
 	cr_assert(revisions[0] > revisions[1] + 1000000 || revisions[1] > revisions[0] + 1000000);
+}
+
+Test(region, no_fence_uses_up_the_epochs, .init = begin, .fini = end)
+{
+	struct blx__region_command fence = {.verb = BLX__REGION_FENCE,
+		.is_forced = true,
+		.claim = {source.family, {{8}}, BLX__REGION_NUMBER_MAX}};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(run(fence), BLX_ECONFLICT);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+}
+
+Test(region, a_version_that_could_wrap_is_refused, .init = begin, .fini = end)
+{
+	int rv;
+
+	version = UINT64_MAX;
+	rv = stage(0, true, "a");
+	version = 1;
+	cr_assert_eq(rv, BLX_EPROTO);
+}
+
+Test(region, a_switchover_does_not_outlast_a_divergence, .init = begin, .fini = end)
+{
+	struct blx__region_claim later = {source.family, {{8}}, 2};
+	struct blx__region_command image = {.verb = BLX__REGION_STAGE,
+		.from = at(10),
+		.to = {later.primary, later.epoch, 30, 0},
+		.origin = {at(4), 20},
+		.run = 2,
+		.is_last = true};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_PROMOTE}), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = later}), 0);
+	cr_assert_eq(run_with(image, "b", 21), 0);
+
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_ACCEPT}), 0);
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND);
 }
