@@ -221,7 +221,7 @@ void blx__clients_begin(struct blx__clients *clients, const struct blx__hash_key
 
 /* ---- finding -------------------------------------------------------------------------- */
 
-bool blx__clients_find(const struct blx__clients *clients, const struct blx__far_end *far_end,
+bool blx__clients_find_key(const struct blx__clients *clients, const struct blx__far_end *far_end,
 	struct blx__client_known *ret_client)
 {
 	struct blx__table_link *link = blx__table_find(
@@ -235,6 +235,12 @@ bool blx__clients_find(const struct blx__clients *clients, const struct blx__far
 			return true;
 		}
 	}
+	return false;
+}
+
+bool blx__clients_find_name(
+	const struct blx__far_end *far_end, struct blx__client_known *ret_client)
+{
 	if (!blx__name_valid(far_end->name)) {
 		return false;
 	}

@@ -32,10 +32,12 @@ struct blx__clients {
 void blx__clients_begin(struct blx__clients *clients, const struct blx__hash_key *hash_key,
 	struct blx__machine *machine);
 
-/* Identifies the client at the other end, by its key or by the name that a CA has signed. Returns
- * false if it is not a client. */
-bool blx__clients_find(const struct blx__clients *clients, const struct blx__far_end *far_end,
+/* These identify the client at the other end: by its key, or by the name that a CA has signed. They
+ * return false if it is not such a client. */
+bool blx__clients_find_key(const struct blx__clients *clients, const struct blx__far_end *far_end,
 	struct blx__client_known *ret_client);
+bool blx__clients_find_name(
+	const struct blx__far_end *far_end, struct blx__client_known *ret_client);
 
 /* Call after the machine was destroyed. Zeroed memory is allowed. */
 void blx__clients_finish(struct blx__clients *clients);

@@ -199,12 +199,16 @@ static int client_of(
 	if (node->group->removed) {
 		return BLX_EREMOVED;
 	}
+	/* A pair can list any key, also that of an administrator who is to unpair it. */
+	if (blx__clients_find_key(&node->clients, far_end, ret_client)) {
+		return 0;
+	}
 	if (blx__pairs_find_key(node->group, &far_end->pin, &pair)) {
 		*ret_client = (struct blx__client_known){.is_trusted = true}; /* needs no rules */
 		blx__subject_pair_name(pair.id, ret_client->name);
 		return 0;
 	}
-	if (blx__clients_find(&node->clients, far_end, ret_client)) {
+	if (blx__clients_find_name(far_end, ret_client)) {
 		return 0;
 	}
 	return node->group->caught_up ? BLX_EPERM : BLX_EUNAVAILABLE;

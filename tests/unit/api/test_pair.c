@@ -215,6 +215,89 @@ Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini =
 	catch_up(&a, &b, "/back");
 }
 
+static void promote(struct one *one, uint32_t flags)
+{
+	OK(one, blx_region_promote(one->client, flags, ONE_LONG_MS, &one->error));
+}
+
+/* The first has just been promoted, while the second was stopped. */
+static void check_fences(struct one *one, struct one *old)
+{
+	cr_assert(has_status(one, "\"fencing\""));
+	start(old);
+	while (!has_status(one, "\"writable\"")) {
+	}
+	cr_assert(has_status(old, "\"demoted\""));
+}
+
+Test(pair, a_demoted_cluster_that_is_forced_fences_its_successor, .init = begin, .fini = end)
+{
+	pair_b_with_a();
+	promote(&b, 0);
+	one_stop(&b);
+	promote(&a, BLX_REGION_FORCE);
+	check_fences(&a, &b);
+}
+
+Test(pair, a_follower_fences_a_successor_whose_data_it_lacks, .init = begin, .fini = end)
+{
+	char *tokens[] = {token_of(&a, "c", BLX_TOKEN_REGION), token_of(&b, "c", BLX_TOKEN_REGION)};
+	struct one c;
+
+	pair_b_with_a();
+	one_init(&c, false);
+	OK(&c, blx_region_follow(c.client, tokens[1], BLX_REGION_ONLY_PAIR, ONE_LONG_MS, &c.error));
+	OK(&c, try_follow(&c, tokens[0]));
+	catch_up(&c, &a, "/c");
+	promote(&b, 0);
+	one_stop(&b);
+	while (!has_status(&c, "\"epoch\":1")) {
+	}
+	promote(&c, BLX_REGION_FORCE);
+	check_fences(&c, &b);
+	one_finish(&c);
+	blx_free(tokens[0]);
+	blx_free(tokens[1]);
+}
+
+Test(pair, fencing_rests_only_while_demoted_or_unpaired, .init = begin, .fini = end)
+{
+	struct blx__pair old = pair_of(&a);
+	char *text = blx__pair_text(&old);
+	const char *path;
+
+	pair_b_with_a();
+	path = with_id("/:pairs/", &a);
+	one_stop(&a);
+	promote(&b, BLX_REGION_FORCE);
+	OK(&b, blx_region_demote(b.client, ONE_LONG_MS, &b.error));
+	promote(&b, 0);
+
+	OK(&b, blx_delete(b.client, path, NULL, NULL, &b.error));
+	cr_assert(has_status(&b, "\"writable\"") && has_status(&b, "\"error\":null"));
+	one_put(&b, path, text);
+	check_fences(&b, &a);
+	blx__free(text);
+}
+
+Test(pair, a_pair_cannot_lock_out_a_client_by_listing_its_key, .init = begin, .fini = end)
+{
+	struct blx__pair other = pair_of(&b);
+	struct blx__enrolled alice;
+	char *text;
+
+	enroll(&a, files[0]);
+	OK(&a, blx__enrolled_read(files[0], &alice, &a.error));
+	other.hosts[0].pins.list[0] = alice.key.pin;
+	text = blx__pair_text(&other);
+	one_put(&a, with_id("/:pairs/", &b), text);
+
+	OK(&a, open_guest(files[0], NULL));
+	OK(&a, put("/may"));
+	blx__enrolled_finish(&alice);
+	blx__free(text);
+}
+
 Test(pair, a_pair_gets_the_shards_of_a_source_with_rules, .init = begin, .fini = end)
 {
 	char path[ONE_PATH_SIZE];

@@ -48,13 +48,19 @@ static void put(const char *name, uint8_t one, uint8_t two, const char *more)
 	feed_put(&feed, path, text);
 }
 
+static bool identify(const struct blx__far_end *far_end, struct blx__client_known *ret_known)
+{
+	return blx__clients_find_key(&clients, far_end, ret_known) ||
+	       blx__clients_find_name(far_end, ret_known);
+}
+
 /* Returns the name of the client with the key; "": there is none. */
 static const char *name_of(uint8_t key)
 {
 	static struct blx__client_known known;
 	struct blx__far_end far_end = far_end_of(key);
 
-	return blx__clients_find(&clients, &far_end, &known) ? known.name : "";
+	return identify(&far_end, &known) ? known.name : "";
 }
 
 Test(clients, are_known_by_each_of_their_keys, .init = begin, .fini = end)
@@ -130,9 +136,9 @@ Test(clients, only_some_are_trusted_without_rules, .init = begin, .fini = end)
 	put("alice", 1, 2, ", \"trusted\": true");
 	put("bob", 3, 4, "");
 
-	cr_assert(blx__clients_find(&clients, &alice, &known));
+	cr_assert(identify(&alice, &known));
 	cr_assert(known.is_trusted);
-	cr_assert(blx__clients_find(&clients, &bob, &known));
+	cr_assert(identify(&bob, &known));
 	cr_assert_not(known.is_trusted);
 }
 
@@ -142,15 +148,15 @@ Test(clients, a_ca_names_them_too_and_a_record_comes_first, .init = begin, .fini
 	struct blx__client_known known;
 
 	(void)strcpy(far_end.name, "carol");
-	cr_assert(blx__clients_find(&clients, &far_end, &known));
+	cr_assert(identify(&far_end, &known));
 	cr_assert_str_eq(known.name, "carol");
 	cr_assert_not(known.is_trusted);
 
 	put("alice", 1, 2, "");
-	cr_assert(blx__clients_find(&clients, &far_end, &known));
+	cr_assert(identify(&far_end, &known));
 	cr_assert_str_eq(known.name, "alice");
 
 	far_end = far_end_of(9);
 	(void)strcpy(far_end.name, "*"); /* in a rule this means all clients */
-	cr_assert_not(blx__clients_find(&clients, &far_end, &known));
+	cr_assert_not(identify(&far_end, &known));
 }
