@@ -204,6 +204,12 @@ static void say_source(const struct recovery *recovery, struct blx__buf *buf)
 	if (blx__sources_are_a_file(recovery->sources) && !recovery->continued) {
 		blx__say(buf, "  a snapshot file: what was written after it was made is lost.\n");
 	}
+	if (!blx__sources_are_of_a_primary(recovery->sources)) {
+		blx__say(buf,
+			"warning: that cluster was not the primary. The new one takes writes and "
+			"starts the services,\n  and fences nobody. If the primary still runs, let "
+			"a new, empty cluster follow it instead.\n");
+	}
 	if (losses->len > 0) {
 		blx__say(buf, "missing (%s):\n",
 			recovery->opts->accept_loss ? "accepted"

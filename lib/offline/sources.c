@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "machine/ledger.h"
+#include "machine/region.h"
 #include "offline/fold.h"
 #include "offline/say.h"
 #include "snapshot/snapshot.h"
@@ -29,6 +30,7 @@ struct blx__sources {
 	struct blx__image *saved; /* owned: the content of that file */
 	struct blx__image *image; /* owned */
 	bool is_folded;           /* the cluster had shards */
+	bool is_primary;          /* it was neither demoted nor a follower */
 	struct blx__buf damages;  /* a line for each replica that cannot be read */
 	blx_error system_error;   /* why a replica of the system group cannot be read */
 	struct blx__fold_report report;
@@ -198,6 +200,16 @@ static bool is_of_other_group(const struct blx__image *image)
 	       blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP)) == NULL;
 }
 
+static bool is_of_primary(const struct blx__image *image)
+{
+	const struct blx__item *item =
+		blx__ledger_get(blx__image_ledger(image), blx__ledger_key(BLX__LEDGER_REGION));
+	struct blx__region region;
+
+	return item == NULL || (blx__region_get(blx__item_value(item), item->value_len, &region) &&
+				       region.role == BLX__REGION_PRIMARY);
+}
+
 static int check_system(
 	const struct blx__sources *sources, const struct blx__image *image, blx_error *error)
 {
@@ -257,6 +269,7 @@ static int fold(struct blx__sources *sources, blx_error *error)
 	if (rv != 0) {
 		return rv;
 	}
+	sources->is_primary = is_of_primary(input.images[BLX__SYSTEM_GROUP]);
 	sources->is_folded = blx__fold_is_needed(&input);
 	if (!sources->is_folded) {
 		sources->image = blx__image_ref(input.images[BLX__SYSTEM_GROUP]);
@@ -322,6 +335,11 @@ struct blx__image *blx__sources_image(const struct blx__sources *sources)
 bool blx__sources_are_a_file(const struct blx__sources *sources)
 {
 	return sources->count == 0;
+}
+
+bool blx__sources_are_of_a_primary(const struct blx__sources *sources)
+{
+	return sources->is_primary;
 }
 
 const struct blx__buf *blx__sources_losses(const struct blx__sources *sources)

@@ -25,6 +25,9 @@ struct blx__image *blx__sources_image(const struct blx__sources *sources);
 
 bool blx__sources_are_a_file(const struct blx__sources *sources);
 
+/* Returns false if the cluster was demoted or a follower. */
+bool blx__sources_are_of_a_primary(const struct blx__sources *sources);
+
 /* Returns a line for each loss that the sources show, borrowed and without a NUL. Only a cluster
  * with shards has such lines. */
 const struct blx__buf *blx__sources_losses(const struct blx__sources *sources);
