@@ -565,6 +565,21 @@ static void check_each(struct exam *exam, const char *field,
 	}
 }
 
+/* Unless the cluster is the primary, the records tell of another cluster or of the past. */
+static void check_services(struct exam *exam)
+{
+	const json_t *region = json_object_get(exam->status, "region");
+	bool runs_them = region == NULL || is(region, "role", "primary");
+
+	if (runs_them) {
+		check_each(exam, "services", check_service);
+	}
+	check_each(exam, "services", check_units);
+	if (runs_them) {
+		check_each(exam, "migrations", check_migration);
+	}
+}
+
 json_t *findings_of(const json_t *survey)
 {
 	struct exam exam = {.survey = survey,
@@ -580,9 +595,7 @@ json_t *findings_of(const json_t *survey)
 		check_cluster(&exam);
 		check_each(&exam, "metrics", check_member);
 		check_each(&exam, "nodes", check_node);
-		check_each(&exam, "services", check_service);
-		check_each(&exam, "services", check_units);
-		check_each(&exam, "migrations", check_migration);
+		check_services(&exam);
 	}
 	if (exam.failed) {
 		json_decref(exam.list);

@@ -150,6 +150,9 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'region': {'state': 'diverged'}}", "region-diverged!"},
 		{"{'region': {'state': 'conflict', 'error': 'x'}}", "region-conflict!"},
 		{"{'region': {'role': 'demoted'}}", "region-demoted"},
+		{"{'status': {'region': {'role': 'follower'}},"
+		 " 'services': {'s': {'wanted': 'Running', 'detail': 'x'}}}",
+			""},
 		{"{'host_lease_ms': 1900}", "timeouts"},
 		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
 		{"{'services': {'s': {'wanted': 'Running', 'state': 'Starting'}}}", ""},
