@@ -12,6 +12,7 @@
 #include "machine/ledger_command.h"
 #include "region/braid.h"
 #include "region/wire.h"
+#include "request/pair.h"
 
 #include <string.h>
 
@@ -19,7 +20,7 @@
 
 enum step {
 	STEP_VERB,    /* u8 verb, u8 bits, u8 number; with data: a transaction, or bytes of cargo */
-	STEP_BYTES,   /* bytes, as a command, and as both messages of the feed */
+	STEP_BYTES,   /* bytes, as a command, as both messages of the feed, and as a pair */
 	STEP_TXN,     /* a transaction of lines */
 	STEP_RESTART, /* of the second replica */
 	STEP_ITEM,    /* bytes key, bytes value: both restart from a file with this in its ledger */
@@ -193,6 +194,26 @@ static void check_head(struct blx__span bytes)
 			    head.claim.epoch <= BLX__REGION_NUMBER_MAX));
 }
 
+/* A greeting is stored again and again until the stored pair equals it. */
+static void check_pair(struct blx__span bytes)
+{
+	BLX__CLEANUP_FREE char *text = NULL;
+	struct blx__pair stored;
+	struct blx__pair told;
+	bool is_read;
+
+	if (!blx__pair_parse(bytes.data, bytes.len, &told)) {
+		return;
+	}
+	FUZZ_ALWAYS(told.count > 0 && told.count <= BLX__PAIR_HOSTS_MAX);
+	FUZZ_ALWAYS(blx__pair_has(&told, &told.hosts[told.count - 1].pins.list[0]));
+	text = blx__pair_text(&told);
+	is_read = text != NULL && blx__pair_parse(text, strlen(text), &stored);
+	FUZZ_HOLDS(is_read && stored.index == told.index && stored.count == told.count &&
+		   memcmp(stored.hosts, told.hosts, told.count * sizeof told.hosts[0]) == 0);
+	FUZZ_HOLDS(is_read && blx__pair_of_status(text, &stored) && stored.index == 0);
+}
+
 static void step_bytes(struct fuzz_pair *pair, struct blx__reader *reader)
 {
 	struct blx__span bytes;
@@ -203,6 +224,7 @@ static void step_bytes(struct fuzz_pair *pair, struct blx__reader *reader)
 	}
 	check_ask(bytes);
 	check_head(bytes);
+	check_pair(bytes);
 	/* Otherwise the machine may stop. */
 	if (bytes.len == 0 || bytes.data[0] < BLX__REGION_VERBS) {
 		apply(pair, bytes);
@@ -360,6 +382,23 @@ static void seed_messages(void)
 	fuzz_seed_buf("messages", &buf);
 }
 
+static void seed_pair(void)
+{
+	struct blx__pair pair = {.id = {2},
+		.name = "eu",
+		.index = 7,
+		.count = 3,
+		.hosts = {{"10.0.0.1:7400", {2, {{{1}}, {{2}}}}}, {"unix:/s", {1, {{{3}}}}},
+			{"[::1]:7400", {1, {{{4}}}}}}};
+	BLX__CLEANUP_FREE char *text = blx__pair_text(&pair);
+	struct blx__buf buf = {0};
+
+	FUZZ_ALWAYS(text != NULL);
+	blx__put_u8(&buf, STEP_BYTES);
+	blx__put_bytes(&buf, text, strlen(text));
+	fuzz_seed_buf("pair", &buf);
+}
+
 /* Group 0 decides a transaction with a part in group 1, whose slots then move to group 2. */
 static void seed_lanes(void)
 {
@@ -403,6 +442,7 @@ static void seed(void)
 		sizeof of_follower);
 	seed_steps((const char *[]){"fork", "fork-raw", "fork-file"}, of_fork, sizeof of_fork);
 	seed_messages();
+	seed_pair();
 }
 
 const struct fuzz_target fuzz_region = {
