@@ -300,8 +300,7 @@ static int demote(struct blx__machine *machine, const struct blx__region_command
 	(void)command;
 	if (machine->region.role == BLX__REGION_PRIMARY) {
 		machine->region.role = BLX__REGION_DEMOTED;
-		machine->region.flags &=
-			BLX__REGION_TELLING; /* it goes on if the cluster resumes */
+		machine->region.flags &= BLX__REGION_TELLING; /* for the next promotion */
 	}
 	return 0;
 }
