@@ -13,8 +13,9 @@
 /* Until then, the libraries fill their caches. */
 #define WARM_CYCLES 10
 
-/* The caches of malloc() count as used. The smallest leak exceeds this after 4096 cycles. */
-#define HEAP_SLACK (128 * 1024)
+/* Libraries allocate some KiB once, at a time that varies. The smallest leak exceeds this after
+ * 1024 cycles. run.py turns off the cache of malloc(), which would count as used. */
+#define HEAP_SLACK (32 * 1024)
 
 /* Half of a stack. */
 #define MAPPED_SLACK_KB 4096
@@ -83,6 +84,10 @@ static void cycle(struct host *host, unsigned count)
 	for (unsigned i = 0; i < count; i++) {
 		host_start(host, 0);
 		host_put(host, 0, "/a");
+		/* Most stops cancel a snapshot. Some must end, or each start would replay more. */
+		while (i % 20 == 0 && blx_node_timeout_ms(host->nodes[0]) == 0) {
+			host_turn(host);
+		}
 		host_stop(host, 0);
 	}
 }

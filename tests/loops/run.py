@@ -34,6 +34,8 @@ def run(command, log):
 
 
 def main(kind, program, name=None):
+    if name == "cycles":
+        os.environ["GLIBC_TUNABLES"] = "glibc.malloc.tcache_count=0"
     with tempfile.TemporaryDirectory(dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else None,
                                      prefix="blx-loops-") as root:
         log = root + "/strace" if can_trace() else None
