@@ -6,6 +6,7 @@ const native = require('./native');
 const {C, constants, struct, copyBytes, copyText, koffi} = native;
 
 const LOCK_TURN_MS = 5000;
+const WORKER_CALLS_MAX = 128; // half of koffi's limit
 
 class BlixardError extends Error {
   constructor(code, {outcome = 0, revision = 0, message} = {}) {
@@ -35,10 +36,26 @@ function milliseconds(ms = 0) {
   return Math.max(0, Math.min(Math.ceil(ms), constants.BLX_FOREVER));
 }
 
-/** Runs a function that takes a blx_error on a worker thread. */
+let running = 0;
+const queued = [];
+
+/** Runs a function on a worker thread. koffi refuses too many calls at once, so these queue here. */
+async function onWorker(cFunction, ...args) {
+  if (running++ >= WORKER_CALLS_MAX) {
+    await new Promise((resolve) => queued.push(resolve));
+  }
+  try {
+    return await promisify(cFunction.async)(...args);
+  } finally {
+    running--;
+    queued.shift()?.();
+  }
+}
+
+/** Runs a function that takes a blx_error. */
 async function call(name, ...args) {
   const error = struct('blx_error');
-  const code = await promisify(C[name].async)(...args, error);
+  const code = await onWorker(C[name], ...args, error);
   if (code < 0) {
     throw new BlixardError(code, error);
   }
@@ -108,12 +125,12 @@ class Handle {
 
   /** Runs work(pointer), and keeps the pointer valid until that has settled. */
   async use(work) {
-    const running = work(this.handle);
-    this.#calls.add(running);
+    const result = work(this.handle);
+    this.#calls.add(result);
     try {
-      return await running;
+      return await result;
     } finally {
-      this.#calls.delete(running);
+      this.#calls.delete(result);
     }
   }
 
@@ -128,7 +145,7 @@ class Handle {
     await closeChildren();
     await Promise.allSettled(this.#calls);
     await closeChildren();
-    await promisify(this.#free.async)(this.#pointer);
+    await onWorker(this.#free, this.#pointer);
     this.#parent?.#children.delete(this);
   }
 }

@@ -25,6 +25,14 @@ async function watchesOutnumberTheWorkerThreads(client) {
   assert.deepEqual((await events).map((event) => event.revision), Array(16).fill(revision));
 }
 
+async function callsBeyondTheLimitOfKoffiQueue(client) {
+  await client.put('/node/many', 'one');
+
+  const values = await Promise.all(Array.from({length: 600}, () => client.get('/node/many', {local: true})));
+
+  assert.ok(values.every((value) => `${value.data}` === 'one'));
+}
+
 async function closeEndsWhatDependsOnTheClient(client) {
   const [watch, lock] = [await client.watch('/node/none'), await client.lock('node', {ttlMs: 60000})];
   const loop = (async () => {
@@ -45,7 +53,7 @@ async function closeEndsWhatDependsOnTheClient(client) {
 process.exitCode = 1;
 (async () => {
   for (const test of [pathsAreNeitherCutNorChanged, watchesOutnumberTheWorkerThreads,
-    closeEndsWhatDependsOnTheClient]) {
+    callsBeyondTheLimitOfKoffiQueue, closeEndsWhatDependsOnTheClient]) {
     const client = await blixard.open(process.env.BLIXARD_ADDRESS);
     await test(client);
     await client.close();
