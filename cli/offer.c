@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "offer.h"
+
+#include "settings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* More names help nobody, and take time. */
+#define NAMES_MAX 500
+
+/* Paths have no control bytes, but may have the C1 controls of UTF-8, which terminals obey. */
+static bool has_control(const char *word)
+{
+	const unsigned char *at = (const unsigned char *)word;
+
+	for (; *at != '\0'; at++) {
+		if (at[0] < 0x20 || (at[0] == 0xc2 && at[1] < 0xa0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool fits(const struct offer *offer, const char *word)
+{
+	return strncmp(word, offer->typed, strlen(offer->typed)) == 0;
+}
+
+void offer_word(struct offer *offer, const char *word, const char *summary)
+{
+	if (fits(offer, word) && !has_control(word) &&
+		json_object_get(offer->found, word) == NULL) {
+		(void)json_object_set_new(offer->found, word, json_string(summary));
+	}
+}
+
+/* Returns NULL if no member answers. */
+static blx_client *client_of(struct offer *offer)
+{
+	struct ctx *ctx = offer->ctx;
+
+	if (!offer->has_asked) {
+		offer->has_asked = true;
+		ctx_connect_briefly(ctx, OFFER_ASK_MS);
+	}
+	return ctx->client;
+}
+
+/* name is the whole word. A directory gets a "/" if slash is set, so that the next Tab enters it.
+ */
+static void offer_entry(
+	struct offer *offer, const char *name, const blx_list_entry *entry, bool slash)
+{
+	char word[2 * BLX_PATH_LEN_MAX + 2];
+
+	if (entry->has_value) {
+		offer_word(offer, name, "");
+	}
+	if (entry->has_children && slash) {
+		(void)snprintf(word, sizeof word, "%s/", name);
+		offer_word(offer, word, "");
+	}
+}
+
+/* A list can only begin after a name, so the typed name itself needs a read of its own. */
+static void offer_exact(struct offer *offer, const char *directory, const char *start, bool slash)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	char text[2 * BLX_PATH_LEN_MAX];
+	const char *path = text;
+	blx_list *list = NULL;
+
+	(void)snprintf(text, sizeof text, "%s%s%s", directory, slash ? "" : "/", start);
+	opts.timeout_ms = ctx_left_ms(offer->ctx);
+	if (blx_get_many(offer->ctx->client, &path, 1, &opts, &list, NULL) == 0 &&
+		blx_list_at(list, 0, &entry) == 0) {
+		offer_entry(offer, offer->typed, &entry, slash);
+	}
+	blx_list_free(list);
+}
+
+/* Offers the children that begin with start. With as_paths, the directory ends with "/", and is
+ * part of each word. */
+static void offer_children(
+	struct offer *offer, const char *directory, const char *start, bool as_paths)
+{
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	char word[2 * BLX_PATH_LEN_MAX] = "";
+	blx_list *list = NULL;
+	size_t i;
+
+	if (client_of(offer) == NULL) {
+		return;
+	}
+	if (start[0] != '\0') {
+		offer_exact(offer, directory, start, as_paths);
+		opts.after = start;
+	}
+	opts.timeout_ms = ctx_left_ms(offer->ctx);
+	opts.flags = BLX_LIST_NO_VALUES;
+	opts.limit = NAMES_MAX;
+	if (blx_list_children(offer->ctx->client, directory, &opts, &list, NULL) != 0) {
+		return;
+	}
+	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		(void)snprintf(word, sizeof word, "%s%s", as_paths ? directory : "", entry.name);
+		offer_entry(offer, word, &entry, as_paths);
+	}
+	/* The shell must not insert what only the listed names have in common. */
+	if (blx_list_more(list) && fits(offer, word)) {
+		offer_word(offer, offer->typed, "");
+	}
+	blx_list_free(list);
+}
+
+void offer_paths(struct offer *offer)
+{
+	const char *typed = offer->typed[0] != '\0' ? offer->typed : "/";
+	char directory[BLX_PATH_LEN_MAX + 1];
+
+	if (typed[0] == '/' && strlen(typed) < sizeof directory) {
+		const char *start = strrchr(typed, '/') + 1;
+
+		(void)snprintf(directory, sizeof directory, "%.*s", (int)(start - typed), typed);
+		offer_children(offer, directory, start, true);
+	}
+}
+
+void offer_names(struct offer *offer, const char *directory)
+{
+	if (strchr(offer->typed, '/') == NULL && strlen(offer->typed) < BLX_NAME_SIZE) {
+		offer_children(offer, directory, offer->typed, false);
+	}
+}
+
+void offer_members(struct offer *offer)
+{
+	char *text = NULL;
+	json_t *status;
+	json_t *member;
+	size_t i;
+
+	if (client_of(offer) == NULL ||
+		blx_status(offer->ctx->client, ctx_left_ms(offer->ctx), &text, NULL) != 0) {
+		return;
+	}
+	status = json_loads(text, 0, NULL);
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		const char *name = json_string_value(json_object_get(member, "name"));
+
+		if (name != NULL) {
+			offer_word(offer, name, "");
+		}
+	}
+	json_decref(status);
+	blx_free(text);
+}
+
+void offer_settings(struct offer *offer)
+{
+	size_t i;
+
+	for (i = 0; settings_name(i) != NULL; i++) {
+		offer_word(offer, settings_name(i), "");
+	}
+}
