@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "import_file.h"
+
+#include "json_text.h"
+
+#include <blixard/txn.h>
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The ids of etcd have 64 bits without a sign, which is more than an integer of jansson has. */
+#define JSON_FLAGS                                                                                 \
+	(JSON_DISABLE_EOF_CHECK | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES)
+
+/* Room for a path that is too long by one escaped byte. */
+#define PATH_SIZE (BLX_PATH_LEN_MAX + 8)
+
+struct reader {
+	const char *at;
+	const char *end;
+	size_t line;
+	size_t item; /* the number of the entry in a document of etcd; 0: none */
+	const char *prefix;
+	json_t *seen; /* owned: the line of each path */
+	struct import_file file;
+	char *fault;
+};
+
+struct bytes {
+	char *data; /* owned; ends with a NUL */
+	size_t len;
+};
+
+__attribute__((format(printf, 3, 4))) static int refuse(
+	const struct reader *reader, int code, const char *format, ...)
+{
+	int len = reader->item > 0
+			  ? snprintf(reader->fault, IMPORT_FAULT_SIZE,
+				    "line %zu, key %zu: ", reader->line, reader->item)
+			  : snprintf(reader->fault, IMPORT_FAULT_SIZE, "line %zu: ", reader->line);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(reader->fault + len, IMPORT_FAULT_SIZE - (size_t)len, format, args);
+	va_end(args);
+	return code;
+}
+
+static int no_memory(const struct reader *reader)
+{
+	return refuse(reader, BLX_ENOMEM, "out of memory");
+}
+
+/* ---- values --------------------------------------------------------------------- */
+
+/* Decodes in place. Padding is required, so that a text that was cut is noticed. */
+static bool decode_base64(struct bytes *bytes)
+{
+	static const char digits[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	size_t count = strspn(bytes->data, digits);
+	size_t padding = strspn(bytes->data + count, "=");
+	unsigned bits = 0;
+	size_t used = 0;
+	size_t i;
+
+	if (bytes->len % 4 != 0 || count + padding != bytes->len || padding > 2) {
+		return false;
+	}
+	for (i = 0; i < count; i++) {
+		bits = (bits & 0xff) << 6 | (unsigned)(strchr(digits, bytes->data[i]) - digits);
+		if (i % 4 != 0) {
+			bytes->data[used++] = (char)(bits >> (6 - 2 * (i % 4)));
+		}
+	}
+	bytes->data[used] = '\0';
+	bytes->len = used;
+	return true;
+}
+
+/* A missing field is empty. The caller frees ret_bytes->data, also after a failure. */
+static int take_bytes(const struct reader *reader, const json_t *object, const char *field,
+	bool is_base64, struct bytes *ret_bytes)
+{
+	const json_t *text = json_object_get(object, field);
+
+	if (text != NULL && !json_is_string(text)) {
+		return refuse(reader, BLX_EINVAL, "\"%s\" must be a string", field);
+	}
+	ret_bytes->len = json_string_length(text);
+	ret_bytes->data = calloc(1, ret_bytes->len + 1);
+	if (ret_bytes->data == NULL) {
+		return no_memory(reader);
+	}
+	memcpy(ret_bytes->data, text != NULL ? json_string_value(text) : "", ret_bytes->len);
+	return !is_base64 || decode_base64(ret_bytes)
+		       ? 0
+		       : refuse(reader, BLX_EINVAL, "\"%s\" is not base64", field);
+}
+
+/* ---- entries -------------------------------------------------------------------- */
+
+/* The library is the judge of paths. It checks them while a transaction is built. */
+static int check_path(const struct reader *reader, const char *path)
+{
+	blx_txn *txn = NULL;
+	int rv = blx_txn_create(&txn);
+
+	rv = rv != 0 ? rv : blx_txn_put(txn, path, "", 0);
+	blx_txn_free(txn);
+	if (rv == BLX_ETOOBIG) {
+		return refuse(reader, rv, "%.60s...: a path has at most %d bytes and %d components",
+			path, BLX_PATH_LEN_MAX, BLX_PATH_DEPTH_MAX);
+	}
+	if (rv == BLX_EINVAL) {
+		return refuse(reader, rv,
+			"\"%.60s\" is not the path of a value: no component may be empty, and %%, "
+			"*, "
+			"control bytes and a leading . are written as %%XX",
+			path);
+	}
+	return rv != 0 ? no_memory(reader) : 0;
+}
+
+static int check_entry(struct reader *reader, const char *path, size_t len)
+{
+	const json_t *earlier = json_object_get(reader->seen, path);
+	int rv = check_path(reader, path);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (len > BLX_VALUE_LEN_MAX) {
+		return refuse(reader, BLX_ETOOBIG, "%.80s: the value has %zu bytes, more than %d",
+			path, len, BLX_VALUE_LEN_MAX);
+	}
+	if (earlier != NULL) {
+		return refuse(reader, BLX_EINVAL, "%.80s: line %lld has the same path; remove one",
+			path, (long long)json_integer_value(earlier));
+	}
+	rv = json_object_set_new_nocheck(
+		reader->seen, path, json_integer((json_int_t)reader->line));
+	return rv != 0 ? no_memory(reader) : 0;
+}
+
+/* Takes the data of the value on success. */
+static int add(struct reader *reader, const char *path, struct bytes *value)
+{
+	struct import_file *file = &reader->file;
+	int rv = check_entry(reader, path, value->len);
+	char *copy;
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (file->count == file->room) {
+		size_t room = 2 * file->room + 64;
+		struct import_entry *grown = reallocarray(file->entries, room, sizeof *grown);
+
+		if (grown == NULL) {
+			return no_memory(reader);
+		}
+		file->entries = grown;
+		file->room = room;
+	}
+	copy = strdup(path);
+	if (copy == NULL) {
+		return no_memory(reader);
+	}
+	file->entries[file->count++] =
+		(struct import_entry){copy, value->data, value->len, reader->line};
+	value->data = NULL;
+	return 0;
+}
+
+/* An unknown field may be a wish that would be dropped, such as a time to live. */
+static int check_fields(const struct reader *reader, json_t *object)
+{
+	static const char *const known[] = {"path", "value", "value_base64", "revision",
+		"create_revision", "version", "store_revision", "age_ms", NULL};
+	const char *name;
+	json_t *field;
+
+	json_object_foreach(object, name, field)
+	{
+		size_t i = 0;
+
+		while (known[i] != NULL && strcmp(known[i], name) != 0) {
+			i++;
+		}
+		if (known[i] == NULL) {
+			return refuse(reader, BLX_EINVAL, "unknown field \"%.40s\"", name);
+		}
+	}
+	return 0;
+}
+
+static int take_own(struct reader *reader, json_t *object)
+{
+	const json_t *name = json_object_get(object, "path");
+	const char *text = json_string_value(name);
+	bool is_base64 = json_object_get(object, "value_base64") != NULL;
+	struct bytes value = {0};
+	char path[PATH_SIZE];
+	int rv = check_fields(reader, object);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (text == NULL || text[0] != '/' || strlen(text) != json_string_length(name)) {
+		return refuse(reader, BLX_EINVAL, "\"path\" must begin with /, and have no NUL");
+	}
+	if (is_base64 == (json_object_get(object, "value") != NULL)) {
+		return refuse(reader, BLX_EINVAL, "needs either \"value\" or \"value_base64\"");
+	}
+	(void)snprintf(path, sizeof path, "%s%s", reader->prefix, text);
+	rv = take_bytes(reader, object, is_base64 ? "value_base64" : "value", is_base64, &value);
+	rv = rv != 0 ? rv : add(reader, path, &value);
+	free(value.data);
+	return rv;
+}
+
+/* ---- keys of other stores ------------------------------------------------------- */
+
+/* A key is any bytes. Its "/" separate the components; one at either end is dropped. */
+static void path_of(const char *prefix, const struct bytes *key, char path[PATH_SIZE])
+{
+	size_t end = key->len - (key->len > 1 && key->data[key->len - 1] == '/');
+	size_t i = key->data[0] == '/';
+	size_t used = (size_t)snprintf(path, PATH_SIZE, "%s/", prefix);
+
+	for (; i < end && used <= BLX_PATH_LEN_MAX; i++) {
+		unsigned char byte = (unsigned char)key->data[i];
+		bool is_plain = byte >= 0x20 && byte != 0x7f && byte != '%' && byte != '*' &&
+				(byte != '.' || path[used - 1] != '/');
+
+		used += (size_t)snprintf(path + used, 4, is_plain ? "%c" : "%%%02X", byte);
+	}
+}
+
+static int add_key(struct reader *reader, const struct bytes *key, struct bytes *value)
+{
+	char path[PATH_SIZE];
+
+	if (key->len > 0 && key->data[key->len - 1] == '/' && value->len == 0) {
+		reader->file.folders++;
+		return 0;
+	}
+	path_of(reader->prefix, key, path);
+	if (reader->prefix[0] == '\0' && path[1] == ':') {
+		return refuse(reader, BLX_EINVAL,
+			"%.80s would be a path of the system; import it below a --prefix", path);
+	}
+	return add(reader, path, value);
+}
+
+/* etcd has its keys in base64, and omits an empty value. Consul has them as text. */
+static int take_foreign(struct reader *reader, const json_t *object, bool is_etcd)
+{
+	struct bytes key = {0};
+	struct bytes value = {0};
+	int rv;
+
+	if (json_object_get(object, "key") == NULL) {
+		return refuse(reader, BLX_EINVAL, "needs \"key\"");
+	}
+	if (!is_etcd && json_object_get(object, "value") == NULL) {
+		return refuse(reader, BLX_EINVAL, "needs \"value\"");
+	}
+	rv = take_bytes(reader, object, "key", is_etcd, &key);
+	rv = rv != 0 ? rv : take_bytes(reader, object, "value", true, &value);
+	rv = rv != 0 ? rv : add_key(reader, &key, &value);
+	reader->file.leased += json_number_value(json_object_get(object, "lease")) != 0;
+	reader->file.flagged += json_number_value(json_object_get(object, "flags")) != 0;
+	free(key.data);
+	free(value.data);
+	return rv;
+}
+
+static int take_etcd(struct reader *reader, const json_t *document)
+{
+	const json_t *keys = json_object_get(document, "kvs");
+	int rv = 0;
+
+	if (keys != NULL && !json_is_array(keys)) {
+		return refuse(reader, BLX_EINVAL, "\"kvs\" must be a list");
+	}
+	if (json_is_true(json_object_get(document, "more")) ||
+		json_number_value(json_object_get(document, "count")) >
+			(double)json_array_size(keys)) {
+		return refuse(reader, BLX_EINVAL,
+			"this export of etcd lacks keys; repeat it without --limit and "
+			"--count-only");
+	}
+	for (reader->item = 1; rv == 0 && reader->item <= json_array_size(keys); reader->item++) {
+		rv = take_foreign(reader, json_array_get(keys, reader->item - 1), true);
+	}
+	reader->item = 0;
+	return rv;
+}
+
+/* ---- documents ------------------------------------------------------------------ */
+
+static void advance(struct reader *reader, size_t len)
+{
+	for (; len > 0; len--) {
+		reader->line += *reader->at++ == '\n';
+	}
+}
+
+/* Skips blanks. Returns the next byte, or -1 at the end. */
+static int peek(struct reader *reader)
+{
+	while (reader->at < reader->end && memchr(" \t\r\n", *reader->at, 4) != NULL) {
+		advance(reader, 1);
+	}
+	return reader->at < reader->end ? (unsigned char)*reader->at : -1;
+}
+
+/* Only a list may have keys of Consul: a lone "key" and "value" does not say that it is base64. */
+static int take_object(struct reader *reader, json_t *object, bool is_in_list)
+{
+	if (json_object_get(object, "path") != NULL) {
+		return take_own(reader, object);
+	}
+	if (json_object_get(object, "header") != NULL || json_object_get(object, "kvs") != NULL) {
+		return take_etcd(reader, object);
+	}
+	if (is_in_list && json_object_get(object, "flags") != NULL) {
+		return take_foreign(reader, object, false);
+	}
+	return refuse(reader, BLX_EINVAL,
+		"needs \"path\" and \"value\", or the output of \"etcdctl get -w json\" or "
+		"\"consul kv export\"");
+}
+
+static int read_object(struct reader *reader, bool is_in_list)
+{
+	json_error_t error;
+	json_t *object;
+	int rv;
+
+	if (peek(reader) != '{') {
+		return refuse(reader, BLX_EINVAL, "expected a JSON object");
+	}
+	object = json_loadb(reader->at, (size_t)(reader->end - reader->at), JSON_FLAGS, &error);
+	if (object == NULL) {
+		size_t first = reader->line;
+
+		reader->line += error.line > 1 ? (size_t)error.line - 1 : 0;
+		return first == reader->line
+			       ? refuse(reader, BLX_EINVAL, "%s", error.text)
+			       : refuse(reader, BLX_EINVAL, "%s, in the object of line %zu",
+					 error.text, first);
+	}
+	rv = take_object(reader, object, is_in_list);
+	json_decref(object);
+	advance(reader, (size_t)error.position);
+	return rv;
+}
+
+/* Reads item by item, so that a fault has the line of its item. */
+static int read_list(struct reader *reader)
+{
+	int rv = 0;
+
+	advance(reader, 1);
+	if (peek(reader) != ']') {
+		rv = read_object(reader, true);
+	}
+	while (rv == 0 && peek(reader) == ',') {
+		advance(reader, 1);
+		rv = read_object(reader, true);
+	}
+	if (rv == 0 && peek(reader) != ']') {
+		return refuse(reader, BLX_EINVAL, "expected \",\" or \"]\"");
+	}
+	advance(reader, rv == 0);
+	return rv;
+}
+
+int import_file_parse(const char *text, size_t len, const char *prefix,
+	struct import_file *ret_file, char fault[IMPORT_FAULT_SIZE])
+{
+	const char *why = json_text_begin(&text, &len);
+	struct reader reader = {.at = text,
+		.end = text + len,
+		.line = 1,
+		.prefix = prefix,
+		.seen = json_object(),
+		.fault = fault};
+	int rv = why != NULL ? refuse(&reader, BLX_EINVAL, "%s", why) : 0;
+
+	while (rv == 0 && peek(&reader) >= 0) {
+		rv = peek(&reader) == '[' ? read_list(&reader) : read_object(&reader, false);
+	}
+	json_decref(reader.seen);
+	if (rv != 0) {
+		import_file_finish(&reader.file);
+	}
+	*ret_file = reader.file;
+	return rv;
+}
+
+void import_file_finish(struct import_file *file)
+{
+	size_t i;
+
+	for (i = 0; i < file->count; i++) {
+		free(file->entries[i].path);
+		free(file->entries[i].value);
+	}
+	free(file->entries);
+	*file = (struct import_file){0};
+}
