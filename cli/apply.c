@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* apply: makes the services, VMs and settings those of a file, by one guarded transaction. */
+#include "colour.h"
+#include "ctx.h"
+#include "input.h"
+#include "out.h"
+#include "plan.h"
+#include "settings.h"
+#include "utc.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FILE_MAX (16u << 20)
+
+/* Members write the state of a service into its record, which fails a guard but changes no plan. */
+#define TRIES_MAX 16
+#define TRY_AGAIN (-1)
+
+/* ---- the diff ------------------------------------------------------------------- */
+
+static const char *text_at(const json_t *object, const char *field)
+{
+	return json_string_value(json_object_get(object, field));
+}
+
+/* The items of a list have every field. The empty ones would only hide the others. */
+static void drop_empty_fields(json_t *list)
+{
+	const char *name;
+	json_t *field;
+	json_t *item;
+	void *next;
+	size_t i;
+
+	json_array_foreach(list, i, item)
+	{
+		json_object_foreach_safe(item, next, name, field)
+		{
+			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
+				json_integer_value(field) == 0 && !json_is_true(field)) {
+				(void)json_object_del(item, name);
+			}
+		}
+	}
+}
+
+static void print_json_value(const json_t *value, enum colour colour)
+{
+	json_t *shown = json_deep_copy(value);
+	char *text;
+
+	drop_empty_fields(shown);
+	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
+	json_decref(shown);
+	colour_set(stdout, colour);
+	out_text(stdout, text != NULL ? text : "?");
+	colour_set(stdout, COLOUR_NONE);
+	free(text);
+}
+
+static void print_field(const json_t *field)
+{
+	const json_t *from = json_object_get(field, "from");
+	const json_t *to = json_object_get(field, "to");
+
+	if (!json_is_null(from)) {
+		print_json_value(from, COLOUR_BAD);
+	}
+	printf("%s", !json_is_null(from) && !json_is_null(to) ? " -> " : "");
+	if (!json_is_null(to)) {
+		print_json_value(to, COLOUR_GOOD);
+	}
+	printf("\n");
+}
+
+static void print_change(const json_t *change)
+{
+	bool adds = strcmp(text_at(change, "action"), "add") == 0;
+	bool removes = strcmp(text_at(change, "action"), "remove") == 0;
+	json_t *fields = json_object_get(change, "fields");
+	const char *name;
+	json_t *field;
+
+	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
+	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), text_at(change, "kind"));
+	out_text(stdout, text_at(change, "name"));
+	colour_set(stdout, COLOUR_NONE);
+	if (strcmp(text_at(change, "kind"), "setting") == 0) {
+		printf(": ");
+		print_field(json_object_get(fields, "value"));
+		return;
+	}
+	printf("\n");
+	json_object_foreach(fields, name, field)
+	{
+		printf("    %s: ", name);
+		print_field(field);
+	}
+}
+
+/* revision 0: the plan was not applied. */
+static int print_plan(const struct ctx *ctx, const struct plan *plan, uint64_t revision)
+{
+	size_t count = json_array_size(plan->changes);
+	json_t *change;
+	size_t i;
+
+	if (ctx->json) {
+		return out_json(ctx,
+			json_pack("{s:s, s:b, s:o, s:O}", "plan", plan->id, "applied", revision > 0,
+				"revision",
+				revision > 0 ? json_integer((json_int_t)revision) : json_null(),
+				"changes", plan->changes));
+	}
+	json_array_foreach(plan->changes, i, change)
+	{
+		print_change(change);
+	}
+	if (count == 0) {
+		printf("no changes\n");
+	} else if (revision > 0) {
+		printf("applied %zu change%s at revision %" PRIu64 "\n", count,
+			count > 1 ? "s" : "", revision);
+	} else {
+		printf("%zu change%s, not applied; to apply exactly this, use --plan %s\n", count,
+			count > 1 ? "s" : "", plan->id);
+	}
+	return EXIT_OK;
+}
+
+/* ---- reading -------------------------------------------------------------------- */
+
+static int refuse(const struct ctx *ctx, int code, const char *text)
+{
+	blx_error error = {sizeof error, code, BLX_OUTCOME_NOT_APPLIED};
+
+	(void)snprintf(error.message, sizeof error.message, "%s", text);
+	return fail(ctx, &error);
+}
+
+/* Returns NULL if the value is not UTF-8, or a record is not JSON. */
+static json_t *thing_of(const struct section *section, const blx_list_entry *entry)
+{
+	const char *bytes = entry->value_len > 0 ? entry->value : "";
+
+	if (!entry->has_value) {
+		return json_object();
+	}
+	return json_pack("{s:I, s:o}", "revision", (json_int_t)entry->revision, "value",
+		section->record < 0 ? json_stringn(bytes, entry->value_len)
+				    : json_loadb(bytes, entry->value_len, 0, NULL));
+}
+
+static int read_section(struct ctx *ctx, const struct section *section, json_t *stored)
+{
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	json_t *things = json_object();
+	blx_list *list = NULL;
+	int rv = EXIT_OK;
+	size_t i;
+
+	if (json_object_set_new(stored, section->name, things) != 0) {
+		return refuse(ctx, BLX_ENOMEM, "read the store");
+	}
+	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	if (blx_list_children(ctx->client, section->directory, &opts, &list, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	for (i = 0; rv == EXIT_OK && blx_list_at(list, i, &entry) == 0; i++) {
+		if (out_json_set(things, entry.name, thing_of(section, &entry)) != 0) {
+			rv = fail_with(ctx, BLX_ECORRUPT, "%s/%s: the value is no text; remove it",
+				section->directory, entry.name);
+		}
+	}
+	blx_list_free(list);
+	return rv;
+}
+
+static int read_plan(struct ctx *ctx, json_t *desired, struct plan *ret_plan)
+{
+	struct plan_input input = {.desired = desired,
+		.stored = json_object(),
+		.prunes = opt_flag(&ctx->args, "prune")};
+	char fault[DESIRED_FAULT_SIZE];
+	char now[UTC_SIZE];
+	int rv = EXIT_OK;
+	size_t i;
+
+	for (i = 0; rv == EXIT_OK && i < SECTIONS; i++) {
+		if (json_object_get(desired, sections[i].name) != NULL) {
+			rv = read_section(ctx, &sections[i], input.stored);
+		}
+	}
+	input.now = utc_text(utc_now_ms(), now);
+	if (rv == EXIT_OK) {
+		int code = plan_make(&input, ret_plan, fault);
+
+		rv = code == 0 ? EXIT_OK : refuse(ctx, code, fault);
+	}
+	json_decref(input.stored);
+	return rv;
+}
+
+static int read_desired(const struct ctx *ctx, const char *name, json_t **ret_desired)
+{
+	char fault[DESIRED_FAULT_SIZE];
+	struct input input;
+	const char *setting;
+	json_t *value;
+	int rv = input_read(ctx, name, FILE_MAX, &input);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	rv = desired_parse(input.bytes, input.len, ret_desired, fault);
+	input_finish(&input);
+	if (rv != 0) {
+		return refuse(ctx, rv, fault);
+	}
+	json_object_foreach(json_object_get(*ret_desired, "settings"), setting, value)
+	{
+		settings_hint_unknown(ctx, setting);
+	}
+	return EXIT_OK;
+}
+
+/* ---- applying ------------------------------------------------------------------- */
+
+static int commit(struct ctx *ctx, const struct plan *plan)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	blx_txn_result *result = NULL;
+	int rv;
+
+	opts.timeout_ms = ctx_left_ms(ctx);
+	if (blx_txn_commit(ctx->client, plan->txn, &opts, &result, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	rv = blx_txn_result_succeeded(result)
+		     ? print_plan(ctx, plan, blx_txn_result_revision(result))
+		     : TRY_AGAIN;
+	blx_txn_result_free(result);
+	return rv;
+}
+
+/* id is that of the only plan that may be applied. If it is empty, this plan becomes that one. */
+static int attempt(struct ctx *ctx, json_t *desired, char id[PLAN_ID_SIZE])
+{
+	struct plan plan = {0};
+	int rv = read_plan(ctx, desired, &plan);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (id[0] != '\0' && strcmp(id, plan.id) != 0) {
+		rv = refuse(ctx, BLX_ECONFLICT,
+			"the cluster or the file has changed since the plan; check the new diff");
+		(void)print_plan(ctx, &plan, 0);
+	} else if (opt_flag(&ctx->args, "dry-run") || json_array_size(plan.changes) == 0) {
+		rv = print_plan(ctx, &plan, 0);
+	} else {
+		memcpy(id, plan.id, PLAN_ID_SIZE);
+		rv = commit(ctx, &plan);
+	}
+	plan_finish(&plan);
+	return rv;
+}
+
+int apply_run(struct ctx *ctx)
+{
+	const char *name = opt_text(&ctx->args, "file");
+	const char *given = opt_text(&ctx->args, "plan");
+	char id[PLAN_ID_SIZE] = "";
+	json_t *desired = NULL;
+	int tries;
+	int rv;
+
+	if (name == NULL) {
+		return fail_usage(ctx, "needs -f FILE");
+	}
+	if (given != NULL && strlen(given) != PLAN_ID_SIZE - 1) {
+		return fail_usage(
+			ctx, "--plan \"%.40s\": must be an id that --dry-run prints", given);
+	}
+	(void)snprintf(id, sizeof id, "%s", given != NULL ? given : "");
+	rv = read_desired(ctx, name, &desired);
+	ctx_restart(ctx);
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	rv = rv != EXIT_OK ? rv : TRY_AGAIN;
+	for (tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
+		rv = attempt(ctx, desired, id);
+	}
+	json_decref(desired);
+	return rv != TRY_AGAIN ? rv
+			       : refuse(ctx, BLX_EBUSY,
+					 "the records keep changing, or access rules hide some of "
+					 "them; try again");
+}
