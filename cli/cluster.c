@@ -3,6 +3,7 @@
  * rotate-key. */
 #include "ctx.h"
 #include "out.h"
+#include "progress.h"
 #include "regions.h"
 #include "shards.h"
 #include "status.h"
@@ -224,7 +225,9 @@ static int drain_first(struct ctx *ctx, const char *name)
 		return 0; /* it is not a node, so it has no services */
 	}
 	if (rv == 0) {
+		progress_begin(ctx);
 		rv = blx_host_drain_wait(ctx->client, name, deadline_ms, &error);
+		progress_end();
 	}
 	if (rv == BLX_ETIMEOUT) {
 		return fail_with(ctx, rv,

@@ -1,102 +1,83 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints a completion script for bash, made from the table of verbs. */
-#include "ctx.h"
+/* completion bash, zsh, fish, line. The scripts know no verbs: they ask "completion line". */
+#include "complete.h"
 #include "out.h"
-#include "verb.h"
 
+#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
 
-static bool first_of_noun(const struct verb *verb)
+#include "completion.inc"
+
+/* The limit of the whole answer. It leaves the shell time to start and to read this process. */
+#define ANSWER_MS 160
+
+static int print_script(const struct ctx *ctx, const unsigned char *script)
 {
-	return verb_first(verb->noun) == verb;
-}
-
-static void print_nouns(FILE *to)
-{
-	const struct verb *verb;
-
-	for (verb = verbs; verb->noun != NULL; verb++) {
-		if (first_of_noun(verb)) {
-			fprintf(to, "%s ", verb->noun);
-		}
+	if (ctx->json) {
+		return out_json(ctx, json_pack("{s:s}", "script", (const char *)script));
 	}
-}
-
-static void print_names(FILE *to, const char *noun)
-{
-	const struct verb *verb;
-
-	for (verb = verbs; verb->noun != NULL; verb++) {
-		if (strcmp(verb->noun, noun) == 0 && verb->name != NULL) {
-			fprintf(to, "%s ", verb->name);
-		}
-	}
-}
-
-static void print_opts(FILE *to, const struct verb *verb)
-{
-	const struct opt *opt;
-
-	for (opt = verb->opts; opt != NULL && opt->name != NULL; opt++) {
-		fprintf(to, "--%s ", opt->name);
-	}
-	for (opt = verb_opts_common; opt->name != NULL; opt++) {
-		if (verb_takes(verb, opt) &&
-			opt_find(verb->opts, opt->name, strlen(opt->name)) == NULL) {
-			fprintf(to, "--%s ", opt->name);
-		}
-	}
-}
-
-static void print_script(FILE *to)
-{
-	const struct verb *verb;
-
-	fprintf(to, "# bash completion for blixard; source it, or install it as "
-		    "completions/blixard\n"
-		    "_blixard()\n{\n"
-		    "\tlocal cur=${COMP_WORDS[COMP_CWORD]} words\n"
-		    "\tcase \"$COMP_CWORD,${COMP_WORDS[1]-},${COMP_WORDS[2]-}\" in\n"
-		    "\t1,*) words='");
-	print_nouns(to);
-	fprintf(to, "' ;;\n");
-	for (verb = verbs; verb->noun != NULL; verb++) {
-		if (first_of_noun(verb) && verb->name != NULL) {
-			fprintf(to, "\t2,%s,*) words='", verb->noun);
-			print_names(to, verb->noun);
-			fprintf(to, "' ;;\n");
-		}
-		fprintf(to, "\t*,%s,%s) words='", verb->noun,
-			verb->name != NULL ? verb->name : "*");
-		print_opts(to, verb);
-		fprintf(to, "' ;;\n");
-	}
-	fprintf(to, "\t*) words='' ;;\n\tesac\n"
-		    "\tcase $cur in\n"
-		    "\t-* | '') COMPREPLY=($(compgen -W \"$words\" -- \"$cur\")) ;;\n"
-		    "\t*) COMPREPLY=($(compgen -W \"$words\" -f -- \"$cur\")) ;;\n"
-		    "\tesac\n}\ncomplete -F _blixard blixard\n");
+	(void)fputs((const char *)script, stdout);
+	return EXIT_OK;
 }
 
 int completion_bash(struct ctx *ctx)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *to;
-	json_t *root;
+	return print_script(ctx, file_blixard_bash);
+}
 
-	if (!ctx->json) {
-		print_script(stdout);
-		return EXIT_OK;
+int completion_zsh(struct ctx *ctx)
+{
+	return print_script(ctx, file_blixard_zsh);
+}
+
+int completion_fish(struct ctx *ctx)
+{
+	return print_script(ctx, file_blixard_fish);
+}
+
+/* Timeouts do not cover everything: the lookup of a host's name may block. */
+static void on_late(int number)
+{
+	(void)number;
+	_exit(EXIT_UNKNOWN);
+}
+
+static void limit_time(suseconds_t ms)
+{
+	struct itimerval timer = {.it_value.tv_usec = ms * 1000};
+
+	(void)setitimer(ITIMER_REAL, &timer, NULL);
+}
+
+static void print_answer(const json_t *answer)
+{
+	json_t *one;
+	size_t i;
+
+	printf("%s\n", json_is_true(json_object_get(answer, "files")) ? "files" : "words");
+	json_array_foreach(json_object_get(answer, "words"), i, one)
+	{
+		printf("%s\t%s\t%s\n", json_string_value(json_object_get(one, "word")),
+			json_string_value(json_object_get(one, "rest")),
+			json_string_value(json_object_get(one, "summary")));
 	}
-	to = open_memstream(&text, &size);
-	if (to != NULL) {
-		print_script(to);
-		(void)fclose(to);
+}
+
+int completion_line(struct ctx *ctx)
+{
+	json_t *answer;
+
+	(void)signal(SIGALRM, on_late);
+	limit_time(ANSWER_MS);
+	answer = complete_line(ctx->args.words[0], NULL);
+	limit_time(0);
+	if (ctx->json || answer == NULL) {
+		return out_json(ctx, answer);
 	}
-	root = text != NULL ? json_pack("{s:s}", "script", text) : NULL;
-	free(text);
-	return out_json(ctx, root);
+	print_answer(answer);
+	json_decref(answer);
+	return EXIT_OK;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctx.h"
 
+#include "colour.h"
 #include "out.h"
+#include "progress.h"
 #include "stopper.h"
 #include "wait.h"
 
@@ -151,7 +153,7 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 	opts.credentials = ctx->credentials;
 	opts.other_credentials = opt_text(&ctx->args, "other-credentials");
 	opts.zone = text_or(opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL));
-	opts.only_address = (ctx->verb->flags & VERB_HERE) != 0;
+	opts.only_address = ctx->verb != NULL && (ctx->verb->flags & VERB_HERE) != 0;
 	return opts;
 }
 
@@ -170,8 +172,11 @@ int ctx_connect(struct ctx *ctx)
 	if (rv != 0) {
 		return rv;
 	}
-	rv = waits ? wait_connected(ctx, address, &ctx->client, &error)
-		   : blx_client_open(address, &opts, &ctx->client, &error);
+	ctx->client = ctx->shared;
+	if (ctx->client == NULL) {
+		rv = waits ? wait_connected(ctx, address, &ctx->client, &error)
+			   : blx_client_open(address, &opts, &ctx->client, &error);
+	}
 	if (rv != 0) {
 		ctx->client = NULL;
 		return fail_connect(ctx, &error);
@@ -180,6 +185,22 @@ int ctx_connect(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	return 0;
+}
+
+void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
+{
+	char address[ADDRESS_SIZE];
+	blx_client_opts opts;
+
+	ctx->timeout_ms = timeout_ms;
+	ctx_restart(ctx);
+	take_address(ctx);
+	opts = ctx_client_opts(ctx);
+	ctx->client = ctx->shared;
+	if (ctx->client == NULL && address_of(ctx, address) == 0) {
+		(void)blx_client_open(ctx->socket != ctx->credentials ? address : NULL, &opts,
+			&ctx->client, NULL);
+	}
 }
 
 int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd)
@@ -240,12 +261,13 @@ static void wait_applied(blx_client *client)
 
 void ctx_finish(struct ctx *ctx)
 {
-	if (ctx->client != NULL) {
-		if (blx_client_written(ctx->client) > 0) {
-			wait_applied(ctx->client);
-		}
+	progress_end();
+	if (ctx->client != NULL && !ctx->is_quiet && blx_client_written(ctx->client) > 0) {
+		wait_applied(ctx->client);
 	}
-	blx_client_free(ctx->client);
+	if (ctx->client != ctx->shared) {
+		blx_client_free(ctx->client);
+	}
 	opt_args_finish(&ctx->args);
 }
 
@@ -337,6 +359,13 @@ static void print_where(const struct ctx *ctx, struct said *said, FILE *to)
 	fprintf(to, ": ");
 }
 
+static void print_program(void)
+{
+	progress_end();
+	colour_print(stderr, COLOUR_BAD, "blixard:");
+	fprintf(stderr, " ");
+}
+
 static size_t part_len(const char *text)
 {
 	const char *end = strstr(text, ": ");
@@ -407,7 +436,7 @@ int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met
 		print_json(error, met);
 		return exit_code_of(error->code, error->outcome);
 	}
-	fprintf(stderr, "blixard: ");
+	print_program();
 	print_where(ctx, &said, stderr);
 	/* Print the kind of failure unless the message contains it. */
 	if (!out_says(error->message, text)) {
@@ -451,6 +480,9 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 	struct said said = {.count = 0};
 	va_list args;
 
+	if (ctx->is_quiet) {
+		return EXIT_USAGE;
+	}
 	error.code = BLX_EINVAL;
 	va_start(args, format);
 	(void)vsnprintf(error.message, sizeof error.message, format, args);
@@ -459,7 +491,7 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 		print_json(&error, NULL);
 		return EXIT_USAGE;
 	}
-	fprintf(stderr, "blixard: ");
+	print_program();
 	print_where(ctx, &said, stderr);
 	print_once(&said, error.message, stderr);
 	fprintf(stderr, "\n");
@@ -478,8 +510,10 @@ void hint(const struct ctx *ctx, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof text, format, args);
 	va_end(args);
+	progress_hold();
 	out_text(stderr, text);
 	fprintf(stderr, "\n");
+	progress_release();
 }
 
 void hint_age(const struct ctx *ctx, uint64_t age_ms)

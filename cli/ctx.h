@@ -22,7 +22,10 @@ struct ctx {
 	const char *credentials; /* NULL: the member is on this host */
 	uint32_t timeout_ms;
 	int64_t deadline_ms; /* of the monotonic clock */
-	blx_client *client;  /* owned; NULL until ctx_connect() */
+	blx_client *client;  /* owned, unless it is shared; NULL until ctx_connect() */
+	blx_client
+		*shared; /* borrowed: the connection of the shell that runs the verb; NULL: none */
+	bool is_quiet;   /* print no errors of the command line */
 };
 
 #define CTX_DATA_DIR "/var/lib/blixard"
@@ -36,8 +39,11 @@ void ctx_restart(struct ctx *ctx);
 blx_client_opts ctx_client_opts(const struct ctx *ctx);
 /* Connects to the member. Returns 0, or the exit code after printing the error. */
 int ctx_connect(struct ctx *ctx);
-/* The same for a verb that cleans up after a signal (stopper.h). The signal writes to *ret_wake_fd,
- * an eventfd. ret_wake_fd may be NULL. */
+/* Connects for a line that is not run, within a timeout of its own. Prints nothing. The client
+ * stays NULL if that fails. */
+void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);
+/* ctx_connect() for a verb that cleans up after a signal (stopper.h). The signal writes to
+ * *ret_wake_fd, an eventfd. ret_wake_fd may be NULL. */
 int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd);
 /* Returns the options for a read: with the time left, and linearizable with --consistent. */
 blx_read_opts ctx_read_opts(const struct ctx *ctx);

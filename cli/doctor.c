@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* doctor, status. */
 #include "board.h"
+#include "colour.h"
 #include "ctx.h"
 #include "out.h"
 #include "overview.h"
@@ -38,7 +39,9 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	for (i = 0; i < count && i < max; i++) {
 		const json_t *finding = json_array_get(findings, i);
 
+		colour_set(stdout, colour_of_state(survey_text(finding, "severity")));
 		printf("%-8s  ", survey_text(finding, "severity"));
+		colour_set(stdout, COLOUR_NONE);
 		out_text(stdout, survey_text(finding, "text"));
 		printf("\n");
 		if (with_remedies) {

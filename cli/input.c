@@ -56,6 +56,11 @@ int input_read(const struct ctx *ctx, const char *name, size_t max, struct input
 	}
 	if (rv != 0) {
 		free(input.owned);
+		if (rv == BLX_EIO && is_stdin && saved == EBADF && ctx->shared != NULL) {
+			return fail_usage(ctx,
+				"standard input is the script of the shell; give the "
+				"value as an argument, or name a file");
+		}
 		if (rv == BLX_ETOOBIG) {
 			return fail_with(ctx, rv, "%s: more than %zu bytes",
 				is_stdin ? "standard input" : name, max);

@@ -197,6 +197,7 @@ static int print_value(const struct ctx *ctx, const blx_value *value, const blx_
 		printf("\n");
 	} else {
 		(void)fwrite(blx_value_data(value), 1, blx_value_len(value), stdout);
+		printf("%s", ctx->shared != NULL ? "\n" : ""); /* the next line's output follows */
 	}
 	if (opt_flag(&ctx->args, "rev-info")) {
 		print_rev_info(value, info);

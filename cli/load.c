@@ -2,6 +2,7 @@
 #include "load.h"
 
 #include "ctx.h"
+#include "progress.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -197,8 +198,10 @@ int load_run(struct ctx *ctx, const struct load *load, struct load_result *ret_r
 	if (writers == NULL || run.value == NULL || run.times_us == NULL) {
 		rv = fail_with(ctx, BLX_ENOMEM, "out of memory");
 	} else {
+		progress_begin(ctx);
 		run_writers(&run, writers);
 		clean(&run);
+		progress_end();
 		if (run.failed > 0) {
 			rv = fail(ctx, &run.first);
 		} else {

@@ -3,7 +3,8 @@
 cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exam.c', 'exit.c',
   'findings.c', 'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
   'timeline.c',
-  'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c')
+  'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c', 'words.c') + files('definition_next.c', 'desired.c',
+  'import_file.c', 'json_text.c', 'plan.c')
 cli_http = files('http_none.c')
 if dep_http.found()
   cli_http = [files('http.c', 'http_listen.c', 'http_routes.c', 'http_stream.c'),
@@ -14,7 +15,13 @@ cli_runner = [files('runner.c', 'runner_create.c'),
   custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh', 'runner/run.sh',
       'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
     output: 'runner.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
+completion_scripts = files('completion/blixard.bash', 'completion/blixard.zsh', 'completion/blixard.fish')
+cli_shell = [files('complete.c', 'offer.c', 'shell.c', dep_edit.found() ? 'editor.c' : 'editor_none.c'),
+  custom_target('completion', input: completion_scripts,
+    output: 'completion.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
 blixard_exe = executable('blixard',
+  cli_shell, files('colour.c', 'command.c', 'progress.c', 'suggest.c'),
+  files('apply.c', 'kv_export.c', 'kv_import.c'),
   cli_core, cli_http, cli_runner, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(
     'acl.c', 'audit.c', 'bench.c', 'board.c', 'changes.c', 'check.c', 'child.c', 'cluster.c',
@@ -28,7 +35,8 @@ blixard_exe = executable('blixard',
     'watch.c', 'watchdog.c', 'why.c'),
   files('console.c', 'logs.c', 'region_diff.c', 'region_pairs.c', 'regions.c'),
   files('shard_status.c', 'shards.c', 'vm_host.c'),
-  dependencies: [dep_blixard, dep_curses, dep_http, dep_jansson, dep_openssl, dep_threads], install: true)
+  dependencies: [dep_blixard, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
+  install: true)
 
 if dep_systemd.found()
   # The program that is root has the layers that it needs, and neither libraft nor SQLite. So it is

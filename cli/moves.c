@@ -3,6 +3,7 @@
 #include "ctx.h"
 #include "out.h"
 #include "place.h"
+#include "progress.h"
 #include "records.h"
 
 #include <stdio.h>
@@ -25,6 +26,7 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 	if (blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	progress_end();
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s}", "id", id));
 	}
@@ -115,10 +117,12 @@ int failover(struct ctx *ctx)
 static int wait_empty(struct ctx *ctx, const char *node)
 {
 	blx_error error = BLX_ERROR_INIT;
+	int rv;
 
-	return blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), &error) == 0
-		       ? EXIT_OK
-		       : fail(ctx, &error);
+	progress_begin(ctx);
+	rv = blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), &error);
+	progress_end();
+	return rv == 0 ? EXIT_OK : fail(ctx, &error);
 }
 
 int node_drain(struct ctx *ctx)

@@ -135,6 +135,11 @@ static int take_short(struct opt_args *args, int argc, char **argv, int *i,
 	const struct opt *opt = find_short(tables, word[1]);
 	const char *value = NULL;
 
+	if (word[2] != '\0' && find_long(tables, word + 1, strcspn(word + 1, "=")) != NULL) {
+		(void)snprintf(fault, OPT_FAULT_SIZE,
+			"unknown option %.100s; did you mean -%.100s?", word, word);
+		return -1;
+	}
 	if (opt == NULL || (opt->arg == NULL && word[2] != '\0')) {
 		(void)snprintf(fault, OPT_FAULT_SIZE,
 			"unknown option %s (write -- before an argument that begins with -)", word);

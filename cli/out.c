@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "out.h"
 
+#include "colour.h"
 #include "ctx.h"
+#include "progress.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -35,6 +37,7 @@ int out_done(const struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
 
+	progress_end();
 	if (!ctx->json) {
 		return EXIT_OK;
 	}
@@ -346,6 +349,24 @@ static size_t column_width(const struct out_table *table, size_t column)
 	return width;
 }
 
+/* A state has a colour if its column or its row is named so. */
+static enum colour colour_of_cell(const struct out_table *table, size_t i)
+{
+	static const char *const names[] = {"state", "status", "health"};
+	const char *name = table->cells[i % table->columns];
+	size_t k;
+
+	if (table->columns == 2 && i % 2 == 1) {
+		name = table->cells[i - 1];
+	}
+	for (k = 0; k < sizeof names / sizeof names[0]; k++) {
+		if (strcasecmp(name, names[k]) == 0) {
+			return colour_of_state(table->cells[i]);
+		}
+	}
+	return COLOUR_NONE;
+}
+
 static bool print_table(FILE *to, const struct out_table *table)
 {
 	size_t *widths = calloc(table->columns, sizeof *widths);
@@ -363,7 +384,8 @@ static bool print_table(FILE *to, const struct out_table *table)
 		bool last = column + 1 == table->columns;
 		int pad = last ? 0 : (int)(widths[column] - width_of(table->cells[i]) + 2);
 
-		fprintf(to, "%s%*s%s", table->cells[i], pad, "", last ? "\n" : "");
+		colour_print(to, colour_of_cell(table, i), table->cells[i]);
+		fprintf(to, "%*s%s", pad, "", last ? "\n" : "");
 	}
 	free(widths);
 	return true;

@@ -4,6 +4,7 @@
 
 #include "ctx.h"
 #include "out.h"
+#include "progress.h"
 #include "status.h"
 
 #include <poll.h>
@@ -81,6 +82,7 @@ static int settle(struct ctx *ctx)
 	int64_t limit_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : WAIT_MS;
 	int rv = opt_flag(&ctx->args, "wait") ? -1 : 0;
 
+	progress_begin(ctx);
 	while (rv < 0) {
 		int64_t waited_ms = ctx_now_ms() - began_ms;
 		blx_error error = BLX_ERROR_INIT;
@@ -95,6 +97,7 @@ static int settle(struct ctx *ctx)
 			(void)poll(NULL, 0, WAIT_POLL_MS);
 		}
 	}
+	progress_end();
 	return rv;
 }
 
@@ -153,7 +156,9 @@ int region_promote(struct ctx *ctx)
 	if (rv != 0) {
 		return rv;
 	}
+	progress_begin(ctx);
 	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), &error);
+	progress_end();
 	return finish(ctx, rv, &error);
 }
 

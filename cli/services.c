@@ -3,6 +3,7 @@
 #include "ctx.h"
 #include "definition.h"
 #include "out.h"
+#include "progress.h"
 #include "records.h"
 
 #include <inttypes.h>
@@ -86,6 +87,8 @@ static void hint_migration(const struct ctx *ctx, const char *name, const blx_re
 	int64_t state = blx_record_integer(migration, "state");
 	char more[320] = "";
 
+	progress_set((uint64_t)blx_record_integer(migration, "copied") >> 20,
+		state == BLX_MIGRATION_COPYING ? (uint64_t)total >> 20 : 0, "MiB");
 	if (state == BLX_MIGRATION_COPYING && total > 0) {
 		(void)snprintf(more, sizeof more, ": %" PRId64 " of %" PRId64 " MiB",
 			blx_record_integer(migration, "copied") >> 20, total >> 20);
@@ -119,6 +122,7 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 	opts.wait = opt_flag(&ctx->args, "wait");
 	opts.on_progress = on_progress;
 	opts.data = ctx;
+	progress_begin(ctx);
 	return opts;
 }
 

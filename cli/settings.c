@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config get, set, unset, ls: the values below /:config. */
+#include "settings.h"
+
 #include "ctx.h"
 #include "near.h"
 #include "out.h"
@@ -130,9 +132,12 @@ static int print_setting(const struct ctx *ctx, const char *name, const char *va
 	return EXIT_OK;
 }
 
-/* Prints a hint for a name that no member acts on. A program may use it, or it is a typing
- * error. */
-static void hint_unknown(const struct ctx *ctx, const char *name)
+const char *settings_name(size_t i)
+{
+	return i < KNOWN ? known[i].name : (i == KNOWN ? PREFER : NULL);
+}
+
+void settings_hint_unknown(const struct ctx *ctx, const char *name)
 {
 	const char *meant;
 	struct near near;
@@ -167,7 +172,7 @@ int config_get(struct ctx *ctx)
 	if (i == KNOWN) {
 		rv = with_path(ctx, kv_get);
 		if (rv == EXIT_NOTFOUND) {
-			hint_unknown(ctx, ctx->args.words[0]);
+			settings_hint_unknown(ctx, ctx->args.words[0]);
 		}
 		return rv;
 	}
@@ -192,7 +197,7 @@ int config_set(struct ctx *ctx)
 	int rv = with_path(ctx, kv_put);
 
 	if (rv == EXIT_OK) {
-		hint_unknown(ctx, name);
+		settings_hint_unknown(ctx, name);
 	}
 	return rv;
 }

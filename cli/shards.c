@@ -2,6 +2,7 @@
 /* shard add, rebalance, move, rm: the rules below /:shards. kv locate. */
 #include "ctx.h"
 #include "out.h"
+#include "progress.h"
 #include "shards.h"
 
 #include <stdlib.h>
@@ -18,9 +19,11 @@ int shards_wait(struct ctx *ctx)
 	if (!opt_flag(&ctx->args, "wait")) {
 		return 0;
 	}
+	progress_begin(ctx);
 	if (blx_shard_wait(ctx->client, has_timeout ? ctx_left_ms(ctx) : WAIT_MS, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	progress_end();
 	ctx_restart(ctx);
 	return 0;
 }

@@ -2,6 +2,7 @@
 /* snapshot save, verify, inspect. */
 #include "ctx.h"
 #include "out.h"
+#include "progress.h"
 #include "status.h"
 
 #include <stdio.h>
@@ -15,9 +16,11 @@ int snapshot_save(struct ctx *ctx)
 	if (rv != 0) {
 		return rv;
 	}
+	progress_begin(ctx);
 	if (blx_snapshot_save(ctx->client, path, ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
 	}
+	progress_end();
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:o}", "saved", out_json_text(path)));
 	}
@@ -32,9 +35,11 @@ int snapshot_verify(struct ctx *ctx)
 	const char *path = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
 
+	progress_begin(ctx);
 	if (blx_snapshot_verify(path, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	progress_end();
 	if (ctx->json) {
 		return out_json(
 			ctx, json_pack("{s:o, s:b}", "file", out_json_text(path), "ok", true));

@@ -43,12 +43,14 @@ const struct verb verbs[] = {
 		"change the address at which the others reach a member",
 		"The member itself listens where its own options say: see \"node run --listen\".\n",
 		NULL, node_set_address},
-	{"bench", NULL, "", 0, 0, VERB_MEMBER, "measure how fast the cluster writes or reads",
+	{"bench", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+		"measure how fast the cluster writes or reads",
 		"Loads the cluster: 64 writers for 5s, unless the options say otherwise. The "
 		"values\n"
 		"are below /blixard-bench, and are removed at the end.\n",
 		opts_bench, bench},
-	{"check", "perf", "", 0, 0, VERB_MEMBER, "check that disks and network are fast enough",
+	{"check", "perf", "", 0, 0, VERB_MEMBER | VERB_LONG,
+		"check that disks and network are fast enough",
 		"Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
 		"hundred may take longer than the limit. Exit 1: more of them do.\n",
 		opts_check, check_perf},
@@ -58,7 +60,8 @@ const struct verb verbs[] = {
 		"Examines all members that the asked one reaches, also without a quorum.\n"
 		"Exit 1: it has found something.\n",
 		NULL, doctor},
-	{"top", NULL, "", 0, 0, VERB_MEMBER, "follow members, nodes, services and events",
+	{"top", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+		"follow members, nodes, services and events",
 		"Updates the terminal every second; q quits. To a pipe it prints once.\n", NULL,
 		top_show},
 	{"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,
@@ -98,6 +101,22 @@ const struct verb verbs[] = {
 		NULL, kv_txn},
 	{"kv", "locate", "PATH", 1, 1, VERB_MEMBER, "print the slot, group and leader of a path",
 		NULL, opts_locate, kv_locate},
+	{"kv", "export", "[PATH]", 0, 1, VERB_MEMBER | VERB_LONG,
+		"print all values at and below a path, as JSON lines",
+		"The values are of one revision, or of one consistent cut of the shards. The "
+		"whole\n"
+		"store leaves out the system's paths below /: unless PATH names them. Takes up to\n"
+		"1m unless --timeout says otherwise.\n",
+		NULL, kv_export},
+	{"kv", "import", "[FILE|-]", 0, 1, VERB_MEMBER | VERB_LONG,
+		"write the values of an export, also of etcd or Consul",
+		"Reads the output of \"kv export\", \"etcdctl get --prefix -w json\" or \"consul "
+		"kv\n"
+		"export\". Checks all of it first. Then writes it in batches, and overwrites "
+		"existing\n"
+		"values. If a batch fails, it prints what was written. --timeout limits each "
+		"batch.\n",
+		opts_import, kv_import},
 	{"shard", "add", "NAME PREFIX", 2, 2, VERB_MEMBER,
 		"spread the keys below a prefix over several groups",
 		"Needs --groups or --numbers. The component below PREFIX chooses the slot, so all\n"
@@ -154,7 +173,8 @@ const struct verb verbs[] = {
 	{"region", "accept", "", 0, 0, VERB_MEMBER,
 		"drop the writes of \"region diff\", and follow", NULL, opts_region_wait,
 		region_accept},
-	{"region", "replay", "FILE|-", 1, 1, VERB_MEMBER, "apply lost writes at the new primary",
+	{"region", "replay", "FILE|-", 1, 1, VERB_MEMBER | VERB_LONG,
+		"apply lost writes at the new primary",
 		"FILE is from \"region diff -o json\". Each line is one write. Records below /: "
 		"and\n"
 		"values with conditions are skipped. Exit 5: this cluster has changed some of the\n"
@@ -169,6 +189,13 @@ const struct verb verbs[] = {
 		NULL, config_unset},
 	{"config", "ls", "", 0, 0, VERB_MEMBER, "list the settings and their meaning", NULL, NULL,
 		config_ls},
+	{"apply", NULL, "", 0, 0, VERB_MEMBER, "make services, VMs and settings those of a file",
+		"The file is JSON: {\"services\": {NAME: {FIELD: VALUE}}, \"vms\": ..., "
+		"\"settings\":\n"
+		"{NAME: VALUE}}. Prints the difference, and writes it in one transaction. Exit 5:\n"
+		"the difference is no longer that of the plan, or something must be stopped "
+		"first.\n",
+		opts_apply, apply_run},
 	{"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...]", 4, 4, VERB_MEMBER,
 		"create or replace an access rule",
 		"SUBJECT is uid:NUMBER, client:NAME or member:NAME, one of these with * for all,\n"
@@ -189,7 +216,7 @@ const struct verb verbs[] = {
 	{"lease", "revoke", "ID", 1, 1, VERB_MEMBER,
 		"end a lease and remove the values bound to it", NULL, NULL, lease_revoke},
 	{"lease", "ls", "", 0, 0, VERB_MEMBER, "list the leases", NULL, NULL, lease_ls},
-	{"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, VERB_WORDS_ANY, VERB_MEMBER,
+	{"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, VERB_WORDS_ANY, VERB_MEMBER | VERB_LONG,
 		"run a command while holding a lock",
 		"Write -- before a command with options of its own. The command finds the fencing\n"
 		"token in BLX_FENCE and the path of the lock in BLX_LOCK_PATH. In a transaction,\n"
@@ -198,8 +225,8 @@ const struct verb verbs[] = {
 		"code\n"
 		"is that of the command. --timeout applies to the connection only.\n",
 		opts_held, lock},
-	{"elect", NULL, "NAME [VALUE [COMMAND [ARGUMENT ...]]]", 1, VERB_WORDS_ANY, VERB_MEMBER,
-		"take part in an election, or print the winner",
+	{"elect", NULL, "NAME [VALUE [COMMAND [ARGUMENT ...]]]", 1, VERB_WORDS_ANY,
+		VERB_MEMBER | VERB_LONG, "take part in an election, or print the winner",
 		"With VALUE it waits until it is elected, then runs the command like \"lock\".\n"
 		"Without a command it prints the fencing token and stays elected until SIGTERM.\n"
 		"Without VALUE it prints the value of the current winner. Exit 4: no winner.\n",
@@ -241,8 +268,8 @@ const struct verb verbs[] = {
 		svc_owner},
 	{"svc", "can-run", "NAME", 1, 1, VERB_MEMBER, "check whether a node could run a service",
 		"Exit 1: no; each reason is on its own line.\n", opts_can_run, svc_can_run},
-	{"svc", "logs", "NAME", 1, 1, VERB_MEMBER, "print the journal of a service, from its node",
-		NULL, opts_logs, svc_logs},
+	{"svc", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+		"print the journal of a service, from its node", NULL, opts_logs, svc_logs},
 	{"svc", "migrate", "NAME", 1, 1, VERB_MEMBER, "move a service to another node",
 		"Stops it on its current node and starts it on the target. If that fails, the\n"
 		"service returns to its old node.\n",
@@ -298,15 +325,16 @@ const struct verb verbs[] = {
 		"The guest keeps running if both nodes can copy it. Otherwise it shuts down, and\n"
 		"boots on the target. If the move fails, the VM stays on its node.\n",
 		opts_vm_migrate, vm_migrate},
-	{"vm", "logs", "NAME", 1, 1, VERB_MEMBER, "print the journal of a VM, from its node", NULL,
-		opts_logs, vm_logs},
-	{"vm", "console", "NAME", 1, 1, VERB_MEMBER, "connect to the serial console of a VM",
+	{"vm", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+		"print the journal of a VM, from its node", NULL, opts_logs, vm_logs},
+	{"vm", "console", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+		"connect to the serial console of a VM",
 		"Ctrl-] leaves. With input from a pipe, it leaves when the input has ended and\n"
 		"the guest has been silent for a second. A newer console ends this one.\n",
 		NULL, vm_console},
 	{"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER, "set the memory balloon of a VM",
 		"SIZE is the memory that the guest is to have, in MiB.\n", NULL, vm_balloon},
-	{"vm", "copy-disks", "NAME", 1, 1, VERB_MEMBER,
+	{"vm", "copy-disks", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 		"copy the local disks of a stopped VM to a new home",
 		"Repeat the command to resume a copy. The images at the old home stay. --timeout\n"
 		"limits each step, not the whole copy (1m).\n",
@@ -347,8 +375,8 @@ const struct verb verbs[] = {
 		"revision. The PARAMETERs are the texts for ?1, ?2 and so on. With -o json each\n"
 		"row is one line.\n",
 		opts_sql, sql},
-	{"watch", NULL, "PATTERN [COMMAND [ARGUMENT ...]]", 1, VERB_WORDS_ANY, VERB_MEMBER,
-		"print each change that matches, once and in order",
+	{"watch", NULL, "PATTERN [COMMAND [ARGUMENT ...]]", 1, VERB_WORDS_ANY,
+		VERB_MEMBER | VERB_LONG, "print each change that matches, once and in order",
 		"In PATTERN, * matches any bytes within one component, and the component ** any\n"
 		"number of components. The command of --exec finds BLX_EVENT (put, delete),\n"
 		"BLX_PATH, BLX_REVISION and BLX_PREV_REVISION in its environment and the value on\n"
@@ -357,7 +385,7 @@ const struct verb verbs[] = {
 		"changes that the watch needs were discarded. A watch over several groups of\n"
 		"shards resumes only from a position: see --position, and BLX_POSITION.\n",
 		opts_watch, watch},
-	{"events", NULL, "", 0, 0, VERB_MEMBER,
+	{"events", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
 		"print changes to the records of nodes, services and so on",
 		"Prints them field by field, until it is stopped. Exit 1: changes that it needs\n"
 		"were discarded. --audit takes the right \"admin\" to everything, and also prints\n"
@@ -388,7 +416,8 @@ const struct verb verbs[] = {
 		opts_leave, cluster_leave},
 	{"cluster", "status", "", 0, 0, VERB_MEMBER, "show the state of the member and its cluster",
 		"Works without a quorum.\n", NULL, cluster_status},
-	{"cluster", "wait", "", 0, 0, VERB_MEMBER, "wait until the member can read and write",
+	{"cluster", "wait", "", 0, 0, VERB_MEMBER | VERB_LONG,
+		"wait until the member can read and write",
 		"Waits, for at most --timeout, for the member's socket and for a leader that a\n"
 		"majority confirms.\n",
 		NULL, cluster_wait},
@@ -435,8 +464,8 @@ const struct verb verbs[] = {
 		"write a value, and show each step of the write with its time",
 		"Without VALUE, it writes the present value again, or an empty one.\n", NULL,
 		debug_trace},
-	{"snapshot", "save", "FILE", 1, 1, VERB_MEMBER, "save the member's current state to a file",
-		NULL, NULL, snapshot_save},
+	{"snapshot", "save", "FILE", 1, 1, VERB_MEMBER | VERB_LONG,
+		"save the member's current state to a file", NULL, NULL, snapshot_save},
 	{"snapshot", "verify", "FILE", 1, 1, 0, "verify a snapshot file completely", NULL, NULL,
 		snapshot_verify},
 	{"snapshot", "inspect", "FILE", 1, 1, 0, "print the metadata of a snapshot file", NULL,
@@ -449,8 +478,23 @@ const struct verb verbs[] = {
 		"is left: with shards, no member needs to have all groups.\n",
 		opts_recover, recover},
 	{"version", NULL, "", 0, 0, 0, "print the version", NULL, NULL, version},
-	{"completion", "bash", "", 0, 0, 0, "print a completion script", NULL, NULL,
+	{"shell", NULL, "", 0, 0, VERB_MEMBER, "run many commands over one connection",
+		"Each line is a command without \"blixard\", quoted as in sh; nothing is "
+		"expanded.\n"
+		"The options of the shell are the defaults of each line. From a pipe it stops at\n"
+		"the first line that fails, with the exit code of that line.\n",
+		opts_shell, shell_run},
+	{"completion", "bash", "", 0, 0, 0, "print the completion script for bash", NULL, NULL,
 		completion_bash},
+	{"completion", "zsh", "", 0, 0, 0, "print the completion script for zsh", NULL, NULL,
+		completion_zsh},
+	{"completion", "fish", "", 0, 0, 0, "print the completion script for fish", NULL, NULL,
+		completion_fish},
+	{"completion", "line", "LINE", 1, 1, 0, "print the words that complete a command line",
+		"Run by the completion scripts. The first line is \"files\" if the name of a file\n"
+		"fits, else \"words\". Each other line has a word, its quoted rest and a summary,\n"
+		"with tabs between them. Exit 6: no answer came within 160 ms.\n",
+		NULL, completion_line},
 	{0},
 };
 

@@ -13,7 +13,8 @@ enum verb_flags {
 	VERB_TIMEOUT = 2, /* takes --timeout only */
 	VERB_SAME = 4,    /* its arguments are things of one kind; a message names a single one */
 	VERB_HERE = 8,    /* changes the member that it talks to, which must therefore be named */
-	VERB_DRAWS = 16   /* --output may also be svg or html */
+	VERB_DRAWS = 16,  /* --output may also be svg or html */
+	VERB_LONG = 32 /* may outlast its timeout, or handles signals: a shell starts a process */
 };
 
 struct verb {
@@ -51,6 +52,9 @@ int kv_cas(struct ctx *ctx);
 int kv_rm(struct ctx *ctx);
 int kv_txn(struct ctx *ctx);
 int kv_locate(struct ctx *ctx);
+int kv_export(struct ctx *ctx);
+int kv_import(struct ctx *ctx);
+int apply_run(struct ctx *ctx);
 int shard_add(struct ctx *ctx);
 int shard_rebalance(struct ctx *ctx);
 int shard_move(struct ctx *ctx);
@@ -184,5 +188,9 @@ int sql(struct ctx *ctx);
 int watch(struct ctx *ctx);
 int version(struct ctx *ctx);
 int completion_bash(struct ctx *ctx);
+int completion_zsh(struct ctx *ctx);
+int completion_fish(struct ctx *ctx);
+int completion_line(struct ctx *ctx);
+int shell_run(struct ctx *ctx);
 
 #endif

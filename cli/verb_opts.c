@@ -435,6 +435,25 @@ const struct opt opts_runner_import[] = {
 	{0},
 };
 
+const struct opt opts_import[] = {
+	{"prefix", 0, "PREFIX", "put the values below this path"},
+	{"dry-run", 0, NULL, "only check the input"},
+	{0},
+};
+
+const struct opt opts_apply[] = {
+	{"file", 'f', "FILE|-", "the desired state"},
+	{"dry-run", 0, NULL, "change nothing; print the difference and the id of this plan"},
+	{"plan", 0, "ID", "apply only if the difference is still that of this --dry-run"},
+	{"prune", 0, NULL, "in each section of the file, remove what it does not name"},
+	{0},
+};
+
+const struct opt opts_shell[] = {
+	{"keep-going", 0, NULL, "from a pipe: also run the lines after one that fails"},
+	{0},
+};
+
 const struct opt opts_sql[] = {
 	OPT_CONSISTENT,
 	{0},

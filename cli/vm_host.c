@@ -2,6 +2,7 @@
 /* vm balloon, vm copy-disks: verbs that act on the hosts of a VM. */
 #include "ctx.h"
 #include "out.h"
+#include "progress.h"
 
 #include <inttypes.h>
 
@@ -42,6 +43,7 @@ static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t
 {
 	struct progress *progress = data;
 
+	progress_set(mib_of(done), mib_of(size), "MiB");
 	if (done == size || ctx_now_ms() - progress->told_ms >= PROGRESS_MS) {
 		progress->told_ms = ctx_now_ms();
 		hint(progress->ctx, "%s: %" PRIu64 " of %" PRIu64 " MiB done, %" PRIu64 " MiB sent",
@@ -64,6 +66,7 @@ int vm_copy_disks(struct ctx *ctx)
 	opts.timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx->timeout_ms : 0;
 	opts.progress = on_progress;
 	opts.data = &progress;
+	progress_begin(ctx);
 	rv = blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, &error);
 	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
 }

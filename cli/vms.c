@@ -3,6 +3,7 @@
 #include "vms.h"
 
 #include "out.h"
+#include "progress.h"
 #include "status.h"
 #include "records.h"
 
@@ -69,6 +70,7 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	opts.force = opt_flag(&ctx->args, "force");
 	opts.on_progress = on_progress;
 	opts.data = ctx;
+	progress_begin(ctx);
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
 		return fail(ctx, &error);
 	}

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# The command prints the script itself, which takes a machine that can run it.
-if get_option('completions') and meson.can_run_host_binaries()
-  custom_target('completions', command: [blixard_exe, 'completion', 'bash'], capture: true,
-    output: 'blixard', install: true,
-    install_dir: get_option('datadir') / 'bash-completion' / 'completions')
+if get_option('completions')
+  install_data(completion_scripts, install_dir: get_option('datadir'),
+    rename: ['bash-completion/completions/blixard', 'zsh/site-functions/_blixard',
+      'fish/vendor_completions.d/blixard.fish'])
 endif
 
 if dep_systemd.found()

@@ -11,6 +11,7 @@ Source0:        %{name}-%{version}.tar.gz
 BuildRequires:  gcc, meson, ninja-build, pkgconf, systemd-rpm-macros
 BuildRequires:  pkgconfig(raft), pkgconfig(libuv), pkgconfig(sqlite3), pkgconfig(jansson)
 BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libmicrohttpd), pkgconfig(ncursesw)
+BuildRequires:  pkgconfig(libedit)
 
 %description
 libblixard makes a program a member of a small cluster. The members agree by Raft on a tree of paths
@@ -90,6 +91,8 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_mandir}/man[1578]/blixard*
 %{_docdir}/blixard
 %{_datadir}/bash-completion/completions/blixard
+%{_datadir}/fish/vendor_completions.d/blixard.fish
+%{_datadir}/zsh/site-functions/_blixard
 %{_unitdir}/blixard*
 %{_unitdir}/microvm@.service
 %{_sysusersdir}/blixard.conf

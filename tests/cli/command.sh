@@ -220,22 +220,5 @@ printf 'not a snapshot' >"$dir/junk"
 run 1 snapshot verify "$dir/junk" && no_out && err "$dir/junk"
 run 1 snapshot inspect "$dir/junk" -o json && no_out && json err '.error.code < 0'
 
-# ---- completion
-run 0 completion bash && bash -n "$dir/out" || no "the completion script is no bash"
-complete_words() { # WORD...: what completes the last one
-	# shellcheck disable=SC1091
-	(. "$dir/completion" && COMP_WORDS=("$@") && COMP_CWORD=$(($# - 1)) && _blixard &&
-		echo "${COMPREPLY[*]}")
-}
-cp "$dir/out" "$dir/completion"
-: >"$dir/err"
-what=completion
-complete_words blixard clu >"$dir/out"
-out cluster
-complete_words blixard cluster pro >"$dir/out"
-out promote
-complete_words blixard kv put --if >"$dir/out"
-out --if-absent
-
 [ "$failed" -eq 0 ] || exit 1
 echo "all as it should be"

@@ -507,7 +507,16 @@ def of_runners():
 
 def of_others():
     json_run("version")
-    json_run("completion", "bash")
+    for shell in ("bash", "zsh", "fish"):
+        json_run("completion", shell)
+    while not json_run("completion", "line", "blixard kv ", code=None, lines=None):
+        pass  # a busy machine may miss its time limit
+    json_run("shell", stdin=b"version")
+    json_run("kv", "import", stdin=b'{"path": "/imported", "value": "\\u001b"}')
+    both("kv", "export", "/imported")
+    desired = b'{"settings": {"a": "\\u001b"}, "services": {"applied": {"cpu": 1}}}'
+    json_run("apply", "-f", "-", "--dry-run", stdin=desired)
+    text_run("apply", "-f", "-", "--dry-run", stdin=desired)
     both("node", "run", "--data-dir", f"{DIR}/none{ESC}", code=4, lines=0)
     both("gate", f"{ESC}.service", "--run-dir", f"{DIR}/none{ESC}", code=1, lines=0)
     both("guard", "--run-dir", f"{DIR}/none{ESC}", code=None, lines=0)

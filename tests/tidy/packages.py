@@ -18,6 +18,7 @@ NAMES = {
     "libmicrohttpd": ("libmicrohttpd-dev", "pkgconfig(libmicrohttpd)", "libmicrohttpd",
                       "libmicrohttpd-dev"),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
+    "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
 LISTS = (("debian/control", "scripts/deps", "README.md"), ("rpm/libblixard.spec",),

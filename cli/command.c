@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "command.h"
+
+#include "help.h"
+#include "out.h"
+#include "suggest.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The state of reading a command line from left to right. */
+struct line {
+	struct ctx *ctx;
+	const char *noun;
+	bool ended; /* "--" was seen */
+	bool help;
+	int at; /* the index of the word that was taken last */
+};
+
+static int take_option(struct line *line, int argc, char **argv, int *i)
+{
+	const struct opt *tables[3] = {verb_opts_common};
+	char fault[OPT_FAULT_SIZE];
+
+	if (line->ctx->verb != NULL && line->ctx->verb->opts != NULL) {
+		tables[0] = line->ctx->verb->opts;
+		tables[1] = verb_opts_common;
+	}
+	if (opt_take(&line->ctx->args, argc, argv, i, tables, fault) != 0) {
+		return fail_usage(line->ctx, "%s", fault);
+	}
+	return 0;
+}
+
+/* Reports an unknown noun, or an unknown verb of a noun, with a suggestion. */
+static int unknown_word(const struct ctx *ctx, const char *noun, const char *word)
+{
+	char meant[SUGGEST_SIZE] = "";
+	bool has = suggest_command(noun, word, meant);
+
+	return fail_usage(ctx, "%s%sunknown command \"%.100s\"%s%s%s", noun != NULL ? noun : "",
+		noun != NULL ? ": " : "", word, has ? "; did you mean \"" : "", meant,
+		has ? "\"?" : "");
+}
+
+/* Takes the next word: the noun, the verb or an argument of the verb. */
+static int take_word(struct line *line, const char *word)
+{
+	struct ctx *ctx = line->ctx;
+
+	if (line->noun == NULL) {
+		if (verb_first(word) == NULL) {
+			return unknown_word(ctx, NULL, word);
+		}
+		line->noun = word;
+		ctx->noun = word;
+		ctx->verb = verb_find(word, NULL);
+		return 0;
+	}
+	if (ctx->verb == NULL) {
+		ctx->verb = verb_find(line->noun, word);
+		if (ctx->verb == NULL) {
+			return unknown_word(ctx, line->noun, word);
+		}
+		return 0;
+	}
+	ctx->args.words[ctx->args.words_count++] = word;
+	return 0;
+}
+
+static int read_line(struct line *line, int argc, char **argv)
+{
+	int i = line->at;
+	int rv = 0;
+
+	while (rv == 0 && i < argc && !line->help) {
+		line->at = i;
+		if (!line->ended && strcmp(argv[i], "--") == 0) {
+			line->ended = true;
+			i++;
+		} else if (!line->ended && line->noun == NULL &&
+			   strcmp(argv[i], "--version") == 0) {
+			rv = take_word(line, "version");
+			i++;
+		} else if (!line->ended && argv[i][0] == '-' && argv[i][1] != '\0') {
+			rv = take_option(line, argc, argv, &i);
+			line->help = opt_flag(&line->ctx->args, "help");
+		} else {
+			rv = take_word(line, argv[i++]);
+		}
+	}
+	return rv;
+}
+
+static void print_help(const struct line *line, FILE *to)
+{
+	if (line->ctx->verb != NULL) {
+		help_verb(to, line->ctx->verb);
+	} else if (line->noun != NULL) {
+		help_noun(to, line->noun);
+	} else {
+		help_all(to);
+	}
+}
+
+/* Checks that need the whole command line. */
+static int check_line(const struct ctx *ctx)
+{
+	const struct verb *verb = ctx->verb;
+	size_t i;
+
+	for (i = 0; i < ctx->args.given_count; i++) {
+		if (!verb_takes(verb, ctx->args.given[i].opt)) {
+			return fail_usage(
+				ctx, "--%s does not apply here", ctx->args.given[i].opt->name);
+		}
+	}
+	if (ctx->args.words_count < verb->words_min) {
+		return fail_usage(ctx, "needs %s", verb->words);
+	}
+	if (ctx->args.words_count > verb->words_max) {
+		return fail_usage(
+			ctx, "one argument too many: \"%s\"", ctx->args.words[verb->words_max]);
+	}
+	return 0;
+}
+
+/* Returns whether -o json is given anywhere, so that errors of the command line are JSON too. */
+static bool wants_json(int argc, char **argv)
+{
+	int i;
+
+	for (i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+		if (strcmp(argv[i], "-ojson") == 0 || strcmp(argv[i], "--output=json") == 0) {
+			return true;
+		}
+		if (i + 1 < argc && strcmp(argv[i + 1], "json") == 0 &&
+			(strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int run(struct ctx *ctx, int argc, char **argv)
+{
+	struct line line = {.ctx = ctx, .at = 1};
+	int rv;
+
+	rv = read_line(&line, argc, argv);
+	if (rv != 0) {
+		return rv;
+	}
+	if (line.help && ctx->json) {
+		return out_json(ctx, help_json(line.noun, ctx->verb));
+	}
+	if (line.help) {
+		print_help(&line, stdout);
+		return EXIT_OK;
+	}
+	if (ctx->verb == NULL && ctx->json) {
+		return fail_usage(
+			ctx, "needs a %s", line.noun != NULL ? "verb" : "noun and a verb");
+	}
+	if (ctx->verb == NULL) {
+		print_help(&line, stderr);
+		return EXIT_USAGE;
+	}
+	rv = check_line(ctx);
+	if (rv == 0) {
+		rv = ctx_settle(ctx);
+	}
+	return rv != 0 ? rv : ctx->verb->run(ctx);
+}
+
+int version(struct ctx *ctx)
+{
+	if (ctx->json) {
+		return out_json(ctx, json_pack("{s:s}", "version", blx_version()));
+	}
+	printf("blixard %s\n", blx_version());
+	return EXIT_OK;
+}
+
+int command_run(int argc, char **argv, blx_client *shared)
+{
+	struct ctx ctx = {.json = wants_json(argc, argv), .shared = shared};
+	int rv;
+
+	if (opt_args_init(&ctx.args, argc) != 0) {
+		return fail_with(&ctx, BLX_ENOMEM, "read the command line");
+	}
+	rv = out_finish(&ctx, run(&ctx, argc, argv));
+	ctx_finish(&ctx);
+	return rv;
+}
+
+/* Returns the option that the word names, if that needs the next word as its value. */
+static const struct opt *wanting_value(const struct verb *verb, const char *word)
+{
+	const struct opt *tables[] = {verb != NULL ? verb->opts : NULL, verb_opts_common};
+	const struct opt *opt = NULL;
+	size_t i;
+
+	for (i = 0; opt == NULL && i < 2 && word[0] == '-' && word[1] != '\0'; i++) {
+		opt = word[1] == '-' ? opt_find(tables[i], word + 2, strlen(word + 2))
+				     : opt_find_letter(tables[i], word[2] == '\0' ? word[1] : 0);
+	}
+	return opt != NULL && opt->arg != NULL ? opt : NULL;
+}
+
+int command_glance(size_t count, char **words, struct glance *ret_glance)
+{
+	struct line line = {.ctx = &ret_glance->ctx};
+
+	*ret_glance = (struct glance){.ctx.is_quiet = true};
+	if (opt_args_init(&line.ctx->args, (int)count) != 0) {
+		return -1;
+	}
+	if (read_line(&line, (int)count, words) != 0) {
+		ret_glance->wanting = (size_t)line.at + 1 == count
+					      ? wanting_value(line.ctx->verb, words[line.at])
+					      : NULL;
+		ret_glance->is_wrong = ret_glance->wanting == NULL;
+	}
+	ret_glance->ended = line.ended;
+	return 0;
+}
