@@ -2,7 +2,7 @@
 lib_cli_core = static_library('cli-core', cli_core,
   dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads])
 foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'panels',
-  'scrape', 'timeline', 'trim', 'txn_file', 'utc']
+  'scrape', 'timeline', 'trim', 'txn_file', 'utc', 'import_file', 'plan', 'words']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, include_directories('../../cli')],
@@ -19,3 +19,11 @@ test('cli-bound-values', find_program('bash'), args: [files('bound_values.sh'), 
 test('cli-node-run', find_program('python3'), args: [files('node_run.py'), blixard_exe],
   suite: 'cli', timeout: 120)
 test('cli-exposure', find_program('exposure.sh'), suite: 'cli')
+test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixard_exe],
+  suite: 'cli', timeout: 300)
+# This measures time, which a sanitizer would stretch.
+if get_option('b_sanitize') == 'none'
+  test('cli-terminal', find_program('python3'),
+    args: ['-B', files('terminal.py'), blixard_exe, dep_edit.found() ? 'editline' : 'plain'],
+    suite: 'cli', timeout: 300)
+endif

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "plan.h"
+
+#include "support/test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RUNNING_WEB                                                                                \
+	"{'services':{'web':{'revision':5,'value':{'unit':'web.service','wanted':'Running',"       \
+	"'state':'Running','owner':'n1','node':'n1'}}}}"
+#define RUNNING_VM                                                                                 \
+	"{'vms':{'db':{'revision':5,'value':{'wanted':'Running','phase':'Started','memory':9,"     \
+	"'failures_max':3,'home':'n1','disks':[{'path':'a'}],'vsock_cid':4,'cid_pool':'c',"        \
+	"'networks':[{'address':'10.0.0.5/24','address_pool':'lan'}]}}}}"
+#define VM_FIELDS "'disks':[{'path':'a'}],'cid_pool':'c','networks':[{'address_pool':'lan'}]"
+
+static void swap_quotes(char *text, char from, char to)
+{
+	for (text = strchr(text, from); text != NULL; text = strchr(text, from)) {
+		*text = to;
+	}
+}
+
+/* Checks that the changes, or the fault, have the expected text. JSON has single quotes here. */
+static void expect(const char *file, const char *stored, bool prunes, int code, const char *part)
+{
+	struct plan_input input = {.prunes = prunes, .now = "2026-01-31T12:00:00.000Z"};
+	struct plan plan = {0};
+	char got[1024];
+	char text[1024];
+	int rv;
+
+	(void)snprintf(text, sizeof text, "%s", stored);
+	swap_quotes(text, '\'', '"');
+	input.stored = json_loads(text, 0, NULL);
+	cr_assert_not_null(input.stored);
+	(void)snprintf(text, sizeof text, "%s", file);
+	swap_quotes(text, '\'', '"');
+	rv = desired_parse(text, strlen(text), &input.desired, got);
+	rv = rv != 0 ? rv : plan_make(&input, &plan, got);
+	if (rv == 0) {
+		got[json_dumpb(plan.changes, got, sizeof got - 1, JSON_COMPACT)] = '\0';
+	}
+	swap_quotes(got, '"', '\'');
+	cr_assert(rv == code && strstr(got, part) != NULL, "%s: %d %s", file, rv, got);
+	plan_finish(&plan);
+	json_decref(input.desired);
+	json_decref(input.stored);
+}
+
+Test(plan, a_wrong_file_names_the_place)
+{
+	static const char *const cases[][2] = {{"{\n'vms':", "line 2: invalid JSON"},
+		{"{'vms':{'a':{},'a':{}}}", "duplicate"}, {"[]", "must be a JSON object"},
+		{"{'service':{}}", "did you mean 'services'?"}, {"{'vms':[]}", "'vms' must be"},
+		{"{'vms':{'a':{'memroy':1}}}",
+			"vm a: unknown field 'memroy'; did you mean 'memory'?"},
+		{"{'vms':{'a':{'disks':[{'path':'a','shard':true}]}}}", "disks: unknown field"},
+		{"{'vms':{'a':{'disks':[{'path':'a'}]}}}", "'home' must name a node"},
+		{"{'services':{'a':{'owner':'n1'}}}", "unknown field 'owner'"},
+		{"{'services':{'a':{'cpu':'1'}}}", "cpu"},
+		{"{'services':{'a':{'unit':'a b'}}}", "unit"},
+		{"{'services':{'a':{'wanted':'Failed'}}}", "Running or Stopped"},
+		{"{'services':{'a':{'command':['sh']}}}", "absolute"},
+		{"{'services':{'a/b':{}}}", "a name has"},
+		{"{'settings':{'a':1.5}}", "setting a: must"},
+		{"{'settings':{'version':1}}", "only members"}};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		expect(cases[i][0], "{}", false, BLX_EINVAL, cases[i][1]);
+	}
+}
+
+Test(plan, a_running_service_keeps_its_unit_and_is_not_pruned)
+{
+	expect("{'services':{'web':{}}}", RUNNING_WEB, true, 0, "[]");
+	expect("{'services':{'web':{'cpu':1}}}", RUNNING_WEB, false, 0,
+		"'fields':{'cpu':{'from':0,'to':1}}");
+	expect("{'services':{'web':{'shared':true}}}", RUNNING_WEB, false, BLX_ECONFLICT,
+		"svc stop");
+	expect("{'services':{}}", RUNNING_WEB, true, BLX_ECONFLICT, "service web: it can only be");
+}
+
+Test(plan, a_running_vm_keeps_its_home_and_the_values_of_its_pools)
+{
+	expect("{'vms':{'db':{'memory':9," VM_FIELDS "}}}", RUNNING_VM, false, 0, "[]");
+	expect("{'vms':{'db':{'memory':8," VM_FIELDS "}}}", RUNNING_VM, false, 0, "'to':8");
+	expect("{'vms':{'db':{'memory':10," VM_FIELDS "}}}", RUNNING_VM, false, BLX_ECONFLICT,
+		"raised");
+	expect("{'vms':{'db':{}}}", RUNNING_VM, false, BLX_ECONFLICT, "networks and disks");
+}
+
+Test(plan, changes_are_in_the_order_of_their_names)
+{
+	expect("{'settings':{'b':2,'a':1}}", "{}", false, 0,
+		"[{'action':'add','kind':'setting','name':'a'");
+}
+
+Test(plan, a_vm_that_still_stops_is_not_started)
+{
+	expect("{'vms':{'db':{'wanted':'Running'}}}",
+		"{'vms':{'db':{'revision':5,'value':{'wanted':'Stopped','phase':'Started'}}}}",
+		false, BLX_ECONFLICT, "when it has stopped");
+}
+
+Test(plan, records_of_the_leader_and_of_programs_are_not_pruned)
+{
+	static const char stored[] = "{'services':{'db':{'revision':5,'value':{'vm':true}}},"
+				     "'vms':{'own':{'revision':6,'value':{'state':'Running'}}}}";
+
+	expect("{'services':{},'vms':{}}", stored, true, 0, "[]");
+	expect("{'services':{'db':{}}}", stored, false, BLX_ECONFLICT, "a VM has this name");
+}
