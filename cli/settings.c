@@ -57,10 +57,24 @@ static const struct {
 		"none"},
 	{"history.bytes", offsetof(blx_config, history_bytes), false,
 		"memory of a member for the latest changes; 0: 16 MiB, or 256 MiB while paired"},
+	{"autopilot.voters", offsetof(blx_config, autopilot_voters), false,
+		"the leader promotes learners until there are this many voters; 0: autopilot is "
+		"off"},
+	{"autopilot.min_voters", offsetof(blx_config, autopilot_min_voters), false,
+		"autopilot never leaves fewer voters"},
+	{"autopilot.stable_after", offsetof(blx_config, autopilot_stable_after_ms), true,
+		"autopilot relies on a member that has kept up for this long"},
+	{"autopilot.demote_after", offsetof(blx_config, autopilot_demote_after_ms), true,
+		"autopilot demotes a voter without contact for this long; 0: never"},
+	{"autopilot.remove_after", offsetof(blx_config, autopilot_remove_after_ms), true,
+		"autopilot removes a learner without contact for this long; 0: never"},
 };
 
 /* A list of zones, and not a number. A group may have its own, with its number at the end. */
 #define PREFER "leader.prefer"
+
+/* Likewise a list of names. */
+#define EXEMPT "autopilot.exempt"
 
 #define KNOWN  (sizeof known / sizeof known[0])
 
@@ -72,6 +86,9 @@ static const char *what_is(const char *name)
 		if (strcmp(known[i].name, name) == 0) {
 			return known[i].what;
 		}
+	}
+	if (strcmp(name, EXEMPT) == 0) {
+		return "the members, zones or regions that autopilot leaves alone";
 	}
 	return strncmp(name, PREFER, strlen(PREFER)) == 0
 		       ? "the zones or regions that are to have the leader, the best one first"
@@ -151,6 +168,7 @@ void settings_hint_unknown(const struct ctx *ctx, const char *name)
 		near_try(&near, known[i].name);
 	}
 	near_try(&near, PREFER);
+	near_try(&near, EXEMPT);
 	meant = near_best(&near);
 	hint(ctx, "blixard: no member acts on %s: %s%s%s", name,
 		meant != NULL ? "did you mean " : "see config ls", meant != NULL ? meant : "",

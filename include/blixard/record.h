@@ -427,8 +427,8 @@ BLX_API int blx_record_cas(blx_client *client, const char *name, const char *exp
  * number or a duration: "5s", "500ms", "2m", or milliseconds.
  *
  * A put of an invalid or out-of-range value fails with BLX_EINVAL. So does a put of an
- * unknown name that begins with "health.", "quota.", "host.", "fence.", "drain.", "acl." or
- * "groups.". All other names are free for any use.
+ * unknown name that begins with "health.", "quota.", "host.", "fence.", "drain.", "acl.", "groups."
+ * or "autopilot.". All other names are free for any use.
  *
  * Each comment gives the name, the default and the range of a setting.
  */
@@ -473,11 +473,27 @@ typedef struct blx_config {
 	/* history.bytes. The latest changes of group 0 that each member keeps in memory; at least
 	 * 16 MiB. 0: that, or 256 MiB while the cluster is paired with another. */
 	uint64_t history_bytes;
+	/* autopilot.voters; 0: autopilot is off; up to 9. The leader promotes learners until the
+	 * cluster has this many voters. See docs/autopilot.md for this setting and the next four.
+	 */
+	uint64_t autopilot_voters;
+	/* autopilot.min_voters; 3; 2 to 9. Autopilot never leaves fewer voters. */
+	uint64_t autopilot_min_voters;
+	/* autopilot.stable_after; 30000; 100ms to a day. A member counts as stable when it has kept
+	 * up with the leader for this long. */
+	uint64_t autopilot_stable_after_ms;
+	/* autopilot.demote_after; 600000; 0: never. A voter that is not heard for this long becomes
+	 * a learner. */
+	uint64_t autopilot_demote_after_ms;
+	/* autopilot.remove_after; 0: never. A learner that is not heard for this long is removed.
+	 */
+	uint64_t autopilot_remove_after_ms;
 } blx_config;
 
 #define BLX_CONFIG_INIT                                                                            \
 	{                                                                                          \
-		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0              \
+		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
+			0                                                                          \
 	}
 BLX_API void blx_config_init(blx_config *config);
 

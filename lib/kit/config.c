@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/opts.h"
 #include "base/time.h"
+#include "record/exempt.h"
 #include "record/settings.h"
 #include "record/zone.h"
 #include "store/path.h"
@@ -109,7 +110,12 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS],
 		.leader_stable_after_ms = values[BLX__SETTING_STABLE_AFTER] / BLX__NS_PER_MS,
 		.snapshot_install_rate = values[BLX__SETTING_INSTALL_RATE],
-		.history_bytes = values[BLX__SETTING_HISTORY_BYTES]};
+		.history_bytes = values[BLX__SETTING_HISTORY_BYTES],
+		.autopilot_voters = values[BLX__SETTING_PILOT_VOTERS],
+		.autopilot_min_voters = values[BLX__SETTING_PILOT_FLOOR],
+		.autopilot_stable_after_ms = values[BLX__SETTING_PILOT_STABLE] / BLX__NS_PER_MS,
+		.autopilot_demote_after_ms = values[BLX__SETTING_PILOT_DEMOTE] / BLX__NS_PER_MS,
+		.autopilot_remove_after_ms = values[BLX__SETTING_PILOT_REMOVE] / BLX__NS_PER_MS};
 	BLX__OUT(ret_config, &config);
 	return blx__error_leave(0, error);
 }
@@ -127,8 +133,8 @@ int blx_config_set(blx_client *client, const char *name, const char *value, uint
 		strcmp(name, blx__setting_name(known)) != 0) {
 		known++;
 	}
-	if (name == NULL ||
-		(known == BLX__SETTINGS && !blx__preference_name_is(name, strlen(name)))) {
+	if (name == NULL || (known == BLX__SETTINGS && strcmp(name, BLX__EXEMPT_NAME) != 0 &&
+				    !blx__preference_name_is(name, strlen(name)))) {
 		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
 			"config: \"%.80s\" is not a setting of the cluster",
 			name != NULL ? name : "(null)");

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/groups.h"
 #include "base/time.h"
+#include "record/exempt.h"
 #include "record/zone.h"
 #include "store/path.h"
 
@@ -34,6 +35,9 @@
 /* Maximum for migrations from a node at the same time. No host manages more services than
  * this. */
 #define PARALLEL_MAX 1000
+
+/* More voters only make commits slower. */
+#define VOTERS_MAX 9
 
 static const struct {
 	const char *name;
@@ -78,11 +82,22 @@ static const struct {
 		"a decimal number of bytes a second, up to 10^12; 0: no limit"},
 	[BLX__SETTING_HISTORY_BYTES] = {"history.bytes", false, 0, HISTORY_MAX, 0,
 		"a decimal number of bytes, up to 68719476736 (64 GiB); 0: automatic"},
+	[BLX__SETTING_PILOT_VOTERS] = {"autopilot.voters", false, 0, VOTERS_MAX, 0,
+		"a decimal number from 1 to 9, or 0, which turns autopilot off"},
+	[BLX__SETTING_PILOT_FLOOR] = {"autopilot.min_voters", false, 2, VOTERS_MAX, 3,
+		"a decimal number from 2 to 9"},
+	[BLX__SETTING_PILOT_STABLE] = {"autopilot.stable_after", true, STABLE_MIN_NS,
+		DURATION_MAX_NS, 30 * BLX__NS_PER_S,
+		"a duration from 100ms to a day, like 30s or 2m"},
+	[BLX__SETTING_PILOT_DEMOTE] = {"autopilot.demote_after", true, 0, DURATION_MAX_NS,
+		600 * BLX__NS_PER_S, "a duration of at most a day, like 30s or 10m; 0: never"},
+	[BLX__SETTING_PILOT_REMOVE] = {"autopilot.remove_after", true, 0, DURATION_MAX_NS, 0,
+		"a duration of at most a day, like 60m; 0: never"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */
 static const char *const families[] = {"health.", "quota.", "host.", "fence.", "drain.", "acl.",
-	"groups.", "leader.", "snapshot."};
+	"groups.", "leader.", "snapshot.", "autopilot."};
 
 const char *blx__setting_name(int setting)
 {
@@ -235,6 +250,9 @@ int blx__setting_put_check(const struct blx__txn_line *put, blx_error *error)
 	}
 	if (blx__preference_name_is(name, len)) {
 		return blx__preference_check(put->value, put->value_len, error);
+	}
+	if (len == strlen(BLX__EXEMPT_NAME) && memcmp(name, BLX__EXEMPT_NAME, len) == 0) {
+		return blx__exempt_check(put->value, put->value_len, error);
 	}
 	if (setting < 0 && family_of(name, len) != NULL) {
 		char path[BLX__PATH_TEXT_SIZE];

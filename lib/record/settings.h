@@ -32,7 +32,12 @@ enum blx__setting {
 	BLX__SETTING_STABLE_AFTER = 14,   /* leader.stable_after */
 	BLX__SETTING_INSTALL_RATE = 15,   /* snapshot.install_rate; bytes a second; 0: no limit */
 	BLX__SETTING_HISTORY_BYTES = 16,  /* history.bytes */
-	BLX__SETTINGS = 17
+	BLX__SETTING_PILOT_VOTERS = 17,   /* autopilot.voters; 0: autopilot is off */
+	BLX__SETTING_PILOT_FLOOR = 18,    /* autopilot.min_voters */
+	BLX__SETTING_PILOT_STABLE = 19,   /* autopilot.stable_after */
+	BLX__SETTING_PILOT_DEMOTE = 20,   /* autopilot.demote_after; 0: never */
+	BLX__SETTING_PILOT_REMOVE = 21,   /* autopilot.remove_after; 0: never */
+	BLX__SETTINGS = 22
 };
 
 /* Key of /:config/version. */
