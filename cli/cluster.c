@@ -23,6 +23,40 @@ static int connect_and_ask(struct ctx *ctx, json_t **ret_status)
 	return rv == 0 ? status_get(ctx, ret_status) : rv;
 }
 
+static void print_verdict(const json_t *member)
+{
+	const json_t *next = json_object_get(member, "next");
+	json_int_t due_ms = json_integer_value(json_object_get(member, "due_in_ms"));
+
+	printf("  ");
+	out_text(stdout, json_string_value(json_object_get(member, "name")));
+	printf(" ");
+	out_text(stdout, json_string_value(json_object_get(member, "text")));
+	if (json_is_string(next)) {
+		printf("; due to ");
+		out_text(stdout, json_string_value(next));
+		printf(" in %lld s", (long long)(due_ms + 999) / 1000);
+	}
+	printf("\n");
+}
+
+static void print_autopilot(const json_t *status)
+{
+	const json_t *pilot = json_object_get(status, "autopilot");
+	const json_t *members = json_object_get(pilot, "members");
+	size_t i;
+
+	if (pilot == NULL) {
+		return;
+	}
+	printf("\nautopilot: wants %lld voters%s\n",
+		(long long)json_integer_value(json_object_get(pilot, "voters")),
+		json_is_array(members) ? "" : "; the status of the leader has its decisions");
+	for (i = 0; i < json_array_size(members); i++) {
+		print_verdict(json_array_get(members, i));
+	}
+}
+
 int cluster_status(struct ctx *ctx)
 {
 	json_t *status;
@@ -42,6 +76,7 @@ int cluster_status(struct ctx *ctx)
 	if (rv == EXIT_OK) {
 		shards_print_summary(status);
 		regions_print_summary(ctx, status);
+		print_autopilot(status);
 		rv = status_print_stalls(ctx, status);
 	}
 	json_decref(status);

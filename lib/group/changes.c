@@ -301,6 +301,14 @@ static int make_role(struct blx__changes *changes, uint64_t id, enum blx__member
 	return rv != 0 ? rv : blx__raft_assign(group->raft, id, role, on_changed, changes);
 }
 
+static int make_demote(struct blx__changes *changes, uint64_t id)
+{
+	struct blx__group *group = changes->group;
+	int rv = blx__member_may_demote(group->guard, id, NULL);
+
+	return rv != 0 ? rv : blx__raft_assign(group->raft, id, BLX__LEARNER, on_changed, changes);
+}
+
 static int make_remove(struct blx__changes *changes, uint64_t id)
 {
 	struct blx__group *group = changes->group;
@@ -329,6 +337,9 @@ void blx__changes_make(
 		break;
 	case BLX__CHANGE_PROMOTE:
 		rv = make_role(changes, member->id, BLX__VOTER);
+		break;
+	case BLX__CHANGE_DEMOTE:
+		rv = make_demote(changes, member->id);
 		break;
 	case BLX__CHANGE_REMOVE:
 		rv = make_remove(changes, member->id);

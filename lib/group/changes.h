@@ -38,6 +38,7 @@ enum blx__own_change {
 	BLX__CHANGE_ADD_KNOWN, /* the same for a member that has its id */
 	BLX__CHANGE_LEARN,     /* it becomes a learner */
 	BLX__CHANGE_PROMOTE,
+	BLX__CHANGE_DEMOTE,
 	BLX__CHANGE_REMOVE
 };
 

@@ -47,6 +47,7 @@ struct blx__node {
 	struct blx__tls_watch tls_watch;
 	struct blx__rotation rotation;
 	struct blx__own_zone own_zone;
+	struct blx__pilot *pilot; /* owned; NULL: autopilot does not run here */
 	struct blx__file *lock;
 	struct blx__timer tick;
 

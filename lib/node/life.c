@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "group/version.h"
 #include "node/impl.h"
+#include "node/pilot.h"
 #include "raft/heap.h"
 #include "shard/life.h"
 #include "shard/planner.h"
@@ -388,6 +389,7 @@ static void on_tick(struct blx__timer *timer)
 	}
 	blx__own_zone_tick(&node->own_zone);
 	blx__shards_tick(&node->shards);
+	blx__pilot_tick(node);
 	blx__regions_tick(&node->regions);
 	blx__node_wake_waiting(&node->system);
 	blx__proposals_pump(&node->group->proposals);
@@ -420,6 +422,7 @@ void blx__node_free(struct blx__node *node)
 		node->lock->files->ops->close(node->lock);
 	}
 	blx__secret_free(node->secret, BLX__SECRET_LEN);
+	blx__free(node->pilot);
 	blx__free(node->status);
 	blx__free(node->data_dir);
 	blx__free(node->socket_path);

@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "group/version.h"
 #include "net/trips.h"
+#include "node/pilot.h"
 #include "record/zone.h"
 #include "shard/status.h"
 #include "store/json.h"
@@ -301,6 +302,7 @@ static char *status_text(struct blx__node *node, bool all)
 		(void)json_object_set_new(root, "shards", blx__shards_summary(&node->shards));
 	}
 	blx__regions_add_summary(&node->regions, root);
+	blx__pilot_add_status(node, root);
 	text = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
 	return text;

@@ -362,6 +362,11 @@ static bool is_map_coming(const struct blx__shards *shards)
 	return shards->is_planning || (item != NULL && item->hash != shards->map_hash);
 }
 
+bool blx__planner_needs(const struct blx__shards *shards, uint64_t id)
+{
+	return group_in_need(shards, id) != 0 || is_map_coming(shards);
+}
+
 bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
 {
 	struct blx__group *system = shards->system;

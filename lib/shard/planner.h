@@ -26,6 +26,9 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards);
 /* Returns whether the member with that name may hold replicas, or still does. */
 bool blx__planner_may_hold(const struct blx__shards *shards, const char *name);
 
+/* Returns whether a group cannot do without the member now. Leader only. */
+bool blx__planner_needs(const struct blx__shards *shards, uint64_t id);
+
 /* Call at the leader for a request to remove a member. Returns whether the groups can do without
  * it. Otherwise the request waits while its replicas move away, or has failed. */
 bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request);
