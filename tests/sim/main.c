@@ -12,6 +12,7 @@
 #include "operators.h"
 #include "sim/memory.h"
 #include "mutate.h"
+#include "piloted.h"
 #include "runner.h"
 #include "story.h"
 #include "vm_operators.h"
@@ -42,6 +43,7 @@ struct wanted {
 	bool leases;
 	bool rules;
 	bool grow;
+	bool autopilot;
 	bool upgrade;
 	bool services;
 	bool vms;
@@ -84,6 +86,9 @@ static void adjust(struct sim_plan *plan, void *data)
 	}
 	if (wanted->regions) {
 		sim_plan_regions(plan);
+	}
+	if (wanted->autopilot) {
+		sim_plan_piloted(plan);
 	}
 	if (wanted->far) {
 		sim_plan_far(plan);
@@ -438,6 +443,7 @@ static const char usage[] =
 	"  --leases         leaders answer consistent reads by their leases\n"
 	"  --rules          access rules bind some clients\n"
 	"  --grow           from one voter to two or three and back, again and again\n"
+	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
@@ -482,6 +488,7 @@ enum option_id {
 	OPT_LEASES,
 	OPT_RULES,
 	OPT_GROW,
+	OPT_AUTOPILOT,
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_VMS,
@@ -509,11 +516,11 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"disk-bytes", required_argument, NULL, OPT_DISK_BYTES},
 	{"steps", required_argument, NULL, OPT_STEPS}, {"twice", no_argument, NULL, OPT_TWICE},
 	{"leases", no_argument, NULL, OPT_LEASES}, {"rules", no_argument, NULL, OPT_RULES},
-	{"grow", no_argument, NULL, OPT_GROW}, {"upgrade", no_argument, NULL, OPT_UPGRADE},
-	{"services", no_argument, NULL, OPT_SERVICES}, {"vms", no_argument, NULL, OPT_VMS},
-	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
-	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
-	{"mutate", required_argument, NULL, OPT_MUTATE},
+	{"grow", no_argument, NULL, OPT_GROW}, {"autopilot", no_argument, NULL, OPT_AUTOPILOT},
+	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
+	{"vms", no_argument, NULL, OPT_VMS}, {"groups", no_argument, NULL, OPT_GROUPS},
+	{"crowd", required_argument, NULL, OPT_CROWD}, {"regions", no_argument, NULL, OPT_REGIONS},
+	{"far", no_argument, NULL, OPT_FAR}, {"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
@@ -598,6 +605,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->leases;
 	case OPT_RULES:
 		return &wanted->rules;
+	case OPT_AUTOPILOT:
+		return &wanted->autopilot;
 	case OPT_GROW:
 		return &wanted->grow;
 	case OPT_UPGRADE:

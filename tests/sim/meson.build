@@ -7,7 +7,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
-  'blx__record_decode',
+  'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
@@ -20,7 +20,7 @@ sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
-    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'plan.c',
+    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
@@ -124,6 +124,11 @@ test('sim-grow', blixard_sim,
   args: ['--grow', '--seeds', ['1..600', '1..40', '1..15'][part], '-j', '2'],
   suite: 'sim', timeout: 600, is_parallel: false)
 
+# Autopilot: a rolling reboot of three of five keeps the quorum, and all vote again after faults.
+test('sim-autopilot', blixard_sim,
+  args: ['--autopilot', '--seeds', ['1..100', '1..6', '1..2'][part], '-j', '2'],
+  suite: 'sim', timeout: 300)
+
 # A rolling upgrade to a later version of the formats, with ways back while one member is old.
 test('sim-upgrade', blixard_sim,
   args: ['--upgrade', '--seeds', ['1..400', '1..40', '1..15'][part], '-j', '2'],
@@ -182,6 +187,7 @@ if plain
       'half-deal': ['over groups', '1..300', '--regions'],
       'blind-diff': ['diff', '1..300', '--regions'],
       'short-lease': ['full time', '1..300', '--regions'],
+      'hasty-pilot': ['lost the quorum', '33..600', '--autopilot'],
       'early-format': ['unsupported version', '1..300', '--upgrade'],
     }
     test('sim-finds-' + name.replace(':', '-'), blixard_sim,

@@ -40,7 +40,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
 	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
 	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader",
-	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease"};
+	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease", "hasty-pilot"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -61,6 +61,7 @@ enum sim_mutation {
 	SIM_MUTATE_HALF_DEAL,     /* a follower misses a part of a transaction over groups */
 	SIM_MUTATE_BLIND_DIFF,    /* the diff leaves out removals */
 	SIM_MUTATE_SHORT_LEASE,   /* the time of leases passes twice as fast after a promotion */
+	SIM_MUTATE_HASTY_PILOT,   /* autopilot demotes one dead voter of five */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 

@@ -12,6 +12,7 @@
 #include "nemesis.h"
 #include "node/impl.h"
 #include "operators.h"
+#include "piloted.h"
 #include "replacer.h"
 #include "starters.h"
 #include "strangers.h"
@@ -38,6 +39,7 @@ struct run {
 	struct sim_admin admin;
 	struct sim_nemesis nemesis;
 	struct sim_grower grower;
+	struct sim_piloted piloted;
 	struct sim_upgrader upgrader;
 	struct sim_replacer replacer;
 	struct sim_impostor impostor;
@@ -169,6 +171,8 @@ static void run_quiet(struct run *run)
 		} else if (!sim_upgrader_done(&run->upgrader, why, sizeof why)) {
 			served = run->world.now_ns; /* upgraded one by one */
 			until = began + SERVED_NS;
+		} else if (!sim_piloted_done(&run->piloted, why, sizeof why)) {
+			until += LIVE_NS; /* reboots, then promotions */
 		} else if (sim_admin_busy(&run->admin)) {
 			(void)snprintf(why, sizeof why, "an operator waits for an answer");
 		} else if (!sim_workload_idle(&run->workload)) {
@@ -235,6 +239,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
 	sim_grower_begin(&run->grower);
+	sim_piloted_begin(&run->piloted);
 	sim_upgrader_begin(&run->upgrader);
 	sim_replacer_begin(&run->replacer);
 	sim_impostor_begin(&run->impostor);
@@ -308,7 +313,7 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.messages = run->cluster.net.messages,
 		.snapshots = run->snapshots,
 		.installs = run->installs,
-		.changes = run->admin.done,
+		.changes = run->admin.done + run->piloted.changes,
 		.grown = run->grower.grown,
 		.shrunk = run->grower.shrunk,
 		.upgrades = run->upgrader.upgrades,
@@ -387,6 +392,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_nemesis_init(&run->nemesis, &run->cluster, &run->admin);
 	sim_upgrader_init(&run->upgrader, &run->cluster);
 	sim_grower_init(&run->grower, &run->cluster, &run->admin);
+	sim_piloted_init(&run->piloted, &run->cluster);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);
 	(plan->near > 0 ? run_regions : run_all)(run, plan);

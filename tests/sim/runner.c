@@ -274,6 +274,7 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		plan->apart_ns != 0 ? " --far" : "", plan->leases ? " --leases" : "",
 		plan->rules ? " --rules" : "",
 		plan->grow         ? " --grow"
+		: plan->autopilot  ? " --autopilot"
 		: plan->upgrade    ? " --upgrade"
 		: plan->near > 0   ? " --regions"
 		: plan->groups > 0 ? " --groups"
