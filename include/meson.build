@@ -19,6 +19,7 @@ public_headers = files(
   'blixard/shard.h',
   'blixard/sql.h',
   'blixard/store.h',
+  'blixard/trigger.h',
   'blixard/txn.h',
   'blixard/unit.h',
   'blixard/view.h',

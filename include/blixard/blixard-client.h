@@ -25,6 +25,7 @@
 #include <blixard/shard.h>
 #include <blixard/sql.h>
 #include <blixard/store.h>
+#include <blixard/trigger.h>
 #include <blixard/txn.h>
 #include <blixard/view.h>
 #include <blixard/vm.h>

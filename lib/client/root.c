@@ -42,15 +42,16 @@ bool blx__root_has(const struct blx__key *root, const uint8_t *key, size_t len)
 	       (root->len == 0 || len == root->len || key[root->len] == BLX__KEY_SEPARATOR);
 }
 
-/* Returns whether the key belongs to the whole cluster and to no root. Locks and elections are
- * values like others, so each root has its own. */
+/* Returns whether the key belongs to the whole cluster and to no root. Locks, elections and
+ * triggers are values like others, so each root has its own. */
 static bool is_of_cluster(const uint8_t *key, size_t len)
 {
 	static const struct blx__key own[] = {{.bytes = ":locks", .len = sizeof ":locks" - 1},
-		{.bytes = ":elections", .len = sizeof ":elections" - 1}};
+		{.bytes = ":elections", .len = sizeof ":elections" - 1},
+		{.bytes = ":triggers", .len = sizeof ":triggers" - 1}};
 
 	return blx__key_is_system(key, len) && !blx__root_has(&own[0], key, len) &&
-	       !blx__root_has(&own[1], key, len);
+	       !blx__root_has(&own[1], key, len) && !blx__root_has(&own[2], key, len);
 }
 
 /* path may be a pattern. */

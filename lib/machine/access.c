@@ -23,6 +23,7 @@ static const struct {
 	{":reservations", BLX__RIGHT_WRITE},
 	{":services", BLX__RIGHT_WRITE}, /* and svc for what they run: record/rule.h */
 	{":tenants", BLX__RIGHT_WRITE},  /* roots of handles; no records */
+	{":triggers", BLX__RIGHT_WRITE},
 	{":views", BLX__RIGHT_WRITE},
 	{":vms", BLX__RIGHT_VM},
 };

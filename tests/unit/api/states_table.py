@@ -18,6 +18,7 @@ from headers import Headers
 SKIPPED = {
     "blx_guard_kill": "kills what is bound to a guard of this machine",
     "blx_guard_run": "runs until it is stopped, and may kill what it guards",
+    "blx_trigger_run": "runs until it is stopped; tests/unit/kit/test_trigger.c does it",
     "blx_allocator_set": "before anything else only",
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_unit_files_get": "asks the service manager of this machine",

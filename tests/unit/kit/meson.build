@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Against one member in the same process.
 foreach name : ['cache', 'config', 'held', 'ready', 'record', 'reserve', 'service', 'shard',
-  'vm']
+  'trigger', 'vm']
   test('unit-kit-' + name,
     executable('test-kit-' + name,
       files('test_' + name + '.c', '../api/one.c'),
