@@ -383,8 +383,15 @@ const struct verb verbs[] = {
 		"its standard input; write -- before a command with options of its own. If the\n"
 		"command fails, the watch ends. --timeout applies to the connection only. Exit 1:\n"
 		"changes that the watch needs were discarded. A watch over several groups of\n"
-		"shards resumes only from a position: see --position, and BLX_POSITION.\n",
+		"shards resumes only from a position: see --position, and BLX_POSITION.\n"
+		"With --ack the cluster keeps the position: a change comes again until the "
+		"command\n"
+		"has succeeded for it. Other watches with that name wait, and take over.\n",
 		opts_watch, watch},
+	{"trigger", "ls", "", 0, 0, VERB_MEMBER, "list the triggers that \"watch --ack\" has made",
+		NULL, opts_ls, trigger_ls},
+	{"trigger", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a trigger",
+		"It is refused while a consumer runs.\n", NULL, trigger_rm},
 	{"events", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
 		"print changes to the records of nodes, services and so on",
 		"Prints them field by field, until it is stopped. Exit 1: changes that it needs\n"

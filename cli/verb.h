@@ -186,6 +186,10 @@ int migrate_ls(struct ctx *ctx);
 int migrate_show(struct ctx *ctx);
 int sql(struct ctx *ctx);
 int watch(struct ctx *ctx);
+
+/* triggers.c */
+int trigger_ls(struct ctx *ctx);
+int trigger_rm(struct ctx *ctx);
 int version(struct ctx *ctx);
 int completion_bash(struct ctx *ctx);
 int completion_zsh(struct ctx *ctx);

@@ -485,6 +485,9 @@ const struct opt opts_watch[] = {
 	{"position", 0, NULL, "add the position after each event, for --from"},
 	{"count", 0, "N", "end after N changes"},
 	{"exec", 0, NULL, "run COMMAND for each change, one at a time"},
+	{"ack", 0, "NAME", "deliver at least once, as the trigger of this name"},
+	OPT_TTL,
+	OPT_HOLDER,
 	{0},
 };
 

@@ -5,6 +5,8 @@
 #include "child.h"
 #include "ctx.h"
 #include "out.h"
+#include "stopper.h"
+#include "triggers.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -181,8 +183,9 @@ static int fail_run(const struct ctx *ctx, const blx_event *event, int status, c
 		ctx->args.words[1], status, event->path, event->revision);
 }
 
-static int run_for(
-	const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
+/* watch may be NULL. Returns 0 and the status of the program, or the exit code. */
+static int run_child(
+	const struct ctx *ctx, blx_watch *watch, const blx_event *event, int *ret_status)
 {
 	char position[sizeof POSITION_VAR + BLX_WATCH_POSITION_SIZE] = POSITION_VAR;
 	char kind[32];
@@ -194,20 +197,87 @@ static int run_for(
 		.vars = vars,
 		.input = event->value,
 		.input_len = event->value_len};
-	int status = 0;
 	int rv;
 
 	(void)snprintf(kind, sizeof kind, "BLX_EVENT=%s", kind_text(event));
-	(void)snprintf(path, sizeof path, "BLX_PATH=%s", event->path);
+	(void)snprintf(path, sizeof path, "BLX_PATH=%s", is_change(event) ? event->path : "");
 	(void)snprintf(revision, sizeof revision, "BLX_REVISION=%" PRIu64, event->revision);
 	(void)snprintf(prev, sizeof prev, "BLX_PREV_REVISION=%" PRIu64, event->prev_revision);
-	(void)position_of(watch, position + strlen(POSITION_VAR));
+	if (watch != NULL) {
+		(void)position_of(watch, position + strlen(POSITION_VAR));
+	}
 	(void)fflush(stdout);
-	rv = child_run(&spec, &status);
+	rv = child_run(&spec, ret_status);
 	if (rv != 0) {
 		return fail_with(ctx, BLX_EIO, "run %s: %s", spec.argv[0], strerror(-rv));
 	}
-	return status == 0 ? EXIT_OK : fail_run(ctx, event, status, before);
+	return 0;
+}
+
+static int run_for(
+	const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
+{
+	int status = 0;
+	int rv = run_child(ctx, watch, event, &status);
+
+	return rv != 0 || status == 0 ? rv : fail_run(ctx, event, status, before);
+}
+
+/* ---- with acknowledgements ---------------------------------------------------------- */
+
+struct handler {
+	const struct ctx *ctx;
+	uint64_t left; /* changes until the end; 0: no limit */
+	int exit_code;
+};
+
+static int handle_event(const struct ctx *ctx, const blx_event *event)
+{
+	int status = 0;
+	int rv;
+
+	if (!opt_flag(&ctx->args, "exec")) {
+		rv = print_event(ctx, event, NULL);
+		return rv == EXIT_OK && fflush(stdout) != 0 ? EXIT_FAILED : rv;
+	}
+	rv = run_child(ctx, NULL, event, &status);
+	return rv != 0 || status == 0 ? rv
+				      : fail_with(ctx, BLX_ECANCELED,
+						"%.40s: exit code %d for %.80s; the next consumer "
+						"gets the event again",
+						ctx->args.words[1], status,
+						is_change(event) ? event->path : kind_text(event));
+}
+
+static int on_event(const blx_event *event, void *data)
+{
+	struct handler *handler = data;
+
+	handler->exit_code = handle_event(handler->ctx, event);
+	if (handler->exit_code != EXIT_OK) {
+		return BLX_TRIGGER_FAIL;
+	}
+	return is_change(event) && handler->left > 0 && --handler->left == 0 ? BLX_TRIGGER_LAST
+									     : BLX_TRIGGER_ACK;
+}
+
+static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
+{
+	struct handler handler = {.ctx = ctx, .left = count};
+	blx_error error = BLX_ERROR_INIT;
+	int rv;
+
+	if (opt_text(&ctx->args, "from") != NULL || opt_flag(&ctx->args, "position")) {
+		return fail_usage(
+			ctx, "--ack keeps the position itself, and takes no --from or --position");
+	}
+	rv = trigger_consume(ctx, flags, on_event, &handler, &error);
+	if (rv != 0 || handler.exit_code != EXIT_OK) {
+		return rv != 0 ? rv : handler.exit_code;
+	}
+	return error.code == 0 || (error.code == BLX_ECANCELED && stopper_signal() != 0)
+		       ? EXIT_OK
+		       : fail(ctx, &error);
 }
 
 /* ---- both ----------------------------------------------------------------------------
@@ -268,6 +338,10 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 	if (!exec && ctx->args.words_count > 1) {
 		return fail_usage(ctx, "one argument too many: \"%s\"", ctx->args.words[1]);
 	}
+	if (opt_text(&ctx->args, "ack") == NULL &&
+		(opt_text(&ctx->args, "ttl") != NULL || opt_text(&ctx->args, "holder") != NULL)) {
+		return fail_usage(ctx, "--ttl and --holder need --ack");
+	}
 	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, count, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
 	}
@@ -288,6 +362,9 @@ int watch(struct ctx *ctx)
 	uint64_t count = 0;
 	int rv = watch_opts(ctx, &opts, &count);
 
+	if (rv == 0 && opt_text(&ctx->args, "ack") != NULL) {
+		return watch_acked(ctx, opts.flags, count);
+	}
 	if (rv == 0) {
 		rv = ctx_connect(ctx);
 	}
