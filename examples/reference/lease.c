@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Examples of leases, locks and elections. */
+/* Examples of leases, locks, elections and triggers. */
 #include "reference.h"
 
 #include <inttypes.h>
@@ -53,4 +53,21 @@ int campaign(blx_client *client, blx_error *error)
 	blx_value_free(value);
 	blx_lock_free(lock);
 	return rv;
+}
+
+static int on_parcel(const blx_event *event, void *data)
+{
+	if (event->kind == BLX_EVENT_PUT && fprintf(data, "ship %s\n", event->path) < 0) {
+		return BLX_TRIGGER_FAIL;
+	}
+	return BLX_TRIGGER_ACK;
+}
+
+/* Ships each parcel that has come since the last call, by this program or by another one. */
+int ship_parcels(blx_client *client, blx_error *error)
+{
+	blx_trigger_opts opts = BLX_TRIGGER_OPTS_INIT;
+
+	opts.idle_ms = 500; /* a daemon leaves this out, and runs for ever */
+	return blx_trigger_run(client, "ship", "/parcels/*", &opts, on_parcel, stdout, error);
 }

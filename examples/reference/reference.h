@@ -21,6 +21,7 @@ int call_greet(blx_client *client, blx_error *error);
 int announce(blx_client *client, blx_lease **ret_lease, blx_error *error);
 int write_locked(blx_client *client, blx_error *error);
 int campaign(blx_client *client, blx_error *error);
+int ship_parcels(blx_client *client, blx_error *error);
 
 int run_alone(const char *dir, const char *address, const char *socket_path, blx_node **ret_node,
 	blx_error *error);

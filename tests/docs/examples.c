@@ -86,6 +86,9 @@ static void run_leases_and_calls(blx_node *node, blx_client *client, sem_t *done
 	show(client, "/alive/web1");
 	blx_lease_free(lease);
 	show(client, "/alive/web1");
+	RUN(ship_parcels, client);
+	put(client, "/parcels/1", "");
+	RUN(ship_parcels, client);
 	RUN(write_locked, client);
 	show(client, "/report");
 	RUN(campaign, client);

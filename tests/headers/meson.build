@@ -16,7 +16,7 @@ if clang.found()
 endif
 
 foreach header : ['blixard', 'blixard-client', 'cache', 'call', 'client', 'error', 'lease', 'library', 'node',
-  'placement', 'record', 'serve', 'service', 'sim', 'sql', 'store', 'testcluster', 'txn', 'unit', 'view', 'watch']
+  'placement', 'record', 'serve', 'service', 'sim', 'sql', 'store', 'testcluster', 'trigger', 'txn', 'unit', 'view', 'watch']
   foreach dialect, command : header_compilers
     language = dialect.startswith('cpp') ? 'c++' : 'c'
     test('header-' + header + '-' + dialect, headers_script,
