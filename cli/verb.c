@@ -389,7 +389,7 @@ const struct verb verbs[] = {
 		"has succeeded for it. Other watches with that name wait, and take over.\n",
 		opts_watch, watch},
 	{"trigger", "ls", "", 0, 0, VERB_MEMBER, "list the triggers that \"watch --ack\" has made",
-		NULL, opts_ls, trigger_ls},
+		NULL, opts_record, trigger_ls},
 	{"trigger", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a trigger",
 		"It is refused while a consumer runs.\n", NULL, trigger_rm},
 	{"events", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
