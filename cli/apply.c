@@ -25,33 +25,12 @@ static const char *text_at(const json_t *object, const char *field)
 	return json_string_value(json_object_get(object, field));
 }
 
-/* The items of a list have every field. The empty ones would only hide the others. */
-static void drop_empty_fields(json_t *list)
-{
-	const char *name;
-	json_t *field;
-	json_t *item;
-	void *next;
-	size_t i;
-
-	json_array_foreach(list, i, item)
-	{
-		json_object_foreach_safe(item, next, name, field)
-		{
-			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
-				json_integer_value(field) == 0 && !json_is_true(field)) {
-				(void)json_object_del(item, name);
-			}
-		}
-	}
-}
-
 static void print_json_value(const json_t *value, enum colour colour)
 {
 	json_t *shown = json_deep_copy(value);
 	char *text;
 
-	drop_empty_fields(shown);
+	desired_drop_empty(shown);
 	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
 	json_decref(shown);
 	colour_set(stdout, colour);

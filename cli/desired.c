@@ -55,6 +55,26 @@ int desired_whole(
 		       : desired_refuse(fault, rv != 0 ? rv : BLX_ENOMEM, "%s", error.message);
 }
 
+void desired_drop_empty(json_t *list)
+{
+	const char *name;
+	json_t *field;
+	json_t *item;
+	void *next;
+	size_t i;
+
+	json_array_foreach(list, i, item)
+	{
+		json_object_foreach_safe(item, next, name, field)
+		{
+			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
+				json_integer_value(field) == 0 && !json_is_true(field)) {
+				(void)json_object_del(item, name);
+			}
+		}
+	}
+}
+
 /* The store keeps fields that it does not know, so a typing error would go unnoticed. */
 static int check_names(json_t *object, const char *const *known, char fault[DESIRED_FAULT_SIZE])
 {

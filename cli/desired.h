@@ -33,6 +33,9 @@ int desired_parse(
 int desired_whole(
 	int kind, const json_t *record, json_t **ret_whole, char fault[DESIRED_FAULT_SIZE]);
 
+/* Removes the empty fields from the items of a list, such as "networks". Leaves other values. */
+void desired_drop_empty(json_t *list);
+
 /* Writes a fault, and returns the code. */
 __attribute__((format(printf, 3, 4))) int desired_refuse(
 	char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...);

@@ -89,7 +89,8 @@ static json_t *difference(const struct planner *planner, const json_t *before, c
 	return fields;
 }
 
-/* Omits the defaults, because a transaction has little room for records. */
+/* Writes a record as the library does: without defaults, except for the state and the node. Guards
+ * and views of users rely on these two. */
 static json_t *text_of(const struct planner *planner, json_t *record, bool is_new)
 {
 	json_t *result = NULL;
@@ -99,7 +100,9 @@ static json_t *text_of(const struct planner *planner, json_t *record, bool is_ne
 
 	json_object_foreach(planner->defaults, field, usual)
 	{
-		if (json_equal(json_object_get(record, field), usual)) {
+		desired_drop_empty(json_object_get(record, field));
+		if (json_equal(json_object_get(record, field), usual) &&
+			strcmp(field, "state") != 0 && strcmp(field, "node") != 0) {
 			(void)json_object_del(record, field);
 		}
 	}

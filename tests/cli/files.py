@@ -117,10 +117,13 @@ class Apply(WithMember):
     def test_a_file_defines_what_the_verbs_define(self):
         self.blixard("svc", "define", "web", "--cpu", "5", "--on", "first", "--", "/bin/true")
         self.blixard("vm", "define", "db", "--disk", "a.img,shared", "--interface", "vlan=7")
-        self.assertEqual(self.actions({
-            "services": {"web": {"cpu": 5, "command": ["/bin/true"],
-                                 "constraints": [{"kind": "node", "values": ["first"]}]}},
-            "vms": {"db": {"disks": [{"path": "a.img", "shared": True}], "networks": [{"vlan": 7}]}}}), [])
+        web = {"cpu": 5, "command": ["/bin/true"], "constraints": [{"kind": "node", "values": ["first"]}]}
+        db = {"disks": [{"path": "a.img", "shared": True}], "networks": [{"vlan": 7}]}
+        self.assertEqual(self.actions({"services": {"web": web}, "vms": {"db": db}}), [])
+        self.apply({"services": {"web2": web}, "vms": {"db2": db}})
+        for path in ("/:services/web", "/:vms/db"):
+            by_verb, by_file = (json.loads(self.blixard("kv", "get", path + end).out) for end in ("", "2"))
+            self.assertEqual(by_file | {"timestamp": 0, "unit": 0}, by_verb | {"timestamp": 0, "unit": 0})
 
     def test_wanted_starts_and_stops_and_stays_without_a_word(self):
         for wanted, expected in (({"wanted": "Running"}, "Running"), ({"cpu": 1}, "Running"),
