@@ -44,7 +44,7 @@ BLX_API void blx_cache_opts_init(blx_cache_opts *opts);
  * client until blx_cache_free(). Fails with the codes of blx_watch_open(). */
 BLX_API int blx_cache_open(blx_client *client, const char *pattern, const blx_cache_opts *opts,
 	blx_cache **ret_cache, blx_error *error);
-BLX_API void blx_cache_free(blx_cache *cache); /* NULL is allowed */
+BLX_API void blx_cache_free(blx_cache *cache); /* Frees the cache. NULL is allowed. */
 
 /* Like blx_get_consistent(), but answers from the cache where possible. The caller owns the
  * reference *ret_value. Safe from any thread. */
@@ -66,8 +66,8 @@ typedef struct blx_cache_stats {
 	}
 BLX_API void blx_cache_stats_init(blx_cache_stats *stats);
 
-/* The caller must set ret_stats->size. BLX_EINVAL: size is not set. BLX_EFORK: the cache
- * was opened before a fork(). */
+/* Returns the counters of the cache. The caller must set ret_stats->size. BLX_EINVAL: size is not
+ * set. BLX_EFORK: the cache was opened before a fork(). */
 BLX_API int blx_cache_stats_get(blx_cache *cache, blx_cache_stats *ret_stats);
 
 #ifdef __cplusplus

@@ -75,8 +75,8 @@ BLX_API int blx_call(blx_client *client, const char *member, const char *functio
 typedef void (*blx_call_cb)(
 	int code, const blx_error *error, const void *answer, size_t len, void *data);
 
-/* The asynchronous form. It copies its arguments. Returns 0, or a negative code; cb then never
- * fires. ret_op may be NULL. */
+/* The asynchronous form of blx_call(). It copies its arguments. Returns 0, or a negative code; cb
+ * then never fires. ret_op may be NULL. */
 BLX_API int blx_call_async(blx_client *client, const char *member, const char *function,
 	const void *args, size_t args_len, const blx_call_opts *opts, blx_call_cb cb, void *data,
 	blx_op **ret_op, blx_error *error);

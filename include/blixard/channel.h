@@ -78,7 +78,7 @@ BLX_API void blx_logs_opts_init(blx_logs_opts *opts);
 BLX_API int blx_service_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
 	blx_channel **ret_channel, blx_error *error);
 
-/* The same for a VM, with the right "vm" at /:vms/NAME. */
+/* Opens the journal of a VM, like blx_service_logs_open(). Needs the right "vm" at /:vms/NAME. */
 BLX_API int blx_vm_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
 	blx_channel **ret_channel, blx_error *error);
 

@@ -230,8 +230,8 @@ BLX_API int blx_metrics_text(blx_client *client, const char *member, uint32_t ti
 /* json is borrowed until return, and NULL unless code is BLX_OK. error is never NULL. */
 typedef void (*blx_json_cb)(int code, const blx_error *error, const char *json, void *data);
 
-/* The asynchronous forms. They return 0, or a negative code; cb then never fires. ret_op may be
- * NULL. */
+/* The asynchronous forms of blx_status() and blx_health_get(). They return 0, or a negative code;
+ * cb then never fires. ret_op may be NULL. */
 BLX_API int blx_status_async(blx_client *client, uint32_t timeout_ms, blx_json_cb cb, void *data,
 	blx_op **ret_op, blx_error *error);
 BLX_API int blx_health_get_async(blx_client *client, uint32_t timeout_ms, blx_json_cb cb,

@@ -136,9 +136,9 @@ BLX_API int blx_elected(blx_client *client, const char *name, const blx_read_opt
 
 /* Returns the fencing token: the revision at which the lock was acquired. */
 BLX_API uint64_t blx_lock_fence(const blx_lock *lock);
-/* The path of the lock's value, borrowed from the lock. */
+/* Returns the path of the lock's value, borrowed from the lock. */
 BLX_API const char *blx_lock_path(const blx_lock *lock);
-/* As blx_lease_left_ms(), for the lease of the lock. */
+/* Returns how long the lock can still be relied on, as blx_lease_left_ms() does. */
 BLX_API uint32_t blx_lock_left_ms(blx_lock *lock);
 
 /* Adds a guard that this holder still has the lock. */

@@ -327,7 +327,7 @@ typedef struct blx_node_state {
 	}
 BLX_API void blx_node_state_init(blx_node_state *state);
 
-/* The caller must set ret_state->size. BLX_EFORK: the member was created before a fork(). */
+/* Returns the member's state. Set ret_state->size first. BLX_EFORK: this is a forked child. */
 BLX_API int blx_node_state_get(blx_node *node, blx_node_state *ret_state);
 
 /* Returns why the member stopped by itself, or BLX_OK if it did not. */
@@ -338,15 +338,15 @@ BLX_API int blx_node_failure(blx_node *node, blx_error *error);
 BLX_API uint64_t blx_node_loop_busy_max_ns(blx_node *node);
 
 /*
- * For a member in the host's loop. The thread that started the member counts as the loop's
+ * Runs a member in the host's loop. The thread that started the member counts as the loop's
  * thread until another thread calls blx_node_process().
  *
  * blx_node_process() returns 0, or BLX_NODE_ENDED once the member has ended. It returns
  * BLX_EINVAL if there is no member, if the member has its own thread, or in a callback.
  */
 #define BLX_NODE_ENDED 1
-BLX_API int blx_node_fd(blx_node *node);         /* negative: no descriptor */
-BLX_API int blx_node_timeout_ms(blx_node *node); /* -1: no timeout */
+BLX_API int blx_node_fd(blx_node *node); /* Returns the descriptor to poll; negative: none. */
+BLX_API int blx_node_timeout_ms(blx_node *node); /* Returns the timeout for poll(); -1: none. */
 BLX_API int blx_node_process(blx_node *node);
 
 /* Snapshot files. These functions need no running member. Both block. */

@@ -32,7 +32,7 @@ typedef struct blx_place_model blx_place_model;
 
 /* Creates a model without nodes. Free it with blx_place_model_free(). BLX_ENOMEM. */
 BLX_API int blx_place_model_create(blx_place_model **ret_model);
-BLX_API void blx_place_model_free(blx_place_model *model); /* NULL is allowed */
+BLX_API void blx_place_model_free(blx_place_model *model); /* Frees the model. NULL is allowed. */
 
 /* Reads the model from the store, at one revision: the nodes, and the reservations,
  * services and machines on them. opts may be NULL. BLX_ETOOBIG: the records are larger than
@@ -86,8 +86,8 @@ BLX_API int blx_place_model_remove_node(blx_place_model *model, const char *node
 
 /* Returns the number of nodes. */
 BLX_API size_t blx_place_model_nodes(const blx_place_model *model);
-BLX_API uint64_t blx_place_model_revision(const blx_place_model *model); /* 0: the model was not
-									  * read from a store */
+/* Returns the revision at which the model was read. 0: it was not read from a store. */
+BLX_API uint64_t blx_place_model_revision(const blx_place_model *model);
 
 /* The capacity of a node and what is free; never negative. Nodes are ordered by name. */
 typedef struct blx_place_node {
@@ -165,7 +165,7 @@ typedef struct blx_place_verdict {
 	}
 BLX_API void blx_place_verdict_init(blx_place_verdict *verdict);
 
-/* Verdicts, one for each node, in the order of the model. */
+/* Return the number of verdicts, and verdict i. Each node has one, in the order of the model. */
 BLX_API size_t blx_place_plan_count(const blx_place_plan *plan);
 BLX_API int blx_place_plan_at(const blx_place_plan *plan, size_t i, blx_place_verdict *ret_verdict);
 
@@ -178,7 +178,7 @@ BLX_API int blx_place_plan_reason(
 /* Returns the index of the node with the fewest reasons against it, which shows what would
  * have to change. -1: a node fits, or there are no nodes. */
 BLX_API int64_t blx_place_plan_nearest(const blx_place_plan *plan);
-BLX_API void blx_place_plan_free(blx_place_plan *plan); /* NULL is allowed */
+BLX_API void blx_place_plan_free(blx_place_plan *plan); /* Frees the plan. NULL is allowed. */
 
 /* ---- what if ------------------------------------------------------------------------------- */
 
@@ -223,10 +223,10 @@ BLX_API void blx_place_move_init(blx_place_move *move);
 BLX_API int blx_place_what_if(blx_place_model *model, const char *const *nodes, size_t count,
 	int strategy, blx_place_moves **ret_moves, blx_error *error);
 
-/* The moves, in the order of placement. */
+/* Return the number of moves, and move i. They are in the order of placement. */
 BLX_API size_t blx_place_moves_count(const blx_place_moves *moves);
 BLX_API int blx_place_moves_at(const blx_place_moves *moves, size_t i, blx_place_move *ret_move);
-BLX_API void blx_place_moves_free(blx_place_moves *moves); /* NULL is allowed */
+BLX_API void blx_place_moves_free(blx_place_moves *moves); /* Frees the moves. NULL is allowed. */
 
 /* ---- reservations ------------------------------------------------------------------------ */
 

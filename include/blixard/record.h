@@ -362,9 +362,9 @@ typedef struct blx_record blx_record;
  * default. BLX_EINVAL: the message names the field and its valid values. */
 BLX_API int blx_record_create(
 	int kind, const void *json, size_t len, blx_record **ret_record, blx_error *error);
-BLX_API void blx_record_free(blx_record *record); /* NULL is allowed */
+BLX_API void blx_record_free(blx_record *record); /* Frees the record. NULL is allowed. */
 
-BLX_API int blx_record_kind_of(const blx_record *record); /* enum blx_record_kind */
+BLX_API int blx_record_kind_of(const blx_record *record); /* Returns its enum blx_record_kind. */
 /* Returns the revision that was last read or written; 0: none, the record was created. */
 BLX_API uint64_t blx_record_revision(const blx_record *record);
 

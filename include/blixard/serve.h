@@ -30,8 +30,8 @@ typedef void (*blx_serve_cb)(blx_incoming *request, void *data);
 BLX_API int blx_node_serve(
 	blx_node *node, const char *name, blx_serve_cb function, void *data, blx_error *error);
 
-/* The arguments and the id of the call; both are borrowed until it is finished. ret_len may be
- * NULL. */
+/* Return the arguments and the id of the call. Both are borrowed until it is finished. ret_len may
+ * be NULL. */
 BLX_API const void *blx_incoming_args(const blx_incoming *request, size_t *ret_len);
 BLX_API const char *blx_incoming_id(const blx_incoming *request);
 

@@ -89,8 +89,8 @@ BLX_API int blx_sql_query(blx_client *client, const char *sql, const blx_sql_opt
  * NULL. */
 typedef void (*blx_sql_cb)(int code, const blx_error *error, blx_sql *sql, void *data);
 
-/* The asynchronous form. Returns 0, or a negative code; cb then never fires. ret_op may be
- * NULL. */
+/* The asynchronous form of blx_sql_query(). Returns 0, or a negative code; cb then never fires.
+ * ret_op may be NULL. */
 BLX_API int blx_sql_query_async(blx_client *client, const char *sql, const blx_sql_opts *opts,
 	blx_sql_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
@@ -98,7 +98,7 @@ BLX_API int blx_sql_query_async(blx_client *client, const char *sql, const blx_s
 
 /* Returns the revision of the store that the statement has read. */
 BLX_API uint64_t blx_sql_revision(const blx_sql *sql);
-BLX_API uint64_t blx_sql_age_ms(const blx_sql *sql); /* as in blx_read_info */
+BLX_API uint64_t blx_sql_age_ms(const blx_sql *sql); /* Returns age_ms of blx_read_info. */
 /* Return the number of rows, and of columns. */
 BLX_API size_t blx_sql_rows(const blx_sql *sql);
 BLX_API size_t blx_sql_columns(const blx_sql *sql);
@@ -125,7 +125,7 @@ BLX_API int64_t blx_sql_integer(const blx_sql *sql, size_t column);
 BLX_API double blx_sql_real(const blx_sql *sql, size_t column);
 BLX_API const void *blx_sql_bytes(const blx_sql *sql, size_t column, size_t *ret_len);
 
-BLX_API void blx_sql_free(blx_sql *sql); /* NULL is allowed */
+BLX_API void blx_sql_free(blx_sql *sql); /* Frees the result. NULL is allowed. */
 
 #ifdef __cplusplus
 }

@@ -231,8 +231,8 @@ BLX_API int blx_get_many(blx_client *client, const char *const *paths, size_t co
  * NULL. */
 typedef void (*blx_list_cb)(int code, const blx_error *error, blx_list *list, void *data);
 
-/* The asynchronous forms. They return 0, or a negative code; cb then never fires. ret_op may be
- * NULL. */
+/* The asynchronous forms of blx_list_children() and blx_get_many(). They return 0, or a negative
+ * code; cb then never fires. ret_op may be NULL. */
 BLX_API int blx_list_children_async(blx_client *client, const char *path, const blx_list_opts *opts,
 	blx_list_cb cb, void *data, blx_op **ret_op, blx_error *error);
 BLX_API int blx_get_many_async(blx_client *client, const char *const *paths, size_t count,
@@ -240,10 +240,10 @@ BLX_API int blx_get_many_async(blx_client *client, const char *const *paths, siz
 
 /* Returns the number of entries. */
 BLX_API size_t blx_list_count(const blx_list *list);
-/* The caller must set ret_entry->size. BLX_EINVAL: i is out of range. */
+/* Returns entry number i. The caller must set ret_entry->size. BLX_EINVAL: i is out of range. */
 BLX_API int blx_list_at(const blx_list *list, size_t i, blx_list_entry *ret_entry);
-BLX_API int blx_list_more(const blx_list *list); /* 1: more entries follow */
-/* Of a merged list: the revision of the system group, or 0 if that has no part in it. */
+BLX_API int blx_list_more(const blx_list *list); /* Returns 1 if another page follows, else 0. */
+/* Returns the revision that was read. If the list is merged: that of group 0, or 0 without it. */
 BLX_API uint64_t blx_list_revision(const blx_list *list);
 /* Returns the number of groups that the list is merged from. 0: it is of one revision. */
 BLX_API size_t blx_list_revisions_count(const blx_list *list);
@@ -251,12 +251,12 @@ BLX_API size_t blx_list_revisions_count(const blx_list *list);
  * range. */
 BLX_API int blx_list_revision_at(
 	const blx_list *list, size_t i, size_t *ret_group, uint64_t *ret_revision);
-BLX_API uint64_t blx_list_age_ms(const blx_list *list); /* as in blx_read_info */
-/* Of a view: the number of all its groups, or of all values of the group; otherwise 0. */
+BLX_API uint64_t blx_list_age_ms(const blx_list *list); /* Returns age_ms of blx_read_info. */
+/* Returns the number of all groups of a view, or of all values of its group. Other lists: 0. */
 BLX_API uint64_t blx_list_total(const blx_list *list);
-/* Of a group of a view: the sum of field number i over all its values; otherwise 0. */
+/* Returns the sum of field number i over all values of a view's group. Other lists: 0. */
 BLX_API int64_t blx_list_sum(const blx_list *list, size_t i);
-BLX_API void blx_list_free(blx_list *list); /* NULL is allowed */
+BLX_API void blx_list_free(blx_list *list); /* Frees the list. NULL is allowed. */
 
 typedef struct blx_write_opts {
 	size_t size;
@@ -336,9 +336,9 @@ BLX_API int blx_delete(blx_client *client, const char *path, const blx_write_opt
 /* code and error are those of the blocking form. error is never NULL. */
 typedef void (*blx_write_cb)(int code, const blx_error *error, uint64_t revision, void *data);
 
-/* The asynchronous forms copy their arguments. They return 0, or a negative code; cb then
- * never fires. ret_op may be NULL. BLX_EINVAL, BLX_ETOOBIG, BLX_ENOMEM. BLX_EBUSY: too many writes
- * in progress; wait until one ends. */
+/* The asynchronous forms of the writes. They copy their arguments. They return 0, or a negative
+ * code; cb then never fires. ret_op may be NULL. BLX_EINVAL, BLX_ETOOBIG, BLX_ENOMEM. BLX_EBUSY:
+ * too many writes in progress; wait until one ends. */
 BLX_API int blx_put_async(blx_client *client, const char *path, const void *value, size_t len,
 	const blx_write_opts *opts, blx_write_cb cb, void *data, blx_op **ret_op, blx_error *error);
 BLX_API int blx_put_if_absent_async(blx_client *client, const char *path, const void *value,

@@ -38,9 +38,9 @@ typedef struct blx_txn_result blx_txn_result;
 
 /* Creates an empty transaction. Free it with blx_txn_free(). BLX_ENOMEM. */
 BLX_API int blx_txn_create(blx_txn **ret_txn);
-BLX_API void blx_txn_free(blx_txn *txn); /* NULL is allowed */
+BLX_API void blx_txn_free(blx_txn *txn); /* Frees the transaction. NULL is allowed. */
 
-/* Guards. The operations are applied only if all guards hold. Arguments are copied. */
+/* Add a guard. The operations are applied only if all guards hold. Arguments are copied. */
 BLX_API int blx_txn_if_absent(blx_txn *txn, const char *path);
 BLX_API int blx_txn_if_exists(blx_txn *txn, const char *path);
 BLX_API int blx_txn_if_value(blx_txn *txn, const char *path, const void *value, size_t len);
@@ -89,7 +89,7 @@ BLX_API int blx_txn_if_any(blx_txn *txn);
 BLX_API int blx_txn_if_none(blx_txn *txn);
 BLX_API int blx_txn_end(blx_txn *txn);
 
-/* Operations, applied in order. Each one sees the effects of the previous ones. */
+/* Add an operation. Each one sees the effects of the previous ones. Arguments are copied. */
 BLX_API int blx_txn_put(blx_txn *txn, const char *path, const void *value, size_t len);
 BLX_API int blx_txn_delete(blx_txn *txn, const char *path);
 BLX_API int blx_txn_delete_tree(blx_txn *txn, const char *path);
@@ -141,11 +141,11 @@ typedef void (*blx_txn_cb)(int code, const blx_error *error, blx_txn_result *res
 BLX_API int blx_txn_commit_async(blx_client *client, const blx_txn *txn, const blx_write_opts *opts,
 	blx_txn_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
-/* 1: the guards held. 0: the else-branch was applied. */
+/* Returns 1 if the guards held, and 0 if the else-branch was applied. */
 BLX_API int blx_txn_result_succeeded(const blx_txn_result *result);
-/* The revision of the store after the transaction. */
+/* Returns the revision of the store after the transaction. */
 BLX_API uint64_t blx_txn_result_revision(const blx_txn_result *result);
-/* The number of operations applied. Their results follow in the same order. */
+/* Returns the number of operations applied. Their results follow in the same order. */
 BLX_API size_t blx_txn_result_count(const blx_txn_result *result);
 
 typedef struct blx_txn_op_result {
@@ -166,9 +166,9 @@ typedef struct blx_txn_op_result {
 	}
 BLX_API void blx_txn_op_result_init(blx_txn_op_result *op);
 
-/* The caller must set ret_op->size. BLX_EINVAL: i is out of range. */
+/* Returns the result of operation i. Set ret_op->size first. BLX_EINVAL: i is out of range. */
 BLX_API int blx_txn_result_at(const blx_txn_result *result, size_t i, blx_txn_op_result *ret_op);
-BLX_API void blx_txn_result_free(blx_txn_result *result); /* NULL is allowed */
+BLX_API void blx_txn_result_free(blx_txn_result *result); /* Frees the result. NULL is allowed. */
 
 /* A batch is a transaction without guards: many writes in one round of consensus, applied
  * together or not at all. */
@@ -182,7 +182,7 @@ BLX_API int blx_batch_delete(blx_batch *batch, const char *path);
 /* Applies all writes at one revision. opts and ret_revision may be NULL. Errors as in store.h. */
 BLX_API int blx_batch_commit(blx_client *client, const blx_batch *batch, const blx_write_opts *opts,
 	uint64_t *ret_revision, blx_error *error);
-BLX_API void blx_batch_free(blx_batch *batch); /* NULL is allowed */
+BLX_API void blx_batch_free(blx_batch *batch); /* Frees the batch. NULL is allowed. */
 
 #ifdef __cplusplus
 }

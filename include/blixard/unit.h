@@ -66,8 +66,8 @@ enum blx_unit_verb {
 };
 
 /*
- * Each function performs an operation on a unit and waits until systemd has finished the
- * job. Returns 0 if the unit is already in the wanted state. Every message names the unit.
+ * Perform an operation on a unit, and wait until systemd has finished the job. Each function
+ * returns 0 if the unit is already in the wanted state. Every message names the unit.
  *
  * BLX_EINVAL: the name is not a valid unit name, or this type of unit does not support the
  * operation. BLX_ENOENT: no such unit. BLX_EMASKED: the unit is masked. BLX_EPERM: the
@@ -100,8 +100,8 @@ BLX_API int blx_unit_kill(
  * borrowed until return. */
 typedef void (*blx_unit_cb)(int code, const blx_error *error, const char *unit, void *data);
 
-/* The asynchronous form of the functions above. verb is an enum blx_unit_verb. cb fires exactly
- * once, never inside this call. If this returns a negative code, cb never fires. */
+/* The asynchronous form of blx_unit_start() and so on. verb is an enum blx_unit_verb. cb fires
+ * exactly once, never inside this call. If this returns a negative code, cb never fires. */
 BLX_API int blx_unit_do_async(blx_units *units, int verb, const char *unit, uint32_t timeout_ms,
 	blx_unit_cb cb, void *data, blx_error *error);
 
@@ -241,7 +241,7 @@ BLX_API int blx_guard_run(const char *run_dir, int stop_fd, blx_error *error);
  * BLX_ETIMEOUT: a process does not die. */
 BLX_API int blx_guard_kill(const char *run_dir, const char *manager, blx_error *error);
 
-/* The gate: checks whether the unit may run on this host now. 0: yes. BLX_EPERM: no; the
+/* Checks, as the gate, whether the unit may run on this host. 0: yes. BLX_EPERM: no; the
  * message gives the reason. Units that are not listed in the member's file below run_dir may not
  * run. After a reboot there is no such file, so none may. manager is as in blx_units_opts.
  * ret_epoch may be NULL. */

@@ -83,7 +83,7 @@ BLX_API int blx_view_groups(blx_client *client, const char *name, const blx_list
 BLX_API int blx_view_values(blx_client *client, const char *name, const char *group,
 	const blx_list_opts *opts, blx_list **ret_list, blx_error *error);
 
-/* The asynchronous forms, as in store.h. */
+/* The asynchronous forms of both reads of a view. They work like blx_list_children_async(). */
 BLX_API int blx_view_groups_async(blx_client *client, const char *name, const blx_list_opts *opts,
 	blx_list_cb cb, void *data, blx_op **ret_op, blx_error *error);
 BLX_API int blx_view_values_async(blx_client *client, const char *name, const char *group,

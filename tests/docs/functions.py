@@ -48,6 +48,8 @@ def entries(ref):
     for group in ref.groups():
         for function in group:
             name, text = function["name"], function["doc"] + " " + function["note"]
+            if not re.match(r"(?!The caller|Of )[A-Z][a-z]", function["doc"]):
+                yield f"{name}: its comment must begin with what it does"
             if not is_plain(ref, function) and not ref.example(group):
                 yield f"{name} needs an example in examples/reference/"
             for param in filter(reference.is_number, function["params"]):
