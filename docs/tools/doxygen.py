@@ -3,7 +3,7 @@
 """doxygen.py SOURCE_ROOT API_JSON OUT DOXYGEN: makes the reference as HTML. A warning is a failure.
 
 The headers have plain comments. So doxygen reads copies of them, whose comments are the entries of
-the reference in its own markup.
+the reference in its own markup. A field or constant without a comment is listed, and is no warning.
 """
 import pathlib
 import re
@@ -27,7 +27,7 @@ JAVADOC_AUTOBRIEF = YES
 MARKDOWN_SUPPORT = NO
 SORT_MEMBER_DOCS = NO
 VERBATIM_HEADERS = NO
-GENERATE_TREEVIEW = YES
+EXTRACT_ALL = YES
 GENERATE_LATEX = NO
 HAVE_DOT = NO
 QUIET = YES
@@ -61,8 +61,8 @@ def comment(body, first=""):
     return "".join(f"/// {line}\n" for line in text.split("\n"))
 
 
-def about(item, otherwise):
-    return comment(blocks.of_comment(item["doc"] or otherwise))
+def about(item):
+    return comment(blocks.of_comment(item["doc"])) if item["doc"] else ""
 
 
 def declarations(ref):
@@ -70,22 +70,21 @@ def declarations(ref):
     api = ref.api
     for item in api["constants"]:
         value = f'"{item["value"]}"' if isinstance(item["value"], str) else item["value"]
-        yield item["header"], about(item, "A constant.") + f"#define {item['name']} {value}"
+        yield item["header"], about(item) + f"#define {item['name']} {value}"
     for item in api["handles"]:
-        yield item["header"], (about(item, "An opaque handle.") +
+        yield item["header"], (about(item) +
                                f"typedef struct {item['name']} {item['name']};")
     for item in api["enums"]:
-        values = "".join(f"{about(value, value['name'])}{value['name']} = {value['value']},\n"
+        values = "".join(f"{about(value)}{value['name']} = {value['value']},\n"
                          for value in item["values"])
-        yield item["header"], about(item, "An enum.") + f"enum {item['name']} {{\n{values}}};"
+        yield item["header"], about(item) + f"enum {item['name']} {{\n{values}}};"
     for item in api["structs"]:
-        size = {"size": "The size of this struct in the caller's build."}
-        fields = "".join(about(field, size.get(field["name"], field["name"])) +
+        fields = "".join(about(field) +
                          reference.declaration(field) + ";\n" for field in item["fields"])
-        yield item["header"], (about(item, f"A struct of {item['header']}.") +
+        yield item["header"], (about(item) +
                                f"typedef struct {item['name']} {{\n{fields}}} {item['name']};")
     for item in api["callbacks"]:
-        yield item["header"], (about(item, "A callback.") + "typedef " +
+        yield item["header"], (about(item) + "typedef " +
                                reference.prototype(item, f"(*{item['name']})"))
     for item in api["functions"]:
         entry = ref.entry([item])
