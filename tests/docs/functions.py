@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""functions.py SOURCE_ROOT API_JSON [EXAMPLES]: each function has a complete entry and a test, and
-the examples print what examples.txt has.
+"""functions.py SOURCE_ROOT API_JSON [EXAMPLES [SHARED_LIBRARY]]: each function has a complete entry
+and a test, and the examples print what examples.txt has.
 
 tests/abi/api.py checks that ownership, errors and thread safety are known for each function.
 """
+import ctypes
 import difflib
 import pathlib
 import re
@@ -59,13 +60,33 @@ def entries(ref):
 
 def tests(ref):
     tested = names_in("tests/**/*.c", "examples/reference/*.c")
-    # tests/unit/api/states_table.py calls these.
-    tested |= {struct["init"] for struct in ref.api["structs"]}
+    tested |= {struct["init"] for struct in ref.api["structs"]}  # by inits()
     command = names_in("cli/*.c")
     for name, (script, verb) in BY_COMMAND.items():
         if name not in command or verb not in (root / script).read_text():
             yield f"{script} does not reach {name}"
     yield from (f"{name} needs a test" for name in set(ref.functions) - tested - set(BY_COMMAND))
+
+
+def c_type(field):
+    if field["pointers"] or field["base"] is None or field["base"].startswith("blx_"):
+        return ctypes.c_size_t  # a pointer
+    found = getattr(ctypes, "c_" + re.sub(r"(?<=\d)_t$", "", field["base"]))
+    return found * field["array"] if "array" in field else found
+
+
+def inits(ref, path):
+    """Their entries promise the size, and zero in all other fields."""
+    library = ctypes.CDLL(path)
+    for struct in ref.api["structs"]:
+        if struct["init"] and hasattr(library, struct["init"]):
+            fields = [(field["name"], c_type(field)) for field in struct["fields"]]
+            value = type("Struct", (ctypes.Structure,), {"_fields_": fields})()
+            ctypes.memset(ctypes.byref(value), 0xff, ctypes.sizeof(value))
+            getattr(library, struct["init"])(ctypes.byref(value))
+            if value.size != ctypes.sizeof(value) or any(getattr(value, name)
+                                                         for name, _ in fields[1:]):
+                yield f"{struct['init']} does not do what its entry says"
 
 
 def examples(program):
@@ -79,4 +100,5 @@ def examples(program):
 
 
 made = reference.Reference(root, sys.argv[2])
-common.finish([*entries(made), *tests(made), *(examples(sys.argv[3]) if sys.argv[3:] else [])])
+common.finish([*entries(made), *tests(made), *(examples(sys.argv[3]) if sys.argv[3:] else []),
+               *(inits(made, sys.argv[4]) if sys.argv[4:] else [])])

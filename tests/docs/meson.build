@@ -5,18 +5,18 @@ docs_examples = executable('docs-examples', files('examples.c'), reference_examp
   dependencies: [dep_blixard, dep_threads])
 
 test('docs-verbs', python3, args: [files('verbs.py'), docs_root, blixard_exe], suite: 'docs')
-test('docs-functions', python3, args: [files('functions.py'), docs_root, api_json, docs_examples],
+test('docs-functions', python3,
+  args: [files('functions.py'), docs_root, api_json, docs_examples,
+    with_sim ? lib_blixard_sim : link_blixard],
   suite: 'docs', timeout: 120)
 test('docs-pages', python3,
   args: [files('pages.py'), docs_root, api_json, meson.project_build_root() / 'docs', blixard_exe],
   depends: made_manual, suite: 'docs', timeout: 120)
 test('docs-formats', python3, args: [files('formats.py'), docs_root, blixard_exe],
   suite: 'docs', timeout: 120)
-if get_option('default_library') != 'static'
-  test('docs-guide', python3,
-    args: [files('guide.py', '../../docs/guide.md'), meson.project_build_root()],
-    depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
-endif
+test('docs-guide', python3,
+  args: [files('guide.py', '../../docs/guide.md'), meson.project_build_root()],
+  depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
 if doxygen.found()
   test('docs-html', python3,
     args: [files('../../docs/tools/doxygen.py'), docs_root, api_json,
