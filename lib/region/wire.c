@@ -42,13 +42,24 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 	return blx__reader_done(&reader) && fresh.mode == BLX__FRESH_CONFIRMED;
 }
 
+/* A cluster that has given way may get the order to follow before its successor has taken over. Its
+ * data stay its own until it installs an image, and the successor still needs them. */
+static uint8_t role_of(const struct blx__region *region, struct blx__region_id own)
+{
+	bool has_given_way = blx__region_id_equal(region->position.cluster, own) &&
+			     blx__region_id_equal(region->family, region->claim.family) &&
+			     region->claim.epoch > region->position.epoch;
+
+	return has_given_way ? BLX__REGION_DEMOTED : region->role;
+}
+
 struct blx__feed_head blx__feed_head_of(const struct blx__machine *machine)
 {
 	const struct blx__image_meta *meta = blx__machine_inside(machine).meta;
 	const struct blx__region *region = blx__machine_region(machine);
 
 	return (struct blx__feed_head){.cluster = blx__region_id_of(meta->cluster_id),
-		.role = region->role,
+		.role = role_of(region, blx__region_id_of(meta->cluster_id)),
 		.claim = region->claim,
 		.data = {.family = region->family,
 			.primary = region->position.cluster,

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "client/client.h"
 #include "client/enrolled.h"
+#include "machine/region.h"
 #include "one.h"
 #include "request/pair.h"
 #include "support/test.h"
@@ -278,6 +279,33 @@ Test(pair, fencing_rests_only_while_demoted_or_unpaired, .init = begin, .fini = 
 	one_put(&b, path, text);
 	check_fences(&b, &a);
 	blx__free(text);
+}
+
+Test(pair, a_switchover_ends_although_the_source_follows_too_early, .init = begin, .fini = end)
+{
+	struct blx__region_command fence = {.verb = BLX__REGION_FENCE, .is_forced = true};
+	struct blx__ask request = {.op = BLX__OP_REGION_FENCE, .timeout_ms = ONE_LONG_MS};
+	struct blx__buf body = {0};
+	struct blx__answer answer;
+
+	pair_b_with_a();
+	OK(&b, blx_region_pause(b.client, ONE_LONG_MS, &b.error));
+	one_put(&a, "/last", "x");
+	/* The first step of a switchover, before the link fails. */
+	fence.claim = (struct blx__region_claim){.epoch = 1};
+	memcpy(&fence.claim.family, pair_of(&a).id, sizeof fence.claim.family);
+	memcpy(&fence.claim.primary, pair_of(&b).id, sizeof fence.claim.primary);
+	blx__region_command_put(&body, &fence);
+	request.body = body.data;
+	request.body_len = body.len;
+	OK(&a, blx__client_call(a.client, &request, &answer, &a.error));
+	blx__answer_finish(&answer);
+	blx__buf_finish(&body);
+	OK(&a, try_follow(&a, with_id("cluster:", &b)));
+
+	promote(&b, 0);
+	cr_assert(has_value(&b, "/last"));
+	catch_up(&a, &b, "/back");
 }
 
 Test(pair, a_pair_cannot_lock_out_a_client_by_listing_its_key, .init = begin, .fini = end)
