@@ -134,10 +134,11 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(print_logs, client, "absent", 1);
 	RUN(press_return, client);
 	no_bus.bus_address = "unix:path=/nonexistent";
-	rv = restart_unit(&no_bus, "web.service", done, &error);
-	printf("restart_unit fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
 	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);
 	printf("blx_unit_files_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
+	no_bus.allow_file = "/nonexistent"; /* refused at once, without a wait for the bus */
+	rv = restart_unit(&no_bus, "web.service", done, &error);
+	printf("restart_unit fails: %d\n", rv == BLX_EPERM || rv == BLX_ENOSYS);
 	RUN(blx_gate_check, "/nonexistent", NULL, "web.service", NULL);
 	puts(blx_unit_load_text(BLX_UNIT_MASKED));
 }
