@@ -8,7 +8,7 @@
  * fail with BLX_EREADONLY. No lease expires there, and no service starts.
  *
  * Each cluster keeps its own members, and its own values below /:nodes, /:capacity, /:reservations,
- * /:tokens, /:clients, /:pairs and /:config, except for acl.enabled. All other values are
+ * /:tokens, /:clients, /:pairs, /:zones and /:config, except for acl.enabled. All other values are
  * replicated. The sessions of clients are not: a write that is repeated in another cluster may be
  * applied twice.
  *
