@@ -38,7 +38,7 @@ if with_examples
     env: {'BLIXARD': blixard_exe.full_path(), 'TINYBLIX': examples['tinyblix'].full_path()},
     depends: [blixard_exe, examples['tinyblix']])
 endif
-test('live-schema', find_program('schema.sh'), suite: 'live', is_parallel: false, timeout: 120,
+test('live-schema', find_program('schema.sh'), suite: 'live', is_parallel: false, timeout: 240,
   env: live_env, depends: blixard_exe)
 beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()

@@ -237,6 +237,9 @@ def of_leases_and_views():
 
 
 def of_settings():
+    # The node n2 has no member, and must not fail before a service is reassigned to it.
+    json_run("config", "set", "health.failed_after", "60m")
+    json_run("config", "set", "health.degraded_after", "60m")
     both("config", "get", "quota.keys")
     json_run("config", "set", "quota.keys", "1000")
     json_run("config", "set", f"own{PERCENT}", ESC)
