@@ -58,6 +58,19 @@ BLX_API int blx_lease_renew(blx_client *client, uint64_t id, uint32_t timeout_ms
 BLX_API int blx_lease_revoke(
 	blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error);
 
+/* code and error are those of the blocking form. error is never NULL. id is that of the lease. */
+typedef void (*blx_lease_cb)(int code, const blx_error *error, uint64_t id, void *data);
+
+/* The asynchronous forms of these three calls, which need no thread. They copy their arguments.
+ * They return 0, or a negative code as blx_put_async() does; cb then never fires. ret_op may be
+ * NULL. If a grant fails with an unknown outcome, its lease may exist until it expires. */
+BLX_API int blx_lease_grant_async(blx_client *client, uint32_t ttl_ms, const char *holder,
+	uint32_t timeout_ms, blx_lease_cb cb, void *data, blx_op **ret_op, blx_error *error);
+BLX_API int blx_lease_renew_async(blx_client *client, uint64_t id, uint32_t timeout_ms,
+	blx_lease_cb cb, void *data, blx_op **ret_op, blx_error *error);
+BLX_API int blx_lease_revoke_async(blx_client *client, uint64_t id, uint32_t timeout_ms,
+	blx_lease_cb cb, void *data, blx_op **ret_op, blx_error *error);
+
 /* Adds a put of a value that is removed when the lease ends. It combines a guard that the
  * lease exists with blx_txn_put_while(). Must not be called after blx_txn_else(). */
 BLX_API int blx_txn_put_leased(

@@ -66,16 +66,35 @@ static int check_grant(uint32_t ttl_ms, const char *holder, blx_error *error)
 	return 0;
 }
 
-/* Returns the record as text, to be freed with blx__free(). NULL: out of memory, or the
- * holder is not UTF-8. */
-static char *record_of(uint32_t ttl_ms, const char *holder)
+/* Checks the arguments of a grant, and makes its record. The caller frees the text. */
+static int record_of(uint32_t ttl_ms, const char *holder, char **ret_record, blx_error *error)
 {
-	json_t *root = json_pack(
-		"{s:I, s:s}", "ttl_ms", (json_int_t)ttl_ms, "holder", holder != NULL ? holder : "");
-	char *text = blx__json_text(root, JSON_COMPACT);
+	json_t *root;
+	int rv;
 
+	ttl_ms = ttl_ms != 0 ? ttl_ms : BLX_LEASE_TTL_DEFAULT_MS;
+	rv = check_grant(ttl_ms, holder, error);
+	if (rv != 0) {
+		return rv;
+	}
+	root = json_pack(
+		"{s:I, s:s}", "ttl_ms", (json_int_t)ttl_ms, "holder", holder != NULL ? holder : "");
+	*ret_record = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
-	return text;
+	if (*ret_record == NULL) {
+		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
+			"lease: the holder's name must be UTF-8");
+	}
+	return 0;
+}
+
+static int draw_id(uint64_t *ret_id, blx_error *error)
+{
+	if (getrandom(ret_id, sizeof *ret_id, 0) != (ssize_t)sizeof *ret_id || *ret_id == 0) {
+		return blx__error_set_write(error, BLX_EIO, BLX_OUTCOME_NOT_APPLIED,
+			"lease: the system gives no random number");
+	}
+	return 0;
 }
 
 /* Revokes a lease, even if the call that granted it was canceled. If this fails, the lease
@@ -98,9 +117,9 @@ static int put_new(blx_client *client, const char *record, uint32_t timeout_ms, 
 
 	opts.timeout_ms = timeout_ms;
 	do {
-		if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id || id == 0) {
-			return blx__error_set_write(error, BLX_EIO, BLX_OUTCOME_NOT_APPLIED,
-				"lease: the system gives no random number");
+		rv = draw_id(&id, error);
+		if (rv != 0) {
+			return rv;
 		}
 		path_of(id, path);
 		rv = blx_put_if_absent(client, path, record, strlen(record), &opts, NULL, &why);
@@ -121,26 +140,15 @@ int blx_lease_grant(blx_client *client, uint32_t ttl_ms, const char *holder, uin
 {
 	BLX__ENTER(error);
 
-	char *record;
+	BLX__CLEANUP_FREE char *record = NULL;
 	int rv;
 
-	ttl_ms = ttl_ms != 0 ? ttl_ms : BLX_LEASE_TTL_DEFAULT_MS;
 	if (client == NULL || ret_id == NULL) {
 		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
 			"lease: client and ret_id must not be NULL");
 	}
-	rv = check_grant(ttl_ms, holder, error);
-	if (rv != 0) {
-		return rv;
-	}
-	record = record_of(ttl_ms, holder);
-	if (record == NULL) {
-		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
-			"lease: the holder's name must be UTF-8");
-	}
-	rv = put_new(client, record, timeout_ms, ret_id, error);
-	blx__free(record);
-	return rv;
+	rv = record_of(ttl_ms, holder, &record, error);
+	return rv != 0 ? rv : put_new(client, record, timeout_ms, ret_id, error);
 }
 
 int blx_lease_renew(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error)
@@ -201,6 +209,114 @@ int blx_txn_put_leased(
 	}
 	blx_txn_free(conditions);
 	return rv;
+}
+
+/* ---- asynchronous forms ---------------------------------------------------------- */
+
+struct pending {
+	blx_lease_cb cb;
+	void *data;
+	uint64_t id;
+};
+
+static int pending_create(const blx_client *client, struct pending call,
+	struct pending **ret_pending, blx_error *error)
+{
+	if (client == NULL || call.cb == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "lease: client and cb must not be NULL");
+	}
+	*ret_pending = blx__memdup(&call, sizeof call);
+	return *ret_pending != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "lease: out of memory");
+}
+
+/* Returns rv. A call that has begun owns pending. */
+static int free_unless_begun(int rv, struct pending *pending)
+{
+	if (rv != 0) {
+		blx__free(pending);
+	}
+	return rv;
+}
+
+static void on_ended(int code, const blx_error *error, uint64_t revision, void *data)
+{
+	struct pending pending = *(struct pending *)data;
+
+	(void)revision;
+	blx__free(data);
+	pending.cb(code, error, pending.id, pending.data);
+}
+
+static void on_renewed(const struct blx__response *response, void *data)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	on_ended(response->code != 0 ? blx__response_error(response, &error) : 0, &error, 0, data);
+}
+
+int blx_lease_grant_async(blx_client *client, uint32_t ttl_ms, const char *holder,
+	uint32_t timeout_ms, blx_lease_cb cb, void *data, blx_op **ret_op, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	BLX__CLEANUP_FREE char *record = NULL;
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	struct pending *pending = NULL;
+	char path[PATH_SIZE];
+	int rv = pending_create(client, (struct pending){cb, data, 0}, &pending, error);
+
+	if (rv == 0) {
+		rv = record_of(ttl_ms, holder, &record, error);
+	}
+	if (rv == 0) {
+		rv = draw_id(&pending->id, error);
+	}
+	if (rv == 0) {
+		opts.timeout_ms = timeout_ms;
+		path_of(pending->id, path);
+		rv = blx_put_if_absent_async(client, path, record, strlen(record), &opts, on_ended,
+			pending, ret_op, error);
+	}
+	return free_unless_begun(rv, pending);
+}
+
+int blx_lease_renew_async(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_lease_cb cb,
+	void *data, blx_op **ret_op, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	uint8_t body[8];
+	struct blx__ask ask = {.op = BLX__OP_LEASE_KEEP,
+		.timeout_ms = timeout_ms,
+		.body = body,
+		.body_len = sizeof body,
+		.ret_op = ret_op};
+	struct pending *pending = NULL;
+	int rv = pending_create(client, (struct pending){cb, data, id}, &pending, error);
+
+	if (rv == 0) {
+		blx__store_u64(body, id);
+		rv = blx__client_start(client, &ask, on_renewed, pending, error);
+	}
+	return free_unless_begun(rv, pending);
+}
+
+int blx_lease_revoke_async(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_lease_cb cb,
+	void *data, blx_op **ret_op, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	struct pending *pending = NULL;
+	char path[PATH_SIZE];
+	int rv = pending_create(client, (struct pending){cb, data, id}, &pending, error);
+
+	if (rv == 0) {
+		opts.timeout_ms = timeout_ms;
+		path_of(id, path);
+		rv = blx_delete_async(client, path, &opts, on_ended, pending, ret_op, error);
+	}
+	return free_unless_begun(rv, pending);
 }
 
 /* ---- held leases ----------------------------------------------------------------- */
@@ -297,7 +413,6 @@ static void *lease_run(void *data)
 	return NULL;
 }
 
-/* Starts the thread with all signals blocked, because they belong to the host program. */
 static void lease_free(blx_lease *lease)
 {
 	(void)pthread_mutex_destroy(&lease->lock);
@@ -331,7 +446,8 @@ int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t tim
 	if (blx__uv_env_is_threadless(client->desk->env)) {
 		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
 			"lease: its renewal needs a thread, and the member has "
-			"BLX_NODE_NO_THREADS; use blx_lease_grant() and blx_lease_renew()");
+			"BLX_NODE_NO_THREADS; use blx_lease_grant_async() and "
+			"blx_lease_renew_async()");
 	}
 	lease = lease_create(client, opts);
 	if (lease == NULL) {

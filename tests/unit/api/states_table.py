@@ -44,7 +44,7 @@ READS = set("""
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
-    blx_region_diff blx_region_status
+    blx_region_diff blx_region_status blx_lease_renew_async
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
@@ -124,7 +124,7 @@ CALLBACKS = {
     "blx_log_fields_cb": "NULL",
     "blx_serve_cb": "on_call", "blx_list_cb": "on_list", "blx_sql_cb": "on_sql",
     "blx_async_fn": "on_run", "blx_async_cb": "on_ran",
-    "blx_json_cb": "on_json", "blx_call_cb": "on_answer",
+    "blx_json_cb": "on_json", "blx_call_cb": "on_answer", "blx_lease_cb": "on_write",
 }
 
 

@@ -5,6 +5,7 @@
 #include "client/client.h"
 #include "one.h"
 
+#include <semaphore.h>
 #include <string.h>
 
 #define TTL_MS 400
@@ -118,4 +119,64 @@ Test(ttl, a_write_without_a_time_keeps_what_is_left, .init = begin, .fini = end)
 	cr_assert_geq(wait_deleted(watch, "/a", began_ms), TTL_MS);
 	cr_assert_eq(leases(), 0);
 	blx_watch_free(watch);
+}
+
+/* The result of an asynchronous call on a lease. */
+static struct {
+	sem_t ended;
+	int code;
+	uint64_t id;
+} told;
+
+static void on_lease(int code, const blx_error *error, uint64_t id, void *data)
+{
+	(void)data;
+	told.code = code == error->code ? code : 1;
+	told.id = id;
+	(void)sem_post(&told.ended);
+}
+
+static int result_of(int rv)
+{
+	cr_assert_eq(rv, 0, "%s", one.error.message);
+	while (sem_wait(&told.ended) != 0) {
+		/* A signal came. */
+	}
+	return told.code;
+}
+
+static int renew(uint64_t id)
+{
+	return result_of(blx_lease_renew_async(
+		one.client, id, ONE_LONG_MS, on_lease, NULL, NULL, &one.error));
+}
+
+static int revoke_lease(uint64_t id)
+{
+	return result_of(blx_lease_revoke_async(
+		one.client, id, ONE_LONG_MS, on_lease, NULL, NULL, &one.error));
+}
+
+Test(ttl, a_lease_is_granted_renewed_and_revoked_asynchronously, .init = begin, .fini = end)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_value *value = NULL;
+	int rv;
+
+	(void)sem_init(&told.ended, 0, 0);
+	rv = blx_lease_grant_async(one.client, 1, NULL, 0, on_lease, NULL, NULL, &one.error);
+	cr_assert_eq(rv, BLX_EINVAL);
+	rv = blx_lease_grant_async(
+		one.client, ONE_LONG_MS, "me", ONE_LONG_MS, on_lease, NULL, NULL, &one.error);
+	cr_assert_eq(result_of(rv), 0);
+	opts.lease_id = told.id;
+	cr_assert_eq(blx_put_if_absent(one.client, "/lock", "1", 1, &opts, NULL, &one.error), 0);
+
+	cr_assert_eq(renew(opts.lease_id), 0);
+	cr_assert_eq(told.id, opts.lease_id);
+	cr_assert_eq(revoke_lease(opts.lease_id), 0);
+	cr_assert_eq(blx_get(one.client, "/lock", NULL, &value, NULL, &one.error), BLX_ENOENT);
+	cr_assert_eq(renew(opts.lease_id), BLX_ENOENT);
+	cr_assert_eq(revoke_lease(opts.lease_id), BLX_ENOENT);
+	(void)sem_destroy(&told.ended);
 }
