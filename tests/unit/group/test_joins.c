@@ -103,6 +103,9 @@ void blx__changes_make(
 	case BLX__CHANGE_PROMOTE:
 		there->role = BLX__VOTER;
 		break;
+	case BLX__CHANGE_DEMOTE:
+		cr_assert_fail("a join demotes nobody");
+		break;
 	case BLX__CHANGE_REMOVE:
 		cr_assert_eq(there, &world.group.members.list[world.group.members.count - 1]);
 		world.group.members.count--;
