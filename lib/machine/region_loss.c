@@ -57,12 +57,21 @@ static bool has_same_value(const struct blx__item *a, const struct blx__item *b)
 	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
 }
 
+/* Positions of different families say nothing about each other. A cluster that changes its family
+ * may use the number of an epoch again. */
+static bool is_related(const struct blx__region *region)
+{
+	return blx__region_id_equal(region->family, region->claim.family);
+}
+
 uint64_t blx__region_shared(const struct blx__region *region)
 {
 	const struct blx__region_position *fork = &region->staging.origin.fork;
 
-	return blx__region_same_history(fork, &region->position) && fork->cut == 0 ? fork->revision
-										   : 0;
+	if (!is_related(region) || !blx__region_same_history(fork, &region->position)) {
+		return 0;
+	}
+	return fork->cut == 0 ? fork->revision : 0;
 }
 
 /* Returns whether the cluster may have had a key that only the image has. A position without a
@@ -70,8 +79,7 @@ uint64_t blx__region_shared(const struct blx__region *region)
 static bool may_have_removed(const struct blx__region *region)
 {
 	return blx__region_same_history(&region->staging.origin.fork, &region->position) ||
-	       (region->position.revision == 0 &&
-		       blx__region_id_equal(region->family, region->claim.family));
+	       (region->position.revision == 0 && is_related(region));
 }
 
 bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2])
@@ -96,13 +104,18 @@ static bool is_before_fork(const struct blx__region *region)
 	const struct blx__region_position *fork = &region->staging.origin.fork;
 	const struct blx__region_position *own = &region->position;
 
-	if (blx__region_same_history(fork, own) &&
-		blx__region_id_equal(fork->cluster, region->staging.to.cluster)) {
+	if (!blx__region_same_history(fork, own)) {
+		return false;
+	}
+	if (blx__region_id_equal(fork->cluster, region->staging.to.cluster)) {
 		return true;
 	}
-	return blx__region_position_equal(fork, own) ||
-	       (blx__region_same_history(fork, own) && fork->cut == 0 && own->cut == 0 &&
-		       own->revision != 0 && own->revision <= fork->revision);
+	if (fork->cut != 0 || own->cut != 0) {
+		return blx__region_position_equal(fork, own);
+	}
+	/* An old primary has no revision in its position, however much it has written. That equals
+	 * the fork of a follower that was promoted with an empty image. */
+	return own->revision != 0 && own->revision <= fork->revision;
 }
 
 bool blx__region_has_loss(const struct blx__region *region, const struct blx__tree *own,
@@ -112,8 +125,9 @@ bool blx__region_has_loss(const struct blx__region *region, const struct blx__tr
 	const struct blx__item *items[2];
 	struct blx__tree_pair pair;
 
-	if (blx__region_same_history(&region->staging.to, &region->position) ||
-		is_before_fork(region)) {
+	if (is_related(region) &&
+		(blx__region_same_history(&region->staging.to, &region->position) ||
+			is_before_fork(region))) {
 		return false;
 	}
 	blx__tree_pair_begin(&pair, own, staged, &(struct blx__key){.len = 0});

@@ -329,3 +329,62 @@ Test(region, a_switchover_does_not_outlast_a_divergence, .init = begin, .fini = 
 	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_ACCEPT}), 0);
 	cr_assert_eq(region()->flags, BLX__REGION_BOUND);
 }
+
+/* Demotes the cluster, and lets it follow a source that has forked from its present epoch at this
+ * revision. The image has one key, which the source has written since. */
+static void follow_fork(struct blx__region_id family, uint64_t revision)
+{
+	struct blx__region_position own = region()->position;
+	struct blx__region_claim next = {family, {{8}}, own.epoch + 1};
+	struct blx__region_command image = {.verb = BLX__REGION_STAGE,
+		.from = own,
+		.to = {next.primary, next.epoch, revision + 30, 0},
+		.origin = {{own.cluster, own.epoch, revision, 0}, revision + 20},
+		.run = 2,
+		.is_last = true};
+
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_DEMOTE}), 0);
+	cr_assert_eq(run((struct blx__region_command){
+			     .verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}}),
+		0);
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = next}), 0);
+	cr_assert_eq(run_with(image, "new", revision + 21), 0);
+}
+
+Test(region, a_fork_before_the_first_write_drops_nothing_unseen, .fini = end)
+{
+	entries_init(&one);
+	cr_assert_eq(entries_put(&one, "own", "x")->code, 0);
+
+	follow_fork(region()->family, 0);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
+}
+
+Test(region, a_follower_goes_on_after_a_fork_before_the_first_write, .init = begin, .fini = end)
+{
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_STAGE,
+			     .from = region()->position,
+			     .to = at(0),
+			     .run = 1,
+			     .is_last = true}),
+		0);
+
+	follow_fork(source.family, 0);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND);
+	cr_assert_eq(keys(), 1);
+}
+
+/* The cluster has had an epoch of the same number before it took the data of another family. */
+Test(region, a_fork_in_another_family_shares_nothing, .init = begin, .fini = end)
+{
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+
+	follow_fork((struct blx__region_id){{7}}, 10);
+
+	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
+}
