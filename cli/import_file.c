@@ -172,6 +172,7 @@ static int add(struct reader *reader, const char *path, struct bytes *value)
 	}
 	file->entries[file->count++] =
 		(struct import_entry){copy, value->data, value->len, reader->line};
+	file->filled += value->len > 0;
 	value->data = NULL;
 	return 0;
 }
@@ -295,6 +296,7 @@ static int take_etcd(struct reader *reader, const json_t *document)
 			"this export of etcd lacks keys; repeat it without --limit and "
 			"--count-only");
 	}
+	reader->file.has_etcd = true;
 	for (reader->item = 1; rv == 0 && reader->item <= json_array_size(keys); reader->item++) {
 		rv = take_foreign(reader, json_array_get(keys, reader->item - 1), true);
 	}
@@ -344,7 +346,8 @@ static int read_object(struct reader *reader, bool is_in_list)
 	int rv;
 
 	if (peek(reader) != '{') {
-		return refuse(reader, BLX_EINVAL, "expected a JSON object");
+		return refuse(reader, BLX_EINVAL,
+			"expected a JSON object; etcdctl prints one with -w json");
 	}
 	object = json_loadb(reader->at, (size_t)(reader->end - reader->at), JSON_FLAGS, &error);
 	if (object == NULL) {

@@ -4,6 +4,7 @@
 #ifndef BLX_IMPORT_FILE_H
 #define BLX_IMPORT_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define IMPORT_FAULT_SIZE 256
@@ -22,6 +23,8 @@ struct import_file {
 	size_t folders; /* empty keys that end with "/", which a tree does not need */
 	size_t leased;  /* entries that had a lease or a session */
 	size_t flagged; /* entries that had flags of Consul */
+	size_t filled;  /* entries whose value is not empty */
+	bool has_etcd;
 };
 
 /* prefix, such as "/a" or "", goes before each path. Returns 0, or BLX_EINVAL, BLX_ETOOBIG or

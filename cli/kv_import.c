@@ -114,6 +114,10 @@ static void hint_losses(const struct ctx *ctx, const struct import_file *file)
 	if (file->count == 0) {
 		hint(ctx, "blixard: the input has no values; did its export fail?");
 	}
+	/* Such an export looks like one of empty values, so it cannot be refused. */
+	if (file->has_etcd && file->count > 0 && file->filled == 0) {
+		hint(ctx, "blixard: all values are empty; was the export made with --keys-only?");
+	}
 	if (file->folders > 0) {
 		hint(ctx, "blixard: empty folders are skipped: %zu", file->folders);
 	}

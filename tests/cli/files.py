@@ -37,6 +37,12 @@ class Transfer(WithMember):
         self.assertEqual([path for path in self.export() if path.startswith("/:")], [])
         self.assertEqual(self.export("/:config")["/:config/drain.parallel"], b"3")
 
+    def test_an_export_of_etcd_without_values_gets_a_warning(self):
+        for more, warns in (({}, True), ({"value": "eA=="}, False)):
+            text = json.dumps({"header": {}, "kvs": [{"key": "YQ=="}, {"key": "Yg=="} | more]})
+            done = self.blixard("kv", "import", "--dry-run", stdin=text)
+            self.assertEqual("--keys-only" in done.err, warns)
+
     def test_bad_input_writes_nothing(self):
         text = lines({f"/bad/{i}": b"" for i in range(1500)})
         done = self.blixard("kv", "import", "-o", "json", stdin=text + '{"path": "/bad/x"}', code=2)

@@ -55,7 +55,7 @@ Test(import_file, each_format_gives_its_paths_values_and_lines)
 Test(import_file, a_fault_has_its_line)
 {
 	static const char *const cases[][2] = {
-		{"\n\nkey=value", "line 3: expected a JSON object"},
+		{"\n\nkey=value", "line 3: expected a JSON object; etcdctl prints one"},
 		{"{\"path\":\"/a\",\n\"value\":}", "line 2: unexpected token"},
 		{"{\"path\":\"/a\",\"value\":1}", "line 1: \"value\" must be a string"},
 		{"{\"path\":\"/a\",\"value_base64\":\"eXo\"}", "line 1: \"value_base64\" is not"},
