@@ -14,7 +14,8 @@ struct line {
 	const char *noun;
 	bool ended; /* "--" was seen */
 	bool help;
-	int at; /* the index of the word that was taken last */
+	bool has_help_word; /* "help" stood before the noun */
+	int at;             /* the index of the word that was taken last */
 };
 
 static int take_option(struct line *line, int argc, char **argv, int *i)
@@ -48,6 +49,10 @@ static int take_word(struct line *line, const char *word)
 {
 	struct ctx *ctx = line->ctx;
 
+	if (line->noun == NULL && strcmp(word, "help") == 0) {
+		line->has_help_word = true;
+		return 0;
+	}
 	if (line->noun == NULL) {
 		if (verb_first(word) == NULL) {
 			return unknown_word(ctx, NULL, word);
@@ -89,6 +94,7 @@ static int read_line(struct line *line, int argc, char **argv)
 			rv = take_word(line, argv[i++]);
 		}
 	}
+	line->help = line->help || line->has_help_word;
 	return rv;
 }
 

@@ -151,7 +151,12 @@ static int print_setting(const struct ctx *ctx, const char *name, const char *va
 
 const char *settings_name(size_t i)
 {
-	return i < KNOWN ? known[i].name : (i == KNOWN ? PREFER : NULL);
+	static const char *const lists[] = {PREFER, EXEMPT};
+
+	if (i < KNOWN) {
+		return known[i].name;
+	}
+	return i - KNOWN < sizeof lists / sizeof lists[0] ? lists[i - KNOWN] : NULL;
 }
 
 void settings_hint_unknown(const struct ctx *ctx, const char *name)
@@ -164,11 +169,9 @@ void settings_hint_unknown(const struct ctx *ctx, const char *name)
 		return;
 	}
 	near_begin(&near, name, strlen(name));
-	for (i = 0; i < KNOWN; i++) {
-		near_try(&near, known[i].name);
+	for (i = 0; settings_name(i) != NULL; i++) {
+		near_try(&near, settings_name(i));
 	}
-	near_try(&near, PREFER);
-	near_try(&near, EXEMPT);
 	meant = near_best(&near);
 	hint(ctx, "blixard: no member acts on %s: %s%s%s", name,
 		meant != NULL ? "did you mean " : "see config ls", meant != NULL ? meant : "",

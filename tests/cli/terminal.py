@@ -80,6 +80,7 @@ class Terminals(WithMember):
             f"--{option['name']}" for verb in verbs if verb["noun"] == "apply" for option in verb["options"]])
         self.assertEqual(self.words("A=1 blixard token create --role l"), ["learner"])
         self.assertEqual(self.words("blixard config set quota.k"), ["quota.keys"])
+        self.assertEqual(self.words("blixard config set autopilot.e"), ["autopilot.exempt"])
         self.assertEqual(self.words("blixard kv get /x /app/web/port"), ["/app/web/port"])
 
     def test_a_cut_list_has_no_false_common_beginning(self):
@@ -104,6 +105,11 @@ class Terminals(WithMember):
                              ("drain n1", '"node drain"'), ("aply", '"apply"'), ("kv improt", '"import"'),
                              ("apply --prnue", "--prune"), ("status -socket x", "--socket")):
             self.assertIn(f"did you mean {meant}?", self.blixard(*words.split(), code=2).err)
+
+    def test_the_word_help_explains_and_runs_nothing(self):
+        for words in ([], ["kv"], ["kv", "put", "/helped", "1"]):
+            self.assertEqual(self.blixard("help", *words).out, self.blixard(*words, "--help").out)
+        self.blixard("kv", "get", "/helped", code=4)
 
     def test_a_script_keeps_its_one_connection(self):
         socket = self.env["BLIXARD_SOCKET"]
