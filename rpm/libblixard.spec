@@ -80,7 +80,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_libdir}/libblixard*.so
 %{_libdir}/libblixard*.a
 %{_libdir}/pkgconfig/libblixard*.pc
-%{_datadir}/blixard/api.json
+%{_datadir}/blixard
 %{_mandir}/man3/*
 
 %files -n blixard
