@@ -4,11 +4,13 @@
 #include "base/assert.h"
 #include "base/texts.h"
 #include "base/time.h"
+#include "machine/region.h"
 #include "serve/forward.h"
 #include "shard/barrier.h"
 #include "shard/commit.h"
 #include "shard/replica.h"
 #include "shard/route_read.h"
+#include "watch/stream_wire.h"
 
 /* The pause before a retry is random, up to a bound that doubles with every second one. */
 #define PAUSE_NS        (BLX__NS_PER_MS)
@@ -16,6 +18,9 @@
 
 /* More than any number of a group. */
 #define NO_GROUP BLX__GROUPS_MAX
+
+/* A recovery and a promotion skip twice this many revisions. The old cluster may have used some. */
+#define JUMP_MIN (BLX__REGION_STEP / 2)
 
 static struct blx__request *request_of(struct blx__list *link)
 {
@@ -298,6 +303,27 @@ static struct blx__replica *reach(struct blx__shards *shards, struct blx__reques
 	return NULL;
 }
 
+/* Ends a watch whose position is from before a recovery or a promotion. Its group is gone, or is a
+ * new one of the same number, whose history would seem complete. Returns whether it did. */
+static bool ends_outdated_watch(const struct blx__shards *shards, struct blx__request *request)
+{
+	static const char text[] = "the position is from before a recovery or a promotion; open a "
+				   "new watch, and then read the current state";
+	struct blx__response response = {.code = BLX_ECOMPACTED,
+		.revision = blx__machine_revision(shards->system->machine),
+		.message = text,
+		.message_len = sizeof text - 1};
+	struct blx__watch_spec spec;
+
+	if (response.revision < JUMP_MIN ||
+		blx__watch_spec_get(request->body, request->body_len, &spec) != 0 ||
+		spec.rules == 0 || spec.rules > response.revision - JUMP_MIN) {
+		return false;
+	}
+	blx__request_finish(request, &response);
+	return true;
+}
+
 struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request *request)
 {
 	request->index = 0;
@@ -313,8 +339,13 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 		   takes_delegated(shards, request)) {
 		return NULL;
 	}
-	return request->group == BLX__SYSTEM_GROUP ? shards->replicas[BLX__SYSTEM_GROUP]
-						   : reach(shards, request);
+	if (request->group == BLX__SYSTEM_GROUP) {
+		return shards->replicas[BLX__SYSTEM_GROUP];
+	}
+	if (request->op == BLX__OP_WATCH && ends_outdated_watch(shards, request)) {
+		return NULL;
+	}
+	return reach(shards, request);
 }
 
 bool blx__route_expire(struct blx__shards *shards, struct blx__request *request)

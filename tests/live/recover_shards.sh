@@ -22,6 +22,12 @@ shards() { on "$1" shard status -o json | jq -e "$2"; }
 is_spread() { shards "$1" '.settled and (.rules[0].owners | unique == [1, 2, 3])'; }
 has_all() { for i in $users; do [ "$(on "$1" kv get "/acct/u$i/balance")" = "$2" ] || return 1; done; }
 newest_of() { find "$1" -name 'snapshot-*.db' | sort | tail -n 1 | grep .; }
+watch_one() { # NAME START
+	timeout 20 "$BLIXARD" --socket "$dir/$1.sock" watch /acct/u1/balance --from "$2" --count 1 --position
+}
+position_at() { # NAME: the position after the last change
+	watch_one "$1" "$(on "$1" kv get --consistent /acct/u1/balance -o json | jq .revision)" | cut -d' ' -f1
+}
 recover() { # NAME ARGUMENT...
 	"$BLIXARD" recover --data-dir "$dir/$1" --name "$1" --member "$1=${at[a]}" "${@:2}"
 }
@@ -36,6 +42,7 @@ on a kv put /:shards/acct '{"prefix":"/acct","slots":6,"groups":[1,2,3]}' >/dev/
 until_true 30 is_spread a
 for round in 1 new; do each put "$round" | on a --timeout 20s kv txn >/dev/null; done
 printf 'put-while /acct/u1/lock 1\nif-exists /acct/u1/balance\nend\n' | on a kv txn >/dev/null
+position=$(position_at a)
 
 mapfile -t holders < <(shards a '.groups[2].voters[]' | tr -d '"')
 mapfile -t others < <(shards a '(.groups[0].voters - .groups[2].voters)[]' | tr -d '"')
@@ -88,6 +95,11 @@ run y
 ready y
 until_true 30 is_spread y
 { each if-value new && each put again; } | on y --timeout 20s kv txn >/dev/null
+expect 1 "from before a recovery" watch_one y "$position"
+expect 1 "from before a recovery" watch_one y "${position/,?:/,9:}" # a group that is gone
+position=$(position_at y)
+on y kv put /acct/u1/balance last >/dev/null
+expect 0 "put /acct/u1/balance last" watch_one y "$position"
 expect 0 "kept" on y kv get /plain
 expect 0 "1" on y kv get --consistent /acct/u1/lock
 on y kv rm /acct/u1/balance >/dev/null
