@@ -105,6 +105,7 @@ static int run_command(const struct ctx *ctx, const struct ctx *line, const stru
 static int run_words(struct shell *shell, struct words *words)
 {
 	static char help[] = "--help";
+	bool asks_help = strcmp(words->at[0], "help") == 0;
 	struct glance glance;
 	int rv;
 
@@ -113,16 +114,22 @@ static int run_words(struct shell *shell, struct words *words)
 		return shell->has_ended ? EXIT_OK
 					: fail_usage(shell->ctx, "exit takes no argument");
 	}
-	if (strcmp(words->at[0], "help") == 0) {
+	if (asks_help) {
 		memmove(words->at, words->at + 1, (words->count - 1) * sizeof *words->at);
 		words->at[words->count - 1] = help;
 	}
 	if (command_glance(words->count, words->at, &glance) != 0) {
 		return fail_with(shell->ctx, BLX_ENOMEM, "read the line");
 	}
-	rv = glance.ctx.verb == shell->ctx->verb && !opt_flag(&glance.ctx.args, "help")
-		     ? fail_usage(shell->ctx, "a shell cannot run another one")
-		     : run_command(shell->ctx, &glance.ctx, words);
+	if (glance.ctx.verb == NULL || opt_flag(&glance.ctx.args, "help")) {
+		rv = run_command(shell->ctx, &glance.ctx, words);
+	} else if (asks_help) { /* "--" or an option has taken --help, so the command would run */
+		rv = fail_usage(shell->ctx, "help takes only the name of a command");
+	} else if (glance.ctx.verb == shell->ctx->verb) {
+		rv = fail_usage(shell->ctx, "a shell cannot run another one");
+	} else {
+		rv = run_command(shell->ctx, &glance.ctx, words);
+	}
 	ctx_finish(&glance.ctx);
 	return rv;
 }

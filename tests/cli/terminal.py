@@ -128,7 +128,7 @@ class Terminals(WithMember):
         self.assertIn("line 1 has exit code 4", self.blixard("shell", stdin=script, code=4).err)
         self.blixard("kv", "get", "/later", code=4)
         self.assertEqual(self.json("shell", "--keep-going", stdin=script, code=4)["path"], "/later")
-        for line in ("kv put /x", "kv put /x 'open", "kv put /x a\0b", "shell"):
+        for line in ("kv put /x", "kv put /x 'open", "kv put /x a\0b", "shell", "help kv put /x --"):
             self.blixard("shell", stdin=f"{line}\nkv put /x 1\n", code=2)
         self.blixard("kv", "get", "/x", code=4)
 
