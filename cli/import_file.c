@@ -4,6 +4,7 @@
 #include "json_text.h"
 
 #include <blixard/txn.h>
+#include <ctype.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -199,6 +200,24 @@ static int check_fields(const struct reader *reader, json_t *object)
 	return 0;
 }
 
+/* JSON cannot hold bytes that are not UTF-8, so an export escapes them. The limit of a path counts
+ * its text, which the escapes may have tripled. */
+static void own_path_of(const char *prefix, const char *text, char path[PATH_SIZE])
+{
+	size_t used = (size_t)snprintf(path, PATH_SIZE, "%s", prefix);
+
+	for (; *text != '\0' && used <= BLX_PATH_LEN_MAX; text++) {
+		if (text[0] == '%' && isxdigit((unsigned char)text[1]) && text[1] >= '8' &&
+			isxdigit((unsigned char)text[2])) {
+			path[used++] = (char)strtoul((char[]){text[1], text[2], '\0'}, NULL, 16);
+			text += 2;
+		} else {
+			path[used++] = *text;
+		}
+	}
+	path[used] = '\0';
+}
+
 static int take_own(struct reader *reader, json_t *object)
 {
 	const json_t *name = json_object_get(object, "path");
@@ -217,7 +236,7 @@ static int take_own(struct reader *reader, json_t *object)
 	if (is_base64 == (json_object_get(object, "value") != NULL)) {
 		return refuse(reader, BLX_EINVAL, "needs either \"value\" or \"value_base64\"");
 	}
-	(void)snprintf(path, sizeof path, "%s%s", reader->prefix, text);
+	own_path_of(reader->prefix, text, path);
 	rv = take_bytes(reader, object, is_base64 ? "value_base64" : "value", is_base64, &value);
 	rv = rv != 0 ? rv : add(reader, path, &value);
 	free(value.data);

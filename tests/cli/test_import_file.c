@@ -4,6 +4,7 @@
 #include "support/test.h"
 
 #include <blixard/error.h>
+#include <blixard/store.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,28 @@ Test(import_file, each_format_gives_its_paths_values_and_lines)
 	cr_assert_str_eq(read_as_text(consul, "/old"), "1 0 1 7:/old/app/port=80");
 	cr_assert_str_eq(read_as_text(own, ""), "0 0 0 1:/a=x 3:/b=yz");
 	cr_assert_str_eq(read_as_text("[] {\"header\":{}}", ""), "0 0 0");
+}
+
+Test(import_file, the_longest_path_fits_although_its_export_has_escapes)
+{
+	char text[3 * BLX_PATH_LEN_MAX + 64] = "{\"value\":\"\",\"path\":\"/";
+	char fault[IMPORT_FAULT_SIZE];
+	struct import_file file;
+	char *end = text + strlen(text);
+	size_t i;
+
+	for (i = 1; i < BLX_PATH_LEN_MAX; i++) {
+		end = stpcpy(end, "%FF");
+	}
+	(void)stpcpy(end, "\"}");
+	cr_assert_eq(import_file_parse(text, strlen(text), "", &file, fault), 0, "%s", fault);
+	cr_assert_eq(strspn(file.entries[0].path, "/\xff"), BLX_PATH_LEN_MAX);
+	import_file_finish(&file);
+
+	(void)stpcpy(end, "%FF\"}");
+	cr_assert_eq(import_file_parse(text, strlen(text), "", &file, fault), BLX_ETOOBIG);
+	cr_assert_str_eq(read_as_text("{\"path\":\"/%25FF%2F%e9\",\"value\":\"\"}", ""),
+		"0 0 0 1:/%25FF%2F\xe9=");
 }
 
 Test(import_file, a_fault_has_its_line)
