@@ -29,8 +29,6 @@ static void end(void)
 	(void)sem_destroy(&ended);
 }
 
-TestSuite(trigger, .init = begin, .fini = end);
-
 static int on_event(const blx_event *event, void *data)
 {
 	const char *path = event->path != NULL ? event->path : "gap";
@@ -74,7 +72,7 @@ static void compact(void)
 	free(value);
 }
 
-Test(trigger, repeats_only_what_was_not_acknowledged)
+Test(trigger, repeats_only_what_was_not_acknowledged, .init = begin, .fini = end)
 {
 	blx_batch *batch;
 
@@ -99,7 +97,7 @@ Test(trigger, repeats_only_what_was_not_acknowledged)
 	cr_assert_eq(run("b", NULL, NULL), BLX_EINVAL);
 }
 
-Test(trigger, ignores_acknowledgements_and_bridges_a_gap_at_the_root)
+Test(trigger, ignores_acknowledgements_and_bridges_a_gap_at_the_root, .init = begin, .fini = end)
 {
 	cr_assert_eq(run("/**", NULL, NULL), 0, "%s", one.error.message);
 	one_put(&one, "/1", "1");
@@ -114,7 +112,7 @@ Test(trigger, ignores_acknowledgements_and_bridges_a_gap_at_the_root)
 	cr_assert_str_eq(seen, "gap /:config/own /ballast ");
 }
 
-Test(trigger, delivers_the_present_state_after_a_gap)
+Test(trigger, delivers_the_present_state_after_a_gap, .init = begin, .fini = end)
 {
 	one_put(&one, "/a/old", "1");
 	one_put(&one, "/a/removed", "1");
@@ -134,7 +132,7 @@ Test(trigger, delivers_the_present_state_after_a_gap)
 	cr_assert_str_eq(seen, "/a/later ");
 }
 
-Test(trigger, resumes_in_each_group_and_reads_all_pages_after_a_gap)
+Test(trigger, resumes_in_each_group_and_reads_all_pages_after_a_gap, .init = begin, .fini = end)
 {
 	char paths[2][ONE_PATH_SIZE];
 	blx_batch *batch;
@@ -174,7 +172,7 @@ static void on_ended(int code, const blx_error *error, void *data)
 	(void)sem_post(&ended);
 }
 
-Test(trigger, has_one_consumer_until_that_is_canceled)
+Test(trigger, has_one_consumer_until_that_is_canceled, .init = begin, .fini = end)
 {
 	blx_trigger_opts opts = {.size = sizeof opts, .wait_ms = 300};
 	int code = 0;
