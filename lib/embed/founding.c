@@ -122,11 +122,8 @@ static int found_by_bundle(const char *dir, const struct blx__bundle *bundle, bl
 		.cluster = bundle->cluster,
 		.founders = bundle->founders,
 		.count = bundle->count};
-	int rv = blx__cut_off_check(files, dir, error);
+	int rv = files->ops->make_dir(files, dir, error);
 
-	if (rv == 0) {
-		rv = files->ops->make_dir(files, dir, error);
-	}
 	if (rv == 0 && bundle->key.text != NULL) {
 		rv = blx__keypair_write(files, dir, &bundle->key, error);
 	}
@@ -147,7 +144,11 @@ static int init_by_bundle(const blx_init_opts *opts, blx_error *error)
 			"the transport; do not give them again",
 			opts->from);
 	}
-	rv = blx__bundle_read(&blx__files_posix, opts->from, &bundle, error);
+	/* This comes first, because a founding removes its bundle, and a program may repeat it. */
+	rv = blx__cut_off_check(&blx__files_posix, opts->data_dir, error);
+	if (rv == 0) {
+		rv = blx__bundle_read(&blx__files_posix, opts->from, &bundle, error);
+	}
 	if (rv != 0) {
 		return rv;
 	}

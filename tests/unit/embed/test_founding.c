@@ -164,6 +164,7 @@ Test(founding, a_bundle_has_all_that_a_founder_needs, .init = begin, .fini = end
 	cr_assert_eq(init_from("b", "b.bundle"), 0, "%s", error.message);
 	cr_assert(has_key("a") && has_secret("a"));
 	cr_assert_neq(access(path("a.bundle"), F_OK), 0, "no second copy of the key is left");
+	cr_assert_eq(init_from("a", "a.bundle"), BLX_EINUSE, "%s", error.message);
 	a = identity_of("a");
 	b = identity_of("b");
 	cr_assert_arr_eq(a.cluster_id, b.cluster_id, sizeof a.cluster_id);
