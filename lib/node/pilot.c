@@ -246,7 +246,7 @@ static uint64_t due_in_ns(const struct blx__pilot *pilot, unsigned i)
 {
 	const struct blx__pilot_settings *settings = &pilot->facts.settings;
 	const struct blx__pilot_member *member = &pilot->members[i];
-	uint64_t limit_ns = member->is_voter ? settings->demote_ns : settings->remove_ns;
+	uint64_t limit_ns = member->is_voter ? settings->demote_ns : blx__pilot_remove_ns(settings);
 
 	if (pilot->verdicts[i] == BLX__PILOT_UNSTABLE) {
 		return settings->stable_ns - member->steady_ns;

@@ -61,7 +61,7 @@ static bool is_dead(const struct census *census, const struct blx__pilot_member 
 
 static bool is_overdue(const struct census *census, const struct blx__pilot_member *member)
 {
-	return has_passed(member->silent_ns, census->facts->settings.remove_ns);
+	return has_passed(member->silent_ns, blx__pilot_remove_ns(&census->facts->settings));
 }
 
 static struct census census_of(const struct blx__pilot_facts *facts)

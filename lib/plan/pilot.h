@@ -58,6 +58,15 @@ struct blx__pilot_settings {
 	uint64_t remove_ns; /* 0: never */
 };
 
+/* Returns the silence after which a member is removed; 0: never. A removal is final. So "10ms",
+ * typed for "10m", must not remove a member that restarts. */
+static inline uint64_t blx__pilot_remove_ns(const struct blx__pilot_settings *settings)
+{
+	return settings->remove_ns == 0 || settings->remove_ns > settings->stable_ns
+		       ? settings->remove_ns
+		       : settings->stable_ns;
+}
+
 struct blx__pilot_facts {
 	struct blx__pilot_settings settings;
 	const struct blx__pilot_member *members; /* borrowed; the leader is among them */

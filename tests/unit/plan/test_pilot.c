@@ -55,6 +55,16 @@ static const char *decided(void)
 	return text;
 }
 
+Test(pilot, removes_nobody_before_the_stable_time)
+{
+	given(3, "VVVs");
+	facts.settings.remove_ns = S / 100;
+	members[3].silent_ns = 9 * S;
+	cr_assert_str_eq(decided(), "silent");
+	members[3].silent_ns = 10 * S;
+	cr_assert_str_eq(decided(), "remove");
+}
+
 Test(pilot, follows_its_rules)
 {
 	static const struct {
