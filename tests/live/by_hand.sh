@@ -8,7 +8,9 @@ readme=$(dirname "$0")/../../README.md
 first=$(port)
 second=$(port)
 third=$(port)
-sed -n '/^By hand/,/^`man/p' "$readme" | grep '^    ' | sed -e '/meson setup/d' \
+# Only the first block: later ones install things on this host.
+awk '/^By hand/ { found = 1 } found && /^    / { print; inside = 1; next } inside { exit }' "$readme" |
+	sed -e '/meson setup/d' \
 	-e "s|/tmp/|$dir/|g" -e "s|^    b=.*|b=$BLIXARD|" -e "s|:7401|:$first|" \
 	-e "s|:7402|:$second|" -e "s|:7403|:$third|" -e "s|& done\$|>>$dir/run.log 2>\&1 \& pids+=(\$!); done|" \
 	>"$dir/pasted"
