@@ -116,8 +116,9 @@ static int read_changes(const struct ctx *ctx, struct search *search, blx_error 
 		if (is_change) {
 			add_change(search, &event, is_wide);
 		}
-		/* Revisions of different groups cannot be compared. */
-		is_done = is_wide ? event.kind == BLX_EVENT_PROGRESS
+		/* Revisions of different groups cannot be compared, and that of a progress is of
+		 * group 0. A lower one may be from before the watch spread to the other groups. */
+		is_done = is_wide ? event.kind == BLX_EVENT_PROGRESS && event.revision >= search->to
 				  : event.kind != BLX_EVENT_COMPACTED &&
 					    event.revision >= search->to && !event.more;
 	}
