@@ -14,11 +14,8 @@ _Static_assert(BLX_REGION_ADDRESSES_LEN_MAX + 1 == BLX__REGION_ADDRESSES_SIZE, "
 
 static int refuse(const char *what, const char *why, blx_error *error)
 {
-	(void)blx__error_set(error, BLX_EINVAL, "%s: %s", what, why);
-	if (error != NULL) {
-		error->outcome = BLX_OUTCOME_NOT_APPLIED;
-	}
-	return BLX_EINVAL;
+	return blx__error_set_write(
+		error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED, "%s: %s", what, why);
 }
 
 static int order(blx_client *client, const char *what, struct blx__region_command command,

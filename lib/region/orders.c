@@ -2,6 +2,7 @@
 #include "region/orders.h"
 
 #include "region/propose.h"
+#include "shard/fan.h"
 #include "shard/replica.h"
 
 /* A command under way. */
@@ -44,13 +45,7 @@ static void answer_head(struct blx__orders *orders, struct blx__request *request
 
 	head.is_halted = orders->is_halted != NULL && orders->is_halted(orders->data);
 	blx__feed_head_put(&body, &head);
-	if (blx__buf_ok(&body)) {
-		blx__request_finish(
-			request, &(struct blx__response){.body = body.data, .body_len = body.len});
-	} else {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-	}
-	blx__buf_finish(&body);
+	blx__fan_answer(request, 0, &body);
 }
 
 static void on_applied(const struct blx__response *response, void *data, uint64_t tag)
