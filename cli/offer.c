@@ -2,6 +2,7 @@
 #include "offer.h"
 
 #include "settings.h"
+#include "status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -138,16 +139,14 @@ void offer_names(struct offer *offer, const char *directory)
 
 void offer_members(struct offer *offer)
 {
-	char *text = NULL;
 	json_t *status;
 	json_t *member;
 	size_t i;
 
 	if (client_of(offer) == NULL ||
-		blx_status(offer->ctx->client, ctx_left_ms(offer->ctx), &text, NULL) != 0) {
+		status_read(offer->ctx->client, ctx_left_ms(offer->ctx), &status, NULL) != 0) {
 		return;
 	}
-	status = json_loads(text, 0, NULL);
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		const char *name = json_string_value(json_object_get(member, "name"));
@@ -157,7 +156,6 @@ void offer_members(struct offer *offer)
 		}
 	}
 	json_decref(status);
-	blx_free(text);
 }
 
 void offer_settings(struct offer *offer)

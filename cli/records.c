@@ -4,6 +4,7 @@
 
 #include "ctx.h"
 #include "out.h"
+#include "status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -156,14 +157,13 @@ static int print_json(
 
 bool record_warn_elsewhere(struct ctx *ctx)
 {
-	char *text = NULL;
-	json_t *status = blx_status(ctx->client, ctx_left_ms(ctx), &text, NULL) == 0
-				 ? json_loads(text, 0, NULL)
-				 : NULL;
-	const char *role =
-		json_string_value(json_object_get(json_object_get(status, "region"), "role"));
-	bool is_elsewhere = role != NULL && strcmp(role, "primary") != 0;
+	json_t *status;
+	const char *role;
+	bool is_elsewhere;
 
+	(void)status_read(ctx->client, ctx_left_ms(ctx), &status, NULL);
+	role = json_string_value(json_object_get(json_object_get(status, "region"), "role"));
+	is_elsewhere = role != NULL && strcmp(role, "primary") != 0;
 	if (is_elsewhere) {
 		hint(ctx, "blixard: %s",
 			strcmp(role, "follower") == 0 ? "this cluster is a follower and runs "
@@ -174,7 +174,6 @@ bool record_warn_elsewhere(struct ctx *ctx)
 							"those of before");
 	}
 	json_decref(status);
-	blx_free(text);
 	return is_elsewhere;
 }
 

@@ -81,10 +81,7 @@ static int print_pairs(const struct ctx *ctx, json_t *pairs)
 	size_t i;
 	size_t k;
 
-	out_table_init(&table, 4);
-	for (i = 0; i < 4; i++) {
-		out_table_add(&table, heads[i]);
-	}
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
 	json_array_foreach(pairs, i, pair)
 	{
 		json_array_foreach(json_object_get(pair, "members"), k, member)
