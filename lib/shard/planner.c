@@ -66,10 +66,14 @@ static int read_zones(const struct blx__shards *shards, const struct blx__member
 {
 	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
 	bool has_any = blx__preference_exists(tree);
+	struct blx__preference preferences[BLX__GROUPS_MAX];
 	char zone[BLX_NAME_SIZE];
 	unsigned group;
 	unsigned i;
 
+	for (group = 1; has_any && group < BLX__GROUPS_MAX; group++) {
+		preferences[group] = blx__preference_of(tree, group);
+	}
 	for (i = 0; i < members->count; i++) {
 		struct blx__holder_facts *member = &all->members[i];
 
@@ -80,10 +84,10 @@ static int read_zones(const struct blx__shards *shards, const struct blx__member
 		member->region = blx__shard_hash(zone, blx__zone_region_len(zone));
 		member->standing = blx__prefer_standing(&shards->leading.prefer, member->id);
 		for (group = 1; has_any && group < BLX__GROUPS_MAX; group++) {
-			struct blx__preference preference = blx__preference_of(tree, group);
+			const struct blx__preference *preference = &preferences[group];
 
-			all->facts.groups.prefers[group] = preference.len > 0;
-			member->ranks[group] = (uint8_t)blx__preference_rank(&preference, zone);
+			all->facts.groups.prefers[group] = preference->len > 0;
+			member->ranks[group] = (uint8_t)blx__preference_rank(preference, zone);
 		}
 	}
 	return 0;
