@@ -140,12 +140,6 @@ static void close_gaps(const struct update *update)
 	update->roll->count = count;
 }
 
-int blx__roll_update(
-	struct blx__roll *roll, const struct blx__roll_kind *kind, const struct blx__tree *tree)
-{
-	return blx__roll_grow(roll, kind, tree, BLX__MARK_ALL);
-}
-
 int blx__roll_grow(struct blx__roll *roll, const struct blx__roll_kind *kind,
 	const struct blx__tree *tree, uint64_t more)
 {

@@ -32,12 +32,8 @@ struct blx__roll {
 
 void blx__roll_finish(struct blx__roll *roll);
 
-/* Skips items that are not directly below the directory, or whose name is too long. After
- * BLX_ENOMEM the roll is empty. */
-int blx__roll_update(
-	struct blx__roll *roll, const struct blx__roll_kind *kind, const struct blx__tree *tree);
-
-/* The same for a portion of the directory, like blx__mark_grow(). */
+/* Updates the roll for a portion of the directory, like blx__mark_grow(). Skips items that are not
+ * directly below the directory, or whose name is too long. After BLX_ENOMEM the roll is empty. */
 int blx__roll_grow(struct blx__roll *roll, const struct blx__roll_kind *kind,
 	const struct blx__tree *tree, uint64_t more);
 
