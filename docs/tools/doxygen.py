@@ -72,8 +72,7 @@ def declarations(ref):
         value = f'"{item["value"]}"' if isinstance(item["value"], str) else item["value"]
         yield item["header"], about(item) + f"#define {item['name']} {value}"
     for item in api["handles"]:
-        yield item["header"], (about(item) +
-                               f"typedef struct {item['name']} {item['name']};")
+        yield item["header"], about(item) + reference.handle_typedef(item)
     for item in api["enums"]:
         values = "".join(f"{about(value)}{value['name']} = {value['value']},\n"
                          for value in item["values"])

@@ -134,8 +134,7 @@ def write_type(out, ref, item, kind, code, members):
 
 def write_types(out, ref):
     for item in ref.api["handles"]:
-        code = f"typedef {item['alias_of'] or 'struct ' + item['name']} {item['name']};"
-        write_type(out, ref, item, "a handle", code, [])
+        write_type(out, ref, item, "a handle", reference.handle_typedef(item), [])
     for item in ref.api["callbacks"]:
         code = "typedef " + reference.prototype(item, f"(*{item['name']})")
         write_type(out, ref, item, "a callback", code, [])

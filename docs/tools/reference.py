@@ -73,6 +73,10 @@ def declaration(variable):
     return f"{variable['type']}{space}{variable['name']}{array}"
 
 
+def handle_typedef(handle):
+    return f"typedef {handle['alias_of'] or 'struct ' + handle['name']} {handle['name']};"
+
+
 def prototype(function, name=None):
     """The declaration, in lines that fit a terminal."""
     lines = [declaration({**function["returns"], "name": name or function["name"]}) + "("]
