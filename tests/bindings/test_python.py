@@ -234,7 +234,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
         threads = set(os.listdir("/proc/self/task"))
 
         puts = [asyncio.create_task(self.client.put(f"/many/{i}", b"")) for i in range(300)]
-        await asyncio.sleep(0)
+        await asyncio.sleep(0)  # one turn of the loop starts the tasks
         self.assertLess(len(set(os.listdir("/proc/self/task")) - threads), 10)  # the member's disk
         await asyncio.gather(*puts)
 
@@ -276,7 +276,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
 
         waits = asyncio.gather(rest(), self.client.get("/a", min_revision=2**40, timeout=600),
                                return_exceptions=True)
-        await asyncio.sleep(0.01)
+        await asyncio.sleep(0.01)  # lets both calls begin; neither has a state to wait for
         await self.client.close()
         events, error = await waits
         self.assertEqual((events, type(error)), ([], blixard.Closed))

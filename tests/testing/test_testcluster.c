@@ -298,7 +298,7 @@ Test(testcluster, a_full_disk_refuses_writes_until_it_is_healthy, .fini = end)
 	cr_assert(rv < 0);
 
 	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_HEALTHY, &error));
-	OK(blx_testcluster_sleep(cluster, 5000, &error));
+	OK(blx_testcluster_sleep(cluster, 5000, &error)); /* until the member notices the space */
 	OK(blx_put(client, "/large", large, sizeof large, NULL, NULL, &error));
 }
 
