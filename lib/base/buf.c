@@ -6,23 +6,12 @@
 
 #include <string.h>
 
-void blx__buf_init(struct blx__buf *buf)
-{
-	*buf = (struct blx__buf){0};
-}
-
 void blx__buf_init_sized(struct blx__buf *buf, size_t cap)
 {
 	uint8_t *data = blx__malloc(cap);
 
 	*buf = (struct blx__buf){
 		.data = data, .cap = data != NULL ? cap : 0, .failed = data == NULL};
-}
-
-void blx__buf_finish(struct blx__buf *buf)
-{
-	blx__free(buf->data);
-	*buf = (struct blx__buf){0};
 }
 
 void blx__buf_reset(struct blx__buf *buf)
@@ -51,11 +40,9 @@ bool blx__buf_reserve(struct blx__buf *buf, size_t extra)
 		cap *= 2;
 	}
 	if (buf->len == 0) { /* realloc() would copy what is no longer needed */
-		blx__free(buf->data);
-		buf->data = NULL;
-		buf->cap = 0;
+		blx__buf_finish(buf);
 	}
-	data = blx__realloc(buf->data, cap);
+	data = buf->len == 0 ? blx__malloc(cap) : blx__realloc(buf->data, cap);
 	if (data == NULL) {
 		buf->failed = true;
 		return false;

@@ -6,6 +6,8 @@
 #ifndef BLX_BASE_BUF_H
 #define BLX_BASE_BUF_H
 
+#include "base/mem.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,10 +20,21 @@ struct blx__buf {
 	bool failed;
 };
 
-void blx__buf_init(struct blx__buf *buf);
+static inline void blx__buf_init(struct blx__buf *buf)
+{
+	*buf = (struct blx__buf){.data = NULL};
+}
+
 /* Begins with exactly this much room. Check blx__buf_ok() afterwards. */
 void blx__buf_init_sized(struct blx__buf *buf, size_t cap);
-void blx__buf_finish(struct blx__buf *buf);
+
+static inline void blx__buf_finish(struct blx__buf *buf)
+{
+	if (buf->data != NULL) { /* many buffers stay empty */
+		blx__free(buf->data);
+	}
+	blx__buf_init(buf);
+}
 
 /* Clears the content and the failure, but keeps the memory. */
 void blx__buf_reset(struct blx__buf *buf);

@@ -54,20 +54,19 @@ uint16_t blx__get_u16(struct blx__reader *reader)
 
 uint64_t blx__get_long_varint(struct blx__reader *reader)
 {
+	size_t at = reader->at;
 	uint64_t v = 0;
 	unsigned shift;
 
-	for (shift = 0; shift < 64; shift += 7) {
-		uint8_t byte = blx__get_u8(reader);
+	for (shift = 0; shift < 64 && at < reader->len && !reader->failed; shift += 7) {
+		uint8_t byte = reader->data[at++];
 
-		if (reader->failed) {
-			return 0;
-		}
 		if (shift == 63 && byte > 1) {
 			break; /* more than 64 bits */
 		}
 		v |= (uint64_t)(byte & 0x7f) << shift;
 		if ((byte & 0x80) == 0) {
+			reader->at = at;
 			return v;
 		}
 	}

@@ -43,27 +43,29 @@ void blx__ext_add(struct blx__buf *items, const struct blx__ext_item *item)
 void blx__ext_put(struct blx__buf *buf, enum blx__format_place place, const struct blx__ext *ext)
 {
 	PRE(ext->len <= BLX__EXT_LEN_MAX);
-	PRE(is_sound(ext)); /* readers refuse anything else */
-	PRE(blx__ext_check(ext, blx__format_items(place, blx__format())) == 0);
+	if (ext->len > 0) {
+		PRE(is_sound(ext)); /* readers refuse anything else */
+		PRE(blx__ext_check(ext, blx__format_items(place, blx__format())) == 0);
+	}
 
 	blx__put_bytes(buf, ext->data, ext->len);
 }
 
 int blx__ext_get(struct blx__reader *reader, enum blx__format_place place, struct blx__ext *ret_ext)
 {
-	struct blx__ext ext = {0};
-	int rv;
+	size_t len;
+	const uint8_t *data = blx__get_bytes(reader, BLX__EXT_LEN_MAX, &len);
+	struct blx__ext ext = {.data = data, .len = len};
 
-	ext.data = blx__get_bytes(reader, BLX__EXT_LEN_MAX, &ext.len);
-	if (!blx__reader_ok(reader) || !is_sound(&ext)) {
+	if (!blx__reader_ok(reader) || (len > 0 && !is_sound(&ext))) {
 		reader->failed = true;
 		return BLX_EPROTO;
 	}
-	rv = blx__ext_check(&ext, blx__format_items(place, blx__format()));
-	if (rv == 0) {
-		*ret_ext = ext;
+	if (len > 0 && blx__ext_check(&ext, blx__format_items(place, blx__format())) != 0) {
+		return BLX_EVERSION;
 	}
-	return rv;
+	*ret_ext = (struct blx__ext){.data = data, .len = len};
+	return 0;
 }
 
 int blx__ext_check(const struct blx__ext *ext, uint64_t known)
