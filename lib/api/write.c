@@ -161,11 +161,27 @@ static int add_look(struct blx__txn *txn, const struct write *write, const struc
 	return rv == 0 ? blx__binding_add_look(txn, &write->binding) : rv;
 }
 
+static int encode_plain(
+	const struct blx__line *line, const struct blx__txn_line *at, struct blx__buf *body)
+{
+	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
+		.key = at->key,
+		.key_len = at->key_len,
+		.value = line->value,
+		.value_len = line->len};
+
+	blx__txn_encode_op(&put, body);
+	return blx__buf_ok(body) ? 0 : BLX_ENOMEM;
+}
+
 static int encode(const struct blx__line *line, struct write *write, const struct blx__txn_line *at)
 {
 	struct blx__txn txn;
 	int rv;
 
+	if (line->kind == BLX__LINE_PUT && !write->terms.has_else && write->binding.ttl_ms == 0) {
+		return encode_plain(line, at, &write->body);
+	}
 	blx__txn_init(&txn);
 	rv = add_guard(&txn, line, at);
 	if (rv == 0) {

@@ -73,34 +73,37 @@ void blx__command_of_own(const struct blx__txn *txn, struct blx__buf *buf)
 	encode_bare(BLX__COMMAND_OWN, txn, buf);
 }
 
+/* Like blx__txn_line_get(), this makes its result from single variables. */
 int blx__command_decode(const void *data, size_t len, struct blx__command *ret_command)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
-	struct blx__command command = {.kind = blx__get_u8(&reader)};
+	uint8_t kind = blx__get_u8(&reader);
+	uint64_t session = blx__get_u64(&reader);
+	uint64_t born_ms = session != 0 ? blx__get_u64(&reader) : 0;
+	uint64_t seq = session != 0 ? blx__get_u64(&reader) : 0;
+	uint64_t acked = session != 0 ? blx__get_u64(&reader) : 0;
+	struct blx__ext ext;
 	int rv;
 
-	if (blx__reader_ok(&reader) &&
-		(command.kind < BLX__COMMAND_TXN || command.kind > BLX__COMMAND_LEDGER)) {
+	if (len > 0 && (kind < BLX__COMMAND_TXN || kind > BLX__COMMAND_LEDGER)) {
 		return BLX_EVERSION;
 	}
-	command.session = blx__get_u64(&reader);
-	if (command.session != 0) {
-		command.session_born_ms = blx__get_u64(&reader);
-		command.seq = blx__get_u64(&reader);
-		command.acked = blx__get_u64(&reader);
-	}
-	rv = blx__ext_get(&reader, BLX__FORMAT_COMMAND, &command.ext);
+	rv = blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext);
 	if (rv != 0) {
 		return rv;
 	}
-	if (command.session_born_ms > INT64_MAX ||
-		(command.session != 0 && (command.seq == 0 || command.seq == UINT64_MAX ||
-						 command.acked > command.seq))) {
+	if (born_ms > INT64_MAX ||
+		(session != 0 && (seq == 0 || seq == UINT64_MAX || acked > seq))) {
 		return BLX_EPROTO;
 	}
-	command.body_len = blx__reader_left(&reader);
-	command.body = (const uint8_t *)data + (len - command.body_len);
-	*ret_command = command;
+	*ret_command = (struct blx__command){.kind = kind,
+		.session = session,
+		.session_born_ms = born_ms,
+		.seq = seq,
+		.acked = acked,
+		.ext = {.data = ext.data, .len = ext.len},
+		.body = (const uint8_t *)data + reader.at,
+		.body_len = blx__reader_left(&reader)};
 	return 0;
 }
 

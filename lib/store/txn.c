@@ -79,12 +79,16 @@ void blx__txn_finish(struct blx__txn *txn)
 	blx__buf_finish(&txn->else_ops);
 }
 
+static size_t line_room(const struct blx__txn_line *line)
+{
+	return BLX__TXN_LINE_OVERHEAD + line->key_len + line->value_len + line->keep_len;
+}
+
 static void line_put(struct blx__buf *buf, const struct blx__txn_line *line)
 {
 	PRE(line->key_len <= BLX__KEY_LEN_MAX); /* readers refuse longer keys */
 
-	(void)blx__buf_reserve(
-		buf, BLX__TXN_LINE_OVERHEAD + line->key_len + line->value_len + line->keep_len);
+	(void)blx__buf_reserve(buf, line_room(line));
 	blx__put_u8(buf, line->kind);
 	blx__put_bytes(buf, line->key, line->key_len);
 	if (kind_has(line->kind, VALUE)) {
@@ -163,29 +167,61 @@ void blx__txn_encode(const struct blx__txn *txn, struct blx__buf *buf)
 	blx__buf_append(buf, txn->else_ops.data, txn->else_ops.len);
 }
 
+void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf)
+{
+	PRE(blx__txn_is_op(op->kind));
+	PRE(op->value_len <= BLX_VALUE_LEN_MAX && op->keep_len <= BLX_KEEP_BYTES_MAX);
+
+	(void)blx__buf_reserve(buf, HEAD_MAX + line_room(op));
+	blx__buf_append(buf, (const uint8_t[]){FORMAT, 0, 1}, 3); /* no guard, one operation */
+	line_put(buf, op);
+	blx__buf_append(buf, (const uint8_t[]){false, 0}, 2); /* no else */
+}
+
 /* ---- reading --------------------------------------------------------------------- */
 
-int blx__txn_line_get(struct blx__reader *reader, struct blx__txn_line *ret_line)
+/* Makes the result from single variables. A struct that is filled field by field and then copied
+ * stalls the processor, which cannot pass several narrow stores on to one wide load. */
+static inline int line_get(struct blx__reader *reader, struct blx__txn_line *ret_line)
 {
-	struct blx__txn_line line = {.kind = blx__get_u8(reader)};
+	uint8_t kind = blx__get_u8(reader);
+	const uint8_t *key;
+	const uint8_t *value = NULL;
+	const uint8_t *keep = NULL;
+	size_t key_len;
+	size_t value_len = 0;
+	size_t keep_len = 0;
+	uint64_t number = 0;
 
-	if (blx__reader_ok(reader) && !blx__txn_is_guard(line.kind) && !blx__txn_is_op(line.kind)) {
+	if (blx__reader_ok(reader) && !kind_has(kind, GUARD | OP)) {
 		return BLX_EVERSION;
 	}
-	line.key = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &line.key_len);
-	if (kind_has(line.kind, VALUE)) {
-		line.value = blx__get_bytes(reader, BLX_VALUE_LEN_MAX, &line.value_len);
-	} else if (kind_has(line.kind, NUMBER)) {
-		line.revision = blx__get_u64(reader);
+	key = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &key_len);
+	if (kind_has(kind, VALUE)) {
+		value = blx__get_bytes(reader, BLX_VALUE_LEN_MAX, &value_len);
+	} else if (kind_has(kind, NUMBER)) {
+		number = blx__get_u64(reader);
 	}
-	if (line.kind == BLX__TXN_PUT_WHILE) {
-		line.keep = blx__get_bytes(reader, BLX_KEEP_BYTES_MAX, &line.keep_len);
+	if (kind == BLX__TXN_PUT_WHILE) {
+		keep = blx__get_bytes(reader, BLX_KEEP_BYTES_MAX, &keep_len);
 	}
 	if (!blx__reader_ok(reader)) {
 		return BLX_EPROTO;
 	}
-	*ret_line = line;
+	*ret_line = (struct blx__txn_line){.kind = kind,
+		.key = key,
+		.key_len = key_len,
+		.value = value,
+		.value_len = value_len,
+		.keep = keep,
+		.keep_len = keep_len,
+		.revision = number};
 	return 0;
+}
+
+int blx__txn_line_get(struct blx__reader *reader, struct blx__txn_line *ret_line)
+{
+	return line_get(reader, ret_line);
 }
 
 static int op_check(const struct blx__txn_line *op, bool deep, blx_error *error)
@@ -198,31 +234,20 @@ static int op_check(const struct blx__txn_line *op, bool deep, blx_error *error)
 					      : 0;
 }
 
-/* Reads and checks the lines one by one. */
-int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
-	bool guards, bool deep, blx_error *error)
+/* Reads and checks the lines one by one, and adds them to the sums of the section. */
+static int lines_check(struct blx__reader *reader, struct blx__txn_section *section, bool guards,
+	bool deep, blx_error *error)
 {
-	uint64_t count = blx__get_varint(reader);
 	struct blx__txn_cost cost = {0};
-	uint64_t i;
+	uint32_t i;
 
-	if (count > BLX_TXN_OPS_MAX) {
-		return blx__error_set(error, BLX_ETOOBIG,
-			"a transaction of %llu lines; at most %d are allowed",
-			(unsigned long long)count, BLX_TXN_OPS_MAX);
-	}
-	ret_section->count = (uint32_t)count;
-	ret_section->at = reader->at;
-	ret_section->system = false;
-	ret_section->records = 0;
-	ret_section->effort = (struct blx__effort){0};
-	for (i = 0; i < count; i++) {
+	for (i = 0; i < section->count; i++) {
 		struct blx__txn_line line;
-		int rv = blx__txn_line_get(reader, &line);
+		int rv = line_get(reader, &line);
 
 		if (rv != 0) {
-			return blx__error_set(error, rv, "a transaction: line %llu: %s",
-				(unsigned long long)i, blx_strerror(rv));
+			return blx__error_set(error, rv, "a transaction: line %u: %s", (unsigned)i,
+				blx_strerror(rv));
 		}
 		if (blx__txn_is_guard(line.kind) != guards) {
 			return blx__error_set(error, BLX_EPROTO,
@@ -233,26 +258,46 @@ int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *re
 			return blx__error_set(error, BLX_EINVAL, "a transaction: not a valid key");
 		}
 		if (blx__key_is_system(line.key, line.key_len) || line.key_len == 0) {
-			ret_section->system = true;
-			ret_section->records += guards ? 0 : line.value_len;
+			section->system = true;
+			section->records += guards ? 0 : line.value_len;
 		}
 		rv = guards ? blx__txn_guard_check(&line, deep, &cost, error)
 			    : op_check(&line, deep, error);
 		if (rv != 0) {
 			return rv;
 		}
-		blx__effort_add_line(&ret_section->effort, &line);
+		blx__effort_add_line(&section->effort, &line);
 	}
 	return cost.depth == 0 ? 0
 			       : blx__error_set(error, BLX_EINVAL,
 					 "a transaction: a group of guards has no end");
 }
 
-int blx__txn_read(const void *data, size_t len, bool deep, struct blx__txn_reader *ret_reader,
-	blx_error *error)
+/* Inline, because two of the three sections of most transactions are empty. */
+static inline int section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
+	bool guards, bool deep, blx_error *error)
+{
+	uint64_t count = blx__get_varint(reader);
+
+	if (count > BLX_TXN_OPS_MAX) {
+		return blx__error_set(error, BLX_ETOOBIG,
+			"a transaction of %llu lines; at most %d are allowed",
+			(unsigned long long)count, BLX_TXN_OPS_MAX);
+	}
+	*ret_section = (struct blx__txn_section){.count = (uint32_t)count, .at = reader->at};
+	return count > 0 ? lines_check(reader, ret_section, guards, deep, error) : 0;
+}
+
+int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
+	bool guards, bool deep, blx_error *error)
+{
+	return section_get(reader, ret_section, guards, deep, error);
+}
+
+int blx__txn_read(
+	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
-	struct blx__txn_reader txn = {.data = data, .len = len};
 	uint8_t format = blx__get_u8(&reader);
 	uint32_t count;
 	int rv;
@@ -267,35 +312,36 @@ int blx__txn_read(const void *data, size_t len, bool deep, struct blx__txn_reade
 			"a transaction of format %u; this version knows %d", (unsigned)format,
 			FORMAT);
 	}
-	rv = blx__txn_section_get(&reader, &txn.guards, true, deep, error);
+	rv = section_get(&reader, &txn->guards, true, deep, error);
 	if (rv == 0) {
-		rv = blx__txn_section_get(&reader, &txn.ops, false, deep, error);
+		rv = section_get(&reader, &txn->ops, false, deep, error);
 	}
 	if (rv == 0) {
-		txn.has_else = blx__get_bool(&reader);
-		rv = blx__txn_section_get(&reader, &txn.else_ops, false, deep, error);
+		txn->has_else = blx__get_bool(&reader);
+		rv = section_get(&reader, &txn->else_ops, false, deep, error);
 	}
 	if (rv != 0) {
 		return rv;
 	}
-	if (!blx__reader_done(&reader) || (txn.else_ops.count > 0 && !txn.has_else)) {
+	if (!blx__reader_done(&reader) || (txn->else_ops.count > 0 && !txn->has_else)) {
 		return blx__error_set(error, BLX_EPROTO, "a transaction: malformed");
 	}
-	count = txn.guards.count + txn.ops.count + txn.else_ops.count;
+	count = txn->guards.count + txn->ops.count + txn->else_ops.count;
 	if (count > BLX_TXN_OPS_MAX) {
 		return blx__error_set(error, BLX_ETOOBIG,
 			"a transaction of %u lines; at most %d are allowed", count,
 			BLX_TXN_OPS_MAX);
 	}
-	if (txn.ops.records > BLX_TXN_RECORDS_MAX || txn.else_ops.records > BLX_TXN_RECORDS_MAX) {
+	if (txn->ops.records > BLX_TXN_RECORDS_MAX || txn->else_ops.records > BLX_TXN_RECORDS_MAX) {
 		return blx__error_set(error, BLX_ETOOBIG,
 			"a transaction may put at most %d bytes of records below \"/:\"; use "
 			"several transactions",
 			BLX_TXN_RECORDS_MAX);
 	}
-	POST(txn.guards.at < txn.ops.at);
-	POST(txn.ops.at < txn.else_ops.at);
-	*ret_reader = txn;
+	POST(txn->guards.at < txn->ops.at);
+	POST(txn->ops.at < txn->else_ops.at);
+	txn->data = data;
+	txn->len = len;
 	return 0;
 }
 
@@ -315,7 +361,7 @@ static bool section_is_later(struct blx__reader *reader, bool inner, struct blx_
 	while (rv == 0 && count-- > 0) {
 		struct blx__txn_line line;
 
-		rv = blx__txn_line_get(reader, &line);
+		rv = line_get(reader, &line);
 		if (rv == 0) {
 			blx__preload_add(preload, line.key, line.key_len);
 		}

@@ -79,6 +79,8 @@ int blx__txn_else(struct blx__txn *txn); /* BLX_EINVAL: called twice */
 
 /* Appends the transaction's bytes. Check blx__buf_ok() afterwards. */
 void blx__txn_encode(const struct blx__txn *txn, struct blx__buf *buf);
+/* The same for a transaction of this one operation. It copies the value only once. */
+void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf);
 
 /* Checks that the bytes are a transaction within the limits and with valid keys. BLX_EINVAL,
  * BLX_ETOOBIG, BLX_EPROTO, with the reason. BLX_EVERSION: it has a kind of a later version. */
@@ -108,9 +110,9 @@ struct blx__txn_reader {
 };
 
 /* Reads and checks the whole transaction. Returns the codes of blx__txn_check(). deep: also
- * checks the JSON in it, as applying it needs. */
-int blx__txn_read(const void *data, size_t len, bool deep, struct blx__txn_reader *ret_reader,
-	blx_error *error);
+ * checks the JSON in it, as applying it needs. txn has no meaning after a failure. */
+int blx__txn_read(
+	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error);
 
 /* Like blx__txn_check(). *ret_system: the transaction has operations on keys below "/:".
  * *ret_effort: the effort of applying it, set on success. */

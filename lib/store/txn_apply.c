@@ -326,6 +326,9 @@ int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__
 	PRE(target->revision > 0); /* 0 means absent */
 
 	*ret_outcome = (struct blx__txn_outcome){0};
+	if (txn->guards.count == 0) {
+		return branch_do(&apply, txn, true);
+	}
 	blx__meter_init(&meter, BLX_TXN_FIELDS_READ_MAX);
 	rv = blx__txn_guards_hold(*target->tree, &reader, txn->guards.count, &meter, &verdict);
 	if (rv != 0) {

@@ -388,3 +388,24 @@ Test(txn, records_have_a_bound_in_sum, .init = begin, .fini = end)
 	cr_assert_eq(blx__txn_check(bytes.data, bytes.len, NULL), BLX_ETOOBIG);
 	blx__buf_finish(&bytes);
 }
+
+Test(txn, one_operation_has_the_same_bytes_by_either_way, .init = begin, .fini = end)
+{
+	char value[300];
+	struct blx__txn_line put;
+	struct blx__buf built;
+	struct blx__buf direct;
+
+	memset(value, 'v', sizeof value - 1);
+	value[sizeof value - 1] = '\0';
+	put = line(BLX__TXN_PUT, "k", value);
+	blx__buf_init(&built);
+	blx__buf_init(&direct);
+	add(BLX__TXN_PUT, "k", value);
+	blx__txn_encode(&txn, &built);
+	blx__txn_encode_op(&put, &direct);
+	cr_assert_eq(direct.len, built.len);
+	cr_assert_eq(memcmp(direct.data, built.data, built.len), 0);
+	blx__buf_finish(&built);
+	blx__buf_finish(&direct);
+}
