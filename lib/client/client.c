@@ -145,6 +145,7 @@ struct pending {
 	void *data;
 	struct blx__session_slot slot; /* for writes */
 	struct blx__buf body;          /* owned */
+	bool has_handle; /* without one nobody can cancel the call, so it needs no lock */
 };
 
 static void pending_destroy(blx_op *op)
@@ -195,7 +196,9 @@ static void pending_end(struct pending *pending, const struct blx__response *res
 {
 	blx_client *client = pending->call.client;
 
-	(void)blx__op_end(&pending->call.op);
+	if (pending->has_handle) {
+		(void)blx__op_end(&pending->call.op);
+	}
 	if (pending->slot.seq != 0) {
 		blx__sessions_end(&client->sessions, &pending->slot);
 		if (response->code == BLX_ESESSION) {
@@ -209,8 +212,12 @@ static void pending_end(struct pending *pending, const struct blx__response *res
 	} else {
 		pending->cb(response, pending->data);
 	}
-	blx__buf_finish(&pending->body); /* the caller may keep its handle for long */
-	blx__op_unref(&pending->call.op);
+	if (pending->has_handle) {
+		blx__buf_finish(&pending->body); /* the caller may keep its handle for long */
+		blx__op_unref(&pending->call.op);
+	} else {
+		blx__op_destroy(&pending->call.op);
+	}
 }
 
 static void on_pending_done(struct blx__request *request, const struct blx__response *response);
@@ -296,8 +303,10 @@ static int pending_submit(struct pending *pending, blx_op **ret_op, blx_error *e
 {
 	blx_op *op = &pending->call.op;
 	blx_op *before = blx__op_give(op, ret_op);
-	int rv = pending_send(pending, error);
+	int rv;
 
+	pending->has_handle = ret_op != NULL;
+	rv = pending_send(pending, error);
 	if (rv != 0) {
 		if (pending->slot.seq != 0) {
 			blx__sessions_end(&pending->call.client->sessions, &pending->slot);

@@ -19,6 +19,14 @@ void blx__op_ref(blx_op *op)
 	op->refs++;
 }
 
+void blx__op_destroy(blx_op *op)
+{
+	PRE(op->refs <= 1);
+
+	(void)pthread_mutex_destroy(&op->lock);
+	op->ops->destroy(op);
+}
+
 void blx__op_unref(blx_op *op)
 {
 	bool last;
@@ -28,8 +36,7 @@ void blx__op_unref(blx_op *op)
 	last = --op->refs == 0;
 	(void)pthread_mutex_unlock(&op->lock);
 	if (last) {
-		(void)pthread_mutex_destroy(&op->lock);
-		op->ops->destroy(op);
+		blx__op_destroy(op);
 	}
 }
 

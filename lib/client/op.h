@@ -41,6 +41,9 @@ void blx__op_ref(blx_op *op);
 /* May free the call. */
 void blx__op_unref(blx_op *op);
 
+/* Frees a call that was never shared. */
+void blx__op_destroy(blx_op *op);
+
 /* Makes later cancels do nothing. Returns false if the call was canceled before. Call before the
  * callback. */
 bool blx__op_end(blx_op *op);

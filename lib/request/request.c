@@ -171,7 +171,7 @@ static void request_delay(struct blx__desk *desk, struct blx__request *request)
 	}
 }
 
-static void request_begin(struct blx__desk *desk, struct blx__request *request)
+static void request_begin(struct blx__desk *desk, struct blx__request *request, uint64_t now_ns)
 {
 	PRE(request->desk == desk);
 	PRE(request->state == BLX__REQUEST_NEW);
@@ -180,7 +180,7 @@ static void request_begin(struct blx__desk *desk, struct blx__request *request)
 		request_delay(desk, request);
 		return;
 	}
-	request->since_ns = blx__mono_ns(desk->env);
+	request->since_ns = now_ns;
 	if (request->timeout_ms == 0) {
 		request->timeout_ms = BLX__REQUEST_TIMEOUT_MS;
 	}
@@ -198,7 +198,7 @@ static void on_due(struct blx__timer *timer)
 	struct blx__desk *desk = request->desk;
 
 	blx__request_move(request, BLX__REQUEST_NEW, NULL);
-	request_begin(desk, request);
+	request_begin(desk, request, blx__mono_ns(desk->env));
 	desk->ops->dispatched(desk);
 }
 
@@ -217,6 +217,7 @@ static enum blx__desk_state intake_splice(struct blx__desk *desk, struct blx__li
 static void on_intake(struct blx__post *post)
 {
 	struct blx__desk *desk = post->data;
+	uint64_t now_ns = blx__mono_ns(desk->env);
 	struct blx__list taken;
 	struct blx__list *link;
 
@@ -224,7 +225,7 @@ static void on_intake(struct blx__post *post)
 		return; /* blx__desk_close() has emptied the intake */
 	}
 	while ((link = blx__list_pop_front(&taken)) != NULL) {
-		request_begin(desk, request_of(link));
+		request_begin(desk, request_of(link), now_ns);
 	}
 	desk->ops->dispatched(desk);
 }
@@ -305,13 +306,22 @@ static void request_reset(struct blx__desk *desk, struct blx__request *request)
 	request->place = NULL;
 }
 
+/* Call under the lock, so that nothing is posted after the desk was closed. The post for the first
+ * request of the intake serves all that follow. */
+static void intake_add(struct blx__desk *desk, struct blx__request *request)
+{
+	if (blx__list_empty(&desk->intake)) {
+		blx__env_post(desk->env, &desk->post);
+	}
+	blx__list_push_back(&desk->intake, &request->link);
+}
+
 void blx__request_submit(struct blx__desk *desk, struct blx__request *request)
 {
 	request_reset(desk, request);
 	(void)pthread_mutex_lock(&desk->lock);
-	blx__list_push_back(&desk->intake, &request->link);
+	intake_add(desk, request);
 	(void)pthread_mutex_unlock(&desk->lock);
-	blx__env_post(desk->env, &desk->post);
 }
 
 static int told_closed(
@@ -343,8 +353,7 @@ int blx__request_offer(struct blx__desk *desk, struct blx__request *request, blx
 	(void)pthread_mutex_lock(&desk->lock);
 	state = desk->state;
 	if (state == BLX__DESK_OPEN) {
-		blx__list_push_back(&desk->intake, &request->link);
-		blx__env_post(desk->env, &desk->post); /* under the lock: never after close */
+		intake_add(desk, request);
 	}
 	(void)pthread_mutex_unlock(&desk->lock);
 	if (state == BLX__DESK_OPEN) {
