@@ -13,17 +13,3 @@ void blx__fresh_put(struct blx__buf *buf, const struct blx__fresh *fresh)
 		blx__put_varint(buf, fresh->max_age_ms);
 	}
 }
-
-struct blx__fresh blx__fresh_get(struct blx__reader *reader)
-{
-	struct blx__fresh fresh = {.mode = blx__get_u8(reader)};
-
-	fresh.min_revision = blx__get_varint(reader);
-	if (fresh.mode == BLX__FRESH_MAX_AGE) {
-		fresh.max_age_ms = blx__get_varint(reader);
-	}
-	if (fresh.mode > BLX__FRESH_MAX_AGE) {
-		reader->failed = true;
-	}
-	return fresh;
-}

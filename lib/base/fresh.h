@@ -36,7 +36,20 @@ static inline bool blx__fresh_is_any(const struct blx__fresh *fresh)
 #define BLX__BARRIER_WIDE 1
 
 void blx__fresh_put(struct blx__buf *buf, const struct blx__fresh *fresh);
-/* Makes the reader fail if the mode is unknown. */
-struct blx__fresh blx__fresh_get(struct blx__reader *reader);
+
+/* Makes the reader fail if the mode is unknown. Inline: each read is decoded several times. */
+static inline struct blx__fresh blx__fresh_get(struct blx__reader *reader)
+{
+	struct blx__fresh fresh = {.mode = blx__get_u8(reader)};
+
+	fresh.min_revision = blx__get_varint(reader);
+	if (fresh.mode == BLX__FRESH_MAX_AGE) {
+		fresh.max_age_ms = blx__get_varint(reader);
+	}
+	if (fresh.mode > BLX__FRESH_MAX_AGE) {
+		reader->failed = true;
+	}
+	return fresh;
+}
 
 #endif

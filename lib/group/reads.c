@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "store/preload.h"
 
 #include <stddef.h>
 
@@ -52,6 +53,25 @@ void blx__reads_add(struct blx__reads *reads, struct blx__request *request)
 	blx__request_move(request, BLX__REQUEST_READING, &reads->wanted);
 }
 
+/* Loads the items that the gets of the round will read, several at once. */
+static void round_preload(const struct blx__reads *reads)
+{
+	struct blx__preload preload;
+	struct blx__list *link;
+
+	blx__preload_init(&preload, blx__machine_inside(reads->group->machine).tree);
+	blx__list_foreach (link, &reads->round) {
+		const struct blx__request *request = request_of(link);
+		struct blx__get get;
+
+		if (request->op == BLX__OP_GET &&
+			blx__get_get(request->body, request->body_len, &get) == 0) {
+			blx__preload_add(&preload, get.key, get.key_len);
+		}
+	}
+	blx__preload_finish(&preload);
+}
+
 /* The round's index is confirmed. Its reads wait until the index is applied here. */
 static void round_end(struct blx__reads *reads, uint64_t index)
 {
@@ -67,6 +87,7 @@ static void round_end(struct blx__reads *reads, uint64_t index)
 		reads->ended_noted_ns = reads->noted_ns;
 	}
 	blx__reads_applied(reads, blx__raft_applied(group->raft));
+	round_preload(reads);
 	while ((link = blx__list_pop_front(&reads->round)) != NULL) {
 		struct blx__request *request = request_of(link);
 

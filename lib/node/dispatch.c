@@ -323,7 +323,9 @@ void blx__node_answer(struct blx__request *request, void *data)
 {
 	struct blx__node *node = data;
 	const struct performer *performer = &performers[request->op];
-	const char *before = blx__env_does(node->env, blx__op_row(request->op)->name);
+	bool is_timed = request->op != BLX__OP_GET; /* timing would add a tenth to a get */
+	const char *before =
+		is_timed ? blx__env_does(node->env, blx__op_row(request->op)->name) : NULL;
 
 	INVARIANT(performer->answer != NULL);
 
@@ -334,7 +336,9 @@ void blx__node_answer(struct blx__request *request, void *data)
 	} else if (performer->lead != NULL || blx__request_permitted(node->group, request)) {
 		performer->answer(node, request);
 	}
-	(void)blx__env_does(node->env, before);
+	if (is_timed) {
+		(void)blx__env_does(node->env, before);
+	}
 }
 
 void blx__node_answer_local(struct blx__node *node, struct blx__request *request)

@@ -176,13 +176,14 @@ void blx__get_put(struct blx__buf *buf, const struct blx__get *get)
 int blx__get_get(const void *data, size_t len, struct blx__get *ret_get)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
-	struct blx__get get = {.fresh = blx__fresh_get(&reader)};
+	struct blx__fresh fresh = blx__fresh_get(&reader);
+	size_t key_len;
+	const uint8_t *key = blx__get_bytes(&reader, BLX__KEY_LEN_MAX, &key_len);
 
-	get.key = blx__get_bytes(&reader, BLX__KEY_LEN_MAX, &get.key_len);
 	if (!blx__reader_done(&reader)) {
 		return BLX_EPROTO;
 	}
-	*ret_get = get;
+	*ret_get = (struct blx__get){.fresh = fresh, .key = key, .key_len = key_len};
 	return 0;
 }
 
