@@ -137,7 +137,7 @@ bool blx__disk_hands_over(struct blx__disk *disk);
 /* Falls silent for a while if a majority has no space for this leader's entries. */
 void blx__disk_give_way(struct blx__disk *disk, uint64_t now);
 
-/* Returns whether the voters that are not full are too few for a majority. Writes the names
+/* Returns whether the voters that are not full are too few for a majority. If so, writes the names
  * of the full ones to names. */
 bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size);
 

@@ -80,6 +80,9 @@ bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size
 	PRE(size > 0);
 
 	names[0] = '\0';
+	if (blx__members_majority(members, has_space, disk)) {
+		return false;
+	}
 	for (i = 0; i < members->count && len < size; i++) {
 		const struct blx__member *member = &members->list[i];
 
@@ -89,7 +92,7 @@ bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size
 				blx__group_member_name(disk->group, member->id, name, sizeof name));
 		}
 	}
-	return !blx__members_majority(members, has_space, disk);
+	return true;
 }
 
 static bool is_connected(const struct blx__member *member, void *data)

@@ -35,9 +35,12 @@ int blx__keeps_init(struct blx__keeps *keeps)
 struct blx__asked *blx__asked_find(
 	const struct blx__keeps *keeps, const uint8_t *key, size_t key_len, bool children)
 {
-	struct blx__table_link *link =
-		blx__table_find(&keeps->asked, blx__hash(&keeps->hash_key, key, key_len));
+	struct blx__table_link *link;
 
+	if (keeps->asked.count == 0) {
+		return NULL; /* saves the hash, for each change */
+	}
+	link = blx__table_find(&keeps->asked, blx__hash(&keeps->hash_key, key, key_len));
 	for (; link != NULL; link = blx__table_find_next(link)) {
 		struct blx__asked *asked = asked_of(link);
 

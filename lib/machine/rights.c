@@ -219,14 +219,14 @@ void blx__rights_continue(struct blx__rights *rights, const struct blx__rights *
 
 struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx__subject *subject)
 {
-	struct blx__pass pass = {.is_bound = (rights != NULL || subject->needs_rules) &&
-					     !subject->is_admin &&
-					     subject->kind != BLX__SUBJECT_SYSTEM};
+	bool is_bound = (rights != NULL || subject->needs_rules) && !subject->is_admin &&
+			subject->kind != BLX__SUBJECT_SYSTEM;
+	struct blx__pass pass = {.is_bound = true};
 	char text[BLX__SUBJECT_TEXT_SIZE];
 	char *name;
 
-	if (!pass.is_bound || rights == NULL || subject->kind == BLX__SUBJECT_UNKNOWN) {
-		return pass; /* no rule, no rights */
+	if (!is_bound || rights == NULL || subject->kind == BLX__SUBJECT_UNKNOWN) {
+		return (struct blx__pass){.is_bound = is_bound}; /* no rule, no rights */
 	}
 	pass.groups[0] = group_of(rights, blx__subject_text(subject, text));
 	name = strchr(text, ':');

@@ -18,9 +18,9 @@ SHORT, LONG = 500, 2500
 
 # What is counted with how many members, writers and idle watches, and the most that a put may cost.
 BOUNDS = [
-    ('instructions', 1, 64, 0, 20000),
-    ('instructions', 1, 64, 5000, 21000),
-    ('allocations', 1, 64, 0, 7),
+    ('instructions', 1, 64, 0, 18500),
+    ('instructions', 1, 64, 5000, 19000),
+    ('allocations', 1, 64, 0, 6),
     # Several members also wait for an election, which takes another time in each run.
     ('system calls', 1, 64, 0, 2),
     ('disk writes', 1, 64, 0, 0.25),
