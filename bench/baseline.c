@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -124,10 +125,30 @@ static struct {
 	uint64_t measure_to;
 	uint64_t leader_since;
 	uint64_t cpu;
+	uint64_t cpu_all;
 	uint64_t ops;
 	uint32_t *us;
 	size_t us_count;
 } node;
+
+static pid_t *pids; /* of all members; shared by their processes */
+
+static uint64_t cpu_all_ns(void)
+{
+	uint64_t ns = 0;
+	unsigned i;
+
+	for (i = 0; i < NODES; i++) {
+		struct timespec used;
+		clockid_t clock;
+
+		if (clock_getcpuclockid(pids[i], &clock) != 0 || clock_gettime(clock, &used) != 0) {
+			die("read the processor time of a member", RAFT_IOERR);
+		}
+		ns += (uint64_t)used.tv_sec * 1000000000u + (uint64_t)used.tv_nsec;
+	}
+	return ns;
+}
 
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
@@ -211,6 +232,7 @@ static void phase_begin(void)
 	node.measure_from = bench_ns() + WARM_MS * UINT64_C(1000000);
 	node.measure_to = node.measure_from + node.phase_ms * UINT64_C(1000000);
 	node.cpu = bench_cpu_ns();
+	node.cpu_all = cpu_all_ns();
 }
 
 static void phase_report(void)
@@ -219,12 +241,14 @@ static void phase_report(void)
 
 	printf("{\"what\":\"bare libraft "
 	       "put\",\"writers\":%u,\"per_s\":%.0f,\"p50_us\":%u,"
-	       "\"p99_us\":%u,\"max_us\":%u,\"leader_cpu_ms_per_10k\":%.1f}\n",
+	       "\"p99_us\":%u,\"max_us\":%u,\"leader_cpu_ms_per_10k\":%.1f,"
+	       "\"cpu_ms_per_10k_all\":%.1f}\n",
 		writers_of[node.phase], (double)node.ops * 1000 / node.phase_ms,
 		bench_permille(node.us, node.us_count, 500),
 		bench_permille(node.us, node.us_count, 990),
 		bench_permille(node.us, node.us_count, 1000),
-		(double)(bench_cpu_ns() - node.cpu) / all / 100);
+		(double)(bench_cpu_ns() - node.cpu) / all / 100,
+		(double)(cpu_all_ns() - node.cpu_all) / all / 100);
 	fflush(stdout);
 }
 
@@ -337,7 +361,6 @@ static int raft_measure(const char *base, unsigned phase_ms)
 	char dirs[NODES][512];
 	char texts[NODES][32];
 	const char *addresses[NODES];
-	pid_t pids[NODES];
 	unsigned i;
 	int status = 0;
 	pid_t first;
@@ -352,11 +375,18 @@ static int raft_measure(const char *base, unsigned phase_ms)
 		}
 	}
 	fflush(stdout);
+	pids = mmap(NULL, NODES * sizeof *pids, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+		-1, 0);
+	if (pids == MAP_FAILED) {
+		return 1;
+	}
 	for (i = 0; i < NODES; i++) {
-		pids[i] = fork();
-		if (pids[i] == 0) {
+		pid_t pid = fork();
+
+		if (pid == 0) {
 			node_main(i + 1, dirs[i], addresses, phase_ms);
 		}
+		pids[i] = pid;
 	}
 	first = wait(&status);
 	for (i = 0; i < NODES; i++) {

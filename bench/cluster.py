@@ -114,6 +114,14 @@ class Cluster:
             ticks += int(fields[11]) + int(fields[12])
         return ticks * 1e6 / os.sysconf("SC_CLK_TCK")
 
+    def written_mb(self):
+        """What all members have written to the disk."""
+        total = 0
+        for process in self.processes.values():
+            with open(f"/proc/{process.pid}/io", encoding="ascii") as io:
+                total += int(re.search(r"\nwrite_bytes: (\d+)", io.read())[1])
+        return total / 1e6
+
     def switches(self):
         """How often a thread of a member has gone to sleep."""
         total = 0

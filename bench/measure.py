@@ -76,9 +76,10 @@ class Bench:
         """Runs a load at a member or several, else at the leader, and returns its figures."""
         at = at or cluster.leader()
         names = [at] if isinstance(at, str) else at
-        before = cluster.cpu_us()
+        cpu_us, written_mb = cluster.cpu_us(), cluster.written_mb()
         figures, = self.program("bench-load", *self.load_words(cluster, names, options))
-        figures["cpu_us"] = (cluster.cpu_us() - before) / figures["done_all"]
+        figures["cpu_us"] = (cluster.cpu_us() - cpu_us) / figures["done_all"]
+        figures["written_mb"] = (cluster.written_mb() - written_mb) / figures["done_all"]
         return figures
 
     @contextlib.contextmanager

@@ -23,7 +23,10 @@ def add_puts(bench, put, libraft):
               curve if put["at"] == "leader" else None)
     bench.add(name, "us p50", put["p50_us"], ("libraft", peer["p50_us"]))
     if put["at"] == "leader":
-        bench.add(name, "us CPU each, all members", put["cpu_ms_per_10k_all"] / 10)
+        bench.add(name, "us CPU each, all members", put["cpu_ms_per_10k_all"] / 10,
+                  ("libraft", peer["cpu_ms_per_10k_all"] / 10))
+        bench.add(name, "us CPU each, the leader", put["cpu_ms_per_10k_own"] / 10,
+                  ("libraft", peer["leader_cpu_ms_per_10k"] / 10))
 
 
 def run(bench):

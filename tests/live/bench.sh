@@ -20,6 +20,7 @@ figure process "put 256 B at the follower, 512 writers"
 figure process "leadership transferred"
 figure sockets "linearizable read, 64 readers"
 figure sockets "put 1 MiB"
+figure sockets "the disk"
 figure place "place one service among 10,000 nodes"
 figure query "read a group of the view"
 jq -se 'map(select(.peer == "libraft")) | length >= 6 and all(.ratio > 0)' \
