@@ -54,10 +54,15 @@ void sim_memory_exhausted(void)
 
 void *sim_alloc(size_t size)
 {
-	void *ptr = calloc(1, size);
+	/* glibc's calloc() does not use its cache of small blocks. */
+	bool is_small = size <= 1024;
+	void *ptr = is_small ? malloc(size) : calloc(1, size);
 
 	if (ptr == NULL) {
 		sim_memory_exhausted();
+	}
+	if (is_small) {
+		explicit_bzero(ptr, size); /* with memset(), the compiler would call calloc() */
 	}
 	return ptr;
 }

@@ -108,11 +108,10 @@ static void pipe_wake(struct pipe *pipe)
 static void pipe_put(struct pipe *pipe, enum chunk_kind kind, const void *bytes, size_t len)
 {
 	struct sim_world *world = world_of(pipe->conn);
-	struct chunk *chunk = sim_alloc(sizeof *chunk + len);
+	struct chunk *chunk = sim_resize(NULL, sizeof *chunk + len);
 	uint64_t due = world->now_ns + latency(pipe->conn, pipe->side) + len * BYTE_NS;
 
-	chunk->kind = kind;
-	chunk->len = len;
+	*chunk = (struct chunk){.kind = kind, .len = len};
 	if (len > 0) {
 		memcpy(chunk->bytes, bytes, len);
 	}

@@ -27,8 +27,9 @@ struct head {
 	size_t size;
 } __attribute__((aligned(16)));
 
-/* The free blocks of each class. A class has the sizes up to one power of two. */
-static struct head *unused[64];
+/* The free blocks of each class. Eight classes share the sizes up to the next power of two. Many
+ * buffers are just above one, and the kernel must clear even the unused part of a huge page. */
+static struct head *unused[64 * 8];
 
 /* The part of the newest chunk that was never used. */
 static uint8_t *fresh;
@@ -37,9 +38,21 @@ static size_t fresh_size;
 /* The byte for freed blocks; 0: none. */
 static int perturb;
 
+/* Returns the logarithm of the distance between the classes around this size; at least 16 bytes. */
+static unsigned step_of(size_t size)
+{
+	return 60 - (unsigned)__builtin_clzll((size - 1) | 128);
+}
+
 static unsigned class_of(size_t size)
 {
-	return 64 - (unsigned)__builtin_clzll((size - 1) | 15);
+	return 8 * step_of(size) + (unsigned)((size - 1) >> step_of(size));
+}
+
+/* Returns the greatest size of the class. */
+static size_t room_of(size_t size)
+{
+	return (((size - 1) >> step_of(size)) + 1) << step_of(size);
 }
 
 static struct head *take_fresh(size_t size)
@@ -75,7 +88,7 @@ void *sim_pool_alloc(size_t size)
 		head = unused[class];
 		unused[class] = head->next;
 	} else {
-		head = take_fresh(sizeof *head + ((size_t)1 << class));
+		head = take_fresh(sizeof *head + room_of(size));
 	}
 	if (head == NULL) {
 		return NULL;

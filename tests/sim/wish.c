@@ -64,7 +64,7 @@ int sim_key_parse(const uint8_t *name, size_t len)
 
 static uint8_t value_byte(uint32_t value, size_t at)
 {
-	return (uint8_t)((value * 2654435761u + at * 40503u) >> 8);
+	return (uint8_t)((value * 2654435761u + (uint32_t)at * 40503u) >> 8);
 }
 
 /* Follows from the value; most are small. */
@@ -90,14 +90,14 @@ static uint8_t *value_make(uint32_t value, size_t size)
 uint32_t sim_value_parse(const uint8_t *bytes, size_t len)
 {
 	uint32_t value = len >= 4 ? blx__load_u32(bytes) : 0;
+	uint8_t differences = 0;
 	size_t i;
 
+	/* Without an early return, the compiler compares many bytes at once. */
 	for (i = 4; i < len; i++) {
-		if (bytes[i] != value_byte(value, i)) {
-			return 0;
-		}
+		differences |= bytes[i] ^ value_byte(value, i);
 	}
-	return value;
+	return differences == 0 ? value : 0;
 }
 
 /* ---- writes ---- */
