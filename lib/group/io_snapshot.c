@@ -35,8 +35,8 @@ struct put {
 	unsigned trailing;
 	/* index of the file that the log continued from when this began; 0: none */
 	raft_index recorded;
-	struct blx__io_snapshot snapshot; /* owned until moved to the io */
-	struct blx__members members;
+	struct blx__io_snapshot snapshot;  /* owned until moved to the io */
+	struct blx__members *members;      /* owned; apart, because it is too large to clear */
 	struct blx__snapshot_member *rows; /* owned; one for each member, with its texts */
 	struct blx__snapshot_info info;
 	int code;
@@ -63,6 +63,7 @@ char *blx__io_snapshot_file(const struct blx__io *io, const char *name)
 static void put_free(struct put *put)
 {
 	blx__free(put->rows);
+	blx__free(put->members);
 	blx__io_snapshot_finish(&put->snapshot);
 	blx__image_unref(put->image);
 	blx__free(put->path);
@@ -177,7 +178,7 @@ static void put_run(struct blx__work *work)
 		.path = put->path,
 		.image = put->image,
 		.members = put->rows,
-		.members_count = put->members.count,
+		.members_count = put->members->count,
 		.product = "libblixard " BLX_VERSION_STRING,
 	};
 
@@ -241,13 +242,17 @@ static int members_copy(struct put *put, const struct raft_configuration *conf)
 {
 	unsigned i;
 
-	blx__members_of_conf(conf, &put->members);
-	put->rows = blx__calloc(put->members.count, sizeof *put->rows);
+	put->members = blx__malloc(sizeof *put->members);
+	if (put->members == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__members_of_conf(conf, put->members);
+	put->rows = blx__calloc(put->members->count, sizeof *put->rows);
 	if (put->rows == NULL) {
 		return BLX_ENOMEM;
 	}
-	for (i = 0; i < put->members.count; i++) {
-		const struct blx__member *member = &put->members.list[i];
+	for (i = 0; i < put->members->count; i++) {
+		const struct blx__member *member = &put->members->list[i];
 
 		put->rows[i] = (struct blx__snapshot_member){.id = member->id,
 			.name = member->name,

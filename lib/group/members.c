@@ -4,6 +4,7 @@
 #include "group/group.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* Copies the configuration only if it is another one. Index and term identify an entry: a new
  * leader may replace the one at this index. */
@@ -41,8 +42,14 @@ const char *blx__group_member_name(struct blx__group *group, uint64_t id, char *
 	const struct blx__member *member =
 		blx__members_find(blx__group_members(blx__group_system(group)), id);
 
+	PRE(size > 0);
+
 	if (member != NULL && member->name[0] != '\0') {
-		(void)snprintf(buf, size, "%s", member->name);
+		/* Each turn of the loop asks for the leader's name, and snprintf() is slow. */
+		size_t len = strnlen(member->name, size - 1);
+
+		memcpy(buf, member->name, len);
+		buf[len] = '\0';
 	} else {
 		(void)snprintf(buf, size, "member %llu", (unsigned long long)id);
 	}
