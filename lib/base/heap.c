@@ -49,8 +49,8 @@ static void sift_down(struct blx__heap *heap, size_t at)
 		if (child >= heap->count) {
 			break;
 		}
-		if (child + 1 < heap->count && before(heap->items[child + 1], heap->items[child])) {
-			child++;
+		if (child + 1 < heap->count) { /* no branch: the processor cannot predict it */
+			child += before(heap->items[child + 1], heap->items[child]);
 		}
 		if (!before(heap->items[child], item)) {
 			break;
