@@ -43,8 +43,8 @@ int blx__wal_loaded_append(struct blx__wal_loaded *loaded, const struct blx__wal
 		loaded->entries = entries;
 		loaded->cap = cap;
 	}
-	copy.data = blx__memdup(entry->data, entry->len);
-	if (copy.data == NULL) {
+	copy.data = entry->data != NULL ? blx__memdup(entry->data, entry->len) : NULL;
+	if (copy.data == NULL && entry->data != NULL) {
 		return BLX_ENOMEM;
 	}
 	loaded->entries[at] = copy;

@@ -16,7 +16,7 @@ struct blx__wal_loaded {
 
 /* Drops all entries. The next one to append has this index. */
 void blx__wal_loaded_restart(struct blx__wal_loaded *loaded, uint64_t index);
-/* Copies the bytes. BLX_ENOMEM. */
+/* Copies the bytes, if the entry has any. BLX_ENOMEM. */
 int blx__wal_loaded_append(struct blx__wal_loaded *loaded, const struct blx__wal_entry *entry);
 void blx__wal_loaded_truncate(struct blx__wal_loaded *loaded, uint64_t index);
 void blx__wal_loaded_drop_before(struct blx__wal_loaded *loaded, uint64_t index);

@@ -135,6 +135,7 @@ static int write_sync(struct blx__wal *wal, struct blx__wal_op *op, blx_error *e
 	}
 	blx__wal_space_take(wal, need, change);
 	blx__wal_writer_write(&wal->writer, &wal->batch);
+	blx__wal_note_places(wal);
 	if (wal->batch.code != 0) {
 		blx__error_copy(error, &wal->batch.error);
 		return wal->batch.code;
@@ -389,6 +390,9 @@ static int recover(struct blx__wal *wal, const struct names *names, blx_error *e
 {
 	struct blx__wal_recovery recovery = {.writer = &wal->writer,
 		.loaded = wal->loaded,
+		.places = wal->places,
+		.loaded_max = wal->loaded_max,
+		.lazy_type = wal->lazy_type,
 		.seqs = names->seqs,
 		.sizes = names->sizes,
 		.count = names->count};
@@ -405,6 +409,7 @@ static int recover(struct blx__wal *wal, const struct names *names, blx_error *e
 	}
 	for (i = 0; i < wal->writer.groups_max; i++) {
 		wal->tails[i] = wal->writer.groups[i].next;
+		blx__wal_places_limit(&wal->places[i], wal->writer.groups[i].first, wal->tails[i]);
 	}
 	wal->confirmed_lsn = wal->writer.lsn - 1;
 	wal->mark_lsn = wal->mark.lsn;
@@ -446,6 +451,9 @@ static int prepare(struct blx__wal *wal, const struct blx__wal_opts *opts)
 	wal->dir = blx__strdup(opts->dir);
 	wal->tails = blx__calloc(opts->groups_max, sizeof *wal->tails);
 	wal->loaded = blx__calloc(opts->groups_max, sizeof *wal->loaded);
+	wal->places = blx__calloc(opts->groups_max, sizeof *wal->places);
+	wal->loaded_max = opts->loaded_max;
+	wal->lazy_type = opts->lazy_type;
 	wal->writer = (struct blx__wal_writer){.env = opts->env,
 		.dir = wal->dir,
 		.member_id = opts->member_id,
@@ -460,7 +468,7 @@ static int prepare(struct blx__wal *wal, const struct blx__wal_opts *opts)
 		.dir = wal->dir,
 		.segment_size = size > SEGMENT_SIZE_MIN ? size : SEGMENT_SIZE_MIN};
 	wal->want = wal->keeper.segment_size;
-	if (wal->dir == NULL || wal->tails == NULL || wal->loaded == NULL ||
+	if (wal->dir == NULL || wal->tails == NULL || wal->loaded == NULL || wal->places == NULL ||
 		wal->writer.groups == NULL) {
 		return BLX_ENOMEM;
 	}
@@ -479,7 +487,11 @@ void blx__wal_destroy(struct blx__wal *wal)
 	for (i = 0; wal->loaded != NULL && i < wal->writer.groups_max; i++) {
 		blx__wal_loaded_finish(&wal->loaded[i]);
 	}
+	for (i = 0; wal->places != NULL && i < wal->writer.groups_max; i++) {
+		blx__wal_places_finish(&wal->places[i]);
+	}
 	blx__free(wal->loaded);
+	blx__free(wal->places);
 	blx__free(wal->tails);
 	blx__wal_extents_finish(&wal->extents);
 	blx__wal_writer_finish(&wal->writer);

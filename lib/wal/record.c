@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "wal/wal.h"
 
 #include <string.h>
 
@@ -156,6 +157,46 @@ bool blx__wal_find_batch(const uint8_t *data, size_t len, struct blx__wal_batch_
 	return true;
 }
 
+uint64_t blx__wal_record_lsn(const uint8_t *head)
+{
+	return blx__load_u64(head + 8);
+}
+
+void blx__wal_entry_put(const struct blx__wal_entry *entry, uint8_t ret_fixed[BLX__WAL_ENTRY_LEN])
+{
+	uint64_t behind = 1 + entry->index - entry->commit;
+
+	PRE(entry->commit <= entry->index);
+
+	blx__store_u64(ret_fixed, entry->index);
+	blx__store_u64(ret_fixed + 8, entry->term);
+	blx__store_u32(ret_fixed + 16, entry->type);
+	blx__store_u32(
+		ret_fixed + 20, entry->commit != 0 && behind <= UINT32_MAX ? (uint32_t)behind : 0);
+}
+
+bool blx__wal_entry_of(const struct blx__wal_record *record, struct blx__wal_entry *ret_entry)
+{
+	uint64_t index;
+	uint32_t behind;
+
+	if (record->len < BLX__WAL_ENTRY_LEN) {
+		return false;
+	}
+	index = blx__load_u64(record->payload);
+	behind = blx__load_u32(record->payload + 20);
+	if (behind > index) {
+		return false;
+	}
+	*ret_entry = (struct blx__wal_entry){.index = index,
+		.commit = behind != 0 ? 1 + index - behind : 0,
+		.term = blx__load_u64(record->payload + 8),
+		.type = record->payload[16],
+		.data = record->payload + BLX__WAL_ENTRY_LEN,
+		.len = record->len - BLX__WAL_ENTRY_LEN};
+	return true;
+}
+
 bool blx__wal_get_record(struct blx__wal_decoder *decoder, struct blx__wal_record *ret_record)
 {
 	const uint8_t *at = decoder->data + decoder->at;
@@ -173,7 +214,7 @@ bool blx__wal_get_record(struct blx__wal_decoder *decoder, struct blx__wal_recor
 		return false;
 	}
 	crc = blx__crc32c(decoder->chain, at + 4, blx__wal_record_size(record.len) - 4);
-	record.lsn = blx__load_u64(at + 8);
+	record.lsn = blx__wal_record_lsn(at);
 	if (blx__load_u32(at) != crc || record.lsn != decoder->lsn) {
 		return false;
 	}

@@ -46,8 +46,9 @@ enum blx__wal_type {
 /* Lengths of the payloads. If a payload ends with a variable part, the length before that
  * part. */
 /* u32 size, number; u64 seq, salt; u32 records, own crc */
-#define BLX__WAL_BATCH_LEN      32
-#define BLX__WAL_ENTRY_LEN      24 /* u64 index, term; u8 type, zeros */
+#define BLX__WAL_BATCH_LEN 32
+/* u64 index, term; u8 type, zeros; u32 1 + index - commit, or 0 */
+#define BLX__WAL_ENTRY_LEN      24
 #define BLX__WAL_TRUNCATE_LEN   8  /* u64 index */
 #define BLX__WAL_HARD_STATE_LEN 16 /* u64 term, vote */
 #define BLX__WAL_SNAPSHOT_LEN   24 /* u64 index, term, keep_from */
@@ -127,6 +128,16 @@ struct blx__wal_record {
 	const uint8_t *payload; /* borrowed from the decoder's data */
 	size_t len;
 };
+
+/* Returns the number in the head of a record, unchecked. */
+uint64_t blx__wal_record_lsn(const uint8_t *head);
+
+/* Encodes the part of an entry's record that comes before its data. */
+struct blx__wal_entry;
+void blx__wal_entry_put(const struct blx__wal_entry *entry, uint8_t ret_fixed[BLX__WAL_ENTRY_LEN]);
+
+/* Converts a record of an entry. The data is borrowed from it. False: it is malformed. */
+bool blx__wal_entry_of(const struct blx__wal_record *record, struct blx__wal_entry *ret_entry);
 
 /* Decodes one batch. */
 struct blx__wal_decoder {

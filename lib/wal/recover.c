@@ -39,7 +39,8 @@ struct reader {
 	size_t size;
 	struct blx__wal_header header;
 	struct blx__wal_decoder at;
-	uint32_t number; /* of the next batch */
+	uint32_t number;             /* of the next batch */
+	struct blx__wal_place place; /* of the record that is being loaded */
 	blx_error *error;
 };
 
@@ -57,25 +58,27 @@ static int no_memory(const struct reader *reader)
 
 /* ---- records ------------------------------------------------------------- */
 
-static int load_entry(struct blx__wal_group *group, struct blx__wal_loaded *loaded,
-	const struct blx__wal_record *record, uint64_t seq)
+static int load_entry(
+	struct reader *reader, struct blx__wal_group *group, const struct blx__wal_record *record)
 {
+	struct blx__wal_recovery *recovery = reader->recovery;
 	struct blx__wal_entry entry;
 	int rv;
 
-	if (record->len < BLX__WAL_ENTRY_LEN) {
+	if (!blx__wal_entry_of(record, &entry) || entry.index != group->next) {
 		return BLX_ECORRUPT;
 	}
-	entry = (struct blx__wal_entry){.index = blx__load_u64(record->payload),
-		.term = blx__load_u64(record->payload + 8),
-		.type = record->payload[16],
-		.data = record->payload + BLX__WAL_ENTRY_LEN,
-		.len = record->len - BLX__WAL_ENTRY_LEN};
-	if (entry.index != group->next) {
-		return BLX_ECORRUPT;
+	if (recovery->loaded_max != 0 && entry.type == recovery->lazy_type) {
+		recovery->lazy_bytes += entry.len;
+		entry.data = recovery->lazy_bytes <= recovery->loaded_max ? entry.data : NULL;
 	}
-	rv = blx__wal_group_append(group, entry.index, seq);
-	return rv == 0 ? blx__wal_loaded_append(loaded, &entry) : rv;
+	reader->place.len = (uint32_t)entry.len;
+	rv = blx__wal_group_append(group, entry.index, reader->seq);
+	if (rv == 0) {
+		rv = blx__wal_places_add(
+			&recovery->places[record->group], entry.index, &reader->place);
+	}
+	return rv == 0 ? blx__wal_loaded_append(&recovery->loaded[record->group], &entry) : rv;
 }
 
 static int load_truncate(struct blx__wal_group *group, struct blx__wal_loaded *loaded,
@@ -158,7 +161,7 @@ static int load_record(struct reader *reader, const struct blx__wal_record *reco
 	case BLX__WAL_CHECKPOINT:
 		return load_checkpoint(group, loaded, record, reader->seq == recovery->seqs[0]);
 	case BLX__WAL_ENTRY:
-		return load_entry(group, loaded, record, reader->seq);
+		return load_entry(reader, group, record);
 	case BLX__WAL_TRUNCATE:
 		return load_truncate(group, loaded, record);
 	case BLX__WAL_SNAPSHOT:
@@ -185,6 +188,8 @@ static int load_batch(struct reader *reader, struct blx__wal_decoder *first,
 	for (i = 0; i < head->records; i++) {
 		size_t offset = first->at;
 
+		reader->place = (struct blx__wal_place){
+			.seq = reader->seq, .offset = offset, .chain = first->chain};
 		if (!blx__wal_get_record(first, &record)) {
 			IMPOSSIBLE("a record that was valid just now is not");
 		}

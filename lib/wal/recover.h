@@ -4,12 +4,17 @@
 #define BLX_WAL_RECOVER_H
 
 #include "wal/loaded.h"
+#include "wal/places.h"
 #include "wal/writer.h"
 
 struct blx__wal_recovery {
 	struct blx__wal_writer *writer; /* its groups must be empty */
 	struct blx__wal_loaded *loaded; /* one for each group */
-	uint64_t mark; /* the last record that the disk is known to have confirmed */
+	struct blx__wal_places *places; /* one for each group; may also get entries that are gone */
+	uint64_t loaded_max;            /* as in the options of the log */
+	uint8_t lazy_type;
+	uint64_t lazy_bytes; /* of all entries of that type so far */
+	uint64_t mark;       /* the last record that the disk is known to have confirmed */
 	/* The segments on disk, in order; owned by the caller. */
 	const uint64_t *seqs;
 	size_t count;

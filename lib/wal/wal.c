@@ -290,6 +290,35 @@ static void batch_fill(struct blx__wal *wal, bool change)
 	POST(wal->pending_size == 0);
 }
 
+void blx__wal_note_places(struct blx__wal *wal)
+{
+	struct blx__wal_batch *batch = &wal->batch;
+	struct blx__list *link;
+	size_t i;
+
+	blx__list_foreach (link, &batch->ops) {
+		const struct blx__wal_op *op = blx__container_of(link, struct blx__wal_op, link);
+		struct blx__wal_places *places = &wal->places[op->group];
+
+		for (i = 0; batch->code == 0 && i < op->count; i++) {
+			const struct blx__wal_entry *entry = &op->entries[i];
+
+			if (blx__wal_places_add(places, entry->index, &entry->place) != 0) {
+				batch->code = blx__error_set(&batch->error, BLX_ENOMEM,
+					"account for a batch of the log %s: out of memory",
+					wal->dir);
+			}
+		}
+	}
+	/* The groups are as of the end of the batch, so this cannot be done in between. */
+	blx__list_foreach (link, &batch->ops) {
+		unsigned number = blx__container_of(link, struct blx__wal_op, link)->group;
+		const struct blx__wal_group *group = &wal->writer.groups[number];
+
+		blx__wal_places_limit(&wal->places[number], group->first, group->next);
+	}
+}
+
 void blx__wal_account(struct blx__wal *wal)
 {
 	const struct blx__wal_batch *batch = &wal->batch;
@@ -323,9 +352,11 @@ static void on_batch(struct blx__work *work)
 {
 	struct blx__wal *wal = work->data;
 	struct blx__list ops;
-	int code = wal->batch.code;
 	bool changed;
+	int code;
 
+	blx__wal_note_places(wal);
+	code = wal->batch.code;
 	blx__list_init(&ops);
 	blx__list_splice(&ops, &wal->batch.ops);
 	wal->batch_job.busy = false;

@@ -56,6 +56,10 @@ struct blx__wal_opts {
 	/* The log's limit on disk. Segments that are no longer needed are kept for recycling
 	 * up to this limit. 0: ten segments. */
 	uint64_t limit;
+	/* Recovery keeps at most loaded_max bytes of the entries of type lazy_type in memory. The
+	 * later ones have no data; wal/read.h reads it. 0: all entries have their data. */
+	uint64_t loaded_max;
+	uint8_t lazy_type;
 	/* Called once when the log can no longer be written. Never inside a call. */
 	void (*on_fatal)(void *data, const blx_error *error);
 	/* Called when the disk has no space for the next segment (error says how much is
@@ -79,15 +83,26 @@ void blx__wal_close(struct blx__wal *wal, void (*cb)(void *data), void *data);
 /* Closes a log that has nothing pending, without the loop. Blocks. NULL is allowed. */
 void blx__wal_close_sync(struct blx__wal *wal);
 
-/* What recovery found of one group. */
+/* Where the record of an entry lies. */
+struct blx__wal_place {
+	uint64_t seq; /* of the segment */
+	uint64_t offset;
+	uint32_t chain; /* checksum of the record before */
+	uint32_t len;   /* of the entry's data */
+};
+
 struct blx__wal_entry {
 	uint64_t index;
 	uint64_t term;
 	uint8_t type;
-	const void *data; /* borrowed; in struct blx__wal_state owned */
+	const void *data; /* borrowed; in struct blx__wal_state owned, or NULL (loaded_max) */
 	size_t len;
+	/* The entries up to this index were known to be committed. At most index; 0: unknown. */
+	uint64_t commit;
+	struct blx__wal_place place; /* for the log's own use */
 };
 
+/* What recovery found of one group. */
 struct blx__wal_state {
 	uint64_t term;
 	uint64_t vote;

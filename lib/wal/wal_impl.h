@@ -8,6 +8,7 @@
 #include "wal/keeper.h"
 #include "wal/loaded.h"
 #include "wal/mark.h"
+#include "wal/places.h"
 #include "wal/wal.h"
 #include "wal/writer.h"
 
@@ -76,6 +77,9 @@ struct blx__wal {
 	uint64_t *tails;                /* owned; the index of each group's next entry after all
 					 * requests so far */
 	struct blx__wal_loaded *loaded; /* owned; one for each group */
+	struct blx__wal_places *places; /* owned; one for each group, as of the last batch */
+	uint64_t loaded_max;
+	uint8_t lazy_type;
 
 	int code;  /* every later request ends with this code; 0: requests are accepted */
 	bool dead; /* nothing is written any more */
@@ -123,6 +127,9 @@ void blx__wal_space_tell(struct blx__wal *wal);
 
 /* Starts every job that can start. In wal.c. */
 void blx__wal_advance(struct blx__wal *wal);
+
+/* Notes where the batch has put its entries, if it succeeded. It fails if memory is lacking. */
+void blx__wal_note_places(struct blx__wal *wal);
 
 /* Accounts for a batch that succeeded. */
 void blx__wal_account(struct blx__wal *wal);

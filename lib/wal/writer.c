@@ -101,17 +101,21 @@ void blx__wal_batch_add(struct blx__wal_batch *batch, struct blx__wal_op *op)
 
 /* ---- records ------------------------------------------------------------- */
 
-static void put_entries(struct blx__wal_encoder *encoder, const struct blx__wal_op *op)
+/* Notes the place of each entry in the op. The encoder's data goes to the writer's offset. */
+static void put_entries(const struct blx__wal_writer *writer, struct blx__wal_encoder *encoder,
+	struct blx__wal_op *op)
 {
 	size_t i;
 
 	for (i = 0; i < op->count; i++) {
-		const struct blx__wal_entry *entry = &op->entries[i];
-		uint8_t fixed[BLX__WAL_ENTRY_LEN] = {0};
+		struct blx__wal_entry *entry = &op->entries[i];
+		uint8_t fixed[BLX__WAL_ENTRY_LEN];
 
-		blx__store_u64(fixed, entry->index);
-		blx__store_u64(fixed + 8, entry->term);
-		fixed[16] = entry->type;
+		entry->place = (struct blx__wal_place){.seq = writer->current.seq,
+			.offset = writer->offset + encoder->len,
+			.chain = encoder->chain,
+			.len = (uint32_t)entry->len};
+		blx__wal_entry_put(entry, fixed);
 		blx__wal_put_record(encoder, BLX__WAL_ENTRY, op->group,
 			(struct blx__wal_part){fixed, sizeof fixed},
 			(struct blx__wal_part){entry->data, entry->len});
@@ -155,11 +159,12 @@ static void check_hard_state(const struct blx__wal_group *group, const struct bl
 	}
 }
 
-static void put_op(struct blx__wal_encoder *encoder, const struct blx__wal_op *op)
+static void put_op(const struct blx__wal_writer *writer, struct blx__wal_encoder *encoder,
+	struct blx__wal_op *op)
 {
 	switch (op->type) {
 	case BLX__WAL_ENTRY:
-		put_entries(encoder, op);
+		put_entries(writer, encoder, op);
 		break;
 	case BLX__WAL_SNAPSHOT:
 		put_snapshot(encoder, op);
@@ -306,12 +311,12 @@ static size_t encode(
 		}
 	}
 	blx__list_foreach (link, &batch->ops) {
-		const struct blx__wal_op *op = blx__container_of(link, struct blx__wal_op, link);
+		struct blx__wal_op *op = blx__container_of(link, struct blx__wal_op, link);
 
 		if (op->type == BLX__WAL_HARD_STATE) {
 			check_hard_state(&writer->groups[op->group], op);
 		}
-		put_op(&encoder, op);
+		put_op(writer, &encoder, op);
 	}
 	memset(encoder.data + encoder.len, 0, size - encoder.len);
 	POST(encoder.lsn - writer->lsn == head.records);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['record', 'recover', 'wal', 'space', 'crash']
+foreach name : ['read', 'record', 'recover', 'wal', 'space', 'crash']
   test('unit-wal-' + name,
     executable('test-wal-' + name, files('test_' + name + '.c', 'fake.c', 'world.c'),
       include_directories: [inc_public, inc_lib, inc_tests],

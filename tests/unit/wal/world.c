@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "unit/wal/world.h"
 
+#include "wal/read.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,6 +91,8 @@ int world_open(struct world *world, bool create, blx_error *error)
 		.segment_size = world->segment_size,
 		.groups_max = world->groups,
 		.create = create,
+		.loaded_max = world->loaded_max,
+		.lazy_type = LAZY_TYPE,
 		.on_fatal = on_fatal,
 		.on_space = on_space,
 		.data = world};
@@ -335,6 +339,32 @@ static bool entry_equal(const struct blx__wal_entry *entry, uint64_t index, uint
 
 	free(bytes);
 	return equal;
+}
+
+void world_check_reads(const struct world *world)
+{
+	struct blx__wal_read read = {0};
+	blx_error error = BLX_ERROR_INIT;
+	unsigned group;
+
+	for (group = 0; group < world->groups; group++) {
+		const struct model *model = &world->state[group];
+		uint64_t index = model->first;
+		size_t i;
+
+		cr_assert_not(blx__wal_has(world->wal, group, model->first - 1));
+		cr_assert_not(blx__wal_has(world->wal, group, model->next));
+		while (index < model->next) {
+			cr_assert_eq(
+				blx__wal_read_plan(world->wal, group, index, UINT64_MAX, &read), 0);
+			cr_assert_eq(blx__wal_read_run(&read, &error), 0, "%s", error.message);
+			for (i = 0; i < read.count; i++, index++) {
+				cr_assert(entry_equal(&read.entries[i], index, model->ids[index]));
+			}
+		}
+		cr_assert_eq(index, model->next);
+	}
+	blx__wal_read_finish(&read);
 }
 
 static bool state_equal(const struct blx__wal_state *state, const struct model *model)

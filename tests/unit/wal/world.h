@@ -14,6 +14,7 @@
 #define GROUPS     3
 #define DIR        "/data/wal"
 #define MODEL_MAX  4096
+#define LAZY_TYPE  2
 #define FIRST_SEG  DIR "/wal-00000000000000000001.seg"
 #define SECOND_SEG DIR "/wal-00000000000000000002.seg"
 
@@ -51,6 +52,7 @@ struct world {
 	struct fake fake;
 	struct blx__wal *wal;
 	size_t segment_size;
+	uint64_t loaded_max;
 	unsigned groups;
 	uint8_t cluster;
 	uint64_t member;
@@ -93,6 +95,9 @@ void world_random(struct world *world, struct blx__rng *rng);
  * the requests, from those acknowledged on: the model is set to it; else the test fails.
  */
 void world_check(struct world *world);
+
+/* Reads all entries again, which must be those of the model. Nothing may be pending. */
+void world_check_reads(const struct world *world);
 
 struct blx__wal_stats world_stats(const struct world *world);
 uint64_t world_seed(void);
