@@ -29,6 +29,19 @@ void blx__inner_complete(struct raft *raft);
  * the snapshot. */
 raft_term blx__inner_term_of(const struct raft *raft, raft_index index);
 
+/* The entries in memory: a ring of size slots, with count entries from slot front on. */
+struct blx__inner_log {
+	struct raft_entry *entries; /* borrowed until raft is called again */
+	size_t size;
+	size_t front;
+	size_t count;
+	raft_index first; /* of the entry at front, or of the next one if there is none */
+};
+void blx__inner_log(const struct raft *raft, struct blx__inner_log *ret_log);
+
+/* Returns whether a write or a message refers to the data of this entry, which is in the log. */
+bool blx__inner_is_lent(const struct raft *raft, raft_index index);
+
 /* Returns the last entry that a correct raft may have committed. 0.15 only commits entries that
  * are on this disk. */
 raft_index blx__inner_commit_max(struct raft *raft);

@@ -2,6 +2,8 @@
 /* struct raft of libraft 0.15. */
 #include "raft/inner.h"
 
+#include "base/assert.h"
+
 /* From libraft's progress.h, which is not installed. */
 #define PROGRESS_PROBE    0
 #define PROGRESS_SNAPSHOT 2
@@ -48,6 +50,28 @@ raft_term blx__inner_term_of(const struct raft *raft, raft_index index)
 		return 0;
 	}
 	return log->entries[(log->front + (size_t)(index - 1 - log->offset)) % log->size].term;
+}
+
+void blx__inner_log(const struct raft *raft, struct blx__inner_log *ret_log)
+{
+	const struct raft_log *log = &raft->log;
+
+	*ret_log = (struct blx__inner_log){.entries = log->entries,
+		.size = log->size,
+		.front = log->front,
+		.count = log->front <= log->back ? log->back - log->front
+						 : log->size - log->front + log->back,
+		.first = log->offset + 1};
+}
+
+/* The log itself has one reference. A second counter is for an entry of another term. */
+bool blx__inner_is_lent(const struct raft *raft, raft_index index)
+{
+	const struct raft_log *log = &raft->log;
+	const struct raft_entry_ref *ref = &log->refs[(index - 1) % log->refs_size];
+
+	INVARIANT(ref->index == index && ref->count > 0); /* or the layout is another one */
+	return ref->count > 1 || ref->next != NULL;
 }
 
 raft_index blx__inner_commit_max(struct raft *raft)

@@ -30,6 +30,24 @@ struct progress {
 	} snapshot;
 };
 
+/* From libraft's log.h, which is not installed either. */
+struct entry_ref {
+	raft_term term;
+	raft_index index;
+	unsigned short count;
+	struct entry_ref *next;
+};
+
+struct log {
+	struct raft_entry *entries;
+	size_t size;
+	size_t front;
+	size_t back;
+	raft_index offset;
+	struct entry_ref *refs;
+	size_t refs_size;
+};
+
 #define PROGRESS_PROBE    0
 #define PROGRESS_SNAPSHOT 2
 
@@ -140,6 +158,28 @@ raft_term blx__inner_term_of(const struct raft *raft, raft_index index)
 		}
 	}
 	return 0;
+}
+
+void blx__inner_log(const struct raft *raft, struct blx__inner_log *ret_log)
+{
+	const struct log *log = (const void *)raft->legacy.log;
+
+	*ret_log = (struct blx__inner_log){.entries = log->entries,
+		.size = log->size,
+		.front = log->front,
+		.count = log->front <= log->back ? log->back - log->front
+						 : log->size - log->front + log->back,
+		.first = log->offset + 1};
+}
+
+/* The log itself has one reference. A second counter is for an entry of another term. */
+bool blx__inner_is_lent(const struct raft *raft, raft_index index)
+{
+	const struct log *log = (const void *)raft->legacy.log;
+	const struct entry_ref *ref = &log->refs[(index - 1) % log->refs_size];
+
+	INVARIANT(ref->index == index && ref->count > 0); /* or the layout is another one */
+	return ref->count > 1 || ref->next != NULL;
 }
 
 raft_index blx__inner_commit_max(struct raft *raft)

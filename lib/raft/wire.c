@@ -61,6 +61,7 @@ static void put_append_entries(struct blx__buf *buf, const struct raft_append_en
 	for (i = first; i < first + count; i++) {
 		const struct raft_entry *entry = &args->entries[i];
 
+		PRE(entry->buf.base != NULL || entry->buf.len == 0); /* not shed (raft/shed.h) */
 		blx__put_u64(buf, entry->term);
 		blx__put_u8(buf, (uint8_t)entry->type);
 		blx__put_u32(buf, (uint32_t)entry->buf.len);
