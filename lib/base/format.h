@@ -18,6 +18,9 @@
 /* The first version with several groups: machine/ledger.h. */
 #define BLX__FORMAT_GROUPS 3
 
+/* The first version in which the log tells which entries are committed: wal/record.h. */
+#define BLX__FORMAT_COMMIT 3
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -19,6 +19,9 @@
 #define GROWN_MIN     (UINT64_C(32) << 10)
 #define TRAILING_PART 8
 
+/* Applied commands stay in memory up to 1/MEMORY_PART of the limit for a small state. */
+#define MEMORY_PART 4
+
 /* Keep at least as many entries as may be in flight to a follower, however large they are. */
 #define TRAILING_MIN  16
 #define TRAILING_FULL 4
@@ -99,6 +102,11 @@ static uint64_t state_bytes(const struct blx__disk *disk)
 
 	blx__machine_stats_get(disk->group->machine, &stats);
 	return stats.bytes;
+}
+
+uint64_t blx__disk_memory(const struct blx__disk *disk)
+{
+	return shared(disk)->base / MEMORY_PART;
 }
 
 /* ---- snapshots -------------------------------------------------------------- */

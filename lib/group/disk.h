@@ -118,6 +118,9 @@ void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why);
 /* Returns how many entries to keep in the log behind a snapshot. */
 unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries);
 
+/* Returns how many bytes of applied commands a group keeps in memory. */
+uint64_t blx__disk_memory(const struct blx__disk *disk);
+
 /* Removes the reserve. Call from a worker. */
 void blx__disk_reserve_free(const struct blx__group *group);
 

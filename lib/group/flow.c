@@ -2,6 +2,7 @@
 #include "group/flow.h"
 
 #include "base/assert.h"
+#include "raft/shed.h"
 
 unsigned blx__flow_begin(struct blx__flow *flow, const struct raft_append_entries *args)
 {
@@ -26,6 +27,33 @@ bool blx__flow_admits(struct blx__flow *flow, size_t queued, raft_index match)
 	return !flow->is_held;
 }
 
+bool blx__flow_has_shed(const struct raft_append_entries *args)
+{
+	unsigned i;
+
+	for (i = 0; i < args->n_entries; i++) {
+		if (blx__entry_is_shed(&args->entries[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void blx__flow_want(struct blx__flow *flow, const struct raft_append_entries *args, unsigned first)
+{
+	unsigned end = first;
+
+	while (end < args->n_entries && blx__entry_is_shed(&args->entries[end])) {
+		end++;
+	}
+	PRE(end > first);
+
+	flow->is_held = true;
+	flow->wanted = args->prev_log_index + first + 1;
+	flow->wanted_last = args->prev_log_index + end;
+	flow->wanted_commit = args->leader_commit;
+}
+
 unsigned blx__flow_fit(const struct raft_append_entries *args, unsigned first)
 {
 	size_t bytes = 0;
@@ -35,7 +63,8 @@ unsigned blx__flow_fit(const struct raft_append_entries *args, unsigned first)
 
 	for (i = first; i < args->n_entries; i++) {
 		bytes += args->entries[i].buf.len + sizeof args->entries[i];
-		if (bytes > BLX__FLOW_PIECE_BYTES && i > first) {
+		if ((bytes > BLX__FLOW_PIECE_BYTES || blx__entry_is_shed(&args->entries[i])) &&
+			i > first) {
 			break;
 		}
 	}

@@ -8,6 +8,8 @@
  * is far behind never catches up. So entries that are under way are not sent again, and the others
  * wait in the log until the queue has room.
  *
+ * Entries that are only on disk (raft/shed.h) wait in the same way, until they have been read.
+ *
  * Each piece is an AppendEntries that the leader could have sent anyway, so safety does not depend
  * on this state. If the follower has not got what counts as under way, it refuses the next message,
  * and all is sent again. No input or output.
@@ -36,6 +38,11 @@ struct blx__flow {
 	uint64_t refused_ns;  /* when a refusal caused that reset; 0: none did, or it is overcome */
 	bool is_held;         /* further entries wait for room in the queue */
 	uint64_t answered_ns; /* when raft last got an answer while they waited */
+	/* The entries that wait for the disk, and the commit index that raft sent with them. */
+	raft_index wanted; /* 0: none */
+	raft_index wanted_last;
+	raft_index wanted_commit;
+	uint64_t beat_ns; /* when a heartbeat was last sent in their place */
 };
 
 /* Returns how many entries at the start of the message are under way. */
@@ -45,7 +52,14 @@ unsigned blx__flow_begin(struct blx__flow *flow, const struct raft_append_entrie
  * under way gets one piece in any case. match: what the follower has acknowledged. */
 bool blx__flow_admits(struct blx__flow *flow, size_t queued, raft_index match);
 
-/* Returns how many entries from first on make the next piece: at least one. */
+/* Returns whether any entry of the message is shed. */
+bool blx__flow_has_shed(const struct raft_append_entries *args);
+
+/* Notes that the entry first of the message, and the shed ones behind it, wait for the disk. */
+void blx__flow_want(struct blx__flow *flow, const struct raft_append_entries *args, unsigned first);
+
+/* Returns how many entries from first on make the next piece: at least one, and no shed one after
+ * that. */
 unsigned blx__flow_fit(const struct raft_append_entries *args, unsigned first);
 
 /* Notes an answer. After a gap the follower refuses all messages that were under way, but only the

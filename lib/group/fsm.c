@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "group/group.h"
 #include "group/release.h"
-#include "raft/libraft.h"
+#include "raft/shed.h"
 
 #include <string.h>
 
@@ -81,17 +81,14 @@ static int apply_measured(
 	return rv;
 }
 
-static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
+static int apply_command(struct blx__group *group, uint64_t index, const struct raft_buffer *buf)
 {
-	struct blx__group *group = fsm->data;
-	uint64_t index = blx__raft_applied(group->raft) + 1;
 	uint64_t term = blx__guard_term_of(group->guard, index);
 	const char *before = blx__env_does(group->env, "apply");
 	int rv;
 
 	INVARIANT(term != 0); /* the entry is still in the log */
 
-	*result = NULL;
 	blx__group_trace(group, BLX__TRACE_COMMITTED, 0, index, index);
 	rv = apply_measured(group, index, term, buf);
 	(void)blx__env_does(group->env, before);
@@ -106,8 +103,53 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 		return RAFT_SHUTDOWN;
 	}
 	group->log_bytes += buf->len;
-	blx__raft_set_snapshot_due(group->raft, snapshot_is_due(group));
 	return 0;
+}
+
+static int apply_entry(struct blx__group *group, uint64_t index, const struct raft_buffer *buf)
+{
+	struct raft_buffer command;
+	blx_error error;
+
+	blx_error_init(&error);
+	if (blx__io_command(group->io, index, buf, &command, &error) != 0) {
+		blx__group_fail(group, &error);
+		return RAFT_SHUTDOWN;
+	}
+	return apply_command(group, index, &command);
+}
+
+static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
+{
+	struct blx__group *group = fsm->data;
+	uint64_t index = blx__raft_applied(group->raft) + 1;
+	int rv;
+
+	*result = NULL;
+	blx__io_applies(group->io, buf);
+	rv = index > group->replayed ? apply_entry(group, index, buf) : 0;
+	if (rv == 0) {
+		blx__raft_set_snapshot_due(group->raft, snapshot_is_due(group));
+	}
+	return rv;
+}
+
+void blx__fsm_replay(struct blx__group *group)
+{
+	uint64_t last = blx__io_known_commit(group->io);
+	uint64_t index;
+
+	for (index = blx__raft_applied(group->raft) + 1; index <= last && !group->failed; index++) {
+		const struct raft_entry *entry =
+			blx__shed_entry(blx__raft_inner(group->raft), index);
+
+		INVARIANT(entry != NULL); /* an entry tells only of itself and earlier ones */
+		if (entry->type == RAFT_COMMAND) {
+			(void)apply_entry(group, index, &entry->buf); /* a failure ends the group */
+		}
+	}
+	group->replayed = last;
+	blx__io_replayed(group->io);
 }
 
 /* raft calls this after the apply that made a snapshot due, then passes the buffer to
@@ -118,7 +160,8 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	struct blx__group *group = fsm->data;
 	struct blx__image *image;
 
-	if (group->closing || group->failed || !blx__guard_snapshot_ok(group->guard)) {
+	if (group->closing || group->failed || !blx__guard_snapshot_ok(group->guard) ||
+		blx__raft_applied(group->raft) < group->replayed) {
 		return RAFT_BUSY;
 	}
 	image = blx__machine_pin(group->machine);

@@ -139,6 +139,7 @@ int blx__group_begin(struct blx__group *group, blx_error *error)
 	group->raft_started = true;
 	group->leaderless_since_ns = blx__mono_ns(group->env);
 	group->catch_up_index = blx__raft_last(group->raft);
+	blx__fsm_replay(group);
 	return 0;
 }
 

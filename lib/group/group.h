@@ -154,6 +154,7 @@ struct blx__group {
 	bool closing;  /* refuses all requests */
 	bool failed;
 
+	uint64_t replayed;    /* the start has applied the entries up to this one, ahead of raft */
 	uint64_t log_bytes;   /* of entries applied since the last snapshot */
 	unsigned releases;    /* old states that a worker is freeing */
 	unsigned own_writes;  /* own writes under way; own_write.h */
@@ -298,5 +299,9 @@ int64_t blx__group_time_ms(struct blx__group *group);
 /* ---- fsm.c: the raft_fsm ---- */
 
 void blx__fsm_init(struct blx__group *group, struct raft_fsm *ret_fsm);
+
+/* Applies the entries that the log knows to be committed, without waiting for a leader. Blocks.
+ * raft learns later that they are committed, and they are then skipped. */
+void blx__fsm_replay(struct blx__group *group);
 
 #endif

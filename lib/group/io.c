@@ -54,6 +54,7 @@ static void on_tick(struct blx__timer *timer)
 		io->tick_cb(&io->io);
 	}
 	if (!io->closed) {
+		blx__io_shed(io);
 		tick_next(io);
 	}
 }
@@ -365,6 +366,7 @@ void blx__io_destroy(struct blx__io *io)
 
 	blx__io_sent_free(io);
 	blx__io_install_destroy(io);
+	blx__io_reread_finish(io);
 	blx__io_snapshot_finish(&io->snapshot);
 	blx__image_unref(io->given);
 	blx__image_unref(io->fetched);

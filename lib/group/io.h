@@ -63,6 +63,19 @@ struct blx__image;
 int blx__io_image_take(struct blx__io *io, const struct raft_buffer *data,
 	struct blx__image **ret_image, blx_error *error);
 
+/* Call once for each command that raft applies. Older ones then leave the memory (raft/shed.h). */
+void blx__io_applies(struct blx__io *io, const struct raft_buffer *buf);
+
+/* Returns up to which index the log was known to be committed at the start. The start must apply
+ * these entries, because their data may be only on disk. It then calls blx__io_replayed(). */
+uint64_t blx__io_known_commit(const struct blx__io *io);
+void blx__io_replayed(struct blx__io *io);
+
+/* Returns the command of an entry that was not applied yet, borrowed until the next call. Blocks
+ * only at the start. */
+int blx__io_command(struct blx__io *io, uint64_t index, const struct raft_buffer *buf,
+	struct raft_buffer *ret_command, blx_error *error);
+
 /* Keeps the image for raft's next snapshot_put. Takes ownership. */
 void blx__io_image_give(struct blx__io *io, struct blx__image *image);
 

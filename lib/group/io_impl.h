@@ -11,9 +11,11 @@
 #include "raft/members.h"
 #include "group/io_meta.h"
 #include "raft/libraft.h"
+#include "raft/shed.h"
 #include "raft/vouch.h"
 #include "snapshot/manifest.h"
 #include "sys/env.h"
+#include "wal/read.h"
 #include "wal/wal.h"
 
 #include <stdatomic.h>
@@ -31,6 +33,7 @@ struct blx__io_snapshot {
 };
 
 struct blx__install;
+struct blx__reread;
 
 struct blx__io {
 	struct raft_io io; /* impl is this struct */
@@ -76,6 +79,12 @@ struct blx__io {
 	} told[BLX__MEMBERS_MAX];
 	struct blx__post notice_post;
 
+	struct blx__shed shed;
+	raft_index known_commit;     /* as the log told at the start */
+	struct blx__wal_read replay; /* commands that the start has read */
+	struct blx__reread *reread;  /* the read for followers; frees itself; NULL: none */
+	unsigned reread_turn;        /* counts through told */
+
 	struct blx__vouch vouch;
 	uint64_t warned_ns;  /* that a member is believed unchecked; 0: never */
 	raft_term held_term; /* the last one in which this leader ignored a greater term, */
@@ -116,6 +125,20 @@ bool blx__io_take_answer(
 void blx__io_sent_run(struct blx__post *post);
 void blx__io_sent_free(struct blx__io *io);
 void blx__io_notices_run(struct blx__post *post);
+
+/* Sends entries to the followers that wait for the one at index first. entries is NULL if they
+ * could not be read. */
+void blx__io_send_reread(
+	struct blx__io *io, raft_index first, struct raft_entry *entries, unsigned count);
+
+/* In io_reread.c. Frees the data of old commands. */
+void blx__io_shed(struct blx__io *io);
+/* Reads the data that recovery has left on disk, except for entries that are known to be committed.
+ * Blocks. */
+int blx__io_load_uncommitted(struct blx__io *io, struct blx__wal_state *state);
+/* Begins to read what a follower waits for, unless a read is under way. */
+void blx__io_reread_next(struct blx__io *io);
+void blx__io_reread_finish(struct blx__io *io);
 
 /* In io_log.c. */
 int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,

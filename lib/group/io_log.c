@@ -3,9 +3,11 @@
 #include "group/io_impl.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/log_event.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "group/version.h"
 
 #include <string.h>
 
@@ -52,6 +54,21 @@ static void on_appended(struct blx__wal_req *req, int status)
 	blx__group_changed(io->group);
 }
 
+/* Returns up to which index the log on disk is committed, once it has this last entry. The guard
+ * may have held the entry back while raft replaced it, and then raft knows nothing about that log.
+ * Otherwise both logs are the same up to the entry (dissertation, figure 3.2). */
+static uint64_t commit_with(const struct blx__io *io, uint64_t index, uint64_t term)
+{
+	struct blx__group *group = io->group;
+	uint64_t commit = blx__raft_committed(group->raft);
+
+	if (blx__guard_term_of(group->guard, index) != term ||
+		blx__group_version(group) < BLX__FORMAT_COMMIT) {
+		return 0;
+	}
+	return commit < index ? commit : index;
+}
+
 int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,
 	const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
 {
@@ -77,6 +94,7 @@ int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,
 			.data = entries[i].buf.base,
 			.len = entries[i].buf.len};
 	}
+	records[n - 1].commit = commit_with(io, records[n - 1].index, records[n - 1].term);
 	*append = (struct append){
 		.io = io, .outer = req, .first = io->next_index, .last = io->next_index + n - 1};
 	append->req.cb = on_appended;
@@ -209,7 +227,8 @@ int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 /* ---- loading ------------------------------------------------------------- */
 
 /* Gives the entries to raft, with their data: the heap of raft is that of this library
- * (raft/heap.h), and a large log is not copied. */
+ * (raft/heap.h), and a large log is not copied. Commands that recovery has left on disk are shed
+ * (raft/shed.h). */
 static int entries_to_raft(const struct blx__wal_state *state, struct raft_entry **ret_entries)
 {
 	struct raft_entry *entries = raft_calloc(state->count, sizeof *entries);
@@ -226,13 +245,17 @@ static int entries_to_raft(const struct blx__wal_state *state, struct raft_entry
 		entries[i] = (struct raft_entry){.term = record->term,
 			.type = record->type,
 			.buf = {.base = (void *)(uintptr_t)record->data, .len = record->len}};
+		if (record->data == NULL) {
+			entries[i].buf.len = BLX__SHED_LEN;
+			POST(blx__entry_is_shed(&entries[i]));
+		}
 		record->data = NULL;
 	}
 	*ret_entries = entries;
 	return 0;
 }
 
-static int load_state(struct blx__io *io, const struct blx__wal_state *state,
+static int load_state(struct blx__io *io, struct blx__wal_state *state,
 	struct raft_snapshot **snapshot, struct raft_entry *entries[])
 {
 	int rv = 0;
@@ -247,6 +270,9 @@ static int load_state(struct blx__io *io, const struct blx__wal_state *state,
 		if (rv == 0) {
 			rv = blx__io_snapshot_to_raft(io, snapshot);
 		}
+	}
+	if (rv == 0) {
+		rv = raft_status(blx__io_load_uncommitted(io, state));
 	}
 	return rv == 0 && state->count > 0 ? entries_to_raft(state, entries) : rv;
 }

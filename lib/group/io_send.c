@@ -108,16 +108,24 @@ static int send_entries(
 	return blx__peers_send_frame(io->group->peers, message->server_id, &frame);
 }
 
-/* Returns the follower's slot, or a free one. NULL: all slots are in use. */
+/* Returns the follower's slot, or a free one. If all are in use, takes that of a former member.
+ * NULL: there is none either. */
 static struct blx__io_told *told_of(struct blx__io *io, raft_id id)
 {
+	size_t count = sizeof io->told / sizeof io->told[0];
 	size_t i;
 
 	PRE(id != 0); /* marks a free slot */
 
-	for (i = 0; i < sizeof io->told / sizeof io->told[0]; i++) {
+	for (i = 0; i < count; i++) {
 		if (io->told[i].id == id || io->told[i].id == 0) {
 			io->told[i].id = id;
+			return &io->told[i];
+		}
+	}
+	for (i = 0; i < count; i++) {
+		if (blx__members_find(&io->group->members, io->told[i].id) == NULL) {
+			io->told[i] = (struct blx__io_told){.id = id};
 			return &io->told[i];
 		}
 	}
@@ -204,6 +212,27 @@ static int send_all(struct blx__io *io, const struct raft_message *message)
 	return rv;
 }
 
+/* The follower hears its leader while the disk reads. Each answer makes raft offer the entries
+ * again, so only one offer in a heartbeat is passed on. */
+static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
+	struct blx__flow *flow)
+{
+	uint64_t now = blx__mono_ns(io->group->env);
+	int rv = 0;
+
+	if (flow->beat_ns == 0 ||
+		now - flow->beat_ns >= (uint64_t)io->group->opts.heartbeat_ms * BLX__NS_PER_MS) {
+		rv = send_entries(io, message, first, 0);
+		flow->beat_ns = now;
+	}
+	if (rv != 0) {
+		return rv; /* nothing is read for a follower that is away */
+	}
+	blx__flow_want(flow, &message->append_entries, first);
+	blx__io_reread_next(io);
+	return BLX_EBUSY;
+}
+
 /* Sends the entries that the flow admits. BLX_EBUSY: some are held. raft then offers them again
  * after the follower's next answer. */
 static int send_flow(struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
@@ -213,6 +242,11 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 	uint64_t match = blx__raft_match(group->raft, message->server_id);
 	unsigned first = blx__flow_begin(flow, args);
 
+	if (flow->wanted > match && flow->wanted <= args->prev_log_index) {
+		flow->is_held = true;
+		return BLX_EBUSY; /* libraft 0.22 runs ahead of what waits for the disk */
+	}
+	flow->wanted = 0;
 	if (first == args->n_entries) {
 		return send_entries(io, message, first, 0); /* asks whether they have arrived */
 	}
@@ -224,6 +258,9 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 			    flow, blx__peers_queued(group->peers, message->server_id), match)) {
 			return BLX_EBUSY;
 		}
+		if (blx__entry_is_shed(&args->entries[first])) {
+			return wait_for_disk(io, message, first, flow);
+		}
 		rv = send_entries(io, message, first, count);
 		if (rv != 0) {
 			return rv;
@@ -232,6 +269,67 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 		flow->sent = args->prev_log_index + first;
 	}
 	return 0;
+}
+
+/* Sends all entries, however long the queue is. */
+static int send_pieces(
+	struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
+{
+	const struct raft_append_entries *args = &message->append_entries;
+	unsigned first = 0;
+	int rv = 0;
+
+	while (rv == 0 && first < args->n_entries) {
+		unsigned count = blx__flow_fit(args, first);
+
+		rv = send_entries(io, message, first, count);
+		first += count;
+	}
+	flow->sent = args->prev_log_index + first;
+	return rv;
+}
+
+/* The message is a part of one that raft has sent in this term, so it is only late. */
+static void send_reread(
+	struct blx__io *io, struct blx__io_told *told, struct raft_entry *entries, unsigned count)
+{
+	struct blx__group *group = io->group;
+	struct blx__flow *flow = &told->flow;
+	struct raft_message message = {.type = RAFT_IO_APPEND_ENTRIES, .server_id = told->id};
+	struct raft_append_entries *args = &message.append_entries;
+	uint64_t wanted = flow->wanted_last - flow->wanted + 1;
+
+	args->term = flow->term;
+	args->prev_log_index = flow->wanted - 1;
+	args->prev_log_term = blx__guard_term_of(group->guard, args->prev_log_index);
+	args->leader_commit = flow->wanted_commit;
+	args->entries = entries;
+	args->n_entries = wanted < count ? (unsigned)wanted : count;
+	flow->wanted = 0;
+	if (entries == NULL || args->prev_log_term == 0) {
+		return; /* raft offers them again, or its snapshot */
+	}
+	if (send_pieces(io, &message, flow) != 0) {
+		blx__flow_reset(flow);
+	} else if (flow->sent < flow->wanted_last &&
+		   blx__peers_queued(group->peers, told->id) < BLX__FLOW_QUEUE_MAX) {
+		flow->wanted = flow->sent + 1;
+	}
+}
+
+void blx__io_send_reread(
+	struct blx__io *io, raft_index first, struct raft_entry *entries, unsigned count)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof io->told / sizeof io->told[0]; i++) {
+		const struct blx__flow *flow = &io->told[i].flow;
+
+		if (flow->wanted == first && flow->term == blx__raft_term(io->group->raft)) {
+			send_reread(io, &io->told[i], entries, count);
+		}
+	}
+	encoded_drop(io);
 }
 
 /* A near follower whose queue is much longer than all entries under way is slow or stopped. */
@@ -248,10 +346,11 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 	int rv;
 
 	if (told != NULL && args->n_entries > 0 &&
-		(told->flow.is_held || needs_flow(io, message->server_id))) {
+		(told->flow.is_held || needs_flow(io, message->server_id) ||
+			blx__flow_has_shed(args))) {
 		rv = send_flow(io, message, &told->flow);
 	} else {
-		rv = send_all(io, message);
+		rv = told != NULL || !blx__flow_has_shed(args) ? send_all(io, message) : BLX_EBUSY;
 	}
 	if (rv == BLX_ECONNECT && told != NULL) {
 		blx__flow_reset(&told->flow);

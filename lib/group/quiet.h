@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Snapshots while nothing is written. libraft keeps all entries since the last snapshot in memory,
- * up to the size of the state. Under load a snapshot is due only after as much was written as it
- * takes to write it. While nothing is written, a snapshot delays nobody, so a much shorter log
- * triggers one, and the memory is free again.
+ * Snapshots while nothing is written. A start applies all entries since the last snapshot, which
+ * takes longer than loading them from one. Under load a snapshot is due only after as much was
+ * written as it takes to write it. While nothing is written, a snapshot delays nobody, so a much
+ * shorter log triggers one.
  */
 #ifndef BLX_GROUP_QUIET_H
 #define BLX_GROUP_QUIET_H

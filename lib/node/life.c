@@ -194,6 +194,8 @@ static int open_wal(struct blx__node *node, blx_error *error)
 		.segment_size = (size_t)node->group->opts.segment_bytes,
 		.member_id = node->identity.id,
 		.groups_max = BLX__GROUPS_MAX,
+		.loaded_max = blx__disk_memory(&node->group->disk),
+		.lazy_type = BLX__RAFT_ENTRY_COMMAND,
 		.on_fatal = on_wal_fatal,
 		.on_space = on_wal_space,
 		.data = node,

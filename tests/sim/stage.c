@@ -7,6 +7,7 @@
 #include "sim/memory.h"
 #include "mutate.h"
 #include "raft/conf.h"
+#include "raft/shed.h"
 #include "node/impl.h"
 #include "group/io_impl.h"
 #include "tenants.h"
@@ -594,6 +595,30 @@ static bool do_log(struct sim_stage *stage, char **words)
 		(words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes) / stats.limit);
 }
 
+/* memory MEMBER: are commands of its log only on disk, and are the others few? */
+static bool do_memory(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	const struct raft_entry *entry;
+	struct blx__group *group;
+	uint64_t index;
+	uint64_t bytes = 0;
+	bool has_shed = false;
+
+	if (!is_there(stage, member)) {
+		return false;
+	}
+	group = member->node->group;
+	index = blx__raft_last(group->raft);
+	while ((entry = blx__shed_entry(blx__raft_inner(group->raft), index--)) != NULL) {
+		has_shed |= blx__entry_is_shed(entry);
+		bytes += entry->type == RAFT_COMMAND && !blx__entry_is_shed(entry) ? entry->buf.len
+										   : 0;
+	}
+	return answer(stage, "%s only on disk, %s in memory", has_shed ? "some" : "none",
+		bytes <= blx__disk_memory(&group->disk) ? "little" : "much");
+}
+
 /* fetched MEMBER: has it installed a snapshot in this run? */
 static bool do_fetched(struct sim_stage *stage, char **words)
 {
@@ -675,7 +700,7 @@ static const struct {
 	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
 	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
 	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
-	{"forge", 5, do_forge}};
+	{"forge", 5, do_forge}, {"memory", 2, do_memory}};
 
 #define WORDS_MAX 5
 

@@ -3,6 +3,7 @@
 #include "support/test.h"
 
 #include "group/flow.h"
+#include "raft/shed.h"
 
 static struct raft_append_entries message(raft_term term, raft_index prev, unsigned count)
 {
@@ -84,4 +85,31 @@ Test(flow, a_piece_is_short_but_has_an_entry)
 	cr_assert_eq(blx__flow_fit(&args, 0), 2);
 	cr_assert_eq(blx__flow_fit(&args, 2), 1);
 	cr_assert_eq(blx__flow_fit(&args, 3), 1);
+}
+
+Test(flow, a_piece_ends_before_entries_that_wait_for_the_disk)
+{
+	struct raft_entry entries[6];
+	struct raft_append_entries args = message(2, 10, 6);
+	struct blx__flow flow = {.term = 2};
+	unsigned i;
+
+	for (i = 0; i < 6; i++) {
+		entries[i] = (struct raft_entry){.type = RAFT_COMMAND, .buf.len = 64};
+	}
+	entries[1] = (struct raft_entry){.type = RAFT_BARRIER, .buf.len = BLX__SHED_LEN};
+	args.entries = entries;
+	args.leader_commit = 15;
+	cr_assert_not(blx__flow_has_shed(&args));
+	entries[2].buf.len = BLX__SHED_LEN;
+	entries[3].buf.len = BLX__SHED_LEN;
+
+	cr_assert(blx__flow_has_shed(&args));
+	cr_assert_eq(blx__flow_fit(&args, 0), 2);
+	blx__flow_want(&flow, &args, 2);
+	cr_assert_eq(flow.wanted, 13);
+	cr_assert_eq(flow.wanted_last, 14);
+	cr_assert_eq(flow.wanted_commit, 15);
+	answer(&flow, 12, 10, 1);
+	cr_assert_eq(flow.wanted, 0, "the follower lacks earlier entries");
 }
