@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/mem.h"
 
+#include "base/pool.h"
+
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +40,7 @@ static struct blx__allocator current = {
 void blx__allocator_set(const struct blx__allocator *allocator)
 {
 	current = allocator != NULL ? *allocator : libc_allocator;
+	blx__pool_set_on(allocator == NULL && blx__pool_is_default());
 }
 
 void *blx__malloc(size_t size)
