@@ -27,8 +27,11 @@
 #define READS     500000 /* in a round; the keys of fewer would stay in the cache */
 #define ROUNDS    5
 
-/* By then a member that is not written to has taken a snapshot, and freed its copy of the log. */
+/* By then a member that is not written to has taken a snapshot. */
 #define REST_S 12
+
+/* By then its worker has freed what was deleted. */
+#define FREED_S 1
 
 static char data_dir[400];
 static blx_node *node;
@@ -231,8 +234,10 @@ static void bench_delete(unsigned keys)
 		longest = began > longest ? began : longest;
 	}
 	printf("{\"what\":\"delete subtrees\",\"keys\":%u,\"transactions\":%u,\"longest_ms\":%.1f,"
-	       "\"cpu_ms\":%.0f}\n",
+	       "\"cpu_ms\":%.0f",
 		keys, dirs, (double)longest / 1e6, (double)(bench_cpu_ns() - cpu) / 1e6);
+	(void)sleep(FREED_S);
+	printf(",\"resident_mb\":%.0f}\n", resident_mb());
 }
 
 int main(int argc, char **argv)

@@ -58,6 +58,7 @@ def measure_member(bench, keys):
             bench.add(f"{keys:,} keys: a dependent load in as much memory", "ns", line["miss_ns"])
         elif line["what"] == "delete subtrees":
             bench.add(f"{keys:,} keys: longest delete of 8000", "ms", line["longest_ms"])
+            bench.add(f"{keys:,} keys: memory after all are deleted", "MB", line["resident_mb"])
 
 
 def run(bench):

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/pool.h"
 #include "base/wide.h"
 
 #include <string.h>
@@ -19,20 +20,24 @@ struct blx__item *blx__item_create_of(const struct blx__item_parts *parts)
 {
 	size_t value_at = parts->key_len;
 	size_t keep_at = value_at + parts->value_len;
+	size_t size = sizeof(struct blx__item) + keep_at + parts->keep_len;
 	struct blx__item *item;
+	bool is_pooled = false;
 
 	PRE(parts->key_len <= BLX__KEY_LEN_MAX);
 	PRE(parts->value_len <= UINT32_MAX);
-	PRE(parts->keep_len <= UINT32_MAX);
+	PRE(parts->keep_len <= INT32_MAX);
 
-	item = blx__malloc(sizeof *item + keep_at + parts->keep_len);
+	/* An item without a key is a value that a client got, and belongs to no store. */
+	item = parts->key_len > 0 ? blx__pool_alloc(size, &is_pooled) : blx__malloc(size);
 	if (item == NULL) {
 		return NULL;
 	}
 	*item = (struct blx__item){.refs = 1,
 		.key_len = (uint32_t)parts->key_len,
 		.value_len = (uint32_t)parts->value_len,
-		.keep_len = (uint32_t)parts->keep_len};
+		.keep_len = (uint32_t)parts->keep_len & INT32_MAX,
+		.is_pooled = is_pooled};
 	copy(item->bytes, parts->key, parts->key_len);
 	copy(item->bytes + value_at, parts->value, parts->value_len);
 	copy(item->bytes + keep_at, parts->keep, parts->keep_len);
@@ -61,7 +66,7 @@ void blx__item_unref(struct blx__item *item)
 
 	PRE(refs > 0);
 	if (refs == 1) {
-		blx__free(item);
+		blx__pool_free(item, item->is_pooled);
 	}
 }
 

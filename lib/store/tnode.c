@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
-#include "base/mem.h"
+#include "base/pool.h"
 #include "base/prefetch.h"
 
 #include <string.h>
@@ -11,7 +11,8 @@
 struct blx__tree *blx__tnode_create(bool leaf)
 {
 	size_t children = leaf ? 0 : BLX__TREE_FANOUT * sizeof(struct blx__tree *);
-	struct blx__tree *node = blx__malloc(sizeof *node + children);
+	bool is_pooled;
+	struct blx__tree *node = blx__pool_alloc(sizeof *node + children, &is_pooled);
 
 	if (node != NULL) {
 		node->refs = 1;
@@ -19,11 +20,19 @@ struct blx__tree *blx__tnode_create(bool leaf)
 		node->skip = 0;
 		node->latest = 0;
 		node->leaf = leaf;
+		node->is_pooled = is_pooled;
 		node->items = 0;
 		node->bytes = 0;
 		node->hash = 0;
 	}
 	return node;
+}
+
+void blx__tnode_free(struct blx__tree *node)
+{
+	if (node != NULL) {
+		blx__pool_free(node, node->is_pooled);
+	}
 }
 
 static struct blx__tree *node_copy(const struct blx__tree *from)

@@ -29,6 +29,7 @@ struct blx__tree {
 	uint16_t skip;
 	uint16_t latest; /* place of the latest new entry; only a hint where to split */
 	bool leaf;
+	bool is_pooled; /* base/pool.h */
 	uint64_t items; /* sums over everything below the node */
 	uint64_t bytes;
 	uint64_t hash;
@@ -38,6 +39,9 @@ struct blx__tree {
 };
 
 struct blx__tree *blx__tnode_create(bool leaf);
+
+/* Frees the node alone, whatever it refers to. NULL is allowed. */
+void blx__tnode_free(struct blx__tree *node);
 
 /* Makes *slot a node that may be changed. Copies it if it is shared. BLX_ENOMEM. */
 int blx__tnode_own(struct blx__tree **slot);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/assert.h"
-#include "base/mem.h"
 #include "base/prefetch.h"
 #include "store/tnode.h"
 
@@ -48,7 +47,7 @@ void blx__tree_unref(struct blx__tree *tree)
 			blx__tree_unref(tree->children[i]); /* at most BLX__TREE_DEPTH_MAX deep */
 		}
 	}
-	blx__free(tree);
+	blx__tnode_free(tree);
 }
 
 uint64_t blx__tree_count(const struct blx__tree *tree)
@@ -66,6 +65,18 @@ uint64_t blx__tree_hash(const struct blx__tree *tree)
 	return tree->hash;
 }
 
+/* Returns the child, and begins to load all of it. The sums mostly show whether it has children. */
+static inline const struct blx__tree *child_fetched(const struct blx__tree *node, unsigned i)
+{
+	const struct blx__tree *child = node->children[i];
+
+	blx__prefetch(child, sizeof *child + BLX__CACHE_LINE);
+	if (node->items > (uint64_t)node->count * BLX__TREE_FANOUT) {
+		blx__prefetch(child->children, BLX__TREE_FANOUT * sizeof child->children[0]);
+	}
+	return child;
+}
+
 struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key, size_t key_len)
 {
 	struct blx__tree_search search = {.key = key, .key_len = key_len};
@@ -73,8 +84,7 @@ struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key
 	unsigned i;
 
 	while (!tree->leaf) {
-		tree = tree->children[blx__tnode_child(tree, &search)];
-		blx__prefetch(tree, sizeof *tree);
+		tree = child_fetched(tree, blx__tnode_child(tree, &search));
 	}
 	/* Does not compare the key with the prefix of the leaf, because it is compared with the
 	 * whole key of the item. */
@@ -213,7 +223,7 @@ static int split_root(struct blx__tree **tree, const struct blx__tree_search *se
 	blx__tnode_retag(root);
 	rv = split_child(root, 0, search);
 	if (rv != 0) {
-		blx__free(root);
+		blx__tnode_free(root);
 		return rv;
 	}
 	blx__tnode_resum(root);

@@ -25,7 +25,8 @@ struct blx__item {
 	_Atomic uint32_t refs;
 	uint32_t key_len;
 	uint32_t value_len;
-	uint32_t keep_len;
+	uint32_t keep_len : 31;
+	bool is_pooled : 1; /* base/pool.h */
 	uint64_t create_revision;
 	uint64_t mod_revision;
 	uint64_t version;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/assert.h"
-#include "base/mem.h"
 #include "store/tnode.h"
 
 /* Entries in a node that is built. The room left over is for keys that come later, and for the
@@ -43,7 +42,7 @@ static int make_room(struct blx__tree_build *build, unsigned level)
 	} else {
 		rv = make_room(build, level + 1);
 		if (rv != 0) {
-			blx__free(node);
+			blx__tnode_free(node);
 			return rv;
 		}
 		attach(build->last[level + 1], build->last[level]);
