@@ -301,6 +301,9 @@ static int part_add(struct part *part, sqlite3_stmt *stmt)
 					 : blx__image_item_create(&loader->info.meta, &item,
 						   &part->items[part->done]);
 	}
+	if (rv == BLX_OK && part->items != NULL) {
+		part->items[part->done]->hash = blx__item_hash(part->items[part->done]);
+	}
 	return rv != BLX_OK ? add_failed(loader, rv, "kv", part->first + part->done + 1)
 			    : count_row(loader, ++part->done);
 }
@@ -382,7 +385,7 @@ static int load_items_split(struct loader *loader)
 	blx_error error = BLX_ERROR_INIT;
 	struct loader second = {
 		.ctl = &ctl, .path = loader->path, .info = loader->info, .error = &error};
-	struct part low = {.loader = loader, .count = loader->info.items * 3 / 5};
+	struct part low = {.loader = loader, .count = loader->info.items * 5 / 9};
 	struct part high = {
 		.loader = &second, .first = low.count, .count = loader->info.items - low.count};
 

@@ -66,7 +66,10 @@ int blx__tree_build_add(struct blx__tree_build *build, struct blx__item *item)
 		PRE(blx__key_compare(before->bytes, before->key_len, item->bytes, item->key_len) <
 			0);
 	}
-	blx__item_set_hash(item);
+	if (item->hash ==
+		0) { /* or the thread that made it has set it, while it was in the cache */
+		blx__item_set_hash(item);
+	}
 	leaf->keys[leaf->count++] = item;
 	leaf->items++;
 	leaf->bytes += blx__item_bytes(item);
