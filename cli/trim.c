@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 /* Time without a write before memory is returned. By then the library has usually taken a snapshot
- * and freed its copy of the log. The snapshot may take longer, so further attempts follow, each
+ * and freed the entries before it. The snapshot may take longer, so further attempts follow, each
  * after twice the time. */
 #define QUIET_MS     15000
 #define QUIET_MAX_MS 240000

@@ -117,6 +117,7 @@ int blx__group_open(struct blx__group *group, blx_error *error)
 int blx__group_begin(struct blx__group *group, blx_error *error)
 {
 	const blx_error *why = blx__io_load_error(group->io);
+	uint64_t began_ms = blx__mono_ms(group->env);
 	int rv;
 
 	PRE(group->raft_inited);
@@ -137,9 +138,10 @@ int blx__group_begin(struct blx__group *group, blx_error *error)
 			group->identity->name, group->data_dir, blx__raft_text(rv));
 	}
 	group->raft_started = true;
-	group->leaderless_since_ns = blx__mono_ns(group->env);
 	group->catch_up_index = blx__raft_last(group->raft);
 	blx__fsm_replay(group);
+	group->leaderless_since_ns = blx__mono_ns(group->env);
+	blx__guard_count_start(group->guard, blx__mono_ms(group->env) - began_ms);
 	return 0;
 }
 

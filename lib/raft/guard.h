@@ -147,6 +147,9 @@ void blx__guard_stop(struct blx__guard *guard);
  * blx__guard_next_tick_ms() then. */
 void blx__guard_leader_gone(struct blx__guard *guard, uint64_t id);
 
+/* Call at the end of a start that took so long. */
+void blx__guard_count_start(struct blx__guard *guard, uint64_t took_ms);
+
 /* Sets the round trip to the farthest voter. 0: all are near. */
 void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms);
 

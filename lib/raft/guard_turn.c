@@ -17,6 +17,8 @@
  *   sends it late. In a quiet cluster it is due a heartbeat after the last one, under load sooner.
  * - Time in which this process itself was held up is not silence of the others, whose messages wait
  *   in the socket. That holds for a leader, too. It would step down each time.
+ * - A long start counts as waiting for a leader, except for two heartbeats in which the member can
+ *   hear one. Members that restart together would otherwise wait once more after they have loaded.
  *
  * These are only times, on which the safety of Raft does not depend (dissertation 3.9). If an
  * election fails, libraft's random times apply.
@@ -156,6 +158,23 @@ void blx__guard_turn_hear(struct blx__guard *guard, raft_id leader, raft_term te
 	guard->turn.leader = leader;
 	guard->turn.term = term;
 	guard->turn.is_gone = false;
+}
+
+void blx__guard_count_start(struct blx__guard *guard, uint64_t took_ms)
+{
+	struct raft *raft = guard->raft;
+	raft_time rest_ms = 2 * (raft_time)guard->opts.turn_ms;
+	raft_time now = now_of(guard);
+	raft_time timeout_ms;
+
+	if (raft->state != RAFT_FOLLOWER || rest_ms == 0 || took_ms <= rest_ms) {
+		return;
+	}
+	timeout_ms = raft->follower_state.randomized_election_timeout;
+	raft->follower_state.randomized_election_timeout =
+		(unsigned)(timeout_ms > took_ms + rest_ms ? timeout_ms - took_ms : rest_ms);
+	raft->election_timer_start = now;
+	guard->turn.ticked_ms = now;
 }
 
 void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms)

@@ -181,3 +181,33 @@ Test(guard_turn, the_next_tick_is_when_a_member_stands)
 	cr_assert_eq(blx__guard_next_tick_ms(guard, 100), RAFT_SIM_HEARTBEAT_MS / 4);
 	end(sim);
 }
+
+Test(guard_turn, a_long_start_counts_as_waiting_for_a_leader)
+{
+	struct raft_sim *sim = begin(3);
+
+	raft_sim_crash(sim, 1);
+	raft_sim_crash(sim, 2);
+	raft_sim_crash(sim, 3);
+	raft_sim_start(sim, 2);
+	raft_sim_start(sim, 3);
+	blx__guard_count_start(sim->member[2].guard, 2 * RAFT_SIM_NEVER_MS);
+	raft_sim_run(sim, RAFT_SIM_HEARTBEAT_MS);
+	cr_assert_eq(raft_sim_leader(sim), 0);
+	raft_sim_run(sim, RAFT_SIM_HEARTBEAT_MS + ELECTION_MS);
+	cr_assert_eq(raft_sim_leader(sim), 2);
+	end(sim);
+}
+
+Test(guard_turn, a_member_does_not_depose_its_leader_after_a_long_start)
+{
+	struct raft_sim *sim = begin(3);
+
+	raft_sim_crash(sim, 2);
+	raft_sim_cut(sim, 1, 2, true);
+	raft_sim_start(sim, 2);
+	blx__guard_count_start(sim->member[2].guard, 2 * RAFT_SIM_NEVER_MS);
+	raft_sim_run(sim, 3 * RAFT_SIM_ELECTION_MS);
+	cr_assert_eq(raft_sim_leader(sim), 1);
+	end(sim);
+}
