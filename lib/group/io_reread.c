@@ -36,6 +36,7 @@ static int replay_read(struct blx__io *io, uint64_t index, const struct blx__wal
 	int rv = 0;
 
 	if (index < read->first || index - read->first >= read->count) {
+		read->is_cached = true;
 		rv = blx__wal_read_plan(group->wal, group->number, index, UINT64_MAX, read);
 		rv = rv == 0 ? blx__wal_read_run(read, error)
 			     : blx__error_set(error, rv, "read entry %llu from the log in %s: %s",

@@ -74,13 +74,14 @@ struct span {
 static int read_span(struct blx__wal_read *read, struct span *span, blx_error *error)
 {
 	const struct blx__files_ops *ops = read->files->ops;
+	unsigned flags = BLX__OPEN_READ | (read->is_cached ? 0 : BLX__OPEN_DIRECT);
 	struct blx__file *file;
 	int rv;
 
 	if (blx__wal_mem_reserve(&read->mem, span->len) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", read->path);
 	}
-	rv = ops->open(read->files, read->path, BLX__OPEN_READ | BLX__OPEN_DIRECT, &file, error);
+	rv = ops->open(read->files, read->path, flags, &file, error);
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? BLX_ECORRUPT : BLX_EBUSY;
 	}

@@ -19,6 +19,7 @@
 struct blx__wal_read {
 	const struct blx__files *files; /* borrowed */
 	char *path;                     /* owned */
+	bool is_cached; /* set by the caller: uses the page cache, which recovery has filled */
 	unsigned group;
 	uint64_t first; /* index */
 	size_t count;

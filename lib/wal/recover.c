@@ -219,14 +219,24 @@ static int load_batch(struct reader *reader, struct blx__wal_decoder *first,
 
 /* ---- segments ------------------------------------------------------------ */
 
+/* Entries that stay on disk are read again soon, so their segments go through the page cache. The
+ * newest two do not, because the log writes to them next, and writes bypass it. */
+static bool is_read_again(const struct reader *reader)
+{
+	const struct blx__wal_recovery *recovery = reader->recovery;
+
+	return recovery->lazy_bytes > recovery->loaded_max &&
+	       reader->seq + 2 <= recovery->seqs[recovery->count - 1];
+}
+
 static int read_segment(struct reader *reader)
 {
 	const struct blx__files *files = reader->recovery->writer->env->files;
 	struct blx__file *file;
 	uint64_t size = 0;
 	size_t len = 0;
-	int rv = files->ops->open(
-		files, reader->path, BLX__OPEN_READ | BLX__OPEN_DIRECT, &file, reader->error);
+	unsigned flags = BLX__OPEN_READ | (is_read_again(reader) ? 0 : BLX__OPEN_DIRECT);
+	int rv = files->ops->open(files, reader->path, flags, &file, reader->error);
 
 	if (rv != 0) {
 		return rv;
