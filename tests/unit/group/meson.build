@@ -14,7 +14,7 @@ test('unit-group-joins',
   suite: 'unit', timeout: 120)
 io_link_args = []
 foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'io_believes',
-  'peers_send_frame']
+  'peers_send_frame', 'guard_term_of', 'group_version', 'wal_append']
   io_link_args += '-Wl,--wrap=blx__' + name
 endforeach
 test('unit-group-io',

@@ -2,6 +2,8 @@
 /* Requests of a leader at a follower. The test plays raft, which answers each request at once. */
 #include "support/test.h"
 
+#include "base/format.h"
+#include "base/mem.h"
 #include "group/group.h"
 #include "group/io_impl.h"
 #include "raft/wire.h"
@@ -18,7 +20,10 @@ static struct {
 	struct raft_append_entries got[4];
 	struct raft_io_send sends[4];
 	unsigned got_count;
-	unsigned answers; /* that have left */
+	unsigned answers;   /* that have left */
+	raft_term log_term; /* of all entries in raft's log */
+	uint32_t version;
+	uint64_t written_commit;
 } world;
 
 /* ---- what io.c asks of the rest ---- */
@@ -60,6 +65,28 @@ int __wrap_blx__peers_send_frame(void *peers, uint64_t id, const struct blx__fra
 	cr_assert_eq(id, LEADER);
 	world.answers++;
 	return 0;
+}
+
+uint64_t __wrap_blx__guard_term_of(const struct blx__guard *guard, uint64_t index);
+uint32_t __wrap_blx__group_version(struct blx__group *group);
+void __wrap_blx__wal_append(struct blx__wal *wal, struct blx__wal_req *req, unsigned group,
+	const struct blx__wal_entry *entries, size_t n);
+
+uint64_t __wrap_blx__guard_term_of(const struct blx__guard *guard, uint64_t index)
+{
+	return world.log_term;
+}
+
+uint32_t __wrap_blx__group_version(struct blx__group *group)
+{
+	return world.version;
+}
+
+void __wrap_blx__wal_append(struct blx__wal *wal, struct blx__wal_req *req, unsigned group,
+	const struct blx__wal_entry *entries, size_t n)
+{
+	world.written_commit = entries[n - 1].commit;
+	blx__free(req->data);
 }
 
 static uint64_t mono_ns(struct blx__env *env)
@@ -157,4 +184,26 @@ Test(io, other_requests_reach_raft_once, .init = begin, .fini = end)
 
 	cr_assert_eq(world.got_count, 3);
 	cr_assert_eq(world.answers, 3);
+}
+
+/* Writes the entries 10 and 11, of term 2. Returns the commit index that goes with them. */
+static uint64_t commit_written(uint64_t committed, raft_term log_term, uint32_t version)
+{
+	const struct raft_entry entries[2] = {{.term = 2}, {.term = 2}};
+	struct raft_io_append req;
+
+	world.committed = committed;
+	world.log_term = log_term;
+	world.version = version;
+	world.io->next_index = 10;
+	cr_assert_eq(blx__io_append(blx__io_raft(world.io), &req, entries, 2, NULL), 0);
+	return world.written_commit;
+}
+
+Test(io, a_write_tells_only_what_is_committed_of_the_log_on_disk, .init = begin, .fini = end)
+{
+	cr_assert_eq(commit_written(8, 2, BLX__FORMAT_COMMIT), 8);
+	cr_assert_eq(commit_written(20, 2, BLX__FORMAT_COMMIT), 11);
+	cr_assert_eq(commit_written(20, 3, BLX__FORMAT_COMMIT), 0, "raft has replaced them");
+	cr_assert_eq(commit_written(8, 2, BLX__FORMAT_COMMIT - 1), 0);
 }
