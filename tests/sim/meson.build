@@ -7,7 +7,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
-  'blx__record_decode', 'blx__plan_pilot',
+  'blx__db_open_write', 'blx__db_exec', 'blx__db_close', 'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
@@ -20,7 +20,7 @@ sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
-    'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'piloted.c', 'plan.c',
+    'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c',
@@ -42,6 +42,13 @@ foreach name, sources : {
       link_with: sim_libs + [lib_test_support], dependencies: sim_deps + [dep_criterion]),
     suite: 'unit')
 endforeach
+
+test('sim-kept-db',
+  executable('test-sim-kept-db', files('kept_db.c', 'test_kept_db.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_args: '-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_close',
+    link_with: [snapshot_fixture] + sim_libs + [lib_test_support], dependencies: sim_deps + [dep_criterion]),
+  suite: 'unit')
 
 # A sanitizer makes each run several times as long, and finds in some dozens what it will: a run is
 # one thread, so that there is least for the one of threads to find. Whether planted faults are
