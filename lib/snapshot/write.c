@@ -108,7 +108,7 @@ static int write_schema(struct writer *writer)
 	size_t i;
 	int rv;
 
-	(void)snprintf(sql, sizeof sql, "PRAGMA application_id=%d; PRAGMA user_version=%d; BEGIN",
+	(void)snprintf(sql, sizeof sql, "BEGIN; PRAGMA application_id=%d; PRAGMA user_version=%d",
 		BLX__SNAPSHOT_APPLICATION_ID, BLX__SNAPSHOT_FORMAT);
 	rv = blx__db_exec(&writer->db, sql, writer->error);
 	for (i = 0; rv == BLX_OK && i < BLX__DB_TABLES_COUNT; i++) {
