@@ -230,5 +230,6 @@ int command_glance(size_t count, char **words, struct glance *ret_glance)
 		ret_glance->is_wrong = ret_glance->wanting == NULL;
 	}
 	ret_glance->ended = line.ended;
+	ret_glance->asks_help = line.help;
 	return 0;
 }

@@ -13,6 +13,7 @@ struct glance {
 	struct ctx ctx;            /* the noun, the verb and the arguments; prints no errors */
 	bool ended;                /* "--" was seen */
 	const struct opt *wanting; /* the last word is this option, without its value */
+	bool asks_help;            /* the verb would not run */
 	bool is_wrong;             /* the rest of the line was not read */
 };
 

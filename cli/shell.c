@@ -16,7 +16,8 @@
 #include <unistd.h>
 
 /* The options of the shell that its lines inherit. */
-static const char *const inherited[] = {"output", "timeout", "socket", "credentials", "zone"};
+static const char *const inherited[] = {
+	"output", "timeout", "socket", "credentials", "other-credentials", "zone"};
 
 #define INHERITED (sizeof inherited / sizeof inherited[0])
 
@@ -38,8 +39,9 @@ static bool needs_process(const struct ctx *line)
 {
 	return line->verb != NULL &&
 	       ((line->verb->flags & (VERB_MEMBER | VERB_HERE | VERB_LONG)) != VERB_MEMBER ||
-		       names_member(line) || opt_flag(&line->args, "zone") ||
-		       opt_flag(&line->args, "wait") || opt_flag(&line->args, "wait-ready"));
+		       names_member(line) || opt_flag(&line->args, "other-credentials") ||
+		       opt_flag(&line->args, "zone") || opt_flag(&line->args, "wait") ||
+		       opt_flag(&line->args, "wait-ready"));
 }
 
 static bool inherits(const struct ctx *line, const char *name)
@@ -76,7 +78,7 @@ static int spawn(const struct ctx *ctx, char **argv)
 static int run_command(const struct ctx *ctx, const struct ctx *line, const struct words *words)
 {
 	char **argv = calloc(words->count + 2 * INHERITED + 2, sizeof *argv);
-	char names[INHERITED][16];
+	char names[INHERITED][sizeof "--other-credentials"];
 	char program[] = "blixard";
 	size_t argc = 0;
 	size_t i;
@@ -102,10 +104,8 @@ static int run_command(const struct ctx *ctx, const struct ctx *line, const stru
 	return rv;
 }
 
-static int run_words(struct shell *shell, struct words *words)
+static int run_words(struct shell *shell, const struct words *words)
 {
-	static char help[] = "--help";
-	bool asks_help = strcmp(words->at[0], "help") == 0;
 	struct glance glance;
 	int rv;
 
@@ -114,18 +114,10 @@ static int run_words(struct shell *shell, struct words *words)
 		return shell->has_ended ? EXIT_OK
 					: fail_usage(shell->ctx, "exit takes no argument");
 	}
-	if (asks_help) {
-		memmove(words->at, words->at + 1, (words->count - 1) * sizeof *words->at);
-		words->at[words->count - 1] = help;
-	}
 	if (command_glance(words->count, words->at, &glance) != 0) {
 		return fail_with(shell->ctx, BLX_ENOMEM, "read the line");
 	}
-	if (glance.ctx.verb == NULL || opt_flag(&glance.ctx.args, "help")) {
-		rv = run_command(shell->ctx, &glance.ctx, words);
-	} else if (asks_help) { /* "--" or an option has taken --help, so the command would run */
-		rv = fail_usage(shell->ctx, "help takes only the name of a command");
-	} else if (glance.ctx.verb == shell->ctx->verb) {
+	if (glance.ctx.verb == shell->ctx->verb && !glance.asks_help) {
 		rv = fail_usage(shell->ctx, "a shell cannot run another one");
 	} else {
 		rv = run_command(shell->ctx, &glance.ctx, words);

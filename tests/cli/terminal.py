@@ -111,6 +111,11 @@ class Terminals(WithMember):
             self.assertEqual(self.blixard("help", *words).out, self.blixard(*words, "--help").out)
         self.blixard("kv", "get", "/helped", code=4)
 
+    def test_help_in_the_shell_is_that_of_the_command(self):
+        for line in ("help", "help shell", "-o json help shell", "help kv put /helped 1 --"):
+            self.assertEqual(self.blixard("shell", stdin=line).out, self.blixard(*line.split()).out)
+        self.blixard("kv", "get", "/helped", code=4)
+
     def test_a_script_keeps_its_one_connection(self):
         socket = self.env["BLIXARD_SOCKET"]
         self.addCleanup(shutil.move, f"{socket}.away", socket)
@@ -128,7 +133,7 @@ class Terminals(WithMember):
         self.assertIn("line 1 has exit code 4", self.blixard("shell", stdin=script, code=4).err)
         self.blixard("kv", "get", "/later", code=4)
         self.assertEqual(self.json("shell", "--keep-going", stdin=script, code=4)["path"], "/later")
-        for line in ("kv put /x", "kv put /x 'open", "kv put /x a\0b", "shell", "help kv put /x --"):
+        for line in ("kv put /x", "kv put /x 'open", "kv put /x a\0b", "shell"):
             self.blixard("shell", stdin=f"{line}\nkv put /x 1\n", code=2)
         self.blixard("kv", "get", "/x", code=4)
 

@@ -44,6 +44,16 @@ expect 0 "" as alice lock mine -- true
 expect 0 "1" as alice --socket "tls://${at[b]}" kv get /app/x --consistent
 expect 0 "alice" on a client ls
 
+echo "-- a line of the shell that gets a process has the credentials of both clusters"
+cp "$dir/alice.cred" "$dir/second.cred"
+in_shell() { printf '%s\n' "$@" | as alice --other-credentials "$dir/second.cred" shell; }
+expect 0 "1" in_shell "kv get /app/x --wait-ready"
+in_shell "lock gone -- rm $dir/second.cred" "kv get /app/x --wait-ready" 2>"$dir/shell.err" &&
+	fail "a line did not read the second credentials"
+grep -q second.cred "$dir/shell.err" || fail "the line failed for another reason: $(cat "$dir/shell.err")"
+as alice shell <<<"kv get /app/x --other-credentials $dir/second.cred" 2>/dev/null &&
+	fail "a line with its own second credentials used the connection of the shell"
+
 echo "-- more clients than a host has places for handshakes all come in"
 stop b
 stop c
