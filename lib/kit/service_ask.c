@@ -16,6 +16,7 @@
 #include "plan/place.h"
 
 #include <blixard/placement.h>
+#include <blixard/region.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,13 +24,17 @@
 /* The records of any other cluster name nodes that run nothing, or those of its source. */
 static int check_primary(blx_client *client, uint32_t timeout_ms, blx_error *error)
 {
+	blx_error why = BLX_ERROR_INIT;
 	char *text = NULL;
-	int rv = blx_status(client, timeout_ms, &text, error);
+	int rv = blx_region_status(client, timeout_ms, &text, &why);
 	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
-	const char *role =
-		json_string_value(json_object_get(json_object_get(status, "region"), "role"));
+	const char *role = json_string_value(json_object_get(status, "role"));
 
-	if (rv == 0 && status == NULL) {
+	if (rv == BLX_ENOSYS) { /* a member that knows no regions cannot follow one */
+		rv = 0;
+	} else if (rv != 0) {
+		blx__error_copy(error, &why);
+	} else if (status == NULL) {
 		rv = blx__error_set(
 			error, BLX_ENOMEM, "check the node of a service: out of memory");
 	} else if (role != NULL && strcmp(role, "primary") != 0) {
@@ -47,6 +52,7 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 	BLX__ENTER(error);
 
 	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	uint64_t until_ns = blx__until_ns(timeout_ms);
 	bool is;
 	int rv;
 
@@ -66,7 +72,7 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 	}
 	is = strcmp(service->node, node) == 0;
 	blx__record_clear(BLX_RECORD_SERVICE, service);
-	rv = is ? check_primary(client, timeout_ms, error) : 0;
+	rv = is ? check_primary(client, blx__left_ms(until_ns), error) : 0;
 	if (rv == 0) {
 		*ret_is = is;
 	}

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services by the client's calls: what they write, and what they say when they cannot. */
 #include "base/mem.h"
+#include "client/client.h"
 #include "kit/load.h"
 #include "one.h"
 #include "support/test.h"
 
+#include <blixard/region.h>
 #include <blixard/service.h>
 #include <blixard/txn.h>
 #include <blixard/watch.h>
@@ -352,6 +354,63 @@ Test(service, one_is_not_wanted_where_no_node_is, .init = begin, .fini = end)
 	says(BLX_ENOENT, "web: there is no node nope");
 	get("web");
 	cr_assert_eq(service.wanted, BLX_SERVICE_STOPPED);
+}
+
+static struct {
+	const struct blx__client_ops *real;
+	struct blx__client_ops ops;
+	unsigned op; /* of the last request */
+	uint32_t timeout_ms;
+	int refusal; /* of the request for the region */
+} spy;
+
+static int spy_submit(blx_client *client, struct blx__request *request, blx_error *error)
+{
+	spy.op = request->op;
+	spy.timeout_ms = request->timeout_ms;
+	if (request->op == BLX__OP_REGION && spy.refusal != 0) {
+		return blx__error_set(error, spy.refusal, "refused by the test");
+	}
+	return spy.real->submit(client, request, error);
+}
+
+static int is_on_with(int refusal, int *ret_is)
+{
+	int rv;
+
+	spy.real = one.client->ops;
+	spy.ops = *spy.real;
+	spy.ops.submit = spy_submit;
+	spy.refusal = refusal;
+	one.client->ops = &spy.ops;
+	rv = blx_service_is_on(one.client, "web", "a", ONE_LONG_MS, ret_is, &one.error);
+	one.client->ops = spy.real;
+	return rv;
+}
+
+Test(service, a_yes_asks_only_for_the_region_in_the_time_that_is_left, .init = begin, .fini = end)
+{
+	int is = 0;
+
+	runs_on("a");
+	cr_assert_eq(is_on_with(BLX_EPERM, &is), BLX_EPERM);
+	cr_assert_eq(is, 0);
+	cr_assert_eq(is_on_with(BLX_ENOSYS, &is), 0);
+	cr_assert_eq(is, 1);
+	cr_assert_eq(is_on_with(0, &is), 0);
+	cr_assert_eq(spy.op, BLX__OP_REGION);
+	cr_assert_lt(spy.timeout_ms, ONE_LONG_MS);
+}
+
+Test(service, a_demoted_cluster_never_says_yes, .init = begin, .fini = end)
+{
+	int is = 0;
+
+	runs_on("a");
+	cr_assert_eq(
+		blx_region_demote(one.client, ONE_LONG_MS, &one.error), 0, "%s", one.error.message);
+	cr_assert_eq(is_on_with(0, &is), BLX_EREADONLY);
+	cr_assert_eq(is, 0);
 }
 
 Test(service, a_migration_is_begun_once_it_can_be, .init = begin, .fini = end)
