@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
-fuzz_names = ['agentd', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
+fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
   'token', 'txnfile', 'wal', 'wire']
 fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/wal/fake.c',
-  '../../cli/config.c', '../../cli/near.c', '../../cli/opt.c', '../../cli/txn_file.c')
+  '../../cli/config.c', '../../cli/near.c', '../../cli/opt.c', '../../cli/txn_file.c',
+  '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/words.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_host, lib_client, lib_group,
+fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_host, lib_kit, lib_api, lib_client, lib_group,
   lib_net, lib_raft, lib_snapshot, lib_wal, lib_watch,
   lib_plan, lib_machine, lib_request,
   lib_rpc, lib_sys, lib_record, lib_store, lib_base]

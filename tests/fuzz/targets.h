@@ -6,6 +6,7 @@
 #include "fuzz.h"
 
 extern const struct fuzz_target fuzz_agentd;   /* messages of blixard-agentd */
+extern const struct fuzz_target fuzz_clifile;  /* input of "kv import", "apply" and "shell" */
 extern const struct fuzz_target fuzz_command;  /* entries of the log, applied to a machine */
 extern const struct fuzz_target fuzz_conn;     /* frames on a connection */
 extern const struct fuzz_target fuzz_hello;    /* hello and welcome */

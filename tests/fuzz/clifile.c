@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Texts that the command reads: u8 which reader (enum reader), then the text. */
+#include "targets.h"
+
+#include "desired.h"
+#include "import_file.h"
+#include "words.h"
+
+#include <blixard/blixard.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum reader { IMPORT, IMPORT_BELOW, APPLY, SHELL, READERS };
+
+/* ---- kv import ---- */
+
+static void check_entry(const struct import_file *file, size_t at, const char *prefix)
+{
+	const struct import_entry *entry = &file->entries[at];
+	size_t i;
+
+	FUZZ_ALWAYS(strncmp(entry->path, prefix, strlen(prefix)) == 0);
+	FUZZ_ALWAYS(entry->path[strlen(prefix)] == '/' && strlen(entry->path) <= BLX_PATH_LEN_MAX);
+	FUZZ_ALWAYS(entry->value[entry->len] == '\0' && entry->line >= 1);
+	for (i = 0; i < at; i++) {
+		FUZZ_ALWAYS(strcmp(file->entries[i].path, entry->path) != 0);
+		FUZZ_ALWAYS(file->entries[i].line <= entry->line);
+	}
+}
+
+static void run_import(const char *text, size_t len, const char *prefix)
+{
+	char fault[IMPORT_FAULT_SIZE] = "";
+	struct import_file file;
+	size_t filled = 0;
+	size_t i;
+
+	if (import_file_parse(text, len, prefix, &file, fault) != 0) {
+		FUZZ_ALWAYS(strncmp(fault, "line ", 5) == 0);
+		FUZZ_ALWAYS(file.count == 0 && file.entries == NULL);
+		return;
+	}
+	for (i = 0; i < file.count; i++) {
+		check_entry(&file, i, prefix);
+		filled += file.entries[i].len > 0;
+	}
+	FUZZ_ALWAYS(filled == file.filled);
+	import_file_finish(&file);
+}
+
+/* ---- apply ---- */
+
+/* The result is a valid file itself, and means the same. */
+static void run_apply(const char *text, size_t len)
+{
+	char fault[DESIRED_FAULT_SIZE] = "";
+	json_t *desired = NULL;
+	json_t *again = NULL;
+	int rv = desired_parse(text, len, &desired, fault);
+	char *dump;
+
+	if (rv != 0) {
+		FUZZ_HOLDS(fault[0] != '\0' && rv != BLX_ENOMEM);
+		return;
+	}
+	dump = json_dumps(desired, JSON_COMPACT);
+	FUZZ_HOLDS(dump != NULL && desired_parse(dump, strlen(dump), &again, fault) == 0);
+	FUZZ_HOLDS(json_equal(desired, again));
+	free(dump);
+	json_decref(again);
+	json_decref(desired);
+}
+
+/* ---- shell ---- */
+
+/* Completion escapes a word, and the shell must read it back. */
+static void check_word(const char *word, char quote)
+{
+	char *escaped = words_escape(word, quote);
+	char *line = calloc(1, strlen(escaped) + 3);
+	char quotes[] = {quote, '\0'};
+	struct words words;
+
+	(void)stpcpy(stpcpy(stpcpy(line, quotes), escaped), quotes);
+	FUZZ_ALWAYS(words_split(line, &words) == 0);
+	FUZZ_ALWAYS(words.count == 1 && strcmp(words.at[0], word) == 0);
+	FUZZ_ALWAYS(words.quote == 0 && !words.is_escaped && !words.is_comment);
+	words_finish(&words);
+	free(line);
+	free(escaped);
+}
+
+static void run_shell(const char *text, size_t len)
+{
+	char *line = strndup(text, len);
+	struct words words;
+	size_t i;
+
+	FUZZ_ALWAYS(line != NULL && words_split(line, &words) == 0);
+	FUZZ_ALWAYS(words.at[words.count] == NULL);
+	FUZZ_ALWAYS(words.is_in_word || (words.quote == 0 && !words.is_escaped));
+	for (i = 0; i < words.count; i++) {
+		check_word(words.at[i], '\'');
+		check_word(words.at[i], '"');
+		if (words.at[i][0] != '\0') {
+			check_word(words.at[i], 0);
+		}
+	}
+	words_finish(&words);
+	free(line);
+}
+
+/* The command leaves jansson with the C library's allocator, and frees its texts with free(). */
+static void run(const uint8_t *data, size_t len)
+{
+	enum reader reader = len > 0 ? (enum reader)(data[0] % READERS) : READERS;
+	json_malloc_t allocate;
+	json_free_t release;
+
+	json_get_alloc_funcs(&allocate, &release);
+	json_set_alloc_funcs(malloc, free);
+	if (reader == APPLY) {
+		run_apply((const char *)data + 1, len - 1);
+	} else if (reader == SHELL) {
+		run_shell((const char *)data + 1, len - 1);
+	} else if (reader != READERS) {
+		run_import((const char *)data + 1, len - 1, reader == IMPORT ? "" : "/below");
+	}
+	json_set_alloc_funcs(allocate, release);
+}
+
+static void seed_text(const char *name, enum reader reader, const char *text)
+{
+	struct blx__buf buf;
+
+	blx__buf_init(&buf);
+	blx__buf_append(&buf, &(uint8_t){(uint8_t)reader}, 1);
+	blx__buf_append(&buf, text, strlen(text));
+	fuzz_seed_buf(name, &buf);
+}
+
+static void seed(void)
+{
+	seed_text("export", IMPORT,
+		"\xef\xbb\xbf{\"path\":\"/a%FF\",\"value\":\"1\",\"revision\":3}\n"
+		"{\"path\":\"/b\",\"value_base64\":\"AP8=\"}\n");
+	seed_text("etcd", IMPORT,
+		"{\"header\":{},\"kvs\":[{\"key\":\"L2EvLmI=\",\"value\":\"eA==\",\"lease\":7},"
+		"{\"key\":\"ZC8=\"}],\"count\":2,\"more\":false}");
+	seed_text("consul", IMPORT_BELOW,
+		"[{\"key\":\":a/*%\",\"flags\":1,\"value\":\"eHl6\"},\n"
+		"{\"key\":\"b\",\"flags\":0,\"value\":\"\"}]");
+	seed_text("services", APPLY,
+		"{\"settings\":{\"quota.keys\":5,\"a\":null,\"b\":\"x\"},\"services\":{\"web\":{"
+		"\"wanted\":\"Running\",\"command\":[\"/bin/true\"],\"cpu\":1,\"shared\":true,"
+		"\"constraints\":[]}}}");
+	seed_text("vms", APPLY,
+		"{\"vms\":{\"guest\":{\"wanted\":\"Stopped\",\"memory\":512,\"disks\":[{\"path\":"
+		"\"/d\",\"shared\":true}],\"networks\":[{\"vlan\":7,\"tap\":\"t0\"}]}}}");
+	seed_text("words", SHELL, "kv put /a\\ b 'c \"d'\"e\\\"\\f!$\" '' # rest");
+	seed_text("open", SHELL, "kv get \"/a\\");
+}
+
+const struct fuzz_target fuzz_clifile = {
+	.name = "clifile", .run = run, .seed = seed, .len_max = 2048};
