@@ -5,9 +5,9 @@
  *
  * The connection has a file in memory with empty tables, the blank. For each snapshot, the member's
  * new file takes the place of that file, and pages that it lacks are read from the blank. SQLite
- * sees a file that another process has changed, drops its cache, and keeps the schema. All rows
- * still go through the library and SQLite, and all pages go to the member's disk, in order.
- * mutate.h says how the calls come here.
+ * sees a file that another process has changed, drops its cache, and keeps the schema and the
+ * statements. All rows still go through the library and SQLite, and all pages go to the member's
+ * disk, in order. mutate.h says how the calls come here.
  */
 #include "base/assert.h"
 #include "sim/memory.h"
@@ -18,12 +18,20 @@
 /* One of this many snapshots gets its own connection, so that faults still meet the set-up. */
 #define OWN_EVERY 32
 
+#define STMTS_MAX 8
+
 int __real_blx__db_open_write(struct blx__db *db, const char *path,
 	const struct blx__snapshot_ctl *ctl, blx_error *error);
 int __wrap_blx__db_open_write(struct blx__db *db, const char *path,
 	const struct blx__snapshot_ctl *ctl, blx_error *error);
 int __real_blx__db_exec(struct blx__db *db, const char *sql, blx_error *error);
 int __wrap_blx__db_exec(struct blx__db *db, const char *sql, blx_error *error);
+int __real_blx__db_prepare(
+	struct blx__db *db, const char *sql, sqlite3_stmt **ret_stmt, blx_error *error);
+int __wrap_blx__db_prepare(
+	struct blx__db *db, const char *sql, sqlite3_stmt **ret_stmt, blx_error *error);
+int __real_sqlite3_finalize(sqlite3_stmt *stmt);
+int __wrap_sqlite3_finalize(sqlite3_stmt *stmt);
 int __real_blx__db_close(struct blx__db *db, blx_error *error);
 int __wrap_blx__db_close(struct blx__db *db, blx_error *error);
 
@@ -36,6 +44,8 @@ static struct {
 	struct blx__file *file; /* owned; of the user */
 	uint64_t written;       /* the length of that file */
 	unsigned snapshots;
+	sqlite3_stmt *stmts[STMTS_MAX]; /* owned */
+	unsigned stmts_count;
 } kept;
 
 /* ---- the file that the connection sees ---- */
@@ -155,6 +165,14 @@ static void kept_open(void)
 	INVARIANT(rv == 0);
 }
 
+static void kept_close(void)
+{
+	while (kept.stmts_count > 0) {
+		(void)__real_sqlite3_finalize(kept.stmts[--kept.stmts_count]);
+	}
+	(void)__real_blx__db_close(&kept.db, NULL);
+}
+
 int __wrap_blx__db_open_write(
 	struct blx__db *db, const char *path, const struct blx__snapshot_ctl *ctl, blx_error *error)
 {
@@ -191,6 +209,35 @@ int __wrap_blx__db_exec(struct blx__db *db, const char *sql, blx_error *error)
 	return __real_blx__db_exec(db, sql, error);
 }
 
+int __wrap_blx__db_prepare(
+	struct blx__db *db, const char *sql, sqlite3_stmt **ret_stmt, blx_error *error)
+{
+	unsigned i;
+	int rv;
+
+	for (i = 0; db == kept.user && i < kept.stmts_count; i++) {
+		if (strcmp(sqlite3_sql(kept.stmts[i]), sql) == 0) {
+			*ret_stmt = kept.stmts[i];
+			return 0;
+		}
+	}
+	rv = __real_blx__db_prepare(db, sql, ret_stmt, error);
+	if (rv == 0 && db == kept.user) {
+		INVARIANT(kept.stmts_count < STMTS_MAX);
+		kept.stmts[kept.stmts_count++] = *ret_stmt;
+	}
+	return rv;
+}
+
+int __wrap_sqlite3_finalize(sqlite3_stmt *stmt)
+{
+	if (stmt == NULL || sqlite3_db_handle(stmt) != kept.db.handle) {
+		return __real_sqlite3_finalize(stmt);
+	}
+	(void)sqlite3_reset(stmt);
+	return sqlite3_clear_bindings(stmt);
+}
+
 int __wrap_blx__db_close(struct blx__db *db, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -199,8 +246,7 @@ int __wrap_blx__db_close(struct blx__db *db, blx_error *error)
 		return __real_blx__db_close(db, error);
 	}
 	if (db->vfs.error.code != 0 || !sqlite3_get_autocommit(db->handle)) {
-		(void)__real_blx__db_close(
-			&kept.db, NULL); /* without a journal, it cannot roll back */
+		kept_close(); /* without a journal, it cannot roll back */
 	} else {
 		(void)write_blank_until(kept.blank_len, &why); /* the error is in the vfs */
 	}

@@ -7,12 +7,14 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
-  'blx__db_open_write', 'blx__db_exec', 'blx__db_close', 'blx__record_decode', 'blx__plan_pilot',
+  'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin']
-sim_link_args = []
+kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
+  '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
+sim_link_args = kept_db_link_args
 foreach name : sim_taps
   sim_link_args += '-Wl,--wrap=' + name
 endforeach
@@ -46,7 +48,7 @@ endforeach
 test('sim-kept-db',
   executable('test-sim-kept-db', files('kept_db.c', 'test_kept_db.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_args: '-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_close',
+    link_args: kept_db_link_args,
     link_with: [snapshot_fixture] + sim_libs + [lib_test_support], dependencies: sim_deps + [dep_criterion]),
   suite: 'unit')
 
