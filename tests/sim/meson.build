@@ -172,7 +172,7 @@ if plain
       'keep-departed': ['is no member', '1..300', '--services'],
       'take-node': ['is started on', '1..300', '--services'],
       'forget-lease': ['is started on', '1..300', '--services'],
-      'forget-left': ['runs 2 times', '1190..4000', '--services'],
+      'forget-left': ['runs 2 times', '1480..4000', '--services'],
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],
