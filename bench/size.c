@@ -30,8 +30,8 @@
 /* By then a member that is not written to has taken a snapshot. */
 #define REST_S 12
 
-/* By then its worker has freed what was deleted. */
-#define FREED_S 1
+/* A snapshot that began before a delete holds its values. It writes more keys than this. */
+#define SNAPSHOT_KEYS_PER_S 100000
 
 static char data_dir[400];
 static blx_node *node;
@@ -236,7 +236,7 @@ static void bench_delete(unsigned keys)
 	printf("{\"what\":\"delete subtrees\",\"keys\":%u,\"transactions\":%u,\"longest_ms\":%.1f,"
 	       "\"cpu_ms\":%.0f",
 		keys, dirs, (double)longest / 1e6, (double)(bench_cpu_ns() - cpu) / 1e6);
-	(void)sleep(FREED_S);
+	(void)sleep(keys / SNAPSHOT_KEYS_PER_S);
 	printf(",\"resident_mb\":%.0f}\n", resident_mb());
 }
 
