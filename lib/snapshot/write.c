@@ -18,11 +18,26 @@
 /* Rows between two reports of progress. */
 #define ROWS_PER_PROGRESS 16384
 
+/* SQLite keeps its place in the table during a statement, so many rows in one take half the time.
+ */
+#define ROWS_PER_INSERT 16
+#define KV_COLUMNS      6
+#define KV_INSERT       "INSERT OR FAIL INTO kv VALUES"
+#define KV_ROW          "(?, ?, ?, ?, ?, ?)"
+#define KV_ROWS_4       KV_ROW "," KV_ROW "," KV_ROW "," KV_ROW
+#define KV_ROWS_16      KV_ROWS_4 "," KV_ROWS_4 "," KV_ROWS_4 "," KV_ROWS_4
+
+/* For fewer rows it takes longer to prepare that statement than it saves. */
+#define MANY_ROWS_MIN 256
+
+_Static_assert(ROWS_PER_CHECK % ROWS_PER_INSERT == 0, "each check follows an insert");
+
 struct writer {
 	const struct blx__snapshot_write_opts *opts;
 	struct blx__snapshot_info info; /* borrows the members of opts */
 	struct blx__db db;
 	sqlite3_stmt *stmt; /* owned; the current insert statement */
+	uint64_t many; /* so many items, from the first on, are inserted ROWS_PER_INSERT at once */
 	uint64_t due;
 	blx_error *error;
 };
@@ -58,24 +73,50 @@ static void bind_value(sqlite3_stmt *stmt, int column, const void *data, size_t 
 	}
 }
 
-static int on_item(const struct blx__item *item, void *data)
+/* before: the number of parameters of the statement before those of this row. */
+static int bind_item(sqlite3_stmt *stmt, int before, const struct blx__item *item)
 {
-	struct writer *writer = data;
 	char path[BLX__PATH_TEXT_SIZE];
 	size_t len = blx__path_format(blx__item_key(item), item->key_len, path);
 
-	(void)sqlite3_bind_text(writer->stmt, 1, path, (int)len, SQLITE_STATIC);
-	bind_value(writer->stmt, 2, blx__item_value(item), blx__item_value_len(item));
-	(void)sqlite3_bind_int64(writer->stmt, 3, (sqlite3_int64)item->create_revision);
-	(void)sqlite3_bind_int64(writer->stmt, 4, (sqlite3_int64)item->mod_revision);
-	(void)sqlite3_bind_int64(writer->stmt, 5, (sqlite3_int64)item->version);
+	bind_value(stmt, before + 2, blx__item_value(item), blx__item_value_len(item));
+	(void)sqlite3_bind_int64(stmt, before + 3, (sqlite3_int64)item->create_revision);
+	(void)sqlite3_bind_int64(stmt, before + 4, (sqlite3_int64)item->mod_revision);
+	(void)sqlite3_bind_int64(stmt, before + 5, (sqlite3_int64)item->version);
 	if (item->keep_len == 0) {
-		(void)sqlite3_bind_null(writer->stmt, 6);
+		(void)sqlite3_bind_null(stmt, before + 6);
 	} else {
 		(void)sqlite3_bind_blob64(
-			writer->stmt, 6, blx__item_keep(item), item->keep_len, SQLITE_STATIC);
+			stmt, before + 6, blx__item_keep(item), item->keep_len, SQLITE_STATIC);
 	}
-	return insert(writer, ++writer->info.items);
+	return sqlite3_bind_text(stmt, before + 1, path, (int)len, SQLITE_TRANSIENT);
+}
+
+static int prepare_items(struct writer *writer, bool is_many)
+{
+	(void)sqlite3_finalize(writer->stmt);
+	writer->stmt = NULL;
+	return blx__db_prepare(&writer->db, is_many ? KV_INSERT KV_ROWS_16 : KV_INSERT KV_ROW,
+		&writer->stmt, writer->error);
+}
+
+static int on_item(const struct blx__item *item, void *data)
+{
+	struct writer *writer = data;
+	uint64_t done = writer->info.items++;
+	bool is_many = done < writer->many;
+	int row = is_many ? (int)(done % ROWS_PER_INSERT) : 0;
+	int rv = done == 0 || done == writer->many ? prepare_items(writer, is_many) : BLX_OK;
+	int rc;
+
+	if (rv != BLX_OK) {
+		return rv;
+	}
+	rc = bind_item(writer->stmt, row * KV_COLUMNS, item);
+	if (rc != SQLITE_OK) {
+		return blx__db_fail(&writer->db, rc, writer->error);
+	}
+	return is_many && row + 1 < ROWS_PER_INSERT ? BLX_OK : insert(writer, done + 1);
 }
 
 static int on_session(uint64_t id, const void *bytes, size_t len, void *data)
@@ -119,12 +160,11 @@ static int write_schema(struct writer *writer)
 
 static int write_items(struct writer *writer)
 {
-	int rv = blx__db_prepare(&writer->db, "INSERT INTO kv VALUES(?, ?, ?, ?, ?, ?)",
-		&writer->stmt, writer->error);
+	uint64_t count = blx__image_items(writer->opts->image);
+	int rv;
 
-	if (rv == BLX_OK) {
-		rv = blx__image_each_item(writer->opts->image, on_item, writer);
-	}
+	writer->many = count >= MANY_ROWS_MIN ? count - count % ROWS_PER_INSERT : 0;
+	rv = blx__image_each_item(writer->opts->image, on_item, writer);
 	(void)sqlite3_finalize(writer->stmt);
 	writer->stmt = NULL;
 	return rv;

@@ -31,6 +31,20 @@ Test(snapshot, an_empty_image_comes_back_equal)
 	saved_finish(&s);
 }
 
+Test(snapshot, rows_come_back_whatever_is_left_for_the_last_insert)
+{
+	static const unsigned counts[] = {255, 256, 257, 271, 272};
+	size_t i;
+
+	for (i = 0; i < sizeof counts / sizeof counts[0]; i++) {
+		struct saved s;
+
+		saved_init(&s, images_regular(counts[i], 20));
+		cr_assert_eq(saved_load_and_compare(&s), 0, "%u rows", counts[i]);
+		saved_finish(&s);
+	}
+}
+
 Test(snapshot, random_images_come_back_equal)
 {
 	uint64_t seed = 20260301;
