@@ -147,5 +147,7 @@ run d
 ready d
 joins d e
 amid d promote e "d e"
+ready d # it was killed a moment ago
+ready e
 expect 0 "revision" on e --timeout 10s kv put /after recovery
 [ "$(on e --timeout 10s kv ls /w/1 | wc -l)" -ge "$kept" ] || fail "the recovery lost writes"
