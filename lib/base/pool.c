@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #ifndef __has_feature
 #define __has_feature(name) 0
@@ -158,6 +159,19 @@ static bool grow(void)
 	return chunk != NULL;
 }
 
+/* Gives back the whole pages between two offsets. A page may be larger than a slab, and the kernel
+ * would also clear the rest of a page in which the range ends. */
+static void pages_release(struct chunk *chunk, size_t begin, size_t end)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+
+	begin = (begin + page - 1) / page * page;
+	end = end / page * page;
+	if (end > begin) {
+		(void)madvise((uint8_t *)chunk + begin, end - begin, MADV_DONTNEED);
+	}
+}
+
 /* Gives back the memory of these slabs, except for that of the chunk's head. */
 static void slabs_release(struct chunk *chunk, uint64_t slabs)
 {
@@ -168,10 +182,7 @@ static void slabs_release(struct chunk *chunk, uint64_t slabs)
 	for (; begin < SLABS; begin = end + 1) {
 		for (end = begin; end < SLABS && (slabs >> end & 1) != 0; end++) {
 		}
-		if (end > begin) {
-			(void)madvise((uint8_t *)chunk + begin * SLAB, (end - begin) * SLAB,
-				MADV_DONTNEED);
-		}
+		pages_release(chunk, begin * SLAB, end * SLAB);
 	}
 }
 

@@ -18,6 +18,28 @@
 
 static void *objects[COUNT];
 
+static size_t large_page; /* the size of a page that the pool finds; 0: the true one */
+
+long __real_sysconf(int name);
+long __wrap_sysconf(int name);
+int __real_madvise(void *begin, size_t len, int advice);
+int __wrap_madvise(void *begin, size_t len, int advice);
+
+long __wrap_sysconf(int name)
+{
+	return name == _SC_PAGESIZE && large_page != 0 ? (long)large_page : __real_sysconf(name);
+}
+
+/* Linux refuses a range that begins within a page, and extends one that ends within a page. */
+int __wrap_madvise(void *begin, size_t len, int advice)
+{
+	size_t page = large_page != 0 ? large_page : 1;
+
+	return (uintptr_t)begin % page != 0
+		       ? -1
+		       : __real_madvise(begin, (len + page - 1) / page * page, advice);
+}
+
 static void begin(void)
 {
 	blx__pool_set_on(true);
@@ -104,6 +126,16 @@ Test(pool, gives_memory_back_around_the_objects_that_stay, .init = begin)
 
 	cr_assert_leq(resident(), 8 * MIB);
 	give_rest(1000);
+}
+
+Test(pool, keeps_objects_that_share_a_large_page_with_an_empty_slab, .init = begin)
+{
+	large_page = (size_t)64 << 10;
+	take_all();
+	thin_out(300);
+
+	cr_assert_leq(resident(), 16 * MIB);
+	give_rest(300);
 }
 
 Test(pool, uses_freed_memory_for_the_same_size_and_for_others, .init = begin)
