@@ -149,6 +149,7 @@ void blx__fsm_replay(struct blx__group *group)
 		}
 	}
 	group->replayed = last;
+	blx__guard_know_commit(group->guard, last);
 	blx__io_replayed(group->io);
 }
 

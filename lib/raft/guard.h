@@ -147,6 +147,10 @@ void blx__guard_stop(struct blx__guard *guard);
  * blx__guard_next_tick_ms() then. */
 void blx__guard_leader_gone(struct blx__guard *guard, uint64_t id);
 
+/* The entries up to index are committed, although raft does not know it yet. A leader that has
+ * other entries there ends this member. */
+void blx__guard_know_commit(struct blx__guard *guard, uint64_t index);
+
 /* Call at the end of a start that took so long. */
 void blx__guard_count_start(struct blx__guard *guard, uint64_t took_ms);
 

@@ -120,6 +120,16 @@ void blx__guard_check_truncate(struct blx__guard *guard, raft_index index)
 	guard->last_term = index > 1 ? blx__guard_term_of(guard, index - 1) : 0;
 }
 
+void blx__guard_know_commit(struct blx__guard *guard, uint64_t index)
+{
+	guard->known_commit = index;
+}
+
+bool blx__guard_is_committed(const struct blx__guard *guard, raft_index index)
+{
+	return index <= guard->raft->commit_index || index <= guard->known_commit;
+}
+
 static bool went_back(const struct blx__guard *guard)
 {
 	const struct raft *raft = guard->raft;

@@ -118,8 +118,9 @@ struct blx__guard {
 	raft_term seen_term;
 	raft_index seen_commit;
 	raft_index seen_applied;
-	raft_index next_index; /* of the next entry to append */
-	raft_term last_term;   /* of the entry before it */
+	raft_index known_commit; /* blx__guard_know_commit() */
+	raft_index next_index;   /* of the next entry to append */
+	raft_term last_term;     /* of the entry before it */
 
 	struct blx__guard_stats stats;
 };
@@ -267,5 +268,7 @@ void blx__guard_check_append(
 	struct blx__guard *guard, const struct raft_entry *entries, unsigned n);
 void blx__guard_check_truncate(struct blx__guard *guard, raft_index index);
 void blx__guard_check_state(struct blx__guard *guard);
+/* Returns whether raft or the log knows that the entry is committed. */
+bool blx__guard_is_committed(const struct blx__guard *guard, raft_index index);
 
 #endif

@@ -47,17 +47,14 @@ static void deliver(struct blx__guard *guard, struct raft_message *message)
 	}
 	if (covers(guard, args)) {
 		blx__guard_ack_note(guard, args->term, args->last_index);
-	} else if (local > args->last_term) {
-		if (args->last_index <= guard->raft->commit_index) {
-			blx__guard_fail(guard, RAFT_CORRUPT,
-				"the leader's snapshot differs from what is committed here");
-			blx__guard_drop(guard, message);
-			return;
-		}
-		if (blx__guard_cures(guard, BLX__CURE_INSTALL)) {
-			guard->true_term = args->last_term;
-			args->last_term = local + 1;
-		}
+	} else if (local != 0 && blx__guard_is_committed(guard, args->last_index)) {
+		blx__guard_fail(guard, RAFT_CORRUPT,
+			"the leader's snapshot differs from what is committed here");
+		blx__guard_drop(guard, message);
+		return;
+	} else if (local > args->last_term && blx__guard_cures(guard, BLX__CURE_INSTALL)) {
+		guard->true_term = args->last_term;
+		args->last_term = local + 1;
 	}
 	blx__guard_deliver(guard, message);
 	guard->true_term = 0;

@@ -151,7 +151,7 @@ static bool denies_committed(const struct blx__guard *guard, const struct raft_a
 {
 	raft_term term = blx__guard_term_of(guard, args->prev_log_index);
 
-	return args->prev_log_index <= guard->raft->commit_index && term != 0 &&
+	return blx__guard_is_committed(guard, args->prev_log_index) && term != 0 &&
 	       term != args->prev_log_term;
 }
 
@@ -193,7 +193,7 @@ static bool in_use(const struct blx__guard *guard)
 /* Prepares for raft to truncate its log from conflict on. False: the request must be dropped. */
 static bool conflict_prepare(struct blx__guard *guard, raft_index conflict)
 {
-	if (conflict <= guard->raft->commit_index) {
+	if (blx__guard_is_committed(guard, conflict)) {
 		blx__guard_fail(guard, RAFT_CORRUPT, DIFFERS);
 		return false;
 	}

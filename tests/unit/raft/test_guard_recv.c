@@ -214,6 +214,49 @@ Test(guard_recv, a_leader_that_differs_from_what_is_committed_here_ends_the_memb
 	raft_sim_destroy(sim);
 }
 
+/* The start has applied the entries 2 and 3 ahead of raft. Entry 4 is not committed. */
+static struct raft_sim *begin_ahead(void)
+{
+	static const struct raft_sim_command three[] = {{2, 'A'}, {2, 'B'}, {2, 'C'}};
+	struct raft_append_entries args = {.term = 2, .prev_log_index = 1, .prev_log_term = 1};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	begin_alone(sim);
+	raft_sim_tell_entries(sim, 1, 2, &args, three, 3);
+	raft_sim_run(sim, 50);
+	blx__guard_know_commit(sim->member[1].guard, 3);
+	return sim;
+}
+
+Test(guard_recv, a_leader_cannot_replace_what_the_start_has_applied)
+{
+	static const struct raft_sim_command other[] = {{3, 'X'}};
+	struct raft_append_entries args = {.term = 3, .prev_log_term = 2};
+
+	for (args.prev_log_index = 2; args.prev_log_index <= 3; args.prev_log_index++) {
+		struct raft_sim *sim = begin_ahead();
+		raft_index index = args.prev_log_index + 1;
+
+		raft_sim_tell_entries(sim, 1, 3, &args, other, 1);
+		cr_assert_eq(sim->member[1].failed, index == 3);
+		cr_assert_eq(blx__guard_term_of(sim->member[1].guard, index), index == 3 ? 2 : 3);
+		raft_sim_destroy(sim);
+	}
+}
+
+Test(guard_recv, nor_can_its_snapshot)
+{
+	raft_index index;
+
+	for (index = 3; index <= 4; index++) {
+		struct raft_sim *sim = begin_ahead();
+
+		raft_sim_tell_snapshot(sim, 1, 3, 3, index, 3);
+		cr_assert_eq(sim->member[1].failed, index == 3);
+		raft_sim_destroy(sim);
+	}
+}
+
 Test(guard_recv, malformed_entries_and_nameless_senders_are_dropped)
 {
 	static const struct raft_sim_command backwards[] = {{5, 'A'}, {2, 'B'}};
