@@ -41,6 +41,7 @@ struct wanted {
 	bool trace;
 	bool twice;
 	bool leases;
+	bool lean;
 	bool rules;
 	bool grow;
 	bool autopilot;
@@ -101,6 +102,7 @@ static void adjust(struct sim_plan *plan, void *data)
 	plan->chaos_ns = wanted->chaos_ns != 0 ? wanted->chaos_ns : plan->chaos_ns;
 	plan->disk_bytes = wanted->disk_bytes;
 	plan->leases = wanted->leases;
+	plan->lean = wanted->lean;
 	plan->rules = wanted->rules;
 	if (wanted->grow) {
 		/* Services need nodes to go to. */
@@ -441,6 +443,7 @@ static const char usage[] =
 	"  --steps M        events with faults at most\n"
 	"  --twice          run each seed twice and compare\n"
 	"  --leases         leaders answer consistent reads by their leases\n"
+	"  --lean           members keep almost no applied commands in memory\n"
 	"  --rules          access rules bind some clients\n"
 	"  --grow           from one voter to two or three and back, again and again\n"
 	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
@@ -486,6 +489,7 @@ enum option_id {
 	OPT_STEPS,
 	OPT_TWICE,
 	OPT_LEASES,
+	OPT_LEAN,
 	OPT_RULES,
 	OPT_GROW,
 	OPT_AUTOPILOT,
@@ -515,8 +519,9 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"chaos-ms", required_argument, NULL, OPT_CHAOS},
 	{"disk-bytes", required_argument, NULL, OPT_DISK_BYTES},
 	{"steps", required_argument, NULL, OPT_STEPS}, {"twice", no_argument, NULL, OPT_TWICE},
-	{"leases", no_argument, NULL, OPT_LEASES}, {"rules", no_argument, NULL, OPT_RULES},
-	{"grow", no_argument, NULL, OPT_GROW}, {"autopilot", no_argument, NULL, OPT_AUTOPILOT},
+	{"lean", no_argument, NULL, OPT_LEAN}, {"leases", no_argument, NULL, OPT_LEASES},
+	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
+	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"vms", no_argument, NULL, OPT_VMS}, {"groups", no_argument, NULL, OPT_GROUPS},
 	{"crowd", required_argument, NULL, OPT_CROWD}, {"regions", no_argument, NULL, OPT_REGIONS},
@@ -603,6 +608,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->twice;
 	case OPT_LEASES:
 		return &wanted->leases;
+	case OPT_LEAN:
+		return &wanted->lean;
 	case OPT_RULES:
 		return &wanted->rules;
 	case OPT_AUTOPILOT:

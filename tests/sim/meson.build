@@ -7,7 +7,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__node_may_claim', 'blx__node_may_run', 'blx__service_give', 'blx__service_leave',
   'blx__access_check', 'blx__machine_admit', 'blx__format', 'blx__format_items', 'blx__ext_put', 'blx__peers_note_no_group',
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
-  'blx__record_decode', 'blx__plan_pilot',
+  'blx__disk_memory', 'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
@@ -92,6 +92,11 @@ if plain
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
 endif
+
+# Each group reads its commands from the shared log again, for its start and for its followers.
+test('sim-groups-lean', blixard_sim,
+  args: ['--groups', '--lean', '--seeds', ['41..52', '41..43', '41..41'][part], '-j', '2'],
+  suite: 'sim', timeout: 300)
 
 # Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
 test('sim-regions', blixard_sim, args: ['--regions', '--seeds', ['1..100', '1..10', '1..3'][part], '-j', '2'],

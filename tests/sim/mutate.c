@@ -425,6 +425,17 @@ void __wrap_raft_set_snapshot_trailing(struct raft *r, unsigned n)
 	__real_raft_set_snapshot_trailing(r, is_own ? n : taps_trailing);
 }
 
+#define LEAN_BYTES 300
+
+uint64_t __real_blx__disk_memory(const struct blx__disk *disk);
+uint64_t __wrap_blx__disk_memory(const struct blx__disk *disk);
+
+/* Runs with several groups never write enough to read an entry from the disk again. */
+uint64_t __wrap_blx__disk_memory(const struct blx__disk *disk)
+{
+	return tapped->plan->lean ? LEAN_BYTES : __real_blx__disk_memory(disk);
+}
+
 /* ---- who runs what -------------------------------------------------------------- */
 
 int64_t __real_blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns);

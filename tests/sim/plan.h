@@ -91,6 +91,7 @@ struct sim_plan {
 	bool upgrade;    /* members are upgraded to a later version */
 	bool rules;      /* access rules bind some clients */
 	bool leases;     /* members answer consistent reads by the leader's lease */
+	bool lean;       /* members keep almost no applied commands in memory */
 	unsigned election_ms;
 	unsigned heartbeat_ms;
 	uint64_t log_bytes;
