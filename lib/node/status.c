@@ -259,10 +259,11 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 
 static json_t *stall_json(const struct blx__stall *stall)
 {
-	return json_pack("{s:s, s:I, s:f, s:I, s:f}", "doing", stall->doing, "count",
+	return json_pack("{s:s, s:I, s:f, s:I, s:f, s:I, s:I}", "doing", stall->doing, "count",
 		(json_int_t)stall->count, "longest_ms", (double)stall->longest_ns / BLX__NS_PER_MS,
 		"longest_at_ms", (json_int_t)stall->longest_at_ms, "longest_cpu_ms",
-		(double)stall->cpu_ns / BLX__NS_PER_MS);
+		(double)stall->most.cpu_ns / BLX__NS_PER_MS, "longest_cpu_faults",
+		(json_int_t)stall->most.faults, "cpu_count", (json_int_t)stall->busy_count);
 }
 
 /* Returns the work that stalled the loop. */
@@ -273,6 +274,9 @@ static json_t *stalls_json(const struct blx__stalls *stalls)
 
 	for (i = 0; list != NULL && stalls != NULL && i < stalls->count; i++) {
 		(void)json_array_append_new(list, stall_json(&stalls->list[i]));
+	}
+	if (stalls != NULL && stalls->whole.count > 0) {
+		(void)json_array_append_new(list, stall_json(&stalls->whole));
 	}
 	return list;
 }

@@ -32,7 +32,14 @@ struct blx__timer {
 	struct blx__heap_item item;
 	void (*cb)(struct blx__timer *timer);
 	void *data;
+	/* The timer may fire this much earlier or later, to share a wake-up of the loop with other
+	 * work. Set it before each start that needs another value. */
+	uint64_t slack_ns;
 };
+
+/* The slack of a timer that ticks is this part of its period. A tick that wakes the loop is late by
+ * its slack, so it drifts until it meets the heartbeats, and then stays with them. */
+#define BLX__TICK_SLACK_PART 8
 
 /* A callback to run on the loop thread soon. Must stay valid until it has run. */
 struct blx__post {
@@ -69,7 +76,7 @@ struct blx__env_ops {
 	int64_t (*wall_ms)(struct blx__env *env);
 	/* Any thread. */
 	uint64_t (*random_u64)(struct blx__env *env);
-	/* Calls cb after delay_ns at the earliest. Restarts a running timer. */
+	/* Calls cb after delay_ns at the earliest, but for its slack. Restarts a running timer. */
 	int (*timer_start)(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns);
 	void (*timer_stop)(struct blx__env *env, struct blx__timer *timer);
 	/* Runs post->cb on the loop thread, after the current callback. ANY THREAD. Does

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <time.h>
 
 /* Maximum number of rounds in one blx__uv_env_process(). */
@@ -18,6 +19,10 @@
 
 /* Rounds of posts before the sockets are looked at again. */
 #define SETTLE_ROUNDS 4
+
+/* libuv counts whole milliseconds, so it may wake the loop just too early, and then once more. From
+ * this delay on, a timer is rather a millisecond late. */
+#define ROUNDED_UP_MS 50
 
 /* ---- clock and randomness -------------------------------------------------------- */
 
@@ -48,12 +53,17 @@ static uint64_t uv_random_u64(struct blx__env *env)
 	return value;
 }
 
-static uint64_t thread_cpu_ns(void)
+static struct blx__thread_use thread_use(void)
 {
+	struct rusage usage = {0};
 	struct timespec used;
 
+	(void)getrusage(
+		RUSAGE_THREAD, &usage); /* its times are only as fine as the kernel's tick */
 	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-	return (uint64_t)used.tv_sec * BLX__NS_PER_S + (uint64_t)used.tv_nsec;
+	return (struct blx__thread_use){
+		.cpu_ns = (uint64_t)used.tv_sec * BLX__NS_PER_S + (uint64_t)used.tv_nsec,
+		.faults = (uint64_t)usage.ru_minflt + (uint64_t)usage.ru_majflt};
 }
 
 /* ---- posts and finished works ------------------------------------------------------ */
@@ -210,8 +220,11 @@ static void on_async(uv_async_t *async)
 	}
 }
 
+static void timers_join(struct blx__uv *uv);
+
 static void on_check(uv_check_t *check)
 {
+	timers_join(check->data);
 	posts_settle(check->data);
 }
 
@@ -220,19 +233,20 @@ static void on_idle(uv_idle_t *idle)
 	(void)idle; /* an active idle handle keeps the loop from waiting */
 }
 
-static void busy_measure(struct blx__uv *uv)
+/* Ends a turn of the loop. libuv could measure it too, but with one more system call a turn. */
+static void turn_end(struct blx__uv *uv)
 {
-	uint64_t now = uv_hrtime();
-	uint64_t idle = uv_metrics_idle_time(&uv->loop);
-	uint64_t busy = now - uv->looked_ns - (idle - uv->looked_idle_ns);
+	uint64_t busy;
 
+	if (blx__env_does(&uv->env, NULL) == NULL) {
+		return;
+	}
+	busy = uv->stalls.since_ns - uv->stalls.woke_ns;
 	/* Only this thread raises the value. If another thread resets it at the same time,
 	 * one measurement is lost. */
 	if (busy > atomic_load_explicit(&uv->busy_max_ns, memory_order_relaxed)) {
 		atomic_store_explicit(&uv->busy_max_ns, busy, memory_order_relaxed);
 	}
-	uv->looked_ns = now;
-	uv->looked_idle_ns = idle;
 }
 
 /* Runs last before the loop waits. */
@@ -247,8 +261,7 @@ static void on_prepare(uv_prepare_t *prepare)
 		uv->idling = more;
 		(void)(more ? uv_idle_start(&uv->idle, on_idle) : uv_idle_stop(&uv->idle));
 	}
-	busy_measure(uv);
-	(void)blx__env_does(&uv->env, NULL);
+	turn_end(uv);
 }
 
 /* ---- timers --------------------------------------------------------------------------
@@ -271,7 +284,7 @@ static void timer_arm(struct blx__uv *uv)
 	delay = first->key > now ? (first->key - now + BLX__NS_PER_MS - 1) / BLX__NS_PER_MS : 0;
 	uv->armed_ns = first->key;
 	uv_update_time(&uv->loop);
-	(void)uv_timer_start(&uv->timer, on_timer, delay, 0);
+	(void)uv_timer_start(&uv->timer, on_timer, delay + (delay >= ROUNDED_UP_MS), 0);
 }
 
 static void on_rearm(struct blx__post *post)
@@ -282,32 +295,59 @@ static void on_rearm(struct blx__post *post)
 	timer_arm(uv);
 }
 
+/* Returns the first timer if it may fire. Its key is the latest time for that. */
+static struct blx__timer *timer_due(struct blx__uv *uv, uint64_t now)
+{
+	struct blx__heap_item *first = blx__heap_min(&uv->timers);
+	struct blx__timer *timer;
+
+	if (first == NULL) {
+		return NULL;
+	}
+	timer = blx__container_of(first, struct blx__timer, item);
+	return first->key <= now + 2 * timer->slack_ns ? timer : NULL;
+}
+
 /* Leaves it to a post to start the uv timer again. If a callback started it without a delay, libuv
  * 1.44 would fire it again before it reads any socket. */
-static void on_timer(uv_timer_t *timer)
+static void timers_run(struct blx__uv *uv, uint64_t now)
 {
-	struct blx__uv *uv = timer->data;
-	uint64_t now = uv_hrtime();
-	struct blx__heap_item *first;
+	struct blx__timer *due;
 
 	uv->armed_ns = 0;
-	while ((first = blx__heap_min(&uv->timers)) != NULL && first->key <= now) {
-		struct blx__timer *due = blx__container_of(first, struct blx__timer, item);
-
+	while ((due = timer_due(uv, now)) != NULL) {
 		(void)blx__env_does(&uv->env, "timer");
-		blx__heap_remove(&uv->timers, first);
+		blx__heap_remove(&uv->timers, &due->item);
 		due->cb(due);
 	}
 	uv_post(&uv->env, &uv->rearm);
 }
 
+static void on_timer(uv_timer_t *timer)
+{
+	timers_run(timer->data, uv_hrtime());
+}
+
+/* Lets timers with slack join a turn that other work has begun. What they send goes out with the
+ * answers of that turn. */
+static void timers_join(struct blx__uv *uv)
+{
+	uint64_t now = uv->stalls.since_ns; /* recent enough, and read already */
+	const struct blx__timer *due = timer_due(uv, now);
+
+	if (due != NULL && due->slack_ns > 0) {
+		timers_run(uv, now);
+	}
+}
+
 static int uv_timer_start_ns(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns)
 {
 	struct blx__uv *uv = blx__uv_of(env);
-	uint64_t now = uv_hrtime();
-	uint64_t due = delay_ns < UINT64_MAX - now ? now + delay_ns : UINT64_MAX;
+	uint64_t from = uv_hrtime() + timer->slack_ns;
+	uint64_t due = delay_ns < UINT64_MAX - from ? from + delay_ns : UINT64_MAX;
 
 	PRE(is_ours(uv));
+	PRE(timer->slack_ns <= delay_ns / 2); /* or it could fire again and again in one turn */
 
 	blx__heap_remove(&uv->timers, &timer->item);
 	if (!blx__heap_insert(&uv->timers, &timer->item, due)) {
@@ -380,7 +420,6 @@ static int handles_init(struct blx__uv *uv)
 	if (rv != 0) {
 		return rv;
 	}
-	(void)uv_loop_configure(&uv->loop, UV_METRICS_IDLE_TIME);
 	rv = uv_async_init(&uv->loop, &uv->async, on_async);
 	if (rv != 0) {
 		(void)uv_loop_close(&uv->loop);
@@ -429,7 +468,9 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 		(void)blx__worker_init(&uv->workers[i], uv);
 	}
 	uv->net = (struct blx__net){.ops = &blx__uv_net_ops, .impl = uv};
-	uv->stalls.cpu_ns = thread_cpu_ns;
+	uv->stalls.use = thread_use;
+	uv->stalls.whole.doing = BLX__STALL_TURN;
+	blx__stalls_resume(&uv->stalls);
 	uv->env = (struct blx__env){.ops = &uv_ops,
 		.files = &blx__files_posix,
 		.net = &uv->net,
@@ -477,15 +518,13 @@ void blx__uv_env_destroy(struct blx__env *env)
 static void run_begin(struct blx__uv *uv)
 {
 	atomic_store(&uv->running, (uintptr_t)pthread_self());
-	uv->looked_ns = uv_hrtime();
-	uv->looked_idle_ns = uv_metrics_idle_time(&uv->loop);
+	blx__stalls_resume(&uv->stalls);
 }
 
 /* Measures what ran since the loop last went to wait. */
 static void run_end(struct blx__uv *uv)
 {
-	busy_measure(uv);
-	(void)blx__env_does(&uv->env, NULL);
+	turn_end(uv);
 	atomic_store(&uv->running, 0);
 }
 

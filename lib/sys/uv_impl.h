@@ -53,8 +53,6 @@ struct blx__uv {
 	atomic_bool stop;
 	struct blx__worker workers[BLX__QUEUE_COUNT];
 
-	uint64_t looked_ns; /* when the loop last went to wait */
-	uint64_t looked_idle_ns;
 	_Atomic uint64_t busy_max_ns;
 	struct blx__stalls stalls;
 

@@ -49,6 +49,7 @@ static void stream_gone(struct blx__stream *stream)
 	PRE(!stream->looking_up);
 	INVARIANT(uv->streams > 0);
 
+	(void)blx__env_does(&uv->env, "connection");
 	if (stream->fd >= 0) {
 		(void)close(stream->fd);
 	}
@@ -397,6 +398,7 @@ static void on_looked_up(uv_getaddrinfo_t *lookup, int status, struct addrinfo *
 {
 	struct blx__stream *stream = lookup->data;
 
+	(void)blx__env_does(&stream->uv->env, "connection");
 	stream->looking_up = false;
 	if (stream->state == STREAM_CLOSED) {
 		uv_freeaddrinfo(found);

@@ -80,6 +80,66 @@ Test(timers, run_out_in_order_and_equals_as_they_were_started, .init = begin, .f
 	cr_assert_geq(blx__mono_ms(env) - started, 9 - 1);
 }
 
+#define SLACK_MS 40
+
+/* Returns after how many ms a timer of twice its slack fires, if another one wakes the loop. */
+static uint64_t fires_after_ms(uint64_t other_ms)
+{
+	uint64_t started = blx__mono_ms(env);
+	struct blx__timer loose;
+	struct blx__timer other;
+
+	order[0] = '\0';
+	blx__timer_init(&loose, on_last, NULL);
+	blx__timer_init(&other, on_noted, (void *)"o");
+	loose.slack_ns = SLACK_MS * BLX__NS_PER_MS;
+	cr_assert_eq(blx__timer_start_ms(env, &loose, 2 * SLACK_MS), 0);
+	cr_assert_eq(blx__timer_start_ms(env, &other, other_ms), 0);
+	blx__uv_env_run(env);
+	blx__timer_stop(env, &other);
+	return blx__mono_ms(env) - started;
+}
+
+Test(timers, fire_no_earlier_than_their_slack_allows, .init = begin, .fini = end)
+{
+	cr_assert_geq(fires_after_ms(1), SLACK_MS);
+	cr_assert_str_eq(order, "o");
+}
+
+Test(timers, with_slack_wait_for_another_wake_up, .init = begin, .fini = end)
+{
+	cr_assert_geq(fires_after_ms(10000), 3 * SLACK_MS);
+}
+
+static void on_nothing(struct blx__post *post)
+{
+	(void)post;
+}
+
+Test(timers, with_slack_join_a_turn_and_others_do_not, .init = begin, .fini = end)
+{
+	uint64_t until = blx__mono_ms(env) + SLACK_MS + 2;
+	struct blx__timer loose;
+	struct blx__timer exact;
+	struct blx__post post;
+
+	order[0] = '\0';
+	blx__timer_init(&loose, on_noted, (void *)"l");
+	blx__timer_init(&exact, on_noted, (void *)"e");
+	blx__post_init(&post, on_nothing, NULL);
+	loose.slack_ns = SLACK_MS * BLX__NS_PER_MS;
+	cr_assert_eq(blx__timer_start_ms(env, &loose, 2 * SLACK_MS), 0);
+	cr_assert_eq(blx__timer_start_ms(env, &exact, 10000), 0);
+	while (blx__mono_ms(env) < until) {
+		(void)poll(NULL, 0, 1);
+	}
+	blx__env_post(env, &post);
+	blx__uv_env_process(env);
+	cr_assert_str_eq(order, "l");
+	cr_assert_gt(blx__uv_env_timeout_ms(env), 1000, "and it does not wake the loop again");
+	blx__timer_stop(env, &exact);
+}
+
 static struct blx__timer victim;
 static struct blx__timer again;
 static int rounds;
