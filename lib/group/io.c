@@ -35,13 +35,21 @@ static int io_random(struct raft_io *raft_io, int min, int max)
 	return span == 0 ? min : min + (int)(blx__random_u64(io_of(raft_io)->group->env) % span);
 }
 
+/* The tick of a follower may wait for its leader's heartbeat, unless it is about to stand. A leader
+ * sends heartbeats only at its ticks, so these are exact. */
 static void tick_next(struct blx__io *io)
 {
-	unsigned next_ms = blx__guard_next_tick_ms(io->group->guard, io->tick_ms);
+	struct blx__group *group = io->group;
+	unsigned next_ms = blx__guard_next_tick_ms(group->guard, 2 * io->tick_ms);
+	bool may_wait = next_ms == 2 * io->tick_ms && blx__raft_leader(group->raft) != 0 &&
+			!blx__group_is_leader(group);
 
 	PRE(!io->closed); /* nothing would stop the timer */
 
-	(void)blx__timer_start_ms(io->group->env, &io->tick, next_ms);
+	io->tick.slack_ns =
+		may_wait ? (uint64_t)io->tick_ms * BLX__NS_PER_MS / BLX__TICK_SLACK_PART : 0;
+	(void)blx__timer_start_ms(
+		group->env, &io->tick, next_ms < io->tick_ms ? next_ms : io->tick_ms);
 }
 
 static void on_tick(struct blx__timer *timer)
@@ -75,6 +83,7 @@ void blx__io_wake(struct blx__io *io)
 {
 	if (io->is_asleep && !io->closed) {
 		io->is_asleep = false;
+		blx__group_system(io->group)->io->wakes++;
 		io->slept_ms += blx__mono_ms(io->group->env) - io->asleep_ms;
 		tick_next(io);
 	}
@@ -83,6 +92,11 @@ void blx__io_wake(struct blx__io *io)
 bool blx__io_is_asleep(const struct blx__io *io)
 {
 	return io->is_asleep;
+}
+
+uint64_t blx__io_wakes(const struct blx__io *system_io)
+{
+	return system_io->wakes;
 }
 
 bool blx__io_is_below_floor(const struct blx__io *io)

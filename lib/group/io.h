@@ -51,6 +51,9 @@ void blx__io_sleep(struct blx__io *io);
 void blx__io_wake(struct blx__io *io);
 bool blx__io_is_asleep(const struct blx__io *io);
 
+/* Returns how often any replica of the member was woken. */
+uint64_t blx__io_wakes(const struct blx__io *system_io);
+
 /* Returns whether the log is behind the group's floor (group/io_meta.h). */
 bool blx__io_is_below_floor(const struct blx__io *io);
 

@@ -47,6 +47,7 @@ struct blx__io {
 	uint64_t slept_ms;  /* by how much raft's clock is behind */
 	uint64_t asleep_ms; /* since when; only if is_asleep */
 	bool is_asleep;
+	uint64_t wakes; /* of all replicas; only the system group counts them */
 	bool started;
 	bool closed;
 

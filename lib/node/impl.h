@@ -49,6 +49,7 @@ struct blx__node {
 	struct blx__own_zone own_zone;
 	struct blx__pilot *pilot; /* owned; NULL: autopilot does not run here */
 	struct blx__file *lock;
+	uint64_t tick_due_ns;
 	struct blx__timer tick;
 
 	/* The replica of the system group, which holds the membership and the system's records. Its

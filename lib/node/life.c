@@ -319,6 +319,17 @@ void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm)
 
 /* ---- starting -------------------------------------------------------------------- */
 
+/* A tick that came early does not bring the next one forward, so that their number stays. */
+static void tick_next(struct blx__node *node)
+{
+	uint64_t period_ns = (uint64_t)node->opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t now = blx__mono_ns(node->env);
+
+	node->tick_due_ns = (node->tick_due_ns > now ? node->tick_due_ns : now) + period_ns;
+	node->tick.slack_ns = period_ns / BLX__TICK_SLACK_PART;
+	(void)node->env->ops->timer_start(node->env, &node->tick, node->tick_due_ns - now);
+}
+
 int blx__node_begin(struct blx__node *node, blx_error *error)
 {
 	int rv;
@@ -339,7 +350,7 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 		return rv;
 	}
 	blx__wal_begin(node->group->wal);
-	(void)blx__timer_start_ms(node->env, &node->tick, node->opts.heartbeat_ms);
+	tick_next(node);
 	blx__node_poll(node);
 	blx__desk_open(&node->system.desk);
 	return 0;
@@ -355,7 +366,7 @@ static void on_tick(struct blx__timer *timer)
 	if (node->group->closing) {
 		return;
 	}
-	(void)blx__timer_start_ms(node->env, &node->tick, node->opts.heartbeat_ms);
+	tick_next(node);
 	if (node->group->failed) {
 		return;
 	}
