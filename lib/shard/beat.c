@@ -287,8 +287,9 @@ void blx__beat_tick_groups(struct blx__shards *shards)
 
 void blx__beat_tick(struct blx__shards *shards)
 {
-	if (shards->ticks % BEAT_TICKS == 0) {
-		blx__beat_soon(shards);
+	/* At once, so that it shares a write with the heartbeat or its answer. */
+	if (shards->ticks % BEAT_TICKS == 0 && !shards->beat_post.queued) {
+		on_beat_post(&shards->beat_post);
 	}
 }
 
@@ -335,13 +336,13 @@ static bool follow_calmly(struct blx__shards *shards, unsigned number,
 {
 	struct blx__replica *replica = shards->replicas[number];
 
-	if (!shards->is_calm || !shards->follows_asleep[number] || replica == NULL ||
-		!blx__group_report_equal(&shards->reports[number], report) ||
-		!blx__io_is_asleep(replica->group.io)) {
+	if (!blx__calm_holds(shards) || !shards->follows_asleep[number] || replica == NULL ||
+		!blx__group_report_equal(&shards->reports[number], report)) {
 		return false;
 	}
 	shards->reported_ns[number] = now;
-	atomic_store(&replica->group.heard_ns, now);
+	/* A full barrier would wait for the cache miss at each replica. */
+	atomic_store_explicit(&replica->group.heard_ns, now, memory_order_release);
 	return true;
 }
 

@@ -31,13 +31,28 @@ static bool all_sleep(const struct blx__shards *shards)
 	return true;
 }
 
+bool blx__calm_holds(const struct blx__shards *shards)
+{
+	return shards->is_calm && shards->wakes == blx__io_wakes(shards->system->io);
+}
+
+/* Visits the replicas only if one may have changed: by waking up, or in the last tick. */
+static bool still_sleep(struct blx__shards *shards)
+{
+	if (blx__calm_holds(shards) && shards->ticks % CALM_TICKS != 1) {
+		return true;
+	}
+	shards->wakes = blx__io_wakes(shards->system->io);
+	return all_sleep(shards);
+}
+
 bool blx__calm_skips_tick(struct blx__shards *shards)
 {
 	const struct blx__group *system = shards->system;
 	uint64_t now = blx__mono_ns(system->env);
 
 	if (blx__beat_note_overdue(shards) || shards->is_stirred || system->disk.full ||
-		system->quiet.since_ns > shards->stirred_ns || !all_sleep(shards)) {
+		system->quiet.since_ns > shards->stirred_ns || !still_sleep(shards)) {
 		shards->is_stirred = false;
 		shards->stirred_ns = now;
 	}

@@ -16,6 +16,9 @@
 /* Something has happened that the ticks may have to follow. */
 void blx__calm_end(struct blx__shards *shards);
 
+/* Returns whether the member is calm, and no replica was woken since the last tick. */
+bool blx__calm_holds(const struct blx__shards *shards);
+
 /* Call at each tick. Returns whether the groups can do without it. */
 bool blx__calm_skips_tick(struct blx__shards *shards);
 

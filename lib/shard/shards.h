@@ -80,6 +80,7 @@ struct blx__shards {
 	bool is_calm;
 	bool is_stirred; /* since the last tick */
 	uint64_t stirred_ns;
+	uint64_t wakes; /* blx__io_wakes() when the replicas were last visited */
 
 	/* shard/route.h */
 	struct blx__list retries;
