@@ -106,13 +106,9 @@ class Cluster:
         return self.followers()[0]
 
     def cpu_us(self):
-        """Processor time of all members."""
-        ticks = 0
-        for process in self.processes.values():
-            with open(f"/proc/{process.pid}/stat", encoding="ascii") as stat:
-                fields = stat.read().rpartition(")")[2].split()
-            ticks += int(fields[11]) + int(fields[12])
-        return ticks * 1e6 / os.sysconf("SC_CLK_TCK")
+        """Processor time of all members, by their clocks: /proc counts only in steps of 10 ms."""
+        return sum(time.clock_gettime_ns(~process.pid << 3 | 2)  # as clock_getcpuclockid() has it
+                   for process in self.processes.values()) / 1000
 
     def written_mb(self):
         """What all members have written to the disk."""

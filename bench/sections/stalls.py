@@ -55,10 +55,15 @@ def leases(bench, cluster):
 
 
 def causes(bench, cluster):
-    """What the leader's loop did meanwhile that took long, without waits for a processor."""
-    for stall in cluster.status(cluster.leader()).get("loop_stalls", []):
-        bench.add(f"the leader's loop: longest {stall['doing']}", "ms CPU", stall["longest_cpu_ms"],
-                  bar=("longest stalls of the loop", stall["doing"]))
+    """What the loops did meanwhile that took long. The rest of the wall time is other processes."""
+    for whose, name in (("the leader's", cluster.leader()), ("a follower's", cluster.follower())):
+        for stall in cluster.status(name).get("loop_stalls", []):
+            what = f"{whose} loop: {stall['doing']}"
+            bench.add(what, "ms wall, longest", stall["longest_ms"])
+            bench.add(what, "ms CPU, longest", stall["longest_cpu_ms"],
+                      bar=(f"longest stalls of {whose} loop", stall["doing"]))
+            bench.add(what, "page faults in that", stall["longest_cpu_faults"])
+            bench.add(what, "times over 1 ms CPU", stall["cpu_count"])
 
 
 def run(bench):
