@@ -173,11 +173,8 @@ static int put_expiring(blx_client *client, uint64_t keys, uint64_t end_ns)
 
 	(void)sem_init(&window.free, 0, WINDOW);
 	opts.timeout_ms = TIMEOUT_MS;
-	for (i = 0; i < keys + WINDOW; i++) {
+	for (i = 0; i < keys && atomic_load(&window.code) == 0; i++) {
 		(void)sem_wait(&window.free);
-		if (i >= keys || atomic_load(&window.code) != 0) {
-			continue; /* waits for the last ones */
-		}
 		bench_path(path, EXPIRE_DIR, i);
 		opts.ttl_ms = (uint32_t)((end_ns - bench_ns()) / 1000000);
 		if (blx_put_async(client, path, value, sizeof value, &opts, on_put, &window, NULL,
@@ -185,6 +182,9 @@ static int put_expiring(blx_client *client, uint64_t keys, uint64_t end_ns)
 			atomic_store(&window.code, BLX_EBUSY);
 			(void)sem_post(&window.free);
 		}
+	}
+	for (i = 0; i < WINDOW; i++) {
+		(void)sem_wait(&window.free); /* for the last ones */
 	}
 	(void)sem_destroy(&window.free);
 	return atomic_load(&window.code);
