@@ -34,13 +34,11 @@ static bool speaks(struct blx__group *group)
 	return group->caught_up && !group->removed && self != NULL && self->role == BLX__VOTER;
 }
 
-static void expect(struct blx__greeter *greeter, unsigned number, const struct blx__pair *pair,
-	const struct blx__pair *own)
+static void expect(struct blx__greeter *greeter, unsigned number, const struct blx__pair *pair)
 {
 	struct blx__greeting *greeting = &greeter->greetings[number];
-	uint32_t sum = blx__crc32c(0, own->hosts, own->count * sizeof own->hosts[0]);
+	uint32_t sum = blx__crc32c(greeter->own_sum, &pair->token, sizeof pair->token);
 
-	sum = blx__crc32c(sum, &pair->token, sizeof pair->token);
 	if (number < greeter->count && greeting->sum == sum &&
 		memcmp(greeting->id, pair->id, sizeof pair->id) == 0) {
 		return;
@@ -56,18 +54,31 @@ static void expect(struct blx__greeter *greeter, unsigned number, const struct b
 static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 {
 	struct blx__group *group = greeter->link.system;
+	uint64_t hash = blx__tree_hash(blx__machine_inside(group->machine).tree);
+	bool is_known = greeter->count > 0 && hash == greeter->tree_hash;
 	struct blx__pair pair;
 	unsigned count = 0;
+	uint32_t sum;
 
-	if (greeter->is_stopped || !blx__pairs_at(group, 0, &pair) || !speaks(group)) {
+	if (greeter->is_stopped || !(is_known || blx__pairs_at(group, 0, &pair)) ||
+		!speaks(group)) {
 		greeter->count = 0;
 		return false;
 	}
 	if (!blx__pairs_own(group, ret_own)) {
 		return false;
 	}
+	sum = blx__crc32c(0, ret_own->hosts, ret_own->count * sizeof ret_own->hosts[0]);
+	if (is_known && sum == greeter->own_sum) {
+		return true; /* so an idle member parses no pairs */
+	}
+	if (is_known && !blx__pairs_at(group, 0, &pair)) {
+		return false; /* out of memory */
+	}
+	greeter->tree_hash = hash;
+	greeter->own_sum = sum;
 	do {
-		expect(greeter, count, &pair, ret_own);
+		expect(greeter, count, &pair);
 	} while (blx__pairs_at(group, ++count, &pair));
 	greeter->count = count;
 	return true;

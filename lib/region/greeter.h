@@ -27,7 +27,9 @@ struct blx__greeter {
 		uint64_t retry_ns;
 	} greetings[BLX__PAIRS_MAX];
 	unsigned count;
-	unsigned current; /* of the call under way, or of the last one */
+	uint64_t tree_hash; /* of the store, when the greetings were made from it */
+	uint32_t own_sum;   /* of the own voters then */
+	unsigned current;   /* of the call under way, or of the last one */
 	bool is_stopped;
 };
 
