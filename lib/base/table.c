@@ -9,6 +9,9 @@
 
 #define BUCKETS_MIN 16
 
+/* Old buckets that each addition empties. */
+#define MOVES 4
+
 /* Odd constants with about half their bits set. */
 #define MIX_A UINT64_C(0x9e3779b97f4a7c15)
 #define MIX_B UINT64_C(0xbf58476d1ce4e5b9)
@@ -16,13 +19,19 @@
 void blx__table_finish(struct blx__table *table)
 {
 	blx__free(table->buckets);
+	blx__free(table->old);
 	*table = (struct blx__table){0};
 }
 
 static struct blx__table_link **bucket_of(const struct blx__table *table, uint64_t hash)
 {
+	size_t old_at = (size_t)hash & (table->buckets_count / 2 - 1);
+
 	PRE(table->buckets_count > 0);
 
+	if (table->old != NULL && old_at >= table->moved) {
+		return &table->old[old_at];
+	}
 	return &table->buckets[hash & (table->buckets_count - 1)];
 }
 
@@ -54,35 +63,50 @@ static void pull(struct blx__table_link *link)
 
 static int grow(struct blx__table *table)
 {
-	struct blx__table bigger = {
-		.buckets_count = table->buckets_count == 0 ? BUCKETS_MIN : 2 * table->buckets_count,
-		.count = table->count};
-	size_t i;
+	size_t count = table->buckets_count == 0 ? BUCKETS_MIN : 2 * table->buckets_count;
+	struct blx__table_link **buckets = blx__calloc(count, sizeof(struct blx__table_link *));
 
-	bigger.buckets = blx__calloc(bigger.buckets_count, sizeof(struct blx__table_link *));
-	if (bigger.buckets == NULL) {
+	PRE(table->old == NULL);
+	INVARIANT((count & (count - 1)) == 0); /* see bucket_of() */
+
+	if (buckets == NULL) {
 		return BLX_ENOMEM;
 	}
-	for (i = 0; i < table->buckets_count; i++) {
-		while (table->buckets[i] != NULL) {
-			struct blx__table_link *link = table->buckets[i];
-
-			pull(link);
-			push(&bigger, link);
-		}
-	}
-	POST((bigger.buckets_count & (bigger.buckets_count - 1)) == 0); /* see bucket_of() */
-	blx__free(table->buckets);
-	*table = bigger;
+	table->old = table->buckets;
+	table->moved = 0;
+	table->buckets = buckets;
+	table->buckets_count = count;
 	return 0;
+}
+
+static void move_bucket(struct blx__table *table)
+{
+	struct blx__table_link **bucket = &table->old[table->moved++];
+
+	while (*bucket != NULL) {
+		struct blx__table_link *link = *bucket;
+
+		pull(link);
+		push(table, link);
+	}
+	if (table->moved == table->buckets_count / 2) {
+		blx__free(table->old);
+		table->old = NULL;
+	}
 }
 
 int blx__table_add(struct blx__table *table, struct blx__table_link *link, uint64_t hash)
 {
+	unsigned i;
+
 	PRE(link->at == NULL); /* in no table yet */
 
-	if (table->count >= table->buckets_count && grow(table) != 0 && table->buckets_count == 0) {
+	if (table->count >= table->buckets_count && table->old == NULL && grow(table) != 0 &&
+		table->buckets_count == 0) {
 		return BLX_ENOMEM;
+	}
+	for (i = 0; i < MOVES && table->old != NULL; i++) {
+		move_bucket(table);
 	}
 	link->hash = hash;
 	push(table, link);
@@ -120,10 +144,18 @@ struct blx__table_link *blx__table_find_next(const struct blx__table_link *link)
 
 struct blx__table_link *blx__table_first(const struct blx__table *table, size_t *at)
 {
-	while (*at < table->buckets_count && table->buckets[*at] == NULL) {
-		++*at;
+	size_t count = table->buckets_count;
+	size_t end = table->old != NULL ? count + count / 2 : count;
+
+	for (; *at < end; ++*at) {
+		struct blx__table_link *link =
+			*at < count ? table->buckets[*at] : table->old[*at - count];
+
+		if (link != NULL) {
+			return link;
+		}
 	}
-	return *at < table->buckets_count ? table->buckets[*at] : NULL;
+	return NULL;
 }
 
 static uint64_t mix(uint64_t hash, uint64_t word)

@@ -22,6 +22,9 @@ struct blx__table {
 	struct blx__table_link **buckets; /* owned */
 	size_t buckets_count;             /* 0 or a power of two */
 	size_t count;
+	/* A table grows in steps, because moving all elements would hold the loop. */
+	struct blx__table_link **old; /* owned; half as many buckets; NULL: all have moved */
+	size_t moved;                 /* the old buckets before this one are empty for good */
 };
 
 /* Frees the buckets. The elements belong to their owner. */
@@ -37,7 +40,7 @@ struct blx__table_link *blx__table_find(const struct blx__table *table, uint64_t
 struct blx__table_link *blx__table_find_next(const struct blx__table_link *link);
 
 /* Returns the first element in bucket *at or later, and sets *at to its bucket. Start with
- * 0. NULL: no more. */
+ * 0, and add nothing until the end. NULL: no more. */
 struct blx__table_link *blx__table_first(const struct blx__table *table, size_t *at);
 
 uint64_t blx__table_hash(const void *data, size_t len);

@@ -89,6 +89,44 @@ Test(table, it_finds_what_is_in_it_and_nothing_else)
 	blx__table_finish(&table);
 }
 
+static size_t count_visited(const struct blx__table *table)
+{
+	const struct blx__table_link *link;
+	size_t count = 0;
+	size_t at = 0;
+
+	for (; (link = blx__table_first(table, &at)) != NULL; at++) {
+		for (; link != NULL; link = link->next) {
+			count++;
+		}
+	}
+	return count;
+}
+
+Test(table, it_grows_in_steps_and_is_whole_at_each)
+{
+	static struct blx__table_link **was_at[COUNT];
+	struct blx__table table = {0};
+	size_t i;
+
+	memset(things, 0, sizeof things);
+	for (i = 0; i < COUNT; i++) {
+		size_t moved = 0;
+		size_t k;
+
+		cr_assert_eq(blx__table_add(&table, &things[i].link, i * 7), 0);
+		for (k = 0; k <= i; k++) {
+			cr_assert_eq(blx__table_find(&table, k * 7), &things[k].link);
+			moved += things[k].link.at != was_at[k];
+			was_at[k] = things[k].link.at;
+		}
+		cr_assert_leq(moved, 8);
+		cr_assert_eq(count_visited(&table), i + 1);
+	}
+	cr_assert_geq(table.buckets_count, COUNT);
+	blx__table_finish(&table);
+}
+
 Test(table, a_hash_tells_bytes_and_lengths_apart)
 {
 	static const char zeros[20] = {0};
