@@ -214,26 +214,29 @@ static void forget_all(struct blx__history *history)
 	POST(history->bytes == 0);
 }
 
+/* A large ring grows in place, so only the entries that had wrapped around are copied. */
 static bool ring_make_room(struct blx__history *history)
 {
-	size_t more = history->places_count == 0 ? PLACES_MIN : 2 * history->places_count;
+	size_t before = history->places_count;
+	size_t more = before == 0 ? PLACES_MIN : 2 * before;
+	size_t first = history->first;
 	struct entry *places;
-	size_t i;
 
-	if (history->count < history->places_count) {
+	if (history->count < before) {
 		return true;
 	}
-	places = blx__calloc(more, sizeof *places);
+	places = blx__realloc(history->places, more * sizeof *places);
 	if (places == NULL) {
 		return false;
 	}
-	for (i = 0; i < history->count; i++) {
-		places[i] = *place(history, i);
+	if (first <= before / 2) {
+		memcpy(places + before, places, first * sizeof *places);
+	} else {
+		memcpy(places + before + first, places + first, (before - first) * sizeof *places);
+		history->first += before;
 	}
-	blx__free(history->places);
 	history->places = places;
 	history->places_count = more;
-	history->first = 0;
 	return true;
 }
 

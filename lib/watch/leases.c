@@ -11,12 +11,9 @@
 
 enum lease_state {
 	LEASE_RUNS,
-	LEASE_OVER, /* expired, but not returned yet */
+	LEASE_OVER, /* its revocation has failed */
 	LEASE_TOLD  /* returned by blx__leases_due(); it is being revoked */
 };
-
-/* Maximum number of expired leases that one call finds. The next calls find the others. */
-#define LOOK_MAX 2048
 
 struct lease {
 	struct blx__table_link link;
@@ -25,7 +22,6 @@ struct lease {
 	uint64_t id;
 	uint64_t revision;
 	uint64_t period_ns;
-	uint64_t round; /* OVER: the round that found it expired; 0: a revocation has failed */
 	enum lease_state state;
 };
 
@@ -238,44 +234,31 @@ bool blx__leases_has(const struct blx__leases *leases, uint64_t id)
 	return find(leases, id) != NULL;
 }
 
+/* Returns a lease to revoke, or NULL. */
 static struct lease *first_of(const struct blx__leases *leases)
 {
 	struct blx__heap_item *item = blx__heap_min(&leases->order);
 
-	return item != NULL && item->key <= leases->clock_ns
-		       ? blx__container_of(item, struct lease, item)
-		       : NULL;
-}
-
-/* Finds leases that have expired. They stay in the heap, behind all others, so that it has room for
- * them if they are renewed. */
-static void find_over(struct blx__leases *leases)
-{
-	struct lease *lease;
-	unsigned count;
-
-	for (count = 0; count < LOOK_MAX && (lease = first_of(leases)) != NULL; count++) {
-		INVARIANT(lease->state == LEASE_RUNS);
-		lease->state = LEASE_OVER;
-		lease->round = leases->round;
-		look_at(leases, lease, UINT64_MAX);
-		blx__list_push_back(&leases->over, &lease->over);
+	if (item == NULL) {
+		return NULL;
 	}
+	if (!blx__list_empty(&leases->over)) {
+		return blx__container_of(leases->over.next, struct lease, over);
+	}
+	return item->key <= leases->over_ns ? blx__container_of(item, struct lease, item) : NULL;
 }
 
 size_t blx__leases_more(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max)
 {
+	struct lease *lease;
 	size_t count = 0;
 
-	while (leases->table.count > 0 && count < max && !blx__list_empty(&leases->over)) {
-		struct lease *lease = blx__container_of(leases->over.next, struct lease, over);
-
-		INVARIANT(lease->state == LEASE_OVER); /* it is not returned twice */
-		if (lease->round == leases->round) {
-			break; /* this round has found it, like all behind it */
-		}
+	while (count < max && (lease = first_of(leases)) != NULL) {
+		INVARIANT(lease->state != LEASE_TOLD); /* it is not returned twice */
 		blx__list_remove(&lease->over);
 		lease->state = LEASE_TOLD;
+		/* It stays in the heap, which thus has room for it if it is written again. */
+		look_at(leases, lease, UINT64_MAX);
 		ret_due[count++] =
 			(struct blx__lease_due){.id = lease->id, .revision = lease->revision};
 	}
@@ -284,8 +267,8 @@ size_t blx__leases_more(struct blx__leases *leases, struct blx__lease_due *ret_d
 
 size_t blx__leases_due(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max)
 {
-	leases->round++;
-	find_over(leases);
+	leases->over_ns = leases->looked_ns;
+	leases->looked_ns = leases->clock_ns;
 	return blx__leases_more(leases, ret_due, max);
 }
 
@@ -295,7 +278,6 @@ void blx__leases_again(struct blx__leases *leases, uint64_t id)
 
 	if (lease != NULL && lease->state == LEASE_TOLD) {
 		lease->state = LEASE_OVER;
-		lease->round = 0;
 		blx__list_push_front(&leases->over, &lease->over);
 	}
 }

@@ -26,11 +26,12 @@
 struct blx__leases {
 	struct blx__table table;       /* by id */
 	struct blx__heap order;        /* the same leases, by when they expire */
-	struct blx__list over;         /* those found expired, in this order */
+	struct blx__list over;         /* those whose revocation has failed */
 	struct blx__hash_key hash_key; /* of the table; set it while the table is empty */
 	uint64_t clock_ns;             /* only time that counts */
 	uint64_t seen;                 /* the revision up to which changes are known */
-	uint64_t round;                /* counts the calls of blx__leases_due() */
+	uint64_t looked_ns;            /* the clock at the last call of blx__leases_due() */
+	uint64_t over_ns;              /* and at the call before that */
 };
 
 /* An expired lease. */
@@ -57,9 +58,9 @@ void blx__leases_pass(struct blx__leases *leases, uint64_t ns);
 bool blx__leases_keep(struct blx__leases *leases, uint64_t id);
 bool blx__leases_has(const struct blx__leases *leases, uint64_t id);
 
-/* Finds expired leases, some thousands of them at most. Returns up to max leases that an earlier
- * call has found and that are still expired. Each is returned once. A renewal that arrives between
- * the two calls thus still takes effect. */
+/* Returns up to max leases that had expired at the previous call, and still are expired. Each is
+ * returned once. A renewal that arrives between the two calls thus still takes effect. The call
+ * visits no other leases. */
 size_t blx__leases_due(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max);
 
 /* Returns up to max further leases that the last call of blx__leases_due() could have returned. */

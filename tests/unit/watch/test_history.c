@@ -39,6 +39,29 @@ Test(history, every_change_of_a_transaction_in_order, .init = begin, .fini = end
 	cr_assert_str_eq(feed_text(&feed, 2), "/b=1 /a=2<0 /b=3<1 /a<2");
 }
 
+/* Large transactions move the start of the ring, and small ones then make it grow. */
+Test(history, a_ring_that_has_wrapped_keeps_its_order_when_it_grows)
+{
+	static char large[4096];
+	char text[32];
+	unsigned shift;
+	unsigned i;
+
+	memset(large, 'x', sizeof large - 1);
+	for (shift = 20; shift < 70; shift += 7) {
+		feed_init(&feed, 64 * 1024);
+		for (i = 1; i <= shift + 100; i++) {
+			(void)snprintf(text, sizeof text, "/%u", i);
+			feed_put(&feed, text, i <= shift ? large : "v");
+		}
+		for (i = shift + 1; i <= shift + 100; i++) {
+			(void)snprintf(text, sizeof text, "/%u=v", i);
+			cr_assert_str_eq(feed_text(&feed, i), text);
+		}
+		feed_finish(&feed);
+	}
+}
+
 Test(history, a_higher_bound_keeps_more_and_a_lower_one_is_reached_in_steps, .init = begin,
 	.fini = end)
 {

@@ -147,11 +147,9 @@ Test(leases, more_are_those_that_the_last_look_left, .init = begin, .fini = end)
 
 #define MANY 5000
 
-Test(leases, many_that_expire_together_are_found_in_several_looks, .init = begin, .fini = end)
+Test(leases, many_that_expire_together_are_told_in_portions, .init = begin, .fini = end)
 {
-	static struct blx__lease_due list[MANY];
-	size_t found = 0;
-	size_t looks;
+	struct blx__lease_due list[100];
 	unsigned i;
 
 	for (i = 0; i < MANY; i++) {
@@ -159,14 +157,13 @@ Test(leases, many_that_expire_together_are_found_in_several_looks, .init = begin
 	}
 	restart(); /* the history does not reach back so far */
 	blx__leases_pass(&leases, WHOLE_MS * MS);
-	for (looks = 0; found < MANY; looks++) {
-		size_t count = blx__leases_due(&leases, list, MANY);
-
-		cr_assert(looks == 0 ? count == 0 : count > 0 && count < MANY);
-		found += count;
+	cr_assert_eq(blx__leases_due(&leases, list, 100), 0);
+	cr_assert_eq(blx__heap_min(&leases.order)->key, WHOLE_MS * MS, "none was visited");
+	cr_assert_eq(blx__leases_due(&leases, list, 100), 100);
+	for (i = 100; i < MANY; i += 100) {
+		cr_assert_eq(blx__leases_more(&leases, list, 100), 100, "without another tick");
 	}
-	cr_assert_eq(found, MANY);
-	cr_assert_eq(blx__leases_due(&leases, list, MANY), 0, "once each");
+	cr_assert_eq(blx__leases_due(&leases, list, 100), 0, "once each");
 }
 
 Test(leases, one_that_is_kept_has_its_whole_time_again, .init = begin, .fini = end)
