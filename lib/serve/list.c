@@ -456,14 +456,18 @@ static uint64_t cursor_keep(
 	return lists->cursors[i].id;
 }
 
-/* body: what precedes the head. */
-static void answer_page(struct blx__request *request, struct blx__buf *body,
-	const struct blx__list_head *head, const struct blx__buf *entries)
+/* The body has a head at head_at, which is replaced. So the entries behind it need no copy. */
+static void answer_page(struct blx__request *request, struct blx__buf *body, size_t head_at,
+	const struct blx__list_head *head)
 {
 	struct blx__response response = {.code = 0};
+	size_t len = body->len;
 
-	blx__list_head_put(body, head);
-	blx__buf_append(body, entries->data, entries->len);
+	if (blx__buf_ok(body)) {
+		body->len = head_at;
+		blx__list_head_put(body, head); /* all heads have the same length */
+		body->len = len;
+	}
 	if (!blx__buf_ok(body)) {
 		blx__request_fail(request, BLX_ENOMEM, "list: out of memory");
 	} else {
@@ -516,19 +520,20 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	struct blx__list_page page = page_of(lists, spec);
 	struct blx__list_head head = {
 		.age_ms = blx__group_age_ms(lists->group), .cursor = spec->cursor};
-	struct blx__buf entries;
 	struct blx__buf body;
+	size_t head_at;
 	bool goes_on;
 	int rv;
 
-	blx__buf_init(&entries);
 	blx__buf_init(&body);
 	if ((spec->flags & BLX__LIST_PART) != 0) {
 		blx__claim_put(&body, spec->cursor == 0 ? blx__image_ledger(image) : NULL);
 	}
+	head_at = body.len;
+	blx__list_head_put(&body, &head);
 	blx__permit_begin(blx__group_system(lists->group)->machine, &request->subject, &rows);
 	page.pass = &rows.pass;
-	rv = blx__list_fill(image, spec, &page, &entries);
+	rv = blx__list_fill(image, spec, &page, &body);
 	blx__permit_end(&rows);
 	head.revision = page.revision;
 	head.more = page.more;
@@ -548,9 +553,8 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	if (rv != 0) {
 		blx__list_refuse(request, rv);
 	} else {
-		answer_page(request, &body, &head, &entries);
+		answer_page(request, &body, head_at, &head);
 	}
-	blx__buf_finish(&entries);
 	blx__buf_finish(&body);
 }
 

@@ -21,8 +21,8 @@
 #include <stdint.h>
 
 /* Limits of a page. Small enough that making a page does not block the loop for long. */
-#define BLX__LIST_PAGE_BYTES   (512 * 1024)
-#define BLX__LIST_PAGE_ENTRIES 4096
+#define BLX__LIST_PAGE_BYTES   (256 * 1024)
+#define BLX__LIST_PAGE_ENTRIES 2048
 
 /* Maximum number of images pinned for clients, and how long an image stays pinned after the
  * last page. */
