@@ -30,6 +30,10 @@
 /* Maximum work on conditions for all transactions of a log entry. About two milliseconds. */
 #define BLX__KEEPS_WORK_MAX 20000
 
+/* The same from version 3 on. All members must stop at the same point, so a version keeps its
+ * limit. This one lets each command of a full entry remove a value. */
+#define BLX__KEEPS_WORK_MAX_3 6400
+
 enum blx__keeps_kind {
 	BLX__KEEPS_PUT = 0,      /* values with conditions that were put */
 	BLX__KEEPS_KEY = 1,      /* keys: the askers about the key are due */

@@ -268,10 +268,12 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
  * transactions in one turn. */
 static int settle(struct blx__machine *machine)
 {
+	uint64_t max = machine->group != BLX__SYSTEM_GROUP || machine->version >= BLX__FORMAT_GROUPS
+			       ? BLX__KEEPS_WORK_MAX_3
+			       : BLX__KEEPS_WORK_MAX;
 	uint64_t work;
 	int rv = blx__keeps_settle(&machine->keeps, &machine->tree,
-		machine->settled < BLX__KEEPS_WORK_MAX ? BLX__KEEPS_WORK_MAX - machine->settled : 0,
-		keep_remove, machine, &work);
+		machine->settled < max ? max - machine->settled : 0, keep_remove, machine, &work);
 
 	machine->settled += work;
 	return rv;

@@ -470,6 +470,49 @@ Test(keeps, a_lease_of_many_keys_ends_in_portions_on_every_member_alike, .init =
 	entries_finish(&other);
 }
 
+static void commit_own(void)
+{
+	struct blx__buf own;
+
+	blx__buf_init(&own);
+	blx__command_of_own(&txn, &own);
+	entries_begin(&e);
+	blx__entry_add(&e.entry, own.data, own.len);
+	cr_assert_eq(entries_end(&e), 0);
+	blx__buf_finish(&own);
+	blx__txn_finish(&txn);
+	blx__txn_init(&txn);
+}
+
+/* Returns how many values the entry removes that ends their condition. */
+static uint64_t first_portion(const char *version)
+{
+	enum { COUNT = 1000 };
+	struct blx__txn_line setting = {.kind = BLX__TXN_PUT,
+		.key = (const uint8_t *)":config\0version",
+		.key_len = 15,
+		.value = (const uint8_t *)version,
+		.value_len = 1};
+	uint64_t removed;
+
+	cr_assert_eq(blx__txn_add(&txn, &setting), 0);
+	commit_own();
+	put("lease");
+	put_many_while("k%u", COUNT, BLX__TXN_IF_EXISTS, "lease", 0);
+	(void)commit_until_done();
+	(void)rm("lease");
+	removed = COUNT - stats().kept;
+	(void)commit_until_done();
+	return removed;
+}
+
+Test(keeps, each_version_has_its_own_portion, .init = begin, .fini = end)
+{
+	blx__machine_observe(e.machine, NULL);
+	cr_assert_eq(first_portion("2"), 448);
+	cr_assert_eq(first_portion("3"), 192);
+}
+
 /* However many ask, and however often they are due again: others have their turn. */
 /* They are applied in one turn of the loop. */
 Test(keeps, many_transactions_of_one_entry_share_a_portion, .init = begin, .fini = end)
