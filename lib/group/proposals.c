@@ -21,6 +21,9 @@
 /* Nanoseconds to apply a command besides its transaction: for its session and its reply. */
 #define COMMAND_NS 1000
 
+/* A plain put takes this time, and 1 ns for each two bytes (store/effort.c). */
+#define PLAIN_NS (COMMAND_NS + 500)
+
 _Static_assert(BLX__BATCHES_PART_MAX < BLX__BATCHES_MAX, "full entries go ahead of others");
 
 struct slot {
@@ -38,6 +41,7 @@ struct batch {
 	uint64_t token;
 	uint64_t proposed_ns;
 	struct blx__effort effort; /* effort to apply it */
+	uint64_t extra_ns;         /* see BLX__BATCHES_EXTRA_NS_MAX */
 	size_t bytes;              /* of its commands */
 	unsigned count;
 	struct slot slots[];
@@ -245,13 +249,38 @@ static uint64_t under_way_max_ns(const struct blx__proposals *proposals)
 	return ns > BLX__BATCHES_NS_MAX ? ns : BLX__BATCHES_NS_MAX;
 }
 
+/* Returns by how much a command that takes ns exceeds a plain put. 0 for a far majority. */
+static uint64_t extra_of(
+	const struct blx__proposals *proposals, const struct blx__request *request, uint64_t ns)
+{
+	uint64_t plain_ns = PLAIN_NS + request->body_len / 2;
+
+	return proposals->trip_ns == 0 && ns > plain_ns ? ns - plain_ns : 0;
+}
+
+/* Returns whether an entry with this extra time may join those under way. */
+static bool has_time_for(const struct blx__proposals *proposals, uint64_t extra_ns)
+{
+	struct blx__list *link;
+
+	if (extra_ns == 0 || proposals->batches_count == 0) {
+		return true;
+	}
+	blx__list_foreach (link, &proposals->batches) {
+		extra_ns += batch_of(link)->extra_ns;
+	}
+	return extra_ns <= BLX__BATCHES_EXTRA_NS_MAX;
+}
+
 /* Returns how many of the queued writes fit in the next entry: at least one, or 0 if the
  * entries under way must be applied first. *ret_effort is the effort to apply it. */
-static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__effort *ret_effort)
+static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__effort *ret_effort,
+	uint64_t *ret_extra_ns)
 {
 	struct blx__effort ahead = effort_under_way(proposals);
 	uint64_t under_way_ns = ahead.ns;
 	struct blx__effort effort = {0};
+	uint64_t extra_ns = 0;
 	struct blx__list *link;
 	unsigned count = 0;
 	size_t bytes = 0;
@@ -264,14 +293,19 @@ static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__ef
 	blx__list_foreach (link, &proposals->queued) {
 		const struct blx__request *request = request_of(link);
 		struct blx__effort more = request->effort;
+		uint64_t more_extra_ns;
 
 		blx__effort_add(&ahead, &more);
 		more.ns = command_ns(proposals, request, &ahead);
+		more_extra_ns = extra_of(proposals, request, more.ns);
 		bytes += request->body_len;
-		if (count > 0 && (bytes > BLX__BATCH_BYTES_MAX ||
-					 effort.ns + more.ns > BLX__BATCHES_NS_MAX)) {
+		if (count > 0 &&
+			(bytes > BLX__BATCH_BYTES_MAX ||
+				effort.ns + more.ns > BLX__BATCHES_NS_MAX ||
+				extra_ns + more_extra_ns > BLX__BATCHES_EXTRA_NS_MAX / 2)) {
 			break;
 		}
+		extra_ns += more_extra_ns;
 		blx__effort_add(&effort, &more);
 		if (++count == BLX__BATCH_COMMANDS_MAX) {
 			break;
@@ -279,8 +313,11 @@ static unsigned batch_fit(const struct blx__proposals *proposals, struct blx__ef
 	}
 	POST(count > 0 && count <= proposals->queued_count);
 	*ret_effort = effort;
-	return under_way_ns > 0 && under_way_ns + effort.ns > under_way_max_ns(proposals) ? 0
-											  : count;
+	*ret_extra_ns = extra_ns;
+	if (under_way_ns > 0 && under_way_ns + effort.ns > under_way_max_ns(proposals)) {
+		return 0;
+	}
+	return has_time_for(proposals, extra_ns) ? count : 0;
 }
 
 static void batch_take(struct batch *batch)
@@ -351,7 +388,8 @@ static bool propose(struct blx__proposals *proposals)
 {
 	struct blx__group *group = proposals->group;
 	struct blx__effort effort;
-	unsigned count = batch_fit(proposals, &effort);
+	uint64_t extra_ns;
+	unsigned count = batch_fit(proposals, &effort, &extra_ns);
 	struct batch *batch;
 	struct raft_buffer buf;
 
@@ -376,6 +414,7 @@ static bool propose(struct blx__proposals *proposals)
 	batch->proposed_ns = blx__mono_ns(group->env);
 	batch->count = count;
 	batch->effort = effort;
+	batch->extra_ns = extra_ns;
 	batch->token = proposals->token + 1;
 	batch->req.data = batch;
 	if (group->traces.is_due) {

@@ -46,6 +46,13 @@
 #define BLX__BATCHES_NS_MAX 3000000
 
 /*
+ * Limit for the part of that time that exceeds plain puts of as many bytes, if a majority is near.
+ * An entry takes half of it, so that two are under way. Plain puts keep the higher limit, because
+ * fewer of them for each sync would lower the throughput.
+ */
+#define BLX__BATCHES_EXTRA_NS_MAX 800000
+
+/*
  * The limits if a majority is far (distance.h). With those above, a write would wait most of a
  * round trip for its turn, and a round trip would carry 1024 writes at most.
  *

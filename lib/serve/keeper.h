@@ -25,8 +25,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Maximum number of revocations under way. Other expired leases wait until these have ended. */
-#define BLX__KEEPER_ENDING_MAX 256
+/* Maximum number of revocations under way. Other expired leases wait until these have ended. They
+ * are applied in one turn of the loop, and each takes 10 us with one value that is bound to it. */
+#define BLX__KEEPER_ENDING_MAX 64
 
 struct blx__keeper {
 	struct blx__group *group;     /* borrowed */

@@ -12,7 +12,7 @@
 #define JSON_BYTE    4  /* of values that guards on fields read */
 #define GET_BYTE     1  /* copied into the result and from there into the response */
 #define CHILD        20
-#define REMOVAL      60
+#define REMOVAL      200
 
 static bool has_json(uint8_t kind)
 {

@@ -694,6 +694,18 @@ Test(proposals, commands_that_read_much_leave_few_at_a_time, .init = begin, .fin
 	cr_assert_leq(given_commands(0), 4);
 }
 
+Test(proposals, costly_commands_under_way_take_less_than_a_millisecond, .init = begin, .fini = end)
+{
+	fields_put();
+	apply_first_there();
+	guarded_make(1); /* a quarter of a millisecond */
+	add(1, 1000);
+	cr_assert_eq(world.given_count, 3);
+	cr_assert_eq(given_commands(0) + given_commands(1) + given_commands(2), 3);
+	apply_first_there();
+	cr_assert_eq(world.given_count, 3);
+}
+
 Test(proposals, a_value_that_is_not_applied_yet_counts_for_those_that_read_it, .init = begin,
 	.fini = end)
 {
