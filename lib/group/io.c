@@ -118,6 +118,9 @@ void blx__io_hard_state(const struct blx__io *io, uint64_t *ret_term, uint64_t *
 void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 {
 	if (io->started && !io->closed) {
+		if (io->pace.leader == id) {
+			io->pace.commit = 0; /* further heartbeats would delay the election */
+		}
 		blx__io_wake(io);
 		blx__guard_leader_gone(io->group->guard, id);
 		tick_next(io);
@@ -170,7 +173,11 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 	io->group->measures.pre_votes_refused += blx__wire_refuses_pre_vote(message);
 	message->server_id = from;
 	message->server_address = "?"; /* libraft only hands it back; answers are sent by id */
-	io->recv_cb(&io->io, message);
+	if (message->type == RAFT_IO_APPEND_ENTRIES) {
+		blx__io_pace_deliver(io, message);
+	} else {
+		io->recv_cb(&io->io, message);
+	}
 	blx__group_changed(io->group);
 }
 
@@ -328,6 +335,7 @@ static void io_close(struct raft_io *raft_io, raft_io_close_cb cb)
 	io->close_cb = cb;
 	blx__timer_stop(io->group->env, &io->tick);
 	blx__timer_stop(io->group->env, &io->refuse_timer);
+	blx__timer_stop(io->group->env, &io->pace.timer);
 	blx__env_post(io->group->env, &io->close_post);
 }
 
@@ -346,6 +354,7 @@ int blx__io_create(struct blx__group *group, struct blx__io **ret_io)
 	blx_error_init(&io->load_error);
 	blx__timer_init(&io->tick, on_tick, io);
 	blx__timer_init(&io->refuse_timer, blx__io_install_refuse, io);
+	blx__timer_init(&io->pace.timer, blx__io_pace_slice, io);
 	blx__post_init(&io->sent_post, blx__io_sent_run, io);
 	blx__post_init(&io->notice_post, blx__io_notices_run, io);
 	blx__post_init(&io->gets_post, blx__io_gets_run, io);

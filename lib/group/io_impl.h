@@ -61,6 +61,14 @@ struct blx__io {
 	struct blx__post sent_post;
 	bool is_answer_dropped; /* raft handles a heartbeat that the leader did not send */
 
+	/* What a leader has called committed, and raft learns in slices (io_pace.c). */
+	struct blx__io_pace {
+		raft_id leader;
+		raft_term term;
+		raft_index commit; /* 0: nothing */
+		struct blx__timer timer;
+	} pace;
+
 	/* The last frame with entries, for further followers. Kept until sent_post runs. */
 	struct blx__io_encoded {
 		struct blx__payload *payload; /* owned reference; NULL: none */
@@ -168,6 +176,12 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 void blx__io_install_decline(struct blx__io *io, raft_id from, raft_index index);
 void blx__io_install_destroy(struct blx__io *io);
 void blx__io_install_refuse(struct blx__timer *timer);
+
+/* In io_pace.c. Passes an AppendEntries to raft. Takes ownership of message. */
+void blx__io_pace_deliver(struct blx__io *io, struct raft_message *message);
+/* Call after entries were stored. */
+void blx__io_pace_go(struct blx__io *io);
+void blx__io_pace_slice(struct blx__timer *timer);
 
 /* In io_trust.c. Returns whether raft may see the message. */
 bool blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from);

@@ -51,6 +51,7 @@ static void on_appended(struct blx__wal_req *req, int status)
 	}
 	blx__free(append);
 	outer->cb(outer, raft_status(status));
+	blx__io_pace_go(io);
 	blx__group_changed(io->group);
 }
 
