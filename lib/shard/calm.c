@@ -8,7 +8,7 @@
 #define CALM_TIMEOUTS 3
 
 /* A calm member runs one of this many ticks. The planner's period divides it. */
-#define CALM_TICKS 15
+#define CALM_TICKS 30
 
 void blx__calm_end(struct blx__shards *shards)
 {
