@@ -5,6 +5,11 @@
 
 #include <string.h>
 
+/* A list with a limit can begin again after a move only within its first page (shard/gather.c).
+ * So merged pages are larger than those of a group. */
+#define PAGE_BYTES   (2 * BLX__LIST_PAGE_BYTES)
+#define PAGE_ENTRIES (2 * BLX__LIST_PAGE_ENTRIES)
+
 static bool is_of_keys(const struct blx__list_merge *merge)
 {
 	return (merge->flags & BLX__LIST_KEYS) != 0;
@@ -121,7 +126,7 @@ static void put_least(struct blx__list_merge *merge, const struct blx__list_entr
 static bool is_full(const struct blx__list_merge *merge)
 {
 	return (merge->limit != 0 && merge->count >= merge->limit) ||
-	       merge->count >= BLX__LIST_PAGE_ENTRIES || merge->entries.len >= BLX__LIST_PAGE_BYTES;
+	       merge->count >= PAGE_ENTRIES || merge->entries.len >= PAGE_BYTES;
 }
 
 int blx__list_merge_run(struct blx__list_merge *merge)
