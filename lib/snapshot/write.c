@@ -18,8 +18,7 @@
 /* Rows between two reports of progress. */
 #define ROWS_PER_PROGRESS 16384
 
-/* SQLite keeps its place in the table during a statement, so many rows in one take half the time.
- */
+/* SQLite keeps its place in the table during a statement, which halves the time for a row. */
 #define ROWS_PER_INSERT 16
 #define KV_COLUMNS      6
 #define KV_INSERT       "INSERT OR FAIL INTO kv VALUES"
@@ -37,7 +36,7 @@ struct writer {
 	struct blx__snapshot_info info; /* borrows the members of opts */
 	struct blx__db db;
 	sqlite3_stmt *stmt; /* owned; the current insert statement */
-	uint64_t many; /* so many items, from the first on, are inserted ROWS_PER_INSERT at once */
+	uint64_t many;      /* the number of items that are inserted ROWS_PER_INSERT at once */
 	uint64_t due;
 	blx_error *error;
 };
