@@ -62,6 +62,7 @@ static struct {
 	struct blx__list cold;
 	size_t used_slabs;
 	size_t warm_slabs;
+	bool is_preparing;
 } pool = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -319,6 +320,32 @@ void blx__pool_free(void *ptr, bool pooled)
 	if (--slab->used == 0) {
 		slab_end(slab);
 	}
+	unlock();
+}
+
+bool blx__pool_wants_chunk(void)
+{
+	bool wants;
+
+	if (!is_used) {
+		return false;
+	}
+	lock();
+	wants = pool.used_slabs >= HUGE_FROM_SLABS && pool.warm_slabs < SLABS &&
+		blx__list_empty(&pool.cold) && !pool.is_preparing;
+	pool.is_preparing = pool.is_preparing || wants;
+	unlock();
+	return wants;
+}
+
+void blx__pool_prepare(void *unused)
+{
+	lock();
+	PRE(pool.is_preparing);
+	if (pool.warm_slabs < SLABS) {
+		(void)grow(); /* or the next object that needs it tries again */
+	}
+	pool.is_preparing = false;
 	unlock();
 }
 

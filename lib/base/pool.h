@@ -23,6 +23,12 @@
 void *blx__pool_alloc(size_t size, bool *ret_pooled);
 void blx__pool_free(void *ptr, bool pooled);
 
+/* The kernel clears a new huge page at once, which can take milliseconds. Returns whether the pool
+ * will soon need one. The caller must then have blx__pool_prepare() called, on a thread that may
+ * wait. */
+bool blx__pool_wants_chunk(void);
+void blx__pool_prepare(void *unused);
+
 /* The pool is off while the host has an allocator of its own. It begins off under the address
  * sanitizer, which cannot see into it. */
 void blx__pool_set_on(bool is_on);

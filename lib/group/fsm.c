@@ -8,6 +8,7 @@
  * written for a put therefore do not grow with the store.
  */
 #include "base/assert.h"
+#include "base/pool.h"
 #include "group/group.h"
 #include "group/release.h"
 #include "raft/shed.h"
@@ -130,6 +131,9 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 	rv = index > group->replayed ? apply_entry(group, index, buf) : 0;
 	if (rv == 0) {
 		blx__raft_set_snapshot_due(group->raft, snapshot_is_due(group));
+	}
+	if (blx__pool_wants_chunk()) {
+		blx__release_later(group, blx__pool_prepare, NULL);
 	}
 	return rv;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Frees on a worker what would hold the loop for too long. Loop thread only. */
+/* Frees or prepares memory on a worker, where that would hold the loop for too long. Loop thread
+ * only. */
 #ifndef BLX_GROUP_RELEASE_H
 #define BLX_GROUP_RELEASE_H
 

@@ -201,6 +201,29 @@ Test(pool, two_threads_never_get_the_same_memory, .init = begin)
 	cr_assert_leq(blx__pool_bytes(), 4 * MIB);
 }
 
+Test(pool, a_pool_that_is_prepared_in_time_never_grows_for_an_object, .init = begin)
+{
+	unsigned prepared = 0;
+	size_t i;
+
+	for (i = 0; i < COUNT; i++) {
+		size_t before = blx__pool_bytes();
+
+		objects[i] = take(SIZE);
+		cr_assert(prepared == 0 || blx__pool_bytes() == before);
+		if (blx__pool_wants_chunk()) {
+			cr_assert_not(blx__pool_wants_chunk(), "it asks once");
+			blx__pool_prepare(NULL);
+			prepared++;
+		}
+	}
+	cr_assert_geq(prepared, 10);
+	cr_assert_leq(blx__pool_bytes(), COUNT * SIZE + 6 * MIB);
+	for (i = 0; i < COUNT; i++) {
+		give(objects[i], SIZE);
+	}
+}
+
 static void *refuse(size_t size, void *data)
 {
 	return NULL;
