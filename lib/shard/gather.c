@@ -16,7 +16,6 @@ struct gather {
 	struct blx__list link; /* between two pages: in shards->gathers, the oldest first */
 	uint64_t cursor;       /* 0: the first page is being made */
 	uint64_t used_ns;
-	uint32_t limit; /* of the whole list */
 	uint64_t age_ms;
 	bool is_settled;
 	struct blx__buf keys; /* owned; of a get */
@@ -224,8 +223,9 @@ static void ask(struct gather *gather, unsigned i, struct blx__list_spec spec)
 	blx__fan_ask(&merge->fan, i, BLX__OP_LIST, &body);
 }
 
-/* A group has no cursor once it has sent the limit. That is enough, unless it has yielded some of
- * these entries. The list then begins again. */
+/* Only the first page of a group has the limit, because entries that the group has yielded do not
+ * count. If that page has reached the limit, the group has no cursor. The list then begins again.
+ */
 static void refill(struct gather *gather)
 {
 	struct blx__list_merge *merge = &gather->merge;
@@ -243,9 +243,6 @@ static void refill(struct gather *gather)
 		if (blx__strand_is_dry(strand)) {
 			ask(gather, i,
 				(struct blx__list_spec){.cursor = strand->head.cursor,
-					.limit = gather->limit != 0
-							 ? gather->limit - strand->received
-							 : 0,
 					.after = strand->entry.name,
 					.after_len = strand->entry.name_len});
 		}
@@ -345,7 +342,6 @@ void blx__gather_begin(struct blx__shards *shards, struct blx__request *request,
 		first.keys = gather->keys.data;
 		first.keys_len = gather->keys.len;
 	}
-	gather->limit = first.limit;
 	gather->merge.flags = first.flags;
 	gather->merge.dir.len = first.key_len;
 	if (first.key_len > 0) {

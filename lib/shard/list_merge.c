@@ -32,7 +32,6 @@ int blx__list_merge_take(struct blx__list_merge *merge)
 			(head->more && head->count == 0)) {
 			rv = BLX_EPROTO;
 		}
-		merge->strands[i].received += head->count;
 	}
 	return rv;
 }

@@ -12,7 +12,6 @@ struct blx__strand {
 	struct blx__list_head head;   /* of its last page; count is what is left of it */
 	struct blx__list_entry entry; /* the last one that was read from that page */
 	bool has_entry;               /* it is not merged yet */
-	uint32_t received;            /* entries of all pages */
 };
 
 struct blx__list_merge {

@@ -217,6 +217,7 @@ Test(shard_read, no_key_is_missed_or_repeated_while_slots_move, .init = begin_re
 		do {
 			check_many(BLX_READ_LINEARIZABLE, 0);
 			check_many(BLX_READ_LOCAL, 250);
+			check_many(BLX_READ_LOCAL, 400); /* more than a merged page */
 		} while (!one_shard_is_done(&one, "/s"));
 	}
 }
