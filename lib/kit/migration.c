@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/opts.h"
 #include "base/texts.h"
+#include "store/slots.h"
 
 #include <blixard/vm.h>
 #include <stdbool.h>
@@ -157,6 +158,7 @@ static int migrate(blx_client *client, struct request *request, const blx_servic
 			BLX__TEXT_MIGRATION_NOT_BEGUN "client, name and to are required");
 	}
 	blx_id_make(id);
+	blx__migration_id_mark(id, name);
 	wait.until_ns = request->until_ns = blx__until_ns(opts.timeout_ms);
 	rv = begin(client, id, request, &absent, &why);
 	if (rv != 0) {

@@ -2,6 +2,7 @@
 #include "machine/holdings.h"
 
 #include "base/assert.h"
+#include "record/rule.h"
 #include "store/keep.h"
 
 #include <string.h>
@@ -114,6 +115,25 @@ size_t blx__holdings_shard_len(const struct blx__holdings *holdings, const uint8
 				   : 0;
 }
 
+uint64_t blx__holdings_lock(const struct blx__holdings *holdings, const uint8_t *key, size_t len)
+{
+	unsigned i = blx__holdings_find(holdings, key, len);
+
+	return i < holdings->count ? blx__prefix_lock(&holdings->slices[i].prefix, key, len) : 0;
+}
+
+const struct blx__slice *blx__holdings_services(const struct blx__holdings *holdings)
+{
+	unsigned i;
+
+	for (i = 0; i < holdings->count; i++) {
+		if (blx__prefix_is_of_services(&holdings->slices[i].prefix)) {
+			return &holdings->slices[i];
+		}
+	}
+	return NULL;
+}
+
 size_t blx__holdings_foreign_len(
 	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len)
 {
@@ -128,12 +148,12 @@ size_t blx__holdings_foreign_len(
 		prefix = &holdings->slices[i].prefix;
 		return memcmp(&holdings->slices[i].slots, &none, sizeof none) != 0
 			       ? blx__prefix_shard_len(prefix, key, len)
-			       : prefix->len;
+			       : blx__prefix_dir_len(prefix, key, len);
 	}
 	prefix = holdings->is_dirty ? &holdings->purge : &holdings->move.slice.prefix;
 	return (holdings->is_dirty || holdings->move.id != 0) &&
 			       blx__prefix_shard_len(prefix, key, len) != 0
-		       ? prefix->len
+		       ? blx__prefix_dir_len(prefix, key, len)
 		       : len;
 }
 
@@ -222,4 +242,23 @@ const struct blx__item *blx__prefix_obstacle(
 		}
 	}
 	return item;
+}
+
+const struct blx__item *blx__services_obstacle(
+	const struct blx__prefix *prefix, const struct blx__tree *tree)
+{
+	static const char dir[] = ":migrations"; /* the NUL separates the components */
+	struct blx__cursor cursor;
+	const struct blx__item *item;
+
+	if (!blx__prefix_is_of_services(prefix)) {
+		return NULL;
+	}
+	item = blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir);
+	for (; blx__item_begins(item, dir, sizeof dir); item = blx__cursor_next(&cursor)) {
+		if (blx__rule_check_id(item, NULL) != 0) {
+			return item;
+		}
+	}
+	return NULL;
 }

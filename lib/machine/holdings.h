@@ -68,6 +68,12 @@ uint64_t blx__holdings_revision(
 size_t blx__holdings_shard_len(
 	const struct blx__holdings *holdings, const uint8_t *key, size_t len);
 
+/* As blx__prefix_lock(). 0: none of the prefixes covers the key. */
+uint64_t blx__holdings_lock(const struct blx__holdings *holdings, const uint8_t *key, size_t len);
+
+/* Returns the slice of the services. NULL: none. */
+const struct blx__slice *blx__holdings_services(const struct blx__holdings *holdings);
+
 /* Returns whether the group holds the key and everything below it. is_stale_ok: frozen slots count.
  */
 bool blx__holdings_have_tree(const struct blx__holdings *holdings, unsigned group,
@@ -87,5 +93,10 @@ int blx__prefix_check_line(
  * none, so the slots of the prefix may move. */
 const struct blx__item *blx__prefix_obstacle(
 	const struct blx__prefix *prefix, const struct blx__tree *kept);
+
+/* Returns a record of the system group's tree that keeps the slots of services there: a migration
+ * that is not in the slot of its service. NULL: none, or the prefix is another one. */
+const struct blx__item *blx__services_obstacle(
+	const struct blx__prefix *prefix, const struct blx__tree *tree);
 
 #endif

@@ -125,7 +125,7 @@ void blx__lock_put(struct blx__buf *buf, const struct blx__lock *lock);
 /* Returns whether a lock with a ticket up to this one keeps a reader from <prefix>/<x>, or a
  * writer. The locks of attempt own do not count. */
 struct blx__lock_question {
-	uint64_t hash; /* blx__shard_hash() of <prefix>/<x> */
+	uint64_t hash; /* blx__prefix_lock() */
 	bool is_writer;
 	uint64_t ticket_max;
 	uint64_t own; /* 0: none */

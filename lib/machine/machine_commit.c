@@ -63,9 +63,9 @@ struct locking {
 static struct blx__ledger_key lock_key(
 	const struct locking *locking, const struct blx__txn_line *line)
 {
-	size_t len = blx__holdings_shard_len(&locking->machine->holdings, line->key, line->key_len);
-
-	return blx__ledger_key2(BLX__LEDGER_LOCK, blx__shard_hash(line->key, len), locking->id);
+	return blx__ledger_key2(BLX__LEDGER_LOCK,
+		blx__holdings_lock(&locking->machine->holdings, line->key, line->key_len),
+		locking->id);
 }
 
 static int lock_line(void *data, const struct blx__txn_line *line)

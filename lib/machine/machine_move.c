@@ -132,17 +132,13 @@ static int replace(
 
 static void purge_begin(struct blx__holdings *holdings, const struct blx__prefix *prefix)
 {
+	struct blx__sharded_dir first = blx__prefix_dir(prefix, 0);
+
 	holdings->is_dirty = true;
 	holdings->purge = *prefix;
-	memcpy(holdings->purged.bytes, prefix->key, prefix->len);
-	holdings->purged.bytes[prefix->len] = BLX__KEY_SEPARATOR;
-	holdings->purged.len = (size_t)prefix->len + 1;
-}
-
-static bool is_to_purge(const struct blx__holdings *holdings, const struct blx__item *item)
-{
-	return item != NULL &&
-	       blx__prefix_shard_len(&holdings->purge, blx__item_key(item), item->key_len) != 0;
+	memcpy(holdings->purged.bytes, first.key, first.len);
+	holdings->purged.bytes[first.len] = BLX__KEY_SEPARATOR;
+	holdings->purged.len = first.len + 1;
 }
 
 static int purge(struct blx__machine *machine)
@@ -151,20 +147,21 @@ static int purge(struct blx__machine *machine)
 	struct blx__tree *before = blx__tree_ref(machine->tree);
 	struct due due = due_save(machine);
 	struct blx__cursor cursor;
-	const struct blx__item *item =
-		blx__cursor_seek(&cursor, before, holdings->purged.bytes, holdings->purged.len);
+	struct blx__item *item = blx__prefix_skip(&holdings->purge, before, &cursor,
+		blx__cursor_seek(&cursor, before, holdings->purged.bytes, holdings->purged.len));
 	bool has_changed;
 	unsigned count;
 	int rv = 0;
 
-	for (count = 0; rv == 0 && count < PURGE_KEYS && is_to_purge(holdings, item); count++) {
+	for (count = 0; rv == 0 && count < PURGE_KEYS && item != NULL; count++) {
 		if (blx__holdings_custody(holdings, machine->group, blx__item_key(item),
 			    item->key_len) == BLX__CUSTODY_NONE) {
 			rv = replace(machine, blx__item_key(item), item->key_len, NULL);
 		}
-		item = blx__cursor_next(&cursor);
+		item = blx__prefix_skip(
+			&holdings->purge, before, &cursor, blx__cursor_next(&cursor));
 	}
-	holdings->is_dirty = is_to_purge(holdings, item);
+	holdings->is_dirty = item != NULL;
 	if (holdings->is_dirty) {
 		holdings->purged.len = item->key_len;
 		memcpy(holdings->purged.bytes, blx__item_key(item), item->key_len);

@@ -161,8 +161,7 @@ static int check_line(void *data, const struct blx__txn_line *line)
 	if (machine->group == BLX__SYSTEM_GROUP) {
 		return 0; /* it prepares nothing */
 	}
-	question.hash = blx__shard_hash(
-		line->key, blx__holdings_shard_len(holdings, line->key, line->key_len));
+	question.hash = blx__holdings_lock(holdings, line->key, line->key_len);
 	return blx__ledger_is_locked(machine->ledger, &question) ? BLX__ELOCKED : 0;
 }
 

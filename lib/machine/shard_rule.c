@@ -37,12 +37,10 @@ static int prefix_take(const json_t *root, struct blx__prefix *prefix, blx_error
 
 	if (path == NULL ||
 		blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL) != 0 ||
-		key.len == 0 || key.len > BLX__PREFIX_LEN_MAX ||
-		blx__key_is_system(key.bytes, key.len)) {
+		!blx__prefix_key_valid(key.bytes, key.len)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"a shard rule needs a \"prefix\": a path of at most %d bytes, neither "
-			"\"/\" "
-			"nor below \"/:\"",
+			"a shard rule needs a \"prefix\": \"/:services\", or a path of at most %d "
+			"bytes, neither \"/\" nor below \"/:\"",
 			BLX__PREFIX_LEN_MAX);
 	}
 	prefix->len = (uint8_t)key.len;

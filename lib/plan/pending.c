@@ -80,7 +80,7 @@ static void look_at_slots(const struct look *look, const struct blx__map_shard *
 	unsigned slot;
 
 	if (has_rule && memchr(shard->owners, BLX__SYSTEM_GROUP, shard->prefix.slots) != NULL) {
-		obstacle = blx__prefix_obstacle(&shard->prefix, look->facts->kept);
+		obstacle = blx__shards_obstacle(look->facts, &shard->prefix);
 	}
 	if (obstacle != NULL) {
 		tell(look,

@@ -31,6 +31,14 @@ void blx__shards_goal(const struct blx__shards_facts *facts, const struct blx__m
 	}
 }
 
+const struct blx__item *blx__shards_obstacle(
+	const struct blx__shards_facts *facts, const struct blx__prefix *prefix)
+{
+	const struct blx__item *item = blx__prefix_obstacle(prefix, facts->kept);
+
+	return item != NULL ? item : blx__services_obstacle(prefix, facts->tree);
+}
+
 /* ---- moves ---------------------------------------------------------------------- */
 
 static void end_move(const struct blx__shards_facts *facts, struct blx__shard_map *map)
@@ -68,7 +76,7 @@ static void begin_move(const struct blx__shards_facts *facts, struct blx__shard_
 {
 	struct blx__slot_move move = {.slice.prefix = shard->prefix};
 	bool is_stuck = memchr(shard->owners, BLX__SYSTEM_GROUP, shard->prefix.slots) != NULL &&
-			blx__prefix_obstacle(&shard->prefix, facts->kept) != NULL;
+			blx__shards_obstacle(facts, &shard->prefix) != NULL;
 	uint8_t goal[BLX__SLOTS_MAX];
 	unsigned slot;
 

@@ -20,7 +20,13 @@ struct blx__shards_facts {
 	unsigned rules_count;
 	const struct blx__tree
 		*kept; /* borrowed; the items of the system group that have conditions */
+	const struct blx__tree
+		*tree; /* borrowed; all its items. Only needed with sharded services */
 };
+
+/* Returns an item that keeps the slots of the prefix in the system group. NULL: none. */
+const struct blx__item *blx__shards_obstacle(
+	const struct blx__shards_facts *facts, const struct blx__prefix *prefix);
 
 /* Returns the rule of a prefix. NULL: none. */
 const struct blx__shard_rule *blx__shards_rule_of(

@@ -11,6 +11,7 @@
 #include "record/unit_of.h"
 #include "record/vm.h"
 #include "store/path.h"
+#include "store/slots.h"
 
 #include <string.h>
 
@@ -562,6 +563,25 @@ int blx__rule_check_created(
 		       ? refuse(&change, BLX_EINVAL,
 				 "one transaction cannot remove a VM and create it: use two")
 		       : 0;
+}
+
+int blx__rule_check_id(const struct blx__item *item, blx_error *error)
+{
+	static const struct blx__prefix services = {.slots = 1, .len = 9, .key = ":services"};
+	struct change change = {.item = item, .error = error};
+	void *migration = NULL;
+	int rv = is_kind(item, BLX_RECORD_MIGRATION) ? take(BLX_RECORD_MIGRATION, item, &migration)
+						     : 0;
+
+	if (migration != NULL &&
+		blx__prefix_lock(&services, blx__item_key(item), item->key_len) !=
+			blx__service_hash(((const struct blx__migration *)migration)->service)) {
+		rv = refuse(&change, BLX_EINVAL,
+			"services are sharded, so its id must end in the hash of its service: use "
+			"\"blixard svc migrate\"");
+	}
+	put_back(BLX_RECORD_MIGRATION, migration);
+	return rv;
 }
 
 int blx__rule_moved_vm(

@@ -49,6 +49,10 @@ int blx__rule_decides_run(
 int blx__rule_check_created(
 	const struct blx__tree *before, const struct blx__item *item, blx_error *error);
 
+/* BLX_EINVAL: the item is a migration whose id does not end in the hash of its service. With
+ * sharded services it would be in another slot. BLX_ENOMEM. */
+int blx__rule_check_id(const struct blx__item *item, blx_error *error);
+
 /* Sets *ret_vm to the record of the VM that a new migration would move; NULL: none. BLX_ENOMEM. */
 int blx__rule_moved_vm(const struct blx__tree *tree, const struct blx__item *item,
 	const struct blx__item **ret_vm);

@@ -128,18 +128,17 @@ static bool load_values(struct blx__replica *replica)
 	struct blx__mover *mover = &replica->mover;
 	const struct blx__slice *slice = &mover->move.slice;
 	struct blx__cursor cursor;
-	const struct blx__item *item = blx__cursor_seek(
-		&cursor, inside_of(replica).tree, mover->next.bytes, mover->next.len);
+	const struct blx__tree *tree = inside_of(replica).tree;
+	struct blx__item *item =
+		blx__cursor_seek(&cursor, tree, mover->next.bytes, mover->next.len);
 	unsigned scale = replica->shards->system->farthest_ns != 0 ? FAR_SCALE : 1;
 	unsigned pieces = 0;
 	unsigned seen;
 
-	for (seen = 0; item != NULL; item = blx__cursor_next(&cursor)) {
+	for (seen = 0; (item = blx__prefix_skip(&slice->prefix, tree, &cursor, item)) != NULL;
+		item = blx__cursor_next(&cursor)) {
 		const uint8_t *key = blx__item_key(item);
 
-		if (blx__prefix_shard_len(&slice->prefix, key, item->key_len) == 0) {
-			break;
-		}
 		if (seen++ == scale * SCAN_KEYS || is_full(mover, pieces, scale)) {
 			memcpy(mover->next.bytes, key, item->key_len);
 			mover->next.len = item->key_len;
@@ -365,7 +364,6 @@ static void begin(struct blx__replica *replica, const struct blx__slot_move *mov
 		.committed = on_committed,
 		.replaced = on_replaced,
 		.data = mover};
-	const struct blx__prefix *prefix = &move->slice.prefix;
 
 	if (!mover->is_observing) {
 		mover->is_observing = true;
@@ -378,9 +376,7 @@ static void begin(struct blx__replica *replica, const struct blx__slot_move *mov
 	mover->move = *move;
 	mover->term = blx__raft_term(replica->group.raft);
 	mover->run = mover->term << RUN_BITS | (++mover->runs & ((1u << RUN_BITS) - 1));
-	memcpy(mover->next.bytes, prefix->key, prefix->len);
-	mover->next.bytes[prefix->len] = BLX__KEY_SEPARATOR;
-	mover->next.len = (size_t)prefix->len + 1;
+	mover->next.len = 0;
 }
 
 void blx__mover_poll(struct blx__replica *replica)

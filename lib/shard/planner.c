@@ -150,6 +150,7 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 	}
 	all->facts = (struct blx__shards_facts){.rules = all->rules,
 		.kept = inside.kept,
+		.tree = inside.tree,
 		.groups = {.members = all->members,
 			.members_count = members->count,
 			.reports = shards->reports,

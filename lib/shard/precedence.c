@@ -49,8 +49,7 @@ static bool is_locked_by_readers(const struct look *look, uint64_t hash)
 static int look_at_line(void *data, const struct blx__txn_line *line)
 {
 	struct look *look = data;
-	uint64_t hash = blx__shard_hash(line->key,
-		blx__holdings_shard_len(look->inside.holdings, line->key, line->key_len));
+	uint64_t hash = blx__holdings_lock(look->inside.holdings, line->key, line->key_len);
 	struct blx__contended *place = place_of(look, hash);
 	bool is_noted = place->hash == hash && place->until_ns > look->now;
 	bool refuses = is_noted && look->now - place->since_ns >= PATIENCE_NS;

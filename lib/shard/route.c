@@ -408,7 +408,7 @@ static bool waits_for_lock(
 	if (shard_len == 0) {
 		return blx__ledger_has_prepared(inside.ledger, question.ticket_max);
 	}
-	question.hash = blx__shard_hash(key.data, shard_len);
+	question.hash = blx__holdings_lock(inside.holdings, key.data, key.len);
 	return blx__ledger_is_locked(inside.ledger, &question);
 }
 

@@ -251,21 +251,27 @@ static void limit_by_range(
 	}
 }
 
+static bool meets_dir(const struct scanner *scanner, struct blx__sharded_dir dir)
+{
+	size_t len = scanner->prefix_len;
+
+	return memcmp(scanner->prefix, dir.key, len < dir.len ? len : dir.len) == 0 &&
+	       (len > dir.len ? scanner->prefix[dir.len] == BLX__KEY_SEPARATOR : !scanner->exact);
+}
+
 /* Returns whether a key of the scan may be below a sharded prefix. */
 static bool meets_shards(const struct scanner *scanner)
 {
 	const struct blx__holdings *holdings = &scanner->guard->holdings;
-	size_t len = scanner->prefix_len;
+	struct blx__sharded_dir dir;
 	unsigned i;
+	unsigned k;
 
 	for (i = 0; i < holdings->count; i++) {
-		const struct blx__prefix *prefix = &holdings->slices[i].prefix;
-
-		if (memcmp(scanner->prefix, prefix->key, len < prefix->len ? len : prefix->len) ==
-				0 &&
-			(len > prefix->len ? scanner->prefix[prefix->len] == BLX__KEY_SEPARATOR
-					   : !scanner->exact)) {
-			return true;
+		for (k = 0; (dir = blx__prefix_dir(&holdings->slices[i].prefix, k)).len != 0; k++) {
+			if (meets_dir(scanner, dir)) {
+				return true;
+			}
 		}
 	}
 	return false;
