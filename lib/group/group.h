@@ -42,6 +42,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct blx__catalog;
 struct blx__group;
 
 /* Calls from the group to its member. */
@@ -91,6 +92,7 @@ struct blx__group {
 	bool (*may_hold)(struct blx__group *group, const char *name);
 
 	/* Borrowed from the member. */
+	struct blx__catalog *catalog; /* NULL: the group has no member */
 	struct blx__env *env;
 	struct blx__desk *desk;
 	const struct blx__identity *identity;

@@ -377,6 +377,19 @@ struct blx__image *blx__machine_pin(struct blx__machine *machine)
 	return image;
 }
 
+static void report_replacing(const struct blx__machine *machine, const struct blx__image *image)
+{
+	unsigned i;
+
+	for (i = 0; i < machine->watchers_count; i++) {
+		const struct blx__machine_observer *observer = &machine->watchers[i].observer;
+
+		if (observer->replacing != NULL) {
+			observer->replacing(observer->data, image);
+		}
+	}
+}
+
 int blx__machine_restore(struct blx__machine *machine, const struct blx__image *image)
 {
 	struct blx__tree *old = NULL;
@@ -400,6 +413,7 @@ int blx__machine_restore(struct blx__machine *machine, const struct blx__image *
 		}
 	}
 	if (rv == 0) {
+		report_replacing(machine, image);
 		blx__keeps_become(&machine->keeps, &keeps);
 		old = machine->tree;
 		machine->tree = blx__tree_ref(image->tree);

@@ -132,6 +132,8 @@ struct blx__machine_observer {
 	/* Reports that the state was replaced by one of this revision. The changes in between
 	 * are not reported. */
 	void (*replaced)(void *data, uint64_t revision, const struct blx__tree *tree);
+	/* Reports that the state is about to become that of the image. May be NULL. */
+	void (*replacing)(void *data, const struct blx__image *image);
 	/* Reports, in the place of changes, that slots have arrived or left. other is the revision
 	 * of the other group: of the source at its last change to them, or of the target at their
 	 * arrival. May be NULL. */

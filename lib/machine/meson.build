@@ -3,7 +3,7 @@ lib_machine = static_library('blx-machine',
   files(
     'access.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'cargo.c', 'clock.c',
     'command.c', 'holdings.c', 'image.c', 'image_piece.c', 'keeps.c', 'keeps_settle.c',
-    'claims.c', 'lease_record.c', 'ledger.c', 'merge.c',
+    'catalog.c', 'claims.c', 'lease_record.c', 'ledger.c', 'merge.c',
     'ledger_command.c', 'machine.c', 'machine_commit.c', 'machine_move.c', 'machine_rights.c',
     'machine_txn.c', 'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
     'shard_rule.c', 'subjects.c', 'view_record.c'),

@@ -79,6 +79,17 @@ static bool may_hold(struct blx__group *group, const char *name)
 	return blx__planner_may_hold(blx__replica_of(group)->shards, name);
 }
 
+static void on_services(struct blx__shards *shards)
+{
+	struct blx__node *node = shards->system->member;
+
+	if (node->group->raft_started && !node->group->failed && !node->group->closing) {
+		blx__chronicle_poll(&node->chronicle);
+		blx__steward_poll(&node->steward);
+		blx__overseer_poll(&node->overseer);
+	}
+}
+
 static const struct blx__group_ops group_ops = {
 	.fail = on_group_fail, .changed = on_group_changed, .answer = on_group_answer};
 
@@ -106,6 +117,7 @@ static void group_init(struct blx__node *node)
 	node->shards.system = node->group;
 	node->shards.group_ops = &group_ops;
 	node->shards.wake_waiting = blx__node_wake_waiting;
+	node->shards.on_services = on_services;
 	blx__shards_init(&node->shards);
 }
 

@@ -29,6 +29,7 @@ static void publish(struct blx__shards *shards, unsigned number, struct blx__rep
 static void replica_free(struct blx__replica *replica)
 {
 	publish(replica->shards, replica->group.number, NULL);
+	blx__catalog_remove(&replica->shards->catalog, replica->group.number);
 	blx__replica_finish(replica);
 	blx__free(replica);
 }

@@ -8,6 +8,7 @@ void blx__replica_init(struct blx__replica *replica, struct blx__shards *shards)
 	struct blx__group *group = &replica->group;
 
 	replica->shards = shards;
+	group->catalog = &shards->catalog;
 	blx__list_init(&replica->touched);
 	blx__group_init(group);
 	blx__lists_init(&replica->lists, group);
@@ -26,6 +27,7 @@ int blx__replica_begin_machine(struct blx__replica *replica)
 	if (rv == 0) {
 		blx__machine_set_hash_key(group->machine, &group->env->hash_key);
 		blx__machine_set_group(group->machine, group->number);
+		blx__catalog_add(group->catalog, group->number, group->machine);
 		rv = blx__watches_begin(&replica->watches, group->machine);
 	}
 	return rv != 0 ? rv

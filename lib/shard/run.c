@@ -39,6 +39,7 @@ void blx__shards_finish(struct blx__shards *shards)
 {
 	blx__gathers_finish(shards);
 	blx__life_free(shards);
+	blx__catalog_finish(&shards->catalog);
 	blx__free(shards->map);
 	blx__rwlock_finish(&shards->lock);
 }
@@ -145,6 +146,10 @@ static void poll_replica(struct blx__replica *replica)
 	blx__reads_pump(&group->reads);
 	blx__proposals_pump(&group->proposals);
 	blx__planner_poll(replica->shards);
+	if (blx__catalog_is_sharded(group->catalog) && (changed || group->catalog->has_changed)) {
+		group->catalog->has_changed = false;
+		replica->shards->on_services(replica->shards);
+	}
 }
 
 void blx__replica_poll(struct blx__replica *replica)

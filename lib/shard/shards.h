@@ -8,6 +8,7 @@
 
 #include "base/rwlock.h"
 #include "group/io_meta.h"
+#include "machine/catalog.h"
 #include "machine/quota.h"
 #include "plan/report.h"
 #include "raft/members.h"
@@ -52,6 +53,11 @@ struct blx__shards {
 	const struct blx__group_ops *group_ops; /* borrowed; for the other groups */
 	void (*wake_waiting)(
 		struct blx__replica *replica); /* dispatches its waiting requests again */
+
+	/* Another group than the system group has changed the catalog, or has changed its leader.
+	 */
+	void (*on_services)(struct blx__shards *shards);
+	struct blx__catalog catalog;
 
 	/* The member has a map, or a replica besides that of the system group. ANY THREAD. */
 	atomic_bool is_on;
