@@ -5,6 +5,7 @@
 #include "base/log_event.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "machine/catalog.h"
 #include "machine/command.h"
 #include "net/identity.h"
 #include "group/group.h"
@@ -91,7 +92,7 @@ void blx__chronicle_begin(struct blx__chronicle *chronicle)
 
 	PRE(blx__machine_revision(chronicle->group->machine) == 0);
 
-	blx__machine_observe(chronicle->group->machine, &observer);
+	blx__catalog_observe(chronicle->group->catalog, &observer);
 }
 
 /* Returns false if this minute's limit is reached. */

@@ -246,7 +246,7 @@ static void begin(struct blx__catalog *catalog, const struct blx__prefix *prefix
 
 static void end(struct blx__catalog *catalog)
 {
-	catalog->is_whole = is_all_confirmed(catalog) || catalog->sources[0].is_confirmed;
+	catalog->is_whole = is_all_confirmed(catalog);
 	catalog->torn = (struct blx__slots){{0}};
 	catalog->is_system_torn = false;
 	blx__unit_filter_finish(&catalog->units);
@@ -270,6 +270,7 @@ static void follow(struct blx__catalog *catalog)
 			is_all_confirmed(catalog));
 	} else if (catalog->tree != NULL && slice == NULL &&
 		   inside.meta->revision >= greatest_revision(catalog)) {
+		compare(catalog, BLX__SYSTEM_GROUP, false);
 		end(catalog);
 	}
 	if (catalog->tree == NULL || !catalog->is_due) {
@@ -354,6 +355,19 @@ static void on_moved(
 	catalog->is_due = true;
 }
 
+/* The system group skips a move. It may have changed any slot before it passed that on, and a host
+ * lease vouches for all its changes. */
+static void doubt(struct blx__catalog *catalog)
+{
+	unsigned group;
+
+	catalog->doubts++;
+	catalog->confirmed = (struct blx__slots){{0}};
+	for (group = 1; group < BLX__GROUPS_MAX; group++) {
+		catalog->sources[group].is_confirmed = false;
+	}
+}
+
 static void on_replacing(void *data, const struct blx__image *image)
 {
 	struct blx__catalog_source *source = data;
@@ -365,14 +379,18 @@ static void on_replacing(void *data, const struct blx__image *image)
 		return;
 	}
 	follow(catalog);
-	if (catalog->tree != NULL || number_of(source) != BLX__SYSTEM_GROUP) {
+	if (number_of(source) != BLX__SYSTEM_GROUP) {
 		return;
 	}
 	blx__ledger_holdings(blx__image_ledger(image), &holdings);
 	slice = blx__holdings_services(&holdings);
-	if (slice != NULL) {
+	if (catalog->tree == NULL && slice != NULL) {
 		begin(catalog, &slice->prefix,
 			inside_of(catalog, BLX__SYSTEM_GROUP).meta->revision);
+	}
+	if (catalog->tree != NULL &&
+		holdings.done != inside_of(catalog, BLX__SYSTEM_GROUP).holdings->done) {
+		doubt(catalog);
 	}
 }
 

@@ -37,6 +37,7 @@ struct blx__catalog {
 	bool is_system_torn;
 	bool is_whole; /* without a tree: the system group had all records when it was confirmed */
 	bool is_due;   /* the slots of the replicas must be compared with those of the tree */
+	uint64_t doubts;  /* counts how often all confirmations were withdrawn */
 	bool has_changed; /* for the owner, which clears it */
 	struct blx__unit_filter units;
 	struct blx__catalog_source sources[BLX__GROUPS_MAX];
@@ -52,7 +53,7 @@ void blx__catalog_add(struct blx__catalog *catalog, unsigned group, struct blx__
 void blx__catalog_remove(struct blx__catalog *catalog, unsigned group);
 
 /* Notes that the group's replica has all writes that were acknowledged before this run of the
- * member began. */
+ * member began, and before the last of the doubts. */
 void blx__catalog_confirm(struct blx__catalog *catalog, unsigned group);
 
 /* Reports the changes of the tree. changed() gets each change below "/:", with the revision of its
@@ -78,7 +79,8 @@ struct blx__catalog_slot {
 	 */
 	uint64_t revision;
 	/* They are not older than the beginning of this run. Always so without shards, where the
-	 * host lease sees to that. It stays so until the rule has changed. */
+	 * host lease sees to that. They also have all that the system group has done to them.
+	 * A snapshot of that group withdraws this for a while if it skips a move. */
 	bool is_confirmed;
 };
 

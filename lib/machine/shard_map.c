@@ -272,3 +272,19 @@ void blx__shard_map_groups(const struct blx__shard_map *map, const uint8_t *key,
 		}
 	}
 }
+
+bool blx__shard_map_has_services(const struct blx__shard_map *map, unsigned group)
+{
+	unsigned i;
+
+	for (i = 0; i < map->count; i++) {
+		const struct blx__map_shard *shard = &map->shards[i];
+
+		if (blx__prefix_is_of_services(&shard->prefix)) {
+			return memchr(shard->owners, (int)group, shard->prefix.slots) != NULL ||
+			       (map->move.id != 0 && map->move.to == group &&
+				       blx__prefix_is_of_services(&map->move.slice.prefix));
+		}
+	}
+	return false;
+}

@@ -80,6 +80,10 @@ bool blx__shard_map_spans(const struct blx__shard_map *map, const uint8_t *key, 
 void blx__shard_map_groups(const struct blx__shard_map *map, const uint8_t *key, size_t len,
 	struct blx__group_set *groups);
 
+/* Returns whether the group holds slots of services, or is getting some. Each member then has a
+ * replica of it, because each host must know all services. */
+bool blx__shard_map_has_services(const struct blx__shard_map *map, unsigned group);
+
 /* Returns whether the group exists. */
 static inline bool blx__shard_map_has(const struct blx__shard_map *map, unsigned group)
 {

@@ -74,9 +74,13 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 	report.is_asleep = blx__io_is_asleep(group->io);
 	report.is_settled = blx__guard_may_change(group->guard);
 	for (i = 0; i < members->count; i++) {
-		blx__replicas_add(
-			members->list[i].role == BLX__VOTER ? &report.voters : &report.others,
-			members->list[i].id);
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER) {
+			blx__replicas_add(&report.voters, member->id);
+		} else if (!blx__shards_is_listener(replica->shards, member->id, group->number)) {
+			blx__replicas_add(&report.others, member->id);
+		}
 	}
 	return report;
 }
@@ -319,7 +323,9 @@ static bool follow(struct blx__replica *replica, const struct blx__group_report 
 	if (report->is_asleep && report->term == term && !blx__group_is_leader(group) &&
 		blx__raft_leader(group->raft) == report->leader && has_applied_all(group) &&
 		blx__raft_committed(group->raft) == report->commit &&
-		blx__group_report_has(report, group->identity->id)) {
+		(blx__group_report_has(report, group->identity->id) ||
+			blx__shards_is_listener(
+				replica->shards, group->identity->id, group->number))) {
 		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
 		blx__io_sleep(group->io);
 		return true;

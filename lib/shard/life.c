@@ -388,7 +388,8 @@ static bool is_unwanted(const struct blx__replica *replica)
 	return blx__shards_map_is_current(shards) &&
 	       blx__shard_map_has(shards->map, group->number) &&
 	       !blx__replicas_have(&shards->map->groups[group->number].wanted, own) &&
-	       report->leader != 0 && report->is_settled && !blx__group_report_has(report, own) &&
+	       !blx__shards_is_listener(shards, own, group->number) && report->leader != 0 &&
+	       report->is_settled && !blx__group_report_has(report, own) &&
 	       report->term >= last_term(group) &&
 	       blx__mono_ns(group->env) - atomic_load(&group->heard_ns) >
 		       blx__shards_timeout_ns(shards);
@@ -396,10 +397,12 @@ static bool is_unwanted(const struct blx__replica *replica)
 
 static bool is_wanted(const struct blx__shards *shards, unsigned number)
 {
+	uint64_t own = shards->system->identity->id;
+
 	return blx__shards_map_is_current(shards) && !shards->system->stopping &&
 	       !shards->system->removed &&
-	       blx__replicas_have(
-		       &shards->map->groups[number].wanted, shards->system->identity->id) &&
+	       (blx__replicas_have(&shards->map->groups[number].wanted, own) ||
+		       blx__shards_is_listener(shards, own, number)) &&
 	       blx__mono_ns(shards->system->env) >= shards->remains[number].retry_ns;
 }
 

@@ -51,6 +51,12 @@ struct blx__replica {
 	/* It runs, votes and has caught up, so local reads use it. ANY THREAD. */
 	atomic_bool is_readable;
 
+	enum {
+		BLX__CONFIRM_DUE = 0,
+		BLX__CONFIRM_ASKED,
+		BLX__CONFIRM_ENDED
+	} confirm; /* shard/run.c */
+
 	/* shard/beat.c */
 	uint64_t last_seen;  /* index of the last entry at the last tick */
 	unsigned idle_ticks; /* since that has changed, or the group was woken */

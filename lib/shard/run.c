@@ -7,6 +7,7 @@
 #include "serve/forward.h"
 #include "shard/beat.h"
 #include "shard/calm.h"
+#include "shard/errand.h"
 #include "shard/gather.h"
 #include "shard/life.h"
 #include "shard/planner.h"
@@ -84,8 +85,42 @@ static bool read_map(struct blx__shards *shards, const struct blx__tree *ledger)
 	return true;
 }
 
+static void on_confirmed(const struct blx__response *response, void *data, uint64_t doubts)
+{
+	struct blx__replica *replica = data;
+
+	replica->confirm = BLX__CONFIRM_ENDED;
+	if (response->code == 0 && doubts == replica->shards->catalog.doubts) {
+		blx__catalog_confirm(&replica->shards->catalog, replica->group.number);
+	}
+}
+
+/* Only a linearizable read shows that a replica has all that an earlier run may have acted on. One
+ * that has failed is repeated after the next tick. */
+static void confirm(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	struct blx__errand_opts opts = {.owner = group,
+		.group = group->number,
+		.here_only = true,
+		.cb = on_confirmed,
+		.data = replica,
+		.tag = group->catalog->doubts};
+	struct blx__buf body = {0};
+
+	if (group->catalog->sources[group->number].is_confirmed || group->leader == 0 ||
+		replica->confirm != BLX__CONFIRM_DUE || !blx__catalog_is_sharded(group->catalog)) {
+		return;
+	}
+	blx__fresh_put(&body, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
+	if (blx__errand_start(&opts, BLX__OP_BARRIER, &body)) {
+		replica->confirm = BLX__CONFIRM_ASKED;
+	}
+}
+
 static void poll_parts(struct blx__replica *replica)
 {
+	confirm(replica);
 	blx__beat_poll(replica);
 	blx__sweep_poll(replica);
 	blx__mover_poll(replica);
@@ -225,6 +260,9 @@ static void tick_groups(struct blx__shards *shards)
 	for (i = 0; i < BLX__GROUPS_MAX && !shards->system->failed; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
+		if (replica != NULL && replica->confirm == BLX__CONFIRM_ENDED) {
+			replica->confirm = BLX__CONFIRM_DUE;
+		}
 		if (replica != NULL && i != BLX__SYSTEM_GROUP) {
 			tick_replica(replica);
 		}

@@ -42,6 +42,16 @@ bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsig
 	return false;
 }
 
+bool blx__shards_is_listener(const struct blx__shards *shards, uint64_t id, unsigned group)
+{
+	const struct blx__shard_map *map = shards->map;
+
+	return map != NULL && map->groups[group].is_founded &&
+	       !blx__replicas_have(&map->groups[group].wanted, id) &&
+	       blx__shard_map_has_services(map, group) &&
+	       blx__members_find(blx__group_members(shards->system), id) != NULL;
+}
+
 bool blx__shards_is_leaderless(const struct blx__shards *shards, unsigned group)
 {
 	return shards->reports[group].leader == 0 && shards->reported_ns[group] != 0 &&

@@ -129,6 +129,10 @@ static inline bool blx__shards_are_on(const struct blx__shards *shards)
 /* Returns whether the member has said lately that it runs a replica of the group. */
 bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group);
 
+/* Returns whether the member is to follow the group only for its services: as a learner, which no
+ * report lists, and which is trusted with nothing. */
+bool blx__shards_is_listener(const struct blx__shards *shards, uint64_t id, unsigned group);
+
 /* Returns whether the group is known to have had no leader for two election timeouts. */
 bool blx__shards_is_leaderless(const struct blx__shards *shards, unsigned group);
 

@@ -28,6 +28,7 @@ static bool change(struct blx__replica *replica, enum blx__own_change what, uint
 {
 	static const char *const texts[] = {[BLX__CHANGE_ADD_KNOWN] = "gets a replica on",
 		[BLX__CHANGE_PROMOTE] = "promotes",
+		[BLX__CHANGE_DEMOTE] = "demotes",
 		[BLX__CHANGE_REMOVE] = "gives up the replica on"};
 	struct blx__group *group = &replica->group;
 	struct blx__member member = blx__tend_member(id);
@@ -73,20 +74,17 @@ static bool keeps_up(const struct blx__replica *replica, uint64_t id)
 
 /* A learner may have dropped its replica and begun another. libraft does not believe that a log has
  * become shorter. */
-static bool is_stuck(struct blx__replica *replica, uint64_t id)
+static bool is_stuck(struct blx__replica *replica, struct blx__laggard *laggard, uint64_t id)
 {
-	struct blx__tend *tend = &replica->tend;
 	const struct blx__group *group = &replica->group;
 	uint64_t match = blx__raft_match(group->raft, id);
 	uint64_t now = blx__mono_ns(group->env);
 
-	if (tend->learner != id || tend->match != match ||
+	if (laggard->id != id || laggard->match != match ||
 		blx__raft_offered(group->raft, id) != 0 || !is_there(replica, id)) {
-		tend->learner = id;
-		tend->match = match;
-		tend->match_ns = now;
+		*laggard = (struct blx__laggard){.id = id, .match = match, .match_ns = now};
 	}
-	return now - tend->match_ns > STUCK_TIMEOUTS * blx__shards_timeout_ns(replica->shards);
+	return now - laggard->match_ns > STUCK_TIMEOUTS * blx__shards_timeout_ns(replica->shards);
 }
 
 /* Takes a step towards a vote for the member. Returns whether it has begun a change. */
@@ -96,7 +94,7 @@ static bool bring_in(struct blx__replica *replica, uint64_t id)
 		blx__members_find(blx__group_members(&replica->group), id);
 
 	if (member == NULL) {
-		replica->tend.learner = 0;
+		replica->tend.learner.id = 0;
 		return is_there(replica, id) && change(replica, BLX__CHANGE_ADD_KNOWN, id);
 	}
 	if (member->role == BLX__SPARE) {
@@ -108,7 +106,47 @@ static bool bring_in(struct blx__replica *replica, uint64_t id)
 	if (keeps_up(replica, id)) {
 		return change(replica, BLX__CHANGE_PROMOTE, id);
 	}
-	return is_stuck(replica, id) && change(replica, BLX__CHANGE_REMOVE, id);
+	return is_stuck(replica, &replica->tend.learner, id) &&
+	       change(replica, BLX__CHANGE_REMOVE, id);
+}
+
+static bool is_listener(const struct blx__replica *replica, uint64_t id)
+{
+	return blx__shards_is_listener(replica->shards, id, replica->group.number);
+}
+
+/* Takes a step towards a replica on each member. Only one that lags is watched at a time. */
+static void bring_in_listeners(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__members *all = blx__group_members(group->system);
+	uint64_t lagging = 0;
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		uint64_t id = all->list[i].id;
+		const struct blx__member *member = blx__members_find(blx__group_members(group), id);
+
+		if (!is_listener(replica, id) || !is_there(replica, id)) {
+			continue;
+		}
+		if (member == NULL || member->role == BLX__SPARE) {
+			(void)change(replica,
+				member == NULL ? BLX__CHANGE_ADD_KNOWN : BLX__CHANGE_LEARN, id);
+			return;
+		}
+		if (member->role == BLX__LEARNER &&
+			blx__raft_match(group->raft, id) < blx__raft_committed(group->raft) &&
+			(lagging == 0 || id == replica->tend.listener.id)) {
+			lagging = id;
+		}
+	}
+	if (lagging == 0) {
+		replica->tend.listener.id = 0;
+	} else if (is_stuck(replica, &replica->tend.listener, lagging)) {
+		replica->tend.listener.id = 0;
+		(void)change(replica, BLX__CHANGE_REMOVE, lagging);
+	}
 }
 
 static bool transfer(struct blx__replica *replica, uint64_t id)
@@ -174,7 +212,8 @@ static bool take_out(struct blx__replica *replica, const struct blx__replicas *w
 	for (i = 0; i < members->count; i++) {
 		uint64_t id = members->list[i].id;
 
-		if (id == own || blx__replicas_have(wanted, id)) {
+		if (id == own || blx__replicas_have(wanted, id) ||
+			(members->list[i].role != BLX__VOTER && is_listener(replica, id))) {
 			continue;
 		}
 		if (members->list[i].role != BLX__VOTER) {
@@ -186,7 +225,9 @@ static bool take_out(struct blx__replica *replica, const struct blx__replicas *w
 		return false;
 	}
 	if (voter != 0) {
-		return change(replica, BLX__CHANGE_REMOVE, voter);
+		return change(replica,
+			is_listener(replica, voter) ? BLX__CHANGE_DEMOTE : BLX__CHANGE_REMOVE,
+			voter);
 	}
 	voter = blx__replicas_have(wanted, own) ? 0 : successor(replica, wanted);
 	return voter != 0 && transfer(replica, voter);
@@ -216,8 +257,12 @@ void blx__tend_tick(struct blx__replica *replica)
 	}
 	leader = blx__members_find(blx__group_members(group), planned->leader);
 	if (leader != NULL && leader->id != group->identity->id && leader->role == BLX__VOTER &&
-		keeps_up(replica, leader->id) && !blx__disk_is_full(&group->disk, leader->id)) {
-		(void)transfer(replica, leader->id);
+		keeps_up(replica, leader->id) && !blx__disk_is_full(&group->disk, leader->id) &&
+		transfer(replica, leader->id)) {
+		return;
+	}
+	if (blx__shard_map_has_services(replica->shards->map, group->number)) {
+		bring_in_listeners(replica);
 	}
 }
 

@@ -12,11 +12,17 @@
 
 struct blx__replica;
 
-struct blx__tend {
-	uint64_t learner; /* that was last seen to lag */
-	uint64_t match;   /* how far it had got */
+/* A member that was last seen to lag. */
+struct blx__laggard {
+	uint64_t id;
+	uint64_t match; /* how far it had got */
 	uint64_t match_ns;
-	uint64_t transfer_ns; /* when this member last tried to hand over */
+};
+
+struct blx__tend {
+	struct blx__laggard learner;
+	struct blx__laggard listener; /* see blx__shards_is_listener() */
+	uint64_t transfer_ns;         /* when this member last tried to hand over */
 	struct blx__commit_marks marks;
 };
 
