@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* These numbers are stored on disk: never reuse one. */
-enum flag { IS_ADMIN = 1, NEEDS_RULES = 2 };
+enum flag { IS_ADMIN = 1, NEEDS_RULES = 2, LACKS_SVC = 4, LACKS_VM = 8 };
 
 struct blx__subject blx__subject_of_member(const char *name)
 {
@@ -27,8 +27,9 @@ void blx__subject_put(struct blx__buf *buf, const struct blx__subject *subject)
 	PRE(subject->kind <= BLX__SUBJECT_CLIENT);
 
 	blx__put_u8(buf, subject->kind);
-	blx__put_u8(
-		buf, (subject->is_admin ? IS_ADMIN : 0) | (subject->needs_rules ? NEEDS_RULES : 0));
+	blx__put_u8(buf,
+		(subject->is_admin ? IS_ADMIN : 0) | (subject->needs_rules ? NEEDS_RULES : 0) |
+			(subject->lacks_svc ? LACKS_SVC : 0) | (subject->lacks_vm ? LACKS_VM : 0));
 	blx__put_varint(buf, subject->uid);
 	blx__put_text(buf, subject->name);
 	blx__put_text(buf, subject->member);
@@ -64,10 +65,12 @@ static uint32_t u32_get(struct blx__reader *reader)
 struct blx__subject blx__subject_get(struct blx__reader *reader)
 {
 	struct blx__subject subject = {.kind = blx__get_u8(reader)};
-	uint8_t flags = blx__get_flags(reader, IS_ADMIN | NEEDS_RULES);
+	uint8_t flags = blx__get_flags(reader, IS_ADMIN | NEEDS_RULES | LACKS_SVC | LACKS_VM);
 
 	subject.is_admin = (flags & IS_ADMIN) != 0;
 	subject.needs_rules = (flags & NEEDS_RULES) != 0;
+	subject.lacks_svc = (flags & LACKS_SVC) != 0;
+	subject.lacks_vm = (flags & LACKS_VM) != 0;
 	subject.uid = u32_get(reader);
 	text_get(reader, subject.name, sizeof subject.name);
 	text_get(reader, subject.member, sizeof subject.member);
@@ -173,7 +176,8 @@ uint64_t blx__subject_number(const struct blx__subject *subject)
 bool blx__subject_identical(const struct blx__subject *a, const struct blx__subject *b)
 {
 	return a->kind == b->kind && a->is_admin == b->is_admin &&
-	       a->needs_rules == b->needs_rules && a->uid == b->uid && a->pid == b->pid &&
+	       a->needs_rules == b->needs_rules && a->lacks_svc == b->lacks_svc &&
+	       a->lacks_vm == b->lacks_vm && a->uid == b->uid && a->pid == b->pid &&
 	       strcmp(a->name, b->name) == 0 && strcmp(a->member, b->member) == 0 &&
 	       strcmp(a->address, b->address) == 0;
 }

@@ -42,6 +42,10 @@ struct blx__subject {
 	/* Was admitted only because access rules are enabled. Has no rights if they are
 	 * disabled. */
 	bool needs_rules;
+	/* Set by the leader of a group that has no access rules, for one write: the subject lacks
+	 * the right "svc" to a service that it puts, or "vm" to one that it migrates. */
+	bool lacks_svc;
+	bool lacks_vm;
 	uint32_t uid;                      /* of a user */
 	char name[BLX__SUBJECT_NAME_SIZE]; /* of a member or client */
 

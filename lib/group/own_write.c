@@ -35,6 +35,8 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	const struct blx__own_write_opts *opts)
 {
 	struct own_write *write = blx__calloc(1, sizeof *write);
+	bool is_routed = blx__machine_inside(blx__group_system(group)->machine).holdings->count > 0;
+	bool is_here = opts->over_groups ? !is_routed : opts->here_only;
 
 	PRE(opts->cb != NULL);
 
@@ -50,17 +52,18 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	write->group = group;
 	write->opts = *opts;
 	write->request = (struct blx__request){.op = BLX__OP_WRITE,
-		.flags = opts->here_only ? BLX__CALL_FORWARDED : 0,
+		.flags = is_here ? BLX__CALL_FORWARDED : 0,
+		.group = is_here ? (uint8_t)group->number : BLX__SYSTEM_GROUP,
 		.timeout_ms = TIMEOUT_MS,
 		.body = write->body.data,
 		.body_len = write->body.len,
 		.done = on_done,
 		.data = write};
-	write->request.subject = opts->here_only
+	write->request.subject = opts->here_only || opts->over_groups
 					 ? (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM}
 					 : blx__subject_of_member(group->identity->name);
 	blx__list_init(&write->request.link);
 	group->own_writes++;
-	blx__request_submit(group->desk, &write->request);
+	blx__request_submit(blx__group_system(group)->desk, &write->request);
 	return 0;
 }

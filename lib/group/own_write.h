@@ -19,12 +19,16 @@ typedef void (*blx__own_write_cb)(int code, void *data, uint64_t number);
 
 struct blx__own_write_opts {
 	bool here_only; /* fail instead of forwarding to another leader, which has its own view */
+	/* A write of the deciders, whose keys may be in any groups, whoever leads them. Without
+	 * shards it is the same as here_only. */
+	bool over_groups;
 	blx__own_write_cb cb;
 	void *data;
 	uint64_t number; /* passed back to cb */
 };
 
-/* Encodes and submits the transaction. BLX_ENOMEM: cb is not called. */
+/* Encodes and submits the transaction. Without options it goes to the one group of its keys.
+ * BLX_ENOMEM: cb is not called. */
 int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	const struct blx__own_write_opts *opts);
 

@@ -4,9 +4,12 @@
 #include "base/time.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "machine/catalog.h"
 #include "machine/command.h"
 #include "machine/ledger_command.h"
 #include "machine/region.h"
+#include "machine/rules.h"
+#include "record/rule.h"
 #include "record/together.h"
 #include "request/account.h"
 
@@ -70,11 +73,76 @@ static int check_role(
 	return rv;
 }
 
-int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
+/* A member that forwards a step cannot speak for the system. But only voters send steps, and only
+ * for the deciders do these lack a session. */
+static void correct_subject(struct blx__subject *subject, const struct blx__command_first *first)
+{
+	subject->lacks_svc = false;
+	subject->lacks_vm = false;
+	if (first->verb >= 0 && first->command.kind == BLX__COMMAND_OWN) {
+		*subject = (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM};
+	}
+}
+
+/* Checks what a group with only some services cannot check when it applies a client's write. */
+static int check_services(struct blx__group *group, struct blx__subject *subject,
+	const struct blx__command *command, const struct blx__tree *tree, blx_error *error)
+{
+	struct blx__rules_txn txn = {.tree = (struct blx__tree *)(uintptr_t)tree,
+		.revision = BLX__REVISION_PENDING,
+		.data = command->body,
+		.len = command->body_len,
+		.units = &group->catalog->units};
+	struct blx__permit permit;
+	int rv = 0;
+
+	if (group->system != NULL && !group->system->caught_up) {
+		return blx__error_set(
+			error, BLX__ELOCKED, "the member does not know the nodes yet");
+	}
+	if (group->system != NULL) {
+		blx__permit_begin(group->system->machine, subject, &permit);
+		rv = blx__rules_note_rights(txn.data, txn.len, &permit.pass, subject);
+		blx__permit_end(&permit);
+	}
+	rv = rv != 0 ? rv : blx__rules_admit_across(&txn, error);
+	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "write: out of memory") : rv;
+}
+
+static int check_records(struct blx__group *group, struct blx__request *request,
+	const struct blx__command_first *first, blx_error *error)
 {
 	uint64_t lease_min_ns =
 		BLX__LEASE_ELECTIONS * BLX__NS_PER_MS * (uint64_t)group->opts.election_timeout_ms;
+	const struct blx__command *command = &first->command;
+	bool is_sharded = group->catalog != NULL &&
+			  (blx__catalog_is_sharded(group->catalog) || group->system != NULL);
+	bool has_services = is_sharded && command->kind == BLX__COMMAND_TXN &&
+			    blx__txn_has_op(command->body, command->body_len, blx__rule_concerns);
 	struct blx__image *image;
+	int rv = 0;
+
+	if (!has_services && first->together == NULL) {
+		return 0;
+	}
+	image = is_sharded ? blx__catalog_pin(group->catalog) : blx__machine_pin(group->machine);
+	if (image == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "write: out of memory");
+	}
+	if (has_services) {
+		rv = check_services(
+			group, &request->subject, command, blx__image_tree(image), error);
+	}
+	if (rv == 0 && first->together != NULL) {
+		rv = blx__together_check(first->together, first->together_len,
+			blx__image_tree(image), lease_min_ns, error);
+	}
+	blx__image_unref(image);
+	return rv;
+}
+
+int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
+{
 	struct blx__command_first first;
 	int rv = blx__command_check_first(request->body, request->body_len, &first, error);
 
@@ -83,14 +151,13 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 		request->is_at_fault = rv != BLX_ENOMEM && rv != BLX_EVERSION;
 		return rv;
 	}
+	correct_subject(&request->subject, &first);
 	rv = check_version(group, &first.command.ext, error);
 	if (rv == 0 && first.verb >= 0) {
 		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
-	} else if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_TXN) {
-		rv = blx__error_set(error, BLX_EPERM, "members write only to the system group");
 	}
 	/* The system group refuses when it applies. The slots of the others move back to it. */
-	if (rv == 0 && group->system != NULL && first.command.kind == BLX__COMMAND_TXN) {
+	if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {
 		rv = check_role(group->system->machine, &first.command, error);
 	}
 	if (rv == 0) {
@@ -106,15 +173,8 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 	request->effort = first.effort;
 	rv = blx__account_charge(request, first.effort.ns, error);
 	/* The deciders change no setting, and claim each address that they give to a VM. */
-	if (rv != 0 || first.together == NULL || request->subject.kind == BLX__SUBJECT_SYSTEM) {
+	if (rv != 0 || !first.is_system || request->subject.kind == BLX__SUBJECT_SYSTEM) {
 		return rv;
 	}
-	image = blx__machine_pin(group->machine);
-	if (image == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "write: out of memory");
-	}
-	rv = blx__together_check(
-		first.together, first.together_len, blx__image_tree(image), lease_min_ns, error);
-	blx__image_unref(image);
-	return rv;
+	return check_records(group, request, &first, error);
 }

@@ -135,7 +135,7 @@ struct blx__command blx__command_within(
 
 	PRE(blx__ledger_verb_has_txn(ledger->verb));
 
-	command.kind = BLX__COMMAND_TXN;
+	command.kind = outer->session != 0 ? BLX__COMMAND_TXN : BLX__COMMAND_OWN;
 	command.body = ledger->txn.data;
 	command.body_len = ledger->txn.len;
 	command.digest = ledger->digest;
@@ -163,7 +163,7 @@ static int unwrap(const void *data, size_t len, struct blx__command_first *first
 		return 0;
 	}
 	first->command = blx__command_within(&first->command, &ledger);
-	return first->command.session != 0 ? 0 : BLX_EPROTO;
+	return 0;
 }
 
 /* Sets *ret_system if the command has operations on the system's own keys. */
@@ -214,6 +214,7 @@ int blx__command_check_first(
 		first.together = first.command.body;
 		first.together_len = first.command.body_len;
 	}
+	first.is_system = system;
 	*ret_first = first;
 	return 0;
 }

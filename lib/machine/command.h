@@ -83,6 +83,7 @@ struct blx__command_first {
 	const void *together;      /* borrowed: the transaction, if record/together.h must check
 				    * it; otherwise NULL */
 	size_t together_len;
+	bool is_system; /* it has operations on the system's own keys */
 	struct blx__command
 		command; /* borrowed; for a part of a write, that of blx__command_within() */
 	int verb;        /* of a command of the ledger; -1: it is none */

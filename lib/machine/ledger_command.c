@@ -12,7 +12,7 @@ enum {
 	LIMIT = 1 << 1,
 	ATTEMPT = 1 << 2,
 	TXN = 1 << 3,     /* digest, version, txn */
-	FOREIGN = 1 << 4, /* tickets, foreign */
+	FOREIGN = 1 << 4, /* tickets, foreign; and vetoes, after all others */
 	MOVE = 1 << 5,    /* move, run, part, revision, floor_ms, time_ms */
 	BYTES = 1 << 6
 };
@@ -84,6 +84,51 @@ static struct blx__span span_get(struct blx__reader *reader, size_t max)
 	return span;
 }
 
+static void reply_put(struct blx__buf *buf, const struct blx__write_reply *reply)
+{
+	blx__put_varint(buf, (uint64_t) - (int64_t)reply->code);
+	blx__put_varint(buf, reply->revision);
+	span_put(buf, reply->why);
+	span_put(buf, reply->body);
+}
+
+static struct blx__write_reply reply_get(struct blx__reader *reader)
+{
+	uint64_t code = blx__get_varint(reader);
+	struct blx__write_reply reply = {.revision = blx__get_varint(reader)};
+
+	reply.why = span_get(reader, BLX_ERROR_MESSAGE_SIZE - 1);
+	reply.body = span_get(reader, reader->len);
+	reader->failed = reader->failed || code > 1000;
+	reply.code = code > 1000 ? BLX_EPROTO : -(int)code;
+	return reply;
+}
+
+/* They are last, and take no bytes if there are none. */
+static void vetoes_put(struct blx__buf *buf, const struct blx__write_reply vetoes[2])
+{
+	if (blx__vetoes_any(vetoes)) {
+		reply_put(buf, &vetoes[BLX__THEN]);
+		reply_put(buf, &vetoes[BLX__ELSE]);
+	}
+}
+
+static bool is_veto(int code)
+{
+	return code == 0 || code == BLX_EPERM || code == BLX_EINVAL || code == BLX_ECONFLICT;
+}
+
+static void vetoes_get(struct blx__reader *reader, struct blx__write_reply ret_vetoes[2])
+{
+	if (blx__reader_left(reader) > 0) {
+		ret_vetoes[BLX__THEN] = reply_get(reader);
+		ret_vetoes[BLX__ELSE] = reply_get(reader);
+		reader->failed = reader->failed || !blx__vetoes_any(ret_vetoes) ||
+				 !is_veto(ret_vetoes[BLX__THEN].code) ||
+				 !is_veto(ret_vetoes[BLX__ELSE].code);
+	}
+}
+
 void blx__ledger_command_put(struct blx__buf *buf, const struct blx__ledger_command *command)
 {
 	unsigned fields = verbs[command->verb].fields;
@@ -119,6 +164,9 @@ void blx__ledger_command_put(struct blx__buf *buf, const struct blx__ledger_comm
 	}
 	if ((fields & BYTES) != 0) {
 		span_put(buf, command->bytes);
+	}
+	if ((fields & FOREIGN) != 0) {
+		vetoes_put(buf, command->vetoes);
 	}
 }
 
@@ -172,6 +220,9 @@ static void fields_get(struct blx__reader *reader, struct blx__ledger_command *c
 	if ((fields & BYTES) != 0) {
 		command->bytes = span_get(reader, BLX_TXN_BYTES_MAX);
 	}
+	if ((fields & FOREIGN) != 0) {
+		vetoes_get(reader, command->vetoes);
+	}
 }
 
 int blx__ledger_command_get(const void *data, size_t len, struct blx__ledger_command *ret_command)
@@ -194,31 +245,12 @@ int blx__ledger_command_get(const void *data, size_t len, struct blx__ledger_com
 
 /* ---- answers -------------------------------------------------------------------- */
 
-static void reply_put(struct blx__buf *buf, const struct blx__write_reply *reply)
-{
-	blx__put_varint(buf, (uint64_t) - (int64_t)reply->code);
-	blx__put_varint(buf, reply->revision);
-	span_put(buf, reply->why);
-	span_put(buf, reply->body);
-}
-
-static struct blx__write_reply reply_get(struct blx__reader *reader)
-{
-	uint64_t code = blx__get_varint(reader);
-	struct blx__write_reply reply = {.revision = blx__get_varint(reader)};
-
-	reply.why = span_get(reader, BLX_ERROR_MESSAGE_SIZE - 1);
-	reply.body = span_get(reader, reader->len);
-	reader->failed = reader->failed || code > 1000;
-	reply.code = code > 1000 ? BLX_EPROTO : -(int)code;
-	return reply;
-}
-
 void blx__vote_put(struct blx__buf *buf, const struct blx__vote *vote)
 {
 	blx__put_u64(buf, vote->ticket);
 	if (vote->ticket != 0) {
 		blx__findings_put(buf, &vote->findings);
+		vetoes_put(buf, vote->vetoes);
 	} else {
 		reply_put(buf, &vote->reply);
 	}
@@ -231,6 +263,7 @@ bool blx__vote_get(const void *data, size_t len, struct blx__vote *ret_vote)
 	*ret_vote = (struct blx__vote){.ticket = blx__get_u64(&reader)};
 	if (ret_vote->ticket != 0) {
 		ret_vote->findings = blx__findings_get(&reader);
+		vetoes_get(&reader, ret_vote->vetoes);
 	} else {
 		ret_vote->reply = reply_get(&reader);
 	}

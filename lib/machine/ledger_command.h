@@ -14,7 +14,8 @@ enum blx__ledger_verb {
 	BLX__VERB_MAP = 1,     /* bytes: the map that follows the current one */
 	BLX__VERB_LIMIT = 2,   /* limit */
 
-	/* Transactions over groups: shard/commit.h. The first two have the session of the write. */
+	/* Transactions over groups: shard/commit.h. The first two have the session of the write.
+	 * Without one, it is a write of the deciders. */
 	BLX__VERB_PREPARE = 3, /* attempt, digest, version, txn; answer: struct blx__vote */
 	BLX__VERB_DECIDE = 4,  /* the same, tickets, foreign, and bytes: those of
 				  blx__txn_home_keys(); answer: struct blx__ruling */
@@ -44,6 +45,19 @@ enum blx__ledger_verb {
 /* The most bytes of results that other groups add to a transaction. */
 #define BLX__FOREIGN_MAX (2 * 1024 * 1024)
 
+/* The reply that a write has got, or would get. All bytes are borrowed. */
+struct blx__write_reply {
+	int code;
+	uint64_t revision;
+	struct blx__span why;
+	struct blx__span body;
+};
+
+static inline bool blx__vetoes_any(const struct blx__write_reply vetoes[2])
+{
+	return vetoes[BLX__THEN].code != 0 || vetoes[BLX__ELSE].code != 0;
+}
+
 /* Each verb has only some of the fields. All bytes are borrowed. */
 struct blx__ledger_command {
 	uint8_t verb;
@@ -57,6 +71,7 @@ struct blx__ledger_command {
 	struct blx__span txn;
 	struct blx__span tickets; /* as in struct blx__decision */
 	struct blx__span foreign[2];
+	struct blx__write_reply vetoes[2]; /* of the votes, for each branch */
 
 	struct blx__slot_move move;
 	uint64_t run;
@@ -89,19 +104,14 @@ bool blx__ledger_verb_frees(uint8_t verb);
 /* Returns the time to apply the command, besides that of its transaction. */
 uint64_t blx__ledger_command_ns(const struct blx__ledger_command *command);
 
-/* The reply that a write has got, or would get. All bytes are borrowed. */
-struct blx__write_reply {
-	int code;
-	uint64_t revision;
-	struct blx__span why;
-	struct blx__span body;
-};
-
 /* The answer to BLX__VERB_PREPARE. */
 struct blx__vote {
 	uint64_t ticket; /* 0: the write was applied before, and nothing is prepared */
 	struct blx__findings findings; /* with a ticket */
-	struct blx__write_reply reply; /* without one */
+	/* For each branch, the code and the reason if it violates a rule for records. That counts
+	 * only if the transaction takes the branch, which the home decides. */
+	struct blx__write_reply vetoes[2];
+	struct blx__write_reply reply; /* without a ticket */
 };
 
 void blx__vote_put(struct blx__buf *buf, const struct blx__vote *vote);

@@ -33,6 +33,17 @@ static bool is_of_old_map(
 	return command->version < machine->holdings.arrived;
 }
 
+/* A write of the deciders has no session. Its coordinator does not repeat it if it may be applied.
+ */
+static enum blx__callers_verdict peek(
+	struct blx__machine *machine, const struct blx__command *write, struct blx__reply *reply)
+{
+	struct blx__callers_now now = blx__machine_now(machine);
+
+	return write->session != 0 ? blx__callers_peek(&machine->callers, write, &now, reply)
+				   : BLX__CALLERS_APPLY;
+}
+
 /* Tells the observers of a step. before: the revision at which it began. */
 static void report(const struct blx__machine *machine, const struct blx__attempt *attempt,
 	uint64_t before, struct blx__machine_mark mark)
@@ -100,11 +111,27 @@ struct trial {
 	bool has_room;       /* the part is prepared already, and holds it */
 	uint32_t more_bytes; /* as in struct blx__prepared */
 	uint32_t more_keys;
+	const struct blx__command *write;
+	blx_error vetoes[2];
 };
 
 static uint32_t greater_growth(uint32_t most, uint64_t before, uint64_t after)
 {
 	return after > before + most ? (uint32_t)(after - before) : most;
+}
+
+/* The locks keep the records of its names as they are, so the result holds when it is applied. */
+static int find_veto(
+	struct blx__machine *machine, const struct blx__buf *txn, int branch, struct trial *trial)
+{
+	struct blx__command write = *trial->write;
+	int rv;
+
+	write.body = txn->data;
+	write.body_len = txn->len;
+	blx_error_init(&trial->vetoes[branch]);
+	rv = blx__machine_check_rules(machine, &write, &trial->vetoes[branch]);
+	return rv == BLX_ENOMEM ? rv : 0;
 }
 
 /* Tries a branch on a root of its own. A branch that passes cannot fail later, because the locks
@@ -121,6 +148,7 @@ static int try_branch(struct blx__machine *machine, const struct blx__txn_reader
 	if (rv == 0 && !trial->has_room) {
 		rv = blx__machine_check_quota(machine, txn.data, txn.len);
 	}
+	rv = rv != 0 ? rv : find_veto(machine, &txn, branch, trial);
 	if (rv == 0) {
 		struct blx__tree *tree = blx__tree_ref(machine->tree);
 
@@ -160,6 +188,10 @@ static int vote(
 				.results = {
 					span_of(&bytes[BLX__THEN]), span_of(&bytes[BLX__ELSE])}}};
 
+		for (i = BLX__THEN; i <= BLX__ELSE; i++) {
+			yes.vetoes[i] = write_reply_of(&(struct blx__reply){
+				.code = trial->vetoes[i].code, .why = trial->vetoes[i].message});
+		}
 		blx__vote_put(&machine->answer, &yes);
 	}
 	for (i = 0; i < 3; i++) {
@@ -217,11 +249,10 @@ static int prepare(struct blx__machine *machine, const struct blx__command *writ
 {
 	const struct blx__item *before = blx__ledger_get(
 		machine->ledger, blx__ledger_key1(BLX__LEDGER_PREPARED, command->attempt.id));
-	struct blx__callers_now now = blx__machine_now(machine);
-	struct trial trial = {.ticket = ticket_now(machine)};
+	struct trial trial = {.ticket = ticket_now(machine), .write = write};
 	struct blx__txn_reader part;
 	struct blx__reply reply;
-	enum blx__callers_verdict known = blx__callers_peek(&machine->callers, write, &now, &reply);
+	enum blx__callers_verdict known = peek(machine, write, &reply);
 	int rv;
 
 	if (machine->group == BLX__SYSTEM_GROUP || machine->group == command->attempt.home) {
@@ -237,7 +268,8 @@ static int prepare(struct blx__machine *machine, const struct blx__command *writ
 	}
 	rv = check_part(machine, command, &part);
 	if (rv == 0 && before != NULL) {
-		trial = (struct trial){.ticket = blx__prepared_of(before).ticket, .has_room = true};
+		trial.ticket = blx__prepared_of(before).ticket;
+		trial.has_room = true;
 		return vote(machine, &part, &trial);
 	}
 	rv = rv != 0 ? rv : vote(machine, &part, &trial);
@@ -250,7 +282,8 @@ static int apply_branch(struct blx__machine *machine, const struct blx__prepared
 {
 	const struct blx__command *command = machine->command;
 	const struct blx__subjects *subjects = machine->subjects;
-	struct blx__command write = {.kind = BLX__COMMAND_TXN,
+	struct blx__command write = {
+		.kind = prepared->session != 0 ? BLX__COMMAND_TXN : BLX__COMMAND_OWN,
 		.session = prepared->session,
 		.seq = prepared->seq,
 		.digest = 1}; /* observers only ask whether it is a part */
@@ -380,7 +413,11 @@ static int decide_now(struct blx__machine *machine, const struct blx__command *w
 
 	if (reply.code == 0) {
 		machine->foreign = command->foreign;
-		rv = blx__machine_apply_write(machine, write, &reply, &is_new);
+		machine->vetoes = blx__vetoes_any(command->vetoes) ? command->vetoes : NULL;
+		is_new = write->session == 0;
+		rv = is_new ? blx__machine_apply_txn(machine, write, &reply)
+			    : blx__machine_apply_write(machine, write, &reply, &is_new);
+		machine->vetoes = NULL;
 		machine->foreign = NULL;
 	}
 	if (rv != 0) {
@@ -410,12 +447,14 @@ static int decide(struct blx__machine *machine, const struct blx__command *write
 	if (before == NULL && !is_late(machine, command->attempt.deadline_ms)) {
 		rv = decide_now(machine, write, command, &ruling);
 	} else {
-		struct blx__callers_now now = blx__machine_now(machine);
 		struct blx__reply reply = {.code = BLX__ELOCKED};
 
-		(void)blx__callers_peek(&machine->callers, write, &now, &reply);
 		ruling.verdict =
 			before != NULL ? blx__decision_of(before).verdict : BLX__VERDICT_ABORT;
+		if (write->session == 0 && ruling.verdict != BLX__VERDICT_ABORT) {
+			reply.code = 0;
+		}
+		(void)peek(machine, write, &reply);
 		ruling.reply = write_reply_of(&reply);
 	}
 	blx__ruling_put(&machine->answer, &ruling);
@@ -485,10 +524,9 @@ int blx__machine_commit(struct blx__machine *machine, const struct blx__command 
 	}
 	switch (command->verb) {
 	case BLX__VERB_PREPARE:
-		return write.session != 0 ? prepare(machine, &write, command) : BLX_EPROTO;
+		return prepare(machine, &write, command);
 	case BLX__VERB_DECIDE:
-		return write.session != 0 && is_home ? decide(machine, &write, command)
-						     : BLX_EPROTO;
+		return is_home ? decide(machine, &write, command) : BLX_EPROTO;
 	case BLX__VERB_ASK:
 		return is_home ? ask(machine, &command->attempt) : BLX_EPROTO;
 	case BLX__VERB_FINISH:

@@ -49,8 +49,9 @@ struct blx__machine {
 	uint32_t position;        /* of the command being applied, in its entry; applying thread */
 	/* While the rest of a transaction is applied: the results of the other groups. Borrowed. */
 	const struct blx__span *foreign;
-	struct blx__buf answer;        /* to a command of the ledger; applying thread */
-	struct blx__holdings holdings; /* read from the ledger; under lock */
+	const struct blx__write_reply *vetoes; /* likewise; NULL: no branch is refused */
+	struct blx__buf answer;                /* to a command of the ledger; applying thread */
+	struct blx__holdings holdings;         /* read from the ledger; under lock */
 
 	struct blx__region region; /* likewise */
 	/* Built from the staged pieces in the ledger: the image, and its items with conditions.
@@ -100,6 +101,10 @@ int blx__machine_settle(struct blx__machine *machine);
  * apply the transaction now. The locks of attempt own do not count. */
 int blx__machine_check_custody(
 	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own);
+
+/* Checks the rules for records (machine/rules.h). */
+int blx__machine_check_rules(
+	struct blx__machine *machine, const struct blx__command *command, blx_error *error);
 
 /* As blx__quota_admits(). The prepared parts hold their room. */
 int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len);

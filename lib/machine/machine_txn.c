@@ -220,45 +220,78 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 	return rv;
 }
 
-/* Returns 0, the code to refuse the command with, or BLX_ENOMEM. */
-static int admit(struct blx__machine *machine, const struct blx__command *command, bool is_plain)
+/* Only the system group has access rules. The leader of another has checked the rights. */
+int blx__machine_check_rules(
+	struct blx__machine *machine, const struct blx__command *command, blx_error *error)
 {
 	const struct blx__subject *subject = &machine->subjects->now;
+	bool is_system = machine->group == BLX__SYSTEM_GROUP;
 	struct blx__pass pass = blx__pass_of(machine->rights, subject);
 	struct blx__rules_txn txn = {.tree = machine->tree,
 		.revision = machine->meta.revision + 1,
 		.data = command->body,
 		.len = command->body_len,
 		.subject = subject,
-		.pass = &pass,
+		.pass = is_system ? &pass : NULL,
 		.units = &machine->units,
-		.is_plain = is_plain};
-	size_t bound;
+		.is_sharded = !is_system || blx__holdings_services(&machine->holdings) != NULL};
+	int rv = 0;
+
+	if (command->kind == BLX__COMMAND_OWN) {
+		return subject->kind == BLX__SUBJECT_MEMBER ? blx__rules_admit_agent(&txn, error)
+							    : 0;
+	}
+	if (is_system && machine->version >= BLX__FORMAT_GROUPS) {
+		rv = blx__rules_admit_shards(&txn, error);
+	}
+	return rv != 0 ? rv : blx__rules_admit(&txn, error);
+}
+
+/* Returns the code with which another group has refused the branch that the transaction takes. */
+static int check_vetoes(struct blx__machine *machine, const struct blx__command *command)
+{
+	struct blx__tree *tree = blx__tree_ref(machine->tree);
+	struct blx__txn_outcome outcome;
+	struct blx__buf result = {0};
+	int rv = blx__txn_apply(&tree, command->body, command->body_len, machine->meta.revision + 1,
+		&outcome, &result);
+
+	if (rv == 0 && outcome.code == 0) {
+		const struct blx__write_reply *veto =
+			&machine->vetoes[result.data[0] != 0 ? BLX__THEN : BLX__ELSE];
+
+		rv = veto->code == 0 ? 0
+				     : blx__error_set(&machine->refusal, veto->code, "%.*s",
+					       (int)veto->why.len, (const char *)veto->why.data);
+	}
+	blx__buf_finish(&result);
+	blx__tree_unref(tree);
+	return rv;
+}
+
+/* Returns 0, the code to refuse the command with, or BLX_ENOMEM. */
+static int admit(struct blx__machine *machine, const struct blx__command *command, bool is_plain)
+{
+	bool is_own = command->kind == BLX__COMMAND_OWN;
 	int rv = 0;
 
 	PRE(machine->subjects != NULL);
 
-	if (machine->group != BLX__SYSTEM_GROUP) {
-		/* It has neither access rules nor records. Its leader has checked the rights. */
-		return blx__machine_check_quota(machine, txn.data, txn.len);
-	}
-	if (command->kind != BLX__COMMAND_OWN) {
+	if (machine->group == BLX__SYSTEM_GROUP && !is_own) {
+		const struct blx__subject *subject = &machine->subjects->now;
+		struct blx__pass pass = blx__pass_of(machine->rights, subject);
+		size_t bound;
+
 		rv = blx__machine_admit(
 			machine, &pass, subject, command, &bound, &machine->refusal);
 	}
 	if (rv == 0) {
-		rv = blx__machine_check_quota(machine, txn.data, txn.len);
+		rv = blx__machine_check_quota(machine, command->body, command->body_len);
 	}
-	if (rv == 0 && command->kind != BLX__COMMAND_OWN &&
-		machine->version >= BLX__FORMAT_GROUPS) {
-		rv = blx__rules_admit_shards(&txn, &machine->refusal);
+	if (rv == 0 && (is_own || !is_plain)) {
+		rv = blx__machine_check_rules(machine, command, &machine->refusal);
 	}
-	if (rv == 0 && command->kind != BLX__COMMAND_OWN) {
-		rv = blx__rules_admit(&txn, &machine->refusal);
-	} else if (rv == 0 && subject->kind == BLX__SUBJECT_MEMBER) {
-		rv = blx__rules_admit_agent(&txn, &machine->refusal);
-	}
-	return rv;
+	return rv == 0 && machine->vetoes != NULL ? check_vetoes(machine, command) : rv;
 }
 
 /* ---- changes ---------------------------------------------------------------------- */

@@ -25,14 +25,24 @@ struct blx__rules_txn {
 	const void *data;
 	size_t len;
 	const struct blx__subject *subject;
-	const struct blx__pass *pass;   /* what the subject may do */
+	const struct blx__pass *pass;   /* what the subject may do; NULL: as its own fields say */
 	struct blx__unit_filter *units; /* saves time; may be NULL */
 	bool is_plain;                  /* no operation is on the system's keys, or on the root */
+	bool is_sharded;                /* the tree may lack nodes, and services of other names */
 };
 
 /* Checks a client's transaction. Returns 0, BLX_ENOMEM, or the code of the violated rule and its
  * error. Changes nothing. Costs little if no rule concerns the transaction. */
 int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error);
+
+/* Checks what blx__rules_admit() leaves out for sharded services, in both branches. The tree is the
+ * catalog. This is not part of applying, so two transactions at the same time may both pass. */
+int blx__rules_admit_across(const struct blx__rules_txn *txn, blx_error *error);
+
+/* Sets the fields of the subject that stand for its pass in a group without access rules.
+ * BLX_ENOMEM. */
+int blx__rules_note_rights(
+	const void *txn, size_t len, const struct blx__pass *pass, struct blx__subject *subject);
 
 /* Checks likewise that its shard rules do not conflict with others. Older members do not, so call
  * it only from the version that has groups. */

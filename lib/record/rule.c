@@ -15,12 +15,16 @@
 
 #include <string.h>
 
+/* Which rules are checked: all, those about the records of one name, or the others. */
+enum scope { ALL = 0, WITHIN, ACROSS };
+
 /* A change of one record. */
 struct change {
 	const struct blx__tree *tree;
 	struct blx__unit_filter *units; /* NULL: none */
 	const struct blx__item *item;   /* the new item, or the removed one */
 	char name[BLX__PATH_TEXT_SIZE];
+	enum scope scope;
 	blx_error *error;
 };
 
@@ -159,7 +163,7 @@ static const struct blx__item *item_of(const struct change *change, int kind, co
 
 static bool is_node(const struct change *change, const char *name)
 {
-	return item_of(change, BLX_RECORD_HOST, name) != NULL;
+	return change->scope == WITHIN || item_of(change, BLX_RECORD_HOST, name) != NULL;
 }
 
 /* Checks that a member has written the record of the node. Without that, a later member of this
@@ -284,7 +288,7 @@ static int check_made(const struct change *change, const struct blx__service *af
 		       is(after->owner, after->node) && after->seen == BLX_SERVICE_UNKNOWN &&
 		       after->wanted == BLX_SERVICE_RUNNING && is_node(change, after->owner);
 	bool fresh = after->owner[0] == '\0' && after->seen_node[0] == '\0';
-	int rv = adopted ? check_claimed(change, after->owner) : 0;
+	int rv = adopted && change->scope != WITHIN ? check_claimed(change, after->owner) : 0;
 
 	if (rv != 0) {
 		return rv;
@@ -297,20 +301,26 @@ static int check_made(const struct change *change, const struct blx__service *af
 		"a new service has no owner, epoch, or migration: members give them");
 }
 
-static int compare_service(const struct change *change, const struct blx__service *before,
+/* Checks the service against nodes and other services. */
+static int check_among(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
 	static const struct blx__service none;
 	const struct blx__service *was = before != NULL ? before : &none;
-	int rv = before != NULL ? check_changed(change, before, after) : check_made(change, after);
+	int rv = check_node(change, was->node, after->node);
 
-	if (rv == 0) {
-		rv = check_node(change, was->node, after->node);
-	}
 	if (rv == 0) {
 		rv = check_node(change, was->prefer, after->prefer);
 	}
 	return rv != 0 ? rv : check_unit(change, before, after);
+}
+
+static int compare_service(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	int rv = before != NULL ? check_changed(change, before, after) : check_made(change, after);
+
+	return rv != 0 || change->scope == WITHIN ? rv : check_among(change, before, after);
 }
 
 /* The leader alone makes, defines and removes the service of a VM. */
@@ -376,6 +386,15 @@ static int check_name_is_free(const struct change *change)
 	return rv;
 }
 
+static int check_vm_nodes(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after)
+{
+	bool was_managed = before != NULL && blx__vm_is_managed(before);
+	int rv = check_node(change, was_managed ? before->home : "", after->home);
+
+	return rv != 0 ? rv : check_node(change, was_managed ? before->prefer : "", after->prefer);
+}
+
 static int check_vm(
 	const struct change *change, const struct blx__vm *before, const struct blx__vm *after)
 {
@@ -389,10 +408,7 @@ static int check_vm(
 	if (is_kept(change->item)) {
 		return refuse_conditions(change);
 	}
-	rv = check_node(change, was_managed ? before->home : "", after->home);
-	if (rv == 0) {
-		rv = check_node(change, was_managed ? before->prefer : "", after->prefer);
-	}
+	rv = check_vm_nodes(change, before, after);
 	return rv != 0 || was_managed ? rv : check_name_is_free(change);
 }
 
@@ -440,7 +456,7 @@ static int check_node_info(
 	int64_t setting =
 		(int64_t)(blx__setting_of(change->tree, BLX__SETTING_HOST_LEASE) / BLX__NS_PER_MS);
 	bool made = before == NULL && is_now->member == 0 && is_now->lease >= setting;
-	bool may_run = false;
+	bool may_run = true;
 	int rv;
 
 	if (made || (is_now->lease == was->lease && is_now->member == was->member)) {
@@ -450,7 +466,7 @@ static int check_node_info(
 		return refuse(change, BLX_EPERM,
 			"only the node's own member writes its lease and its member");
 	}
-	rv = blx__node_may_run(change->tree, change->name, &may_run);
+	rv = change->scope == ALL ? blx__node_may_run(change->tree, change->name, &may_run) : 0;
 	return rv != 0 || !may_run
 		       ? rv
 		       : refuse(change, BLX_EPERM,
@@ -460,8 +476,25 @@ static int check_node_info(
 
 /* ---- all -------------------------------------------------------------------------- */
 
+static int check_across(
+	const struct change *change, int kind, const void *before, const void *after)
+{
+	const struct blx__service *service = kind == BLX_RECORD_SERVICE ? after : NULL;
+	int rv = service != NULL ? check_among(change, before, service) : 0;
+
+	if (rv == 0 && service != NULL && before == NULL && service->owner[0] != '\0') {
+		rv = check_claimed(change, service->owner);
+	}
+	return kind == BLX_RECORD_VM && after != NULL && blx__vm_is_managed(after)
+		       ? check_vm_nodes(change, before, after)
+		       : rv;
+}
+
 static int check(const struct change *change, int kind, const void *before, const void *after)
 {
+	if (change->scope == ACROSS) {
+		return check_across(change, kind, before, after);
+	}
 	switch (kind) {
 	case BLX_RECORD_SERVICE:
 		return check_service(change, before, after);
@@ -476,13 +509,9 @@ static int check(const struct change *change, int kind, const void *before, cons
 	}
 }
 
-int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units,
-	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error)
+static int check_items(
+	struct change change, const struct blx__item *old_item, const struct blx__item *new_item)
 {
-	struct change change = {.tree = tree,
-		.units = units,
-		.item = new_item != NULL ? new_item : old_item,
-		.error = error};
 	const uint8_t *own;
 	size_t own_len;
 	void *before = NULL;
@@ -490,8 +519,9 @@ int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units
 	int kind;
 	int rv;
 
-	PRE(change.item != NULL);
+	PRE(old_item != NULL || new_item != NULL);
 
+	change.item = new_item != NULL ? new_item : old_item;
 	kind = blx__record_kind_of_key(
 		blx__item_key(change.item), change.item->key_len, &own, &own_len);
 	if (blx__setting_of_key(blx__item_key(change.item), change.item->key_len) ==
@@ -516,6 +546,31 @@ int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units
 	put_back(kind, before);
 	put_back(kind, after);
 	return rv;
+}
+
+int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error)
+{
+	return check_items(
+		(struct change){.tree = tree, .units = units, .error = error}, old_item, new_item);
+}
+
+int blx__rule_check_within(const struct blx__tree *tree, const struct blx__item *old_item,
+	const struct blx__item *new_item, blx_error *error)
+{
+	int rv = old_item == NULL ? blx__rule_check_id(new_item, error) : 0;
+
+	return rv != 0 ? rv
+		       : check_items((struct change){.tree = tree, .scope = WITHIN, .error = error},
+				 old_item, new_item);
+}
+
+int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error)
+{
+	return check_items(
+		(struct change){.tree = tree, .units = units, .scope = ACROSS, .error = error},
+		old_item, new_item);
 }
 
 int blx__rule_decides_run(

@@ -38,6 +38,14 @@ bool blx__rule_concerns(const struct blx__txn_line *op);
 int blx__rule_check(const struct blx__tree *tree, struct blx__unit_filter *units,
 	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
 
+/* The same in two halves, for sharded services. The first needs only the records of one name, and
+ * assumes that a service may run on any node. The second checks against nodes and other services.
+ */
+int blx__rule_check_within(const struct blx__tree *tree, const struct blx__item *old_item,
+	const struct blx__item *new_item, blx_error *error);
+int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
+
 /* Sets *ret_decides to whether the change decides what a service runs. That is so for a new
  * service, whose unit may be any unit of the host, and for a change of the unit, command, manager
  * or user. BLX_ENOMEM. */

@@ -33,8 +33,9 @@ struct commit {
 
 	unsigned waiting; /* for votes */
 	unsigned count;
-	struct part *parts;             /* owned */
-	struct blx__findings *findings; /* owned; by the number of the group */
+	struct part *parts;                /* owned */
+	struct blx__findings *findings;    /* owned; by the number of the group */
+	struct blx__write_reply vetoes[2]; /* borrowed from the votes */
 
 	bool is_ahead;
 	struct blx__span anchor; /* a key of the home, in the request */
@@ -253,6 +254,7 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 	command.tickets = (struct blx__span){bytes[3].data, bytes[3].len};
 	for (i = BLX__THEN; i <= BLX__ELSE; i++) {
 		command.foreign[i] = (struct blx__span){bytes[i].data, bytes[i].len};
+		command.vetoes[i] = commit->vetoes[i];
 	}
 	return blx__buf_ok(&bytes[3]) && blx__buf_ok(&bytes[4]) &&
 			       blx__errand_command(&opts, &command)
@@ -287,6 +289,7 @@ static void take_vote(
 	struct commit *commit, struct part *part, const struct blx__response *response)
 {
 	struct blx__vote vote;
+	int i;
 
 	if (response->code != 0) {
 		part->may_be_prepared = response->outcome != BLX_OUTCOME_NOT_APPLIED;
@@ -303,6 +306,10 @@ static void take_vote(
 	} else {
 		part->ticket = vote.ticket;
 		commit->findings[part->group] = vote.findings;
+		for (i = BLX__THEN; i <= BLX__ELSE; i++) {
+			commit->vetoes[i] =
+				vote.vetoes[i].code != 0 ? vote.vetoes[i] : commit->vetoes[i];
+		}
 	}
 }
 
@@ -390,8 +397,9 @@ static int divide(struct commit *commit)
 		has_part[group] = group != commit->attempt.home;
 		greatest = group > greatest ? group : greatest;
 	}
-	INVARIANT(count > 0 && !has_part[BLX__SYSTEM_GROUP]);
-	commit->parts = blx__calloc(count, sizeof *commit->parts);
+	INVARIANT((count > 0 || blx__commit_is_of_deciders(commit->request)) &&
+		  !has_part[BLX__SYSTEM_GROUP]);
+	commit->parts = blx__calloc(count + 1, sizeof *commit->parts);
 	commit->findings = blx__calloc(greatest + 1, sizeof *commit->findings);
 	if (commit->parts == NULL || commit->findings == NULL) {
 		return BLX_ENOMEM;
@@ -417,7 +425,7 @@ static int check(struct commit *commit, blx_error *error)
 		return rv;
 	}
 	commit->write = first.command;
-	if (commit->write.session == 0) {
+	if (commit->write.session == 0 && !blx__commit_is_of_deciders(request)) {
 		return blx__error_set(
 			error, BLX_EINVAL, "a transaction over several groups needs a session");
 	}
@@ -442,6 +450,10 @@ static void prepare_all(struct commit *commit)
 	commit->attempt.deadline_ms =
 		(uint64_t)(time_ms > 0 ? time_ms : 0) +
 		DEADLINE_TIMEOUTS * (uint64_t)system->opts.election_timeout_ms;
+	if (commit->count == 0) {
+		decide(commit);
+		return;
+	}
 	note_awaited(commit);
 	while (i < commit->count && prepare(commit, i)) {
 		i++;

@@ -25,14 +25,20 @@
  *
  * A write is applied once, because its reply is in the session of its home. Sessions move with
  * slots, so a retry finds the reply in its home or in a group that it prepares. For that, each
- *group must hold all keys that the attempt gives it, and the system group becomes the home only
- *after its key has arrived (route.c).
+ * group must hold all keys that the attempt gives it, and the system group becomes the home only
+ * after its key has arrived (route.c). A write of the deciders has no session, and is not repeated
+ * once it may have been applied.
  */
 #ifndef BLX_SHARD_COMMIT_H
 #define BLX_SHARD_COMMIT_H
 
 #include "machine/command.h"
 #include "shard/shards.h"
+
+static inline bool blx__commit_is_of_deciders(const struct blx__request *request)
+{
+	return request->op == BLX__OP_WRITE && request->subject.kind == BLX__SUBJECT_SYSTEM;
+}
 
 /* Takes over a write. is_ahead: as for blx__shard_map_group(). */
 void blx__commit_begin(struct blx__shards *shards, struct blx__request *request, bool is_ahead);

@@ -134,7 +134,7 @@ static unsigned group_of_write(const struct blx__request *request, struct choice
 	struct blx__command command;
 	int rv = blx__command_decode(request->body, request->body_len, &command);
 
-	if (rv == 0 && command.kind == BLX__COMMAND_TXN) {
+	if (rv == 0 && command.kind != BLX__COMMAND_LEDGER) {
 		rv = blx__txn_each_line(command.body, command.body_len, stop_at_second, choice);
 	}
 	if (rv > 0 && choice->backlog != NULL) {
@@ -183,6 +183,33 @@ static bool takes_delegated(struct blx__shards *shards, struct blx__request *req
 	}
 	blx__commit_begin(shards, request, choice.is_ahead);
 	return true;
+}
+
+/* A forwarded write cannot be the system's. So a write of the deciders to a group that another
+ * member leads is a transaction without prepared parts. It has no session, and is repeated only if
+ * it was certainly not applied. Returns as choose(). */
+static unsigned choose_for_deciders(struct blx__shards *shards, struct blx__request *request)
+{
+	struct choice choice = {.map = shards->map, .group = NO_GROUP};
+	unsigned group = BLX__SYSTEM_GROUP;
+	struct blx__replica *replica;
+
+	if (request->maybe_applied) {
+		blx__request_fail(request, BLX_ENOTLEADER, "the outcome of an attempt is unknown");
+		return NO_GROUP;
+	}
+	if (shards->map != NULL) {
+		choice.is_ahead = request->moves % 2 != 0 && may_write_ahead(shards);
+		group = group_of_write(request, &choice);
+	}
+	replica = group != NO_GROUP ? blx__shards_replica(shards, group) : NULL;
+	if (choice.group == NO_GROUP ||
+		(replica != NULL && blx__group_is_leader(&replica->group))) {
+		request->flags |= BLX__CALL_FORWARDED;
+		return group;
+	}
+	blx__commit_begin(shards, request, choice.is_ahead);
+	return NO_GROUP;
 }
 
 /* Returns NO_GROUP if the request needs several groups, and has been taken over. */
@@ -328,7 +355,9 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 {
 	request->index = 0;
 	if (!blx__request_is_direct(request)) {
-		unsigned group = choose(shards, request);
+		unsigned group = blx__commit_is_of_deciders(request)
+					 ? choose_for_deciders(shards, request)
+					 : choose(shards, request);
 
 		if (group == NO_GROUP) {
 			return NULL;

@@ -66,7 +66,7 @@ echo "-- rules that conflict are refused"
 expect 5 "another rule" b shard add acct /acct --groups 2
 expect 2 "overlaps /acct, that of /:shards/acct" b shard add other /acct/u1 --groups 1
 expect 2 "cannot be changed" b kv put /:shards/acct '{"prefix":"/acct","slots":8,"groups":[1]}'
-expect 2 'nor below "/:"' b shard add other /:services --groups 1
+expect 2 'nor below "/:"' b shard add other /:nodes --groups 1
 expect 2 "too few for 3 groups" b shard add other /other --groups 3 --slots 2
 expect 2 "different numbers" b shard add other /other --numbers 1-3,2
 expect 2 "such as 1,4-6" b shard add other /other --numbers 1,

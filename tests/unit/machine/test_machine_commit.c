@@ -354,14 +354,13 @@ Test(machine_commit, the_quota_of_the_home_aborts_all_parts, SHARDED)
 	cr_assert_str_eq(group_get(2, "c"), "absent");
 }
 
-Test(machine_commit, a_step_in_the_wrong_group_or_without_a_session_is_refused, SHARDED)
+Test(machine_commit, a_step_in_the_wrong_group_is_refused, SHARDED)
 {
 	struct attempt *attempt = attempt_of(1, "b=1 a=1 c=1");
 	struct blx__ledger_command ask = {.verb = BLX__VERB_ASK, .attempt = attempt->attempt};
 
 	cr_assert_eq(attempt_prepare(attempt, 0), BLX_EPROTO);
 	cr_assert_eq(group_command(2, &ask), BLX_EPROTO);
-	cr_assert_eq(attempt_prepare(attempt_of(0, "b=1 c=1"), 2), BLX_EPROTO);
 	cr_assert(is_free(0) && is_free(2));
 }
 
