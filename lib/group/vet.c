@@ -61,6 +61,20 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 			     "this member may neither move slots nor end transactions");
 }
 
+/* The rules for agents bind only the subject of a member. A member that named a client instead, or
+ * nobody, would be bound by no rule. Only voters can name an administrator. */
+static int check_own(struct blx__group *group, const struct blx__subject *subject, blx_error *error)
+{
+	bool is_old =
+		subject->kind == BLX__SUBJECT_UNKNOWN && group->system == NULL &&
+		!blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT);
+
+	return is_old || subject->is_admin || subject->kind == BLX__SUBJECT_SYSTEM ||
+			       subject->kind == BLX__SUBJECT_MEMBER
+		       ? 0
+		       : blx__error_set(error, BLX_EPERM, "a member writes only in its own name");
+}
+
 static int check_role(
 	const struct blx__machine *system, const struct blx__command *command, blx_error *error)
 {
@@ -155,6 +169,8 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 	rv = check_version(group, &first.command.ext, error);
 	if (rv == 0 && first.verb >= 0) {
 		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
+	} else if (rv == 0 && first.command.kind == BLX__COMMAND_OWN) {
+		rv = check_own(group, &request->subject, error);
 	}
 	/* The system group refuses when it applies. The slots of the others move back to it. */
 	if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {

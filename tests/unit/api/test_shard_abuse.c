@@ -196,6 +196,51 @@ Test(shard_abuse, a_learner_takes_no_step_of_a_transaction, .init = begin_with_l
 	blx__txn_finish(&txn);
 }
 
+static struct blx__subject forged;
+
+static void send_own_put(struct blx__post *post)
+{
+	struct blx__errand_opts opts = {.owner = sender_group(),
+		.group = deed.group,
+		.timeout_ms = ONE_LONG_MS,
+		.subject = &forged,
+		.cb = on_answer};
+	struct blx__key key;
+	struct blx__buf body = {0};
+	struct blx__txn txn;
+
+	(void)post;
+	(void)blx__path_parse(
+		paths[deed.group], strlen(paths[deed.group]), key.bytes, &key.len, NULL, NULL);
+	blx__txn_init(&txn);
+	(void)blx__txn_add(
+		&txn, &(struct blx__txn_line){
+			      .kind = BLX__TXN_PUT, .key = key.bytes, .key_len = key.len});
+	blx__command_of_own(&txn, &body);
+	blx__txn_finish(&txn);
+	if (!blx__errand_start(&opts, BLX__OP_WRITE, &body)) {
+		on_answer(&(struct blx__response){.code = BLX_ENOMEM}, NULL, 0);
+	}
+}
+
+Test(shard_abuse, a_learner_writes_as_its_agent_whichever_subject_it_names,
+	.init = begin_with_learner, .fini = end)
+{
+	shard();
+	strcpy(paths[0], "/anything");
+
+	for (deed.group = 0; deed.group < 2; deed.group++) {
+		for (forged = (struct blx__subject){.is_admin = true};
+			forged.kind <= BLX__SUBJECT_CLIENT; forged.kind++) {
+			do {
+				do_deed(send_own_put);
+			} while (deed.code == BLX_ENOQUORUM); /* a beat was late */
+			cr_assert_eq(deed.code, BLX_EPERM, "%u, %u: %d", deed.group, forged.kind,
+				deed.code);
+		}
+	}
+}
+
 Test(shard_abuse, a_learner_delegates_its_transactions, .init = begin_with_learner, .fini = end)
 {
 	char value[16];
