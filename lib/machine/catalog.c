@@ -256,6 +256,21 @@ static void end(struct blx__catalog *catalog)
 	report_replaced(catalog);
 }
 
+/* The tree may be ahead, with slots of a later rule that has the same prefix. It then waits for the
+ * system group. slice: the one that this group has instead, or NULL. */
+static void leave_prefix(
+	struct blx__catalog *catalog, const struct blx__slice *slice, uint64_t revision)
+{
+	uint64_t greatest = greatest_revision(catalog);
+
+	if (revision >= greatest && slice != NULL) {
+		divide(catalog, &slice->prefix, greatest, is_all_confirmed(catalog));
+	} else if (revision >= greatest) {
+		compare(catalog, BLX__SYSTEM_GROUP, false);
+		end(catalog);
+	}
+}
+
 /* A map changes the prefix without a revision, so each use of the tree begins with this. */
 static void follow(struct blx__catalog *catalog)
 {
@@ -265,13 +280,9 @@ static void follow(struct blx__catalog *catalog)
 
 	if (catalog->tree == NULL && slice != NULL) {
 		begin(catalog, &slice->prefix, 0); /* the system group is compared first */
-	} else if (slice != NULL && !blx__prefix_equal(&slice->prefix, &catalog->prefix)) {
-		divide(catalog, &slice->prefix, greatest_revision(catalog),
-			is_all_confirmed(catalog));
-	} else if (catalog->tree != NULL && slice == NULL &&
-		   inside.meta->revision >= greatest_revision(catalog)) {
-		compare(catalog, BLX__SYSTEM_GROUP, false);
-		end(catalog);
+	} else if (catalog->tree != NULL &&
+		   (slice == NULL || !blx__prefix_equal(&slice->prefix, &catalog->prefix))) {
+		leave_prefix(catalog, slice, inside.meta->revision);
 	}
 	if (catalog->tree == NULL || !catalog->is_due) {
 		return;
@@ -496,6 +507,14 @@ struct blx__image *blx__catalog_pin(struct blx__catalog *catalog)
 		image->tree = blx__tree_ref(catalog->tree);
 	}
 	return image;
+}
+
+const struct blx__item *blx__catalog_get(struct blx__catalog *catalog, const struct blx__key *key)
+{
+	return blx__tree_get(blx__catalog_is_sharded(catalog)
+				     ? catalog->tree
+				     : inside_of(catalog, BLX__SYSTEM_GROUP).tree,
+		key->bytes, key->len);
 }
 
 struct blx__catalog_slot blx__catalog_slot(struct blx__catalog *catalog, const char *name)

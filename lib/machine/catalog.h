@@ -71,6 +71,9 @@ bool blx__catalog_is_sharded(struct blx__catalog *catalog);
  * caller owns the reference. NULL: out of memory. */
 struct blx__image *blx__catalog_pin(struct blx__catalog *catalog);
 
+/* Returns the item, borrowed until an entry is applied. NULL: none. */
+const struct blx__item *blx__catalog_get(struct blx__catalog *catalog, const struct blx__key *key);
+
 /* What is known about the records of a service, as of the tree now. */
 struct blx__catalog_slot {
 	/* The group that serves them, by its replica here. Nowhere: they are moving. */

@@ -14,7 +14,8 @@
 
 struct group groups[GROUPS];
 
-static const struct blx__prefix prefix = {.slots = 4, .len = 1, .key = "s"};
+struct blx__prefix groups_prefix;
+
 static struct attempt attempts[ATTEMPTS_MAX];
 static unsigned attempts_count;
 static uint64_t map_version;
@@ -29,6 +30,7 @@ void groups_init(void)
 		entries_init(&groups[i].restarted);
 		blx__machine_set_group(groups[i].steady.machine, i);
 	}
+	groups_prefix = (struct blx__prefix){.slots = 4, .len = 1, .key = "s"};
 	attempts_count = 0;
 	map_version = 1;
 }
@@ -49,6 +51,7 @@ void groups_finish(void)
 		entries_finish(&groups[i].steady);
 		entries_finish(&groups[i].restarted);
 		blx__buf_finish(&groups[i].answer);
+		blx__buf_finish(&groups[i].log);
 	}
 	for (i = 0; i < attempts_count * GROUPS; i++) {
 		blx__buf_finish(&attempts[i / GROUPS].txn);
@@ -128,6 +131,7 @@ static int apply(unsigned number, uint8_t kind, uint64_t seq, struct blx__buf *b
 	entries_add(entries, &command);
 	blx__entry_end(&entries->entry);
 	entries->index++;
+	blx__put_bytes(&group->log, entries->entry.data, entries->entry.len);
 	restart(number);
 	for (i = 0; i < 2; i++) {
 		cr_assert_eq(
@@ -255,12 +259,33 @@ int group_map(unsigned group, uint64_t version)
 	int code;
 
 	map->version = version;
-	map->shards[map->count++].prefix = prefix;
+	map->shards[0].prefix = groups_prefix;
+	map->count = groups_prefix.slots > 0;
 	blx__shard_map_put(&buf, map);
 	code = group_command(group,
 		&(struct blx__ledger_command){.verb = BLX__VERB_MAP, .bytes = span_of(&buf)});
 	blx__buf_finish(&buf);
 	return code;
+}
+
+bool group_replay(unsigned group, struct blx__machine *machine)
+{
+	struct blx__reader log = blx__reader_of(groups[group].log.data, groups[group].log.len);
+	uint64_t next = blx__machine_inside(machine).meta->index + 1;
+	struct answer answer = {0};
+	struct blx__span entry = {NULL, 0};
+	uint64_t index;
+
+	if (next > groups[group].steady.index) {
+		return false;
+	}
+	for (index = 1; index <= next; index++) {
+		entry.data = blx__get_bytes(&log, log.len, &entry.len);
+	}
+	cr_assert_eq(
+		blx__machine_apply(machine, next, 1, entry.data, entry.len, on_reply, &answer), 0);
+	blx__buf_finish(&answer.body);
+	return true;
 }
 
 uint64_t group_number(unsigned group)
@@ -308,7 +333,7 @@ struct blx__ledger_command move_of(unsigned from, unsigned to, uint8_t slots)
 		.move = {.id = ++map_version,
 			.from = (uint8_t)from,
 			.to = (uint8_t)to,
-			.slice = {.prefix = prefix, .slots.bits = {slots}}}};
+			.slice = {.prefix = groups_prefix, .slots.bits = {slots}}}};
 }
 
 static void load(struct blx__ledger_command *command, struct blx__buf *cargo)
@@ -466,6 +491,11 @@ uint8_t attempt_decide(struct attempt *attempt)
 	cr_assert_eq(blx__txn_rest(&split, findings, &bytes[2], bytes), 0);
 	command = command_of(attempt, BLX__VERB_DECIDE, &bytes[2]);
 	blx__txn_home_keys(&split, &bytes[4]);
+	for (i = 0; i < GROUPS; i++) {
+		if (blx__vetoes_any(attempt->votes[i].vetoes)) {
+			memcpy(command.vetoes, attempt->votes[i].vetoes, sizeof command.vetoes);
+		}
+	}
 	command.bytes = span_of(&bytes[4]);
 	command.tickets = span_of(&bytes[3]);
 	command.foreign[BLX__THEN] = span_of(&bytes[BLX__THEN]);

@@ -25,9 +25,13 @@ struct group {
 	struct entries restarted;
 	struct blx__buf answer; /* owned; the body of the last reply */
 	uint64_t revision;      /* of the last reply */
+	struct blx__buf log;    /* owned; the bytes of each entry, after their length */
 };
 
 extern struct group groups[GROUPS];
+
+/* The prefix of later maps and moves. Without slots, a map has none. */
+extern struct blx__prefix groups_prefix;
 
 /* Begins without shards. */
 void groups_init(void);
@@ -45,6 +49,10 @@ int group_gate(unsigned group, uint8_t verb, uint64_t id);
 
 /* Applies a map of this version that has the prefix. */
 int group_map(unsigned group, uint64_t version);
+
+/* Applies the entry of the group's log that the machine lacks first. Returns false if it has all.
+ */
+bool group_replay(unsigned group, struct blx__machine *machine);
 
 /* Returns the last answer as a number. */
 uint64_t group_number(unsigned group);

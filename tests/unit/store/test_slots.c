@@ -100,3 +100,34 @@ Test(slots, a_slot_beyond_the_last_and_a_prefix_of_the_system_are_refused)
 	cr_assert_not(slice_reads(&buf, buf.len, &back));
 	blx__buf_finish(&buf);
 }
+
+static const struct blx__prefix services = {.slots = 1000, .len = 9, .key = ":services"};
+
+/* Stored data depends on this, too: 0x66774a5c are the low bits of the hash of "alice". */
+Test(slots, all_records_of_a_service_have_one_slot_and_one_lock)
+{
+	char id[] = "0123456789abcdef";
+
+	blx__migration_id_mark(id, "alice");
+
+	cr_assert_str_eq(id, "0123456766774a5c");
+	cr_assert_eq(blx__prefix_slot(&services, KEY(":services\0alice")), 0x66774a5c % 1000);
+	cr_assert_eq(blx__prefix_lock(&services, KEY(":placement\0alice")), 0x66774a5c);
+	cr_assert_eq(blx__prefix_lock(&services, KEY(":vms\0alice\0below")), 0x66774a5c);
+	cr_assert_eq(blx__prefix_lock(&services, KEY(":migrations\0x-66774a5c")), 0x66774a5c);
+	cr_assert_eq(blx__prefix_lock(&services, KEY(":migrations\0alice")), 0x66774a5c);
+	cr_assert_neq(blx__prefix_lock(&services, KEY(":services\0x-66774a5c")), 0x66774a5c);
+	cr_assert_eq(blx__service_hash("%61lice"), 0x66774a5c);
+}
+
+Test(slots, the_other_records_of_the_system_are_in_no_slot)
+{
+	cr_assert_eq(blx__prefix_shard_len(&services, KEY(":reservations\0alice")), 0);
+	cr_assert_eq(blx__prefix_shard_len(&services, KEY(":migrated\0alice")), 0);
+	cr_assert_eq(blx__prefix_shard_len(&services, KEY(":vms")), 0);
+	cr_assert(blx__prefix_is_within(&services, KEY(":vms")));
+	cr_assert_not(blx__prefix_is_within(&services, KEY(":nodes")));
+	cr_assert(blx__prefix_key_valid(KEY(":services")));
+	cr_assert_not(blx__prefix_key_valid(KEY(":vms")));
+	cr_assert_not(blx__prefix_key_valid(KEY(":services\0alice")));
+}
