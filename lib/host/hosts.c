@@ -115,8 +115,10 @@ bool blx__hosts_are_halted(struct blx__hosts *hosts)
 		hosts->generation_ns = now;
 		hosts->halt = (struct blx__halt){.has_reported = has_reported, .data = hosts};
 	}
-	return blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
-		(int64_t)(now - hosts->generation_ns));
+	/* The wait for a silent host depends on the records of all services. */
+	return blx__holdings_have_all_services(blx__machine_inside(machine).holdings) &&
+	       blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
+		       (int64_t)(now - hosts->generation_ns));
 }
 
 /* Returns false if the cluster is the primary. */

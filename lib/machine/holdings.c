@@ -134,6 +134,14 @@ const struct blx__slice *blx__holdings_services(const struct blx__holdings *hold
 	return NULL;
 }
 
+bool blx__holdings_have_all_services(const struct blx__holdings *holdings)
+{
+	const struct blx__slice *slice = blx__holdings_services(holdings);
+
+	return slice == NULL || blx__holdings_have_tree(holdings, BLX__SYSTEM_GROUP,
+					slice->prefix.key, slice->prefix.len, false);
+}
+
 size_t blx__holdings_foreign_len(
 	const struct blx__holdings *holdings, unsigned group, const uint8_t *key, size_t len)
 {

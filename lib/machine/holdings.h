@@ -74,6 +74,10 @@ uint64_t blx__holdings_lock(const struct blx__holdings *holdings, const uint8_t 
 /* Returns the slice of the services. NULL: none. */
 const struct blx__slice *blx__holdings_services(const struct blx__holdings *holdings);
 
+/* Returns whether the system group, whose holdings these are, serves the records of all services.
+ */
+bool blx__holdings_have_all_services(const struct blx__holdings *holdings);
+
 /* Returns whether the group holds the key and everything below it. is_stale_ok: frozen slots count.
  */
 bool blx__holdings_have_tree(const struct blx__holdings *holdings, unsigned group,

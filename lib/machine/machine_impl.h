@@ -143,6 +143,10 @@ int blx__machine_follow(struct blx__machine *machine, const struct blx__region_c
 int blx__machine_set(
 	struct blx__machine *machine, const uint8_t *key, size_t len, struct blx__item *item);
 
+/* Frees the room that the cluster's own migrations have reserved, with a revision if there is any.
+ * BLX_ENOMEM. */
+int blx__machine_end_reservations(struct blx__machine *machine);
+
 /* These make the staged image the data, and drop it. BLX_ENOMEM. */
 int blx__machine_install(struct blx__machine *machine);
 int blx__machine_unstage(struct blx__machine *machine);

@@ -46,6 +46,7 @@ static int take_map(struct blx__machine *machine, struct blx__span bytes)
 	BLX__CLEANUP_FREE struct blx__shard_map *map = blx__malloc(sizeof *map);
 	struct blx__buf value;
 	uint64_t version;
+	bool had_services;
 
 	if (map == NULL) {
 		return BLX_ENOMEM;
@@ -64,7 +65,13 @@ static int take_map(struct blx__machine *machine, struct blx__span bytes)
 	if (blx__ledger_is_gated(machine->ledger)) {
 		return BLX__ELOCKED;
 	}
+	had_services = blx__holdings_services(&machine->holdings) != NULL;
 	take_prefixes(&machine->holdings, map);
+	if (had_services && blx__holdings_services(&machine->holdings) == NULL &&
+		machine->region.role == BLX__REGION_FOLLOWER &&
+		blx__machine_end_reservations(machine) != 0) {
+		return BLX_ENOMEM;
+	}
 	blx__buf_init(&value);
 	blx__buf_append(&value, bytes.data, bytes.len);
 	return blx__ledger_put(&machine->ledger, blx__ledger_key(BLX__LEDGER_MAP), &value);

@@ -118,6 +118,14 @@ static int end_reservations(struct blx__machine *machine, bool *ret_any)
 	return rv == BLX_ENOENT ? 0 : rv;
 }
 
+int blx__machine_end_reservations(struct blx__machine *machine)
+{
+	bool any;
+	int rv = end_reservations(machine, &any);
+
+	return rv != 0 || !any ? rv : blx__machine_revision_up(machine);
+}
+
 /* Unless the cluster only resumes, hosts of the old primary may still run its services. The leader
  * then waits as after a recovery. */
 static int clear_owners(struct blx__machine *machine, bool is_resumed)
@@ -208,13 +216,19 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 	bool is_related = blx__region_id_equal(region->family, region->claim.family);
 	uint64_t epoch = (is_related ? region->claim.epoch : region->position.epoch) + 1;
 	uint64_t jump = jump_of(machine, epoch);
-	bool is_own = region->role == BLX__REGION_DEMOTED;
+	bool is_own = region->role == BLX__REGION_DEMOTED ||
+		      blx__holdings_services(&machine->holdings) != NULL;
 	bool any;
 	int rv;
 
 	if (epoch > BLX__REGION_NUMBER_MAX ||
 		machine->meta.revision >= BLX__REGION_NUMBER_MAX - jump) {
 		return refuse(machine, "there are no revisions left for another promotion");
+	}
+	/* The owners of all services must end with the old epoch. */
+	if (!blx__holdings_have_all_services(&machine->holdings)) {
+		return refuse(machine, "the slots of services are still moving back to group 0; "
+				       "repeat this after \"blixard shard status --wait\"");
 	}
 	if (how == FORCED && is_related) {
 		aim_at_primary(machine);
@@ -351,7 +365,6 @@ static int follow(struct blx__machine *machine, const struct blx__region_command
 {
 	struct blx__region *region = &machine->region;
 	struct blx__span text = command->bytes;
-	bool any = false;
 	int rv;
 
 	if (text.len == 0 || text.len >= sizeof region->addresses ||
@@ -362,8 +375,11 @@ static int follow(struct blx__machine *machine, const struct blx__region_command
 		(machine->holdings.count > 0 || has_replicated_key(machine->tree))) {
 		return refuse(machine, "this cluster is a primary, and has data; demote it first");
 	}
-	rv = region->role == BLX__REGION_DEMOTED ? end_reservations(machine, &any) : 0;
-	rv = rv != 0 || !any ? rv : blx__machine_revision_up(machine);
+	/* With sharded services, the map that drops their prefix does that. */
+	rv = region->role == BLX__REGION_DEMOTED &&
+			     blx__holdings_services(&machine->holdings) == NULL
+		     ? blx__machine_end_reservations(machine)
+		     : 0;
 	if (rv != 0) {
 		return rv;
 	}

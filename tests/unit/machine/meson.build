@@ -17,7 +17,7 @@ machine_tests = {
   'rules': [],
   'sessions': ['entries.c'],
   'shard_map': ['test_machine_commit.c', 'test_machine_move.c', 'test_merge.c', 'groups.c',
-    'test_claims.c', 'test_region.c', 'entries.c'],
+    'test_catalog.c', 'test_services.c', 'test_claims.c', 'test_region.c', 'entries.c'],
   'subjects': ['entries.c'],
 }
 foreach name, extra : machine_tests
