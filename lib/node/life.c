@@ -84,6 +84,7 @@ static void on_services(struct blx__shards *shards)
 	struct blx__node *node = shards->system->member;
 
 	if (node->group->raft_started && !node->group->failed && !node->group->closing) {
+		blx__channels_check(&node->channels);
 		blx__chronicle_poll(&node->chronicle);
 		blx__steward_poll(&node->steward);
 		blx__overseer_poll(&node->overseer);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "group/group.h"
 #include "machine/access.h"
+#include "machine/catalog.h"
 #include "record/fields.h"
 #include "record/structs.h"
 #include "record/unit_of.h"
@@ -176,9 +177,9 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 }
 
 /* A member that has just started may not have applied the definition yet. */
-static int fail_undefined(const struct blx__group *group, blx_error *error)
+static int fail_undefined(struct blx__group *group, const char *name, blx_error *error)
 {
-	if (!group->caught_up) {
+	if (!group->caught_up || !blx__catalog_slot(group->catalog, name).is_confirmed) {
 		return blx__error_set(
 			error, BLX_EUNAVAILABLE, "the member has not caught up yet; try again");
 	}
@@ -190,19 +191,20 @@ static int load(struct blx__group *group, const struct blx__channel_spec *spec, 
 	blx_error *error)
 {
 	const struct blx__record *of = blx__record_of(kinds[spec->kind].record);
-	struct blx__item *item;
+	const struct blx__item *item;
 	struct blx__key key;
-	uint64_t revision;
 	int rv = key_of(spec, &key, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	if (blx__machine_get(group->machine, key.bytes, key.len, &item, &revision) != 0) {
-		return spec->kind == BLX__CHANNEL_INSPECT ? 0 : fail_undefined(group, error);
+	item = blx__catalog_get(group->catalog, &key);
+	if (item == NULL) {
+		return spec->kind == BLX__CHANNEL_INSPECT
+			       ? 0
+			       : fail_undefined(group, spec->name, error);
 	}
 	rv = blx__record_decode(of, blx__item_value(item), item->value_len, record, error);
-	blx__item_unref(item);
 	if (rv == 0) {
 		blx__free(*(char **)(void *)((char *)record + of->extra_at));
 	}

@@ -90,13 +90,17 @@ static int check_again(struct blx__group *group, const struct channel *channel, 
 
 void blx__channels_poll(struct blx__channels *channels)
 {
+	if (!blx__list_empty(&channels->all) &&
+		channels->checked_revision != blx__machine_revision(channels->group->machine)) {
+		blx__channels_check(channels);
+	}
+}
+
+void blx__channels_check(struct blx__channels *channels)
+{
 	struct blx__group *group = channels->group;
 	struct blx__list *link;
 
-	if (blx__list_empty(&channels->all) ||
-		channels->checked_revision == blx__machine_revision(group->machine)) {
-		return;
-	}
 	channels->checked_revision = blx__machine_revision(group->machine);
 	blx__list_foreach (link, &channels->all) {
 		struct channel *channel = channel_of(link);

@@ -48,6 +48,9 @@ void blx__channels_add(struct blx__channels *channels, struct blx__request *requ
 /* Cuts the channels that the replica no longer allows. Call after entries were applied. */
 void blx__channels_poll(struct blx__channels *channels);
 
+/* The same after a change of sharded services. */
+void blx__channels_check(struct blx__channels *channels);
+
 /* Ends idle channels. */
 void blx__channels_tick(struct blx__channels *channels);
 

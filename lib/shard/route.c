@@ -5,12 +5,15 @@
 #include "base/texts.h"
 #include "base/time.h"
 #include "machine/region.h"
+#include "request/channel.h"
 #include "serve/forward.h"
 #include "shard/barrier.h"
 #include "shard/commit.h"
 #include "shard/replica.h"
 #include "shard/route_read.h"
 #include "watch/stream_wire.h"
+
+#include <string.h>
 
 /* The pause before a retry is random, up to a bound that doubles with every second one. */
 #define PAUSE_NS        (BLX__NS_PER_MS)
@@ -351,9 +354,36 @@ static bool ends_outdated_watch(const struct blx__shards *shards, struct blx__re
 	return true;
 }
 
+/* A channel opens with the record that the catalog of its member has. If that may be older than the
+ * caller's, the replica behind it is confirmed first. NULL: the request waits for its slot. */
+static struct blx__replica *route_channel(struct blx__shards *shards, struct blx__request *request)
+{
+	struct blx__catalog_slot slot = {.revision = UINT64_MAX};
+	struct blx__channel_ask ask = {.min_revision = 0};
+
+	request->group = BLX__SYSTEM_GROUP;
+	if (blx__channel_ask_get(request->body, request->body_len, &ask) == 0 &&
+		ask.step == BLX__CHANNEL_OPEN &&
+		strcmp(ask.node, shards->system->identity->name) == 0) {
+		slot = blx__catalog_slot(&shards->catalog, ask.spec.name);
+	}
+	if (ask.min_revision <= slot.revision) {
+		return shards->replicas[BLX__SYSTEM_GROUP];
+	}
+	if (slot.group == BLX__CATALOG_NOWHERE || blx__shards_replica(shards, slot.group) == NULL) {
+		blx__route_again(shards, request, BLX__EMOVED);
+		return NULL;
+	}
+	request->group = (uint8_t)slot.group;
+	return shards->replicas[slot.group];
+}
+
 struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request *request)
 {
 	request->index = 0;
+	if (request->op == BLX__OP_CHANNEL) {
+		return route_channel(shards, request);
+	}
 	if (!blx__request_is_direct(request)) {
 		unsigned group = blx__commit_is_of_deciders(request)
 					 ? choose_for_deciders(shards, request)

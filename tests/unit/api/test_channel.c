@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Channels from a client to a member, whose helper is a thread of the test. */
+#include "client/client.h"
 #include "one.h"
 #include "support/test.h"
 
@@ -147,6 +148,17 @@ Test(channel, logs_come_from_the_last_node_of_a_stopped_service, .init = begin, 
 	cr_assert_eq(read_text(text, 15, ONE_LONG_MS), 0);
 	cr_assert_str_eq(text, "line\n");
 	cr_assert_eq(blx_channel_write(channel, "x", 1, ONE_LONG_MS, &one.error), BLX_EINVAL);
+}
+
+Test(channel, the_record_of_a_sharded_vm_is_found, .init = begin, .fini = end)
+{
+	one_shard(&one, "/:services", "1,2");
+	one_own_put(&one, "/:vms/w", "{\"state\":\"Running\",\"host_node\":\"a\",\"memory\":64}");
+	atomic_store(&one.client->written, UINT32_MAX); /* a revision of another group */
+
+	cr_assert_eq(blx_vm_balloon(one.client, "w", 65, ONE_LONG_MS, &one.error), BLX_EINVAL, "%s",
+		one.error.message);
+	open_console(OK);
 }
 
 Test(channel, reads_give_bytes_then_a_timeout_then_the_end, .init = begin, .fini = end)
