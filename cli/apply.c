@@ -160,6 +160,17 @@ static int read_section(struct ctx *ctx, const struct section *section, json_t *
 	return rv;
 }
 
+/* After an error the plan has the guard, and a cluster with shards refuses it. */
+static bool are_services_sharded(const struct ctx *ctx)
+{
+	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+
+	opts.timeout_ms = ctx_left_ms(ctx);
+	return blx_shard_locate(ctx->client, "/:services/any", &opts, &at, NULL) == 0 &&
+	       at.slots > 0;
+}
+
 static int read_plan(struct ctx *ctx, json_t *desired, struct plan *ret_plan)
 {
 	struct plan_input input = {.desired = desired,
@@ -175,6 +186,7 @@ static int read_plan(struct ctx *ctx, json_t *desired, struct plan *ret_plan)
 			rv = read_section(ctx, &sections[i], input.stored);
 		}
 	}
+	input.is_sharded = input.prunes && rv == EXIT_OK && are_services_sharded(ctx);
 	input.now = utc_text(utc_now_ms(), now);
 	if (rv == EXIT_OK) {
 		int code = plan_make(&input, ret_plan, fault);

@@ -38,8 +38,7 @@ static const char *what_of(const blx_event *event)
 	return event->prev_value == NULL ? "added" : "changed";
 }
 
-static int print_json(
-	const struct ctx *ctx, const blx_event *event, int kind, const char *name, json_t *changes)
+static json_t *json_of(const blx_event *event, int kind, const char *name, json_t *changes)
 {
 	json_t *root = json_pack("{s:I, s:s, s:o, s:s, s:O}", "revision",
 		(json_int_t)event->revision, "record", kinds[kind], "name", out_json_text(name),
@@ -48,7 +47,7 @@ static int print_json(
 	if (root != NULL && event->cause != NULL) {
 		(void)json_object_set_new(root, "cause", out_json_text(event->cause));
 	}
-	return out_json(ctx, root);
+	return root;
 }
 
 static void print_line(const blx_event *event, int kind, const char *name, const json_t *changes)
@@ -67,7 +66,8 @@ static void print_line(const blx_event *event, int kind, const char *name, const
 }
 
 /* Prints the event if it changes a record. *ret_shown says whether it was printed. */
-static int show_record(const struct ctx *ctx, const blx_event *event, bool *ret_shown)
+static int show_record(
+	const struct ctx *ctx, const blx_event *event, const char *position, bool *ret_shown)
 {
 	const char *name = NULL;
 	int kind = event->path != NULL ? blx_record_kind_at(event->path, &name) : -1;
@@ -85,8 +85,10 @@ static int show_record(const struct ctx *ctx, const blx_event *event, bool *ret_
 	changes = changes_of(before, after);
 	*ret_shown = json_object_size(changes) > 0 || before == NULL || after == NULL;
 	if (*ret_shown && ctx->json) {
-		rv = print_json(ctx, event, kind, name, changes);
+		rv = out_json(ctx,
+			watch_json_place(json_of(event, kind, name, changes), event, position));
 	} else if (*ret_shown) {
+		watch_print_place(event, position);
 		print_line(event, kind, name, changes);
 	}
 	json_decref(before);
@@ -100,7 +102,7 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 	char text[BLX_WATCH_POSITION_SIZE];
 
 	if (!opt_flag(&ctx->args, "audit")) {
-		return show_record(ctx, event, ret_shown);
+		return show_record(ctx, event, watch_position(ctx, watch, text), ret_shown);
 	}
 	*ret_shown = true;
 	return audit_show(ctx, event, watch_position(ctx, watch, text));
@@ -154,9 +156,6 @@ int events(struct ctx *ctx)
 
 	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, &count, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
-	}
-	if (!is_audit && opt_flag(&ctx->args, "position")) {
-		return fail_usage(ctx, "--position needs --audit; the records have one revision");
 	}
 	rv = watch_from(ctx, &opts);
 	rv = rv != 0 ? rv : ctx_connect(ctx);

@@ -213,8 +213,10 @@ static int prune(struct planner *planner, json_t *stored, const json_t *given)
 	int rv = 0;
 
 	/* A new thing would have to be pruned as well. */
-	(void)blx_txn_if_children(planner->plan.txn, planner->section->directory, BLX_COMPARE_EQUAL,
-		json_object_size(stored));
+	if (planner->section->record < 0 || !planner->input->is_sharded) {
+		(void)blx_txn_if_children(planner->plan.txn, planner->section->directory,
+			BLX_COMPARE_EQUAL, json_object_size(stored));
+	}
 	json_object_foreach(stored, name, thing)
 	{
 		if (rv == 0 && json_object_get(given, name) == NULL &&

@@ -18,6 +18,7 @@ struct plan_input {
 	 * directory. The value of a setting is a text, and that of a record is its JSON. */
 	json_t *stored;
 	bool prunes;
+	bool is_sharded; /* services and VMs are, so no transaction can count them */
 	const char *now; /* the time of a new record, as utc_text() writes it */
 };
 

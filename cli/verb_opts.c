@@ -469,7 +469,7 @@ const struct opt opts_events[] = {
 	OPT_FROM,
 	{"count", 0, "N", "end after N changes"},
 	{"audit", 0, NULL, "print who changed what, of all paths, and refused requests"},
-	{"position", 0, NULL, "with --audit: add the position after each event, for --from"},
+	{"position", 0, NULL, "add the position after each event, for --from"},
 	{0},
 };
 
