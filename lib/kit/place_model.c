@@ -12,6 +12,7 @@
 #include "store/path.h"
 #include "watch/stream_wire.h"
 
+#include <blixard/shard.h>
 #include <blixard/sql.h>
 
 /* ---- all records ---------------------------------------------------------------- */
@@ -62,6 +63,7 @@ static int read_all(
 	if (rv == 0) {
 		blx__model_end(model, blx_sql_revision(sql));
 		model->reader.client = client;
+		model->reader.is_of_system = false;
 	} else {
 		blx__model_clear(model);
 	}
@@ -191,6 +193,25 @@ static int revision_of(
 	return rv == BLX_ENOENT || rv == BLX_ENOVALUE ? 0 : rv;
 }
 
+/* With sharded services, the records were read from a cut. Its revision may be that of any group,
+ * so no watch continues there. A map that was the same before the read rules that out. */
+static int check_shards(
+	blx_client *client, blx_place_model *model, uint64_t until_ns, uint64_t *ret_version)
+{
+	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	int rv;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	rv = blx_shard_locate(client, "/:services/any", &opts, &at, NULL);
+	*ret_version = at.map_version;
+	model->reader.is_of_system =
+		rv == 0 ? at.slots == 0 && (at.map_version == 0 ||
+						   at.map_version == model->reader.map_version)
+			: rv == BLX_ENOSYS; /* a member from before shards */
+	return model->reader.is_of_system ? 0 : rv == BLX_EPERM ? rv : BLX_ECOMPACTED;
+}
+
 static int take_changes(blx_client *client, const blx_read_opts *opts, blx_place_model *model,
 	uint64_t until_ns, blx_error *error)
 {
@@ -217,17 +238,22 @@ static int update(blx_client *client, blx_read_opts *opts, blx_place_model *mode
 {
 	uint64_t until_ns = blx__until_ns(opts->timeout_ms);
 	blx_error why = BLX_ERROR_INIT;
+	uint64_t map_version = 0;
 	int rv;
 
 	blx__model_begin(model);
 	if (!model->follows || model->reader.client != client || model->reader.reads_all) {
 		return read_all(client, opts, model, error);
 	}
-	rv = take_changes(client, opts, model, until_ns, &why);
-	if (rv == BLX_EPERM || rv == BLX_ECOMPACTED) {
+	rv = model->reader.is_of_system ? 0 : check_shards(client, model, until_ns, &map_version);
+	rv = rv != 0 ? rv : take_changes(client, opts, model, until_ns, &why);
+	/* The watch gets BLX_EVERSION once services have left the system group. */
+	if (rv == BLX_EPERM || rv == BLX_ECOMPACTED || rv == BLX_EVERSION) {
 		model->reader.reads_all = rv == BLX_EPERM; /* audits report each refusal */
 		opts->timeout_ms = blx__left_ms(until_ns);
-		return read_all(client, opts, model, error);
+		rv = read_all(client, opts, model, error);
+		model->reader.map_version = map_version;
+		return rv;
 	}
 	if (rv != 0) {
 		blx__error_copy(error, &why);

@@ -90,6 +90,8 @@ struct blx__model_reader {
 	const blx_client *client; /* that read the model; only compared */
 	bool reads_all;           /* it may not see all changes */
 	uint64_t denial;          /* as in struct blx__watch_spec */
+	bool is_of_system;        /* its revision is known to be one of the system group */
+	uint64_t map_version;     /* of the shards, before all records were read; 0: unknown */
 };
 
 struct blx_place_model {

@@ -37,7 +37,8 @@
 
 static inline bool blx__commit_is_of_deciders(const struct blx__request *request)
 {
-	return request->op == BLX__OP_WRITE && request->subject.kind == BLX__SUBJECT_SYSTEM;
+	return request->op == BLX__OP_WRITE && request->subject.kind == BLX__SUBJECT_SYSTEM &&
+	       blx__command_is_own(request->body, request->body_len);
 }
 
 /* Takes over a write. is_ahead: as for blx__shard_map_group(). */

@@ -53,7 +53,9 @@ void blx__shards_read_settings(struct blx__shards *shards)
 
 	shards->settings = (struct blx__shards_settings){
 		.replicas = (unsigned)blx__setting_of(tree, BLX__SETTING_REPLICAS),
-		.has_learners = blx__setting_of(tree, BLX__SETTING_GROUP_LEARNERS) != 0,
+		/* The leader of a group with services coordinates transactions over groups. */
+		.has_learners = blx__setting_of(tree, BLX__SETTING_GROUP_LEARNERS) != 0 &&
+				!blx__catalog_is_sharded(&shards->catalog),
 		.repair_after_ns = blx__setting_of(tree, BLX__SETTING_REPAIR_AFTER),
 		.quota = blx__quota_of(tree),
 		.group_quota = {.bytes = blx__setting_of(tree, BLX__SETTING_GROUP_BYTES),

@@ -149,6 +149,14 @@ static json_t *say_obstacle(const struct blx__shards_look *look, const struct bl
 	char path[BLX__PATH_TEXT_SIZE] = "a value";
 	struct link link = {.prefix = &pending->shard->prefix, .path = path};
 
+	if (item->keep_len == 0) {
+		(void)blx__path_format(blx__item_key(item), item->key_len, path);
+		return say("obstacle",
+			"%.100s is from before the rule, and keeps the slots of services in group "
+			"0 "
+			"until it has ended or was rewritten",
+			look->is_admin ? path : "a record");
+	}
 	if (look->is_admin) {
 		(void)blx__path_format(blx__item_key(item), item->key_len, path);
 		if (blx__prefix_shard_len(link.prefix, blx__item_key(item), item->key_len) == 0) {

@@ -27,7 +27,7 @@ test('unit-api-watch',
   suite: 'unit', timeout: 120)
 foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'pair', 'region',
    'root', 'shard_abuse',
-  'shard_read', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call']
+  'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call']
   test('unit-api-' + name.replace('_', '-'),
     executable('test-api-' + name, files('test_' + name + '.c', 'one.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
