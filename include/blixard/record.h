@@ -83,6 +83,7 @@ enum blx_record_kind {
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
 	 *	stop_agreed      the stop_timeout in effect since the owner was set
+	 *	lease_epoch      that of the owner's node when it got the service
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
 	 *	vm               boolean: the leader derives this service from the VM of the same
@@ -112,6 +113,9 @@ enum blx_record_kind {
 	 *	evicted          boolean: an operator declared the node dead
 	 *	lease            ms that the host keeps running exclusive services without
 	 *	                 hearing from the leader
+	 *	lease_epoch      integer: increases when the leader fences the silent host of
+	 *	                 sharded services. The host runs none with a lower one
+	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for
 	 *	member           integer: id of the host's member; 0: none
 	 *	gone             boolean: the member was removed from the cluster. The record is
 	 *	                 removed once none of its services can still run there

@@ -9,6 +9,7 @@
 #include "record/same.h"
 #include "record/settings.h"
 #include "record/unit_of.h"
+#include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
 #include "store/slots.h"
@@ -33,7 +34,7 @@ struct change {
 static const struct {
 	const char *key;
 	size_t len;
-} places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4},
+} places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4}, {BLX__USES_DIR, 5},
 	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
 /* Returns whether key is at or below with. */
@@ -234,7 +235,8 @@ static int check_facts(const struct change *change, const struct blx__service *b
 			 memcmp(before->left, after->left, sizeof before->left) == 0;
 
 	if ((same || taken) && same_left && is(before->seen_node, after->seen_node) &&
-		is(before->migration, after->migration) && before->epoch == after->epoch) {
+		is(before->migration, after->migration) && before->epoch == after->epoch &&
+		before->lease_epoch == after->lease_epoch) {
 		return 0;
 	}
 	return refuse(change, BLX_EPERM,
@@ -294,7 +296,7 @@ static int check_made(const struct change *change, const struct blx__service *af
 		return rv;
 	}
 	if ((adopted || fresh) && after->left_count == 0 && after->epoch == 0 &&
-		after->migration[0] == '\0') {
+		after->lease_epoch == 0 && after->migration[0] == '\0') {
 		return 0;
 	}
 	return refuse(change, BLX_EPERM,
@@ -459,7 +461,11 @@ static int check_node_info(
 	bool may_run = true;
 	int rv;
 
-	if (made || (is_now->lease == was->lease && is_now->member == was->member)) {
+	if (is_now->lease_epoch != was->lease_epoch || is_now->fenced_stop != was->fenced_stop) {
+		if (is_now->lease_epoch != 0 || is_now->fenced_stop != 0) {
+			return refuse(change, BLX_EPERM, "only the leader fences a node");
+		}
+	} else if (made || (is_now->lease == was->lease && is_now->member == was->member)) {
 		return 0;
 	}
 	if (is_now->lease != 0 || (is_now->member != 0 && is_now->member != was->member)) {
@@ -527,6 +533,9 @@ static int check_items(
 	if (blx__setting_of_key(blx__item_key(change.item), change.item->key_len) ==
 		BLX__SETTING_VERSION) {
 		return refuse(&change, BLX_EPERM, "only members write the cluster version");
+	}
+	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR)) {
+		return refuse(&change, BLX_EPERM, "only members write the uses of services");
 	}
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {
 		if (is_kept(new_item)) {

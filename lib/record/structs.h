@@ -87,6 +87,7 @@ struct blx__service {
 	char owner[BLX_NAME_SIZE];     /* the only node that may run it now; empty: none */
 	char migration[BLX_NAME_SIZE]; /* id of the migration in progress; empty: none */
 	int64_t stop_agreed;           /* the stop_timeout in effect since the owner was set */
+	int64_t lease_epoch;           /* that of the owner's node when it got the service */
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
@@ -142,6 +143,21 @@ struct blx__host {
 	 * its services can still run there. */
 	int gone;
 	int64_t drain_deadline; /* time at which remaining services are stopped; 0: none */
+	/* Written by the leader while services are sharded (plan/lapse.c). */
+	int64_t lease_epoch;
+	int64_t fenced_stop; /* ms */
+	char *extra;
+};
+
+/* record/use.h */
+struct blx__service_use {
+	char node[BLX_NAME_SIZE]; /* that has the next three; empty: none */
+	int64_t cpu;
+	int64_t memory;
+	char group[BLX_NAME_SIZE];
+	char host[BLX_NAME_SIZE]; /* the node that may run the service; empty: none */
+	char unit[256];           /* empty: the service has ended, and another may take its unit */
+	char manager[24];
 	char *extra;
 };
 

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "record/fields.h"
 #include "record/structs.h"
+#include "record/use.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -160,6 +161,7 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__service, lease_epoch, 0, COUNTER_MAX),
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
@@ -194,7 +196,22 @@ static const struct blx__field node_fields[] = {
 	INTEGER(struct blx__host, member, 0, COUNTER_MAX),
 	BOOL(struct blx__host, gone),
 	TIME(struct blx__host, drain_deadline),
+	INTEGER(struct blx__host, lease_epoch, 0, COUNTER_MAX),
+	INTEGER(struct blx__host, fenced_stop, 0, STOP_TIMEOUT_MAX),
 };
+
+static const struct blx__field use_fields[] = {
+	TEXT(struct blx__service_use, node),
+	INTEGER(struct blx__service_use, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__service_use, memory, 0, AMOUNT_MAX),
+	TEXT(struct blx__service_use, group),
+	TEXT(struct blx__service_use, host),
+	TEXT(struct blx__service_use, unit),
+	TEXT(struct blx__service_use, manager),
+};
+
+const struct blx__record blx__use_record =
+	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
 
 static const struct blx__field placement_fields[] = {
 	TEXT_ALWAYS(struct blx__placement, node),
