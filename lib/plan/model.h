@@ -83,7 +83,7 @@ struct blx__plan_node {
 };
 
 /* The number of directories of the store that a model reads. */
-#define BLX__MODEL_DIRS 5
+#define BLX__MODEL_DIRS 6
 
 /* What blx_place_model_update() remembers, also while the model is cleared. */
 struct blx__model_reader {

@@ -32,6 +32,7 @@ bool blx__model_drop_node(blx_place_model *model, const char *name);
 /* If several sources of a use have a group or constraints, the last in this order counts. */
 enum blx__source_kind {
 	BLX__SOURCE_RESERVATION,
+	BLX__SOURCE_USE, /* record/use.h */
 	BLX__SOURCE_SERVICE,
 	BLX__SOURCE_VM,
 	BLX__SOURCE_KINDS

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "plan/order.h"
 #include "record/fields.h"
+#include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
 
@@ -159,6 +160,29 @@ static int take_capacity(blx_place_model *model, const char *name, uint64_t revi
 	return 0;
 }
 
+/* value NULL: the use was removed. */
+static int take_noted(blx_place_model *model, const char *name, const void *value, size_t len)
+{
+	blx__word word = blx__model_name(model, name);
+	struct blx__source *source = NULL;
+	struct blx__service_use use = {.cpu = 0};
+	int rv = value != NULL ? blx__record_decode(&blx__use_record, value, len, &use, NULL) : 0;
+
+	blx__free(use.extra);
+	if (word == 0 || rv == BLX_ENOMEM) {
+		return BLX_ENOMEM;
+	}
+	if (use.node[0] != '\0') {
+		source = source_create(model, word, use.node,
+			&(struct blx__place_use){
+				.group = use.group, .cpu = use.cpu, .memory = use.memory});
+		if (source == NULL) {
+			return BLX_ENOMEM;
+		}
+	}
+	return blx__sources_set(model, word, BLX__SOURCE_USE, source);
+}
+
 static bool is_capacity(const uint8_t *key, size_t key_len, char ret_name[BLX__PATH_TEXT_SIZE])
 {
 	size_t dir = sizeof BLX__CAPACITY_DIR - 1;
@@ -183,6 +207,10 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 
 	if (is_capacity(key, key_len, name)) {
 		return take_capacity(model, name, revision);
+	}
+	if (blx__use_key_is(key, key_len, &own, &own_len)) {
+		(void)blx__path_format_name(own, own_len, name);
+		return take_noted(model, name, revision != 0 ? value : NULL, len);
 	}
 	kind = blx__record_kind_of_key(key, key_len, &own, &own_len);
 	if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_RESERVATION &&

@@ -41,6 +41,15 @@ static const struct blx__source *source_on(
 	return source != NULL && source->node == node->name ? source : &none;
 }
 
+/* The record of a sharded service may be older or newer than its use. */
+static const struct blx__source *service_on(
+	const blx_place_model *model, const struct blx__plan_node *node, blx__word name)
+{
+	const struct blx__source *service = source_on(model, node, name, BLX__SOURCE_SERVICE);
+
+	return service != &none ? service : source_on(model, node, name, BLX__SOURCE_USE);
+}
+
 static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx__source *service,
 	const struct blx__source *vm)
 {
@@ -67,18 +76,24 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 	return ask->constraints != NULL ? 0 : BLX_ENOMEM;
 }
 
+static int64_t larger(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
 /* A service and a VM of one name add up. A reservation of that name is meant for them, and counts
  * only if it is larger. */
 static int64_t merge(int64_t reserved, int64_t service, int64_t vm)
 {
-	return reserved > service + vm ? reserved : service + vm;
+	return larger(reserved, service + vm);
 }
 
 static int add_use(const blx_place_model *model, struct blx__plan_node *node, blx__word name)
 {
 	const struct blx__source *reserved = source_on(model, node, name, BLX__SOURCE_RESERVATION);
-	const struct blx__source *service = source_on(model, node, name, BLX__SOURCE_SERVICE);
+	const struct blx__source *service = service_on(model, node, name);
 	const struct blx__source *vm = source_on(model, node, name, BLX__SOURCE_VM);
+	const struct blx__source *noted = source_on(model, node, name, BLX__SOURCE_USE);
 	blx__word group = vm->use.group != 0 ? vm->use.group : service->use.group;
 	struct blx__plan_use *use;
 
@@ -90,8 +105,9 @@ static int add_use(const blx_place_model *model, struct blx__plan_node *node, bl
 		return BLX_ENOMEM;
 	}
 	use->group = group != 0 ? group : reserved->use.group;
-	use->cpu = merge(reserved->use.cpu, service->use.cpu, vm->use.cpu);
-	use->memory = merge(reserved->use.memory, service->use.memory, vm->use.memory);
+	use->cpu = merge(reserved->use.cpu, larger(service->use.cpu, noted->use.cpu), vm->use.cpu);
+	use->memory = merge(reserved->use.memory, larger(service->use.memory, noted->use.memory),
+		vm->use.memory);
 	node->cpu_used += use->cpu;
 	node->memory_used += use->memory;
 	return add_ask(node, name, service, vm);

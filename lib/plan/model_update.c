@@ -3,6 +3,7 @@
 #include "plan/model_impl.h"
 
 #include "base/assert.h"
+#include "record/use.h"
 
 #include <string.h>
 
@@ -114,7 +115,7 @@ static int take_changes(blx_place_model *model, const struct blx__tree *tree, ui
 {
 	/* Nodes come last, so that a first read allocates the parts of each node together. */
 	static const char *const dirs[BLX__MODEL_DIRS] = {
-		BLX__CAPACITY_DIR, ":reservations", ":services", ":vms", ":nodes"};
+		BLX__CAPACITY_DIR, ":reservations", ":services", BLX__USES_DIR, ":vms", ":nodes"};
 	size_t i;
 	int rv = 0;
 
