@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "plan/hand.h"
 #include "record/on_node.h"
+#include "record/rule.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,6 +26,8 @@ void blx__agent_wish_of(
 		.wanted = service->wanted,
 		.seen = service->seen,
 		.epoch = service->epoch,
+		.lease_epoch = service->lease_epoch,
+		.has_ended = blx__service_has_ended(service),
 		.restart = service->restart,
 		.restarted = service->restarted,
 		.failures = service->failures,

@@ -28,6 +28,8 @@ struct blx__agent_wish {
 	int wanted;
 	int seen;
 	int64_t epoch;
+	int64_t lease_epoch;
+	bool has_ended; /* on whichever node had it */
 	int64_t restart;
 	int64_t restarted;
 	int64_t failures;

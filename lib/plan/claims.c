@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "plan/deciders.h"
 #include "plan/reserve.h"
 #include "store/path.h"
 
@@ -147,6 +148,23 @@ static bool is_taken(const struct blx__claims *taken, const struct blx__value *v
 	return i < taken->count;
 }
 
+/* Returns whether blx__plan_claims() is about to delete the claim, which may be NULL. */
+static bool is_ending(const struct blx__scene *scene, const struct blx__scene_claim *claim)
+{
+	return claim != NULL && !claim->has_condition &&
+	       blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, claim->vm) == NULL;
+}
+
+static bool is_any_ending(const struct blx__scene *scene)
+{
+	size_t i = 0;
+
+	while (i < scene->claims_count && !is_ending(scene, &scene->claims[i])) {
+		i++;
+	}
+	return i < scene->claims_count;
+}
+
 /* ---- pools ---------------------------------------------------------------------- */
 
 /* Moves the cursor up to the claim of the value. Returns whether that exists. */
@@ -182,7 +200,7 @@ static int is_described(const struct blx__scene *scene, const struct blx__value 
 	return rv;
 }
 
-/* Returns 0, BLX_ENOPLACE or BLX_ENOMEM. */
+/* Returns 0, BLX_ENOPLACE, BLX_EBUSY or BLX_ENOMEM. */
 static int find_free(const struct blx__scene *scene, const struct blx__claims *taken,
 	struct blx__vm *vm, const struct blx__range *range, struct blx__value *ret_value)
 {
@@ -205,7 +223,7 @@ static int find_free(const struct blx__scene *scene, const struct blx__claims *t
 			return is_used;
 		}
 		if (blx__value_compare(ret_value, &range->last) == 0) {
-			return BLX_ENOPLACE;
+			return is_any_ending(scene) ? BLX_EBUSY : BLX_ENOPLACE;
 		}
 		blx__value_next(ret_value);
 		name_of(ret_value, claim);
@@ -266,6 +284,23 @@ int blx__claims_allocate(const struct blx__scene *scene, const struct blx__claim
 	return rv;
 }
 
+void blx__claims_rely_on_pools(struct blx__hand *hand, struct blx__vm *vm)
+{
+	struct blx__pool pool;
+	uint64_t revision;
+	size_t i;
+
+	for (i = 0; hand->scene->share.is_sharded && i < slots_count(vm); i++) {
+		const char *name = slot_of(vm, i).pool;
+
+		if (name[0] != '\0' && blx__scene_read(hand->scene, BLX_RECORD_POOL, name, &pool,
+					       &revision) == 0) {
+			blx__free(pool.extra);
+			blx__hand_rely_on_record(hand, BLX_RECORD_POOL, name, revision);
+		}
+	}
+}
+
 void blx__claims_undo(struct blx__vm *vm)
 {
 	size_t i;
@@ -284,6 +319,12 @@ void blx__claims_undo(struct blx__vm *vm)
 
 /* ---- the claims of a VM --------------------------------------------------------- */
 
+static bool is_orphan(const struct blx__scene *scene, const char *name)
+{
+	return is_ending(scene,
+		blx__roll_find(scene->claims, scene->claims_count, sizeof *scene->claims, name));
+}
+
 static int check(const struct blx__scene *scene, const struct blx__claims *taken, const char *name,
 	struct blx__vm *vm, struct blx__why *ret_why)
 {
@@ -300,7 +341,7 @@ static int check(const struct blx__scene *scene, const struct blx__claims *taken
 		}
 		name_of(&value, text);
 		claim = find(scene, text);
-		if (claim != NULL && !is_of(claim, name)) {
+		if (claim != NULL && !is_of(claim, name) && !is_orphan(scene, text)) {
 			slot_text(&slot, text);
 			ret_why->reason = BLX_REASON_NO_ADDRESS;
 			(void)snprintf(ret_why->text, sizeof ret_why->text,
@@ -310,7 +351,7 @@ static int check(const struct blx__scene *scene, const struct blx__claims *taken
 				(const char *)blx__item_value(claim));
 			return BLX_ENOPLACE;
 		}
-		if (is_taken(taken, &value)) {
+		if (is_taken(taken, &value) || is_orphan(scene, text)) {
 			return BLX_EBUSY;
 		}
 	}
@@ -328,6 +369,19 @@ static void add(struct blx__hand *hand, uint8_t kind, const char *claim, uint64_
 	blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
 }
 
+static void put_plain(struct blx__hand *hand, const char *claim, const char *name)
+{
+	struct blx__key key;
+	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+		.key = key.bytes,
+		.value = (const uint8_t *)name,
+		.value_len = strlen(name)};
+
+	key_of(claim, &key);
+	line.key_len = key.len;
+	blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
+}
+
 static void put(struct blx__hand *hand, const char *claim, const char *name)
 {
 	struct blx__key key;
@@ -335,6 +389,10 @@ static void put(struct blx__hand *hand, const char *claim, const char *name)
 	int rv = blx__key_child("a vm", ":vms", name, &vm, NULL);
 
 	add(hand, BLX__TXN_IF_REVISION, claim, 0);
+	if (hand->scene->share.is_sharded) {
+		put_plain(hand, claim, name);
+		return;
+	}
 	key_of(claim, &key);
 	blx__hand_note(hand, rv != 0 ? rv : blx__reserve_put_while(&hand->txn, &key, name, &vm));
 }
@@ -394,6 +452,9 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 			if (is_new) {
 				put(hand, claim, name);
 				taken->list[taken->count++] = value;
+			} else if (item != NULL && item->keep_len == 0) {
+				/* It may be gone, without a change of the VM's record. */
+				add(hand, BLX__TXN_IF_REVISION, claim, item->mod_revision);
 			}
 			if (is_new || is_of(item, name)) {
 				memcpy(list[count++], claim, sizeof claim);
@@ -404,4 +465,62 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 	memcpy(vm->claims, list, sizeof list);
 	vm->claims_count = count;
 	return rv;
+}
+
+/* ---- claims without a condition ------------------------------------------------- */
+
+/* The VM cannot leave the system group before this is done. */
+static void drop_condition(
+	struct blx__scene *scene, const struct blx__scene_claim *claim, struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	blx__hand_begin_bare(&hand, scene);
+	add(&hand, BLX__TXN_IF_REVISION, claim->name, claim->revision);
+	put_plain(&hand, claim->name, claim->vm);
+	blx__hand_end(&hand, moves, NULL);
+}
+
+static void free_unless_listed(
+	struct blx__scene *scene, struct blx__scene_claim *claim, struct blx__moves *moves)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
+	struct blx__hand hand;
+	uint64_t revision;
+
+	if (vm == NULL || blx__scene_read(scene, BLX_RECORD_VM, claim->vm, vm, &revision) != 0) {
+		return;
+	}
+	blx__free(vm->extra);
+	if (is_listed(vm->claims, vm->claims_count, claim->name)) {
+		claim->agrees_with = revision;
+		return;
+	}
+	blx__hand_begin_for(&hand, scene, claim->vm);
+	blx__hand_rely_on_record(&hand, BLX_RECORD_VM, claim->vm, revision);
+	add(&hand, BLX__TXN_IF_REVISION, claim->name, claim->revision);
+	add(&hand, BLX__TXN_DELETE, claim->name, 0);
+	blx__hand_end(&hand, moves, NULL);
+}
+
+void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t i;
+
+	for (i = 0; i < scene->claims_count && !blx__moves_full(moves); i++) {
+		struct blx__scene_claim *claim = &scene->claims[i];
+		const struct blx__scene_vm *vm;
+
+		if (claim->has_condition) {
+			if (scene->share.is_sharded && !scene->share.is_remote) {
+				drop_condition(scene, claim, moves);
+			}
+			continue;
+		}
+		vm = blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, claim->vm);
+		if ((vm == NULL || vm->revision != claim->agrees_with) &&
+			blx__scene_holds(scene, claim->vm)) {
+			free_unless_listed(scene, claim, moves);
+		}
+	}
 }

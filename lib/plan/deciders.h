@@ -36,17 +36,34 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves);
  * state, for services that this look has not changed otherwise. */
 void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Writes into the records of silent nodes that their sharded services are dead. */
+void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Corrects the uses of record/use.h, after hosts or clients have changed their services. */
+void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Frees the addresses of removed VMs that no condition frees (plan/claims.h). */
+void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Asks all deciders. Earlier ones come first where two would move the same service. */
 static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *moves)
 {
+	blx__plan_lapses(scene, moves);
+	if (scene->share.has_gaps) {
+		return; /* not all that is on a node has a use (record/use.h) */
+	}
 	blx__plan_migrations(scene, moves);
 	blx__plan_services(scene, moves);
 	blx__plan_vms(scene, moves);
-	blx__plan_drain(scene, moves);
-	blx__plan_rebalance(scene, moves);
+	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
+		blx__plan_drain(scene, moves);
+		blx__plan_rebalance(scene, moves);
+	}
 	blx__plan_departed(scene, moves);
 	blx__plan_recovered(scene, moves);
 	blx__plan_words(scene, moves);
+	blx__plan_uses(scene, moves);
+	blx__plan_claims(scene, moves);
 }
 
 #endif

@@ -123,6 +123,12 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 			return true;
 		}
 	}
+	/* The scene may lack a step of another group, but it has the use that the step wrote. */
+	for (i = 0; i < scene->uses_count; i++) {
+		if (strcmp(scene->uses[i].host, node) == 0) {
+			return true;
+		}
+	}
 	for (i = 0; i < scene->migrations_count; i++) {
 		if (strcmp(scene->migrations[i].record.from, node) == 0 ||
 			strcmp(scene->migrations[i].record.to, node) == 0) {
@@ -204,7 +210,7 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 
 	settle(scene, moves);
 	for (i = 0; i < scene->nodes_count && !blx__moves_full(moves); i++) {
-		if (scene->nodes[i].gone) {
+		if (scene->nodes[i].gone && !scene->share.is_remote) {
 			look_at(scene, &scene->nodes[i], moves);
 		}
 	}

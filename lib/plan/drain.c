@@ -7,6 +7,7 @@
 #include "plan/deciders.h"
 #include "plan/place.h"
 #include "plan/service.h"
+#include "store/slots.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -52,16 +53,17 @@ static bool is_migrating(const struct blx__scene *scene, const char *service)
 	return false;
 }
 
-/* An id starts with the time. The revision of the look and the index among its moves make it
- * unique. */
-static void make_id(
-	const struct blx__scene *scene, const struct blx__moves *moves, char ret_id[BLX_NAME_SIZE])
+/* An id starts with the time. The revision of the look and the index among its moves put those of
+ * one moment in order. */
+static void make_id(const struct blx__scene *scene, const struct blx__moves *moves,
+	const char *service, char ret_id[BLX_NAME_SIZE])
 {
 	PRE(!blx__moves_full(moves));
 
-	(void)snprintf(ret_id, BLX_NAME_SIZE, "%012" PRIx64 "%016" PRIx64 "%04zx",
+	(void)snprintf(ret_id, BLX_NAME_SIZE, "%012" PRIx64 "%010" PRIx64 "%02zx00000000",
 		(uint64_t)(scene->time_ns / BLX__NS_PER_MS) & UINT64_C(0xffffffffffff),
-		scene->revision, moves->count);
+		scene->revision & UINT64_C(0xffffffffff), moves->count);
+	blx__migration_id_mark(ret_id, service);
 }
 
 static void fill(const struct blx__scene *scene, const struct blx__scene_service *service,
@@ -100,7 +102,7 @@ bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 		blx__hand_drop(&hand);
 		return false;
 	}
-	make_id(scene, moves, id);
+	make_id(scene, moves, service->name, id);
 	fill(scene, service, node, reason, migration);
 	blx__hand_put(&hand, BLX_RECORD_MIGRATION, id, migration, 0);
 	blx__hand_end(&hand, moves, NULL);

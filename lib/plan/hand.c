@@ -206,6 +206,24 @@ void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene)
 	blx__txn_init(&hand->txn);
 }
 
+void blx__hand_begin_for(struct blx__hand *hand, struct blx__scene *scene, const char *name)
+{
+	blx__hand_begin_bare(hand, scene);
+	set_name(hand->name, name);
+}
+
+uint64_t blx__hand_revision(const struct blx__hand *hand)
+{
+	return blx__scene_revision_of(hand->scene, hand->name);
+}
+
+void blx__hand_stamp(struct blx__hand *hand)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, hand->service->owner);
+
+	hand->service->lease_epoch = node != NULL ? node->lease_epoch : 0;
+}
+
 bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const char *name)
 {
 	*hand = (struct blx__hand){.scene = scene};
@@ -245,6 +263,16 @@ void blx__hand_rely_on(struct blx__hand *hand, const char *name)
 	PRE(node != NULL);
 
 	blx__hand_note(hand, blx__reserve_guard_node(name, node->revision, &hand->txn));
+}
+
+void blx__hand_rely_on_view(struct blx__hand *hand, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, name);
+
+	if (hand->scene->share.is_sharded) {
+		blx__hand_note(hand, blx__reserve_guard_node(
+					     name, node != NULL ? node->revision : 0, &hand->txn));
+	}
 }
 
 void blx__hand_rely_on_record(struct blx__hand *hand, int kind, const char *name, uint64_t revision)
@@ -339,13 +367,19 @@ void blx__hand_drop(struct blx__hand *hand)
 
 void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char *from)
 {
+	bool is_routed = hand->scene->share.is_sharded && hand->name[0] != '\0';
 	struct blx__move *move;
 
+	/* Such a step takes nothing itself. It relies on a fence in the node's record. */
+	if (is_routed && from != NULL && from[0] != '\0') {
+		blx__hand_rely_on_view(hand, from);
+	}
 	if (hand->code == 0 && !blx__moves_full(moves)) {
 		move = &moves->list[moves->count++];
 		move->txn = hand->txn;
 		blx__txn_init(&hand->txn);
-		set_name(move->from, from != NULL ? from : "");
+		set_name(move->from, from != NULL && !is_routed ? from : "");
+		move->is_routed = is_routed;
 	}
 }
 
@@ -354,6 +388,7 @@ void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char 
 	if (hand->service != NULL) {
 		PRE(hand->revision > 0); /* the step depends on the record as it was read */
 		blx__hand_put(hand, BLX_RECORD_SERVICE, hand->name, hand->service, hand->revision);
+		blx__hand_use(hand);
 		blx__scene_moved(hand->scene, hand->name);
 	}
 	blx__hand_move(hand, moves, from);

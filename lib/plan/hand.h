@@ -21,6 +21,9 @@ struct blx__move {
 	/* The node that loses something because the leader did not hear it. The leader does not
 	 * confirm the node's lease until the result of this move is known. Empty: none. */
 	char from[BLX_NAME_SIZE];
+	/* It is for a sharded service, and guards all that it relies on. Any leaders may commit it.
+	 */
+	bool is_routed;
 };
 
 #define BLX__MOVES_MAX 64
@@ -97,6 +100,16 @@ bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const cha
 /* Starts a step that is for no service. */
 void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene);
 
+/* Starts a step for the records of a name, without a change of the service's own. */
+void blx__hand_begin_for(struct blx__hand *hand, struct blx__scene *scene, const char *name);
+
+/* Returns the revision for blx__service_give() and its like. */
+uint64_t blx__hand_revision(const struct blx__hand *hand);
+
+/* Lets the owner run the service under its current host leases (plan/lapse.c). Call after the
+ * service got an owner. */
+void blx__hand_stamp(struct blx__hand *hand);
+
 /* Remembers the first error. A step with an error makes no move. */
 void blx__hand_note(struct blx__hand *hand, int code);
 
@@ -108,6 +121,10 @@ void blx__hand_occupy(struct blx__hand *hand, const char *node);
  * that gives a node a service needs this or blx__hand_occupy(): until then, a client may remove
  * the record. */
 void blx__hand_rely_on(struct blx__hand *hand, const char *node);
+
+/* While services are sharded, makes the transaction fail unless the scene has the node's current
+ * record, or there still is none. */
+void blx__hand_rely_on_view(struct blx__hand *hand, const char *node);
 
 /* Makes the transaction fail unless the record has the revision; 0: unless there is none. */
 void blx__hand_rely_on_record(
@@ -137,6 +154,14 @@ void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char
 /* Adds the transaction to moves, including the service's record, and frees the step. from may
  * be NULL. */
 void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from);
+
+/* ---- steps for a sharded service, in uses.c ---------------------------------------------- */
+
+/* Writes the service's use if that changes. blx__hand_end() does so. */
+void blx__hand_use(struct blx__hand *hand);
+
+/* Call before a service gets a token. False: another one has its unit, and ret_why says which. */
+bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why);
 
 /* ---- steps for the service of a VM, in hand_vm.c ----------------------------------------- */
 

@@ -26,6 +26,17 @@ static bool is_adopted(const struct blx__scene_service *service)
 	return service->owner[0] != '\0' && service->epoch == 0;
 }
 
+/* True if the owner was fenced, and has returned before another node got the service. */
+static bool has_returned(const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = scene->has_fences && service->owner[0] != '\0'
+						     ? blx__scene_owner_of(scene, service)
+						     : NULL;
+
+	return node != NULL && service->lease_epoch < node->lease_epoch &&
+	       !blx__scene_node_is_lost(scene, node);
+}
+
 static bool is_misnamed(const struct blx__scene_service *service)
 {
 	return service->owner[0] != '\0' && service->migration[0] == '\0' &&
@@ -44,6 +55,22 @@ static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene
 	       placement->epoch != service->epoch;
 }
 
+/* Gives an adopted service its token. False: another service has its unit. */
+static bool accept(struct blx__hand *hand)
+{
+	struct blx__service *record = hand->service;
+	struct blx__why why;
+
+	if (!blx__hand_take_unit(hand, &why)) {
+		return false;
+	}
+	record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
+	record->stop_agreed = blx__stop_agreed_ms(record);
+	blx__hand_stamp(hand);
+	blx__hand_rely_on_view(hand, record->owner);
+	return true;
+}
+
 static void put_right(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
@@ -60,9 +87,12 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 		blx__service_drop_copy(record);
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);
 	}
-	if (is_adopted(service)) {
-		record->epoch = blx__service_next_epoch(record, scene->revision);
-		record->stop_agreed = blx__stop_agreed_ms(record);
+	if (is_adopted(service) && !accept(&hand)) {
+		blx__hand_drop(&hand);
+		return;
+	}
+	if (has_returned(scene, service)) {
+		blx__hand_stamp(&hand);
 	}
 	if (record->owner[0] != '\0' && record->migration[0] == '\0') {
 		blx__service_set(record, state_of(service), record->owner, scene->time_ns);
@@ -74,7 +104,7 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 bool blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
-	bool due = is_stray(scene, service) || is_adopted(service);
+	bool due = is_stray(scene, service) || is_adopted(service) || has_returned(scene, service);
 
 	if (due) {
 		put_right(scene, service, moves);
@@ -99,6 +129,7 @@ static void forget_departed(struct blx__scene *scene, const struct blx__scene_se
 	}
 	for (i = hand.service->left_count; i-- > 0;) {
 		if (!scene->has_member(hand.service->left[i], scene->data)) {
+			blx__hand_rely_on_view(&hand, hand.service->left[i]); /* or it may be new */
 			changed |= blx__service_forget_left(hand.service, hand.service->left[i]);
 		}
 	}

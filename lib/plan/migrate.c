@@ -62,7 +62,7 @@ static bool begin(struct step *step)
 		return false;
 	}
 	if (step->service == NULL) {
-		blx__hand_begin_bare(&step->hand, step->scene);
+		blx__hand_begin_for(&step->hand, step->scene, step->record->service);
 	} else if (!blx__hand_begin(&step->hand, step->scene, step->service->name)) {
 		blx__free(step->record->extra);
 		blx__free(step->record);
@@ -208,6 +208,10 @@ static bool reserve(struct step *step)
 
 	blx__free(reservation.extra);
 	if (rv != 0 || revision != 0) {
+		/* The scene may have the reservation of an earlier migration, from another group.
+		 */
+		blx__hand_rely_on_record(
+			&step->hand, BLX_RECORD_RESERVATION, step->hand.name, revision);
 		return false;
 	}
 	reservation = (struct blx__reservation){.cpu = service->cpu,
@@ -263,8 +267,8 @@ static void leave_source(struct step *step)
 		blx__hand_occupy(&step->hand, step->record->to);
 		set_migration(step, step->seen->id);
 		if (is_live(step)) {
-			blx__service_allow_copy(
-				step->hand.service, step->record->to, step->scene->revision);
+			blx__service_allow_copy(step->hand.service, step->record->to,
+				blx__hand_revision(&step->hand));
 		} else {
 			blx__service_revoke(step->hand.service);
 		}
@@ -394,7 +398,8 @@ static void hand_over(struct step *step)
 		blx__hand_move_home(&step->hand, to);
 	}
 	blx__service_forgive(step->hand.service);
-	blx__service_hand_over(step->hand.service, to, step->scene->revision);
+	blx__service_hand_over(step->hand.service, to, blx__hand_revision(&step->hand));
+	blx__hand_stamp(&step->hand);
 	blx__hand_rely_on(&step->hand, to);
 	blx__hand_place(&step->hand);
 	enter(step, BLX_MIGRATION_STARTING);
@@ -506,7 +511,9 @@ static void give_back(struct step *step)
 	}
 	if (blx__scene_is_clear(step->scene, step->service)) {
 		blx__service_forgive(step->hand.service);
-		blx__service_give(step->hand.service, step->record->from, step->scene->revision);
+		blx__service_give(
+			step->hand.service, step->record->from, blx__hand_revision(&step->hand));
+		blx__hand_stamp(&step->hand);
 		blx__hand_place(&step->hand);
 	} else {
 		blx__service_return(step->hand.service);
@@ -588,6 +595,8 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
 				blx__scene_service_of(scene, scene->migrations[i].record.service),
 			.moves = moves};
 
-		look_at(&step);
+		if (blx__scene_holds(scene, step.seen->record.service)) {
+			look_at(&step);
+		}
 	}
 }

@@ -15,7 +15,7 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 	size_t i;
 
-	if (!scene->recovered) {
+	if (!scene->recovered || scene->share.is_remote) {
 		return;
 	}
 	for (i = 0; i < scene->services_count; i++) {

@@ -7,6 +7,7 @@
 #include "record/fields.h"
 #include "record/recover.h"
 #include "record/settings.h"
+#include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
 
@@ -22,6 +23,7 @@ void blx__scene_finish(struct blx__scene *scene)
 	size_t i;
 
 	blx_place_model_free(scene->model);
+	blx__free(scene->units);
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		blx__roll_finish(&scene->rolls[i]);
 	}
@@ -57,10 +59,24 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->failures_before = from->failures_before;
 	to->failures_max = from->failures_max;
 	to->epoch = from->epoch;
+	to->lease_epoch = from->lease_epoch;
 	copy_name(to->node, from->node);
 	copy_name(to->owner, from->owner);
 	copy_name(to->seen_node, from->seen_node);
 	copy_name(to->migration, from->migration);
+}
+
+static void note_use(const struct blx__item *item, const struct blx__service *from,
+	struct blx__scene_service *to)
+{
+	size_t at = sizeof ":services";
+	char name[BLX__PATH_TEXT_SIZE];
+	struct blx__service_use use;
+
+	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
+	(void)blx__use_of(name, from, &use);
+	to->use_digest = blx__use_digest(&use);
+	to->unit_hash = blx__use_unit_hash(use.unit);
 }
 
 static int take_service(const struct blx__item *item, void *entry)
@@ -70,6 +86,7 @@ static int take_service(const struct blx__item *item, void *entry)
 
 	if (rv == 0) {
 		service_of(record, entry);
+		note_use(item, record, entry);
 		blx__free(record->extra);
 	}
 	return rv;
@@ -109,6 +126,8 @@ static int take_node(const struct blx__item *item, void *entry)
 	/* A record that no member has written does not say which lease a host there has. */
 	node->lease_ms = record->member != 0 ? record->lease : 0;
 	node->drain_deadline = record->drain_deadline;
+	node->lease_epoch = record->lease_epoch;
+	node->fenced_stop = record->fenced_stop;
 	blx__free(record->extra);
 	return 0;
 }
@@ -156,9 +175,35 @@ static int take_vm(const struct blx__item *item, void *entry)
 	return 0;
 }
 
+static int take_use(const struct blx__item *item, void *entry)
+{
+	struct blx__scene_use *use = entry;
+	struct blx__service_use record;
+	int rv = blx__record_decode(
+		&blx__use_record, blx__item_value(item), item->value_len, &record, NULL);
+
+	blx__free(record.extra);
+	copy_name(use->host, record.host);
+	use->digest = blx__use_digest(&record);
+	use->unit_hash = blx__use_unit_hash(record.unit);
+	return rv;
+}
+
+static int take_claim(const struct blx__item *item, void *entry)
+{
+	struct blx__scene_claim *claim = entry;
+
+	if (item->value_len >= sizeof claim->vm) {
+		return BLX_EINVAL;
+	}
+	memcpy(claim->vm, blx__item_value(item), item->value_len);
+	claim->has_condition = item->keep_len > 0;
+	return 0;
+}
+
 /* ---- a look --------------------------------------------------------------------- */
 
-enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS };
+enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS, USES, CLAIMS };
 
 static const struct blx__roll_kind kinds[BLX__SCENE_ROLLS] = {
 	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service},
@@ -167,13 +212,16 @@ static const struct blx__roll_kind kinds[BLX__SCENE_ROLLS] = {
 	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
 	[MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
 	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
+	[USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
+	[CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
 };
 
 #define HAS_HEAD(type)                                                                             \
 	(offsetof(struct type, revision) == offsetof(struct blx__roll_head, revision))
 _Static_assert(HAS_HEAD(blx__scene_service) && HAS_HEAD(blx__scene_placement) &&
 		       HAS_HEAD(blx__scene_node) && HAS_HEAD(blx__scene_migration) &&
-		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm),
+		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm) &&
+		       HAS_HEAD(blx__scene_use) && HAS_HEAD(blx__scene_claim),
 	"each entry begins with its name and its revision");
 
 /* Forgets the moves of the last look. They may have failed. */
@@ -182,11 +230,21 @@ static void forget(struct blx__scene *scene)
 	size_t i;
 
 	scene->has_model = false;
+	blx__free(scene->units);
+	scene->units = NULL;
 	for (i = 0; i < scene->services_count; i++) {
-		scene->services[i].moved = false;
+		struct blx__scene_service *service = &scene->services[i];
+
+		if (service->share_version != scene->share.version) {
+			service->share_version = scene->share.version;
+			service->is_foreign = !blx__scene_holds(scene, service->name);
+		}
+		service->moved = service->is_foreign;
 	}
+	scene->has_fences = false;
 	for (i = 0; i < scene->nodes_count; i++) {
 		scene->nodes[i].taken = false;
+		scene->has_fences = scene->has_fences || scene->nodes[i].lease_epoch != 0;
 	}
 }
 
@@ -211,15 +269,21 @@ static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, 
 	scene->migrated_count = rolls[MIGRATED].count;
 	scene->vms = rolls[VMS].list;
 	scene->vms_count = rolls[VMS].count;
+	scene->uses = rolls[USES].list;
+	scene->uses_count = rolls[USES].count;
+	scene->claims = rolls[CLAIMS].list;
+	scene->claims_count = rolls[CLAIMS].count;
 	return rv;
 }
 
 int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision,
 	int64_t time_ns, blx__kept_ago kept_ago, void *data)
 {
-	PRE(kept_ago != NULL);
+	int rv;
 
-	forget(scene);
+	PRE(kept_ago != NULL);
+	PRE(scene->share.is_sharded == (scene->share.version != 0));
+
 	scene->tree = tree;
 	scene->kept_ago = kept_ago;
 	scene->data = data;
@@ -232,7 +296,9 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
-	return take_changes(scene, tree, BLX__MARK_ALL);
+	rv = take_changes(scene, tree, BLX__MARK_ALL);
+	forget(scene);
+	return rv;
 }
 
 /* Discards what the scene has of services, if most of it may be outdated. */
@@ -322,6 +388,14 @@ const struct blx__scene_node *blx__scene_owner_of(
 	return find_again(scene, NODES, entry->owner, &entry->owner_hint);
 }
 
+const struct blx__scene_node *blx__scene_last_node_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, NODES, entry->seen_node, &entry->last_hint);
+}
+
 const struct blx__scene_placement *blx__scene_placement_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
@@ -339,7 +413,12 @@ bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)
 int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, void *ret_record,
 	uint64_t *ret_revision)
 {
-	const struct blx__record *of = blx__record_of(kind);
+	return blx__scene_read_as(scene, blx__record_of(kind), name, ret_record, ret_revision);
+}
+
+int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
+	const char *name, void *ret_record, uint64_t *ret_revision)
+{
 	const struct blx__item *item;
 	struct blx__key key;
 
@@ -354,6 +433,23 @@ int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, 
 	}
 	*ret_revision = item->mod_revision;
 	return blx__record_decode(of, blx__item_value(item), item->value_len, ret_record, NULL);
+}
+
+bool blx__scene_holds(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision;
+
+	return !scene->share.is_sharded || scene->share.holds(name, &revision, scene->share.data);
+}
+
+uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision = scene->revision;
+
+	if (scene->share.is_sharded) {
+		(void)scene->share.holds(name, &revision, scene->share.data);
+	}
+	return revision;
 }
 
 /* ---- when a service can be given away ------------------------------------------- */
@@ -378,6 +474,10 @@ bool blx__scene_is_fenced(
 		/* The record has room to remember the node. */
 		return service->left_count < BLX__VALUES_MAX;
 	}
+	if (scene->share.is_sharded && node != NULL) {
+		return blx__scene_has_outlived(scene, service->stop_agreed) &&
+		       blx__scene_has_lapsed(service, node);
+	}
 	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
 		scene->kept_ago(name, scene->data) >=
 			blx__fence_ns(lease_ms, service->stop_agreed, scene->margin_ns));
@@ -396,9 +496,12 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 
 bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	return node == NULL || node->evicted || node->gone || node->health == BLX_HEALTH_FAILED ||
-	       blx__health_unkept(
-		       &scene->limits, node->lease_ms, scene->kept_ago(node->name, scene->data));
+	if (node == NULL || node->evicted || node->gone || node->health == BLX_HEALTH_FAILED) {
+		return true;
+	}
+	return scene->share.is_remote ? node->facts.status == BLX_HOST_FAILED
+				      : blx__health_unkept(&scene->limits, node->lease_ms,
+						scene->kept_ago(node->name, scene->data));
 }
 
 static bool awaits_member(

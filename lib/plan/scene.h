@@ -12,6 +12,7 @@
 #include "plan/model.h"
 #include "plan/order.h"
 #include "plan/roll.h"
+#include "record/fields.h"
 #include "record/settings.h"
 #include "record/structs.h"
 #include "store/tree.h"
@@ -39,13 +40,19 @@ struct blx__scene_service {
 	int64_t failures_before;
 	int64_t failures_max;
 	int64_t epoch;
-	bool moved; /* a move of this look changes the service */
+	int64_t lease_epoch;
+	uint64_t use_digest; /* of record/use.h, like the next */
+	uint32_t unit_hash;
+	uint32_t share_version; /* for which is_foreign was found; 0: none */
+	bool is_foreign;        /* another member decides */
+	bool moved;             /* a move of this look changes the service, or it is foreign */
 	char node[BLX_NAME_SIZE];
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
 	char migration[BLX_NAME_SIZE];
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;
+	size_t last_hint;
 	size_t placement_hint;
 };
 
@@ -59,6 +66,8 @@ struct blx__scene_node {
 	bool claimed;     /* its member has written the record */
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
+	int64_t lease_epoch;
+	int64_t fenced_stop;
 	struct blx__health_facts facts;
 	bool taken; /* a move of this look already places something there */
 };
@@ -102,15 +111,49 @@ struct blx__scene_vm {
 	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
 };
 
-#define BLX__SCENE_ROLLS 6
+/* record/use.h */
+struct blx__scene_use {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	uint64_t digest;
+	uint32_t unit_hash;
+	char host[BLX_NAME_SIZE];
+};
+
+/* plan/claims.h */
+struct blx__scene_claim {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	bool has_condition;
+	char vm[BLX_NAME_SIZE];
+	uint64_t agrees_with; /* a revision of its VM that lists the claim; 0: none */
+};
+
+/*
+ * What this member decides while services are sharded. The tree then joins replicas of several
+ * groups, each of any age. Zeroed: the member leads the one group that has everything.
+ */
+struct blx__scene_share {
+	bool is_sharded;
+	bool is_remote;   /* another member leads the system group, and hears the hosts */
+	bool has_gaps;    /* the tree may lack the services of some group altogether */
+	uint32_t version; /* not 0; changes whenever holds() may answer differently */
+	/* Returns whether this member leads the group with the records of that name. *ret_revision:
+	 * no change of them has a greater one so far, and each later one will. */
+	bool (*holds)(const char *name, uint64_t *ret_revision, void *data);
+	void *data;
+};
+
+#define BLX__SCENE_ROLLS 8
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
 	const struct blx__tree *tree;
 	blx__kept_ago kept_ago;
 	void *data;
-	blx__has_member has_member; /* set by the creator of the scene; may be NULL */
-	uint64_t revision;
+	blx__has_member has_member;    /* set by the creator of the scene; may be NULL */
+	struct blx__scene_share share; /* likewise, before each look */
+	uint64_t revision;             /* of the system group */
 	int64_t time_ns;
 	blx_place_model *model; /* owned; NULL: not needed yet */
 	bool has_model;         /* the model is that of this look */
@@ -126,12 +169,18 @@ struct blx__scene {
 	size_t migrations_count;
 	struct blx__scene_vm *vms;
 	size_t vms_count;
+	struct blx__scene_use *uses;
+	size_t uses_count;
+	struct blx__scene_claim *claims;
+	size_t claims_count;
+	uint32_t *units; /* owned; of this look, for plan/uses.c; NULL: not needed yet */
 	struct blx__scene_migrated *migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
 	size_t migrated_new;  /* how many the moves of this look add */
 	int64_t margin_ns;
-	bool recovered; /* a host of the cluster before the recovery may still run any service */
+	bool has_fences; /* some node has a lease_epoch */
+	bool recovered;  /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
 	size_t next_checked; /* index of the next service whose constraints are checked */
@@ -163,6 +212,9 @@ const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, con
 /* service must be an entry of the scene. */
 const struct blx__scene_node *blx__scene_owner_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
+/* The same for the node that has the service, or had it last. */
+const struct blx__scene_node *blx__scene_last_node_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 const struct blx__scene_placement *blx__scene_placement_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id);
@@ -172,6 +224,15 @@ bool blx__scene_has_migration(const struct blx__scene *scene, const char *id);
  * BLX_ENOMEM or BLX_EINVAL. */
 int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, void *ret_record,
 	uint64_t *ret_revision);
+
+/* The same for any table. */
+int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
+	const char *name, void *ret_record, uint64_t *ret_revision);
+
+/* Returns whether this member decides for the service or VM of that name. */
+bool blx__scene_holds(const struct blx__scene *scene, const char *name);
+/* Returns the revision that a new fencing token of that name must exceed. */
+uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name);
 
 /* Returns the nodes and what is on them; NULL: out of memory. */
 blx_place_model *blx__scene_model(struct blx__scene *scene);
@@ -199,6 +260,11 @@ bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
  * passed. For a shared service there is no need to wait. */
 bool blx__scene_is_fenced(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
+
+/* True if the node's record says that the service is dead there, and cannot start again
+ * (plan/lapse.c). */
+bool blx__scene_has_lapsed(
+	const struct blx__scene_service *service, const struct blx__scene_node *node);
 
 /* True if the service runs nowhere, and will not run until a node gets it. */
 bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);

@@ -148,6 +148,13 @@ static void remember_failover(struct blx__hand *hand, const char *from, const ch
 	blx__hand_remember(hand, id, &record);
 }
 
+static bool choose(const struct blx__hand *hand, const char *from, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	return blx__hand_choose(hand, avoid, ret_node, ret_why) ||
+	       (from == NULL && avoid != NULL && blx__hand_choose(hand, NULL, ret_node, ret_why));
+}
+
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum outcome give(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -168,8 +175,7 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return LATER;
 	}
-	if (!blx__hand_choose(&hand, avoid, node, &why) &&
-		(from != NULL || avoid == NULL || !blx__hand_choose(&hand, NULL, node, &why))) {
+	if (!choose(&hand, from, avoid, node, &why) || !blx__hand_take_unit(&hand, &why)) {
 		outcome = nowhere_of(hand.service);
 		record_no_node_fits(&hand, moves, &why, from);
 		return outcome;
@@ -179,7 +185,8 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 		blx__hand_drop(&hand);
 		return LATER;
 	}
-	blx__service_give(hand.service, node, scene->revision);
+	blx__service_give(hand.service, node, blx__hand_revision(&hand));
+	blx__hand_stamp(&hand);
 	blx__service_set(hand.service, BLX_SERVICE_STARTING, node, scene->time_ns);
 	blx__hand_occupy(&hand, node);
 	blx__hand_place(&hand);

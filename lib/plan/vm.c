@@ -85,6 +85,7 @@ static int begin_start(struct step *step)
 		rv = blx__claims_update(&step->hand, &step->taken, step->name, vm, &why);
 	}
 	if (rv == BLX_ENOPLACE) {
+		blx__claims_rely_on_pools(&step->hand, vm);
 		blx__claims_undo(vm);
 		vm->wanted = BLX_SERVICE_STOPPED;
 		explain(vm, why.reason, why.text);
@@ -222,7 +223,7 @@ static bool step_begin(struct step *step, struct blx__scene *scene, const char *
 	int of_service = blx__scene_read(
 		scene, BLX_RECORD_SERVICE, name, &step->service, &step->service_revision);
 
-	blx__hand_begin_bare(&step->hand, scene);
+	blx__hand_begin_for(&step->hand, scene, name);
 	step->name = name;
 	step->old_vm = step->vm;
 	step->old_service = step->service;
@@ -324,8 +325,9 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 	for (i = 0; i < scene->vms_count && !blx__moves_full(moves); i++) {
 		struct blx__scene_vm *vm = &scene->vms[i];
 		const struct blx__scene_service *service = blx__scene_service_of(scene, vm->name);
-		bool is_due = service == NULL ||
-			      (!service->moved && service->revision != vm->agrees_with);
+		bool is_due = service == NULL
+				      ? blx__scene_holds(scene, vm->name)
+				      : !service->moved && service->revision != vm->agrees_with;
 
 		if (vm->is_managed && is_due && has_step(&step)) {
 			if (step_begin(step, scene, vm->name) && follow(step, moves)) {
