@@ -197,6 +197,11 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 		blx__agent_wish_stand_down(&entry->wish);
 	}
 	choose_driver(entry);
+	if (agent->shards.is_sharded &&
+		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
+			entry->wish.lease_epoch != before.lease_epoch)) {
+		agent->units_due = true;
+	}
 	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {
 		entry->prepared = entry->wish.epoch; /* maybe by a previous run */
 	}
@@ -292,7 +297,8 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 	const struct blx__agent *agent = walk->agent;
 	struct blx__agent_entry *entry;
 
-	if (!is_service(item)) {
+	if (!is_service(item) ||
+		blx__agent_doubts(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN)) {
 		return 0;
 	}
 	entry = seek(walk, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN);
@@ -323,7 +329,8 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
 		struct blx__agent_entry *entry = entry_of(at);
 
-		if (entry->revision != 0 && (is_anew || rv != 0 || entry->asked) &&
+		if (entry->revision != 0 && !entry->is_doubted &&
+			(is_anew || rv != 0 || entry->asked) &&
 			item_of(tree, entry->key, entry->key_len) == NULL) {
 			blx__agent_entry_lost(entry);
 		}
@@ -362,7 +369,8 @@ struct blx__agent_entry *blx__agent_ask(
 	size_t key_len;
 
 	if (strlen(name) >= BLX_NAME_SIZE ||
-		blx__path_parse_name(name, strlen(name), key, &key_len, NULL) != 0) {
+		blx__path_parse_name(name, strlen(name), key, &key_len, NULL) != 0 ||
+		blx__agent_doubts(agent, key, key_len)) {
 		return NULL;
 	}
 	for (at = agent->entries.next; at != &agent->entries && entry == NULL; at = at->next) {
@@ -423,7 +431,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 static bool is_to_be_held(const struct blx__agent_entry *entry)
 {
 	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
-	       entry->revision != 0 &&
+	       entry->revision != 0 && !entry->is_doubted && !blx__agent_is_fenced(entry) &&
 	       (entry->wish.receiving ||
 		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
 			       entry->driver->is_prepared(entry)));
@@ -522,6 +530,27 @@ static void on_held(void *data, const blx_error *error)
 	agent->ops->wake(agent->data);
 }
 
+/* Returns false if memory was lacking. */
+static bool take_image(struct blx__agent *agent, const struct blx__image *image)
+{
+	bool is_due = blx__agent_follow_shards(agent);
+	bool ok;
+
+	if (blx__agent_reopen(agent)) {
+		blx__mark_finish(&agent->mark);
+		agent->revision = 0;
+	}
+	if (!is_due && agent->ops->revision(agent->data) == agent->revision &&
+		agent->revision != 0) {
+		return true;
+	}
+	INVARIANT(blx__image_meta(image)->revision >= agent->revision);
+	ok = blx__agent_take_epoch(agent, blx__image_tree(image)) &&
+	     take_changes(agent, blx__image_tree(image));
+	agent->revision = ok ? blx__image_meta(image)->revision : 0;
+	return ok;
+}
+
 void blx__agent_look(struct blx__agent *agent)
 {
 	uint64_t now = agent->ops->mono_ns(agent->data);
@@ -534,22 +563,13 @@ void blx__agent_look(struct blx__agent *agent)
 	if (image == NULL) {
 		return;
 	}
-	if (blx__agent_reopen(agent)) {
-		blx__mark_finish(&agent->mark);
-		agent->revision = 0;
+	if (!take_image(agent, image)) {
+		/* The wishes may be older than the lease, so nothing may follow from them. */
+		blx__image_unref(image);
+		return;
 	}
-	if (agent->ops->revision(agent->data) != agent->revision || agent->revision == 0) {
-		INVARIANT(blx__image_meta(image)->revision >= agent->revision);
-		if (!take_changes(agent, blx__image_tree(image))) {
-			/* The wishes may be older than the lease, so nothing may follow from them.
-			 */
-			agent->revision = 0;
-			blx__image_unref(image);
-			return;
-		}
-		agent->revision = blx__image_meta(image)->revision;
-	}
-	if ((agent->lease_until_ns != 0 || agent->stands_down) && !agent->found) {
+	if ((agent->lease_until_ns != 0 || agent->stands_down) && !agent->found &&
+		!agent->shards.has_doubts) {
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
 	}
 	blx__agent_settle_units(agent, blx__image_tree(image));
@@ -572,7 +592,8 @@ int blx__agent_can_run(struct blx__agent *agent, const char *service, char ret_w
 	if (image != NULL) {
 		entry = blx__agent_ask(agent, blx__image_tree(image), service);
 		rv = entry != NULL ? entry->driver->can_run(entry, blx__image_tree(image), ret_why)
-				   : BLX_ENOENT;
+		     : agent->shards.is_sharded ? BLX_EBUSY /* its group may lag here */
+						: BLX_ENOENT;
 		blx__image_unref(image);
 	}
 	return rv;

@@ -29,6 +29,14 @@
  * units than this. The rest of the room is for the services of this host. */
 #define BLX__AGENT_FOREIGN_MAX 8192
 
+/* Zeroed: services have not been sharded in this run. */
+struct blx__agent_shards {
+	bool is_sharded;  /* the image changes without its revision */
+	bool has_doubts;  /* some records are not confirmed */
+	uint64_t changes; /* grows with each change of the image */
+	uint64_t shifts;  /* grows whenever is_confirmed() may answer differently */
+};
+
 struct blx__agent_ops {
 	uint64_t (*mono_ns)(void *data);
 	int64_t (*time_ns)(void *data); /* cluster time */
@@ -40,6 +48,11 @@ struct blx__agent_ops {
 	bool (*submit)(const struct blx__txn *txn, uint64_t number, void *data);
 	/* Schedules a call of blx__agent_look(). */
 	void (*wake)(void *data);
+	/* Returns what else the agent must know of the last pinned image. NULL: services are never
+	 * sharded. */
+	struct blx__agent_shards (*shards)(void *data);
+	/* Returns whether the records of a sharded service are at least as recent as this run. */
+	bool (*is_confirmed)(const char *service, void *data);
 };
 
 struct blx__agent {
@@ -50,11 +63,14 @@ struct blx__agent {
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;
-	struct blx__mark mark; /* the services at the last look */
-	bool lacks_foreign;    /* an exclusive service of another host has no entry */
-	bool lacks_own;        /* a service of this host has none */
-	uint64_t revision;     /* of the image at the last look */
-	uint64_t number;       /* of the last report */
+	struct blx__mark mark;           /* the services at the last look */
+	bool lacks_foreign;              /* an exclusive service of another host has no entry */
+	bool lacks_own;                  /* a service of this host has none */
+	uint64_t revision;               /* of the image at the last look */
+	struct blx__agent_shards shards; /* likewise */
+	int64_t lease_epoch;             /* in the node's record, which has the next revision */
+	uint64_t node_revision;
+	uint64_t number; /* of the last report */
 	uint64_t begun_ns;
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */

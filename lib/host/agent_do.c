@@ -66,7 +66,7 @@ static bool is_wanted(const struct blx__agent_call *call)
 static bool was_taken(const struct blx__agent_call *call)
 {
 	return !call->entry->stop.busy && !call->entry->agent->ending &&
-	       blx__agent_is_licensed(call->entry->agent);
+	       blx__agent_covers(call->entry);
 }
 
 static void on_started(struct blx__unit_call *unit, const blx_error *error)
@@ -314,7 +314,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 	*view = (struct blx__agent_view){.wish = &entry->wish,
 		.status = entry->known ? &entry->status : NULL,
 		.inherited = entry->inherited,
-		.licensed = blx__agent_is_licensed(agent),
+		.licensed = blx__agent_covers(entry),
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,
 		.stands_down = agent->stands_down,
@@ -345,7 +345,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	struct blx__agent_view view;
 	struct blx__agent_step step;
 
-	if (entry->revision == 0 && !entry->stray) {
+	if ((entry->revision == 0 && !entry->stray) || entry->is_doubted) {
 		return;
 	}
 	if (!blx__agent_wish_is_to_run(&entry->wish) && entry->known &&
@@ -411,7 +411,8 @@ static void migrate(struct blx__agent *agent, const struct blx__tree *tree,
 		/* The leader ends migrations of unknown services. */
 		entry = blx__agent_ask(agent, tree, migration->service);
 	}
-	if (entry != NULL && entry->driver->migrate(entry, tree, id, migration)) {
+	if (entry != NULL && !blx__agent_is_fenced(entry) &&
+		entry->driver->migrate(entry, tree, id, migration)) {
 		write_migration(agent, item, migration);
 	}
 }

@@ -34,8 +34,9 @@ struct blx__agent_entry {
 	uint64_t revision;          /* revision of the record behind wish; 0: no record */
 	uint64_t created;           /* create revision of that record */
 	bool stray;                 /* has no record; stop the unit if it runs */
-	bool inherited; /* has a record, but its unit may be left from a removed service */
-	bool loser;     /* its unit belongs to an older service */
+	bool inherited;  /* has a record, but its unit may be left from a removed service */
+	bool loser;      /* its unit belongs to an older service */
+	bool is_doubted; /* its record is not confirmed: leave the unit as it is */
 	struct blx__agent_wish wish;
 	const struct blx__driver *driver;
 	char manager[BLX__MANAGER_SIZE];
@@ -90,6 +91,21 @@ static inline bool blx__agent_is_licensed(const struct blx__agent *agent)
 {
 	return agent->held && !agent->stands_down &&
 	       agent->lease_until_ns > agent->ops->mono_ns(agent->data);
+}
+
+/* Returns whether this host was fenced after it got the service. Another one may then have the
+ * service, whatever the record here says (plan/lapse.c). */
+static inline bool blx__agent_is_fenced(const struct blx__agent_entry *entry)
+{
+	return entry->wish.owned && !entry->wish.shared &&
+	       entry->wish.lease_epoch < entry->agent->lease_epoch;
+}
+
+/* Returns whether the host lease is valid, and counts for this service. */
+static inline bool blx__agent_covers(const struct blx__agent_entry *entry)
+{
+	return blx__agent_is_licensed(entry->agent) && !entry->is_doubted &&
+	       !blx__agent_is_fenced(entry);
 }
 
 /* Returns whether the state of the unit is known. */
@@ -149,6 +165,18 @@ bool blx__agent_evict(const struct blx__agent_entry *entry);
 /* Returns whether services that were left out have room now. The caller must then offer all
  * services again. */
 bool blx__agent_reopen(struct blx__agent *agent);
+
+/* ---- agent_shards.c: records from several groups ---- */
+
+/* Takes what is known about the image. Returns whether its records may have changed without its
+ * revision. */
+bool blx__agent_follow_shards(struct blx__agent *agent);
+
+/* Returns whether the agent must not act on the record of that key below :services. */
+bool blx__agent_doubts(const struct blx__agent *agent, const uint8_t *key, size_t key_len);
+
+/* Takes the epoch from the record of this node. False: it cannot be read. */
+bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
 
 /* ---- agent_watch.c ---- */
 

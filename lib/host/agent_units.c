@@ -152,7 +152,18 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
 
 /* ---- units that several services name -------------------------------------------- */
 
-/* Sorts by unit, then by age. All hosts get the same order. */
+/* The revisions of sharded services tell no age. The leaders let only one of them have the unit
+ * (plan/uses.c), but this host may still see another one as it was before. */
+static int rank_of(const struct blx__agent_entry *entry)
+{
+	if (!entry->agent->shards.is_sharded || entry->wish.has_ended || entry->wish.epoch == 0) {
+		return 2;
+	}
+	/* It may also be stopping here. */
+	return entry->wish.here && entry->wish.lease_epoch >= entry->agent->lease_epoch ? 0 : 1;
+}
+
+/* Sorts by unit, then by age. All hosts get the same order, unless services are sharded. */
 static int by_unit(const void *a, const void *b)
 {
 	const struct blx__agent_entry *left = *(struct blx__agent_entry *const *)a;
@@ -164,6 +175,9 @@ static int by_unit(const void *a, const void *b)
 	}
 	if (order != 0) {
 		return order;
+	}
+	if (rank_of(left) != rank_of(right)) {
+		return rank_of(left) - rank_of(right);
 	}
 	if (left->created != right->created) {
 		return left->created < right->created ? -1 : 1;

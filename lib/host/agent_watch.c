@@ -79,7 +79,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 static bool is_to_be_gated(const struct blx__agent_entry *entry)
 {
 	return blx__agent_is_exclusive(&entry->wish) &&
-	       !(blx__agent_is_licensed(entry->agent) && blx__agent_wish_is_to_run(&entry->wish));
+	       !(blx__agent_covers(entry) && blx__agent_wish_is_to_run(&entry->wish));
 }
 
 /* The unit may still run from before the host's list forbade it. Watches it, but does not touch

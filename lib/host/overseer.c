@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "machine/catalog.h"
 #include "machine/region.h"
 #include "group/own_write.h"
 #include "host/hosts.h"
@@ -13,6 +14,7 @@
 #include "record/fields.h"
 #include "record/on_node.h"
 #include "record/replace.h"
+#include "shard/replica.h"
 #include "store/json.h"
 #include "store/path.h"
 
@@ -44,7 +46,7 @@ static struct blx__image *op_pin(void *data)
 {
 	struct blx__overseer *overseer = data;
 
-	return blx__machine_pin(overseer->group->machine);
+	return blx__catalog_pin(overseer->group->catalog);
 }
 
 static uint64_t member_heard_ns(struct blx__group *group, uint64_t id)
@@ -128,6 +130,79 @@ static bool op_submit(const struct blx__txn *txn, const char *from, void *data)
 			       : blx__own_write(overseer->group, txn, &opts) == 0;
 }
 
+/* ---- sharded services ------------------------------------------------------------ */
+
+static bool leads_group(const struct blx__overseer *overseer, unsigned number)
+{
+	const struct blx__replica *replica =
+		blx__shards_replica(blx__replica_of(overseer->group)->shards, number);
+
+	return replica != NULL && blx__replica_leads(replica);
+}
+
+static bool leads_services(const struct blx__overseer *overseer)
+{
+	struct blx__catalog *catalog = overseer->group->catalog;
+	unsigned i;
+
+	if (!blx__catalog_is_sharded(catalog)) {
+		return false;
+	}
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (leads_group(overseer, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool holds(const char *name, uint64_t *ret_revision, void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__catalog_slot slot = blx__catalog_slot(overseer->group->catalog, name);
+
+	*ret_revision = slot.revision;
+	return overseer->leads[slot.group];
+}
+
+static struct blx__scene_share op_share(void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__catalog *catalog = overseer->group->catalog;
+	bool has_shifted = overseer->share_version == 0;
+	unsigned i;
+
+	if (!blx__catalog_is_sharded(catalog)) {
+		return (struct blx__scene_share){.is_sharded = false};
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		bool leads = i == BLX__SYSTEM_GROUP
+				     ? overseer->reconcile.term != BLX__RECONCILE_REMOTE
+				     : leads_group(overseer, i);
+
+		has_shifted = has_shifted || leads != overseer->leads[i];
+		overseer->leads[i] = leads;
+	}
+	if (has_shifted || overseer->shifts != overseer->steward->shifts) {
+		overseer->shifts = overseer->steward->shifts;
+		overseer->share_version = overseer->share_version % UINT32_MAX + 1;
+	}
+	return (struct blx__scene_share){.is_sharded = true,
+		.has_gaps = !blx__catalog_is_whole(catalog),
+		.version = overseer->share_version,
+		.holds = holds,
+		.data = overseer};
+}
+
+static bool op_route(const struct blx__txn *txn, void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__own_write_opts opts = {
+		.over_groups = true, .cb = on_reconciled, .data = overseer};
+
+	return blx__own_write(overseer->group, txn, &opts) == 0;
+}
+
 static const struct blx__reconcile_ops ops = {
 	.mono_ns = op_mono_ns,
 	.wall_ns = op_wall_ns,
@@ -135,6 +210,8 @@ static const struct blx__reconcile_ops ops = {
 	.member = op_member,
 	.kept_ns = op_kept_ns,
 	.submit = op_submit,
+	.share = op_share,
+	.route = op_route,
 };
 
 /* ---- the own record ------------------------------------------------------------- */
@@ -223,7 +300,7 @@ static void write_record(
 
 static bool may_claim(struct blx__group *group, const struct blx__host *record)
 {
-	struct blx__image *image = blx__machine_pin(group->machine);
+	struct blx__image *image = blx__catalog_pin(group->catalog);
 	bool may = false; /* without memory, the next look decides */
 
 	if (blx__machine_region(group->machine)->role == BLX__REGION_FOLLOWER) {
@@ -246,9 +323,15 @@ static void look_at_own(struct blx__overseer *overseer)
 	if (record == NULL) {
 		return;
 	}
+	(void)blx__hosts_record(group, group->identity->name, record, &revision);
+	/* Without a lease in the record, all services decide what this member may write there. */
+	if ((record->lease == 0 || record->member == 0) &&
+		blx__catalog_is_sharded(group->catalog) && !blx__catalog_is_whole(group->catalog)) {
+		blx__free(record->extra);
+		return;
+	}
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
 	overseer->host->member = (int64_t)group->identity->id;
-	(void)blx__hosts_record(group, group->identity->name, record, &revision);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
 		write_record(overseer, record, revision);
 	}
@@ -371,7 +454,12 @@ static void reconcile(struct blx__overseer *overseer)
 	if (blx__steward_leader_take(overseer->steward)) {
 		blx__reconcile_stir(&overseer->reconcile);
 	}
-	blx__reconcile_tick(&overseer->reconcile, leads ? term : 0);
+	if (!leads) {
+		term = blx__machine_is_primary(group->machine) && leads_services(overseer)
+			       ? BLX__RECONCILE_REMOTE
+			       : 0;
+	}
+	blx__reconcile_tick(&overseer->reconcile, term);
 	(void)blx__env_does(group->env, before);
 }
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages the nodes that run services. Each member writes the record of its own node when
- * that is out of date. The leader runs host/reconcile with what it knows of the others. Loop
- * thread only.
+ * that is out of date. The leader runs host/reconcile with what it knows of the others. If
+ * services are sharded, so does the leader of each of their groups. Loop thread only.
  */
 #ifndef BLX_HOST_OVERSEER_H
 #define BLX_HOST_OVERSEER_H
 
+#include "base/groups.h"
 #include "host/reconcile.h"
 #include "record/structs.h"
 
@@ -24,6 +25,10 @@ struct blx__overseer {
 	uint64_t looked_ns;     /* when the own record was last checked */
 	bool writing;           /* a write of the own record is under way */
 	uint64_t takings;       /* counter: transactions that took something from a host */
+	/* For the share of plan/scene.h, as of the last look. */
+	bool leads[BLX__GROUPS_MAX + 1]; /* the last one: slots that are in no replica here */
+	uint64_t shifts;
+	uint32_t share_version;
 	struct blx__reconcile reconcile;
 };
 

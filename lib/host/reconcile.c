@@ -148,8 +148,12 @@ static void submit_moves(struct blx__reconcile *reconcile, const struct blx__mov
 	PRE(moves->count <= BLX__MOVES_MAX);
 
 	for (i = 0; i < moves->count; i++) {
-		reconcile->under_way += reconcile->ops->submit(
-			&moves->list[i].txn, moves->list[i].from, reconcile->data);
+		const struct blx__move *move = &moves->list[i];
+
+		reconcile->under_way +=
+			move->is_routed
+				? reconcile->ops->route(&move->txn, reconcile->data)
+				: reconcile->ops->submit(&move->txn, move->from, reconcile->data);
 	}
 }
 
@@ -185,6 +189,25 @@ static bool prepare(struct blx__reconcile *reconcile)
 	return reconcile->is_prepared;
 }
 
+static void look(struct blx__reconcile *reconcile, const struct blx__image *image)
+{
+	struct blx__scene *scene = &reconcile->scene;
+
+	if (reconcile->ops->share != NULL) {
+		scene->share = reconcile->ops->share(reconcile->data);
+	}
+	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
+	if ((scene->share.is_remote && !scene->share.is_sharded) ||
+		blx__scene_look(scene, blx__image_tree(image), blx__image_meta(image)->revision,
+			reconcile->ops->wall_ns(reconcile->data), kept_ago_ns, reconcile) != 0) {
+		return;
+	}
+	look_at_services(reconcile);
+	if (!scene->share.is_remote) {
+		look_at_nodes(reconcile);
+	}
+}
+
 void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 {
 	uint64_t now = reconcile->ops->mono_ns(reconcile->data);
@@ -205,12 +228,8 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	reconcile->looked_ns = now;
 	reconcile->stirred = false;
 	image = reconcile->ops->pin(reconcile->data);
-	if (image != NULL &&
-		blx__scene_look(&reconcile->scene, blx__image_tree(image),
-			blx__image_meta(image)->revision, reconcile->ops->wall_ns(reconcile->data),
-			kept_ago_ns, reconcile) == 0) {
-		look_at_services(reconcile);
-		look_at_nodes(reconcile);
+	if (image != NULL) {
+		look(reconcile, image);
 	}
 	blx__image_unref(image);
 }

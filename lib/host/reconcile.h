@@ -34,6 +34,11 @@ struct blx__reconcile_ops {
 	 * the host that something is taken from, whose lease is not renewed until then;
 	 * empty: none. */
 	bool (*submit)(const struct blx__txn *txn, const char *from, void *data);
+	/* Returns what this member decides, for the last pinned image. NULL: services are never
+	 * sharded. */
+	struct blx__scene_share (*share)(void *data);
+	/* Like submit, for a move of a sharded service. */
+	bool (*route)(const struct blx__txn *txn, void *data);
 };
 
 /* Maximum number of transactions under way for nodes. The next run continues. */
@@ -54,6 +59,9 @@ struct blx__reconcile {
 
 void blx__reconcile_init(
 	struct blx__reconcile *reconcile, const struct blx__reconcile_ops *ops, void *data);
+
+/* Stands for the term while this member leads only other groups than the system group. */
+#define BLX__RECONCILE_REMOTE UINT64_MAX
 
 /* Call on each tick. term is that in which this member leads with contact to a majority; 0:
  * it does not. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "group/group.h"
+#include "machine/catalog.h"
 #include "machine/region.h"
 #include "group/own_write.h"
 #include "host/hosts.h"
@@ -13,6 +14,7 @@
 #include "record/on_node.h"
 #include "record/settings.h"
 #include "record/together.h"
+#include "record/use.h"
 #include "serve/forward.h"
 
 #include <stdio.h>
@@ -44,7 +46,7 @@ static struct blx__image *op_pin(void *data)
 {
 	struct blx__steward *steward = data;
 
-	return blx__machine_pin(steward->group->machine);
+	return blx__catalog_pin(steward->group->catalog);
 }
 
 static uint64_t op_revision(void *data)
@@ -77,6 +79,25 @@ static void op_wake(void *data)
 	blx__env_post(steward->group->env, &steward->wake);
 }
 
+static struct blx__agent_shards op_shards(void *data)
+{
+	struct blx__steward *steward = data;
+	struct blx__catalog *catalog = steward->group->catalog;
+	bool is_sharded = blx__catalog_is_sharded(catalog);
+
+	return (struct blx__agent_shards){.is_sharded = is_sharded,
+		.has_doubts = is_sharded && !blx__catalog_is_whole(catalog),
+		.changes = steward->changes,
+		.shifts = steward->shifts};
+}
+
+static bool op_is_confirmed(const char *service, void *data)
+{
+	struct blx__steward *steward = data;
+
+	return blx__catalog_slot(steward->group->catalog, service).is_confirmed;
+}
+
 static const struct blx__agent_ops ops = {
 	.mono_ns = op_mono_ns,
 	.time_ns = op_time_ns,
@@ -84,6 +105,8 @@ static const struct blx__agent_ops ops = {
 	.revision = op_revision,
 	.submit = op_submit,
 	.wake = op_wake,
+	.shards = op_shards,
+	.is_confirmed = op_is_confirmed,
 };
 
 /* ---- applied changes ------------------------------------------------------------- */
@@ -102,17 +125,15 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 			steward->agent_due = true;
 			steward->leader_due = true;
 			steward->lease_due = true;
+			steward->changes++;
 			return false;
 		}
 	}
+	/* A step that has lost against another group is decided again at once. */
+	if (blx__item_begins(item, BLX__USES_DIR, sizeof BLX__USES_DIR)) {
+		steward->leader_due = true;
+	}
 	return true;
-}
-
-static void on_committed(void *data, uint64_t revision, const struct blx__tree *tree)
-{
-	(void)data;
-	(void)revision;
-	(void)tree;
 }
 
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)
@@ -124,6 +145,7 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 	steward->agent_due = true;
 	steward->leader_due = true;
 	steward->lease_due = true;
+	steward->shifts++;
 }
 
 /* ---- the host lease -------------------------------------------------------------- */
@@ -212,7 +234,7 @@ static uint64_t told_before(const struct blx__steward *steward)
 	if (blx__machine_region(steward->group->machine)->role == BLX__REGION_FOLLOWER) {
 		return 0; /* the records name nodes of its source */
 	}
-	image = blx__machine_pin(steward->group->machine);
+	image = blx__catalog_pin(steward->group->catalog);
 	if (image != NULL) { /* without memory it stays true */
 		(void)blx__node_may_run(
 			blx__image_tree(image), steward->group->identity->name, &may_run);
@@ -270,6 +292,7 @@ static void take_effect(struct blx__steward *steward)
 	INVARIANT(!steward->keeping); /* sent_ns is that of the confirmed renewal */
 	INVARIANT(steward->sent_lease_ns > 0);
 	steward->confirmed = false;
+	blx__catalog_confirm(steward->group->catalog, BLX__SYSTEM_GROUP);
 	read_lease(steward);
 	note_longer(steward);
 	steward->lapses += blx__steward_has_lapsed(steward);
@@ -486,13 +509,12 @@ void blx__steward_begin(struct blx__steward *steward)
 {
 	struct blx__machine_observer observer = {.only_system = true,
 		.changed = on_change,
-		.committed = on_committed,
 		.replaced = on_replaced,
 		.data = steward};
 
 	PRE(blx__machine_revision(steward->group->machine) == 0);
 
-	blx__machine_observe(steward->group->machine, &observer);
+	blx__catalog_observe(steward->group->catalog, &observer);
 }
 
 void blx__steward_units(

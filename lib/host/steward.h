@@ -58,6 +58,9 @@ struct blx__steward {
 	bool agent_due;
 	bool leader_due;
 	bool lease_due; /* set_ns and told_ns must be read again */
+	/* Of the catalog, as in struct blx__agent_shards. */
+	uint64_t changes;
+	uint64_t shifts;
 };
 
 void blx__steward_init(struct blx__steward *steward, struct blx__group *group);

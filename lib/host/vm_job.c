@@ -318,7 +318,7 @@ static bool may_continue(const struct blx__vm_job *job)
 	if (job->task == BLX__VM_STOP || job->task == BLX__VM_INSPECT) {
 		return true;
 	}
-	if (!blx__agent_is_licensed(job->entry->agent)) {
+	if (!blx__agent_covers(job->entry)) {
 		return false;
 	}
 	if (job->task >= BLX__VM_LISTEN) {
