@@ -4,6 +4,7 @@
 #include "feed.h"
 #include "host/agent.h"
 #include "host/reconcile.h"
+#include "lag.h"
 #include "machine/cargo.h"
 #include "machine/command.h"
 #include "machine/ledger_command.h"
@@ -18,6 +19,7 @@
 #define STEP_NS   (CLUSTER_S / 10)
 #define HOSTS_MAX 8
 #define UNITS_MAX 32
+#define GROUPS    3
 
 /* Of a unit, and of a host, in one step. */
 #define CALLS_MAX   4
@@ -54,7 +56,9 @@ struct host {
 	char name[BLX_NAME_SIZE];
 	uint64_t member;          /* 0: removed */
 	struct blx__image *image; /* owned; its replica while it is cut off, else NULL */
-	uint64_t heard_ns;        /* when the leader heard it, and renewed its lease */
+	struct blx__image *old;   /* owned; what its other replicas have; NULL: they are current */
+	bool has_doubts;
+	uint64_t heard_ns; /* when the leader heard it, and renewed its lease */
 	uint64_t hold_until_ns;
 	struct report reports[REPORTS_MAX]; /* under way */
 	unsigned reports_count;
@@ -64,7 +68,10 @@ struct host {
 
 static struct {
 	struct feed feed;
-	struct blx__reconcile leader;
+	struct blx__reconcile leaders[GROUPS];
+	bool is_sharded;
+	struct blx__image *blind; /* owned, like the next; NULL: none */
+	struct blx__image *kept;
 	uint64_t term;
 	unsigned submitted;
 	uint64_t revision; /* that the leader has seen */
@@ -371,7 +378,7 @@ static struct blx__image *agent_pin(void *data)
 	struct host *host = data;
 
 	return host->image != NULL ? blx__image_ref(host->image)
-				   : blx__machine_pin(world.feed.machine);
+				   : lag_pin(world.feed.machine, host->old, 0);
 }
 
 static uint64_t agent_revision(void *data)
@@ -399,12 +406,28 @@ static void agent_wake(void *data)
 	(void)data;
 }
 
+static struct blx__agent_shards agent_shards(void *data)
+{
+	const struct host *host = data;
+
+	return (struct blx__agent_shards){.is_sharded = world.is_sharded,
+		.has_doubts = host->has_doubts,
+		.changes = world.now_ns};
+}
+
+static bool agent_is_confirmed(const char *service, void *data)
+{
+	return !((const struct host *)data)->has_doubts;
+}
+
 static const struct blx__agent_ops agent_ops = {.mono_ns = op_mono_ns,
 	.time_ns = op_time_ns,
 	.pin = agent_pin,
 	.revision = agent_revision,
 	.submit = agent_submit,
-	.wake = agent_wake};
+	.wake = agent_wake,
+	.shards = agent_shards,
+	.is_confirmed = agent_is_confirmed};
 
 static void agent_step(struct host *host)
 {
@@ -426,10 +449,14 @@ static void agent_step(struct host *host)
 
 /* ---- the leader ----------------------------------------------------------------- */
 
+static unsigned group_of(const void *leader)
+{
+	return (unsigned)((const struct blx__reconcile *)leader - world.leaders);
+}
+
 static struct blx__image *leader_pin(void *data)
 {
-	(void)data;
-	return blx__machine_pin(world.feed.machine);
+	return lag_pin(world.feed.machine, world.blind, group_of(data));
 }
 
 static uint64_t leader_member(const char *name, uint64_t *ret_heard_ns, void *data)
@@ -445,8 +472,7 @@ static uint64_t leader_kept_ns(const char *name, void *data)
 {
 	const struct host *host = host_of(name);
 
-	(void)data;
-	return host != NULL ? host->heard_ns : 0;
+	return host != NULL && group_of(data) == 0 ? host->heard_ns : 0;
 }
 
 static bool leader_submit(const struct blx__txn *txn, const char *from, void *data)
@@ -458,25 +484,69 @@ static bool leader_submit(const struct blx__txn *txn, const char *from, void *da
 	return true;
 }
 
+static bool leader_route(const struct blx__txn *txn, void *data)
+{
+	return leader_submit(txn, "", data);
+}
+
+static bool leader_holds(const char *name, uint64_t *ret_revision, void *data)
+{
+	*ret_revision = blx__machine_revision(world.feed.machine);
+	return lag_group_of(name) == group_of(data);
+}
+
+static struct blx__scene_share leader_share(void *data)
+{
+	return (struct blx__scene_share){.is_sharded = world.is_sharded,
+		.version = world.is_sharded,
+		.holds = leader_holds,
+		.data = data};
+}
+
 static const struct blx__reconcile_ops leader_ops = {.mono_ns = op_mono_ns,
 	.wall_ns = op_time_ns,
 	.pin = leader_pin,
 	.member = leader_member,
 	.kept_ns = leader_kept_ns,
-	.submit = leader_submit};
+	.submit = leader_submit,
+	.share = leader_share,
+	.route = leader_route};
 
 static void leader_step(void)
 {
 	uint64_t revision = blx__machine_revision(world.feed.machine);
+	unsigned i;
 
-	if (revision != world.revision) {
-		world.revision = revision;
-		blx__reconcile_stir(&world.leader);
+	for (i = 0; i < (world.is_sharded ? GROUPS : 1); i++) {
+		struct blx__reconcile *leader = &world.leaders[i];
+		uint64_t term = i == 0 ? world.term : BLX__RECONCILE_REMOTE;
+
+		if (revision != world.revision) {
+			blx__reconcile_stir(leader);
+		}
+		blx__reconcile_tick(leader, blx__machine_is_primary(world.feed.machine) ? term : 0);
+		for (; world.submitted > 0; world.submitted--) {
+			blx__reconcile_ended(leader, 0);
+		}
 	}
-	blx__reconcile_tick(
-		&world.leader, blx__machine_is_primary(world.feed.machine) ? world.term : 0);
-	for (; world.submitted > 0; world.submitted--) {
-		blx__reconcile_ended(&world.leader, 0);
+	world.revision = revision;
+}
+
+static void leaders_init(void)
+{
+	unsigned i;
+
+	for (i = 0; i < GROUPS; i++) {
+		blx__reconcile_init(&world.leaders[i], &leader_ops, &world.leaders[i]);
+	}
+}
+
+static void leaders_finish(void)
+{
+	unsigned i;
+
+	for (i = 0; i < GROUPS; i++) {
+		blx__reconcile_finish(&world.leaders[i]);
 	}
 }
 
@@ -488,7 +558,7 @@ void cluster_init(void)
 	world.now_ns = 1000 * CLUSTER_S;
 	world.term = 1;
 	feed_init(&world.feed, 1 << 20);
-	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	leaders_init();
 }
 
 static void host_finish(struct host *host)
@@ -508,6 +578,8 @@ static void host_finish(struct host *host)
 	blx__agent_finish(&host->agent);
 	blx__image_unref(host->image);
 	host->image = NULL;
+	blx__image_unref(host->old);
+	host->old = NULL;
 }
 
 static void host_begin(struct host *host)
@@ -529,7 +601,9 @@ void cluster_finish(void)
 	for (i = 0; i < world.count; i++) {
 		host_finish(&world.hosts[i]);
 	}
-	blx__reconcile_finish(&world.leader);
+	leaders_finish();
+	blx__image_unref(world.blind);
+	blx__image_unref(world.kept);
 	feed_finish(&world.feed);
 }
 
@@ -566,7 +640,7 @@ void cluster_cut(const char *name, bool cut)
 	struct host *host = known_host(name);
 
 	blx__image_unref(host->image);
-	host->image = cut ? blx__machine_pin(world.feed.machine) : NULL;
+	host->image = cut ? lag_pin(world.feed.machine, host->old, 0) : NULL;
 }
 
 void cluster_remove(const char *host)
@@ -684,6 +758,42 @@ unsigned cluster_boots(const char *vm)
 const char *cluster_ran_twice(void)
 {
 	return world.twice[0] != '\0' ? world.twice : NULL;
+}
+
+/* ---- groups --------------------------------------------------------------------- */
+
+static void stand_still(struct blx__image **image, bool stands)
+{
+	blx__image_unref(*image);
+	*image = stands ? blx__machine_pin(world.feed.machine) : NULL;
+}
+
+void cluster_shard(bool is_sharded)
+{
+	world.is_sharded = is_sharded;
+}
+
+void cluster_lag(const char *host, bool lags)
+{
+	stand_still(&known_host(host)->old, lags);
+	known_host(host)->has_doubts = false;
+}
+
+void cluster_blind(bool is_blind)
+{
+	stand_still(&world.blind, is_blind);
+}
+
+void cluster_keep(void)
+{
+	stand_still(&world.kept, true);
+}
+
+void cluster_restart_behind(const char *host)
+{
+	cluster_restart(host);
+	known_host(host)->old = blx__image_ref(world.kept);
+	known_host(host)->has_doubts = true;
 }
 
 /* ---- the store ------------------------------------------------------------------ */
@@ -847,8 +957,8 @@ void cluster_hand_over(const char *to, bool is_forced)
 		host_finish(&world.hosts[world.count - 1]);
 	}
 	memset(world.hosts, 0, sizeof world.hosts);
-	blx__reconcile_finish(&world.leader);
-	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	leaders_finish();
+	leaders_init();
 }
 
 static bool has_reported(const char *name, void *data)

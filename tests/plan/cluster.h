@@ -39,6 +39,16 @@ void cluster_remove(const char *host);
 /* Another member leads, which has heard nothing so far. */
 void cluster_elect(void);
 
+/* Services are in two other groups than the system group, each with a leader of its own (lag.h). */
+void cluster_shard(bool is_sharded);
+/* The host's replicas of these groups stand still, or catch up. */
+void cluster_lag(const char *host, bool lags);
+/* The same for the replicas of all groups that a leader does not lead. */
+void cluster_blind(bool is_blind);
+/* Remembers the records. The host's member restarts with them, and they are not confirmed. */
+void cluster_keep(void);
+void cluster_restart_behind(const char *host);
+
 /* Orders of an operator. A cluster that was demoted can be promoted again. */
 void cluster_demote(void);
 void cluster_promote(bool is_forced);

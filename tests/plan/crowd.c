@@ -4,6 +4,7 @@
 #include "feed.h"
 #include "host/agent.h"
 #include "host/reconcile.h"
+#include "store/slots.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,7 +42,9 @@ struct host {
 
 static struct {
 	struct feed feed;
-	struct blx__reconcile leader;
+	struct blx__reconcile leaders[CROWD_GROUPS_MAX]; /* the first also leads the system group */
+	unsigned groups;
+	struct blx__image *turn; /* owned; what all leaders see in this turn */
 	uint64_t term;
 	uint64_t revision; /* that the leader has seen */
 	unsigned submitted;
@@ -104,6 +107,7 @@ static int apply(const struct blx__txn *txn)
 
 	world.applied_ns += charge(&world.costs.apply, began_ns);
 	world.writes++;
+	world.costs.conflicts += code == BLX_ECONFLICT;
 	return code;
 }
 
@@ -289,7 +293,10 @@ static void host_step(struct host *host)
 static struct blx__image *leader_pin(void *data)
 {
 	world.has_pinned = true;
-	return blx__machine_pin(world.feed.machine);
+	if (world.turn == NULL) {
+		world.turn = blx__machine_pin(world.feed.machine);
+	}
+	return blx__image_ref(world.turn);
 }
 
 static uint64_t leader_kept_ns(const char *name, void *data)
@@ -310,29 +317,82 @@ static bool leader_submit(const struct blx__txn *txn, const char *from, void *da
 	return true;
 }
 
+static bool leader_route(const struct blx__txn *txn, void *data)
+{
+	return leader_submit(txn, "", data);
+}
+
+static bool leader_holds(const char *name, uint64_t *ret_revision, void *data)
+{
+	*ret_revision = blx__image_meta(world.turn)->revision;
+	return data == &world.leaders[blx__service_hash(name) % world.groups];
+}
+
+static struct blx__scene_share leader_share(void *data)
+{
+	return (struct blx__scene_share){.is_sharded = world.groups > 0,
+		.version = world.groups > 0,
+		.holds = leader_holds,
+		.data = data};
+}
+
 static const struct blx__reconcile_ops leader_ops = {.mono_ns = op_mono_ns,
 	.wall_ns = op_time_ns,
 	.pin = leader_pin,
 	.member = leader_member,
 	.kept_ns = leader_kept_ns,
-	.submit = leader_submit};
+	.submit = leader_submit,
+	.share = leader_share,
+	.route = leader_route};
 
-static void leader_step(void)
+static void leader_tick(struct blx__reconcile *leader, bool is_stirred)
 {
-	uint64_t revision = blx__machine_revision(world.feed.machine);
 	uint64_t began_ns = cpu_ns();
 
-	if (revision != world.revision) {
-		world.revision = revision;
-		blx__reconcile_stir(&world.leader);
+	if (is_stirred) {
+		blx__reconcile_stir(leader);
 	}
 	world.has_pinned = false;
-	blx__reconcile_tick(&world.leader, world.term);
+	blx__reconcile_tick(leader, leader == world.leaders ? world.term : BLX__RECONCILE_REMOTE);
 	if (world.has_pinned) {
 		(void)charge(&world.costs.leader, began_ns);
 	}
 	for (; world.submitted > 0; world.submitted--) {
-		blx__reconcile_ended(&world.leader, 0);
+		blx__reconcile_ended(leader, 0);
+	}
+}
+
+/* The leaders decide at the same time, and take turns in being the first to write. */
+static void leader_step(void)
+{
+	uint64_t revision = blx__machine_revision(world.feed.machine);
+	unsigned count = world.groups > 0 ? world.groups : 1;
+	uint64_t turn = world.now_ns / (CROWD_S / TURNS);
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		leader_tick(&world.leaders[(turn + i) % count], revision != world.revision);
+	}
+	world.revision = revision;
+	blx__image_unref(world.turn);
+	world.turn = NULL;
+}
+
+static void leaders_init(void)
+{
+	unsigned i;
+
+	for (i = 0; i < CROWD_GROUPS_MAX; i++) {
+		blx__reconcile_init(&world.leaders[i], &leader_ops, &world.leaders[i]);
+	}
+}
+
+static void leaders_finish(void)
+{
+	unsigned i;
+
+	for (i = 0; i < CROWD_GROUPS_MAX; i++) {
+		blx__reconcile_finish(&world.leaders[i]);
 	}
 }
 
@@ -359,13 +419,14 @@ static void host_init(struct host *host, unsigned number)
 	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
 }
 
-void crowd_init(unsigned services, unsigned hosts)
+void crowd_init(unsigned services, unsigned hosts, unsigned groups)
 {
 	unsigned i;
 
 	memset(&world, 0, sizeof world);
 	world.now_ns = 1000 * CROWD_S;
 	world.term = 1;
+	world.groups = groups;
 	world.services = services;
 	world.hosts_count = hosts;
 	world.room = services / (hosts - 1) + 1;
@@ -373,7 +434,7 @@ void crowd_init(unsigned services, unsigned hosts)
 	world.copies = calloc(services, 1);
 	crowd_check(world.hosts != NULL && world.copies != NULL, "there is memory");
 	feed_init(&world.feed, 1 << 20);
-	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	leaders_init();
 	for (i = 0; i < hosts; i++) {
 		host_init(&world.hosts[i], i);
 	}
@@ -395,7 +456,7 @@ void crowd_finish(void)
 		blx__buf_finish(&host->reports);
 		free(host->list);
 	}
-	blx__reconcile_finish(&world.leader);
+	leaders_finish();
 	feed_finish(&world.feed);
 	free(world.hosts);
 	free(world.copies);
@@ -444,8 +505,8 @@ void crowd_cut(unsigned host)
 
 void crowd_elect(void)
 {
-	blx__reconcile_finish(&world.leader);
-	blx__reconcile_init(&world.leader, &leader_ops, NULL);
+	leaders_finish();
+	leaders_init();
 	world.term++;
 }
 

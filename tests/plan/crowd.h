@@ -10,7 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CROWD_S UINT64_C(1000000000)
+#define CROWD_GROUPS_MAX 16
+#define CROWD_S          UINT64_C(1000000000)
 
 /* The processor time of some calls. */
 struct crowd_cost {
@@ -23,14 +24,16 @@ struct crowd_costs {
 	struct crowd_cost define;
 	struct crowd_cost leader; /* a turn of its loop that pins the store */
 	struct crowd_cost agent;  /* a look */
+	uint64_t conflicts;       /* among the writes */
 	struct crowd_cost apply;  /* a write of the leader or of an agent */
 };
 
 /* Ends the program unless it holds. */
 void crowd_check(bool holds, const char *what);
 
-/* The hosts have room for the services, also if one is lost, but not for many more. */
-void crowd_init(unsigned services, unsigned hosts);
+/* The hosts have room for the services, also if one is lost, but not for many more. groups:
+ * among which services are sharded, each with a leader of its own; 0: they are not. */
+void crowd_init(unsigned services, unsigned hosts, unsigned groups);
 void crowd_finish(void);
 
 /* Writes the service as a client does. Each fourth one is shared. unit NULL: one of its own. */

@@ -10,7 +10,7 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
   test('plan-' + name, plan_scenario, args: [files(name + '.scn')], suite: 'unit')
 endforeach
 
-plan_story = executable('plan-story', files('cluster.c', 'story.c', '../unit/watch/feed.c'),
+plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '../unit/watch/feed.c'),
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
@@ -22,9 +22,16 @@ foreach name : [
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
     'vm-start-overtaken']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
+  # Only a primary has shards.
+  if not name.startswith('region-')
+    test('plan-sharded-' + name, plan_story, args: [files(name + '.story'), '--sharded'], suite: 'unit')
+  endif
+endforeach
+foreach name : ['fence', 'later', 'removed', 'restart', 'return', 'room']
+  test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 
-plan_operator = executable('plan-operator', files('cluster.c', 'operator.c', '../unit/watch/feed.c'),
+plan_operator = executable('plan-operator', files('cluster.c', 'lag.c', 'operator.c', '../unit/watch/feed.c'),
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-operator', plan_operator, suite: 'unit')
@@ -34,3 +41,4 @@ plan_scale = executable('plan-scale', files('crowd.c', 'scale.c', '../unit/watch
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
+test('plan-scale-sharded', plan_scale, args: ['300', '6', '3'], suite: 'unit', timeout: 120)

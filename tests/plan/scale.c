@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * plan-scale [SERVICES HOSTS]: defines many services, waits until all run, changes the leader, and
- * loses a host. Prints the processor time of each phase. No check depends on that time.
+ * plan-scale [SERVICES HOSTS [GROUPS]]: defines many services, waits until all run, changes the
+ * leader, and loses a host. Prints the processor time of each phase. No check depends on that time.
  */
 #include "crowd.h"
 
@@ -35,6 +35,9 @@ static struct crowd_costs end_phase(const char *name)
 	print_cost("leader", &costs.leader);
 	print_cost("agent", &costs.agent);
 	print_cost("apply", &costs.apply);
+	if (costs.conflicts > 0) {
+		printf("  %llu writes have conflicted\n", (unsigned long long)costs.conflicts);
+	}
 	(void)fflush(stdout);
 	seconds = 0;
 	return costs;
@@ -93,14 +96,17 @@ static void elect(unsigned services)
 
 int main(int argc, char **argv)
 {
-	unsigned services = argc == 3 ? (unsigned)strtoul(argv[1], NULL, 10) : 1100;
-	unsigned hosts = argc == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 8;
+	unsigned services = argc >= 3 ? (unsigned)strtoul(argv[1], NULL, 10) : 1100;
+	unsigned hosts = argc >= 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 8;
+	unsigned groups = argc == 4 ? (unsigned)strtoul(argv[3], NULL, 10) : 0;
 
-	if ((argc != 1 && argc != 3) || hosts < 2 || hosts > 255 || services <= hosts) {
-		fprintf(stderr, "usage: plan-scale [SERVICES HOSTS], with 2 to 255 hosts\n");
+	if (argc == 2 || argc > 4 || groups > CROWD_GROUPS_MAX || hosts < 2 || hosts > 255 ||
+		services <= hosts) {
+		fprintf(stderr, "usage: plan-scale [SERVICES HOSTS [GROUPS]], with 2 to 255 hosts "
+				"and up to 16 groups\n");
 		return 2;
 	}
-	crowd_init(services, hosts);
+	crowd_init(services, hosts, groups);
 	define(services - 1);
 	run_until(services - 1);
 	(void)end_phase("until all run");

@@ -391,6 +391,46 @@ static void elect(char **args)
 	cluster_elect();
 }
 
+static void shard(char **args)
+{
+	cluster_shard(true);
+}
+
+static void unshard(char **args)
+{
+	cluster_shard(false);
+}
+
+static void lag(char **args)
+{
+	cluster_lag(args[0], true);
+}
+
+static void catch_up(char **args)
+{
+	cluster_lag(args[0], false);
+}
+
+static void blind(char **args)
+{
+	cluster_blind(true);
+}
+
+static void unblind(char **args)
+{
+	cluster_blind(false);
+}
+
+static void keep(char **args)
+{
+	cluster_keep();
+}
+
+static void restart_behind(char **args)
+{
+	cluster_restart_behind(args[0]);
+}
+
 static void demote(char **args)
 {
 	(void)args;
@@ -643,6 +683,14 @@ static const struct {
 	{"when host * is back", mend},
 	{"when host * is removed from the cluster", remove_host},
 	{"when another member leads", elect},
+	{"given services are sharded", shard},
+	{"when services are no longer sharded", unshard},
+	{"when the replicas on * lag", lag},
+	{"when the replicas on * catch up", catch_up},
+	{"when the leaders lose sight of each other", blind},
+	{"when the leaders see each other again", unblind},
+	{"when the records of this moment are kept", keep},
+	{"when the member of * restarts with the kept records", restart_behind},
 	{"when the cluster is demoted", demote},
 	{"when the cluster is promoted", promote},
 	{"when the cluster is promoted by *", promote}, /* force */
@@ -784,15 +832,17 @@ static void run_line(char *line)
 
 int main(int argc, char **argv)
 {
+	bool is_sharded = argc == 3 && strcmp(argv[2], "--sharded") == 0;
 	char line[LINE_SIZE];
 	FILE *file;
 
-	if (argc != 2 || (file = fopen(argv[1], "r")) == NULL) {
-		fprintf(stderr, "usage: %s FILE.story\n", argv[0]);
+	if (argc != 2 + is_sharded || (file = fopen(argv[1], "r")) == NULL) {
+		fprintf(stderr, "usage: %s FILE.story [--sharded]\n", argv[0]);
 		return 2;
 	}
 	story.path = argv[1];
 	cluster_init();
+	cluster_shard(is_sharded);
 	while (fgets(line, sizeof line, file) != NULL) {
 		story.line++;
 		run_line(line);
