@@ -2,6 +2,7 @@
 /* What must hold in the groups at all times, and where faults are aimed. */
 #include "groups.h"
 
+#include "base/assert.h"
 #include "machine/machine_impl.h"
 #include "sim/memory.h"
 #include "node/impl.h"
@@ -22,7 +23,8 @@ const char *sim_group_counter_name(unsigned i)
 {
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
 		"events", "unknown", "commits over groups", "aborts", "questions to homes", "moves",
-		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages"};
+		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages",
+		"fences", "owners in other groups"};
 
 	return names[i];
 }
@@ -319,6 +321,7 @@ void sim_groups_see(
 		see_verb(groups, machine, reply);
 	}
 	see_accounts(groups, machine);
+	sim_truth_see(groups, machine);
 	groups->revisions[machine->group] = machine->meta.revision;
 }
 
@@ -370,6 +373,7 @@ struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemes
 	groups->nemesis = nemesis;
 	sim_world_rng(cluster->world, "groups", 0, &groups->rng);
 	sim_books_init(&groups->books, cluster->world, cluster->plan->accounts);
+	INVARIANT(blx__tree_create(&groups->records) == 0);
 	sim_tellers_init(groups, guests);
 	sim_sharder_init(groups, guests);
 	sim_follower_init(groups, guests);
@@ -383,6 +387,7 @@ void sim_groups_destroy(struct sim_groups *groups)
 	if (groups != NULL) {
 		sim_event_cancel(groups->cluster->world, &groups->look);
 		sim_books_finish(&groups->books);
+		blx__tree_unref(groups->records);
 		free(groups);
 	}
 }

@@ -32,6 +32,8 @@ enum sim_group_counter {
 	SIM_COUNT_AIMED,
 	SIM_COUNT_SLEEPS,
 	SIM_COUNT_OUTAGES,
+	SIM_COUNT_FENCES,
+	SIM_COUNT_OWNERS,
 	SIM_GROUP_COUNTERS
 };
 
@@ -117,6 +119,8 @@ struct sim_groups {
 	uint64_t terms[SIM_GROUPS_MAX + 1]; /* at the last look, like the next one */
 	uint64_t lasts[SIM_GROUPS_MAX + 1]; /* the end of the leader's log */
 
+	struct blx__tree *records; /* owned; truth.c */
+
 	uint64_t counters[SIM_GROUP_COUNTERS];
 };
 
@@ -161,6 +165,15 @@ void sim_groups_check_sleep(struct sim_groups *groups);
 /* Kills a majority of one group: a write to another one must work. Returns whether there were two
  * such groups. The members start again soon. */
 bool sim_groups_check_outage(struct sim_groups *groups);
+
+/* ---- truth.c ---- */
+
+/* The machine is the first that has applied something. Tells the checkers of services what that has
+ * changed in the system's records. */
+void sim_truth_see(struct sim_groups *groups, struct blx__machine *machine);
+
+/* Returns whether each use is that of its service. Otherwise says which is not. */
+bool sim_truth_done(const struct sim_groups *groups, char *ret_why, size_t size);
 
 /* ---- tellers.c ---- */
 

@@ -145,7 +145,10 @@ static bool are_voters_done(const struct look *look, struct blx__group *group)
 		}
 		there += host != NULL;
 	}
+	/* Each member has a replica of a group with services. */
 	return there < wanted->count || members->count == wanted->count ||
+	       (blx__holdings_services(blx__machine_inside(group->machine).holdings) != NULL &&
+		       blx__members_voters(members) == wanted->count) ||
 	       not_yet(look, "group %u has %u replicas, and is to have %u", group->number,
 		       members->count, wanted->count);
 }
@@ -216,8 +219,9 @@ bool sim_groups_done(struct sim_groups *groups, char *ret_why, size_t size)
 		return not_yet(
 			&look, "the watch of account %u has not got all", groups->follower.account);
 	}
-	return is_map_done(&look) && (blx__list_empty(&groups->sharder.guest.calls) ||
-					     not_yet(&look, "a rule is being written"));
+	return is_map_done(&look) && sim_truth_done(groups, ret_why, size) &&
+	       (blx__list_empty(&groups->sharder.guest.calls) ||
+		       not_yet(&look, "a rule is being written"));
 }
 
 /* ---- for the reader of a failed run ---- */

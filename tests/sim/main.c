@@ -83,7 +83,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		sim_plan_vms(plan, wanted->crowd);
 	}
 	if (wanted->groups) {
-		sim_plan_groups(plan);
+		sim_plan_groups(plan, wanted->services || wanted->vms);
 	}
 	if (wanted->regions) {
 		sim_plan_regions(plan);
@@ -451,7 +451,8 @@ static const char usage[] =
 	"  --services       operators have services run, and few clients disturb them\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
-	"  --groups         accounts in shards whose slots move, and transactions over them\n"
+	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
+	"                   with --services or --vms, these are sharded, too\n"
 	"  --regions        two clusters far apart, which follow each other and are promoted\n"
 	"  --far            one cluster is in two regions, with a long link between them\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
@@ -465,6 +466,8 @@ static const char usage[] =
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
+	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
+	"                   no-uses (with --vms --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff short-lease\n"
 	"                   (with --regions)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"

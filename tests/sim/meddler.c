@@ -89,7 +89,8 @@ static void forge_field(struct blx__rng *rng, const char *node, struct blx__serv
 		(void)snprintf(service->node, BLX_NAME_SIZE, "%s", node);
 		break;
 	case 2:
-		service->epoch = (int64_t)blx__rng_below(rng, 1000);
+		*(service->lease_epoch != 0 ? &service->lease_epoch : &service->epoch) =
+			(int64_t)blx__rng_below(rng, 1000);
 		break;
 	case 3:
 		(void)snprintf(service->owner, BLX_NAME_SIZE, "%s", node);

@@ -40,7 +40,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
 	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
 	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader",
-	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease", "hasty-pilot"};
+	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease", "hasty-pilot",
+	"any-epoch", "no-lapse", "no-doubt", "no-uses"};
 
 bool sim_mutations_parse(const char *text)
 {
@@ -201,6 +202,9 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 		sim_checks_is_first(taps(), machine->group, index)) {
 		sim_checks_changed(taps(), node->system.watches.history, before + 1,
 			blx__machine_revision(machine));
+	}
+	if (rv == 0 && tap.first && tapped->groups != NULL) {
+		sim_truth_see(tapped->groups, machine); /* conditions end values between commands */
 	}
 	/* With shards, the tree also has keys that do not count. */
 	if (rv == 0 && is_system && index % 16 == 0 && machine->holdings.count == 0) {

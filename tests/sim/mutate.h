@@ -62,6 +62,10 @@ enum sim_mutation {
 	SIM_MUTATE_BLIND_DIFF,    /* the diff leaves out removals */
 	SIM_MUTATE_SHORT_LEASE,   /* the time of leases passes twice as fast after a promotion */
 	SIM_MUTATE_HASTY_PILOT,   /* autopilot demotes one dead voter of five */
+	SIM_MUTATE_ANY_EPOCH,     /* a host runs sharded services from before its fence */
+	SIM_MUTATE_NO_LAPSE,      /* groups take services from a failed node without a fence */
+	SIM_MUTATE_NO_DOUBT,      /* a member acts on records from before its restart */
+	SIM_MUTATE_NO_USES,       /* deciders know what is on a node only from the other groups */
 	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
 };
 

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The taps and the planted faults of runs with shards; mutate.h says how they get in. */
 #include "groups.h"
+#include "host/agent_impl.h"
 #include "machine/callers.h"
+#include "machine/catalog.h"
 #include "mutate.h"
+#include "plan/scene.h"
+#include "record/use.h"
 #include "shard/beat.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
@@ -118,4 +122,51 @@ int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__ca
 	return sim_mutations.which == SIM_MUTATE_LOST_SESSIONS
 		       ? 0
 		       : __real_blx__callers_merge(callers, from, now);
+}
+
+/* ---- sharded services ---- */
+
+bool __real_blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
+bool __wrap_blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
+
+bool __wrap_blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree)
+{
+	return sim_mutations.which == SIM_MUTATE_ANY_EPOCH ||
+	       __real_blx__agent_take_epoch(agent, tree);
+}
+
+bool __real_blx__scene_has_lapsed(
+	const struct blx__scene_service *service, const struct blx__scene_node *node);
+bool __wrap_blx__scene_has_lapsed(
+	const struct blx__scene_service *service, const struct blx__scene_node *node);
+
+bool __wrap_blx__scene_has_lapsed(
+	const struct blx__scene_service *service, const struct blx__scene_node *node)
+{
+	return sim_mutations.which == SIM_MUTATE_NO_LAPSE
+		       ? node->facts.status == BLX_HOST_FAILED
+		       : __real_blx__scene_has_lapsed(service, node);
+}
+
+struct blx__catalog_slot __real_blx__catalog_slot(struct blx__catalog *catalog, const char *name);
+struct blx__catalog_slot __wrap_blx__catalog_slot(struct blx__catalog *catalog, const char *name);
+
+struct blx__catalog_slot __wrap_blx__catalog_slot(struct blx__catalog *catalog, const char *name)
+{
+	struct blx__catalog_slot slot = __real_blx__catalog_slot(catalog, name);
+
+	slot.is_confirmed = slot.is_confirmed || sim_mutations.which == SIM_MUTATE_NO_DOUBT;
+	return slot;
+}
+
+bool __real_blx__use_key_is(
+	const uint8_t *key, size_t key_len, const uint8_t **ret_name, size_t *ret_len);
+bool __wrap_blx__use_key_is(
+	const uint8_t *key, size_t key_len, const uint8_t **ret_name, size_t *ret_len);
+
+bool __wrap_blx__use_key_is(
+	const uint8_t *key, size_t key_len, const uint8_t **ret_name, size_t *ret_len)
+{
+	return sim_mutations.which != SIM_MUTATE_NO_USES &&
+	       __real_blx__use_key_is(key, key_len, ret_name, ret_len);
 }

@@ -2,11 +2,13 @@
 #include "operators.h"
 
 #include "base/mem.h"
+#include "machine/catalog.h"
 #include "machine/command.h"
 #include "meddler.h"
 #include "node/impl.h"
 #include "record/fields.h"
 #include "record/replace.h"
+#include "store/slots.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +37,7 @@ uint64_t sim_record_read(const struct sim_member *member, int kind, const char *
 {
 	uint8_t key[128];
 	size_t key_len = key_of(kind, name, key);
-	struct blx__image *image = blx__machine_pin(member->node->group->machine);
+	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key, key_len);
 	uint64_t revision = item != NULL ? item->mod_revision : 0;
 
@@ -107,6 +109,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
 	struct blx__service *service = calloc(1, sizeof *service);
+	bool is_apart = op->guest.cluster->plan->has_sharded_services;
 	char name[8];
 
 	(void)snprintf(name, sizeof name, "u%u", op->guest.number * 2 + op->defined % 2);
@@ -116,8 +119,13 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	service->stop_timeout = (int64_t)sim_spread(rng, 10, 200);
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared = has_shared(op) && blx__rng_below(rng, 3) == 0;
-	sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
-	sim_put_timing(rng, op->guest.cluster->plan, txn);
+	/* Without a session, a transaction must stay in one group. */
+	if (!is_apart || op->defined % 3 != 1) {
+		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
+	}
+	if (!is_apart || op->defined % 3 == 1) {
+		sim_put_timing(rng, op->guest.cluster->plan, txn);
+	}
 	free(service);
 }
 
@@ -153,6 +161,17 @@ static bool change_service(struct sim_operator *op, const struct sim_member *mem
 	return revision != 0;
 }
 
+static void id_of(const struct sim_operator *op, const char *service, char ret_id[32])
+{
+	bool is_marked = op->guest.cluster->plan->has_sharded_services;
+
+	(void)snprintf(ret_id, 32, "m%u-%llu%s", op->guest.number, (ull)op->operators->migrations,
+		is_marked ? "-00000000" : "");
+	if (is_marked) {
+		blx__migration_id_mark(ret_id, service);
+	}
+}
+
 static bool migrate(struct sim_operator *op, const struct sim_member *member, const char *name,
 	struct blx__txn *txn)
 {
@@ -170,8 +189,8 @@ static bool migrate(struct sim_operator *op, const struct sim_member *member, co
 		migration->started_at = migration->state_at =
 			sim_member_time_ms((struct sim_member *)(uintptr_t)member) * 1000000;
 		(void)snprintf(migration->reason, BLX_NAME_SIZE, "operator");
-		(void)snprintf(id, sizeof id, "m%u-%llu", op->guest.number,
-			(ull)++op->operators->migrations);
+		op->operators->migrations++;
+		id_of(op, name, id);
 		sim_record_put(txn, BLX_RECORD_MIGRATION, id, migration, 0);
 	} else {
 		revision = 0;
@@ -223,7 +242,7 @@ static bool meddle(struct sim_operator *op, const struct sim_member *member, con
 	char id[32];
 	struct sim_meddling what = {.member = member, .service = service, .node = node, .id = id};
 
-	(void)snprintf(id, sizeof id, "m%u-%llu", op->guest.number, (ull)op->operators->migrations);
+	id_of(op, service, id);
 	return sim_meddle(&op->guest.rng, &what, txn);
 }
 
@@ -251,8 +270,7 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	case 3:
 		return sim_change_node(rng, member, node, txn);
 	case 4:
-		(void)snprintf(id, sizeof id, "m%u-%llu", op->guest.number,
-			(ull)op->operators->migrations);
+		id_of(op, service, id);
 		return sim_abort_migration(member, id, txn);
 	default:
 		return migrate(op, member, service, txn);
@@ -374,7 +392,7 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 bool sim_dirs_are_empty(
 	const struct sim_member *member, const char *const *dirs, char *ret_why, size_t size)
 {
-	struct blx__image *image = blx__machine_pin(member->node->group->machine);
+	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
 	struct blx__cursor cursor;
 
 	for (; *dirs != NULL; dirs++) {
@@ -433,7 +451,7 @@ static void node_of(const struct blx__item *item, char ret_node[BLX_NAME_SIZE])
 static bool departed_have_nothing(const struct sim_member *leader, char *why, size_t size)
 {
 	static const char *const dirs[] = {":nodes", ":services", ":placement", ":reservations"};
-	struct blx__image *image = blx__machine_pin(leader->node->group->machine);
+	struct blx__image *image = blx__catalog_pin(leader->node->group->catalog);
 	char node[BLX_NAME_SIZE];
 	bool ok = true;
 	size_t i;

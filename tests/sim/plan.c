@@ -168,7 +168,7 @@ void sim_plan_vms(struct sim_plan *plan, unsigned crowd)
 	}
 }
 
-void sim_plan_groups(struct sim_plan *plan)
+void sim_plan_groups(struct sim_plan *plan, bool has_services)
 {
 	static const unsigned replicas[] = {1, 2, 3, 3, 3, 3, 3, 5};
 	struct blx__rng rng;
@@ -194,6 +194,16 @@ void sim_plan_groups(struct sim_plan *plan)
 	plan->value_max = plan->value_max / 16 + 16;
 	plan->log_bytes = 16 * plan->log_bytes; /* snapshots cost most of the time */
 	plan->snapshot_entries += 40;
+	if (has_services) {
+		plan->has_sharded_services = plan->services = true;
+		plan->groups = 1 + plan->groups % 4;
+		plan->tellers = 1;
+		plan->starters = plan->vms == 0 && plan->seed % 4 == 0;
+		plan->ballast = 0;
+		plan->members = plan->members < 3 ? 3 : plan->members;
+		plan->rule_ns *= 2;
+		plan->chaos_ns += 3 * SIM_S;
+	}
 }
 
 void sim_plan_regions(struct sim_plan *plan)

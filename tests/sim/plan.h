@@ -64,7 +64,8 @@ struct sim_plan {
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */
 	unsigned groups;    /* that shard rules name, besides the system group */
-	unsigned tellers;   /* who keep accounts in the shards */
+	bool has_sharded_services;
+	unsigned tellers; /* who keep accounts in the shards */
 	unsigned accounts;
 	unsigned ballast;  /* keys in the slot of account 1, so that it moves in several parts */
 	unsigned replicas; /* of each group, at first */
@@ -121,8 +122,8 @@ void sim_plan_far(struct sim_plan *plan);
 /* Returns the latency between two hosts while no fault changes it. */
 uint64_t sim_plan_latency_ns(const struct sim_plan *plan, unsigned from, unsigned to);
 
-/* Makes it a run with shards. */
-void sim_plan_groups(struct sim_plan *plan);
+/* Makes it a run with shards. has_services: these are sharded, too. */
+void sim_plan_groups(struct sim_plan *plan, bool has_services);
 
 /* Makes it a run with two clusters. Its aims are verbs of machine/region.h, and its ballast is the
  * size of three values. */

@@ -10,6 +10,10 @@
 
 #define TIMEOUT_MS 1000
 
+enum rule { FLAT, DEEP, SERVICES };
+
+static const char *const paths[] = {"/:shards/flat", "/:shards/deep", "/:shards/services"};
+
 static struct sim_sharder *sharder_of(struct sim_guest *guest)
 {
 	return blx__container_of(guest, struct sim_sharder, guest);
@@ -36,16 +40,17 @@ static void set(struct sim_guest *guest, struct blx__txn *txn, const char *path,
 }
 
 /* The number of slots can only change after the rule was removed. */
-static void set_rule(struct sim_guest *guest, struct blx__txn *txn, bool is_deep)
+static void set_rule(struct sim_guest *guest, struct blx__txn *txn, enum rule rule)
 {
+	static const char *const prefixes[] = {SIM_PREFIX_FLAT, SIM_PREFIX_DEEP, "/:services"};
 	const struct sim_plan *plan = guest->cluster->plan;
-	unsigned slots =
-		(is_deep ? 2 : 4 + (unsigned)(plan->seed % 8)) + sharder_of(guest)->extra_slots;
+	unsigned slots = (rule == DEEP ? 2 : 4 + (unsigned)(plan->seed % 8)) +
+			 sharder_of(guest)->extra_slots;
 	unsigned first = (unsigned)sim_between(&guest->rng, 1, plan->groups);
 	unsigned part = (unsigned)sim_between(&guest->rng, 200, 1000);
 	char text[256];
 	int len = snprintf(text, sizeof text, "{\"prefix\":\"%s\",\"slots\":%u,\"groups\":[%u",
-		is_deep ? SIM_PREFIX_DEEP : SIM_PREFIX_FLAT, slots, first);
+		prefixes[rule], slots, first);
 	unsigned i;
 
 	for (i = 1; i <= plan->groups; i++) {
@@ -56,7 +61,7 @@ static void set_rule(struct sim_guest *guest, struct blx__txn *txn, bool is_deep
 	(void)snprintf(text + len, sizeof text - (size_t)len,
 		sim_chance(&guest->rng, 400) ? "],\"pinned\":{\"%u\":%u}}" : "]}",
 		(unsigned)blx__rng_below(&guest->rng, slots), first);
-	set(guest, txn, is_deep ? "/:shards/deep" : "/:shards/flat", text);
+	set(guest, txn, paths[rule], text);
 }
 
 static void set_replicas(struct sim_guest *guest, struct blx__txn *txn, unsigned replicas)
@@ -104,12 +109,14 @@ static void set_zones(struct sim_guest *guest, struct blx__txn *txn)
 static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
 	bool has_losses = (guest->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0;
-	bool is_deep = sim_chance(&guest->rng, 300);
+	enum rule rule = guest->cluster->plan->has_sharded_services ? SERVICES
+			 : sim_chance(&guest->rng, 300)             ? DEEP
+								    : FLAT;
 	uint64_t what = blx__rng_below(&guest->rng, 12);
 
-	if (what == 0) {
+	if (what == 0 || (what == 4 && rule == SERVICES)) {
 		sharder_of(guest)->extra_slots = sim_chance(&guest->rng, 300);
-		set(guest, txn, is_deep ? "/:shards/deep" : "/:shards/flat", NULL);
+		set(guest, txn, paths[rule], NULL);
 	} else if (what == 1) {
 		set(guest, txn, "/:config/groups.repair_after",
 			sim_chance(&guest->rng, 800) ? "1s" : NULL);
@@ -121,7 +128,7 @@ static void change(struct sim_guest *guest, struct blx__txn *txn)
 	} else if (what >= 8 && has_zones(guest)) {
 		set_zones(guest, txn);
 	} else {
-		set_rule(guest, txn, is_deep);
+		set_rule(guest, txn, rule);
 	}
 }
 
@@ -138,7 +145,12 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 	blx__buf_init(&body);
 	if (sharder->done == 0) {
 		set_replicas(guest, &txn, guest->cluster->plan->replicas);
-		set_rule(guest, &txn, false);
+		set_rule(guest, &txn, FLAT);
+		/* The other runs shard services that already run. */
+		if (guest->cluster->plan->has_sharded_services &&
+			guest->cluster->plan->seed % 3 != 0) {
+			set_rule(guest, &txn, SERVICES);
+		}
 		add_ballast(&txn, guest->cluster->plan->ballast);
 		if (has_zones(guest)) {
 			set_zones(guest, &txn);

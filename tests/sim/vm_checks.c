@@ -129,13 +129,15 @@ static void see_claim(struct sim_vms *vms, const char *name, const struct blx__i
 		INVARIANT(kind < SIM_KINDS);
 	}
 	vm = vms->claims[kind][value];
-	if (vm != NULL && vm->running != NULL && vm->running->process.addresses.of[kind] == value) {
-		sim_fail(vms->world, "the %s %u is freed while %s uses it", kinds[kind], value,
-			vm->name);
-	}
 	if (item != NULL) {
 		(void)snprintf(holder, sizeof holder, "%.*s", (int)item->value_len,
 			(const char *)blx__item_value(item));
+	}
+	/* A claim is put again when it loses its condition. */
+	if (vm != NULL && vm != sim_vms_find(vms, holder) && vm->running != NULL &&
+		vm->running->process.addresses.of[kind] == value) {
+		sim_fail(vms->world, "the %s %u is freed while %s uses it", kinds[kind], value,
+			vm->name);
 	}
 	vms->claims[kind][value] = sim_vms_find(vms, holder);
 	sim_tell(vms->world, NULL, "  %s %u: %s", kinds[kind], value,
@@ -208,7 +210,7 @@ static void see_vm(struct sim_vm *vm, const struct blx__vm *record)
 		vm->old_boot = vm->boots;
 	}
 	if (records->exists) {
-		vm->hash_until[records->hash] = vm->vms->revision;
+		vm->hash_until[records->hash] = vm->revision;
 	}
 	records->exists = blx__vm_is_managed(record);
 	records->is_wanted = record->wanted == BLX_SERVICE_RUNNING;
@@ -335,7 +337,9 @@ void sim_vms_see(struct sim_vms *vms, const struct blx__change *change)
 	}
 	memset(&record, 0, blx__record_of(kind)->size);
 	if (now != NULL) {
-		vms->revision = now->mod_revision;
+		if (kind == BLX_RECORD_VM || kind == BLX_RECORD_SERVICE) {
+			sim_vms_find(vms, name)->revision = now->mod_revision;
+		}
 		(void)blx__record_decode(
 			blx__record_of(kind), blx__item_value(now), now->value_len, &record, NULL);
 	}

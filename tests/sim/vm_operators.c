@@ -3,6 +3,7 @@
 
 #include "kit/vm.h"
 #include "machine/command.h"
+#include "store/slots.h"
 #include "meddler.h"
 #include "sim/memory.h"
 #include "operators.h"
@@ -235,9 +236,15 @@ static bool install(const struct turn *turn)
 	return false;
 }
 
-static void id_of(uint64_t number, char ret_id[BLX_NAME_SIZE])
+static void id_of(const struct turn *turn, uint64_t number, char ret_id[BLX_NAME_SIZE])
 {
-	(void)snprintf(ret_id, BLX_NAME_SIZE, "m%06llu", (ull)number);
+	bool is_marked = turn->member->cluster->plan->has_sharded_services;
+
+	(void)snprintf(
+		ret_id, BLX_NAME_SIZE, "m%06llu%s", (ull)number, is_marked ? "-00000000" : "");
+	if (is_marked) {
+		blx__migration_id_mark(ret_id, turn->vm->name);
+	}
 }
 
 /* Most migrations can begin, so that they reach their later states. */
@@ -270,7 +277,7 @@ static bool migrate(struct turn *turn)
 		(!is_promising(turn, migration.to[0]) && below(turn, 16) != 0)) {
 		return false;
 	}
-	id_of(++turn->op->operators->migrations, id);
+	id_of(turn, ++turn->op->operators->migrations, id);
 	sim_record_put(&turn->txn, BLX_RECORD_MIGRATION, id, &migration, 0);
 	return true;
 }
@@ -284,7 +291,7 @@ static bool meddle(struct turn *turn)
 		.member = turn->member, .service = turn->vm->name, .node = node, .id = id};
 
 	any_node(turn, node);
-	id_of(turn->op->operators->migrations, id);
+	id_of(turn, turn->op->operators->migrations, id);
 	/* Without a service, it would make a plain one. */
 	return turn->record.phase != BLX__VM_IDLE && sim_meddle(turn->rng, &what, &turn->txn);
 }
@@ -340,7 +347,7 @@ static bool choose_in_use(struct turn *turn)
 	case 6:
 	case 7:
 	case 8:
-		id_of(turn->op->operators->migrations - below(turn, 3), name);
+		id_of(turn, turn->op->operators->migrations - below(turn, 3), name);
 		return sim_abort_migration(turn->member, name, &turn->txn);
 	default:
 		return migrate(turn);

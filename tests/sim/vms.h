@@ -138,6 +138,7 @@ struct sim_vm {
 			       failed */
 	struct sim_vm_records records;
 	uint64_t hash_until[SIM_HASHES]; /* the last revision at which the definition had it */
+	uint64_t revision;               /* of the last change of its records */
 	uint64_t won;                    /* the revision that the last successful start replaced */
 };
 
@@ -180,7 +181,6 @@ struct sim_vms {
 	uint64_t restart_ns; /* RestartSec= */
 	bool is_calm;
 
-	uint64_t revision;
 	struct sim_vm *claims[SIM_KINDS][SIM_VALUES_MAX]; /* who has the value in /:claims */
 	struct sim_vm_counters counters;
 };
