@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Every state of the model of services is looked at: as it is, with one thing left out at a time,
-# which must be found, and for what should be reached at all.
+# check.sh [MODEL MUTANTS REACHES]: every state of a model of services is looked at: as it is, with
+# one thing left out at a time, which must be found, and for what should be reached at all.
 set -euo pipefail
-model="$(cd "$(dirname "$0")/../.." && pwd)/docs/models/services.pml"
+model="$(cd "$(dirname "$0")/../.." && pwd)/docs/models/${1:-services}.pml"
+mapfile -t names < <(seq -f mutant_%g "${2:-10}" && seq -f reach_%g "${3:-5}")
 command -v spin >/dev/null || {
 	echo "skipped: there is no spin; scripts/deps installs it"
 	exit 77
@@ -26,8 +27,10 @@ export dir model
 
 {
 	echo "as_it_is"
-	for i in 1 2 3 4 5 6 7 8 9 10; do echo "mutant_$i -DMUTANT=$i"; done
-	for i in 1 2 3 4 5; do echo "reach_$i -DREACH=$i"; done
+	for name in "${names[@]}"; do
+		kind="${name%_*}"
+		echo "$name -D${kind^^}=${name#*_}"
+	done
 } | xargs -P 2 -L 1 bash -euc 'search "$@"' search
 
 failed=0
@@ -36,7 +39,7 @@ grep -q "errors: 0" "$dir/as_it_is.out" && ! grep -q "Search not completed" "$di
 	cat "$dir/as_it_is.out"
 	failed=1
 }
-for name in mutant_{1..10} reach_{1..5}; do
+for name in "${names[@]}"; do
 	grep -q "assertion violated" "$dir/$name.out" || {
 		echo "$name is not found"
 		cat "$dir/$name.out"
