@@ -24,7 +24,7 @@ const char *sim_group_counter_name(unsigned i)
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
 		"events", "unknown", "commits over groups", "aborts", "questions to homes", "moves",
 		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages",
-		"fences", "owners in other groups"};
+		"fences", "owners in other groups", "lags"};
 
 	return names[i];
 }
@@ -242,6 +242,7 @@ static bool look_at_group(struct sim_groups *groups, unsigned group)
 	struct sim_member *leader = sim_groups_leader(groups, group);
 	struct blx__raft *raft;
 	bool is_steady;
+	unsigned i;
 
 	if (leader == NULL) {
 		return false;
@@ -249,6 +250,9 @@ static bool look_at_group(struct sim_groups *groups, unsigned group)
 	raft = sim_groups_replica(leader, group)->group.raft;
 	is_steady = blx__raft_term(raft) == groups->terms[group] &&
 		    blx__raft_committed(raft) >= groups->lasts[group];
+	for (i = 0; i < groups->cluster->count; i++) {
+		is_steady = is_steady && !sim_lag_hides(groups, i, group);
+	}
 	groups->terms[group] = blx__raft_term(raft);
 	groups->lasts[group] = blx__raft_last(raft);
 	return is_steady;
@@ -279,6 +283,7 @@ static void on_look(struct sim_event *event)
 				part->group, (ull)(age_max_ns / SIM_MS), part->home);
 		}
 	}
+	sim_lag_look(groups);
 	sim_event_after(world, event, LOOK_NS);
 }
 

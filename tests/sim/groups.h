@@ -34,6 +34,7 @@ enum sim_group_counter {
 	SIM_COUNT_OUTAGES,
 	SIM_COUNT_FENCES,
 	SIM_COUNT_OWNERS,
+	SIM_COUNT_LAGS,
 	SIM_GROUP_COUNTERS
 };
 
@@ -92,6 +93,12 @@ struct sim_part {
 	uint64_t since_ns; /* since then nothing has hindered its resolution */
 };
 
+/* A member that gets no messages of raft in some groups. */
+struct sim_lag {
+	unsigned groups; /* bits */
+	uint64_t until_ns;
+};
+
 #define SIM_PARTS_MAX 64
 
 struct sim_groups {
@@ -120,6 +127,7 @@ struct sim_groups {
 	uint64_t lasts[SIM_GROUPS_MAX + 1]; /* the end of the leader's log */
 
 	struct blx__tree *records; /* owned; truth.c */
+	struct sim_lag lags[SIM_HOSTS_MAX];
 
 	uint64_t counters[SIM_GROUP_COUNTERS];
 };
@@ -174,6 +182,15 @@ void sim_truth_see(struct sim_groups *groups, struct blx__machine *machine);
 
 /* Returns whether each use is that of its service. Otherwise says which is not. */
 bool sim_truth_done(const struct sim_groups *groups, char *ret_why, size_t size);
+
+/* ---- lag.c ---- */
+
+/* Call regularly, and when the leader has fenced a node. */
+void sim_lag_look(struct sim_groups *groups);
+void sim_lag_fenced(struct sim_groups *groups, char node);
+
+/* Returns whether the host loses the messages of the group now. */
+bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group);
 
 /* ---- tellers.c ---- */
 

@@ -126,6 +126,19 @@ int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__ca
 
 /* ---- sharded services ---- */
 
+void __real_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
+void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
+
+void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)
+{
+	const struct sim_groups *groups = sim_taps_cluster()->groups;
+
+	if (groups == NULL ||
+		!sim_lag_hides(groups, sim_env_current()->host.number, (unsigned)frame->id)) {
+		__real_blx__io_on_frame(io, from, frame);
+	}
+}
+
 bool __real_blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
 bool __wrap_blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
 

@@ -66,7 +66,10 @@ static void see_node(struct sim_groups *groups, const struct blx__change *change
 	struct blx__host *old = decode(blx__record_of(BLX_RECORD_HOST), change->old_item);
 	struct blx__host *new = decode(blx__record_of(BLX_RECORD_HOST), change->new_item);
 
-	groups->counters[SIM_COUNT_FENCES] += new->lease_epoch > old->lease_epoch;
+	if (new->lease_epoch > old->lease_epoch) {
+		groups->counters[SIM_COUNT_FENCES]++;
+		sim_lag_fenced(groups, (char)blx__item_key(change->new_item)[sizeof ":nodes"]);
+	}
 	free(old);
 	free(new);
 }
