@@ -52,7 +52,7 @@ static json_t *json_of(const blx_event *event, int kind, const char *name, json_
 
 static void print_line(const blx_event *event, int kind, const char *name, const json_t *changes)
 {
-	printf("%" PRIu64 " %s ", event->revision, kinds[kind]);
+	printf("%s ", kinds[kind]);
 	out_printable(stdout, name, strlen(name));
 	printf(" %s", what_of(event));
 	if (event->kind == BLX_EVENT_PUT) {
