@@ -241,6 +241,36 @@ Test(shard_abuse, a_learner_writes_as_its_agent_whichever_subject_it_names,
 	}
 }
 
+static void look_at_catalog(struct blx__post *post)
+{
+	struct blx__catalog *catalog = sender_group()->catalog;
+	struct blx__key key;
+
+	(void)post;
+	(void)blx__path_parse(paths[1], strlen(paths[1]), key.bytes, &key.len, NULL, NULL);
+	deed.code = blx__catalog_is_whole(catalog) && blx__catalog_get(catalog, &key) != NULL;
+	(void)sem_post(&deed.done);
+}
+
+Test(shard_abuse, a_learner_follows_the_groups_of_services_and_gains_no_trust,
+	.init = begin_with_learner, .fini = end)
+{
+	const struct timespec step = {.tv_nsec = 2000000};
+	struct blx__ledger_command ask = {
+		.verb = BLX__VERB_ASK, .attempt = {.id = 5, .deadline_ms = UINT32_MAX, .home = 1}};
+	unsigned left = ONE_LONG_MS / 2;
+
+	one_shard(&one, "/:services", "1,2");
+	(void)one_put(
+		&one, one_path_in(&one, "/:services", 1, 0, paths[1]), "{\"state\":\"Stopped\"}");
+
+	for (do_deed(look_at_catalog); deed.code == 0; do_deed(look_at_catalog)) {
+		cr_assert(--left > 0, "the catalog of the learner lacks the service");
+		(void)nanosleep(&step, NULL); /* no watch reports the catalog */
+	}
+	cr_assert_eq(sends(1, ask), BLX_EPERM);
+}
+
 Test(shard_abuse, a_learner_delegates_its_transactions, .init = begin_with_learner, .fini = end)
 {
 	char value[16];
