@@ -53,10 +53,11 @@ BLX_API void blx_shard_opts_init(blx_shard_opts *opts);
 
 /*
  * Adds a rule. Existing keys below the prefix move to its groups. slots 0 means 256; prefix and
- * slots cannot be changed later. opts->groups is required. Succeeds if the same rule exists.
+ * slots cannot be changed later. opts->groups is required. Succeeds if the same rule exists. The
+ * prefix "/:services" shards services and VMs by name, with their placements and migrations.
  *
- * BLX_EEXIST: another rule has this name. BLX_EINVAL: the prefix is "/", is below "/:", or overlaps
- * that of another rule; or the cluster has BLX_SHARD_RULES_MAX rules.
+ * BLX_EEXIST: another rule has this name. BLX_EINVAL: the prefix is "/", is below "/:" and not
+ * "/:services", or overlaps that of another rule; or the cluster has BLX_SHARD_RULES_MAX rules.
  */
 BLX_API int blx_shard_add(blx_client *client, const char *name, const char *prefix, uint32_t slots,
 	const blx_shard_opts *opts, blx_error *error);
