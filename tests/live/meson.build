@@ -45,7 +45,7 @@ has_browser = dep_http.found() and find_program('chromedriver', required: false)
 live_env.set('BEAT', beat.full_path())
 live_env.set('BLIXARD_HELPER', helper_exe.full_path())
 foreach name : ['channels', 'services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
-  'forged', 'overtime', 'doctor_hosts', 'region_services'] + (has_browser ? ['page'] : [])
+  'forged', 'overtime', 'doctor_hosts', 'region_services', 'services_sharded'] + (has_browser ? ['page'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env,
     depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: false, timeout: 240)
 endforeach
