@@ -19,7 +19,7 @@ typedef void (*blx__own_write_cb)(int code, void *data, uint64_t number);
 
 struct blx__own_write_opts {
 	bool here_only; /* fail instead of forwarding to another leader, which has its own view */
-	/* A write of the deciders, whose keys may be in any groups, whoever leads them. Without
+	/* A write of the deciders, whose keys may be in any groups, with any leaders. Without
 	 * shards it is the same as here_only. */
 	bool over_groups;
 	blx__own_write_cb cb;

@@ -135,7 +135,7 @@ static struct held held_by(const struct blx__catalog *catalog, unsigned group)
 	return held;
 }
 
-/* Takes the slots of which the replica has no older revision, and lets go of those that it has
+/* Takes the slots of which the replica has no older revision, and stops following those that it has
  * released. A frozen slot confirms nothing: its target may have changed it. */
 static void compare(struct blx__catalog *catalog, unsigned group, bool is_replaced)
 {
@@ -257,7 +257,7 @@ static void end(struct blx__catalog *catalog)
 }
 
 /* The tree may be ahead, with slots of a later rule that has the same prefix. It then waits for the
- * system group. slice: the one that this group has instead, or NULL. */
+ * system group. slice: what this group has instead, or NULL. */
 static void leave_prefix(
 	struct blx__catalog *catalog, const struct blx__slice *slice, uint64_t revision)
 {
