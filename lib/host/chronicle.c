@@ -60,7 +60,7 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 	struct blx__chronicle *chronicle = data;
 
 	(void)revision;
-	if (!chronicle->group->caught_up ||
+	if (!chronicle->group->caught_up || chronicle->group->catalog->is_old ||
 		!concerns(change->new_item != NULL ? change->new_item : change->old_item)) {
 		return true;
 	}

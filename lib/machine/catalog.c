@@ -328,6 +328,7 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 					: take(catalog, group, revision, change))) {
 		return true;
 	}
+	catalog->is_old = group != BLX__SYSTEM_GROUP && !source->is_confirmed;
 	for (i = 0; i < catalog->observers_count; i++) {
 		(void)catalog->observers[i].changed(catalog->observers[i].data, revision, change);
 	}

@@ -37,7 +37,8 @@ struct blx__catalog {
 	bool is_system_torn;
 	bool is_whole; /* without a tree: the system group had all records when it was confirmed */
 	bool is_due;   /* the slots of the replicas must be compared with those of the tree */
-	uint64_t doubts;  /* counts how often all confirmations were withdrawn */
+	uint64_t doubts; /* counts how often all confirmations were withdrawn */
+	bool is_old; /* while observers get a change: it is of a replica that may still catch up */
 	bool has_changed; /* for the owner, which clears it */
 	struct blx__unit_filter units;
 	struct blx__catalog_source sources[BLX__GROUPS_MAX];
