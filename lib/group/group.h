@@ -92,7 +92,7 @@ struct blx__group {
 	bool (*may_hold)(struct blx__group *group, const char *name);
 
 	/* Borrowed from the member. */
-	struct blx__catalog *catalog; /* NULL: the group has no member */
+	struct blx__catalog *catalog; /* NULL: its writes are not checked against one */
 	struct blx__env *env;
 	struct blx__desk *desk;
 	const struct blx__identity *identity;

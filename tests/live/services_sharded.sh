@@ -15,7 +15,7 @@ for i in 1 2 3; do
 	printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$beats" >"$dir/h$i/units/web.service"
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/side.service"
 done
-hosts_fast
+hosts_set_fast
 b() { host_on 1 --timeout 20s "$@"; }
 runs() { [ "$(field 1 "$1" state)" = Running ] && [[ $(field 1 "$1" node) =~ $2 ]]; } # SERVICE NODES
 starts() { grep -c " start" "$beats"; }
@@ -42,6 +42,7 @@ expect 0 "" b svc restart side --wait # so the new run of the member acts on ser
 [ "$(starts)" = 2 ] || fail "web was started $(starts) times"
 
 echo "-- its host dies while its slot moves"
+hosts_are_fast
 from=$(now_ms)
 expect 0 "" b shard move svc "$(located /:services/web slot)" $((3 - group))
 host_kill 3

@@ -104,7 +104,7 @@ Test(subject, malformed_bytes_are_refused)
 		size_t len;
 	} bad[] = {
 		{"\5\0\0\0\0\0\0", 7},                      /* unknown kind */
-		{"\2\4\0\0\0\0\0", 7},                      /* unknown flag */
+		{"\2\20\0\0\0\0\0", 7},                     /* unknown flag */
 		{"\2\0\xff\xff\xff\xff\xff\1\0\0\0\0", 12}, /* uid too great */
 		{"\2\0\0\0\0\xff\xff\xff\xff\xff\1\0", 12}, /* pid too great */
 		{"\3\0\0\3a\0b\0\0\0", 10},                 /* NUL in the name */

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "group/group.h"
+#include "machine/catalog.h"
 #include "request/channel.h"
 #include "serve/forward.h"
 #include "store.h"
@@ -25,6 +26,7 @@ static const struct blx__subject root = {.kind = BLX__SUBJECT_USER, .is_admin = 
 static struct blx__identity identity = {.name = "n1"};
 static struct pipe_net net;
 static struct blx__group group;
+static struct blx__catalog catalog;
 static struct blx__desk desk;
 static struct blx__channels channels;
 static const struct blx__subject *asker;
@@ -117,6 +119,8 @@ static void begin(void)
 	group = (struct blx__group){.env = &net.env, .identity = &identity, .caught_up = true};
 	blx__desk_init(&desk, &idle_desk_ops, &net.env, "n1");
 	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
+	group.catalog = memset(&catalog, 0, sizeof catalog);
+	blx__catalog_add(&catalog, BLX__SYSTEM_GROUP, group.machine);
 	blx__channels_init(&channels, &group);
 	cr_assert_eq(blx__channels_sockets(&channels, "/vm", "/logs"), 0);
 	cr_assert_eq(
