@@ -55,20 +55,36 @@ static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene
 	       placement->epoch != service->epoch;
 }
 
-/* Gives an adopted service its token. False: another service has its unit. */
-static bool accept(struct blx__hand *hand)
+/* The group of a sharded service could not check its node and its unit when it was adopted. */
+static bool may_accept(struct blx__hand *hand, struct blx__why *ret_why)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, hand->service->owner);
+
+	blx__hand_rely_on_view(hand, hand->service->owner);
+	if (hand->scene->share.is_sharded && (node == NULL || !node->claimed)) {
+		*ret_why = (struct blx__why){
+			BLX_REASON_REFUSED, "not adopted: no member has written its node's record"};
+		return false;
+	}
+	return blx__hand_take_unit(hand, ret_why);
+}
+
+/* Gives an adopted service its token, or takes it from its node. */
+static void accept(struct blx__hand *hand)
 {
 	struct blx__service *record = hand->service;
 	struct blx__why why;
 
-	if (!blx__hand_take_unit(hand, &why)) {
-		return false;
-	}
-	record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
 	record->stop_agreed = blx__stop_agreed_ms(record);
+	if (may_accept(hand, &why)) {
+		record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
+	} else {
+		(void)blx__service_explain(record, why.reason, why.text);
+	}
 	blx__hand_stamp(hand);
-	blx__hand_rely_on_view(hand, record->owner);
-	return true;
+	if (record->epoch == 0) {
+		blx__service_revoke(record);
+	}
 }
 
 static void put_right(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -87,11 +103,9 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 		blx__service_drop_copy(record);
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);
 	}
-	if (is_adopted(service) && !accept(&hand)) {
-		blx__hand_drop(&hand);
-		return;
-	}
-	if (has_returned(scene, service)) {
+	if (is_adopted(service)) {
+		accept(&hand);
+	} else if (has_returned(scene, service)) {
 		blx__hand_stamp(&hand);
 	}
 	if (record->owner[0] != '\0' && record->migration[0] == '\0') {

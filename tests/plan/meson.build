@@ -27,7 +27,7 @@ foreach name : [
     test('plan-sharded-' + name, plan_story, args: [files(name + '.story'), '--sharded'], suite: 'unit')
   endif
 endforeach
-foreach name : ['fence', 'later', 'removed', 'restart', 'return', 'room']
+foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 
