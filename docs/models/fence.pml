@@ -3,7 +3,7 @@
  * A model of one exclusive service whose record is in another group than the host leases
  * (plan/lapse.c, host/agent_shards.c). Spin checks that two copies never run at once. Time, units
  * and leases are as in services.pml, which also has the migrations; these only combine the steps
- * here. tests/models/check.sh checks all states, and that each mutant fails.
+ * here. "tests/models/check.sh fence 8 4" checks all states, and that each mutant fails.
  *
  *	owner, seen_node, stopped   the service's record, as committed in its group
  *	lapsed                      its lease_epoch is less than that of seen_node

@@ -33,6 +33,7 @@ struct unit {
 	blx_unit_status status;
 	bool changed;
 	bool exclusive;
+	bool is_held;
 	enum cluster_fault fault;
 
 	/* Of a VM. */
@@ -181,7 +182,11 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 {
 	size_t i;
 
+	for (i = 0; i < ((struct host *)units)->count; i++) {
+		((struct host *)units)->list[i].is_held = false;
+	}
 	for (i = 0; i < hold->count; i++) {
+		unit_of((struct host *)units, hold->units[i].unit)->is_held = true;
 		unit_of((struct host *)units, hold->units[i].unit)->incoming =
 			hold->units[i].incoming;
 	}
@@ -742,6 +747,12 @@ unsigned cluster_copies(const char *service, const char **ret_host)
 bool cluster_runs_on(const char *service, const char *host)
 {
 	return runs(unit_of_service(known_host(host), service));
+}
+
+bool cluster_gate_allows(const char *service, const char *host)
+{
+	return unit_of_service(known_host(host), service)->is_held &&
+	       world.now_ns < known_host(host)->hold_until_ns;
 }
 
 unsigned cluster_boots(const char *vm)

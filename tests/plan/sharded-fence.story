@@ -12,6 +12,7 @@ then web runs nowhere for 13 s
 then web runs on b within 3 s
 when host a is back
 then host a is Healthy within 2 s
-then web runs on b for 10 s
+then the gate of a refuses web for 10 s
+then web runs on b
 when the replicas on a catch up
 then web runs on b for 2 s

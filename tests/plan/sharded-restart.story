@@ -9,7 +9,8 @@ when the records of this moment are kept
 when an operator migrates web to b
 then web runs on b within 5 s
 when the member of a restarts with the kept records
-then web runs on b for 10 s
+then the gate of a refuses web for 10 s
+then web runs on b
 then db runs on a
 when the replicas on a catch up
 then web runs on b for 2 s

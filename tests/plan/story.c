@@ -507,6 +507,11 @@ static bool has_copy_on(char **args)
 	return cluster_runs_on(args[0], args[1]);
 }
 
+static bool gate_refuses(char **args)
+{
+	return !cluster_gate_allows(args[1], args[0]);
+}
+
 static bool recovery_is_over(char **args)
 {
 	json_t *fence = record_of("config", "recovered.fence");
@@ -709,6 +714,7 @@ static const struct {
 	{"* runs nowhere", runs_nowhere},
 	{"* runs nowhere but on *", runs_only_on},
 	{"* has a copy on *", has_copy_on}, /* beside others */
+	{"the gate of * refuses *", gate_refuses},
 	{"the cluster is halted", is_halted},
 	{"the cluster is not halted", is_not_halted},
 	{"* has a reservation", has_reservation},

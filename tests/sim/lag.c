@@ -31,9 +31,15 @@ void sim_lag_look(struct sim_groups *groups)
 	if (has_lags(groups) &&
 		sim_chance(&groups->rng, 20 * (unsigned)(cluster->plan->seed % 5))) {
 		unsigned host = (unsigned)blx__rng_below(&groups->rng, cluster->count);
+		bool is_system = sim_chance(&groups->rng, 400); /* for long enough to be fenced */
 
-		deafen(groups, host, 1u << blx__rng_below(&groups->rng, cluster->plan->groups + 1),
-			200);
+		if (cluster->world->now_ns >= groups->lags[host].until_ns) {
+			deafen(groups, host,
+				is_system
+					? 1
+					: 2u << blx__rng_below(&groups->rng, cluster->plan->groups),
+				is_system ? 2500 : 200);
+		}
 	}
 }
 

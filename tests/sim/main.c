@@ -467,7 +467,7 @@ static const char usage[] =
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
-	"                   no-uses (with --vms --groups)\n"
+	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff short-lease\n"
 	"                   (with --regions)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"

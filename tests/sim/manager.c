@@ -458,6 +458,24 @@ static void on_guard(struct sim_event *event)
 	}
 }
 
+/* A start by hand seldom comes just now, so this does not wait for one. */
+static void check_gates(struct sim_manager *manager)
+{
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count && i < SIM_UNITS; i++) {
+		struct sim_unit *unit = &manager->list[i];
+
+		if (unit->gated && !unit->env_incoming && sim_unit_may_run(unit) &&
+			unit->env_epoch < manager->copies->epoch[i]) {
+			sim_fail(manager->copies->world,
+				"the gate of %c allows u%u with epoch %llu after %llu",
+				'A' + (int)manager->env->host.number, i, (ull)unit->env_epoch,
+				(ull)manager->copies->epoch[i]);
+		}
+	}
+}
+
 static void hold_apply(struct sim_manager *manager)
 {
 	struct sim_holding *holding = &manager->holding;
@@ -482,6 +500,7 @@ static void hold_apply(struct sim_manager *manager)
 		}
 	}
 	manager->hold_until = holding->until;
+	check_gates(manager);
 	if (sim_mutations.which != SIM_MUTATE_NO_GUARD) {
 		guard_arm(manager);
 	}

@@ -99,6 +99,14 @@ test('sim-groups-lean', blixard_sim,
   args: ['--groups', '--lean', '--seeds', ['41..52', '41..43', '41..41'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 
+# Services and VMs in shards, while the rule comes and goes, and single replicas lag.
+foreach name, args : {
+    'services': ['--services', '--seeds', ['1..16', '1..3', '1..1'][part]],
+    'vms': ['--vms', '--seeds', ['1..8', '1..2', '1..1'][part]],
+  }
+  test('sim-sharded-' + name, blixard_sim, args: args + ['--groups', '-j', '2'], suite: 'sim', timeout: 300)
+endforeach
+
 # Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
 test('sim-regions', blixard_sim, args: ['--regions', '--seeds', ['1..100', '1..10', '1..3'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
@@ -197,6 +205,10 @@ if plain
       'no-freeze': ['two groups', '1..1000', '--groups'],
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
+      'any-epoch': ['the gate of', '5..1000', '--groups', '--services'],
+      'no-lapse': ['runs on', '1..1000', '--groups', '--services'],
+      'no-doubt': ['the gate of', '22..1000', '--groups', '--services'],
+      'no-uses': ['exceed the capacity', '1..100', '--groups', '--crowd=40'],
       'stream-gap': ['has a gap', '1..300', '--regions'],
       'old-epoch': ['fenced', '1..300', '--regions'],
       'half-deal': ['over groups', '1..300', '--regions'],

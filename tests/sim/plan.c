@@ -197,6 +197,7 @@ void sim_plan_groups(struct sim_plan *plan, bool has_services)
 	if (has_services) {
 		plan->has_sharded_services = plan->services = true;
 		plan->groups = 1 + plan->groups % 4;
+		plan->faults = plan->crowd ? 0 : plan->faults;
 		plan->tellers = 1;
 		plan->starters = plan->vms == 0 && plan->seed % 4 == 0;
 		plan->ballast = 0;

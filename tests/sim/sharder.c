@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "groups.h"
 #include "machine/command.h"
+#include "operators.h"
 #include "store/path.h"
 
 #include <string.h>
@@ -150,6 +151,10 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 		if (guest->cluster->plan->has_sharded_services &&
 			guest->cluster->plan->seed % 3 != 0) {
 			set_rule(guest, &txn, SERVICES);
+		}
+		/* Or the first host leases would outlast the faults, and nobody would be fenced. */
+		if (guest->cluster->plan->has_sharded_services && !guest->cluster->plan->crowd) {
+			sim_put_timing(&guest->rng, guest->cluster->plan, &txn);
 		}
 		add_ballast(&txn, guest->cluster->plan->ballast);
 		if (has_zones(guest)) {
