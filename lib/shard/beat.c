@@ -75,10 +75,14 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 	report.is_settled = blx__guard_may_change(group->guard);
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
+		/* Until its demotion is committed, the group may need the member for a majority. */
+		const struct blx__member *before =
+			blx__members_find(blx__group_committed(group), member->id);
 
 		if (member->role == BLX__VOTER) {
 			blx__replicas_add(&report.voters, member->id);
-		} else if (!blx__shards_is_listener(replica->shards, member->id, group->number)) {
+		} else if ((before != NULL && before->role == BLX__VOTER) ||
+			   !blx__shards_is_listener(replica->shards, member->id, group->number)) {
 			blx__replicas_add(&report.others, member->id);
 		}
 	}
