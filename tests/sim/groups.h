@@ -93,7 +93,7 @@ struct sim_part {
 	uint64_t since_ns; /* since then nothing has hindered its resolution */
 };
 
-/* A member that gets no messages of raft in some groups. */
+/* A member that gets no entries in some groups. */
 struct sim_lag {
 	unsigned groups; /* bits */
 	uint64_t until_ns;
@@ -189,7 +189,7 @@ bool sim_truth_done(const struct sim_groups *groups, char *ret_why, size_t size)
 void sim_lag_look(struct sim_groups *groups);
 void sim_lag_fenced(struct sim_groups *groups, char node);
 
-/* Returns whether the host loses the messages of the group now. */
+/* Returns whether the host loses the entries of the group now. */
 bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group);
 
 /* ---- tellers.c ---- */

@@ -14,7 +14,7 @@ static void deafen(struct sim_groups *groups, unsigned host, unsigned bits, uint
 		(struct sim_lag){.groups = bits, .until_ns = world->now_ns + ms * SIM_MS};
 	groups->counters[SIM_COUNT_LAGS]++;
 	sim_tell(world, groups->cluster->members[host].name,
-		"hears nothing of the groups %#x for %u ms", bits, (unsigned)ms);
+		"gets no entries of the groups %#x for %u ms", bits, (unsigned)ms);
 }
 
 static bool has_lags(const struct sim_groups *groups)

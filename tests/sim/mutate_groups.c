@@ -6,6 +6,7 @@
 #include "machine/catalog.h"
 #include "mutate.h"
 #include "plan/scene.h"
+#include "raft/libraft.h"
 #include "record/use.h"
 #include "shard/beat.h"
 #include "shard/errand.h"
@@ -133,7 +134,9 @@ void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx
 {
 	const struct sim_groups *groups = sim_taps_cluster()->groups;
 
-	if (groups == NULL ||
+	/* An answer to a snapshot is lost only with its connection, which the leader notices. */
+	if (groups == NULL || frame->len == 0 ||
+		*(const uint8_t *)frame->payload != RAFT_IO_APPEND_ENTRIES ||
 		!sim_lag_hides(groups, sim_env_current()->host.number, (unsigned)frame->id)) {
 		__real_blx__io_on_frame(io, from, frame);
 	}
