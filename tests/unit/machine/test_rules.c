@@ -395,6 +395,30 @@ Test(rules, a_node_keeps_its_lease_while_a_service_may_run_there, .init = begin,
 	cr_assert_eq(delete (BLX__TXN_DELETE, "/:nodes/a"), 0, "no lease counts for it");
 }
 
+Test(rules, only_members_write_lease_epochs_and_uses, .init = begin, .fini = end)
+{
+	fill();
+	own("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":7,\"fenced_stop\":5}");
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":8,\"fenced_stop\":5}"),
+		BLX_EPERM);
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":7,\"fenced_stop\":9}"),
+		BLX_EPERM);
+	cr_assert_eq(
+		put("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":7,\"fenced_stop\":5,\"cpu\":1}"),
+		0);
+	cr_assert_eq(put("/:nodes/new", "{\"lease_epoch\":1}"), BLX_EPERM);
+
+	cr_assert_eq(put("/:services/new", "{\"lease_epoch\":1}"), BLX_EPERM);
+	cr_assert_eq(put("/:services/new", "{}"), 0);
+	cr_assert_eq(put("/:services/new", "{\"lease_epoch\":1}"), BLX_EPERM);
+
+	own("/:uses/web", "{\"node\":\"a\"}");
+	cr_assert_eq(put("/:uses/web", "{}"), BLX_EPERM);
+	cr_assert_eq(delete (BLX__TXN_DELETE, "/:uses/web"), BLX_EPERM);
+	cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/:uses"), BLX_EPERM);
+}
+
 #define STOPPED_ON_B "\"state\":\"Stopped\",\"epoch\":5,\"seen_node\":\"b\",\"seen\":\"Stopped\""
 
 Test(rules, a_shared_one_stays_shared_while_a_node_that_it_left_may_run_it, .init = begin,
