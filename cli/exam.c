@@ -75,7 +75,9 @@ static const struct {
 	[STOP_TIMEOUT] = {"stop-timeout",
 		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
 		"define NAME --stop-timeout\" instead."},
-	[UNSEEN] = {"unseen", "Ask as an administrator, at a member that has caught up."},
+	[UNSEEN] = {"unseen",
+		"Restore a missing quorum. Otherwise ask as an administrator, at a member "
+		"that has caught up."},
 };
 
 void exam_add(struct exam *exam, enum severity severity, enum check check, const char *format, ...)

@@ -122,7 +122,12 @@ static int wait_empty(struct ctx *ctx, const char *node)
 	progress_begin(ctx);
 	rv = blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), &error);
 	progress_end();
-	return rv == 0 ? EXIT_OK : fail(ctx, &error);
+	if (rv == 0) {
+		return EXIT_OK;
+	}
+	rv = fail(ctx, &error);
+	hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
+	return rv;
 }
 
 int node_drain(struct ctx *ctx)

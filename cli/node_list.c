@@ -8,7 +8,7 @@
 #include <string.h>
 
 struct more {
-	blx_place_model *model; /* owned */
+	blx_place_model *model; /* owned; NULL: the free resources are not known */
 	json_t *members;        /* owned */
 };
 
@@ -17,10 +17,17 @@ static int more_begin(struct ctx *ctx, void *data)
 	struct more *more = data;
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts = ctx_read_opts(ctx);
+	int rv = blx_place_model_read(ctx->client, &opts, &more->model, &error);
 	json_t *root;
 
-	if (blx_place_model_read(ctx->client, &opts, &more->model, &error) != 0 ||
-		status_read(ctx->client, ctx_left_ms(ctx), &root, &error) != 0) {
+	/* The model has all services. It may be too big, and with shards it needs a quorum in each
+	 * group. An operator must see the nodes then, too. */
+	if (rv == BLX_ENOQUORUM || rv == BLX_ETOOBIG) {
+		hint(ctx, "blixard: the free resources are not known: %s", error.message);
+	} else if (rv != 0) {
+		return fail(ctx, &error);
+	}
+	if (status_read(ctx->client, ctx_left_ms(ctx), &root, &error) != 0) {
 		return fail(ctx, &error);
 	}
 	more->members = json_incref(json_object_get(root, "members"));
@@ -35,7 +42,7 @@ static void fill_free(const char *name, json_t *root, const blx_place_model *mod
 
 	(void)json_object_set_new(root, "cpu_free", json_null());
 	(void)json_object_set_new(root, "memory_free", json_null());
-	for (i = 0; blx_place_model_node_at(model, i, &node) == 0; i++) {
+	for (i = 0; model != NULL && blx_place_model_node_at(model, i, &node) == 0; i++) {
 		if (strcmp(node.name, name) == 0) {
 			(void)json_object_set_new(
 				root, "cpu_free", json_integer((json_int_t)node.cpu_free));

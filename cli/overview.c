@@ -55,14 +55,16 @@ static json_t *member_of(const json_t *survey, const json_t *member)
 		json_object_get(metrics, survey_text(json_object_get(survey, "status"), "leader"));
 	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
 
-	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:I}", "name", name, "address",
+	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "name", name, "address",
 		survey_text(member, "address"), "role", survey_text(member, "role"), "state",
 		state_of(survey, member), "lag",
 		amount(scrape_of_peer(leader, "peer_lag_entries", name)), "sync_p99_us",
 		sync_s > 0 ? amount(sync_s * 1e6) : json_null(), "disk_free_bytes",
 		amount(scrape_value(scrape, "disk_free_bytes")), "memory_bytes",
 		amount(scrape_value(scrape, "resident_memory_bytes")), "services",
-		services_with(survey, "owner", name));
+		json_is_null(json_object_get(survey, "services"))
+			? json_null()
+			: json_integer(services_with(survey, "owner", name)));
 }
 
 static json_t *members_of(const json_t *survey)

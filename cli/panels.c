@@ -22,6 +22,17 @@ static void set_note(json_t *panel, const char *note)
 	(void)json_object_set_new(panel, "note", json_string(note));
 }
 
+/* Records that could not be read must not look as if there were none. */
+static json_t *panel_of_records(const json_t *records, const char *title, json_t *heads)
+{
+	json_t *panel = panel_create(title, heads);
+
+	if (json_is_null(records)) {
+		set_note(panel, "Not known; see the problems.");
+	}
+	return panel;
+}
+
 /* Takes over row. */
 static void add_row(json_t *panel, json_t *row)
 {
@@ -162,9 +173,10 @@ static json_t *node_row(const char *name, const json_t *record, const blx_place_
 
 json_t *panel_nodes(const json_t *survey, const blx_place_model *model)
 {
-	json_t *panel = panel_create("Nodes", json_pack("[sssss]", "NODE", "HEALTH", "STATUS",
-						      "CPUS RESERVED", "MEMORY RESERVED"));
 	json_t *nodes = json_object_get(survey, "nodes");
+	json_t *panel = panel_of_records(nodes, "Nodes",
+		json_pack(
+			"[sssss]", "NODE", "HEALTH", "STATUS", "CPUS RESERVED", "MEMORY RESERVED"));
 	void *at;
 
 	for (at = json_object_iter(nodes); at != NULL; at = json_object_iter_next(nodes, at)) {
@@ -219,7 +231,7 @@ json_t *panel_services(const json_t *survey)
 		sorted[count++] = at;
 	}
 	qsort(sorted, count, sizeof *sorted, compare_services);
-	panel = panel_create("Services",
+	panel = panel_of_records(services, "Services",
 		json_pack("[ssssss]", "NODE", "SERVICE", "STATE", "WANTED", "FOR", "WHY"));
 	for (i = 0; i < count && i <= PANEL_ROWS_MAX; i++) {
 		add_row(panel, service_row(json_object_iter_key(sorted[i]),
@@ -241,9 +253,9 @@ static json_t *migration_row(const json_t *migration)
 
 json_t *panel_migrations(const json_t *survey)
 {
-	json_t *panel = panel_create("Migrations",
-		json_pack("[ssssss]", "SERVICE", "FROM", "TO", "STATE", "FOR", "WHY"));
 	json_t *all = json_object_get(survey, "migrations");
+	json_t *panel = panel_of_records(all, "Migrations",
+		json_pack("[ssssss]", "SERVICE", "FROM", "TO", "STATE", "FOR", "WHY"));
 	void *at;
 
 	for (at = json_object_iter(all); at != NULL; at = json_object_iter_next(all, at)) {

@@ -128,6 +128,7 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 
 	if (survey_records(client, kind, dir, json_object_get(survey, dir + 2), &error) != 0) {
 		add_unseen(survey, "", dir, error.message);
+		(void)json_object_set_new(survey, dir + 2, json_null());
 	}
 }
 

@@ -8,7 +8,8 @@
  *	listened_ms    by member: its peers that were silent for less have spoken during the survey
  *	unseen         list of texts: what else could not be read
  *	nodes, services, migrations
- *	               by name: the record, and in state_ms how long it has had its state
+ *	               by name: the record, and in state_ms how long it has had its state;
+ *	               null if they could not be read
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting

@@ -73,7 +73,8 @@ test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live'
 foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'limits',
   'full_disk', 'leases', 'views', 'sql', 'cut', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
-  'autopilot', 'follower', 'shards', 'timeline', 'trace', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
+  'autopilot', 'follower', 'services_no_quorum', 'shards',
+  'timeline', 'trace', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
     suite: 'live', is_parallel: false, timeout: name == 'full_disk' ? 420 : 180)
