@@ -2,6 +2,7 @@
 #include "record/rule.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/mem.h"
 #include "base/time.h"
 #include "record/fields.h"
@@ -72,6 +73,13 @@ static int refuse(const struct change *change, int code, const char *why)
 
 	(void)blx__path_format(blx__item_key(change->item), change->item->key_len, path);
 	return blx__error_set(change->error, code, "%.80s: %.300s", path, why);
+}
+
+/* Members of older versions apply a client's write of uses and lease epochs, so all must. */
+static bool knows_shards(const struct change *change)
+{
+	return change->scope != ALL ||
+	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_GROUPS;
 }
 
 static bool is_kept(const struct blx__item *item)
@@ -236,7 +244,7 @@ static int check_facts(const struct change *change, const struct blx__service *b
 
 	if ((same || taken) && same_left && is(before->seen_node, after->seen_node) &&
 		is(before->migration, after->migration) && before->epoch == after->epoch &&
-		before->lease_epoch == after->lease_epoch) {
+		(before->lease_epoch == after->lease_epoch || !knows_shards(change))) {
 		return 0;
 	}
 	return refuse(change, BLX_EPERM,
@@ -296,7 +304,7 @@ static int check_made(const struct change *change, const struct blx__service *af
 		return rv;
 	}
 	if ((adopted || fresh) && after->left_count == 0 && after->epoch == 0 &&
-		after->lease_epoch == 0 && after->migration[0] == '\0') {
+		(after->lease_epoch == 0 || !knows_shards(change)) && after->migration[0] == '\0') {
 		return 0;
 	}
 	return refuse(change, BLX_EPERM,
@@ -461,7 +469,8 @@ static int check_node_info(
 	bool may_run = true;
 	int rv;
 
-	if (is_now->lease_epoch != was->lease_epoch || is_now->fenced_stop != was->fenced_stop) {
+	if ((is_now->lease_epoch != was->lease_epoch || is_now->fenced_stop != was->fenced_stop) &&
+		knows_shards(change)) {
 		if (is_now->lease_epoch != 0 || is_now->fenced_stop != 0) {
 			return refuse(change, BLX_EPERM, "only the leader fences a node");
 		}
@@ -534,7 +543,8 @@ static int check_items(
 		BLX__SETTING_VERSION) {
 		return refuse(&change, BLX_EPERM, "only members write the cluster version");
 	}
-	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR)) {
+	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR) &&
+		knows_shards(&change)) {
 		return refuse(&change, BLX_EPERM, "only members write the uses of services");
 	}
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {

@@ -398,6 +398,7 @@ Test(rules, a_node_keeps_its_lease_while_a_service_may_run_there, .init = begin,
 Test(rules, only_members_write_lease_epochs_and_uses, .init = begin, .fini = end)
 {
 	fill();
+	own("/:config/version", "3");
 	own("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":7,\"fenced_stop\":5}");
 	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000}"), BLX_EPERM);
 	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000,\"lease_epoch\":8,\"fenced_stop\":5}"),
@@ -433,6 +434,25 @@ Test(rules, a_shared_one_stays_shared_while_a_node_that_it_left_may_run_it, .ini
 	cr_assert_eq(put("/:services/new", "{\"shared\":true,\"left\":[\"a\"]}"), BLX_EPERM);
 	own("/:services/web", "{" STOPPED_ON_B ",\"shared\":true}");
 	cr_assert_eq(put("/:services/web", "{" STOPPED_ON_B "}"), 0);
+}
+
+/* Older members apply these writes, so a refusal would make the replicas differ. */
+Test(rules, the_fields_of_shards_are_guarded_from_their_version_on, .init = begin, .fini = end)
+{
+	static const char *const writes[][2] = {{"/:uses/web", "{}"},
+		{"/:nodes/a", "{\"lease_epoch\":5}"}, {"/:nodes/a", "{\"fenced_stop\":5}"},
+		{"/:services/new", "{\"state\":\"Stopped\",\"lease_epoch\":5}"},
+		{"/:services/off", OFF ",\"lease_epoch\":5}"}};
+	size_t i;
+
+	own("/:nodes/a", "{}");
+	own("/:services/off", OFF "}");
+	for (i = 0; i < sizeof writes / sizeof writes[0]; i++) {
+		own("/:config/version", "2");
+		cr_assert_eq(put(writes[i][0], writes[i][1]), 0, "%zu: %s", i, error.message);
+		own("/:config/version", "3");
+		cr_assert_eq(put(writes[i][0], writes[i][1]), BLX_EPERM, "%zu", i);
+	}
 }
 
 Test(rules, only_members_write_the_cluster_version, .init = begin, .fini = end)
