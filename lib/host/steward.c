@@ -292,7 +292,10 @@ static void take_effect(struct blx__steward *steward)
 	INVARIANT(!steward->keeping); /* sent_ns is that of the confirmed renewal */
 	INVARIANT(steward->sent_lease_ns > 0);
 	steward->confirmed = false;
-	blx__catalog_confirm(steward->group->catalog, BLX__SYSTEM_GROUP);
+	/* No revision shows that slots were frozen, so only a read confirms sharded ones. */
+	if (!blx__catalog_is_sharded(steward->group->catalog)) {
+		blx__catalog_confirm(steward->group->catalog, BLX__SYSTEM_GROUP);
+	}
 	read_lease(steward);
 	note_longer(steward);
 	steward->lapses += blx__steward_has_lapsed(steward);
