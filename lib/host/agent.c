@@ -197,7 +197,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 		blx__agent_wish_stand_down(&entry->wish);
 	}
 	choose_driver(entry);
-	if (agent->shards.is_sharded &&
+	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch)) {
 		agent->units_due = true;

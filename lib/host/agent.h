@@ -65,6 +65,7 @@ struct blx__agent {
 	size_t count;
 	struct blx__mark mark;           /* the services at the last look */
 	bool lacks_foreign;              /* an exclusive service of another host has no entry */
+	bool has_losers;                 /* several entries name one unit */
 	bool lacks_own;                  /* a service of this host has none */
 	uint64_t revision;               /* of the image at the last look */
 	struct blx__agent_shards shards; /* likewise */

@@ -153,17 +153,22 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
 /* ---- units that several services name -------------------------------------------- */
 
 /* The revisions of sharded services tell no age. The leaders let only one of them have the unit
- * (plan/uses.c), but this host may still see another one as it was before. */
+ * (plan/uses.c), but this host may still see another one as it was before. That one keeps the unit
+ * when the rule is removed. */
 static int rank_of(const struct blx__agent_entry *entry)
 {
-	if (!entry->agent->shards.is_sharded || entry->wish.has_ended || entry->wish.epoch == 0) {
+	if (entry->wish.has_ended || entry->wish.epoch == 0) {
 		return 2;
+	}
+	if (!entry->agent->shards.is_sharded) {
+		return 1;
 	}
 	/* It may also be stopping here. */
 	return entry->wish.here && entry->wish.lease_epoch >= entry->agent->lease_epoch ? 0 : 1;
 }
 
-/* Sorts by unit, then by age. All hosts get the same order, unless services are sharded. */
+/* Sorts by unit, by rank, then by age. All hosts get the same order, unless services are sharded.
+ */
 static int by_unit(const void *a, const void *b)
 {
 	const struct blx__agent_entry *left = *(struct blx__agent_entry *const *)a;
@@ -235,10 +240,12 @@ static bool settle_losers(struct blx__agent *agent)
 	if (all && count > 1) {
 		qsort(list, count, sizeof *list, by_unit);
 	}
+	agent->has_losers = false;
 	for (i = 0; list != NULL && i < count; i++) {
 		if (!is_unit(list[first], list[i]->manager, list[i]->unit)) {
 			first = i;
 		}
+		agent->has_losers = agent->has_losers || first != i;
 		all = set_loser(list[i], first == i ? NULL : list[first]) && all;
 	}
 	blx__free(list);

@@ -452,7 +452,8 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 			if (is_new) {
 				put(hand, claim, name);
 				taken->list[taken->count++] = value;
-			} else if (item != NULL && item->keep_len == 0) {
+			} else if (item != NULL &&
+				   (item->keep_len == 0 || hand->scene->share.is_sharded)) {
 				/* It may be gone, without a change of the VM's record. */
 				add(hand, BLX__TXN_IF_REVISION, claim, item->mod_revision);
 			}

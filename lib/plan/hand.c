@@ -7,6 +7,7 @@
 #include "plan/place.h"
 #include "plan/reserve.h"
 #include "record/fields.h"
+#include "record/recover.h"
 #include "record/replace.h"
 #include "store/path.h"
 
@@ -272,6 +273,17 @@ void blx__hand_rely_on_view(struct blx__hand *hand, const char *name)
 	if (hand->scene->share.is_sharded) {
 		blx__hand_note(hand, blx__reserve_guard_node(
 					     name, node != NULL ? node->revision : 0, &hand->txn));
+	}
+}
+
+void blx__hand_rely_on_no_recovery(struct blx__hand *hand)
+{
+	struct blx__txn_line line = {.kind = BLX__TXN_IF_ABSENT,
+		.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY,
+		.key_len = BLX__RECOVER_FENCE_LEN};
+
+	if (hand->scene->share.is_sharded && !hand->scene->recovered) {
+		blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
 	}
 }
 

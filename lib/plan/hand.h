@@ -126,6 +126,10 @@ void blx__hand_rely_on(struct blx__hand *hand, const char *node);
  * record, or there still is none. */
 void blx__hand_rely_on_view(struct blx__hand *hand, const char *node);
 
+/* While services are sharded, makes the transaction fail if the scene lacks the fence of a recovery
+ * or a promotion. */
+void blx__hand_rely_on_no_recovery(struct blx__hand *hand);
+
 /* Makes the transaction fail unless the record has the revision; 0: unless there is none. */
 void blx__hand_rely_on_record(
 	struct blx__hand *hand, int kind, const char *name, uint64_t revision);

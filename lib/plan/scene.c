@@ -6,7 +6,9 @@
 #include "plan/health.h"
 #include "record/fields.h"
 #include "record/recover.h"
+#include "record/rule.h"
 #include "record/settings.h"
+#include "record/unit_of.h"
 #include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
@@ -76,7 +78,9 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
 	(void)blx__use_of(name, from, &use);
 	to->use_digest = blx__use_digest(&use);
+	blx__unit_of(name, from, use.unit);
 	to->unit_hash = blx__use_unit_hash(use.unit);
+	to->has_unit = from->epoch != 0 && !blx__service_has_ended(from);
 }
 
 static int take_service(const struct blx__item *item, void *entry)
@@ -189,16 +193,22 @@ static int take_use(const struct blx__item *item, void *entry)
 	return rv;
 }
 
+/* A client may have put any value there. Members write the name of a VM, under a key without
+ * escapes. */
 static int take_claim(const struct blx__item *item, void *entry)
 {
 	struct blx__scene_claim *claim = entry;
+	size_t len = item->key_len - sizeof ":claims";
+	char name[BLX__PATH_TEXT_SIZE];
+	struct blx__key vm;
 
-	if (item->value_len >= sizeof claim->vm) {
+	if (item->value_len >= sizeof claim->vm ||
+		blx__path_format_name(blx__item_key(item) + sizeof ":claims", len, name) != len) {
 		return BLX_EINVAL;
 	}
 	memcpy(claim->vm, blx__item_value(item), item->value_len);
 	claim->has_condition = item->keep_len > 0;
-	return 0;
+	return blx__key_child("a vm", ":vms", claim->vm, &vm, NULL) == 0 ? 0 : BLX_EINVAL;
 }
 
 /* ---- a look --------------------------------------------------------------------- */

@@ -43,6 +43,7 @@ struct blx__scene_service {
 	int64_t lease_epoch;
 	uint64_t use_digest; /* of record/use.h, like the next */
 	uint32_t unit_hash;
+	bool has_unit;          /* it has had a token, and has not ended since */
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
 	bool is_foreign;        /* another member decides */
 	bool moved;             /* a move of this look changes the service, or it is foreign */

@@ -189,6 +189,7 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	blx__hand_stamp(&hand);
 	blx__service_set(hand.service, BLX_SERVICE_STARTING, node, scene->time_ns);
 	blx__hand_occupy(&hand, node);
+	blx__hand_rely_on_no_recovery(&hand);
 	blx__hand_place(&hand);
 	if (from != NULL) {
 		remember_failover(&hand, from, node);

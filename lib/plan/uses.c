@@ -81,6 +81,7 @@ static const uint32_t *units_of(struct blx__scene *scene)
 	return scene->units;
 }
 
+/* Sets the unit that the service names, also if it does not have it. */
 static int read_service(
 	const struct blx__scene *scene, const char *name, struct blx__service_use *ret_use)
 {
@@ -91,7 +92,8 @@ static int read_service(
 			 : BLX_ENOMEM;
 
 	if (rv == 0) {
-		(void)blx__use_of(name, service, ret_use);
+		blx__unit_of(name, service, ret_use->unit);
+		memcpy(ret_use->manager, service->manager, sizeof ret_use->manager);
 		blx__free(service->extra);
 	}
 	return rv;
@@ -108,8 +110,9 @@ static int read_use(
 }
 
 /* Returns the name of another service that may have the unit. NULL: there is none. Services from
- * before the rule may not have a use yet, so their own records count, too. */
-static const char *find_holder(struct blx__hand *hand, const char *unit)
+ * before the rule may not have a use yet, so their own records count, too. Sets *ret_is_contested
+ * if another service names the unit at all. */
+static const char *find_holder(struct blx__hand *hand, const char *unit, bool *ret_is_contested)
 {
 	struct blx__scene *scene = hand->scene;
 	const uint32_t *units = units_of(scene);
@@ -126,11 +129,16 @@ static const char *find_holder(struct blx__hand *hand, const char *unit)
 			continue;
 		}
 		name = i < count ? scene->services[i].name : scene->uses[i - count].name;
+		if (strcmp(name, hand->name) == 0) {
+			continue;
+		}
 		blx__hand_note(hand, (i < count ? read_service : read_use)(scene, name, &use));
-		if (hand->code == 0 && strcmp(name, hand->name) != 0 &&
-			strcmp(use.unit, unit) == 0 &&
+		if (hand->code == 0 && strcmp(use.unit, unit) == 0 &&
 			blx__manager_may_be(use.manager, hand->service->manager)) {
-			return name;
+			*ret_is_contested = true;
+			if (i >= count || scene->services[i].has_unit) {
+				return name;
+			}
 		}
 	}
 	return NULL;
@@ -155,17 +163,17 @@ static void guard_unit(struct blx__hand *hand, const char *unit)
 	blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
 }
 
+/* Two services that got one unit while they were sharded stay so without the rule, and in a
+ * recovered or promoted cluster. After a recovery, both seem to have it. */
 bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const struct blx__scene_service *before = blx__scene_service_of(hand->scene, hand->name);
+	bool is_contested = hand->scene->share.is_sharded; /* by a service that is not seen yet */
 	char unit[BLX_UNIT_NAME_SIZE];
 	const char *holder;
 
-	if (!hand->scene->share.is_sharded || (before != NULL && before->unit_hash != 0)) {
-		return true;
-	}
 	blx__unit_of(hand->name, hand->service, unit);
-	holder = find_holder(hand, unit);
+	holder = find_holder(hand, unit, &is_contested);
 	if (holder != NULL) {
 		ret_why->reason = BLX_REASON_NO_PLACE;
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
@@ -173,7 +181,9 @@ bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why)
 			holder);
 		return false;
 	}
-	guard_unit(hand, unit);
+	if (is_contested && (before == NULL || !before->has_unit)) {
+		guard_unit(hand, unit);
+	}
 	return true;
 }
 

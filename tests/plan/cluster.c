@@ -73,6 +73,7 @@ static struct {
 	bool is_sharded;
 	struct blx__image *blind; /* owned, like the next; NULL: none */
 	struct blx__image *kept;
+	bool is_system_kept; /* at the leaders of the other groups */
 	uint64_t term;
 	unsigned submitted;
 	uint64_t revision; /* that the leader has seen */
@@ -461,7 +462,9 @@ static unsigned group_of(const void *leader)
 
 static struct blx__image *leader_pin(void *data)
 {
-	return lag_pin(world.feed.machine, world.blind, group_of(data));
+	return world.is_system_kept && group_of(data) != 0
+		       ? lag_pin_system(world.feed.machine, world.kept)
+		       : lag_pin(world.feed.machine, world.blind, group_of(data));
 }
 
 static uint64_t leader_member(const char *name, uint64_t *ret_heard_ns, void *data)
@@ -798,6 +801,13 @@ void cluster_blind(bool is_blind)
 void cluster_keep(void)
 {
 	stand_still(&world.kept, true);
+}
+
+void cluster_lead_behind(bool is_behind)
+{
+	leaders_finish();
+	leaders_init();
+	world.is_system_kept = is_behind;
 }
 
 void cluster_restart_behind(const char *host)

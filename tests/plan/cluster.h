@@ -48,6 +48,8 @@ void cluster_blind(bool is_blind);
 /* Remembers the records. The host's member restarts with them, and they are not confirmed. */
 void cluster_keep(void);
 void cluster_restart_behind(const char *host);
+/* New leaders. Those of the other groups have the remembered records of the system group. */
+void cluster_lead_behind(bool is_behind);
 
 /* Orders of an operator. A cluster that was demoted can be promoted again. */
 void cluster_demote(void);

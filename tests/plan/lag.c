@@ -28,16 +28,35 @@ static void change(struct blx__image *image, const struct blx__tree *tree, const
 	}
 }
 
+static void exchange(struct blx__image *image, const struct blx__tree *out,
+	const struct blx__tree *in, unsigned current)
+{
+	static const char *const dirs[] = {":placement", ":services", ":vms"};
+	size_t i;
+
+	for (i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
+		change(image, out, dirs[i], current, false);
+		change(image, in, dirs[i], current, true);
+	}
+}
+
 struct blx__image *lag_pin(
 	struct blx__machine *machine, const struct blx__image *old, unsigned current)
 {
-	static const char *const dirs[] = {":placement", ":services", ":vms"};
 	struct blx__image *image = blx__machine_pin(machine);
-	size_t i;
 
-	for (i = 0; old != NULL && i < sizeof dirs / sizeof dirs[0]; i++) {
-		change(image, blx__machine_inside(machine).tree, dirs[i], current, false);
-		change(image, blx__image_tree(old), dirs[i], current, true);
+	if (old != NULL) {
+		exchange(image, blx__machine_inside(machine).tree, blx__image_tree(old), current);
 	}
+	return image;
+}
+
+struct blx__image *lag_pin_system(struct blx__machine *machine, const struct blx__image *old)
+{
+	struct blx__image *image = blx__machine_pin(machine);
+
+	blx__tree_unref(image->tree);
+	image->tree = blx__tree_ref(old->tree);
+	exchange(image, blx__image_tree(old), blx__machine_inside(machine).tree, 0);
 	return image;
 }

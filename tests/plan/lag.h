@@ -16,4 +16,7 @@ static inline unsigned lag_group_of(const char *name)
 struct blx__image *lag_pin(
 	struct blx__machine *machine, const struct blx__image *old, unsigned current);
 
+/* Pins the machine, with the system group's records of the old image. */
+struct blx__image *lag_pin_system(struct blx__machine *machine, const struct blx__image *old);
+
 #endif

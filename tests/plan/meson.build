@@ -20,14 +20,15 @@ foreach name : [
     'recovery', 'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
-    'vm-start-overtaken']
+    'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
   # Only a primary has shards.
   if not name.startswith('region-')
     test('plan-sharded-' + name, plan_story, args: [files(name + '.story'), '--sharded'], suite: 'unit')
   endif
 endforeach
-foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room']
+foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room',
+    'stale-claim', 'stale-fence', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 

@@ -256,6 +256,12 @@ static void recover(char **args)
 	(void)cluster_put("/:config/recovered.fence", "true");
 }
 
+static void recover_service(char **args)
+{
+	change("services", args[0], "owner", json_string(""));
+	change("services", args[0], "seen", json_string("Unknown"));
+}
+
 static void not_start(char **args)
 {
 	cluster_set_fault(args[0], args[1], CLUSTER_STARTS_NOT);
@@ -429,6 +435,16 @@ static void keep(char **args)
 static void restart_behind(char **args)
 {
 	cluster_restart_behind(args[0]);
+}
+
+static void lead_behind(char **args)
+{
+	cluster_lead_behind(true);
+}
+
+static void lead_again(char **args)
+{
+	cluster_lead_behind(false);
 }
 
 static void demote(char **args)
@@ -669,6 +685,7 @@ static const struct {
 	{"given * is prepared slowly on *", prepare_slowly},
 	{"when the member of * restarts", restart_member},
 	{"when * is repaired on *", repair},
+	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
 	{"when * crashes", crash},
 	{"when an operator starts *", start},
@@ -696,6 +713,8 @@ static const struct {
 	{"when the leaders see each other again", unblind},
 	{"when the records of this moment are kept", keep},
 	{"when the member of * restarts with the kept records", restart_behind},
+	{"when members with the kept system records lead the services", lead_behind},
+	{"when members with all records lead the services", lead_again},
 	{"when the cluster is demoted", demote},
 	{"when the cluster is promoted", promote},
 	{"when the cluster is promoted by *", promote}, /* force */
