@@ -692,6 +692,11 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "%s", usage);
 		return 2;
 	}
+	if (wanted.regions && (wanted.services || wanted.vms)) {
+		(void)fprintf(stderr,
+			"--regions has no services or VMs: their judge knows one cluster\n");
+		return 2;
+	}
 	sim_memory_install();
 	if (wanted.story != NULL) {
 		return sim_story_run(wanted.story, wanted.update);
