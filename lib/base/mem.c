@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/mem.h"
 
-#include "base/pool.h"
-
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +38,11 @@ static struct blx__allocator current = {
 void blx__allocator_set(const struct blx__allocator *allocator)
 {
 	current = allocator != NULL ? *allocator : libc_allocator;
-	blx__pool_set_on(allocator == NULL && blx__pool_is_default());
+}
+
+bool blx__allocator_is_libc(void)
+{
+	return current.malloc == libc_malloc;
 }
 
 void *blx__malloc(size_t size)

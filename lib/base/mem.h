@@ -7,6 +7,7 @@
 #ifndef BLX_BASE_MEM_H
 #define BLX_BASE_MEM_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct blx__allocator {
@@ -19,6 +20,7 @@ struct blx__allocator {
 /* Replaces the allocator; NULL restores that of libc. Call this before anything is
  * allocated. */
 void blx__allocator_set(const struct blx__allocator *allocator);
+bool blx__allocator_is_libc(void);
 
 void *blx__malloc(size_t size);
 void *blx__calloc(size_t count, size_t size); /* also NULL on overflow */

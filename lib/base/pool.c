@@ -284,7 +284,7 @@ void *blx__pool_alloc(size_t size, bool *ret_pooled)
 	struct blx__list *partial;
 	void *object = NULL;
 
-	*ret_pooled = is_used && size > 0 && size <= BLX__POOL_SIZE_MAX;
+	*ret_pooled = is_used && blx__allocator_is_libc() && size > 0 && size <= BLX__POOL_SIZE_MAX;
 	if (!*ret_pooled) {
 		return blx__malloc(size);
 	}
@@ -327,7 +327,7 @@ bool blx__pool_wants_chunk(void)
 {
 	bool wants;
 
-	if (!is_used) {
+	if (!is_used || !blx__allocator_is_libc()) {
 		return false;
 	}
 	lock();
@@ -352,11 +352,6 @@ void blx__pool_prepare(void *unused)
 void blx__pool_set_on(bool is_on)
 {
 	is_used = is_on;
-}
-
-bool blx__pool_is_default(void)
-{
-	return IS_DEFAULT;
 }
 
 size_t blx__pool_bytes(void)

@@ -32,7 +32,6 @@ void blx__pool_prepare(void *unused);
 /* The pool is off while the host has an allocator of its own. It begins off under the address
  * sanitizer, which cannot see into it. */
 void blx__pool_set_on(bool is_on);
-bool blx__pool_is_default(void);
 
 /* Returns how much memory the pool has from the system, at most. */
 size_t blx__pool_bytes(void);

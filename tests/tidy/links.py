@@ -26,10 +26,13 @@ CIRCLES = {
               "raft/guard_lead raft/guard_load raft/guard_recv raft/guard_send "
               "raft/guard_snapshot raft/guard_turn raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
+    frozenset("plan/hand plan/uses".split()):
+        "one step: it ends by writing its use, and a use that differs begins a step",
     frozenset("wal/open wal/space wal/wal".split()):
         "one log: opening it, its space, and writing to it",
     frozenset("group/batch group/changes group/disk group/disk_leader group/io group/io_install "
-              "group/io_log group/io_send group/io_snapshot group/io_trust group/joiner group/joins "
+              "group/io_log group/io_reread group/io_send group/io_snapshot group/io_trust "
+              "group/joiner group/joins "
               "group/proposals group/read_lease group/reads group/state group/version group/vet".split()):
         "one state machine: each part asks state.c who leads, and state.c tells each what changed",
     frozenset("rpc/conn rpc/conn_hello rpc/conn_proof".split()):
