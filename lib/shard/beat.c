@@ -179,6 +179,9 @@ static void report_own(struct blx__replica *replica)
 			blx__beat_soon(shards);
 		}
 	} else if (shards->reports[group->number].leader == group->identity->id) {
+		/* A calm leader renews its own report rarely. The election has its time from now.
+		 */
+		shards->reported_ns[group->number] = now_of(shards);
 		forget_leader(shards, group->number, group->identity->id);
 		blx__beat_soon(shards);
 	}
