@@ -55,7 +55,8 @@ static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 {
 	struct blx__group *group = greeter->link.system;
 	uint64_t hash = blx__tree_hash(blx__machine_inside(group->machine).tree);
-	bool is_known = greeter->count > 0 && hash == greeter->tree_hash;
+	bool is_known = greeter->count > 0 && hash == greeter->tree_hash &&
+			now_of(greeter) - greeter->parsed_ns < BEHIND_NS;
 	struct blx__pair pair;
 	unsigned count = 0;
 	uint32_t sum;
@@ -77,6 +78,7 @@ static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 	}
 	greeter->tree_hash = hash;
 	greeter->own_sum = sum;
+	greeter->parsed_ns = now_of(greeter);
 	do {
 		expect(greeter, count, &pair);
 	} while (blx__pairs_at(group, ++count, &pair));

@@ -29,6 +29,7 @@ struct blx__greeter {
 	unsigned count;
 	uint64_t tree_hash; /* of the store, when the greetings were made from it */
 	uint32_t own_sum;   /* of the own voters then */
+	uint64_t parsed_ns; /* they are parsed again after a while, in case memory was short */
 	unsigned current;   /* of the call under way, or of the last one */
 	bool is_stopped;
 };
