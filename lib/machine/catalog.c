@@ -545,10 +545,3 @@ bool blx__catalog_is_whole(struct blx__catalog *catalog)
 {
 	return !blx__catalog_is_sharded(catalog) || is_all_confirmed(catalog);
 }
-
-bool blx__catalog_serves(struct blx__catalog *catalog, unsigned group)
-{
-	return blx__catalog_is_sharded(catalog)
-		       ? memchr(catalog->groups, (int)group, catalog->prefix.slots) != NULL
-		       : group == BLX__SYSTEM_GROUP;
-}

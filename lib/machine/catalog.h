@@ -94,7 +94,4 @@ struct blx__catalog_slot blx__catalog_slot(struct blx__catalog *catalog, const c
 /* Returns whether all slots are confirmed, so that a missing record means something. */
 bool blx__catalog_is_whole(struct blx__catalog *catalog);
 
-/* Returns whether the group serves any slot of services, by its replica here. */
-bool blx__catalog_serves(struct blx__catalog *catalog, unsigned group);
-
 #endif

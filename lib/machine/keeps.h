@@ -6,7 +6,7 @@
  * the conditions that the change may affect, and removes the values whose conditions no
  * longer hold. Each removal is a change itself.
  *
- * One log entry does at most BLX__KEEPS_WORK_MAX of this work. The rest stays due, and the
+ * One log entry does a limited amount of this work (see below). The rest stays due, and the
  * transactions of the following entries continue it. What is due is therefore part of the
  * replicated state, of images and of the hash. It consists of three maps: values that were
  * put, keys with askers about the key itself, and keys with askers about its children. Each

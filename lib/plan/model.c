@@ -295,11 +295,6 @@ static struct blx__plan_use *use_make(struct blx__plan_node *node, blx__word nam
 	return use != NULL ? use : blx__plan_use_append(node, name);
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 bool blx__plan_constraint_words(struct blx__words *words, const struct blx__constraint *from,
 	struct blx__plan_constraint *to)
 {

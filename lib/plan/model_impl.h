@@ -69,4 +69,9 @@ int blx__sources_recount(blx_place_model *model, blx__word node_name, blx__word 
 /* Derives all uses of a node that has none. */
 int blx__sources_fill(const blx_place_model *model, struct blx__plan_node *node);
 
+static inline int64_t larger(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
 #endif

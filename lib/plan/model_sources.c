@@ -76,11 +76,6 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 	return ask->constraints != NULL ? 0 : BLX_ENOMEM;
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 /* A service and a VM of one name add up. A reservation of that name is meant for them, and counts
  * only if it is larger. */
 static int64_t merge(int64_t reserved, int64_t service, int64_t vm)

@@ -191,7 +191,6 @@ Test(catalog, it_keeps_a_slot_until_the_replica_of_the_target_has_it, .init = be
 	catch_up(1);
 
 	cr_assert(value_of(0) == 2 && slot_of(0).group == 1);
-	cr_assert(blx__catalog_serves(&catalog, 1) && !blx__catalog_serves(&catalog, 0));
 }
 
 Test(catalog, a_frozen_slot_is_served_nowhere_and_confirms_nothing, .init = begin, .fini = end)
