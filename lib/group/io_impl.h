@@ -100,10 +100,12 @@ struct blx__io {
 	uint64_t held_ns;    /* and since when */
 
 	struct blx__io_snapshot snapshot;
-	struct blx__image *given;     /* owned: pinned for the next snapshot_put */
-	struct blx__image *fetched;   /* owned: fetched for the next install */
-	uint32_t fetched_crc;         /* of its file */
-	bool installing;              /* raft is installing `fetched`, which must not change */
+	struct blx__image *given;   /* owned: pinned for the next snapshot_put */
+	struct blx__image *fetched; /* owned: fetched for the next install */
+	uint32_t fetched_crc;       /* of its file */
+	bool installing;            /* raft is installing `fetched`, which must not change */
+	uint64_t writing; /* the index in the name of this member's own snapshot under way; 0: none
+			   */
 	struct blx__install *install; /* owned; NULL: none under way */
 	/* leader that must be notified that its snapshot was not installed */
 	raft_id refused_to;

@@ -395,10 +395,22 @@ static int ask_ahead(struct blx__install *install)
 	return install->count > 0 ? 0 : rv;
 }
 
+/* The member may catch up by the log while it fetches, and write a snapshot of the same name. The
+ * fetched file must not replace that one, because the record in the log has its CRC. */
+static bool has_own_file(const struct blx__install *install)
+{
+	return install->manifest.index == install->io->writing ||
+	       install->manifest.index == blx__io_recorded_file(install->io);
+}
+
 static void go_on(struct blx__install *install)
 {
 	int rv;
 
+	if (!given_up(install) && install->manifest.index != 0 && has_own_file(install)) {
+		install->code = blx__error_set(&install->error, BLX_EEXIST,
+			"this member has written that snapshot itself");
+	}
 	if (!given_up(install) && drop_misplaced(install)) {
 		return;
 	}

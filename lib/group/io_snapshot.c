@@ -79,6 +79,7 @@ static void put_end(struct put *put, int status)
 
 	INVARIANT(io->works > 0);
 	io->works--;
+	io->writing = installed ? io->writing : 0;
 	put_free(put);
 	outer->cb(outer, status); /* raft restores an installed snapshot here */
 	if (installed) {
@@ -312,6 +313,7 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	}
 	put->work = (struct blx__work){.run = put_run, .done = on_written, .data = put};
 	blx__list_init(&put->work.link);
+	io->writing = meta->index;
 	io->works++;
 	blx__env_submit(io->group->env, BLX__QUEUE_WORK, &put->work);
 	return 0;
