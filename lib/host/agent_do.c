@@ -28,6 +28,9 @@
 /* Pause before a write is repeated after it failed. */
 #define WRITE_AGAIN_NS (100 * BLX__NS_PER_MS)
 
+/* Conflicts in a row after which the agent waits that long, too. */
+#define CONFLICTS_MAX 8
+
 /* Pause before a stop without effect, or a call that the bus did not accept, is repeated. */
 #define AGAIN_NS (500 * BLX__NS_PER_MS)
 
@@ -275,9 +278,11 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 			break;
 		}
 	}
-	/* After a conflict the agent decides again from the new record. Other errors may
-	 * occur at once and repeatedly, so the next write waits. */
-	if (code != 0 && code != BLX_ECONFLICT) {
+	/* After a conflict the agent decides again from the new record, unless its replica lags and
+	 * has none. Other errors may occur at once and repeatedly, too. The next write then waits.
+	 */
+	agent->conflicts = code == BLX_ECONFLICT ? agent->conflicts + 1 : 0;
+	if (code != 0 && (code != BLX_ECONFLICT || agent->conflicts > CONFLICTS_MAX)) {
 		agent->write_again_ns = agent->ops->mono_ns(agent->data) + WRITE_AGAIN_NS;
 	}
 	agent->ops->wake(agent->data);
