@@ -267,6 +267,13 @@ int blx__wal_change(struct blx__wal *wal)
 	return blx__wal_extents_push(&wal->extents, wal->batch_next.size);
 }
 
+/* Entries leave the last two blocks to a term and a vote. Otherwise a sole voter whose disk has
+ * filled up suddenly could not start. */
+static size_t spare_of(const struct blx__wal *wal, const struct blx__wal_op *op)
+{
+	return op->type == BLX__WAL_ENTRY && !next_is_ready(wal) ? 2 * BLX__WAL_BLOCK : 0;
+}
+
 /* Takes the first pending op and all that fit after it. */
 static void batch_fill(struct blx__wal *wal, bool change)
 {
@@ -279,7 +286,8 @@ static void batch_fill(struct blx__wal *wal, bool change)
 
 		if (!blx__list_empty(&wal->batch.ops) &&
 			(size > BLX__WAL_BATCH_MAX ||
-				blx__wal_writer_need(&wal->writer, size, change) > room)) {
+				blx__wal_writer_need(
+					&wal->writer, size + spare_of(wal, op), change) > room)) {
 			return;
 		}
 		blx__list_remove(link);
@@ -390,7 +398,7 @@ static void batch_start(struct blx__wal *wal)
 		return;
 	}
 	first = blx__container_of(wal->pending.next, struct blx__wal_op, link);
-	if (!blx__wal_place(wal, first->size, &change)) {
+	if (!blx__wal_place(wal, first->size + spare_of(wal, first), &change)) {
 		return;
 	}
 	blx__wal_batch_init(&wal->batch);
