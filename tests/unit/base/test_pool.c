@@ -95,7 +95,7 @@ static void give_rest(size_t step)
 /* Returns how much of the objects' memory the kernel holds. */
 static size_t resident(void)
 {
-	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	size_t page = (size_t)__real_sysconf(_SC_PAGESIZE);
 	size_t bytes = 0;
 	size_t i;
 
