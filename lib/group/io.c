@@ -227,6 +227,11 @@ static bool is_of_election(const struct raft_message *message)
 	return message->type == RAFT_IO_REQUEST_VOTE || message->type == RAFT_IO_TIMEOUT_NOW;
 }
 
+bool blx__io_asks_vote(const struct blx__frame *frame)
+{
+	return blx__wire_asks_vote(frame->payload, frame->len);
+}
+
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)
 {
 	struct raft_message message;

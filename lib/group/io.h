@@ -33,6 +33,9 @@ struct raft_io *blx__io_raft(struct blx__io *io);
 /* Handles a raft message from a member. */
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
 
+/* Returns whether a frame of raft asks for a vote. */
+bool blx__io_asks_vote(const struct blx__frame *frame);
+
 /* Handle BLX__KIND_WHO_VOTES and BLX__KIND_VOTERS. */
 struct blx__reader;
 void blx__io_on_who_votes(struct blx__io *io, uint64_t from);

@@ -6,6 +6,7 @@
 #include "group/version.h"
 #include "node/impl.h"
 #include "shard/beat.h"
+#include "shard/life.h"
 #include "shard/planner.h"
 #include "sys/crypto.h"
 
@@ -54,6 +55,9 @@ static void on_group_frame(struct blx__node *node, uint64_t id, const struct blx
 	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
 
 	if (replica == NULL) {
+		if (frame->kind == BLX__KIND_RAFT && blx__io_asks_vote(frame)) {
+			blx__life_called(&node->shards, frame->id);
+		}
 		return;
 	}
 	if (frame->kind == BLX__KIND_RAFT) {

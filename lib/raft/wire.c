@@ -348,3 +348,8 @@ void blx__wire_free(struct raft_message *message)
 		raft_free(message->install_snapshot.data.base);
 	}
 }
+
+bool blx__wire_asks_vote(const uint8_t *data, size_t len)
+{
+	return len > 0 && data[0] == (uint8_t)RAFT_IO_REQUEST_VOTE;
+}

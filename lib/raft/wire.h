@@ -38,6 +38,9 @@ int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message
 /* Returns whether a decoded message refuses a pre-vote. */
 bool blx__wire_refuses_pre_vote(const struct raft_message *message);
 
+/* Returns whether the bytes begin like a request for a vote or a pre-vote. */
+bool blx__wire_asks_vote(const uint8_t *data, size_t len);
+
 /* Frees what blx__wire_get() allocated. Only for messages that were not passed to raft. */
 void blx__wire_free(struct raft_message *message);
 

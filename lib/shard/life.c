@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "raft/raft.h"
 #include "shard/beat.h"
+#include "shard/calm.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -402,8 +403,22 @@ static bool is_wanted(const struct blx__shards *shards, unsigned number)
 	return blx__shards_map_is_current(shards) && !shards->system->stopping &&
 	       !shards->system->removed &&
 	       (blx__replicas_have(&shards->map->groups[number].wanted, own) ||
-		       blx__shards_is_listener(shards, own, number)) &&
+		       blx__shards_is_listener(shards, own, number) ||
+		       shards->remains[number].is_called) &&
 	       blx__mono_ns(shards->system->env) >= shards->remains[number].retry_ns;
+}
+
+/* A founder that was down may still be a voter when the map no longer wants it. If another voter is
+ * then lost, only its vote can give the group a leader. */
+void blx__life_called(struct blx__shards *shards, uint64_t number)
+{
+	if (shards->map != NULL && number < BLX__GROUPS_MAX &&
+		shards->map->groups[number].is_founded &&
+		blx__shard_map_has(shards->map, (unsigned)number) &&
+		shards->reports[number].leader == 0) {
+		shards->remains[number].is_called = true;
+		blx__calm_end(shards);
+	}
 }
 
 void blx__life_follow(struct blx__shards *shards)
@@ -414,6 +429,7 @@ void blx__life_follow(struct blx__shards *shards)
 		struct blx__replica *replica = shards->replicas[i];
 
 		if (replica == NULL && is_wanted(shards, i)) {
+			shards->remains[i].is_called = false;
 			open_new(shards, i);
 		} else if (replica != NULL && replica->phase != BLX__REPLICA_RUNNING) {
 			go_on(replica);

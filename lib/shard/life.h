@@ -21,6 +21,9 @@ int blx__life_begin(struct blx__shards *shards, blx_error *error);
 /* Opens and drops replicas as the map says, and continues those under way. */
 void blx__life_follow(struct blx__shards *shards);
 
+/* A candidate of a group of which this member has no replica asks for its vote. */
+void blx__life_called(struct blx__shards *shards, uint64_t number);
+
 /* The member stops. Call the second one until it returns true; then no replica uses the log. */
 void blx__life_stop(struct blx__shards *shards);
 bool blx__life_close(struct blx__shards *shards);

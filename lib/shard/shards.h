@@ -35,6 +35,7 @@ struct blx__remains {
 	uint64_t vote;
 	struct blx__io_floor floor;
 	uint64_t retry_ns; /* no replica is opened before */
+	bool is_called;    /* a candidate has asked for its vote while it had no replica */
 };
 
 /* The settings below /:config, as of the last tick. */

@@ -90,6 +90,9 @@ test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], 
 test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..40', '1..8', '1..3'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 if plain
+  test('sim-sharded-regressions', blixard_sim,
+    args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
+    timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
 endif
