@@ -210,7 +210,7 @@ if plain
       'no-resolver': ['old lock', '7..1000', '--groups'],
       'any-epoch': ['the gate of', '5..1000', '--groups', '--services'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],
-      'no-doubt': ['the gate of', '22..1000', '--groups', '--services'],
+      'no-doubt': ['the gate of', '16..1000', '--groups', '--services'],
       'no-uses': ['exceed the capacity', '1..100', '--groups', '--crowd=40'],
       'stream-gap': ['has a gap', '1..300', '--regions'],
       'old-epoch': ['fenced', '1..300', '--regions'],

@@ -370,6 +370,11 @@ void __wrap_blx__wal_append(struct blx__wal *wal, struct blx__wal_req *req, unsi
 	struct early *early;
 	size_t i;
 
+	/* A start then has only its snapshot, as before version 3. With the replay of the log, a
+	 * record is too rarely old enough to show this fault. */
+	if (sim_mutations.which == SIM_MUTATE_NO_DOUBT) {
+		((struct blx__wal_entry *)(uintptr_t)entries)[n - 1].commit = 0;
+	}
 	if (sim_mutations.which != SIM_MUTATE_EARLY_ACK) {
 		__real_blx__wal_append(wal, req, group, entries, n);
 		return;
