@@ -36,7 +36,7 @@ def puts(bench, cluster):
 
 
 def idle(bench, cluster):
-    time.sleep(2)  # the groups fall asleep
+    time.sleep(8)  # the groups fall asleep, and the members become calm
     before = cluster.cpu_us(), cluster.switches(), tcp_segments()
     began = time.monotonic()
     time.sleep(max(5, bench.ms / 1000))
