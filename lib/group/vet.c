@@ -13,6 +13,8 @@
 #include "record/together.h"
 #include "request/account.h"
 
+#include <string.h>
+
 /* Refuses a command that some members of the cluster could not apply. */
 static int check_version(struct blx__group *group, const struct blx__ext *ext, blx_error *error)
 {
@@ -61,15 +63,22 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 			     "this member may neither move slots nor end transactions");
 }
 
-/* The rules for agents bind only the subject of a member. A member that named a client instead, or
- * nobody, would be bound by no rule. Only voters can name an administrator. */
-static int check_own(struct blx__group *group, const struct blx__subject *subject, blx_error *error)
+/* The rules for agents bind only the subject of a member. A member that named a client instead
+ * would be bound by no rule. Only voters can name an administrator. */
+static int check_own(struct blx__group *group, struct blx__subject *subject, blx_error *error)
 {
-	bool is_old =
-		subject->kind == BLX__SUBJECT_UNKNOWN && group->system == NULL &&
-		!blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT);
+	bool is_unnamed = subject->kind == BLX__SUBJECT_UNKNOWN && group->system == NULL;
 
-	return is_old || subject->is_admin || subject->kind == BLX__SUBJECT_SYSTEM ||
+	if (is_unnamed &&
+		!blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
+		return 0;
+	}
+	/* The sender has not yet applied the version that lets it name a subject. */
+	if (is_unnamed && subject->member[0] != '\0') {
+		subject->kind = BLX__SUBJECT_MEMBER;
+		memcpy(subject->name, subject->member, sizeof subject->name);
+	}
+	return subject->is_admin || subject->kind == BLX__SUBJECT_SYSTEM ||
 			       subject->kind == BLX__SUBJECT_MEMBER
 		       ? 0
 		       : blx__error_set(error, BLX_EPERM, "a member writes only in its own name");

@@ -213,9 +213,11 @@ static void send_own_put(struct blx__post *post)
 	(void)blx__path_parse(
 		paths[deed.group], strlen(paths[deed.group]), key.bytes, &key.len, NULL, NULL);
 	blx__txn_init(&txn);
-	(void)blx__txn_add(
-		&txn, &(struct blx__txn_line){
-			      .kind = BLX__TXN_PUT, .key = key.bytes, .key_len = key.len});
+	(void)blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_PUT,
+					 .key = key.bytes,
+					 .key_len = key.len,
+					 .value = (const uint8_t *)"eu",
+					 .value_len = 2});
 	blx__command_of_own(&txn, &body);
 	blx__txn_finish(&txn);
 	if (!blx__errand_start(&opts, BLX__OP_WRITE, &body)) {
@@ -269,6 +271,19 @@ Test(shard_abuse, a_learner_follows_the_groups_of_services_and_gains_no_trust,
 		(void)nanosleep(&step, NULL); /* no watch reports the catalog */
 	}
 	cr_assert_eq(sends(1, ask), BLX_EPERM);
+}
+
+/* A member names no subject until it has applied the entry that raised the cluster's version. */
+Test(shard_abuse, a_member_that_names_no_subject_writes_in_its_own_name, .init = begin_with_learner,
+	.fini = end)
+{
+	strcpy(paths[0], "/:zones/b");
+
+	do {
+		do_deed(send_own_put);
+	} while (deed.code == BLX_ENOQUORUM); /* a beat was late */
+	cr_assert_eq(deed.code, 0);
+	one_wait_for(&one, "/:zones/b", "eu");
 }
 
 Test(shard_abuse, a_learner_delegates_its_transactions, .init = begin_with_learner, .fini = end)
