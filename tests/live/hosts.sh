@@ -69,7 +69,12 @@ host_on() { # I COMMAND...: the member of host I is asked
 	shift
 	"$BLIXARD" --socket "$dir/h$i/sock" "$@"
 }
-host_is_ready() { host_on "$1" --timeout 1s cluster status -o json | jq -e .caught_up; }
+# A member writes the record of its node after it has caught up.
+host_is_ready() {
+	local name
+	name=$(host_on "$1" --timeout 1s cluster status -o json | jq -er 'select(.caught_up) | .name') &&
+		host_on "$1" --timeout 1s node show "$name"
+}
 host_ready() { until_true 30 host_is_ready "$1"; }
 
 # user_manager I UID: a service manager of that user, as one who is logged in has it.
