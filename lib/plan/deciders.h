@@ -36,6 +36,9 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves);
  * state, for services that this look has not changed otherwise. */
 void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Deletes the placements of services that a client has deleted without them. */
+void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Writes into the records of silent nodes that their sharded services are dead. */
 void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -62,6 +65,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_departed(scene, moves);
 	blx__plan_recovered(scene, moves);
 	blx__plan_words(scene, moves);
+	blx__plan_orphans(scene, moves);
 	blx__plan_uses(scene, moves);
 	blx__plan_claims(scene, moves);
 }

@@ -3,6 +3,7 @@
 #include "plan/deciders.h"
 #include "base/assert.h"
 #include "plan/service.h"
+#include "store/path.h"
 
 #include <string.h>
 
@@ -168,6 +169,49 @@ void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves)
 		} else if (!service->moved && service->left_count > 0 &&
 			   scene->has_member != NULL) {
 			forget_departed(scene, service, moves);
+		}
+	}
+}
+
+static void delete_placement(struct blx__scene *scene, const struct blx__scene_placement *placement,
+	struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	blx__hand_begin_for(&hand, scene, placement->name);
+	blx__hand_rely_on_record(&hand, BLX_RECORD_SERVICE, placement->name, 0);
+	blx__hand_rely_on_record(&hand, BLX_RECORD_PLACEMENT, placement->name, placement->revision);
+	blx__hand_delete(&hand, BLX_RECORD_PLACEMENT, placement->name);
+	blx__hand_end(&hand, moves, NULL);
+}
+
+/* The scene omits a service whose record is invalid, but that record still stops the step. */
+static bool is_unreadable(struct blx__scene *scene, const char *name)
+{
+	struct blx__key key;
+
+	return blx__key_child("heal", ":services", name, &key, NULL) != 0 ||
+	       blx__tree_get(scene->tree, key.bytes, key.len) != NULL;
+}
+
+void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t next = 0; /* both lists are sorted by name */
+	size_t i;
+
+	for (i = 0; i < scene->placements_count && !blx__moves_full(moves); i++) {
+		const struct blx__scene_placement *placement = &scene->placements[i];
+		int order = -1;
+
+		while (next < scene->services_count && order < 0) {
+			order = strcmp(scene->services[next].name, placement->name);
+			next += order <= 0;
+		}
+		/* Without a token, a client has written it for a service of its own. */
+		if (order != 0 && placement->epoch > 0 &&
+			blx__scene_holds(scene, placement->name) &&
+			!is_unreadable(scene, placement->name)) {
+			delete_placement(scene, placement, moves);
 		}
 	}
 }

@@ -150,6 +150,13 @@ static void make_text(char **args)
 	}
 }
 
+static void delete_path(char **args)
+{
+	if (cluster_write(args[0], NULL) != 0) {
+		fail("the store keeps %s", args[0]);
+	}
+}
+
 static void define(const char *name, json_t *record, char **fields)
 {
 	add_fields(record, fields);
@@ -224,9 +231,7 @@ static void remove_vm(char **args)
 	char path[TEXT_SIZE];
 
 	(void)snprintf(path, sizeof path, "/:vms/%s", args[0]);
-	if (cluster_write(path, NULL) != 0) {
-		fail("the store keeps %s", path);
-	}
+	delete_path((char *[]){path});
 }
 
 static void make_pool(char **args)
@@ -545,6 +550,19 @@ static bool has_reservation(char **args)
 	return record != NULL;
 }
 
+static bool has_placement(char **args)
+{
+	json_t *record = record_of("placement", args[0]);
+
+	json_decref(record);
+	return record != NULL;
+}
+
+static bool has_no_placement(char **args)
+{
+	return !has_placement(args);
+}
+
 static bool has_no_reservation(char **args)
 {
 	return !has_reservation(args);
@@ -671,6 +689,7 @@ static const struct {
 	{"given a node record * without a host", make_node},
 	{"given an empty object at *", make_value},
 	{"when a client puts * at *", make_text},
+	{"when a client deletes *", delete_path},
 	{"given the pool * has * * to *", make_pool},
 	{"given the VM * runs on * ...", run_vm_on},
 	{"given the VM * is to run ...", want_vm},
@@ -738,6 +757,8 @@ static const struct {
 	{"the cluster is not halted", is_not_halted},
 	{"* has a reservation", has_reservation},
 	{"* has no reservation", has_no_reservation},
+	{"* has a placement", has_placement},
+	{"* has no placement", has_no_placement},
 	{"* has a token above *", has_token_above},
 	{"* is *", is_in_state},
 	{"* says ...", says},
