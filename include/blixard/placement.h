@@ -165,7 +165,8 @@ typedef struct blx_place_verdict {
 	}
 BLX_API void blx_place_verdict_init(blx_place_verdict *verdict);
 
-/* Return the number of verdicts, and verdict i. Each node has one, in the order of the model. */
+/* Return the number of verdicts, and verdict i. Each node has one, in the order of the model.
+ * Verdicts and reasons are computed from the model, so read them before you change it. */
 BLX_API size_t blx_place_plan_count(const blx_place_plan *plan);
 BLX_API int blx_place_plan_at(const blx_place_plan *plan, size_t i, blx_place_verdict *ret_verdict);
 

@@ -455,13 +455,21 @@ static void why_nowhere(const blx_place_plan *plan, char ret_why[BLX__DETAIL_MAX
 static bool best_of(const blx_place_plan *plan, const char *avoid, char ret_node[BLX_NAME_SIZE])
 {
 	blx_place_verdict verdict = {.size = sizeof verdict};
+	const char *best = blx_place_plan_node(plan);
 	int64_t score = 0;
 	bool found = false;
 	size_t i;
 
+	if (best == NULL) {
+		return false;
+	}
+	if (avoid == NULL || strcmp(best, avoid) != 0) {
+		set_name(ret_node, best);
+		return true;
+	}
 	for (i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
 		if (verdict.fits && (!found || verdict.score > score) &&
-			(avoid == NULL || strcmp(verdict.node, avoid) != 0)) {
+			strcmp(verdict.node, avoid) != 0) {
 			set_name(ret_node, verdict.node);
 			score = verdict.score;
 			found = true;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Chooses a node. Each node is checked for every reason against it, and the nodes without one
- * are compared. The texts of the request are converted to words once, so that a node costs only
- * some comparisons of numbers.
+ * Chooses a node. A node is checked for reasons against it only if its score beats the best so
+ * far, or when its verdict is read. The texts of the request are converted to words once, so that a
+ * check costs only some comparisons of numbers.
  */
 #include "base/assert.h"
 #include "base/mem.h"
@@ -69,7 +69,10 @@ static bool spreads(const struct blx__plan_node *node, const struct blx__plan_as
 
 	PRE(asked->counts != NULL);
 
-	return value != 0 && asked->counts[value] + 1 - asked->emptiest <= asked->limit;
+	/* The model may have got new words since the plan was made. */
+	return value != 0 &&
+	       (value >= asked->counts_count ||
+		       (int64_t)asked->counts[value] + 1 - asked->emptiest <= asked->limit);
 }
 
 static bool meets(const blx_place_plan *plan, const struct blx__plan_node *node,
@@ -159,35 +162,44 @@ static int64_t share_left(int64_t left, int64_t of)
 	return of > 0 ? left * 100000 / of : 0;
 }
 
-static void look(const blx_place_plan *plan, const struct blx__plan_node *node,
-	struct blx__plan_verdict *verdict)
+static int64_t score_of(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
+	int64_t cpu;
+	int64_t memory;
+	int64_t share;
+
+	if (request->strategy == BLX_PLACE_FIRST_FIT) {
+		return 0;
+	}
+	blx__plan_left_for(plan, node, &cpu, &memory);
+	share = (share_left(cpu - request->cpu, node->cpu) +
+			share_left(memory - request->memory, node->memory)) /
+		2;
+	return request->strategy == BLX_PLACE_BIN_PACK ? -share : share;
+}
+
+uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	const struct blx__place_request *request = &plan->request;
+	uint64_t reasons;
 	int64_t cpu;
 	int64_t memory;
 	size_t i;
 
 	blx__plan_left_for(plan, node, &cpu, &memory);
-	verdict->reasons =
-		bit(blx__plan_is_lost(node) || node->draining || node->status != BLX_HOST_ACTIVE,
-			BLX__REASON_STATUS) |
-		bit(node->unmanned, BLX__REASON_UNMANNED) |
-		bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |
-		bit(request->cpu > cpu, BLX__REASON_CPU) |
-		bit(request->memory > memory, BLX__REASON_MEMORY) |
-		bit(repels(plan, node), BLX__REASON_TAINT);
+	reasons = bit(blx__plan_is_lost(node) || node->draining || node->status != BLX_HOST_ACTIVE,
+			  BLX__REASON_STATUS) |
+		  bit(node->unmanned, BLX__REASON_UNMANNED) |
+		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |
+		  bit(request->cpu > cpu, BLX__REASON_CPU) |
+		  bit(request->memory > memory, BLX__REASON_MEMORY) |
+		  bit(repels(plan, node), BLX__REASON_TAINT);
 	for (i = 0; i < request->constraints_count; i++) {
-		verdict->reasons |= bit(!meets(plan, node, &plan->asked[i]),
+		reasons |= bit(!meets(plan, node, &plan->asked[i]),
 			(unsigned)(BLX__REASON_CONSTRAINT + i));
 	}
-	verdict->score = (share_left(cpu - request->cpu, node->cpu) +
-				 share_left(memory - request->memory, node->memory)) /
-			 2;
-	if (request->strategy == BLX_PLACE_BIN_PACK) {
-		verdict->score = -verdict->score;
-	} else if (request->strategy == BLX_PLACE_FIRST_FIT) {
-		verdict->score = 0;
-	}
+	return reasons;
 }
 
 /* ---- the request ---------------------------------------------------------------- */
@@ -204,10 +216,9 @@ static const struct blx__plan_node *visit(const blx_place_model *model, size_t i
 		const struct blx__plan_node *later = &model->nodes[i + 3 * AHEAD];
 
 		__builtin_prefetch(later);
-		__builtin_prefetch(&later->capabilities);
+		__builtin_prefetch(&later->labels);
 		__builtin_prefetch(&later->uses_count);
 		__builtin_prefetch(soon->labels);
-		__builtin_prefetch(soon->capabilities);
 		__builtin_prefetch(soon->uses);
 	}
 	return &model->nodes[i];
@@ -223,7 +234,8 @@ static bool spread_count(const blx_place_plan *plan, struct blx__plan_asked *ask
 	size_t count = 0;
 	size_t i;
 
-	asked->counts = blx__calloc(model->words.count + 1, sizeof *asked->counts);
+	asked->counts_count = model->words.count + 1;
+	asked->counts = blx__calloc(asked->counts_count, sizeof *asked->counts);
 	if (asked->counts == NULL || values == NULL) {
 		return false;
 	}
@@ -235,7 +247,7 @@ static bool spread_count(const blx_place_plan *plan, struct blx__plan_asked *ask
 		if (value != 0 && !blx__plan_is_lost(node)) {
 			values[count++] = value;
 			asked->counts[value] +=
-				(int64_t)blx__plan_group_count(node, plan->group, plan->name);
+				(uint32_t)blx__plan_group_count(node, plan->group, plan->name);
 		}
 	}
 	asked->emptiest = INT64_MAX;
@@ -311,7 +323,7 @@ static int check_request(const struct blx__place_request *request, blx_error *er
 }
 
 static blx_place_plan *plan_create(
-	const blx_place_model *model, const struct blx__place_request *request, size_t verdicts)
+	const blx_place_model *model, const struct blx__place_request *request)
 {
 	blx_place_plan *plan = blx__calloc(1, sizeof *plan);
 	size_t count = request->constraints_count;
@@ -321,11 +333,10 @@ static blx_place_plan *plan_create(
 	}
 	plan->model = model;
 	plan->request = *request;
-	plan->chosen = -1;
+	plan->nearest = -1;
 	plan->asked = blx__calloc(count + 1, sizeof *plan->asked);
 	plan->constraints = blx__calloc(count + 1, sizeof *plan->constraints);
-	plan->verdicts = blx__calloc(verdicts + 1, sizeof *plan->verdicts);
-	if (plan->asked == NULL || plan->constraints == NULL || plan->verdicts == NULL) {
+	if (plan->asked == NULL || plan->constraints == NULL) {
 		blx_place_plan_free(plan);
 		return NULL;
 	}
@@ -355,23 +366,39 @@ static bool prepare(blx_place_plan *plan)
 	return true;
 }
 
+static size_t reasons_count(uint64_t reasons)
+{
+	return (size_t)__builtin_popcountll(reasons);
+}
+
+/* Among equal nodes, the first one wins. */
 static void decide(blx_place_plan *plan)
 {
 	const blx_place_model *model = plan->model;
+	size_t fewest = SIZE_MAX;
+	int64_t best = 0;
 	size_t i;
 
 	for (i = 0; i < model->nodes_count; i++) {
-		struct blx__plan_verdict *verdict = &plan->verdicts[i];
+		const struct blx__plan_node *node =
+			plan->chosen == 0 ? visit(model, i) : &model->nodes[i];
+		int64_t score = score_of(plan, node);
+		size_t count;
 
-		look(plan, visit(model, i), verdict);
-		if (verdict->reasons == 0 &&
-			(plan->chosen < 0 || verdict->score > plan->verdicts[plan->chosen].score)) {
-			plan->chosen = (int64_t)i;
+		if (plan->chosen != 0 && score <= best) {
+			continue;
+		}
+		count = reasons_count(blx__plan_reasons(plan, node));
+		if (count == 0) {
+			plan->chosen = node->name;
+			best = score;
+		}
+		if (count < fewest) {
+			plan->nearest = count > 0 ? (int64_t)i : -1;
+			fewest = count;
 		}
 	}
-	if (plan->chosen >= 0) {
-		POST(plan->verdicts[plan->chosen].reasons == 0);
-	}
+	POST(plan->chosen == 0 || plan->nearest < 0);
 }
 
 struct blx__place_request blx__place_request_of(
@@ -395,15 +422,14 @@ int blx__place(const blx_place_model *model, const struct blx__place_request *re
 	if (rv != 0) {
 		return rv;
 	}
-	plan = plan_create(model, request, model->nodes_count);
+	plan = plan_create(model, request);
 	if (plan == NULL || !prepare(plan)) {
 		blx_place_plan_free(plan);
 		return blx__error_set(error, BLX_ENOMEM, "place: out of memory");
 	}
 	decide(plan);
-	INVARIANT(plan->chosen < (int64_t)model->nodes_count);
 	*ret_plan = plan;
-	return plan->chosen >= 0 ? 0
+	return plan->chosen != 0 ? 0
 				 : blx__error_set(error, BLX_ENOPLACE,
 					   BLX__TEXT_NO_SUITABLE_NODES ": %zu nodes were checked",
 					   model->nodes_count);
@@ -413,17 +439,17 @@ uint64_t blx__place_reasons(
 	const blx_place_model *model, const struct blx__place_request *request, const char *name)
 {
 	const struct blx__plan_node *node = blx__model_node(model, name);
-	struct blx__plan_verdict verdict = {.reasons = UINT64_MAX};
+	uint64_t reasons = UINT64_MAX;
 	blx_place_plan *plan = NULL;
 
 	if (node != NULL && check_request(request, NULL) == 0) {
-		plan = plan_create(model, request, 0);
+		plan = plan_create(model, request);
 	}
 	if (plan != NULL && prepare(plan)) {
-		look(plan, node, &verdict);
+		reasons = blx__plan_reasons(plan, node);
 	}
 	blx_place_plan_free(plan);
-	return verdict.reasons;
+	return reasons;
 }
 
 /* ---- the plan ------------------------------------------------------------------- */
@@ -438,22 +464,14 @@ void blx_place_plan_free(blx_place_plan *plan)
 		}
 		blx__free(plan->asked);
 		blx__free(plan->constraints);
-		blx__free(plan->verdicts);
 		blx__free(plan);
 	}
 }
 
-static const char *name_at(const blx_place_plan *plan, size_t i)
-{
-	return blx__word_text(&plan->model->words, plan->model->nodes[i].name);
-}
-
 const char *blx_place_plan_node(const blx_place_plan *plan)
 {
-	if (plan == NULL) {
-		return NULL;
-	}
-	return plan->chosen >= 0 ? name_at(plan, (size_t)plan->chosen) : NULL;
+	return plan != NULL && plan->chosen != 0 ? blx__word_text(&plan->model->words, plan->chosen)
+						 : NULL;
 }
 
 size_t blx_place_plan_count(const blx_place_plan *plan)
@@ -461,46 +479,28 @@ size_t blx_place_plan_count(const blx_place_plan *plan)
 	return plan != NULL ? plan->model->nodes_count : 0;
 }
 
-static size_t reasons_count(uint64_t reasons)
-{
-	return (size_t)__builtin_popcountll(reasons);
-}
-
 int blx_place_plan_at(const blx_place_plan *plan, size_t i, blx_place_verdict *ret_verdict)
 {
-	const struct blx__plan_verdict *from;
+	const struct blx__plan_node *node;
 	blx_place_verdict verdict;
+	uint64_t reasons;
 
 	if (plan == NULL || ret_verdict == NULL || i >= plan->model->nodes_count ||
 		BLX__OUT_CHECK(ret_verdict, BLX_PLACE_VERDICT_INIT, NULL) != 0) {
 		return BLX_EINVAL;
 	}
-	from = &plan->verdicts[i];
-	if ((int64_t)i == plan->chosen) {
-		INVARIANT(from->reasons == 0);
-	}
+	node = &plan->model->nodes[i];
+	reasons = blx__plan_reasons(plan, node);
 	verdict = (blx_place_verdict){.size = sizeof verdict,
-		.node = name_at(plan, i),
-		.fits = from->reasons == 0,
-		.score = from->score,
-		.reasons = reasons_count(from->reasons)};
+		.node = blx__word_text(&plan->model->words, node->name),
+		.fits = reasons == 0,
+		.score = score_of(plan, node),
+		.reasons = reasons_count(reasons)};
 	BLX__OUT(ret_verdict, &verdict);
 	return 0;
 }
 
 int64_t blx_place_plan_nearest(const blx_place_plan *plan)
 {
-	if (plan == NULL) {
-		return -1;
-	}
-	int64_t nearest = -1;
-	size_t i;
-
-	for (i = 0; plan->chosen < 0 && i < plan->model->nodes_count; i++) {
-		if (nearest < 0 || reasons_count(plan->verdicts[i].reasons) <
-					   reasons_count(plan->verdicts[nearest].reasons)) {
-			nearest = (int64_t)i;
-		}
-	}
-	return nearest;
+	return plan != NULL ? plan->nearest : -1;
 }

@@ -26,13 +26,9 @@ struct blx__plan_asked {
 	size_t values_count;
 	blx__word values[BLX__VALUES_MAX];
 	int64_t limit;
-	int64_t *counts;  /* owned; SPREAD: uses of the group for each value of the label */
+	uint32_t *counts; /* owned; SPREAD: uses of the group for each value of the label */
+	size_t counts_count;
 	int64_t emptiest; /* the smallest of counts */
-};
-
-struct blx__plan_verdict {
-	uint64_t reasons;
-	int64_t score;
 };
 
 /* A request for a place, as blx_place_request. */
@@ -53,8 +49,8 @@ struct blx_place_plan {
 	blx__word group;
 	struct blx__plan_asked *asked;       /* owned */
 	struct blx__constraint *constraints; /* owned */
-	struct blx__plan_verdict *verdicts;  /* owned; one for each node */
-	int64_t chosen;                      /* -1: none */
+	blx__word chosen;                    /* the name of a node; 0: none */
+	int64_t nearest;                     /* as blx_place_plan_nearest() */
 };
 
 /* Chooses a node, as blx_place(). */
@@ -70,6 +66,8 @@ uint64_t blx__place_reasons(
 struct blx__place_request blx__place_request_of(
 	const char *name, const struct blx__service *service);
 
+/* Returns the reasons against a node of the plan's model, as it is now. */
+uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns the value of the label, or 0 if the node does not have it. */
 blx__word blx__plan_label_of(const struct blx__plan_node *node, blx__word key);
 /* True if a constraint of the request tolerates the taint. */

@@ -149,13 +149,15 @@ static void reason_text(
 int blx_place_plan_reason(
 	const blx_place_plan *plan, size_t i, size_t k, char ret_text[BLX_PLACE_REASON_SIZE])
 {
+	uint64_t reasons;
 	unsigned number;
 
 	if (plan == NULL || i >= plan->model->nodes_count) {
 		return BLX_EINVAL;
 	}
+	reasons = blx__plan_reasons(plan, &plan->model->nodes[i]);
 	for (number = 0; number < BLX__REASON_CONSTRAINT + BLX__CONSTRAINTS_MAX; number++) {
-		if ((plan->verdicts[i].reasons >> number & 1) != 0 && k-- == 0) {
+		if ((reasons >> number & 1) != 0 && k-- == 0) {
 			reason_text(plan, i, number, ret_text);
 			return 0;
 		}

@@ -196,6 +196,14 @@ static void same_node(const struct blx__plan_node *a, const struct blx__plan_nod
 	same_uses(a, b);
 }
 
+static int64_t score_at(const blx_place_plan *plan, size_t i)
+{
+	blx_place_verdict verdict = BLX_PLACE_VERDICT_INIT;
+
+	SAME(blx_place_plan_at(plan, i, &verdict), 0);
+	return verdict.score;
+}
+
 void churn_compare(const blx_place_model *kept, const blx_place_model *fresh)
 {
 	struct blx__constraint constraint = {.kind = 1 + (int)churn_below(BLX__CONSTRAINT_TOLERATE),
@@ -219,8 +227,8 @@ void churn_compare(const blx_place_model *kept, const blx_place_model *fresh)
 	SAME(blx__place(kept, &request, &a, NULL), blx__place(fresh, &request, &b, NULL));
 	for (i = 0; i < fresh->nodes_count; i++) {
 		same_node(&kept->nodes[i], &fresh->nodes[i]);
-		SAME(a->verdicts[i].reasons, b->verdicts[i].reasons);
-		SAME(a->verdicts[i].score, b->verdicts[i].score);
+		SAME(blx__plan_reasons(a, &kept->nodes[i]), blx__plan_reasons(b, &fresh->nodes[i]));
+		SAME(score_at(a, i), score_at(b, i));
 	}
 	blx_place_plan_free(a);
 	blx_place_plan_free(b);

@@ -84,6 +84,25 @@ static void want(int kind, const char *key, const char *values, int64_t limit)
 	}
 }
 
+/* The choice skips nodes, but must be what a comparison of all verdicts gives. */
+static void check_choice(const blx_place_plan *plan)
+{
+	blx_place_verdict verdict = BLX_PLACE_VERDICT_INIT;
+	blx_place_verdict best = {.reasons = SIZE_MAX};
+	int64_t at = -1;
+	size_t i;
+
+	for (i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
+		if (verdict.reasons < best.reasons ||
+			(verdict.fits && verdict.score > best.score)) {
+			best = verdict;
+			at = (int64_t)i;
+		}
+	}
+	cr_assert_eq(blx_place_plan_node(plan), best.fits ? best.node : NULL);
+	cr_assert_eq(blx_place_plan_nearest(plan), best.fits ? -1 : at);
+}
+
 /* The node chosen, or why each will not do: "a: reason; reason. b: reason." */
 static const char *place(void)
 {
@@ -97,6 +116,7 @@ static const char *place(void)
 
 	request.constraints_count = constraints_count;
 	rv = blx__place(model, &request, &plan, &error);
+	check_choice(plan);
 	constraints_count = 0;
 	text[0] = '\0';
 	if (rv == 0) {
@@ -282,6 +302,27 @@ Test(place, what_is_wrong_is_refused, .init = begin, .fini = end)
 	cr_assert_eq(blx_place_model_remove_node(model, "x"), BLX_ENOENT);
 	cr_assert_eq(blx_place_model_remove_node(model, "a"), 0);
 	cr_assert_str_eq(place(), "");
+}
+
+Test(place, a_plan_can_be_read_after_its_model_has_changed, .init = begin, .fini = end)
+{
+	blx_place_verdict verdict = BLX_PLACE_VERDICT_INIT;
+	blx_place_plan *plan;
+
+	node("b", 4000, 4096, "zone:x");
+	want(BLX__CONSTRAINT_SPREAD, "zone", "", 1);
+	request.constraints_count = constraints_count;
+	request.cpu = 3000;
+	cr_assert_eq(blx__place(model, &request, &plan, NULL), 0);
+	use("b", "web", NULL, 3000, 0);
+	node("a", 4000, 4096, "zone:y");
+
+	cr_assert_str_eq(blx_place_plan_node(plan), "b");
+	cr_assert_eq(blx_place_plan_at(plan, 0, &verdict), 0);
+	cr_assert(verdict.fits);
+	cr_assert_eq(blx_place_plan_at(plan, 1, &verdict), 0);
+	cr_assert_not(verdict.fits);
+	blx_place_plan_free(plan);
 }
 
 /* ---- the order in which a model is made does not matter ------------------------------------- */
