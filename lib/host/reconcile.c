@@ -17,6 +17,8 @@
 #define LOOK_NS BLX__NS_PER_S
 /* Interval after a change; more changes may follow. */
 #define SOON_NS UINT64_C(20000000)
+/* A run that comes soon checks the health of at least this many nodes. */
+#define NODES_MIN 1024
 
 static bool has_member(const char *name, void *data)
 {
@@ -122,17 +124,28 @@ static void change_node(
 	blx__free(info->extra);
 }
 
-static void look_at_nodes(struct blx__reconcile *reconcile)
+/* Runs that follow each other closely share the nodes, so that each is checked once in LOOK_NS.
+ * 10,000 nodes take most of a millisecond. */
+static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
-	size_t i;
+	size_t count = scene->nodes_count;
 
 	PRE(reconcile->term != 0);
 
-	for (i = 0; i < scene->nodes_count && reconcile->under_way < BLX__RECONCILE_MAX; i++) {
+	if (passed_ns < LOOK_NS) {
+		count = NODES_MIN + (size_t)(count * passed_ns / LOOK_NS);
+	}
+	if (count >= scene->nodes_count) {
+		count = scene->nodes_count;
+		reconcile->next_node = 0;
+	}
+	for (; count > 0 && reconcile->under_way < BLX__RECONCILE_MAX; count--) {
+		size_t i = reconcile->next_node < scene->nodes_count ? reconcile->next_node : 0;
 		const struct blx__scene_node *node = &scene->nodes[i];
 		struct blx__node_heard heard = heard_of(reconcile, node);
 
+		reconcile->next_node = i + 1;
 		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
 			change_node(reconcile, node->name, &heard);
 		}
@@ -189,7 +202,8 @@ static bool prepare(struct blx__reconcile *reconcile)
 	return reconcile->is_prepared;
 }
 
-static void look(struct blx__reconcile *reconcile, const struct blx__image *image)
+static void look(
+	struct blx__reconcile *reconcile, const struct blx__image *image, uint64_t passed_ns)
 {
 	struct blx__scene *scene = &reconcile->scene;
 
@@ -204,7 +218,7 @@ static void look(struct blx__reconcile *reconcile, const struct blx__image *imag
 	}
 	look_at_services(reconcile);
 	if (!scene->share.is_remote) {
-		look_at_nodes(reconcile);
+		look_at_nodes(reconcile, passed_ns);
 	}
 }
 
@@ -212,6 +226,7 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 {
 	uint64_t now = reconcile->ops->mono_ns(reconcile->data);
 	struct blx__image *image;
+	uint64_t passed_ns;
 
 	if (term != reconcile->term) {
 		reconcile->term = term;
@@ -219,17 +234,17 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 		reconcile->is_prepared = false;
 		reconcile->looked_ns = now;
 	}
+	passed_ns = now - reconcile->looked_ns;
 	/* Do not decide again while transactions are under way. */
 	if (term == 0 || reconcile->under_way > 0 ||
-		now - reconcile->looked_ns < (reconcile->stirred ? SOON_NS : LOOK_NS) ||
-		!prepare(reconcile)) {
+		passed_ns < (reconcile->stirred ? SOON_NS : LOOK_NS) || !prepare(reconcile)) {
 		return;
 	}
 	reconcile->looked_ns = now;
 	reconcile->stirred = false;
 	image = reconcile->ops->pin(reconcile->data);
 	if (image != NULL) {
-		look(reconcile, image);
+		look(reconcile, image, passed_ns);
 	}
 	blx__image_unref(image);
 }

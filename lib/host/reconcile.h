@@ -53,6 +53,7 @@ struct blx__reconcile {
 	bool is_prepared;   /* the scene has read most records, in this term */
 	bool stirred;       /* a relevant change was applied since the last run */
 	unsigned under_way; /* number of transactions */
+	size_t next_node;   /* index of the node whose health is checked next */
 	struct blx__scene scene;
 	uint64_t changed; /* counter: transactions applied */
 };

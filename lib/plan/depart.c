@@ -209,7 +209,7 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 	size_t i;
 
 	settle(scene, moves);
-	for (i = 0; i < scene->nodes_count && !blx__moves_full(moves); i++) {
+	for (i = 0; scene->has_leavers && i < scene->nodes_count && !blx__moves_full(moves); i++) {
 		if (scene->nodes[i].gone && !scene->share.is_remote) {
 			look_at(scene, &scene->nodes[i], moves);
 		}

@@ -148,7 +148,7 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 	const struct blx__scene_service *service = NULL;
 	size_t i;
 
-	for (i = 0; i < scene->nodes_count; i++) {
+	for (i = 0; scene->has_leavers && i < scene->nodes_count; i++) {
 		const struct blx__scene_node *node = &scene->nodes[i];
 		size_t count;
 

@@ -254,6 +254,7 @@ void blx__hand_occupy(struct blx__hand *hand, const char *name)
 	}
 	PRE(!seen->taken); /* the model does not show what this look has placed there */
 	seen->taken = true;
+	hand->scene->has_taken = true;
 	blx__hand_note(hand, blx__reserve_claim(node, name, &hand->txn));
 }
 

@@ -77,6 +77,11 @@ static bool name_of(const struct blx__item *item, size_t dir_len, char ret_name[
 	return true;
 }
 
+static bool is_counted(const struct blx__roll_kind *kind, const void *entry)
+{
+	return kind->is_counted != NULL && kind->is_counted(entry);
+}
+
 static int take_item(const struct blx__item *item, bool is_removed, void *data)
 {
 	struct update *update = data;
@@ -89,12 +94,14 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 		return 0;
 	}
 	entry = blx__roll_find(update->roll->list, update->sorted, kind->size, head.name);
+	update->roll->counted -= entry != NULL && is_counted(kind, entry);
 	entry = entry != NULL ? entry : append(update);
 	if (entry == NULL) {
 		return BLX_ENOMEM;
 	}
 	memset(entry, 0, kind->size);
 	rv = is_removed ? BLX_ENOENT : kind->take(item, entry);
+	update->roll->counted += rv == 0 && is_counted(kind, entry);
 	head.revision = rv == 0 ? item->mod_revision : 0;
 	memcpy(entry, &head, sizeof head);
 	update->has_gaps = update->has_gaps || rv != 0;

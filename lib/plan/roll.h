@@ -20,6 +20,8 @@ struct blx__roll_kind {
 	/* Fills the rest of a zeroed entry. BLX_ENOMEM fails the update. After another error the
 	 * item gets no entry. */
 	int (*take)(const struct blx__item *item, void *entry);
+	/* Selects the entries that the roll counts. May be NULL. */
+	bool (*is_counted)(const void *entry);
 };
 
 /* A zeroed roll is empty. */
@@ -27,6 +29,7 @@ struct blx__roll {
 	void *list; /* owned */
 	size_t count;
 	size_t room;
+	size_t counted;
 	struct blx__mark mark;
 };
 

@@ -112,6 +112,13 @@ static int take_placement(const struct blx__item *item, void *entry)
 	return rv == BLX_ENOMEM ? rv : 0;
 }
 
+static bool is_unusual(const void *entry)
+{
+	const struct blx__scene_node *node = entry;
+
+	return node->lease_epoch != 0 || node->draining || node->gone;
+}
+
 static int take_node(const struct blx__item *item, void *entry)
 {
 	struct blx__scene_node *node = entry;
@@ -218,7 +225,7 @@ enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS, USES, CLAIMS };
 static const struct blx__roll_kind kinds[BLX__SCENE_ROLLS] = {
 	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service},
 	[PLACEMENTS] = {":placement", sizeof(struct blx__scene_placement), take_placement},
-	[NODES] = {":nodes", sizeof(struct blx__scene_node), take_node},
+	[NODES] = {":nodes", sizeof(struct blx__scene_node), take_node, is_unusual},
 	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
 	[MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
 	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
@@ -252,9 +259,17 @@ static void forget(struct blx__scene *scene)
 		service->moved = service->is_foreign;
 	}
 	scene->has_fences = false;
+	scene->has_leavers = false;
+	if (!scene->has_taken && scene->rolls[NODES].counted == 0) {
+		return; /* a pass over 10,000 nodes takes half a millisecond */
+	}
+	scene->has_taken = false;
 	for (i = 0; i < scene->nodes_count; i++) {
-		scene->nodes[i].taken = false;
-		scene->has_fences = scene->has_fences || scene->nodes[i].lease_epoch != 0;
+		struct blx__scene_node *node = &scene->nodes[i];
+
+		node->taken = false;
+		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
+		scene->has_leavers = scene->has_leavers || node->draining || node->gone;
 	}
 }
 

@@ -64,13 +64,13 @@ struct blx__scene_node {
 	bool draining;
 	bool evicted;
 	bool gone;
-	bool claimed;     /* its member has written the record */
+	bool claimed; /* its member has written the record */
+	bool taken;   /* a move of this look already places something there */
+	int64_t lease_epoch;
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
-	int64_t lease_epoch;
 	int64_t fenced_stop;
 	struct blx__health_facts facts;
-	bool taken; /* a move of this look already places something there */
 };
 
 struct blx__scene_migration {
@@ -180,8 +180,10 @@ struct blx__scene {
 	size_t migrated_gone; /* how many of these the moves of this look delete */
 	size_t migrated_new;  /* how many the moves of this look add */
 	int64_t margin_ns;
-	bool has_fences; /* some node has a lease_epoch */
-	bool recovered;  /* a host of the cluster before the recovery may still run any service */
+	bool has_fences;  /* some node has a lease_epoch */
+	bool has_taken;   /* some node is taken */
+	bool has_leavers; /* some node is draining or gone */
+	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
 	size_t next_checked; /* index of the next service whose constraints are checked */

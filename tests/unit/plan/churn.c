@@ -54,10 +54,11 @@ static unsigned common_or_new(void)
 static void node_value(char *to, size_t size)
 {
 	(void)snprintf(to, size,
-		"{\"cpu\":%u,\"memory\":4000,\"lease\":%s,\"zone\":\"t%u\","
+		"{\"draining\":%s,\"cpu\":%u,\"memory\":4000,\"lease\":%s,\"zone\":\"t%u\","
 		"\"labels\":{\"k%u\":\"t%u\"},\"%s\":[\"t%u\"]}",
-		churn_below(4000), PICK("0", "1000", "1000"), common_or_new(), common_or_new(),
-		common_or_new(), PICK("capabilities", "capabilities", "taints"), common_or_new());
+		PICK("false", "false", "false", "true"), churn_below(4000),
+		PICK("0", "1000", "1000"), common_or_new(), common_or_new(), common_or_new(),
+		PICK("capabilities", "capabilities", "taints"), common_or_new());
 }
 
 /* fields ends with the name of the field for the node. */

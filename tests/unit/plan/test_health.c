@@ -430,3 +430,26 @@ Test(reconcile, what_was_lost_is_decided_again, .init = begin, .fini = end)
 	pass(1100 * MS, 1);
 	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_DEGRADED);
 }
+
+Test(reconcile, frequent_runs_share_many_nodes_and_miss_none, .init = begin, .fini = end)
+{
+	char key[16] = ":nodes";
+	unsigned i;
+
+	/* These come before "n", and are Failed already. */
+	for (i = 0; i < 3000; i++) {
+		put(key, 7 + (size_t)snprintf(key + 7, sizeof key - 7, "a%04u", i),
+			"{\"status\":\"Failed\",\"health\":\"Failed\"}");
+	}
+	blx__reconcile_tick(&world.reconcile, 1);
+	world.mono_ns += 30 * S;
+	world.heard_ns = world.mono_ns - 3500 * MS;
+	pass(100 * MS, 1);
+	for (i = 0; i < 24; i++) {
+		blx__reconcile_stir(&world.reconcile);
+		pass(100 * MS, 1);
+		cr_assert(i >= 13 || world.submits == 0);
+	}
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_DEGRADED);
+	cr_assert_eq(world.submits, 1);
+}

@@ -96,6 +96,7 @@ static void compare(void)
 	cr_assert(look(&fresh));
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		cr_assert_eq(kept.rolls[i].count, fresh.rolls[i].count);
+		cr_assert_eq(kept.rolls[i].counted, fresh.rolls[i].counted);
 	}
 	churn_compare(kept.model, fresh.model);
 	cr_assert_eq(decide(&kept), decide(&fresh));
