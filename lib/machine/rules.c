@@ -112,7 +112,7 @@ int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
 	struct trial trial = {.txn = txn, .check = check_client, .error = error};
 	int rv;
 
-	if (txn->is_plain || !blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)) {
+	if (!blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)) {
 		return 0;
 	}
 	if (txn->units != NULL) {
@@ -217,9 +217,7 @@ int blx__rules_admit_shards(const struct blx__rules_txn *txn, blx_error *error)
 {
 	struct trial trial = {.txn = txn, .check = check_shards, .error = error};
 
-	return !txn->is_plain && blx__txn_has_op(txn->data, txn->len, is_of_shard_rule)
-		       ? try_it(&trial)
-		       : 0;
+	return blx__txn_has_op(txn->data, txn->len, is_of_shard_rule) ? try_it(&trial) : 0;
 }
 
 /* ---- agents ------------------------------------------------------------------------ */

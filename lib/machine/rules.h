@@ -27,7 +27,6 @@ struct blx__rules_txn {
 	const struct blx__subject *subject;
 	const struct blx__pass *pass;   /* what the subject may do; NULL: as its own fields say */
 	struct blx__unit_filter *units; /* saves time; may be NULL */
-	bool is_plain;                  /* no operation is on the system's keys, or on the root */
 	bool is_sharded;                /* the tree may lack nodes, and services of other names */
 };
 

@@ -219,11 +219,13 @@ static const struct performer {
 	void (*lead)(struct blx__node *node, struct blx__request *request);
 	/* The body begins with a struct blx__fresh, which the replica meets before the answer. */
 	bool is_fresh;
+	/* The answer cannot hold the loop, and timing it would add a tenth to its cost. */
+	bool is_brief;
 	/* Answers from this replica. NULL: lead answers. */
 	void (*answer)(struct blx__node *node, struct blx__request *request);
 } performers[] = {
 	[BLX__OP_WRITE] = {.lead = lead_write},
-	[BLX__OP_GET] = {.is_fresh = true, .answer = answer_get},
+	[BLX__OP_GET] = {.is_fresh = true, .is_brief = true, .answer = answer_get},
 	[BLX__OP_LIST] = {.is_fresh = true, .answer = answer_list},
 	[BLX__OP_BARRIER] = {.is_fresh = true, .answer = answer_barrier},
 	[BLX__OP_READ_INDEX] = {.lead = lead_read, .answer = answer_read_index},
@@ -323,7 +325,7 @@ void blx__node_answer(struct blx__request *request, void *data)
 {
 	struct blx__node *node = data;
 	const struct performer *performer = &performers[request->op];
-	bool is_timed = request->op != BLX__OP_GET; /* timing would add a tenth to a get */
+	bool is_timed = !performer->is_brief;
 	const char *before =
 		is_timed ? blx__env_does(node->env, blx__op_row(request->op)->name) : NULL;
 

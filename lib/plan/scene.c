@@ -76,7 +76,7 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	struct blx__service_use use;
 
 	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
-	(void)blx__use_of(name, from, &use);
+	blx__use_of(name, from, &use);
 	to->use_digest = blx__use_digest(&use);
 	blx__unit_of(name, from, use.unit);
 	to->unit_hash = blx__use_unit_hash(use.unit);

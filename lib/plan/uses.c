@@ -51,7 +51,7 @@ void blx__hand_use(struct blx__hand *hand)
 	uint64_t digest;
 
 	if (is_sharded && hand->service != NULL) {
-		(void)blx__use_of(hand->name, hand->service, &use);
+		blx__use_of(hand->name, hand->service, &use);
 	}
 	digest = blx__use_digest(&use);
 	/* The scene may have an old use. It has the service as the step depends on it. */

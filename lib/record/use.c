@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-bool blx__use_of(
+void blx__use_of(
 	const char *name, const struct blx__service *service, struct blx__service_use *ret_use)
 {
 	bool is_owned = service->owner[0] != '\0';
@@ -17,7 +17,7 @@ bool blx__use_of(
 
 	memset(ret_use, 0, sizeof *ret_use);
 	if (service->epoch == 0 || service->seen_node[0] == '\0') {
-		return false; /* the cluster has not placed it */
+		return; /* the cluster has not placed it */
 	}
 	if (service->node[0] != '\0' && (is_owned || service->state != BLX_SERVICE_STOPPED)) {
 		memcpy(ret_use->node, service->node, sizeof ret_use->node);
@@ -32,7 +32,6 @@ bool blx__use_of(
 		blx__unit_of(name, service, ret_use->unit);
 		memcpy(ret_use->manager, service->manager, sizeof ret_use->manager);
 	}
-	return ret_use->node[0] != '\0' || ret_use->unit[0] != '\0';
 }
 
 uint64_t blx__use_digest(const struct blx__service_use *use)

@@ -16,9 +16,8 @@
 
 extern const struct blx__record blx__use_record;
 
-/* Derives the use from the service's record. Returns false if it has none; ret_use is then zeroed.
- */
-bool blx__use_of(
+/* Derives the use from the service's record. ret_use is zeroed if it has none. */
+void blx__use_of(
 	const char *name, const struct blx__service *service, struct blx__service_use *ret_use);
 
 /* Returns a number that is equal for equal uses. 0: the use is zeroed. */

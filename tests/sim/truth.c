@@ -148,7 +148,7 @@ static bool is_use_right(const struct blx__tree *records, bool is_sharded, const
 		blx__tree_get(records, keys[0].bytes, keys[0].len));
 	stored = decode(&blx__use_record, blx__tree_get(records, keys[1].bytes, keys[1].len));
 	if (is_sharded) {
-		(void)blx__use_of(name, service, &use);
+		blx__use_of(name, service, &use);
 	}
 	is_right = blx__use_digest(&use) == blx__use_digest(stored);
 	free(service);
