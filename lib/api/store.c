@@ -178,12 +178,17 @@ static int got_value(
 	return 0;
 }
 
-static int get_asked(blx_client *client, const char *path, const struct blx__ask *ask,
-	blx_value **ret_value, blx_read_info *ret_info, blx_error *error)
+static int get_asked(blx_client *client, const char *path, struct blx__buf *body,
+	uint32_t timeout_ms, blx_value **ret_value, blx_read_info *ret_info, blx_error *error)
 {
+	struct blx__ask ask = {.op = BLX__OP_GET,
+		.timeout_ms = timeout_ms,
+		.encoded = body,
+		.what = "get",
+		.object = path};
 	blx_read_info info = BLX_READ_INFO_INIT;
 	struct blx__answer answer;
-	int rv = blx__client_call(client, ask, &answer, error);
+	int rv = blx__client_call(client, &ask, &answer, error);
 
 	if (rv == 0 || rv == BLX_ENOENT || rv == BLX_ENOVALUE) {
 		rv = got_value(rv, answer.body, answer.body_len, ret_value, &info);
@@ -205,7 +210,6 @@ static int get(blx_client *client, const char *path, const blx_read_opts *user_o
 	struct blx__fresh fresh;
 	struct key key;
 	struct blx__buf body;
-	struct blx__ask ask = {.op = BLX__OP_GET, .encoded = &body, .what = "get", .object = path};
 	int rv;
 
 	if (client == NULL || ret_value == NULL) {
@@ -242,8 +246,7 @@ static int get(blx_client *client, const char *path, const blx_read_opts *user_o
 	}
 	blx__buf_init(&body);
 	get_body(&body, &key, &fresh);
-	ask.timeout_ms = opts.timeout_ms;
-	return get_asked(client, path, &ask, ret_value, ret_info, error);
+	return get_asked(client, path, &body, opts.timeout_ms, ret_value, ret_info, error);
 }
 
 int blx_get(blx_client *client, const char *path, const blx_read_opts *opts, blx_value **ret_value,
