@@ -581,18 +581,20 @@ static bool do_snapshots(struct sim_stage *stage, char **words)
 	       answer(stage, "%" PRIu64, member->node->group->counters.snapshots_taken);
 }
 
-/* log MEMBER: how many times its limit does its log take? segments MEMBER: with unused ones */
+/* log MEMBER: how many times does its log exceed its limit? segments MEMBER: with unused ones */
 static bool do_log(struct sim_stage *stage, char **words)
 {
 	struct sim_member *member = member_of(stage, words[1]);
 	struct blx__wal_stats stats;
+	uint64_t bytes;
 
 	if (!is_there(stage, member)) {
 		return false;
 	}
 	blx__wal_stats_get(member->node->group->wal, &stats);
-	return answer(stage, "%" PRIu64 " times its limit",
-		(words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes) / stats.limit);
+	bytes = words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes;
+	return answer(
+		stage, "%" PRIu64 " times its limit", bytes > 0 ? (bytes - 1) / stats.limit : 0);
 }
 
 /* memory MEMBER: are commands of its log only on disk, and are the others few? */
