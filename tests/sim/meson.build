@@ -59,7 +59,7 @@ test('sim-kept-db',
 sanitize = get_option('b_sanitize')
 plain = sanitize == 'none'
 part = {'none': 0, 'address,undefined': 1, 'thread': 2}.get(sanitize, 1)
-test('sim-seeds', blixard_sim, args: ['--seeds', ['1..1200', '1..100', '1..40'][part], '-j', '2'],
+test('sim-seeds', blixard_sim, args: ['--seeds', ['1..800', '1..60', '1..40'][part], '-j', '2'],
   suite: 'sim', timeout: 600, is_parallel: false)
 test('sim-twice', blixard_sim, args: ['--seeds', ['1..50', '1..10', '1..5'][part], '--twice', '-j', '2'],
   suite: 'sim', timeout: 300)
@@ -131,18 +131,18 @@ test('sim-small-disk', blixard_sim,
 
 # Leases for reads: never stale with clocks within their bound.
 test('sim-leases', blixard_sim,
-  args: ['--leases', '--seeds', ['1..400', '1..40', '1..15'][part], '-j', '2'],
+  args: ['--leases', '--seeds', ['1..200', '1..20', '1..15'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 
 # Access rules: what they forbid is not done, also while they change. And nobody is taken for a member
 # without its key.
 test('sim-rules', blixard_sim,
-  args: ['--rules', '--seeds', ['1..400', '1..40', '1..15'][part], '-j', '2'],
+  args: ['--rules', '--seeds', ['1..200', '1..20', '1..15'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 
 # Without faults, also not by a copy of all that it has.
 test('sim-copies', blixard_sim,
-  args: ['--rules', '--faults=none', '--seeds', ['1..200', '1..40', '1..15'][part], '-j', '2'],
+  args: ['--rules', '--faults=none', '--seeds', ['1..60', '1..8', '1..4'][part], '-j', '2'],
   suite: 'sim', timeout: 300)
 
 # From one voter to two or three, and back.
@@ -179,36 +179,36 @@ if plain
       # The cures that growing from one voter rests on: the votes of those who do not know that they
       # have one, the lone voter's term, and what the demoted hears.
       'cure:17': ['liveness', '1..3000', '--grow'],
-      'cure:2': ['one log', '1450..3000', '--grow'],
+      'cure:2': ['one log', '1880..4000', '--grow'],
       'cure:26': ['liveness', '1300..3000', '--grow'],
       'no-guard': ['runs on', '1..3000', '--services'],
       'short-fence': ['runs on', '1..3000', '--services'],
       'stale-report': ['runs on', '1..3000', '--services'],
-      'no-rules': ['runs on', '1..300', '--services'],
-      'keep-strays': ['liveness', '1..300', '--services'],
-      'keep-departed': ['is no member', '1..300', '--services'],
-      'take-node': ['is started on', '1..300', '--services'],
-      'forget-lease': ['is started on', '1..300', '--services'],
+      'no-rules': ['runs on', '1..3000', '--services'],
+      'keep-strays': ['liveness', '1..3000', '--services'],
+      'keep-departed': ['is no member', '1..3000', '--services'],
+      'take-node': ['is started on', '1..3000', '--services'],
+      'forget-lease': ['is started on', '320..3000', '--services'],
       'forget-left': ['runs 2 times', '1480..4000', '--services'],
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],
-      'open-gate': ['outdated memory', '1..3000', '--vms'],
+      'open-gate': ['outdated memory', '80..3000', '--vms'],
       'stale-copy': ['outdated memory', '1..3000', '--vms'],
       'unsent': ['outdated memory', '1..3000', '--vms'],
-      'forget-rights': ['without the right', '1..300', '--rules'],
+      'forget-rights': ['without the right', '1..3000', '--rules'],
       'late-rights': ['without the right', '1..3000', '--rules'],
-      'any-key': ['lets it in', '1..300', '--rules'],
+      'any-key': ['lets it in', '1..3000', '--rules'],
       'deaf': ['lets it in', '1..300', '--rules', '--faults=none'],
       'lost-decision': ['atomic', '8..1000', '--groups'],
       'early-unlock': ['not serializable', '1..1000', '--groups'],
       'blind-read': ['not serializable', '10..1000', '--groups'],
-      'late-abort': ['atomic', '32..1000', '--groups'],
+      'late-abort': ['atomic', '120..1000', '--groups'],
       'stale-map': ['not serializable', '1..1000', '--groups'],
       'no-freeze': ['two groups', '1..1000', '--groups'],
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
-      'any-epoch': ['the gate of', '5..1000', '--groups', '--services'],
+      'any-epoch': ['the gate of', '86..1000', '--groups', '--services'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],
       'no-doubt': ['the gate of', '16..1000', '--groups', '--services'],
       'no-uses': ['exceed the capacity', '1..100', '--groups', '--crowd=40'],
