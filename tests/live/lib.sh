@@ -30,12 +30,12 @@ fail() {
 	exit 1
 }
 
-# A port is free until its member starts, so those that were given out are remembered.
+# A port is free until its member starts, so those that any test was given are remembered.
 port() {
 	local number
 	touch "$dir/.ports"
 	until number=$("$(dirname "${BASH_SOURCE[0]}")/../support/port.py") || return
-		! grep -qx "$number" "$dir/.ports"; do :; done
+		! grep -qsx "$number" "$dir/.ports" {/tmp,/var/tmp}/blixard-live.*/.ports; do :; done
 	echo "$number" | tee -a "$dir/.ports"
 }
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Members as processes, with data on a disk and real time: one after the other.
+# Members as processes, with data on a disk and real time. Tests that load the machine or measure it
+# run alone. The others mostly wait, and run beside each other.
 live_env = environment({'BLIXARD': blixard_exe.full_path()})
 if dep_http.found()
   live_env.set('BLX_HAS_HTTP', '1')
@@ -47,11 +48,11 @@ live_env.set('BLIXARD_HELPER', helper_exe.full_path())
 foreach name : ['channels', 'services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
   'forged', 'overtime', 'doctor_hosts', 'region_services', 'services_sharded'] + (has_browser ? ['page'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env,
-    depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: false, timeout: 240)
+    depends: [blixard_exe, beat, helper_exe], suite: 'live', timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
-  depends: [blixard_exe, agentd_exe, beat], suite: 'live', is_parallel: false, timeout: 240)
+  depends: [blixard_exe, agentd_exe, beat], suite: 'live', timeout: 240)
 # A guest for the tests of microVMs, if scripts/deps has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and
@@ -70,12 +71,13 @@ if has_guest
 endif
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
-foreach name : ['bad_input', 'membership', 'grow', 'demo', 'record', 'watch', 'limits',
-  'full_disk', 'leases', 'views', 'sql', 'cut', 'place', 'nodes', 'demo_user', 'by_hand', 'ca', 'tls',
+alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases']
+foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'record', 'views', 'sql',
+  'place', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'autopilot', 'follower', 'services_no_quorum', 'shards',
-  'timeline', 'trace', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
+  'timeline', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
-    suite: 'live', is_parallel: false, timeout: name == 'full_disk' ? 420 : 180)
+    suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
 endforeach
