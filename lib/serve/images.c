@@ -85,18 +85,27 @@ static void work_run(struct blx__work *job)
 	}
 }
 
-static void save_ready(struct blx__images *images, uint64_t token, bool ok)
+/* Notes that the file of a save was written, or that a piece of it was read. */
+static void note_save(struct blx__images *images, const struct image_work *work)
 {
-	size_t i;
+	size_t i = 0;
 
-	for (i = 0; i < BLX__SAVES_MAX; i++) {
-		if (images->saves[i].token == token) {
-			images->saves[i].ready = true;
-			images->saves[i].used_ns = blx__mono_ns(images->group->env);
-			if (!ok) {
-				images->saves[i].token = 0;
-			}
-		}
+	while (i < BLX__SAVES_MAX && images->saves[i].token != work->token) {
+		i++;
+	}
+	if (i == BLX__SAVES_MAX) {
+		return;
+	}
+	images->saves[i].used_ns = blx__mono_ns(images->group->env);
+	if (work->piece.data != NULL) {
+		images->saves[i].is_read =
+			work->code == 0 &&
+			work->piece.offset + work->piece.len >= images->saves[i].size;
+	} else if (work->code == 0) {
+		images->saves[i].ready = true;
+		images->saves[i].size = work->info.size;
+	} else {
+		images->saves[i].token = 0;
 	}
 }
 
@@ -136,7 +145,7 @@ static void on_done(struct blx__work *job)
 	INVARIANT(images->works > 0);
 	images->works--;
 	if (work->token != 0 && !work->remove) {
-		save_ready(images, work->token, work->code == 0);
+		note_save(images, work);
 	}
 	if (request != NULL) {
 		blx__request_release(request);
@@ -204,16 +213,28 @@ static void remove_save(struct blx__images *images, size_t i)
 	}
 }
 
+/* Removes the files that clients have read. Returns a free slot, or BLX__SAVES_MAX. */
+static size_t make_room(struct blx__images *images)
+{
+	size_t slot = BLX__SAVES_MAX;
+	size_t i;
+
+	for (i = BLX__SAVES_MAX; i-- > 0;) {
+		if (images->saves[i].token != 0 && images->saves[i].is_read) {
+			remove_save(images, i);
+		}
+		slot = images->saves[i].token == 0 ? i : slot;
+	}
+	return slot;
+}
+
 void blx__images_save(
 	struct blx__images *images, struct blx__request *request, struct blx__image *image)
 {
 	struct blx__group *group = images->group;
 	struct image_work *work;
-	size_t i = 0;
+	size_t i = make_room(images);
 
-	while (i < BLX__SAVES_MAX && images->saves[i].token != 0) {
-		i++;
-	}
 	if (i == BLX__SAVES_MAX) {
 		blx__request_fail(request, BLX_EBUSY,
 			"%d snapshots are being saved already; try again in a minute",
@@ -222,6 +243,7 @@ void blx__images_save(
 	}
 	images->saves[i].token = blx__random_u64(group->env) | 1; /* 0 marks a free slot */
 	images->saves[i].ready = false;
+	images->saves[i].is_read = false;
 	work = work_create(images, request, save_path(group, images->saves[i].token));
 	if (work != NULL) {
 		work->image =
@@ -241,11 +263,10 @@ void blx__images_save(
 
 /* Returns the path of the file that a piece is requested from. NULL: this member does not
  * have it. */
-static char *piece_path(
-	struct blx__images *images, const struct blx__request *request, struct blx__reader *reader)
+static char *piece_path(struct blx__images *images, const struct blx__request *request,
+	uint64_t first, struct blx__reader *reader)
 {
 	char name[BLX__SNAPSHOT_NAME_SIZE];
-	uint64_t first = blx__get_u64(reader);
 	size_t i;
 
 	if (request->op == BLX__OP_IMAGE_PIECE) {
@@ -313,7 +334,8 @@ static void add_credit(struct blx__group *system, uint64_t now)
 static void piece(struct blx__images *images, struct blx__request *request)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
-	char *path = piece_path(images, request, &reader);
+	uint64_t first = blx__get_u64(&reader); /* a snapshot's index, or a token */
+	char *path = piece_path(images, request, first, &reader);
 	uint64_t offset = blx__get_u64(&reader);
 	struct image_work *work;
 	size_t len;
@@ -333,6 +355,7 @@ static void piece(struct blx__images *images, struct blx__request *request)
 	}
 	work = work_create(images, request, path);
 	if (work != NULL) {
+		work->token = request->op == BLX__OP_IMAGE_PIECE ? 0 : first;
 		work->piece.offset = offset;
 		work->piece.len = len;
 		work->piece.data = blx__malloc(len);

@@ -25,7 +25,9 @@ struct blx__images {
 	struct {
 		uint64_t token; /* 0: free */
 		uint64_t used_ns;
+		uint64_t size;
 		bool ready;
+		bool is_read; /* to its end; it stays for a retry, until the next file is made */
 	} saves[BLX__SAVES_MAX];
 	unsigned works;
 	atomic_bool cancel; /* ANY THREAD */
