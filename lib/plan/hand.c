@@ -516,22 +516,18 @@ bool blx__hand_fits(const struct blx__hand *hand, const char *node, struct blx__
 {
 	blx_place_plan *plan = plan_of(hand);
 	blx_place_verdict verdict = {.size = sizeof verdict};
-	bool there = false;
-	bool fits = false;
-	size_t i;
+	const struct blx__plan_node *found =
+		plan != NULL ? blx__model_node(plan->model, node) : NULL;
+	size_t i = found != NULL ? (size_t)(found - plan->model->nodes) : 0;
 
 	ret_why->reason = plan != NULL ? BLX_REASON_NO_PLACE : BLX_REASON_OUT_OF_MEMORY;
 	(void)snprintf(ret_why->text, BLX__DETAIL_MAX,
 		plan != NULL ? "there is no node %s" : "out of memory", node);
-	for (i = 0; plan != NULL && !there && blx_place_plan_at(plan, i, &verdict) == 0; i++) {
-		there = strcmp(verdict.node, node) == 0;
-		fits = there && verdict.fits;
-		if (there && !fits) {
-			size_t at = (size_t)snprintf(ret_why->text, BLX__DETAIL_MAX, "%s ", node);
+	if (found != NULL && blx_place_plan_at(plan, i, &verdict) == 0 && !verdict.fits) {
+		size_t at = (size_t)snprintf(ret_why->text, BLX__DETAIL_MAX, "%s ", node);
 
-			reasons_of(plan, i, verdict.reasons, ret_why->text, at);
-		}
+		reasons_of(plan, i, verdict.reasons, ret_why->text, at);
 	}
 	blx_place_plan_free(plan);
-	return fits;
+	return verdict.fits;
 }
