@@ -123,7 +123,8 @@ enum blx_record_kind {
 	BLX_RECORD_HOST = 1,
 	/*
 	 * /:placement: node, timestamp, epoch (integer) and migration of each service. The
-	 * value may also be just the name of the node.
+	 * value may also be just the name of the node. The leader deletes a placement that has an
+	 * epoch and no service, so programs that write their own must omit the epoch.
 	 */
 	BLX_RECORD_PLACEMENT = 2,
 	/*

@@ -27,7 +27,7 @@
 
 /* These numbers are stored on disk: never reuse one. */
 enum blx__subject_kind {
-	BLX__SUBJECT_UNKNOWN = 0, /* from a member of an older version; has no rights */
+	BLX__SUBJECT_UNKNOWN = 0, /* from a member that knows only version 1; no rights */
 	BLX__SUBJECT_SYSTEM = 1,  /* the leader, for the cluster */
 	BLX__SUBJECT_MEMBER = 2,  /* a member, for itself */
 	BLX__SUBJECT_USER = 3,    /* a user of the member's host, or the program that runs it */
@@ -49,7 +49,8 @@ struct blx__subject {
 	uint32_t uid;                      /* of a user */
 	char name[BLX__SUBJECT_NAME_SIZE]; /* of a member or client */
 
-	/* Where the request comes from, for the audit only. */
+	/* Where the request comes from, for the audit. member also names the writer of a member's
+	 * own command that came without a subject (group/vet.c). */
 	char member[BLX__SUBJECT_NAME_SIZE];     /* that accepted it; empty: this one */
 	uint32_t pid;                            /* of a local program; 0: unknown */
 	char address[BLX__SUBJECT_ADDRESS_SIZE]; /* of a remote client; empty: unknown */

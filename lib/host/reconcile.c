@@ -124,8 +124,8 @@ static void change_node(
 	blx__free(info->extra);
 }
 
-/* Runs that follow each other closely share the nodes, so that each is checked once in LOOK_NS.
- * 10,000 nodes take most of a millisecond. */
+/* Runs that follow each other closely share the nodes, because 10,000 take most of a millisecond.
+ * Two checks of a node can then be up to twice LOOK_NS apart. No fence depends on them. */
 static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;

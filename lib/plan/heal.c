@@ -207,7 +207,7 @@ void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
 			order = strcmp(scene->services[next].name, placement->name);
 			next += order <= 0;
 		}
-		/* Without a token, a client has written it for a service of its own. */
+		/* Clients may keep placements without a token for services of their own. */
 		if (order != 0 && placement->epoch > 0 &&
 			blx__scene_holds(scene, placement->name) &&
 			!is_unreadable(scene, placement->name)) {

@@ -29,7 +29,7 @@ struct blx__roll {
 	void *list; /* owned */
 	size_t count;
 	size_t room;
-	size_t counted;
+	size_t counted; /* entries that is_counted() selects */
 	struct blx__mark mark;
 };
 
