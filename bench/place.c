@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define USES    10
-#define ROUNDS  50
+#define ROUNDS  500
 #define PLACED  10000
 #define PLACES  1000
 
