@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # For the scripts here, after lib.sh: the members n1 to n5. Each has a network namespace, and is cut
 # off at the switch. Where none can be made, members are stopped instead.
-net=bls$$
+net=bls$$x
 . "$(dirname "$0")/rig/net.sh"
 
 declare -A pid_of

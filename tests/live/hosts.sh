@@ -2,7 +2,7 @@
 # Three hosts, each a systemd of its own in a network namespace of its own, each with a member as a
 # unit. To be read after lib.sh.
 rig=$(dirname "${BASH_SOURCE[0]}")/rig
-net=blxt$$
+net=blxt$$x # or the name of one test could begin with that of another
 . "$rig/net.sh"
 
 cannot() {

@@ -45,14 +45,16 @@ beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
 live_env.set('BEAT', beat.full_path())
 live_env.set('BLIXARD_HELPER', helper_exe.full_path())
-foreach name : ['channels', 'services', 'drain', 'managers', 'guard', 'rounds', 'sandbox', 'kinds',
-  'forged', 'overtime', 'doctor_hosts', 'region_services', 'services_sharded'] + (has_browser ? ['page'] : [])
+alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
+foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'kinds', 'drain', 'sandbox',
+  'rounds', 'services_sharded', 'channels', 'region_services']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
-    depends: [blixard_exe, beat, helper_exe], suite: 'live', timeout: 240)
+    depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: name not in alone,
+    timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
-  depends: [blixard_exe, agentd_exe, beat], suite: 'live', timeout: 240)
+  depends: [blixard_exe, agentd_exe, beat], suite: 'live', is_parallel: false, timeout: 240)
 # A guest for the tests of microVMs, if scripts/deps has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and
@@ -71,9 +73,8 @@ if has_guest
 endif
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
-alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases']
-foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'record', 'views', 'sql',
-  'place', 'nodes', 'ca', 'tls',
+alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases', 'record', 'sql', 'place']
+foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'autopilot', 'follower', 'services_no_quorum', 'shards',
   'timeline', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
