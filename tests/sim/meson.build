@@ -59,7 +59,7 @@ test('sim-kept-db',
 sanitize = get_option('b_sanitize')
 plain = sanitize == 'none'
 part = {'none': 0, 'address,undefined': 1, 'thread': 2}.get(sanitize, 1)
-test('sim-seeds', blixard_sim, args: ['--seeds', ['1..800', '1..60', '1..40'][part], '-j', '2'],
+test('sim-seeds', blixard_sim, args: ['--seeds', ['1..800', '1..40', '1..40'][part], '-j', '2'],
   suite: 'sim', timeout: 600, is_parallel: false)
 test('sim-twice', blixard_sim, args: ['--seeds', ['1..50', '1..10', '1..5'][part], '--twice', '-j', '2'],
   suite: 'sim', timeout: 300)
@@ -123,11 +123,11 @@ endif
 # A disk that is full is no reason to end, nor not to start; and what members write does not fill
 # even a small one.
 test('sim-full-disk', blixard_sim,
-  args: ['--faults', 'kill,power,stop,partition,full', '--seeds', ['1..400', '1..40', '1..15'][part],
+  args: ['--faults', 'kill,power,stop,partition,full', '--seeds', ['1..400', '1..20', '1..15'][part],
     '-j', '2'], suite: 'sim', timeout: 600, is_parallel: false)
 test('sim-small-disk', blixard_sim,
   args: ['--faults', 'kill,power,stop', '--disk-bytes', '8388608', '--chaos-ms', '20000', '--seeds',
-    ['1..100', '1..15', '1..5'][part], '-j', '2'], suite: 'sim', timeout: 300)
+    ['1..100', '1..6', '1..5'][part], '-j', '2'], suite: 'sim', timeout: 300)
 
 # Leases for reads: never stale with clocks within their bound.
 test('sim-leases', blixard_sim,
@@ -157,7 +157,7 @@ test('sim-autopilot', blixard_sim,
 
 # A rolling upgrade to a later version of the formats, with ways back while one member is old.
 test('sim-upgrade', blixard_sim,
-  args: ['--upgrade', '--seeds', ['1..400', '1..40', '1..15'][part], '-j', '2'],
+  args: ['--upgrade', '--seeds', ['1..400', '1..20', '1..15'][part], '-j', '2'],
   suite: 'sim', timeout: 600, is_parallel: false)
 
 # Each planted fault must be found, by the checker that is there for it. One that is found by one

@@ -20,6 +20,9 @@ machine_tests = {
     'test_catalog.c', 'test_services.c', 'test_claims.c', 'test_region.c', 'entries.c'],
   'subjects': ['entries.c'],
 }
+if get_option('b_sanitize') == 'thread'
+  machine_tests = {'machine': machine_tests['machine']} # the others run in one thread
+endif
 foreach name, extra : machine_tests
   test('unit-machine-' + name,
     executable('test-machine-' + name, files('test_' + name + '.c', extra),
