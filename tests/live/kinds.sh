@@ -42,8 +42,9 @@ unit late.service '[Service]' Type=notify TimeoutStartSec=300ms "$sleeps"
 unit dog.service '[Service]' Type=notify NotifyAccess=all WatchdogSec=300ms \
 	'ExecStart=/bin/sh -c "systemd-notify --ready; exec sleep infinity"'
 unit oom.service '[Service]' MemoryMax=8M MemorySwapMax=0 'ExecStart=/usr/bin/tail /dev/zero'
+# systemd forgets the cause when it starts the unit again, so the member needs time to read it.
 unit limit.service '[Unit]' StartLimitBurst=2 StartLimitIntervalSec=1min '[Service]' \
-	Restart=always RestartSec=10ms ExecStart=/bin/false
+	Restart=always RestartSec=1s ExecStart=/bin/false
 unit again.service '[Unit]' StartLimitIntervalSec=0 '[Service]' Restart=on-failure RestartSec=100ms \
 	'ExecStart=/bin/sh -c "sleep 0.3; exit 4"'
 unit waits.service '[Service]' Restart=always RestartSec=1min ExecStart=/bin/false

@@ -45,8 +45,8 @@ beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
 live_env.set('BEAT', beat.full_path())
 live_env.set('BLIXARD_HELPER', helper_exe.full_path())
-alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
-foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'kinds', 'drain', 'sandbox',
+alone = ['services', 'guard', 'kinds'] + (has_browser ? ['page'] : [])
+foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
   'rounds', 'services_sharded', 'channels', 'region_services']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
     depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: name not in alone,
