@@ -91,11 +91,7 @@ int blx__error_enter(blx_error *error)
 			"blx_error.size is %zu, but this library expects %zu: use BLX_ERROR_INIT",
 			error->size, sizeof *error);
 	}
-	/* Most calls follow one that succeeded, and clearing takes 3 % of a local get. */
-	if (error->code != 0 || error->outcome != 0 || error->revision != 0 ||
-		error->message[0] != '\0') {
-		*error = (blx_error)BLX_ERROR_INIT;
-	}
+	*error = (blx_error)BLX_ERROR_INIT;
 	return 0;
 }
 
