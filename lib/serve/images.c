@@ -85,14 +85,22 @@ static void work_run(struct blx__work *job)
 	}
 }
 
-/* Notes that the file of a save was written, or that a piece of it was read. */
-static void note_save(struct blx__images *images, const struct image_work *work)
+/* Returns the first slot with the token, or BLX__SAVES_MAX. Free slots have the token 0. */
+static size_t slot_of(const struct blx__images *images, uint64_t token)
 {
 	size_t i = 0;
 
-	while (i < BLX__SAVES_MAX && images->saves[i].token != work->token) {
+	while (i < BLX__SAVES_MAX && images->saves[i].token != token) {
 		i++;
 	}
+	return i;
+}
+
+/* Notes that the file of a save was written, or that a piece of it was read. */
+static void note_save(struct blx__images *images, const struct image_work *work)
+{
+	size_t i = slot_of(images, work->token);
+
 	if (i == BLX__SAVES_MAX) {
 		return;
 	}
@@ -216,16 +224,14 @@ static void remove_save(struct blx__images *images, size_t i)
 /* Removes the files that clients have read. Returns a free slot, or BLX__SAVES_MAX. */
 static size_t make_room(struct blx__images *images)
 {
-	size_t slot = BLX__SAVES_MAX;
 	size_t i;
 
-	for (i = BLX__SAVES_MAX; i-- > 0;) {
+	for (i = 0; i < BLX__SAVES_MAX; i++) {
 		if (images->saves[i].token != 0 && images->saves[i].is_read) {
 			remove_save(images, i);
 		}
-		slot = images->saves[i].token == 0 ? i : slot;
 	}
-	return slot;
+	return slot_of(images, 0);
 }
 
 void blx__images_save(
@@ -273,13 +279,12 @@ static char *piece_path(struct blx__images *images, const struct blx__request *r
 		blx__snapshot_name(first, blx__get_u64(reader), name);
 		return blx__io_snapshot_file(images->group->io, name);
 	}
-	for (i = 0; i < BLX__SAVES_MAX; i++) {
-		if (first != 0 && images->saves[i].token == first && images->saves[i].ready) {
-			images->saves[i].used_ns = blx__mono_ns(images->group->env);
-			return save_path(images->group, first);
-		}
+	i = slot_of(images, first);
+	if (first == 0 || i == BLX__SAVES_MAX || !images->saves[i].ready) {
+		return NULL;
 	}
-	return NULL;
+	images->saves[i].used_ns = blx__mono_ns(images->group->env);
+	return save_path(images->group, first);
 }
 
 static uint64_t install_rate(const struct blx__group *group)
