@@ -235,6 +235,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
 		entry->report = ++agent->number;
 		entry->reported = step->seen;
+		entry->says_restarts = step->says_restarts;
 		agent->under_way++;
 		if (step->is_failure) {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
@@ -265,6 +266,9 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 		INVARIANT(entry->report <= agent->number);
 		if (entry->report == number) {
 			entry->report = 0;
+			if (code == 0) {
+				entry->said_restarts = entry->says_restarts;
+			}
 			if (code == 0 && entry->reported == BLX_SERVICE_FAILED) {
 				agent->measures.failures++;
 				entry->failed.code = 0;
@@ -306,6 +310,7 @@ static void view_refused(const struct blx__agent_entry *entry, struct blx__agent
 	view->failed = is_down && entry->wish.seen != BLX_SERVICE_FAILED ? &entry->refused : NULL;
 	view->ran = false;
 	view->crash = NULL;
+	view->said_restarts = false;
 	view->may_try = false;
 	view->may_stop = false;
 }
@@ -335,6 +340,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.set_up = entry->set_up,
 		.restarted = entry->restarted,
 		.crash = entry->crashed ? entry->crash : NULL,
+		.said_restarts = entry->said_restarts,
 		.failed = entry->failed.code != 0 ? &entry->failed : NULL,
 		.stop_failed = entry->stop_failed,
 		.untidy = !entry->driver->is_tidy(entry),

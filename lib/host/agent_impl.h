@@ -68,8 +68,10 @@ struct blx__agent_entry {
 	int64_t restarted;
 	blx_error failed; /* error of the last start; code 0: nothing to report */
 	bool stop_failed;
-	uint64_t report; /* number of the report under way; 0: none */
-	int reported;    /* the state that it reports */
+	uint64_t report;    /* number of the report under way; 0: none */
+	int reported;       /* the state that it reports */
+	bool says_restarts; /* it says that systemd starts the unit again */
+	bool said_restarts; /* the last report that was applied says so */
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */

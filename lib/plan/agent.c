@@ -134,6 +134,23 @@ static void tell_crash(const struct blx__agent_view *view, struct blx__agent_ste
 		view->crash, view->crash[0] != '\0' ? "; " : "");
 	tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
 	step->is_failure = true;
+	step->says_restarts = true;
+}
+
+/* Corrects the report of a crash after systemd has given the unit up, mostly at its start limit.
+ * That failure is counted already. Its cause may be known only now, because each restart clears
+ * it. */
+static void note_given_up(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const blx_unit_status *status = view->status;
+
+	PRE(status->active == BLX_UNIT_HAS_FAILED);
+
+	step->is_note = true;
+	step->reason = BLX_REASON_UNIT_FAILED;
+	(void)snprintf(step->detail, sizeof step->detail,
+		"failed: %.200s; systemd has given up restarting it",
+		status->cause[0] != '\0' ? status->cause : status->result);
 }
 
 static int64_t larger(int64_t a, int64_t b)
@@ -205,6 +222,9 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 			}
 		} else if (view->may_try) {
 			step->verb = BLX_UNIT_START;
+		} else if (view->said_restarts && view->settled &&
+			   view->status->active == BLX_UNIT_HAS_FAILED) {
+			note_given_up(view, step);
 		}
 	}
 }

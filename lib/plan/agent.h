@@ -78,6 +78,7 @@ struct blx__agent_view {
 	/* The cause of a crash since the last report, after which systemd restarts the unit by
 	 * itself (Restart=). NULL: none. */
 	const char *crash;
+	bool said_restarts;      /* the last report of this run was one of such a crash */
 	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
 	bool stop_failed;        /* the last stop did not stop the unit */
 	bool untidy;             /* units that it needs may run, although it does not */
@@ -85,12 +86,13 @@ struct blx__agent_view {
 };
 
 struct blx__agent_step {
-	int verb;        /* enum blx_unit_verb to call; 0: none */
-	int seen;        /* enum blx_service_state to report; BLX_SERVICE_UNKNOWN: none */
-	bool is_note;    /* report the reason and detail, and nothing else */
-	bool is_calm;    /* report that half of the failures are forgotten, and nothing else */
-	bool is_failure; /* count one more failure */
-	bool has_left;   /* report that the service no longer runs here, where it was before */
+	int verb;           /* enum blx_unit_verb to call; 0: none */
+	int seen;           /* enum blx_service_state to report; BLX_SERVICE_UNKNOWN: none */
+	bool is_note;       /* report the reason and detail, and nothing else */
+	bool is_calm;       /* report that half of the failures are forgotten, and nothing else */
+	bool is_failure;    /* count one more failure */
+	bool has_left;      /* report that the service no longer runs here, where it was before */
+	bool says_restarts; /* the detail says that systemd starts the unit again */
 	bool was_restarted;
 	int reason; /* enum blx_reason; detail says the same for people */
 	char detail[BLX__DETAIL_MAX];

@@ -42,9 +42,9 @@ unit late.service '[Service]' Type=notify TimeoutStartSec=300ms "$sleeps"
 unit dog.service '[Service]' Type=notify NotifyAccess=all WatchdogSec=300ms \
 	'ExecStart=/bin/sh -c "systemd-notify --ready; exec sleep infinity"'
 unit oom.service '[Service]' MemoryMax=8M MemorySwapMax=0 'ExecStart=/usr/bin/tail /dev/zero'
-# systemd forgets the cause when it starts the unit again, so the member needs time to read it.
+# Each restart clears the cause before the member can read it, so only the last crash shows it.
 unit limit.service '[Unit]' StartLimitBurst=2 StartLimitIntervalSec=1min '[Service]' \
-	Restart=always RestartSec=1s ExecStart=/bin/false
+	Restart=always RestartSec=10ms ExecStart=/bin/false
 unit again.service '[Unit]' StartLimitIntervalSec=0 '[Service]' Restart=on-failure RestartSec=100ms \
 	'ExecStart=/bin/sh -c "sleep 0.3; exit 4"'
 unit waits.service '[Service]' Restart=always RestartSec=1min ExecStart=/bin/false
@@ -109,7 +109,8 @@ until_tells user "exit-code: exit status 217/USER"
 until_tells seg "signal SEGV"
 until_tells late "timeout"
 until_tells dog "watchdog: signal ABRT"
-until_tells limit "exit-code: exit status 1"
+is_given_up() { tells limit "exit-code: exit status 1" && ! tells limit "starts it again"; }
+soon 10 is_given_up || fail "limit: \"$(field 1 limit detail)\" after its start limit"
 until_tells waits "exit-code: exit status 1; systemd starts it again (Restart=)"
 until_tells needs "dependency"
 until_tells cond "a condition of the unit does not hold: ConditionPathExists=/none-such"

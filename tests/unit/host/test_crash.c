@@ -295,20 +295,27 @@ static uint64_t pass(uint64_t ns)
 	return blx__machine_revision(world.feed.machine) - before;
 }
 
-static int64_t number_of(const char *field)
+/* Valid until the next call. */
+static const char *record_text(void)
 {
+	static char text[4096];
 	struct blx__image *image = blx__machine_pin(world.feed.machine);
 	uint8_t key[] = ":services\0web";
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key, sizeof key - 1);
-	char text[4096];
-	char name[64];
-	const char *at;
 
 	(void)snprintf(text, sizeof text, "%.*s", (int)item->value_len,
 		(const char *)blx__item_value(item));
 	blx__image_unref(image);
+	return text;
+}
+
+static int64_t number_of(const char *field)
+{
+	char name[64];
+	const char *at;
+
 	(void)snprintf(name, sizeof name, "\"%s\":", field);
-	at = strstr(text, name);
+	at = strstr(record_text(), name);
 	return at != NULL ? atoll(at + strlen(name)) : 0;
 }
 
@@ -374,6 +381,33 @@ Test(crash, one_that_systemd_starts_again_is_counted_and_moved)
 		cr_assert_leq(later, 70, "%zu: %u", i, (unsigned)later);
 		end();
 	}
+}
+
+/* Restarts that follow each other closely clear the cause before the agent reads it. */
+Test(crash, the_report_is_corrected_once_when_systemd_gives_up)
+{
+	struct host *host = world.hosts;
+
+	begin(false, 0, 0);
+	world.is_restarted = true;
+	while (number_of("failures") < 4) {
+		(void)pass(STEP);
+	}
+	while (host->status.active != BLX_UNIT_ACTIVE) {
+		host++;
+	}
+	host->status.restarts++;
+	set(host, BLX_UNIT_ACTIVATING, BLX_UNIT_LOADED);
+	while (number_of("failures") < 5) {
+		(void)pass(STEP);
+	}
+	cr_assert_not_null(strstr(record_text(), "failed: systemd starts it again"));
+	(void)strcpy(host->status.cause, "exit status 1");
+	set(host, BLX_UNIT_HAS_FAILED, BLX_UNIT_LOADED);
+	cr_assert_eq(pass(10 * S), 1);
+	cr_assert_not_null(strstr(record_text(), "failed: exit status 1; systemd has given up"));
+	cr_assert_eq(number_of("failures"), 5);
+	end();
 }
 
 /* While its bus is lost nothing is known of it, and then what was known before. */

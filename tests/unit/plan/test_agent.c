@@ -346,6 +346,23 @@ Test(agent, a_crash_before_it_was_told_to_run_is_a_failure_too)
 	then(BLX_UNIT_START, 0);
 }
 
+Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
+{
+	given(BLX_UNIT_HAS_FAILED);
+	wish.seen = BLX_SERVICE_FAILED;
+	view.said_restarts = true;
+	view.may_try = false;
+	(void)strcpy(status.cause, "exit-code: exit status 1");
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_note && !step.is_failure && !step.says_restarts);
+	cr_assert_str_eq(step.detail,
+		"failed: exit-code: exit status 1; systemd has given up restarting it");
+	view.may_try = true;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+}
+
 Test(agent, one_that_ended_by_itself_or_was_unloaded_has_failed)
 {
 	given(BLX_UNIT_INACTIVE);
