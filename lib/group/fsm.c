@@ -8,7 +8,6 @@
  * written for a put therefore do not grow with the store.
  */
 #include "base/assert.h"
-#include "base/pool.h"
 #include "group/group.h"
 #include "group/release.h"
 #include "raft/shed.h"
@@ -132,9 +131,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 	if (rv == 0) {
 		blx__raft_set_snapshot_due(group->raft, snapshot_is_due(group));
 	}
-	if (blx__pool_wants_chunk()) {
-		blx__release_later(group, blx__pool_prepare, NULL);
-	}
+	blx__prepare_memory(group);
 	return rv;
 }
 

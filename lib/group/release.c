@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/pool.h"
 #include "group/group.h"
 
 struct job {
@@ -28,7 +29,8 @@ static void on_released(struct blx__work *work)
 	blx__free(job);
 }
 
-void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage)
+static void job_submit(struct blx__group *group, enum blx__queue queue,
+	void (*release)(void *garbage), void *garbage)
 {
 	struct job *job = blx__malloc(sizeof *job);
 
@@ -43,5 +45,18 @@ void blx__release_later(struct blx__group *group, void (*release)(void *garbage)
 		.garbage = garbage};
 	group->releases++;
 	blx__list_init(&job->work.link);
-	blx__env_submit(group->env, BLX__QUEUE_WORK, &job->work);
+	blx__env_submit(group->env, queue, &job->work);
+}
+
+void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage)
+{
+	job_submit(group, BLX__QUEUE_WORK, release, garbage);
+}
+
+void blx__prepare_memory(struct blx__group *group)
+{
+	/* Behind a snapshot the chunk would come seconds too late. */
+	if (blx__pool_wants_chunk()) {
+		job_submit(group, BLX__QUEUE_SHORT, blx__pool_prepare, NULL);
+	}
 }

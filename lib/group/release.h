@@ -10,4 +10,7 @@ struct blx__group;
  * stops waits for it. */
 void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage);
 
+/* Has a worker map the next chunk of base/pool, if the store will soon need it. */
+void blx__prepare_memory(struct blx__group *group);
+
 #endif

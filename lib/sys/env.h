@@ -51,11 +51,11 @@ struct blx__post {
 
 /* Selects the thread that runs a work. Each queue is one thread, first in, first out. */
 enum blx__queue {
-	BLX__QUEUE_DISK = 0, /* the log writer; nothing slow except its own writes */
-	BLX__QUEUE_WORK = 1, /* snapshots and the like; may take seconds, at a lower priority */
-	BLX__QUEUE_READ = 2, /* reads on behalf of others; may take seconds */
-	BLX__QUEUE_HOST = 3, /* work that users of this host can delay, by up to a second */
-	BLX__QUEUE_TLS = 4,  /* steps of handshakes; milliseconds each */
+	BLX__QUEUE_DISK = 0,  /* the log writer; nothing slow except its own writes */
+	BLX__QUEUE_WORK = 1,  /* snapshots and the like; may take seconds, at a lower priority */
+	BLX__QUEUE_READ = 2,  /* reads on behalf of others; may take seconds */
+	BLX__QUEUE_HOST = 3,  /* work that users of this host can delay, by up to a second */
+	BLX__QUEUE_SHORT = 4, /* steps of handshakes, and new huge pages; milliseconds each */
 	BLX__QUEUE_COUNT = 5
 };
 

@@ -139,7 +139,7 @@ struct blx__tls_step *blx__tls_step_begin(struct blx__env *env, struct blx__tls_
 	(void)pthread_mutex_init(&step->lock, NULL);
 	(void)pthread_cond_init(&step->decided, NULL);
 	codec->judge = (struct blx__tls_judge){.accepts = ask_loop, .data = step};
-	blx__env_submit(env, BLX__QUEUE_TLS, &step->work);
+	blx__env_submit(env, BLX__QUEUE_SHORT, &step->work);
 	return step;
 }
 

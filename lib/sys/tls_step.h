@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One step of a TLS handshake, on the thread of BLX__QUEUE_TLS. A step takes milliseconds, and any
- * stranger can cause one, so the loop must not take it.
+ * One step of a TLS handshake, on the thread of BLX__QUEUE_SHORT. A step takes milliseconds, and
+ * any stranger can cause one, so the loop must not take it.
  *
  * Only the loop knows whom to trust, and OpenSSL needs that verdict in the middle of a step, to
  * choose its alert. The thread therefore posts the question to the loop, and waits.

@@ -180,7 +180,7 @@ static bool has_works(const struct blx__uv *uv)
 static void works_turn(struct blx__uv *uv)
 {
 	static const char *const doings[BLX__QUEUE_COUNT] = {
-		"disk", "slice", "slice", "host", "handshake"};
+		"disk", "slice", "slice", "host", "short-work"};
 	unsigned i;
 
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
@@ -367,7 +367,7 @@ static void uv_timer_stop_it(struct blx__env *env, struct blx__timer *timer)
 /* ---- works ----------------------------------------------------------------------- */
 
 static const char *const worker_names[BLX__QUEUE_COUNT] = {
-	"blixard-disk", "blixard-work", "blixard-read", "blixard-host", "blixard-tls"};
+	"blixard-disk", "blixard-work", "blixard-read", "blixard-host", "blixard-short"};
 
 static void uv_submit(struct blx__env *env, enum blx__queue queue, struct blx__work *work)
 {

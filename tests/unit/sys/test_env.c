@@ -527,7 +527,7 @@ Test(works, are_run_by_threads_that_can_be_told_in_a_list, .init = begin, .fini 
 	cr_assert_str_eq(named[BLX__QUEUE_WORK].name, "blixard-work");
 	cr_assert_str_eq(named[BLX__QUEUE_READ].name, "blixard-read");
 	cr_assert_str_eq(named[BLX__QUEUE_HOST].name, "blixard-host");
-	cr_assert_str_eq(named[BLX__QUEUE_TLS].name, "blixard-tls");
+	cr_assert_str_eq(named[BLX__QUEUE_SHORT].name, "blixard-short");
 }
 
 static atomic_bool let_go;
