@@ -81,7 +81,9 @@ static void send_one(struct remote *remote, struct blx__request *request)
 	}
 	if (rv != 0) {
 		blx__request_fail(request, rv, "send to %s: %s", blx__remote_address(remote),
-			blx_strerror(rv));
+			rv == BLX_EBUSY ? "the queue of the connection is full; wait for the calls "
+					  "under way, and retry"
+					: blx_strerror(rv));
 		return;
 	}
 	request->sent_before = request->maybe_applied;
