@@ -12,6 +12,9 @@
 /* Shorter stalls are not printed, because every member has some when its machine is busy. */
 #define STALL_LONG_MS 20.0
 
+/* A long turn often consists of shorter parts, which name its cause. */
+#define STALL_PART_MS 5.0
+
 int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json)
 {
 	json_error_t error;
@@ -154,26 +157,33 @@ static void add_stall(struct out_table *table, const json_t *stall)
 	add_ms(table, json_object_get(stall, "longest_cpu_ms"));
 }
 
+static double longest_ms_of(const json_t *stall)
+{
+	return json_number_value(json_object_get(stall, "longest_ms"));
+}
+
 int status_print_stalls(const struct ctx *ctx, const json_t *status)
 {
-	static const char *const heads[] = {"STALLED BY", "TIMES", "LONGEST", "AT", "LONGEST CPU"};
+	char first[BLX_NAME_SIZE + sizeof " STALLED BY"];
+	const char *const heads[] = {first, "OVER 1 MS", "LONGEST", "AT", "LONGEST CPU"};
 	const json_t *stalls = json_object_get(status, "loop_stalls");
 	struct out_table table;
 	bool any = false;
 	size_t i;
 
 	for (i = 0; i < json_array_size(stalls); i++) {
-		const json_t *stall = json_array_get(stalls, i);
-
-		if (json_number_value(json_object_get(stall, "longest_ms")) < STALL_LONG_MS) {
-			continue;
-		}
-		if (!any) {
-			printf("\n");
-			out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-			any = true;
-		}
-		add_stall(&table, stall);
+		any = any || longest_ms_of(json_array_get(stalls, i)) >= STALL_LONG_MS;
 	}
-	return any ? out_table_finish(ctx, &table) : EXIT_OK;
+	if (!any) {
+		return EXIT_OK;
+	}
+	(void)snprintf(first, sizeof first, "%s STALLED BY", status_text(status, "name"));
+	printf("\n");
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (i = 0; i < json_array_size(stalls); i++) {
+		if (longest_ms_of(json_array_get(stalls, i)) >= STALL_PART_MS) {
+			add_stall(&table, json_array_get(stalls, i));
+		}
+	}
+	return out_table_finish(ctx, &table);
 }
