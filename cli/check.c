@@ -7,9 +7,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,6 +24,9 @@
 #define BLOCKS         256
 #define WRITES_MAX     10000
 #define DURATION_MS    3000
+
+/* With fewer operations, the 99th percentile means little. */
+#define ENOUGH 100
 
 struct check {
 	const char *name;
@@ -74,6 +79,14 @@ static int write_blocks(int fd, const char *block, uint32_t duration_ms, uint32_
 	return count;
 }
 
+static bool is_in_memory(const char *dir)
+{
+	struct statfs system;
+
+	return statfs(dir, &system) == 0 &&
+	       ((uint32_t)system.f_type == TMPFS_MAGIC || (uint32_t)system.f_type == RAMFS_MAGIC);
+}
+
 static int measure_disk(const struct ctx *ctx, const char *dir, uint32_t duration_ms,
 	struct load_result *ret_result)
 {
@@ -116,9 +129,10 @@ static int tell_json(const struct ctx *ctx, const struct check *checks, size_t c
 		const struct check *check = &checks[i];
 
 		(void)json_array_append_new(
-			list, json_pack("{s:s, s:b, s:I, s:I, s:I, s:I}", "name", check->name, "ok",
-				      is_ok(check), "p50_us", (json_int_t)check->result.p50_us,
-				      "p99_us", (json_int_t)check->result.p99_us, "max_us",
+			list, json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:I}", "name", check->name,
+				      "ok", is_ok(check), "done", (json_int_t)check->result.done,
+				      "p50_us", (json_int_t)check->result.p50_us, "p99_us",
+				      (json_int_t)check->result.p99_us, "max_us",
 				      (json_int_t)check->result.max_us, "limit_us",
 				      (json_int_t)check->limit_us));
 	}
@@ -163,9 +177,51 @@ static int tell(const struct ctx *ctx, const struct check *checks, size_t count)
 	for (i = 0; i < count; i++) {
 		if (!is_ok(&checks[i])) {
 			hint(ctx, "slow %s: %s", checks[i].name, checks[i].remedy);
+		} else if (checks[i].result.done < ENOUGH) {
+			hint(ctx, "%s: only %llu operations were timed; give a longer --duration",
+				checks[i].name, (unsigned long long)checks[i].result.done);
 		}
 	}
 	return rv == EXIT_OK && slow > 0 ? EXIT_FAILED : rv;
+}
+
+/* Finds the directory whose disk is checked. NULL: none. */
+static int find_dir(const struct ctx *ctx, const char **ret_dir)
+{
+	const char *given = opt_text(&ctx->args, "data-dir");
+	const char *usual = getenv("BLIXARD_DATA_DIR");
+
+	*ret_dir = NULL;
+	if (given != NULL && given[0] == '\0') {
+		return fail_usage(ctx, "--data-dir must not be empty");
+	}
+	if (given == NULL && (usual == NULL || usual[0] == '\0') &&
+		!opt_flag(&ctx->args, "disk-only")) {
+		hint(ctx, "the disk of this host is not checked; name it with --data-dir");
+		return EXIT_OK;
+	}
+	*ret_dir = ctx_data_dir(ctx);
+	if (is_in_memory(*ret_dir)) {
+		return fail_with(ctx, BLX_EINVAL,
+			"%s is in memory, where a power cut loses all data; name a directory on a "
+			"disk",
+			*ret_dir);
+	}
+	return EXIT_OK;
+}
+
+static int measure_cluster(struct ctx *ctx, struct load *load, struct load_result *ret_reads,
+	struct load_result *ret_writes)
+{
+	struct load_member member;
+	int rv;
+
+	ctx_restart(ctx); /* the disk has taken its time */
+	rv = load_connect(ctx, load, &member);
+	load->reads = true;
+	rv = rv != EXIT_OK ? rv : load_run(ctx, load, ret_reads);
+	load->reads = false;
+	return rv != EXIT_OK ? rv : load_run(ctx, load, ret_writes);
 }
 
 int check_perf(struct ctx *ctx)
@@ -183,21 +239,17 @@ int check_perf(struct ctx *ctx)
 			WRITE_LIMIT_US, {0}},
 	};
 	struct load load = {.writers = 1, .size = 256, .duration_ms = DURATION_MS};
-	const char *duration = opt_text(&ctx->args, "duration");
-	const char *dir = opt_text(&ctx->args, "data-dir");
-	int rv;
+	const char *dir = NULL;
+	int rv = load_duration(ctx, &load);
 
-	if (duration != NULL && !opt_parse_duration(duration, &load.duration_ms)) {
-		return fail_usage(ctx, "--duration \"%s\": must be a time like 5s", duration);
-	}
-	rv = ctx_connect(ctx);
+	rv = rv != EXIT_OK ? rv : find_dir(ctx, &dir);
 	if (rv == EXIT_OK && dir != NULL) {
 		rv = measure_disk(ctx, dir, load.duration_ms, &checks[0].result);
 	}
-	load.reads = true;
-	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[1].result);
-	load.reads = false;
-	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[2].result);
+	if (rv != EXIT_OK || opt_flag(&ctx->args, "disk-only")) {
+		return rv != EXIT_OK ? rv : tell(ctx, checks, 1);
+	}
+	rv = measure_cluster(ctx, &load, &checks[1].result, &checks[2].result);
 	if (rv != EXIT_OK) {
 		return rv;
 	}

@@ -150,6 +150,7 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
 
 	opts.connect_timeout_ms = ctx_left_ms(ctx);
+	opts.writes_max = ctx->writes_max;
 	opts.credentials = ctx->credentials;
 	opts.other_credentials = opt_text(&ctx->args, "other-credentials");
 	opts.zone = text_or(opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL));

@@ -21,6 +21,7 @@ struct ctx {
 	const char *socket; /* path or address of the member, or the credentials; for messages */
 	const char *credentials; /* NULL: the member is on this host */
 	uint32_t timeout_ms;
+	uint32_t writes_max; /* of the connection; 0: the default */
 	int64_t deadline_ms; /* of the monotonic clock */
 	blx_client *client;  /* owned, unless it is shared; NULL until ctx_connect() */
 	blx_client

@@ -41,7 +41,7 @@ static const struct {
 	[DISK_FILLS] = {"disk-fills",
 		"Find out what grows. A member needs about six times the size of the store."},
 	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
-				    "\"blixard check perf\" measures it."},
+				    "\"blixard check perf --disk-only\" measures it there."},
 	[DISK_HANGS] = {"disk-hangs",
 		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
 	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},

@@ -3,6 +3,8 @@
 
 #include "ctx.h"
 #include "progress.h"
+#include "status.h"
+#include "stopper.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -14,20 +16,26 @@
 /* The directory of the written values. It is removed at the end. */
 #define DIR "/blixard-bench"
 
-/* Number of keys of each writer, which uses them in turn. */
-#define KEYS 16
+/* Each writer uses up to this many keys in turn. */
+#define KEYS_MAX 16
+
+/* The values of all keys together. */
+#define STORED_MAX (2 * LOAD_BYTES_MAX)
 
 /* Maximum number of stored times. Further operations are only counted. */
 #define TIMES_MAX (4u << 20)
 
-/* Time to finish the last operations and to remove the values. */
-#define GRACE_MS 30000
+/* Time to remove the values, unless --timeout is longer. */
+#define CLEAN_MS 5000
 
 struct run {
 	blx_client *client;
 	const struct load *load;
-	char *value; /* owned */
-	uint64_t began_us;
+	uint32_t timeout_ms;
+	char dir[48];
+	unsigned keys; /* of each writer */
+	bool fills;    /* the writers put each key once, and nothing is timed */
+	char *value;   /* owned */
 	uint64_t end_us;
 	uint64_t took_us;
 	pthread_mutex_t lock; /* protects the fields below */
@@ -64,15 +72,14 @@ static void on_done(struct writer *writer, int code, const blx_error *error)
 {
 	struct run *run = writer->run;
 	uint64_t now = load_now_us();
-	bool goes_on = code == 0 && now < run->end_us;
-	bool counts =
-		!run->load->reads || writer->turn > KEYS; /* the first turn writes the values */
+	bool goes_on = code == 0 && stopper_signal() == 0 &&
+		       (run->fills ? writer->turn < run->keys : now < run->end_us);
 
 	(void)pthread_mutex_lock(&run->lock);
 	if (code != 0) {
 		run->first = run->failed == 0 ? *error : run->first;
 		run->failed++;
-	} else if (counts) {
+	} else if (!run->fills) {
 		run->done++;
 		if (run->times < TIMES_MAX) {
 			run->times_us[run->times++] = (uint32_t)(now - writer->began_us);
@@ -106,20 +113,24 @@ static void next(struct writer *writer)
 {
 	const struct run *run = writer->run;
 	blx_error error = BLX_ERROR_INIT;
-	char path[64];
+	char path[sizeof run->dir + 24];
 	int rv;
 
-	(void)snprintf(path, sizeof path, DIR "/%ld/%u/%u", (long)getpid(), writer->number,
-		writer->turn++ % KEYS);
+	(void)snprintf(path, sizeof path, "%s/%u/%u", run->dir, writer->number,
+		writer->turn++ % run->keys);
 	writer->began_us = load_now_us();
-	if (run->load->reads && writer->turn > KEYS) {
+	if (run->load->reads && !run->fills) {
 		blx_read_opts opts = BLX_READ_OPTS_INIT;
 
 		opts.consistency = BLX_READ_LINEARIZABLE;
+		opts.timeout_ms = run->timeout_ms;
 		rv = blx_get_async(run->client, path, &opts, on_read, writer, NULL, &error);
 	} else {
-		rv = blx_put_async(run->client, path, run->value, run->load->size, NULL, on_written,
-			writer, NULL, &error);
+		blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+
+		opts.timeout_ms = run->timeout_ms;
+		rv = blx_put_async(run->client, path, run->value, run->load->size, &opts,
+			on_written, writer, NULL, &error);
 	}
 	if (rv != 0) {
 		on_done(writer, rv, &error);
@@ -130,10 +141,10 @@ static void next(struct writer *writer)
 
 static void run_writers(struct run *run, struct writer *writers)
 {
+	uint64_t began_us = load_now_us();
 	uint64_t i;
 
-	run->began_us = load_now_us();
-	run->end_us = run->began_us + (uint64_t)run->load->duration_ms * 1000;
+	run->end_us = began_us + (uint64_t)run->load->duration_ms * 1000;
 	run->running = run->load->writers;
 	for (i = 0; i < run->load->writers; i++) {
 		writers[i] = (struct writer){.run = run, .number = (unsigned)i};
@@ -144,7 +155,7 @@ static void run_writers(struct run *run, struct writer *writers)
 		(void)pthread_cond_wait(&run->idle, &run->lock);
 	}
 	(void)pthread_mutex_unlock(&run->lock);
-	run->took_us = load_now_us() - run->began_us;
+	run->took_us = load_now_us() - began_us;
 }
 
 int load_compare_times(const void *a, const void *b)
@@ -158,18 +169,19 @@ int load_compare_times(const void *a, const void *b)
 /* Returns the time within which this share of all operations ended. */
 static uint32_t time_of(const struct run *run, double part)
 {
-	return run->times == 0 ? 0 : run->times_us[(size_t)((double)(run->times - 1) * part)];
+	return run->times_us[(size_t)((double)(run->times - 1) * part)];
 }
 
-static void clean(const struct run *run)
+/* Returns whether the values are gone. */
+static bool clean(const struct run *run, blx_error *error)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	char path[64];
+	int rv;
 
-	(void)snprintf(path, sizeof path, DIR "/%ld", (long)getpid());
 	opts.flags = BLX_DELETE_TREE;
-	opts.timeout_ms = GRACE_MS;
-	(void)blx_delete(run->client, path, &opts, NULL, NULL);
+	opts.timeout_ms = run->timeout_ms > CLEAN_MS ? run->timeout_ms : CLEAN_MS;
+	rv = blx_delete(run->client, run->dir, &opts, NULL, error);
+	return rv == 0 || rv == BLX_ENOENT;
 }
 
 static void sum_up(struct run *run, struct load_result *ret_result)
@@ -184,32 +196,123 @@ static void sum_up(struct run *run, struct load_result *ret_result)
 	};
 }
 
+static int measure(
+	struct ctx *ctx, struct run *run, struct writer *writers, struct load_result *ret_result)
+{
+	blx_error error = BLX_ERROR_INIT;
+	bool is_clean;
+	int rv = EXIT_OK;
+
+	progress_begin(ctx);
+	if (run->load->reads) {
+		run->fills = true;
+		run_writers(run, writers);
+		run->fills = false;
+	}
+	if (run->failed == 0 && stopper_signal() == 0) {
+		run_writers(run, writers);
+	}
+	is_clean = clean(run, &error);
+	progress_end();
+	if (stopper_signal() != 0) {
+		rv = EXIT_BY_SIGNAL + stopper_signal();
+	} else if (run->failed > 0 || !is_clean) {
+		rv = fail(ctx, run->failed > 0 ? &run->first : &error);
+	} else {
+		sum_up(run, ret_result);
+	}
+	if (!is_clean) {
+		hint(ctx, "its values may be left; remove them with \"blixard kv rm -r %s\"",
+			run->dir);
+	}
+	return rv;
+}
+
+static unsigned keys_of_each(const struct load *load)
+{
+	unsigned keys = KEYS_MAX;
+
+	while (keys > 1 && (keys * load->writers > LOAD_WRITERS_MAX ||
+				   keys * load->writers * load->size > STORED_MAX)) {
+		keys--;
+	}
+	return keys;
+}
+
 int load_run(struct ctx *ctx, const struct load *load, struct load_result *ret_result)
 {
 	struct run run = {.client = ctx->client,
 		.load = load,
+		.timeout_ms = ctx->timeout_ms,
+		.keys = keys_of_each(load),
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.idle = PTHREAD_COND_INITIALIZER};
 	struct writer *writers = calloc(load->writers, sizeof *writers);
-	int rv = EXIT_OK;
+	int rv;
 
+	/* A run on another host may have the same pid. */
+	(void)snprintf(run.dir, sizeof run.dir, DIR "/%ld-%06u", (long)getpid(),
+		(unsigned)(load_now_us() % 1000000));
 	run.value = calloc(1, load->size + 1);
 	run.times_us = calloc(TIMES_MAX, sizeof *run.times_us);
 	if (writers == NULL || run.value == NULL || run.times_us == NULL) {
 		rv = fail_with(ctx, BLX_ENOMEM, "out of memory");
 	} else {
-		progress_begin(ctx);
-		run_writers(&run, writers);
-		clean(&run);
-		progress_end();
-		if (run.failed > 0) {
-			rv = fail(ctx, &run.first);
-		} else {
-			sum_up(&run, ret_result);
-		}
+		rv = measure(ctx, &run, writers, ret_result);
 	}
 	free(writers);
 	free(run.value);
 	free(run.times_us);
 	return rv;
+}
+
+/* ---- before the load ------------------------------------------------------------------ */
+
+int load_duration(const struct ctx *ctx, struct load *load)
+{
+	const char *text = opt_text(&ctx->args, "duration");
+
+	if (text != NULL && !opt_parse_duration(text, &load->duration_ms)) {
+		return fail_usage(ctx,
+			"--duration \"%.40s\": must be a whole number with its unit, like 5s, "
+			"500ms "
+			"or 2m, from 1ms to a day",
+			text);
+	}
+	return EXIT_OK;
+}
+
+static void warn_of_absent(const struct ctx *ctx, const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (strcmp(status_text(member, "role"), "voter") == 0 &&
+			json_is_false(json_object_get(member, "connected"))) {
+			hint(ctx, "%s does not reach the voter %s, so the figures are without it",
+				status_text(status, "name"), status_text(member, "name"));
+		}
+	}
+}
+
+int load_connect(struct ctx *ctx, const struct load *load, struct load_member *ret_member)
+{
+	json_t *status;
+	int rv;
+
+	ctx->writes_max = (uint32_t)load->writers;
+	rv = ctx_connect_stoppable(ctx, NULL);
+	rv = rv != EXIT_OK ? rv : status_get(ctx, &status);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	(void)snprintf(
+		ret_member->name, sizeof ret_member->name, "%s", status_text(status, "name"));
+	ret_member->leads = strcmp(ret_member->name, status_text(status, "leader")) == 0;
+	warn_of_absent(ctx, status);
+	json_decref(status);
+	return EXIT_OK;
 }

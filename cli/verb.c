@@ -45,14 +45,14 @@ const struct verb verbs[] = {
 		NULL, node_set_address},
 	{"bench", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
 		"measure how fast the cluster writes or reads",
-		"Loads the cluster: 64 writers for 5s, unless the options say otherwise. The "
-		"values\n"
-		"are below /blixard-bench, and are removed at the end.\n",
+		"Loads the cluster, so \"doctor\" may then report a surge. --timeout limits each\n"
+		"operation. The values are below /blixard-bench, and are removed at the end.\n",
 		opts_bench, bench},
 	{"check", "perf", "", 0, 0, VERB_MEMBER | VERB_LONG,
 		"check that disks and network are fast enough",
 		"Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
-		"hundred may take longer than the limit. Exit 1: more of them do.\n",
+		"hundred may take longer than the limit. Exit 1: more of them do.\n"
+		"--timeout limits each operation.\n",
 		opts_check, check_perf},
 	{"status", NULL, "", 0, 0, VERB_MEMBER, "show what is wrong, and the state of all members",
 		"Works without a quorum.\n", NULL, status_show},

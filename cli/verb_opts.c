@@ -25,7 +25,7 @@ const struct opt verb_opts_common[] = {
 	}
 
 const struct opt opts_bench[] = {
-	{"writers", 0, "N", "how many writes are under way at a time (64)"},
+	{"writers", 0, "N", "how many writes are under way at a time (64; fewer of large values)"},
 	{"size", 0, "BYTES", "length of each value (256)"},
 	{"duration", 0, "TIME", "how long (5s)"},
 	{"reads", 0, NULL, "measure linearizable reads instead of writes"},
@@ -35,6 +35,7 @@ const struct opt opts_bench[] = {
 const struct opt opts_check[] = {
 	{"duration", 0, "TIME", "how long each part takes (3s)"},
 	{"data-dir", 0, "DIR", "also check the disk of this directory"},
+	{"disk-only", 0, NULL, "check only the disk, which needs no member"},
 	{0},
 };
 

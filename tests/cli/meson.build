@@ -21,6 +21,8 @@ test('cli-node-run', find_program('python3'), args: [files('node_run.py'), blixa
 test('cli-exposure', find_program('exposure.sh'), suite: 'cli')
 test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixard_exe],
   suite: 'cli', timeout: 300)
+test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), blixard_exe],
+  suite: 'cli', timeout: 300)
 # This measures time, which a sanitizer would stretch.
 if get_option('b_sanitize') == 'none'
   test('cli-terminal', find_program('python3'),
