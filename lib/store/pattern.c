@@ -170,6 +170,27 @@ static struct run text_of(const struct run *pattern)
 	return (struct run){pattern->at, rest.at};
 }
 
+struct blx__pattern_part blx__pattern_part_of(const uint8_t *component, size_t len)
+{
+	struct run rest = {component, component + len};
+	struct run first = text_of(&rest);
+	struct run last = first;
+
+	if (is_star(&rest, BLX__KEY_ANY_DEPTH)) {
+		return (struct blx__pattern_part){.kind = BLX__PART_ANY_DEPTH};
+	}
+	if (first.end == rest.end) {
+		return (struct blx__pattern_part){.kind = BLX__PART_LITERAL};
+	}
+	while (last.end < rest.end) {
+		rest.at = last.end + 2;
+		last = text_of(&rest);
+	}
+	return (struct blx__pattern_part){.kind = BLX__PART_STARRED,
+		.begin = (uint16_t)(first.end - first.at),
+		.end = (uint16_t)(last.end - last.at)};
+}
+
 static bool take_begin(const struct run *text, struct run *key)
 {
 	size_t len = (size_t)(text->end - text->at);

@@ -35,6 +35,17 @@ static inline bool blx__pattern_matches(
 	return blx__pattern_matches_in(pattern, key, key_len, &steps);
 }
 
+enum blx__part_kind { BLX__PART_LITERAL, BLX__PART_STARRED, BLX__PART_ANY_DEPTH };
+
+/* A component of a pattern. */
+struct blx__pattern_part {
+	uint8_t kind;   /* enum blx__part_kind */
+	uint16_t begin; /* if starred: bytes before the first star, */
+	uint16_t end;   /* and after the last one */
+};
+
+struct blx__pattern_part blx__pattern_part_of(const uint8_t *component, size_t len);
+
 /* Returns whether the pattern has a '*'. *ret_len is the length of the key of the directory that
  * has all matches in it, with which the pattern begins; without a '*', of the only match. */
 bool blx__pattern_dir(const struct blx__pattern *pattern, size_t *ret_len);

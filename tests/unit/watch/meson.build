@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['denials', 'groups', 'history', 'index', 'leases', 'stream', 'views']
+foreach name : ['denials', 'groups', 'history', 'index', 'leases', 'shape', 'stream', 'views']
   test('unit-watch-' + name,
     executable('test-watch-' + name, files('test_' + name + '.c', 'feed.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
