@@ -8,9 +8,10 @@
 
 /* The changes that concern a group. */
 enum scope {
-	EXACT, /* of its key */
-	BELOW, /* of its key and everything below it */
-	ALL    /* all changes, and refused requests */
+	EXACT,  /* of its key */
+	BELOW,  /* of its key and everything below it */
+	SHAPED, /* of keys with an extract; its key is the number of the shape, and the extract */
+	ALL     /* all changes, and refused requests */
 };
 
 struct blx__watch_group {
@@ -23,7 +24,7 @@ struct blx__watch_group {
 	uint64_t since; /* revision from which they must look, unless idle */
 	uint64_t round; /* of the index when the first entry looked */
 	enum scope scope;
-	unsigned depth; /* number of components of the key */
+	unsigned depth; /* number of components of the key, unless it is shaped */
 	size_t key_len;
 	uint8_t key[];
 };
@@ -44,6 +45,7 @@ void blx__watch_index_finish(struct blx__watch_index *index)
 {
 	PRE(index->groups.count == 0);
 	PRE(index->audits == NULL);
+	PRE(index->shaped_count == 0);
 
 	blx__table_finish(&index->groups);
 }
@@ -83,9 +85,16 @@ static struct blx__watch_group *group_find(
 /* Returns the number of groups like this one; NULL for audits. */
 static unsigned *number_of(struct blx__watch_index *index, const struct blx__watch_group *group)
 {
-	return group->scope == EXACT   ? &index->exact[group->depth]
-	       : group->scope == BELOW ? &index->below[group->depth]
-				       : NULL;
+	switch (group->scope) {
+	case EXACT:
+		return &index->exact[group->depth];
+	case BELOW:
+		return &index->below[group->depth];
+	case SHAPED:
+		return &index->shaped[group->key[0]];
+	default:
+		return NULL;
+	}
 }
 
 static struct blx__watch_group *group_create(
@@ -105,8 +114,9 @@ static struct blx__watch_group *group_create(
 		index->audits = group;
 	} else if (blx__table_add(&index->groups, &group->link,
 			   blx__hash(index->hash_key, key, key_len)) == 0) {
-		group->depth = depth_of(key, key_len);
+		group->depth = scope != SHAPED ? depth_of(key, key_len) : 0;
 		++*number_of(index, group);
+		index->shaped_count += scope == SHAPED;
 	} else {
 		blx__free(group);
 		return NULL;
@@ -127,9 +137,74 @@ static void group_destroy(struct blx__watch_index *index, struct blx__watch_grou
 		blx__table_remove(&index->groups, &group->link);
 		INVARIANT(*number_of(index, group) > 0);
 		--*number_of(index, group);
+		index->shaped_count -= group->scope == SHAPED;
 	}
 	blx__list_remove(&group->order);
 	blx__free(group);
+}
+
+/* ---- shapes -------------------------------------------------------------------------- */
+
+struct shaped_key {
+	uint8_t bytes[1 + BLX__EXTRACT_LEN_MAX];
+	size_t len;
+};
+
+/* Returns false if no pattern of that shape can match the key. */
+static bool shaped_key_of(const struct blx__watch_index *index, unsigned number,
+	const struct blx__components *key, struct shaped_key *ret_key)
+{
+	size_t len = 0;
+	bool fits = blx__shape_extract(&index->shapes[number], key, ret_key->bytes + 1, &len);
+
+	ret_key->bytes[0] = (uint8_t)number;
+	ret_key->len = 1 + len;
+	return fits;
+}
+
+/* Returns the number of the shape, which stays free until a group has it. BLX__WATCH_SHAPES_MAX:
+ * none is left. */
+static unsigned shape_number(struct blx__watch_index *index, const struct blx__shape *shape)
+{
+	unsigned unused = BLX__WATCH_SHAPES_MAX;
+	unsigned i;
+
+	for (i = 0; i < BLX__WATCH_SHAPES_MAX; i++) {
+		if (index->shaped[i] == 0) {
+			unused = i < unused ? i : unused;
+		} else if (blx__shape_equal(&index->shapes[i], shape)) {
+			return i;
+		}
+	}
+	if (unused < BLX__WATCH_SHAPES_MAX) {
+		index->shapes[unused] = *shape;
+	}
+	return unused;
+}
+
+/* Returns whether the pattern with a star is to be grouped by its shape. dir_len: of the directory
+ * that it begins with. */
+static bool takes_shape(struct blx__watch_index *index, const struct blx__pattern *pattern,
+	size_t dir_len, struct shaped_key *ret_key)
+{
+	struct blx__components components;
+	struct blx__shape shape;
+	unsigned number;
+	bool fits;
+
+	blx__components_of(pattern->key, pattern->key_len, &components);
+	blx__shape_of(&components, &shape);
+	if (shape.has_any_depth && shape.tail == 0 &&
+		shape.head == depth_of(pattern->key, dir_len)) {
+		return false; /* the shape says no more than the directory */
+	}
+	number = shape_number(index, &shape);
+	if (number == BLX__WATCH_SHAPES_MAX) {
+		return false;
+	}
+	fits = shaped_key_of(index, number, &components, ret_key);
+	POST(fits);
+	return true;
 }
 
 /* ---- watches ------------------------------------------------------------------------- */
@@ -140,10 +215,16 @@ int blx__watch_index_add(struct blx__watch_index *index, struct blx__watch_entry
 	struct blx__watch_group *group = index->audits;
 	const uint8_t *key = pattern != NULL ? pattern->key : NULL;
 	enum scope scope = ALL;
+	struct shaped_key shaped;
 	size_t key_len = 0;
 
 	if (pattern != NULL) {
 		scope = blx__pattern_dir(pattern, &key_len) ? BELOW : EXACT;
+		if (scope == BELOW && takes_shape(index, pattern, key_len, &shaped)) {
+			scope = SHAPED;
+			key = shaped.bytes;
+			key_len = shaped.len;
+		}
 		group = group_find(index, scope, key, key_len);
 	}
 	if (group == NULL) {
@@ -211,6 +292,24 @@ static void mark_scope(struct blx__watch_index *index, enum scope scope, const u
 	}
 }
 
+static void mark_shaped(
+	struct blx__watch_index *index, const uint8_t *key, size_t key_len, uint64_t revision)
+{
+	struct blx__components components;
+	struct shaped_key shaped;
+	unsigned left = index->shaped_count;
+	unsigned i;
+
+	blx__components_of(key, key_len, &components);
+	for (i = 0; left > 0; i++) {
+		INVARIANT(i < BLX__WATCH_SHAPES_MAX);
+		left -= index->shaped[i];
+		if (index->shaped[i] > 0 && shaped_key_of(index, i, &components, &shaped)) {
+			mark_scope(index, SHAPED, shaped.bytes, shaped.len, revision);
+		}
+	}
+}
+
 void blx__watch_index_mark(
 	struct blx__watch_index *index, const uint8_t *key, size_t key_len, uint64_t revision)
 {
@@ -236,6 +335,9 @@ void blx__watch_index_mark(
 	}
 	if (index->exact[depth] > 0) {
 		mark_scope(index, EXACT, key, key_len, revision);
+	}
+	if (index->shaped_count > 0) {
+		mark_shaped(index, key, key_len, revision);
 	}
 }
 

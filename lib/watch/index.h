@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the waiting watches that a change may concern, so that the other watches cost nothing.
- * Watches whose patterns begin with the same directory form a group. A changed key marks the groups
- * of the directories above it. The marked watches then look one by one: each checks the new changes
+ * Watches of the same key, of the same subtree, or of patterns with the same shape and extract
+ * (shape.h) form a group. A changed key marks its own group, those of the directories above it, and
+ * one for each shape. The marked watches then look one by one: each checks the new changes
  * in the history (serve/look.h). This may take several turns of the loop.
  *
  * A watch that is not marked has seen everything, however long it has been waiting. For marked
@@ -15,11 +16,16 @@
 #include "base/list.h"
 #include "base/table.h"
 #include "store/pattern.h"
+#include "watch/shape.h"
 
 #include <blixard/store.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* Each shape costs each change a look-up. A pattern of a further shape is grouped with the subtree
+ * that it begins with. */
+#define BLX__WATCH_SHAPES_MAX 32
 
 struct blx__watch_group;
 
@@ -36,6 +42,10 @@ struct blx__watch_index {
 	unsigned below[BLX_PATH_DEPTH_MAX + 1]; /* for everything below the key as well */
 	unsigned exact[BLX_PATH_DEPTH_MAX + 1]; /* for the key only */
 	struct blx__watch_group *audits;        /* NULL: none */
+	struct blx__shape shapes[BLX__WATCH_SHAPES_MAX];
+	unsigned
+		shaped[BLX__WATCH_SHAPES_MAX]; /* numbers of groups by their shape; 0: it is free */
+	unsigned shaped_count;                 /* their sum */
 
 	struct blx__list marked;
 	struct blx__list idle; /* groups that the latest round has not reached come first */

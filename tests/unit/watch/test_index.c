@@ -98,8 +98,7 @@ static const char *marked(void)
 
 /* ---- what a change concerns -------------------------------------------------------- */
 
-Test(index, a_change_marks_the_watches_that_begin_with_one_of_its_directories, .init = begin,
-	.fini = end)
+Test(index, a_change_marks_the_watches_that_match, .init = begin, .fini = end)
 {
 	wait_for(0, "/a/b/**");
 	wait_for(1, "/a/*");
@@ -110,8 +109,46 @@ Test(index, a_change_marks_the_watches_that_begin_with_one_of_its_directories, .
 
 	change("/a/b/c", 7);
 
-	cr_assert_str_eq(marked(), "2@7 1@7 3@7 0@7 ");
+	cr_assert_str_eq(marked(), "2@7 0@7 3@7 ");
 	cr_assert_str_eq(marked(), "", "each looks once");
+}
+
+Test(index, a_busy_directory_marks_no_watch_of_other_names_in_it, .init = begin, .fini = end)
+{
+	wait_for(0, "/*/idle");
+	wait_for(1, "/busy/*/idle");
+	wait_for(2, "/busy/idle*");
+	wait_for(3, "/busy/**/*.idle");
+
+	change("/busy/1", 1);
+	change("/busy/1/2", 2);
+	change("/busy/1/idle/3", 3);
+	cr_assert_str_eq(marked(), "");
+
+	change("/busy/idle", 4);
+	change("/busy/1/idle", 5);
+	change("/busy/1/2/3.idle", 6);
+	cr_assert_str_eq(marked(), "0@4 2@4 1@5 3@6 ");
+}
+
+Test(index, a_pattern_beyond_the_limit_of_shapes_is_marked_by_its_directory, .init = begin,
+	.fini = end)
+{
+	char pattern[64];
+	unsigned i;
+
+	for (i = 0; i < BLX__WATCH_SHAPES_MAX; i++) {
+		(void)snprintf(pattern, sizeof pattern, "/other/%0*d*", (int)i + 1, 0);
+		wait_for(i, pattern);
+	}
+	wait_for(40, "/a/*/idle");
+	leave(&watches[7]);
+	wait_for(41, "/a/*/idle");
+
+	change("/a/1", 1);
+	cr_assert_str_eq(marked(), "40@1 ");
+	change("/a/1/idle", 2);
+	cr_assert_str_eq(marked(), "40@2 41@2 ");
 }
 
 Test(index, a_change_marks_a_watch_of_one_path_only_there, .init = begin, .fini = end)
@@ -248,7 +285,8 @@ Test(index, a_second_round_does_not_skip_the_first, .init = begin, .fini = end)
 static const char *const paths[] = {"/", "/a", "/a/b", "/a/b/c", "/a/b/d", "/a/c", "/a-b", "/ab",
 	"/b", "/b/a", "/b/a/a", "/c", "/c/x", "/c/y"};
 static const char *const patterns[] = {"/", "/**", "/*", "/a", "/a/**", "/a*", "/a/*", "/a/b/**",
-	"/a/b/c", "/**/a", "/b/*/a", "/c/x", "/c/**/y", "/b/a"};
+	"/a/b/c", "/**/a", "/b/*/a", "/c/x", "/c/**/y", "/b/a", "/*b", "/a*b", "/*/a/**",
+	"/**/b/**", "/*/*"};
 
 #define PICK(rng, list) ((list)[blx__rng_below((rng), sizeof(list) / sizeof(list)[0])])
 
