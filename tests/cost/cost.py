@@ -6,8 +6,10 @@
 
 Each count is the difference between two runs of different length, so what starting and stopping
 cost does not matter. Fails if one is above its bound. Lower the bound when a change makes it
-smaller; raise it only for something that is worth it, and say so in the commit.
+smaller; raise it only for something that is worth it, and say so in the commit. Also fails if a
+count is far too low, because the tool has then missed what it should count.
 """
+import concurrent.futures
 import os
 import re
 import subprocess
@@ -15,17 +17,19 @@ import sys
 import tempfile
 
 SHORT, LONG = 500, 2500
+LONGER = 20500  # an election or opening the watches costs some hundred puts more or less in each run
 
-# What is counted with how many members, writers and idle watches, and the most that a put may cost.
+# What is counted with how many members, writers and idle watches, and the least and the most that a
+# put may cost.
 BOUNDS = [
-    ('instructions', 1, 64, 0, 18500),
-    ('instructions', 1, 64, 5000, 19000),
-    ('allocations', 1, 64, 0, 6),
-    # Several members also wait for an election, which takes another time in each run.
-    ('system calls', 1, 64, 0, 2),
-    ('disk writes', 1, 64, 0, 0.25),
-    ('syncs', 1, 64, 0, 0.03),
-    ('bytes written', 1, 64, 0, 400),
+    ('instructions', 3, 64, 0, 20000, 47000),
+    ('instructions', 1, 64, 0, 8000, 17500),
+    ('instructions', 1, 64, 5000, 8000, 18500),
+    ('allocations', 1, 64, 0, 2, 4.7),
+    ('system calls', 1, 64, 0, 0.05, 0.5),
+    ('disk writes', 1, 64, 0, 0.01, 0.05),
+    ('syncs', 1, 64, 0, 0.01, 0.03),
+    ('bytes written', 1, 64, 0, 256, 360),
 ]
 
 
@@ -68,16 +72,22 @@ def count(what, *how):
     return calls.get('pwrite64', 0) + calls.get('pwritev', 0)
 
 
+def cost_of(row):
+    what, members, writers, watches = row[:4]
+    many = LONG if members == 1 and watches == 0 else LONGER
+    short, long = (count(what, sys.argv[1], members, writers, watches, puts) for puts in (SHORT, many))
+    return (long - short) / (many - SHORT)
+
+
 def main():
-    program = sys.argv[1]
     failed = False
-    for what, members, writers, watches, most in BOUNDS:
-        short, long = (count(what, program, members, writers, watches, puts) for puts in (SHORT, LONG))
-        cost = (long - short) / (LONG - SHORT)
-        bad = cost > most
-        failed |= bad
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        costs = list(pool.map(cost_of, BOUNDS))
+    for cost, (what, members, writers, watches, least, most) in zip(costs, BOUNDS):
+        verdict = ': TOO MANY' if cost > most else ': TOO FEW' if cost < least else ''
+        failed |= verdict != ''
         print(f'{cost:.3f} {what} a put with {members} members, {writers} writers and {watches} idle '
-              f'watches; at most {most}{": TOO MANY" if bad else ""}')
+              f'watches; from {least} to {most}{verdict}')
     sys.exit(failed)
 
 

@@ -162,6 +162,7 @@ static void on_event(int code, const blx_error *error, const blx_event *event, v
 /* The watches end with their member. */
 static void watches_open(unsigned count, blx_watch **ret_watches)
 {
+	static const char *const patterns[] = {"/idle/%u/**", "/*/idle%u", "/cost/idle%04u*"};
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	char pattern[64];
@@ -169,7 +170,7 @@ static void watches_open(unsigned count, blx_watch **ret_watches)
 
 	opts.on_event = on_event;
 	for (i = 0; i < count; i++) {
-		(void)snprintf(pattern, sizeof pattern, "/idle/%u/**", i);
+		(void)snprintf(pattern, sizeof pattern, patterns[i % 3], i);
 		if (blx_watch_open(client, pattern, &opts, &ret_watches[i], &error) != 0) {
 			fail(pattern, &error);
 		}
