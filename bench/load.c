@@ -5,9 +5,10 @@
  *	bench-load [OPTION ...] ADDRESS ...
  *
  * prints one line of JSON. Connections take the addresses in turn. SIGTERM ends the load early, and
- * its figures are printed as well. Ends with 1 if an operation failed, except with --every, where
- * failures are what is looked for.
+ * its figures are printed as well. Ends with 1 if a watch failed, or an operation, except with
+ * --every, where failures are what is looked for.
  */
+#include "clock.h"
 #include "watchers.h"
 
 #include <errno.h>
@@ -46,7 +47,8 @@ static int usage(void)
 		"  --every MS       start one operation each MS instead, and find the longest gap\n"
 		"  --rate N         start N operations a second instead, up to 1000 at once\n"
 		"  --timeout MS     of an operation (30000)\n"
-		"  --watches N      of all written keys, beside the load (0)\n"
+		"  --watches N      of all written keys, beside the load (0); --fill waits\n"
+		"                   for all their events\n"
 		"  --watch-connections N  for these (1)\n"
 		"  --watch-at ADDRESS     for these, such as one of a follower cluster\n"
 		"  --idle-watches N of other keys (0)\n"
@@ -227,6 +229,21 @@ static void close_all(const struct bench_api *api, void **connections, unsigned 
 	free(connections);
 }
 
+/* Runs the loop. *ret_seconds: from its start until the watches are done, or are given up. */
+static int run_watched(const struct bench_loop *loop, const struct bench_watchers *watchers,
+	struct bench_figures *ret_figures, double *ret_seconds)
+{
+	uint64_t began = bench_ns();
+	int rv = bench_loop_run(loop, ret_figures);
+
+	if (rv == 0 && loop->fill && !bench_watchers_wait(watchers, ret_figures->done_all)) {
+		fprintf(stderr, "bench-load: a watch still lacks events a minute after the load\n");
+		rv = -1;
+	}
+	*ret_seconds = (double)(bench_ns() - began) / 1e9;
+	return rv;
+}
+
 /* Runs the loop with the watches beside it. */
 static int run(
 	struct options *options, struct bench_figures *ret_figures, struct bench_heard *ret_heard)
@@ -238,6 +255,7 @@ static int run(
 	struct bench_watchers *busy;
 	struct bench_watchers *idle;
 	struct bench_heard nothing;
+	double seconds;
 	int rv;
 
 	loop->connections = open_all(options, NULL, loop->connections_count);
@@ -247,7 +265,7 @@ static int run(
 	busy = bench_watchers_open(
 		loop->api, connections, count, (unsigned)numbers->watches, loop->prefix, false);
 	idle = bench_watchers_open(
-		loop->api, connections, count, (unsigned)numbers->idle_watches, "/idle", true);
+		loop->api, connections, count, (unsigned)numbers->idle_watches, loop->prefix, true);
 	if (busy == NULL || idle == NULL) {
 		return -1;
 	}
@@ -256,9 +274,11 @@ static int run(
 		(void)fflush(stdout);
 		(void)getchar();
 	}
-	rv = bench_loop_run(loop, ret_figures);
+	rv = run_watched(loop, busy, ret_figures, &seconds);
 	bench_watchers_close(busy, ret_heard);
 	bench_watchers_close(idle, &nothing);
+	ret_heard->failed += nothing.failed;
+	ret_heard->per_s = (double)ret_heard->events / seconds;
 	close_all(loop->api, connections, count);
 	close_all(loop->api, loop->connections, loop->connections_count);
 	return rv;
@@ -267,15 +287,18 @@ static int run(
 static int report(const struct bench_loop *loop, const struct bench_figures *figures,
 	const struct bench_heard *heard)
 {
-	double watched_s = figures->seconds + (loop->fill ? 0 : loop->warm_ms / 1000.0);
-
 	printf("{\"done\":%" PRIu64 ",\"done_all\":%" PRIu64 ",\"failed\":%" PRIu64
 	       ",\"per_s\":%.1f,\"p50_us\":%u,\"p99_us\":%u,\"p999_us\":%u,\"max_us\":%u,"
 	       "\"gap_ms\":%u,\"events_per_s\":%.1f,\"event_p50_us\":%u,\"event_p99_us\":%u}\n",
 		figures->done, figures->done_all, figures->failed,
 		(double)figures->done / figures->seconds, figures->p50_us, figures->p99_us,
-		figures->p999_us, figures->max_us, figures->gap_ms,
-		(double)heard->events / watched_s, heard->p50_us, heard->p99_us);
+		figures->p999_us, figures->max_us, figures->gap_ms, heard->per_s, heard->p50_us,
+		heard->p99_us);
+	if (heard->failed > 0) {
+		fprintf(stderr, "bench-load: %u watches have failed, or lost events\n",
+			heard->failed);
+		return 1;
+	}
 	if (figures->done == 0 || (figures->failed > 0 && loop->every_ms == 0)) {
 		fprintf(stderr,
 			"bench-load: %" PRIu64 " operations done, %" PRIu64

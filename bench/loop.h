@@ -21,7 +21,7 @@
 /* code 0: done. Must be called once for each operation that was accepted. */
 typedef void (*bench_done_cb)(int code, void *data);
 
-/* An event of a watch. value: the new one, of at least 8 bytes. */
+/* An event of a watch. value: the new one, of at least 8 bytes. NULL: the watch has failed. */
 typedef void (*bench_event_cb)(const void *value, void *data);
 
 /* A store. put and get return 0, or another number if the operation was refused; cb then never

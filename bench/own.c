@@ -145,6 +145,9 @@ static void on_event(int code, const blx_error *error, const blx_event *event, v
 
 	if (code != 0 && code != BLX_ECANCELED) {
 		fprintf(stderr, "bench: a watch ended: %s\n", error->message);
+		watch->cb(NULL, watch->data);
+	} else if (code == 0 && event->kind == BLX_EVENT_COMPACTED) {
+		watch->cb(NULL, watch->data);
 	} else if (code == 0 && event->kind == BLX_EVENT_PUT) {
 		watch->cb(event->value, watch->data);
 	}

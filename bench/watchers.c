@@ -3,16 +3,21 @@
 
 #include "clock.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Times that a watch keeps. It counts all events. */
-#define TIMES 10000
+#define TIMES   10000
+
+#define WAIT_NS UINT64_C(60000000000)
 
 /* Only the thread of its connection writes it. */
 struct watcher {
 	void *watch; /* owned */
-	uint64_t events;
+	_Atomic uint64_t events;
+	atomic_bool has_failed;
 	uint32_t *late_us; /* owned; NULL before the first event */
 };
 
@@ -27,6 +32,10 @@ static void on_event(const void *value, void *data)
 	struct watcher *watcher = data;
 	uint64_t put_ns;
 
+	if (value == NULL) {
+		watcher->has_failed = true;
+		return;
+	}
 	memcpy(&put_ns, value, sizeof put_ns);
 	if (watcher->late_us == NULL) {
 		watcher->late_us = malloc(TIMES * sizeof *watcher->late_us);
@@ -53,7 +62,11 @@ struct bench_watchers *bench_watchers_open(const struct bench_api *api, void **c
 	for (i = 0; watchers->all != NULL && i < count; i++) {
 		struct watcher *watcher = &watchers->all[i];
 
-		(void)snprintf(own, sizeof own, idle ? "%s/%u" : "%s", dir, i);
+		if (idle && i % 2 == 0) {
+			(void)snprintf(own, sizeof own, "/idle/%u", i);
+		} else {
+			(void)snprintf(own, sizeof own, idle ? "%s/*/idle%u" : "%s", dir, i);
+		}
 		watcher->watch =
 			api->watch(connections[i % connections_count], own, on_event, watcher);
 		if (watcher->watch == NULL) {
@@ -61,6 +74,21 @@ struct bench_watchers *bench_watchers_open(const struct bench_api *api, void **c
 		}
 	}
 	return watchers;
+}
+
+bool bench_watchers_wait(const struct bench_watchers *watchers, uint64_t events)
+{
+	uint64_t until = bench_ns() + WAIT_NS;
+	unsigned i = 0;
+
+	while (i < watchers->count && bench_ns() < until) {
+		if (watchers->all[i].events >= events || watchers->all[i].has_failed) {
+			i++;
+		} else {
+			(void)usleep(1000);
+		}
+	}
+	return i == watchers->count;
 }
 
 /* Returns the number of times that were kept, all together. */
@@ -91,6 +119,7 @@ void bench_watchers_close(struct bench_watchers *watchers, struct bench_heard *r
 	for (i = 0; i < watchers->count; i++) {
 		watchers->api->unwatch(watchers->all[i].watch);
 		ret_heard->events += watchers->all[i].events;
+		ret_heard->failed += watchers->all[i].has_failed;
 	}
 	times = gather(watchers, NULL);
 	us = malloc((times + 1) * sizeof *us);
