@@ -176,7 +176,8 @@ static int put_expiring(blx_client *client, uint64_t keys, uint64_t end_ns)
 	for (i = 0; i < keys && atomic_load(&window.code) == 0; i++) {
 		(void)sem_wait(&window.free);
 		bench_path(path, EXPIRE_DIR, i);
-		opts.ttl_ms = (uint32_t)((end_ns - bench_ns()) / 1000000);
+		/* The leader waits an eighth longer than the time to live. */
+		opts.ttl_ms = (uint32_t)((end_ns - bench_ns()) / 1000000 * 8 / 9);
 		if (blx_put_async(client, path, value, sizeof value, &opts, on_put, &window, NULL,
 			    NULL) != 0) {
 			atomic_store(&window.code, BLX_EBUSY);

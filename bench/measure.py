@@ -10,6 +10,7 @@ import time
 from cluster import Blixard, Cluster, Etcd, Fault
 
 ETCD_KEYS_MAX = 100000  # it takes minutes to fill etcd with more
+WARM_MS = 500
 
 
 class Bench:
@@ -86,12 +87,14 @@ class Bench:
     def beside(self, cluster, at, **options):
         """Runs a load while the block does something else. Its figures are in the dict that this
         gives, after the block."""
-        words = self.load_words(cluster, at, {"ms": 3600000, **options})
+        words = self.load_words(cluster, at, {"ms": 3600000, "warm_ms": WARM_MS, "wait": True, **options})
         figures = {}
-        with subprocess.Popen([self.bin("bench-load"), *words], stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen([self.bin("bench-load"), *words], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
             try:
-                time.sleep(1)  # for its connections and its warm-up
+                if process.stdout.readline():  # it has connected
+                    print(file=process.stdin, flush=True)
+                time.sleep(WARM_MS / 1000)  # its figures begin with the block
                 yield figures
             finally:
                 process.terminate()

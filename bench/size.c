@@ -180,33 +180,35 @@ static void bench_start(unsigned keys)
 		resident_mb());
 }
 
-/* The best round counts, as others may use the machine. */
-static double best_read_ns(const struct bench_reads *reads, unsigned threads)
+static unsigned median_read_ns(const struct bench_reads *reads, unsigned threads)
 {
-	double best = 0;
+	uint32_t ns[ROUNDS];
 	unsigned round;
 
 	for (round = 0; round < ROUNDS; round++) {
-		double ns = bench_read_ns(reads, threads);
-
-		best = round == 0 || ns < best ? ns : best;
+		ns[round] = (uint32_t)bench_read_ns(reads, threads);
 	}
-	return best;
+	return bench_permille(ns, ROUNDS, 500);
 }
 
 static void bench_get(unsigned keys)
 {
-	static char paths[READS][PATH_SIZE];
+	char(*paths)[PATH_SIZE] = calloc(READS, sizeof *paths);
 	struct bench_reads reads = {client, paths, READS};
 	unsigned i;
 
+	if (paths == NULL) {
+		fprintf(stderr, "bench: out of memory for the paths\n");
+		exit(1);
+	}
 	for (i = 0; i < READS; i++) {
 		path_of((unsigned)random() % keys, paths[i]);
 	}
-	printf("{\"what\":\"local get\",\"keys\":%u,\"ns\":%.0f,\"two_threads_ns\":%.0f,"
+	printf("{\"what\":\"local get\",\"keys\":%u,\"ns\":%u,\"two_threads_ns\":%u,"
 	       "\"miss_ns\":%.0f}\n",
-		keys, best_read_ns(&reads, 1), best_read_ns(&reads, 2),
+		keys, median_read_ns(&reads, 1), median_read_ns(&reads, 2),
 		bench_miss_ns((size_t)keys * VALUE_LEN));
+	free(paths); /* or they would count as the member's memory */
 }
 
 static void bench_delete(unsigned keys)

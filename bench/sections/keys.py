@@ -5,6 +5,8 @@ import time
 
 from measure import ETCD_KEYS_MAX
 
+FILLED = "/bulk"  # where bench-bulk puts its keys
+
 
 def seconds(work, *args):
     began = time.monotonic()
@@ -34,14 +36,14 @@ def measure_cluster(bench, clusters, keys):
     own = clusters[0]
     add_bulk(bench, own, keys, "fill", "list")
     for other in clusters[1:]:
-        bench.load(other, fill=True, keys=keys, writers=512)
+        bench.load(other, fill=True, keys=keys, writers=512, prefix=FILLED)
     found = {cluster.title: costs(cluster) for cluster in clusters}
     for what, (unit, _) in found[own.title].items():
         bench.add_each(f"{keys:,} keys: {what}", unit,
                        {title: each[what][1] for title, each in found.items()},
                        (f"{what} by keys", "keys", keys))
     bench.compare(clusters, f"{keys:,} keys: put 256 B, 64 writers", [("per_s", "per s")],
-                  ("puts by keys", "keys", keys), keys=keys)
+                  ("puts by keys", "keys", keys), keys=keys, prefix=FILLED)
     bench.add(f"{keys:,} keys: new member, until it has all", "s", seconds(own.join, "d"))
     add_bulk(bench, own, keys, "delete")
 
@@ -50,7 +52,10 @@ def measure_member(bench, keys):
     where = bench.path(f"member.{keys}")
     os.mkdir(where)
     for line in bench.program("bench-size", where, keys):
-        if line["what"] == "local get":
+        if line["what"] == "start":
+            bench.add(f"{keys:,} keys: start of a sole member", "ms", line["ms"])
+            bench.add(f"{keys:,} keys: memory after that start", "MB", line["resident_mb"])
+        elif line["what"] == "local get":
             bench.add(f"{keys:,} keys: local read in process", "ns", line["ns"],
                       curve=("local read by keys", "keys", keys))
             bench.add(f"{keys:,} keys: local reads on two threads", "per s",

@@ -40,4 +40,5 @@ def run(bench):
         else:
             field, unit = OTHERS[line["what"]]
             many = f", {line['writers']} at once at the {line['at']}" if unit == "per s" else ""
+            many += f", {bench.keys:,} keys" if line["what"].startswith("get") else ""
             bench.add(line["what"] + many, unit, line[field])

@@ -8,4 +8,4 @@ def run(bench):
             bench.compare(clusters, f"put {name}, 8 writers",
                           [("per_s", "per s"), ("cpu_us", "us CPU each, all members")],
                           ("puts by size", "bytes of a value", size),
-                          writers=8, size=size, keys=20, prefix="/sizes")
+                          writers=8, size=size, keys=20, prefix="/sizes", ms=max(1000, bench.ms))

@@ -5,11 +5,12 @@ import subprocess
 import time
 
 from cluster import Fault
-from measure import ETCD_KEYS_MAX
+from measure import ETCD_KEYS_MAX, WARM_MS
 
 
 def add(bench, what, figures):
     """figures: of bench-load, by title of a cluster."""
+    bench.add(f"put 256 B, 1 writer, beside {what}", "puts timed", figures["blixard"]["done"])
     for field, unit in (("p999_us", "us p99.9"), ("max_us", "us max")):
         bench.add_each(f"put 256 B, 1 writer, beside {what}", unit,
                        {title: found[field] for title, found in figures.items()})
@@ -25,26 +26,33 @@ def beside(bench, cluster, work):
 def for_each(bench, clusters):
     """What every kind of cluster can do."""
     works = {
-        "nothing": lambda cluster: time.sleep(bench.ms / 1000),
+        "nothing": lambda cluster: time.sleep(5 * bench.ms / 1000),
         f"the leader saving a snapshot of {bench.keys:,} keys":
             lambda cluster: cluster.save_snapshot(cluster.leader()),
         "a follower being killed, restarting and catching up":
             lambda cluster: cluster.restart(cluster.follower()),
     }
+    alone = None
     for what, work in works.items():
         figures = {}
         for cluster in clusters:
             figures.update(beside(bench, cluster, work))
         add(bench, what, figures)
+        if alone is None:
+            alone = figures["blixard"]["p999_us"]
+        else:
+            bench.add(f"put 256 B, 1 writer, beside {what}", "times the p99.9 beside nothing",
+                      figures["blixard"]["p999_us"] / alone)
 
 
 def leases(bench, cluster):
-    """The writer starts after the keys were put, and before they expire."""
+    """The writer starts after the keys were put, and just before they expire."""
     count = max(1000, bench.keys // 10)
     at = cluster.leader()
     words = [bench.bin("bench-bulk"), cluster.address(at), str(count), "expire"]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
-        process.stdout.readline()
+        left_ms = json.loads(process.stdout.readline() or "{}").get("left_ms", 0)
+        time.sleep(max(0, left_ms - WARM_MS - 100) / 1000)
         figures = beside(bench, cluster, lambda _: process.wait())
         line = process.stdout.readline()
     if process.returncode != 0:

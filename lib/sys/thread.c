@@ -50,7 +50,9 @@ void blx__thread_run_two(void *(*run)(void *), void *first, void *second)
 	}
 }
 
-/* Linux keeps the nice value for each thread, and derives the priority at the disk from it. */
+/* Linux keeps the nice value for each thread, and derives the priority at the disk from it. Only
+ * the I/O scheduler BFQ heeds that. The idle class of ioprio_set() could starve the snapshot that
+ * the log waits for. */
 void blx__thread_lower_priority(void)
 {
 	(void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + BLX__THREAD_NICE_STEPS);

@@ -14,7 +14,7 @@ figure() { # SECTION WHAT: whether there is one
 		"$dir/results/figures.jsonl" >/dev/null || fail "no figure of $1: $2"
 }
 
-echo "-- every section measures, and leaves nothing"
+echo "-- the quick sections measure, and leave nothing"
 measure process sockets place query || fail "bench/run: $(cat "$dir/err")"
 figure process "put 256 B at the follower, 512 writers"
 figure process "leadership transferred"
