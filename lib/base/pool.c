@@ -40,19 +40,22 @@ struct slab {
 	struct blx__list link; /* in pool.partial, unless it is full */
 	void *freed;           /* an object that begins with the pointer to the next one */
 	uint32_t size;         /* of its objects */
-	uint32_t fresh;        /* offset of the first object that was never used */
+	uint32_t fresh;        /* offset in the chunk of the first object that was never used */
+	uint32_t end;          /* offset in the chunk */
 	uint32_t used;
 };
 
+/* The head of a chunk has those of all its slabs. At the start of each slab they would be 32 KiB
+ * apart, and compete for the same few lines of the processor's caches. */
 struct chunk {
-	struct slab first;
+	struct slab slabs[SLABS];
 	struct blx__list
 		link;  /* in pool.warm if it has such slabs, or else in pool.cold, or in none */
 	uint64_t warm; /* empty slabs that have memory */
 	uint64_t cold; /* empty slabs that have none */
 };
 
-/* Where the objects of a slab begin. */
+/* Where the objects of a chunk's first slab begin. */
 #define HEAD ((sizeof(struct chunk) + 63) / 64 * 64)
 
 static struct {
@@ -98,6 +101,11 @@ static void pool_init(void)
 }
 
 /* ---- chunks ---------------------------------------------------------------------- */
+
+static struct chunk *chunk_of(const void *inside)
+{
+	return (void *)((uintptr_t)inside - (uintptr_t)inside % CHUNK);
+}
 
 static unsigned count_of(uint64_t slabs)
 {
@@ -230,8 +238,10 @@ static bool slab_begin(size_t size)
 	bit = UINT64_C(1) << i;
 	chunk_set(chunk, chunk->warm & ~bit, chunk->cold & ~bit);
 	pool.used_slabs++;
-	slab = (void *)((uint8_t *)chunk + i * SLAB);
-	*slab = (struct slab){.size = (uint32_t)size, .fresh = HEAD};
+	slab = &chunk->slabs[i];
+	*slab = (struct slab){.size = (uint32_t)size,
+		.fresh = (uint32_t)(i == 0 ? HEAD : i * SLAB),
+		.end = (uint32_t)((i + 1) * SLAB)};
 	blx__list_init(&slab->link);
 	blx__list_push_back(&pool.partial[size / STEP], &slab->link);
 	return true;
@@ -239,12 +249,11 @@ static bool slab_begin(size_t size)
 
 static void slab_end(struct slab *slab)
 {
-	size_t offset = (uintptr_t)slab % CHUNK;
-	struct chunk *chunk = (void *)((uint8_t *)slab - offset);
+	struct chunk *chunk = chunk_of(slab);
 
 	blx__list_remove(&slab->link);
 	pool.used_slabs--;
-	chunk_set(chunk, chunk->warm | UINT64_C(1) << offset / SLAB, chunk->cold);
+	chunk_set(chunk, chunk->warm | UINT64_C(1) << (slab - chunk->slabs), chunk->cold);
 	if ((chunk->warm | chunk->cold) == UINT64_MAX && pool.warm_slabs > RESERVE_SLABS) {
 		shrink(chunk);
 	}
@@ -255,7 +264,7 @@ static void slab_end(struct slab *slab)
 
 static bool slab_is_full(const struct slab *slab)
 {
-	return slab->freed == NULL && slab->fresh + slab->size > SLAB;
+	return slab->freed == NULL && slab->fresh + slab->size > slab->end;
 }
 
 static void *slab_take(struct slab *slab)
@@ -267,7 +276,7 @@ static void *slab_take(struct slab *slab)
 	if (object != NULL) {
 		memcpy(&slab->freed, object, sizeof slab->freed);
 	} else {
-		object = (uint8_t *)slab + slab->fresh;
+		object = (uint8_t *)chunk_of(slab) + slab->fresh;
 		slab->fresh += slab->size;
 	}
 	slab->used++;
@@ -309,7 +318,7 @@ void blx__pool_free(void *ptr, bool pooled)
 		blx__free(ptr);
 		return;
 	}
-	slab = (void *)((uint8_t *)ptr - (uintptr_t)ptr % SLAB);
+	slab = &chunk_of(ptr)->slabs[(uintptr_t)ptr % CHUNK / SLAB];
 	lock();
 	PRE(slab->used > 0 && ptr != slab->freed);
 	if (slab_is_full(slab)) {
