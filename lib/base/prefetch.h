@@ -20,4 +20,15 @@ static inline void blx__prefetch(const void *from, size_t len)
 	__asm__ volatile(""); /* or gcc finds that a caller has no effect, and drops calls of it */
 }
 
+/* For a walk through records that reads only the head of each. The processor does not foresee such
+ * steps, so each head would be a cache miss. Call it with each record. */
+static inline void blx__prefetch_ahead(const void *record, size_t len)
+{
+	const size_t ahead = 32 * BLX__CACHE_LINE;
+
+	if (len < ahead) {
+		blx__prefetch((const void *)((uintptr_t)record + ahead), len);
+	}
+}
+
 #endif

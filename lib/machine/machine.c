@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/prefetch.h"
 #include "machine/access.h"
 #include "machine/machine_impl.h"
 #include "record/settings.h"
@@ -99,8 +100,10 @@ static bool is_of_later_version(struct blx__entry entry, struct blx__preload *pr
 
 	while (blx__entry_next(&entry, &bytes, &len)) {
 		struct blx__command command;
-		int rv = blx__command_decode(bytes, len, &command);
+		int rv;
 
+		blx__prefetch_ahead(bytes, len);
+		rv = blx__command_decode(bytes, len, &command);
 		if (rv == BLX_EVERSION || (rv == 0 && is_later(command, preload))) {
 			return true;
 		}
