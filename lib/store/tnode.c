@@ -24,6 +24,7 @@ struct blx__tree *blx__tnode_create(bool leaf)
 		node->items = 0;
 		node->bytes = 0;
 		node->hash = 0;
+		memset(node->tags, 0, sizeof node->tags); /* a search reads unused ones, too */
 	}
 	return node;
 }
@@ -214,20 +215,27 @@ void blx__tnode_prefetch(const struct blx__tree *leaf)
 
 /* ---- searching ------------------------------------------------------------------ */
 
-/* Returns how many tags are lower. Searches by halves, but no branch depends on a comparison: the
+/* Returns how many tags are lower. Finds the right eighth of the node, and then the place in it.
+ * The comparisons of each step do not wait for each other, and no branch depends on them: the
  * processor would guess half of them wrong. */
 static inline unsigned tags_below(const struct blx__tree *node, uint64_t tag)
 {
-	unsigned left = node->count;
+	enum { PART = 4 };
+	unsigned count = node->count;
+	unsigned first = 0;
 	unsigned below = 0;
+	unsigned i;
 
-	while (left > 1) {
-		unsigned half = left / 2;
-
-		below += half & -(unsigned)(node->tags[below + half - 1] < tag);
-		left -= half;
+#pragma GCC unroll 8
+	for (i = PART - 1; i < BLX__TREE_FANOUT - 1; i += PART) {
+		first += (i < count) & (node->tags[i] < tag);
 	}
-	return left > 0 ? below + (node->tags[below] < tag) : 0;
+	first *= PART;
+#pragma GCC unroll 8
+	for (i = 0; i < PART; i++) {
+		below += (first + i < count) & (node->tags[first + i] < tag);
+	}
+	return first + below;
 }
 
 unsigned blx__tnode_find_alike(
