@@ -79,6 +79,7 @@ void blx__proposals_finish(struct blx__proposals *proposals)
 	}
 	proposals->batches_count = 0;
 	proposals->batches_bytes = 0;
+	proposals->batches_writes = 0;
 }
 
 /* ---- the queue ---------------------------------------------------------- */
@@ -195,6 +196,7 @@ static void on_raft_done(struct raft_apply *req, int status, void *result)
 	INVARIANT(batch->proposals->batches_count > 0);
 	batch->proposals->batches_count--;
 	batch->proposals->batches_bytes -= batch->bytes;
+	batch->proposals->batches_writes -= batch->count;
 	batch->proposals->waits = false;
 	blx__free(batch);
 }
@@ -383,6 +385,14 @@ static void refuse_queued(struct blx__proposals *proposals)
 	}
 }
 
+static void count_writers(struct blx__proposals *proposals)
+{
+	size_t seen = proposals->batches_writes + proposals->queued_count;
+	size_t decayed = proposals->writers * (BLX__WRITERS_DECAY - 1) / BLX__WRITERS_DECAY;
+
+	proposals->writers = seen > decayed ? seen : decayed;
+}
+
 /* Proposes one entry from the queued writes. On failure they stay in the queue. */
 static bool propose(struct blx__proposals *proposals)
 {
@@ -432,10 +442,20 @@ static bool propose(struct blx__proposals *proposals)
 	blx__list_push_back(&proposals->batches, &batch->link);
 	proposals->batches_count++;
 	proposals->batches_bytes += batch->bytes;
+	proposals->batches_writes += count;
+	count_writers(proposals);
 	INVARIANT(proposals->batches_count <= BLX__FAR_BATCHES_MAX);
 	group->counters.proposals += count;
 	group->counters.entries++;
 	return true;
+}
+
+/* Returns whether enough writes wait for an entry beside another one. */
+static bool has_half(const struct blx__proposals *proposals)
+{
+	size_t twice = 2 * proposals->queued_count;
+
+	return twice >= proposals->writers || twice >= BLX__BATCH_COMMANDS_MAX;
 }
 
 /* Returns whether another entry may be under way. */
@@ -445,8 +465,11 @@ static bool has_room(const struct blx__proposals *proposals)
 	bool full = proposals->queued_count >= BLX__BATCH_COMMANDS_MAX ||
 		    proposals->queued_bytes >= BLX__BATCH_BYTES_MAX;
 
+	if (proposals->trip_ns == 0 && full) {
+		return count < BLX__BATCHES_MAX;
+	}
 	if (proposals->trip_ns == 0) {
-		return count < (full ? BLX__BATCHES_MAX : BLX__BATCHES_PART_MAX);
+		return count == 0 || (count < BLX__BATCHES_PART_MAX && has_half(proposals));
 	}
 	return count < BLX__FAR_BATCHES_MAX && proposals->batches_bytes < BLX__FAR_BYTES_MAX &&
 	       (full || count < BLX__FAR_BATCHES_FREE +

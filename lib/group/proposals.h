@@ -32,9 +32,16 @@
  * into step. The first one gets an entry for itself and the others wait for it, so every
  * other round trip carries a single write. With 2, the others go into the second entry while
  * the first is under way. A higher value would only make entries smaller.
+ *
+ * That second entry waits until it has half of the writers, or half a full entry, or until the
+ * first is applied. Otherwise the first writer to return takes it alone, and the others need a
+ * third entry. Two even halves take turns without waiting for each other.
  */
 #define BLX__BATCHES_MAX      8
 #define BLX__BATCHES_PART_MAX 2
+
+/* With each entry, the estimate of the writers falls by this part, unless as many are seen. */
+#define BLX__WRITERS_DECAY 16
 
 /*
  * Limit for the time to apply all entries under way, in nanoseconds, as estimated by
@@ -84,8 +91,10 @@ struct blx__proposals {
 	size_t queued_bytes;      /* bytes of their commands */
 	struct blx__list batches; /* in the order of their entries */
 	unsigned batches_count;
-	size_t batches_bytes; /* of their commands */
-	uint64_t trip_ns;     /* to a majority; 0: it is near */
+	size_t batches_bytes;  /* of their commands */
+	size_t batches_writes; /* number of their commands */
+	size_t writers;        /* the most writes that were lately queued or under way at once */
+	uint64_t trip_ns;      /* to a majority; 0: it is near */
 	/* applying the next entry too would take too long; wait for those under way */
 	bool waits;
 	uint64_t token; /* token of the last batch */

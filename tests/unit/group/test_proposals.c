@@ -439,6 +439,53 @@ Test(proposals, what_is_not_a_full_entry_waits_while_enough_are_under_way, .init
 	cr_assert_eq(given_commands(BLX__BATCHES_PART_MAX - 1), 20, "all that waited");
 }
 
+/* Applies the oldest entry. Its writers write again, one after the other. */
+static unsigned answer_and_write_again(unsigned first)
+{
+	unsigned count = given_commands(0);
+	unsigned i;
+
+	apply_first(0);
+	for (i = 0; i < count; i++) {
+		add(first + i, 1);
+	}
+	return count;
+}
+
+Test(proposals, writers_that_return_one_by_one_form_two_halves, .init = begin, .fini = end)
+{
+	unsigned next;
+	unsigned i;
+
+	command_make(10);
+	for (next = 0; next < 20; next++) {
+		add(next, 1);
+	}
+	for (i = 0; i < 20; i++) {
+		unsigned count = answer_and_write_again(next);
+
+		cr_assert(i < 5 || (count >= 8 && count <= 12), "entry %u has %u writes", i, count);
+		next += count;
+	}
+	cr_assert_eq(world.given_count, 2);
+}
+
+Test(proposals, a_write_after_a_burst_waits_for_one_entry_at_most, .init = begin, .fini = end)
+{
+	unsigned next = 100;
+
+	command_make(10);
+	add(0, next);
+	add(next++, 1);
+	cr_assert_eq(world.given_count, 1);
+	while (world.given_count == 1) {
+		apply_first(0);
+		cr_assert_eq(world.group.proposals.queued_count, 0);
+		add(next++, 1);
+		cr_assert_lt(next, 200, "the burst is forgotten");
+	}
+}
+
 Test(proposals, full_entries_leave_up_to_the_limit, .init = begin, .fini = end)
 {
 	command_make(10);
