@@ -220,14 +220,17 @@ static void on_intake(struct blx__post *post)
 	uint64_t now_ns = blx__mono_ns(desk->env);
 	struct blx__list taken;
 	struct blx__list *link;
+	const char *before;
 
 	if (intake_splice(desk, &taken) == BLX__DESK_CLOSED) {
 		return; /* blx__desk_close() has emptied the intake */
 	}
+	before = blx__env_does(desk->env, "requests");
 	while ((link = blx__list_pop_front(&taken)) != NULL) {
 		request_begin(desk, request_of(link), now_ns);
 	}
 	desk->ops->dispatched(desk);
+	(void)blx__env_does(desk->env, before);
 }
 
 void blx__desk_init(struct blx__desk *desk, const struct blx__desk_ops *ops, struct blx__env *env,
