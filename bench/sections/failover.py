@@ -33,6 +33,14 @@ def outage_ms(bench, cluster, go, come_back):
     return figures["gap_ms"]
 
 
+def transfer_ms(bench, cluster):
+    """With enough puts that the successor is mostly writing some."""
+    with bench.beside(cluster, cluster.followers(), every=1) as figures:
+        cluster.on(cluster.leader(), "cluster", "transfer")
+        time.sleep(0.1)
+    return figures["gap_ms"]
+
+
 @contextlib.contextmanager
 def network_if_possible():
     with contextlib.ExitStack() as stack:
@@ -54,3 +62,5 @@ def run(bench):
                 bench.add_each(f"no put is answered after the leader is {ways_now[0][0]}", "ms",
                                {cluster.title: outage_ms(bench, cluster, go, come_back)
                                 for cluster, (_, go, come_back) in zip(clusters, ways_now)})
+            bench.add("no put is answered during a transfer of leadership", "ms",
+                      transfer_ms(bench, clusters[0]))

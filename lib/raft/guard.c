@@ -72,6 +72,7 @@ void blx__guard_leave(struct blx__guard *guard)
 	complete(guard);
 	blx__guard_lead_poll(guard);
 	blx__guard_install_pump(guard);
+	blx__guard_vote_pump(guard);
 	blx__guard_put_pump(guard);
 	blx__guard_unsent_pump(guard);
 	complete(guard);

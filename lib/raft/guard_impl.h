@@ -56,6 +56,13 @@ struct blx__guard {
 	raft_time muted_until_ms;  /* guard_vote.c; 0: never muted */
 	raft_term told_term;       /* of the leader that last asked for an election */
 
+	/* guard_vote.c: a TimeoutNow that waits for the disk */
+	struct {
+		raft_id from; /* 0: none */
+		struct raft_timeout_now args;
+		raft_time until_ms; /* then its leader has given up the transfer */
+	} order;
+
 	/* guard_turn.c */
 	struct {
 		raft_id leader; /* that was heard in this term */
@@ -210,7 +217,9 @@ void blx__guard_vote_tick(struct blx__guard *guard);
 void blx__guard_vote_request(struct blx__guard *guard, struct raft_message *message);
 void blx__guard_vote_result_raise(
 	struct blx__guard *guard, struct raft_request_vote_result *result);
-bool blx__guard_vote_timeout_now_ok(const struct blx__guard *guard);
+void blx__guard_vote_timeout_now(struct blx__guard *guard, struct raft_message *message);
+/* Passes on a TimeoutNow that has waited for the disk. */
+void blx__guard_vote_pump(struct blx__guard *guard);
 /* is_muted: messages of a leader or candidate are dropped (blx__guard_mute). is_silent: this
  * member has promised neither to vote nor to ask for votes (blx__guard_be_silent). */
 bool blx__guard_is_muted(const struct blx__guard *guard);

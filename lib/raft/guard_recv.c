@@ -291,12 +291,7 @@ void blx__guard_recv(struct blx__guard *guard, struct raft_message *message)
 		}
 		break;
 	case RAFT_IO_TIMEOUT_NOW:
-		if (!blx__guard_vote_timeout_now_ok(guard)) {
-			blx__guard_drop(guard, message);
-			break;
-		}
-		guard->told_term = message->timeout_now.term;
-		blx__guard_deliver(guard, message);
+		blx__guard_vote_timeout_now(guard, message);
 		break;
 	default:
 		blx__guard_deliver(guard, message);

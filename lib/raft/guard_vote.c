@@ -6,7 +6,8 @@
  * 0.15.0 starts an election, or obeys a TimeoutNow, with writes in flight or a snapshot half
  * installed. It advertises entries that a crash may take back. An install that completes in a
  * candidate reads the leader from a union that holds votes. Invariant: a candidate's log is on
- * disk.
+ * disk. A leader sends its TimeoutNow only once, and right behind its last entries. So the guard
+ * holds that message until they are written, which to raft is a delay of the network.
  *
  * Votes while a snapshot is being installed (2a38d3d). The log in memory then differs from the
  * one on disk. Invariant: the member gives no vote, not even to a candidate that the leader
@@ -72,19 +73,42 @@ void blx__guard_vote_result_raise(struct blx__guard *guard, struct raft_request_
 	}
 }
 
-bool blx__guard_vote_timeout_now_ok(const struct blx__guard *guard)
+void blx__guard_vote_timeout_now(struct blx__guard *guard, struct raft_message *message)
 {
 	const struct raft *raft = guard->raft;
 
 	if (blx__guard_disk_behind(guard) && blx__guard_cures(guard, BLX__CURE_CANDIDACY)) {
-		return false;
+		guard->order.from = message->server_id;
+		guard->order.args = message->timeout_now;
+		guard->order.until_ms = guard->inner->time(guard->inner) + raft->election_timeout;
+		return;
 	}
 	/* A sole voter would lead at once, in the term of the leader that sent the request. */
 	if (blx__conf_sole_voter(&raft->configuration, raft->id) &&
 		blx__guard_cures(guard, BLX__CURE_SOLE_VOTER)) {
-		return false;
+		blx__guard_drop(guard, message);
+		return;
 	}
-	return true;
+	guard->told_term = message->timeout_now.term;
+	blx__guard_deliver(guard, message);
+}
+
+void blx__guard_vote_pump(struct blx__guard *guard)
+{
+	struct raft_message message;
+
+	if (guard->order.from == 0 || blx__guard_disk_behind(guard)) {
+		return;
+	}
+	message = (struct raft_message){.type = RAFT_IO_TIMEOUT_NOW,
+		.server_id = guard->order.from,
+		.server_address = "?",
+		.timeout_now = guard->order.args};
+	guard->order.from = 0;
+	if (!guard->failed && !guard->stopping && !guard->closed &&
+		guard->inner->time(guard->inner) < guard->order.until_ms) {
+		blx__guard_vote_timeout_now(guard, &message);
+	}
 }
 
 static bool too_soon(const struct blx__guard *guard)

@@ -43,9 +43,39 @@ static enum raft_sim_outcome timeout_now_amid_write(struct raft_sim *sim)
 	return RAFT_SIM_OK;
 }
 
-Test(guard_vote, a_timeout_now_waits_for_nobody_and_is_dropped_amid_writes)
+Test(guard_vote, a_timeout_now_is_not_obeyed_amid_writes)
 {
 	raft_sim_check_cure(timeout_now_amid_write, BLX__CURE_CANDIDACY, 0, RAFT_SIM_VIOLATED);
+}
+
+/* Returns the term of a follower that got its last entries and a TimeoutNow together. */
+static raft_term term_after_transfer(unsigned append_ms)
+{
+	struct raft_append_entries args = {.term = 2, .prev_log_index = 1, .prev_log_term = 1};
+	struct raft_append_entries beat = {.term = 2, .prev_log_index = 4, .prev_log_term = 2};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+	raft_term term;
+	unsigned ms;
+
+	raft_sim_prepare(sim, 3, 0);
+	sim->member[1].election_ms = 1000;
+	raft_sim_start(sim, 1);
+	sim->member[1].disk.append_ms = append_ms;
+	raft_sim_tell_entries(sim, 1, 2, &args, three, 3);
+	raft_sim_tell_timeout_now(sim, 1, 2, 2, 4, 2);
+	for (ms = 0; ms < append_ms + 50; ms += 50) {
+		raft_sim_tell_entries(sim, 1, 2, &beat, NULL, 0);
+		raft_sim_run(sim, 50);
+	}
+	term = sim->member[1].raft.current_term;
+	raft_sim_destroy(sim);
+	return term;
+}
+
+Test(guard_vote, a_timeout_now_is_obeyed_when_the_entries_before_it_are_written)
+{
+	cr_assert_eq(term_after_transfer(20), 3);
+	cr_assert_eq(term_after_transfer(1500), 2, "the leader has given up the transfer");
 }
 
 static void see_vote(struct raft_sim_member *member, const struct raft_message *message)
