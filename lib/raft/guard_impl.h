@@ -60,7 +60,7 @@ struct blx__guard {
 	struct {
 		raft_id from; /* 0: none */
 		struct raft_timeout_now args;
-		raft_time until_ms; /* then its leader has given up the transfer */
+		raft_time until_ms; /* its leader gives up the transfer by then */
 	} order;
 
 	/* guard_turn.c */

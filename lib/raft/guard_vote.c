@@ -73,14 +73,24 @@ void blx__guard_vote_result_raise(struct blx__guard *guard, struct raft_request_
 	}
 }
 
+static void order_hold(struct blx__guard *guard, struct raft_message *message)
+{
+	if (message->timeout_now.term < guard->raft->current_term) {
+		blx__guard_drop(
+			guard, message); /* it must not replace that of the current leader */
+		return;
+	}
+	guard->order.from = message->server_id;
+	guard->order.args = message->timeout_now;
+	guard->order.until_ms = guard->inner->time(guard->inner) + guard->raft->election_timeout;
+}
+
 void blx__guard_vote_timeout_now(struct blx__guard *guard, struct raft_message *message)
 {
 	const struct raft *raft = guard->raft;
 
 	if (blx__guard_disk_behind(guard) && blx__guard_cures(guard, BLX__CURE_CANDIDACY)) {
-		guard->order.from = message->server_id;
-		guard->order.args = message->timeout_now;
-		guard->order.until_ms = guard->inner->time(guard->inner) + raft->election_timeout;
+		order_hold(guard, message);
 		return;
 	}
 	/* A sole voter would lead at once, in the term of the leader that sent the request. */

@@ -63,6 +63,7 @@ static raft_term term_after_transfer(unsigned append_ms)
 	sim->member[1].disk.append_ms = append_ms;
 	raft_sim_tell_entries(sim, 1, 2, &args, three, 3);
 	raft_sim_tell_timeout_now(sim, 1, 2, 2, 4, 2);
+	raft_sim_tell_timeout_now(sim, 1, 3, 1, 1, 1); /* late, of an earlier leader */
 	for (ms = 0; ms < append_ms + 50; ms += 50) {
 		raft_sim_tell_entries(sim, 1, 2, &beat, NULL, 0);
 		raft_sim_run(sim, 50);
@@ -74,6 +75,9 @@ static raft_term term_after_transfer(unsigned append_ms)
 
 Test(guard_vote, a_timeout_now_is_obeyed_when_the_entries_before_it_are_written)
 {
+	if ((blx__guard_faults() & BLX__CURE_CANDIDACY) == 0) {
+		return; /* this libraft needs no cure, and gets the message at once */
+	}
 	cr_assert_eq(term_after_transfer(20), 3);
 	cr_assert_eq(term_after_transfer(1500), 2, "the leader has given up the transfer");
 }
