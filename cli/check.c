@@ -189,14 +189,12 @@ static int tell(const struct ctx *ctx, const struct check *checks, size_t count)
 static int find_dir(const struct ctx *ctx, const char **ret_dir)
 {
 	const char *given = opt_text(&ctx->args, "data-dir");
-	const char *usual = getenv("BLIXARD_DATA_DIR");
 
 	*ret_dir = NULL;
 	if (given != NULL && given[0] == '\0') {
 		return fail_usage(ctx, "--data-dir must not be empty");
 	}
-	if (given == NULL && (usual == NULL || usual[0] == '\0') &&
-		!opt_flag(&ctx->args, "disk-only")) {
+	if (given == NULL && !opt_flag(&ctx->args, "disk-only")) {
 		hint(ctx, "the disk of this host is not checked; name it with --data-dir");
 		return EXIT_OK;
 	}
