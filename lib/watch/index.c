@@ -6,6 +6,9 @@
 
 #include <string.h>
 
+/* The cost of a look-up besides the bytes of its key. */
+#define LOOK_UP_WORK 128
+
 /* The changes that concern a group. */
 enum scope {
 	EXACT,  /* of its key */
@@ -91,7 +94,7 @@ static unsigned *number_of(struct blx__watch_index *index, const struct blx__wat
 	case BELOW:
 		return &index->below[group->depth];
 	case SHAPED:
-		return &index->shaped[group->key[0]];
+		return &index->shapes[group->key[0]].groups;
 	default:
 		return NULL;
 	}
@@ -155,7 +158,7 @@ static bool shaped_key_of(const struct blx__watch_index *index, unsigned number,
 	const struct blx__components *key, struct shaped_key *ret_key)
 {
 	size_t len = 0;
-	bool fits = blx__shape_extract(&index->shapes[number], key, ret_key->bytes + 1, &len);
+	bool fits = blx__shape_extract(&index->shapes[number].shape, key, ret_key->bytes + 1, &len);
 
 	ret_key->bytes[0] = (uint8_t)number;
 	ret_key->len = 1 + len;
@@ -170,16 +173,36 @@ static unsigned shape_number(struct blx__watch_index *index, const struct blx__s
 	unsigned i;
 
 	for (i = 0; i < BLX__WATCH_SHAPES_MAX; i++) {
-		if (index->shaped[i] == 0) {
+		if (index->shapes[i].groups == 0) {
 			unused = i < unused ? i : unused;
-		} else if (blx__shape_equal(&index->shapes[i], shape)) {
+		} else if (blx__shape_equal(&index->shapes[i].shape, shape)) {
 			return i;
 		}
 	}
 	if (unused < BLX__WATCH_SHAPES_MAX) {
-		index->shapes[unused] = *shape;
+		index->shapes[unused].shape = *shape;
 	}
 	return unused;
+}
+
+/* Shortens the prefix to what it shares with the directory of one more pattern. */
+static void prefix_add(struct blx__watch_shape *shape, const uint8_t *dir, size_t dir_len)
+{
+	size_t len = 0;
+
+	if (shape->groups == 0) {
+		shape->prefix_len = dir_len < sizeof shape->prefix ? dir_len : sizeof shape->prefix;
+		memcpy(shape->prefix, dir, shape->prefix_len);
+	}
+	while (len < shape->prefix_len && len < dir_len && shape->prefix[len] == dir[len]) {
+		len++;
+	}
+	shape->prefix_len = len;
+}
+
+static bool has_prefix(const struct blx__watch_shape *shape, const uint8_t *key, size_t key_len)
+{
+	return key_len >= shape->prefix_len && memcmp(key, shape->prefix, shape->prefix_len) == 0;
 }
 
 /* Returns whether the pattern with a star is to be grouped by its shape. dir_len: of the directory
@@ -202,6 +225,7 @@ static bool takes_shape(struct blx__watch_index *index, const struct blx__patter
 	if (number == BLX__WATCH_SHAPES_MAX) {
 		return false;
 	}
+	prefix_add(&index->shapes[number], pattern->key, dir_len);
 	fits = shaped_key_of(index, number, &components, ret_key);
 	POST(fits);
 	return true;
@@ -287,6 +311,7 @@ static void mark_scope(struct blx__watch_index *index, enum scope scope, const u
 {
 	struct blx__watch_group *group = group_find(index, scope, key, key_len);
 
+	index->work += LOOK_UP_WORK + key_len;
 	if (group != NULL) {
 		group_mark(index, group, revision);
 	}
@@ -303,23 +328,23 @@ static void mark_shaped(
 	blx__components_of(key, key_len, &components);
 	for (i = 0; left > 0; i++) {
 		INVARIANT(i < BLX__WATCH_SHAPES_MAX);
-		left -= index->shaped[i];
-		if (index->shaped[i] > 0 && shaped_key_of(index, i, &components, &shaped)) {
+		left -= index->shapes[i].groups;
+		if (index->shapes[i].groups == 0 || !has_prefix(&index->shapes[i], key, key_len)) {
+			continue;
+		}
+		index->work += key_len;
+		if (shaped_key_of(index, i, &components, &shaped)) {
 			mark_scope(index, SHAPED, shaped.bytes, shaped.len, revision);
 		}
 	}
 }
 
-void blx__watch_index_mark(
+static void mark_key(
 	struct blx__watch_index *index, const uint8_t *key, size_t key_len, uint64_t revision)
 {
 	unsigned depth = 0;
 	size_t i;
 
-	blx__watch_index_mark_audits(index, revision);
-	if (index->groups.count == 0) {
-		return;
-	}
 	if (index->below[0] > 0) {
 		mark_scope(index, BELOW, key, 0, revision);
 	}
@@ -338,6 +363,24 @@ void blx__watch_index_mark(
 	}
 	if (index->shaped_count > 0) {
 		mark_shaped(index, key, key_len, revision);
+	}
+}
+
+void blx__watch_index_mark(
+	struct blx__watch_index *index, const uint8_t *key, size_t key_len, uint64_t revision)
+{
+	blx__watch_index_mark_audits(index, revision);
+	if (index->groups.count == 0) {
+		return;
+	}
+	if (index->work_revision != revision) {
+		index->work_revision = revision;
+		index->work = 0;
+	}
+	if (index->work < BLX__WATCH_MARK_WORK_MAX) {
+		mark_key(index, key, key_len, revision);
+	} else {
+		blx__watch_index_mark_all(index, revision);
 	}
 }
 

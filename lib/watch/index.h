@@ -23,9 +23,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Each shape costs each change a look-up. A pattern of a further shape is grouped with the subtree
- * that it begins with. */
+/* Each shape may cost each change a look-up. A pattern of a further shape is grouped with the
+ * subtree that it begins with. */
 #define BLX__WATCH_SHAPES_MAX 32
+
+/* The look-ups for one transaction may cost about as much as hashing this many bytes, which takes
+ * some milliseconds. Beyond that all watches are marked, and look in later turns of the loop. */
+#define BLX__WATCH_MARK_WORK_MAX (8 * 1024 * 1024)
 
 struct blx__watch_group;
 
@@ -35,6 +39,15 @@ struct blx__watch_entry {
 	struct blx__watch_group *group; /* borrowed */
 };
 
+/* A shape that waiting watches have. */
+struct blx__watch_shape {
+	struct blx__shape shape;
+	unsigned groups; /* 0: its number is free */
+	/* All its patterns begin with these bytes, so most other keys need no look-up. */
+	uint8_t prefix[32];
+	size_t prefix_len;
+};
+
 struct blx__watch_index {
 	const struct blx__hash_key *hash_key; /* borrowed */
 	struct blx__table groups;
@@ -42,10 +55,11 @@ struct blx__watch_index {
 	unsigned below[BLX_PATH_DEPTH_MAX + 1]; /* for everything below the key as well */
 	unsigned exact[BLX_PATH_DEPTH_MAX + 1]; /* for the key only */
 	struct blx__watch_group *audits;        /* NULL: none */
-	struct blx__shape shapes[BLX__WATCH_SHAPES_MAX];
-	unsigned
-		shaped[BLX__WATCH_SHAPES_MAX]; /* numbers of groups by their shape; 0: it is free */
-	unsigned shaped_count;                 /* their sum */
+	struct blx__watch_shape shapes[BLX__WATCH_SHAPES_MAX];
+	unsigned shaped_count; /* groups of all shapes */
+
+	uint64_t work;          /* of the look-ups */
+	uint64_t work_revision; /* for the changes of this revision */
 
 	struct blx__list marked;
 	struct blx__list idle; /* groups that the latest round has not reached come first */

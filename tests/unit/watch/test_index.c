@@ -151,6 +151,45 @@ Test(index, a_pattern_beyond_the_limit_of_shapes_is_marked_by_its_directory, .in
 	cr_assert_str_eq(marked(), "40@2 41@2 ");
 }
 
+Test(index, a_shape_costs_no_look_up_outside_the_directories_of_its_patterns, .init = begin,
+	.fini = end)
+{
+	wait_for(0, "/mine/a/*/x");
+	wait_for(1, "/mine/b/*/x");
+
+	change("/other/a/1/x", 1);
+	cr_assert_eq(waiting.work, 0);
+
+	wait_for(2, "/other/a/*/x");
+	change("/other/a/1/x", 2);
+	change("/mine/a/1/x", 3);
+	cr_assert_str_eq(marked(), "2@2 0@3 ");
+}
+
+Test(index, a_transaction_with_too_many_look_ups_marks_all_watches, .init = begin, .fini = end)
+{
+	char path[BLX_PATH_LEN_MAX] = "/a/";
+	unsigned i;
+
+	memset(path + 3, 'x', sizeof path - 4);
+	wait_for(0, "/a/b");
+	wait_for(1, "/c/d");
+	for (i = 0; i < 8192; i++) {
+		change("/a/usual", 1);
+	}
+	cr_assert_str_eq(marked(), "");
+
+	for (i = 0; i < 8192; i++) {
+		change(path, 2);
+	}
+	change("/c/d", 2);
+	cr_assert_lt(waiting.work, BLX__WATCH_MARK_WORK_MAX + 2 * sizeof path);
+	cr_assert_str_eq(marked(), "0@2 1@2 ");
+
+	change("/c/d", 3);
+	cr_assert_str_eq(marked(), "1@3 ");
+}
+
 Test(index, a_change_marks_a_watch_of_one_path_only_there, .init = begin, .fini = end)
 {
 	wait_for(0, "/a/b");
