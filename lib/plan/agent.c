@@ -91,6 +91,11 @@ static void tell(struct blx__agent_step *step, int seen, int reason, const char 
 	(void)snprintf(step->detail, sizeof step->detail, "%s", detail);
 }
 
+static const char *cause_of(const blx_unit_status *status)
+{
+	return status->cause[0] != '\0' ? status->cause : status->result;
+}
+
 /* Reports that the unit ran and has ended, although nobody here wanted that. */
 static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
@@ -100,8 +105,7 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 	PRE(is_down(view->status));
 
 	if (status->active == BLX_UNIT_HAS_FAILED) {
-		(void)snprintf(text, sizeof text, "failed: %s",
-			status->cause[0] != '\0' ? status->cause : status->result);
+		(void)snprintf(text, sizeof text, "failed: %s", cause_of(status));
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
 	} else if (status->load == BLX_UNIT_NOT_FOUND) {
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED,
@@ -149,8 +153,7 @@ static void note_given_up(const struct blx__agent_view *view, struct blx__agent_
 	step->is_note = true;
 	step->reason = BLX_REASON_UNIT_FAILED;
 	(void)snprintf(step->detail, sizeof step->detail,
-		"failed: %.200s; systemd has given up restarting it",
-		status->cause[0] != '\0' ? status->cause : status->result);
+		"failed: %.200s; systemd has given up restarting it", cause_of(status));
 }
 
 static int64_t larger(int64_t a, int64_t b)
