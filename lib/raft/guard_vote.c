@@ -75,9 +75,9 @@ void blx__guard_vote_result_raise(struct blx__guard *guard, struct raft_request_
 
 static void order_hold(struct blx__guard *guard, struct raft_message *message)
 {
+	/* A message of an older term must not replace that of the current leader. */
 	if (message->timeout_now.term < guard->raft->current_term) {
-		blx__guard_drop(
-			guard, message); /* it must not replace that of the current leader */
+		blx__guard_drop(guard, message);
 		return;
 	}
 	guard->order.from = message->server_id;
