@@ -8,10 +8,11 @@ sys_files = files(
 # The drivers of service managers. Without one, a member runs no units.
 if dep_systemd.found()
   sys_files += files(
-    'bus.c', 'guard_kill.c', 'hold.c', 'unit_allow.c', 'unit_bus.c', 'unit_call.c',
+    'bus.c', 'hold.c', 'unit_allow.c', 'unit_bus.c', 'unit_call.c',
     'unit_cause.c', 'unit_clear.c', 'unit_error.c', 'unit_files.c', 'unit_found.c',
     'unit_gate.c', 'unit_manager.c', 'unit_may.c', 'unit_outcome.c', 'unit_read.c', 'unit_setup.c',
     'unit_steps.c', 'unit_watch.c')
+  subdir('guard')
 else
   sys_files += files('unit_none.c')
 endif

@@ -2,7 +2,8 @@
 sys_tests = ['address', 'as_user', 'crypto', 'env', 'files', 'keys', 'names', 'next_key', 'small_file',
   'stalls', 'stream', 'text_file', 'thread', 'tls', 'tls_ca', 'tls_files', 'tls_step', 'trust']
 if dep_systemd.found()
-  sys_tests += ['guard_kill', 'hold', 'unit_allow', 'unit_bus', 'unit_cause']
+  sys_tests += ['unit_allow', 'unit_bus', 'unit_cause']
+  subdir('guard')
 endif
 # A sanitizer keeps freed memory, and does not let a test look at all of it.
 if get_option('b_sanitize') == 'none'

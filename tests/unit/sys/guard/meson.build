@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : ['hold', 'kill']
+  test('unit-sys-guard-' + name,
+    executable('test-sys-guard-' + name, files('test_' + name + '.c', '../scratch.c'),
+      include_directories: [inc_public, inc_lib, inc_tests, include_directories('..')],
+      link_with: [lib_sys, lib_record, lib_base, lib_test_support],
+      dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
+    suite: 'unit', timeout: 120)
+endforeach
