@@ -42,6 +42,7 @@ endif
 if with_cli and get_option('b_sanitize') == 'none'
   subdir('bindings')
   subdir('docs')
+  subdir('releases')
 endif
 # These run in one thread.
 if get_option('b_sanitize') != 'thread'

@@ -82,3 +82,8 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
     suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
 endforeach
+subdir('fence')
+subdir('systemd')
+subdir('operations')
+subdir('debian')
+subdir('verbs')

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+# Hosts that are an installed Debian, with its own packages.

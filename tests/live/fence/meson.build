@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+# The guard against a systemd that is slow or does not answer.
