@@ -13,13 +13,16 @@
 #include <stdint.h>
 
 /* Increase this together with a new row of items in format.c. */
-#define BLX__FORMAT 3
+#define BLX__FORMAT 4
 
 /* The first version with several groups: machine/ledger.h. */
 #define BLX__FORMAT_GROUPS 3
 
 /* The first version in which the log tells which entries are committed: wal/record.h. */
 #define BLX__FORMAT_COMMIT 3
+
+/* The first version in which hosts report their gates, and announce their shutdown. */
+#define BLX__FORMAT_HOST_REPORTS 4
 
 /* The formats that have an extension. */
 enum blx__format_place {

@@ -34,6 +34,10 @@ struct blx__unit_setup {
 	bool exclusive;           /* bound to the guard, and gated at each start */
 };
 
+/* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
+ * the manager has reloaded. The unit keeps its state. Without a gate it succeeds, too. */
+#define BLX__UNIT_RELEASE 64
+
 /* An operation on a unit. The asker owns its memory until done(). Each unit has one
  * operation at a time, but a stop cancels a start that is under way. */
 struct blx__unit_call {
@@ -64,6 +68,10 @@ struct blx__unit_watch {
 	bool exclusive;      /* the service is, so its start needs the guard and the gate */
 	bool is_probe;       /* only asks whether the manager answers; no allow list forbids that */
 	uint32_t stop_timeout_ms; /* if gated: a stop takes at most twice this time */
+	/* Set by the table before each changed(), which is also called when only this changes.
+	 * True: the watch is gated, but the manager had not loaded the gate when the status was
+	 * read. So false and an inactive unit prove that the unit cannot run without the gate. */
+	bool is_gate_pending;
 	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
 	 * while the manager cannot be reached. status is borrowed until return. */
 	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);
