@@ -120,7 +120,7 @@ INNER
 prepare() {
 	local name
 	name=$(basename "$DIR")
-	rm -rf "$DIR/run" "$DIR/base" "$DIR/overlay" "$DIR/etc"
+	rm -rf "${DIR:?}"/{run,base,overlay,etc}
 	mkdir -p "$DIR"/{run,units,base,state,empty,etc,dev} "$DIR"/overlay/{etc,var}.{up,work}
 	chmod 755 "$DIR" "$DIR/run"
 	units "$DIR/base"
@@ -185,10 +185,13 @@ power_off() {
 	group=$(cat "$DIR/cgroup")
 	rm -f "$DIR/pid" "$DIR/init" "$DIR/cgroup"
 	cgroup_gone "$group"
+	[ -e "$DIR/cgroups-v1" ] || return 0 # of faults.sh
+	while read -r group; do cgroup_gone "$group"; done <"$DIR/cgroups-v1"
+	rm "$DIR/cgroups-v1"
 }
 
 verb=$1
-DIR=$(realpath -m -- "$2")
+DIR=$(realpath -m -- "${2:?the directory of the host}")
 shift 2
 case $verb in
 start) start "$@" ;;
