@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "one.h"
 
+#include "base/format.h"
 #include "client/client.h"
 #include "embed/node.h"
 #include "machine/command.h"
@@ -87,7 +88,7 @@ static void init(struct one *one, size_t members_count, uint32_t election_timeou
 	one_start(one);
 	one->client = blx_node_client(one->node);
 	if (members_count == 1) {
-		one_wait_for(one, "/:config/version", "3"); /* or it would come at any time */
+		one_wait_for_version(one); /* or it would come at any time */
 	}
 	if (remote) {
 		(void)snprintf(address, sizeof address, "unix:%s", one->socket_path);
@@ -124,6 +125,14 @@ uint64_t one_put(struct one *one, const char *path, const char *value)
 		blx_put(one->client, path, value, strlen(value), &opts, &revision, &one->error), 0,
 		"%s", one->error.message);
 	return revision;
+}
+
+void one_wait_for_version(struct one *one)
+{
+	char text[16];
+
+	(void)snprintf(text, sizeof text, "%d", BLX__FORMAT);
+	one_wait_for(one, "/:config/version", text);
 }
 
 void one_wait_for(struct one *one, const char *path, const char *text)

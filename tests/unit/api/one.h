@@ -46,6 +46,9 @@ uint64_t one_put(struct one *one, const char *path, const char *value);
 /* Watches the path until its value contains the text. Counts values of before, too. */
 void one_wait_for(struct one *one, const char *path, const char *text);
 
+/* Until the cluster has the version of this build. */
+void one_wait_for_version(struct one *one);
+
 /* ---- shards ---- */
 
 #define ONE_SLOTS     16

@@ -62,7 +62,7 @@ static void begin_with_learner(void)
 	one_start(&learner);
 	deed.sender = &learner;
 	learner.client = blx_node_client(learner.node);
-	one_wait_for(&learner, "/:config/version", "3");
+	one_wait_for_version(&learner);
 }
 
 static void end(void)

@@ -298,7 +298,7 @@ static void begin_two(void)
 	one_start(&one);
 	one_start(&other);
 	one.client = blx_node_client(one.node);
-	one_wait_for(&one, "/:config/version", "3");
+	one_wait_for_version(&one);
 }
 
 static void wait_asleep(unsigned groups)
