@@ -79,6 +79,8 @@ enum blx_record_kind {
 	 *	                 enum blx_service_state, node and time of the last report about
 	 *	                 the unit, by the current owner or, without one, the previous
 	 *	restarted        value of restart that was last carried out
+	 *	started_with     integer: digest of the command that the unit was started with;
+	 *	                 0: unknown
 	 *	failures         halved for every 5 minutes that it runs
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
@@ -110,6 +112,8 @@ enum blx_record_kind {
 	 *	zone, address
 	 *	draining         boolean: an operator drains the node, whatever its health
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
+	 *	shutting_down    boolean: the host shuts down, or has not booted since. It gets no
+	 *	                 services. Written by its member
 	 *	evicted          boolean: an operator declared the node dead
 	 *	lease            ms that the host keeps running exclusive services without
 	 *	                 hearing from the leader

@@ -13,6 +13,7 @@
 #ifndef BLX_PLAN_ORDER_H
 #define BLX_PLAN_ORDER_H
 
+#include "record/definition.h"
 #include "record/structs.h"
 
 #include <stdbool.h>
@@ -27,9 +28,6 @@ struct blx__order {
 
 /* The rank of everything that the leader does not move by itself. */
 #define BLX__ORDER_LAST INT64_MAX
-
-/* The time that a service has to stop if its record does not say. */
-#define BLX__STOP_TIMEOUT_MS 5000
 
 /* Returns how long the host lets the service stop, and so how long the leader waits for it. */
 int64_t blx__stop_agreed_ms(const struct blx__service *service);

@@ -103,6 +103,7 @@ struct blx__service {
 	int seen;                      /* Unknown: no report yet */
 	int64_t seen_at;
 	int64_t restarted;            /* value of restart that was last carried out */
+	int64_t started_with;         /* digest of the command that runs; 0: unknown */
 	int64_t failures;             /* halved for every 5 minutes that it runs */
 	int64_t failed_at;            /* time of the last failure */
 	int64_t failures_before;      /* failures before the current owner was set */
@@ -146,6 +147,7 @@ struct blx__host {
 	/* Written by the leader while services are sharded (plan/lapse.c). */
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
+	int shutting_down;   /* 1: the host shuts down, or has not booted since. Written by it. */
 	char *extra;
 };
 

@@ -170,6 +170,7 @@ static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),
 	INTEGER(struct blx__service, restarted, 0, COUNTER_MAX),
+	INTEGER(struct blx__service, started_with, 0, COUNTER_MAX),
 	INTEGER(struct blx__service, failures, 0, COUNTER_MAX),
 	TIME(struct blx__service, failed_at),
 	INTEGER(struct blx__service, failures_before, 0, COUNTER_MAX),
@@ -198,6 +199,7 @@ static const struct blx__field node_fields[] = {
 	TIME(struct blx__host, drain_deadline),
 	INTEGER(struct blx__host, lease_epoch, 0, COUNTER_MAX),
 	INTEGER(struct blx__host, fenced_stop, 0, STOP_TIMEOUT_MAX),
+	BOOL(struct blx__host, shutting_down),
 };
 
 static const struct blx__field use_fields[] = {
