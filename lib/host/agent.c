@@ -340,8 +340,9 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 
 /* Frees the entries that are not needed any more. What this run has started must have stopped,
  * unless its record is gone: then it was a stray. */
-static void sweep(struct blx__agent *agent, uint64_t now)
+static void sweep(struct blx__agent *agent)
 {
+	uint64_t now = agent->ops->mono_ns(agent->data); /* not before a question of this look */
 	struct blx__list *at = agent->entries.next;
 
 	while (at != &agent->entries) {
@@ -580,7 +581,7 @@ void blx__agent_look(struct blx__agent *agent)
 		act(agent, blx__image_tree(image));
 	}
 	blx__image_unref(image);
-	sweep(agent, now);
+	sweep(agent);
 }
 
 int blx__agent_can_run(struct blx__agent *agent, const char *service, char ret_why[BLX__DETAIL_MAX])

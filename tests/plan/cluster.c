@@ -78,6 +78,7 @@ static struct {
 	unsigned submitted;
 	uint64_t revision; /* that the leader has seen */
 	uint64_t now_ns;
+	uint64_t readings; /* of the agents' clock, in this step */
 	uint64_t demoted_ns;
 	struct host hosts[HOSTS_MAX];
 	unsigned count;
@@ -373,6 +374,12 @@ static uint64_t op_mono_ns(void *data)
 	return world.now_ns;
 }
 
+/* Time passes between any two readings, as on a real clock. */
+static uint64_t agent_mono_ns(void *data)
+{
+	return world.now_ns + ++world.readings;
+}
+
 static int64_t op_time_ns(void *data)
 {
 	(void)data;
@@ -426,7 +433,7 @@ static bool agent_is_confirmed(const char *service, void *data)
 	return !((const struct host *)data)->has_doubts;
 }
 
-static const struct blx__agent_ops agent_ops = {.mono_ns = op_mono_ns,
+static const struct blx__agent_ops agent_ops = {.mono_ns = agent_mono_ns,
 	.time_ns = op_time_ns,
 	.pin = agent_pin,
 	.revision = agent_revision,
@@ -719,6 +726,7 @@ void cluster_step(void)
 	unsigned i;
 
 	world.now_ns += STEP_NS;
+	world.readings = 0;
 	for (i = 0; i < world.count; i++) {
 		units_step(&world.hosts[i]);
 		agent_step(&world.hosts[i]);

@@ -16,7 +16,8 @@ plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '..
 foreach name : [
     'beside', 'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'long-name', 'migration',
-    'migration-aborted', 'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
+    'migration-aborted', 'migration-shared',
+    'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
     'recovery', 'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
