@@ -410,15 +410,19 @@ void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char 
 
 /* ---- a place -------------------------------------------------------------------- */
 
-/* Plans a place from the service's record as it is in the hand. */
-static blx_place_plan *plan_of(const struct blx__hand *hand)
+/* Plans a place from the service's record as it is in the hand. NULL: there is no plan, and
+ * ret_why says why. */
+static blx_place_plan *plan_of(const struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const blx_place_model *model = blx__scene_model(hand->scene);
 	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
 	blx_place_plan *plan = NULL;
+	blx_error error = BLX_ERROR_INIT;
 
-	if (model != NULL) {
-		(void)blx__place(model, &request, &plan, NULL);
+	*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
+	if (model != NULL && blx__place(model, &request, &plan, &error) == BLX_EINVAL) {
+		ret_why->reason = BLX_REASON_NO_PLACE;
+		(void)snprintf(ret_why->text, sizeof ret_why->text, "cannot %.240s", error.message);
 	}
 	return plan;
 }
@@ -490,9 +494,8 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
 		set_name(ret_node, hand->service->prefer);
 		return blx__hand_fits(hand, ret_node, ret_why);
 	}
-	plan = plan_of(hand);
+	plan = plan_of(hand, ret_why);
 	if (plan == NULL) {
-		*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
 		return false;
 	}
 	found = best_of(plan, avoid, ret_node);
@@ -514,15 +517,17 @@ uint64_t blx__hand_reasons(const struct blx__hand *hand, const char *node)
 
 bool blx__hand_fits(const struct blx__hand *hand, const char *node, struct blx__why *ret_why)
 {
-	blx_place_plan *plan = plan_of(hand);
+	blx_place_plan *plan = plan_of(hand, ret_why);
 	blx_place_verdict verdict = {.size = sizeof verdict};
 	const struct blx__plan_node *found =
 		plan != NULL ? blx__model_node(plan->model, node) : NULL;
 	size_t i = found != NULL ? (size_t)(found - plan->model->nodes) : 0;
 
-	ret_why->reason = plan != NULL ? BLX_REASON_NO_PLACE : BLX_REASON_OUT_OF_MEMORY;
-	(void)snprintf(ret_why->text, BLX__DETAIL_MAX,
-		plan != NULL ? "there is no node %s" : "out of memory", node);
+	if (plan == NULL) {
+		return false;
+	}
+	ret_why->reason = BLX_REASON_NO_PLACE;
+	(void)snprintf(ret_why->text, BLX__DETAIL_MAX, "there is no node %s", node);
 	if (found != NULL && blx_place_plan_at(plan, i, &verdict) == 0 && !verdict.fits) {
 		size_t at = (size_t)snprintf(ret_why->text, BLX__DETAIL_MAX, "%s ", node);
 

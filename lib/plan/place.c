@@ -9,6 +9,7 @@
 #include "base/opts.h"
 #include "base/texts.h"
 #include "plan/place.h"
+#include "record/definition.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -278,34 +279,8 @@ static bool asked_of(
 	return from->kind != BLX__CONSTRAINT_SPREAD || spread_count(plan, to);
 }
 
-static int check_constraint(const struct blx__constraint *constraint, blx_error *error)
-{
-	bool needs_key = constraint->kind == BLX__CONSTRAINT_LABEL_IN ||
-			 constraint->kind == BLX__CONSTRAINT_LABEL_NOT_IN ||
-			 constraint->kind == BLX__CONSTRAINT_MAX_PER_NODE ||
-			 constraint->kind == BLX__CONSTRAINT_SPREAD;
-	bool needs_limit = constraint->kind == BLX__CONSTRAINT_MAX_PER_NODE ||
-			   constraint->kind == BLX__CONSTRAINT_SPREAD;
-
-	if (constraint->kind < BLX__CONSTRAINT_ON_NODE ||
-		constraint->kind > BLX__CONSTRAINT_TOLERATE ||
-		constraint->values_count > BLX__VALUES_MAX) {
-		return blx__error_set(error, BLX_EINVAL, "place: unknown kind of constraint: %d",
-			constraint->kind);
-	}
-	if ((needs_key && constraint->key[0] == '\0') || (needs_limit && constraint->limit < 1) ||
-		(!needs_limit && constraint->values_count == 0)) {
-		return blx__error_set(error, BLX_EINVAL,
-			"place: a constraint lacks its key, its values, or a limit of at least 1");
-	}
-	return 0;
-}
-
 static int check_request(const struct blx__place_request *request, blx_error *error)
 {
-	size_t i;
-	int rv = 0;
-
 	if (request->cpu < 0 || request->memory < 0 ||
 		request->strategy < BLX_PLACE_LEAST_ALLOCATED ||
 		request->strategy > BLX_PLACE_FIRST_FIT ||
@@ -316,10 +291,8 @@ static int check_request(const struct blx__place_request *request, blx_error *er
 			"blx_place_strategy, and there may be at most %d constraints",
 			BLX__CONSTRAINTS_MAX);
 	}
-	for (i = 0; rv == 0 && i < request->constraints_count; i++) {
-		rv = check_constraint(&request->constraints[i], error);
-	}
-	return rv;
+	return blx__constraints_check(
+		"place", request->name, request->constraints, request->constraints_count, error);
 }
 
 static blx_place_plan *plan_create(

@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "record/definition.h"
 #include "record/fields.h"
 #include "record/on_node.h"
 #include "record/same.h"
@@ -123,6 +124,29 @@ static void put_back(int kind, void *record)
 static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
+}
+
+/* Only changed constraints are checked, so that a stored record with incomplete ones can still be
+ * stopped. Members of older versions apply any constraints, so all must until the version is 4. */
+static int check_constraints(
+	const struct change *change, int kind, const void *before, const void *after)
+{
+	static const char *const fields[] = {"constraints", NULL};
+	const struct blx__service *service = after;
+	const struct blx__vm *vm = after;
+
+	if (after == NULL || (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_VM) ||
+		change->scope == WITHIN ||
+		blx__setting_of(change->tree, BLX__SETTING_VERSION) < BLX__FORMAT_HOST_REPORTS ||
+		(before != NULL &&
+			blx__record_same_in(blx__record_of(kind), before, after, fields))) {
+		return 0;
+	}
+	return kind == BLX_RECORD_VM
+		       ? blx__constraints_check("VM", change->name, vm->constraints,
+				 vm->constraints_count, change->error)
+		       : blx__constraints_check("service", change->name, service->constraints,
+				 service->constraints_count, change->error);
 }
 
 /* ---- services --------------------------------------------------------------------- */
@@ -561,6 +585,9 @@ static int check_items(
 	}
 	if (rv == 0) {
 		rv = check(&change, kind, before, after);
+	}
+	if (rv == 0) {
+		rv = check_constraints(&change, kind, before, after);
 	}
 	put_back(kind, before);
 	put_back(kind, after);

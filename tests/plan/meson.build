@@ -15,7 +15,8 @@ plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '..
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
     'beside', 'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
-    'failover-by-hand', 'failover-shared', 'health', 'long-name', 'migration',
+    'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
+    'long-name', 'migration',
     'migration-aborted', 'migration-shared',
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
     'recovery', 'region-demoted', 'region-promoted', 'region-vms',

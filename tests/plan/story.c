@@ -8,6 +8,7 @@
  */
 #include "cluster.h"
 
+#include <blixard/error.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -148,6 +149,14 @@ static void make_text(char **args)
 	if (cluster_write(args[1], args[0]) != 0) {
 		fail("%s: the store refuses it", args[1]);
 	}
+}
+
+static void refuse_text(char **args)
+{
+	if (cluster_write(args[1], args[0]) != BLX_EINVAL) {
+		fail("%s: the store does not refuse it as invalid", args[1]);
+	}
+	story.checks++;
 }
 
 static void delete_path(char **args)
@@ -315,6 +324,21 @@ static void start(char **args)
 static void stop(char **args)
 {
 	change("services", args[0], "wanted", json_string("Stopped"));
+}
+
+/* Sets one field, under the rules for clients. */
+static void set_field(char **args)
+{
+	json_t *record = record_of("services", args[1]);
+	char path[TEXT_SIZE];
+	char *text;
+
+	add_fields(record, (char *[]){args[0], args[2], NULL});
+	text = json_dumps(record, JSON_COMPACT);
+	(void)snprintf(path, sizeof path, "/:services/%s", args[1]);
+	make_text((char *[]){text, path});
+	free(text);
+	json_decref(record);
 }
 
 static void write_record(char **args)
@@ -689,6 +713,8 @@ static const struct {
 	{"given a node record * without a host", make_node},
 	{"given an empty object at *", make_value},
 	{"when a client puts * at *", make_text},
+	{"when a client is refused * at *", refuse_text},
+	{"when a client sets * of * to *", set_field},
 	{"when a client deletes *", delete_path},
 	{"given the pool * has * * to *", make_pool},
 	{"given the VM * runs on * ...", run_vm_on},
