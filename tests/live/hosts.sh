@@ -27,6 +27,8 @@ host_unit() { # I ARGUMENT...: the member of the host, as a unit that is there a
 	shift
 	mkdir -p "$dir/h$i/units/multi-user.target.wants"
 	cat >"$dir/h$i/units/blixard.service" <<-UNIT
+		[Unit]
+		After=dbus.service dbus.socket
 		[Service]
 		Type=notify
 		ExecStart=$BLIXARD node run --data-dir $dir/h$i/state/data --socket $dir/h$i/sock --services --log-level info $*
