@@ -13,6 +13,8 @@
 # can be started again: units and state are kept, /run is not, as after a reboot.
 # DIR must not be below /etc or /var for that.
 # With ROOT, a directory with an installed system, that is booted, with its own units and state.
+# If DIR/disk exists, ROOT is only read, and many hosts can share it: DIR/disk is an overlay that is
+# kept, and each line "FROM TO" of DIR/mounts is a directory of the machine that the host sees at TO.
 # Exit 77, with the reason: it cannot be had here.
 set -euo pipefail
 
@@ -50,8 +52,17 @@ stage2() {
 set -euo pipefail
 DIR=$1 NAME=$2 ROOT=$3
 mount --make-rprivate /
-if [ -n "$ROOT" ]; then
+if [ -n "$ROOT" ] && [ -d "$DIR/disk" ]; then
+	mkdir "$DIR"/overlay/{root,work}
+	mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DIR/disk,workdir=$DIR/overlay/work" \
+		"$DIR/overlay/root"
+	ROOT=$DIR/overlay/root
+	while read -r from to; do mount --bind --mkdir "$from" "$ROOT$to"; done <"$DIR/mounts"
+elif [ -n "$ROOT" ]; then
 	mount --bind "$ROOT" "$ROOT"
+	rm -f "$ROOT/etc/fstab"
+fi
+if [ -n "$ROOT" ]; then
 	mkdir -p "$ROOT$DIR"
 	mount --bind "$DIR" "$ROOT$DIR"
 	cd "$ROOT"
@@ -63,7 +74,6 @@ if [ -n "$ROOT" ]; then
 	umount -l /mnt
 	# Its services for settings of the kernel would change those of the machine.
 	mount --bind -o ro /proc/sys /proc/sys
-	rm -f /etc/fstab
 fi
 hostname "$NAME"
 for d in etc var; do
@@ -100,7 +110,8 @@ umount -l -R /run/netns 2>/dev/null || true
 mount --bind "$DIR/run" /run
 mkdir -p -m 1777 /run/lock
 mkdir -p /run/systemd /run/dbus
-cp "$DIR/etc/machine-id" "$DIR/etc/hostname" /etc/
+[ -e "$DIR/disk/etc/machine-id" ] || cp "$DIR/etc/machine-id" "$DIR/etc/hostname" /etc/
+[ ! -d "$DIR/disk" ] || umount -l "$DIR" # the system empties /tmp
 set -- container=blixard-test TERM=dumb LANG=C.UTF-8 \
 	PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 [ -z "$ROOT" ] || exec env -i "$@" setpriv --bounding-set=-sys_module,-sys_rawio \
@@ -198,7 +209,7 @@ start) start "$@" ;;
 kill) power_off ;;
 stop)
 	kill -s RTMIN+4 "$(cat "$DIR/init")" 2>/dev/null || true
-	for _ in $(seq 1 800); do
+	for _ in $(seq 1 6000); do
 		alive "$(cat "$DIR/pid")" || break
 		sleep 0.01 # between two looks
 	done
