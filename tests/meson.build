@@ -16,6 +16,7 @@ endif
 # What looks at sources and at the finished libraries is the same in every build.
 if get_option('b_sanitize') == 'none'
   subdir('tidy')
+  subdir('lint')
   subdir('headers')
   subdir('abi')
   subdir('consumer')
