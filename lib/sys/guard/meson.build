@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-sys_files += files('kill.c')
+sys_files += files('cgroup.c', 'kill.c', 'list.c')

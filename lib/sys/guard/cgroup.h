@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The control groups of a service manager, through the kernel alone: cgroup v2, v1 and hybrid.
+ * Nothing here allocates, and the number of open descriptors is the depth of the tree.
+ */
+#ifndef BLX_SYS_GUARD_CGROUP_H
+#define BLX_SYS_GUARD_CGROUP_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+/* Finds the directory that contains the slices of a manager. text is /proc/self/cgroup of a process
+ * of that manager's unit, and mount is "/sys/fs/cgroup". Returns false if the process is not in
+ * that unit. */
+bool blx__cgroup_manager_dir(
+	const char *text, const char *mount, const char *unit, char ret_dir[PATH_MAX]);
+
+/* name is the unit's directory in slice_fd. */
+typedef void blx__cgroup_service_cb(void *data, const char *unit, int slice_fd, const char *name);
+
+/* Calls cb for each service that has a control group, in any slice. Returns false if it may have
+ * missed one. */
+bool blx__cgroup_each_service(const char *manager_dir, blx__cgroup_service_cb *cb, void *data);
+
+/* These act on a control group and all below it. In doubt a group is populated. */
+bool blx__cgroup_is_populated(int fd);
+void blx__cgroup_signal(int fd, int signal);
+/* Before Linux 5.14 a process that forks can escape one call, unless the group is frozen. */
+void blx__cgroup_kill(int fd);
+/* Also holds for processes that enter later. Does nothing on cgroup v1 and before Linux 5.2. */
+void blx__cgroup_freeze(int fd, bool is_frozen);
+
+#endif
