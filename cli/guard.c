@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guard, to which exclusive units are bound, and the gate, which they ask at each start. */
 #include "ctx.h"
+#include "journal.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -21,6 +22,7 @@ int guard(struct ctx *ctx)
 			opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"), &error);
 		return rv != 0 ? fail(ctx, &error) : EXIT_OK;
 	}
+	journal_start(BLX_LOG_WARN);
 	(void)sigemptyset(&stop);
 	(void)sigaddset(&stop, SIGTERM);
 	(void)sigaddset(&stop, SIGINT);

@@ -231,7 +231,12 @@ BLX_API const char *blx_unit_active_text(int active);
  * The guard is a process in its own unit, to which exclusive units are bound.
  * blx_guard_run() is that process. It returns 0 when the time has expired without renewal;
  * systemd then stops the bound units. If the guard itself is paused, systemd's watchdog
- * kills it. It also returns when stop_fd becomes readable (-1: no descriptor).
+ * ends it. It also returns when stop_fd becomes readable (-1: no descriptor).
+ *
+ * In blixard-guard.service it first locks the memory of the process, raises its priority and
+ * forks a child. The child outlives the call, and kills the control groups of units that are not
+ * down in time, without systemd's help. The caller must exit after the call. BLX_EPERM: nothing
+ * may run. Other codes: the child or the hardware watchdog cannot be started.
  */
 BLX_API int blx_guard_run(const char *run_dir, int stop_fd, blx_error *error);
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/buf.h"
 #include "base/assert.h"
+#include "sys/guard/list.h"
 #include "sys/text_file.h"
 #include "sys/unit_impl.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -62,6 +64,35 @@ int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_e
 	}
 	(void)close(fd);
 	return rv;
+}
+
+/* ---- the fence list ------------------------------------------------------------- */
+
+static const char *manager_name(const struct blx__unit_manager *manager)
+{
+	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
+
+	return name != NULL ? name : "system";
+}
+
+int blx__unit_fence_set(const struct blx__unit_manager *manager, const char *unit,
+	uint32_t stop_timeout_ms, blx_error *error)
+{
+	const char *run_dir = manager->owner->run_dir;
+	char dir[TEXT_SIZE];
+
+	return blx__fence_list_dir(run_dir, manager_name(manager), dir, sizeof dir)
+		       ? blx__fence_list_set(dir, unit, stop_timeout_ms, error)
+		       : blx__error_set(error, BLX_EINVAL, "%.200s: too long", run_dir);
+}
+
+void blx__unit_fence_clear(const struct blx__unit_manager *manager, const char *unit)
+{
+	char dir[TEXT_SIZE];
+
+	if (blx__fence_list_dir(manager->owner->run_dir, manager_name(manager), dir, sizeof dir)) {
+		blx__fence_list_clear(dir, unit);
+	}
 }
 
 /* ---- messages ------------------------------------------------------------------- */
@@ -158,10 +189,9 @@ static sd_bus_message *end(sd_bus_message *m, int rv)
 sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bus *bus)
 {
 	const struct blx__unit_bus *owner = manager->owner;
-	const char *name = manager->name[0] != '\0' ? manager->name : owner->manager;
 	const char *argv[] = {owner->guard_command, "guard", "--run-dir", owner->run_dir, NULL};
 	const char *last[] = {owner->guard_command, "guard", "--kill", "--run-dir", owner->run_dir,
-		"--manager", name != NULL ? name : "system", NULL};
+		"--manager", manager_name(manager), NULL};
 	sd_bus_message *m = NULL;
 	int rv = begin(bus, BLX__GUARD_UNIT, "Ends when the lease of this host does",
 		"inactive-or-failed", &m);
@@ -174,9 +204,12 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NotifyAccess", "s", "main");
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)", "WatchdogUSec", "t", (uint64_t)60000000);
-	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WatchdogSignal", "i", 9);
-	/* The guard's last command ends by itself when all units bound to the guard are
-	 * down. */
+	/* The killer must survive this signal. systemd sends SIGCONT after it. */
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WatchdogSignal", "i", SIGTERM);
+	/* A restart, as by needrestart, would restart every bound unit. */
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "RefuseManualStop", "b", 1);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "LimitMEMLOCK", "t", UINT64_MAX);
+	/* The killer and the last command end by themselves when all bound units are down. */
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "TimeoutStopUSec", "t", UINT64_MAX);
 	return end(m, rv);
 }
