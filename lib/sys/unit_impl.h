@@ -8,6 +8,7 @@
 #ifndef BLX_SYS_UNIT_IMPL_H
 #define BLX_SYS_UNIT_IMPL_H
 
+#include "base/buf.h"
 #include "base/list.h"
 #include "sys/bus.h"
 #include "sys/drivers.h"
@@ -78,10 +79,17 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 /* Returns whether unit is slice itself or a slice around it. a.slice contains a-b.slice. */
 bool blx__unit_is_above(const char *unit, const char *slice);
 
-/* ---- unit_gate.c ---- */
+/* ---- unit_drop_in.c ---- */
+
+/* Append the text of a unit's drop-in, and that of the unit that is the gate of walled units. */
+void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char *unit,
+	uint32_t stop_timeout_ms, bool walled, struct blx__buf *text);
+void blx__unit_gate_unit_text(const struct blx__unit_manager *manager, struct blx__buf *text);
 
 /* Checks that systemd will read the drop-in as it is meant. BLX_EINVAL. */
 int blx__unit_gate_check(const struct blx__unit_bus *bus, blx_error *error);
+
+/* ---- unit_gate.c ---- */
 
 /* Finds where the manager of this process's user reads drop-ins. config and home are
  * XDG_CONFIG_HOME and HOME, each NULL if it is not set. Returns false if neither tells the
