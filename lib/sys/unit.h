@@ -35,7 +35,8 @@ struct blx__unit_setup {
 };
 
 /* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
- * the manager has reloaded. The unit keeps its state. Without a gate it succeeds, too. */
+ * the manager has forgotten it. The unit keeps its state. Without a gate it succeeds, even for a
+ * unit that the host's list does not allow. BLX_EBUSY: a gated watch of the unit exists. */
 #define BLX__UNIT_RELEASE 64
 
 /* An operation on a unit. The asker owns its memory until done(). Each unit has one
@@ -72,10 +73,14 @@ struct blx__unit_watch {
 	 * True: the watch is gated, but the manager had not loaded the gate when the status was
 	 * read. So false and an inactive unit prove that the unit cannot run without the gate. */
 	bool is_gate_pending;
+	bool is_gate_volatile; /* likewise: the gate will be missing when this host boots again */
+	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
+	 * it refused can be tried again. */
+	bool is_allowed;
 	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
 	 * while the manager cannot be reached. status is borrowed until return. */
 	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);
-	/* Called if watch() could not know yet that this host does not allow the unit. Replace
+	/* Called if this host does not allow the unit, and watch() could not know that. Replace
 	 * the watch by a probe; this one reports nothing more. It may be ended in here. */
 	void (*refused)(struct blx__unit_watch *watch, const blx_error *error);
 	void *data;

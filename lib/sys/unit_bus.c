@@ -46,12 +46,15 @@ static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 	return 0;
 }
 
-/* Unit files have changed, or the manager has re-executed itself. */
+/* The signal comes before and after a reload. After it, any unit may have changed. */
 static int on_reloaded(sd_bus_message *m, void *data, sd_bus_error *error)
 {
-	(void)m;
+	int begins = 0;
+
 	(void)error;
-	blx__unit_watches_read(data, NULL);
+	if (sd_bus_message_read(m, "b", &begins) < 0 || !begins) {
+		blx__unit_watches_read(data, NULL);
+	}
 	return 0;
 }
 
@@ -96,7 +99,7 @@ static void on_up(sd_bus *bus, void *data)
 	}
 	(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
 		"Subscribe", NULL, NULL, "");
-	blx__unit_reload(manager);
+	(void)blx__timer_start_ms(manager->owner->env, &manager->resume, 0);
 	blx__unit_watches_read(manager, NULL);
 }
 
@@ -106,6 +109,7 @@ static void on_down(void *data)
 
 	blx__unit_calls_lost(manager, BLX_ECONNECT);
 	blx__unit_watches_lost(manager);
+	blx__unit_reloads_end(manager);
 }
 
 const struct blx__bus_cbs blx__unit_bus_cbs = {.up = on_up, .down = on_down};
@@ -148,6 +152,9 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	}
 	if (bus->ending) {
 		blx__unit_call_refuse(bus, doing, BLX_ECANCELED, "the handle is closed");
+	} else if (call->verb == BLX__UNIT_RELEASE && error.code == BLX_EPERM &&
+		   !blx__unit_gate_exists(bus, call->manager, call->unit)) {
+		blx__unit_call_refuse(bus, doing, 0, NULL);
 	} else if (manager == NULL) {
 		blx__unit_call_refuse(bus, doing, error.code, error.message);
 	} else {
@@ -257,6 +264,8 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 		blx__unit_watches_end(manager);
 		bus->closing++;
 		blx__timer_stop(bus->env, &manager->idle);
+		blx__timer_stop(bus->env, &manager->resume);
+		blx__unit_reloads_end(manager);
 		blx__bus_close(manager->bus, on_bus_closed, bus);
 		blx__list_remove(&manager->link);
 		blx__free(manager);

@@ -13,7 +13,64 @@ static const char *verb_text(int verb)
 	static const char *const texts[] = {
 		"", "start", "stop", "restart", "reload", "reset", "kill"};
 
-	return texts[verb];
+	return verb == BLX__UNIT_RELEASE ? "release" : texts[verb];
+}
+
+/* ---- queries -------------------------------------------------------------------- */
+
+void blx__doing_read(struct blx__doing *doing,
+	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status))
+{
+	PRE(!doing->reading);
+
+	doing->read = (struct blx__unit_read){.cb = cb, .data = doing};
+	doing->reading = true;
+	blx__unit_read_begin(&doing->read, blx__bus_get(doing->manager->bus), doing->call->unit);
+}
+
+static bool is_asking(const struct blx__doing *doing)
+{
+	return !doing->is_parked && doing->job == NULL && !doing->gater.reload.is_waiting &&
+	       !doing->reload.is_waiting;
+}
+
+static unsigned count_asking(const struct blx__unit_manager *manager)
+{
+	struct blx__list *at;
+	unsigned count = 0;
+
+	blx__list_foreach (at, &manager->calls) {
+		count += is_asking(blx__container_of(at, struct blx__doing, link));
+	}
+	return count;
+}
+
+bool blx__doing_has_turn(struct blx__doing *doing)
+{
+	doing->is_parked = count_asking(doing->manager) > BLX__CALL_QUERIES_MAX;
+	return !doing->is_parked;
+}
+
+void blx__doing_yield(struct blx__doing *doing)
+{
+	(void)blx__timer_start_ms(doing->manager->owner->env, &doing->manager->resume, 0);
+}
+
+void blx__unit_calls_resume(struct blx__timer *timer)
+{
+	struct blx__unit_manager *manager = timer->data;
+	unsigned count = count_asking(manager);
+	struct blx__list *at;
+	struct blx__list *tmp;
+
+	blx__list_foreach_safe (at, tmp, &manager->calls) {
+		struct blx__doing *doing = blx__container_of(at, struct blx__doing, link);
+
+		if (doing->is_parked && count++ < BLX__CALL_QUERIES_MAX) {
+			doing->is_parked = false;
+			blx__doing_step(doing);
+		}
+	}
 }
 
 /* ---- ending --------------------------------------------------------------------- */
@@ -33,6 +90,9 @@ void blx__doing_finish(struct blx__doing *doing)
 	}
 	blx__unit_gate_drop(doing->gating);
 	doing->gating = NULL;
+	blx__unit_gater_reset(&doing->gater);
+	blx__unit_reload_drop(&doing->reload);
+	blx__doing_yield(doing);
 	blx__timer_stop(bus->env, &doing->timer);
 	blx__free(doing->job);
 	doing->job = NULL;
@@ -151,7 +211,7 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 	struct blx__doing *doing;
 
 	PRE(call->verb >= BLX_UNIT_START);
-	PRE(call->verb <= BLX_UNIT_KILL);
+	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_RELEASE);
 	PRE(call->done != NULL); /* it is called much later */
 
 	doing = blx__calloc(1, sizeof *doing);
@@ -167,8 +227,10 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 void blx__unit_call_refuse(
 	struct blx__unit_bus *bus, struct blx__doing *doing, int code, const char *text)
 {
-	(void)blx__error_set(&doing->error, code, "%s %s: %s", verb_text(doing->call->verb),
-		doing->call->unit, text);
+	if (code != 0) {
+		(void)blx__error_set(&doing->error, code, "%s %s: %s", verb_text(doing->call->verb),
+			doing->call->unit, text);
+	}
 	blx__list_push_back(&bus->told, &doing->link);
 	blx__env_post(bus->env, &bus->post);
 }

@@ -18,6 +18,18 @@ struct blx__unit_exit {
 	int status;
 };
 
+/* What systemd has loaded of the gate. */
+struct blx__unit_loaded {
+	bool is_transient;
+	bool needs_reload; /* NeedDaemonReload */
+	bool has_drop_in;  /* the drop-in of the gate is among DropInPaths */
+	bool has_kill_drop_in;
+	bool is_bound;      /* to the guard */
+	bool requires_gate; /* as a unit of its own */
+	uint32_t gate_sum;  /* blx__unit_gate_sum() of the gate as a command; 0: none */
+	uint64_t stop_us;   /* TimeoutStopUSec */
+};
+
 /* What systemd reports of the last run. Times are in us of the monotonic clock; 0: never. */
 struct blx__unit_facts {
 	char result[32]; /* "success"; empty: not a service */
@@ -49,6 +61,7 @@ struct blx__unit_facts {
 	/* The unit's KillMode= is "process" or "none": some of its processes go on when
 	 * systemd reports that it has stopped. */
 	bool leaves;
+	struct blx__unit_loaded loaded;
 };
 
 /* Describes an exit code or a signal: "exit status 203/EXEC: ...", "signal SEGV". */

@@ -68,7 +68,6 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		return;
 	}
 	clear->status = *status;
-	clear->facts = read->facts;
 	if (read->triggers == NULL || read->triggers[0] == NULL) {
 		end(clear, true);
 		return;

@@ -5,14 +5,16 @@
  *
  *	guard   for exclusive units: the guard's unit must run
  *	clear   clears what earlier starts have left
- *	files   writes the drop-in, and makes the manager reload if it has changed
+ *	files   brings the gate into effect
  *	ask     asks for a job, and waits for it if there is one
  *	look    after a start: checks whether the unit runs
+ *
+ * A release has steps of its own, in unit_release.c.
  */
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H
 
-#include "sys/unit_impl.h"
+#include "sys/unit_gater.h"
 
 enum step { STEP_GUARD, STEP_CLEAR, STEP_FILES, STEP_ASK, STEP_LOOK, STEP_END };
 
@@ -29,7 +31,11 @@ struct blx__doing {
 	bool reading;
 	struct blx__unit_clear clear;
 	bool clearing;
-	struct blx__unit_gating *gating; /* set while the drop-in is being written */
+	bool is_parked; /* waits for its turn, or for the connection */
+	struct blx__unit_gater gater;
+	struct blx__unit_gating *gating; /* of a release: set while files are being removed */
+	struct blx__unit_reload reload;  /* of a release */
+	bool has_removed;                /* of a release: there were files */
 	struct blx__timer timer;
 	blx_error error;
 };
@@ -42,6 +48,18 @@ __attribute__((format(printf, 3, 4))) void blx__doing_fail(
 	struct blx__doing *doing, int code, const char *format, ...);
 /* Ends it with an error of the bus. from may be NULL. */
 void blx__doing_fail_by(struct blx__doing *doing, const sd_bus_error *from, int errnum);
+
+/* Reads the unit, and calls cb. The data of the read is doing. */
+void blx__doing_read(struct blx__doing *doing,
+	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status));
+/* Returns whether the operation may send queries. Otherwise blx__doing_step() is called later. */
+bool blx__doing_has_turn(struct blx__doing *doing);
+/* The operation has no query in flight for a while, so another one may go on. */
+void blx__doing_yield(struct blx__doing *doing);
+
+/* ---- unit_release.c ---- */
+
+void blx__doing_release(struct blx__doing *doing);
 
 /* ---- unit_steps.c ---- */
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The text of the drop-in that binds a unit to the guard and has the gate asked at each start. */
 #include "base/buf.h"
+#include "base/crc32c.h"
 #include "sys/unit_impl.h"
 
 #include <stdio.h>
@@ -107,6 +108,14 @@ void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char 
 	add(text, "TimeoutStopFailureMode=terminate\n"
 		  "SendSIGKILL=yes\n"
 		  "FinalKillSignal=SIGKILL\n");
+}
+
+uint32_t blx__unit_gate_sum(const char *program, const char *run_dir)
+{
+	uint32_t sum = blx__crc32c(0, program, strlen(program) + 1);
+
+	sum = blx__crc32c(sum, run_dir, strlen(run_dir));
+	return sum != 0 ? sum : 1;
 }
 
 /* Returns whether text is UTF-8 without control characters. systemd accepts no other lines. */

@@ -2,8 +2,8 @@
 /*
  * The internals of the driver for systemd. unit_bus.c has the table, unit_manager.c the managers,
  * unit_watch.c the watches, unit_allow.c the host's list, unit_call.c and unit_doing.h the
- * operations on a unit, unit_read.c the reading of its state, unit_gate.c the drop-in that binds it
- * to the guard, unit_setup.c the tokens and the messages that start units.
+ * operations on a unit, unit_read.c the reading of its state, unit_gater.h its gate, unit_reload.c
+ * the reloads, unit_setup.c the tokens and the messages that start units.
  */
 #ifndef BLX_SYS_UNIT_IMPL_H
 #define BLX_SYS_UNIT_IMPL_H
@@ -23,6 +23,15 @@
 #define BLX__SD_SERVICE BLX__SD_DEST ".Service"
 
 #define BLX__GUARD_UNIT "blixard-guard.service"
+#define BLX__GATE_UNITS "blixard-gate@" /* how their names begin */
+
+/* The last drop-in wins. "systemctl edit" writes override.conf, so these names sort after it. */
+#define BLX__DROP_IN      "zz-blixard.conf"
+#define BLX__KILL_DROP_IN "zz-blixard-kill.conf"
+
+/* Maximum numbers of queries in flight. The system bus refuses more than 128 of a connection. */
+#define BLX__WATCH_QUERIES_MAX 16
+#define BLX__CALL_QUERIES_MAX  48
 
 struct blx__unit_bus {
 	struct blx__units units; /* first */
@@ -50,6 +59,18 @@ struct blx__unit_bus {
 	void *close_data;
 };
 
+struct blx__unit_reloads {
+	struct blx__list waiting; /* struct blx__unit_reload, for the next reload */
+	struct blx__list served;  /* the same, for the reload in flight */
+	sd_bus_slot *slot;        /* of the reload in flight */
+	struct blx__timer timer;  /* runs only while none is in flight */
+	bool is_asked;            /* for the next reload, from first_ms to last_ms */
+	uint64_t first_ms;
+	uint64_t last_ms;
+	uint64_t ended_ms; /* of the last reload */
+	unsigned level;    /* number of reloads in this burst, up to a maximum */
+};
+
 struct blx__unit_manager {
 	struct blx__list link;
 	struct blx__unit_bus *owner; /* borrowed */
@@ -57,8 +78,11 @@ struct blx__unit_manager {
 	struct blx__bus *bus;
 	struct blx__list watches; /* struct blx__watched */
 	struct blx__list calls;   /* struct blx__doing */
-	bool reload_due;          /* the manager must still read a drop-in */
-	struct blx__timer idle;   /* runs while nothing needs the manager; then it is left */
+	struct blx__list unread;  /* watches that wait for their turn to be read */
+	unsigned reading;         /* number of watches that are being read */
+	struct blx__timer resume; /* continues the calls that wait for their turn */
+	struct blx__unit_reloads reloads;
+	struct blx__timer idle; /* runs while nothing needs the manager; then it is left */
 };
 
 /* ---- unit_allow.c ---- */
@@ -86,6 +110,9 @@ void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char 
 	uint32_t stop_timeout_ms, bool walled, struct blx__buf *text);
 void blx__unit_gate_unit_text(const struct blx__unit_manager *manager, struct blx__buf *text);
 
+/* Returns a checksum of the words of a gate command that depend on the host. Never 0. */
+uint32_t blx__unit_gate_sum(const char *program, const char *run_dir);
+
 /* Checks that systemd will read the drop-in as it is meant. BLX_EINVAL. */
 int blx__unit_gate_check(const struct blx__unit_bus *bus, blx_error *error);
 
@@ -97,26 +124,56 @@ int blx__unit_gate_check(const struct blx__unit_bus *bus, blx_error *error);
 bool blx__unit_user_dir(
 	const char *config, const char *home, uid_t uid, char *ret_dir, size_t size);
 
-/* error->code 0: the drop-in exists. manager->reload_due says whether the manager must still
- * read it. */
-typedef void blx__unit_gate_cb(void *data, const blx_error *error);
+struct blx__unit_gate_form {
+	uint32_t stop_timeout_ms;
+	/* The gate is a unit of its own that this unit requires, because a command of this unit
+	 * would not see what the gate reads. Otherwise the gate is a command of this unit, which
+	 * a start that ignores dependencies cannot avoid. */
+	bool walled;
+	bool leaves;      /* a second drop-in changes the unit's KillMode= */
+	bool is_optional; /* a drop-in is updated, but none is created */
+};
 
-/*
- * Writes the drop-in. If it belongs to a user, another thread writes it as that user and cb
- * is called later; until then the returned handle can be dropped. Otherwise cb is called
- * before the function returns NULL.
- *
- * facts->walled: the gate is a unit of its own that this unit requires, because a command of
- * this unit would not see what the gate reads. Otherwise the gate is a command of this unit,
- * which a start that ignores dependencies cannot avoid. facts->leaves: a second drop-in
- * changes the unit's KillMode=.
- */
-struct blx__unit_gating *blx__unit_gate(struct blx__unit_manager *manager, const char *unit,
-	uint32_t stop_timeout_ms, const struct blx__unit_facts *facts, blx__unit_gate_cb *cb,
-	void *data);
-/* The drop-in is still written and its manager still reads it, but cb is not called. NULL is
- * allowed. */
+/* Bits of the result of writing or removing a gate's files. A negative result is a code. */
+#define BLX__GATE_CHANGED       1 /* a file that systemd reads */
+#define BLX__GATE_UNIT_REPLACED 2 /* the gate's own unit had another text */
+#define BLX__GATE_VOLATILE      4 /* the files do not survive a reboot */
+
+struct blx__unit_gating;
+typedef void blx__unit_gate_cb(void *data, int result, const blx_error *error);
+
+/* Writes the files that differ, and returns the result. If they belong to a user, another thread
+ * writes them as that user: then *ret_gating is set, and cb receives the result later. */
+int blx__unit_gate_write(struct blx__unit_manager *manager, const char *unit,
+	const struct blx__unit_gate_form *form, blx__unit_gate_cb *cb, void *data,
+	struct blx__unit_gating **ret_gating, blx_error *error);
+/* Removes the files and the unit's token, in the same way. */
+int blx__unit_gate_remove(struct blx__unit_manager *manager, const char *unit,
+	blx__unit_gate_cb *cb, void *data, struct blx__unit_gating **ret_gating, blx_error *error);
+/* Returns whether the unit has such a file outside of users' directories. */
+bool blx__unit_gate_exists(const struct blx__unit_bus *bus, const char *manager, const char *unit);
+/* The work is still done, but cb is not called. NULL is allowed. */
 void blx__unit_gate_drop(struct blx__unit_gating *gating);
+
+/* ---- unit_reload.c ---- */
+
+/* A wait for a reload that begins after the request. */
+struct blx__unit_reload {
+	struct blx__list link;
+	bool is_waiting;
+	void (*cb)(struct blx__unit_reload *wait, const blx_error *error);
+	void *data;
+};
+
+void blx__unit_reloads_init(struct blx__unit_manager *manager);
+/* The connection is lost or is being closed, and all waits have been dropped. */
+void blx__unit_reloads_end(struct blx__unit_manager *manager);
+/* The manager must be connected. cb is called once, never inside this call. */
+void blx__unit_reload_ask(struct blx__unit_manager *manager, struct blx__unit_reload *wait);
+/* Ends a wait, if there is one, without cb. A reload that nobody waits for is not sent. */
+void blx__unit_reload_drop(struct blx__unit_reload *wait);
+/* Returns when to reload, for requests from first_ms to last_ms. */
+uint64_t blx__unit_reload_due_ms(unsigned level, uint64_t first_ms, uint64_t last_ms);
 
 /* ---- unit_setup.c ---- */
 
@@ -168,7 +225,6 @@ struct blx__unit_clear {
 	const char *unit; /* borrowed */
 	struct blx__unit_read read;
 	bool reading;
-	struct blx__unit_facts facts;
 	blx_unit_status status;
 	void (*cb)(struct blx__unit_clear *clear, const blx_unit_status *status);
 	void *data;
@@ -184,6 +240,7 @@ struct blx__doing;
 /* Makes the internal state of a call. NULL: out of memory. The call is then begun or
  * refused, once. It ends with its done(), which is never called inside of that. */
 struct blx__doing *blx__unit_call_make(struct blx__unit_call *call);
+/* code 0: the call succeeds, because there is nothing to do. */
 void blx__unit_call_refuse(
 	struct blx__unit_bus *bus, struct blx__doing *doing, int code, const char *text);
 /* Reports a call that has ended, and frees its state. */
@@ -195,6 +252,9 @@ char *blx__unit_call_user(struct blx__unit_call *call);
 void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_call *call);
 /* The manager is disconnected. Ends the calls under way with code. */
 void blx__unit_calls_lost(struct blx__unit_manager *manager, int code);
+/* Continues the calls that wait for their turn or for the connection. The data of the timer is
+ * the manager. */
+void blx__unit_calls_resume(struct blx__timer *timer);
 /* A job has ended. */
 void blx__unit_job_removed(struct blx__unit_manager *manager, const char *path, const char *result);
 
@@ -212,9 +272,6 @@ const char *blx__unit_manager_name(const struct blx__unit_bus *bus, const char *
 struct blx__unit_manager *blx__unit_manager_find(const struct blx__unit_bus *bus, const char *name);
 /* Call when a watch or a call of the manager has ended. */
 void blx__unit_manager_rest(struct blx__unit_manager *manager);
-/* Makes the manager read its files again if that is due: at once, or when it is connected
- * again. */
-void blx__unit_reload(struct blx__unit_manager *manager);
 /* Returns the manager, and connects to it first if it is not in use. NULL: out of memory, no
  * such manager, or too many managers. */
 struct blx__unit_manager *blx__unit_manager_of(
@@ -249,6 +306,11 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 
 /* Reads the watched unit with this object path again; NULL: all of them. */
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path);
+/* Returns whether the unit has a gated watch. */
+bool blx__unit_is_watched_gated(const struct blx__unit_manager *manager, const char *unit);
+/* A start writes this timeout to the drop-in, so the unit's watches must not write another. */
+void blx__unit_watches_retime(
+	struct blx__unit_manager *manager, const char *unit, uint32_t stop_timeout_ms);
 /* The manager is disconnected. Reports that, unless it is back soon. */
 void blx__unit_watches_lost(struct blx__unit_manager *manager);
 void blx__unit_watches_end(struct blx__unit_manager *manager);

@@ -58,6 +58,8 @@ static void leave(struct blx__unit_manager *manager)
 	INVARIANT(bus->managers_count > 0);
 
 	blx__timer_stop(bus->env, &manager->idle);
+	blx__timer_stop(bus->env, &manager->resume);
+	blx__unit_reloads_end(manager);
 	blx__list_remove(&manager->link);
 	bus->managers_count--;
 	bus->leaving++;
@@ -118,6 +120,9 @@ static struct blx__unit_manager *manager_make(
 	(void)snprintf(manager->name, sizeof manager->name, "%s", name);
 	blx__list_init(&manager->watches);
 	blx__list_init(&manager->calls);
+	blx__list_init(&manager->unread);
+	blx__unit_reloads_init(manager);
+	blx__timer_init(&manager->resume, blx__unit_calls_resume, manager);
 	blx__timer_init(&manager->idle, on_idle, manager);
 	if (blx__bus_create(bus->env, is_default && bus->manager != NULL ? bus->manager : name,
 		    is_default ? bus->address : NULL, &blx__unit_bus_cbs, manager, &manager->bus,
@@ -150,27 +155,4 @@ struct blx__unit_manager *blx__unit_manager_of(
 		return NULL;
 	}
 	return manager != NULL ? manager : manager_make(bus, name, error);
-}
-
-/* ---- reloading ------------------------------------------------------------------ */
-
-static int on_reload(sd_bus_message *m, void *data, sd_bus_error *error)
-{
-	struct blx__unit_manager *manager = data;
-
-	(void)error;
-	if (!sd_bus_message_is_method_error(m, NULL)) {
-		manager->reload_due = false;
-	}
-	return 0;
-}
-
-void blx__unit_reload(struct blx__unit_manager *manager)
-{
-	sd_bus *bus = blx__bus_get(manager->bus);
-
-	if (manager->reload_due && bus != NULL) {
-		(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH,
-			BLX__SD_MANAGER, "Reload", on_reload, manager, "");
-	}
 }

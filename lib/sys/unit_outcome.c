@@ -52,16 +52,6 @@ static void on_post_mortem(struct blx__unit_read *read, const blx_unit_status *s
 	}
 }
 
-static void read_unit(struct blx__doing *doing,
-	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status))
-{
-	PRE(!doing->reading);
-
-	doing->read = (struct blx__unit_read){.cb = cb, .data = doing};
-	doing->reading = true;
-	blx__unit_read_begin(&doing->read, blx__bus_get(doing->manager->bus), doing->call->unit);
-}
-
 void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 {
 	static const struct {
@@ -97,7 +87,7 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 	}
 	doing->skipped = strcmp(result, "skipped") == 0;
 	if (doing->step == STEP_ASK && (strcmp(result, "failed") == 0 || doing->skipped)) {
-		read_unit(doing, on_post_mortem);
+		blx__doing_read(doing, on_post_mortem);
 		return;
 	}
 	for (i = 0; i < sizeof results / sizeof results[0]; i++) {
@@ -147,5 +137,5 @@ void blx__doing_look(struct blx__doing *doing)
 		blx__doing_finish(doing);
 		return;
 	}
-	read_unit(doing, on_looked);
+	blx__doing_read(doing, on_looked);
 }

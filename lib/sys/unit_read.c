@@ -30,6 +30,7 @@ static void end(struct blx__unit_read *read, bool ok)
 		status.ended =
 			status.active == BLX_UNIT_INACTIVE && blx__unit_ended_itself(&read->facts);
 	}
+	read->status = ok ? status : (blx_unit_status){.size = sizeof status};
 	read->cb(read, ok ? &status : NULL);
 	blx__bus_texts_free(triggers);
 }
@@ -57,19 +58,28 @@ int blx__unit_load_of(const char *state)
 	return i > BLX_UNIT_BAD ? BLX_UNIT_BAD : i > 0 ? i : 0;
 }
 
+/* A state of a later systemd may have processes, so it never counts as down. "refreshing" is a
+ * running unit whose mounts are being changed. */
+static int active_of(const char *state)
+{
+	static const char *const actives[] = {"", "inactive", "activating", "active", "reloading",
+		"deactivating", "failed", "maintenance", NULL};
+	int i = index_of(actives, state);
+
+	return i >= 0                             ? i
+	       : strcmp(state, "refreshing") == 0 ? BLX_UNIT_RELOADING
+						  : BLX_UNIT_MAINTENANCE;
+}
+
 static void set_text(struct blx__unit_read *read, const char *key, const char *value)
 {
 	blx_unit_status *status = &read->status;
 	struct blx__unit_facts *facts = &read->facts;
-	static const char *const actives[] = {"", "inactive", "activating", "active", "reloading",
-		"deactivating", "failed", "maintenance", NULL};
-	int i;
 
 	if (strcmp(key, "LoadState") == 0) {
 		status->load = blx__unit_load_of(value);
 	} else if (strcmp(key, "ActiveState") == 0) {
-		i = index_of(actives, value);
-		status->active = i > 0 ? i : BLX_UNIT_LOST;
+		status->active = active_of(value);
 	} else if (strcmp(key, "SubState") == 0) {
 		(void)snprintf(status->sub, sizeof status->sub, "%s", value);
 	} else if (strcmp(key, "Id") == 0) {
@@ -143,6 +153,8 @@ static int take_time(struct blx__unit_read *read, sd_bus_message *m, const char 
 		read->facts.up_from = time;
 	} else if (rv >= 0 && strcmp(key, "ActiveExitTimestampMonotonic") == 0) {
 		read->facts.up_to = time;
+	} else if (rv >= 0 && strcmp(key, "TimeoutStopUSec") == 0) {
+		read->facts.loaded.stop_us = time;
 	}
 	return rv;
 }
@@ -154,6 +166,10 @@ static int take_flag(struct blx__unit_read *read, sd_bus_message *m, const char 
 
 	if (rv >= 0 && strcmp(key, "ConditionResult") == 0) {
 		read->facts.unmet = !flag;
+	} else if (rv >= 0 && strcmp(key, "Transient") == 0) {
+		read->facts.loaded.is_transient = flag;
+	} else if (rv >= 0 && strcmp(key, "NeedDaemonReload") == 0) {
+		read->facts.loaded.needs_reload = flag;
 	}
 	return rv;
 }
@@ -170,10 +186,43 @@ static int take_job(struct blx__unit_read *read, sd_bus_message *m, const char *
 	return rv;
 }
 
+static void set_entry(struct blx__unit_loaded *loaded, const char *key, const char *entry)
+{
+	const char *name = strrchr(entry, '/');
+
+	if (strcmp(key, "BindsTo") == 0) {
+		loaded->is_bound |= strcmp(entry, BLX__GUARD_UNIT) == 0;
+	} else if (strcmp(key, "Requires") == 0) {
+		loaded->requires_gate |=
+			strncmp(entry, BLX__GATE_UNITS, strlen(BLX__GATE_UNITS)) == 0;
+	} else if (name != NULL) {
+		loaded->has_drop_in |= strcmp(name + 1, BLX__DROP_IN) == 0;
+		loaded->has_kill_drop_in |= strcmp(name + 1, BLX__KILL_DROP_IN) == 0;
+	}
+}
+
+/* Reads a list that may show a part of the gate. */
+static int take_entries(struct blx__unit_loaded *loaded, sd_bus_message *m, const char *key)
+{
+	const char *entry;
+	int rv = sd_bus_message_enter_container(m, 'v', "as");
+
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "s");
+	while (rv > 0 && (rv = sd_bus_message_read(m, "s", &entry)) > 0) {
+		set_entry(loaded, key, entry);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
 static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char *key)
 {
+	static const char *const keys[] = {"BindsTo", "Requires", "DropInPaths", NULL};
 	int rv;
 
+	if (index_of(keys, key) >= 0) {
+		return take_entries(&read->facts.loaded, m, key);
+	}
 	if (strcmp(key, "TriggeredBy") != 0 || read->triggers != NULL) {
 		return sd_bus_message_skip(m, "v");
 	}
@@ -221,7 +270,7 @@ static void set_helper(struct blx__unit_facts *facts, const char *key, const cha
 }
 
 /* Reads one entry of "ExecStartPre" and the like. The second word of the command tells
- * whether it is the gate. */
+ * whether it is the gate, and the fourth is then the run directory. */
 static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const char *key)
 {
 	struct blx__unit_exit ended;
@@ -238,7 +287,11 @@ static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const 
 	rv = sd_bus_message_read(m, "s", &path);
 	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "s");
 	for (i = 0; rv > 0 && (rv = sd_bus_message_read(m, "s", &word)) > 0; i++) {
-		is_gate = is_gate || (i == 1 && strcmp(word, "gate") == 0);
+		is_gate = is_gate || (i == 1 && strcmp(word, "gate") == 0 &&
+					     strcmp(key, "ExecCondition") == 0);
+		if (is_gate && i == 3) {
+			facts->loaded.gate_sum = blx__unit_gate_sum(path, word);
+		}
 	}
 	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
 	rv = rv < 0 ? rv : sd_bus_message_skip(m, "btttt");
@@ -247,7 +300,7 @@ static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const 
 	if (rv < 0) {
 		return rv;
 	}
-	set_helper(facts, key, path, is_gate && strcmp(key, "ExecCondition") == 0, &ended);
+	set_helper(facts, key, path, is_gate, &ended);
 	return 1;
 }
 
@@ -365,11 +418,15 @@ static int on_service(sd_bus_message *m, void *data, sd_bus_error *error)
 	struct blx__unit_read *read = data;
 
 	(void)error;
-	/* Units that are not services do not have these properties. What is known by now is
-	 * enough. */
-	if (!sd_bus_message_is_method_error(m, NULL)) {
-		(void)take_all(read, m);
+	/* Units that are not services do not have these properties. For a service, the form of its
+	 * gate depends on them. */
+	if (sd_bus_message_is_method_error(m, NULL)) {
+		const char *type = strrchr(read->status.id, '.');
+
+		end(read, type == NULL || strcmp(type, ".service") != 0);
+		return 0;
 	}
+	(void)take_all(read, m);
 	end(read, true);
 	return 0;
 }

@@ -22,6 +22,8 @@ static int on_job(sd_bus_message *m, void *data, sd_bus_error *error)
 		blx__doing_fail(doing, BLX_EPROTO, "systemd did not return a job");
 	} else if ((doing->job = blx__strdup(path)) == NULL) {
 		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");
+	} else {
+		blx__doing_yield(doing);
 	}
 	return 0;
 }
@@ -121,56 +123,69 @@ static void step_clear(struct blx__doing *doing)
 	blx__unit_clear_begin(&doing->clear, blx__bus_get(doing->manager->bus), call->unit);
 }
 
-static int on_reload(sd_bus_message *m, void *data, sd_bus_error *error)
+static bool is_transient(const struct blx__unit_call *call)
 {
-	struct blx__doing *doing = data;
-
-	if (!sd_bus_message_is_method_error(m, NULL)) {
-		doing->manager->reload_due = false;
-	}
-	return on_nothing(m, data, error);
+	return call->setup != NULL && call->setup->argv != NULL;
 }
 
-/* The manager must have read the drop-in, no matter who wrote it. */
-static void on_gated(void *data, const blx_error *error)
+static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
 {
-	struct blx__doing *doing = data;
-	sd_bus *bus = blx__bus_get(doing->manager->bus);
-
-	doing->gating = NULL;
 	if (error->code != 0) {
-		doing->error = *error;
-		blx__doing_finish(doing);
-	} else if (!doing->manager->reload_due || bus == NULL) {
-		blx__doing_next(doing);
+		blx__doing_fail(gater->data, error->code, "%s", error->message);
 	} else {
-		doing->slot = sd_bus_slot_unref(doing->slot);
-		sent(doing, sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, BLX__SD_PATH,
-				    BLX__SD_MANAGER, "Reload", on_reload, doing, ""));
+		blx__doing_step(gater->data);
+	}
+}
+
+/* A start needs the binding to the guard. No later drop-in can undo that. */
+static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+
+	doing->reading = false;
+	if (status == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+		return;
+	}
+	switch (blx__unit_gater_step(&doing->gater, status, &read->facts, &doing->error)) {
+	case BLX__GATER_READ:
+		blx__doing_step(doing);
+		break;
+	case BLX__GATER_WRITES:
+	case BLX__GATER_RELOADS:
+		blx__doing_yield(doing);
+		break;
+	case BLX__GATER_FAILED:
+		blx__doing_finish(doing);
+		break;
+	case BLX__GATER_DONE:
+		if (doing->gater.is_pending && !read->facts.loaded.is_bound) {
+			blx__doing_fail(doing, BLX_EINVAL, BLX__GATE_IGNORED);
+		} else {
+			blx__doing_next(doing);
+		}
+		break;
 	}
 }
 
 static void step_files(struct blx__doing *doing)
 {
-	const struct blx__unit_setup *setup = doing->call->setup;
-	struct blx__unit_gating *gating;
+	const struct blx__unit_call *call = doing->call;
 
-	PRE(doing->gating == NULL);
-
-	if (setup == NULL || !setup->exclusive || setup->argv != NULL) {
+	if (call->setup == NULL || !call->setup->exclusive) {
 		blx__doing_next(doing);
 		return;
 	}
-	gating = blx__unit_gate(doing->manager, doing->call->unit, setup->stop_timeout_ms,
-		&doing->clear.facts, on_gated, doing);
-	if (gating != NULL) { /* if it is NULL, the call may have ended already */
-		doing->gating = gating;
+	/* A transient unit gets a drop-in too, because it loses its own gate at a reload. */
+	if (doing->gater.manager == NULL) {
+		doing->gater = (struct blx__unit_gater){.manager = doing->manager,
+			.unit = call->unit,
+			.stop_timeout_ms = call->setup->stop_timeout_ms,
+			.cb = on_gater,
+			.data = doing};
+		blx__unit_watches_retime(doing->manager, call->unit, call->setup->stop_timeout_ms);
 	}
-}
-
-static bool is_transient(const struct blx__unit_call *call)
-{
-	return call->setup != NULL && call->setup->argv != NULL;
+	blx__doing_read(doing, on_gate_read);
 }
 
 static int on_transient(sd_bus_message *m, void *data, sd_bus_error *error)
@@ -225,8 +240,15 @@ void blx__doing_step(struct blx__doing *doing)
 
 	PRE(doing->job == NULL); /* the step before is over */
 
+	if (doing->call->verb == BLX__UNIT_RELEASE) {
+		blx__doing_release(doing);
+		return;
+	}
 	if (bus == NULL) {
 		blx__doing_fail(doing, BLX_ECONNECT, "the service manager cannot be reached");
+		return;
+	}
+	if (!blx__doing_has_turn(doing)) {
 		return;
 	}
 	switch (doing->step) {

@@ -3,27 +3,30 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "sys/unit_impl.h"
+#include "sys/unit_gater.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+/* Pause before a read, a write or a reload that has failed is repeated. */
+#define RETRY_MS 2000
+
 /* A watch, with the state that it last reported. */
 struct blx__watched {
 	struct blx__list link;
+	struct blx__list turn; /* in manager->unread */
 	struct blx__unit_manager *manager;
 	struct blx__unit_watch *watch; /* borrowed */
 	char *path;                    /* owned; of the unit's D-Bus object */
 	struct blx__unit_read read;
-	bool reading;
-	bool again; /* the unit changed while it was being read */
+	bool reading; /* also while may is asked; counted in manager->reading */
+	bool again;   /* the unit changed while it was being read */
 	bool told;
-	struct blx__unit_facts facts; /* as last read */
-	bool gated_so;                /* facts.walled when the drop-in was written */
-	bool ends_so;                 /* the drop-in that changes KillMode= was written */
-	blx_unit_status status;       /* as last reported */
-	struct blx__timer lost;       /* delays the report that the manager is lost */
-	struct blx__unit_gating *gating;
+	blx_unit_status status;  /* as last reported */
+	struct blx__timer lost;  /* delays the report that the manager is lost */
+	struct blx__timer retry; /* reads again after a failure */
+	struct blx__unit_gater gater;
+	bool has_warned; /* that the unit is not gated */
 	struct blx__unit_may may;
 	bool asks; /* whether this process may manage the unit is not known yet */
 };
@@ -32,12 +35,20 @@ struct blx__watched {
 
 static void tell(struct blx__watched *watched, const blx_unit_status *status)
 {
-	if (watched->told && memcmp(&watched->status, status, sizeof *status) == 0) {
+	struct blx__unit_watch *watch = watched->watch;
+	bool is_pending =
+		watch->gated && (status->active == BLX_UNIT_LOST || watched->gater.is_pending);
+
+	if (watched->told && memcmp(&watched->status, status, sizeof *status) == 0 &&
+		watch->is_gate_pending == is_pending &&
+		watch->is_gate_volatile == watched->gater.is_volatile) {
 		return;
 	}
 	watched->told = true;
 	watched->status = *status;
-	watched->watch->changed(watched->watch, status);
+	watch->is_gate_pending = is_pending;
+	watch->is_gate_volatile = watched->gater.is_volatile;
+	watch->changed(watch, status);
 }
 
 static void on_lost(struct blx__timer *timer)
@@ -52,48 +63,157 @@ static void on_lost(struct blx__timer *timer)
 	}
 }
 
-static void gate(struct blx__watched *watched);
-
-static bool is_gated_wrongly(const struct blx__watched *watched)
-{
-	return watched->gated_so != watched->facts.walled ||
-	       (watched->facts.leaves && !watched->ends_so);
-}
-
-/* A read in the meantime may have shown that the gate must be in another place. */
-static void on_gated(void *data, const blx_error *error)
-{
-	struct blx__watched *watched = data;
-
-	watched->gating = NULL;
-	if (error->code != 0) {
-		blx__log(BLX__LOG_WARN, "unit", "%s is not gated: %s", watched->watch->unit,
-			error->message);
-	} else if (is_gated_wrongly(watched)) {
-		gate(watched);
-		return;
-	}
-	blx__unit_reload(watched->manager);
-}
-
-/* Writes the drop-in. Every start from then on asks the gate, no matter who starts the unit. */
-static void gate(struct blx__watched *watched)
-{
-	const struct blx__unit_watch *watch = watched->watch;
-	struct blx__unit_gating *gating;
-
-	PRE(watched->gating == NULL);
-
-	watched->gated_so = watched->facts.walled;
-	watched->ends_so = watched->facts.leaves;
-	gating = blx__unit_gate(watched->manager, watch->unit, watch->stop_timeout_ms,
-		&watched->facts, on_gated, watched);
-	if (gating != NULL) {
-		watched->gating = gating;
-	}
-}
+/* ---- the gate ------------------------------------------------------------------- */
 
 static void read_again(struct blx__watched *watched);
+
+static void read_later(struct blx__watched *watched)
+{
+	(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, RETRY_MS);
+}
+
+static void on_retry(struct blx__timer *timer)
+{
+	read_again(timer->data);
+}
+
+static void warn_ungated(struct blx__watched *watched, const char *cause)
+{
+	if (!watched->has_warned) {
+		blx__log(BLX__LOG_WARN, "unit", "%s is not gated: %s", watched->watch->unit, cause);
+	}
+	watched->has_warned = true;
+}
+
+/* After a failure the last read is reported, which has waited for this result. */
+static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
+{
+	struct blx__watched *watched = gater->data;
+	blx_unit_status status = watched->read.status;
+
+	if (error->code == 0) {
+		read_again(watched);
+		return;
+	}
+	warn_ungated(watched, error->message);
+	read_later(watched);
+	if (!watched->reading && status.active != BLX_UNIT_LOST) {
+		tell(watched, &status);
+	}
+}
+
+/* Returns false if the status is not to be reported, because another read follows at once. */
+static bool gate(struct blx__watched *watched, const blx_unit_status *status)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	switch (blx__unit_gater_step(&watched->gater, status, &watched->read.facts, &error)) {
+	case BLX__GATER_READ:
+		read_again(watched);
+		return false;
+	case BLX__GATER_WRITES:
+		return false;
+	case BLX__GATER_RELOADS:
+		break;
+	case BLX__GATER_FAILED:
+		warn_ungated(watched, error.message);
+		if (error.code != BLX_EINVAL) {
+			read_later(watched);
+		}
+		break;
+	case BLX__GATER_DONE:
+		if (watched->gater.is_pending) {
+			warn_ungated(watched, BLX__GATE_IGNORED);
+		}
+		watched->has_warned = watched->gater.is_pending;
+		break;
+	}
+	return true;
+}
+
+bool blx__unit_is_watched_gated(const struct blx__unit_manager *manager, const char *unit)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		const struct blx__unit_watch *watch =
+			blx__container_of(at, struct blx__watched, link)->watch;
+
+		if (watch->gated && strcmp(watch->unit, unit) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void blx__unit_watches_retime(
+	struct blx__unit_manager *manager, const char *unit, uint32_t stop_timeout_ms)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (strcmp(watched->watch->unit, unit) == 0) {
+			watched->gater.stop_timeout_ms = stop_timeout_ms;
+		}
+	}
+}
+
+/* ---- reading -------------------------------------------------------------------- */
+
+static void on_read(struct blx__unit_read *read, const blx_unit_status *status);
+
+/* Reads the watches that wait, as far as the limit allows. */
+static void read_next(struct blx__unit_manager *manager)
+{
+	sd_bus *bus = blx__bus_get(manager->bus);
+
+	while (bus != NULL && manager->reading < BLX__WATCH_QUERIES_MAX &&
+		!blx__list_empty(&manager->unread)) {
+		struct blx__watched *watched = blx__container_of(
+			blx__list_pop_front(&manager->unread), struct blx__watched, turn);
+
+		watched->read = (struct blx__unit_read){.cb = on_read, .data = watched};
+		watched->reading = true;
+		manager->reading++;
+		blx__timer_stop(manager->owner->env, &watched->retry);
+		blx__unit_read_begin(&watched->read, bus, watched->watch->unit);
+	}
+}
+
+static void read_again(struct blx__watched *watched)
+{
+	if (watched->reading) {
+		watched->again = true;
+	} else if (blx__list_empty(&watched->turn)) {
+		blx__list_push_back(&watched->manager->unread, &watched->turn);
+		read_next(watched->manager);
+	}
+}
+
+static void read_end(struct blx__watched *watched)
+{
+	INVARIANT(watched->reading && watched->manager->reading > 0);
+
+	watched->reading = false;
+	watched->again = false;
+	watched->manager->reading--;
+	read_next(watched->manager);
+}
+
+/* Ends all queries and waits of the watch. */
+static void read_drop(struct blx__watched *watched)
+{
+	blx__list_remove(&watched->turn);
+	blx__unit_may_drop(&watched->may);
+	blx__unit_gater_reset(&watched->gater);
+	blx__timer_stop(watched->manager->owner->env, &watched->retry);
+	if (watched->reading) {
+		blx__unit_read_drop(&watched->read);
+		read_end(watched);
+	}
+}
 
 static void on_may(struct blx__unit_may *may, const blx_error *error)
 {
@@ -102,6 +222,7 @@ static void on_may(struct blx__unit_may *may, const blx_error *error)
 	PRE(watched->asks);
 
 	watched->asks = false;
+	read_end(watched);
 	if (error->code != 0) {
 		watched->watch->refused(watched->watch, error); /* may end the watch */
 	} else {
@@ -109,57 +230,23 @@ static void on_may(struct blx__unit_may *may, const blx_error *error)
 	}
 }
 
-static void ask(struct blx__watched *watched)
-{
-	sd_bus *bus = blx__bus_get(watched->manager->bus);
-
-	if (watched->may.slot == NULL && bus != NULL) {
-		blx__unit_may_begin(&watched->may, bus, watched->path);
-	}
-}
-
 static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 {
 	struct blx__watched *watched = read->data;
+	bool again = watched->again;
 
-	INVARIANT(watched->reading);
-	watched->reading = false;
-	if (watched->again || status == NULL) {
-		bool again = watched->again;
-
-		watched->again = false;
-		if (again) {
-			read_again(watched);
-		}
+	if (watched->asks && status != NULL) {
+		blx__unit_may_begin(&watched->may, read->bus, watched->path);
 		return;
 	}
-	if (watched->asks) {
-		ask(watched);
-		return;
+	read_end(watched);
+	if (again) {
+		read_again(watched);
+	} else if (status == NULL) {
+		read_later(watched);
+	} else if (!watched->watch->gated || gate(watched, status)) {
+		tell(watched, status);
 	}
-	watched->facts = read->facts;
-	if (watched->watch->gated && watched->gating == NULL && is_gated_wrongly(watched)) {
-		gate(watched);
-	}
-	tell(watched, status);
-}
-
-static void read_again(struct blx__watched *watched)
-{
-	sd_bus *bus = blx__bus_get(watched->manager->bus);
-
-	if (bus == NULL) {
-		return;
-	}
-	if (watched->reading) {
-		watched->again = true;
-		return;
-	}
-	memset(&watched->read, 0, sizeof watched->read);
-	watched->read.cb = on_read;
-	watched->read.data = watched;
-	watched->reading = true;
-	blx__unit_read_begin(&watched->read, bus, watched->watch->unit);
 }
 
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
@@ -182,12 +269,7 @@ void blx__unit_watches_lost(struct blx__unit_manager *manager)
 	blx__list_foreach (at, &manager->watches) {
 		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
 
-		if (watched->reading) {
-			blx__unit_read_drop(&watched->read);
-			watched->reading = false;
-			watched->again = false;
-		}
-		blx__unit_may_drop(&watched->may);
+		read_drop(watched);
 		(void)blx__timer_start_ms(manager->owner->env, &watched->lost, 0);
 	}
 }
@@ -226,13 +308,21 @@ int blx__unit_watch_begin(
 	watched->may = (struct blx__unit_may){.cb = on_may, .data = watched};
 	watched->asks =
 		!watch->is_probe && watch->refused != NULL && blx__unit_may_is_asked(manager);
+	watched->gater = (struct blx__unit_gater){.manager = manager,
+		.unit = watch->unit,
+		.stop_timeout_ms = watch->stop_timeout_ms,
+		.is_command = watch->program != NULL,
+		.cb = on_gater,
+		.data = watched};
 	watch->impl = watched;
+	watch->is_gate_pending = watch->gated;
+	watch->is_gate_volatile = false;
+	watch->is_allowed = false;
+	blx__timer_init(&watched->retry, on_retry, watched);
+	blx__list_init(&watched->turn);
 	blx__timer_init(&watched->lost, on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
-	if (watch->gated) {
-		gate(watched);
-	}
 	if (blx__bus_get(manager->bus) != NULL) {
 		read_again(watched);
 	} else {
@@ -248,11 +338,7 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 	if (watched == NULL) {
 		return;
 	}
-	if (watched->reading) {
-		blx__unit_read_drop(&watched->read);
-	}
-	blx__unit_may_drop(&watched->may);
-	blx__unit_gate_drop(watched->gating);
+	read_drop(watched);
 	blx__timer_stop(bus->env, &watched->lost);
 	blx__list_remove(&watched->link);
 	blx__unit_manager_rest(watched->manager);

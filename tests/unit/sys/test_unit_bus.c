@@ -68,19 +68,27 @@ static bool is_told;
 static blx_unit_status seen;
 static unsigned seen_count;
 
+static char loaded[4096]; /* the drop-in at the last reload; the unit is never unloaded */
+static const char *guard_path;
+
+static const char *drop_in(void);
+
 /* ---- the peer ------------------------------------------------------------------- */
 
 static int add_command(sd_bus_message *m, const char *path, const char *word, int status)
 {
 	uint64_t at = 1;
 
-	return sd_bus_message_append(
-		m, "(sasbttttuii)", path, 2, path, word, 0, at, at, at, at, 7u, CLD_EXITED, status);
+	return sd_bus_message_append(m, "(sasbttttuii)", path, 4, path, word, "--run-dir", run, 0,
+		at, at, at, at, 7u, CLD_EXITED, status);
 }
 
 /* With commands, which sd_bus_reply_method_return() cannot have. */
 static int reply_service(sd_bus_message *m)
 {
+	const char *timeout = strstr(loaded, "TimeoutStopSec=");
+	uint64_t stop_us =
+		timeout != NULL ? strtoull(strchr(timeout, '=') + 1, NULL, 10) * 1000 : 0;
 	sd_bus_message *reply = NULL;
 	int rv = sd_bus_message_new_method_return(m, &reply);
 
@@ -96,12 +104,15 @@ static int reply_service(sd_bus_message *m)
 				      "/b", 0, UINT64_C(0));
 	}
 	rv = rv < 0 ? rv : sd_bus_message_append(reply, "{sv}", "KillMode", "s", script.kill_mode);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(reply, "{sv}", "TimeoutStopUSec", "t",
+			      stop_us != 0 ? stop_us : UINT64_MAX);
 	rv = rv < 0 ? rv : sd_bus_message_open_container(reply, 'e', "sv");
 	rv = rv < 0 ? rv : sd_bus_message_append(reply, "s", "ExecCondition");
 	rv = rv < 0 ? rv : sd_bus_message_open_container(reply, 'v', "a(sasbttttuii)");
 	rv = rv < 0 ? rv : sd_bus_message_open_container(reply, 'a', "(sasbttttuii)");
 	rv = rv < 0 ? rv : add_command(reply, "/bin/own", "x", script.condition_of_its_own);
-	rv = rv < 0 ? rv : add_command(reply, "/usr/bin/blixard", "gate", script.gate);
+	rv = rv < 0 ? rv : add_command(reply, guard_path, "gate", script.gate);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
@@ -125,12 +136,15 @@ static int reply_properties(sd_bus_message *m)
 				script.load, "ActiveState", "s", script.active, "Id", "s",
 				script.id, "TriggeredBy", "as", 2, "web.socket", "web.timer");
 		}
-		return sd_bus_reply_method_return(m, "a{sv}", 8, "ConditionTimestampMonotonic", "t",
-			script.tried, "LoadState", "s", script.load, "ActiveState", "s",
-			script.active, "SubState", "s", "x", "ConditionResult", "b",
-			(int)script.condition, "Job", "(uo)", 0u, "/", "Id", "s", script.id,
-			"Conditions", "a(sbbsi)", 1, "ConditionPathExists", 0, 0, "/x",
-			script.condition ? 1 : -1);
+		return sd_bus_reply_method_return(m, "a{sv}", 10, "BindsTo", "as", 1,
+			loaded[0] != '\0' ? BLX__GUARD_UNIT : "x.service", "Requires", "as", 1,
+			strstr(loaded, "Requires=") != NULL ? "blixard-gate@web.service.service"
+							    : "x.service",
+			"ConditionTimestampMonotonic", "t", script.tried, "LoadState", "s",
+			script.load, "ActiveState", "s", script.active, "SubState", "s", "x",
+			"ConditionResult", "b", (int)script.condition, "Job", "(uo)", 0u, "/", "Id",
+			"s", script.id, "Conditions", "a(sbbsi)", 1, "ConditionPathExists", 0, 0,
+			"/x", script.condition ? 1 : -1);
 	}
 	return reply_service(m);
 }
@@ -225,6 +239,7 @@ static int answer(sd_bus_message *m)
 	}
 	if (strcmp(member, "Reload") == 0) {
 		atomic_fetch_add(&reloads, 1);
+		(void)snprintf(loaded, sizeof loaded, "%s", drop_in());
 		return sd_bus_reply_method_return(m, "");
 	}
 	if (strcmp(member, "Subscribe") == 0) {
@@ -317,6 +332,7 @@ static void begin_in(const char *run_dir, const char *guard)
 	script.id = "web.service";
 	script.kill_mode = "control-group";
 	script.tried = 7;
+	guard_path = guard;
 	noted[0] = '\0';
 	scratch_make(dir);
 	(void)snprintf(run, sizeof run, "%s%s", dir, run_dir);
