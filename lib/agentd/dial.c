@@ -15,7 +15,13 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	struct blx__agentd_dial *dial = data;
 
 	(void)conn;
-	(void)peer;
+	dial->has_gates = (peer->features & BLX__AGENTD_GATES) != 0;
+	if (!dial->has_gates) {
+		blx__log(BLX__LOG_WARN, "agentd",
+			"blixard-agentd is older than the member and cannot confirm gates, so "
+			"first "
+			"starts wait for this host: restart blixard-agentd");
+	}
 	dial->is_open = true;
 	dial->retry_ms = RETRY_MIN_MS;
 	dial->refused = (blx_error)BLX_ERROR_INIT;
@@ -68,6 +74,7 @@ static void on_retry(struct blx__timer *timer)
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
+		.features = BLX__AGENTD_GATES,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

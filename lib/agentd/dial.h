@@ -29,6 +29,7 @@ struct blx__agentd_dial {
 	void *data;
 	char address[BLX__ADDRESS_TEXT_SIZE];
 	struct blx__conn *conn; /* NULL: none; the next try follows */
+	bool has_gates;         /* blixard-agentd has BLX__AGENTD_GATES */
 	bool is_open;
 	bool closing;
 	blx_error refused; /* why blixard-agentd refuses this member; code 0: it does not */

@@ -187,7 +187,8 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 		get_setup(&reader, ret_call);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
-	if (flags == CALL_EXCLUSIVE || unit->verb < BLX_UNIT_START || unit->verb > BLX_UNIT_KILL) {
+	if (flags == CALL_EXCLUSIVE || unit->verb < BLX_UNIT_START ||
+		(unit->verb > BLX_UNIT_KILL && (unit->verb != BLX__UNIT_RELEASE || flags != 0))) {
 		return BLX_EPROTO;
 	}
 	return result_of(&reader);
@@ -244,7 +245,10 @@ int blx__agentd_get_hold(
 
 /* ---- answers -------------------------------------------------------------------- */
 
-void blx__agentd_put_status(struct blx__buf *buf, const blx_unit_status *status)
+enum status_flags { GATE_PENDING = 1, GATE_VOLATILE = 2, UNIT_ALLOWED = 4, STATUS_FLAGS = 7 };
+
+void blx__agentd_put_status(
+	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch)
 {
 	blx__put_u8(buf, (uint8_t)status->load);
 	blx__put_u8(buf, (uint8_t)status->active);
@@ -257,12 +261,19 @@ void blx__agentd_put_status(struct blx__buf *buf, const blx_unit_status *status)
 	put_text(buf, status->text);
 	put_text(buf, status->cause);
 	put_text(buf, status->id);
+	if (watch != NULL) {
+		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
+					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
+					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
+	}
 }
 
-int blx__agentd_get_status(const void *data, size_t len, blx_unit_status *ret_status)
+int blx__agentd_get_status(
+	const void *data, size_t len, blx_unit_status *ret_status, struct blx__unit_watch *watch)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	blx_unit_status status;
+	uint8_t flags;
 
 	memset(&status, 0, sizeof status);
 	status.size = sizeof status;
@@ -277,11 +288,17 @@ int blx__agentd_get_status(const void *data, size_t len, blx_unit_status *ret_st
 	copy_text(&reader, status.text, sizeof status.text);
 	copy_text(&reader, status.cause, sizeof status.cause);
 	copy_text(&reader, status.id, sizeof status.id);
+	flags = watch != NULL ? blx__get_flags(&reader, STATUS_FLAGS) : 0;
 	if (!blx__reader_done(&reader) || status.load > BLX_UNIT_BAD ||
 		status.active > BLX_UNIT_MAINTENANCE) {
 		return BLX_EPROTO;
 	}
 	*ret_status = status;
+	if (watch != NULL) {
+		watch->is_gate_pending = (flags & GATE_PENDING) != 0;
+		watch->is_gate_volatile = (flags & GATE_VOLATILE) != 0;
+		watch->is_allowed = (flags & UNIT_ALLOWED) != 0;
+	}
 	return 0;
 }
 

@@ -22,6 +22,10 @@
 /* Version of the messages, as major version of the hello of both ends. */
 #define BLX__AGENTD_VERSION 2
 
+/* A bit of the features of both hellos. The sender knows BLX__UNIT_RELEASE, and the results of a
+ * watch that follow its status. */
+#define BLX__AGENTD_GATES (UINT64_C(1) << 32)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -62,8 +66,12 @@ void blx__agentd_put_hold(struct blx__buf *buf, const struct blx__hold *hold);
 int blx__agentd_get_hold(const void *data, size_t len, struct blx__hold *ret_hold,
 	struct blx__hold_unit **ret_units);
 
-void blx__agentd_put_status(struct blx__buf *buf, const blx_unit_status *status);
-int blx__agentd_get_status(const void *data, size_t len, blx_unit_status *ret_status);
+/* watch has the results that the table sets before changed(). NULL at both ends: one of them lacks
+ * BLX__AGENTD_GATES. */
+void blx__agentd_put_status(
+	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch);
+int blx__agentd_get_status(
+	const void *data, size_t len, blx_unit_status *ret_status, struct blx__unit_watch *watch);
 
 void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error);
 int blx__agentd_get_error(const void *data, size_t len, blx_error *ret_error);

@@ -114,7 +114,8 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 	static const struct blx__hello own = {.major = BLX__HELLO_MAJOR,
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_HOST,
-		.format = BLX__AGENTD_VERSION};
+		.format = BLX__AGENTD_VERSION,
+		.features = BLX__AGENTD_GATES};
 	struct guest *guest = data;
 	const struct blx__agentd_opts *opts = &guest->server->opts;
 	blx_error error = BLX_ERROR_INIT;
@@ -127,7 +128,7 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 		return;
 	}
 	blx__conn_welcome(conn, &own);
-	blx__agentd_session_begin(guest->session, conn);
+	blx__agentd_session_begin(guest->session, conn, hello->features);
 	blx__log(BLX__LOG_INFO, "agentd", "a member is connected");
 }
 

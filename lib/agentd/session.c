@@ -27,6 +27,7 @@ struct item {
 struct blx__agentd_session {
 	struct blx__env *env;   /* borrowed */
 	struct blx__conn *conn; /* borrowed; NULL: gone */
+	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
 	struct blx__table items;
 	struct blx__table by_unit;
@@ -115,7 +116,8 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 {
 	struct item *item = watch->data;
 
-	blx__agentd_put_status(&item->session->out, status);
+	blx__agentd_put_status(
+		&item->session->out, status, item->session->has_gates ? watch : NULL);
 	answer(item->session, BLX__AGENTD_STATUS, item->by_id.hash);
 }
 
@@ -381,11 +383,13 @@ int blx__agentd_session_create(struct blx__env *env, blx__agentd_open open, void
 	return 0;
 }
 
-void blx__agentd_session_begin(struct blx__agentd_session *session, struct blx__conn *conn)
+void blx__agentd_session_begin(
+	struct blx__agentd_session *session, struct blx__conn *conn, uint64_t features)
 {
 	PRE(session->conn == NULL);
 
 	session->conn = conn;
+	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
 	send_found(session);
 }
 

@@ -26,8 +26,9 @@ typedef int (*blx__agentd_open)(void *data, struct blx__units **ret_units, blx_e
 int blx__agentd_session_create(struct blx__env *env, blx__agentd_open open, void *data,
 	struct blx__agentd_session **ret_session, blx_error *error);
 
-/* The member is connected by conn. Sends the units that were held here. */
-void blx__agentd_session_begin(struct blx__agentd_session *session, struct blx__conn *conn);
+/* The member is connected by conn, and has these features. Sends the units that were held here. */
+void blx__agentd_session_begin(
+	struct blx__agentd_session *session, struct blx__conn *conn, uint64_t features);
 
 /* Returns a code if the message breaks the protocol, or out of memory. Then close the
  * connection. */

@@ -86,6 +86,14 @@ static struct item *item_find(const struct far_units *far, uint64_t id)
 	return link != NULL ? blx__container_of(link, struct item, by_id) : NULL;
 }
 
+/* Sets the results of a watch that nothing has confirmed. */
+static void set_unconfirmed(struct blx__unit_watch *watch)
+{
+	watch->is_gate_pending = watch->gated;
+	watch->is_gate_volatile = false;
+	watch->is_allowed = false;
+}
+
 /* Reports that the state of a unit is unknown, or why this host does not allow it. */
 static void tell_away(struct far_units *far, struct blx__unit_watch *watch)
 {
@@ -97,6 +105,7 @@ static void tell_away(struct far_units *far, struct blx__unit_watch *watch)
 	}
 	memset(&status, 0, sizeof status);
 	status.size = sizeof status;
+	set_unconfirmed(watch);
 	watch->changed(watch, &status);
 }
 
@@ -166,11 +175,14 @@ static void on_post(struct blx__post *post)
 
 /* ---- messages ------------------------------------------------------------------- */
 
-static int on_status(struct item *item, const struct blx__frame *frame)
+static int on_status(const struct far_units *far, struct item *item, const struct blx__frame *frame)
 {
 	blx_unit_status status;
-	int rv = blx__agentd_get_status(frame->payload, frame->len, &status);
+	int rv;
 
+	set_unconfirmed(item->watch);
+	rv = blx__agentd_get_status(
+		frame->payload, frame->len, &status, far->dial.has_gates ? item->watch : NULL);
 	if (rv == 0) {
 		item->watch->changed(item->watch, &status);
 	}
@@ -240,7 +252,7 @@ static int on_frame(const struct blx__frame *frame, void *data)
 
 	switch (frame->kind) {
 	case BLX__AGENTD_STATUS:
-		return is_watch ? on_status(item, frame) : 0;
+		return is_watch ? on_status(far, item, frame) : 0;
 	case BLX__AGENTD_REFUSED:
 		return is_watch ? on_refused(item, frame) : 0;
 	case BLX__AGENTD_DONE:
@@ -329,6 +341,11 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_ECANCELED, "the handle is closed");
 	} else if (!far->dial.is_open) {
 		call_fail(far, item, BLX_ECONNECT, "blixard-agentd cannot be reached");
+	} else if (call->verb == BLX__UNIT_RELEASE && !far->dial.has_gates) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is older than the member and cannot release a unit: "
+			"restart "
+			"blixard-agentd");
 	} else {
 		blx__agentd_put_call(&far->out, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);
@@ -352,6 +369,7 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	}
 	item->watch = watch;
 	watch->impl = item;
+	set_unconfirmed(watch);
 	if (far->dial.is_open) {
 		blx__agentd_put_watch(&far->out, watch);
 		say(far, BLX__AGENTD_WATCH, item->by_id.hash);

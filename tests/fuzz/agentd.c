@@ -38,7 +38,8 @@ static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 		return false;
 	}
 	FUZZ_ALWAYS(blx__unit_name_ok(call.unit.unit));
-	FUZZ_ALWAYS(call.unit.verb >= BLX_UNIT_START && call.unit.verb <= BLX_UNIT_KILL);
+	FUZZ_ALWAYS((call.unit.verb >= BLX_UNIT_START && call.unit.verb <= BLX_UNIT_KILL) ||
+		    (call.unit.verb == BLX__UNIT_RELEASE && call.unit.setup == NULL));
 	blx__agentd_put_call(buf, &call.unit);
 	return true;
 }
@@ -62,12 +63,13 @@ static bool hold_again(struct blx__buf *buf, const void *data, size_t len)
 
 static bool status_again(struct blx__buf *buf, const void *data, size_t len)
 {
+	struct blx__unit_watch watch = {.gated = true};
 	blx_unit_status status;
 
-	if (blx__agentd_get_status(data, len, &status) != 0) {
+	if (blx__agentd_get_status(data, len, &status, &watch) != 0) {
 		return false;
 	}
-	blx__agentd_put_status(buf, &status);
+	blx__agentd_put_status(buf, &status, &watch);
 	return true;
 }
 
@@ -136,6 +138,7 @@ static void seed(void)
 	static const struct blx__hold_unit held[] = {
 		{"", "a.service", 1}, {"user:7", "b.service", 2}};
 	static const struct blx__hold hold = {.until_ns = 9, .units = held, .count = 2};
+	struct blx__unit_watch watch = {.is_gate_pending = true};
 	blx_unit_status status = {.active = BLX_UNIT_ACTIVE, .sub = "running", .id = "a.service"};
 	blx_error error = {.code = BLX_EPERM, .message = "this host does not allow it"};
 	struct blx__buf buf;
@@ -146,7 +149,7 @@ static void seed(void)
 	blx__agentd_put_hold(&buf, &hold);
 	fuzz_seed_buf("hold", &buf);
 	blx__put_u8(&buf, STATUS);
-	blx__agentd_put_status(&buf, &status);
+	blx__agentd_put_status(&buf, &status, &watch);
 	fuzz_seed_buf("status", &buf);
 	blx__put_u8(&buf, FAILURE);
 	blx__agentd_put_error(&buf, &error);

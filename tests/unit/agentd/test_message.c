@@ -125,9 +125,9 @@ Test(agentd_message, a_state_is_read_as_written, .init = begin, .fini = end)
 {
 	blx_unit_status got;
 
-	blx__agentd_put_status(&buf, &status);
+	blx__agentd_put_status(&buf, &status, NULL);
 
-	cr_assert_eq(blx__agentd_get_status(buf.data, buf.len, &got), 0);
+	cr_assert_eq(blx__agentd_get_status(buf.data, buf.len, &got, NULL), 0);
 	cr_assert_eq(memcmp(&got, &status, sizeof got), 0);
 }
 
@@ -208,7 +208,7 @@ static uint8_t write_valid(size_t n)
 		blx__agentd_put_hold(&buf, &hold);
 		return BLX__AGENTD_HOLD;
 	case 3:
-		blx__agentd_put_status(&buf, &status);
+		blx__agentd_put_status(&buf, &status, NULL);
 		return BLX__AGENTD_STATUS;
 	default:
 		(void)blx__error_set(&error, BLX_EPERM, "no");
@@ -240,7 +240,7 @@ static int decode(uint8_t kind, size_t len)
 	int rv = kind == BLX__AGENTD_WATCH    ? blx__agentd_get_watch(exact, len, &a_watch)
 		 : kind == BLX__AGENTD_CALL   ? blx__agentd_get_call(exact, len, &a_call)
 		 : kind == BLX__AGENTD_HOLD   ? decode_hold(exact, len)
-		 : kind == BLX__AGENTD_STATUS ? blx__agentd_get_status(exact, len, &a_status)
+		 : kind == BLX__AGENTD_STATUS ? blx__agentd_get_status(exact, len, &a_status, NULL)
 					      : blx__agentd_get_error(exact, len, &an_error);
 
 	blx__free(exact);
