@@ -325,6 +325,9 @@ static int make_dirs(struct blx__unit_bus *bus, blx_error *error)
 	if (rv == 0) {
 		rv = blx__path_trust(path, error); /* the guard and the gate trust its content */
 	}
+	if (rv == 0) {
+		rv = blx__hold_prepare(bus->run_dir, error);
+	}
 	return rv != 0 ? rv : blx__unit_allow_read(bus, error);
 }
 

@@ -186,6 +186,18 @@ static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit
 	return true;
 }
 
+bool blx__unit_has_call(const struct blx__unit_manager *manager, const char *unit)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->calls) {
+		if (strcmp(blx__container_of(at, struct blx__doing, link)->call->unit, unit) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 char *blx__unit_call_user(struct blx__unit_call *call)
 {
 	return ((struct blx__doing *)call->impl)->user;

@@ -255,6 +255,7 @@ void blx__unit_calls_lost(struct blx__unit_manager *manager, int code);
 /* Continues the calls that wait for their turn or for the connection. The data of the timer is
  * the manager. */
 void blx__unit_calls_resume(struct blx__timer *timer);
+bool blx__unit_has_call(const struct blx__unit_manager *manager, const char *unit);
 /* A job has ended. */
 void blx__unit_job_removed(struct blx__unit_manager *manager, const char *path, const char *result);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Releases a unit: removes the files of its gate, and reloads if the manager still has them. */
+#include "sys/guard/list.h"
 #include "sys/unit_doing.h"
 
 static void on_reloaded(struct blx__unit_reload *wait, const blx_error *error)
@@ -70,6 +71,7 @@ void blx__doing_release(struct blx__doing *doing)
 			"it is the unit of an exclusive service: remove that service first");
 		return;
 	}
+	blx__unit_fence_clear(doing->manager, doing->call->unit);
 	result = blx__unit_gate_remove(
 		doing->manager, doing->call->unit, on_removed, doing, &doing->gating, &error);
 	if (doing->gating == NULL) {

@@ -2,6 +2,7 @@
 /* The steps of an operation on a unit. Each one is a query and its answer. */
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/guard/list.h"
 #include "sys/unit_doing.h"
 
 #include <errno.h>
@@ -172,8 +173,16 @@ static void step_files(struct blx__doing *doing)
 {
 	const struct blx__unit_call *call = doing->call;
 
+	if (call->setup != NULL && call->setup->node != NULL && !call->setup->exclusive) {
+		blx__unit_fence_clear(doing->manager, call->unit);
+	}
 	if (call->setup == NULL || !call->setup->exclusive) {
 		blx__doing_next(doing);
+		return;
+	}
+	if (blx__unit_fence_set(
+		    doing->manager, call->unit, call->setup->stop_timeout_ms, &doing->error) != 0) {
+		blx__doing_finish(doing);
 		return;
 	}
 	/* A transient unit gets a drop-in too, because it loses its own gate at a reload. */

@@ -3,6 +3,8 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "sys/guard/list.h"
+#include "sys/hold.h"
 #include "sys/unit_gater.h"
 
 #include <stdlib.h>
@@ -276,6 +278,46 @@ void blx__unit_watches_lost(struct blx__unit_manager *manager)
 
 /* ---- begin and end -------------------------------------------------------------- */
 
+static bool is_fenced(const struct blx__unit_watch *watch)
+{
+	return watch->gated || (watch->program != NULL && watch->exclusive && !watch->is_probe);
+}
+
+/* Does not wait for systemd: the unit may run from before this process. */
+static void fence_set(const struct blx__watched *watched)
+{
+	const struct blx__unit_watch *watch = watched->watch;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (is_fenced(watch) && blx__unit_fence_set(watched->manager, watch->unit,
+					watch->stop_timeout_ms, &error) != 0) {
+		blx__log(BLX__LOG_WARN, "unit", "%s: %s", watch->unit, error.message);
+	}
+}
+
+static bool is_known_down(const struct blx__watched *watched)
+{
+	const blx_unit_status *status = &watched->read.status;
+
+	return !watched->reading && blx__list_empty(&watched->turn) && !status->job &&
+	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
+	       blx__bus_get(watched->manager->bus) != NULL &&
+	       !blx__unit_has_call(watched->manager, watched->watch->unit);
+}
+
+/* Only a unit that is down and cannot pass the gate leaves the fence list. */
+static void fence_clear(const struct blx__watched *watched)
+{
+	const struct blx__unit_manager *manager = watched->manager;
+	const char *unit = watched->watch->unit;
+	uint64_t epoch;
+
+	if (is_fenced(watched->watch) && !manager->owner->ending && is_known_down(watched) &&
+		!blx__hold_has(manager->owner->run_dir, manager->name, unit, &epoch)) {
+		blx__unit_fence_clear(manager, unit);
+	}
+}
+
 int blx__unit_watch_begin(
 	struct blx__unit_bus *bus, struct blx__unit_watch *watch, blx_error *error)
 {
@@ -323,6 +365,7 @@ int blx__unit_watch_begin(
 	blx__timer_init(&watched->lost, on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
+	fence_set(watched);
 	if (blx__bus_get(manager->bus) != NULL) {
 		read_again(watched);
 	} else {
@@ -338,6 +381,7 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 	if (watched == NULL) {
 		return;
 	}
+	fence_clear(watched);
 	read_drop(watched);
 	blx__timer_stop(bus->env, &watched->lost);
 	blx__list_remove(&watched->link);
