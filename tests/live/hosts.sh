@@ -123,6 +123,15 @@ hosts_are_fast() {
 	# A shorter lease is told when what was confirmed for longer is over.
 	for i in 1 2 3; do until_true 20 host_is_fast "$i"; done
 }
+# Failover in some 10 s. Guests, whole systems and many units need more time than hosts_fast gives.
+hosts_quick() {
+	local setting i
+	for setting in host.lease=4s health.degraded_after=2s health.failed_after=5s fence.margin=200ms; do
+		until_true 20 host_on 1 config set "${setting%=*}" "${setting#*=}"
+	done
+	for i in 1 2 3; do until_true 30 has_quick_lease "$i"; done
+}
+has_quick_lease() { host_on 1 node show "n$1" -o json | jq -e '.lease == 4000'; }
 host_unit_is() { # I UNIT: its ActiveState
 	busctl --address="unix:path=$dir/h$1/run/dbus/system_bus_socket" get-property \
 		org.freedesktop.systemd1 \

@@ -21,14 +21,9 @@ host_boot() { # I
 
 # Guests that boot take both processors, so these times are longer than those of hosts_fast.
 vm_hosts_up() {
-	local setting i
 	hosts_up
-	for setting in host.lease=4s health.degraded_after=2s health.failed_after=5s fence.margin=200ms; do
-		until_true 20 host_on 1 config set "${setting%=*}" "${setting#*=}"
-	done
-	for i in 1 2 3; do until_true 30 has_short_lease "$i"; done
+	hosts_quick
 }
-has_short_lease() { host_on 1 node show "n$1" -o json | jq -e '.lease == 4000'; }
 
 # runner NAME HOSTS OPTION...: makes the same runner on each of the hosts, such as "1 2".
 runner() {
