@@ -79,8 +79,9 @@ fault_repeat() {
 faults_end() { rm -f "$dir/h$1/run/faults"; }
 
 fault_queue_reloads() {
+	local ask='systemctl daemon-reload || sleep 0.1' # after a refusal
 	touch "$dir/h$1/run/faults"
-	fault_repeat "$1" "$2" "${3:-4}" 'systemctl daemon-reload || sleep 0.1' </dev/null &>/dev/null &
+	fault_repeat "$1" "$2" "${3:-4}" "$ask" </dev/null &>/dev/null &
 	pids+=($!)
 }
 
@@ -145,7 +146,8 @@ fault_cpu() {
 
 # tail(1) keeps the endless line, until the kernel has reclaimed what it can and kills it.
 fault_memory() {
-	local group more=$((${3:-64} << 20)) hog='choom -n 1000 -- tail /dev/zero; sleep 0.2'
+	local group more=$((${3:-64} << 20))
+	local hog='choom -n 1000 -- tail /dev/zero; sleep 0.2' # between two rounds
 	group=$(fault_group "$1" memory)
 	if [ -e "$group/memory.max" ]; then
 		fault_press "$1" "$2" 1 "$hog" "$group/memory.max" \
