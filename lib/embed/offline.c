@@ -247,8 +247,12 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 		blx__say(buf,
 			"  its members and those of the old cluster refuse each other; callers' "
 			"sessions are not kept;\n  a note of the source is written to %s.\n"
-			"  Services that are not shared start when no host of the old cluster can "
-			"run them:\n  after 75 s and 2.5 times their stop timeout.\n",
+			"  Every other member of the old cluster must be off, and stay off. If a "
+			"majority of them\n  still runs, both clusters accept writes and run each "
+			"service; recover cannot detect that.\n"
+			"  Exclusive services start after 75 s and 2.5 times their stop timeout, "
+			"when the host leases\n  of an old cluster without a quorum have "
+			"expired.\n",
 			BLX__SALVAGE_KEY);
 	}
 	blx__say(buf, "%s: %s, for member %s\n",
