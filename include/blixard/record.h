@@ -73,6 +73,7 @@ enum blx_record_kind {
 	 *	timestamp        time of the last change of state or node
 	 *	owner            the only node that may run it now; empty: none
 	 *	epoch            fencing token: increases with each new owner
+	 *	gate_digest      integer: stands for the unit whose gates all nodes have confirmed
 	 *	migration        id of the migration in progress; empty: none
 	 *	reason, detail   enum blx_reason, and text: why it is not in the wanted state
 	 *	seen, seen_node, seen_at
@@ -297,7 +298,10 @@ enum blx_reason {
 	BLX_REASON_STATE_CHANGED = 15,   /* the service changed while it was being moved */
 	BLX_REASON_SERVICE_GONE = 16,    /* the service does not exist any more */
 	BLX_REASON_NO_ADDRESS = 17,      /* a pool is empty or missing, or an address is in use */
-	BLX_REASON_COPY_FAILED = 18      /* the memory or the disks of a VM could not be copied */
+	BLX_REASON_COPY_FAILED = 18,     /* the memory or the disks of a VM could not be copied */
+	BLX_REASON_GATE_PENDING = 19,    /* the first start waits for a node to gate the unit */
+	BLX_REASON_UNIT_ACTIVE = 20,     /* the unit of a stopped service runs on some node */
+	BLX_REASON_UNIT_UNAVAILABLE = 21 /* the service leaves a node that cannot run its unit */
 };
 
 enum blx_host_status {

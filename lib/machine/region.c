@@ -29,6 +29,7 @@ static const struct {
 	{":pairs", NULL, true},
 	{":reservations", NULL, true},
 	{":tokens", NULL, true},
+	{":units", NULL, true},
 	{":uses", NULL, true},
 	{":zones", NULL, true},
 };

@@ -7,6 +7,7 @@
 #include "record/on_node.h"
 #include "record/same.h"
 #include "record/structs.h"
+#include "record/unit_report.h"
 #include "record/zone.h"
 #include "store/path.h"
 
@@ -119,7 +120,8 @@ int blx__by_agent_check(const char *node, const struct blx__item *old_item,
 	PRE(item != NULL);
 
 	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &name_len);
-	if (is_own(item, ":nodes", node) || is_own(item, BLX__ZONES_DIR, node)) {
+	if (is_own(item, ":nodes", node) || is_own(item, BLX__ZONES_DIR, node) ||
+		is_own(item, BLX__UNITS_DIR, node)) {
 		ok = new_item != NULL;
 	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) &&
 		   old_item != NULL && new_item != NULL) {

@@ -11,6 +11,7 @@
 #include "record/same.h"
 #include "record/settings.h"
 #include "record/unit_of.h"
+#include "record/unit_report.h"
 #include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
@@ -37,7 +38,7 @@ static const struct {
 	const char *key;
 	size_t len;
 } places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4}, {BLX__USES_DIR, 5},
-	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
+	{BLX__UNITS_DIR, 6}, {BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
 /* Returns whether key is at or below with. */
 static bool begins(const uint8_t *key, size_t key_len, const void *with, size_t with_len)
@@ -570,6 +571,10 @@ static int check_items(
 	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR) &&
 		knows_shards(&change)) {
 		return refuse(&change, BLX_EPERM, "only members write the uses of services");
+	}
+	if (blx__item_begins(change.item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) &&
+		blx__unit_reports_are_allowed(change.tree)) {
+		return refuse(&change, BLX_EPERM, "only a node's own member reports on its units");
 	}
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {
 		if (is_kept(new_item)) {

@@ -88,6 +88,7 @@ struct blx__service {
 	char migration[BLX_NAME_SIZE]; /* id of the migration in progress; empty: none */
 	int64_t stop_agreed;           /* the stop_timeout in effect since the owner was set */
 	int64_t lease_epoch;           /* that of the owner's node when it got the service */
+	int64_t gate_digest;           /* record/unit_report.h */
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];

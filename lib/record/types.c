@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "record/fields.h"
 #include "record/structs.h"
+#include "record/unit_report.h"
 #include "record/use.h"
 #include "store/path.h"
 
@@ -137,7 +138,7 @@ static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
 	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
-	"CopyFailed", NULL};
+	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", NULL};
 
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),
@@ -162,6 +163,7 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__service, lease_epoch, 0, COUNTER_MAX),
+	INTEGER(struct blx__service, gate_digest, 0, COUNTER_MAX),
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
@@ -214,6 +216,29 @@ static const struct blx__field use_fields[] = {
 
 const struct blx__record blx__use_record =
 	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
+
+static const char *const unit_faults[] = {
+	"None", "NotInstalled", "Masked", "Invalid", "Forbidden", NULL};
+
+static const struct blx__field unit_row_fields[] = {
+	TEXT_ALWAYS(struct blx__unit_row, service),
+	INTEGER(struct blx__unit_row, gate, 0, COUNTER_MAX),
+	ENUM(struct blx__unit_row, fault, unit_faults, false),
+	BOOL(struct blx__unit_row, active),
+};
+
+static const struct blx__record unit_row_record = {.what = "a unit",
+	.size = sizeof(struct blx__unit_row),
+	.fields = unit_row_fields,
+	.count = COUNT(unit_row_fields)};
+
+static const struct blx__field unit_report_fields[] = {
+	BOOL(struct blx__unit_report, full),
+	OBJECTS(struct blx__unit_report, units, &unit_row_record),
+};
+
+const struct blx__record blx__unit_report_record =
+	RECORD("a report on units", BLX__UNITS_DIR, struct blx__unit_report, unit_report_fields);
 
 static const struct blx__field placement_fields[] = {
 	TEXT_ALWAYS(struct blx__placement, node),
