@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "record/fields.h"
+#include "record/unit_report.h"
 #include "store/path.h"
 
 #include <stdio.h>
@@ -69,6 +70,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry_destroy(entry);
 	}
 	blx__mark_finish(&agent->mark);
+	blx__free(agent->report.stored);
 	POST(agent->count == 0);
 }
 
@@ -226,6 +228,8 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	entry->created = item->create_revision;
 	entry->stray = false;
 	entry->relevant = concerns(&entry->wish);
+	entry->was_given = entry->was_given || entry->wish.owned;
+	entry->gate_token = blx__gate_token(entry->service, service, item->create_revision);
 	blx__agent_watch_unit(entry, service);
 }
 
@@ -273,8 +277,10 @@ static int take(
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
 	blx__agent_wish_of(service, walk->agent->node, &wish);
-	if (entry == NULL && concerns(&wish) && is_name(key, key_len) &&
-		blx__agent_admit(walk->agent, &wish)) {
+	if (entry == NULL && is_name(key, key_len) &&
+		(concerns(&wish) ? blx__agent_admit(walk->agent, &wish)
+				 : wish.wanted != BLX_SERVICE_UNKNOWN &&
+					   blx__agent_may_observe(walk->agent))) {
 		entry = blx__agent_entry_create(walk->agent, key, key_len, walk->at);
 		rv = entry != NULL ? 0 : BLX_ENOMEM;
 	}
@@ -353,7 +359,8 @@ static void sweep(struct blx__agent *agent)
 		if (!entry->stray && !entry->inherited && !entry->asked &&
 			(entry->set_up == 0 || entry->revision == 0) &&
 			!blx__agent_is_busy(entry) &&
-			(!entry->relevant || blx__agent_evict(entry))) {
+			(entry->relevant ? blx__agent_evict(entry)
+					 : !blx__agent_keeps_observing(entry))) {
 			entry_destroy(entry);
 		}
 	}
@@ -508,6 +515,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 		blx__agent_step(entry_of(at), tree);
 	}
 	blx__agent_migrate(agent, tree);
+	blx__agent_report_units(agent, tree);
 }
 
 /* Acts at once, while the guard and the gate still have the current wishes. After another look the
@@ -573,6 +581,7 @@ void blx__agent_look(struct blx__agent *agent)
 		!agent->shards.has_doubts) {
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
 	}
+	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
 	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down)) {
 		hold(agent);

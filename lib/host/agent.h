@@ -29,6 +29,17 @@
  * units than this. The rest of the room is for the services of this host. */
 #define BLX__AGENT_FOREIGN_MAX 8192
 
+/* While it has fewer units than this, it also watches those of shared services and of services that
+ * have never run, to report which of them it cannot run. */
+#define BLX__AGENT_OBSERVED_MAX 2048
+
+/* This host's report on its units (record/unit_report.h). */
+struct blx__agent_report {
+	struct blx__unit_report *stored; /* owned; as the store has it; NULL: none */
+	uint64_t revision;               /* of that */
+	uint64_t number;                 /* of the write in flight; 0: none */
+};
+
 /* Zeroed: services have not been sharded in this run. */
 struct blx__agent_shards {
 	bool is_sharded;  /* the image changes without its revision */
@@ -88,6 +99,7 @@ struct blx__agent {
 	uint64_t write_again_ns; /* earliest time of the next report */
 	uint64_t conflicts;      /* of its last writes, in a row */
 	uint64_t answering;      /* number of the write to a migration under way; 0: none */
+	struct blx__agent_report report;
 	struct blx__agent_measures {
 		uint64_t started;
 		uint64_t migrated; /* of these, for a migration */

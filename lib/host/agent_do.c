@@ -204,7 +204,7 @@ static void stop(struct blx__agent_entry *entry, int verb)
 
 /* ---- reports -------------------------------------------------------------------- */
 
-static bool may_write(const struct blx__agent *agent)
+bool blx__agent_may_write(const struct blx__agent *agent)
 {
 	return agent->ops->mono_ns(agent->data) >= agent->write_again_ns;
 }
@@ -259,6 +259,7 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 	INVARIANT(agent->under_way > 0);
 	agent->under_way--;
 	agent->answering = agent->answering == number ? 0 : agent->answering;
+	agent->report.number = agent->report.number == number ? 0 : agent->report.number;
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
 		struct blx__agent_entry *entry =
 			blx__container_of(at, struct blx__agent_entry, link);
@@ -373,7 +374,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		stop(entry, step.verb);
 	}
 	if ((step.seen != BLX_SERVICE_UNKNOWN || step.is_note || step.is_calm || step.has_left) &&
-		entry->report == 0 && may_write(entry->agent)) {
+		entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);
 	}
 }
@@ -434,7 +435,8 @@ void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree)
 	struct blx__item *item;
 	struct blx__migration migration;
 
-	if (agent->answering != 0 || !may_write(agent) || !blx__agent_is_licensed(agent)) {
+	if (agent->answering != 0 || !blx__agent_may_write(agent) ||
+		!blx__agent_is_licensed(agent)) {
 		return; /* without a lease this host could not run the service */
 	}
 	item = blx__cursor_seek(

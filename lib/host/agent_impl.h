@@ -43,6 +43,9 @@ struct blx__agent_entry {
 	char unit[BLX_UNIT_NAME_SIZE];
 	char program[BLX__DETAIL_MAX]; /* from its command line; empty: an installed unit */
 	bool relevant;                 /* the record concerns this node */
+	bool was_given;                /* this host has owned the service in this run */
+	bool watches_former;           /* the record names another unit, but this one still runs */
+	int64_t gate_token;            /* to report for the first start; 0: none */
 	bool asked;                    /* a migration or a client asks about it */
 	uint64_t asked_ns;
 
@@ -134,10 +137,10 @@ static inline bool blx__agent_is_busy(const struct blx__agent_entry *entry)
 	return entry->start.busy || entry->stop.busy || entry->report != 0 || entry->move != NULL;
 }
 
-/* Returns whether the service is exclusive and the cluster has ever run it. */
+/* Returns whether the service is exclusive, and the cluster has ever run it or is about to. */
 static inline bool blx__agent_is_exclusive(const struct blx__agent_wish *wish)
 {
-	return !wish->shared && wish->epoch > 0;
+	return !wish->shared && (wish->epoch > 0 || wish->wants_gates);
 }
 
 struct blx__agent_entry *blx__agent_entry_create(
@@ -160,6 +163,15 @@ bool blx__agent_may_admit(const struct blx__agent *agent, const struct blx__item
 
 /* Returns whether such a service may get an entry. If not, notes and logs that. */
 bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish);
+
+/* Returns whether there is room to watch a unit only for this host's report. */
+static inline bool blx__agent_may_observe(const struct blx__agent *agent)
+{
+	return agent->count < BLX__AGENT_OBSERVED_MAX;
+}
+
+/* Returns whether an entry whose record does not concern this host stays for its report. */
+bool blx__agent_keeps_observing(const struct blx__agent_entry *entry);
 
 /* Returns whether the entry is of another host's service, and must make room. Notes that. */
 bool blx__agent_evict(const struct blx__agent_entry *entry);
@@ -191,6 +203,10 @@ void blx__agent_watch(struct blx__agent_entry *entry);
  * until it has stopped. */
 void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service);
 
+/* Renews each watch once the host's list allows its unit again. Changes to the unit that the record
+ * names, once the previous one has stopped. */
+void blx__agent_watch_next(struct blx__agent *agent, const struct blx__tree *tree);
+
 /* Discards the unit's status and watches the unit again to get a new one. */
 void blx__agent_forget(struct blx__agent_entry *entry);
 
@@ -203,11 +219,25 @@ void blx__agent_entry_lost(struct blx__agent_entry *entry);
  * the replica is confirmed, until it returns true. */
 bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tree);
 
+/* Returns the entry that has the unit of a loser; NULL: that is not settled. */
+const struct blx__agent_entry *blx__agent_winner_of(const struct blx__agent_entry *loser);
+
 /* Resolves whose unit is whose. A stray is dropped if its unit has stopped or belongs to a
  * record after all. If several services name the same unit, the oldest service gets it. */
 void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *tree);
 
+/* ---- agent_report.c ---- */
+
+/* Returns why this host cannot run the entry's unit: enum blx__unit_fault. */
+int blx__agent_unit_fault(const struct blx__agent_entry *entry);
+
+/* Writes this host's report on its units, if it has changed. */
+void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *tree);
+
 /* ---- agent_do.c ---- */
+
+/* Returns false during the pause after a failed write. */
+bool blx__agent_may_write(const struct blx__agent *agent);
 
 /* Takes the next step for an entry. */
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "record/on_node.h"
+#include "record/unit_report.h"
 #include "store/json_scan.h"
 
 /* Offering all services again takes long, so it waits until a good part of the room is free. */
@@ -46,11 +47,12 @@ static bool says_shared(const struct blx__item *item)
 
 bool blx__agent_may_admit(const struct blx__agent *agent, const struct blx__item *item)
 {
-	if (blx__record_may_name(item, agent->node)) {
+	if (blx__agent_may_observe(agent) || blx__record_may_name(item, agent->node)) {
 		return true; /* also if it has an escape, which could hide a field */
 	}
 	return !(agent->lacks_foreign && agent->count >= BLX__AGENT_FOREIGN_MAX) &&
-	       blx__record_may_name(item, "epoch") && !says_shared(item);
+	       (blx__record_may_name(item, "epoch") || blx__record_may_name(item, "Running")) &&
+	       !says_shared(item);
 }
 
 bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish)
@@ -69,6 +71,15 @@ bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wi
 		agent->lacks_own = true;
 	}
 	return agent->count < BLX__AGENT_UNITS_MAX;
+}
+
+bool blx__agent_keeps_observing(const struct blx__agent_entry *entry)
+{
+	bool has_failed = entry->was_given && blx__agent_unit_fault(entry) != BLX__UNIT_FAULT_NONE;
+
+	return entry->revision != 0 && entry->wish.wanted != BLX_SERVICE_UNKNOWN &&
+	       entry->agent->count <=
+		       (has_failed ? BLX__AGENT_FOREIGN_MAX : BLX__AGENT_OBSERVED_MAX);
 }
 
 /* The unit keeps its gate, because nobody removes a drop-in. */

@@ -157,6 +157,9 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
  * when the rule is removed. */
 static int rank_of(const struct blx__agent_entry *entry)
 {
+	if (!entry->relevant && !entry->inherited && !entry->asked) {
+		return 3; /* it only observes the unit */
+	}
 	if (entry->wish.has_ended || entry->wish.epoch == 0) {
 		return 2;
 	}
@@ -250,6 +253,21 @@ static bool settle_losers(struct blx__agent *agent)
 	}
 	blx__free(list);
 	return all;
+}
+
+const struct blx__agent_entry *blx__agent_winner_of(const struct blx__agent_entry *loser)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &loser->agent->entries) {
+		const struct blx__agent_entry *entry = entry_of(at);
+
+		if (!entry->loser && entry->revision != 0 &&
+			is_unit(entry, loser->manager, loser->unit)) {
+			return entry;
+		}
+	}
+	return NULL;
 }
 
 void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *tree)

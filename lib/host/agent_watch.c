@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "record/names.h"
 
 #include <stdio.h>
@@ -95,8 +96,9 @@ static void note_refused(struct blx__agent_entry *entry)
 		entry->watch.gated = false;
 		entry->watching = units->ops->watch(units, &entry->watch, NULL) == 0;
 	}
-	blx__log(BLX__LOG_WARN, "agent", "%s: %s is not run here: %s", entry->agent->node,
-		entry->service, entry->refused.message);
+	blx__log(entry->relevant || entry->stray ? BLX__LOG_WARN : BLX__LOG_DEBUG, "agent",
+		"%s: %s is not run here: %s", entry->agent->node, entry->service,
+		entry->refused.message);
 }
 
 static void on_refused(struct blx__unit_watch *watch, const blx_error *error)
@@ -140,6 +142,7 @@ void blx__agent_watch(struct blx__agent_entry *entry)
 	entry->watch.program = entry->program[0] != '\0' ? entry->program : NULL;
 	entry->watch.exclusive = !entry->wish.shared && !entry->stray;
 	entry->watch.is_probe = false;
+	entry->watch.is_allowed = false;
 	entry->refused = (blx_error)BLX_ERROR_INIT;
 	entry->refused_ns = 0;
 	/* A record without a unit gets one named after the service, so check the name here. */
@@ -178,13 +181,16 @@ static bool is_watched(const struct blx__agent_entry *entry, bool is_same_unit)
 {
 	bool down = !entry->known || entry->status.active == BLX_UNIT_INACTIVE ||
 		    entry->status.active == BLX_UNIT_HAS_FAILED;
+	/* A unit that was only observed runs on without the cluster. */
+	bool must_end = !down && (entry->watch.gated || entry->was_given || entry->inherited);
 
 	if (is_same_unit && is_just_refused(entry)) {
 		return true;
 	}
 	return entry->watching && !entry->watch.is_probe &&
 	       (entry->watch.gated || !is_to_be_gated(entry)) &&
-	       (is_same_unit || (entry->refused.code == 0 && (blx__agent_is_busy(entry) || !down)));
+	       (is_same_unit ||
+		       (entry->refused.code == 0 && (blx__agent_is_busy(entry) || must_end)));
 }
 
 void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service)
@@ -198,11 +204,13 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	} else {
 		(void)snprintf(unit, sizeof unit, "%s.service", entry->service);
 	}
-	if (is_watched(entry, strcmp(unit, entry->unit) == 0 &&
-				      strcmp(service->manager, entry->manager) == 0 &&
-				      strcmp(program, entry->program) == 0)) {
+	entry->watches_former = strcmp(unit, entry->unit) != 0 ||
+				strcmp(service->manager, entry->manager) != 0 ||
+				strcmp(program, entry->program) != 0;
+	if (is_watched(entry, !entry->watches_former)) {
 		return;
 	}
+	entry->watches_former = false;
 	if (entry->watching) {
 		agent->units->ops->unwatch(agent->units, &entry->watch);
 	}
@@ -214,4 +222,34 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	(void)snprintf(entry->program, sizeof entry->program, "%s", program);
 	agent->units_due = true;
 	blx__agent_watch(entry);
+}
+
+static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__service *service;
+
+	if (entry->watching && entry->known && entry->watch.is_probe && entry->watch.is_allowed &&
+		!is_just_refused(entry)) {
+		blx__agent_forget(entry);
+		entry->agent->hold_due = true;
+	}
+	if (!entry->watches_former || !blx__agent_is_down(entry) || blx__agent_is_busy(entry) ||
+		entry->wish.owned) {
+		return;
+	}
+	service = blx__agent_read(entry, tree);
+	if (service != NULL) {
+		blx__agent_watch_unit(entry, service);
+		blx__free(service->extra);
+		blx__free(service);
+	}
+}
+
+void blx__agent_watch_next(struct blx__agent *agent, const struct blx__tree *tree)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &agent->entries) {
+		watch_next(blx__container_of(at, struct blx__agent_entry, link), tree);
+	}
 }

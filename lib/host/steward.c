@@ -14,6 +14,7 @@
 #include "record/on_node.h"
 #include "record/settings.h"
 #include "record/together.h"
+#include "record/unit_report.h"
 #include "record/use.h"
 #include "serve/forward.h"
 
@@ -132,6 +133,10 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 	/* A step that has lost against another group is decided again at once. */
 	if (blx__item_begins(item, BLX__USES_DIR, sizeof BLX__USES_DIR)) {
 		steward->leader_due = true;
+	}
+	if (blx__item_begins(item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR)) {
+		steward->leader_due = true;
+		steward->agent_due = true;
 	}
 	return true;
 }

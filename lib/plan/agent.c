@@ -6,6 +6,7 @@
 #include "plan/hand.h"
 #include "record/on_node.h"
 #include "record/rule.h"
+#include "record/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,8 @@ void blx__agent_wish_of(
 		.here = strcmp(service->seen_node, node) == 0,
 		.left = blx__service_has_left(service, node),
 		.shared = service->shared != 0,
+		.wants_gates = service->wanted == BLX_SERVICE_RUNNING && service->epoch == 0 &&
+			       service->owner[0] == '\0' && blx__service_needs_gates(service),
 		.transient = service->command_count > 0,
 		.wanted = service->wanted,
 		.seen = service->seen,
@@ -258,7 +261,7 @@ static bool must_stop(const struct blx__agent_view *view)
 	}
 	/* What this run has started is stopped also if the record no longer names this host. That
 	 * happens to a new member, which starts what an old snapshot says. */
-	return sure && wish->epoch > 0 &&
+	return sure && (wish->epoch > 0 || wish->wants_gates) &&
 	       (!wish->shared || wish->here || wish->left || view->set_up != 0);
 }
 

@@ -24,7 +24,8 @@ struct blx__agent_wish {
 	bool here;  /* this host had the service last, and reports its state */
 	bool left;  /* the service was here before and is not known to have stopped */
 	bool shared;
-	bool transient; /* the service defines its unit by a command line */
+	bool wants_gates; /* it is to start for the first time, so no other copy may run */
+	bool transient;   /* the service defines its unit by a command line */
 	int wanted;
 	int seen;
 	int64_t epoch;
