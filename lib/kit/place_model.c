@@ -23,6 +23,7 @@ static const char records_sql[] =
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:capacity/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:reservations/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:services/*' UNION ALL "
+	"SELECT path, value, revision FROM kv WHERE path GLOB '/:units/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:uses/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:vms/*' UNION ALL "
 	"SELECT path, value, revision FROM kv WHERE path GLOB '/:nodes/*'";

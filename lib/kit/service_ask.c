@@ -103,6 +103,7 @@ static int judge(const blx_place_model *model, const char *name, const struct bl
 	size_t k;
 	int rv;
 
+	request.ignores_units = true; /* the node's member is asked */
 	rv = blx__place(model, &request, &plan, error);
 	for (i = 0; plan != NULL && blx_place_plan_at(plan, i, &verdict) == 0; i++) {
 		if (strcmp(verdict.node, node) != 0) {

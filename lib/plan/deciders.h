@@ -48,6 +48,10 @@ void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves);
 /* Frees the addresses of removed VMs that no condition frees (plan/claims.h). */
 void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Says in the records of services which node a first start waits for, and where the unit of a
+ * stopped service runs (plan/gates.h). */
+void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Asks all deciders. Earlier ones come first where two would move the same service. */
 static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *moves)
 {
@@ -68,6 +72,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_orphans(scene, moves);
 	blx__plan_uses(scene, moves);
 	blx__plan_claims(scene, moves);
+	blx__plan_gates(scene, moves);
 }
 
 #endif

@@ -34,6 +34,15 @@ static int delete_read(struct blx__txn *txn, const struct blx__key *key, uint64_
 	return rv != 0 ? rv : blx__txn_add(txn, &line);
 }
 
+static int delete_below(struct blx__txn *txn, const char *dir, const char *name)
+{
+	struct blx__key key;
+	int rv = blx__key_child("depart", dir, name, &key, NULL);
+	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = key.bytes, .key_len = key.len};
+
+	return rv != 0 ? rv : blx__txn_add(txn, &line);
+}
+
 static bool is_reserved_on(const struct blx__item *item, const char *node)
 {
 	struct blx__reservation record;
@@ -165,7 +174,6 @@ static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node
 static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 {
 	struct blx__key key;
-	struct blx__txn_line line = {.kind = BLX__TXN_DELETE};
 	int rv = blx__key_child("depart", ":nodes", node->name, &key, NULL);
 
 	PRE(node->gone); /* the length of its lease must outlast its services */
@@ -173,12 +181,7 @@ static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 	if (rv == 0) {
 		rv = delete_read(txn, &key, node->revision);
 	}
-	if (rv == 0) {
-		rv = blx__key_child("depart", BLX__CAPACITY_DIR, node->name, &key, NULL);
-	}
-	line.key = key.bytes;
-	line.key_len = key.len;
-	return rv != 0 ? rv : blx__txn_add(txn, &line);
+	return rv != 0 ? rv : delete_below(txn, BLX__CAPACITY_DIR, node->name);
 }
 
 static void look_at(
@@ -194,6 +197,9 @@ static void look_at(
 	if (ended == 0 && is_needed(scene, node->name)) {
 		blx__hand_drop(&hand);
 		return;
+	}
+	if (ended == 0 && scene->has_unit_reports) { /* it must not count for another host */
+		blx__hand_note(&hand, delete_below(&hand.txn, BLX__UNITS_DIR, node->name));
 	}
 	if (ended == 0 && hand.code == 0 && scene->has_member != NULL &&
 		scene->has_member(node->name, scene->data)) {

@@ -170,10 +170,10 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
  * other code handles. */
 static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	const uint64_t others = UINT64_C(1) << BLX__REASON_STATUS |
-				UINT64_C(1) << BLX__REASON_HEALTH |
-				UINT64_C(1) << BLX__REASON_UNMANNED |
-				UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+	const uint64_t others =
+		UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1) << BLX__REASON_HEALTH |
+		UINT64_C(1) << BLX__REASON_UNMANNED | UINT64_C(1) << BLX__REASON_UNIT |
+		UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
 	uint64_t reasons = 0;
 	struct blx__hand hand;
 

@@ -412,13 +412,15 @@ void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char 
 
 /* Plans a place from the service's record as it is in the hand. NULL: there is no plan, and
  * ret_why says why. */
-static blx_place_plan *plan_of(const struct blx__hand *hand, struct blx__why *ret_why)
+static blx_place_plan *plan_of(
+	const struct blx__hand *hand, bool ignores_units, struct blx__why *ret_why)
 {
 	const blx_place_model *model = blx__scene_model(hand->scene);
 	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
 	blx_place_plan *plan = NULL;
 	blx_error error = BLX_ERROR_INIT;
 
+	request.ignores_units = ignores_units;
 	*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
 	if (model != NULL && blx__place(model, &request, &plan, &error) == BLX_EINVAL) {
 		ret_why->reason = BLX_REASON_NO_PLACE;
@@ -494,7 +496,7 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
 		set_name(ret_node, hand->service->prefer);
 		return blx__hand_fits(hand, ret_node, ret_why);
 	}
-	plan = plan_of(hand, ret_why);
+	plan = plan_of(hand, hand->ignores_units, ret_why);
 	if (plan == NULL) {
 		return false;
 	}
@@ -517,7 +519,7 @@ uint64_t blx__hand_reasons(const struct blx__hand *hand, const char *node)
 
 bool blx__hand_fits(const struct blx__hand *hand, const char *node, struct blx__why *ret_why)
 {
-	blx_place_plan *plan = plan_of(hand, ret_why);
+	blx_place_plan *plan = plan_of(hand, true, ret_why);
 	blx_place_verdict verdict = {.size = sizeof verdict};
 	const struct blx__plan_node *found =
 		plan != NULL ? blx__model_node(plan->model, node) : NULL;

@@ -91,7 +91,8 @@ struct blx__hand {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	struct blx__txn txn;
-	int code; /* the first error */
+	int code;           /* the first error */
+	bool ignores_units; /* for blx__hand_choose(), as in struct blx__place_request */
 };
 
 /* Starts a step for a service. False: out of memory, or no such record; the hand must then not
@@ -191,7 +192,8 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
  * there is no such node. */
 uint64_t blx__hand_reasons(const struct blx__hand *hand, const char *node);
 
-/* True if the service fits on the node. If not, ret_why has the reasons. */
+/* True if the service fits on the node. If not, ret_why has the reasons. The host's report on its
+ * units does not count, because the host itself answers next. */
 bool blx__hand_fits(const struct blx__hand *hand, const char *node, struct blx__why *ret_why);
 
 #endif

@@ -31,6 +31,7 @@ static void names_finish(blx_place_model *model)
 		for (kind = 0; kind < BLX__SOURCE_KINDS; kind++) {
 			blx__free(model->names[i].sources[kind]);
 		}
+		blx__free(model->names[i].units);
 	}
 	blx__free(model->names);
 }

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "plan/words.h"
 #include "record/structs.h"
+#include "record/unit_report.h"
 #include "store/mark.h"
 #include "store/tree.h"
 
@@ -82,8 +83,16 @@ struct blx__plan_node {
 	uint64_t capacity_revision; /* of its value in BLX__CAPACITY_DIR; 0: none */
 };
 
+/* A host's report on its units. */
+struct blx__plan_units {
+	bool is_full;
+	bool has_active; /* some row says so */
+	size_t count;
+	struct blx__unit_row rows[]; /* sorted */
+};
+
 /* The number of directories of the store that a model reads. */
-#define BLX__MODEL_DIRS 6
+#define BLX__MODEL_DIRS 7
 
 /* What blx_place_model_update() remembers, also while the model is cleared. */
 struct blx__model_reader {
@@ -109,6 +118,8 @@ struct blx_place_model {
 	size_t words_kept;     /* by the last sweep */
 	struct blx__mark marks[BLX__MODEL_DIRS]; /* for blx__model_follow() */
 	struct blx__model_reader reader;
+	bool has_units;        /* false: no host has a report */
+	size_t active_reports; /* with has_active */
 };
 
 /* Makes the model empty. */
@@ -138,6 +149,13 @@ struct blx__plan_ask *blx__plan_ask_of(const struct blx__plan_node *node, blx__w
 
 /* Returns NULL if there is no such node. */
 struct blx__plan_node *blx__model_node(const blx_place_model *model, const char *name);
+
+/* Returns the report of the node's host; NULL: it has none. */
+const struct blx__plan_units *blx__model_units(
+	const blx_place_model *model, const struct blx__plan_node *node);
+/* Returns what that report says about the service; zeros: nothing. */
+struct blx__unit_row blx__model_unit_row(
+	const blx_place_model *model, const struct blx__plan_node *node, const char *service);
 
 /* True if the node is lost: nothing can be placed there, and its uses do not count. */
 bool blx__plan_is_lost(const struct blx__plan_node *node);

@@ -27,6 +27,9 @@ int blx__model_set_node(blx_place_model *model, const char *name, const struct b
 /* False: there is no such node. */
 bool blx__model_drop_node(blx_place_model *model, const char *name);
 
+/* Takes the report of a host. value NULL: it was removed. Fails with BLX_ENOMEM. */
+int blx__model_take_units(blx_place_model *model, const char *node, const void *value, size_t len);
+
 /* ---- sources (model_sources.c) -------------------------------------------------- */
 
 /* If several sources of a use have a group or constraints, the last in this order counts. */
@@ -56,6 +59,7 @@ struct blx__model_name {
 	struct blx__source *sources[BLX__SOURCE_KINDS]; /* owned; NULL: uses nothing */
 	struct blx__source *on_node; /* borrowed; the first source on the node of this name */
 	uint64_t capacity_revision;
+	struct blx__plan_units *units; /* owned; of the node of this name; NULL: none */
 };
 
 /* Returns the word of a name, which is then a valid index of model->names. 0: out of memory. */

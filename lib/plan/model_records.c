@@ -183,11 +183,12 @@ static int take_noted(blx_place_model *model, const char *name, const void *valu
 	return blx__sources_set(model, word, BLX__SOURCE_USE, source);
 }
 
-static bool is_capacity(const uint8_t *key, size_t key_len, char ret_name[BLX__PATH_TEXT_SIZE])
+static bool is_below(const char *directory, const uint8_t *key, size_t key_len,
+	char ret_name[BLX__PATH_TEXT_SIZE])
 {
-	size_t dir = sizeof BLX__CAPACITY_DIR - 1;
+	size_t dir = strlen(directory);
 
-	if (key_len <= dir + 1 || memcmp(key, BLX__CAPACITY_DIR, dir) != 0 ||
+	if (key_len <= dir + 1 || memcmp(key, directory, dir) != 0 ||
 		key[dir] != BLX__KEY_SEPARATOR) {
 		return false;
 	}
@@ -205,8 +206,11 @@ int blx__model_take(blx_place_model *model, const uint8_t *key, size_t key_len, 
 	int kind;
 	int rv;
 
-	if (is_capacity(key, key_len, name)) {
+	if (is_below(BLX__CAPACITY_DIR, key, key_len, name)) {
 		return take_capacity(model, name, revision);
+	}
+	if (is_below(BLX__UNITS_DIR, key, key_len, name)) {
+		return blx__model_take_units(model, name, revision != 0 ? value : NULL, len);
 	}
 	if (blx__use_key_is(key, key_len, &own, &own_len)) {
 		(void)blx__path_format_name(own, own_len, name);

@@ -55,7 +55,7 @@ static void sweep(blx_place_model *model)
 		keep_node(&model->words, &model->nodes[i]);
 	}
 	for (name = 1; name < model->names_count; name++) {
-		if (model->names[name].capacity_revision != 0) {
+		if (model->names[name].capacity_revision != 0 || model->names[name].units != NULL) {
 			blx__words_keep(&model->words, &name, 1);
 		}
 		for (source = model->names[name].on_node; source != NULL; source = source->next) {
@@ -114,8 +114,8 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 static int take_changes(blx_place_model *model, const struct blx__tree *tree, uint64_t more)
 {
 	/* Nodes come last, so that a first read allocates the parts of each node together. */
-	static const char *const dirs[BLX__MODEL_DIRS] = {
-		BLX__CAPACITY_DIR, ":reservations", ":services", BLX__USES_DIR, ":vms", ":nodes"};
+	static const char *const dirs[BLX__MODEL_DIRS] = {BLX__CAPACITY_DIR, ":reservations",
+		":services", BLX__UNITS_DIR, BLX__USES_DIR, ":vms", ":nodes"};
 	size_t i;
 	int rv = 0;
 

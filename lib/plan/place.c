@@ -180,6 +180,13 @@ static int64_t score_of(const blx_place_plan *plan, const struct blx__plan_node 
 	return request->strategy == BLX_PLACE_BIN_PACK ? -share : share;
 }
 
+int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return plan->service[0] != '\0'
+		       ? blx__model_unit_row(plan->model, node, plan->service).fault
+		       : BLX__UNIT_FAULT_NONE;
+}
+
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
@@ -195,7 +202,8 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |
 		  bit(request->cpu > cpu, BLX__REASON_CPU) |
 		  bit(request->memory > memory, BLX__REASON_MEMORY) |
-		  bit(repels(plan, node), BLX__REASON_TAINT);
+		  bit(repels(plan, node), BLX__REASON_TAINT) |
+		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE, BLX__REASON_UNIT);
 	for (i = 0; i < request->constraints_count; i++) {
 		reasons |= bit(!meets(plan, node, &plan->asked[i]),
 			(unsigned)(BLX__REASON_CONSTRAINT + i));
@@ -333,6 +341,10 @@ static bool prepare(blx_place_plan *plan)
 		if (!asked_of(plan, &request->constraints[i], &plan->asked[i])) {
 			return false;
 		}
+	}
+	if (model->has_units && !request->ignores_units && request->name != NULL &&
+		strlen(request->name) < sizeof plan->service) {
+		memcpy(plan->service, request->name, strlen(request->name));
 	}
 	plan->request.name = NULL; /* both pointers belong to the caller */
 	plan->request.group = NULL;

@@ -16,7 +16,8 @@ enum blx__plan_reason {
 	BLX__REASON_MEMORY = 3,
 	BLX__REASON_TAINT = 4,
 	BLX__REASON_UNMANNED = 5,
-	BLX__REASON_CONSTRAINT = 6 /* of the first constraint */
+	BLX__REASON_UNIT = 6,
+	BLX__REASON_CONSTRAINT = 7 /* of the first constraint */
 };
 
 /* A constraint of the request, whose texts are words. */
@@ -40,6 +41,9 @@ struct blx__place_request {
 	int strategy;
 	const struct blx__constraint *constraints;
 	size_t constraints_count;
+	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
+	 * that asks the host itself sets this. */
+	bool ignores_units;
 };
 
 struct blx_place_plan {
@@ -47,6 +51,7 @@ struct blx_place_plan {
 	struct blx__place_request request; /* its pointers point to the plan's own copies */
 	blx__word name;
 	blx__word group;
+	char service[BLX_NAME_SIZE];         /* to look up in the hosts' reports; empty: none */
 	struct blx__plan_asked *asked;       /* owned */
 	struct blx__constraint *constraints; /* owned */
 	blx__word chosen;                    /* the name of a node; 0: none */
@@ -68,6 +73,8 @@ struct blx__place_request blx__place_request_of(
 
 /* Returns the reasons against a node of the plan's model, as it is now. */
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns why the node cannot run the unit of the request: enum blx__unit_fault. */
+int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns the value of the label, or 0 if the node does not have it. */
 blx__word blx__plan_label_of(const struct blx__plan_node *node, blx__word key);
 /* True if a constraint of the request tolerates the taint. */

@@ -128,6 +128,10 @@ static void reason_text(
 	case BLX__REASON_UNMANNED:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "runs no services");
 		break;
+	case BLX__REASON_UNIT:
+		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "%s",
+			blx__unit_fault_text(blx__plan_unit_fault(plan, node)));
+		break;
 	case BLX__REASON_CPU:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "has %lld of cpu left, %lld needed",
 			(long long)(cpu > 0 ? cpu : 0), (long long)plan->request.cpu);

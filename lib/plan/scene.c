@@ -52,6 +52,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->seen = from->seen;
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
+	to->reason = from->reason;
+	to->timestamp = from->timestamp;
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
 	to->left_count = from->left_count;
@@ -80,6 +82,8 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	to->use_digest = blx__use_digest(&use);
 	blx__unit_of(name, from, use.unit);
 	to->unit_hash = blx__use_unit_hash(use.unit);
+	to->gate_token = blx__gate_token(name, from, item->create_revision);
+	to->gate_digest_due = blx__gate_digest_due(name, from);
 	to->has_unit = from->epoch != 0 && !blx__service_has_ended(from);
 }
 
@@ -319,6 +323,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->margin_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN);
 	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
 				   BLX__RECOVER_FENCE_LEN) != NULL;
+	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
 	rv = take_changes(scene, tree, BLX__MARK_ALL);

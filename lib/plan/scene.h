@@ -41,7 +41,12 @@ struct blx__scene_service {
 	int64_t failures_max;
 	int64_t epoch;
 	int64_t lease_epoch;
-	uint64_t use_digest; /* of record/use.h, like the next */
+	int reason;
+	int64_t timestamp;
+	int64_t gate_token;      /* that the nodes must report before it starts; 0: none */
+	int64_t gate_digest_due; /* that the record should have while it is stopped; 0: it has */
+	int64_t waits_since;     /* for those reports, with this record; 0: not noticed yet */
+	uint64_t use_digest;     /* of record/use.h, like the next */
 	uint32_t unit_hash;
 	bool has_unit;          /* it has had a token, and has not ended since */
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
@@ -186,7 +191,9 @@ struct blx__scene {
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
-	size_t next_checked; /* index of the next service whose constraints are checked */
+	bool has_unit_reports; /* the cluster version allows them */
+	size_t next_explained; /* index of the service at which plan/gates.c continues */
+	size_t next_checked;   /* index of the next service whose constraints are checked */
 };
 
 void blx__scene_init(struct blx__scene *scene);

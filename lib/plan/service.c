@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "plan/deciders.h"
+#include "plan/gates.h"
 #include "plan/order.h"
 
 #include <inttypes.h>
@@ -148,11 +149,19 @@ static void remember_failover(struct blx__hand *hand, const char *from, const ch
 	blx__hand_remember(hand, id, &record);
 }
 
-static bool choose(const struct blx__hand *hand, const char *from, const char *avoid,
+static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
 {
-	return blx__hand_choose(hand, avoid, ret_node, ret_why) ||
-	       (from == NULL && avoid != NULL && blx__hand_choose(hand, NULL, ret_node, ret_why));
+	if (blx__hand_choose(hand, avoid, ret_node, ret_why) ||
+		(from == NULL && avoid != NULL &&
+			blx__hand_choose(hand, NULL, ret_node, ret_why))) {
+		return true;
+	}
+	/* An operator who starts a service may just have installed its unit, so one host tries. */
+	hand->ignores_units =
+		hand->service->state == BLX_SERVICE_STOPPED && hand->service->failures == 0;
+	return hand->ignores_units && from == NULL &&
+	       blx__hand_choose(hand, avoid, ret_node, ret_why);
 }
 
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
@@ -175,6 +184,7 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return LATER;
 	}
+	blx__gates_stamp(scene, hand.name, hand.service);
 	if (!choose(&hand, from, avoid, node, &why) || !blx__hand_take_unit(&hand, &why)) {
 		outcome = nowhere_of(hand.service);
 		record_no_node_fits(&hand, moves, &why, from);
@@ -357,6 +367,10 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,
 			"failed too often: moving to another node");
+	} else if (blx__gates_owner_lacks_unit(scene, service) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,
+			"its node cannot run the unit: moving to another node");
 	} else if (node->draining && is_down(service) && has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");
 	} else if (node->draining && node->drain_deadline != 0 &&
@@ -378,7 +392,7 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 		if (!is_retired(service) && has_stopped(scene, service)) {
 			retire(scene, service, moves);
 		}
-	} else {
+	} else if (blx__gates_are_confirmed(scene, service)) {
 		needs_add(
 			needs, service, NULL, fails_too_often(service) ? service->seen_node : NULL);
 	}

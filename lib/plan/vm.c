@@ -19,6 +19,7 @@
 #include "base/texts.h"
 #include "plan/claims.h"
 #include "plan/deciders.h"
+#include "plan/gates.h"
 #include "record/fields.h"
 #include "record/rule.h"
 #include "record/same.h"
@@ -211,6 +212,9 @@ static void derive(struct step *step)
 	blx__service_constrain(service, vm, vm->home);
 	if (service->wanted == BLX_SERVICE_RUNNING) {
 		POST(vm->phase != BLX__VM_IDLE); /* it has its addresses */
+	}
+	if (service->wanted == BLX_SERVICE_RUNNING && vm->forced) {
+		blx__gates_stamp(step->hand.scene, step->name, service);
 	}
 }
 
