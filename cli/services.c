@@ -136,6 +136,7 @@ static int perform(struct ctx *ctx, service_call call, const char *node)
 	blx_service_opts opts = svc_opts_of(ctx);
 
 	opts.node = node;
+	opts.force = call == blx_service_start && opt_flag(&ctx->args, "force");
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
 		return fail(ctx, &error);
 	}

@@ -266,6 +266,7 @@ const struct opt opts_adopt[] = {
 
 const struct opt opts_start[] = {
 	{"node", 0, "NODE", "start it on this node only"},
+	{"force", 0, NULL, "do not wait until all nodes have gated the unit; it may run twice"},
 	OPT_WAIT,
 	{0},
 };
@@ -335,7 +336,7 @@ const struct opt opts_vm_import[] = {
 
 const struct opt opts_vm_start[] = {
 	{"node", 0, "NODE", "start it on this node only"},
-	{"force", 0, NULL, "boot a runner whose hash is not that of the definition"},
+	{"force", 0, NULL, "ignore the runner's hash, and nodes that have not gated the unit"},
 	OPT_WAIT,
 	{0},
 };

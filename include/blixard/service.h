@@ -64,16 +64,23 @@ typedef struct blx_service_opts {
 	const char *node; /* start: run it on this node; NULL: on any node */
 	blx_service_progress_cb on_progress; /* called on the calling thread; NULL: none */
 	void *data;
+	/* start: do not wait until all nodes have gated the unit. It may then also run on a node
+	 * that has not, until that node's member stops it. */
+	int force;
 } blx_service_opts;
 
 #define BLX_SERVICE_OPTS_INIT                                                                      \
 	{                                                                                          \
-		sizeof(blx_service_opts), 0, 0, NULL, NULL, NULL                                   \
+		sizeof(blx_service_opts), 0, 0, NULL, NULL, NULL, 0                                \
 	}
 BLX_API void blx_service_opts_init(blx_service_opts *opts);
 
 /*
  * Set the wanted state: running, stopped, or restarted on the same node. opts may be NULL.
+ *
+ * The first start of an installed unit that is not shared stops and gates the unit on every
+ * node, and waits until all have confirmed that (BLX_REASON_GATE_PENDING), also those that are
+ * down. opts->force skips the wait.
  *
  * BLX_ENOENT "Service not found". If the write fails, the message is "Consensus failed: "
  * and the reason. BLX_ECONFLICT for start with a node: the service is on another node;

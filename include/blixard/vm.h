@@ -59,7 +59,9 @@ typedef struct blx_vm_opts {
 	const char *by;      /* start: who asks, for people; NULL: this host and process */
 	blx_vm_progress_cb on_progress; /* called on the calling thread; NULL: none */
 	void *data;
-	/* start: 1: until the VM is stopped, hosts boot their runner whatever its config_hash. */
+	/* start: 1: until the VM is stopped, hosts boot their runner whatever its config_hash,
+	 * and the start does not wait for nodes to gate the unit (blx_service_opts). A start that
+	 * waits for that can be forced afterwards. */
 	int force;
 } blx_vm_opts;
 

@@ -3,14 +3,17 @@
 #include <blixard/service.h>
 
 #include "base/error.h"
+#include "base/format.h"
 #include "base/opts.h"
 #include "base/texts.h"
 #include "kit/change.h"
 #include "kit/load.h"
 #include "kit/service.h"
 #include "plan/hand.h"
+#include "record/unit_report.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 void blx_service_opts_init(blx_service_opts *opts)
@@ -28,7 +31,8 @@ int blx__service_absent(blx_error *error, const char *name)
 struct wish {
 	const char *name;
 	const char *node; /* NULL: any */
-	int64_t restart;  /* number of the restart, set by the change */
+	bool is_forced;
+	int64_t restart; /* number of the restart, set by the change */
 };
 
 static int change_start(void *record, int exists, void *data, blx_error *error)
@@ -45,8 +49,12 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 			"start %s on %s: it is on %s; migrate it", wish->name, wish->node,
 			service->owner);
 	}
-	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL) {
+	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL &&
+		!(wish->is_forced && service->owner[0] == '\0')) {
 		return 1;
+	}
+	if (wish->is_forced) {
+		service->gate_digest = blx__gate_digest(wish->name, service);
 	}
 	service->wanted = BLX_SERVICE_RUNNING;
 	blx__service_forgive(service);
@@ -92,6 +100,25 @@ static int change_restart(void *record, int exists, void *data, blx_error *error
 	return 0;
 }
 
+/* In a cluster of an older version no start waits for gates, and no record has their digest. */
+static bool may_wait_for_gates(blx_client *client, uint64_t until_ns)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	char text[24] = "";
+	int rv;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	rv = blx_get_consistent(client, "/:config/version", &opts, &value, NULL, NULL);
+	if (rv != 0) {
+		return rv != BLX_ENOENT; /* the client may lack the right to read it */
+	}
+	(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
+		(const char *)blx_value_data(value));
+	blx_value_free(value);
+	return strtol(text, NULL, 10) >= BLX__FORMAT_HOST_REPORTS;
+}
+
 static int want(blx_client *client, const char *name, const blx_service_opts *user_opts,
 	blx__change_fn *change, enum blx__service_end end, blx_error *error)
 {
@@ -118,6 +145,7 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 		return blx__error_set(error, BLX_ENOENT, "%.64s: there is no node %s",
 			name != NULL ? name : "a service", opts.node);
 	}
+	wish.is_forced = opts.force && client != NULL && may_wait_for_gates(client, wait.until_ns);
 	rv = blx__record_change(
 		client, BLX_RECORD_SERVICE, name, wait.until_ns, change, &wish, &why);
 	if (rv != 0) {

@@ -57,6 +57,11 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 	struct blx__vm *vm = record;
 	int rv = 0;
 
+	if (vm->wanted == BLX_SERVICE_RUNNING && vm->reason == BLX_REASON_GATE_PENDING &&
+		wish->opts.force && wish->definition == NULL) {
+		vm->forced = 1;
+		return 0;
+	}
 	if (vm->wanted == BLX_SERVICE_RUNNING) {
 		return blx__error_set(error, BLX_ERESERVED,
 			BLX__TEXT_RESERVATION_FAILED ": %s was already started%s%s", wish->name,
