@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster.h"
 
+#include "base/format.h"
 #include "feed.h"
 #include "host/agent.h"
 #include "host/reconcile.h"
@@ -28,12 +29,14 @@
 struct unit {
 	char name[BLX_UNIT_NAME_SIZE];
 	struct blx__unit_watch *watch;
+	struct blx__unit_watch *twin; /* of another service; waits until the first has ended */
 	struct blx__unit_call *calls[CALLS_MAX]; /* to be done at the next step */
 	unsigned calls_count;
 	blx_unit_status status;
 	bool changed;
 	bool exclusive;
 	bool is_held;
+	bool is_foreign; /* it runs, and the cluster has not started it */
 	enum cluster_fault fault;
 
 	/* Of a VM. */
@@ -114,6 +117,7 @@ static struct host *known_host(const char *name)
 static void set(struct unit *unit, int active)
 {
 	unit->status.active = active;
+	unit->is_foreign = false;
 	unit->changed = true;
 }
 
@@ -165,8 +169,10 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 {
 	struct unit *unit = unit_of((struct host *)units, watch->unit);
 
-	(void)error;
-	unit->watch = watch;
+	if (unit->fault == CLUSTER_IS_FORBIDDEN && !watch->is_probe) {
+		return blx__error_set(error, BLX_EPERM, "%s is not allowed", unit->name);
+	}
+	*(unit->watch == NULL ? &unit->watch : &unit->twin) = watch;
 	unit->changed = true;
 	return 0;
 }
@@ -176,8 +182,10 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 	struct unit *unit = unit_of((struct host *)units, watch->unit);
 
 	if (unit->watch == watch) {
-		unit->watch = NULL;
+		unit->watch = unit->twin;
+		unit->changed = true;
 	}
+	unit->twin = NULL;
 }
 
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
@@ -361,6 +369,8 @@ static void units_step(struct host *host)
 		}
 		if (unit->changed && unit->watch != NULL) {
 			unit->changed = false;
+			unit->watch->is_gate_pending =
+				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
 			unit->watch->changed(unit->watch, &unit->status);
 		}
 	}
@@ -567,12 +577,23 @@ static void leaders_finish(void)
 
 /* ---- all of it ------------------------------------------------------------------ */
 
+static void set_version(void)
+{
+	char text[16];
+
+	(void)snprintf(text, sizeof text, "%u", (unsigned)blx__format());
+	if (!cluster_put("/:config/version", text)) {
+		exit(2);
+	}
+}
+
 void cluster_init(void)
 {
 	memset(&world, 0, sizeof world);
 	world.now_ns = 1000 * CLUSTER_S;
 	world.term = 1;
 	feed_init(&world.feed, 1 << 20);
+	set_version();
 	leaders_init();
 }
 
@@ -589,6 +610,7 @@ static void host_finish(struct host *host)
 		}
 		host->list[i].calls_count = 0;
 		host->list[i].watch = NULL;
+		host->list[i].twin = NULL;
 	}
 	blx__agent_finish(&host->agent);
 	blx__image_unref(host->image);
@@ -678,6 +700,15 @@ void cluster_set_fault(const char *service, const char *host, enum cluster_fault
 	unit->changed = true;
 }
 
+void cluster_start_by_hand(const char *service, const char *host)
+{
+	struct unit *unit = unit_of_service(known_host(host), service);
+
+	set(unit, BLX_UNIT_ACTIVE);
+	unit->exclusive = false;
+	unit->is_foreign = true;
+}
+
 void cluster_crash(const char *service)
 {
 	unsigned i;
@@ -693,6 +724,7 @@ void cluster_crash(const char *service)
 
 static unsigned exclusive_copies(const char *name)
 {
+	unsigned foreign = 0;
 	unsigned copies = 0;
 	unsigned i;
 
@@ -700,8 +732,9 @@ static unsigned exclusive_copies(const char *name)
 		const struct unit *unit = unit_of(&world.hosts[i], name);
 
 		copies += unit->exclusive && runs(unit);
+		foreign += !unit->exclusive && unit->is_foreign;
 	}
-	return copies;
+	return copies > 0 ? copies + foreign : 0;
 }
 
 static void check_copies(void)

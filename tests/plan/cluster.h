@@ -22,6 +22,8 @@ enum cluster_fault {
 	CLUSTER_STARTS_NOT,
 	CLUSTER_STOPS_NOT,
 	CLUSTER_IS_NOT_INSTALLED,
+	CLUSTER_IS_FORBIDDEN,
+	CLUSTER_RELOADS_NOT, /* so its gate does not take effect */
 	CLUSTER_PREPARE_FAILS,
 	CLUSTER_PREPARE_HANGS
 };
@@ -64,6 +66,8 @@ bool cluster_is_halted(void);
 void cluster_set_fault(const char *service, const char *host, enum cluster_fault fault);
 /* The agent begins again. Its units run on. */
 void cluster_restart(const char *host);
+/* The unit runs there as its package left it, without a gate. */
+void cluster_start_by_hand(const char *service, const char *host);
 /* The unit ends by itself, where it runs. */
 void cluster_crash(const char *service);
 

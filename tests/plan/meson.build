@@ -16,7 +16,7 @@ plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '..
 foreach name : [
     'beside', 'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
-    'long-name', 'migration',
+    'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
     'recovery', 'region-demoted', 'region-promoted', 'region-vms',

@@ -8,6 +8,8 @@
  */
 #include "cluster.h"
 
+#include "record/unit_report.h"
+
 #include <blixard/error.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -304,6 +306,35 @@ static void prepare_slowly(char **args)
 static void restart_member(char **args)
 {
 	cluster_restart(args[0]);
+}
+
+static void forbid(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_IS_FORBIDDEN);
+}
+
+static void not_reload(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_RELOADS_NOT);
+}
+
+static void start_by_hand(char **args)
+{
+	cluster_start_by_hand(args[0], args[1]);
+}
+
+static void force(char **args)
+{
+	struct blx__service *service = calloc(1, sizeof *service);
+
+	change("services", args[0], "gate_digest",
+		json_integer(blx__gate_digest(args[0], service)));
+	free(service);
+}
+
+static void define_stopped(char **args)
+{
+	define(args[0], json_pack("{s:s, s:s}", "state", "Stopped", "wanted", "Stopped"), args + 1);
 }
 
 static void repair(char **args)
@@ -668,6 +699,20 @@ static bool says(char **args)
 	return contains(record_of("services", args[0]), "detail", args + 1);
 }
 
+static bool says_nothing(char **args)
+{
+	return has_text(record_of("services", args[0]), "detail", "");
+}
+
+static bool reports_nothing(char **args)
+{
+	json_t *report = record_of("units", args[0]);
+	size_t size = json_object_size(report);
+
+	json_decref(report);
+	return size == 0;
+}
+
 static bool migration_is_in_state(char **args)
 {
 	char id[16];
@@ -726,6 +771,11 @@ static const struct {
 	{"given * does not start on *", not_start},
 	{"given * does not stop on *", not_stop},
 	{"given * is not installed on *", not_there},
+	{"given * is forbidden on *", forbid},
+	{"given the gate of * is not loaded on *", not_reload},
+	{"given the unit of * was started by hand on *", start_by_hand},
+	{"given * is defined ...", define_stopped},
+	{"when an operator forces the start of *", force},
 	{"given * cannot be prepared on *", not_prepare},
 	{"given * is prepared slowly on *", prepare_slowly},
 	{"when the member of * restarts", restart_member},
@@ -787,6 +837,8 @@ static const struct {
 	{"* has no placement", has_no_placement},
 	{"* has a token above *", has_token_above},
 	{"* is *", is_in_state},
+	{"* has no explanation", says_nothing},
+	{"host * reports no unit", reports_nothing},
 	{"* says ...", says},
 	{"the VM * is *", vm_is_in_state},
 	{"the VM * has ...", vm_has},

@@ -17,4 +17,8 @@ then the VM db is Failed within 2 s
 then the VM db has no free value
 when an operator removes the VM web
 given the VM db is to run networks [{"address_pool":"lan"}]
+
+# Its first start waits for the host that is still cut off, unless it is forced.
+then the VM db has waits for a within 5 s
+when an operator defines the VM db with forced true
 then db runs on b within 5 s
