@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "group/lost_key.h"
 #include "group/removed.h"
+#include "host/release.h"
 #include "node/impl.h"
 #include "serve/forward.h"
 #include "serve/permit.h"
@@ -169,6 +170,11 @@ static void answer_can_run(struct blx__node *node, struct blx__request *request)
 	blx__steward_can_run(&node->steward, request);
 }
 
+static void answer_release(struct blx__node *node, struct blx__request *request)
+{
+	blx__release_answer(&node->steward, request);
+}
+
 static void answer_call(struct blx__node *node, struct blx__request *request)
 {
 	blx__functions_add(&node->functions, request);
@@ -245,6 +251,7 @@ static const struct performer {
 	[BLX__OP_HEALTH] = {.lead = lead_read, .answer = answer_health},
 	[BLX__OP_HOST_KEEP] = {.lead = lead_host_renewal, .answer = answer_host_renewal},
 	[BLX__OP_CAN_RUN] = {.answer = answer_can_run},
+	[BLX__OP_RELEASE] = {.is_fresh = true, .answer = answer_release},
 	[BLX__OP_CALL] = {.answer = answer_call},
 	[BLX__OP_UPDATE] = {.lead = lead_change},
 	[BLX__OP_ROTATE] = {.answer = answer_rotate},

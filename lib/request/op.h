@@ -52,7 +52,10 @@ enum blx__op {
 	BLX__OP_REGION_ORDER = 35, /* an order of machine/region.h */
 	BLX__OP_REGION_DIFF = 36,  /* base/fresh.h, the first key; answer: JSON text */
 	BLX__OP_REGION_FEED = 37,  /* region/wire.h, from a follower */
-	BLX__OP_REGION_FENCE = 38  /* that command of machine/region.h; answer: region/wire.h */
+	BLX__OP_REGION_FENCE = 38, /* that command of machine/region.h; answer: region/wire.h */
+	/* From version 4: base/fresh.h, node, manager, unit; performed by that node; answer: the
+	 * name of the service that has the unit, empty if the unit is released */
+	BLX__OP_RELEASE = 39
 };
 
 enum blx__call_flags {

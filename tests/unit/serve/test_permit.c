@@ -211,6 +211,16 @@ Test(permit, function_has_a_path_for_rules, .init = begin, .fini = end)
 	cr_assert_eq(two_names(BLX__OP_CALL, "n1", "backup"), BLX_EPERM);
 }
 
+Test(permit, release_needs_the_right_to_decide_what_all_services_run, .init = begin, .fini = end)
+{
+	allow("/:services/**", "write");
+	cr_assert_eq(two_names(BLX__OP_RELEASE, "n1", "web.service"), BLX_EPERM);
+	allow("/:services/web", "svc");
+	cr_assert_eq(two_names(BLX__OP_RELEASE, "n1", "web.service"), BLX_EPERM);
+	allow("/:services/**", "svc");
+	cr_assert_eq(two_names(BLX__OP_RELEASE, "n1", "web.service"), 1);
+}
+
 static int renew(void)
 {
 	struct blx__buf body;
