@@ -38,6 +38,8 @@ int set_memory(blx_client *client, const char *name, int64_t mib, blx_error *err
 int print_place(blx_client *client, blx_error *error);
 int print_moves(blx_client *client, const char *node, blx_error *error);
 int start_web(blx_client *client, blx_error *error);
+int tune_web(blx_client *client, blx_error *error);
+int give_back(blx_client *client, const char *name, blx_error *error);
 int move_guest(blx_client *client, blx_error *error);
 int print_logs(blx_client *client, const char *name, int is_vm, blx_error *error);
 int press_return(blx_client *client, blx_error *error);

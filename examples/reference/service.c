@@ -76,6 +76,29 @@ int start_web(blx_client *client, blx_error *error)
 	return rv;
 }
 
+/* Gives web more memory and keeps it off n2. Prints the fields that have changed. */
+int tune_web(blx_client *client, blx_error *error)
+{
+	const char *changes = "{\"memory\": 512, \"add_constraints\":"
+			      " [{\"kind\": \"not-node\", \"values\": [\"n2\"]}]}";
+	char *diff = NULL;
+	int rv = blx_service_set(client, "web", changes, 0, &diff, error);
+
+	if (rv == 0) {
+		puts(diff);
+	}
+	blx_free(diff);
+	return rv;
+}
+
+/* Removes a stopped service, and lets the hosts start its unit themselves. */
+int give_back(blx_client *client, const char *name, blx_error *error)
+{
+	int rv = blx_service_remove(client, name, 0, error);
+
+	return rv == 0 ? blx_service_release(client, name, NULL, NULL, 0, error) : rv;
+}
+
 /* Moves a VM while its guest runs, and waits for the end. */
 int move_guest(blx_client *client, blx_error *error)
 {

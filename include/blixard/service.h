@@ -27,16 +27,50 @@ extern "C" {
 #endif
 
 /*
- * Defines a service, or changes its definition. These fields are taken from service: unit
+ * Defines a service, or replaces its whole definition. These fields are taken from service: unit
  * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout and
  * failures_max. Without a unit it is "<name>.service". A new service is Stopped.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
- * next start. BLX_ECONFLICT: unit, manager and shared can only be changed while the service
- * is stopped.
+ * next start or restart. BLX_ECONFLICT: unit, manager and shared can only be changed while the
+ * service is stopped.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);
+
+/*
+ * Defines a service as blx_service_define() does, and tells what that has changed. *ret_diff is a
+ * JSON object with an entry for each changed field, such as {"cpu": {"from": 100, "to": 0}}. It is
+ * {} for a new service. ret_diff may be NULL. Free *ret_diff with blx_free().
+ */
+BLX_API int blx_service_replace(blx_client *client, const char *name, const blx_record *service,
+	uint32_t timeout_ms, char **ret_diff, blx_error *error);
+
+/*
+ * Changes single fields of a definition in one write, and keeps all others, also those that
+ * another client changes at the same time. changes is a JSON object with any of the fields that
+ * blx_service_define() takes; null resets a field to its default. Two more keys hold lists of
+ * constraints (record.h), which apply after the fields and in this order:
+ *
+ *	remove_constraints  each removes its values from the constraints of its kind and key.
+ *	                    Without values it removes them whole; without a key, those of all keys
+ *	add_constraints     each adds its values to the constraint of its kind and key, sets the
+ *	                    limit of that constraint, or becomes a new one
+ *
+ * ret_diff and BLX_ECONFLICT are as for blx_service_replace(). BLX_ENOENT "Service not found".
+ * BLX_EINVAL: an unknown field, or an invalid result; nothing is changed.
+ */
+BLX_API int blx_service_set(blx_client *client, const char *name, const char *changes,
+	uint32_t timeout_ms, char **ret_diff, blx_error *error);
+
+/* Checks that placement can use the definition of a service or a VM. name is for the message, and
+ * may be NULL. BLX_EINVAL: the message names the constraint and what it lacks. */
+BLX_API int blx_definition_check(const blx_record *record, const char *name, blx_error *error);
+
+/* Checks whether the service runs with an older command or stop timeout than its record has, and
+ * sets *ret_is. A restart applies both. */
+BLX_API int blx_service_is_restart_pending(
+	const blx_record *service, int *ret_is, blx_error *error);
 
 /* Puts a unit that already runs on the node under the cluster's control, without restarting
  * it. The service is defined as by blx_service_define(), in state Running. BLX_EEXIST: a
@@ -46,9 +80,24 @@ BLX_API int blx_service_adopt(blx_client *client, const char *name, const blx_re
 	const char *node, uint32_t timeout_ms, blx_error *error);
 
 /* Removes a service. BLX_ECONFLICT: the service runs, or is not known to have stopped.
- * BLX_ENOENT "Service not found". */
+ * BLX_ENOENT "Service not found". The unit of an exclusive service keeps its gate, and starts on
+ * no host until blx_service_release(). */
 BLX_API int blx_service_remove(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
+
+/*
+ * Gives a unit back to the hosts, the opposite of blx_service_adopt(): each node removes the
+ * unit's gate, so the unit starts there by hand or at boot. Nothing is started or stopped. The call
+ * is idempotent. name is a unit such as "web.service", or "web" for a removed service that had this
+ * unit. manager NULL: the system's. node NULL: all nodes.
+ *
+ * BLX_ECONFLICT: a service has the name or the unit. BLX_ETIMEOUT: the message names the nodes
+ * that have not answered; all others have released the unit. BLX_ENOENT: no such node.
+ * BLX_EVERSION: the cluster version is below 4. BLX_EPERM: the client lacks the right "svc" to
+ * all services.
+ */
+BLX_API int blx_service_release(blx_client *client, const char *name, const char *manager,
+	const char *node, uint32_t timeout_ms, blx_error *error);
 
 /* Called whenever the record has changed since the last poll (every 20 to 200 ms);
  * short-lived states may be missed. */
@@ -108,6 +157,32 @@ BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *
  * yes, and says if it cannot shut down or move live there. Free it with blx_free(). */
 BLX_API int blx_service_can_run(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_text, blx_error *error);
+
+/* Whether the records that a member shows still say what runs. */
+typedef struct blx_staleness {
+	size_t size;
+	/* 1: no leader confirms the replica, and no ordinary election explains that. */
+	int is_stale;
+	int has_leader;
+	/* 1: the member is a node, and its host has stopped its exclusive services. */
+	int host_lease_expired;
+	uint64_t age_ms; /* as in blx_read_info */
+} blx_staleness;
+
+#define BLX_STALENESS_INIT                                                                         \
+	{                                                                                          \
+		sizeof(blx_staleness), 0, 0, 0, 0                                                  \
+	}
+BLX_API void blx_staleness_init(blx_staleness *staleness);
+
+/*
+ * Checks whether local reads of the asked member are stale. Call it before such a read. It needs no
+ * quorum. If the replica is older than four election timeouts, or the host lease has expired, the
+ * call tries a linearizable read, and the replica is stale if no leader answers. path chooses the
+ * group if the cluster has shards; NULL: group 0.
+ */
+BLX_API int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
+	blx_staleness *ret_staleness, blx_error *error);
 
 /* ---- moving --------------------------------------------------------------------------- */
 

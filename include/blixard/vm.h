@@ -27,7 +27,7 @@ extern "C" {
 #endif
 
 /*
- * Defines a VM, or changes its definition. These fields are taken from vm: config_hash, cpu,
+ * Defines a VM, or replaces its definition. These fields are taken from vm: config_hash, cpu,
  * memory, priority, group, constraints, stop_timeout, failures_max, networks, vsock_cid, cid_pool,
  * disks and home. A value from a pool stays as long as its field names that pool. A new VM is
  * Stopped. A running guest is not disturbed.
@@ -38,6 +38,11 @@ extern "C" {
  */
 BLX_API int blx_vm_define(blx_client *client, const char *name, const blx_record *vm,
 	uint32_t timeout_ms, blx_error *error);
+
+/* Defines a VM as blx_vm_define() does, and tells what that has changed, as blx_service_replace()
+ * does. ret_diff may be NULL. Free *ret_diff with blx_free(). */
+BLX_API int blx_vm_replace(blx_client *client, const char *name, const blx_record *vm,
+	uint32_t timeout_ms, char **ret_diff, blx_error *error);
 
 /* Removes the record of a VM, and returns its addresses to their pools. Deletes no file on any
  * host. BLX_ECONFLICT: the VM runs, or is not known to have stopped. BLX_ENOENT. */

@@ -28,6 +28,9 @@ static int change_drain(void *record, int exists, void *data, blx_error *error)
 	if (!exists) {
 		return absent(error, order->node);
 	}
+	if (!info->draining) {
+		info->timestamp = blx__wall_ns();
+	}
 	info->draining = 1;
 	info->drain_deadline = order->deadline;
 	info->status = info->status == BLX_HOST_ACTIVE ? BLX_HOST_DRAINING : info->status;

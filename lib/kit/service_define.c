@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The records of services: made by a definition or an adoption, and removed. */
+/* The records of services: made by a definition or an adoption, changed, and removed. */
 #include <blixard/service.h>
 
 #include "base/error.h"
@@ -7,10 +7,12 @@
 #include "base/opts.h"
 #include "client/process.h"
 #include "kit/change.h"
+#include "kit/definition.h"
 #include "kit/load.h"
 #include "kit/record.h"
 #include "kit/service.h"
 #include "plan/order.h"
+#include "record/definition.h"
 #include "record/names.h"
 #include "record/rule.h"
 #include "store/path.h"
@@ -27,7 +29,11 @@
 
 struct definition {
 	const char *name;
+	const char *verb;          /* for messages */
 	struct blx__service *from; /* owned */
+	json_t *changes;           /* owned; of blx_service_set(), which makes from out of them */
+	bool wants_diff;
+	char *diff; /* owned */
 };
 
 static void take_definition(const struct definition *definition, struct blx__service *to)
@@ -72,13 +78,13 @@ static int say_left(
 
 static int change_define(void *record, int exists, void *data, blx_error *error)
 {
-	const struct definition *definition = data;
+	struct definition *definition = data;
 	struct blx__service *service = record;
 	BLX__CLEANUP_FREE struct blx__service *before = blx__malloc(sizeof *before);
 
 	if (before == NULL) {
-		return blx__error_set(
-			error, BLX_ENOMEM, "define %s: out of memory", definition->name);
+		return blx__error_set(error, BLX_ENOMEM, "%s %s: out of memory", definition->verb,
+			definition->name);
 	}
 	*before = *service;
 	take_definition(definition, service);
@@ -86,18 +92,19 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 		/* Changing the unit now would lose track of a copy that may still run, and
 		 * start another. */
 		return blx__service_has_ended(before)
-			       ? say_left("define", definition->name, before, error)
+			       ? say_left(definition->verb, definition->name, before, error)
 			       : blx__error_set(error, BLX_ECONFLICT,
-					 "define %s: unit, manager and shared can only be changed "
+					 "%s %s: unit, manager and shared can only be changed "
 					 "while the service is stopped: stop it first",
-					 definition->name);
+					 definition->verb, definition->name);
 	}
 	if (!exists) {
 		service->state = BLX_SERVICE_STOPPED;
 		service->wanted = BLX_SERVICE_STOPPED;
 		service->timestamp = blx__wall_ns();
 	}
-	return 0;
+	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
+		definition->wants_diff ? &definition->diff : NULL, error);
 }
 
 /* Checks the unit and the manager. Without a unit, the unit is named after the service. */
@@ -125,7 +132,11 @@ static int check_definition(const char *name, const struct blx__service *service
 			"service %s: \"%.80s\": the program must be an absolute path", name,
 			service->command[0]);
 	}
-	return check_unit(name, service, error);
+	if (check_unit(name, service, error) != 0) {
+		return BLX_EINVAL;
+	}
+	return blx__constraints_check(
+		"service", name, service->constraints, service->constraints_count, error);
 }
 
 /* Reads and checks the definition in a program's record. Free definition->from with
@@ -157,21 +168,81 @@ static int take_record(
 	return rv;
 }
 
-int blx_service_define(blx_client *client, const char *name, const blx_record *service,
-	uint32_t timeout_ms, blx_error *error)
+/* Runs the change unless rv is an error, and frees the definition. */
+static int write_definition(blx_client *client, struct definition *definition, int rv,
+	blx__change_fn *change, uint32_t timeout_ms, char **ret_diff, blx_error *error)
+{
+	definition->wants_diff = ret_diff != NULL;
+	if (rv == 0) {
+		rv = blx__record_change(client, BLX_RECORD_SERVICE, definition->name,
+			blx__until_ns(timeout_ms), change, definition, error);
+		rv = blx__consensus_failed(rv, error);
+	}
+	if (rv == 0 && ret_diff != NULL) {
+		*ret_diff = definition->diff;
+	} else {
+		blx__free(definition->diff);
+	}
+	blx__free(definition->from);
+	json_decref(definition->changes);
+	return rv;
+}
+
+int blx_service_replace(blx_client *client, const char *name, const blx_record *service,
+	uint32_t timeout_ms, char **ret_diff, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
 
-	struct definition definition = {.from = NULL};
+	struct definition definition = {.verb = "define"};
 	int rv = take_record(&definition, name, service, error);
 
-	if (rv == 0) {
-		rv = blx__record_change(client, BLX_RECORD_SERVICE, name, blx__until_ns(timeout_ms),
-			change_define, &definition, error);
-		rv = blx__consensus_failed(rv, error);
+	return write_definition(
+		client, &definition, rv, change_define, timeout_ms, ret_diff, error);
+}
+
+int blx_service_define(blx_client *client, const char *name, const blx_record *service,
+	uint32_t timeout_ms, blx_error *error)
+{
+	return blx_service_replace(client, name, service, timeout_ms, NULL, error);
+}
+
+/* Each attempt edits the record that it has read, so concurrent changes are kept. */
+static int change_set(void *record, int exists, void *data, blx_error *error)
+{
+	struct definition *definition = data;
+	const struct blx__service *service = record;
+	int rv;
+
+	if (!exists) {
+		return blx__service_absent(error, definition->name);
 	}
-	blx__free(definition.from);
-	return rv;
+	if (service->vm) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"set %s: it is the service of a VM; define the VM instead",
+			definition->name);
+	}
+	rv = blx__definition_edit(service, definition->changes, definition->from, error);
+	rv = rv != 0 ? rv : check_definition(definition->name, definition->from, error);
+	return rv != 0 ? rv : change_define(record, exists, data, error);
+}
+
+int blx_service_set(blx_client *client, const char *name, const char *changes, uint32_t timeout_ms,
+	char **ret_diff, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct definition definition = {.name = name, .verb = "set"};
+	int rv;
+
+	if (client == NULL || name == NULL || changes == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"set fields of a service: client, name and changes must not be NULL");
+	}
+	definition.from = blx__calloc(1, sizeof *definition.from);
+	rv = definition.from != NULL
+		     ? blx__definition_changes_parse(name, changes, &definition.changes, error)
+		     : blx__error_set(error, BLX_ENOMEM, "set %.64s: out of memory", name);
+	return write_definition(client, &definition, rv, change_set, timeout_ms, ret_diff, error);
 }
 
 /* Writes the service and its placement in one transaction. */

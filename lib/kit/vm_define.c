@@ -6,8 +6,10 @@
 #include "base/mem.h"
 #include "base/opts.h"
 #include "kit/change.h"
+#include "kit/definition.h"
 #include "kit/load.h"
 #include "kit/record.h"
+#include "record/definition.h"
 #include "record/vm.h"
 
 #include <string.h>
@@ -84,6 +86,10 @@ int blx__vm_definition_take(
 	if (before == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "define %s: out of memory", name);
 	}
+	rv = blx__constraints_check("VM", name, from->constraints, from->constraints_count, error);
+	if (rv != 0) {
+		return rv;
+	}
 	if (!blx__vm_is_managed(vm)) {
 		*vm = (struct blx__vm){.wanted = BLX_SERVICE_STOPPED,
 			.timestamp = blx__wall_ns(),
@@ -109,29 +115,52 @@ int blx__vm_definition_take(
 struct definition {
 	const char *name;
 	const struct blx__vm *from;
+	char **diff; /* NULL: not wanted */
 };
 
 static int change_define(void *record, int exists, void *data, blx_error *error)
 {
 	const struct definition *definition = data;
+	BLX__CLEANUP_FREE struct blx__vm *before = blx__memdup(record, sizeof *before);
+	int rv;
 
-	return blx__vm_definition_take(definition->name, definition->from, record, error);
+	if (before == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "define %s: out of memory", definition->name);
+	}
+	rv = blx__vm_definition_take(definition->name, definition->from, record, error);
+	return rv != 0 ? rv
+		       : blx__definition_diff(BLX_RECORD_VM, exists ? before : record, record,
+				 definition->diff, error);
 }
 
-int blx_vm_define(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
-	blx_error *error)
+int blx_vm_replace(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
+	char **ret_diff, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
 
 	BLX__CLEANUP_FREE struct blx__vm *from = NULL;
 	int rv = blx__vm_definition_read(vm, &from, error);
-	struct definition definition = {.name = name, .from = from};
+	char *diff = NULL;
+	struct definition definition = {
+		.name = name, .from = from, .diff = ret_diff != NULL ? &diff : NULL};
 
 	if (rv == 0) {
 		rv = blx__record_change(client, BLX_RECORD_VM, name, blx__until_ns(timeout_ms),
 			change_define, &definition, error);
 	}
+	if (rv == 0 && ret_diff != NULL) {
+		*ret_diff = diff;
+	} else {
+		blx__free(diff);
+	}
 	return blx__consensus_failed(rv, error);
+}
+
+int blx_vm_define(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
+	blx_error *error)
+{
+	return blx_vm_replace(client, name, vm, timeout_ms, NULL, error);
 }
 
 /* The store refuses to remove a VM that is not at rest. */

@@ -129,6 +129,8 @@ static void run_services(blx_client *client, sem_t *done)
 	put(client, "/:reservations/db", "{\"node\": \"h1\", \"memory\": 1, \"state\": \"Bound\"}");
 	RUN(print_moves, client, "h1");
 	RUN(start_web, client);
+	RUN(tune_web, client);
+	RUN(give_back, client, "absent");
 	RUN(move_guest, client);
 	RUN(print_logs, client, "absent", 0);
 	RUN(print_logs, client, "absent", 1);

@@ -44,7 +44,7 @@ READS = set("""
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
-    blx_region_diff blx_region_status blx_lease_renew_async
+    blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
@@ -52,7 +52,7 @@ READS = set("""
 # reads are linearizable. The member of that test has no key, and refuses to make one.
 ALONE = set("""
     blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save blx_status
-    blx_metrics_text blx_watch_open
+    blx_metrics_text blx_staleness_get blx_watch_open
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
 """.split())
 
@@ -116,6 +116,7 @@ TEXTS_OF = {
     ("blx_host_drain", "node"): "nobody", ("blx_host_undrain", "node"): "nobody",
     ("blx_host_failover", "node"): "nobody", ("blx_record_set_text", "text"): "Running",
     ("blx_record_set_json", "json"): r"\"Running\"",
+    ("blx_service_set", "changes"): r"{\"cpu\":1}", ("blx_service_release", "manager"): "system",
     ("blx_record_cas", "expect"): r"{\"state\":\"Unknown\"}",
 }
 CALLBACKS = {
@@ -207,7 +208,7 @@ class Call:
             return self.struct(base, param, "const" not in kind)
         if stars == 1 and base in HANDLES:
             self.handles += 1
-            field = "vm" if self.name == "blx_vm_define" and base == "blx_record" else HANDLES[base]
+            field = "vm" if self.name.startswith("blx_vm_") and base == "blx_record" else HANDLES[base]
             return f"env->null == {self.handles - 1} ? NULL : env->{field}"
         if stars == 2 and param.startswith("ret_") and "const" not in kind:
             self.before.append(f"{base} *{param} = NULL;")

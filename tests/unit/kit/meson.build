@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Against one member in the same process.
-foreach name : ['cache', 'config', 'held', 'ready', 'record', 'reserve', 'service', 'shard',
+foreach name : ['cache', 'config', 'definition', 'held', 'ready', 'record', 'reserve', 'service', 'shard',
   'trigger', 'vm']
   test('unit-kit-' + name,
     executable('test-kit-' + name,
