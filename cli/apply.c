@@ -2,6 +2,7 @@
 /* apply: makes the services, VMs and settings those of a file, by one guarded transaction. */
 #include "colour.h"
 #include "ctx.h"
+#include "diff.h"
 #include "input.h"
 #include "out.h"
 #include "plan.h"
@@ -25,42 +26,11 @@ static const char *text_at(const json_t *object, const char *field)
 	return json_string_value(json_object_get(object, field));
 }
 
-static void print_json_value(const json_t *value, enum colour colour)
-{
-	json_t *shown = json_deep_copy(value);
-	char *text;
-
-	desired_drop_empty(shown);
-	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
-	json_decref(shown);
-	colour_set(stdout, colour);
-	out_text(stdout, text != NULL ? text : "?");
-	colour_set(stdout, COLOUR_NONE);
-	free(text);
-}
-
-static void print_field(const json_t *field)
-{
-	const json_t *from = json_object_get(field, "from");
-	const json_t *to = json_object_get(field, "to");
-
-	if (!json_is_null(from)) {
-		print_json_value(from, COLOUR_BAD);
-	}
-	printf("%s", !json_is_null(from) && !json_is_null(to) ? " -> " : "");
-	if (!json_is_null(to)) {
-		print_json_value(to, COLOUR_GOOD);
-	}
-	printf("\n");
-}
-
 static void print_change(const json_t *change)
 {
 	bool adds = strcmp(text_at(change, "action"), "add") == 0;
 	bool removes = strcmp(text_at(change, "action"), "remove") == 0;
 	json_t *fields = json_object_get(change, "fields");
-	const char *name;
-	json_t *field;
 
 	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
 	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), text_at(change, "kind"));
@@ -68,15 +38,11 @@ static void print_change(const json_t *change)
 	colour_set(stdout, COLOUR_NONE);
 	if (strcmp(text_at(change, "kind"), "setting") == 0) {
 		printf(": ");
-		print_field(json_object_get(fields, "value"));
+		diff_print_field(stdout, json_object_get(fields, "value"));
 		return;
 	}
 	printf("\n");
-	json_object_foreach(fields, name, field)
-	{
-		printf("    %s: ", name);
-		print_field(field);
-	}
+	diff_print_fields(stdout, fields);
 }
 
 /* revision 0: the plan was not applied. */

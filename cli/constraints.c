@@ -37,6 +37,13 @@ static const struct option *option_of(const char *name)
 	return NULL;
 }
 
+const char *constraints_kind_of(const char *option)
+{
+	const struct option *found = option_of(option);
+
+	return found != NULL ? found->kind : NULL;
+}
+
 /* Parses "VALUE[,VALUE ...]", "KEY=VALUE[,VALUE ...]" or "KEY=N". Returns NULL if text has another
  * form. */
 static json_t *constraint_of(const struct option *option, const char *text)

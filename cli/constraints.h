@@ -8,4 +8,8 @@
  * exit code after printing the error. */
 int constraints_of(const struct ctx *ctx, char **ret_json);
 
+/* Returns the kind of constraint that the option makes, such as "not-node" for "not-on". NULL: the
+ * option is not about constraints. */
+const char *constraints_kind_of(const char *option);
+
 #endif

@@ -83,3 +83,25 @@ int definition_common(const struct ctx *ctx, blx_record *record)
 	}
 	return rv == EXIT_OK ? set_constraints(ctx, record) : rv;
 }
+
+int definition_of_service(const struct ctx *ctx, blx_record **ret_service)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *service;
+	int rv;
+
+	if (blx_record_create(BLX_RECORD_SERVICE, NULL, 0, ret_service, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	service = *ret_service;
+	rv = definition_text(ctx, service, "unit", "unit");
+	rv = rv != EXIT_OK ? rv : definition_text(ctx, service, "manager", "manager");
+	rv = rv != EXIT_OK ? rv : definition_common(ctx, service);
+	if (rv == EXIT_OK && (blx_record_set_integer(service, "shared",
+				      opt_flag(&ctx->args, "shared"), &error) != 0 ||
+				     blx_record_set_items(service, "command", ctx->args.words + 1,
+					     ctx->args.words_count - 1, &error) != 0)) {
+		rv = fail(ctx, &error);
+	}
+	return rv;
+}

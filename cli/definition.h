@@ -14,4 +14,8 @@ int definition_number(
 /* The fields that both have: resources, priority, group, constraints and limits. */
 int definition_common(const struct ctx *ctx, blx_record *record);
 
+/* Creates the record of a service from the options and the command. The caller frees *ret_service,
+ * also after an error. */
+int definition_of_service(const struct ctx *ctx, blx_record **ret_service);
+
 #endif

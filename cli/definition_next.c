@@ -2,6 +2,7 @@
 #include "definition_next.h"
 
 #include <blixard/blixard.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* As in "vm define". */
@@ -179,6 +180,25 @@ static json_t *merged(
 	return next;
 }
 
+/* The store refuses the same, but a dry run does not reach it. */
+static int check_constraints(
+	const struct section *section, const json_t *next, char fault[DESIRED_FAULT_SIZE])
+{
+	char *text = json_dumps(next, JSON_COMPACT);
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *record = NULL;
+	int rv;
+
+	if (text == NULL) {
+		return desired_refuse(fault, BLX_ENOMEM, "out of memory");
+	}
+	rv = blx_record_create(section->record, text, strlen(text), &record, &error);
+	rv = rv != 0 ? rv : blx_definition_check(record, NULL, &error);
+	blx_record_free(record);
+	free(text);
+	return rv == 0 ? 0 : desired_refuse(fault, rv, "%s", error.message);
+}
+
 static int check_next(const struct section *section, const json_t *stored, const json_t *next,
 	char fault[DESIRED_FAULT_SIZE])
 {
@@ -208,6 +228,9 @@ int definition_next(const struct section *section, const char *name, const json_
 
 	json_decref(record);
 	rv = rv != 0 ? rv : check_next(section, stored, next, fault);
+	if (rv == 0 && differs(stored, next, "constraints")) {
+		rv = check_constraints(section, next, fault);
+	}
 	if (rv != 0) {
 		json_decref(next);
 		return rv;

@@ -67,6 +67,12 @@ static const struct {
 			    "\"blixard svc show NAME\" what it needs."},
 	[MIGRATION] = {"migration",
 		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
+	[DRAIN] = {"drain", "\"blixard migrate history\" shows moves that have failed, and "
+			    "\"blixard place what-if NODE\" what fits on no other node."},
+	[RESTART_PENDING] = {"restart-pending",
+		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
+	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
+				      "constraints\", with the right ones as options."},
 	[DROP_IN] = {"drop-in", "See \"systemctl cat UNIT\" there. Remove what overrides "
 				"zz-blixard.conf. A restart of the member writes that file again."},
 	[UNIT_FILES] = {"unit-files",
@@ -74,7 +80,7 @@ static const struct {
 		"them, and run \"systemctl daemon-reload\"."},
 	[STOP_TIMEOUT] = {"stop-timeout",
 		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
-		"define NAME --stop-timeout\" instead."},
+		"set NAME --stop-timeout\" instead."},
 	[UNSEEN] = {"unseen",
 		"Restore a missing quorum. Otherwise ask as an administrator, at a member "
 		"that has caught up."},

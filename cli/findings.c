@@ -2,6 +2,7 @@
 #include "findings.h"
 
 #include "exam.h"
+#include "findings_pending.h"
 #include "scrape.h"
 #include "survey.h"
 
@@ -573,6 +574,8 @@ static void check_services(struct exam *exam)
 
 	if (runs_them) {
 		check_each(exam, "services", check_service);
+		check_each(exam, "services", findings_check_definition);
+		check_each(exam, "nodes", findings_check_drain);
 	}
 	check_each(exam, "services", check_units);
 	if (runs_them) {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
 cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exam.c', 'exit.c',
-  'findings.c', 'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
+  'findings.c', 'findings_pending.c', 'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
   'timeline.c',
   'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c', 'words.c') + files('definition_next.c', 'desired.c',
   'import_file.c', 'json_text.c', 'plan.c')
@@ -34,6 +34,7 @@ blixard_exe = executable('blixard',
     'tokens.c', 'top.c', 'trace.c', 'triggers.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
   files('console.c', 'logs.c', 'region_diff.c', 'region_pairs.c', 'regions.c'),
+  files('diff.c', 'service_rm.c', 'service_set.c', 'stale.c'),
   files('shard_status.c', 'shards.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
   install: true)

@@ -391,9 +391,8 @@ static bool print_table(FILE *to, const struct out_table *table)
 	return true;
 }
 
-bool out_table_write(FILE *to, struct out_table *table)
+void out_table_discard(struct out_table *table)
 {
-	bool is_printed = print_table(to, table);
 	size_t i;
 
 	for (i = 0; i < table->count; i++) {
@@ -401,6 +400,13 @@ bool out_table_write(FILE *to, struct out_table *table)
 	}
 	free(table->cells);
 	*table = (struct out_table){0};
+}
+
+bool out_table_write(FILE *to, struct out_table *table)
+{
+	bool is_printed = print_table(to, table);
+
+	out_table_discard(table);
 	return is_printed;
 }
 

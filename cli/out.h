@@ -62,6 +62,8 @@ void out_table_begin(struct out_table *table, const char *const *heads, size_t c
 void out_table_add(struct out_table *table, const char *text);
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len);
 void out_table_add_number(struct out_table *table, uint64_t number);
+/* Frees the table without printing it. */
+void out_table_discard(struct out_table *table);
 /* Prints and frees the table. Returns the exit code. */
 int out_table_finish(const struct ctx *ctx, struct out_table *table);
 /* The same to any stream. False: out of memory. */

@@ -63,6 +63,23 @@ static int read_model(struct ctx *ctx, blx_place_model **ret_model, blx_error *e
 	return blx_place_model_read(ctx->client, &opts, ret_model, error);
 }
 
+/* The plan follows the options. If the stored definition of --name cannot be placed at all, that
+ * plan must not look like an answer for it. */
+static void hint_definition(struct ctx *ctx, const char *name)
+{
+	blx_read_opts opts = ctx_read_opts(ctx);
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *service = NULL;
+
+	if (name != NULL &&
+		blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, &service, NULL) == 0 &&
+		blx_definition_check(service, name, &error) == BLX_EINVAL) {
+		hint(ctx, "blixard: this plan is for the options only; no node fits the stored %s",
+			error.message);
+	}
+	blx_record_free(service);
+}
+
 /* Reads the model, removes the nodes of --without, and plans. Returns 0 even if no node fits. */
 static int plan_of(struct ctx *ctx, const blx_place_request *request, blx_place_model **ret_model,
 	blx_place_plan **ret_plan, blx_error *error)
@@ -80,6 +97,7 @@ static int plan_of(struct ctx *ctx, const blx_place_request *request, blx_place_
 	if (rv != 0) {
 		return fail(ctx, error);
 	}
+	hint_definition(ctx, request->name);
 	rv = blx_place(*ret_model, request, ret_plan, error);
 	return rv == 0 || rv == BLX_ENOPLACE ? 0 : fail(ctx, error);
 }

@@ -7,6 +7,8 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <time.h>
@@ -31,6 +33,9 @@ static struct {
 	uint64_t total;
 	const char *unit;
 } bar;
+
+/* The last line of progress_line(). Only the thread of the verb uses it. */
+static char last_line[640];
 
 static void fill(char marks[WIDTH + 1], int64_t ms)
 {
@@ -119,8 +124,23 @@ static bool start_thread(void)
 	return rv == 0;
 }
 
+void progress_line(const struct ctx *ctx, const char *format, ...)
+{
+	char line[sizeof last_line];
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(line, sizeof line, format, args);
+	va_end(args);
+	if (strcmp(line, last_line) != 0) {
+		memcpy(last_line, line, strlen(line) + 1);
+		hint(ctx, "%s", line);
+	}
+}
+
 void progress_begin(const struct ctx *ctx)
 {
+	last_line[0] = '\0';
 	(void)pthread_mutex_lock(&bar_lock);
 	if (!bar.runs && !ctx->json && colour_is_terminal(stderr)) {
 		bar.verb = ctx->verb;

@@ -13,6 +13,9 @@ struct ctx;
 void progress_begin(const struct ctx *ctx);
 /* total 0: unknown. unit is a constant, such as "MiB". Safe from any thread. */
 void progress_set(uint64_t done, uint64_t total, const char *unit);
+/* Prints a line as hint() does, unless it equals the previous one since progress_begin(). */
+__attribute__((format(printf, 2, 3))) void progress_line(
+	const struct ctx *ctx, const char *format, ...);
 /* Erases the bar for good. Call it before other output. Errors and out_done() do. */
 void progress_end(void);
 

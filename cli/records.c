@@ -4,6 +4,7 @@
 
 #include "ctx.h"
 #include "out.h"
+#include "stale.h"
 #include "status.h"
 
 #include <stdio.h>
@@ -54,18 +55,36 @@ json_t *record_whole(const blx_record *record)
 	return root;
 }
 
+json_t *record_service_json(const blx_record *service)
+{
+	json_t *root = record_whole(service);
+	int is_pending = 0;
+
+	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
+	(void)json_object_set_new(root, "restart_pending", json_boolean(is_pending));
+	return root;
+}
+
 /* Returns the record to print: with -o json all fields, in a table only those that were written.
  * Values that are not valid records are returned unchanged. */
 static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, size_t len)
 {
+	bool is_service = kind == BLX_RECORD_SERVICE;
 	blx_record *record = NULL;
 	json_t *root = NULL;
+	int is_pending = 0;
 
 	if (ctx->json && blx_record_create(kind, value, len, &record, NULL) == 0) {
-		root = record_whole(record);
-		blx_record_free(record);
+		root = is_service ? record_service_json(record) : record_whole(record);
 	}
-	return root != NULL ? root : record_json(kind, value, len);
+	root = root != NULL ? root : record_json(kind, value, len);
+	if (!ctx->json && is_service && json_object_get(root, "owner") != NULL &&
+		blx_record_create(kind, value, len, &record, NULL) == 0 &&
+		blx_service_is_restart_pending(record, &is_pending, NULL) == 0 && is_pending) {
+		(void)json_object_set_new(root, "restart_pending", json_true());
+	}
+	blx_record_free(record);
+	return root;
 }
 
 static void add_cell(struct out_table *table, const json_t *json)
@@ -94,52 +113,82 @@ static json_t *entry_json(const struct ctx *ctx, int kind, const struct record_m
 	return root;
 }
 
-static void row(const struct ctx *ctx, struct out_table *table, int kind,
-	const struct record_more *more, const blx_list_entry *entry)
+/* Returns what the column NOTE says of a record. */
+static const char *note_of(const json_t *root)
 {
-	json_t *root = entry_json(ctx, kind, more, entry);
-	size_t i;
-
-	out_table_add(table, entry->name);
-	for (i = 0; kinds[kind].columns[i] != NULL; i++) {
-		add_cell(table, json_object_get(root, kinds[kind].columns[i]));
-	}
-	json_decref(root);
+	return json_is_true(json_object_get(root, "restart_pending")) ? "restart pending"
+	       : json_is_true(json_object_get(root, "shutting_down")) ? "shutting down"
+								      : "";
 }
 
-static int print_table(
-	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
+static void add_heads(struct out_table *table, const char *const *column, bool has_notes)
+{
+	out_table_add(table, "NAME");
+	for (; *column != NULL; column++) {
+		char head[32];
+		char *at;
+
+		(void)snprintf(head, sizeof head, "%s", *column);
+		for (at = head; *at != '\0'; at++) {
+			*at = *at == '_' ? '-' : (char)(*at >= 'a' && *at <= 'z' ? *at - 32 : *at);
+		}
+		out_table_add(table, head);
+	}
+	if (has_notes) {
+		out_table_add(table, "NOTE");
+	}
+}
+
+/* Fills the table. Returns false if a record has a note, and the table has no column for it. */
+static bool fill_table(const struct ctx *ctx, struct out_table *table, int kind,
+	const struct record_more *more, const blx_list *list, bool has_notes)
 {
 	blx_list_entry entry = {.size = sizeof entry};
-	struct out_table table;
+	bool fits = true;
 	size_t count = 0;
 	size_t i;
 
 	while (kinds[kind].columns[count] != NULL) {
 		count++;
 	}
-	out_table_init(&table, 1 + count);
-	out_table_add(&table, "NAME");
-	for (i = 0; i < count; i++) {
-		char head[32];
-		char *at;
+	out_table_init(table, 1 + count + has_notes);
+	add_heads(table, kinds[kind].columns, has_notes);
+	for (i = 0; fits && blx_list_at(list, i, &entry) == 0; i++) {
+		json_t *root;
+		size_t k;
 
-		(void)snprintf(head, sizeof head, "%s", kinds[kind].columns[i]);
-		for (at = head; *at != '\0'; at++) {
-			*at = *at == '_' ? '-' : (char)(*at >= 'a' && *at <= 'z' ? *at - 32 : *at);
+		if (!entry.has_value) {
+			continue;
 		}
-		out_table_add(&table, head);
+		root = entry_json(ctx, kind, more, &entry);
+		out_table_add(table, entry.name);
+		for (k = 0; k < count; k++) {
+			add_cell(table, json_object_get(root, kinds[kind].columns[k]));
+		}
+		if (has_notes) {
+			out_table_add(table, note_of(root));
+		}
+		fits = has_notes || note_of(root)[0] == '\0';
+		json_decref(root);
 	}
-	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		if (entry.has_value) {
-			row(ctx, &table, kind, more, &entry);
-		}
+	return fits;
+}
+
+/* The column NOTE is there only if a record needs it. */
+static int print_table(
+	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
+{
+	struct out_table table;
+
+	if (!fill_table(ctx, &table, kind, more, list, false)) {
+		out_table_discard(&table);
+		(void)fill_table(ctx, &table, kind, more, list, true);
 	}
 	return out_table_finish(ctx, &table);
 }
 
-static int print_json(
-	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
+static int print_json(const struct ctx *ctx, int kind, const struct record_more *more,
+	const blx_list *list, const struct stale *stale)
 {
 	blx_list_entry entry = {.size = sizeof entry};
 	json_t *root = json_object();
@@ -147,7 +196,8 @@ static int print_json(
 
 	for (i = 0; root != NULL && blx_list_at(list, i, &entry) == 0; i++) {
 		if (entry.has_value &&
-			out_json_set(root, entry.name, entry_json(ctx, kind, more, &entry)) != 0) {
+			out_json_set(root, entry.name,
+				stale_add(ctx, stale, entry_json(ctx, kind, more, &entry))) != 0) {
 			json_decref(root);
 			root = NULL;
 		}
@@ -177,26 +227,46 @@ bool record_warn_elsewhere(struct ctx *ctx)
 	return is_elsewhere;
 }
 
+static bool says_what_runs(int kind)
+{
+	return kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM ||
+	       kind == BLX_RECORD_PLACEMENT || kind == BLX_RECORD_MIGRATION;
+}
+
 static void warn_of_kind(struct ctx *ctx, int kind)
 {
-	if (!ctx->json && (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM ||
-				  kind == BLX_RECORD_PLACEMENT || kind == BLX_RECORD_MIGRATION)) {
+	if (!ctx->json && says_what_runs(kind)) {
 		(void)record_warn_elsewhere(ctx);
 	}
+}
+
+/* Connects, and warns if records that say what runs are stale. path: as for stale_check(). */
+static int begin_read(struct ctx *ctx, int kind, const char *path, struct stale *ret_stale)
+{
+	int rv = ctx_connect(ctx);
+
+	*ret_stale = (struct stale){.state = BLX_STALENESS_INIT};
+	if (rv == EXIT_OK && (says_what_runs(kind) || kind == BLX_RECORD_HOST)) {
+		stale_check(ctx, path, ret_stale);
+		stale_warn(ctx, ret_stale);
+	}
+	return rv;
 }
 
 int record_ls(struct ctx *ctx, int kind, const struct record_more *more)
 {
 	blx_list *list = NULL;
-	int rv = ctx_list(ctx, kinds[kind].dir, &list);
+	struct stale stale;
+	int rv = begin_read(ctx, kind, NULL, &stale);
 
+	rv = rv != 0 ? rv : ctx_list(ctx, kinds[kind].dir, &list);
 	if (rv != 0) {
 		return rv;
 	}
 	warn_of_kind(ctx, kind);
 	rv = more != NULL ? more->begin(ctx, more->data) : 0;
 	if (rv == 0) {
-		rv = ctx->json ? print_json(ctx, kind, more, list)
+		rv = ctx->json ? print_json(ctx, kind, more, list, &stale)
 			       : print_table(ctx, kind, more, list);
 	}
 	blx_list_free(list);
@@ -237,13 +307,14 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 	char path[BLX_PATH_LEN_MAX + 1];
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts;
+	struct stale stale;
 	blx_value *value;
 	json_t *root;
 	int rv;
 
 	rv = record_path(ctx, kind, path);
 	if (rv == 0) {
-		rv = ctx_connect(ctx);
+		rv = begin_read(ctx, kind, path, &stale);
 	}
 	if (rv != 0) {
 		return rv;
@@ -264,7 +335,7 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 		more->fill(name, root, more->data);
 	}
 	if (ctx->json) {
-		return out_json(ctx, root);
+		return out_json(ctx, stale_add(ctx, &stale, root));
 	}
 	rv = print_fields(ctx, root);
 	json_decref(root);

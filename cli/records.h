@@ -15,6 +15,8 @@ struct ctx;
 json_t *record_json(int kind, const void *value, size_t len);
 /* Returns a record with all its fields as JSON. NULL: out of memory. */
 json_t *record_whole(const blx_record *record);
+/* The same for a service, with the computed field "restart_pending". */
+json_t *record_service_json(const blx_record *service);
 
 /* Returns the options of a service call: the rest of the timeout, --wait, and a progress
  * callback. */

@@ -94,10 +94,17 @@ static int check_home(const struct ctx *ctx, const char *dir, const char *path, 
 	return 0;
 }
 
+const char *runner_dir(const struct ctx *ctx)
+{
+	const char *dir = opt_text(&ctx->args, "dir");
+
+	return dir != NULL ? dir : VMS_DIR;
+}
+
 int runner_home_make(
 	const struct ctx *ctx, const char *name, bool is_link_only, struct runner_home *ret_home)
 {
-	const char *dir = opt_text(&ctx->args, "dir");
+	const char *dir = runner_dir(ctx);
 	const struct group *kvm = geteuid() == 0 ? getgrnam("kvm") : NULL;
 	size_t len = strspn(name, NAME_BYTES);
 	bool is_there;
@@ -108,7 +115,6 @@ int runner_home_make(
 			"a machine's name has 1 to 63 of A-Z a-z 0-9 _ . - and begins with "
 			"neither \".\" nor \"-\"");
 	}
-	dir = dir != NULL ? dir : VMS_DIR;
 	mask = umask(022); /* one call, so that no interruption leaves another mode */
 	is_there = mkdir(dir, 0755) == 0 || errno == EEXIST;
 	(void)umask(mask);

@@ -26,6 +26,9 @@ static inline const char *base_name(const char *path)
 	return slash != NULL ? slash + 1 : path;
 }
 
+/* Returns the directory of all machines: --dir, or its default. */
+const char *runner_dir(const struct ctx *ctx);
+
 /* These return 0, or the exit code after printing the error. */
 
 /* Makes the directory of a VM below --dir, unless it exists. Refuses one that another user

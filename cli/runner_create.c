@@ -61,13 +61,52 @@ static bool is_word(const char *text, const char *bytes, size_t max)
 	return len > 0 && len <= max && text[len] == 0 && text[0] != '-';
 }
 
+/* Returns the format of an image that is not raw, or NULL. An image that is not there yet is judged
+ * by its name. */
+static const char *format_of(const struct ctx *ctx, const char *path)
+{
+	static const struct {
+		const char *suffix;
+		const char *magic;
+		size_t at;
+	} formats[] = {{".qcow2", "QFI\xfb", 0}, {".qcow", "QFI\xfb", 0}, {".vmdk", "KDMV", 0},
+		{".vhdx", "vhdxfile", 0}, {".vhd", "conectix", 0},
+		{".vdi", "\x7f\x10\xda\xbe", 64}};
+	const char *suffix = strrchr(base_name(path), '.');
+	char whole[PATH_MAX];
+	char head[72] = "";
+	int fd;
+
+	(void)snprintf(whole, sizeof whole, "%s/%s/%s", runner_dir(ctx), ctx->args.words[0], path);
+	fd = open(path[0] == '/' ? path : whole, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	if (fd >= 0) {
+		(void)!pread(fd, head, sizeof head, 0);
+		(void)close(fd);
+	}
+	for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+		if (memcmp(head + formats[i].at, formats[i].magic, strlen(formats[i].magic)) == 0 ||
+			(fd < 0 && suffix != NULL && strcmp(suffix, formats[i].suffix) == 0)) {
+			return formats[i].suffix + 1;
+		}
+	}
+	return NULL;
+}
+
 static int add_image(const struct ctx *ctx, struct machine *machine, const char *path)
 {
 	unsigned i = machine->images_count++;
+	const char *format;
 
 	if (i == DEVICES_MAX || !is_word(path, WORD_BYTES "/+@", IMAGE_MAX)) {
 		return fail_usage(
 			ctx, "--image: at most %d paths, of A-Z a-z 0-9 _ . - / + @", DEVICES_MAX);
+	}
+	format = format_of(ctx, path);
+	if (format != NULL) {
+		return fail_usage(ctx,
+			"--image %.80s: a %s image, but disks must be raw; convert it with "
+			"\"qemu-img convert -O raw\"",
+			path, format);
 	}
 	add(machine->run,
 		" \\\n\t-drive id=disk%u,file=%s,format=raw,if=none,discard=unmap"

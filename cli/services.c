@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* svc define, adopt, rm, start, stop, restart, status, owner, can-run. */
+/* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "ctx.h"
 #include "definition.h"
+#include "diff.h"
 #include "out.h"
 #include "progress.h"
 #include "records.h"
+#include "stale.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,68 +15,42 @@
 
 /* ---- define, adopt -------------------------------------------------------------- */
 
-static int set_fields(const struct ctx *ctx, blx_record *service)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = definition_text(ctx, service, "unit", "unit");
-
-	rv = rv != EXIT_OK ? rv : definition_text(ctx, service, "manager", "manager");
-	rv = rv != EXIT_OK ? rv : definition_common(ctx, service);
-	if (rv == EXIT_OK && (blx_record_set_integer(service, "shared",
-				      opt_flag(&ctx->args, "shared"), &error) != 0 ||
-				     blx_record_set_items(service, "command", ctx->args.words + 1,
-					     ctx->args.words_count - 1, &error) != 0)) {
-		rv = fail(ctx, &error);
-	}
-	return rv;
-}
-
-/* Adopts the unit on the node, or with NULL defines the service. */
-static int define(struct ctx *ctx, const char *node)
-{
-	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *service = NULL;
-	int rv;
-
-	if (blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &service, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = set_fields(ctx, service);
-	if (rv == EXIT_OK) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv == EXIT_OK && (node != NULL ? blx_service_adopt(ctx->client, name, service, node,
-						     ctx_left_ms(ctx), &error)
-					   : blx_service_define(ctx->client, name, service,
-						     ctx_left_ms(ctx), &error)) != 0) {
-		rv = fail(ctx, &error);
-	}
-	blx_record_free(service);
-	return rv == EXIT_OK ? out_done(ctx) : rv;
-}
-
 int svc_define(struct ctx *ctx)
 {
-	return define(ctx, NULL);
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *service = NULL;
+	char *diff = NULL;
+	int rv = definition_of_service(ctx, &service);
+
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv == EXIT_OK) {
+		rv = blx_service_replace(ctx->client, ctx->args.words[0], service, ctx_left_ms(ctx),
+			     &diff, &error) == 0
+			     ? diff_done(ctx,
+				       "replaced the whole definition (\"svc set\" changes single "
+				       "fields)",
+				       diff)
+			     : fail(ctx, &error);
+	}
+	blx_free(diff);
+	blx_record_free(service);
+	return rv;
 }
 
 int svc_adopt(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
-
-	return node != NULL ? define(ctx, node) : fail_usage(ctx, "needs --node NODE");
-}
-
-int svc_rm(struct ctx *ctx)
-{
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	blx_record *service = NULL;
+	int rv = node != NULL ? definition_of_service(ctx, &service)
+			      : fail_usage(ctx, "needs --node NODE");
 
-	if (rv == EXIT_OK && blx_service_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx),
-				     &error) != 0) {
-		return fail(ctx, &error);
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv == EXIT_OK && blx_service_adopt(ctx->client, ctx->args.words[0], service, node,
+				     ctx_left_ms(ctx), &error) != 0) {
+		rv = fail(ctx, &error);
 	}
+	blx_record_free(service);
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
@@ -95,7 +71,7 @@ static void hint_migration(const struct ctx *ctx, const char *name, const blx_re
 	} else if (state != BLX_MIGRATION_PREPARING && cold[0] != '\0') {
 		(void)snprintf(more, sizeof more, ", cold (%s)", cold);
 	}
-	hint(ctx, "%s: %s, from %s to %s%s", name, blx_record_text(migration, "state"),
+	progress_line(ctx, "%s: %s, from %s to %s%s", name, blx_record_text(migration, "state"),
 		blx_record_text(migration, "from"), blx_record_text(migration, "to"), more);
 }
 
@@ -109,7 +85,7 @@ static void on_progress(
 	if (migration != NULL) {
 		hint_migration(ctx, name, migration);
 	} else {
-		hint(ctx, "%s: %s%s%s%s%s", name, blx_record_text(service, "state"),
+		progress_line(ctx, "%s: %s%s%s%s%s", name, blx_record_text(service, "state"),
 			node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail);
 	}
 }
@@ -179,22 +155,28 @@ static int fail_absent(struct ctx *ctx, const char *name, const blx_read_opts *o
 }
 
 /* Reads the record of the service. Returns 0, or the exit code after printing the error. */
-static int read_service(struct ctx *ctx, blx_record **ret_service)
+static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale *ret_stale)
 {
 	const char *name = ctx->args.words[0];
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
+	char path[BLX_PATH_LEN_MAX + 1];
 	int rv = ctx_connect(ctx);
 
 	if (rv != EXIT_OK) {
 		return rv;
 	}
+	(void)snprintf(path, sizeof path, "/:services/%s", name);
+	stale_check(ctx, path, ret_stale);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.consistency =
 		opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
 	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, ret_service, &error) ==
 		0) {
 		return EXIT_OK;
+	}
+	if (ret_stale->state.age_ms != UINT64_MAX) { /* fail_absent() says that */
+		stale_warn(ctx, ret_stale);
 	}
 	return error.code == BLX_ENOENT ? fail_absent(ctx, name, &opts) : fail(ctx, &error);
 }
@@ -207,13 +189,17 @@ static void status_line(struct out_table *table, const char *what, const char *t
 	}
 }
 
-static int print_status(const struct ctx *ctx, const blx_record *service)
+static int print_status(const struct ctx *ctx, const blx_record *service, const struct stale *stale)
 {
 	const char *owner = blx_record_text(service, "owner");
 	int64_t failures = blx_record_integer(service, "failures");
+	blx_error error = BLX_ERROR_INIT;
 	struct out_table table;
+	int is_pending = 0;
 	char text[64];
 
+	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
+	(void)blx_definition_check(service, ctx->args.words[0], &error);
 	out_table_init(&table, 2);
 	status_line(&table, "state", blx_record_text(service, "state"));
 	status_line(&table, "wanted", blx_record_text(service, "wanted"));
@@ -229,23 +215,35 @@ static int print_status(const struct ctx *ctx, const blx_record *service)
 	(void)snprintf(text, sizeof text, "%" PRId64, failures);
 	status_line(&table, "failures", failures > 0 ? text : "");
 	status_line(&table, "detail", blx_record_text(service, "detail"));
+	status_line(&table, "definition",
+		is_pending
+			? "restart pending: it runs with an older one; \"svc restart\" applies it"
+			: "");
+	status_line(&table, "cannot be placed", error.message);
+	status_line(&table, "stale", stale->text);
 	return out_table_finish(ctx, &table);
 }
 
-/* Returns exit code 1 if the service is not in the wanted state in this cluster. */
+/* Returns exit code 1 if the service is not in the wanted state in this cluster, and 3 if the
+ * member cannot know its state. */
 int svc_status(struct ctx *ctx)
 {
 	blx_record *service = NULL;
+	struct stale stale;
 	bool well;
-	int rv = read_service(ctx, &service);
+	int rv = read_service(ctx, &service, &stale);
 
 	if (rv != EXIT_OK) {
 		return rv;
 	}
 	well = !record_warn_elsewhere(ctx) &&
 	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state");
-	rv = ctx->json ? out_json(ctx, record_whole(service)) : print_status(ctx, service);
+	rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
+		       : print_status(ctx, service, &stale);
 	blx_record_free(service);
+	if (rv == EXIT_OK && stale.state.is_stale) {
+		return EXIT_NOQUORUM;
+	}
 	return rv == EXIT_OK && !well ? EXIT_FAILED : rv;
 }
 
@@ -279,21 +277,25 @@ int svc_owner(struct ctx *ctx)
 {
 	const char *is = opt_text(&ctx->args, "is");
 	blx_record *service = NULL;
+	struct stale stale;
 	const char *node;
 	int rv;
 
 	if (is != NULL) {
 		return owner_is(ctx, is);
 	}
-	rv = read_service(ctx, &service);
+	rv = read_service(ctx, &service, &stale);
 	if (rv != EXIT_OK) {
 		return rv;
 	}
 	(void)record_warn_elsewhere(ctx);
+	stale_warn(ctx, &stale);
 	node = blx_record_text(service, "node");
 	if (ctx->json) {
-		rv = out_json(ctx, json_pack("{s:s, s:I}", "node", node, "epoch",
-					   (json_int_t)blx_record_integer(service, "epoch")));
+		rv = out_json(
+			ctx, stale_add(ctx, &stale,
+				     json_pack("{s:s, s:I}", "node", node, "epoch",
+					     (json_int_t)blx_record_integer(service, "epoch"))));
 	} else {
 		out_text(stdout, node);
 		printf("\n");

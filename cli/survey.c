@@ -77,6 +77,20 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 	}
 }
 
+static void add_definition(const char *name, const blx_record *service, json_t *root)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int is_pending = 0;
+
+	if (blx_service_is_restart_pending(service, &is_pending, NULL) == 0 && is_pending) {
+		(void)json_object_set_new(root, "restart_pending", json_true());
+	}
+	if (blx_record_count(service, "constraints") > 0 &&
+		blx_definition_check(service, name, &error) == BLX_EINVAL) {
+		(void)json_object_set_new(root, "definition_error", out_json_text(error.message));
+	}
+}
+
 /* Returns the record with all its fields; NULL if it is none. */
 static json_t *record_json(int kind, const blx_list_entry *entry)
 {
@@ -93,8 +107,12 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 		root = json_loads(text, 0, NULL);
 		blx_free(text);
 	}
-	since_ns =
-		blx_record_integer(record, kind == BLX_RECORD_MIGRATION ? "state_at" : "timestamp");
+	if (kind == BLX_RECORD_SERVICE) {
+		add_definition(entry->name, record, root);
+	}
+	since_ns = blx_record_integer(record, kind == BLX_RECORD_MIGRATION  ? "state_at"
+					      : kind == BLX_RECORD_MIGRATED ? "ended_at"
+									    : "timestamp");
 	if (since_ns != 0) {
 		(void)json_object_set_new(
 			root, "state_ms", json_integer(utc_now_ms() - since_ns / 1000000));
@@ -212,6 +230,22 @@ void survey_add_units(blx_client *client, json_t *survey)
 	}
 }
 
+/* Only the check of a drain needs them. */
+static void add_migrated(blx_client *client, json_t *survey)
+{
+	const char *name;
+	json_t *node;
+
+	json_object_foreach(json_object_get(survey, "nodes"), name, node)
+	{
+		if (json_is_true(json_object_get(node, "draining"))) {
+			(void)json_object_set_new(survey, "migrated", json_object());
+			add_records(client, BLX_RECORD_MIGRATED, "/:migrated", survey);
+			return;
+		}
+	}
+}
+
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	json_t *survey;
@@ -233,6 +267,7 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
 	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
+	add_migrated(client, survey);
 	add_settings(client, survey);
 	add_shards(client, survey);
 	add_region(client, survey);

@@ -10,6 +10,8 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
+ *	               A service may also have restart_pending and definition_error
+ *	migrated       likewise, while a node drains: the migrations that have ended
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting

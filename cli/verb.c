@@ -194,7 +194,7 @@ const struct verb verbs[] = {
 		"\"settings\":\n"
 		"{NAME: VALUE}}. Prints the difference, and writes it in one transaction. Exit 5:\n"
 		"the difference is no longer that of the plan, or something must be stopped "
-		"first.\n",
+		"first. A field that the file lacks returns to its default.\n",
 		opts_apply, apply_run},
 	{"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...]", 4, 4, VERB_MEMBER,
 		"create or replace an access rule",
@@ -250,20 +250,42 @@ const struct verb verbs[] = {
 		"the node is not the expected one.\n",
 		opts_svc_cas, svc_cas},
 	{"svc", "define", "NAME [-- PROGRAM [ARGUMENT ...]]", 1, VERB_WORDS_ANY, VERB_MEMBER,
-		"define a service, or change its definition",
+		"define a service, or replace its whole definition",
 		"A new service is stopped. It runs a unit that is installed on the nodes, or a\n"
-		"PROGRAM with an absolute path. A change applies from the next start.\n",
+		"PROGRAM with an absolute path. Every option that is not given returns to its\n"
+		"default; what changes is printed. \"svc set\" changes single fields. A command "
+		"or\n"
+		"stop timeout applies from the next start or \"svc restart\".\n",
 		opts_define, svc_define},
+	{"svc", "set", "NAME [-- PROGRAM [ARGUMENT ...]]", 1, VERB_WORDS_ANY, VERB_MEMBER,
+		"change single fields of a definition, and keep the others",
+		"A constraint replaces those of its option and key, unless --add or --remove is\n"
+		"given: \"svc set web --add --not-on n2\". A command or stop timeout applies from\n"
+		"the next start or \"svc restart\"; until then \"svc status\" says \"restart\n"
+		"pending\". Resources and constraints count from the next placement.\n",
+		opts_set, svc_set},
 	{"svc", "adopt", "NAME", 1, 1, VERB_MEMBER,
 		"control a unit that already runs, without restarting it", NULL, opts_adopt,
 		svc_adopt},
-	{"svc", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a stopped service", NULL, NULL, svc_rm},
+	{"svc", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a stopped service",
+		"Its unit stays gated, and starts on no host until it is released.\n", opts_svc_rm,
+		svc_rm},
+	{"svc", "release", "NAME|UNIT", 1, 1, VERB_MEMBER,
+		"give the unit of a removed service back to the hosts",
+		"The opposite of \"svc adopt\": each node removes the unit's gate. NAME stands "
+		"for\n"
+		"NAME.service. Exit 5: a service has the unit. Exit 6: the named nodes have not\n"
+		"answered; repeat the command when they are back.\n",
+		opts_release, svc_release},
 	{"svc", "start", "NAME", 1, 1, VERB_MEMBER, "start a service", NULL, opts_start, svc_start},
 	{"svc", "stop", "NAME", 1, 1, VERB_MEMBER, "stop a service", NULL, opts_wait, svc_stop},
-	{"svc", "restart", "NAME", 1, 1, VERB_MEMBER, "restart a service on the same node", NULL,
-		opts_wait, svc_restart},
+	{"svc", "restart", "NAME", 1, 1, VERB_MEMBER, "restart a service on the same node",
+		"It starts with its current definition.\n", opts_wait, svc_restart},
 	{"svc", "status", "NAME", 1, 1, VERB_MEMBER, "show the state of a service and its reason",
-		"Exit 1: the service is not in the wanted state.\n", opts_record, svc_status},
+		"Exit 1: the service is not in the wanted state. Exit 3: the member has no "
+		"leader,\n"
+		"so the state is stale.\n",
+		opts_record, svc_status},
 	{"svc", "owner", "NAME", 1, 1, VERB_MEMBER, "print the node of a service", NULL, opts_owner,
 		svc_owner},
 	{"svc", "can-run", "NAME", 1, 1, VERB_MEMBER, "check whether a node could run a service",
@@ -303,14 +325,16 @@ const struct verb verbs[] = {
 		opts_record, vm_show},
 	{"vm", "define", "NAME", 1, 1, VERB_MEMBER, "define a VM, or replace its definition",
 		"A new VM is stopped. Each node that may run it needs its runner. The keys of an\n"
-		"interface are address, mac, vlan, tap, address-pool, mac-pool and vlan-pool.\n",
+		"interface are address, mac, vlan, tap, address-pool, mac-pool and vlan-pool.\n"
+		"Every option that is not given returns to its default; what changes is printed.\n",
 		opts_vm_define, vm_define},
 	{"vm", "import", "NAME", 1, 1, VERB_MEMBER, "define a VM by the runner that a node has",
 		"Takes the hash of the runner, and what it says of processors, memory and disks.\n"
 		"Options come before that. The rest of an existing definition stays.\n",
 		opts_vm_import, vm_import},
 	{"vm", "rm", "NAME", 1, 1, VERB_MEMBER, "remove a stopped VM, and free its addresses",
-		"Its runner and its disks stay on the nodes.\n", NULL, vm_rm},
+		"Its runner and its disks stay on the nodes, and its unit stays gated.\n",
+		opts_svc_rm, vm_rm},
 	{"vm", "start", "NAME", 1, 1, VERB_MEMBER, "start a VM",
 		"Exit 5: it is started already, or no node has room.\n", opts_vm_start, vm_start},
 	{"vm", "stop", "NAME", 1, 1, VERB_MEMBER,
@@ -318,7 +342,9 @@ const struct verb verbs[] = {
 	{"vm", "restart", "NAME", 1, 1, VERB_MEMBER, "shut a VM down, and boot its current runner",
 		NULL, opts_wait, vm_restart},
 	{"vm", "status", "NAME", 1, 1, VERB_MEMBER, "show the state of a VM and its reason",
-		"Exit 1: the VM is not in the wanted state.\n", opts_record, vm_status},
+		"Exit 1: the VM is not in the wanted state. Exit 3: the member has no leader, so\n"
+		"the state is stale.\n",
+		opts_record, vm_status},
 	{"vm", "can-run", "NAME", 1, 1, VERB_MEMBER, "check whether a node could run a VM",
 		"Exit 1: no; each reason is on its own line.\n", opts_can_run, svc_can_run},
 	{"vm", "migrate", "NAME", 1, 1, VERB_MEMBER, "move a VM to another node",
@@ -479,8 +505,9 @@ const struct verb verbs[] = {
 		NULL, snapshot_inspect},
 	{"recover", NULL, "[NAME=HOST:PORT#PIN ...]", 0, VERB_WORDS_ANY, 0,
 		"found a new cluster after the loss of a majority",
-		"Works offline. Data that only the lost members had is lost. The new cluster "
-		"has\n"
+		"All other members of the old cluster must be off, and stay off. If a majority of\n"
+		"them runs, both clusters accept writes and run each service.\n"
+		"Works offline. Data that only the lost members had is lost. The new cluster has\n"
 		"a new id and refuses members of the old one. Give --from for each member that\n"
 		"is left: with shards, no member needs to have all groups.\n",
 		opts_recover, recover},

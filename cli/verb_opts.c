@@ -253,6 +253,26 @@ const struct opt opts_define[] = {
 	{0},
 };
 
+const struct opt opts_set[] = {
+	OPTS_DEFINE,
+	{"add", 0, NULL, "add the values of the constraints to those that it has"},
+	{"remove", 0, NULL, "remove the values of the constraints from those that it has"},
+	{"reset", 0, "FIELD[,FIELD ...]",
+		"command, constraints, or an option: back to its default"},
+	{0},
+};
+
+const struct opt opts_svc_rm[] = {
+	{"release", 0, NULL, "also give its unit back to the hosts, as \"svc release\" does"},
+	{0},
+};
+
+const struct opt opts_release[] = {
+	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"},
+	{"node", 0, "NODE", "release it on this node only"},
+	{0},
+};
+
 const struct opt opts_adopt[] = {
 	{"node", 0, "NODE", "the node on which the unit runs"},
 	OPTS_DEFINE,

@@ -8,6 +8,9 @@
 extern const struct opt opts_acl[];
 extern const struct opt opts_acl_set[];
 extern const struct opt opts_adopt[];
+extern const struct opt opts_set[];
+extern const struct opt opts_svc_rm[];
+extern const struct opt opts_release[];
 extern const struct opt opts_can_run[];
 extern const struct opt opts_cas[];
 extern const struct opt opts_declare[];

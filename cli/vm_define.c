@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* vm define, import and rm. */
+/* vm define and import. */
 #include "definition.h"
+#include "diff.h"
 #include "out.h"
 #include "vms.h"
 
@@ -171,6 +172,7 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 		"interface", "networks", network_of, "KEY=VALUE[,KEY=VALUE ...]"};
 	static const struct list_option disks = {"disk", "disks", disk_of, "PATH[,shared|local]"};
 	blx_error error = BLX_ERROR_INIT;
+	char *diff = NULL;
 	int rv = definition_common(ctx, vm);
 
 	/* An imported CID may belong to another VM. */
@@ -183,11 +185,16 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
 	rv = rv != EXIT_OK ? rv : set_home(ctx, vm, node);
-	if (rv == EXIT_OK &&
-		blx_vm_define(ctx->client, ctx->args.words[0], vm, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
+	if (rv != EXIT_OK) {
+		return rv;
 	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	rv = blx_vm_replace(ctx->client, ctx->args.words[0], vm, ctx_left_ms(ctx), &diff, &error) ==
+			     0
+		     ? diff_done(ctx, node != NULL ? "changed" : "replaced the whole definition",
+			       diff)
+		     : fail(ctx, &error);
+	blx_free(diff);
+	return rv;
 }
 
 static int create(const struct ctx *ctx, blx_record **ret_vm)
@@ -281,16 +288,4 @@ int vm_import(struct ctx *ctx)
 	json_decref(runner);
 	blx_record_free(vm);
 	return rv;
-}
-
-int vm_rm(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
-
-	if (rv == EXIT_OK &&
-		blx_vm_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
 }

@@ -4,6 +4,7 @@
 
 #include "out.h"
 #include "progress.h"
+#include "stale.h"
 #include "status.h"
 #include "records.h"
 
@@ -52,7 +53,7 @@ static void on_progress(const char *name, const blx_record *vm, void *data)
 	const char *node = blx_record_text(vm, "host_node");
 
 	if (strcmp(blx_record_text(vm, "phase"), "Idle") != 0) { /* the result follows */
-		hint(data, "%s: %s%s%s", name, blx_record_text(vm, "state"),
+		progress_line(data, "%s: %s%s%s", name, blx_record_text(vm, "state"),
 			node[0] != '\0' ? " on " : "", node);
 	}
 }
@@ -73,6 +74,9 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	progress_begin(ctx);
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
 		return fail(ctx, &error);
+	}
+	if (rv == EXIT_OK && opts.wait && call == blx_vm_stop) {
+		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
@@ -225,7 +229,7 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	}
 }
 
-static int print_status(const struct ctx *ctx, const json_t *vm)
+static int print_status(const struct ctx *ctx, const json_t *vm, const struct stale *stale)
 {
 	const json_t *networks = json_object_get(vm, "networks");
 	struct out_table table;
@@ -243,22 +247,28 @@ static int print_status(const struct ctx *ctx, const json_t *vm)
 		add_line(&table, "mac", status_text(json_array_get(networks, i), "mac"));
 	}
 	add_runner_lines(&table, vm);
+	add_line(&table, "stale", stale->text);
 	return out_table_finish(ctx, &table);
 }
 
-/* Returns exit code 1 if the VM is not in the wanted state. */
+/* Returns exit code 1 if the VM is not in the wanted state, and 3 if the member cannot know. */
 int vm_status(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_record *record = NULL;
 	int rv = ctx_connect(ctx);
-	blx_read_opts opts = ctx_read_opts(ctx);
+	char path[BLX_PATH_LEN_MAX + 1];
+	blx_read_opts opts;
+	struct stale stale;
 	json_t *vm;
 	bool is_well;
 
 	if (rv != EXIT_OK) {
 		return rv;
 	}
+	(void)snprintf(path, sizeof path, "/:vms/%s", ctx->args.words[0]);
+	stale_check(ctx, path, &stale);
+	opts = ctx_read_opts(ctx);
 	if (blx_record_get(
 		    ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &record, &error) != 0) {
 		return fail(ctx, &error);
@@ -271,7 +281,11 @@ int vm_status(struct ctx *ctx)
 	add_runner(ctx->args.words[0], vm, ctx);
 	is_well = !record_warn_elsewhere(ctx) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
-	rv = ctx->json ? out_json(ctx, json_incref(vm)) : print_status(ctx, vm);
+	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
+		       : print_status(ctx, vm, &stale);
 	json_decref(vm);
+	if (rv == EXIT_OK && stale.state.is_stale) {
+		return EXIT_NOQUORUM;
+	}
 	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;
 }

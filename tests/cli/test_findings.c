@@ -121,10 +121,24 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 	}
 }
 
+/* The beginning of a survey in which a has drained for that long, and still has a service. */
+#define DRAINING(ms)                                                                               \
+	"{'nodes': {'a': {'draining': true, 'state_ms': " #ms "}}, 'services': {'s': {'node': "    \
+							      "'a'}}"
+
 Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 {
 	static const char *const cases[][2] = {
 		{"{}", ""},
+		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
+		{"{'services': {'s': {'definition_error': 'x'}}}", "definition"},
+		{DRAINING(60000) "}", ""},
+		{DRAINING(60001) "}", "drain"},
+		{"{'nodes': {'a': {'draining': true, 'state_ms': 60001}}}", ""},
+		{DRAINING(60001) ", 'migrated': {'m': {'from': 'a', 'error_reason': 'None'}}}", ""},
+		{DRAINING(60001) ", 'migrated': {'m': {'from': 'a', 'error_reason': 'Refused'}}}",
+			"drain"},
+		{DRAINING(60001) ", 'migrations': {'m': {'from': 'a', 'copied': 1}}}", ""},
 		{"{'silent': {'b': 'x'}}", "unreachable quorum"},
 		{"{'silent': {'b': 'x'}, 'status': {'leader': null}}", "no-leader! unreachable"},
 		{"{'silent': {'b': 'x'}, 'status': {'state': 'removed'}}", "removed!"},

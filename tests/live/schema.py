@@ -28,7 +28,7 @@ ran = set()
 shown = set()  # verbs of which a document was seen
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
-    "svc-logs", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
+    "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
     "vm-restart", "migrate-show", "migrate-abort"} | {
     "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh
 
@@ -347,6 +347,10 @@ def of_services_that_change():
     json_run("svc", "adopt", "other", "--node", "a", "--unit", "other.service",
         code=None, lines=None)
     json_run("svc", "rm", "old")
+    both("svc", "set", "web", "--group", f"{ESC}2", "--add", "--not-on", "b")
+    both("svc", "set", "web", "--reset", ESC, code=2, lines=0)
+    both("svc", "release", "web", code=5, lines=0)
+    both("svc", "release", f"w{ESC}", code=2, lines=0)
     json_run("svc", "reassign", "there", "--from", "a", code=None, lines=None)
     both("migrate", "abort", "7", code=4, lines=0)
 

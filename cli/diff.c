@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "diff.h"
+
+#include "colour.h"
+#include "desired.h"
+#include "out.h"
+
+#include <stdlib.h>
+
+static void print_value(FILE *to, const json_t *value, enum colour colour)
+{
+	json_t *shown = json_deep_copy(value);
+	char *text;
+
+	desired_drop_empty(shown);
+	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
+	json_decref(shown);
+	colour_set(to, colour);
+	out_text(to, text != NULL ? text : "?");
+	colour_set(to, COLOUR_NONE);
+	free(text);
+}
+
+void diff_print_field(FILE *to, const json_t *field)
+{
+	const json_t *before = json_object_get(field, "from");
+	const json_t *after = json_object_get(field, "to");
+
+	if (!json_is_null(before)) {
+		print_value(to, before, COLOUR_BAD);
+	}
+	fprintf(to, "%s", !json_is_null(before) && !json_is_null(after) ? " -> " : "");
+	if (!json_is_null(after)) {
+		print_value(to, after, COLOUR_GOOD);
+	}
+	fprintf(to, "\n");
+}
+
+void diff_print_fields(FILE *to, json_t *fields)
+{
+	const char *name;
+	json_t *field;
+
+	json_object_foreach(fields, name, field)
+	{
+		fprintf(to, "    %s: ", name);
+		diff_print_field(to, field);
+	}
+}
+
+int diff_done(const struct ctx *ctx, const char *heading, const char *text)
+{
+	json_t *fields = json_loads(text, 0, NULL);
+
+	if (ctx->json) {
+		return out_json(ctx, json_pack("{s:s, s:o, s:o}", "done", ctx->verb->name, "name",
+					     out_json_text(ctx->args.words[0]), "changes", fields));
+	}
+	if (json_object_size(fields) > 0) {
+		hint(ctx, "%s: %s", ctx->args.words[0], heading);
+		diff_print_fields(stderr, fields);
+	}
+	json_decref(fields);
+	return EXIT_OK;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "findings_pending.h"
+
+#include "survey.h"
+
+#include <string.h>
+
+/* The time that one phase of a migration may take. */
+#define DRAIN_IDLE_MAX_MS 60000
+
+static bool is(const json_t *object, const char *key, const char *text)
+{
+	return strcmp(survey_text(object, key), text) == 0;
+}
+
+/* Returns the time since the drain began, or since it last moved a service. A migration that is
+ * rolled back and begins again is no progress, but the copy of a VM is. */
+static double idle_ms_of(const struct exam *exam, const char *name, const json_t *node)
+{
+	double idle_ms = survey_number(node, "state_ms");
+	json_t *migration;
+	const char *id;
+
+	json_object_foreach(json_object_get(exam->survey, "migrated"), id, migration)
+	{
+		if (is(migration, "from", name) && is(migration, "error_reason", "None") &&
+			survey_number(migration, "state_ms") < idle_ms) {
+			idle_ms = survey_number(migration, "state_ms");
+		}
+	}
+	json_object_foreach(json_object_get(exam->survey, "migrations"), id, migration)
+	{
+		if (is(migration, "from", name) && survey_number(migration, "copied") > 0) {
+			idle_ms = 0;
+		}
+	}
+	return idle_ms;
+}
+
+void findings_check_drain(struct exam *exam, const char *name, const json_t *node)
+{
+	const char *first = NULL;
+	const char *service_name;
+	json_t *service;
+	size_t count = 0;
+	double idle_ms;
+
+	if (!json_is_true(json_object_get(node, "draining"))) {
+		return;
+	}
+	json_object_foreach(json_object_get(exam->survey, "services"), service_name, service)
+	{
+		if (is(service, "node", name) || is(service, "owner", name)) {
+			first = first != NULL ? first : service_name;
+			count++;
+		}
+	}
+	idle_ms = idle_ms_of(exam, name, node);
+	if (count > 0 && idle_ms > DRAIN_IDLE_MAX_MS) {
+		exam_add(exam, WARNING, DRAIN,
+			"the drain of %s has moved nothing for %.0f s; %zu left, such as %s", name,
+			idle_ms / 1000, count, first);
+	}
+}
+
+void findings_check_definition(struct exam *exam, const char *name, const json_t *service)
+{
+	if (json_is_true(json_object_get(service, "restart_pending"))) {
+		exam_add(exam, WARNING, RESTART_PENDING,
+			"restart pending: the service %s runs with an older definition", name);
+	}
+	if (json_object_get(service, "definition_error") != NULL) {
+		exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s", name,
+			survey_text(service, "definition_error"));
+	}
+}

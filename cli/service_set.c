@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* svc set: turns its options into the changes of blx_service_set(). */
+#include "constraints.h"
+#include "definition.h"
+#include "diff.h"
+#include "records.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The fields of a definition, by the name that their option and --reset have. */
+static const char *const fields[][2] = {{"unit", "unit"}, {"manager", "manager"},
+	{"shared", "shared"}, {"cpu", "cpu"}, {"memory", "memory"}, {"priority", "priority"},
+	{"group", "group"}, {"stop-timeout", "stop_timeout"}, {"failures-max", "failures_max"},
+	{"command", "command"}, {"constraints", "constraints"}};
+#define FIELDS (sizeof fields / sizeof fields[0])
+
+static int added(const struct ctx *ctx, int rv)
+{
+	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the options");
+}
+
+/* given has the options, as "svc define" reads them. */
+static int take_fields(const struct ctx *ctx, json_t *given, json_t *changes)
+{
+	size_t i;
+	int rv = 0;
+
+	for (i = 0; i < FIELDS; i++) {
+		if (opt_flag(&ctx->args, fields[i][0])) {
+			rv |= json_object_set(
+				changes, fields[i][1], json_object_get(given, fields[i][1]));
+		}
+	}
+	if (ctx->args.words_count > 1) {
+		rv |= json_object_set(changes, "command", json_object_get(given, "command"));
+	}
+	return added(ctx, rv);
+}
+
+/* Without --add and --remove, a constraint replaces those of its kind and key. */
+static int take_constraints(const struct ctx *ctx, json_t *given, json_t *add, json_t *remove)
+{
+	bool adds = opt_flag(&ctx->args, "add");
+	bool removes = opt_flag(&ctx->args, "remove");
+	json_t *constraint;
+	size_t i;
+	int rv = 0;
+
+	if (adds && removes) {
+		return fail_usage(ctx, "--add and --remove exclude each other");
+	}
+	if ((adds || removes) && json_array_size(given) == 0) {
+		return fail_usage(ctx, "--%s needs a constraint, such as --not-on NODE",
+			adds ? "add" : "remove");
+	}
+	json_array_foreach(given, i, constraint)
+	{
+		rv |= json_array_append(removes ? remove : add, constraint);
+		if (!adds && !removes) {
+			rv |= json_array_append_new(remove,
+				json_pack("{s:O, s:O}", "kind", json_object_get(constraint, "kind"),
+					"key", json_object_get(constraint, "key")));
+		}
+	}
+	return added(ctx, rv);
+}
+
+static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, json_t *remove)
+{
+	const char *kind = constraints_kind_of(name);
+	size_t i;
+
+	if (kind != NULL) {
+		return added(ctx, json_array_append_new(remove, json_pack("{s:s}", "kind", kind)));
+	}
+	for (i = 0; i < FIELDS; i++) {
+		if (strcmp(name, fields[i][0]) != 0 && strcmp(name, fields[i][1]) != 0) {
+			continue;
+		}
+		if (json_object_get(changes, fields[i][1]) != NULL &&
+			!json_is_null(json_object_get(changes, fields[i][1]))) {
+			return fail_usage(ctx, "--reset %s: that field also gets a value", name);
+		}
+		return added(ctx, json_object_set_new(changes, fields[i][1], json_null()));
+	}
+	return fail_usage(ctx,
+		"--reset \"%.40s\": must be command, constraints, or an option of \"svc define\" "
+		"without its dashes",
+		name);
+}
+
+static int take_resets(const struct ctx *ctx, json_t *changes, json_t *remove)
+{
+	size_t i;
+	int rv = EXIT_OK;
+
+	for (i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
+		const struct opt_given *given = &ctx->args.given[i];
+		json_t *names;
+		size_t k;
+
+		if (strcmp(given->opt->name, "reset") != 0) {
+			continue;
+		}
+		names = opt_parse_names(given->value);
+		if (json_array_size(names) == 0) {
+			rv = fail_usage(
+				ctx, "--reset \"%.60s\": must be FIELD[,FIELD ...]", given->value);
+		}
+		for (k = 0; rv == EXIT_OK && k < json_array_size(names); k++) {
+			rv = reset_one(
+				ctx, json_string_value(json_array_get(names, k)), changes, remove);
+		}
+		json_decref(names);
+	}
+	return rv;
+}
+
+/* Free *ret_text with free(). */
+static int changes_of(const struct ctx *ctx, const blx_record *service, char **ret_text)
+{
+	json_t *given = record_whole(service);
+	json_t *changes = json_pack("{s:[], s:[]}", "add_constraints", "remove_constraints");
+	json_t *add = json_object_get(changes, "add_constraints");
+	json_t *remove = json_object_get(changes, "remove_constraints");
+	int rv = added(ctx, given == NULL || changes == NULL);
+
+	rv = rv != EXIT_OK ? rv : take_fields(ctx, given, changes);
+	rv = rv != EXIT_OK
+		     ? rv
+		     : take_constraints(ctx, json_object_get(given, "constraints"), add, remove);
+	rv = rv != EXIT_OK ? rv : take_resets(ctx, changes, remove);
+	if (rv == EXIT_OK && json_object_size(changes) == 2 &&
+		json_array_size(add) + json_array_size(remove) == 0) {
+		rv = fail_usage(ctx, "needs an option or a command to set");
+	}
+	if (rv == EXIT_OK) {
+		*ret_text = json_dumps(changes, JSON_COMPACT);
+		rv = added(ctx, *ret_text == NULL);
+	}
+	json_decref(given);
+	json_decref(changes);
+	return rv;
+}
+
+int svc_set(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *service = NULL;
+	char *changes = NULL;
+	char *diff = NULL;
+	int rv = definition_of_service(ctx, &service);
+
+	rv = rv != EXIT_OK ? rv : changes_of(ctx, service, &changes);
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv == EXIT_OK) {
+		rv = blx_service_set(ctx->client, ctx->args.words[0], changes, ctx_left_ms(ctx),
+			     &diff, &error) == 0
+			     ? diff_done(ctx, "changed", diff)
+			     : fail(ctx, &error);
+	}
+	blx_free(diff);
+	free(changes);
+	blx_record_free(service);
+	return rv;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "stale.h"
+
+#include "utc.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
+{
+	return state->age_ms != UINT64_MAX ? utc_text(utc_now_ms() - (int64_t)state->age_ms, text)
+					   : NULL;
+}
+
+void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale)
+{
+	blx_staleness *state = &ret_stale->state;
+	char when[80] = "before the member started";
+	char time[UTC_SIZE];
+
+	*ret_stale = (struct stale){.state = BLX_STALENESS_INIT};
+	if (opt_flag(&ctx->args, "consistent") ||
+		blx_staleness_get(ctx->client, path, ctx_left_ms(ctx) / 2 + 1, state, NULL) != 0 ||
+		!state->is_stale) {
+		return;
+	}
+	if (as_of(state, time) != NULL) {
+		(void)snprintf(
+			when, sizeof when, "%s (%" PRIu64 " s ago)", time, state->age_ms / 1000);
+	}
+	(void)snprintf(ret_stale->text, sizeof ret_stale->text, "%s, as of %s%s",
+		state->has_leader ? "this replica lags behind the leader" : "no leader", when,
+		state->host_lease_expired
+			? "; this host's lease has expired, so it has stopped its "
+			  "exclusive services"
+			: "");
+}
+
+void stale_warn(const struct ctx *ctx, const struct stale *stale)
+{
+	if (stale->state.is_stale) {
+		hint(ctx, "blixard: %s", stale->text);
+	}
+}
+
+json_t *stale_add(const struct ctx *ctx, const struct stale *stale, json_t *record)
+{
+	const blx_staleness *state = &stale->state;
+	char time[UTC_SIZE];
+
+	if (ctx->json && state->is_stale && json_is_object(record)) {
+		(void)json_object_set_new(record, "stale",
+			json_pack("{s:b, s:s?, s:b}", "has_leader", state->has_leader, "as_of",
+				as_of(state, time), "host_lease_expired",
+				state->host_lease_expired));
+	}
+	return record;
+}
