@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The periodic job of docs/services.md: its runs never overlap, also if the service migrates or its
+# host is cut off during a run.
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/../hosts.sh"
+
+cat >"$dir/every" <<'SCRIPT'
+#!/bin/sh
+period=$1; shift
+while sleep $((period - $(date +%s) % period)); do "$@"; done
+SCRIPT
+# All hosts share the lock. The job outlasts its period, and ignores SIGTERM.
+cat >"$dir/job" <<SCRIPT
+#!/bin/sh
+trap '' TERM
+exec 9>>"$dir/runs"
+flock -n 9 || echo overlap >&9
+echo "\$BLIXARD_NODE" >&9
+sleep 1000 # the work
+SCRIPT
+chmod +x "$dir/every" "$dir/job"
+
+hosts_up --election-timeout-ms 500
+b() { host_on 1 --timeout 60s "$@"; }
+for setting in host.lease=3s health.degraded_after=2s health.failed_after=3s; do
+	b config set "${setting%=*}" "${setting#*=}" >/dev/null
+done
+has_short_lease() { b node show n2 -o json | jq -e '.lease == 3000'; }
+last_run_is() { tail -n 1 "$dir/runs" | grep -x "$1"; }
+
+expect 0 "" b svc define job --stop-timeout 1s -- "$dir/every" 1 "$dir/job"
+expect 0 "" b svc start job --node n1 --wait
+until_true 20 last_run_is n1
+
+echo "-- a migration during a run"
+expect 0 "" b svc migrate job --to n2 --wait
+until_true 20 last_run_is n2
+
+echo "-- a partition during a run"
+until_true 30 has_short_lease
+net_cut 2
+until_true 60 last_run_is 'n[13]'
+! grep overlap "$dir/runs" || fail "runs have overlapped: $(cat "$dir/runs")"
+echo "ok: runs on $(xargs <"$dir/runs")"

@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# A unit goes from the hosts to the cluster, and back.
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/../hosts.sh"
+
+hosts_up --election-timeout-ms 500
+b() { host_on 1 --timeout 60s "$@"; }
+for i in 1 2 3; do
+	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/u.service"
+done
+is_gated() { host_in "$1" systemctl cat u.service 2>/dev/null | grep zz-blixard.conf >/dev/null; }
+# I STATE: the state of the unit after a start by hand.
+starts_to() {
+	host_in "$1" systemctl start u.service 2>/dev/null || true
+	[ "$(host_unit_is "$1" u.service)" = "$2" ] || fail "u.service on n$1 is not $2"
+}
+run_once() {
+	expect 0 "" b svc define web --unit u.service
+	expect 0 "" b svc start web --node n1 --wait
+	for i in 1 2 3; do until_true 20 is_gated "$i"; done
+	b svc stop web --wait 2>"$dir/said"
+	[[ $(tail -n 1 "$dir/said") == "web: Stopped"* ]] || fail "the last line: $(cat "$dir/said")"
+	[ -z "$(uniq -d "$dir/said")" ] || fail "lines repeat: $(cat "$dir/said")"
+}
+until_true 20 b kv get /:config/version
+
+echo "-- the unit of a service is not released"
+run_once
+expect 5 "the service web exists" b svc release u.service
+expect 5 "the service web exists" b svc release web
+starts_to 2 inactive
+
+echo "-- rm leaves the gates, and says how to remove them"
+expect 0 yes b svc can-run web --node n2
+expect 0 "blixard svc release u.service" b svc rm web
+starts_to 2 inactive
+
+echo "-- one node releases it, and then leaves it alone"
+expect 4 "there is no node n9" b svc release u --node n9
+prints svc-release b svc release u --node n2 -o json
+starts_to 2 active
+starts_to 3 inactive
+host_in 2 systemctl restart blixard
+host_ready 2
+expect 0 "" b svc release u --node n2
+
+echo "-- a silent node is named, and the others release it"
+n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster transfer n1; }
+until_true 30 n1_leads
+net_cut 3
+expect 6 "not released on n3" host_on 1 --timeout 6s svc release u.service
+until_true 20 b svc release u --node n1
+is_gated 3 || fail "n3 has lost its gate"
+[ "$(host_unit_is 2 u.service)" = active ] || fail "n2 has stopped the released unit"
+net_mend 3
+expect 0 "" b svc release u.service
+for i in 1 2 3; do
+	starts_to "$i" active
+	host_in "$i" systemctl stop u.service
+done
+
+echo "-- a service that is defined during a release has all its gates"
+run_once
+expect 0 "" b svc rm web
+b svc release u.service &
+racer=$!
+expect 0 "" b svc define web --unit u.service
+expect 0 "" b svc start web --node n1 --wait
+status=0
+wait "$racer" || status=$?
+[ "$status" = 0 ] || [ "$status" = 5 ] || fail "the release has ended with $status"
+for i in 2 3; do
+	until_true 20 is_gated "$i"
+	starts_to "$i" inactive
+done
+
+echo "-- rm --release does both"
+expect 0 "" b svc stop web --wait
+expect 0 "" b svc rm web --release
+for i in 1 2 3; do starts_to "$i" active; done
