@@ -53,7 +53,8 @@ if [ -e "$own/notify" ]; then
 fi
 
 # QEMU opens the log of the console by its path. That works for a pipe, not for the journal.
-exec 3> >(exec cat)
+# The reader ends with QEMU. The SIGTERM of a stop would cost the last lines of the guest.
+exec 3> >(trap '' TERM && exec cat)
 
 # blixard-helper reads this command line.
 exec qemu-system-x86_64 -nodefaults -no-user-config -no-reboot -display none -sandbox on \
