@@ -34,7 +34,7 @@ blixard_exe = executable('blixard',
     'tokens.c', 'top.c', 'trace.c', 'triggers.c', 'verb.c', 'verb_opts.c', 'views.c', 'wait.c',
     'watch.c', 'watchdog.c', 'why.c'),
   files('console.c', 'logs.c', 'region_diff.c', 'region_pairs.c', 'regions.c'),
-  files('diff.c', 'service_rm.c', 'service_set.c', 'stale.c'),
+  files('diff.c', 'service_rm.c', 'service_set.c', 'stale.c', 'verb_opts_services.c'),
   files('shard_status.c', 'shards.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
   install: true)
