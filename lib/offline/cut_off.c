@@ -22,8 +22,13 @@ static bool is_of_dir(const char *name)
 	static const char *const names[] = {"LOCK", "wal", "snapshots", "member.json.tmp",
 		BLX__KEY_FILE, BLX__KEY_FILE ".new", BLX__SECRET_FILE, BLX__SECRET_FILE ".new",
 		BLX__KEYS_FILE, BLX__KEYS_FILE ".new"};
+	const char *suffix = strrchr(name, '.');
 	size_t i;
 
+	/* The data directory may be the only one that the member's user owns. */
+	if (suffix != NULL && strcmp(suffix, ".bundle") == 0) {
+		return true;
+	}
 	for (i = 0; i < sizeof names / sizeof names[0]; i++) {
 		if (strcmp(name, names[i]) == 0) {
 			return true;
