@@ -10,6 +10,7 @@
 
 #include "store/path.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -20,6 +21,7 @@ struct blx__meter {
 	uint64_t asked;    /* bytes of the fields that guards ask for */
 	uint64_t children; /* children counted */
 	uint64_t json_max; /* guards beyond it are not checked; 0: no bound */
+	bool is_v1;        /* guards on fields are those of store/fields_v1.h */
 
 	/* The cached count: the children of key, up to limit, in the tree with these items and
 	 * hash. */

@@ -235,10 +235,14 @@ static int op_check(const struct blx__txn_line *op, bool deep, blx_error *error)
 }
 
 /* Reads and checks the lines one by one, and adds them to the sums of the section. */
+/* How a transaction is checked: with its JSON, without, or as by blx__txn_read_v1(). */
+enum check { CHECK_DEEP, CHECK_SHALLOW, CHECK_V1 };
+
 static int lines_check(struct blx__reader *reader, struct blx__txn_section *section, bool guards,
-	bool deep, blx_error *error)
+	enum check check, blx_error *error)
 {
-	struct blx__txn_cost cost = {0};
+	struct blx__txn_cost cost = {.is_v1 = check == CHECK_V1};
+	bool deep = check == CHECK_DEEP;
 	uint32_t i;
 
 	for (i = 0; i < section->count; i++) {
@@ -275,7 +279,7 @@ static int lines_check(struct blx__reader *reader, struct blx__txn_section *sect
 
 /* Inline, because two of the three sections of most transactions are empty. */
 static inline int section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
-	bool guards, bool deep, blx_error *error)
+	bool guards, enum check check, blx_error *error)
 {
 	uint64_t count = blx__get_varint(reader);
 
@@ -285,17 +289,17 @@ static inline int section_get(struct blx__reader *reader, struct blx__txn_sectio
 			(unsigned long long)count, BLX_TXN_OPS_MAX);
 	}
 	*ret_section = (struct blx__txn_section){.count = (uint32_t)count, .at = reader->at};
-	return count > 0 ? lines_check(reader, ret_section, guards, deep, error) : 0;
+	return count > 0 ? lines_check(reader, ret_section, guards, check, error) : 0;
 }
 
 int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
 	bool guards, bool deep, blx_error *error)
 {
-	return section_get(reader, ret_section, guards, deep, error);
+	return section_get(reader, ret_section, guards, deep ? CHECK_DEEP : CHECK_SHALLOW, error);
 }
 
-int blx__txn_read(
-	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error)
+static int txn_read(const void *data, size_t len, enum check check, struct blx__txn_reader *txn,
+	blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);
@@ -312,13 +316,13 @@ int blx__txn_read(
 			"a transaction of format %u; this version knows %d", (unsigned)format,
 			FORMAT);
 	}
-	rv = section_get(&reader, &txn->guards, true, deep, error);
+	rv = section_get(&reader, &txn->guards, true, check, error);
 	if (rv == 0) {
-		rv = section_get(&reader, &txn->ops, false, deep, error);
+		rv = section_get(&reader, &txn->ops, false, check, error);
 	}
 	if (rv == 0) {
 		txn->has_else = blx__get_bool(&reader);
-		rv = section_get(&reader, &txn->else_ops, false, deep, error);
+		rv = section_get(&reader, &txn->else_ops, false, check, error);
 	}
 	if (rv != 0) {
 		return rv;
@@ -332,7 +336,8 @@ int blx__txn_read(
 			"a transaction of %u lines; at most %d are allowed", count,
 			BLX_TXN_OPS_MAX);
 	}
-	if (txn->ops.records > BLX_TXN_RECORDS_MAX || txn->else_ops.records > BLX_TXN_RECORDS_MAX) {
+	if (check != CHECK_V1 && (txn->ops.records > BLX_TXN_RECORDS_MAX ||
+					 txn->else_ops.records > BLX_TXN_RECORDS_MAX)) {
 		return blx__error_set(error, BLX_ETOOBIG,
 			"a transaction may put at most %d bytes of records below \"/:\"; use "
 			"several transactions",
@@ -342,7 +347,19 @@ int blx__txn_read(
 	POST(txn->ops.at < txn->else_ops.at);
 	txn->data = data;
 	txn->len = len;
+	txn->is_v1 = check == CHECK_V1;
 	return 0;
+}
+
+int blx__txn_read(
+	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error)
+{
+	return txn_read(data, len, deep ? CHECK_DEEP : CHECK_SHALLOW, txn, error);
+}
+
+int blx__txn_read_v1(const void *data, size_t len, struct blx__txn_reader *txn)
+{
+	return txn_read(data, len, CHECK_V1, txn, NULL);
 }
 
 int blx__txn_check(const void *data, size_t len, blx_error *error)

@@ -107,12 +107,18 @@ struct blx__txn_reader {
 	struct blx__txn_section ops;
 	struct blx__txn_section else_ops;
 	bool has_else;
+	bool is_v1; /* read by blx__txn_read_v1() */
 };
 
 /* Reads and checks the whole transaction. Returns the codes of blx__txn_check(). deep: also
  * checks the JSON in it, as applying it needs. txn has no meaning after a failure. */
 int blx__txn_read(
 	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error);
+
+/* Reads a transaction of an entry of format 1. It is checked and applied without the bounds that
+ * the first release lacked: BLX_TXN_RECORDS_MAX, BLX_TXN_REMOVED_MAX, BLX_TXN_FIELDS_BYTES_MAX and
+ * BLX_TXN_FIELDS_READ_MAX. Its JSON is not checked: the leader did that before it logged it. */
+int blx__txn_read_v1(const void *data, size_t len, struct blx__txn_reader *txn);
 
 /* Like blx__txn_check(). *ret_system: the transaction has operations on keys below "/:".
  * *ret_effort: the effort of applying it, set on success. */

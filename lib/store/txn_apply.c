@@ -12,6 +12,7 @@ struct apply {
 	struct blx__txn_outcome *outcome;
 	struct blx__buf *result;
 	const struct blx__txn_changes *changes; /* NULL: changes are not reported, or no longer */
+	bool is_v1;
 };
 
 static struct blx__reader section_reader(
@@ -175,7 +176,7 @@ static int op_delete_tree(struct apply *apply, const struct blx__txn_line *op)
 
 	if (rv == 0) {
 		/* removal_fits() has counted; operations before this one may have added some */
-		INVARIANT(count <= BLX_TXN_REMOVED_MAX + BLX_TXN_OPS_MAX);
+		INVARIANT(apply->is_v1 || count <= BLX_TXN_REMOVED_MAX + BLX_TXN_OPS_MAX);
 		apply->outcome->changed = apply->outcome->changed || count > 0;
 		blx__put_u8(apply->result, count > 0);
 		blx__put_varint(apply->result, count);
@@ -295,7 +296,7 @@ static int branch_do(struct apply *apply, const struct blx__txn_reader *txn, boo
 	if (section->effort.reads && !answer_fits(apply, txn, section)) {
 		return too_big(apply, "its gets return more than 4 MiB");
 	}
-	if (section->effort.reads && !removal_fits(apply, txn, section)) {
+	if (section->effort.reads && !apply->is_v1 && !removal_fits(apply, txn, section)) {
 		return too_big(apply, "a transaction removes " TEXT_OF(
 					      BLX_TXN_REMOVED_MAX) " keys of subtrees at most; "
 								   "remove parts of them first");
@@ -317,7 +318,8 @@ int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__
 		.revision = target->revision,
 		.outcome = ret_outcome,
 		.result = result,
-		.changes = target->changes};
+		.changes = target->changes,
+		.is_v1 = txn->is_v1};
 	struct blx__reader reader = section_reader(txn, &txn->guards);
 	struct blx__txn_verdict verdict;
 	struct blx__meter meter;
@@ -330,6 +332,7 @@ int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__
 		return branch_do(&apply, txn, true);
 	}
 	blx__meter_init(&meter, BLX_TXN_FIELDS_READ_MAX);
+	meter.is_v1 = txn->is_v1;
 	rv = blx__txn_guards_hold(*target->tree, &reader, txn->guards.count, &meter, &verdict);
 	if (rv != 0) {
 		return rv;

@@ -4,6 +4,7 @@
  * applying an entry blocks the loop thread of every member.
  */
 #include "base/assert.h"
+#include "store/fields_v1.h"
 #include "store/json.h"
 #include "store/txn_impl.h"
 
@@ -90,6 +91,9 @@ static int fields_hold(const struct blx__txn_line *guard, const struct blx__item
 	*ret_holds = false;
 	if (item == NULL || item->value_len > BLX_TXN_FIELDS_VALUE_MAX) {
 		return 0;
+	}
+	if (meter->is_v1) {
+		return blx__fields_hold_v1(guard, item, ret_holds);
 	}
 	meter->json += item->value_len;
 	meter->asked += guard->value_len;
@@ -296,7 +300,7 @@ int blx__txn_guard_check(
 				BLX_TXN_FIELDS_MAX);
 		}
 		cost->bytes += guard->value_len;
-		if (cost->bytes > BLX_TXN_FIELDS_BYTES_MAX) {
+		if (cost->bytes > BLX_TXN_FIELDS_BYTES_MAX && !cost->is_v1) {
 			return blx__error_set(error, BLX_EINVAL,
 				"a transaction: its guards may ask for at most %d bytes of fields",
 				BLX_TXN_FIELDS_BYTES_MAX);

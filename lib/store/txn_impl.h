@@ -18,6 +18,7 @@ struct blx__txn_cost {
 	uint64_t bytes;    /* bytes of the fields that guards ask for */
 	unsigned fields;   /* guards on fields */
 	unsigned depth;    /* open groups */
+	bool is_v1;        /* bytes has no bound */
 };
 
 /* ---- txn_guard.c ---- */
