@@ -6,6 +6,7 @@
 #include "base/crc32c.h"
 #include "base/ext.h"
 #include "base/mem.h"
+#include "machine/caller_v1.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -158,6 +159,9 @@ uint64_t blx__caller_hash(const struct blx__caller *caller)
 
 uint64_t blx__caller_bytes(const struct blx__caller *caller)
 {
+	if (caller->subject == BLX__CALLER_V1_SUBJECT) {
+		return 0; /* the first release evicted no replies */
+	}
 	return (uint64_t)caller->replies_count * BLX__REPLY_OVERHEAD + caller->bodies;
 }
 

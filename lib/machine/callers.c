@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "machine/caller_v1.h"
 #include "machine/caller.h"
 
 #include <stdatomic.h>
@@ -358,7 +359,9 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 			*ret_verdict = refuse(ret_reply, BLX_ESESSION);
 			return 0;
 		}
-		rv = begin_new(callers, command, now->time_ms, &slot);
+		/* The first release did not limit the floor. */
+		rv = begin_new(callers, command,
+			now->subject == BLX__CALLER_V1_SUBJECT ? INT64_MAX : now->time_ms, &slot);
 		blx__openings_add(&callers->openings, now->subject, now->time_ms);
 	}
 	if (rv == 0) {

@@ -314,7 +314,8 @@ int blx__entry_read(const void *data, size_t len, struct blx__entry *ret_entry)
 	uint8_t format = blx__get_u8(&reader);
 	int rv;
 
-	if (blx__reader_ok(&reader) && format != BLX__ENTRY_FORMAT) {
+	entry.is_v1 = format == BLX__ENTRY_FORMAT_V1;
+	if (blx__reader_ok(&reader) && format != BLX__ENTRY_FORMAT && !entry.is_v1) {
 		return BLX_EVERSION;
 	}
 	entry.header.origin = blx__get_u64(&reader);
@@ -322,7 +323,11 @@ int blx__entry_read(const void *data, size_t len, struct blx__entry *ret_entry)
 	entry.header.token = blx__get_u64(&reader);
 	entry.header.time_ms = (int64_t)blx__get_u64(&reader);
 	entry.header.count = blx__get_u32(&reader);
-	rv = blx__ext_get(&reader, BLX__FORMAT_ENTRY, &entry.header.ext);
+	if (entry.is_v1) {
+		rv = blx__reader_ok(&reader) ? 0 : BLX_EPROTO;
+	} else {
+		rv = blx__ext_get(&reader, BLX__FORMAT_ENTRY, &entry.header.ext);
+	}
 	if (rv != 0) {
 		return rv;
 	}
@@ -366,7 +371,7 @@ bool blx__entry_frees(const void *data, size_t len)
 	const uint8_t *command;
 	size_t command_len;
 
-	if (blx__entry_read(data, len, &entry) != 0) {
+	if (blx__entry_read(data, len, &entry) != 0 || entry.is_v1) {
 		return false;
 	}
 	while (blx__entry_next(&entry, &command, &command_len)) {

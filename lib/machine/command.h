@@ -19,8 +19,12 @@
 #include <stdint.h>
 
 /* Increase this when older members cannot apply the new bytes and an extension does not suffice.
- * An older member then stops; it never skips an entry. */
+ * An older member then stops; it never skips an entry. The format of each release keeps its
+ * reader: tests/releases/. */
 #define BLX__ENTRY_FORMAT 2
+
+/* The format of the first release. It is only read: machine/machine_v1.c. */
+#define BLX__ENTRY_FORMAT_V1 1
 
 /* These numbers are stored on disk: never reuse one. */
 enum blx__command_kind {
@@ -130,6 +134,7 @@ struct blx__entry {
 	const uint8_t *at;
 	const uint8_t *end;
 	uint32_t left;
+	bool is_v1; /* of format 1: blx__command_decode() cannot read its commands */
 };
 int blx__entry_read(const void *data, size_t len, struct blx__entry *ret_entry);
 

@@ -70,6 +70,10 @@ typedef int (*blx__keeps_remove)(
 int blx__keeps_settle(struct blx__keeps *keeps, struct blx__tree *const *tree, uint64_t work_max,
 	blx__keeps_remove remove, void *data, uint64_t *ret_work);
 
+/* The same for an entry of format 1: checks all that is due, in the order of that format. */
+int blx__keeps_settle_v1(struct blx__keeps *keeps, struct blx__tree *const *tree,
+	blx__keeps_remove remove, void *data);
+
 /* Returns whether any conditions are still due. */
 bool blx__keeps_behind(const struct blx__keeps *keeps);
 

@@ -196,6 +196,10 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 		blx__machine_skip(machine, index, term);
 		return 0;
 	}
+	if (entry.is_v1) {
+		rv = entry_begin(machine, index, term, entry.header.time_ms);
+		return rv != 0 ? rv : blx__machine_apply_v1(machine, &entry);
+	}
 	blx__preload_init(
 		&preload, machine->tree); /* without the lock: only this thread changes it */
 	if (is_of_later_version(entry, &preload)) {

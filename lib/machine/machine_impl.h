@@ -155,6 +155,11 @@ int blx__machine_unstage(struct blx__machine *machine);
 int blx__machine_read_region(struct blx__machine *machine);
 void blx__machine_staged_free(struct blx__machine *machine);
 
+/* ---- machine_v1.c ---- */
+
+/* Applies the commands of an entry of format 1. Applying thread; takes the lock. BLX_ENOMEM. */
+int blx__machine_apply_v1(struct blx__machine *machine, struct blx__entry *entry);
+
 /* ---- machine_rights.c ---- */
 
 /* Compiles the access rules of the tree. Applying thread, under the lock. BLX_ENOMEM. */

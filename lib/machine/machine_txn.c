@@ -336,7 +336,9 @@ int blx__machine_change(struct blx__machine *machine, const struct blx__txn_read
 	int rv = txn_change(machine, txn, read_code, &outcome);
 
 	if (rv == 0 && machine->region.role == BLX__REGION_PRIMARY) {
-		rv = settle(machine);
+		rv = read_code == 0 && txn->is_v1 ? blx__keeps_settle_v1(&machine->keeps,
+							    &machine->tree, keep_remove, machine)
+						  : settle(machine);
 	}
 	if (rv != 0) {
 		return rv;

@@ -7,6 +7,7 @@ lib_machine = static_library('blx-machine',
     'ledger_command.c', 'machine.c', 'machine_commit.c', 'machine_move.c', 'machine_rights.c',
     'machine_txn.c', 'openings.c', 'quota.c', 'rights.c', 'rights_log.c', 'rules.c', 'shard_map.c',
     'shard_rule.c', 'subjects.c', 'view_record.c'),
+  files('caller_v1.c', 'keeps_v1.c', 'machine_v1.c'),
   files('machine_follow.c', 'machine_region.c', 'region.c', 'region_loss.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson, dep_threads], pic: true,
   install: false)

@@ -8,7 +8,7 @@ machine_tests = {
   'command': ['entries.c'],
   'image': ['entries.c'],
   'keeps': ['entries.c'],
-  'machine': ['entries.c'],
+  'machine': ['entries.c', 'test_machine_v1.c'],
   'openings': [],
   'quota': ['entries.c'],
   'replies': ['entries.c'],
