@@ -39,7 +39,7 @@ static int check_header(const uint8_t *header, uint64_t size, const char *path, 
 			", this program reads up to %d: upgrade it",
 			path, format, BLX__SNAPSHOT_FORMAT);
 	}
-	if (format != BLX__SNAPSHOT_FORMAT) {
+	if (format != BLX__SNAPSHOT_FORMAT && format != BLX__SNAPSHOT_FORMAT_V1) {
 		return blx__db_corrupt(path, error, "its format is %" PRIu32, format);
 	}
 	page_size = page_size == 1 ? 65536 : page_size;
@@ -80,8 +80,20 @@ int blx__snapshot_header_read(const struct blx__files *files, const char *path,
 	return check_header(header, info->size, path, error);
 }
 
+static const struct blx__db_table tables_v1[] = {
+	{"kv", "CREATE TABLE kv(path TEXT PRIMARY KEY, value BLOB, create_revision INTEGER, "
+	       "mod_revision INTEGER, version INTEGER, keep BLOB) WITHOUT ROWID"},
+	{"member",
+		"CREATE TABLE member(id INTEGER PRIMARY KEY, name TEXT, address TEXT, role TEXT)"},
+	{"meta", "CREATE TABLE meta(key TEXT PRIMARY KEY, value) WITHOUT ROWID"},
+	{"session", "CREATE TABLE session(id INTEGER PRIMARY KEY, state BLOB)"},
+};
+
 int blx__snapshot_schema_check(struct blx__db *db, uint32_t format, blx_error *error)
 {
+	bool is_v1 = format == BLX__SNAPSHOT_FORMAT_V1;
+	const struct blx__db_table *tables = is_v1 ? tables_v1 : blx__db_tables;
+	size_t tables_count = is_v1 ? sizeof tables_v1 / sizeof tables_v1[0] : BLX__DB_TABLES_COUNT;
 	BLX__CLEANUP_STMT sqlite3_stmt *stmt = NULL;
 	int rv = blx__db_prepare(
 		db, "SELECT name, sql FROM sqlite_master ORDER BY name", &stmt, error);
@@ -95,9 +107,9 @@ int blx__snapshot_schema_check(struct blx__db *db, uint32_t format, blx_error *e
 		const char *name = (const char *)sqlite3_column_text(stmt, 0);
 		const char *sql = (const char *)sqlite3_column_text(stmt, 1);
 
-		if (count == BLX__DB_TABLES_COUNT || name == NULL || sql == NULL ||
-			strcmp(name, blx__db_tables[count].name) != 0 ||
-			strcmp(sql, blx__db_tables[count].sql) != 0) {
+		if (count == tables_count || name == NULL || sql == NULL ||
+			strcmp(name, tables[count].name) != 0 ||
+			strcmp(sql, tables[count].sql) != 0) {
 			return blx__db_corrupt(
 				db->path, error, "its tables are not those of a snapshot");
 		}
@@ -106,7 +118,7 @@ int blx__snapshot_schema_check(struct blx__db *db, uint32_t format, blx_error *e
 	if (rc != SQLITE_DONE) {
 		return blx__db_fail(db, rc, error);
 	}
-	if (count != BLX__DB_TABLES_COUNT) {
+	if (count != tables_count) {
 		return blx__db_corrupt(db->path, error, "a table is missing");
 	}
 	return BLX_OK;

@@ -2,7 +2,10 @@
 #include "snapshot/snapshot.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/mem.h"
+#include "machine/caller_v1.h"
+#include "record/settings.h"
 #include "snapshot/db.h"
 #include "snapshot/header.h"
 #include "snapshot/meta.h"
@@ -28,8 +31,14 @@ struct loader {
 	struct blx__snapshot_info info;
 	struct blx__db db;
 	struct blx__image_builder *builder; /* owned */
+	uint64_t hash_offset;               /* the hash in the file, less that of the image */
 	blx_error *error;
 };
+
+static bool is_v1(const struct loader *loader)
+{
+	return loader->info.format == BLX__SNAPSHOT_FORMAT_V1;
+}
 
 /* Runs SQLite's own check of its trees and pages. */
 static int check_integrity(struct loader *loader)
@@ -204,9 +213,7 @@ static int part_load(struct part *part)
 	uint64_t end = part->first + part->count;
 	BLX__CLEANUP_STMT sqlite3_stmt *stmt = NULL;
 	int rc = SQLITE_DONE;
-	int rv = blx__db_prepare(&loader->db,
-		"SELECT path, value, create_revision, revision, version, keep FROM kv "
-		"ORDER BY path LIMIT -1 OFFSET ?",
+	int rv = blx__db_prepare(&loader->db, "SELECT * FROM kv ORDER BY path LIMIT -1 OFFSET ?",
 		&stmt, loader->error);
 
 	if (rv == BLX_OK) {
@@ -291,6 +298,23 @@ static int load_items_split(struct loader *loader)
 	return part_finish(loader, &high, low.code);
 }
 
+static int add_session(struct loader *loader, uint64_t id, const void *state, size_t len)
+{
+	struct blx__buf buf;
+	int rv;
+
+	if (!is_v1(loader) || id == 0) { /* the floor is the same in both formats */
+		return blx__image_builder_add_session(loader->builder, id, state, len);
+	}
+	blx__buf_init(&buf);
+	rv = blx__caller_convert_v1(id, state, len, &buf, &loader->hash_offset);
+	if (rv == BLX_OK) {
+		rv = blx__image_builder_add_session(loader->builder, id, buf.data, buf.len);
+	}
+	blx__buf_finish(&buf);
+	return rv;
+}
+
 /* Loads the sessions of one query. Ids are unsigned but SQLite's integers are signed, so ids
  * with the highest bit set need a second query to come last. */
 static int load_sessions_of(struct loader *loader, const char *sql, uint64_t *count)
@@ -308,7 +332,7 @@ static int load_sessions_of(struct loader *loader, const char *sql, uint64_t *co
 		if (state == NULL) {
 			return add_failed(loader, BLX_EINVAL, "session", *count);
 		}
-		rv = blx__image_builder_add_session(loader->builder, id, state, len);
+		rv = add_session(loader, id, state, len);
 		rv = rv != BLX_OK ? add_failed(loader, rv, "session", *count)
 				  : count_row(loader, *count);
 	}
@@ -358,22 +382,31 @@ static int load_due(struct loader *loader)
 	return rv != BLX_OK ? rv : check_count(loader, rc, "due", 0, 0);
 }
 
-/* Returns the image if its content has the hash that the file states. */
+/* Returns the image if its content has the hash that the file states, and is of a known version. */
 static int finish_image(struct loader *loader, struct blx__image **ret_image)
 {
 	struct blx__image *image;
+	uint64_t version;
 	uint64_t hash;
 	int rv = blx__image_builder_finish(loader->builder, &image);
 
 	if (rv != BLX_OK) {
 		return add_failed(loader, rv, "session", 0);
 	}
-	hash = blx__image_hash(image);
+	hash = blx__image_hash(image) + loader->hash_offset;
 	if (hash != loader->info.hash) {
 		blx__image_unref(image);
 		return blx__db_corrupt(loader->path, loader->error,
 			"its content has the hash %016" PRIx64 " instead of %016" PRIx64, hash,
 			loader->info.hash);
+	}
+	version = blx__setting_of(blx__image_tree(image), BLX__SETTING_VERSION);
+	if (version > blx__format() && !is_v1(loader)) {
+		blx__image_unref(image);
+		return blx__error_set(loader->error, BLX_EVERSION,
+			"snapshot %s: its cluster is at version %" PRIu64
+			", and this program supports version %" PRIu32 " only: upgrade it",
+			loader->path, version, blx__format());
 	}
 	*ret_image = image;
 	return BLX_OK;
@@ -391,7 +424,7 @@ static int load_content(struct loader *loader, struct blx__image **ret_image)
 	if (rv == BLX_OK) {
 		rv = load_sessions(loader);
 	}
-	if (rv == BLX_OK) {
+	if (rv == BLX_OK && !is_v1(loader)) {
 		rv = load_due(loader);
 	}
 	return rv != BLX_OK ? rv : finish_image(loader, ret_image);

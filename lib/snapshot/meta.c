@@ -58,6 +58,12 @@ struct rows {
 	unsigned texts_seen;
 };
 
+/* Returns whether the format of the rows has this text. */
+static bool has_text(const struct rows *rows, size_t text)
+{
+	return text != TEXT_EXTENSION || rows->numbers[NUMBER_FORMAT] != BLX__SNAPSHOT_FORMAT_V1;
+}
+
 static void format_hex(const uint8_t *bytes, size_t len, char *ret_text)
 {
 	size_t i;
@@ -122,7 +128,9 @@ static uint32_t crc_of(const struct rows *rows, const struct blx__snapshot_info 
 		crc = crc_number(crc, rows->numbers[i]);
 	}
 	for (i = 0; i < TEXT_COUNT; i++) {
-		crc = i == TEXT_META_CRC ? crc : crc_text(crc, rows->texts[i]);
+		if (i != TEXT_META_CRC && has_text(rows, i)) {
+			crc = crc_text(crc, rows->texts[i]);
+		}
 	}
 	for (i = 0; i < info->members_count; i++) {
 		uint32_t part = crc_number(0, info->members[i].id);
@@ -337,6 +345,9 @@ static int read_rows(struct blx__db *db, struct rows *ret_rows, blx_error *error
 	if (rc != SQLITE_DONE) {
 		return blx__db_fail(db, rc, error);
 	}
+	if (!has_text(&rows, TEXT_EXTENSION)) {
+		rows.texts_seen |= 1u << TEXT_EXTENSION;
+	}
 	if (rows.numbers_seen != (1u << NUMBER_COUNT) - 1 ||
 		rows.texts_seen != (1u << TEXT_COUNT) - 1) {
 		return blx__db_corrupt(db->path, error, "a row of meta is missing");
@@ -352,7 +363,7 @@ static int info_of_rows(struct blx__snapshot_info *info, const struct rows *rows
 	unsigned i;
 	int rv;
 
-	if (rows->numbers[NUMBER_FORMAT] != BLX__SNAPSHOT_FORMAT) {
+	if (rows->numbers[NUMBER_FORMAT] != info->format) {
 		return blx__db_corrupt(path, error, "meta names another format than the header");
 	}
 	if (!parse_hex(rows->texts[TEXT_CLUSTER_ID], info->meta.cluster_id,
@@ -362,11 +373,12 @@ static int info_of_rows(struct blx__snapshot_info *info, const struct rows *rows
 	if (!parse_hex(rows->texts[TEXT_HASH], hash, sizeof hash)) {
 		return blx__db_corrupt(path, error, "hash is not 16 hex digits");
 	}
-	rv = check_extension(rows->texts[TEXT_EXTENSION], path, error);
+	rv = has_text(rows, TEXT_EXTENSION)
+		     ? check_extension(rows->texts[TEXT_EXTENSION], path, error)
+		     : BLX_OK;
 	if (rv != BLX_OK) {
 		return rv;
 	}
-	info->format = BLX__SNAPSHOT_FORMAT;
 	info->meta.index = rows->numbers[NUMBER_INDEX];
 	info->meta.term = rows->numbers[NUMBER_TERM];
 	info->meta.revision = rows->numbers[NUMBER_REVISION];

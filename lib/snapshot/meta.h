@@ -17,7 +17,7 @@ int blx__snapshot_meta_write(
 	struct blx__db *db, const struct blx__snapshot_info *info, blx_error *error);
 
 /* Fills in everything in info that the two tables have; size and crc are not among it. info
- * must be zeroed or finished before. The caller finishes it even after an error. */
+ * has the format of the header, and no members. The caller finishes it even after an error. */
 int blx__snapshot_meta_read(struct blx__db *db, struct blx__snapshot_info *info, blx_error *error);
 
 #endif

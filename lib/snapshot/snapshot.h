@@ -30,8 +30,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Increased when an older reader can no longer understand the file. */
+/* Increased when an older reader can no longer understand the file. The format of each release
+ * keeps its reader: tests/releases/. */
 #define BLX__SNAPSHOT_FORMAT 5
+
+/* The format of the first release, whose entries have format 1. It is only read. It lacks the table
+ * due and the extension of meta, calls the column revision mod_revision, and has other sessions
+ * (machine/caller_v1.h). */
+#define BLX__SNAPSHOT_FORMAT_V1 2
 
 /* application_id in the header of the database, "BLXD". */
 #define BLX__SNAPSHOT_APPLICATION_ID 0x424c5844
