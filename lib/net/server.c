@@ -173,7 +173,7 @@ static void on_guest_close(struct blx__conn *conn, const blx_error *why, void *d
 
 	(void)conn;
 	if (why->code == BLX_EPROTO || why->code == BLX_ECORRUPT ||
-		(why->code == BLX_EPERM && !guest->is_refused)) {
+		((why->code == BLX_EPERM || why->code == BLX_EVERSION) && !guest->is_refused)) {
 		refusal_log(guest->server, "", why->code, why->message);
 	}
 	blx__guest_input_end(guest);

@@ -7,6 +7,14 @@
 
 #include <stdio.h>
 
+#define RUNS_V1                                                                                    \
+	"runs the first release (2efc159), which cannot talk to later ones: stop all members, "    \
+	"upgrade them, and start them with the same data directories"
+
+/* Goes with the refusal of a hello that the owner has not seen. */
+static const struct blx__hello anonymous = {
+	.major = BLX__HELLO_MAJOR, .minor = BLX__HELLO_MINOR, .role = BLX__ROLE_MEMBER};
+
 static void on_silence(struct blx__timer *timer);
 
 static void silence_watch(struct blx__conn *conn)
@@ -124,6 +132,22 @@ void blx__conn_ask(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 	ask(conn, &hello);
 }
 
+/* Both ends log the text, so it names the one to upgrade. */
+static void refuse_v1(struct blx__conn *conn, const struct blx__hello *hello)
+{
+	blx_error why = BLX_ERROR_INIT;
+
+	if (hello->role == BLX__ROLE_CLIENT) {
+		(void)blx__error_set(&why, BLX_EVERSION,
+			"the client is of the first release (2efc159), and the member is newer: "
+			"upgrade the client");
+	} else {
+		(void)blx__error_set(&why, BLX_EVERSION, "%s " RUNS_V1,
+			hello->name[0] != '\0' ? hello->name : "the joining host");
+	}
+	blx__conn_refuse(conn, &anonymous, &why);
+}
+
 static void on_hello_frame(struct blx__conn *conn, const struct blx__frame *frame)
 {
 	struct blx__hello hello;
@@ -133,15 +157,13 @@ static void on_hello_frame(struct blx__conn *conn, const struct blx__frame *fram
 	PRE(conn->state == AWAITING);
 
 	if (rv == BLX_EVERSION) {
-		struct blx__hello own = {.major = BLX__HELLO_MAJOR,
-			.minor = BLX__HELLO_MINOR,
-			.role = BLX__ROLE_MEMBER};
-
 		(void)blx__error_set(&why, rv,
 			"this member supports protocol version %d and format version %u only: "
 			"upgrade the older end",
 			BLX__HELLO_MAJOR, (unsigned)blx__format());
-		blx__conn_refuse(conn, &own, &why);
+		blx__conn_refuse(conn, &anonymous, &why);
+	} else if (rv == 0 && hello.is_v1) {
+		refuse_v1(conn, &hello);
 	} else if (rv != 0) {
 		blx__conn_end(conn, rv, "the hello is malformed");
 	} else if (blx__conn_needs_proof(conn, &hello)) {
@@ -160,6 +182,8 @@ static void on_welcome_frame(struct blx__conn *conn, const struct blx__frame *fr
 		blx__conn_end(conn, rv,
 			rv == BLX_EVERSION ? "speaks another version of the protocol"
 					   : "the answer to the hello is malformed");
+	} else if (welcome.code == 0 && welcome.hello.is_v1) {
+		blx__conn_end(conn, BLX_EVERSION, RUNS_V1);
 	} else if (welcome.code != 0) {
 		conn->refused = true;
 		(void)blx__error_set(&conn->why, welcome.code, "%s", welcome.text);

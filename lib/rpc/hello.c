@@ -24,6 +24,9 @@ void blx__hello_put(struct blx__buf *buf, const struct blx__hello *hello)
 	blx__put_u64(buf, hello->incarnation);
 	blx__put_u64(buf, (uint64_t)hello->time_ms);
 	blx__put_text(buf, hello->name);
+	if (hello->is_v1) {
+		return;
+	}
 	blx__put_u32(buf, hello->format);
 	blx__put_u64(buf, hello->features);
 	blx__ext_put(buf, BLX__FORMAT_HELLO, &none);
@@ -50,7 +53,7 @@ static int hello_read(struct blx__reader *reader, struct blx__hello *ret_hello)
 	struct blx__ext ext;
 	const uint8_t *name;
 	size_t name_len;
-	int rv;
+	int rv = 0;
 
 	if (blx__get_u32(reader) != MAGIC) {
 		return BLX_EPROTO;
@@ -67,9 +70,12 @@ static int hello_read(struct blx__reader *reader, struct blx__hello *ret_hello)
 	hello.incarnation = blx__get_u64(reader);
 	hello.time_ms = (int64_t)blx__get_u64(reader);
 	name = blx__get_bytes(reader, BLX__HELLO_NAME_SIZE - 1, &name_len);
-	hello.format = blx__get_u32(reader);
-	hello.features = blx__get_u64(reader);
-	rv = blx__ext_get(reader, BLX__FORMAT_HELLO, &ext);
+	hello.is_v1 = blx__reader_done(reader);
+	if (!hello.is_v1) {
+		hello.format = blx__get_u32(reader);
+		hello.features = blx__get_u64(reader);
+		rv = blx__ext_get(reader, BLX__FORMAT_HELLO, &ext);
+	}
 	if (rv != 0) {
 		return rv;
 	}

@@ -42,6 +42,7 @@ struct blx__hello {
 	uint32_t format;        /* newest format version that it reads and writes, base/format.h */
 	uint64_t features;      /* abilities that are used if both ends have them */
 	char name[BLX__HELLO_NAME_SIZE];
+	bool is_v1; /* of the first release: it ends with the name, and its sender is refused */
 };
 
 /* The answer to a hello: our own hello, or the reason for a refusal. */

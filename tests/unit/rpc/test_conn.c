@@ -104,6 +104,46 @@ CONN_TEST(dialler_gives_up_on_one_that_does_not_answer_its_hello)
 	cr_assert_not_null(strstr(talk.dials.why.message, TALK_ADDRESS));
 }
 
+CONN_TEST(member_of_the_first_release_is_told_what_to_do)
+{
+	struct blx__hello hello = talk_hello("raw", 9);
+	struct blx__welcome welcome;
+	struct blx__buf buf;
+
+	hello.is_v1 = true;
+	blx__buf_init(&buf);
+	blx__hello_put(&buf, &hello);
+	raw_dial();
+	raw_frame(RAW_HELLO, 0, buf.data, buf.len);
+	blx__buf_finish(&buf);
+
+	cr_assert_eq(blx__welcome_get(raw.in.data + BLX__FRAME_HEADER_SIZE,
+			     raw.in.len - BLX__FRAME_HEADER_SIZE, &welcome),
+		0);
+	cr_assert_eq(welcome.code, BLX_EVERSION);
+	cr_assert_not_null(strstr(welcome.text, "raw runs the first release"), "%s", welcome.text);
+	cr_assert_eq(talk.listens.opened, 0);
+}
+
+CONN_TEST(welcome_of_the_first_release_opens_nothing)
+{
+	struct blx__welcome welcome = {.hello = talk_hello("raw", 9)};
+	struct blx__buf buf;
+
+	welcome.hello.is_v1 = true;
+	blx__buf_init(&buf);
+	blx__welcome_put(&buf, &welcome);
+	raw_listen();
+	cr_assert_eq(talk_dial(), 0);
+	pipe_net_pass(&talk.net, 1);
+	raw_frame(RAW_WELCOME, 0, buf.data, buf.len);
+	blx__buf_finish(&buf);
+
+	cr_assert_eq(talk.dials.opened, 0);
+	cr_assert_eq(talk.dials.why.code, BLX_EVERSION);
+	cr_assert_not_null(strstr(talk.dials.why.message, "runs the first release"));
+}
+
 CONN_TEST(other_major_version_is_refused_with_the_reason)
 {
 	struct blx__hello hello = talk_hello("raw", 9);

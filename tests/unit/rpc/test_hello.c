@@ -75,7 +75,23 @@ Test(hello, comes_back_as_it_was_put, .init = begin, .fini = end)
 	assert_same(&hello, &got);
 }
 
-Test(hello, cut_off_at_any_byte_is_a_protocol_error, .init = begin, .fini = end)
+/* Format, features and the empty extension: what a hello of the first release lacks. */
+#define LATER_FIELDS_LEN 13
+
+Test(hello, one_that_ends_with_the_name_is_of_the_first_release, .init = begin, .fini = end)
+{
+	struct blx__hello hello = a_member();
+	struct blx__hello got;
+
+	blx__hello_put(&buf, &hello);
+	cr_assert_eq(get_of(buf.len, &got), 0);
+	cr_assert_not(got.is_v1);
+	cr_assert_eq(get_of(buf.len - LATER_FIELDS_LEN, &got), 0);
+	cr_assert(got.is_v1);
+	cr_assert_str_eq(got.name, hello.name);
+}
+
+Test(hello, cut_off_at_any_other_byte_is_a_protocol_error, .init = begin, .fini = end)
 {
 	struct blx__hello hello = a_member();
 	struct blx__hello got;
@@ -83,7 +99,8 @@ Test(hello, cut_off_at_any_byte_is_a_protocol_error, .init = begin, .fini = end)
 
 	blx__hello_put(&buf, &hello);
 	for (len = 0; len < buf.len; len++) {
-		cr_assert_eq(get_of(len, &got), BLX_EPROTO, "%zu bytes", len);
+		cr_assert_eq(get_of(len, &got), len == buf.len - LATER_FIELDS_LEN ? 0 : BLX_EPROTO,
+			"%zu bytes", len);
 	}
 }
 
@@ -188,7 +205,8 @@ Test(hello, welcome_comes_back_as_it_was_put_and_cut_off_it_does_not, .init = be
 	cr_assert_eq(got.code, 0);
 	assert_same(&welcome.hello, &got.hello);
 	for (len = 0; len < buf.len; len++) {
-		cr_assert_eq(blx__welcome_get(buf.data, len, &got), BLX_EPROTO, "%zu", len);
+		cr_assert_eq(blx__welcome_get(buf.data, len, &got),
+			len == buf.len - LATER_FIELDS_LEN ? 0 : BLX_EPROTO, "%zu", len);
 	}
 }
 
