@@ -9,6 +9,7 @@
  */
 #include "base/assert.h"
 #include "group/group.h"
+#include "group/version.h"
 #include "group/release.h"
 #include "raft/shed.h"
 
@@ -81,7 +82,8 @@ static int apply_measured(
 	return rv;
 }
 
-static int apply_command(struct blx__group *group, uint64_t index, const struct raft_buffer *buf)
+static int apply_command(
+	struct blx__group *group, uint64_t index, const struct raft_buffer *buf, blx_error *error)
 {
 	uint64_t term = blx__guard_term_of(group->guard, index);
 	const char *before = blx__env_does(group->env, "apply");
@@ -93,30 +95,34 @@ static int apply_command(struct blx__group *group, uint64_t index, const struct 
 	rv = apply_measured(group, index, term, buf);
 	(void)blx__env_does(group->env, before);
 	if (rv != 0) {
-		blx_error error = BLX_ERROR_INIT;
-
-		(void)blx__error_set(&error, rv,
-			"apply entry %llu: %s; the entry may need a newer version, so this member "
-			"stops: upgrade it",
-			(unsigned long long)index, blx_strerror(rv));
-		blx__group_fail(group, &error);
-		return RAFT_SHUTDOWN;
+		return blx__error_set(error, rv, "apply entry %llu: %s", (unsigned long long)index,
+			rv == BLX_EVERSION
+				? "it needs a newer version, so this member stops: upgrade it"
+				: blx_strerror(rv));
 	}
 	group->log_bytes += buf->len;
 	return 0;
 }
 
+/* The entries that follow a rise of the cluster version have its rules. A member that lacks them
+ * applies none, or its next snapshot could differ from those of the others. */
 static int apply_entry(struct blx__group *group, uint64_t index, const struct raft_buffer *buf)
 {
 	struct raft_buffer command;
 	blx_error error;
 
 	blx_error_init(&error);
-	if (blx__io_command(group->io, index, buf, &command, &error) != 0) {
-		blx__group_fail(group, &error);
-		return RAFT_SHUTDOWN;
+	if (blx__io_command(group->io, index, buf, &command, &error) == 0 &&
+		blx__group_version_check(group, &error) == 0 &&
+		apply_command(group, index, &command, &error) == 0) {
+		return 0;
 	}
-	return apply_command(group, index, &command);
+	if (!group->raft_started) {
+		blx__io_load_failed(
+			group->io, &error); /* a sole voter applies its log as it starts */
+	}
+	blx__group_fail(group, &error);
+	return RAFT_SHUTDOWN;
 }
 
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)

@@ -412,6 +412,11 @@ const blx_error *blx__io_load_error(const struct blx__io *io)
 	return &io->load_error;
 }
 
+void blx__io_load_failed(struct blx__io *io, const blx_error *why)
+{
+	blx__error_copy(&io->load_error, why);
+}
+
 void blx__io_cancel(struct blx__io *io)
 {
 	atomic_store(&io->cancel, true);

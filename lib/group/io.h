@@ -91,6 +91,7 @@ void blx__io_commit_notice(struct blx__io *io);
 
 /* Returns why the last load failed. Code 0: it did not fail. */
 const blx_error *blx__io_load_error(const struct blx__io *io);
+void blx__io_load_failed(struct blx__io *io, const blx_error *why);
 
 /* Cancels a snapshot that is being written or fetched. */
 void blx__io_cancel(struct blx__io *io);

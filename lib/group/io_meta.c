@@ -36,6 +36,9 @@ int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snaps
 	struct blx__io_snapshot_meta meta = {0};
 	uint8_t version = blx__get_u8(&reader);
 
+	if (version > META_VERSION) {
+		return BLX_EVERSION;
+	}
 	meta.conf_index = blx__get_u64(&reader);
 	meta.conf = blx__get_bytes(&reader, CONF_LEN_MAX, &meta.conf_len);
 	meta.manifest = blx__get_bytes(&reader, BLX__MANIFEST_LEN_MAX, &meta.manifest_len);
@@ -48,4 +51,12 @@ int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snaps
 	}
 	*ret_meta = meta;
 	return 0;
+}
+
+int blx__io_snapshot_meta_newer(const char *dir, blx_error *error)
+{
+	return blx__error_set(error, BLX_EVERSION,
+		"open %s: the log's record of a snapshot was written by a newer version: upgrade "
+		"this program",
+		dir);
 }

@@ -4,6 +4,7 @@
 #define BLX_GROUP_IO_META_H
 
 #include "base/buf.h"
+#include "base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -36,5 +37,8 @@ void blx__io_snapshot_meta_put(struct blx__buf *buf, const struct blx__io_snapsh
 
 /* Returns 0 or BLX_ECORRUPT. ret_meta borrows from data. */
 int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snapshot_meta *ret_meta);
+
+/* Explains BLX_EVERSION of blx__io_snapshot_meta_get(), and returns it. */
+int blx__io_snapshot_meta_newer(const char *dir, blx_error *error);
 
 #endif

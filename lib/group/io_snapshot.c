@@ -370,8 +370,13 @@ int blx__io_snapshot_restore_meta(struct blx__io *io, const struct blx__wal_stat
 {
 	struct blx__io_snapshot *snapshot = &io->snapshot;
 	struct blx__io_snapshot_meta meta;
+	int rv = blx__io_snapshot_meta_get(state->snapshot_meta, state->snapshot_meta_len, &meta);
 
-	if (blx__io_snapshot_meta_get(state->snapshot_meta, state->snapshot_meta_len, &meta) != 0) {
+	if (rv == BLX_EVERSION) {
+		(void)blx__io_snapshot_meta_newer(io->group->data_dir, &io->load_error);
+		return RAFT_CORRUPT;
+	}
+	if (rv != 0) {
 		(void)blx__error_set(&io->load_error, BLX_ECORRUPT,
 			"open %s: the log's record of the snapshot at index %llu is malformed; "
 			"remove this member from the cluster and join again with an empty "

@@ -108,18 +108,27 @@ static void version_write(struct blx__group *group, const struct found *found, u
 	blx__txn_finish(&txn);
 }
 
+int blx__group_version_check(struct blx__group *group, blx_error *error)
+{
+	uint32_t version = blx__machine_version(group->machine);
+
+	if (version <= blx__format()) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"the cluster is at version %" PRIu32 ", and this member supports version "
+		"%" PRIu32 " only: upgrade it",
+		version, blx__format());
+}
+
 void blx__group_version_tick(struct blx__group *group)
 {
 	struct found found = find(group);
+	blx_error error;
 	uint32_t least;
 
-	if (found.version > blx__format()) {
-		blx_error error = BLX_ERROR_INIT;
-
-		(void)blx__error_set(&error, BLX_EVERSION,
-			"the cluster is at version %" PRIu32 ", and this member supports version "
-			"%" PRIu32 " only: upgrade it",
-			found.version, blx__format());
+	blx_error_init(&error);
+	if (blx__group_version_check(group, &error) != 0) {
 		blx__group_fail(group, &error);
 		return;
 	}

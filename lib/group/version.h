@@ -10,6 +10,8 @@
 #ifndef BLX_GROUP_VERSION_H
 #define BLX_GROUP_VERSION_H
 
+#include "base/error.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,6 +21,9 @@ uint32_t blx__group_version(struct blx__group *group);
 
 /* Returns whether the leader is about to raise it, or to apply what may raise it. */
 bool blx__group_version_is_due(struct blx__group *group);
+
+/* BLX_EVERSION: the replica of the system group says that this member is too old. */
+int blx__group_version_check(struct blx__group *group, blx_error *error);
 
 /* Raises the cluster version if this member leads and the others allow it. Stops this member if
  * it is older than the cluster version. Call it at each tick. */

@@ -35,16 +35,18 @@ static int identity_of_json(json_t *root, struct blx__identity *ret)
 	json_int_t id;
 	int format;
 
+	/* A newer format may have other fields. */
+	if (json_unpack(root, "{s:i}", "format", &format) == 0 && format > FORMAT) {
+		return BLX_EVERSION;
+	}
 	if (json_unpack(root, "{s:i, s:s, s:s, s:I, s:s, s:s, s:s}", "format", &format,
 		    "cluster_id", &cluster_id, "cluster", &cluster, "id", &id, "name", &name,
 		    "address", &address, "instance", &instance) != 0) {
 		return BLX_ECORRUPT;
 	}
-	if (format != FORMAT) {
-		return BLX_EVERSION;
-	}
-	if (!blx__cluster_id_parse(cluster_id, ret->cluster_id) || !blx__name_valid(cluster) ||
-		!blx__name_valid(name) || !blx__address_valid(address) || id <= 0 ||
+	if (format != FORMAT || !blx__cluster_id_parse(cluster_id, ret->cluster_id) ||
+		!blx__name_valid(cluster) || !blx__name_valid(name) ||
+		!blx__address_valid(address) || id <= 0 ||
 		!instance_parse(instance, &ret->instance)) {
 		return BLX_ECORRUPT;
 	}
@@ -79,11 +81,16 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 	root = json_loads(text, 0, NULL);
 	rv = root != NULL ? identity_of_json(root, &identity) : BLX_ECORRUPT;
 	json_decref(root);
+	if (rv == BLX_EVERSION) {
+		return blx__error_set(error, rv,
+			"read %s: written by a newer version: upgrade this program", path);
+	}
 	if (rv != 0) {
 		return blx__error_set(error, rv,
-			"read %s: %s; restore the file from a copy, or remove this member from "
+			"read %s: damaged; restore the file from a copy, or remove this member "
+			"from "
 			"the cluster and join again with an empty directory",
-			path, rv == BLX_EVERSION ? "written by a newer version" : "damaged");
+			path);
 	}
 	*ret_identity = identity;
 	return 0;

@@ -2,6 +2,7 @@
 #include "offline/salvage.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/mem.h"
 #include "machine/keeps.h"
 #include "machine/machine.h"
@@ -196,7 +197,10 @@ static int apply_entries(const char *dir, const struct blx__wal_state *state,
 		}
 		if (rv != 0) {
 			return blx__error_set(error, rv, "read %s: apply entry %llu: %s", dir,
-				(unsigned long long)entry->index, blx_strerror(rv));
+				(unsigned long long)entry->index,
+				rv == BLX_EVERSION
+					? "written by a newer version: upgrade this program"
+					: blx_strerror(rv));
 		}
 	}
 	return 0;
@@ -207,10 +211,13 @@ static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_e
 {
 	const struct blx__wal_state *state = &reading->state;
 	struct blx__io_floor last = {0};
+	int rv = 0;
 
 	if (state->has_snapshot) {
 		salvage->snapshot_index = state->snapshot_index;
 		last = (struct blx__io_floor){state->snapshot_term, state->snapshot_index};
+		rv = blx__io_snapshot_meta_get(
+			state->snapshot_meta, state->snapshot_meta_len, &reading->meta);
 	}
 	salvage->last_index = state->first_index + state->count - 1;
 	salvage->upto_index = salvage->last_index;
@@ -219,8 +226,10 @@ static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_e
 			state->entries[state->count - 1].term, salvage->last_index};
 	}
 	salvage->reached = last;
-	if (state->has_snapshot && blx__io_snapshot_meta_get(state->snapshot_meta,
-					   state->snapshot_meta_len, &reading->meta) != 0) {
+	if (rv == BLX_EVERSION) {
+		return blx__io_snapshot_meta_newer(reading->dir->path, error);
+	}
+	if (rv != 0) {
 		return blx__error_set(error, BLX_ECORRUPT,
 			"read %s: the log's record of the snapshot at index %llu is malformed; "
 			"recover from a snapshot file instead",
@@ -270,6 +279,13 @@ static int replay(struct reading *reading, struct blx__salvage *salvage, blx_err
 	}
 	if (rv != 0) {
 		return rv;
+	}
+	if (blx__machine_version(reading->machine) > blx__format()) {
+		return blx__error_set(error, BLX_EVERSION,
+			"read %s: its cluster is at version %u, and this program supports version "
+			"%u only: upgrade it",
+			dir->path, (unsigned)blx__machine_version(reading->machine),
+			(unsigned)blx__format());
 	}
 	read_voters(reading, &salvage->voters);
 	salvage->image = blx__machine_pin(reading->machine);

@@ -462,8 +462,12 @@ static int open_stored(
 	struct blx__shards *shards, unsigned number, struct blx__wal_state *state, blx_error *error)
 {
 	struct blx__replica *replica;
+	int code = remains_of(state, &shards->remains[number]);
 
-	if (remains_of(state, &shards->remains[number]) != 0) {
+	if (code == BLX_EVERSION) {
+		return blx__io_snapshot_meta_newer(shards->system->data_dir, error);
+	}
+	if (code != 0) {
 		return blx__error_set(error, BLX_ECORRUPT,
 			"open %s: the log's record of the snapshot of group %u is malformed; "
 			"remove this "

@@ -47,8 +47,8 @@ static int slot_take(
 {
 	if (blx__load_u32(block + AT_FORMAT) != BLX__WAL_FORMAT) {
 		return blx__error_set(error, BLX_EVERSION,
-			"open %s: it has format %u, this version reads %d", path,
-			blx__load_u32(block + AT_FORMAT), BLX__WAL_FORMAT);
+			"open %s: it has format %u, this version reads %d: upgrade this program",
+			path, blx__load_u32(block + AT_FORMAT), BLX__WAL_FORMAT);
 	}
 	if (memcmp(block + AT_CLUSTER, mark->cluster_id, sizeof mark->cluster_id) != 0 ||
 		blx__load_u64(block + AT_MEMBER) != mark->member_id) {

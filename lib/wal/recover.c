@@ -206,7 +206,7 @@ static int load_batch(struct reader *reader, struct blx__wal_decoder *first,
 		if (rv == BLX_EVERSION) {
 			return blx__error_set(reader->error, BLX_EVERSION,
 				"%s: has records of type %u, which this version does not "
-				"know",
+				"know: upgrade this program",
 				reader->path, record.type);
 		}
 		if (rv != 0) {
@@ -307,7 +307,8 @@ static int begin(struct reader *reader, bool newest, bool *ret_begun)
 	}
 	if (rv == BLX_EVERSION) {
 		return blx__error_set(reader->error, rv,
-			"%s: is of a format that this version cannot read", reader->path);
+			"%s: is of a format that this version cannot read: upgrade this program",
+			reader->path);
 	}
 	if (rv == 0 && reader->header.seq == reader->seq) {
 		rv = check_owner(reader);
