@@ -101,9 +101,10 @@ static int fields_hold(const struct blx__txn_line *guard, const struct blx__item
 		return 0;
 	}
 	wanted = object_of(guard->value, guard->value_len, &nomem);
-	if (wanted != NULL) {
-		*ret_holds = fields_fit(wanted) &&
-			     blx__json_has(blx__item_value(item), item->value_len, wanted, &nomem);
+	if (fields_fit(wanted)) {
+		*ret_holds = blx__json_has(blx__item_value(item), item->value_len, wanted, &nomem);
+	} else if (wanted != NULL) { /* a condition that only the first release could store */
+		nomem = blx__fields_hold_v1(guard, item, ret_holds) != 0;
 	}
 	json_decref(wanted);
 	return nomem ? BLX_ENOMEM : 0;
