@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Members of any release as processes, and what they report as their content."""
+
+import hashlib
+import json
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+LONG_S = 60  # what nothing waits for unless it fails
+
+
+def enter_own_network():
+    """Runs this program again in a network namespace, because fixtures have fixed addresses."""
+    if os.environ.get("BLX_OWN_NETWORK") == str(os.getpid()):
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        return
+    os.environ["BLX_OWN_NETWORK"] = str(os.getpid())
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    how = ["--net"] if os.geteuid() == 0 else ["--net", "--map-root-user"]
+    os.execvp("unshare", ["unshare", *how, sys.executable, "-B", *sys.argv])
+
+
+def run(command, *words, stdin=b"", codes=(0,)):
+    """Returns what the command prints; its messages if it is expected to fail."""
+    done = subprocess.run([command, *map(str, words)], input=stdin, capture_output=True, check=False,
+                          timeout=2 * LONG_S)
+    if done.returncode not in codes:
+        raise AssertionError(f"exit {done.returncode} of {words}: {done.stderr.decode()}{done.stdout[:500]}")
+    return (done.stdout if done.returncode == 0 else done.stdout + done.stderr).decode()
+
+
+def until(what, look):
+    """Returns the first true result of look(). Until then it may fail."""
+    end = time.monotonic() + LONG_S
+    while True:
+        try:
+            if result := look():
+                return result
+            why = "not so"
+        except AssertionError as error:
+            why = error
+        if time.monotonic() > end:
+            raise AssertionError(f"{what}: not within {LONG_S} s: {why}")
+        time.sleep(0.05)  # between two looks
+
+
+class Member:
+    """The member whose data directory is home/name."""
+
+    def __init__(self, command, home, name):
+        self.command, self.name = command, name
+        self.dir = Path(home) / name
+        self.socket = Path(home) / f"{name}.sock"
+        self.log = Path(home) / f"{name}.log"
+        self.process = None
+
+    def start(self, *options):
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(
+                [self.command, "node", "run", "--data-dir", self.dir, "--socket", self.socket,
+                 "--election-timeout-ms", "500", *map(str, options)], stdout=log, stderr=log)
+
+    def stop(self):
+        self.process.terminate()
+        assert self.process.wait(LONG_S) == 0, f"{self.name} did not stop well"
+
+    def kill(self):
+        if self.process is not None:
+            self.process.kill()
+            self.process.wait()
+
+    def __call__(self, *words, **how):
+        if self.process.poll() is not None:
+            raise RuntimeError(f"{self.name} has ended: {self.log.read_text()[-2000:]}")
+        return run(self.command, "--socket", self.socket, "--timeout", "30s", *words, **how)
+
+    def json(self, *words):
+        return json.loads(self(*words, "-o", "json"))
+
+    def txn(self, *lines, codes=(0,)):
+        return self("kv", "txn", "-", stdin="\n".join(lines).encode(), codes=codes)
+
+    def status(self):
+        return self.json("cluster", "status")
+
+    def wait_ready(self):
+        until(f"{self.name} catches up", lambda: self.status()["caught_up"])
+
+    def items(self):
+        """Returns the revision, and for each path the value, both revisions and the version."""
+        listing = self.json("kv", "ls", "/", "-r", "--values", "--consistent")
+        assert not listing["more"]
+        items = {}
+        for entry in listing["entries"]:
+            item = {key: entry[key] for key in ("create_revision", "revision", "version")}
+            key = "value" if "value" in entry else "value_base64"
+            if len(entry[key]) > 2000:
+                item[key + "_sha256"] = hashlib.sha256(entry[key].encode()).hexdigest()
+            else:
+                item[key] = entry[key]
+            items["/" + entry["name"]] = item
+        return listing["revision"], items
+
+    def report(self, questions):
+        """Returns all items, and the answers to the commands in questions."""
+        revision, items = self.items()
+        return {"revision": revision, "items": items,
+                "answers": {question: self.json(*question.split()) for question in questions}}
