@@ -1,2 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-# Data and programs of earlier releases, against this build.
+# Data and programs of earlier releases, against this build. scripts/release-fixtures makes the data.
+releases_env = {'BLIXARD': blixard_exe.full_path()}
+releases_fixtures = ['one-log', 'one-snapshot', 'three-log', 'three-snapshot']
+foreach release, fixtures : {
+  '2efc159': releases_fixtures,
+  '3565d22b': releases_fixtures + ['shards', 'follower'],
+}
+  foreach fixture : fixtures
+    test('releases-@0@-@1@'.format(release, fixture), find_program('opens.py'),
+      args: [release, fixture], env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
+  endforeach
+endforeach
+test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,
+  suite: 'live', timeout: 240)
