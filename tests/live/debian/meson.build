@@ -4,11 +4,32 @@ test('live-faults', find_program('faults.sh'), env: live_env, depends: blixard_e
   timeout: 180)
 test('live-witness', find_program('witness.py'), args: ['--selftest'], suite: 'live')
 debian_env = {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()}
+test('live-storm', find_program('storm.sh'),
+  args: ['--quick', '16', '0.5', 'pairs', 'loaded', 'restart', 'bystander'], env: debian_env,
+  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
+storms = {
+  'cut': '200 1 plain',
+  'restart': '200 1 plain loaded restart bystander',
+  'pairs': '200 1 pairs',
+  'queued': '200 1 chain loaded queued',
+  'init': '200 1 deaf init',
+  'dbus': '40 1 slow dbus',
+  'nobus': '40 1 slow nobus',
+  'cpu': '40 1 deaf cpu',
+  'memory': '40 1 deaf memory',
+}
 # The system that the hosts boot, if scripts/deps has installed it.
 if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
+  storms += {'debian': '--debian 40 1 pairs loaded restart queued'}
+  test('live-packages', find_program('packages.sh'), env: debian_env,
+    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
   test('live-postgres', demo_postgres, args: [meson.project_build_root(), '--quick'],
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
   test('live-postgres-defaults', demo_postgres, args: [meson.project_build_root()],
     depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 900)
 endif
+foreach name, arguments : storms
+  test('live-storm-' + name, find_program('storm.sh'), args: arguments.split(), env: debian_env,
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+endforeach

@@ -20,6 +20,7 @@
 #     pairs     as slow, and every second one is ordered after the one before
 #     chain     as slow, and each is ordered after the one before
 #     deaf      they ignore SIGTERM
+# fault_load_units I COUNT          systemd keeps them loaded, so that a drop-in needs a reload
 # app_copies I                      prints the numbers of those that run, sorted for comm(1)
 # host_pids I                       prints the processes of the host, by their pids outside
 
@@ -52,6 +53,11 @@ fault_units() {
 		printf '[Service]\nUser=nobody\nExecStart=%s\n%s\n' "$start" "$more" \
 			>"$dir/h$1/units/app$n.service"
 	done
+}
+
+fault_load_units() {
+	{ echo '[Unit]' && seq -f 'After=app%g.service' "$2"; } >"$dir/h$1/units/apps.target"
+	host_in "$1" systemctl start apps.target
 }
 
 # A small host runs the generators of "empty", and an installed system those of /run. A small host
