@@ -15,13 +15,13 @@ if clang.found()
   header_compilers += { 'clang-c99': [clang.full_path(), '-std=c99'] }
 endif
 
-foreach header : ['blixard', 'blixard-client', 'cache', 'call', 'client', 'error', 'lease', 'library', 'node',
-  'placement', 'record', 'serve', 'service', 'sim', 'sql', 'store', 'testcluster', 'trigger', 'txn', 'unit', 'view', 'watch']
+foreach file : public_headers + sim_headers
+  header = import('fs').stem(file)
   foreach dialect, command : header_compilers
     language = dialect.startswith('cpp') ? 'c++' : 'c'
     test('header-' + header + '-' + dialect, headers_script,
       args: [meson.project_source_root() / 'include', 'blixard/' + header + '.h', language, command],
-      suite: 'headers')
+      suite: dialect.startswith('clang') ? ['headers', 'all'] : 'headers')
   endforeach
 endforeach
 
@@ -29,6 +29,6 @@ if host_machine.cpu_family() == 'x86_64'
   foreach target : ['m32', 'musl', 'clang']
     test('compiles-for-' + target, find_program('targets.sh'),
       args: [meson.project_source_root(), target, meson.project_build_root()], depends: blixard_exe,
-      suite: 'headers', timeout: 300)
+      suite: ['headers', 'all'], timeout: 300)
   endforeach
 endif

@@ -16,7 +16,7 @@ clang) command=(clang -fsyntax-only -Wno-unknown-warning-option) probe=stdio.h f
 *) exit 64 ;;
 esac
 if ! echo "#include <$probe>" | "${command[@]}" -fsyntax-only -x c - 2>/dev/null; then
-	echo "SKIPPED: no compiler for $2: run scripts/deps"
+	echo "SKIPPED: no compiler for $2: run scripts/deps all"
 	exit 77
 fi
 # What is for a library, or a version of one, that is not here.
