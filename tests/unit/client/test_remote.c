@@ -773,9 +773,20 @@ Test(remote, close_ends_all_that_is_pending_also_what_callbacks_ask_then, .init 
 
 Test(remote, close_while_the_member_is_away_does_not_wait, .init = begin, .fini = end)
 {
+	struct blx__ask ask = {
+		.op = BLX__OP_WRITE, .timeout_ms = LONG_MS, .body = "x", .body_len = 1};
+	struct ended ended = {0};
+	uint64_t began_ms;
+
+	/* A close that waited for the member, or for this write, would take LONG_MS. */
 	tell(&member.away_post);
+	cr_assert_eq(blx__client_write_start(client, &ask, on_ended, &ended, NULL), 0);
+	began_ms = blx__mono_ms(member.env);
 	client->ops->close(client);
 	client = NULL;
+
+	cr_assert_lt(blx__mono_ms(member.env) - began_ms, 5000);
+	cr_assert_eq(atomic_load(&ended.canceled), 1);
 }
 
 static void on_answer_wait(const struct blx__response *response, void *data)
