@@ -76,12 +76,11 @@ endif
 if with_examples
   subdir('examples')
 endif
-if with_tests
-  dep_criterion = dependency('criterion')
-  subdir('tests')
-endif
 if with_bench
   subdir('bench')
+endif
+if with_tests
+  subdir('tests')
 endif
 
 summary({'systemd units': dep_systemd.found(), 'command': with_cli, 'libblixard-sim': with_sim,

@@ -1,5 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
+# A test with 'all' among its suites runs only in "scripts/test all". scripts/test builds only what the
+# tests that it runs name as program, argument or "depends".
 inc_tests = include_directories('.')
+
+# The code of unit tests runs once, so optimizing it takes longer than it saves. The library that they
+# test keeps its optimization. mold links their 250 programs several times as fast as the default.
+dep_criterion = declare_dependency(dependencies: dependency('criterion'),
+  compile_args: get_option('optimization') == '0' ? [] : ['-O0', '-U_FORTIFY_SOURCE'],
+  link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=mold'))
+
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/pipe_net.c',
     'support/port.c', 'support/rules.c', 'support/scarce.c', 'support/test.c'),
   include_directories: [inc_tests, inc_lib, inc_public], dependencies: [dep_criterion, dep_jansson])

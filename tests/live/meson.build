@@ -6,18 +6,18 @@ if dep_http.found()
   live_env.set('BLX_HAS_HTTP', '1')
 endif
 if with_bench
-  # A name, for bench/ comes after tests/.
-  live_env.set('BLIXARD_BENCH', meson.project_build_root() / 'bench' / 'blixard-bench')
+  live_env.set('BLIXARD_BENCH', blixard_bench.full_path())
 endif
+lib_live = static_library('blx-test-live', files('live.c', 'load.c', '../support/port.c'),
+  include_directories: inc_tests, dependencies: [dep_blixard, dep_jansson, dep_threads])
 foreach name : ['kill', 'partition', 'rotate', 'rules']
   test('live-' + name,
-    executable('live-' + name, files(name + '.c', 'live.c', 'load.c', '../support/port.c'),
-      include_directories: inc_tests,
+    executable('live-' + name, files(name + '.c'), include_directories: inc_tests, link_with: lib_live,
       dependencies: [dep_blixard, dep_jansson, dep_threads]),
     env: live_env, depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 180)
 endforeach
 if with_bench
-  test('live-bench', find_program('bench.sh'), suite: 'live', is_parallel: false, timeout: 400,
+  test('live-bench', find_program('bench.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 400,
     env: {'BLIXARD': blixard_exe.full_path(), 'BLX_BENCH_BUILD': meson.project_build_root()},
     depends: blixard_exe)
 endif
@@ -49,25 +49,25 @@ alone = ['services', 'guard', 'kinds'] + (has_browser ? ['page'] : [])
 foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
   'rounds', 'services_sharded', 'channels', 'region_services']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
-    depends: [blixard_exe, beat, helper_exe], suite: 'live', is_parallel: name not in alone,
-    timeout: 240)
+    depends: [blixard_exe, beat, helper_exe], suite: name == 'page' ? ['live', 'all'] : 'live',
+    is_parallel: name not in alone, timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
   depends: [blixard_exe, agentd_exe, beat], suite: 'live', is_parallel: false, timeout: 240)
-# A guest for the tests of microVMs, if scripts/deps has unpacked its parts.
+# A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and
   find_program('qemu-system-x86_64', required: false).found())
 if has_guest
   guest = custom_target('guest', output: ['guest-kernel', 'guest-initrd'],
     command: [find_program('rig/guest.sh'), guest_parts, '@OUTDIR@'],
-    depend_files: files('rig/stamp.c'), build_by_default: true)
+    depend_files: files('rig/stamp.c'), build_by_default: false)
   guest_env = {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
     'GUEST_KERNEL': guest[0].full_path(), 'GUEST_INITRD': guest[1].full_path()}
   foreach name : ['hypervisor', 'microvm_units', 'vms']
     test('live-' + name, find_program(name + '.sh'), env: guest_env + {'AGENTD': agentd_exe.full_path()},
-      depends: [blixard_exe, agentd_exe, helper_exe, guest], suite: 'live', is_parallel: false,
+      depends: [blixard_exe, agentd_exe, helper_exe, guest], suite: ['live', 'all'], is_parallel: false,
       timeout: 480)
   endforeach
 endif

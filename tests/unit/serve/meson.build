@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name, extra : {
-  'channels': ['store.c'],
-  'functions': [], 'list': [], 'permit': ['store.c'], 'queries': ['store.c'], 'turns': [],
-  'watches': ['store.c']}
+foreach name : ['channels', 'functions', 'list', 'permit', 'queries', 'turns', 'watches']
   test('unit-serve-' + name,
-    executable('test-serve-' + name, files('test_' + name + '.c', extra),
+    executable('test-serve-' + name, files('test_' + name + '.c'),
+      link_whole: name in ['functions', 'list', 'turns'] ? [] : fixtures['serve'],
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['denials', 'groups', 'history', 'index', 'leases', 'shape', 'stream', 'views']
   test('unit-watch-' + name,
-    executable('test-watch-' + name, files('test_' + name + '.c', 'feed.c'),
+    executable('test-watch-' + name, files('test_' + name + '.c'), link_whole: fixtures['feed'],
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-watch-gaps',
-  executable('test-watch-gaps', files('test_gaps.c', '../machine/groups.c', '../machine/entries.c'),
+  executable('test-watch-gaps', files('test_gaps.c', '../machine/groups.c'), link_whole: fixtures['entries'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
