@@ -26,6 +26,7 @@ endif
 if get_option('b_sanitize') == 'none'
   subdir('tidy')
   subdir('lint')
+  subdir('tiers')
   subdir('headers')
   subdir('abi')
   subdir('consumer')

@@ -17,7 +17,7 @@ endif
 test('bindings-python-types', find_program('types.sh'),
   args: [python_wheel, meson.project_source_root()], suite: 'bindings', timeout: 120)
 
-# A binding whose toolchain is missing is left out. scripts/deps installs them all.
+# A binding whose toolchain is missing is left out. "scripts/deps all" installs them all.
 bindings_dir = meson.project_source_root() / 'bindings'
 library_dir = meson.project_build_root() / 'lib'
 with_member = find_program('with_member.sh')
@@ -36,10 +36,10 @@ if rustc.found() and not meson.is_cross_build()
     command: [find_program('build_rust.sh'), rustc, '@OUTDIR@', library_dir,
       with_sim ? 'blixard-sim' : 'blixard'],
     depend_files: rust_sources, depends: [api_json, link_blixard, with_sim ? lib_blixard_sim : []],
-    build_by_default: true)
+    build_by_default: false)
   interpreters += ['--', 'rust', rust[0]]
   test('bindings-rust', find_program('rust.sh'), args: [rust[1], rust[2], rust[3]],
-    env: {'LD_LIBRARY_PATH': library_dir}, suite: 'bindings', timeout: 120)
+    env: {'LD_LIBRARY_PATH': library_dir}, suite: ['bindings', 'all'], timeout: 120)
 endif
 
 luajit = find_program('luajit', required: false)
@@ -48,13 +48,13 @@ if luajit.found()
   interpreters += ['--', 'lua', luajit.full_path(), files('interpreter.lua'), lua_dirs]
   interpreter_depends += lua_api
   test('bindings-lua', with_member, args: [member_args, luajit.full_path(), files('handles.lua'), lua_dirs],
-    depends: lua_api, suite: 'bindings', timeout: 120)
+    depends: lua_api, suite: ['bindings', 'all'], timeout: 120)
 endif
 
 node = [files('node.sh'), api_json]
 interpreters += ['--', 'node', node, files('interpreter.js')]
 test('bindings-node', with_member, args: [member_args, node, files('handles.js')],
-  suite: 'bindings', timeout: 120)
+  suite: ['bindings', 'all'], timeout: 120)
 
 go = find_program('go', required: false)
 if go.found() and not meson.is_cross_build()
@@ -62,13 +62,13 @@ if go.found() and not meson.is_cross_build()
     command: [find_program('build_go.sh'), go, '@OUTDIR@', library_dir],
     depend_files: files('go/interpreter.go', bindings_dir / 'go/blixard.go',
       bindings_dir / 'go/example/main.go'),
-    depends: [api_json, link_blixard_client], build_by_default: true)
+    depends: [api_json, link_blixard_client], build_by_default: false)
   interpreters += ['--', 'go', go_programs[0]]
   test('bindings-go', with_member,
     args: [member_args, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
-    suite: 'bindings', timeout: 120)
+    suite: ['bindings', 'all'], timeout: 120)
 endif
 
 test('bindings-conformance', find_program('conformance.py'),
   args: [blixard_exe, link_blixard, interpreters], depends: interpreter_depends,
-  suite: 'bindings', is_parallel: false, timeout: 120)
+  suite: ['bindings', 'all'], is_parallel: false, timeout: 120)

@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: Apache-2.0
+"""main.py TIER SECONDS_OF_DEPS "BUILD..." [MESON_TEST_ARGUMENT...]: builds and tests for scripts/test.
+
+The live tests need only the product, and mostly wait. So the product is built first, and while they run,
+a second thread builds everything else and runs the idle lane, both at idle priority.
+"""
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from report import Report, Result, Step
+from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
+
+AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
+# With -O2 and full debug information, the sanitizers take twice as long to compile. Their reports need
+# only the line numbers.
+SANITIZED = ["-Doptimization=1", "-Ddebug=false", "-Dc_args=-g1", "-Db_lundef=false", "-Dbench=false"]
+OPTIONS: dict[str, list[str]] = {"plain": [], "asan": ["-Db_sanitize=address,undefined", *SANITIZED],
+                                 "tsan": ["-Db_sanitize=thread", *SANITIZED]}
+SANITIZER_SLOWDOWN = 3
+FUZZ_SECONDS = 30
+
+
+class Stopped(Exception):
+    """The run cannot go on. The report has the cause."""
+
+
+@dataclass
+class Build:
+    name: str
+    tests: list[Test] = field(default_factory=list)
+
+    @property
+    def folder(self) -> Path:
+        return Path("build-" + self.name)
+
+    def tests_of(self, *lanes: Lane) -> list[Test]:
+        return [test for test in self.tests if test.lane in lanes]
+
+
+class Run:
+    def __init__(self, tier: str, deps_s: float) -> None:
+        self.tier = tier
+        self.began = time.monotonic() - deps_s
+        self.report = Report([Step("scripts/deps", 0, deps_s, 0)])
+        self.lock = threading.Lock()  # for the next two
+        self.children: set[subprocess.Popen[bytes]] = set()
+        self.is_stopping = False
+
+    def call(self, step: str, command: list[str], log: Path | None = None, is_idle: bool = False) -> bool:
+        """Runs and times one step. Its output goes to the log, if there is one."""
+        start = time.monotonic()
+        if is_idle:
+            step, command = step + ", at idle priority", [AT_IDLE_PRIORITY, *command]
+        with ExitStack() as stack, self.lock:
+            if self.is_stopping:
+                raise Stopped
+            output = stack.enter_context(log.open("w")) if log else None
+            child = subprocess.Popen(command, stdout=output, stderr=output, start_new_session=is_idle)
+            self.children.add(child)
+        _, status, usage = os.wait4(child.pid, 0)
+        with self.lock:
+            child.returncode = os.waitstatus_to_exitcode(status)
+            self.children.remove(child)
+        self.report.steps.append(Step(step, start - self.began, time.monotonic() - start,
+                                      usage.ru_utime + usage.ru_stime))
+        if self.is_stopping:
+            raise Stopped
+        return child.returncode == 0
+
+    def stop(self, cause: Result) -> None:
+        """Ends the steps of both threads."""
+        with self.lock:
+            if not self.is_stopping:
+                self.report.results.append(cause)
+            self.is_stopping = True
+            for child in self.children:
+                with suppress(ProcessLookupError):
+                    os.kill(child.pid, signal.SIGTERM)
+
+    def call_or_stop(self, build: Build, step: str, command: list[str], is_idle: bool = False) -> None:
+        log = build.folder / "build.log"
+        if not self.call(f"{build.name}: {step}", command, log, is_idle):
+            self.stop(Result(build.name, f"{step}; see {log}", "FAIL", log.read_text(errors="replace")))
+            raise Stopped
+
+    def configure(self, build: Build, finds_tools: bool, is_idle: bool = False) -> None:
+        command = ["meson", "setup", str(build.folder), "-Dwerror=true", *OPTIONS[build.name]]
+        is_configured = (build.folder / "build.ninja").exists()
+        if is_configured and finds_tools:
+            command.append("--reconfigure")  # some tests exist only if Meson finds what scripts/deps installed
+        elif is_configured:
+            command = ["ninja", "-C", str(build.folder), "build.ninja"]
+        build.folder.mkdir(exist_ok=True)
+        self.call_or_stop(build, "configure", command, is_idle)
+        build.tests = [test for test in read_tests(build.folder) if test.is_in(self.tier)]
+
+    def compile(self, build: Build, step: str, tests: list[Test], is_idle: bool = False) -> None:
+        with_shared = build.name == "plain" and any(test.lane != IDLE and "unit" not in test.suites for test in tests)
+        targets = list_targets(build.folder, tests, with_shared)
+        if not targets:
+            return
+        if not is_idle:
+            print(f"== {build.name}: {step}")
+        self.call_or_stop(build, step, ["ninja", "-k", "0", "-C", str(build.folder), *targets], is_idle)
+
+    def meson_test(self, build: Build, lane: Lane, tests: list[Test], arguments: list[str]) -> None:
+        logs = build.folder / "meson-logs"
+        logbase = "testlog-" + lane.name
+        for stale in logs.glob(logbase + "*"):
+            stale.unlink()
+        factor = lane.timeout_factor if build.name == "plain" else max(lane.timeout_factor, SANITIZER_SLOWDOWN)
+        command = ["meson", "test", "-C", str(build.folder), "--no-rebuild", "--print-errorlogs", "--logbase", logbase,
+                   "--num-processes", str(lane.jobs), "--timeout-multiplier", str(factor), *arguments]
+        step = f"{build.name}: {len(tests)} tests of the lane \"{lane.name}\""
+        if lane == IDLE:
+            log = build.folder / "idle.log"
+            is_good = self.call(step, [*command, "--wrapper", shlex.quote(AT_IDLE_PRIORITY)], log, is_idle=True)
+            print(f"== {step} have ended; see {log}")
+        else:
+            print("== " + step)
+            is_good = self.call(step, command)
+
+        results = [Result(build.name, bare_name(entry["name"]), entry["result"],
+                          (entry["stdout"] or "") + "\n" + entry.get("stderr", ""),
+                          0 if lane == IDLE else entry["duration"])
+                   for path in logs.glob(logbase + "*.json") for entry in map(json.loads, path.open())]
+        absent = {test.name for test in tests} - {result.name for result in results}
+        results += [Result(build.name, name, "NOT RUN") for name in sorted(absent)]
+        if not is_good and all(result.has_passed or result.verdict == "SKIP" for result in results):
+            results.append(Result(build.name, "meson test", "FAIL"))
+        self.report.results += results
+
+    def run_lanes(self, build: Build, *lanes: Lane) -> None:
+        for lane in lanes:
+            if tests := build.tests_of(lane):
+                self.meson_test(build, lane, tests, [test.name for test in tests])
+
+    def compile_the_rest(self, builds: list[Build]) -> None:
+        for build in builds:
+            if build is not builds[0]:
+                self.configure(build, finds_tools=False, is_idle=True)
+            self.compile(build, "build what the tests need", build.tests, is_idle=True)
+
+    def run_tier(self, builds: list[Build]) -> None:
+        first = builds[0]
+        self.configure(first, finds_tools=True)
+        self.compile(first, "build what the live tests need", first.tests_of(ALONE, WAITING))
+        with ThreadPoolExecutor(1) as background:
+            compiled = background.submit(self.compile_the_rest, builds)
+            idle_lanes = [background.submit(self.run_lanes, build, IDLE) for build in builds]
+            self.run_lanes(first, ALONE, WAITING)
+            print("== waiting for the builds")
+            compiled.result()
+            self.run_lanes(first, OTHER)
+            for build in builds[1:]:
+                self.run_lanes(build, ALONE, WAITING, OTHER)
+            for future in idle_lanes:
+                future.result()
+
+    def run_quick(self, build: Build) -> None:
+        self.configure(build, finds_tools=False)
+        self.compile(build, "build what the tests need", build.tests)
+        self.meson_test(build, OTHER, build.tests, [test.name for test in build.tests])
+
+    def run_selected(self, build: Build, arguments: list[str]) -> None:
+        """Meson selects by the arguments. Outside its tier, a test of the suite "all" must be named."""
+        self.configure(build, finds_tools=self.tier == "all")
+        listing = subprocess.run(["meson", "test", "-C", str(build.folder), "--no-rebuild", "--list", *arguments],
+                                 stdout=subprocess.PIPE, text=True, check=False).stdout
+        listed = {bare_name(line) for line in listing.splitlines() if line.strip()}
+        tests = [test for test in read_tests(build.folder)
+                 if test.name in listed and ("all" not in test.suites or self.tier == "all" or
+                                             test.name in arguments)]
+        if not tests:
+            print(f"== {build.name}: no test matches {shlex.join(arguments)}; some need 'scripts/test all'")
+            return
+        self.compile(build, "build what the tests need", tests)
+        excluded = [] if any("all" in test.suites for test in tests) else ["--no-suite=all"]
+        self.meson_test(build, OTHER, tests, excluded + arguments)
+
+    def fuzz(self) -> None:
+        log = Path("build-fuzz/result.txt")
+        log.parent.mkdir(exist_ok=True)
+        print(f"== fuzz: each decoder for {FUZZ_SECONDS} s")
+        is_good = self.call("fuzz", ["scripts/fuzz", "all", str(FUZZ_SECONDS)], log)
+        output = log.read_text(errors="replace")
+        print(output)
+        passed = re.findall(r"(?m)^(\S+): .* nothing found$", output)
+        failed = re.findall(r"(?m)^(\S+): FAILED", output) or ([] if is_good and passed else ["scripts/fuzz"])
+        self.report.results += [Result("fuzz", name, "OK") for name in passed]
+        self.report.results += [Result("fuzz", name, "FAIL", f"see {log}") for name in failed]
+
+
+def main(tier: str, deps_s: str, build_names: str, *arguments: str) -> int:
+    run = Run(tier, float(deps_s))
+    names = dict.fromkeys(build_names.split())
+    builds = [Build(name) for name in names if name != "fuzz"]
+    # A handler interrupts the main thread, which may hold the lock.
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: threading.Thread(
+            target=run.stop, args=[Result("scripts/test", "ended by a signal", "INTERRUPT")]).start())
+    with suppress(Stopped):
+        if arguments:
+            for build in builds:
+                run.run_selected(build, list(arguments))
+        elif tier == "quick":
+            for build in builds:
+                run.run_quick(build)
+        elif builds:
+            run.run_tier(builds)
+        if "fuzz" in names:
+            run.fuzz()
+    if not run.report.results:
+        run.report.results.append(Result("scripts/test", "no test was selected", "FAIL"))
+    run.report.print_times(time.monotonic() - run.began)
+    return 0 if run.report.print_verdict() else 1
+
+
+if __name__ == "__main__":
+    sys.stdout = open(sys.stdout.fileno(), "w", buffering=1, errors="replace", closefd=False)
+    sys.exit(main(*sys.argv[1:]))

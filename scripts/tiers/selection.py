@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Which tests a tier has, how each is run, and what must be built for it."""
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+CORES = len(os.sched_getaffinity(0))
+
+
+@dataclass(frozen=True)
+class Lane:
+    """Tests that one call of "meson test" runs."""
+    name: str
+    jobs: int
+    timeout_factor: int
+
+
+# Tests that bound a time or load the machine. Only work of idle priority runs beside them.
+ALONE = Lane("alone", 1, 1)
+# Live tests that mostly wait.
+WAITING = Lane("waiting", 2 * CORES, 2)
+# Tests that do not depend on real time. They get the CPU time that the other lanes leave.
+IDLE = Lane("idle", CORES, 20)
+OTHER = Lane("other", CORES + 1, 2)
+
+IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
+IDLE_PREFIXES = ("plan-", "header-", "compiles-for-")
+
+
+@dataclass(frozen=True)
+class Test:
+    name: str
+    suites: frozenset[str]
+    is_parallel: bool
+    depends: tuple[str, ...]  # ids of targets
+
+    @property
+    def lane(self) -> Lane:
+        if self.suites & IDLE_SUITES or self.name.startswith(IDLE_PREFIXES):
+            return IDLE
+        if not self.is_parallel:
+            return ALONE
+        return WAITING if "live" in self.suites else OTHER
+
+    def is_in(self, tier: str) -> bool:
+        if "all" in self.suites:
+            return tier == "all"
+        return tier != "quick" or "unit" in self.suites or self.name == "tidy"
+
+
+def bare_name(printed: str) -> str:
+    """The name of a test without the project and the suites that Meson prints before it."""
+    return printed.split()[-1].split(":")[-1]
+
+
+def read_introspection(folder: Path, what: str) -> Any:
+    return json.loads((folder / "meson-info" / f"intro-{what}.json").read_text())
+
+
+def read_tests(folder: Path) -> list[Test]:
+    return [Test(test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]),
+                 test["is_parallel"], tuple(test["depends"])) for test in read_introspection(folder, "tests")]
+
+
+def is_shared_target(target: Any, output: str) -> bool:
+    """Whether tests may use the target without naming it: the product, and the tools of live tests."""
+    if not target["build_by_default"]:
+        return False
+    return not output.startswith("tests/") or (output.startswith("tests/live/") and target["type"] == "executable")
+
+
+def list_targets(folder: Path, tests: Iterable[Test], with_shared: bool) -> list[str]:
+    """Arguments for ninja. Its default would also build the programs of tests that do not run."""
+    wanted = {target for test in tests for target in test.depends}
+    outputs = []
+    for target in read_introspection(folder, "targets"):
+        output = os.path.relpath(target["filename"][0], folder.resolve())
+        if target["id"] in wanted or (with_shared and is_shared_target(target, output)):
+            outputs.append(output)
+    return outputs

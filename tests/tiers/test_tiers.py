@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""test_tiers.py SOURCE_ROOT: scripts/test selects, builds and counts the tests of a small project."""
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(sys.argv.pop(1)).resolve()
+
+# Each test notes its name and its niceness in the file "ran". $STATUS_name is its exit status.
+PROJECT = """project('small')
+foreach name, suite : {'unit': 'unit', 'waiting': 'live', 'alone': 'live', 'sim': 'sim', 'long': ['live', 'all']}
+  program = custom_target(name, output: name, command: ['sh', '-c', 'test -z "$BREAK_' + name + '" && touch ' + name])
+  test(name, find_program('sh'), depends: program, suite: suite, is_parallel: name != 'alone',
+    args: ['-c', 'test -e @0@ && echo @0@ $(nice) $BLX_SEED_BASE >>../ran; exit ${STATUS_@0@:-0}'.format(name)])
+endforeach
+"""
+
+
+class Tiers(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.tree = Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, cls.tree)
+        shutil.copytree(ROOT / "scripts/tiers", cls.tree / "scripts/tiers")
+        shutil.copy(ROOT / "scripts/test", cls.tree / "scripts")
+        (cls.tree / "scripts/deps").symlink_to(shutil.which("true"))
+        (cls.tree / "meson.build").write_text(PROJECT)
+
+    def run_tier(self, last_line, *arguments, **environment):
+        """Returns the output, and the niceness of each test that ran."""
+        (self.tree / "ran").write_text("")
+        for name in ("unit", "long"):
+            (self.tree / "build-plain" / name).unlink(missing_ok=True)
+        result = subprocess.run([self.tree / "scripts/test", *arguments], text=True, stdout=subprocess.PIPE,
+                                env={"PATH": os.environ["PATH"], "BLX_SEED_BASE": "7", **environment})
+        self.assertEqual(result.stdout.splitlines()[-1], last_line, result.stdout)
+        self.assertEqual(result.returncode, 0 if ", 0 failed" in last_line else 1)
+        rows = [line.split() for line in (self.tree / "ran").read_text().splitlines()]
+        self.assertTrue(all(seed == "7" for _, _, seed in rows), rows)
+        return result.stdout, {name: int(niceness) for name, niceness, _ in rows}
+
+    def test_the_default_tier_neither_builds_nor_runs_the_suite_all(self):
+        output, ran = self.run_tier("4 passed, 0 failed, 0 skipped", "plain")
+        self.assertEqual(ran, {"unit": os.nice(0), "waiting": os.nice(0), "alone": os.nice(0), "sim": 19})
+        self.assertFalse((self.tree / "build-plain/long").exists())
+        self.assertIn("where the time went", output)
+
+    def test_quick_runs_the_unit_tests(self):
+        self.assertEqual(list(self.run_tier("1 passed, 0 failed, 0 skipped", "quick")[1]), ["unit"])
+
+    def test_all_runs_everything_and_counts_a_failure_in_the_idle_lane(self):
+        output, _ = self.run_tier("3 passed, 1 failed, 1 skipped", "all", "plain", STATUS_sim="1", STATUS_long="77")
+        self.assertIn("FAIL in plain: sim", output)
+
+    def test_a_skip_in_ci_is_a_failure(self):
+        self.run_tier("0 passed, 1 failed, 0 skipped", "quick", STATUS_unit="77", CI="true")
+
+    def test_a_failed_build_is_a_failure(self):
+        self.run_tier("0 passed, 1 failed, 0 skipped", "quick", BREAK_unit="1")
+
+    def test_arguments_select_tests(self):
+        self.run_tier("2 passed, 0 failed, 0 skipped", "plain", "--", "--suite", "live")
+        self.run_tier("1 passed, 0 failed, 0 skipped", "plain", "--", "long")
+        self.run_tier("0 passed, 1 failed, 0 skipped", "plain", "--", "absent")
+
+
+if __name__ == "__main__":
+    unittest.main()
