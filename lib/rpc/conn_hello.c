@@ -132,15 +132,14 @@ void blx__conn_ask(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 	ask(conn, &hello);
 }
 
-/* Both ends log the text, so it names the one to upgrade. */
+/* Both ends log the text, so it names the one to upgrade. Such a client prints 80 bytes of it. */
 static void refuse_v1(struct blx__conn *conn, const struct blx__hello *hello)
 {
 	blx_error why = BLX_ERROR_INIT;
 
 	if (hello->role == BLX__ROLE_CLIENT) {
 		(void)blx__error_set(&why, BLX_EVERSION,
-			"the client is of the first release (2efc159), and the member is newer: "
-			"upgrade the client");
+			"upgrade the client: it is of the first release (2efc159)");
 	} else {
 		(void)blx__error_set(&why, BLX_EVERSION, "%s " RUNS_V1,
 			hello->name[0] != '\0' ? hello->name : "the joining host");
