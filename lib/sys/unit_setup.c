@@ -128,26 +128,18 @@ static int add_words(sd_bus_message *m, const char *const *argv)
 	return rv < 0 ? rv : sd_bus_message_close_container(m);
 }
 
-/* Adds one command line as "Exec…". flag NULL: it runs as the unit does. Otherwise the
- * property is "Exec…Ex". */
-static int add_exec(sd_bus_message *m, const char *name, const char *const *argv, const char *flag)
+/* Adds one command line as "Exec…". */
+static int add_exec(sd_bus_message *m, const char *name, const char *const *argv)
 {
-	const char *struct_type = flag == NULL ? "sasb" : "sasas";
 	int rv = sd_bus_message_open_container(m, 'r', "sv");
 	size_t i;
 
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "s", name);
-	rv = rv < 0 ? rv
-		    : sd_bus_message_open_container(m, 'v', flag == NULL ? "a(sasb)" : "a(sasas)");
-	rv = rv < 0 ? rv
-		    : sd_bus_message_open_container(m, 'a', flag == NULL ? "(sasb)" : "(sasas)");
-	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'r', struct_type);
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'v', "a(sasb)");
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'a', "(sasb)");
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'r', "sasb");
 	rv = rv < 0 ? rv : add_words(m, argv);
-	if (flag != NULL) {
-		rv = rv < 0 ? rv : sd_bus_message_append(m, "as", 1, flag);
-	} else {
-		rv = rv < 0 ? rv : sd_bus_message_append(m, "b", 0);
-	}
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "b", 0);
 	for (i = 0; rv >= 0 && i < 4; i++) {
 		rv = sd_bus_message_close_container(m);
 	}
@@ -198,8 +190,8 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 
 	PRE(manager->owner->guard_command != NULL);
 
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv, NULL);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStopPost", last, NULL);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStopPost", last);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "notify");
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NotifyAccess", "s", "main");
 	rv = rv < 0 ? rv
@@ -232,9 +224,11 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	if (rv < 0 || !setup->exclusive) {
 		return rv;
 	}
-	/* Runs without the unit's confinement, and not as its user. */
 	INVARIANT(owner->guard_command != NULL); /* without a gate it could run twice */
-	rv = add_exec(m, "ExecConditionEx", gate, "privileged");
+	/* The gate runs without the unit's confinement, and not as its user. systemd 252 forgets
+	 * ExecConditionEx, which has a flag for that, at each reload. */
+	rv = add_exec(m, "ExecCondition", gate);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "PermissionsStartOnly", "b", 1);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "BindsTo", "as", 1, BLX__GUARD_UNIT);
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }
@@ -249,7 +243,7 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		setup->node != NULL ? "inactive" : "inactive-or-failed", &m);
 
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "exec");
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv, NULL);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	}

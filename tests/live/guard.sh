@@ -51,7 +51,7 @@ to=n$(($(number "$from") % 3 + 1))
 expect 0 "Running on $to" host_on 1 --timeout 20s svc migrate cmd --to "$to" --wait
 [ "$(awk '$5 == "beat" { print $4 }' "$beats.cmd" | sort -u | wc -l)" = 2 ] ||
 	fail "it has no new epoch: $(tail -n 1 "$beats.cmd")"
-# systemd forgets at a reload what a transient unit was given as "ExecConditionEx".
+# The gate of a transient unit must survive a reload.
 host=$(number "$to")
 host_in "$host" systemctl daemon-reload
 host_in "$host" systemctl show -p ExecCondition -p Requires cmd.service | grep "gate.*cmd.service" ||
