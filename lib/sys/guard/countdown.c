@@ -15,6 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
+/* The manager removes an empty control group unless it is stuck, or fails to. A stuck manager may
+ * still spawn a command there, so the group stays frozen this long. */
+#define EMPTY_GIVE_UP_NS ((uint64_t)(300 * BLX__NS_PER_S))
+
 #define SCAN_INTERVAL_NS ((uint64_t)(10 * BLX__NS_PER_MS))
 
 static uint64_t earlier(uint64_t a, uint64_t b)
@@ -159,9 +163,10 @@ void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns)
 
 bool blx__countdown_is_stale(const struct blx__countdown *countdown)
 {
-	return countdown->noticed_ns != 0 &&
-	       countdown->scanned_ns > later(countdown->noticed_ns, countdown->waited_ns) +
-					       BLX__COUNTDOWN_GIVE_UP_NS;
+	uint64_t since_ns = later(countdown->noticed_ns, countdown->waited_ns);
+	uint64_t wait_ns = countdown->running > 0 ? BLX__COUNTDOWN_GIVE_UP_NS : EMPTY_GIVE_UP_NS;
+
+	return countdown->noticed_ns != 0 && countdown->scanned_ns > since_ns + wait_ns;
 }
 
 static void unit_thaw(void *data, const char *unit, int slice_fd, const char *name)

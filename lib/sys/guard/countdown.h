@@ -51,7 +51,7 @@ struct blx__countdown {
 /* Sends the signals that are due. A scan that may have missed a unit counts one as running. */
 void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns);
 
-/* Returns whether nothing has been left to wait for during BLX__COUNTDOWN_GIVE_UP_NS. */
+/* Returns whether to give up on the control groups that are left. */
 bool blx__countdown_is_stale(const struct blx__countdown *countdown);
 
 /* Thaws the control groups, so that the units can start again. */
