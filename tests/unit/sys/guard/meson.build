@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['hold', 'kill']
+foreach name : ['countdown', 'hold', 'kill']
   test('unit-sys-guard-' + name,
     executable('test-sys-guard-' + name, files('test_' + name + '.c', '../scratch.c'),
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('..')],

@@ -4,6 +4,7 @@
 #include "sys/hold.h"
 #include "sys/text_file.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -69,6 +70,7 @@ Test(hold, without_a_file_or_with_an_odd_one_nothing_may, .init = begin, .fini =
 		"until -1\n1 - web.service\n", "until 99999999999999999999999\n1 - web.service\n",
 		"until 18446744073709551615 \n1 - web.service\n",
 		"until 18446744073709551615\n1 - web.service", "1 - web.service\n",
+		"until 18446744073709551615\nclock 1\n1 - web.service\n",
 		"until 18446744073709551615\nx - web.service\n",
 		"until 18446744073709551615\n1  - web.service\n"};
 	uint64_t epoch;
@@ -132,4 +134,90 @@ Test(hold, the_guard_ends_when_it_is_told_to, .init = begin, .fini = end)
 	(void)close(ends[1]);
 	cr_assert_eq(blx__guard_wait(dir, ends[0], NULL), 0);
 	(void)close(ends[0]);
+}
+
+Test(hold, a_prepared_file_allows_nothing_and_replaces_none, .init = begin, .fini = end)
+{
+	uint64_t epoch;
+
+	cr_assert_eq(blx__hold_prepare(dir, NULL), 0);
+	cr_assert_eq(blx__hold_until(dir), 0);
+	hold(3600000 * MS, "", "web.service");
+	cr_assert_eq(blx__hold_prepare(dir, NULL), 0);
+	cr_assert(blx__hold_has(dir, "", "web.service", &epoch));
+}
+
+/* The guard may have been paused, and the leader may have given the units away meanwhile. */
+Test(hold, a_term_ends_with_a_gap_that_its_reader_has_not_seen, .init = begin, .fini = end)
+{
+	struct blx__hold_term term = {0};
+
+	hold(3600000 * MS, "", "web.service");
+	cr_assert(blx__hold_follow(dir, &term));
+	hold(3600000 * MS, "", "web.service");
+	cr_assert(blx__hold_follow(dir, &term));
+	hold(0, "", "web.service");
+	usleep(1000); /* longer than the error of the clocks' offset */
+	hold(3600000 * MS, "", "web.service");
+	cr_assert_not(blx__hold_follow(dir, &term));
+	cr_assert_leq(term.until_ns, blx__hold_boot_ns());
+}
+
+Test(hold, a_term_survives_an_upgrade_of_its_writer, .init = begin, .fini = end)
+{
+	struct blx__hold_term term = {0};
+
+	write_text("until 18446744073709551615\n1 - web.service\n");
+	cr_assert(blx__hold_follow(dir, &term));
+	hold(3600000 * MS, "", "web.service");
+	cr_assert(blx__hold_follow(dir, &term));
+}
+
+/* Leaves the file as it would be if the host had been suspended since the last write. */
+static void suspend(uint64_t left_ns, uint64_t for_ns)
+{
+	uint64_t now = blx__hold_now_ns();
+	int64_t before = (int64_t)(blx__hold_boot_ns() - now - for_ns);
+	char text[256];
+
+	(void)snprintf(text, sizeof text,
+		"until %" PRIu64 "\nclock %" PRIu64 " %" PRId64 " %" PRId64
+		" 0 1\n1 - web.service\n",
+		now + left_ns, now + left_ns, before, before);
+	write_text(text);
+}
+
+Test(hold, the_time_of_a_suspension_counts, .init = begin, .fini = end)
+{
+	uint64_t epoch;
+
+	suspend(100000 * MS, 40000 * MS);
+	cr_assert(blx__hold_has(dir, "", "web.service", &epoch));
+	cr_assert_leq(blx__hold_until(dir), blx__hold_now_ns() + 60001 * MS);
+	suspend(100000 * MS, 101000 * MS);
+	cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
+	cr_assert_eq(blx__guard_wait(dir, -1, NULL), BLX_EPERM);
+}
+
+Test(hold, no_lease_from_before_a_suspension_is_written_as_valid, .init = begin, .fini = end)
+{
+	struct blx__hold_unit unit = {.manager = "", .unit = "web.service", .epoch = 1};
+	struct blx__hold next = {.units = &unit, .count = 1};
+	uint64_t epoch;
+	int lease;
+	int repeat;
+
+	suspend(100000 * MS, 200000 * MS);
+	for (lease = 0; lease < 3; lease++) {
+		next.until_ns = blx__hold_now_ns() + 100000 * MS;
+		for (repeat = 0; repeat < 5; repeat++) {
+			cr_assert_eq(blx__hold_write(dir, &next, NULL), BLX_EPERM);
+			cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
+			cr_assert_leq(blx__hold_until(dir), blx__hold_now_ns());
+		}
+	}
+	next.until_ns = blx__hold_now_ns() + 100000 * MS;
+	cr_assert_eq(blx__hold_write(dir, &next, NULL), 0);
+	cr_assert(blx__hold_has(dir, "", "web.service", &epoch));
+	cr_assert_eq(blx__hold_until(dir), next.until_ns);
 }
