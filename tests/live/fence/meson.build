@@ -1,2 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 # The guard against a systemd that is slow or does not answer.
+test('live-fence-units', find_program('units.sh'), env: live_env, depends: [blixard_exe, beat],
+  suite: 'live', is_parallel: true, timeout: 240)
+foreach name, args : {
+  'systemd': ['8', 'paused_init', 'paused_dbus', 'queued_reloads', 'renewed'],
+  'guard': ['8', 'killed_guard', 'paused_guard', 'killed_killer', 'killed_both']}
+  test('live-fence-' + name, find_program('faults.sh'), args: args, env: live_env,
+    depends: blixard_exe, suite: 'live', is_parallel: true, timeout: 240)
+endforeach
+test('live-fence-many', find_program('faults.sh'),
+  args: ['200', 'paused_init', 'queued_reloads', 'pressure'], env: live_env, depends: blixard_exe,
+  suite: ['live', 'all'], is_parallel: false, timeout: 900)
+if has_guest
+  foreach name, stories : {'watchdog': ['orderly', 'dead_guard', 'stuck_unit'],
+    'suspension': ['suspension']}
+    test('live-fence-' + name, find_program('guest.sh'), args: stories,
+      env: guest_env + {'GUEST_PARTS': guest_parts}, depends: [blixard_exe, guest],
+      suite: ['live', 'all'], is_parallel: true, timeout: 1200)
+  endforeach
+endif

@@ -1,0 +1,34 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Waits for processes to die, and prints when the first and the last did, by CLOCK_MONOTONIC in ns.
+
+usage: deaths.py PID...   prints "watching" first
+"""
+import contextlib
+import os
+import resource
+import select
+import sys
+import time
+
+
+def main():
+    # A busy machine must not delay the measurement.
+    with contextlib.suppress(PermissionError):
+        os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    poll = select.epoll()
+    pids = sys.argv[1:]
+    deaths = []
+    for pid in pids:
+        poll.register(os.pidfd_open(int(pid)), select.EPOLLIN)
+    print("watching", flush=True)
+    while len(deaths) < len(pids):
+        for fd, _ in poll.poll():
+            deaths.append(time.monotonic_ns())
+            os.close(fd)
+    print(deaths[0], deaths[-1])
+
+
+if __name__ == "__main__":
+    main()
