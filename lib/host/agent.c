@@ -210,6 +210,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (entry->wish.epoch != before.epoch) {
 		entry->failed.code = 0; /* of a start that was taken back before its report */
 	}
+	if (before.owned && before.seen == BLX_SERVICE_RUNNING && before.started_with == 0 &&
+		entry->started_with == 0) {
+		entry->started_with = before.command; /* the best that is known */
+	}
 	if (before.sending && !entry->wish.sending) {
 		entry->set_up = 0; /* if the guest stays here, a start wakes it */
 	}

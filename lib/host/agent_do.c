@@ -2,6 +2,7 @@
 #include "host/agent_impl.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/log_event.h"
 #include "base/mem.h"
 #include "base/time.h"
@@ -81,6 +82,9 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	INVARIANT(call == &entry->start);
 
 	agent->measures.denied += error->code == BLX_ESKIPPED;
+	if (!call->was_up || (error->code == 0 && unit->verb == BLX_UNIT_RESTART)) {
+		entry->started_with = blx__service_command_digest(call->service);
+	}
 	if (error->code == 0) {
 		agent->measures.started++;
 		agent->measures.migrated += call->service->migration[0] != '\0';
@@ -167,9 +171,11 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		/* Or nothing would stop the unit when the lease expires. */
 		PRE(entry->agent->held);
 	}
-	*call = (struct blx__agent_call){
-		.service = service, .epoch = service->epoch, .restart = service->restart};
-	if (verb == BLX_UNIT_START && blx__agent_is_up(&entry->status)) {
+	*call = (struct blx__agent_call){.service = service,
+		.epoch = service->epoch,
+		.restart = service->restart,
+		.was_up = blx__agent_is_up(&entry->status)};
+	if (verb == BLX_UNIT_START && call->was_up) {
 		call->restart = service->restarted; /* this start restarts nothing */
 	}
 	INVARIANT(service->command_count <= BLX__WORDS_MAX);
@@ -209,6 +215,29 @@ bool blx__agent_may_write(const struct blx__agent *agent)
 	return agent->ops->mono_ns(agent->data) >= agent->write_again_ns;
 }
 
+static bool has_host_reports(const struct blx__tree *tree)
+{
+	return blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_HOST_REPORTS;
+}
+
+/* Returns whether the record is wrong about the command that runs. */
+static bool is_command_unreported(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+
+	return wish->owned && entry->started_with != 0 &&
+	       entry->started_with !=
+		       (wish->started_with != 0 ? wish->started_with : wish->command) &&
+	       has_host_reports(tree);
+}
+
+static bool has_report(const struct blx__agent_step *step)
+{
+	return step->seen != BLX_SERVICE_UNKNOWN || step->is_note || step->is_calm ||
+	       step->has_left;
+}
+
 static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step)
 {
@@ -225,8 +254,11 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	}
 	if (step->has_left) {
 		(void)blx__service_forget_left(service, agent->node);
-	} else {
+	} else if (has_report(step)) {
 		blx__agent_report(step, agent->ops->time_ns(agent->data), service);
+	}
+	if (is_command_unreported(entry, tree)) {
+		service->started_with = entry->started_with;
 	}
 	blx__txn_init(&txn);
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
@@ -235,7 +267,8 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
 		entry->report = ++agent->number;
 		entry->reported = step->seen;
-		entry->says_restarts = step->says_restarts;
+		entry->says_restarts =
+			has_report(step) ? step->says_restarts : entry->said_restarts;
 		agent->under_way++;
 		if (step->is_failure) {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
@@ -365,15 +398,18 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 			entry->status.active == BLX_UNIT_HAS_FAILED)) {
 		entry->ran = false; /* it stopped as intended */
 		entry->set_up = 0;
+		entry->started_with = 0;
 	}
 	view_of(entry, &view);
+	view.awaits_leader = entry->wish.has_new_stop_timeout && !entry->wish.migrating &&
+			     entry->wish.restart > entry->wish.restarted && has_host_reports(tree);
 	blx__plan_agent(&view, &step);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, step.verb);
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}
-	if ((step.seen != BLX_SERVICE_UNKNOWN || step.is_note || step.is_calm || step.has_left) &&
+	if ((has_report(&step) || (view.confirmed && is_command_unreported(entry, tree))) &&
 		entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);
 	}

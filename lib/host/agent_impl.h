@@ -20,6 +20,7 @@ struct blx__agent_call {
 	int64_t restart;
 	uint64_t began_ns;
 	bool busy;
+	bool was_up;    /* the unit, when a start began */
 	bool is_racing; /* a stop that began during a start; systemd may get them in either order */
 	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
 };
@@ -69,7 +70,8 @@ struct blx__agent_entry {
 	uint64_t stop_again_ns;
 	int64_t set_up;
 	int64_t restarted;
-	blx_error failed; /* error of the last start; code 0: nothing to report */
+	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */
+	blx_error failed;     /* error of the last start; code 0: nothing to report */
 	bool stop_failed;
 	uint64_t report;    /* number of the report under way; 0: none */
 	int reported;       /* the state that it reports */

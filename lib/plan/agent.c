@@ -33,6 +33,9 @@ void blx__agent_wish_of(
 		.has_ended = blx__service_has_ended(service),
 		.restart = service->restart,
 		.restarted = service->restarted,
+		.command = blx__service_command_digest(service),
+		.started_with = service->started_with,
+		.has_new_stop_timeout = blx__service_has_new_stop_timeout(service),
 		.failures = service->failures,
 		.failed_at = service->failed_at,
 		.migrating = service->migration[0] != '\0',
@@ -212,7 +215,7 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 
 	PRE(wish->epoch > 0); /* without a token, this start would look like any other */
 
-	if (view->calling != 0) {
+	if (view->calling != 0 || view->awaits_leader) {
 		return;
 	}
 	if (view->failed != NULL) {

@@ -33,6 +33,9 @@ struct blx__agent_wish {
 	bool has_ended; /* on whichever node had it */
 	int64_t restart;
 	int64_t restarted;
+	int64_t command;      /* its digest */
+	int64_t started_with; /* the same for the command that runs; 0: unknown */
+	bool has_new_stop_timeout;
 	int64_t failures;
 	int64_t failed_at;
 	bool migrating;
@@ -83,6 +86,7 @@ struct blx__agent_view {
 	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
 	bool stop_failed;        /* the last stop did not stop the unit */
 	bool untidy;             /* units that it needs may run, although it does not */
+	bool awaits_leader;      /* a restart needs a stop timeout that the leader must agree to */
 	bool silent;             /* nothing was heard of the unit for some seconds */
 };
 

@@ -2,6 +2,7 @@
 #include "plan/hand.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/mem.h"
 #include "base/texts.h"
 #include "plan/place.h"
@@ -223,6 +224,12 @@ void blx__hand_stamp(struct blx__hand *hand)
 	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, hand->service->owner);
 
 	hand->service->lease_epoch = node != NULL ? node->lease_epoch : 0;
+	hand->service->started_with = 0;
+	if (hand->service->command_count > 0 &&
+		blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) >=
+			BLX__FORMAT_HOST_REPORTS) {
+		hand->service->started_with = blx__service_command_digest(hand->service);
+	}
 }
 
 bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const char *name)

@@ -107,8 +107,8 @@ void blx__hand_begin_for(struct blx__hand *hand, struct blx__scene *scene, const
 /* Returns the revision for blx__service_give() and its like. */
 uint64_t blx__hand_revision(const struct blx__hand *hand);
 
-/* Lets the owner run the service under its current host leases (plan/lapse.c). Call after the
- * service got an owner. */
+/* Lets the owner run the service under its current host leases (plan/lapse.c), and notes the
+ * command that it will start. Call after the service got an owner. */
 void blx__hand_stamp(struct blx__hand *hand);
 
 /* Remembers the first error. A step with an error makes no move. */

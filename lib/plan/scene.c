@@ -54,6 +54,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->vm = from->vm != 0;
 	to->reason = from->reason;
 	to->timestamp = from->timestamp;
+	to->needs_agreement =
+		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
 	to->left_count = from->left_count;

@@ -31,6 +31,7 @@ struct blx__scene_service {
 	int seen;
 	bool shared;
 	bool vm;
+	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	int64_t priority;
 	int64_t stop_agreed;
 	size_t left_count;

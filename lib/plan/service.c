@@ -164,6 +164,17 @@ static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	       blx__hand_choose(hand, avoid, ret_node, ret_why);
 }
 
+/* True if the service was taken from its node only to get another stop timeout. It still has its
+ * capacity there. */
+static bool returns_to_node(const struct blx__hand *hand, const struct blx__scene_service *service,
+	char ret_node[BLX_NAME_SIZE])
+{
+	memcpy(ret_node, service->node, BLX_NAME_SIZE);
+	return service->needs_agreement && service->owner[0] == '\0' &&
+	       hand->service->prefer[0] == '\0' && hand->service->reason == BLX_REASON_NONE &&
+	       blx__scene_can_get(hand->scene, service->node);
+}
+
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum outcome give(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -185,7 +196,8 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 		return LATER;
 	}
 	blx__gates_stamp(scene, hand.name, hand.service);
-	if (!choose(&hand, from, avoid, node, &why) || !blx__hand_take_unit(&hand, &why)) {
+	if (!(returns_to_node(&hand, service, node) || choose(&hand, from, avoid, node, &why)) ||
+		!blx__hand_take_unit(&hand, &why)) {
 		outcome = nowhere_of(hand.service);
 		record_no_node_fits(&hand, moves, &why, from);
 		return outcome;
@@ -223,6 +235,23 @@ static void revoke(struct blx__scene *scene, const struct blx__scene_service *se
 	if (blx__hand_begin(&hand, scene, service->name)) {
 		blx__service_revoke(hand.service);
 		(void)blx__service_explain(hand.service, reason, detail);
+		blx__hand_end(&hand, moves, NULL);
+	}
+}
+
+/* A restart with another stop timeout. The fence of an exclusive service counts with the agreed
+ * one, so that changes only while the service runs nowhere. */
+static void agree_on_stop_timeout(struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	if (!service->shared) {
+		revoke(scene, service, moves, BLX_REASON_NONE, "");
+	} else if (blx__hand_begin(&hand, scene, service->name)) {
+		hand.service->stop_agreed = hand.service->stop_timeout > 0
+						    ? hand.service->stop_timeout
+						    : BLX__STOP_TIMEOUT_MS;
 		blx__hand_end(&hand, moves, NULL);
 	}
 }
@@ -378,6 +407,8 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED,
 			"the deadline of the node's drain has passed: stopped, waiting for another "
 			"node");
+	} else if (service->needs_agreement) {
+		agree_on_stop_timeout(scene, service, moves);
 	}
 }
 

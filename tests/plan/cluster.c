@@ -38,6 +38,7 @@ struct unit {
 	bool is_held;
 	bool is_foreign; /* it runs, and the cluster has not started it */
 	enum cluster_fault fault;
+	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 
 	/* Of a VM. */
 	bool incoming; /* as the last hold with the unit says */
@@ -227,6 +228,10 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
+		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u",
+			call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0]
+									 : "",
+			call->setup != NULL ? call->setup->stop_timeout_ms : 0);
 		unit->paused = unit->incoming;
 		unit->boots += !unit->incoming;
 		unit->copy = 0;
@@ -791,6 +796,11 @@ unsigned cluster_copies(const char *service, const char **ret_host)
 bool cluster_runs_on(const char *service, const char *host)
 {
 	return runs(unit_of_service(known_host(host), service));
+}
+
+const char *cluster_started_with(const char *service, const char *host)
+{
+	return unit_of_service(known_host(host), service)->started_with;
 }
 
 bool cluster_gate_allows(const char *service, const char *host)

@@ -78,6 +78,8 @@ uint64_t cluster_now_ns(void);
 /* Counts the hosts where the service's unit runs. *ret_host: one of them, or "". */
 unsigned cluster_copies(const char *service, const char **ret_host);
 bool cluster_runs_on(const char *service, const char *host);
+/* Returns "PROGRAM STOP_TIMEOUT_MS" of the unit's last process there. */
+const char *cluster_started_with(const char *service, const char *host);
 /* Returns whether the unit could be started there by hand. */
 bool cluster_gate_allows(const char *service, const char *host);
 /* Counts how often the guest has booted, on all hosts. */

@@ -20,7 +20,8 @@ foreach name : [
     'migration-aborted', 'migration-shared',
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
     'recovery', 'region-demoted', 'region-promoted', 'region-vms',
-    'removed-host', 'service', 'vm', 'vm-disks', 'vm-forged',
+    'removed-host', 'restart-pending',
+    'service', 'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
     'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')

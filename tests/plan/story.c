@@ -9,6 +9,8 @@
 #include "cluster.h"
 
 #include "record/unit_report.h"
+#include "record/definition.h"
+#include "record/fields.h"
 
 #include <blixard/error.h>
 #include <stdarg.h>
@@ -673,6 +675,31 @@ static bool contains(json_t *record, const char *field, char **words)
 	return has;
 }
 
+static bool was_started_with(char **args)
+{
+	char text[TEXT_SIZE];
+
+	join(args + 2, text);
+	return runs_on(args) && strcmp(cluster_started_with(args[0], args[1]), text) == 0;
+}
+
+static bool is_restart_pending(char **args)
+{
+	static struct blx__service service;
+	json_t *record = record_of("services", args[0]);
+
+	if (blx__record_read(blx__record_of(BLX_RECORD_SERVICE), record, &service, NULL) != 0) {
+		fail("%s has no valid record", args[0]);
+	}
+	json_decref(record);
+	return blx__service_is_restart_pending(&service);
+}
+
+static bool is_current(char **args)
+{
+	return !is_restart_pending(args);
+}
+
 static bool vm_is_in_state(char **args)
 {
 	return has_text(record_of("vms", args[0]), "state", args[1]);
@@ -825,6 +852,9 @@ static const struct {
 	bool (*is_so)(char **args);
 } facts[] = {
 	{"* runs on *", runs_on},
+	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
+	{"* needs a restart", is_restart_pending},
+	{"* needs no restart", is_current},
 	{"* runs nowhere", runs_nowhere},
 	{"* runs nowhere but on *", runs_only_on},
 	{"* has a copy on *", has_copy_on}, /* beside others */
