@@ -22,7 +22,10 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
 /* Migrates services off drained nodes. */
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Migrates services whose constraints no longer hold where they are, one at a time. */
+/* Moves each service to the node of its partner ("together-with"), whatever its state. */
+void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Moves services whose constraints no longer hold where they are, one at a time. */
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
 
 /* Cleans up after nodes whose member left or was removed. */
@@ -64,6 +67,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
 		blx__plan_drain(scene, moves);
+		blx__plan_companions(scene, moves);
 		blx__plan_rebalance(scene, moves);
 	}
 	blx__plan_departed(scene, moves);

@@ -25,7 +25,8 @@ static bool can_migrate(const struct blx__scene_service *service)
 	       service->owner[0] != '\0' && service->migration[0] == '\0';
 }
 
-/* True if a migration of the service failed a moment ago. Another one would probably fail, too. */
+/* True if a planned migration of the service failed a moment ago. Another one would probably fail,
+ * too. That of an operator says nothing about the node that the leader would choose. */
 static bool went_wrong(const struct blx__scene *scene, const char *service)
 {
 	size_t i;
@@ -187,6 +188,60 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 	return (reasons & ~others) != 0;
 }
 
+/* True if the leader may move the service off its node now. */
+static bool is_movable(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
+	       service->migration[0] == '\0' && (!service->moved || service->is_foreign) &&
+	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
+	       !went_wrong(scene, service->name);
+}
+
+/* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
+ * like any other. Its failures may be those of the wrong node. False: no other node fits. */
+static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
+	const struct blx__scene_service *service)
+{
+	char node[BLX_NAME_SIZE];
+	struct blx__why why;
+	struct blx__hand hand;
+
+	if (can_migrate(service)) {
+		return blx__plan_migration(scene, moves, service, "rebalance");
+	}
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	if (!blx__hand_choose(&hand, service->owner, node, &why)) {
+		blx__hand_drop(&hand);
+		return false;
+	}
+	blx__service_revoke(hand.service);
+	blx__service_forgive(hand.service);
+	(void)blx__service_explain(hand.service, BLX_REASON_NONE,
+		"its constraints do not hold on its node: moving to another node");
+	blx__hand_end(&hand, moves, NULL);
+	return true;
+}
+
+void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t left = CHECKED_MAX;
+	size_t i;
+
+	for (i = 0; i < scene->services_count && left > 0 && !blx__moves_full(moves); i++) {
+		const struct blx__scene_service *service = &scene->services[i];
+		const struct blx__scene_service *partner =
+			service->partner[0] != '\0' ? blx__scene_service_of(scene, service->partner)
+						    : NULL;
+
+		if (partner != NULL && partner->owner[0] != '\0' && partner->migration[0] == '\0' &&
+			strcmp(partner->owner, service->owner) != 0 && is_movable(scene, service)) {
+			left -= !relocate(scene, moves, service);
+		}
+	}
+}
+
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t left = scene->services_count < CHECKED_MAX ? scene->services_count : CHECKED_MAX;
@@ -198,9 +253,8 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 		const struct blx__scene_service *service =
 			&scene->services[scene->next_checked++ % scene->services_count];
 
-		if (can_migrate(service) && !blx__scene_is_lost(scene, service->owner) &&
-			!went_wrong(scene, service->name) && is_out_of_place(scene, service) &&
-			blx__plan_migration(scene, moves, service, "rebalance")) {
+		if (service->seen != BLX_SERVICE_UNKNOWN && is_movable(scene, service) &&
+			is_out_of_place(scene, service) && relocate(scene, moves, service)) {
 			return;
 		}
 	}

@@ -45,6 +45,18 @@ static int decode(int kind, const struct blx__item *item, void *record)
 		blx__record_of(kind), blx__item_value(item), item->value_len, record, NULL);
 }
 
+static void note_partner(const struct blx__service *from, struct blx__scene_service *to)
+{
+	size_t i;
+
+	to->partner[0] = '\0';
+	for (i = 0; i < from->constraints_count && to->partner[0] == '\0'; i++) {
+		if (from->constraints[i].kind == BLX__CONSTRAINT_TOGETHER_WITH) {
+			copy_name(to->partner, from->constraints[i].values[0]);
+		}
+	}
+}
+
 static void service_of(const struct blx__service *from, struct blx__scene_service *to)
 {
 	to->state = from->state;
@@ -96,6 +108,7 @@ static int take_service(const struct blx__item *item, void *entry)
 
 	if (rv == 0) {
 		service_of(record, entry);
+		note_partner(record, entry);
 		note_use(item, record, entry);
 		blx__free(record->extra);
 	}
@@ -170,7 +183,9 @@ static int take_migrated(const struct blx__item *item, void *entry)
 	if (rv == 0) {
 		copy_name(migrated->service, record.service);
 		migrated->ended_at = record.ended_at;
-		migrated->failed = record.error_reason != BLX_REASON_NONE;
+		migrated->failed = record.error_reason != BLX_REASON_NONE &&
+				   (strcmp(record.reason, "drain") == 0 ||
+					   strcmp(record.reason, "rebalance") == 0);
 		blx__free(record.extra);
 	}
 	return rv == BLX_ENOMEM ? rv : 0;

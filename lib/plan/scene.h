@@ -57,6 +57,7 @@ struct blx__scene_service {
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
 	char migration[BLX_NAME_SIZE];
+	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;
 	size_t last_hint;
@@ -97,7 +98,7 @@ struct blx__scene_migrated {
 	uint64_t revision;
 	char service[BLX_NAME_SIZE];
 	int64_t ended_at;
-	bool failed;
+	bool failed; /* and the leader had planned it */
 };
 
 /* The placement record, from which clients read where a service is. */

@@ -14,7 +14,8 @@ plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '..
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
-    'beside', 'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
+    'beside', 'companion',
+    'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',
