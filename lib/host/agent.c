@@ -426,7 +426,9 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	if (service == NULL) {
 		return;
 	}
-	if ((service->epoch == 0 && service->owner[0] == '\0') || agent->stands_down) {
+	if ((service->epoch == 0 && service->owner[0] == '\0') || agent->stands_down ||
+		(service->shared && service->epoch > 0 &&
+			strcmp(service->owner, agent->node) != 0)) {
 		entry = blx__agent_ask(agent, tree, name);
 	}
 	if (entry != NULL) {

@@ -190,6 +190,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.exclusive = !service->shared};
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
+	entry->lapsed = false;
 	call_begin(entry, call, verb, START_TIMEOUT_MS);
 	entry->driver->start(call, tree);
 }
@@ -364,6 +365,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.stands_down = agent->stands_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
 		.ran = entry->ran,
+		.lapsed = entry->lapsed,
 		.proven = now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),
 		.calm = now - entry->up_ns >= BLX__AGENT_CALM_NS,
 		.may_try = now >= entry->retry_ns,
@@ -401,6 +403,10 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->started_with = 0;
 	}
 	view_of(entry, &view);
+	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
+		!blx__agent_is_up(&entry->status)) {
+		entry->lapsed = true;
+	}
 	view.awaits_leader = entry->wish.has_new_stop_timeout && !entry->wish.migrating &&
 			     entry->wish.restart > entry->wish.restarted && has_host_reports(tree);
 	blx__plan_agent(&view, &step);

@@ -59,6 +59,7 @@ struct blx__agent_entry {
 	uint64_t changed_ns;
 	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
 	bool ran;         /* the unit was up, and its end has not been reported */
+	bool lapsed;      /* it went down without a host lease, and was not started since */
 	int64_t restarts; /* restarts by systemd, including a pending one; -1: unknown */
 	bool crashed;     /* restarts has grown and that is not reported yet */
 	char crash[sizeof(((blx_unit_status *)0)->cause)]; /* the cause; empty: unknown */
@@ -149,7 +150,8 @@ struct blx__agent_entry *blx__agent_entry_create(
 	struct blx__agent *agent, const uint8_t *key, size_t key_len, struct blx__list *before);
 
 /* A removed service may have left the unit that this service names. If the cluster has never run
- * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so. */
+ * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so.
+ * The same holds for a shared service whose record has forgotten this host. */
 void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
 
 /* ---- agent_room.c: more services than entries ---- */

@@ -110,6 +110,13 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 
 	PRE(is_down(view->status));
 
+	/* Neither is a failure of the unit. A failed unit would stay so until a reboot. */
+	if (view->lapsed || (!view->ran && status->active != BLX_UNIT_HAS_FAILED)) {
+		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED,
+			view->lapsed ? "was stopped because the lease of its host had expired"
+				     : "ended while its host or its member was down");
+		return;
+	}
 	if (status->active == BLX_UNIT_HAS_FAILED) {
 		(void)snprintf(text, sizeof text, "failed: %s", cause_of(status));
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);

@@ -72,6 +72,7 @@ struct blx__agent_view {
 	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
 	bool settled;     /* the unit's state has been stable for a moment */
 	bool ran;      /* the unit was started here or seen running, and its end was not reported */
+	bool lapsed;   /* the unit was stopped because the host lease had expired */
 	bool proven;   /* the unit has run long enough to report it as running */
 	bool calm;     /* the unit has run long enough to forget failures */
 	bool may_try;  /* the wait after the last failure is over */

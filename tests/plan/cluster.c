@@ -37,6 +37,7 @@ struct unit {
 	bool exclusive;
 	bool is_held;
 	bool is_foreign; /* it runs, and the cluster has not started it */
+	bool is_marked; /* it was started as a shared service, and not stopped since */
 	enum cluster_fault fault;
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 
@@ -207,9 +208,14 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 
 static int op_found(struct blx__units *units, blx__units_found cb, void *data)
 {
-	(void)units;
-	(void)cb;
-	(void)data;
+	const struct host *host = (struct host *)units;
+	unsigned i;
+
+	for (i = 0; i < host->count; i++) {
+		if (host->list[i].is_marked) {
+			cb(data, "", host->list[i].name);
+		}
+	}
 	return 0;
 }
 
@@ -227,6 +233,7 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
+	unit->is_marked = call->setup != NULL && !call->setup->exclusive;
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
 		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u",
 			call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0]
@@ -251,6 +258,7 @@ static void perform(struct unit *unit, struct blx__unit_call *call)
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;
 	} else {
+		unit->is_marked = false;
 		set(unit, BLX_UNIT_INACTIVE);
 	}
 	call->done(call, &error);
@@ -636,6 +644,17 @@ void cluster_restart(const char *name)
 	host_begin(known_host(name));
 }
 
+void cluster_boot(const char *name)
+{
+	struct host *host = known_host(name);
+
+	host_finish(host);
+	memset(host->list, 0, sizeof host->list);
+	host->count = 0;
+	host->hold_until_ns = 0;
+	host_begin(host);
+}
+
 void cluster_finish(void)
 {
 	unsigned i;
@@ -649,26 +668,34 @@ void cluster_finish(void)
 	feed_finish(&world.feed);
 }
 
-bool cluster_add_host(const char *name, const json_t *record)
+/* record NULL: only the defaults. */
+static bool put_node(const char *name, uint64_t member, const json_t *record)
 {
-	struct host *host = &world.hosts[world.count];
 	json_t *full = json_pack("{s:s, s:s, s:i, s:i, s:i, s:i}", "status", "Active", "health",
 		"Healthy", "cpu", 4000, "memory", 4000, "lease", (int)(CLUSTER_LEASE_NS / 1000000),
-		"member", (int)world.count + 1);
+		"member", (int)member);
 	char path[BLX_NAME_SIZE + 16];
 	char *text;
 	bool done;
 
-	if (world.count == HOSTS_MAX) {
-		json_decref(full);
-		return false;
-	}
 	(void)json_object_update(full, (json_t *)(uintptr_t)record);
 	text = json_dumps(full, JSON_COMPACT);
 	(void)snprintf(path, sizeof path, "/:nodes/%s", name);
 	done = cluster_put(path, text);
 	free(text);
 	json_decref(full);
+	return done;
+}
+
+bool cluster_add_host(const char *name, const json_t *record)
+{
+	struct host *host = &world.hosts[world.count];
+	bool done;
+
+	if (world.count == HOSTS_MAX) {
+		return false;
+	}
+	done = put_node(name, world.count + 1, record);
 	(void)snprintf(host->name, sizeof host->name, "%s", name);
 	host->member = ++world.count;
 	host->units.ops = &units_ops;
@@ -688,6 +715,15 @@ void cluster_cut(const char *name, bool cut)
 void cluster_remove(const char *host)
 {
 	known_host(host)->member = 0;
+}
+
+void cluster_rejoin(const char *name)
+{
+	struct host *host = known_host(name);
+
+	cluster_restart(name);
+	host->member = HOSTS_MAX + (uint64_t)(host - world.hosts) + 1;
+	(void)put_node(name, host->member, NULL);
 }
 
 void cluster_elect(void)

@@ -38,6 +38,8 @@ bool cluster_add_host(const char *name, const json_t *record);
 void cluster_cut(const char *host, bool cut);
 /* The host's member is no longer in the cluster. */
 void cluster_remove(const char *host);
+/* The host becomes a new member, without a reboot. Its old record must be gone. */
+void cluster_rejoin(const char *host);
 /* Another member leads, which has heard nothing so far. */
 void cluster_elect(void);
 
@@ -68,6 +70,8 @@ void cluster_set_fault(const char *service, const char *host, enum cluster_fault
 void cluster_restart(const char *host);
 /* The unit runs there as its package left it, without a gate. */
 void cluster_start_by_hand(const char *service, const char *host);
+/* The host loses its power, if it had any, and boots. */
+void cluster_boot(const char *host);
 /* The unit ends by itself, where it runs. */
 void cluster_crash(const char *service);
 

@@ -1,4 +1,5 @@
 # A service that was started before the cluster had version 4.
+given the setting version is 3
 given host a
 given host b
 given old runs on a command ["/v1"]

@@ -339,6 +339,16 @@ static void define_stopped(char **args)
 	define(args[0], json_pack("{s:s, s:s}", "state", "Stopped", "wanted", "Stopped"), args + 1);
 }
 
+static void boot(char **args)
+{
+	cluster_boot(args[0]);
+}
+
+static void rejoin(char **args)
+{
+	cluster_rejoin(args[0]);
+}
+
 static void repair(char **args)
 {
 	cluster_set_fault(args[0], args[1], CLUSTER_SOUND);
@@ -646,6 +656,16 @@ static bool has_token_above(char **args)
 	return has;
 }
 
+static bool has_failed(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	bool has = json_integer_value(json_object_get(service, "failures")) ==
+		   strtoll(args[1], NULL, 10);
+
+	json_decref(service);
+	return has;
+}
+
 static bool is_in_state(char **args)
 {
 	return has_text(record_of("services", args[0]), "state", args[1]);
@@ -826,6 +846,8 @@ static const struct {
 	{"when host * is cut off", cut},
 	{"when host * is back", mend},
 	{"when host * is removed from the cluster", remove_host},
+	{"when host * joins again", rejoin},
+	{"when host * boots", boot},
 	{"when another member leads", elect},
 	{"given services are sharded", shard},
 	{"when services are no longer sharded", unshard},
@@ -866,6 +888,7 @@ static const struct {
 	{"* has a placement", has_placement},
 	{"* has no placement", has_no_placement},
 	{"* has a token above *", has_token_above},
+	{"* has failed * times", has_failed},
 	{"* is *", is_in_state},
 	{"* has no explanation", says_nothing},
 	{"host * reports no unit", reports_nothing},

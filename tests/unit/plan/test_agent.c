@@ -114,6 +114,7 @@ Test(agent, a_restart_is_done_once_and_told)
 Test(agent, one_that_went_down_is_told_before_it_is_started_again)
 {
 	given(BLX_UNIT_HAS_FAILED);
+	view.ran = true;
 	wish.seen = BLX_SERVICE_RUNNING;
 	view.settled = false;
 	when_decided();
@@ -126,6 +127,17 @@ Test(agent, one_that_went_down_is_told_before_it_is_started_again)
 	when_decided();
 	then(0, BLX_SERVICE_STOPPED);
 	cr_assert_str_eq(step.detail, "was stopped, but not by the cluster");
+}
+
+Test(agent, one_that_is_down_after_a_reboot_has_not_failed)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	status.ended = 1;
+	when_decided();
+	then(0, BLX_SERVICE_STOPPED);
+	cr_assert(!step.is_failure);
+	cr_assert_str_eq(step.detail, "ended while its host or its member was down");
 }
 
 Test(agent, what_a_start_came_to_is_told)
@@ -366,6 +378,7 @@ Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
 Test(agent, one_that_ended_by_itself_or_was_unloaded_has_failed)
 {
 	given(BLX_UNIT_INACTIVE);
+	view.ran = true;
 	wish.seen = BLX_SERVICE_RUNNING;
 	status.ended = 1;
 	(void)strcpy(status.cause, "exit status 0");
