@@ -32,6 +32,9 @@
 /* The start timeout for recovery, which reads snapshot and log without reporting progress. */
 #define RECOVERY_MAX_US (UINT64_C(600) * 1000000)
 #define CATCH_UP_MAX_US (UINT64_C(30) * 1000000)
+/* The interval of checks during a handover of services, and the stop timeout that is kept ahead. */
+#define HAND_OVER_POLL_MS 10
+#define HAND_OVER_MAX_US  (UINT64_C(30) * 1000000)
 
 struct run {
 	struct config config;
@@ -40,7 +43,7 @@ struct run {
 	struct watchdog watchdog;
 	struct trim trim;
 	bool is_ready;
-	int64_t extended_ms; /* time of the last request for more start time */
+	int64_t extended_ms; /* time of the last request for more time */
 	char status[256];    /* last status sent to systemd */
 	char own_path[4096];
 };
@@ -158,6 +161,22 @@ static int look_after(struct run *run)
 	return EXIT_OK;
 }
 
+/* Stays while the host shuts down and its services stop. The member limits that time itself. */
+static void hand_over(struct run *run)
+{
+	run->extended_ms = now_ms();
+	while (blx_node_hand_over(run->node, NULL) == BLX_EBUSY) {
+		int64_t now = now_ms();
+
+		if (now - run->extended_ms >= 1000) {
+			run->extended_ms = now;
+			(void)notify("STATUS=handing services over\nEXTEND_TIMEOUT_USEC=%" PRIu64,
+				HAND_OVER_MAX_US);
+		}
+		(void)poll(NULL, 0, HAND_OVER_POLL_MS);
+	}
+}
+
 static int start_and_look_after(struct run *run)
 {
 	blx_error error = BLX_ERROR_INIT;
@@ -170,6 +189,9 @@ static int start_and_look_after(struct run *run)
 	watchdog_init(&run->watchdog, blx_node_client(run->node), run->wake_fd);
 	rv = look_after(run);
 	(void)notify("STOPPING=1\nSTATUS=stopping");
+	if (rv == EXIT_OK) {
+		hand_over(run);
+	}
 	if (blx_node_stop(run->node, STOP_TIMEOUT_MS, &error) != 0) {
 		journal(BLX_LOG_ERROR, "stop: %s: %s", blx_strerror(error.code), error.message);
 		return EXIT_FAILED;

@@ -259,6 +259,17 @@ BLX_API int blx_node_create(const blx_node_opts *opts, blx_node **ret_node, blx_
 BLX_API int blx_node_start(blx_node *node, blx_error *error);
 
 /*
+ * Call before a stop of a member with BLX_NODE_SERVICES, until the result is not BLX_EBUSY. Never
+ * blocks. In the host's loop, keep calling blx_node_process() in between.
+ *
+ * If the host shuts down, the result is BLX_EBUSY until its services have stopped and the cluster
+ * knows that. They then start elsewhere at once, and not after a failover. This ends after twice
+ * their longest stop timeout plus 10 s, or after 3 s without a leader. If the host does not shut
+ * down, the result is 0 as soon as systemd has said so, and the services keep running.
+ */
+BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
+
+/*
  * Stops the member gracefully. A leader first hands over leadership. The member then
  * refuses new calls, ends the pending ones and closes the log. This takes at most
  * timeout_ms (0: 5000), of which the handover may take half. In the host's loop, this call

@@ -299,6 +299,24 @@ static void stop_begin(blx_node *node, uint32_t timeout_ms)
 	blx__env_post(node->env, &node->stop_post);
 }
 
+int blx_node_hand_over(blx_node *node, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = blx__api_node_usable(node, "hand services over", error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	(void)pthread_mutex_lock(&node->lock);
+	if (node->phase == BLX__PHASE_RUNNING && blx__node_hands_over(node->node)) {
+		rv = blx__error_set(
+			error, BLX_EBUSY, "hand services over: not done yet; call again");
+	}
+	(void)pthread_mutex_unlock(&node->lock);
+	return rv;
+}
+
 int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER(error);

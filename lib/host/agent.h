@@ -94,6 +94,7 @@ struct blx__agent {
 	bool units_due;          /* units that several services claim must be resolved again */
 	uint32_t strays;         /* number of the last stray */
 	bool stands_down;        /* the cluster is not the primary */
+	bool shuts_down;         /* the host does; set by host/shutdown */
 	bool ending;
 	unsigned under_way;      /* reports, unit calls and jobs of drivers */
 	uint64_t write_again_ns; /* earliest time of the next report */

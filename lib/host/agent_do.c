@@ -329,16 +329,17 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 
 /* ---- the next step of an entry --------------------------------------------------- */
 
+static const blx_unit_status inactive = {.size = sizeof inactive, .active = BLX_UNIT_INACTIVE};
+
 /* Adjusts the view for a unit that this host refuses to touch. A unit with an invalid name,
  * or one that belongs to another service, counts as down. Any other unit counts as down only
  * if it is; otherwise another host would start a second instance. */
 static void view_refused(const struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
-	static const blx_unit_status none = {.size = sizeof none, .active = BLX_UNIT_INACTIVE};
 	bool is_down;
 
 	if (entry->refused.code == BLX_EINVAL || entry->refused.code == BLX_ECONFLICT) {
-		view->status = &none;
+		view->status = &inactive;
 	}
 	is_down = view->status != NULL && (view->status->active == BLX_UNIT_INACTIVE ||
 						  view->status->active == BLX_UNIT_HAS_FAILED);
@@ -363,6 +364,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,
 		.stands_down = agent->stands_down,
+		.shuts_down = agent->shuts_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
 		.ran = entry->ran,
 		.lapsed = entry->lapsed,
@@ -382,6 +384,9 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.untidy = !entry->driver->is_tidy(entry),
 		.silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= SILENT_NS};
 	entry->driver->observe(entry, view);
+	if (entry->has_no_manager && !blx__agent_is_answered(entry)) {
+		view->status = &inactive;
+	}
 	if (entry->refused.code != 0) {
 		view_refused(entry, view);
 	}

@@ -55,7 +55,8 @@ struct blx__agent_entry {
 	blx_error refused;   /* why this host does not touch the unit */
 	uint64_t refused_ns; /* when that became known, if it was after the watch began */
 	blx_unit_status status;
-	bool known; /* status is valid */
+	bool known;          /* status is valid */
+	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
 	uint64_t changed_ns;
 	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
 	bool ran;         /* the unit was up, and its end has not been reported */

@@ -25,6 +25,8 @@
 
 /* Interval between checks of the own record. */
 #define LOOK_NS BLX__NS_PER_S
+/* The same while the host shuts down. */
+#define SHUTDOWN_LOOK_NS (10 * BLX__NS_PER_MS)
 
 /* ---- functions for reconcile ----------------------------------------------------- */
 
@@ -245,6 +247,7 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	bool zone = host->zone[0] != '\0' && strcmp(record->zone, host->zone) != 0;
 	bool lease = record->lease != host->lease;
 	bool member = record->member != host->member;
+	bool shutdown = record->shutting_down != host->shutting_down;
 
 	if (cpu) {
 		record->cpu = host->cpu;
@@ -264,7 +267,8 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	}
 	record->lease = host->lease;
 	record->member = host->member;
-	return cpu || memory || capabilities || address || zone || lease || member;
+	record->shutting_down = host->shutting_down;
+	return cpu || memory || capabilities || address || zone || lease || member || shutdown;
 }
 
 static void on_written(int code, void *data, uint64_t number)
@@ -332,6 +336,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	}
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
 	overseer->host->member = (int64_t)group->identity->id;
+	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
 		write_record(overseer, record, revision);
 	}
@@ -474,13 +479,14 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
 	uint64_t now = blx__mono_ns(group->env);
+	uint64_t interval_ns = overseer->steward->agent.shuts_down ? SHUTDOWN_LOOK_NS : LOOK_NS;
 
 	if (group->stopping) {
 		return;
 	}
 	reconcile(overseer);
 	if (overseer->host != NULL && group->caught_up && group->leader != 0 &&
-		!overseer->writing && now - overseer->looked_ns >= LOOK_NS) {
+		!overseer->writing && now - overseer->looked_ns >= interval_ns) {
 		overseer->looked_ns = now;
 		look_at_own(overseer);
 	}

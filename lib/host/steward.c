@@ -2,6 +2,7 @@
 #include "host/steward.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/time.h"
@@ -417,6 +418,33 @@ static void follow_role(struct blx__steward *steward)
 	blx__agent_stand_down(&steward->agent, stands_down);
 }
 
+static bool can_announce(const struct blx__steward *steward)
+{
+	return blx__setting_of(blx__machine_inside(steward->group->machine).tree,
+		       BLX__SETTING_VERSION) >= BLX__FORMAT_HOST_REPORTS;
+}
+
+bool blx__steward_shuts_down(const struct blx__steward *steward)
+{
+	return steward->agent.shuts_down && can_announce(steward);
+}
+
+static void hand_over(struct blx__steward *steward)
+{
+	struct blx__group *group = steward->group;
+	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
+	struct blx__shutdown_view view = {.can_announce = can_announce(steward),
+		.has_leader = group->leader != 0,
+		.election_ns = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS};
+	uint64_t revision;
+
+	if (info != NULL && blx__hosts_record(group, group->identity->name, info, &revision)) {
+		view.announced_at = info->shutting_down ? revision : 0;
+		blx__free(info->extra);
+	}
+	blx__shutdown_step(&steward->shutdown, &view);
+}
+
 void blx__steward_poll(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
@@ -430,8 +458,12 @@ void blx__steward_poll(struct blx__steward *steward)
 		const char *before = blx__env_does(group->env, "agent");
 
 		steward->agent_due = false;
+		blx__shutdown_watch(&steward->shutdown);
 		blx__agent_look(&steward->agent);
 		(void)blx__env_does(group->env, before);
+	}
+	if (blx__shutdown_is_asked(&steward->shutdown)) {
+		hand_over(steward);
 	}
 }
 
@@ -532,6 +564,7 @@ void blx__steward_units(
 
 	steward->units = units;
 	blx__agent_init(&steward->agent, &ops, steward, units, steward->group->identity->name);
+	blx__shutdown_init(&steward->shutdown, &steward->agent);
 	blx__vmm_socket_init(&steward->helper, steward->group->env, vm_socket,
 		steward->group->identity->address);
 	steward->agent.vmm = &steward->helper.vmm;

@@ -14,6 +14,7 @@
 #define BLX_HOST_STEWARD_H
 
 #include "host/agent.h"
+#include "host/shutdown.h"
 #include "host/vmm_socket.h"
 #include "base/buf.h"
 #include "machine/machine.h"
@@ -28,6 +29,7 @@ struct blx__steward {
 	struct blx__group *group; /* borrowed */
 	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
 	struct blx__agent agent;
+	struct blx__shutdown shutdown;
 	struct blx__vmm_socket helper;
 	struct blx__post wake;
 
@@ -85,6 +87,9 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward);
 
 /* Returns whether this host has had a lease, and the last one has expired. */
 bool blx__steward_has_lapsed(const struct blx__steward *steward);
+
+/* Returns the value of shutting_down for the node's record. */
+bool blx__steward_shuts_down(const struct blx__steward *steward);
 
 /* Answers BLX__OP_CAN_RUN, or forwards it to the member that it names. */
 void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);

@@ -354,6 +354,11 @@ int blx__node_left(const struct blx__node *node, blx_error *error)
 	return node->left ? BLX_ETIMEOUT : 0;
 }
 
+bool blx__node_hands_over(struct blx__node *node)
+{
+	return blx__shutdown_delays_stop(&node->steward.shutdown, blx__mono_ns(node->env));
+}
+
 void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void *data), void *data)
 {
 	PRE(!node->group->stopping);

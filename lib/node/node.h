@@ -67,6 +67,10 @@ void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm);
 
 int blx__node_begin(struct blx__node *node, blx_error *error);
 
+/* ANY THREAD: says that blx__node_shut() will follow. Returns whether it should wait, because the
+ * host shuts down and hands its services over (host/shutdown.h). Call again until it is false. */
+bool blx__node_hands_over(struct blx__node *node);
+
 /* Stops the member. Transfers leadership if that is possible within half of timeout_ms, ends
  * pending requests, and closes everything. Calls cb once: when the node has nothing left on
  * the loop, or when timeout_ms have passed. In the second case blx__node_left() returns an

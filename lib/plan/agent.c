@@ -331,6 +331,9 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 	if (wish->owned && wish->epoch == 0) {
 		return; /* the service was adopted and gets its token in a moment */
 	}
+	if (view->shuts_down && blx__agent_wish_is_to_run(wish)) {
+		return; /* the leader takes the service in a moment */
+	}
 	if (!is_known(view->status)) {
 		note_silence(view, ret_step);
 		return;

@@ -70,6 +70,7 @@ struct blx__agent_view {
 	 * too. */
 	bool alone;
 	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
+	bool shuts_down;  /* the host does, so systemd stops the unit and refuses starts */
 	bool settled;     /* the unit's state has been stable for a moment */
 	bool ran;      /* the unit was started here or seen running, and its end was not reported */
 	bool lapsed;   /* the unit was stopped because the host lease had expired */

@@ -323,7 +323,7 @@ static void look_at_preparing(struct step *step)
 			record->cold[0] != '\0' ? record->cold : "it is not a VM");
 	} else if (is_accepted) {
 		leave_source(step);
-	} else if (is_late(step) || blx__scene_is_lost(step->scene, record->to)) {
+	} else if (is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
 		give_up(step, BLX_REASON_NODE_SILENT,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it does not answer");
@@ -365,9 +365,10 @@ static void look_at_copying(struct step *step)
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
 	} else if (record->copy_error[0] != '\0') {
 		roll_back_copy(step, record->copy_error);
-	} else if (!runs_at(step, record->from) || blx__scene_is_lost(step->scene, record->from)) {
+	} else if (!runs_at(step, record->from) ||
+		   blx__scene_is_leaving(step->scene, record->from)) {
 		roll_back_copy(step, "the source is lost, or no longer runs it");
-	} else if (blx__scene_is_lost(step->scene, record->to)) {
+	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_copy(step, "the target is lost");
 	} else if (record->sent && record->received) {
 		if (begin(step)) {
@@ -458,7 +459,7 @@ static void look_at_starting(struct step *step)
 			roll_back_start(step, service->detail);
 			blx__free(service->extra);
 		}
-	} else if (blx__scene_is_lost(step->scene, record->to)) {
+	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_start(step, "it is lost");
 	} else if (is_late(step)) {
 		roll_back_start(step, "it did not run in time");

@@ -60,6 +60,7 @@ struct blx__plan_node {
 	int status;
 	int health;
 	bool draining;
+	bool shutting_down;
 	bool evicted;
 	bool gone;
 	bool unmanned; /* in the store, but its member runs no services */

@@ -196,7 +196,8 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 	size_t i;
 
 	blx__plan_left_for(plan, node, &cpu, &memory);
-	reasons = bit(blx__plan_is_lost(node) || node->draining || node->status != BLX_HOST_ACTIVE,
+	reasons = bit(blx__plan_is_lost(node) || node->draining || node->shutting_down ||
+				  node->status != BLX_HOST_ACTIVE,
 			  BLX__REASON_STATUS) |
 		  bit(node->unmanned, BLX__REASON_UNMANNED) |
 		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |

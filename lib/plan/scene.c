@@ -150,6 +150,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->facts = blx__health_facts_of(record);
 	node->health = record->health;
 	node->draining = record->draining != 0;
+	node->shutting_down = record->shutting_down != 0;
 	node->evicted = record->evicted != 0;
 	node->gone = record->gone != 0;
 	node->claimed = record->member != 0;
@@ -560,12 +561,20 @@ static bool awaits_member(
 
 static bool can_get(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	return !blx__scene_node_is_lost(scene, node) && !awaits_member(scene, node, node->name);
+	return !blx__scene_node_is_lost(scene, node) && !node->shutting_down &&
+	       !awaits_member(scene, node, node->name);
 }
 
 bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
 {
 	return blx__scene_node_is_lost(scene, blx__scene_node_of(scene, name));
+}
+
+bool blx__scene_is_leaving(struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return blx__scene_node_is_lost(scene, node) || node->shutting_down;
 }
 
 bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)

@@ -69,6 +69,7 @@ struct blx__scene_node {
 	uint64_t revision;
 	int health;
 	bool draining;
+	bool shutting_down;
 	bool evicted;
 	bool gone;
 	bool claimed; /* its member has written the record */
@@ -300,12 +301,15 @@ bool blx__scene_is_lost(struct blx__scene *scene, const char *node);
 /* The same for the entry of a node; NULL: it has none. */
 bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node);
 
+/* True if the node is lost, or its host shuts down. */
+bool blx__scene_is_leaving(struct blx__scene *scene, const char *node);
+
 /* True if there is a member of that name, and no member has written the node's record. */
 bool blx__scene_awaits_member(struct blx__scene *scene, const char *node);
 
-/* True if a service may be given to the node: it is not lost, and its record says which member it
- * belongs to. Otherwise a later member of the same name could take the record, and the service with
- * it, while the first one's host still runs it. */
+/* True if a service may be given to the node: it is not leaving, and its record says which member
+ * it belongs to. Otherwise a later member of the same name could take the record, and the service
+ * with it, while the first one's host still runs it. */
 bool blx__scene_can_get(struct blx__scene *scene, const char *node);
 
 #endif

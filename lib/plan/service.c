@@ -392,6 +392,8 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		if (blx__scene_is_fenced(scene, service, service->owner)) {
 			needs_add(needs, service, service->owner, service->owner);
 		}
+	} else if (node->shutting_down) {
+		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its host shuts down");
 	} else if (service->seen == BLX_SERVICE_FAILED && fails_too_often(service) &&
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,

@@ -644,6 +644,19 @@ void cluster_restart(const char *name)
 	host_begin(known_host(name));
 }
 
+void cluster_shut_down(const char *name)
+{
+	struct host *host = known_host(name);
+	unsigned i;
+
+	host->agent.shuts_down = true;
+	for (i = 0; i < host->count; i++) {
+		if (host->list[i].fault != CLUSTER_STOPS_NOT) {
+			set(&host->list[i], BLX_UNIT_INACTIVE);
+		}
+	}
+}
+
 void cluster_boot(const char *name)
 {
 	struct host *host = known_host(name);

@@ -23,7 +23,8 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'service', 'vm', 'vm-disks', 'vm-forged',
+    'service', 'shutdown',
+    'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
     'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')

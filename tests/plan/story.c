@@ -339,9 +339,16 @@ static void define_stopped(char **args)
 	define(args[0], json_pack("{s:s, s:s}", "state", "Stopped", "wanted", "Stopped"), args + 1);
 }
 
+static void shut_down(char **args)
+{
+	cluster_shut_down(args[0]);
+	change("nodes", args[0], "shutting_down", json_true());
+}
+
 static void boot(char **args)
 {
 	cluster_boot(args[0]);
+	change("nodes", args[0], "shutting_down", json_false());
 }
 
 static void rejoin(char **args)
@@ -847,6 +854,7 @@ static const struct {
 	{"when host * is back", mend},
 	{"when host * is removed from the cluster", remove_host},
 	{"when host * joins again", rejoin},
+	{"when host * shuts down", shut_down},
 	{"when host * boots", boot},
 	{"when another member leads", elect},
 	{"given services are sharded", shard},
