@@ -115,6 +115,7 @@ struct blx__agent_entry *blx__agent_entry_create(
 	memcpy(entry->key, key, key_len);
 	entry->key_len = key_len;
 	entry->restarts = -1;
+	entry->may_be_held = true;
 	entry->driver = &blx__driver_unit;
 	memcpy(entry->service, name, strlen(name));
 	blx__agent_watch_init(entry);
@@ -459,6 +460,8 @@ static void note_held(struct blx__agent *agent, const blx_error *error)
 	agent->held = error->code == 0;
 	if (!agent->held) {
 		agent->hold_due = true;
+	} else {
+		blx__agent_note_gates_closed(agent);
 	}
 	if (error->code != agent->hold_code && !agent->held) {
 		blx__log(BLX__LOG_ERROR, "agent", "%s: starts no services: %s", agent->node,
@@ -486,9 +489,11 @@ static void hold(struct blx__agent *agent)
 		return;
 	}
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		const struct blx__agent_entry *entry = entry_of(at);
+		struct blx__agent_entry *entry = entry_of(at);
 
-		if (is_to_be_held(entry)) {
+		entry->is_held = is_to_be_held(entry);
+		if (entry->is_held) {
+			entry->may_be_held = true;
 			INVARIANT(hold.count < agent->count);
 			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,
 				.unit = entry->unit,

@@ -50,6 +50,10 @@ struct blx__agent_entry {
 	bool asked;                    /* a migration or a client asks about it */
 	uint64_t asked_ns;
 
+	bool is_held; /* by the last hold, which may not have taken effect yet */
+	/* No hold without the unit has taken effect since the last one with it, or in this run. */
+	bool may_be_held;
+
 	struct blx__unit_watch watch;
 	bool watching;
 	blx_error refused;   /* why this host does not touch the unit */
@@ -214,6 +218,10 @@ void blx__agent_watch_next(struct blx__agent *agent, const struct blx__tree *tre
 
 /* Discards the unit's status and watches the unit again to get a new one. */
 void blx__agent_forget(struct blx__agent_entry *entry);
+
+/* Call when a hold has taken effect. Discards the status of each unit that it has dropped.
+ */
+void blx__agent_note_gates_closed(struct blx__agent *agent);
 
 /* ---- agent_units.c: units without a record, or with several ---- */
 

@@ -164,6 +164,24 @@ void blx__agent_forget(struct blx__agent_entry *entry)
 	}
 }
 
+/* Anyone could start the unit until now, and a stalled bus would not have told. So only a later
+ * status proves a stop. */
+void blx__agent_note_gates_closed(struct blx__agent *agent)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &agent->entries) {
+		struct blx__agent_entry *entry =
+			blx__container_of(at, struct blx__agent_entry, link);
+
+		if (entry->may_be_held && !entry->is_held && !entry->wish.shared &&
+			entry->wish.here) {
+			blx__agent_forget(entry);
+		}
+		entry->may_be_held = entry->is_held;
+	}
+}
+
 /* A refusal that took a moment stands for another one. Otherwise each question would ask again,
  * and no question would ever find the answer. */
 static bool is_just_refused(const struct blx__agent_entry *entry)

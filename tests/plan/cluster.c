@@ -380,7 +380,7 @@ static void units_step(struct host *host)
 			world.now_ns >= host->hold_until_ns) {
 			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
 		}
-		if (unit->changed && unit->watch != NULL) {
+		if (unit->changed && unit->watch != NULL && unit->fault != CLUSTER_BUS_STALLS) {
 			unit->changed = false;
 			unit->watch->is_gate_pending =
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;

@@ -23,7 +23,7 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'service', 'shutdown',
+    'service', 'shutdown', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
     'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
     'vm-start-overtaken', 'vm-stray-claim']

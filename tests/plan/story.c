@@ -356,6 +356,11 @@ static void rejoin(char **args)
 	cluster_rejoin(args[0]);
 }
 
+static void stall(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_BUS_STALLS);
+}
+
 static void repair(char **args)
 {
 	cluster_set_fault(args[0], args[1], CLUSTER_SOUND);
@@ -833,6 +838,7 @@ static const struct {
 	{"given * cannot be prepared on *", not_prepare},
 	{"given * is prepared slowly on *", prepare_slowly},
 	{"when the member of * restarts", restart_member},
+	{"when no status of * arrives on *", stall},
 	{"when * is repaired on *", repair},
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},

@@ -584,6 +584,9 @@ Test(agent_acts, it_is_not_said_to_have_stopped_while_the_gate_may_let_it_start,
 
 	hold_ends(0);
 
+	cr_assert_eq(submitted.count, 0); /* that status is from before the hold */
+	tell(BLX_UNIT_INACTIVE);
+	blx__agent_look(&agent);
 	cr_assert_eq(submitted.count, 1);
 	blx__agent_ended(&agent, submitted.number, 0);
 }
