@@ -1,94 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster.h"
+#include "cluster_impl.h"
 
 #include "base/format.h"
-#include "feed.h"
-#include "host/agent.h"
-#include "host/reconcile.h"
 #include "lag.h"
-#include "machine/cargo.h"
 #include "machine/command.h"
-#include "machine/ledger_command.h"
 #include "machine/region.h"
-#include "plan/halt.h"
 #include "store/path.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS   (CLUSTER_S / 10)
-#define HOSTS_MAX 8
-#define UNITS_MAX 32
-#define GROUPS    3
-
-/* Of a unit, and of a host, in one step. */
-#define CALLS_MAX   4
-#define REPORTS_MAX 64
-
-struct unit {
-	char name[BLX_UNIT_NAME_SIZE];
-	struct blx__unit_watch *watch;
-	struct blx__unit_watch *twin; /* of another service; waits until the first has ended */
-	struct blx__unit_call *calls[CALLS_MAX]; /* to be done at the next step */
-	unsigned calls_count;
-	blx_unit_status status;
-	bool changed;
-	bool exclusive;
-	bool is_held;
-	bool is_foreign; /* it runs, and the cluster has not started it */
-	bool is_marked; /* it was started as a shared service, and not stopped since */
-	enum cluster_fault fault;
-	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
-
-	/* Of a VM. */
-	bool incoming; /* as the last hold with the unit says */
-	bool paused;   /* its process has no guest that runs */
-	uint64_t copy; /* the epoch of the copy that it waits for, or has; 0: none */
-	bool has_copy;
-	unsigned boots;
-	struct blx__vmm_call *asked[CALLS_MAX];
-};
-
-struct report {
-	uint64_t number;
-	int code;
-};
-
-struct host {
-	struct blx__units units; /* first */
-	struct blx__vmm vmm;
-	struct blx__agent agent;
-	char name[BLX_NAME_SIZE];
-	uint64_t member;          /* 0: removed */
-	struct blx__image *image; /* owned; its replica while it is cut off, else NULL */
-	struct blx__image *old;   /* owned; what its other replicas have; NULL: they are current */
-	bool has_doubts;
-	uint64_t heard_ns; /* when the leader heard it, and renewed its lease */
-	uint64_t hold_until_ns;
-	struct report reports[REPORTS_MAX]; /* under way */
-	unsigned reports_count;
-	struct unit list[UNITS_MAX];
-	unsigned count;
-};
-
-static struct {
-	struct feed feed;
-	struct blx__reconcile leaders[GROUPS];
-	bool is_sharded;
-	struct blx__image *blind; /* owned, like the next; NULL: none */
-	struct blx__image *kept;
-	bool is_system_kept; /* at the leaders of the other groups */
-	uint64_t term;
-	unsigned submitted;
-	uint64_t revision; /* that the leader has seen */
-	uint64_t now_ns;
-	uint64_t readings; /* of the agents' clock, in this step */
-	uint64_t demoted_ns;
-	struct host hosts[HOSTS_MAX];
-	unsigned count;
-	char twice[BLX_NAME_SIZE];
-} world;
+struct world world;
 
 static struct host *host_of(const char *name)
 {
@@ -103,7 +26,7 @@ static struct host *host_of(const char *name)
 }
 
 /* For the teller of a story, who may misspell a name. */
-static struct host *known_host(const char *name)
+struct host *known_host(const char *name)
 {
 	struct host *host = host_of(name);
 
@@ -570,7 +493,7 @@ static void leader_step(void)
 	world.revision = revision;
 }
 
-static void leaders_init(void)
+void leaders_init(void)
 {
 	unsigned i;
 
@@ -579,7 +502,7 @@ static void leaders_init(void)
 	}
 }
 
-static void leaders_finish(void)
+void leaders_finish(void)
 {
 	unsigned i;
 
@@ -610,7 +533,7 @@ void cluster_init(void)
 	leaders_init();
 }
 
-static void host_finish(struct host *host)
+void host_finish(struct host *host)
 {
 	blx_error canceled = {.code = BLX_ECANCELED};
 	unsigned i;
@@ -985,114 +908,4 @@ json_t *cluster_migrated(const char *service)
 	}
 	blx__image_unref(image);
 	return last;
-}
-
-/* ---- regions -------------------------------------------------------------------- */
-
-static void order(struct blx__region_command command)
-{
-	struct blx__buf bytes = {0};
-	struct blx__buf body = {0};
-	int rv;
-
-	command.generation = blx__machine_region(world.feed.machine)->generation;
-	blx__region_command_put(&bytes, &command);
-	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
-					       .bytes = {bytes.data, bytes.len}});
-	rv = feed_command(&world.feed,
-		&(struct blx__command){
-			.kind = BLX__COMMAND_LEDGER, .body = body.data, .body_len = body.len});
-	blx__buf_finish(&bytes);
-	blx__buf_finish(&body);
-	if (rv != 0) {
-		fprintf(stderr, "verb %u of the region fails with %d\n", command.verb, rv);
-		exit(1);
-	}
-}
-
-void cluster_demote(void)
-{
-	order((struct blx__region_command){.verb = BLX__REGION_DEMOTE});
-	world.demoted_ns = world.now_ns;
-}
-
-void cluster_promote(bool is_forced)
-{
-	order((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = is_forced});
-}
-
-void cluster_release(void)
-{
-	order((struct blx__region_command){.verb = BLX__REGION_RELEASE});
-}
-
-/* Makes the cluster a follower with the data of the source. Returns its position. */
-static struct blx__region_position follow(struct blx__machine *source)
-{
-	const struct blx__region_claim *claim = &blx__machine_region(source)->claim;
-	struct blx__region_position to = {.cluster = claim->primary,
-		.epoch = claim->epoch,
-		.revision = blx__machine_revision(source)};
-	struct blx__buf cargo = {0};
-	struct blx__cursor cursor;
-	const struct blx__item *item =
-		blx__cursor_seek(&cursor, blx__machine_inside(source).tree, NULL, 0);
-
-	for (; item != NULL; item = blx__cursor_next(&cursor)) {
-		if (!blx__region_key_is_local(blx__item_key(item), item->key_len)) {
-			blx__cargo_put_item(&cargo, item);
-		}
-	}
-	order((struct blx__region_command){
-		.verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}});
-	order((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = *claim});
-	order((struct blx__region_command){.verb = BLX__REGION_STAGE,
-		.from = blx__machine_region(world.feed.machine)->position,
-		.to = to,
-		.run = 1,
-		.is_last = true,
-		.bytes = {cargo.data, cargo.len}});
-	blx__buf_finish(&cargo);
-	return to;
-}
-
-void cluster_hand_over(const char *to, bool is_forced)
-{
-	uint8_t id[BLX__CLUSTER_ID_LEN] = {0};
-	struct blx__machine *source = world.feed.machine;
-	struct blx__region_position position;
-
-	memcpy(id, to, strnlen(to, sizeof id));
-	if (blx__machine_create(id, &world.feed.machine) != 0) {
-		exit(2);
-	}
-	world.feed.index = 0;
-	position = follow(source);
-	blx__machine_destroy(source);
-	order((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = is_forced});
-	if (!is_forced) {
-		order((struct blx__region_command){
-			.verb = BLX__REGION_TAKE_OVER, .from = position});
-	}
-	for (; world.count > 0; world.count--) {
-		host_finish(&world.hosts[world.count - 1]);
-	}
-	memset(world.hosts, 0, sizeof world.hosts);
-	leaders_finish();
-	leaders_init();
-}
-
-static bool has_reported(const char *name, void *data)
-{
-	const struct host *host = known_host(name);
-
-	(void)data;
-	return host->image == NULL && blx__agent_is_halted(&host->agent);
-}
-
-bool cluster_is_halted(void)
-{
-	return blx__plan_is_halted(&(struct blx__halt){.has_reported = has_reported},
-		blx__machine_inside(world.feed.machine).tree,
-		(int64_t)(world.now_ns - world.demoted_ns));
 }

@@ -10,7 +10,8 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
   test('plan-' + name, plan_scenario, args: [files(name + '.scn')], suite: 'unit')
 endforeach
 
-plan_story = executable('plan-story', files('cluster.c', 'lag.c', 'story.c', '../unit/watch/feed.c'),
+plan_story = executable('plan-story', files('cluster.c', 'facts.c', 'lag.c', 'regions.c', 'story.c',
+    '../unit/watch/feed.c'),
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
@@ -38,7 +39,8 @@ foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'ro
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 
-plan_operator = executable('plan-operator', files('cluster.c', 'lag.c', 'operator.c', '../unit/watch/feed.c'),
+plan_operator = executable('plan-operator', files('cluster.c', 'lag.c', 'operator.c', 'regions.c',
+    '../unit/watch/feed.c'),
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-operator', plan_operator, suite: 'unit')

@@ -6,11 +6,9 @@
  *
  * In no story may a service run in two places at once, unless it is shared.
  */
-#include "cluster.h"
+#include "story.h"
 
 #include "record/unit_report.h"
-#include "record/definition.h"
-#include "record/fields.h"
 
 #include <blixard/error.h>
 #include <stdarg.h>
@@ -21,19 +19,13 @@
 
 #define WORDS_MAX 32
 #define LINE_SIZE 512
-#define TEXT_SIZE 256
 
 /* What "given" waits for before it gives up. */
 #define SETTLE_NS (30 * CLUSTER_S)
 
-static struct {
-	const char *path;
-	unsigned line;
-	unsigned checks;
-	unsigned migrations;
-} story;
+struct story story;
 
-__attribute__((noreturn, format(printf, 1, 2))) static void fail(const char *format, ...)
+void fail(const char *format, ...)
 {
 	va_list args;
 
@@ -67,7 +59,7 @@ static json_t *time_json(uint64_t ns)
 	return json_string(text);
 }
 
-static json_t *record_of(const char *dir, const char *name)
+json_t *record_of(const char *dir, const char *name)
 {
 	char path[TEXT_SIZE];
 
@@ -117,8 +109,6 @@ static void add_fields(json_t *record, char **words)
 }
 
 /* ---- given and when ------------------------------------------------------------- */
-
-static bool runs_on(char **args);
 
 static void add_host(char **args)
 {
@@ -567,244 +557,6 @@ static void pass(char **args)
 	}
 }
 
-/* ---- facts ---------------------------------------------------------------------- */
-
-static bool has_text(json_t *record, const char *field, const char *text)
-{
-	const char *value = json_string_value(json_object_get(record, field));
-	bool has = strcmp(value != NULL ? value : "", text) == 0;
-
-	json_decref(record);
-	return has;
-}
-
-static bool runs_on(char **args)
-{
-	const char *host;
-
-	return cluster_copies(args[0], &host) == 1 && strcmp(host, args[1]) == 0 &&
-	       has_text(record_of("services", args[0]), "node", args[1]) &&
-	       has_text(record_of("services", args[0]), "state", "Running");
-}
-
-static bool runs_nowhere(char **args)
-{
-	const char *host;
-
-	return cluster_copies(args[0], &host) == 0;
-}
-
-/* Whatever its record says. */
-static bool runs_only_on(char **args)
-{
-	const char *host;
-
-	return cluster_copies(args[0], &host) == 1 && strcmp(host, args[1]) == 0;
-}
-
-static bool has_copy_on(char **args)
-{
-	return cluster_runs_on(args[0], args[1]);
-}
-
-static bool gate_refuses(char **args)
-{
-	return !cluster_gate_allows(args[1], args[0]);
-}
-
-static bool recovery_is_over(char **args)
-{
-	json_t *fence = record_of("config", "recovered.fence");
-
-	(void)args;
-	json_decref(fence);
-	return fence == NULL;
-}
-
-static bool has_reservation(char **args)
-{
-	json_t *record = record_of("reservations", args[0]);
-
-	json_decref(record);
-	return record != NULL;
-}
-
-static bool has_placement(char **args)
-{
-	json_t *record = record_of("placement", args[0]);
-
-	json_decref(record);
-	return record != NULL;
-}
-
-static bool has_no_placement(char **args)
-{
-	return !has_placement(args);
-}
-
-static bool has_no_reservation(char **args)
-{
-	return !has_reservation(args);
-}
-
-static bool is_halted(char **args)
-{
-	(void)args;
-	return cluster_is_halted();
-}
-
-static bool is_not_halted(char **args)
-{
-	return !is_halted(args);
-}
-
-static bool has_token_above(char **args)
-{
-	json_t *service = record_of("services", args[0]);
-	bool has =
-		json_integer_value(json_object_get(service, "epoch")) > strtoll(args[1], NULL, 10);
-
-	json_decref(service);
-	return has;
-}
-
-static bool has_failed(char **args)
-{
-	json_t *service = record_of("services", args[0]);
-	bool has = json_integer_value(json_object_get(service, "failures")) ==
-		   strtoll(args[1], NULL, 10);
-
-	json_decref(service);
-	return has;
-}
-
-static bool is_in_state(char **args)
-{
-	return has_text(record_of("services", args[0]), "state", args[1]);
-}
-
-/* The rest of the line, as its words. */
-static void join(char **words, char ret_text[TEXT_SIZE])
-{
-	size_t len = 0;
-
-	ret_text[0] = '\0';
-	for (; *words != NULL && len < TEXT_SIZE; words++) {
-		len += (size_t)snprintf(
-			ret_text + len, TEXT_SIZE - len, "%s%s", len > 0 ? " " : "", *words);
-	}
-}
-
-static bool contains(json_t *record, const char *field, char **words)
-{
-	const char *value = json_string_value(json_object_get(record, field));
-	char text[TEXT_SIZE];
-	bool has;
-
-	join(words, text);
-	has = value != NULL && strstr(value, text) != NULL;
-	json_decref(record);
-	return has;
-}
-
-static bool was_started_with(char **args)
-{
-	char text[TEXT_SIZE];
-
-	join(args + 2, text);
-	return runs_on(args) && strcmp(cluster_started_with(args[0], args[1]), text) == 0;
-}
-
-static bool is_restart_pending(char **args)
-{
-	static struct blx__service service;
-	json_t *record = record_of("services", args[0]);
-
-	if (blx__record_read(blx__record_of(BLX_RECORD_SERVICE), record, &service, NULL) != 0) {
-		fail("%s has no valid record", args[0]);
-	}
-	json_decref(record);
-	return blx__service_is_restart_pending(&service);
-}
-
-static bool is_current(char **args)
-{
-	return !is_restart_pending(args);
-}
-
-static bool vm_is_in_state(char **args)
-{
-	return has_text(record_of("vms", args[0]), "state", args[1]);
-}
-
-static bool vm_has(char **args)
-{
-	json_t *vm = record_of("vms", args[0]);
-	char *text = json_dumps(vm, JSON_COMPACT);
-	bool has = contains(json_pack("{s:s?}", "text", text), "text", args + 1);
-
-	free(text);
-	json_decref(vm);
-	return has;
-}
-
-static bool has_booted(char **args)
-{
-	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
-}
-
-static bool says(char **args)
-{
-	return contains(record_of("services", args[0]), "detail", args + 1);
-}
-
-static bool says_nothing(char **args)
-{
-	return has_text(record_of("services", args[0]), "detail", "");
-}
-
-static bool reports_nothing(char **args)
-{
-	json_t *report = record_of("units", args[0]);
-	size_t size = json_object_size(report);
-
-	json_decref(report);
-	return size == 0;
-}
-
-static bool migration_is_in_state(char **args)
-{
-	char id[16];
-
-	(void)snprintf(id, sizeof id, "m%u", story.migrations);
-	return has_text(record_of("migrations", id), "state", args[0]);
-}
-
-static bool migration_succeeded(char **args)
-{
-	json_t *record = cluster_migrated(args[0]);
-
-	return record != NULL && has_text(record, "error", "");
-}
-
-static bool migration_failed(char **args)
-{
-	return contains(cluster_migrated(args[0]), "error", args + 1);
-}
-
-static bool host_has_health(char **args)
-{
-	return has_text(record_of("nodes", args[0]), "health", args[1]);
-}
-
-static bool host_has_no_record(char **args)
-{
-	json_t *record = record_of("nodes", args[0]);
-
-	json_decref(record);
-	return record == NULL;
-}
-
 /* ---- the language --------------------------------------------------------------- */
 
 /* "*" is any word, "..." the rest of the line. Both are arguments. */
@@ -883,41 +635,6 @@ static const struct {
 	{"when * s pass", pass},
 };
 
-static const struct {
-	const char *words;
-	bool (*is_so)(char **args);
-} facts[] = {
-	{"* runs on *", runs_on},
-	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
-	{"* needs a restart", is_restart_pending},
-	{"* needs no restart", is_current},
-	{"* runs nowhere", runs_nowhere},
-	{"* runs nowhere but on *", runs_only_on},
-	{"* has a copy on *", has_copy_on}, /* beside others */
-	{"the gate of * refuses *", gate_refuses},
-	{"the cluster is halted", is_halted},
-	{"the cluster is not halted", is_not_halted},
-	{"* has a reservation", has_reservation},
-	{"* has no reservation", has_no_reservation},
-	{"* has a placement", has_placement},
-	{"* has no placement", has_no_placement},
-	{"* has a token above *", has_token_above},
-	{"* has failed * times", has_failed},
-	{"* is *", is_in_state},
-	{"* has no explanation", says_nothing},
-	{"host * reports no unit", reports_nothing},
-	{"* says ...", says},
-	{"the VM * is *", vm_is_in_state},
-	{"the VM * has ...", vm_has},
-	{"the guest of * has booted * times", has_booted},
-	{"the migration is *", migration_is_in_state},
-	{"the migration of * succeeded", migration_succeeded},
-	{"the migration of * failed: ...", migration_failed},
-	{"host * is *", host_has_health},
-	{"host * has no record", host_has_no_record},
-	{"the recovery is over", recovery_is_over},
-};
-
 /* Returns whether the words are of that pattern, and sets args, which ends with NULL. */
 static bool matches(const char *pattern, char **words, char **args)
 {
@@ -982,10 +699,10 @@ static void check(char **words, size_t count)
 	bool wanted = how == NULL || how[0] == 'f';
 	size_t i = 0;
 
-	while (i < sizeof facts / sizeof facts[0] && !matches(facts[i].words, words, args)) {
+	while (i < facts_count && !matches(facts[i].words, words, args)) {
 		i++;
 	}
-	if (i == sizeof facts / sizeof facts[0]) {
+	if (i == facts_count) {
 		fail("there is no such fact");
 	}
 	while (facts[i].is_so(args) == wanted && cluster_now_ns() < until) {

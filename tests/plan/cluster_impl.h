@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of the cluster of cluster.h. */
+#ifndef BLX_TESTS_PLAN_CLUSTER_IMPL_H
+#define BLX_TESTS_PLAN_CLUSTER_IMPL_H
+
+#include "cluster.h"
+
+#include "feed.h"
+#include "host/agent.h"
+#include "host/reconcile.h"
+
+#define STEP_NS   (CLUSTER_S / 10)
+#define HOSTS_MAX 8
+#define UNITS_MAX 32
+#define GROUPS    3
+
+/* Of a unit, and of a host, in one step. */
+#define CALLS_MAX   4
+#define REPORTS_MAX 64
+
+struct unit {
+	char name[BLX_UNIT_NAME_SIZE];
+	struct blx__unit_watch *watch;
+	struct blx__unit_watch *twin; /* of another service; waits until the first has ended */
+	struct blx__unit_call *calls[CALLS_MAX]; /* to be done at the next step */
+	unsigned calls_count;
+	blx_unit_status status;
+	bool changed;
+	bool exclusive;
+	bool is_held;
+	bool is_foreign; /* it runs, and the cluster has not started it */
+	bool is_marked;  /* it was started as a shared service, and not stopped since */
+	enum cluster_fault fault;
+	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
+
+	/* Of a VM. */
+	bool incoming; /* as the last hold with the unit says */
+	bool paused;   /* its process has no guest that runs */
+	uint64_t copy; /* the epoch of the copy that it waits for, or has; 0: none */
+	bool has_copy;
+	unsigned boots;
+	struct blx__vmm_call *asked[CALLS_MAX];
+};
+
+struct report {
+	uint64_t number;
+	int code;
+};
+
+struct host {
+	struct blx__units units; /* first */
+	struct blx__vmm vmm;
+	struct blx__agent agent;
+	char name[BLX_NAME_SIZE];
+	uint64_t member;          /* 0: removed */
+	struct blx__image *image; /* owned; its replica while it is cut off, else NULL */
+	struct blx__image *old;   /* owned; what its other replicas have; NULL: they are current */
+	bool has_doubts;
+	uint64_t heard_ns; /* when the leader heard it, and renewed its lease */
+	uint64_t hold_until_ns;
+	struct report reports[REPORTS_MAX]; /* under way */
+	unsigned reports_count;
+	struct unit list[UNITS_MAX];
+	unsigned count;
+};
+
+struct world {
+	struct feed feed;
+	struct blx__reconcile leaders[GROUPS];
+	bool is_sharded;
+	struct blx__image *blind; /* owned, like the next; NULL: none */
+	struct blx__image *kept;
+	bool is_system_kept; /* at the leaders of the other groups */
+	uint64_t term;
+	unsigned submitted;
+	uint64_t revision; /* that the leader has seen */
+	uint64_t now_ns;
+	uint64_t readings; /* of the agents' clock, in this step */
+	uint64_t demoted_ns;
+	struct host hosts[HOSTS_MAX];
+	unsigned count;
+	char twice[BLX_NAME_SIZE];
+};
+
+extern struct world world;
+
+struct host *known_host(const char *name);
+void host_finish(struct host *host);
+void leaders_init(void);
+void leaders_finish(void);
+
+#endif

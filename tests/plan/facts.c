@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a story may say after "then". */
+#include "story.h"
+
+#include "record/definition.h"
+#include "record/fields.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool has_text(json_t *record, const char *field, const char *text)
+{
+	const char *value = json_string_value(json_object_get(record, field));
+	bool has = strcmp(value != NULL ? value : "", text) == 0;
+
+	json_decref(record);
+	return has;
+}
+
+bool runs_on(char **args)
+{
+	const char *host;
+
+	return cluster_copies(args[0], &host) == 1 && strcmp(host, args[1]) == 0 &&
+	       has_text(record_of("services", args[0]), "node", args[1]) &&
+	       has_text(record_of("services", args[0]), "state", "Running");
+}
+
+static bool runs_nowhere(char **args)
+{
+	const char *host;
+
+	return cluster_copies(args[0], &host) == 0;
+}
+
+/* Whatever its record says. */
+static bool runs_only_on(char **args)
+{
+	const char *host;
+
+	return cluster_copies(args[0], &host) == 1 && strcmp(host, args[1]) == 0;
+}
+
+static bool has_copy_on(char **args)
+{
+	return cluster_runs_on(args[0], args[1]);
+}
+
+static bool gate_refuses(char **args)
+{
+	return !cluster_gate_allows(args[1], args[0]);
+}
+
+static bool recovery_is_over(char **args)
+{
+	json_t *fence = record_of("config", "recovered.fence");
+
+	(void)args;
+	json_decref(fence);
+	return fence == NULL;
+}
+
+static bool has_reservation(char **args)
+{
+	json_t *record = record_of("reservations", args[0]);
+
+	json_decref(record);
+	return record != NULL;
+}
+
+static bool has_placement(char **args)
+{
+	json_t *record = record_of("placement", args[0]);
+
+	json_decref(record);
+	return record != NULL;
+}
+
+static bool has_no_placement(char **args)
+{
+	return !has_placement(args);
+}
+
+static bool has_no_reservation(char **args)
+{
+	return !has_reservation(args);
+}
+
+static bool is_halted(char **args)
+{
+	(void)args;
+	return cluster_is_halted();
+}
+
+static bool is_not_halted(char **args)
+{
+	return !is_halted(args);
+}
+
+static bool has_token_above(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	bool has =
+		json_integer_value(json_object_get(service, "epoch")) > strtoll(args[1], NULL, 10);
+
+	json_decref(service);
+	return has;
+}
+
+static bool has_failed(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	bool has = json_integer_value(json_object_get(service, "failures")) ==
+		   strtoll(args[1], NULL, 10);
+
+	json_decref(service);
+	return has;
+}
+
+static bool is_in_state(char **args)
+{
+	return has_text(record_of("services", args[0]), "state", args[1]);
+}
+
+/* The rest of the line, as its words. */
+static void join(char **words, char ret_text[TEXT_SIZE])
+{
+	size_t len = 0;
+
+	ret_text[0] = '\0';
+	for (; *words != NULL && len < TEXT_SIZE; words++) {
+		len += (size_t)snprintf(
+			ret_text + len, TEXT_SIZE - len, "%s%s", len > 0 ? " " : "", *words);
+	}
+}
+
+static bool contains(json_t *record, const char *field, char **words)
+{
+	const char *value = json_string_value(json_object_get(record, field));
+	char text[TEXT_SIZE];
+	bool has;
+
+	join(words, text);
+	has = value != NULL && strstr(value, text) != NULL;
+	json_decref(record);
+	return has;
+}
+
+static bool was_started_with(char **args)
+{
+	char text[TEXT_SIZE];
+
+	join(args + 2, text);
+	return runs_on(args) && strcmp(cluster_started_with(args[0], args[1]), text) == 0;
+}
+
+static bool is_restart_pending(char **args)
+{
+	static struct blx__service service;
+	json_t *record = record_of("services", args[0]);
+
+	if (blx__record_read(blx__record_of(BLX_RECORD_SERVICE), record, &service, NULL) != 0) {
+		fail("%s has no valid record", args[0]);
+	}
+	json_decref(record);
+	return blx__service_is_restart_pending(&service);
+}
+
+static bool is_current(char **args)
+{
+	return !is_restart_pending(args);
+}
+
+static bool vm_is_in_state(char **args)
+{
+	return has_text(record_of("vms", args[0]), "state", args[1]);
+}
+
+static bool vm_has(char **args)
+{
+	json_t *vm = record_of("vms", args[0]);
+	char *text = json_dumps(vm, JSON_COMPACT);
+	bool has = contains(json_pack("{s:s?}", "text", text), "text", args + 1);
+
+	free(text);
+	json_decref(vm);
+	return has;
+}
+
+static bool has_booted(char **args)
+{
+	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
+}
+
+static bool says(char **args)
+{
+	return contains(record_of("services", args[0]), "detail", args + 1);
+}
+
+static bool says_nothing(char **args)
+{
+	return has_text(record_of("services", args[0]), "detail", "");
+}
+
+static bool reports_nothing(char **args)
+{
+	json_t *report = record_of("units", args[0]);
+	size_t size = json_object_size(report);
+
+	json_decref(report);
+	return size == 0;
+}
+
+static bool migration_is_in_state(char **args)
+{
+	char id[16];
+
+	(void)snprintf(id, sizeof id, "m%u", story.migrations);
+	return has_text(record_of("migrations", id), "state", args[0]);
+}
+
+static bool migration_succeeded(char **args)
+{
+	json_t *record = cluster_migrated(args[0]);
+
+	return record != NULL && has_text(record, "error", "");
+}
+
+static bool migration_failed(char **args)
+{
+	return contains(cluster_migrated(args[0]), "error", args + 1);
+}
+
+static bool host_has_health(char **args)
+{
+	return has_text(record_of("nodes", args[0]), "health", args[1]);
+}
+
+static bool host_has_no_record(char **args)
+{
+	json_t *record = record_of("nodes", args[0]);
+
+	json_decref(record);
+	return record == NULL;
+}
+
+const struct fact facts[] = {
+	{"* runs on *", runs_on},
+	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
+	{"* needs a restart", is_restart_pending},
+	{"* needs no restart", is_current},
+	{"* runs nowhere", runs_nowhere},
+	{"* runs nowhere but on *", runs_only_on},
+	{"* has a copy on *", has_copy_on}, /* beside others */
+	{"the gate of * refuses *", gate_refuses},
+	{"the cluster is halted", is_halted},
+	{"the cluster is not halted", is_not_halted},
+	{"* has a reservation", has_reservation},
+	{"* has no reservation", has_no_reservation},
+	{"* has a placement", has_placement},
+	{"* has no placement", has_no_placement},
+	{"* has a token above *", has_token_above},
+	{"* has failed * times", has_failed},
+	{"* is *", is_in_state},
+	{"* has no explanation", says_nothing},
+	{"host * reports no unit", reports_nothing},
+	{"* says ...", says},
+	{"the VM * is *", vm_is_in_state},
+	{"the VM * has ...", vm_has},
+	{"the guest of * has booted * times", has_booted},
+	{"the migration is *", migration_is_in_state},
+	{"the migration of * succeeded", migration_succeeded},
+	{"the migration of * failed: ...", migration_failed},
+	{"host * is *", host_has_health},
+	{"host * has no record", host_has_no_record},
+	{"the recovery is over", recovery_is_over},
+};
+
+const size_t facts_count = sizeof facts / sizeof facts[0];
