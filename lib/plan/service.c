@@ -8,6 +8,7 @@
 #include "plan/deciders.h"
 #include "plan/gates.h"
 #include "plan/order.h"
+#include "plan/place.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -164,15 +165,18 @@ static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	       blx__hand_choose(hand, avoid, ret_node, ret_why);
 }
 
-/* True if the service was taken from its node only to get another stop timeout. It still has its
- * capacity there. */
+/* True if the service was taken from its node only to get another stop timeout. Another
+ * service may have got its capacity there since its stop. */
 static bool returns_to_node(const struct blx__hand *hand, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE])
 {
+	const uint64_t full = UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+
 	memcpy(ret_node, service->node, BLX_NAME_SIZE);
 	return service->needs_agreement && service->owner[0] == '\0' &&
 	       hand->service->prefer[0] == '\0' && hand->service->reason == BLX_REASON_NONE &&
-	       blx__scene_can_get(hand->scene, service->node);
+	       blx__scene_can_get(hand->scene, service->node) &&
+	       (blx__hand_reasons(hand, service->node) & full) == 0;
 }
 
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
