@@ -25,6 +25,15 @@ ask() { # NAME VERB [FIELDS]
 unit() { host_in 1 systemctl "${@:2}" "microvm@$1.service"; }
 unit_is() { [ "$(unit "$1" show -P ActiveState)" = "$2" ]; }
 has_logged() { host_in 1 journalctl -o cat -u "microvm@$1.service" | grep -a "$2"; }
+# The kernel gives up on an address after 3 s, which an emulated guest may need.
+guest_answers() { [[ $(host_in 1 timeout 10 bash -c ': </dev/tcp/10.80.0.2/1' 2>&1) == *refused* ]]; }
+signal_in() { # NAME SIGNAL PROGRAM: to that process of the unit
+	local pid
+	for pid in $(cat "$(cat "$dir/h1/cgroup")/system.slice/system-microvm.slice/microvm@$1.service/cgroup.procs"); do
+		[[ $(cat "/proc/$pid/comm") != "$3"* ]] || { kill "-$2" "$pid" && return; }
+	done
+	fail "no $3 runs for $1"
+}
 create() {
 	host_in 1 "$BLIXARD" vm create "$@" --kernel "$GUEST_KERNEL" --initrd "$GUEST_INITRD" \
 		--memory 96 --notify --append quiet --image disk.img
@@ -64,7 +73,7 @@ expect 0 BLX_OK ask web prepare '"networks": [{"address": "10.80.0.2/24"}]'
 unit web start
 expect 0 BLX_OK ask web wake
 until_true 30 has_logged web 'guest: ready'
-expect 1 'refused' host_in 1 timeout 30 bash -c ': </dev/tcp/10.80.0.2/1'
+until_true 30 guest_answers
 
 echo "-- the sandbox of the helper allows a migration with a mirror"
 disks='"disks": [{"path": "disk.img"}], "mirror": true, "epoch": 2'
@@ -80,13 +89,16 @@ address=$(ask twin receive "$disks, $of_web, \"host\": \"localhost\"" | jq -e .a
 expect 0 BLX_OK ask web send "$disks, $of_twin, \"address\": $address"
 unit web stop
 expect 0 '"resumed":true' ask twin wake "$disks"
-expect 1 'refused' host_in 1 timeout 30 bash -c ': </dev/tcp/10.80.0.2/1'
+until_true 30 guest_answers
 
 echo "-- a stop presses the power button, and leaves nothing"
+signal_in twin STOP cat # the reader of the console is late; systemd resumes it with its SIGTERM
 unit twin stop
 until_true 30 has_logged twin 'guest: powering off'
 for name in web twin; do
-	unit_is $name inactive || fail "$name has failed: $(has_logged $name . | tail)"
+	unit_is $name inactive ||
+		fail "$name has failed: $(unit $name show -p Result,ExecMainCode,ExecMainStatus,ExecStop,ExecStopPost)
+			$(has_logged $name . | tail)"
 done
 [ ! -L "$vms/web/booted" ] || fail "booted is left"
 [ -z "$(host_in 1 ip -o link show master br0)" ] || fail "a tap is left"
