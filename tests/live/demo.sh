@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The demonstration, with the command that was just built.
 set -euo pipefail
+export BLX_DEMO_START_MS=4999 # the first service does not wait for a lease of 10 s
 status=0
 out=$("$(dirname "$0")/../../scripts/demo") || status=$?
 echo "$out"

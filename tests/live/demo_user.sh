@@ -3,6 +3,7 @@
 # The demonstration of services as one sees it who is not root: with a group of cgroups that is his,
 # on a machine that was booted with systemd.
 set -euo pipefail
+export BLX_DEMO_START_MS=4999 # the first service does not wait for a lease of 10 s
 : "${BLIXARD:?the path of the blixard command}"
 demo="$(cd "$(dirname "$0")/../../scripts" && pwd)/demo-services"
 cannot() {
