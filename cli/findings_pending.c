@@ -69,6 +69,10 @@ void findings_check_definition(struct exam *exam, const char *name, const json_t
 		exam_add(exam, WARNING, RESTART_PENDING,
 			"restart pending: the service %s runs with an older definition", name);
 	}
+	if (is(service, "reason", "UnitActive") && !is(service, "wanted", "Running")) {
+		exam_add(exam, WARNING, SERVICE, "the service %s is stopped, but %s", name,
+			survey_text(service, "detail"));
+	}
 	if (json_object_get(service, "definition_error") != NULL) {
 		exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s", name,
 			survey_text(service, "definition_error"));

@@ -43,9 +43,8 @@ static int release_or_hint(struct ctx *ctx, const struct gated *gated)
 	}
 	if (gated->unit[0] != '\0' && (!releases || rv != EXIT_OK)) {
 		hint(ctx,
-			"%s is removed, but %s stays gated and cannot start; to give it back to "
-			"the "
-			"hosts: blixard svc release %s%s%s",
+			"%s is removed. If it was ever started, %s stays gated and cannot start; "
+			"to give it back to the hosts: blixard svc release %s%s%s",
 			ctx->args.words[0], gated->unit, gated->unit,
 			gated->manager[0] != '\0' ? " --manager " : "", gated->manager);
 	}

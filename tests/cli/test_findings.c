@@ -124,7 +124,7 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 /* The beginning of a survey in which a has drained for that long, and still has a service. */
 #define DRAINING(ms)                                                                               \
 	"{'nodes': {'a': {'draining': true, 'state_ms': " #ms "}}, 'services': {'s': {'node': "    \
-							      "'a'}}"
+	"'a'}}"
 
 Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 {
@@ -132,6 +132,7 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{}", ""},
 		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
 		{"{'services': {'s': {'definition_error': 'x'}}}", "definition"},
+		{"{'services': {'s': {'wanted': 'Stopped', 'reason': 'UnitActive'}}}", "service"},
 		{DRAINING(60000) "}", ""},
 		{DRAINING(60001) "}", "drain"},
 		{"{'nodes': {'a': {'draining': true, 'state_ms': 60001}}}", ""},
