@@ -28,13 +28,14 @@ expect 0 "" b svc restart web --wait
 ! says pending svc status web || fail "the restart is still pending"
 ! says NOTE svc ls || fail "the list still has a note"
 
-echo "-- an election raises no alarm"
+echo "-- an election raises no alarm, unless it takes four election timeouts"
 until_true 30 make_leader n2
 net_cut 2
+limit=$((SECONDS + 60))
 until leads n1 >/dev/null || leads n3 >/dev/null; do
 	said=$(b svc status web 2>&1) || [[ $said =~ \(([0-9]+)\ s\ ago\) && ${BASH_REMATCH[1]} -ge 4 ]] ||
 		fail "during an election: $said"
-	[ "$SECONDS" -lt 200 ] || fail "no leader is elected"
+	[ "$SECONDS" -lt "$limit" ] || fail "no leader is elected"
 	sleep 0.1 # between two polls
 done
 
@@ -46,9 +47,10 @@ expect 3 "no leader, as of 2" b vm status guest
 for words in "svc ls" "svc show web" "svc owner web" "vm ls" "node ls" "node show n1" "place ls"; do
 	read -ra verb <<<"$words"
 	expect 0 "so it has stopped its exclusive services" b "${verb[@]}"
-	prints "${verb[0]}-${verb[1]}" b "${verb[@]}" -o json
-	jq -e '(.stale // first(.[]).stale) | .host_lease_expired and (.has_leader | not)' <<<"$printed"
+	b "${verb[@]}" -o json |
+		jq -e '(.stale // first(.[]).stale) | .host_lease_expired and (.has_leader | not)'
 done
+prints svc-owner b svc owner web -o json
 
 echo "-- with the quorum, the warning ends"
 net_mend 2

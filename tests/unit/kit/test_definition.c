@@ -105,8 +105,8 @@ Test(definition, set_edits_constraints_by_kind_and_key, .init = begin, .fini = e
 			 " 'add_constraints': [{'kind': 'node', 'values': ['b', 'c']},"
 			 " {'kind': 'spread', 'key': 'zone', 'limit': 2}]}"),
 		0, "%s", one.error.message);
-	has("constraints", "[{'kind':'node','key':'','values':['b','c'],'limit':0},"
-			   "{'kind':'spread','key':'zone','values':[],'limit':2}]");
+	has("constraints", "[{'kind':'node','values':['b','c'],'key':'','limit':0},"
+			   "{'kind':'spread','key':'zone','limit':2,'values':[]}]");
 	cr_assert_eq(set("{'remove_constraints': [{'kind': 'node', 'values': ['b', 'c']},"
 			 " {'kind': 'spread'}]}"),
 		0);

@@ -95,6 +95,7 @@ Test(vm, a_start_without_room_returns_its_address, .init = begin, .fini = end)
 {
 	cr_assert_eq(define("a", "{\"memory\":10," POOLED "}"), 0);
 	opts.wait = 1;
+	opts.force = 1; /* the node has no agent to confirm a gate */
 
 	says(blx_vm_start(one.client, "a", &opts, &one.error), BLX_ENOPLACE,
 		"No suitable nodes available: a ");
@@ -193,6 +194,7 @@ Test(vm, of_simultaneous_starts_one_wins_and_the_others_learn_which, .init = beg
 Test(vm, a_client_cannot_change_what_a_host_relies_on, .init = begin, .fini = end)
 {
 	cr_assert_eq(define("a", "{" POOLED "}"), 0);
+	opts.force = 1; /* the node has no agent to confirm a gate */
 	cr_assert_eq(blx_vm_start(one.client, "a", &opts, &one.error), 0);
 	one_wait_for(&one, "/:vms/a", "\"host_node\":\"a\"");
 
