@@ -188,6 +188,23 @@ static int read_desired(const struct ctx *ctx, const char *name, json_t **ret_de
 
 /* ---- applying ------------------------------------------------------------------- */
 
+static void hint_gates(const struct ctx *ctx, const struct plan *plan)
+{
+	json_t *change;
+	size_t i;
+
+	json_array_foreach(plan->changes, i, change)
+	{
+		if (strcmp(text_at(change, "action"), "remove") == 0 &&
+			strcmp(text_at(change, "kind"), "setting") != 0) {
+			hint(ctx,
+				"the units of pruned services and VMs stay gated; to give one back "
+				"to the hosts: blixard svc release UNIT");
+			return;
+		}
+	}
+}
+
 static int commit(struct ctx *ctx, const struct plan *plan)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
@@ -202,6 +219,9 @@ static int commit(struct ctx *ctx, const struct plan *plan)
 	rv = blx_txn_result_succeeded(result)
 		     ? print_plan(ctx, plan, blx_txn_result_revision(result))
 		     : TRY_AGAIN;
+	if (rv == EXIT_OK) {
+		hint_gates(ctx, plan);
+	}
 	blx_txn_result_free(result);
 	return rv;
 }

@@ -50,7 +50,10 @@ int blx_definition_check(const blx_record *record, const char *name, blx_error *
 	BLX__CLEANUP_FREE void *parsed = blx__calloc(1, blx__record_of(kind)->size);
 	int rv;
 
-	rv = parsed != NULL ? blx__record_unwrap(record, kind, parsed, error) : no_memory(error);
+	if (parsed == NULL) {
+		return no_memory(error);
+	}
+	rv = blx__record_unwrap(record, kind, parsed, error);
 	if (rv == 0) {
 		rv = check_constraints(kind, name, parsed, error);
 		blx__record_clear(kind, parsed);

@@ -6,7 +6,7 @@
 # shellcheck source=tests/live/hosts.sh
 . "$(dirname "$0")/../hosts.sh"
 
-hosts_up
+hosts_up --election-timeout-ms 1000
 b() { host_on 1 --timeout 60s "$@"; }
 says() { [[ $(b "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
 leads() { b cluster status -o json | jq -e ".leader == \"$1\""; }
