@@ -10,7 +10,8 @@ if dep_systemd.found()
   sys_files += files(
     'bus.c', 'hold.c', 'unit_allow.c', 'unit_bus.c', 'unit_call.c',
     'unit_cause.c', 'unit_clear.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c',
-    'unit_gate.c', 'unit_gater.c', 'unit_release.c', 'unit_reload.c',
+    'unit_gate.c', 'unit_dirs.c', 'unit_gate_files.c', 'unit_gater.c', 'unit_notice.c',
+    'unit_remake.c', 'unit_release.c', 'unit_reload.c',
     'unit_manager.c', 'unit_may.c', 'unit_outcome.c', 'unit_read.c', 'unit_setup.c',
     'unit_steps.c', 'unit_watch.c')
   subdir('guard')

@@ -141,7 +141,7 @@ static int check_lines(const struct blx__unit_bus *bus, blx_error *error)
 	return 0;
 }
 
-static bool is_same(const struct stat *a, const struct stat *b)
+bool blx__unit_is_same_file(const struct stat *a, const struct stat *b)
 {
 	return a->st_ino == b->st_ino && a->st_dev == b->st_dev && a->st_size == b->st_size &&
 	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
@@ -157,7 +157,7 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 		return 0;
 	}
 	if (bus->allow != NULL && stat(bus->allow_file, &now) == 0 &&
-		is_same(&now, &bus->allow_at)) {
+		blx__unit_is_same_file(&now, &bus->allow_at)) {
 		return 0;
 	}
 	blx__free(bus->allow);

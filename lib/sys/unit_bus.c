@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The units of systemd, over sd-bus: the driver for all managers of systemd. */
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "record/names.h"
 #include "sys/drivers.h"
@@ -53,6 +54,7 @@ static int on_reloaded(sd_bus_message *m, void *data, sd_bus_error *error)
 
 	(void)error;
 	if (sd_bus_message_read(m, "b", &begins) < 0 || !begins) {
+		blx__unit_notice_manager(data);
 		blx__unit_watches_read(data, NULL);
 	}
 	return 0;
@@ -100,6 +102,7 @@ static void on_up(sd_bus *bus, void *data)
 	(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
 		"Subscribe", NULL, NULL, "");
 	(void)blx__timer_start_ms(manager->owner->env, &manager->resume, 0);
+	blx__unit_notice_manager(manager);
 	blx__unit_watches_read(manager, NULL);
 }
 
@@ -153,7 +156,8 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	if (bus->ending) {
 		blx__unit_call_refuse(bus, doing, BLX_ECANCELED, "the handle is closed");
 	} else if (call->verb == BLX__UNIT_RELEASE && error.code == BLX_EPERM &&
-		   !blx__unit_gate_exists(bus, call->manager, call->unit)) {
+		   !blx__unit_gate_exists(
+			   bus, blx__unit_manager_name(bus, call->manager), call->unit)) {
 		blx__unit_call_refuse(bus, doing, 0, NULL);
 	} else if (manager == NULL) {
 		blx__unit_call_refuse(bus, doing, error.code, error.message);
@@ -251,6 +255,8 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 	PRE(!bus->ending);
 	PRE(cb != NULL);
 
+	blx__unit_notice_close(bus->notice);
+	bus->notice = NULL;
 	bus->ending = true;
 	bus->close_cb = cb;
 	bus->close_data = data;
@@ -345,9 +351,11 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 	/* A program without a cluster and without a list decides for itself, so no unit is
 	 * protected from it. */
 	bus->is_strict = !opts->holds_nothing || opts->allow_file != NULL;
+	bus->holds_nothing = opts->holds_nothing;
 	bus->is_user = geteuid() != 0;
 	blx__list_init(&bus->managers);
 	blx__list_init(&bus->told);
+	blx__list_init(&bus->gatings);
 	blx__post_init(&bus->post, on_post, bus);
 	if (!copy(&bus->address, opts->address) || !copy(&bus->manager, opts->manager) ||
 		!copy(&bus->run_dir, opts->run_dir != NULL ? opts->run_dir : BLX_RUN_DIR) ||
@@ -364,6 +372,9 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 	if (rv != 0) {
 		op_destroy(&bus->units);
 		return rv;
+	}
+	if (!opts->holds_nothing && (bus->notice = blx__unit_notice_open(bus)) == NULL) {
+		blx__log(BLX__LOG_WARN, "unit", "follow changes of unit files: out of memory");
 	}
 	*ret_units = &bus->units;
 	return 0;

@@ -94,6 +94,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	blx__unit_reload_drop(&doing->reload);
 	blx__doing_yield(doing);
 	blx__timer_stop(bus->env, &doing->timer);
+	blx__timer_stop(bus->env, &doing->poll);
 	blx__free(doing->job);
 	doing->job = NULL;
 	doing->step = STEP_END;
@@ -136,6 +137,11 @@ static void on_deadline(struct blx__timer *timer)
 
 	blx__doing_fail(doing, BLX_ETIMEOUT, "not finished within %u ms; it may still complete",
 		(unsigned)doing->call->timeout_ms);
+}
+
+static void on_poll(struct blx__timer *timer)
+{
+	blx__doing_step(timer->data);
 }
 
 void blx__doing_fail_by(struct blx__doing *doing, const sd_bus_error *from, int errnum)
@@ -210,6 +216,7 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 	doing->manager = manager;
 	blx__list_push_back(&manager->calls, &doing->link);
 	blx__timer_init(&doing->timer, on_deadline, doing);
+	blx__timer_init(&doing->poll, on_poll, doing);
 	(void)blx__timer_start_ms(manager->owner->env, &doing->timer, call->timeout_ms);
 	if (!makes_room(manager, call)) {
 		blx__doing_fail(doing, BLX_EBUSY, "another operation on this unit is in progress");

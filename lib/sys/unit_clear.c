@@ -68,6 +68,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		return;
 	}
 	clear->status = *status;
+	clear->is_transient = read->facts.loaded.is_transient;
 	if (read->triggers == NULL || read->triggers[0] == NULL) {
 		end(clear, true);
 		return;

@@ -4,19 +4,30 @@
  * answer:
  *
  *	guard   for exclusive units: the guard's unit must run
+ *	stop    for a restart: stops a transient unit, which cannot be changed
  *	clear   clears what earlier starts have left
- *	files   brings the gate into effect
+ *	forget  waits until the manager has unloaded a transient unit that is down
+ *	files   brings the gate into effect, or removes that of a shared unit
  *	ask     asks for a job, and waits for it if there is one
  *	look    after a start: checks whether the unit runs
  *
- * A release has steps of its own, in unit_release.c.
+ * A release has one step, which is that of "files" for a shared unit.
  */
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H
 
 #include "sys/unit_gater.h"
 
-enum step { STEP_GUARD, STEP_CLEAR, STEP_FILES, STEP_ASK, STEP_LOOK, STEP_END };
+enum step {
+	STEP_GUARD,
+	STEP_STOP,
+	STEP_CLEAR,
+	STEP_FORGET,
+	STEP_FILES,
+	STEP_ASK,
+	STEP_LOOK,
+	STEP_END
+};
 
 struct blx__doing {
 	struct blx__list link;
@@ -33,9 +44,12 @@ struct blx__doing {
 	bool clearing;
 	bool is_parked; /* waits for its turn, or for the connection */
 	struct blx__unit_gater gater;
-	struct blx__unit_gating *gating; /* of a release: set while files are being removed */
-	struct blx__unit_reload reload;  /* of a release */
-	bool has_removed;                /* of a release: there were files */
+	struct blx__unit_gating *gating; /* set while files are being removed */
+	struct blx__unit_reload reload;  /* follows a removal */
+	bool is_removed;                 /* the files of the gate are gone */
+	int removal;                     /* the result of that */
+	unsigned polls;                  /* reads that have found the transient unit loaded */
+	struct blx__timer poll;          /* takes the step again */
 	struct blx__timer timer;
 	blx_error error;
 };
@@ -59,10 +73,23 @@ void blx__doing_yield(struct blx__doing *doing);
 
 /* ---- unit_release.c ---- */
 
+/* The step "files" of a release, and of the start of a shared unit. */
 void blx__doing_release(struct blx__doing *doing);
+/* Takes the next step after a reload. */
+void blx__doing_reload(struct blx__doing *doing);
+
+/* ---- unit_remake.c ---- */
+
+/* The steps "stop" and "forget". */
+void blx__doing_stop(struct blx__doing *doing);
+void blx__doing_forget(struct blx__doing *doing);
+/* The manager has refused to make the transient unit, because one of that name exists. */
+void blx__doing_exists(struct blx__doing *doing);
 
 /* ---- unit_steps.c ---- */
 
+/* Asks for a job on the unit. The next step follows when it is done. */
+void blx__doing_job(struct blx__doing *doing, const char *method);
 /* Takes the step that is due. */
 void blx__doing_step(struct blx__doing *doing);
 /* The step is done: takes the next one. */

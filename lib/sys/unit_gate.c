@@ -1,285 +1,220 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes the files that gate a unit. */
-#include "base/buf.h"
+/*
+ * Writes and removes the files of a unit's gate, in all directories that have them. The loop only
+ * compares. Changes are synced, so another thread makes them, in the order of the requests.
+ */
+#include "base/assert.h"
+#include "base/log.h"
 #include "base/mem.h"
-#include "record/names.h"
 #include "sys/as_user.h"
 #include "sys/text_file.h"
-#include "sys/unit_impl.h"
+#include "sys/unit_dirs.h"
+#include "sys/unit_gate_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#define GATE_UNIT BLX__GATE_UNITS ".service"
-#define PATH_SIZE 4096
-
-/* For a unit that leaves processes behind when it stops. Its main process gets the signal as
- * before, and the other processes end with it. This is a file of its own, because systemd
- * does not report the value that it replaces. */
-static const char kill_mode_text[] = "# Written by blixard: nothing of this unit outlives it.\n"
-				     "[Service]\n"
-				     "KillMode=mixed\n";
-
-/* ---- directories ---------------------------------------------------------------- */
-
-static bool is_default(const struct blx__unit_manager *manager)
-{
-	return manager->name[0] == '\0';
-}
-
-static const char *name_of(const struct blx__unit_manager *manager)
-{
-	const char *by_default = manager->owner->manager;
-
-	return is_default(manager) && by_default != NULL ? by_default : manager->name;
-}
-
-/* Returns the user who owns the directory of the drop-ins; -1: the host's administrator. */
-static long uid_of(const struct blx__unit_manager *manager)
-{
-	return is_default(manager) && manager->owner->unit_dir != NULL
-		       ? -1
-		       : blx__manager_uid(name_of(manager));
-}
-
-bool blx__unit_user_dir(const char *config, const char *home, uid_t uid, char *ret_dir, size_t size)
-{
-	if (home == NULL && uid == 0) {
-		home = "/root"; /* services of the system manager have no HOME */
-	}
-	if (config != NULL && config[0] == '/') {
-		(void)snprintf(ret_dir, size, "%s/systemd/user", config);
-	} else if (home != NULL && home[0] == '/') {
-		(void)snprintf(ret_dir, size, "%s/.config/systemd/user", home);
-	} else {
-		return false;
-	}
-	return true;
-}
-
-/* Finds the directory where the manager reads an administrator's drop-ins. Returns false if
- * it is unknown. */
-static bool unit_dir_of(const struct blx__unit_manager *manager, char *ret_dir, size_t size)
-{
-	const struct blx__unit_bus *bus = manager->owner;
-	const char *name = name_of(manager);
-
-	if (is_default(manager) && bus->unit_dir != NULL) {
-		(void)snprintf(ret_dir, size, "%s", bus->unit_dir);
-	} else if (strcmp(name, "user") == 0) {
-		return blx__unit_user_dir(
-			getenv("XDG_CONFIG_HOME"), getenv("HOME"), geteuid(), ret_dir, size);
-	} else {
-		(void)snprintf(ret_dir, size, "%s",
-			access("/etc/systemd/system", W_OK) == 0 ? "/etc/systemd/system"
-								 : "/run/systemd/system");
-	}
-	return true;
-}
-
-/* Does the same. For another user's manager it gives the user's directory, from which the
- * user's process continues. */
-static bool dir_of(const struct blx__unit_manager *manager, char *ret_dir, size_t size)
-{
-	long uid = uid_of(manager);
-
-	if (uid >= 0) {
-		(void)snprintf(ret_dir, size, BLX__USER_DIR, uid);
-	}
-	return uid >= 0 || unit_dir_of(manager, ret_dir, size);
-}
-
-/* ---- in an open directory; async-signal-safe ------------------------------------ */
+/* COMPARE and FIND are the dry runs of WRITE and REMOVE. */
+enum change { WRITE, COMPARE, REMOVE, FIND };
 
 struct blx__unit_gating {
+	struct blx__list link; /* in bus->gatings */
 	struct blx__work work;
 	struct blx__unit_bus *bus;
-	long uid;
-	char dir[PATH_SIZE]; /* the directory of the user, or that of the drop-ins */
-	char unit_d[BLX_UNIT_NAME_SIZE + 2];
-	bool removes;
-	struct blx__unit_gate_form form;
-	struct blx__buf text;
-	struct blx__buf gate_unit; /* empty if the gate is a command */
-	int result;                /* bits, or a negative errno */
-	blx__unit_gate_cb *cb;     /* NULL: dropped */
+	enum change change; /* WRITE or REMOVE */
+	char unit[BLX_UNIT_NAME_SIZE];
+	struct blx__unit_dirs dirs;
+	struct blx__gate_files files;
+	bool was_kept;         /* the kept copy was right already */
+	int result;            /* bits, or a negative errno */
+	blx__unit_gate_cb *cb; /* NULL: dropped */
 	void *data;
 };
 
-/* These functions return the bits of a result, or a negative errno. */
-static int joined(int a, int b)
+/* ---- one directory -------------------------------------------------------------- */
+
+static bool creates(const struct blx__unit_gating *gating, enum change change)
 {
-	return a < 0 ? a : b < 0 ? b : a | b;
+	return (change == WRITE || change == COMPARE) && !gating->files.form.is_optional;
 }
 
-static int write_file(int fd, const char *name, const void *text, size_t len)
+/* Takes fd, which is a negative errno if the directory could not be opened. Async-signal-safe. */
+static int change_in(int fd, const struct blx__unit_gating *gating, enum change change)
 {
-	return blx__file_is_at(fd, name, text, len)
-		       ? 0
-		       : joined(blx__file_put_at(fd, name, text, len), BLX__GATE_CHANGED);
+	int rv = fd;
+
+	if (fd >= 0) {
+		rv = change == WRITE || change == COMPARE
+			     ? blx__gate_files_write(fd, &gating->files, change == COMPARE)
+			     : blx__gate_files_remove(fd, &gating->files, change == FIND);
+		(void)close(fd);
+	}
+	return rv == -ENOENT && !creates(gating, change) ? 0 : rv;
 }
 
-static int write_gate_unit(int dir_fd, const struct blx__buf *text)
+/* The gate's own unit is shared, and goes with the last drop-in. */
+static void remove_gate_unit(const char *dir)
 {
-	bool existed = faccessat(dir_fd, GATE_UNIT, F_OK, 0) == 0;
-	int rv = text->len > 0 ? write_file(dir_fd, GATE_UNIT, text->data, text->len) : 0;
+	char path[BLX__UNIT_DIR_SIZE + 32];
+	glob_t found;
 
-	return rv > 0 && existed ? rv | BLX__GATE_UNIT_REPLACED : rv;
+	(void)snprintf(path, sizeof path, "%s/*.d/" BLX__DROP_IN, dir);
+	if (glob(path, GLOB_NOSORT, NULL, &found) == GLOB_NOMATCH &&
+		strpbrk(dir, "\\*?[") == NULL) {
+		(void)snprintf(path, sizeof path, "%s/" BLX__GATE_UNIT, dir);
+		(void)unlink(path);
+	}
+	globfree(&found);
 }
 
-/* systemd looks for new directories of drop-ins when this time changes. The kernel's own
- * timestamps are too coarse: two changes within a tick have the same one. */
-static void stamp(int dir_fd)
+static int change_at(const char *dir, const struct blx__unit_gating *gating, enum change change)
 {
-	struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}};
-
-	if (clock_gettime(CLOCK_REALTIME, &times[1]) == 0) {
-		(void)futimens(dir_fd, times);
-	}
-}
-
-/* Writes the gate's unit first, so that it exists when the drop-in requires it. */
-static int write_in(int dir_fd, const struct blx__unit_gating *gating)
-{
-	const struct blx__unit_gate_form *form = &gating->form;
-	int rv = write_gate_unit(dir_fd, &gating->gate_unit);
-	int fd = rv < 0 ? rv : blx__dir_open_at(dir_fd, gating->unit_d, !form->is_optional);
-
-	if (fd < 0) {
-		return fd;
-	}
-	if (form->leaves) {
-		rv = joined(rv, write_file(fd, BLX__KILL_DROP_IN, kill_mode_text,
-					sizeof kill_mode_text - 1));
-	}
-	if (rv >= 0 && (!form->is_optional || faccessat(fd, BLX__DROP_IN, F_OK, 0) == 0)) {
-		rv = joined(rv, write_file(fd, BLX__DROP_IN, gating->text.data, gating->text.len));
-	}
-	(void)close(fd);
-	if (rv != 0) {
-		stamp(dir_fd);
-	}
-	return rv;
-}
-
-/* A read-only file system reports EROFS even for a file that does not exist. */
-static int remove_file(int fd, const char *name)
-{
-	struct stat stat;
-
-	if (fstatat(fd, name, &stat, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT) {
-		return 0;
-	}
-	return unlinkat(fd, name, 0) == 0 ? BLX__GATE_CHANGED : -errno;
-}
-
-static int remove_in(int dir_fd, const struct blx__unit_gating *gating)
-{
-	int fd = blx__dir_open_at(dir_fd, gating->unit_d, false);
+	int fd;
 	int rv;
 
-	if (fd < 0) {
-		return fd;
+	if (change == WRITE && creates(gating, change) && blx__dir_make(dir, NULL) != 0) {
+		return -errno;
 	}
-	rv = remove_file(fd, BLX__DROP_IN);
-	rv = joined(rv, remove_file(fd, BLX__KILL_DROP_IN));
-	(void)close(fd);
-	if (rv > 0) {
-		(void)unlinkat(dir_fd, gating->unit_d, AT_REMOVEDIR); /* if it is empty */
+	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	rv = change_in(fd >= 0 ? fd : -errno, gating, change);
+	if (rv > 0 && change == REMOVE) {
+		remove_gate_unit(dir);
 	}
 	return rv;
 }
 
-static bool creates(const struct blx__unit_gating *gating)
+/* ---- the directories that systemd reads ----------------------------------------- */
+
+enum place { DROP_INS, GENERATED };
+
+/* user_fd: the directory "systemd" of another user's manager; -1: the manager is no such one. */
+static int change_of(
+	int user_fd, enum place place, const struct blx__unit_gating *gating, enum change change)
 {
-	return !gating->removes && !gating->form.is_optional;
+	static const char *const names[] = {"user", "generator"};
+	const struct blx__unit_dirs *dirs = &gating->dirs;
+	const char *const paths[] = {dirs->drop_ins, dirs->generated};
+	bool makes = change == WRITE && creates(gating, change);
+
+	return user_fd >= 0
+		       ? change_in(blx__dir_open_at(user_fd, names[place], makes), gating, change)
+		       : change_at(paths[place], gating, change);
 }
 
-static int change_in(int dir_fd, const struct blx__unit_gating *gating)
+/* Only a reload removes the generator's copy. While that copy is right, a second one would only
+ * make systemd ask for a reload. */
+static int change_live(int user_fd, const struct blx__unit_gating *gating, enum change change)
 {
-	return gating->removes ? remove_in(dir_fd, gating) : write_in(dir_fd, gating);
+	if (change == REMOVE || change == FIND) {
+		return blx__gate_results(change_of(user_fd, DROP_INS, gating, change),
+			change_of(user_fd, GENERATED, gating, FIND) > 0 ? BLX__GATE_RELOAD : 0);
+	}
+	if (gating->was_kept && change_of(user_fd, GENERATED, gating, COMPARE) == 0 &&
+		change_of(user_fd, DROP_INS, gating, FIND) == 0) {
+		return 0;
+	}
+	return change_of(user_fd, DROP_INS, gating, change);
 }
 
 /* Runs in a separate process, as the user. */
 static int change_as(int home_fd, void *data, int *ret_fd)
 {
 	const struct blx__unit_gating *gating = data;
-	int systemd = blx__dir_open_at(home_fd, "systemd", creates(gating));
-	int user = systemd >= 0 ? blx__dir_open_at(systemd, "user", creates(gating)) : systemd;
+	int fd = blx__dir_open_at(home_fd, "systemd", creates(gating, gating->change));
 
 	(void)ret_fd;
-	return user >= 0 ? change_in(user, gating) : user;
+	return fd >= 0 ? change_live(fd, gating, gating->change) : fd;
 }
 
-/* ---- writing and removing ------------------------------------------------------- */
+/* ---- all directories ------------------------------------------------------------ */
 
-/* The gate's own unit is shared, and goes with the last drop-in. */
-static void remove_gate_unit(int dir_fd, const char *dir)
+/* A gate without its kept copy still works until the next boot, so that is no failure. A kept
+ * copy that is not needed is updated too, because the generator restores it. */
+static int write_kept(struct blx__unit_gating *gating, enum change change)
 {
-	char pattern[PATH_SIZE + 32];
-	glob_t found;
+	const struct blx__unit_dirs *dirs = &gating->dirs;
+	bool exists = dirs->kept[0] != '\0' && change_at(dirs->kept, gating, FIND) > 0;
 	int rv;
 
-	(void)snprintf(pattern, sizeof pattern, "%s/*.d/" BLX__DROP_IN, dir);
-	rv = glob(pattern, GLOB_NOSORT, NULL, &found);
-	if (rv == GLOB_NOMATCH && strpbrk(dir, "\\*?[") == NULL) {
-		(void)unlinkat(dir_fd, GATE_UNIT, 0);
+	if (exists) {
+		gating->files.form.is_optional = false;
+	} else if (!dirs->is_volatile || gating->files.form.is_optional) {
+		return 0;
+	} else if (dirs->kept[0] == '\0') {
+		return BLX__GATE_VOLATILE;
 	}
-	globfree(&found);
+	rv = change_at(dirs->kept, gating, change);
+	gating->was_kept = rv == 0;
+	if (change == COMPARE && rv != 0) {
+		return BLX__GATE_CHANGED;
+	}
+	return dirs->is_volatile && (rv < 0 || !blx__unit_dirs_can_restore(dirs))
+		       ? BLX__GATE_VOLATILE
+		       : 0;
 }
 
-static int change_here(const struct blx__unit_gating *gating)
+static int change_all(struct blx__unit_gating *gating, enum change change)
 {
+	const struct blx__unit_dirs *dirs = &gating->dirs;
+	int others = 0;
 	int rv;
-	int fd;
 
-	if (creates(gating) && blx__dir_make(gating->dir, NULL) != 0) {
-		return -errno;
+	if (change == WRITE || change == COMPARE) {
+		others = write_kept(gating, change);
+	} else {
+		others = blx__gate_results(change_at(dirs->kept, gating, change),
+			change_at(dirs->former, gating, change));
 	}
-	fd = open(gating->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0) {
-		return -errno;
+	rv = dirs->uid >= 0 ? blx__as_user(dirs->uid, dirs->drop_ins, change_as, gating, NULL)
+			    : change_live(-1, gating, change);
+	if (rv == -ENOENT && !creates(gating, change)) {
+		return others < 0 ? others : 0; /* the user's manager does not run */
 	}
-	rv = change_in(fd, gating);
-	if (rv > 0 && gating->removes) {
-		remove_gate_unit(fd, gating->dir);
+	return blx__gate_results(rv, others);
+}
+
+static int result_of(const struct blx__unit_gating *gating, blx_error *error)
+{
+	struct blx__unit_bus *bus = gating->bus;
+	int rv = gating->result;
+
+	if (rv < 0) {
+		return blx__error_set(error, blx__code_of_errno(-rv),
+			"%s the drop-in %s/" BLX__DROP_IN " below %s: %s",
+			gating->change == REMOVE ? "remove" : "write", gating->files.unit_d,
+			gating->dirs.drop_ins, strerror(-rv));
 	}
-	(void)close(fd);
+	if ((rv & BLX__GATE_VOLATILE) != 0 && !bus->has_warned_volatile) {
+		bus->has_warned_volatile = true;
+		blx__log(BLX__LOG_WARN, "unit",
+			"gates below %s do not survive a reboot, so an enabled unit such as %s may "
+			"run "
+			"twice: install blixard-generator, make " BLX__GATES_DIR
+			" writable and persistent, or disable the units",
+			gating->dirs.drop_ins, gating->unit);
+	}
 	return rv;
+}
+
+/* ---- requests ------------------------------------------------------------------- */
+
+static void gating_free(struct blx__unit_gating *gating)
+{
+	blx__list_remove(&gating->link);
+	blx__buf_finish(&gating->files.text);
+	blx__buf_finish(&gating->files.gate_unit);
+	blx__free(gating);
 }
 
 static void gating_run(struct blx__work *work)
 {
 	struct blx__unit_gating *gating = work->data;
 
-	gating->result = blx__as_user(gating->uid, gating->dir, change_as, gating, NULL);
-}
-
-static void gating_free(struct blx__unit_gating *gating)
-{
-	blx__buf_finish(&gating->text);
-	blx__buf_finish(&gating->gate_unit);
-	blx__free(gating);
-}
-
-static int gating_result(const struct blx__unit_gating *gating, blx_error *error)
-{
-	if (gating->result == -ENOENT && !creates(gating)) {
-		return 0;
-	}
-	if (gating->result >= 0) {
-		return gating->result;
-	}
-	return blx__error_set(error, blx__code_of_errno(-gating->result),
-		"%s the drop-in %s/" BLX__DROP_IN " below %s: %s",
-		gating->removes ? "remove" : "write", gating->unit_d, gating->dir,
-		strerror(-gating->result));
+	gating->result = change_all(gating, gating->change);
 }
 
 static void gating_done(struct blx__work *work)
@@ -287,8 +222,9 @@ static void gating_done(struct blx__work *work)
 	struct blx__unit_gating *gating = work->data;
 	struct blx__unit_bus *bus = gating->bus;
 	blx_error error = BLX_ERROR_INIT;
-	int result = gating_result(gating, &error);
+	int result = result_of(gating, &error);
 
+	blx__list_remove(&gating->link);
 	if (gating->cb != NULL) {
 		gating->cb(gating->data, result, &error);
 	}
@@ -296,137 +232,141 @@ static void gating_done(struct blx__work *work)
 	blx__unit_bus_left(bus);
 }
 
+/* Returns whether the loop can tell that nothing is to be changed. Sets the result then. */
+static bool is_needless(struct blx__unit_gating *gating)
+{
+	struct blx__list *at;
+
+	if (gating->dirs.uid >= 0) {
+		return false;
+	}
+	blx__list_foreach (at, &gating->bus->gatings) {
+		if (strcmp(blx__container_of(at, struct blx__unit_gating, link)->unit,
+			    gating->unit) == 0) {
+			return false;
+		}
+	}
+	gating->result = change_all(gating, gating->change == WRITE ? COMPARE : FIND);
+	return gating->result >= 0 && (gating->result & BLX__GATE_CHANGED) == 0;
+}
+
 /* Takes gating. */
-static int gating_begin(
-	struct blx__unit_gating *gating, struct blx__unit_gating **ret_gating, blx_error *error)
+static int gating_begin(struct blx__unit_gating *gating, struct blx__unit_gating **ret_gating)
 {
 	int rv;
 
-	if (gating->uid >= 0) {
-		gating->bus->leaving++;
-		blx__env_submit(gating->bus->env, BLX__QUEUE_HOST, &gating->work);
-		*ret_gating = gating;
-		return 0;
+	if (is_needless(gating)) {
+		rv = result_of(gating, NULL);
+		gating_free(gating);
+		return rv;
 	}
-	gating->result = change_here(gating);
-	rv = gating_result(gating, error);
-	gating_free(gating);
-	return rv;
+	blx__list_push_back(&gating->bus->gatings, &gating->link);
+	gating->bus->leaving++;
+	blx__env_submit(gating->bus->env, BLX__QUEUE_HOST, &gating->work);
+	*ret_gating = gating;
+	return 0;
 }
 
-static struct blx__unit_gating *gating_make(struct blx__unit_manager *manager, const char *unit,
-	blx__unit_gate_cb *cb, void *data, blx_error *error)
+static struct blx__unit_gating *gating_make(struct blx__unit_bus *bus, const char *manager,
+	const char *unit, blx__unit_gate_cb *cb, void *data)
 {
 	struct blx__unit_gating *gating = blx__calloc(1, sizeof *gating);
 
 	if (gating == NULL) {
-		(void)blx__error_set(error, BLX_ENOMEM, "gate %s: out of memory", unit);
 		return NULL;
 	}
-	if (!dir_of(manager, gating->dir, sizeof gating->dir)) {
-		(void)blx__error_set(error, BLX_EINVAL,
-			"gate %s: HOME must be set for the service manager \"user\", which reads "
-			"drop-ins there",
-			unit);
-		blx__free(gating);
-		return NULL;
-	}
+	blx__list_init(&gating->link);
 	gating->work = (struct blx__work){.run = gating_run, .done = gating_done, .data = gating};
-	gating->bus = manager->owner;
-	gating->uid = uid_of(manager);
+	gating->bus = bus;
 	gating->cb = cb;
 	gating->data = data;
-	(void)snprintf(gating->unit_d, sizeof gating->unit_d, "%s.d", unit);
-	blx__buf_init(&gating->text);
-	blx__buf_init(&gating->gate_unit);
+	blx__unit_dirs_find(bus, manager, &gating->dirs);
+	(void)snprintf(gating->unit, sizeof gating->unit, "%s", unit);
+	(void)snprintf(gating->files.unit_d, sizeof gating->files.unit_d, "%s.d", unit);
+	blx__buf_init(&gating->files.text);
+	blx__buf_init(&gating->files.gate_unit);
 	return gating;
 }
 
-static int check_unit(const struct blx__unit_bus *bus, const char *unit, blx_error *error)
+static int fail_memory(const char *unit, blx_error *error)
 {
-	const char *dot = strrchr(unit, '.');
+	return blx__error_set(error, BLX_ENOMEM, "gate %s: out of memory", unit);
+}
 
-	if (bus->guard_command == NULL) {
-		return blx__error_set(error, BLX_EINVAL,
-			"%s is exclusive and cannot run without a guard; give the member the path "
-			"of the blixard command",
-			unit);
-	}
+static int prepare_write(
+	const struct blx__unit_manager *manager, struct blx__unit_gating *gating, blx_error *error)
+{
+	struct blx__gate_files *files = &gating->files;
+	const char *dot = strrchr(gating->unit, '.');
+
 	if (dot == NULL || strcmp(dot, ".service") != 0) {
 		return blx__error_set(error, BLX_EINVAL,
 			"%s is exclusive, but not a service, so no gate can check its start; bind "
 			"it to a service (BindsTo=), or make it shared",
-			unit);
+			gating->unit);
 	}
-	return 0;
+	if (gating->dirs.drop_ins[0] == '\0') {
+		return blx__error_set(error, BLX_EINVAL,
+			"gate %s: HOME must be set for the service manager \"user\", which reads "
+			"drop-ins there",
+			gating->unit);
+	}
+	blx__unit_drop_in_text(manager, gating->unit, files->form.stop_timeout_ms,
+		files->form.walled, &files->text);
+	if (files->form.walled) {
+		blx__unit_gate_unit_text(manager, &files->gate_unit);
+	}
+	return blx__buf_ok(&files->text) && blx__buf_ok(&files->gate_unit)
+		       ? 0
+		       : fail_memory(gating->unit, error);
 }
 
 int blx__unit_gate_write(struct blx__unit_manager *manager, const char *unit,
 	const struct blx__unit_gate_form *form, blx__unit_gate_cb *cb, void *data,
 	struct blx__unit_gating **ret_gating, blx_error *error)
 {
-	struct blx__unit_gating *gating = check_unit(manager->owner, unit, error) == 0
-						  ? gating_make(manager, unit, cb, data, error)
-						  : NULL;
+	struct blx__unit_gating *gating =
+		gating_make(manager->owner, manager->name, unit, cb, data);
+	int rv;
+
+	PRE(manager->owner->guard_command != NULL);
 
 	if (gating == NULL) {
-		return error->code;
+		return fail_memory(unit, error);
 	}
-	gating->form = *form;
-	blx__unit_drop_in_text(manager, unit, form->stop_timeout_ms, form->walled, &gating->text);
-	if (form->walled) {
-		blx__unit_gate_unit_text(manager, &gating->gate_unit);
-	}
-	if (!blx__buf_ok(&gating->text) || !blx__buf_ok(&gating->gate_unit)) {
+	gating->files.form = *form;
+	rv = prepare_write(manager, gating, error);
+	if (rv != 0) {
 		gating_free(gating);
-		return blx__error_set(error, BLX_ENOMEM, "gate %s: out of memory", unit);
+		return rv;
 	}
-	return gating_begin(gating, ret_gating, error);
-}
-
-static void token_path(
-	const struct blx__unit_bus *bus, const char *manager, const char *unit, char *ret_path)
-{
-	(void)snprintf(ret_path, PATH_SIZE, "%s/env/%s/%s", bus->run_dir, manager, unit);
+	return gating_begin(gating, ret_gating);
 }
 
 int blx__unit_gate_remove(struct blx__unit_manager *manager, const char *unit,
 	blx__unit_gate_cb *cb, void *data, struct blx__unit_gating **ret_gating, blx_error *error)
 {
-	struct blx__unit_gating *gating;
-	char path[PATH_SIZE];
-	int rv;
+	struct blx__unit_gating *gating =
+		gating_make(manager->owner, manager->name, unit, cb, data);
 
-	token_path(manager->owner, manager->name, unit, path);
-	rv = remove_file(AT_FDCWD, path);
-	if (rv < 0) {
-		return blx__error_set(
-			error, blx__code_of_errno(-rv), "remove %.200s: %s", path, strerror(-rv));
-	}
-	gating = gating_make(manager, unit, cb, data, error);
 	if (gating == NULL) {
-		return error->code;
+		return fail_memory(unit, error);
 	}
-	gating->removes = true;
-	return gating_begin(gating, ret_gating, error);
+	gating->change = REMOVE;
+	return gating_begin(gating, ret_gating);
 }
 
-bool blx__unit_gate_exists(const struct blx__unit_bus *bus, const char *manager, const char *unit)
+bool blx__unit_gate_exists(struct blx__unit_bus *bus, const char *manager, const char *unit)
 {
-	const char *name = blx__unit_manager_name(bus, manager);
-	const struct blx__unit_manager *found = blx__unit_manager_find(bus, name);
-	char path[2 * PATH_SIZE];
-	char dir[PATH_SIZE];
+	struct blx__unit_gating *gating = gating_make(bus, manager, unit, NULL, NULL);
+	bool exists = true;
 
-	token_path(bus, name, unit, path);
-	if (access(path, F_OK) == 0) {
-		return true;
+	if (gating != NULL) {
+		exists = (gating->dirs.uid >= 0 ? change_at(gating->dirs.kept, gating, FIND)
+						: change_all(gating, FIND)) != 0;
+		gating_free(gating);
 	}
-	if (found == NULL || uid_of(found) >= 0 || !dir_of(found, dir, sizeof dir)) {
-		return false;
-	}
-	(void)snprintf(path, sizeof path, "%s/%s.d/" BLX__DROP_IN, dir, unit);
-	return access(path, F_OK) == 0;
+	return exists;
 }
 
 void blx__unit_gate_drop(struct blx__unit_gating *gating)

@@ -77,7 +77,7 @@ static void note_written(struct blx__unit_gater *gater, int result)
 		gater->has_changed = true;
 		gater->has_reloaded = false;
 	}
-	gater->is_reload_due = gater->is_reload_due || (result & BLX__GATE_UNIT_REPLACED) != 0;
+	gater->is_reload_due = gater->is_reload_due || (result & BLX__GATE_RELOAD) != 0;
 }
 
 static void on_written(void *data, int result, const blx_error *error)
@@ -147,24 +147,28 @@ enum blx__unit_gater_next blx__unit_gater_step(struct blx__unit_gater *gater,
 	if (gater->gating != NULL) {
 		return BLX__GATER_WRITES;
 	}
-	if (gater->is_written && is_same(&form, &gater->form)) {
+	if (gater->is_written && !gater->is_doubted && is_same(&form, &gater->form)) {
 		return judge(gater, status, facts, true);
 	}
-	blx__unit_reload_drop(&gater->reload); /* a reload in flight may miss this write */
+	gater->is_doubted = false;
 	gater->form = form;
 	gater->is_settled = false;
 	result = blx__unit_gate_write(
 		gater->manager, gater->unit, &form, on_written, gater, &gater->gating, error);
 	if (gater->gating != NULL) {
+		blx__unit_reload_drop(&gater->reload); /* a reload in flight may miss this write */
 		return BLX__GATER_WRITES;
 	}
 	note_written(gater, result);
 	if (result < 0) {
 		return BLX__GATER_FAILED;
 	}
-	/* A reload by another program may have found the file missing since the read. */
-	return (result & BLX__GATE_CHANGED) != 0 ? BLX__GATER_READ
-						 : judge(gater, status, facts, false);
+	return judge(gater, status, facts, false);
+}
+
+void blx__unit_gater_recheck(struct blx__unit_gater *gater)
+{
+	gater->is_doubted = true;
 }
 
 void blx__unit_gater_reset(struct blx__unit_gater *gater)

@@ -32,6 +32,7 @@ struct blx__unit_gater {
 
 	struct blx__unit_gate_form form; /* of the files */
 	bool is_written;                 /* the files have that form */
+	bool is_doubted;                 /* or had it before a change by another program */
 	bool has_changed;                /* writing has changed a file */
 	bool is_reload_due;              /* a file has changed whose effect no property shows */
 	bool has_reloaded;               /* since then */
@@ -52,6 +53,9 @@ enum blx__unit_gater_next {
  * cb. */
 enum blx__unit_gater_next blx__unit_gater_step(struct blx__unit_gater *gater,
 	const blx_unit_status *status, const struct blx__unit_facts *facts, blx_error *error);
+
+/* Files of the unit have changed. The next step checks them again. */
+void blx__unit_gater_recheck(struct blx__unit_gater *gater);
 
 /* Ends a wait without cb. The next step checks the files again. */
 void blx__unit_gater_reset(struct blx__unit_gater *gater);

@@ -45,6 +45,7 @@ struct blx__unit_bus {
 	char *allow; /* the content of allow_file */
 	struct stat allow_at;
 	bool is_strict;            /* this host's own units are never touched */
+	bool holds_nothing;        /* no cluster is involved */
 	bool is_user;              /* this process is not root */
 	struct blx__list managers; /* struct blx__unit_manager */
 	unsigned managers_count;
@@ -52,8 +53,11 @@ struct blx__unit_bus {
 			   * drop-ins that are being written */
 	unsigned closing; /* the same, and the buses, while the table closes */
 	bool ending;
-	struct blx__post post; /* reports the calls that have ended */
-	struct blx__list told; /* calls that have ended */
+	struct blx__list gatings; /* changes of files that another thread makes */
+	bool has_warned_volatile;
+	struct blx__unit_notice *notice; /* owned; NULL: no cluster is involved */
+	struct blx__post post;           /* reports the calls that have ended */
+	struct blx__list told;           /* calls that have ended */
 	struct blx__timer closed;
 	void (*close_cb)(void *data);
 	void *close_data;
@@ -92,6 +96,8 @@ struct blx__unit_manager {
 /* Reads the list again if it has changed. BLX_EPERM: the file cannot be read, other users
  * could have written it, or one of its lines is not valid. */
 int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error);
+/* Returns whether both results of stat() are of one file with one content. */
+bool blx__unit_is_same_file(const struct stat *a, const struct stat *b);
 /* BLX_EPERM, BLX_EINVAL. */
 int blx__unit_allowed(
 	struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error);
@@ -116,13 +122,15 @@ uint32_t blx__unit_gate_sum(const char *program, const char *run_dir);
 /* Checks that systemd will read the drop-in as it is meant. BLX_EINVAL. */
 int blx__unit_gate_check(const struct blx__unit_bus *bus, blx_error *error);
 
-/* ---- unit_gate.c ---- */
+/* ---- unit_dirs.c ---- */
 
 /* Finds where the manager of this process's user reads drop-ins. config and home are
  * XDG_CONFIG_HOME and HOME, each NULL if it is not set. Returns false if neither tells the
  * directory. */
 bool blx__unit_user_dir(
 	const char *config, const char *home, uid_t uid, char *ret_dir, size_t size);
+
+/* ---- unit_gate.c ---- */
 
 struct blx__unit_gate_form {
 	uint32_t stop_timeout_ms;
@@ -135,23 +143,24 @@ struct blx__unit_gate_form {
 };
 
 /* Bits of the result of writing or removing a gate's files. A negative result is a code. */
-#define BLX__GATE_CHANGED       1 /* a file that systemd reads */
-#define BLX__GATE_UNIT_REPLACED 2 /* the gate's own unit had another text */
-#define BLX__GATE_VOLATILE      4 /* the files do not survive a reboot */
+#define BLX__GATE_CHANGED  1 /* a file that systemd reads */
+#define BLX__GATE_RELOAD   2 /* a reload is needed for a change that no property shows */
+#define BLX__GATE_VOLATILE 4 /* the files do not survive a reboot */
 
 struct blx__unit_gating;
 typedef void blx__unit_gate_cb(void *data, int result, const blx_error *error);
 
-/* Writes the files that differ, and returns the result. If they belong to a user, another thread
- * writes them as that user: then *ret_gating is set, and cb receives the result later. */
+/* Returns the result if no file differs. Otherwise another thread writes them: then *ret_gating is
+ * set, and cb receives the result later. */
 int blx__unit_gate_write(struct blx__unit_manager *manager, const char *unit,
 	const struct blx__unit_gate_form *form, blx__unit_gate_cb *cb, void *data,
 	struct blx__unit_gating **ret_gating, blx_error *error);
-/* Removes the files and the unit's token, in the same way. */
+/* Removes the files in the same way. */
 int blx__unit_gate_remove(struct blx__unit_manager *manager, const char *unit,
 	blx__unit_gate_cb *cb, void *data, struct blx__unit_gating **ret_gating, blx_error *error);
-/* Returns whether the unit has such a file outside of users' directories. */
-bool blx__unit_gate_exists(const struct blx__unit_bus *bus, const char *manager, const char *unit);
+/* Returns whether the gate has a file outside of users' directories. manager is a name of
+ * blx__unit_manager_name(). */
+bool blx__unit_gate_exists(struct blx__unit_bus *bus, const char *manager, const char *unit);
 /* The work is still done, but cb is not called. NULL is allowed. */
 void blx__unit_gate_drop(struct blx__unit_gating *gating);
 
@@ -174,6 +183,8 @@ void blx__unit_reload_ask(struct blx__unit_manager *manager, struct blx__unit_re
 void blx__unit_reload_drop(struct blx__unit_reload *wait);
 /* Returns when to reload, for requests from first_ms to last_ms. */
 uint64_t blx__unit_reload_due_ms(unsigned level, uint64_t first_ms, uint64_t last_ms);
+/* Returns the level after that reload. */
+unsigned blx__unit_reload_level(unsigned level, uint64_t first_ms, uint64_t last_ms);
 
 /* ---- unit_setup.c ---- */
 
@@ -189,6 +200,31 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 /* ---- unit_found.c ---- */
 
 void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data);
+/* Notes that the cluster starts the unit as a shared one, which no hold names. */
+int blx__unit_shared_set(
+	const struct blx__unit_manager *manager, const char *unit, blx_error *error);
+void blx__unit_shared_clear(const struct blx__unit_manager *manager, const char *unit);
+/* Removes the unit's token. Unless it is noted as shared, it is not found any more. */
+int blx__unit_token_remove(
+	const struct blx__unit_manager *manager, const char *unit, blx_error *error);
+
+/* ---- unit_notice.c ---- */
+
+/* Notices changes of the host's list and of unit files, and tells the watches. */
+struct blx__unit_notice;
+
+/* NULL: out of memory. */
+struct blx__unit_notice *blx__unit_notice_open(struct blx__unit_bus *bus);
+/* Counts in bus->leaving until it is freed. NULL is allowed. */
+void blx__unit_notice_close(struct blx__unit_notice *notice);
+/* Follows the directories of units of this manager. Call when it is connected or has reloaded. */
+void blx__unit_notice_manager(struct blx__unit_manager *manager);
+/* Returns whether a file or directory of this name is one of the unit or of its template. */
+bool blx__unit_has_file(const char *unit, const char *name);
+/* Returns false only if it is known that the unit has no file but a transient one. */
+bool blx__unit_may_be_installed(const struct blx__unit_manager *manager, const char *unit);
+/* Follows the drop-ins of a unit. Returns the id of their directory; -1: none. */
+int blx__unit_notice_drop_ins(struct blx__unit_manager *manager, const char *unit);
 
 /* ---- unit_read.c ---- */
 
@@ -225,6 +261,7 @@ struct blx__unit_clear {
 	const char *unit; /* borrowed */
 	struct blx__unit_read read;
 	bool reading;
+	bool is_transient;
 	blx_unit_status status;
 	void (*cb)(struct blx__unit_clear *clear, const blx_unit_status *status);
 	void *data;
@@ -292,9 +329,11 @@ struct blx__unit_may {
 
 /* Returns whether this is a question: root may, and so may a user with their own manager. */
 bool blx__unit_may_is_asked(const struct blx__unit_manager *manager);
-/* BLX_EPERM: only root can run this service, whatever polkit allows. */
+/* BLX_EPERM: only root can run this service, whatever polkit allows, or it needs a guard. */
 int blx__unit_may_check(const struct blx__unit_manager *manager,
 	const struct blx__unit_watch *watch, blx_error *error);
+/* Returns whether nothing but the host's list can refuse a watch. */
+bool blx__unit_may_all(const struct blx__unit_manager *manager);
 void blx__unit_may_begin(struct blx__unit_may *may, sd_bus *bus, const char *path);
 void blx__unit_may_drop(struct blx__unit_may *may);
 
@@ -307,6 +346,12 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 
 /* Reads the watched unit with this object path again; NULL: all of them. */
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path);
+/* The entry name of the directory id has changed. name NULL: anything may have. */
+void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name);
+/* The host's list has changed. */
+void blx__unit_watches_check(struct blx__unit_manager *manager);
+/* The gate is being removed, so the watches of the unit must not write it again. */
+void blx__unit_watches_ungate(struct blx__unit_manager *manager, const char *unit);
 /* Returns whether the unit has a gated watch. */
 bool blx__unit_is_watched_gated(const struct blx__unit_manager *manager, const char *unit);
 /* A start writes this timeout to the drop-in, so the unit's watches must not write another. */

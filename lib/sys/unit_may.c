@@ -44,11 +44,22 @@ bool blx__unit_may_is_asked(const struct blx__unit_manager *manager)
 	       (bus->manager == NULL || strcmp(bus->manager, "system") == 0);
 }
 
+bool blx__unit_may_all(const struct blx__unit_manager *manager)
+{
+	return !blx__unit_may_is_asked(manager) && manager->owner->guard_command != NULL;
+}
+
 /* Exclusive units and command lines need root. systemd starts new units, such as the guard, only
  * for users who may do everything, and only root can write drop-ins. */
 int blx__unit_may_check(const struct blx__unit_manager *manager,
 	const struct blx__unit_watch *watch, blx_error *error)
 {
+	if (watch->gated && manager->owner->guard_command == NULL) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s is exclusive and cannot run without a guard; give the member the path "
+			"of the blixard command",
+			watch->unit);
+	}
 	if (watch->is_probe || !blx__unit_may_is_asked(manager) ||
 		(!watch->exclusive && watch->program == NULL)) {
 		return 0;

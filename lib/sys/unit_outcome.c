@@ -133,6 +133,9 @@ void blx__doing_look(struct blx__doing *doing)
 {
 	int verb = doing->call->verb;
 
+	if (verb == BLX_UNIT_STOP && !doing->manager->owner->holds_nothing) {
+		blx__unit_shared_clear(doing->manager, doing->call->unit);
+	}
 	if (verb != BLX_UNIT_START && verb != BLX_UNIT_RESTART) {
 		blx__doing_finish(doing);
 		return;

@@ -11,12 +11,17 @@
 #include "sys/unit_impl.h"
 
 #define PAUSE_MIN_MS 250
-#define PAUSE_MAX_MS 2000
 #define WAIT_MIN_MS  2000
-#define LEVEL_MAX    5 /* the longest wait is 32 s */
+#define LEVEL_MAX    6 /* a pause of 8 s, and a longest wait of 64 s */
+
+/* A caller that waits for each reload before its next request gains nothing by a pause. So the
+ * pause grows beyond this level (2 s) only while requests that are SPREAD_MS apart share reloads.
+ */
+#define LEVEL_ALONE 4
+#define SPREAD_MS   500
 
 /* A burst ends when nobody has asked for this long after a reload. */
-#define CALM_MS 5000
+#define CALM_MS 10000
 
 /* With the bus's default of 25 s, a second request would queue behind a slow reload. */
 #define ANSWER_US (UINT64_C(600) * 1000 * 1000)
@@ -33,8 +38,14 @@ uint64_t blx__unit_reload_due_ms(unsigned level, uint64_t first_ms, uint64_t las
 	if (level == 0) {
 		return first_ms;
 	}
-	return min_of(last_ms + min_of((uint64_t)PAUSE_MIN_MS << (level - 1), PAUSE_MAX_MS),
+	return min_of(last_ms + ((uint64_t)PAUSE_MIN_MS << (level - 1)),
 		first_ms + ((uint64_t)WAIT_MIN_MS << (level - 1)));
+}
+
+unsigned blx__unit_reload_level(unsigned level, uint64_t first_ms, uint64_t last_ms)
+{
+	return (unsigned)min_of(
+		level + 1, last_ms - first_ms >= SPREAD_MS ? LEVEL_MAX : LEVEL_ALONE);
 }
 
 static void schedule(struct blx__unit_manager *manager)
@@ -112,7 +123,8 @@ static void on_due(struct blx__timer *timer)
 		return; /* another program has reloaded, or the connection is lost */
 	}
 	blx__list_splice(&reloads->served, &reloads->waiting);
-	reloads->level += reloads->level < LEVEL_MAX;
+	reloads->level =
+		blx__unit_reload_level(reloads->level, reloads->first_ms, reloads->last_ms);
 	rv = send_reload(manager, bus);
 	if (rv < 0) {
 		(void)blx__unit_error("reload", "the service manager", NULL, -rv, &error);

@@ -62,6 +62,14 @@ static void send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_han
 	(void)sd_bus_message_unref(m);
 }
 
+void blx__doing_job(struct blx__doing *doing, const char *method)
+{
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, sd_bus_call_method_async(blx__bus_get(doing->manager->bus), &doing->slot,
+			    BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER, method, on_job, doing,
+			    "ss", doing->call->unit, "replace"));
+}
+
 /* ---- the steps ------------------------------------------------------------------ */
 
 /* The guard that existed has ended since, so the step is repeated to make another one. */
@@ -174,7 +182,8 @@ static void step_files(struct blx__doing *doing)
 	const struct blx__unit_call *call = doing->call;
 
 	if (call->setup != NULL && call->setup->node != NULL && !call->setup->exclusive) {
-		blx__unit_fence_clear(doing->manager, call->unit);
+		blx__doing_release(doing);
+		return;
 	}
 	if (call->setup == NULL || !call->setup->exclusive) {
 		blx__doing_next(doing);
@@ -185,11 +194,11 @@ static void step_files(struct blx__doing *doing)
 		blx__doing_finish(doing);
 		return;
 	}
-	/* A transient unit gets a drop-in too, because it loses its own gate at a reload. */
 	if (doing->gater.manager == NULL) {
 		doing->gater = (struct blx__unit_gater){.manager = doing->manager,
 			.unit = call->unit,
 			.stop_timeout_ms = call->setup->stop_timeout_ms,
+			.is_command = is_transient(call),
 			.cb = on_gater,
 			.data = doing};
 		blx__unit_watches_retime(doing->manager, call->unit, call->setup->stop_timeout_ms);
@@ -201,10 +210,9 @@ static int on_transient(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__doing *doing = data;
 
-	/* A transient unit that runs already is as the cluster wants it. */
 	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists") &&
 		doing->call->setup->node != NULL) {
-		blx__doing_next(doing);
+		blx__doing_exists(doing);
 		return 0;
 	}
 	return on_job(m, data, error);
@@ -219,7 +227,8 @@ static void step_ask(struct blx__doing *doing)
 	struct blx__unit_call *call = doing->call;
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
-	if (call->verb == BLX_UNIT_START && is_transient(call)) {
+	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
+		is_transient(call)) {
 		send(doing,
 			blx__unit_transient_message(
 				doing->manager, bus, call->unit, call->setup, doing->user),
@@ -236,9 +245,7 @@ static void step_ask(struct blx__doing *doing)
 				    BLX__SD_MANAGER, "KillUnit", on_nothing, doing, "ssi",
 				    call->unit, "all", SIGKILL));
 	} else {
-		sent(doing, sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, BLX__SD_PATH,
-				    BLX__SD_MANAGER, methods[call->verb], on_job, doing, "ss",
-				    call->unit, "replace"));
+		blx__doing_job(doing, methods[call->verb]);
 	}
 }
 
@@ -263,8 +270,7 @@ void blx__doing_step(struct blx__doing *doing)
 	switch (doing->step) {
 	case STEP_GUARD:
 		if (setup == NULL || !setup->exclusive) {
-			doing->step = STEP_CLEAR;
-			blx__doing_step(doing);
+			blx__doing_next(doing);
 		} else if (doing->manager->owner->guard_command == NULL) {
 			blx__doing_fail(doing, BLX_EINVAL,
 				"exclusive, and cannot run without a guard; give the member the "
@@ -273,8 +279,14 @@ void blx__doing_step(struct blx__doing *doing)
 			send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
 		}
 		break;
+	case STEP_STOP:
+		blx__doing_stop(doing);
+		break;
 	case STEP_CLEAR:
 		step_clear(doing);
+		break;
+	case STEP_FORGET:
+		blx__doing_forget(doing);
 		break;
 	case STEP_FILES:
 		step_files(doing);

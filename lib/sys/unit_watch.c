@@ -13,6 +13,9 @@
 /* Pause before a read, a write or a reload that has failed is repeated. */
 #define RETRY_MS 2000
 
+/* Pause after a change of a file, in which further changes may follow. */
+#define SETTLE_MS 200
+
 /* A watch, with the state that it last reported. */
 struct blx__watched {
 	struct blx__list link;
@@ -28,7 +31,15 @@ struct blx__watched {
 	struct blx__timer lost;  /* delays the report that the manager is lost */
 	struct blx__timer retry; /* reads again after a failure */
 	struct blx__unit_gater gater;
-	bool has_warned; /* that the unit is not gated */
+	int dir_id;      /* of its drop-ins, for notices; -1: none */
+	bool keeps_gate; /* it is not gated, but restores the gate that a start has written */
+	bool is_ungated; /* a shared start or a release has removed the gate */
+	struct blx__timer touched; /* checks the files again */
+	struct blx__timer check;   /* checks the host's list again */
+	bool is_refused;           /* nothing more is reported */
+	bool was_forbidden;        /* of a probe: the list has not allowed the unit at some time */
+	bool is_allowed;           /* of a probe */
+	bool has_warned;           /* that the unit is not gated */
 	struct blx__unit_may may;
 	bool asks; /* whether this process may manage the unit is not known yet */
 };
@@ -38,10 +49,14 @@ struct blx__watched {
 static void tell(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
-	bool is_pending =
-		watch->gated && (status->active == BLX_UNIT_LOST || watched->gater.is_pending);
+	bool is_pending = watch->gated && (status->active == BLX_UNIT_LOST ||
+						  watched->gater.is_pending || watched->is_ungated);
 
-	if (watched->told && memcmp(&watched->status, status, sizeof *status) == 0 &&
+	if (watched->is_refused) {
+		return;
+	}
+	if (watched->told && watch->is_allowed == watched->is_allowed &&
+		memcmp(&watched->status, status, sizeof *status) == 0 &&
 		watch->is_gate_pending == is_pending &&
 		watch->is_gate_volatile == watched->gater.is_volatile) {
 		return;
@@ -50,6 +65,7 @@ static void tell(struct blx__watched *watched, const blx_unit_status *status)
 	watched->status = *status;
 	watch->is_gate_pending = is_pending;
 	watch->is_gate_volatile = watched->gater.is_volatile;
+	watch->is_allowed = watched->is_allowed;
 	watch->changed(watch, status);
 }
 
@@ -104,17 +120,39 @@ static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
 	}
 }
 
+/* The owner of a service leaves the gate to the start, so its watch is not gated. It keeps a gate
+ * that it has seen loaded, which binds no running unit to a missing guard. */
+static bool has_gate(struct blx__watched *watched)
+{
+	const struct blx__unit_watch *watch = watched->watch;
+	const struct blx__unit_bus *bus = watched->manager->owner;
+	uint64_t epoch;
+
+	if (!watch->gated && !watched->keeps_gate && !watch->is_probe &&
+		bus->guard_command != NULL && watch->stop_timeout_ms > 0 &&
+		watched->read.facts.loaded.has_drop_in) {
+		watched->keeps_gate =
+			blx__hold_has(bus->run_dir, watched->manager->name, watch->unit, &epoch);
+	}
+	return (watch->gated || watched->keeps_gate) && !watched->is_ungated;
+}
+
 /* Returns false if the status is not to be reported, because another read follows at once. */
 static bool gate(struct blx__watched *watched, const blx_unit_status *status)
 {
 	blx_error error = BLX_ERROR_INIT;
+	enum blx__unit_gater_next next =
+		blx__unit_gater_step(&watched->gater, status, &watched->read.facts, &error);
 
-	switch (blx__unit_gater_step(&watched->gater, status, &watched->read.facts, &error)) {
+	if (watched->gater.is_written && watched->dir_id < 0) {
+		watched->dir_id = blx__unit_notice_drop_ins(watched->manager, watched->watch->unit);
+	}
+	switch (next) {
 	case BLX__GATER_READ:
 		read_again(watched);
 		return false;
-	case BLX__GATER_WRITES:
-		return false;
+	case BLX__GATER_WRITES: /* the disk may be slow, and must not hide a change */
+		return watched->told && memcmp(&watched->status, status, sizeof *status) != 0;
 	case BLX__GATER_RELOADS:
 		break;
 	case BLX__GATER_FAILED:
@@ -162,6 +200,21 @@ void blx__unit_watches_retime(
 	}
 }
 
+void blx__unit_watches_ungate(struct blx__unit_manager *manager, const char *unit)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (strcmp(watched->watch->unit, unit) == 0) {
+			watched->is_ungated = true;
+			blx__unit_gater_reset(&watched->gater);
+			read_again(watched);
+		}
+	}
+}
+
 /* ---- reading -------------------------------------------------------------------- */
 
 static void on_read(struct blx__unit_read *read, const blx_unit_status *status);
@@ -188,7 +241,7 @@ static void read_again(struct blx__watched *watched)
 {
 	if (watched->reading) {
 		watched->again = true;
-	} else if (blx__list_empty(&watched->turn)) {
+	} else if (!watched->is_refused && blx__list_empty(&watched->turn)) {
 		blx__list_push_back(&watched->manager->unread, &watched->turn);
 		read_next(watched->manager);
 	}
@@ -226,6 +279,7 @@ static void on_may(struct blx__unit_may *may, const blx_error *error)
 	watched->asks = false;
 	read_end(watched);
 	if (error->code != 0) {
+		watched->is_refused = true;
 		watched->watch->refused(watched->watch, error); /* may end the watch */
 	} else {
 		read_again(watched);
@@ -246,7 +300,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		read_again(watched);
 	} else if (status == NULL) {
 		read_later(watched);
-	} else if (!watched->watch->gated || gate(watched, status)) {
+	} else if (!has_gate(watched) || gate(watched, status)) {
 		tell(watched, status);
 	}
 }
@@ -273,6 +327,85 @@ void blx__unit_watches_lost(struct blx__unit_manager *manager)
 
 		read_drop(watched);
 		(void)blx__timer_start_ms(manager->owner->env, &watched->lost, 0);
+	}
+}
+
+/* ---- changes of files ----------------------------------------------------------- */
+
+static void on_touched(struct blx__timer *timer)
+{
+	struct blx__watched *watched = timer->data;
+
+	watched->dir_id = -1;
+	blx__unit_gater_recheck(&watched->gater);
+	read_again(watched);
+}
+
+void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (name == NULL || watched->dir_id == id ||
+			blx__unit_has_file(watched->watch->unit, name) ||
+			(watched->gater.form.walled &&
+				blx__unit_has_file(BLX__GATE_UNITS ".service", name))) {
+			(void)blx__timer_start_ms(
+				manager->owner->env, &watched->touched, SETTLE_MS);
+		}
+	}
+}
+
+static int list_check(
+	struct blx__unit_bus *bus, const struct blx__unit_watch *watch, blx_error *error)
+{
+	char user[BLX__USER_NAME_SIZE];
+
+	return watch->program != NULL ? blx__unit_command_allowed(bus, watch->manager, watch->unit,
+						watch->program, user, error)
+				      : blx__unit_allowed(bus, watch->manager, watch->unit, error);
+}
+
+/* A probe may stand for a watch that something else than the list has refused. That one must not
+ * be tried again without end. */
+static void probe_check(struct blx__watched *watched)
+{
+	bool allows = list_check(watched->manager->owner, watched->watch, NULL) == 0;
+
+	watched->was_forbidden = watched->was_forbidden || !allows;
+	watched->is_allowed =
+		allows && (watched->was_forbidden || blx__unit_may_all(watched->manager));
+}
+
+static void on_check(struct blx__timer *timer)
+{
+	struct blx__watched *watched = timer->data;
+	struct blx__unit_watch *watch = watched->watch;
+	blx_unit_status status = watched->status;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (watch->is_probe) {
+		probe_check(watched);
+		if (watched->told) {
+			tell(watched, &status);
+		}
+	} else if (!watched->is_refused && watch->refused != NULL &&
+		   list_check(watched->manager->owner, watch, &error) != 0) {
+		watched->is_refused = true;
+		read_drop(watched);
+		watch->refused(watch, &error); /* may end the watch */
+	}
+}
+
+void blx__unit_watches_check(struct blx__unit_manager *manager)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		(void)blx__timer_start_ms(manager->owner->env,
+			&blx__container_of(at, struct blx__watched, link)->check, 0);
 	}
 }
 
@@ -324,12 +457,7 @@ int blx__unit_watch_begin(
 	struct blx__unit_manager *manager;
 	struct blx__watched *watched;
 	blx_error why = BLX_ERROR_INIT;
-	char user[BLX__USER_NAME_SIZE];
-	int rv = watch->is_probe ? 0
-		 : watch->program != NULL
-			 ? blx__unit_command_allowed(
-				   bus, watch->manager, watch->unit, watch->program, user, error)
-			 : blx__unit_allowed(bus, watch->manager, watch->unit, error);
+	int rv = watch->is_probe ? 0 : list_check(bus, watch, error);
 
 	if (rv != 0) {
 		return rv;
@@ -361,7 +489,13 @@ int blx__unit_watch_begin(
 	watch->is_gate_volatile = false;
 	watch->is_allowed = false;
 	blx__timer_init(&watched->retry, on_retry, watched);
+	blx__timer_init(&watched->touched, on_touched, watched);
+	blx__timer_init(&watched->check, on_check, watched);
 	blx__list_init(&watched->turn);
+	watched->dir_id = -1;
+	if (watch->is_probe) {
+		probe_check(watched);
+	}
 	blx__timer_init(&watched->lost, on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
@@ -384,6 +518,8 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 	fence_clear(watched);
 	read_drop(watched);
 	blx__timer_stop(bus->env, &watched->lost);
+	blx__timer_stop(bus->env, &watched->touched);
+	blx__timer_stop(bus->env, &watched->check);
 	blx__list_remove(&watched->link);
 	blx__unit_manager_rest(watched->manager);
 	free(watched->path); /* allocated by libsystemd */
