@@ -13,10 +13,17 @@ if dep_systemd.found()
     '-e', 's|/usr/sbin/|@0@/|'.format(prefix / get_option('sbindir'))]
   foreach unit : ['blixard.service', 'blixard-agentd.service', 'blixard-agentd.socket',
     'blixard-logs.socket', 'blixard-logs@.service',
-    'blixard-vm.socket', 'blixard-vm@.service', 'microvm@.service']
+    'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']
     configure_file(input: unit, output: unit, command: [sed, unit_paths, '@INPUT@'], capture: true,
       install_dir: prefix / get_option('systemdsystemunitdir'))
   endforeach
+  foreach scope : ['system', 'user']
+    install_data('blixard-generator', install_mode: 'rwxr-xr-x',
+      install_dir: prefix / (scope == 'system' ? import('fs').parent(get_option('systemdsystemunitdir'))
+        : 'lib/systemd') / scope + '-generators')
+  endforeach
+  install_data('blixard.needrestart', rename: 'blixard.conf',
+    install_dir: get_option('sysconfdir') / 'needrestart' / 'conf.d')
   install_data('blixard.sysusers', rename: 'blixard.conf',
     install_dir: prefix / get_option('sysusersdir'))
   install_data('blixard.tmpfiles', rename: 'blixard.conf',

@@ -44,4 +44,6 @@ assert config.environment.etc."blixard.units".text == "unit microvm@*.service\n"
 assert config.networking.firewall.allowedTCPPorts == [ 7400 ];
 assert config.systemd.sockets.blixard-logs.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
+assert !config.systemd.services.blixard.stopIfChanged;
+assert !config.systemd.services.blixard-agentd.stopIfChanged;
 { inherit (config) users systemd; }

@@ -55,7 +55,7 @@ in
 
   config = lib.mkIf cfg.enable {
     assertions = [{
-      assertion = cfg.settings.services or false -> cfg.allow != [ ];
+      assertion = text (cfg.settings.services or false) == "yes" -> cfg.allow != [ ];
       message = "services.blixard.allow: name the units that the cluster may run on this host";
     } {
       assertion = cfg.microvms.enable -> config.microvm.host.enable or false;
@@ -87,7 +87,8 @@ in
     };
     users.groups.blixard = { };
 
-    # The units of the package have its paths. NixOS ignores their [Install].
+    # The units of the package have its paths. NixOS ignores their [Install]. The package's generator
+    # restores the gates at boot, because /etc/systemd/system is read-only.
     systemd.packages = [ cfg.package ];
     systemd.tmpfiles.packages = [ cfg.package ];
     systemd.sockets.blixard-agentd.wantedBy = [ "sockets.target" ];
@@ -96,8 +97,10 @@ in
       wantedBy = [ "multi-user.target" ];
       unitConfig.ConditionPathExists = "/var/lib/blixard/member.json";
       restartTriggers = [ config.environment.etc."blixard.conf".source ];
+      # One restart at the end of a switch. Otherwise it is down during the whole activation, and
+      # the host's lease expires.
+      stopIfChanged = false;
     };
-    # /etc/systemd/system belongs to the configuration, so drop-ins go to /run.
-    systemd.services.blixard-agentd.serviceConfig.ReadWritePaths = [ "/run/systemd/system" ];
+    systemd.services.blixard-agentd.stopIfChanged = false;
   };
 }

@@ -1,4 +1,4 @@
-{ lib, stdenv, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs
+{ lib, stdenv, coreutils, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs
 , libmicrohttpd, ncurses, libedit }:
 
 stdenv.mkDerivation {
@@ -17,6 +17,11 @@ stdenv.mkDerivation {
 
   # The tests need Criterion and hosts of their own: nix/test.nix tests the package.
   mesonFlags = [ "-Dsim=auto" "-Dtests=false" "-Dbench=false" "-Dexamples=false" ];
+
+  postPatch = ''
+    substituteInPlace data/blixard-generator \
+      --replace-fail PATH=/usr/bin:/bin PATH=${lib.makeBinPath [ coreutils ]}
+  '';
 
   # NixOS would merge it with the unit of microvm.nix.
   postInstall = "rm $out/lib/systemd/system/microvm@.service";

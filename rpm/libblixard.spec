@@ -62,7 +62,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 
 # Services of the cluster run on while the member is restarted.
 %postun -n blixard
-%systemd_postun_with_restart blixard.service
+%systemd_postun_with_restart blixard-agentd.service blixard.service
 
 %files
 %license LICENSE
@@ -95,5 +95,8 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_datadir}/zsh/site-functions/_blixard
 %{_unitdir}/blixard*
 %{_unitdir}/microvm@.service
+%{_systemdgeneratordir}/blixard-generator
+%{_systemdusergeneratordir}/blixard-generator
+%config(noreplace) %{_sysconfdir}/needrestart/conf.d/blixard.conf
 %{_sysusersdir}/blixard.conf
 %{_tmpfilesdir}/blixard.conf
