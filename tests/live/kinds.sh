@@ -109,7 +109,9 @@ until_tells user "exit-code: exit status 217/USER"
 until_tells seg "signal SEGV"
 until_tells late "timeout"
 until_tells dog "watchdog: signal ABRT"
-is_given_up() { tells limit "exit-code: exit status 1" && ! tells limit "starts it again"; }
+is_given_up() { # a newer systemd reports the limit as the result
+	{ tells limit "exit-code: exit status 1" || tells limit start-limit-hit; } && ! tells limit "starts it again"
+}
 soon 10 is_given_up || fail "limit: \"$(field 1 limit detail)\" after its start limit"
 until_tells waits "exit-code: exit status 1; systemd starts it again (Restart=)"
 until_tells needs "dependency"

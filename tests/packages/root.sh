@@ -23,7 +23,12 @@ root_bootstrap() { # SUITE DIR
 		debootstrap "${options[@]}" --components=main,universe --keyring="$roots/ubuntu.gpg" \
 			"$1" "$2" $ubuntu gutsy
 		;;
-	*) debootstrap "${options[@]}" "$1" "$2" ;;
+	*)
+		# The mirror of this machine, if apt knows one.
+		# shellcheck disable=SC2016,SC2046
+		debootstrap "${options[@]}" "$1" "$2" \
+			$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+		;;
 	esac
 }
 

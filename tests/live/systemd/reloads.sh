@@ -27,7 +27,7 @@ is_gated() { # I
 check() {
 	local i
 	for i in 1 2 3; do until_true 100 is_gated "$i"; done
-	sleep 3 # no reload may follow; a late one waits for a pause of 2 s
+	sleep 3 # no reload may follow; all gates are loaded
 	echo "reloads for $1: n1 $(reloads 1), n2 $(reloads 2), n3 $(reloads 3)"
 	for i in 1 2 3; do
 		[ "$(reloads "$i")" -le "$2" ] || fail "n$i reloaded more than $2 times for $1"

@@ -494,6 +494,30 @@ Test(agentd, one_member_is_served_at_a_time, .init = begin, .fini = end)
 	second->ops->destroy(second);
 }
 
+Test(agentd, the_state_of_a_gate_and_a_release_pass, .init = begin, .fini = end)
+{
+	watch = (struct blx__unit_watch){
+		.manager = "", .unit = host.allowed, .gated = true, .changed = on_changed};
+	cr_assert_eq(units->ops->watch(units, &watch, NULL), 0);
+	pipe_net_run(&net);
+	cr_assert(watch.is_gate_pending, "nothing has confirmed it");
+	host.watches[0]->is_gate_volatile = true;
+	host_tells(BLX_UNIT_INACTIVE);
+	cr_assert(!watch.is_gate_pending && watch.is_gate_volatile);
+	host.watches[0]->is_gate_pending = true;
+	host_tells(BLX_UNIT_INACTIVE);
+	cr_assert(watch.is_gate_pending);
+
+	call = (struct blx__unit_call){
+		.verb = BLX__UNIT_RELEASE, .manager = "", .unit = host.allowed, .done = on_done};
+	units->ops->call(units, &call);
+	pipe_net_run(&net);
+	cr_assert_eq(host.call->verb, BLX__UNIT_RELEASE);
+	call_ends(0);
+	pipe_net_run(&net);
+	cr_assert(member.dones == 1 && member.done.code == 0);
+}
+
 /* ---- a member that breaks the rules --------------------------------------------- */
 
 static bool raw_closed;

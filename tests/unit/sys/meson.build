@@ -2,7 +2,7 @@
 sys_tests = ['address', 'as_user', 'crypto', 'env', 'files', 'keys', 'names', 'next_key', 'small_file',
   'stalls', 'stream', 'text_file', 'thread', 'tls', 'tls_ca', 'tls_files', 'tls_step', 'trust']
 if dep_systemd.found()
-  sys_tests += ['unit_allow', 'unit_bus', 'unit_cause']
+  sys_tests += ['unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
   subdir('guard')
 endif
 # A sanitizer keeps freed memory, and does not let a test look at all of it.
@@ -11,7 +11,8 @@ if get_option('b_sanitize') == 'none'
 endif
 foreach name : sys_tests
   test('unit-sys-' + name,
-    executable('test-sys-' + name, files('test_' + name + '.c', 'scratch.c'),
+    executable('test-sys-' + name, files('test_' + name + '.c'),
+      link_whole: fixtures['scratch'],
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_sys, lib_record, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
@@ -26,7 +27,8 @@ foreach name : ['fallocate', 'fallocate64', 'fdatasync', 'ftruncate', 'ftruncate
 endforeach
 test('unit-sys-files-faults',
   executable('test-sys-files-faults',
-    files('test_files_faults.c', 'scratch.c', 'system.c'),
+    files('test_files_faults.c', 'system.c'),
+    link_whole: fixtures['scratch'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_sys, lib_record, lib_base, lib_test_support], link_args: sys_wraps,
     dependencies: [dep_criterion, dep_uv, dep_openssl, dep_threads]),
