@@ -2,18 +2,18 @@
 # The public calls against a machine in the same process: no cluster, no loop. Of node/ only
 # the lists take part; the rest of a member is what fake.c plays.
 api_fake = static_library('blx-test-fake',
-  files('fake.c', '../../../lib/request/list.c', '../../../lib/serve/list.c'),
+  files('fake.c', '../../../lib/request/list.c', '../../../lib/serve/list.c',
+    '../../../lib/api/bind.c', '../../../lib/api/store.c',
+    '../../../lib/api/read.c', '../../../lib/api/write.c', '../../../lib/api/txn.c',
+    '../../../lib/api/txn_result.c', '../../../lib/api/list.c', '../../../lib/api/list_read.c', '../../../lib/client/client.c',
+    '../../../lib/client/op.c', '../../../lib/client/cancel.c', '../../../lib/client/task.c',
+    '../../../lib/client/process.c', '../../../lib/client/root.c',
+    '../../../lib/client/session.c', '../../../lib/client/waiter.c', '../../../lib/sys/thread.c', '../../../lib/request/protocol.c', '../../../lib/request/op.c'),
   include_directories: [inc_public, inc_lib, inc_tests],
   dependencies: [dep_criterion, dep_raft, dep_threads])
 foreach name : ['write', 'read', 'txn', 'list']
   test('unit-api-' + name,
-    executable('test-api-' + name,
-      files('test_' + name + '.c', '../../../lib/api/bind.c', '../../../lib/api/store.c',
-        '../../../lib/api/read.c', '../../../lib/api/write.c', '../../../lib/api/txn.c',
-        '../../../lib/api/txn_result.c', '../../../lib/api/list.c', '../../../lib/api/list_read.c', '../../../lib/client/client.c',
-        '../../../lib/client/op.c', '../../../lib/client/cancel.c', '../../../lib/client/task.c',
-        '../../../lib/client/process.c', '../../../lib/client/root.c',
-        '../../../lib/client/session.c', '../../../lib/client/waiter.c', '../../../lib/sys/thread.c', '../../../lib/request/protocol.c', '../../../lib/request/op.c'),
+    executable('test-api-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [api_fake, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_raft, dep_threads]),
@@ -29,7 +29,8 @@ foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'pair', '
   'root', 'save', 'shard_abuse',
   'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call']
   test('unit-api-' + name.replace('_', '-'),
-    executable('test-api-' + name, files('test_' + name + '.c', 'one.c'),
+    executable('test-api-' + name, files('test_' + name + '.c'),
+      link_whole: fixtures['one'],
       include_directories: [inc_public, inc_lib, inc_tests],
       c_args: dep_systemd.found() ? '-DWITH_SYSTEMD' : [],
       link_with: member_libs,
@@ -37,7 +38,8 @@ foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'pair', '
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-api-cut',
-  executable('test-api-cut', files('test_cut.c', 'one.c'),
+  executable('test-api-cut', files('test_cut.c'),
+    link_whole: fixtures['one'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_args: '-Wl,--wrap=blx__errand_command,--wrap=blx__cut_pins_add',
     link_with: member_libs,
@@ -51,7 +53,8 @@ states_table = custom_target('states_table.c', output: 'states_table.c',
     '@INPUT1@', '@OUTPUT@'])
 foreach name : ['states', 'cancel']
   test('unit-api-' + name,
-    executable('test-api-' + name, files('test_' + name + '.c', 'states.c', 'one.c'), states_table,
+    executable('test-api-' + name, files('test_' + name + '.c', 'states.c'), states_table,
+      link_whole: fixtures['one'],
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('.')],
       link_with: member_libs,
       dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
