@@ -8,7 +8,8 @@ foreach name : ['behind', 'changes', 'flow', 'io_pace', 'join_step', 'lost_key',
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-group-joins',
-  executable('test-group-joins', files('test_joins.c', '../machine/entries.c'),
+  executable('test-group-joins', files('test_joins.c'),
+    link_whole: fixtures['entries'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: member_libs, dependencies: member_deps),
   suite: 'unit', timeout: 120)

@@ -10,7 +10,8 @@ foreach name : ['identity', 'keyring', 'on_behalf', 'peers', 'peers_keys', 'refu
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-net-clients',
-  executable('test-net-clients', files('test_clients.c', '../watch/feed.c'),
+  executable('test-net-clients', files('test_clients.c'),
+    link_whole: fixtures['feed'],
     include_directories: [inc_public, inc_lib, inc_tests, include_directories('../watch')],
     link_with: member_libs, dependencies: member_deps),
   suite: 'unit')
