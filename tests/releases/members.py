@@ -4,6 +4,7 @@
 import hashlib
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -16,6 +17,7 @@ def enter_own_network():
     """Runs this program again in a network namespace, because fixtures have fixed addresses."""
     if os.environ.get("BLX_OWN_NETWORK") == str(os.getpid()):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))  # so that it cleans up
         return
     os.environ["BLX_OWN_NETWORK"] = str(os.getpid())
     os.environ["PATH"] += ":/usr/sbin:/sbin"
