@@ -8,7 +8,8 @@ foreach release, fixtures : {
 }
   foreach fixture : fixtures
     test('releases-@0@-@1@'.format(release, fixture), find_program('opens.py'),
-      args: [release, fixture], env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
+      args: [release, fixture], env: releases_env, depends: blixard_exe,
+      suite: fixture == 'three-log' ? ['live', 'all'] : 'live', timeout: 240)
   endforeach
 endforeach
 test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,

@@ -65,7 +65,7 @@ def compare(member, old, is_recovered=False):
 def check_behaviour(member, old):
     """Leases, conditions, locks and views go on from where they were. This changes the content."""
     def has(path):
-        return path in member.items()[1]
+        return member("kv", "get", "--consistent", path, codes=(0, 4)) in ("1", "2")
 
     leases = {lease["holder"]: lease["lease"] for lease in old["answers"]["lease ls"]}
     member("lease", "revoke", leases["values"])
