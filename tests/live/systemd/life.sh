@@ -23,6 +23,11 @@ install -D -t "$disk/usr/lib/systemd/user-generators" "$data/blixard-generator"
 install -m 644 -t "$disk/usr/lib/systemd/system" "$data/blixard-gates.service"
 mount -t tmpfs -o ro tmpfs "$dir/small-etc"
 echo "$dir/small-etc /etc/systemd/system" >>"$host/mounts"
+# The mounts of the rig must outlast a soft reboot.
+for path in /etc/systemd/system /usr/local/lib/systemd/system /var/lib/blixard /srv/shared; do
+	printf '[Unit]\nDefaultDependencies=no\n' | install -D -m 644 /dev/stdin \
+		"$disk/usr/lib/systemd/system/$(systemd-escape -p --suffix=mount $path).d/keep.conf"
+done
 
 # Each start of a unit leaves a line. All units are enabled; app2 has its gate as a unit of its own.
 unit() { # FILE SETTING WANTED_BY
