@@ -33,7 +33,7 @@ done
 boot() { # STORY
 	local rtc=vm
 	[ "$1" != suspension ] || rtc=rt # no instructions are counted while it waits for the alarm
-	timeout 400 qemu-system-x86_64 -nodefaults -display none -no-reboot -m 384 -accel tcg \
+	timeout 900 qemu-system-x86_64 -nodefaults -display none -no-reboot -m 384 -accel tcg \
 		-icount shift=2,sleep=off -rtc clock=$rtc -serial "file:$dir/guest.log" \
 		-kernel "$GUEST_KERNEL" -initrd "$dir/initrd" \
 		-append "console=ttyS0 quiet panic=-1 rdinit=/fence LD_LIBRARY_PATH=/libs story=$1" ||

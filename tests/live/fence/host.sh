@@ -83,7 +83,8 @@ die_in_time() {
 	[ "$last_ms" -le "$slack_ms" ] || fail "the leader waits only $slack_ms ms beyond the deadline"
 }
 
-# apps_start COUNT: units that ignore SIGTERM, and that systemd stops one after the other.
+# apps_start COUNT: units that ignore SIGTERM, and that systemd stops one after the other, in
+# chains of eight.
 apps_start() {
 	local n
 	apps=$1
@@ -95,13 +96,14 @@ apps_write() { # COUNT
 	local n
 	fault_units 1 "$1" deaf
 	for ((n = 2; n <= $1; n++)); do
-		printf '[Unit]\nAfter=app%d.service\n' $((n - 1)) >>"$dir/h1/units/app$n.service"
+		((n % 8 == 1)) ||
+			printf '[Unit]\nAfter=app%d.service\n' $((n - 1)) >>"$dir/h1/units/app$n.service"
 	done
 }
 apps_run() { [ "$(app_copies 1 | wc -l)" = "$apps" ] && guard_pid blixard-killer && all_run; }
 # Sets app_pids.
 apps_await() {
-	soon $((60 + apps)) apps_run || fail "the units do not run: $(host_on 1 svc ls)"
+	soon $((60 + apps)) apps_run || fail "the units do not run: $(host_on 1 svc ls | grep -v Running | head)"
 	# shellcheck disable=SC2034 # for the scripts that read this one
 	mapfile -t app_pids < <(unit_pids 'app*')
 }

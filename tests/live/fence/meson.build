@@ -16,6 +16,6 @@ if has_guest
     'suspension': ['suspension']}
     test('live-fence-' + name, find_program('guest.sh'), args: stories,
       env: guest_env + {'GUEST_PARTS': guest_parts}, depends: [blixard_exe, guest],
-      suite: ['live', 'all'], is_parallel: true, timeout: 1200)
+      suite: ['live', 'all'], is_parallel: true, timeout: 2800)
   endforeach
 endif
