@@ -2,7 +2,6 @@
 #include "host/agent_impl.h"
 
 #include "base/assert.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/time.h"
 #include "record/fields.h"
@@ -440,78 +439,6 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	blx__free(service->extra);
 }
 
-/* ---- the guard ------------------------------------------------------------------ */
-
-/* The gate must not allow a unit that this host refuses to touch. */
-static bool is_to_be_held(const struct blx__agent_entry *entry)
-{
-	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
-	       entry->revision != 0 && !entry->is_doubted && !blx__agent_is_fenced(entry) &&
-	       (entry->wish.receiving ||
-		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
-			       entry->driver->is_prepared(entry)));
-}
-
-static void on_held(void *data, const blx_error *error);
-
-/* Takes the result of a hold. */
-static void note_held(struct blx__agent *agent, const blx_error *error)
-{
-	agent->held = error->code == 0;
-	if (!agent->held) {
-		agent->hold_due = true;
-	} else {
-		blx__agent_note_gates_closed(agent);
-	}
-	if (error->code != agent->hold_code && !agent->held) {
-		blx__log(BLX__LOG_ERROR, "agent", "%s: starts no services: %s", agent->node,
-			error->message);
-	}
-	agent->hold_code = error->code;
-}
-
-/* Updates the guard and the gate. They must know the wishes before any action or report that
- * depends on them. */
-static void hold(struct blx__agent *agent)
-{
-	struct blx__hold hold = {.until_ns = agent->lease_until_ns, .done = on_held, .data = agent};
-	struct blx__hold_unit *units = blx__calloc(agent->count + 1, sizeof *units);
-	blx_error error = BLX_ERROR_INIT;
-	struct blx__list *at;
-
-	PRE(!agent->holding);
-	PRE(agent->lease_until_ns != 0 || agent->stands_down); /* without a lease nothing may run */
-
-	if (hold.until_ns == 0) {
-		hold.until_ns = agent->ops->mono_ns(agent->data); /* ends that of a previous run */
-	}
-	if (units == NULL) {
-		return;
-	}
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		struct blx__agent_entry *entry = entry_of(at);
-
-		entry->is_held = is_to_be_held(entry);
-		if (entry->is_held) {
-			entry->may_be_held = true;
-			INVARIANT(hold.count < agent->count);
-			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,
-				.unit = entry->unit,
-				.epoch = (uint64_t)(entry->wish.receiving
-							    ? entry->wish.receiver_epoch
-							    : entry->wish.epoch),
-				.incoming = entry->wish.receiving};
-		}
-	}
-	hold.units = units;
-	agent->hold_due = false;
-	agent->holding = agent->units->ops->hold(agent->units, &hold, &error) == BLX__HOLD_LATER;
-	if (!agent->holding) {
-		note_held(agent, &error);
-	}
-	blx__free(units);
-}
-
 /* ---- the regular run ------------------------------------------------------------- */
 
 /* Takes the next step for each entry. */
@@ -541,7 +468,7 @@ static void on_held(void *data, const blx_error *error)
 	if (agent->ending) {
 		return;
 	}
-	note_held(agent, error);
+	blx__agent_note_held(agent, error);
 	image = agent->hold_due ? NULL : agent->ops->pin(agent->data);
 	if (image != NULL) {
 		act(agent, blx__image_tree(image));
@@ -595,7 +522,7 @@ void blx__agent_look(struct blx__agent *agent)
 	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
 	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down)) {
-		hold(agent);
+		blx__agent_hold(agent, on_held);
 	}
 	if (!agent->holding) {
 		act(agent, blx__image_tree(image));

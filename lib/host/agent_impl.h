@@ -159,6 +159,15 @@ struct blx__agent_entry *blx__agent_entry_create(
  * The same holds for a shared service whose record has forgotten this host. */
 void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
 
+/* ---- agent_hold.c ---- */
+
+/* Updates the guard and the gate. They must know the wishes before any action or report that
+ * depends on them. If that takes effect later, done gets the agent and the result. */
+void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error));
+
+/* Takes the result of a hold. */
+void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
+
 /* ---- agent_room.c: more services than entries ---- */
 
 /* Returns whether the record names this host. */
