@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/rule.h"
+#include "record/rule_impl.h"
 
 #include "base/assert.h"
 #include "base/format.h"
@@ -15,22 +15,8 @@
 #include "record/use.h"
 #include "record/vm.h"
 #include "store/path.h"
-#include "store/slots.h"
 
 #include <string.h>
-
-/* Which rules are checked: all, those about the records of one name, or the others. */
-enum scope { ALL = 0, WITHIN, ACROSS };
-
-/* A change of one record. */
-struct change {
-	const struct blx__tree *tree;
-	struct blx__unit_filter *units; /* NULL: none */
-	const struct blx__item *item;   /* the new item, or the removed one */
-	char name[BLX__PATH_TEXT_SIZE];
-	enum scope scope;
-	blx_error *error;
-};
 
 /* ---- which records ------------------------------------------------------------------ */
 
@@ -67,7 +53,7 @@ bool blx__rule_concerns(const struct blx__txn_line *op)
 
 /* ---- refusing ------------------------------------------------------------------------ */
 
-static int refuse(const struct change *change, int code, const char *why)
+int blx__rule_refuse(const struct change *change, int code, const char *why)
 {
 	char path[BLX__PATH_TEXT_SIZE];
 
@@ -91,13 +77,11 @@ static bool is_kept(const struct blx__item *item)
 
 static int refuse_conditions(const struct change *change)
 {
-	return refuse(change, BLX_EINVAL,
+	return blx__rule_refuse(change, BLX_EINVAL,
 		"it cannot have conditions: members would not notice its removal");
 }
 
-/* Decodes the item's record. The result is zeroed if there is no item, or no valid record.
- * Free it with put_back(). */
-static int take(int kind, const struct blx__item *item, void **ret)
+int blx__rule_decode(int kind, const struct blx__item *item, void **ret)
 {
 	const struct blx__record *of = blx__record_of(kind);
 
@@ -114,7 +98,7 @@ static int take(int kind, const struct blx__item *item, void **ret)
 	return 0;
 }
 
-static void put_back(int kind, void *record)
+void blx__rule_free(int kind, void *record)
 {
 	if (record != NULL) {
 		blx__free(*(char **)((char *)record + blx__record_of(kind)->extra_at));
@@ -184,8 +168,7 @@ bool blx__service_state_follows(int from, int to)
 		       to <= BLX_SERVICE_STOPPING && (follows[from] & 1u << to) != 0);
 }
 
-/* Returns NULL if there is no such record. */
-static const struct blx__item *item_of(const struct change *change, int kind, const char *name)
+const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name)
 {
 	const struct blx__record *of = blx__record_of(kind);
 	struct blx__key key;
@@ -197,7 +180,7 @@ static const struct blx__item *item_of(const struct change *change, int kind, co
 
 static bool is_node(const struct change *change, const char *name)
 {
-	return change->scope == WITHIN || item_of(change, BLX_RECORD_HOST, name) != NULL;
+	return change->scope == WITHIN || blx__rule_item_of(change, BLX_RECORD_HOST, name) != NULL;
 }
 
 /* Checks that a member has written the record of the node. Without that, a later member of this
@@ -205,14 +188,15 @@ static bool is_node(const struct change *change, const char *name)
 static int check_claimed(const struct change *change, const char *name)
 {
 	void *node = NULL;
-	int rv = take(BLX_RECORD_HOST, item_of(change, BLX_RECORD_HOST, name), &node);
+	int rv = blx__rule_decode(
+		BLX_RECORD_HOST, blx__rule_item_of(change, BLX_RECORD_HOST, name), &node);
 
 	if (rv == 0 && ((const struct blx__host *)node)->member == 0) {
-		rv = refuse(change, BLX_EINVAL,
+		rv = blx__rule_refuse(change, BLX_EINVAL,
 			"the member of that node has not written its record: it does so within "
 			"seconds if it runs");
 	}
-	put_back(BLX_RECORD_HOST, node);
+	blx__rule_free(BLX_RECORD_HOST, node);
 	return rv;
 }
 
@@ -224,7 +208,7 @@ static int check_node(const struct change *change, const char *before, const cha
 		return 0;
 	}
 	(void)strncat(why, after, BLX_NAME_SIZE);
-	return refuse(change, BLX_EINVAL, why);
+	return blx__rule_refuse(change, BLX_EINVAL, why);
 }
 
 static int check_unit(const struct change *change, const struct blx__service *before,
@@ -253,7 +237,7 @@ static int check_unit(const struct change *change, const struct blx__service *be
 	}
 	(void)strncat(why, holder, BLX_NAME_SIZE);
 	(void)strcat(why, ": give this one another, or remove that");
-	return refuse(change, BLX_ECONFLICT, why);
+	return blx__rule_refuse(change, BLX_ECONFLICT, why);
 }
 
 /* The fields that only members write must not change. As an exception, any client may take
@@ -272,7 +256,7 @@ static int check_facts(const struct change *change, const struct blx__service *b
 		(before->lease_epoch == after->lease_epoch || !knows_shards(change))) {
 		return 0;
 	}
-	return refuse(change, BLX_EPERM,
+	return blx__rule_refuse(change, BLX_EPERM,
 		"only members write the owner, the epoch, the migration and the observed state");
 }
 
@@ -287,14 +271,14 @@ static int check_held(const struct change *change, const struct blx__service *be
 		return 0;
 	}
 	if (before->state != after->state || !is(before->node, after->node)) {
-		return refuse(change, BLX_EPERM,
+		return blx__rule_refuse(change, BLX_EPERM,
 			"only members write the state and the node while a host has the service");
 	}
 	blx__unit_of(change->name, before, was);
 	blx__unit_of(change->name, after, own);
 	if (!is(was, own) || !blx__manager_is(before->manager, after->manager) ||
 		before->shared != after->shared || before->stop_agreed != after->stop_agreed) {
-		return refuse(change, BLX_EPERM,
+		return blx__rule_refuse(change, BLX_EPERM,
 			"unit, manager and shared can only be changed while the service is "
 			"stopped: stop it first");
 	}
@@ -310,7 +294,7 @@ static int check_changed(const struct change *change, const struct blx__service 
 		rv = check_held(change, before, after);
 	}
 	if (rv == 0 && !blx__service_state_follows(before->state, after->state)) {
-		rv = refuse(
+		rv = blx__rule_refuse(
 			change, BLX_EINVAL, "a service in this state cannot change to that one");
 	}
 	return rv;
@@ -332,7 +316,7 @@ static int check_made(const struct change *change, const struct blx__service *af
 		(after->lease_epoch == 0 || !knows_shards(change)) && after->migration[0] == '\0') {
 		return 0;
 	}
-	return refuse(change, BLX_EPERM,
+	return blx__rule_refuse(change, BLX_EPERM,
 		"a new service has no owner, epoch, or migration: members give them");
 }
 
@@ -369,17 +353,18 @@ static int check_derived(const struct change *change, const struct blx__service 
 	const struct blx__service *is_now = after != NULL ? after : &none;
 	void *vm = NULL;
 	int rv = before == NULL
-			 ? take(BLX_RECORD_VM, item_of(change, BLX_RECORD_VM, change->name), &vm)
+			 ? blx__rule_decode(BLX_RECORD_VM,
+				   blx__rule_item_of(change, BLX_RECORD_VM, change->name), &vm)
 			 : 0;
 
 	if (rv == 0 && ((vm != NULL && blx__vm_is_managed(vm)) ||
 			       !blx__record_same_in(of, was, is_now, fields) ||
 			       (was->vm && !blx__record_same_in(
 						   of, was, is_now, blx__vm_derived_fields)))) {
-		rv = refuse(change, BLX_EPERM,
+		rv = blx__rule_refuse(change, BLX_EPERM,
 			"the leader derives this service from a VM: use \"blixard vm\" instead");
 	}
-	put_back(BLX_RECORD_VM, vm);
+	blx__rule_free(BLX_RECORD_VM, vm);
 	return rv;
 }
 
@@ -397,7 +382,7 @@ static int check_service(const struct change *change, const struct blx__service 
 	if (before == NULL || blx__service_is_at_rest(before)) {
 		return 0;
 	}
-	return refuse(change, BLX_EPERM,
+	return blx__rule_refuse(change, BLX_EPERM,
 		before->left_count > 0 && blx__service_has_ended(before)
 			? "a node that it left may still run it: start that node, or remove it "
 			  "from the cluster once it is off"
@@ -409,15 +394,15 @@ static int check_service(const struct change *change, const struct blx__service 
 /* A VM needs the service of its name. It may take over that of a removed VM, which is at rest. */
 static int check_name_is_free(const struct change *change)
 {
-	const struct blx__item *item = item_of(change, BLX_RECORD_SERVICE, change->name);
+	const struct blx__item *item = blx__rule_item_of(change, BLX_RECORD_SERVICE, change->name);
 	void *service = NULL;
-	int rv = take(BLX_RECORD_SERVICE, item, &service);
+	int rv = blx__rule_decode(BLX_RECORD_SERVICE, item, &service);
 
 	if (rv == 0 && item != NULL && !((const struct blx__service *)service)->vm) {
-		rv = refuse(change, BLX_ECONFLICT,
+		rv = blx__rule_refuse(change, BLX_ECONFLICT,
 			"a service has this name: give the VM another, or remove that");
 	}
-	put_back(BLX_RECORD_SERVICE, service);
+	blx__rule_free(BLX_RECORD_SERVICE, service);
 	return rv;
 }
 
@@ -438,7 +423,7 @@ static int check_vm(
 	int rv = blx__vm_check(change->name, before, after, &why);
 
 	if (rv != 0 || after == NULL || !blx__vm_is_managed(after)) {
-		return rv != 0 ? refuse(change, rv, why) : 0;
+		return rv != 0 ? blx__rule_refuse(change, rv, why) : 0;
 	}
 	if (is_kept(change->item)) {
 		return refuse_conditions(change);
@@ -465,14 +450,14 @@ static int check_migration(const struct change *change, const struct blx__migrat
 	if (after == NULL) {
 		return before == NULL || before->state == BLX_MIGRATION_PREPARING
 			       ? 0
-			       : refuse(change, BLX_EPERM,
+			       : blx__rule_refuse(change, BLX_EPERM,
 					 "the migration is in progress: abort it (migrate abort)");
 	}
 	if (blx__record_same_in(of, was, after, of_members) &&
 		(before == NULL || blx__record_same_in(of, was, after, fixed))) {
 		return 0;
 	}
-	return refuse(
+	return blx__rule_refuse(
 		change, BLX_EPERM, "a new migration is Preparing, and members lead it from there");
 }
 
@@ -497,19 +482,19 @@ static int check_node_info(
 	if ((is_now->lease_epoch != was->lease_epoch || is_now->fenced_stop != was->fenced_stop) &&
 		knows_shards(change)) {
 		if (is_now->lease_epoch != 0 || is_now->fenced_stop != 0) {
-			return refuse(change, BLX_EPERM, "only the leader fences a node");
+			return blx__rule_refuse(change, BLX_EPERM, "only the leader fences a node");
 		}
 	} else if (made || (is_now->lease == was->lease && is_now->member == was->member)) {
 		return 0;
 	}
 	if (is_now->lease != 0 || (is_now->member != 0 && is_now->member != was->member)) {
-		return refuse(change, BLX_EPERM,
+		return blx__rule_refuse(change, BLX_EPERM,
 			"only the node's own member writes its lease and its member");
 	}
 	rv = change->scope == ALL ? blx__node_may_run(change->tree, change->name, &may_run) : 0;
 	return rv != 0 || !may_run
 		       ? rv
-		       : refuse(change, BLX_EPERM,
+		       : blx__rule_refuse(change, BLX_EPERM,
 				 "a service may be running there, and the lease in this record "
 				 "says until when: stop or move the service first");
 }
@@ -566,15 +551,18 @@ static int check_items(
 		blx__item_key(change.item), change.item->key_len, &own, &own_len);
 	if (blx__setting_of_key(blx__item_key(change.item), change.item->key_len) ==
 		BLX__SETTING_VERSION) {
-		return refuse(&change, BLX_EPERM, "only members write the cluster version");
+		return blx__rule_refuse(
+			&change, BLX_EPERM, "only members write the cluster version");
 	}
 	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR) &&
 		knows_shards(&change)) {
-		return refuse(&change, BLX_EPERM, "only members write the uses of services");
+		return blx__rule_refuse(
+			&change, BLX_EPERM, "only members write the uses of services");
 	}
 	if (blx__item_begins(change.item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) &&
 		blx__unit_reports_are_allowed(change.tree)) {
-		return refuse(&change, BLX_EPERM, "only a node's own member reports on its units");
+		return blx__rule_refuse(
+			&change, BLX_EPERM, "only a node's own member reports on its units");
 	}
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {
 		if (is_kept(new_item)) {
@@ -584,9 +572,9 @@ static int check_items(
 		return 0;
 	}
 	(void)blx__path_format_name(own, own_len, change.name);
-	rv = old_item != NULL ? take(kind, old_item, &before) : 0;
+	rv = old_item != NULL ? blx__rule_decode(kind, old_item, &before) : 0;
 	if (rv == 0 && new_item != NULL) {
-		rv = take(kind, new_item, &after);
+		rv = blx__rule_decode(kind, new_item, &after);
 	}
 	if (rv == 0) {
 		rv = check(&change, kind, before, after);
@@ -594,8 +582,8 @@ static int check_items(
 	if (rv == 0) {
 		rv = check_constraints(&change, kind, before, after);
 	}
-	put_back(kind, before);
-	put_back(kind, after);
+	blx__rule_free(kind, before);
+	blx__rule_free(kind, after);
 	return rv;
 }
 
@@ -622,85 +610,4 @@ int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter
 	return check_items(
 		(struct change){.tree = tree, .units = units, .scope = ACROSS, .error = error},
 		old_item, new_item);
-}
-
-int blx__rule_decides_run(
-	const struct blx__item *old_item, const struct blx__item *new_item, bool *ret_decides)
-{
-	static const char *const fields[] = {"unit", "command", "manager", "user", NULL};
-	const struct blx__item *item = new_item != NULL ? new_item : old_item;
-	const uint8_t *own;
-	size_t own_len;
-	bool is_service = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own,
-				  &own_len) == BLX_RECORD_SERVICE;
-	void *before = NULL;
-	void *after = NULL;
-	int rv = 0;
-
-	*ret_decides = is_service && old_item == NULL;
-	if (is_service && old_item != NULL && new_item != NULL) {
-		rv = take(BLX_RECORD_SERVICE, old_item, &before);
-		if (rv == 0) {
-			rv = take(BLX_RECORD_SERVICE, new_item, &after);
-		}
-		*ret_decides = rv == 0 && !blx__record_same_in(blx__record_of(BLX_RECORD_SERVICE),
-						  before, after, fields);
-	}
-	put_back(BLX_RECORD_SERVICE, before);
-	put_back(BLX_RECORD_SERVICE, after);
-	return rv;
-}
-
-static bool is_kind(const struct blx__item *item, int kind)
-{
-	const uint8_t *name;
-	size_t len;
-
-	return blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) == kind;
-}
-
-int blx__rule_check_created(
-	const struct blx__tree *before, const struct blx__item *item, blx_error *error)
-{
-	struct change change = {.item = item, .error = error};
-
-	return is_kind(item, BLX_RECORD_VM) &&
-			       blx__tree_get(before, blx__item_key(item), item->key_len) != NULL
-		       ? refuse(&change, BLX_EINVAL,
-				 "one transaction cannot remove a VM and create it: use two")
-		       : 0;
-}
-
-int blx__rule_check_id(const struct blx__item *item, blx_error *error)
-{
-	static const struct blx__prefix services = {.slots = 1, .len = 9, .key = ":services"};
-	struct change change = {.item = item, .error = error};
-	void *migration = NULL;
-	int rv = is_kind(item, BLX_RECORD_MIGRATION) ? take(BLX_RECORD_MIGRATION, item, &migration)
-						     : 0;
-
-	if (migration != NULL &&
-		blx__prefix_lock(&services, blx__item_key(item), item->key_len) !=
-			blx__service_hash(((const struct blx__migration *)migration)->service)) {
-		rv = refuse(&change, BLX_EINVAL,
-			"services are sharded, so its id must end in the hash of its service: use "
-			"\"blixard svc migrate\"");
-	}
-	put_back(BLX_RECORD_MIGRATION, migration);
-	return rv;
-}
-
-int blx__rule_moved_vm(
-	const struct blx__tree *tree, const struct blx__item *item, const struct blx__item **ret_vm)
-{
-	struct change change = {.tree = tree};
-	void *migration = NULL;
-	int rv = is_kind(item, BLX_RECORD_MIGRATION) ? take(BLX_RECORD_MIGRATION, item, &migration)
-						     : 0;
-
-	*ret_vm = migration != NULL ? item_of(&change, BLX_RECORD_VM,
-					      ((const struct blx__migration *)migration)->service)
-				    : NULL;
-	put_back(BLX_RECORD_MIGRATION, migration);
-	return rv;
 }
