@@ -101,13 +101,14 @@ end_faults() {
 }
 
 # Sets old and new. n1 is read last, so what is in both ran on two hosts at once.
-twice=() alive=0
+twice=() alive=0 dead=''
 sample() {
 	local at
 	new=$({ app_copies 2 && app_copies 3; } | sort)
 	at=$(now_ms)
 	old=$(app_copies 1)
 	[ -z "$old" ] || alive=$((at - cut))
+	[ -n "$old" ] || dead=${dead:-$(($(now_ms) - cut))}
 	mapfile -t twice < <({
 		printf '%s\n' "${twice[@]}"
 		sort <<<"$old"$'\n'"$new" | uniq -d
@@ -124,13 +125,16 @@ hosts_up
 first_starts
 until_true 30 is_led_by_n2
 ! has bystander || restart_bystander
+for controller in cpu memory; do # to move the processes takes long, and is not the fault
+	! has "$controller" || fault_group 1 "$controller" >/dev/null
+done
 runs_all || fail "services have stopped before the faults"
 
 begin_faults
 net_cut 1
 cut=$(now_ms)
 soon 200 has_failed_over || broken+=("no failover within 200 s;")
-echo "the failover took $(($(now_ms) - cut)) ms"
+echo "n1 was seen empty after $dead ms, and the failover took $(($(now_ms) - cut)) ms"
 # The kernel gets a second to end what was killed at the last moment.
 at_most $(((lease + 2 * stop + 1) * 1000)) "$alive" "ms after the cut at which n1 still ran a service"
 has queued || at_most 0 "$(reloads 1)" "reloads of n1 since the first starts"

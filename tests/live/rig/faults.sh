@@ -114,7 +114,8 @@ fault_group() {
 	own=$(sed -nE "s/^[0-9]+:([^:]*,)?$2(,[^:]*)?://p" /proc/self/cgroup)
 	[ -n "$own" ] || fail "cannot limit host $1: no cgroup has the controller $2"
 	group=/sys/fs/cgroup/$2${own%/}/${host##*/}
-	mkdir -p "$group"
+	[ ! -d "$group" ] || { echo "$group" && return; }
+	mkdir "$group"
 	echo "$group" >>"$dir/h$1/cgroups-v1"
 	# Without a budget, a group refuses processes that have a real-time priority.
 	[ ! -e "$group/cpu.rt_runtime_us" ] || echo 50000 >"$group/cpu.rt_runtime_us"
