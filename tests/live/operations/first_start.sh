@@ -1,0 +1,102 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Units that ran or were enabled before their service was defined, as a package leaves them, and
+# units that some hosts lack or forbid. The members run by the installed units.
+# shellcheck source-path=SCRIPTDIR
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../hosts.sh"
+. "$(dirname "$0")/../installed.sh"
+
+echo 'unit app-*.service' >"$dir/units.list"
+host_unit() { installed_unit "$1"; }
+host_boot() { installed_boot "$1" election-timeout-ms=500; }
+
+# Each copy holds a lock for as long as it lives, and says so if another one has it.
+cat >"$dir/copy" <<E2
+#!/bin/bash
+exec 9>>"$dir/\$1.lock"
+flock -n 9 || hostname >>"$dir/\$1.twice"
+trap 'sleep \${2:-0}; exit' TERM
+sleep infinity 9>&- &
+wait
+E2
+chmod 755 "$dir/copy"
+install_on() { # I NAME [SECONDS TO STOP]
+	printf '[Service]\nKillMode=mixed\nExecStart=%s %s %s\n[Install]\nWantedBy=multi-user.target\n' \
+		"$dir/copy" "$2" "${3:-}" >"$dir/h$1/units/app-$2.service"
+}
+define() { host_on 1 svc define "$1" --unit "app-$1.service" "${@:2}"; }
+runs_on() { [ "$(field 1 "$1" state)/$(field 1 "$1" node)" = "Running/$2" ]; }
+says() { [[ $(field 1 "$1" reason):$(field 1 "$1" detail) == *"$2"* ]]; }
+is() { [ "$(host_unit_is "$1" "app-$2.service")" = "$3" ]; }
+never_twice() { [ ! -e "$dir/$1.twice" ] || fail "$1 ran twice: $(cat "$dir/$1.twice")"; }
+avoids() { [[ $(host_on 1 place explain --name "$1" 2>&1) == *"$2"* ]]; }
+
+hosts_up
+for setting in host.lease=3s health.degraded_after=2s health.failed_after=4s; do
+	host_on 1 config set "${setting%=*}" "${setting#*=}" >/dev/null
+done
+for i in 1 2 3; do
+	install_on "$i" slow 2
+	install_on "$i" cut
+	install_on "$i" boot
+	install_on "$i" forced
+done
+
+echo "-- a copy that is slow to stop"
+host_in 2 systemctl start app-slow.service
+define slow
+until_true 20 says slow "UnitActive:its unit runs on n2"
+is 2 slow active || fail "the definition has stopped the unit"
+expect 0 "Running on n1" host_on 1 --timeout 40s svc start slow --node n1 --wait
+is 2 slow inactive || fail "it still runs on n2"
+never_twice slow
+
+echo "-- a copy on a host that is cut off"
+host_in 3 systemctl start app-cut.service
+net_cut 3
+until_true 30 define cut
+until_true 30 host_on 1 svc start cut --node n1
+until_true 30 says cut "GatePending:the first start waits for n3 to gate the unit: the node does not"
+is 1 cut inactive || fail "it has started on n1"
+net_mend 3
+until_true 40 runs_on cut n1
+never_twice cut
+
+echo "-- a unit that is enabled on a host that is off"
+host_in 3 systemctl -q enable app-boot.service
+host_kill 3
+until_true 30 define boot
+until_true 30 host_on 1 svc start boot --node n1
+until_true 30 says boot "waits for n3"
+
+echo "-- a start that is forced meanwhile"
+define forced
+host_on 1 svc start forced --node n2
+until_true 30 says forced "waits for n3"
+expect 0 "Running on n2" host_on 1 --timeout 40s svc start forced --force --wait
+host_boot 3
+until_true 60 runs_on boot n1
+never_twice boot
+
+echo "-- a failover passes by a host that lacks the unit"
+install_on 2 some
+install_on 3 some
+define some --stop-timeout 500ms
+expect 0 "Running on n3" host_on 1 --timeout 40s svc start some --node n3 --wait
+until_true 20 avoids some "does not have the unit installed"
+expect 0 "n2" host_on 1 failover n3 --dry-run
+host_kill 3
+until_true 60 runs_on some n2
+[ "$(field 1 some failures)" = 0 ] || fail "it was tried on n1"
+never_twice some
+
+echo "-- a host that forbids the unit, and then allows it"
+install_on 1 some
+printf 'unit app-%s.service\n' slow cut boot forced | host_in 1 tee /etc/blixard.units >/dev/null
+until_true 30 avoids some "does not allow the unit"
+expect 5 "" host_on 1 svc can-run some --node n1
+host_in 1 cp "$dir/units.list" /etc/blixard.units
+until_true 30 eval '! avoids some "the unit"'
+expect 0 "yes" host_on 1 svc can-run some --node n1
