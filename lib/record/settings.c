@@ -165,6 +165,11 @@ bool blx__setting_parse(
 		number *= unit;
 	}
 	if (number < settings[setting].min || number > settings[setting].max) {
+		/* The first release had these settings, and stored values beyond their bounds. */
+		if (setting <= BLX__SETTING_DRAIN_PARALLEL) {
+			*ret_value = number < settings[setting].min ? settings[setting].min
+								    : settings[setting].max;
+		}
 		return false;
 	}
 	*ret_value = number;

@@ -52,7 +52,8 @@ const char *blx__setting_name(int setting);
 
 /* Parses a value: a decimal number, or a duration such as "5s", "500ms", "2m", or plain
  * milliseconds. Durations are returned in nanoseconds. Returns false if the value is invalid
- * or out of the setting's range. Ignores a newline at the end. */
+ * or out of the setting's range. Ignores a newline at the end. For a setting of the first release,
+ * a value out of range sets the nearest bound; nothing else is set on failure. */
 bool blx__setting_parse(
 	enum blx__setting setting, const void *text, size_t len, uint64_t *ret_value);
 

@@ -64,7 +64,6 @@ static void run_setting(const char *name, size_t name_len, const char *value, si
 		.value = (const uint8_t *)value,
 		.value_len = value_len};
 	blx_error error = BLX_ERROR_INIT;
-	uint64_t number;
 	int setting;
 	int rv;
 
@@ -80,12 +79,15 @@ static void run_setting(const char *name, size_t name_len, const char *value, si
 	FUZZ_HOLDS(blx__setting_key_is(key, put.key_len) == (setting >= 0));
 	FUZZ_HOLDS(rv == 0 || error.message[0] != '\0');
 	if (setting >= 0) {
+		uint64_t otherwise = blx__setting_default((enum blx__setting)setting);
+		uint64_t number = otherwise;
 		bool is_valid =
 			blx__setting_parse((enum blx__setting)setting, value, value_len, &number);
 
 		FUZZ_HOLDS(is_valid == (rv == 0));
-		FUZZ_HOLDS(put_and_read(&put, (enum blx__setting)setting) ==
-			   (is_valid ? number : blx__setting_default((enum blx__setting)setting)));
+		FUZZ_HOLDS(put_and_read(&put, (enum blx__setting)setting) == number);
+		FUZZ_HOLDS(
+			is_valid || number == otherwise || setting <= BLX__SETTING_DRAIN_PARALLEL);
 	}
 }
 

@@ -33,6 +33,13 @@ Test(settings, durations_are_read_and_nothing_else)
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "99999999999999999999s"));
 }
 
+Test(settings, a_stored_value_of_the_first_release_counts_as_the_nearest_bound)
+{
+	cr_assert(!parse(BLX__SETTING_HOST_LEASE, "5m") && value == 60 * S);
+	cr_assert(!parse(BLX__SETTING_HOST_LEASE, "soon") && value == 0);
+	cr_assert(!parse(BLX__SETTING_ACL_ENABLED, "2") && value == 0);
+}
+
 static int check(int kind, const char *key, size_t key_len, const char *text)
 {
 	struct blx__txn_line line = {.kind = (enum blx__txn_kind)kind,
