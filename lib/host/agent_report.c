@@ -82,8 +82,9 @@ static bool is_secured(const struct blx__agent_entry *entry)
 			return entry != NULL;
 		}
 	}
-	if (!entry->watching) {
-		return entry->refused.code == BLX_EINVAL; /* no unit can have that name here */
+	if (entry->refused.code == BLX_EINVAL || !entry->watching) {
+		return entry->refused.code ==
+		       BLX_EINVAL; /* no unit has that name of its own here */
 	}
 	if (!blx__agent_is_down(entry) || blx__agent_is_busy(entry)) {
 		return lacks_manager(entry);
@@ -97,6 +98,7 @@ static bool runs_outside(const struct blx__agent_entry *entry)
 	const struct blx__unit_row *row;
 
 	if (entry->wish.shared || entry->wish.owned || entry->wish.receiving ||
+		entry->refused.code == BLX_EINVAL ||
 		(entry->relevant && entry->gate_token == 0 && entry->refused.code == 0)) {
 		return false;
 	}
