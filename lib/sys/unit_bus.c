@@ -207,11 +207,19 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 {
 	BLX__CLEANUP_FREE struct blx__hold_unit *named =
 		blx__calloc(hold->count + 1, sizeof *named);
+	struct blx__unit_bus *bus = bus_of(units);
+	struct blx__unit_manager *manager = blx__unit_manager_find(bus, "");
+	int rv;
 
 	if (named == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "hold: out of memory");
 	}
-	return hold_named(bus_of(units), hold, named, error);
+	rv = hold_named(bus, hold, named, error);
+	if (rv == 0 && manager != NULL && hold->count == 0 &&
+		hold->until_ns > blx__mono_ns(bus->env)) {
+		blx__unit_guard_offer(manager);
+	}
+	return rv;
 }
 
 /* ---- closing -------------------------------------------------------------------- */

@@ -86,6 +86,7 @@ struct blx__unit_manager {
 	unsigned reading;         /* number of watches that are being read */
 	struct blx__timer resume; /* continues the calls that wait for their turn */
 	struct blx__unit_reloads reloads;
+	uint64_t guard_due_ms;  /* earliest time of the next blx__unit_guard_offer() */
 	struct blx__timer idle; /* runs while nothing needs the manager; then it is left */
 };
 
@@ -194,6 +195,10 @@ int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_e
 
 /* Make the messages that start units that are not installed. NULL: out of memory. */
 sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bus *bus);
+/* Starts the guard on a host that has gates and runs none of their units. Without the guard,
+ * "systemctl restart" of such a unit fails instead of being skipped, and with it a package's
+ * maintainer script. Call while the hold is valid. Nothing relies on the result. */
+void blx__unit_guard_offer(struct blx__unit_manager *manager);
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user);
 
@@ -359,6 +364,8 @@ void blx__unit_watches_retime(
 	struct blx__unit_manager *manager, const char *unit, uint32_t stop_timeout_ms);
 /* The manager is disconnected. Reports that, unless it is back soon. */
 void blx__unit_watches_lost(struct blx__unit_manager *manager);
+/* Returns whether the manager has loaded the gate of some watched unit. */
+bool blx__unit_watches_have_gate(const struct blx__unit_manager *manager);
 void blx__unit_watches_end(struct blx__unit_manager *manager);
 
 /* ---- unit_bus.c ---- */

@@ -15,6 +15,9 @@
 
 #define TEXT_SIZE 4096
 
+/* Interval between the attempts to start a guard that no unit needs. */
+#define GUARD_OFFER_MS 5000
+
 /* ---- the token ------------------------------------------------------------------ */
 
 /* Units of other managers have a directory for each manager, because two units may have the
@@ -204,6 +207,24 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 	/* The killer and the last command end by themselves when all bound units are down. */
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "TimeoutStopUSec", "t", UINT64_MAX);
 	return end(m, rv);
+}
+
+void blx__unit_guard_offer(struct blx__unit_manager *manager)
+{
+	uint64_t now_ms = blx__mono_ms(manager->owner->env);
+	sd_bus *bus = blx__bus_get(manager->bus);
+	sd_bus_message *m;
+
+	if (bus == NULL || now_ms < manager->guard_due_ms ||
+		manager->owner->guard_command == NULL || !blx__unit_watches_have_gate(manager)) {
+		return;
+	}
+	manager->guard_due_ms = now_ms + GUARD_OFFER_MS;
+	m = blx__unit_guard_message(manager, bus);
+	if (m != NULL) {
+		(void)sd_bus_send(bus, m, NULL); /* systemd refuses it if the guard exists */
+	}
+	(void)sd_bus_message_unref(m);
 }
 
 static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,

@@ -318,6 +318,21 @@ void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 	}
 }
 
+bool blx__unit_watches_have_gate(const struct blx__unit_manager *manager)
+{
+	const struct blx__list *at;
+
+	for (at = manager->watches.next; at != &manager->watches; at = at->next) {
+		const struct blx__watched *watched =
+			blx__container_of(at, struct blx__watched, link);
+
+		if (watched->told && watched->watch->gated && !watched->watch->is_gate_pending) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void blx__unit_watches_lost(struct blx__unit_manager *manager)
 {
 	struct blx__list *at;

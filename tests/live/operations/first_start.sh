@@ -53,6 +53,10 @@ expect 0 "Running on n1" host_on 1 --timeout 40s svc start slow --node n1 --wait
 is 2 slow inactive || fail "it still runs on n2"
 never_twice slow
 
+echo "-- a package's script restarts the unit on a host that has never run a service"
+until_true 20 host_in 3 systemctl restart app-slow.service
+is 3 slow inactive || fail "it runs on n3"
+
 echo "-- a copy on a host that is cut off"
 host_in 3 systemctl start app-cut.service
 net_cut 3

@@ -11,3 +11,5 @@ test('live-operations', find_program('verbs.sh'), args: 'pairs', env: operations
   depends: blixard_exe, suite: ['live', 'all'], timeout: 600)
 test('live-operations-all', find_program('verbs.sh'), env: operations_env + {'PATIENCE_S': '300'},
   depends: blixard_exe, suite: ['live', 'all'], is_parallel: false, timeout: 1800)
+test('live-first_start', find_program('first_start.sh'), env: operations_env,
+  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
