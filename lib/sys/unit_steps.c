@@ -82,24 +82,44 @@ static int on_guard_again(sd_bus_message *m, void *data, sd_bus_error *error)
 	return on_job(m, data, error);
 }
 
-/* Usually the guard runs already. It may be about to end, so it is started again, which then
- * happens after its end. */
+/* A guard that is ending is started again, which happens after its end. One that runs gets no job,
+ * because that job would wait for each bound unit that is stopping. */
+static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+	const char *state = "";
+
+	(void)error;
+	if (!sd_bus_message_is_method_error(m, NULL) &&
+		sd_bus_message_read(m, "v", "s", &state) > 0 && strcmp(state, "active") == 0) {
+		blx__doing_next(doing);
+		return 0;
+	}
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, bus == NULL ? -ENOTCONN
+				: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
+					  BLX__SD_PATH, BLX__SD_MANAGER, "StartUnit",
+					  on_guard_again, doing, "ss", BLX__GUARD_UNIT, "replace"));
+	return 0;
+}
+
+/* Usually the guard runs already. */
 static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__doing *doing = data;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
-	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
-		sd_bus *bus = blx__bus_get(doing->manager->bus);
-
-		doing->slot = sd_bus_slot_unref(doing->slot);
-		sent(doing, bus == NULL ? -ENOTCONN
-					: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
-						  BLX__SD_PATH, BLX__SD_MANAGER, "StartUnit",
-						  on_guard_again, doing, "ss", BLX__GUARD_UNIT,
-						  "replace"));
-		return 0;
+	if (!sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
+		return on_job(m, data, error);
 	}
-	return on_job(m, data, error);
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, bus == NULL ? -ENOTCONN
+				: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
+					  BLX__SD_PATH "/unit/blixard_2dguard_2eservice",
+					  "org.freedesktop.DBus.Properties", "Get", on_guard_state,
+					  doing, "ss", BLX__SD_UNIT, "ActiveState"));
+	return 0;
 }
 
 /* Refuses a unit that is only another name of this one, because two services must not share

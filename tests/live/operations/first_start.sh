@@ -57,6 +57,18 @@ echo "-- a package's script restarts the unit on a host that has never run a ser
 until_true 20 host_in 3 systemctl restart app-slow.service
 is 3 slow inactive || fail "it runs on n3"
 
+echo "-- a service that is slow to stop delays no other start on its host"
+install_on 1 stuck 600
+install_on 1 quick
+define stuck --stop-timeout 60s
+define quick
+expect 0 "Running on n1" host_on 1 --timeout 40s svc start stuck --node n1 --wait
+host_on 1 svc stop stuck
+until_true 20 is 1 stuck deactivating
+expect 0 "Running on n1" host_on 1 --timeout 40s svc start quick --node n1 --wait
+is 1 stuck deactivating || fail "the start has waited for the stop"
+host_in 1 systemctl kill -s KILL app-stuck.service
+
 echo "-- a copy on a host that is cut off"
 host_in 3 systemctl start app-cut.service
 net_cut 3
@@ -98,7 +110,7 @@ never_twice some
 
 echo "-- a host that forbids the unit, and then allows it"
 install_on 1 some
-printf 'unit app-%s.service\n' slow cut boot forced | host_in 1 tee /etc/blixard.units >/dev/null
+printf 'unit app-%s.service\n' slow quick cut boot forced | host_in 1 tee /etc/blixard.units >/dev/null
 until_true 30 avoids some "does not allow the unit"
 expect 5 "" host_on 1 svc can-run some --node n1
 host_in 1 cp "$dir/units.list" /etc/blixard.units
