@@ -112,7 +112,7 @@ echo "-- a host that forbids the unit, and then allows it"
 install_on 1 some
 printf 'unit app-%s.service\n' slow quick cut boot forced | host_in 1 tee /etc/blixard.units >/dev/null
 until_true 30 avoids some "does not allow the unit"
-expect 5 "" host_on 1 svc can-run some --node n1
+expect 1 "does not allow it" host_on 1 svc can-run some --node n1
 host_in 1 cp "$dir/units.list" /etc/blixard.units
 until_true 30 eval '! avoids some "the unit"'
 expect 0 "yes" host_on 1 svc can-run some --node n1
