@@ -149,7 +149,17 @@ void sim_manager_end_shared(struct sim_manager *manager);
 
 void sim_manager_calm(struct sim_manager *manager);
 
+/* ---- guard.c ---- */
+
+void sim_guard_init(struct sim_manager *manager);
+int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error);
+
 /* ---- for the kinds of units ---- */
+
+static inline struct sim_world *sim_manager_world(const struct sim_manager *manager)
+{
+	return manager->env->world;
+}
 
 /* Returns whether the gate allows the unit now. */
 bool sim_unit_may_run(struct sim_unit *unit);
@@ -161,6 +171,7 @@ void sim_unit_tell_soon(struct sim_unit *unit);
 void sim_unit_settle(struct sim_unit *unit, int code);
 
 void sim_message_reply(struct sim_message *message, int code);
+void sim_message_free(struct sim_message *message);
 
 /* Converts a duration by the clock of the host into the world's time. */
 uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns);

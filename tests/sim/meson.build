@@ -28,6 +28,7 @@ blixard_sim = executable('blixard-sim',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
+    'guard.c', 'service_unit.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.

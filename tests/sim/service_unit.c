@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The units of plain services, a kind of unit of manager.h, and the judge of their copies. */
+#include "manager.h"
+
+#include <stdio.h>
+
+typedef unsigned long long ull;
+
+int sim_unit_number(const char *unit)
+{
+	return unit[0] == 'u' && unit[1] >= '0' && unit[1] < '0' + SIM_UNITS ? unit[1] - '0' : -1;
+}
+
+/* ---- copies --------------------------------------------------------------------- */
+
+static bool has_copy(const struct sim_unit *unit)
+{
+	return unit->active != BLX_UNIT_INACTIVE && unit->active != BLX_UNIT_HAS_FAILED;
+}
+
+/* Returns how many copies run that an operator has said to be off. */
+static unsigned written_off(const struct sim_copies *copies, unsigned i)
+{
+	unsigned count = 0;
+	unsigned host;
+
+	for (host = 0; host < SIM_HOSTS_MAX; host++) {
+		const struct sim_manager *manager = copies->managers[host];
+
+		count += manager != NULL && manager->written_off && has_copy(&manager->list[i]) &&
+			 !manager->list[i].bound;
+	}
+	return count;
+}
+
+static void copy_begins(struct sim_unit *unit)
+{
+	struct sim_copies *copies = unit->manager->copies;
+	unsigned host = unit->manager->env->host.number;
+	unsigned i = unit->number;
+
+	copies->starts++;
+	unit->bound = unit->gated;
+	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
+		sim_fail(copies->world, "u%u runs on %c, and now on %c, too", i,
+			'A' + (int)copies->where[i], 'A' + (int)host);
+	}
+	if (unit->bound && unit->epoch < copies->epoch[i]) {
+		sim_fail(copies->world, "u%u is started on %c with epoch %llu after %llu", i,
+			'A' + (int)host, (ull)unit->epoch, (ull)copies->epoch[i]);
+	}
+	if (unit->bound && unit->epoch == copies->epoch[i] && unit->epoch != 0 &&
+		copies->where[i] != host) {
+		sim_fail(copies->world, "u%u is started on %c with epoch %llu, which %c had", i,
+			'A' + (int)host, (ull)unit->epoch, 'A' + (int)copies->where[i]);
+	}
+	copies->epoch[i] = unit->epoch > copies->epoch[i] ? unit->epoch : copies->epoch[i];
+	copies->running[i]++;
+	copies->bound[i] += unit->bound;
+	copies->where[i] = host;
+}
+
+/* One from a command line: it is loaded while it runs. */
+static bool is_transient(const struct sim_unit *unit)
+{
+	return unit->number % 2 == 1;
+}
+
+static void describe(const struct sim_unit *unit, blx_unit_status *status)
+{
+	status->load = is_transient(unit) && !has_copy(unit) ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
+	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
+}
+
+static void set_active(struct sim_unit *unit, int active)
+{
+	bool had = has_copy(unit);
+	bool unloaded = active == BLX_UNIT_HAS_FAILED && is_transient(unit);
+
+	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
+	if (!had && has_copy(unit)) {
+		copy_begins(unit);
+	} else if (had && !has_copy(unit)) {
+		unit->manager->copies->running[unit->number]--;
+		unit->manager->copies->bound[unit->number] -= unit->bound;
+	}
+	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
+		"  u%u is %s, epoch %llu", unit->number, blx_unit_active_text(active),
+		(ull)unit->epoch);
+	sim_unit_tell_soon(unit);
+}
+
+/* ---- units ---------------------------------------------------------------------- */
+
+static void begin_start(struct sim_unit *unit, struct sim_message *message)
+{
+	struct sim_manager *manager = unit->manager;
+	uint64_t took_ns;
+
+	if (unit->gated && !sim_unit_may_run(unit)) {
+		manager->copies->denied++;
+		unit->waits = message;
+		sim_unit_settle(unit, BLX_ESKIPPED);
+		return;
+	}
+	unit->waits = message;
+	unit->epoch = message != NULL && !unit->gated ? message->epoch : unit->env_epoch;
+	unit->ends = !manager->calm && sim_chance(&manager->rng, 60) ? BLX_EFAILED : 0;
+	took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS;
+	if (!manager->calm && sim_chance(&manager->hangs, 30)) {
+		manager->copies->hung++;
+		unit->ends = BLX_ETIMEOUT;
+		took_ns = sim_spread(&manager->hangs, 500, 8000) * SIM_MS;
+	}
+	set_active(unit, BLX_UNIT_ACTIVATING);
+	sim_event_after(sim_manager_world(manager), &unit->next, took_ns);
+}
+
+static void begin_stop(struct sim_unit *unit)
+{
+	struct sim_manager *manager = unit->manager;
+	uint64_t most = 2 * unit->stop_ns;
+
+	if (!has_copy(unit) || unit->active == BLX_UNIT_DEACTIVATING) {
+		return;
+	}
+	sim_unit_settle(unit, BLX_ECANCELED);
+	set_active(unit, BLX_UNIT_DEACTIVATING);
+	sim_event_after(sim_manager_world(manager), &unit->next,
+		sim_manager_by_clock(
+			manager, sim_chance(&manager->rng, 200)
+					 ? most
+					 : sim_spread(&manager->rng, 1 * SIM_MS, most)));
+}
+
+static void on_started(struct sim_unit *unit)
+{
+	if (unit->ends == BLX_ETIMEOUT) {
+		sim_unit_settle(unit, unit->ends);
+		begin_stop(unit); /* what has started of it */
+		return;
+	}
+	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
+	sim_unit_settle(unit, unit->ends);
+	if (unit->ends == 0 && sim_chance(&unit->manager->crashes, 100)) {
+		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
+			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
+	}
+}
+
+static void crash(struct sim_unit *unit)
+{
+	if (unit->active == BLX_UNIT_ACTIVE && !unit->manager->calm) {
+		unit->manager->copies->crashed++;
+		set_active(unit, BLX_UNIT_HAS_FAILED);
+	}
+}
+
+static void on_crash(struct sim_event *event)
+{
+	crash(event->data);
+}
+
+static void on_stopped(struct sim_unit *unit)
+{
+	struct sim_message *message = unit->waits;
+	bool failed = sim_chance(&unit->manager->rng, 200) || unit->ends == BLX_ETIMEOUT;
+
+	set_active(unit, failed ? BLX_UNIT_HAS_FAILED : BLX_UNIT_INACTIVE);
+	if (unit->again) {
+		unit->again = false;
+		unit->waits = NULL;
+		begin_start(unit, message);
+	} else {
+		sim_unit_settle(unit, 0);
+	}
+}
+
+static void on_next(struct sim_event *event)
+{
+	struct sim_unit *unit = event->data;
+
+	if (unit->active == BLX_UNIT_DEACTIVATING) {
+		on_stopped(unit);
+	} else {
+		on_started(unit);
+	}
+}
+
+/* ---- calls ---------------------------------------------------------------------- */
+
+/* One that runs already is bound to the guard, or not any more. */
+static void bind(struct sim_unit *unit, bool exclusive)
+{
+	unit->gated = exclusive;
+	if (has_copy(unit) && unit->bound != exclusive) {
+		unit->manager->copies->bound[unit->number] += exclusive ? 1u : -1u;
+		unit->bound = exclusive;
+	}
+}
+
+static void perform_start(struct sim_unit *unit, struct sim_message *message)
+{
+	bind(unit, message->exclusive);
+	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
+		sim_message_reply(message, 0); /* it is as it is to be */
+		return;
+	}
+	if (unit->waits != NULL || unit->active == BLX_UNIT_ACTIVATING) {
+		sim_unit_settle(unit, BLX_ECANCELED);
+	}
+	unit->stop_ns = message->stop_ns;
+	if (has_copy(unit)) {
+		if (unit->active == BLX_UNIT_ACTIVATING) {
+			unit->waits = message; /* the job that is there counts for it */
+			return;
+		}
+		begin_stop(unit);
+		unit->again = true;
+		unit->waits = message;
+		return;
+	}
+	begin_start(unit, message);
+}
+
+static void perform_stop(struct sim_unit *unit, struct sim_message *message)
+{
+	struct sim_manager *manager = unit->manager;
+
+	if (!has_copy(unit)) {
+		sim_message_reply(message, 0);
+		return;
+	}
+	begin_stop(unit);
+	sim_unit_settle(unit, BLX_ECANCELED);
+	unit->again = false;
+	unit->waits = message;
+	if (message->verb == BLX_UNIT_KILL) {
+		sim_event_after(sim_manager_world(manager), &unit->next, SIM_MS);
+	}
+}
+
+static void perform(struct sim_unit *unit, struct sim_message *message)
+{
+	if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
+		perform_start(unit, message);
+	} else {
+		perform_stop(unit, message);
+	}
+}
+
+static void expire(struct sim_unit *unit)
+{
+	if (has_copy(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
+		unit->manager->copies->guarded++;
+		unit->again = false;
+		begin_stop(unit);
+	}
+}
+
+static void lose(struct sim_unit *unit)
+{
+	if (has_copy(unit)) {
+		set_active(unit, BLX_UNIT_INACTIVE);
+	}
+}
+
+/* Somebody on the host does it by hand. */
+static void by_hand(struct sim_unit *unit)
+{
+	unit->manager->copies->behind++;
+	if (sim_chance(&unit->manager->rng, 500)) {
+		begin_stop(unit);
+	} else if (!has_copy(unit) && unit->stop_ns != 0 && unit->gated) {
+		/* One that is shared would run on: what is started by hand is nobody's. */
+		begin_start(unit, NULL);
+	}
+}
+
+void sim_manager_end_shared(struct sim_manager *manager)
+{
+	struct blx__list *link;
+	struct blx__list *tmp;
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count; i++) {
+		struct sim_unit *unit = &manager->list[i];
+
+		if (has_copy(unit) && !unit->bound) {
+			sim_event_cancel(sim_manager_world(manager), &unit->next);
+			sim_unit_settle(unit, BLX_ECANCELED);
+			unit->again = false;
+			set_active(unit, BLX_UNIT_INACTIVE);
+		}
+	}
+	/* Nor does anything start that was still asked for. */
+	blx__list_foreach_safe (link, tmp, &manager->messages) {
+		struct sim_message *message = blx__container_of(link, struct sim_message, link);
+
+		if (!message->exclusive) {
+			sim_message_free(message);
+		}
+	}
+}
+
+/* Earlier members have left some units running, and no record knows them. */
+static void init(struct sim_unit *unit)
+{
+	sim_event_init(&unit->next, on_next, unit);
+	sim_event_init(&unit->crash, on_crash, unit);
+	if (unit->number == SIM_LEFT + unit->manager->env->host.number) {
+		unit->env_epoch = unit->epoch = 1;
+		unit->stop_ns = 100 * SIM_MS;
+		unit->gated = true;
+		set_active(unit, BLX_UNIT_ACTIVE);
+	}
+}
+
+static void name(unsigned number, char ret_unit[SIM_UNIT_NAME_SIZE])
+{
+	(void)snprintf(ret_unit, SIM_UNIT_NAME_SIZE, "u%u.service", number);
+}
+
+void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
+{
+	static const struct sim_unit_kind kind = {.number = sim_unit_number,
+		.name = name,
+		.init = init,
+		.describe = describe,
+		.perform = perform,
+		.expire = expire,
+		.by_hand = by_hand,
+		.crash = crash,
+		.lose = lose};
+
+	*copies = (struct sim_copies){.world = world, .kind = &kind, .count = SIM_UNITS};
+}
