@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A model of one exclusive service and two hosts: host leases, failover, migration with
- * rollback, and removal followed by a new definition of the same name. Spin checks that two
- * copies never run at once: the assertion where a unit starts.
+ * A model of one exclusive service and two hosts: the first start, host leases, failover, migration
+ * with rollback, and removal followed by a new definition of the same name. Spin checks that two
+ * copies never run at once: the assertion where a unit gets its process. The handover at a clean
+ * shutdown is a REVOKE and a loss of power, each of which may come at any time.
  *
  *	tests/models/check.sh          checks all states, and that each mutant fails
  *	LEASE=2 tests/models/check.sh  allows slower requests; takes minutes and 3 GB
@@ -11,6 +12,8 @@
  *
  *	owner, seen_node, seen, phase    the service's record and its migration's, as committed
  *	own, here, told, current         a host's replica of the record; may lag by any time
+ *	setup                            a host's drop-in, and its report of that
+ *	unit, overdue                    a host's unit, and the guard's deadline for it
  *	gate, hold                       a host's hold file: may the unit run, and until when
  *	ask, age                         a host's request to renew its lease (host/hosts)
  *	silent                           time since the leader last heard from the host
@@ -23,8 +26,9 @@
  * therefore needs no revision numbers, and covers runs of any length.
  *
  * Time passes in ticks, equal for all. Clock drift is arithmetic and part of the fence
- * (plan/fence.c). Only two things must happen in time: a unit whose hold has expired starts
- * to stop before the next tick, and is dead one tick later.
+ * (plan/fence.c). systemd stops a unit in time only if its job queue does not starve, and that may
+ * starve in any tick. So only one thing must happen in time: the guard kills a unit through the
+ * kernel before the second tick after its hold has expired, and lets no later process of it run.
  *
  * MUTANT removes one rule of the protocol; the check must then fail:
  *	1  the fence is one tick too short
@@ -37,10 +41,16 @@
  *	8  a restarted member continues with the lease of its previous run
  *	9  a rollback starts the source without waiting for the target
  *	10 the record is removed while its host may run the service (machine/rules)
+ *	11 the guard relies on systemd to stop and to kill
+ *	12 the guard misses a start that has passed the gate, and gets its process late
+ *	13 the guard forgets a unit that has left the hold file
+ *	14 the first start does not wait for the hosts
+ *	15 a host confirms a gate that systemd has not loaded
+ *	16 a host confirms its gate while the unit runs
  * REACH asserts that an event never happens; the check must fail, which shows that it does:
  *	1  a migration ends at its target     2  a migration is rolled back to its source
  *	3  a failover by the fence            4  a host gets a lease after a failover
- *	5  the record is removed
+ *	5  the record is removed              6  the guard kills a unit
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -78,10 +88,20 @@
 #define ANSWERED 3 /* the replica must reach the revision of the leader */
 
 /* unit */
-#define DOWN  0
-#define UP    1
-#define DYING 2 /* dead before the second tick from now */
-#define LAST  3 /* dead before the next tick */
+#define DOWN     0
+#define ADMITTED 1 /* its start has passed the gate, and waits in the job queue */
+#define UP       2
+
+/* overdue */
+#define IN_TIME 0
+#define LAST    1 /* the guard kills it before the next tick */
+#define MISSED  2 /* for MUTANT 11 and 12 only */
+
+/* setup */
+#define UNGATED   0 /* as a package has installed it: enabled, or running */
+#define WRITTEN   1 /* the reload waits in the job queue */
+#define LOADED    2
+#define CONFIRMED 3 /* the leader knows that it is loaded, and that the unit was down then */
 
 /* wish: what the leader's transaction does */
 #define NOTHING  0
@@ -106,6 +126,9 @@ bool own[HOSTS], here[HOSTS], current[HOSTS];
 byte told[HOSTS];
 bool licensed[HOSTS], gate[HOSTS];
 byte hold[HOSTS], ask[HOSTS], age[HOSTS], unit[HOSTS], report[HOSTS];
+byte overdue[HOSTS], setup[HOSTS];
+bool forgotten[HOSTS]; /* by the guard; for MUTANT 13 only */
+bool lacks_gate[HOSTS]; /* for MUTANT 15 only */
 bool fenced = false; /* for REACH */
 bool removed = false; /* a restarted host may still have the old record */
 
@@ -113,6 +136,9 @@ bool removed = false; /* a restarted host may still have the old record */
 #define AT_REST (owner == NONE && (seen_node == NONE || seen == STOPPED))
 #define IS_CLEAR                                                                       \
 	(owner == NONE && (seen_node == NONE || seen == STOPPED || silent[seen_node] >= FENCE))
+
+#define MAY_BEGIN    ((setup[0] == CONFIRMED && setup[1] == CONFIRMED) || MUTANT == 14)
+#define HAS_BEGUN    (seen_node != NONE || removed)
 
 /* Each commit invalidates all pending transactions. */
 inline committed()
@@ -186,6 +212,18 @@ inline elect()
 	deposed = (MUTANT == 3);
 }
 
+/* No hold ends the guard's countdown. */
+inline write_hold()
+{
+	forgotten[h] = (MUTANT == 13 && !own[h]);
+	gate[h] = own[h];
+}
+
+inline end_unit(h)
+{
+	unit[h] = DOWN; overdue[h] = IN_TIME;
+}
+
 /* Renews the lease, counted from before the request. The host writes the hold file as a whole:
  * the expiry, and the units that may run according to its replica. */
 inline renew()
@@ -194,7 +232,7 @@ inline renew()
 	:: LEASE - age[h] > hold[h] -> hold[h] = LEASE - age[h];
 	:: else -> skip;
 	fi;
-	licensed[h] = true; gate[h] = own[h];
+	licensed[h] = true; write_hold();
 	assert(REACH != 4 || !(fenced && owner != h));
 	ask[h] = NO; age[h] = 0;
 }
@@ -221,16 +259,22 @@ inline forget()
 /* Clears the memory and the run directory. */
 inline lose_power()
 {
-	unit[h] = DOWN; gate[h] = false; hold[h] = 0; licensed[h] = false;
+	end_unit(h); gate[h] = false; hold[h] = 0; licensed[h] = false;
+	setup[h] = (setup[h] == WRITTEN -> LOADED : setup[h]);
 }
 
-#define MAY_TICK(h)                                                                    \
-	(unit[h] != LAST && !(unit[h] == UP && hold[h] == 0))
+#define IS_DUE(h)     (unit[h] == UP && overdue[h] != IN_TIME)
+#define HAS_JOB(h)    (unit[h] == ADMITTED || IS_DUE(h))
+#define MUST_KILL(h)  (unit[h] == UP && overdue[h] == LAST && MUTANT != 11)
 
 inline tick(h)
 {
 	if
-	:: unit[h] == DYING -> unit[h] = LAST;
+	/* Its control group is frozen, so the start that has passed the gate runs nothing. */
+	:: overdue[h] != IN_TIME && unit[h] == ADMITTED && MUTANT != 12 -> end_unit(h);
+	:: overdue[h] != IN_TIME && (unit[h] != ADMITTED || MUTANT == 12) -> overdue[h] = MISSED;
+	:: overdue[h] == IN_TIME && hold[h] == 0 && unit[h] != DOWN && HAS_BEGUN &&
+		!forgotten[h] -> overdue[h] = LAST;
 	:: else -> skip;
 	fi;
 	if
@@ -262,8 +306,8 @@ active proctype leader()
 	:: d_step { FREE && phase == IDLE && owner != NONE && silent[owner] >= FENCE ->
 		propose(GIVE_0 + OTHER(owner), owner); }
 	:: d_step { FREE && phase == IDLE && owner != NONE -> propose(REVOKE, NONE); }
-	:: d_step { FREE && phase == IDLE && IS_CLEAR -> propose(GIVE_0, seen_node); }
-	:: d_step { FREE && phase == IDLE && IS_CLEAR -> propose(GIVE_1, seen_node); }
+	:: d_step { FREE && phase == IDLE && IS_CLEAR && MAY_BEGIN -> propose(GIVE_0, seen_node); }
+	:: d_step { FREE && phase == IDLE && IS_CLEAR && MAY_BEGIN -> propose(GIVE_1, seen_node); }
 	/* plan/migrate */
 	:: d_step { FREE && phase == IDLE && owner != NONE && seen == RUNNING ->
 		propose(MIGRATE, NONE); }
@@ -302,13 +346,22 @@ active [HOSTS] proctype host()
 	/* ---- its replica ---- */
 	:: d_step { !current[h] -> catch_up(); }
 	/* ---- the hold file, when the replica has something new ---- */
-	:: d_step { licensed[h] && gate[h] != own[h] -> gate[h] = own[h]; }
-	/* ---- the unit, started by the member or by hand ---- */
-	:: d_step { unit[h] == DOWN && gate[h] && hold[h] > 0 ->
+	:: d_step { licensed[h] && gate[h] != own[h] -> write_hold(); }
+	/* ---- the gate, from the definition on ---- */
+	:: d_step { setup[h] == UNGATED -> setup[h] = WRITTEN; }
+	:: d_step { setup[h] == WRITTEN -> setup[h] = LOADED; }
+	:: d_step { setup[h] == LOADED && (unit[h] == DOWN || MUTANT == 16) -> setup[h] = CONFIRMED; }
+	:: d_step { setup[h] == WRITTEN && unit[h] == DOWN && MUTANT == 15 ->
+		setup[h] = CONFIRMED; lacks_gate[h] = true; }
+	/* ---- systemd's jobs: the unit is started by the member, by hand or at boot ---- */
+	:: d_step { unit[h] == DOWN && ((gate[h] && hold[h] > 0) || setup[h] < LOADED ||
+		lacks_gate[h]) -> unit[h] = ADMITTED; }
+	:: d_step { unit[h] == ADMITTED ->
 		unit[h] = UP;
-		assert(unit[OTHER(h)] == DOWN); }
-	:: d_step { unit[h] == UP && (!gate[h] || hold[h] == 0) -> unit[h] = DYING; }
-	:: d_step { unit[h] != DOWN -> unit[h] = DOWN; } /* it stopped or failed */
+		assert(unit[OTHER(h)] != UP || !HAS_BEGUN); }
+	:: d_step { unit[h] != DOWN -> end_unit(h); } /* it stopped or failed */
+	/* ---- the guard ---- */
+	:: d_step { MUST_KILL(h) -> assert(REACH != 6); end_unit(h); }
 	/* ---- its reports ---- */
 	:: d_step { licensed[h] && current[h] && own[h] && gate[h] && unit[h] == UP &&
 		told[h] != RUNNING -> report[h] = RUNNING; }
@@ -337,6 +390,10 @@ active proctype client()
 active proctype time()
 {
 	do
-	:: d_step { MAY_TICK(0) && MAY_TICK(1) -> tick(0); tick(1); }
+	/* systemd has run its jobs */
+	:: d_step { !HAS_JOB(0) && !HAS_JOB(1) -> tick(0); tick(1); }
+	/* a job queue starves */
+	:: d_step { (HAS_JOB(0) || HAS_JOB(1)) && !MUST_KILL(0) && !MUST_KILL(1) ->
+		tick(0); tick(1); }
 	od;
 }

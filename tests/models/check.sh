@@ -4,7 +4,7 @@
 # one thing left out at a time, which must be found, and for what should be reached at all.
 set -euo pipefail
 model="$(cd "$(dirname "$0")/../.." && pwd)/docs/models/${1:-services}.pml"
-mapfile -t names < <(seq -f mutant_%g "${2:-10}" && seq -f reach_%g "${3:-5}")
+mapfile -t names < <(seq -f mutant_%g "${2:-16}" && seq -f reach_%g "${3:-6}")
 command -v spin >/dev/null || {
 	echo "skipped: there is no spin; scripts/deps installs it"
 	exit 77
@@ -31,7 +31,7 @@ export dir model
 		kind="${name%_*}"
 		echo "$name -D${kind^^}=${name#*_}"
 	done
-} | xargs -P 2 -L 1 bash -euc 'search "$@"' search
+} | xargs -P "${JOBS:-2}" -L 1 bash -euc 'search "$@"' search
 
 failed=0
 grep -q "errors: 0" "$dir/as_it_is.out" && ! grep -q "Search not completed" "$dir/as_it_is.out" || {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The protocols, apart from the code.
-test('model-services', find_program('check.sh'), suite: 'model', timeout: 300)
+test('model-services', find_program('check.sh'), suite: ['model', 'all'], timeout: 900)
 # Its mutants take a minute: see CONTRIBUTING.md.
-test('model-fence', find_program('check.sh'), args: ['fence', '0', '0'], suite: 'model', timeout: 120)
-test('model-commit', find_program('commit.sh'), suite: 'model', timeout: 120)
+test('model-fence', find_program('check.sh'), args: ['fence', '0', '0'], suite: ['model', 'all'], timeout: 120)
+test('model-commit', find_program('commit.sh'), suite: ['model', 'all'], timeout: 120)
