@@ -284,6 +284,7 @@ bool sim_admin_ask(
 	struct sim_admin *admin, struct sim_member *via, uint8_t op, struct sim_member *target)
 {
 	struct sim_admin_call *call;
+	unsigned i;
 
 	if (admin->call != NULL) {
 		return false;
@@ -297,6 +298,9 @@ bool sim_admin_ask(
 	blx__buf_init(&call->body);
 	blx__buf_init(&call->keys);
 	target->manager.written_off |= op == BLX__OP_REMOVE;
+	for (i = 0; op == BLX__OP_REMOVE && i < target->manager.copies->count; i++) {
+		sim_unit_disable(&target->manager.list[i]);
+	}
 	if (op == BLX__OP_JOIN) {
 		memcpy(call->cluster_id, via->node->identity.cluster_id, BLX__CLUSTER_ID_LEN);
 		put_token(call);

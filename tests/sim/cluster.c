@@ -243,7 +243,7 @@ bool sim_cluster_settled(struct sim_cluster *cluster, char *ret_why, size_t size
 		sim_cluster_tell_leaderless(cluster, ret_why, size);
 		return false;
 	}
-	if ((cluster->plan->faults & SIM_FAULT_CLOCK) == 0 &&
+	if ((cluster->plan->faults & (SIM_FAULT_CLOCK | SIM_FAULT_SUSPEND)) == 0 &&
 		!joins_settled(leader, ret_why, size)) {
 		return false;
 	}

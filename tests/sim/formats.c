@@ -8,12 +8,13 @@
 
 #include <stddef.h>
 
-/* A cluster that is upgraded goes from the previous version to the next one. */
-#define OLDER    (BLX__FORMAT - 1)
-#define NEWER    (BLX__FORMAT + 1)
+/* A cluster that is upgraded goes to the next version: mostly from the previous one, and otherwise
+ * from the one before that. */
+#define OLDER(seed) (BLX__FORMAT - ((seed) % 4 == 3 ? 2 : 1))
+#define NEWER       (BLX__FORMAT + 1)
 
-#define OPTIONAL 61
-#define REQUIRED 62
+#define OPTIONAL    61
+#define REQUIRED    62
 
 /* Items without content, as blx__ext_add() writes them. */
 static const uint8_t items[] = {2 * OPTIONAL, 0, 2 * REQUIRED + 1, 0};
@@ -43,7 +44,8 @@ uint32_t __wrap_blx__format(void)
 	if (member == NULL || member->newer) {
 		return NEWER;
 	}
-	return member->cluster->plan->upgrade ? OLDER : __real_blx__format();
+	return member->cluster->plan->upgrade ? OLDER(member->cluster->plan->seed)
+					      : __real_blx__format();
 }
 
 uint64_t __wrap_blx__format_items(enum blx__format_place place, uint32_t version)

@@ -103,7 +103,8 @@ static bool is_state_done(const struct look *look, const struct blx__group *grou
 	static const enum blx__ledger_kind kinds[] = {
 		BLX__LEDGER_PREPARED, BLX__LEDGER_LOCK, BLX__LEDGER_GATE, BLX__LEDGER_DECISION};
 	struct blx__machine_inside inside = blx__machine_inside(group->machine);
-	bool is_time_right = (look->groups->cluster->plan->faults & SIM_FAULT_CLOCK) == 0;
+	bool is_time_right =
+		(look->groups->cluster->plan->faults & (SIM_FAULT_CLOCK | SIM_FAULT_SUSPEND)) == 0;
 	struct blx__cursor cursor;
 	unsigned i;
 

@@ -1,47 +1,101 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hold of a simulated host, and the guard and the gate that obey it. */
+/*
+ * The hold of a simulated host, and the gate and the guard that obey it, as in sys/hold.c and
+ * sys/guard/. When the lease ends, PID 1 stops the bound units as soon as it can. The guard's
+ * countdown does not wait for that: it kills each gated unit twice its stop timeout after the
+ * lease. No later hold ends a countdown, and exclusive units start only after it.
+ *
+ * The guard's clock counts a suspension. Its countdown goes on during one, which stands for a kill
+ * in the moment when the host resumes.
+ */
 #include "manager.h"
 
 #include "base/assert.h"
 #include "base/error.h"
 #include "mutate.h"
 
+/* Clocks change their rate, so no event is planned further ahead. */
+#define POLL_NS (20 * SIM_MS)
+
+/* As in sys/hold.c. */
+#define STALE_LEASES_MAX 3
+
 typedef unsigned long long ull;
+
+/* ---- clocks --------------------------------------------------------------------- */
 
 static uint64_t mono_of(struct sim_manager *manager)
 {
 	return blx__mono_ns(&manager->env->env);
 }
 
-bool sim_unit_may_run(struct sim_unit *unit)
+/* CLOCK_BOOTTIME. */
+static uint64_t boot_of(struct sim_manager *manager)
 {
-	return unit->held && mono_of(unit->manager) < unit->manager->hold_until;
+	const struct sim_suspension *suspension = &manager->suspension;
+	uint64_t gone_ns = sim_manager_world(manager)->now_ns - suspension->began_ns;
+
+	if (suspension->rate_ppm == 0 || sim_mutations.which == SIM_MUTATE_NO_BOOTTIME) {
+		return mono_of(manager) + suspension->offset_ns;
+	}
+	return suspension->boot_ns + gone_ns * suspension->rate_ppm / 1000000;
 }
 
-/* Clocks change their rate: it looks again. */
-static void guard_arm(struct sim_manager *manager)
+uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns)
 {
-	uint64_t now = mono_of(manager);
-	uint64_t left = manager->hold_until > now ? manager->hold_until - now : 0;
+	uint64_t rate_ppm = manager->suspension.rate_ppm;
 
-	sim_event_after(sim_manager_world(manager), &manager->guard,
-		sim_manager_by_clock(manager, left) < 20 * SIM_MS
-			? sim_manager_by_clock(manager, left) + SIM_US
-			: 20 * SIM_MS);
+	return ns * 1000000 / (rate_ppm != 0 ? rate_ppm : manager->env->rate_ppm);
 }
 
-static void on_guard(struct sim_event *event)
+void sim_manager_suspend(struct sim_manager *manager, uint64_t for_ns)
 {
-	struct sim_manager *manager = event->data;
-	unsigned i;
+	struct sim_world *world = sim_manager_world(manager);
+	struct sim_suspension *suspension = &manager->suspension;
 
-	if (mono_of(manager) < manager->hold_until) {
-		guard_arm(manager);
+	if (suspension->rate_ppm != 0) {
 		return;
 	}
-	for (i = 0; i < manager->copies->count; i++) {
-		manager->copies->kind->expire(&manager->list[i]);
+	suspension->boot_ns = boot_of(manager);
+	suspension->began_ns = world->now_ns;
+	suspension->rate_ppm = manager->env->rate_ppm;
+	sim_event_after(world, &suspension->end, for_ns);
+	sim_env_drift(manager->env, 1);
+	sim_env_pause(manager->env, for_ns);
+	sim_jobs_stall(manager, false, world->now_ns + for_ns);
+}
+
+void sim_manager_resume(struct sim_manager *manager)
+{
+	struct sim_suspension *suspension = &manager->suspension;
+	uint64_t boot_ns = boot_of(manager);
+
+	if (suspension->rate_ppm == 0) {
+		return;
 	}
+	if (boot_ns > mono_of(manager) + suspension->offset_ns) {
+		suspension->offset_ns = boot_ns - mono_of(manager);
+	}
+	sim_env_drift(manager->env, suspension->rate_ppm);
+	suspension->rate_ppm = 0;
+	sim_event_cancel(sim_manager_world(manager), &suspension->end);
+}
+
+static void on_resume(struct sim_event *event)
+{
+	sim_manager_resume(event->data);
+}
+
+/* ---- the gate ------------------------------------------------------------------- */
+
+bool sim_unit_may_run(struct sim_unit *unit)
+{
+	return unit->held && boot_of(unit->manager) < unit->manager->guard.until_ns;
+}
+
+bool sim_unit_may_start(struct sim_unit *unit)
+{
+	return sim_unit_may_run(unit) && !sim_guard_is_ending(unit->manager);
 }
 
 /* A start by hand seldom comes just now, so this does not wait for one. */
@@ -52,7 +106,7 @@ static void check_gates(struct sim_manager *manager)
 	for (i = 0; i < manager->copies->count && i < SIM_UNITS; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
-		if (unit->gated && !unit->env_incoming && sim_unit_may_run(unit) &&
+		if (unit->written.exists && !unit->env_incoming && sim_unit_may_run(unit) &&
 			unit->env_epoch < manager->copies->epoch[i]) {
 			sim_fail(manager->copies->world,
 				"the gate of %c allows u%u with epoch %llu after %llu",
@@ -60,6 +114,138 @@ static void check_gates(struct sim_manager *manager)
 				(ull)manager->copies->epoch[i]);
 		}
 	}
+}
+
+/* ---- the guard ------------------------------------------------------------------ */
+
+static void guard_arm(struct sim_manager *manager, uint64_t at_ns)
+{
+	uint64_t now_ns = boot_of(manager);
+	uint64_t left_ns = sim_manager_by_clock(manager, at_ns > now_ns ? at_ns - now_ns : 0);
+
+	if (sim_mutations.which != SIM_MUTATE_NO_GUARD) {
+		sim_event_after(sim_manager_world(manager), &manager->guard.poll,
+			left_ns < POLL_NS ? left_ns + SIM_US : POLL_NS);
+	}
+}
+
+static uint64_t kill_time_ns(const struct sim_unit *unit)
+{
+	return unit->manager->guard.ended_ns + 2 * unit->written.stop_ns;
+}
+
+bool sim_unit_is_frozen(struct sim_unit *unit)
+{
+	return unit->written.exists && sim_guard_is_ending(unit->manager) &&
+	       boot_of(unit->manager) >= kill_time_ns(unit) &&
+	       sim_mutations.which != SIM_MUTATE_LATE_START;
+}
+
+static void unit_kill(struct sim_unit *unit)
+{
+	struct sim_manager *manager = unit->manager;
+
+	if (sim_mutations.which == SIM_MUTATE_NO_KERNEL_KILL &&
+		sim_manager_world(manager)->now_ns < manager->jobs.busy_until_ns) {
+		return;
+	}
+	if (manager->copies->kind->kill(unit)) {
+		manager->copies->killed++;
+		sim_tell(sim_manager_world(manager), manager->env->host.name,
+			"  the guard kills unit %u", unit->number);
+	}
+}
+
+/* Ends when PID 1 has noticed the end of the lease, and has no gated unit left. */
+static void countdown_scan(struct sim_manager *manager)
+{
+	struct sim_guard *guard = &manager->guard;
+	uint64_t now_ns = boot_of(manager);
+	uint64_t next_ns = now_ns + POLL_NS;
+	bool is_over = !sim_event_pending(&guard->notice);
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count; i++) {
+		struct sim_unit *unit = &manager->list[i];
+
+		if (!unit->written.exists || !sim_unit_is_active(unit)) {
+			continue;
+		}
+		is_over = false;
+		if (now_ns >= kill_time_ns(unit)) {
+			unit_kill(unit);
+		} else if (kill_time_ns(unit) < next_ns) {
+			next_ns = kill_time_ns(unit);
+		}
+	}
+	if (!is_over) {
+		guard_arm(manager, next_ns);
+		return;
+	}
+	guard->ended_ns = 0;
+	if (now_ns < guard->until_ns) {
+		guard_arm(manager, guard->until_ns);
+	}
+	sim_jobs_retry(manager);
+}
+
+/* The stop jobs of BindsTo=. */
+static void on_notice(struct sim_event *event)
+{
+	struct sim_manager *manager = event->data;
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count && sim_jobs_may_run(manager, event); i++) {
+		manager->copies->kind->expire(&manager->list[i]);
+	}
+}
+
+static void on_poll(struct sim_event *event)
+{
+	struct sim_manager *manager = event->data;
+	struct sim_guard *guard = &manager->guard;
+
+	if (!sim_guard_is_ending(manager)) {
+		if (boot_of(manager) < guard->until_ns) {
+			guard_arm(manager, guard->until_ns);
+			return;
+		}
+		guard->ended_ns = guard->until_ns;
+		sim_event_after(sim_manager_world(manager), &guard->notice, 0);
+	}
+	countdown_scan(manager);
+}
+
+/* ---- the hold ------------------------------------------------------------------- */
+
+/* The member's clock is paused during a suspension. So each lease that the member may have
+ * requested before one keeps the earlier offset. */
+static void lease_take(struct sim_manager *manager, uint64_t asked_ns)
+{
+	struct sim_guard *guard = &manager->guard;
+
+	if (guard->seen_ns != manager->suspension.offset_ns) {
+		guard->seen_ns = manager->suspension.offset_ns;
+		guard->doubts = STALE_LEASES_MAX + 1;
+	}
+	if (guard->doubts > 0 && asked_ns != guard->asked_ns && asked_ns > mono_of(manager)) {
+		guard->doubts--;
+	}
+	if (guard->doubts == 0) {
+		guard->trusted_ns = guard->seen_ns;
+	}
+	guard->asked_ns = asked_ns;
+	guard->until_ns = asked_ns + guard->trusted_ns;
+}
+
+static int hold_result(struct sim_manager *manager, blx_error *error)
+{
+	const struct sim_guard *guard = &manager->guard;
+
+	return guard->doubts > 0 && guard->asked_ns > mono_of(manager) &&
+			       guard->until_ns <= boot_of(manager)
+		       ? blx__error_set(error, BLX_EPERM, "hold: the host was suspended")
+		       : 0;
 }
 
 static void hold_apply(struct sim_manager *manager)
@@ -85,10 +271,10 @@ static void hold_apply(struct sim_manager *manager)
 			manager->copies->kind->allowed(unit);
 		}
 	}
-	manager->hold_until = holding->until;
+	lease_take(manager, holding->until);
 	check_gates(manager);
-	if (sim_mutations.which != SIM_MUTATE_NO_GUARD) {
-		guard_arm(manager);
+	if (!sim_guard_is_ending(manager)) {
+		guard_arm(manager, manager->guard.until_ns);
 	}
 }
 
@@ -99,12 +285,16 @@ static void on_holding(struct sim_event *event)
 	struct sim_holding *holding = &manager->holding;
 	blx_error error = BLX_ERROR_INIT;
 
+	if (manager->suspension.rate_ppm != 0) {
+		sim_event_after(sim_manager_world(manager), event, POLL_NS);
+		return;
+	}
 	hold_apply(manager);
 	if (!holding->is_awaited || !sim_env_wake(manager->env, event)) {
 		return;
 	}
 	holding->is_awaited = false;
-	if (sim_chance(&manager->holds, 10)) {
+	if (hold_result(manager, &error) == 0 && sim_chance(&manager->holds, 10)) {
 		(void)blx__error_set(&error, BLX_ECONNECT, "hold: no answer");
 	}
 	holding->done(holding->data, &error);
@@ -117,7 +307,6 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	struct sim_holding *holding = &manager->holding;
 	size_t i;
 
-	(void)error;
 	PRE(!holding->is_awaited);
 	hold_apply(manager); /* that of the process before */
 	*holding = (struct sim_holding){.event = holding->event,
@@ -136,7 +325,7 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	}
 	if (sim_chance(&manager->holds, 500)) {
 		hold_apply(manager);
-		return 0;
+		return hold_result(manager, error);
 	}
 	holding->is_awaited = true;
 	sim_event_after(sim_manager_world(manager), &holding->event,
@@ -144,8 +333,29 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	return BLX__HOLD_LATER;
 }
 
+/* ---- the whole ------------------------------------------------------------------ */
+
 void sim_guard_init(struct sim_manager *manager)
 {
-	sim_event_init(&manager->guard, on_guard, manager);
+	sim_event_init(&manager->guard.poll, on_poll, manager);
+	sim_event_init(&manager->guard.notice, on_notice, manager);
 	sim_event_init(&manager->holding.event, on_holding, manager);
+	sim_event_init(&manager->suspension.end, on_resume, manager);
+}
+
+void sim_guard_lose(struct sim_manager *manager)
+{
+	struct sim_world *world = sim_manager_world(manager);
+	struct sim_guard *guard = &manager->guard;
+	unsigned i;
+
+	guard->until_ns = guard->ended_ns = guard->doubts = 0;
+	guard->trusted_ns = guard->seen_ns = manager->suspension.offset_ns;
+	manager->holding.is_sent = false;
+	sim_event_cancel(world, &manager->holding.event);
+	sim_event_cancel(world, &guard->poll);
+	sim_event_cancel(world, &guard->notice);
+	for (i = 0; i < manager->copies->count; i++) {
+		manager->list[i].held = manager->list[i].next_held = false;
+	}
 }

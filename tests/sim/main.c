@@ -122,6 +122,10 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->operators = SIM_OPERATORS_MAX;
 		plan->clients = 2;
 	}
+	if (!(wanted->services || wanted->vms) || wanted->leases) {
+		/* Leases for reads rely on clocks that are never paused. */
+		plan->faults &= ~(unsigned)SIM_FAULT_SUSPEND;
+	}
 	plan->faults = wanted->faults_given ? wanted->faults : plan->faults;
 	if (wanted->regions) {
 		plan->members = plan->members > plan->near ? plan->members : plan->near + 1;
@@ -185,6 +189,8 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	total->operated += outcome->operated;
 	total->started += outcome->started;
 	total->guarded += outcome->guarded;
+	total->killed += outcome->killed;
+	total->reloads += outcome->reloads;
 	total->gated += outcome->gated;
 	total->hung += outcome->hung;
 	total->crashed += outcome->crashed;
@@ -337,6 +343,8 @@ static void print_total(const struct wanted *wanted, double took)
 		(unsigned long long)total->operated, (unsigned long long)total->started,
 		(unsigned long long)total->guarded, (unsigned long long)total->gated,
 		(unsigned long long)total->hung, (unsigned long long)total->crashed);
+	printf("%" PRIu64 " units killed by the guard, %" PRIu64 " reloads by members\n",
+		total->killed, total->reloads);
 	print_vms(wanted);
 	print_groups(wanted);
 	printf("faults:");
@@ -430,7 +438,9 @@ static int run_many(struct wanted *wanted)
 /* ---- options ---- */
 
 static const char usage[] =
-	"usage: blixard-sim --seed N | --seeds A..B | --seeds-file FILE | --story FILE\n"
+	"usage: blixard-sim --seed N | --seeds A..B | --fresh N | --seeds-file FILE | --story "
+	"FILE\n"
+	"  --fresh N        the N seeds after the number in BLX_SEED_BASE\n"
 	"  --trace          tell the story of the run of one seed\n"
 	"  -j N             so many at a time\n"
 	"  --members K --clients N --keys N --value-max BYTES\n"
@@ -438,6 +448,8 @@ static const char usage[] =
 	"slow\n"
 	"                   reset kill power stop pause stall disk full clock members\n"
 	"                   transfer wipe ghost\n"
+	"                   and with services or VMs: reloads hang bus slow-stop suspend\n"
+	"                   shutdown enabled missing\n"
 	"  --chaos-ms N     how long there are faults\n"
 	"  --disk-bytes N   of each member's disk, which it must not fill by itself\n"
 	"  --steps M        events with faults at most\n"
@@ -461,6 +473,7 @@ static const char usage[] =
 	"                   long-lease old-age (with --leases) skip-event fast-lease stale-view\n"
 	"                   no-guard short-fence stale-report keep-always no-rules keep-strays\n"
 	"                   keep-departed take-node forget-lease forget-left\n"
+	"                   no-kernel-kill late-start no-boottime no-wait\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
 	"                   (with --vms)\n"
@@ -479,6 +492,7 @@ static const char usage[] =
 enum option_id {
 	OPT_SEED = 256,
 	OPT_SEEDS,
+	OPT_FRESH,
 	OPT_SEEDS_FILE,
 	OPT_STORY,
 	OPT_TRACE,
@@ -512,6 +526,7 @@ enum option_id {
 
 static const struct option options[] = {{"seed", required_argument, NULL, OPT_SEED},
 	{"seeds", required_argument, NULL, OPT_SEEDS},
+	{"fresh", required_argument, NULL, OPT_FRESH},
 	{"seeds-file", required_argument, NULL, OPT_SEEDS_FILE},
 	{"story", required_argument, NULL, OPT_STORY}, {"trace", no_argument, NULL, OPT_TRACE},
 	{"members", required_argument, NULL, OPT_MEMBERS},
@@ -564,6 +579,29 @@ static bool parse_range(const char *text, struct wanted *wanted)
 	wanted->first = strtoull(text, &end, 10);
 	return end != text && strncmp(end, "..", 2) == 0 &&
 	       parse_number(end + 2, wanted->first, UINT64_MAX - 1, &wanted->last);
+}
+
+/* The seeds after BLX_SEED_BASE, which scripts/test derives from the commit. */
+static bool parse_fresh(const char *text, struct wanted *wanted)
+{
+	const char *base_text = getenv("BLX_SEED_BASE");
+	uint64_t base = 1000000;
+	uint64_t count;
+
+	if (base_text != NULL && !parse_number(base_text, 0, INT64_MAX, &base)) {
+		(void)fprintf(stderr,
+			"--fresh: BLX_SEED_BASE is \"%s\"; set it to a decimal number\n",
+			base_text);
+		return false;
+	}
+	if (!parse_number(text, 1, UINT32_MAX, &count)) {
+		return false;
+	}
+	wanted->first = base + 1;
+	wanted->last = base + count;
+	printf("BLX_SEED_BASE=%" PRIu64 ": --seeds %" PRIu64 "..%" PRIu64 "\n", base, wanted->first,
+		wanted->last);
+	return true;
 }
 
 static bool parse_size(int id, const char *arg, struct wanted *wanted)
@@ -657,6 +695,8 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 		return true;
 	case OPT_SEEDS:
 		return parse_range(arg, wanted);
+	case OPT_FRESH:
+		return parse_fresh(arg, wanted);
 	case OPT_SEEDS_FILE:
 		wanted->seeds_file = arg;
 		return true;

@@ -33,13 +33,21 @@ static void on_tell(struct sim_event *event)
 {
 	struct sim_unit *unit = event->data;
 	struct sim_manager *manager = unit->manager;
-	blx_unit_status status = {
-		.size = sizeof status, .active = is_lost(manager) ? BLX_UNIT_LOST : unit->active};
+	blx_unit_status status = {.size = sizeof status};
 
-	if (unit->watch == NULL || !sim_env_wake(manager->env, event)) {
+	if (unit->watch == NULL || (!is_lost(manager) && !sim_jobs_may_answer(manager, event)) ||
+		!sim_env_wake(manager->env, event)) {
 		return;
 	}
-	manager->copies->kind->describe(unit, &status);
+	status.active = is_lost(manager) ? BLX_UNIT_LOST : unit->active;
+	unit->watch->is_gate_pending = unit->watch->gated && !unit->loaded.exists;
+	unit->watch->is_allowed = !unit->is_forbidden;
+	if (unit == &manager->shutdown.target) {
+		status.load = BLX_UNIT_LOADED;
+		status.job = sim_manager_shuts_down(manager);
+	} else {
+		manager->copies->kind->describe(unit, &status);
+	}
 	unit->watch->changed(unit->watch, &status);
 	sim_env_leave(manager->env);
 }
@@ -47,6 +55,8 @@ static void on_tell(struct sim_event *event)
 void sim_message_free(struct sim_message *message)
 {
 	sim_event_cancel(sim_manager_world(message->manager), &message->event);
+	sim_event_cancel(sim_manager_world(message->manager), &message->timeout);
+	blx__list_remove(&message->queued);
 	blx__list_remove(&message->link);
 	free(message);
 }
@@ -67,7 +77,8 @@ static void deliver(struct sim_message *message)
 	blx_error error = BLX_ERROR_INIT;
 
 	if (call != NULL) {
-		if (!sim_env_wake(manager->env, &message->event)) {
+		if ((!message->is_local && !sim_jobs_may_answer(manager, &message->event)) ||
+			!sim_env_wake(manager->env, &message->event)) {
 			return;
 		}
 		error.code = message->code;
@@ -91,74 +102,141 @@ void sim_unit_settle(struct sim_unit *unit, int code)
 	}
 }
 
-uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns)
+void sim_unit_note_admitted(struct sim_unit *unit)
 {
-	return ns * 1000000 / manager->env->rate_ppm;
+	const struct sim_copies *copies = unit->manager->copies;
+
+	if (copies->on_admitted != NULL) {
+		copies->on_admitted(unit->manager, copies->admitted_data);
+	}
 }
+
+/* ---- calls ---------------------------------------------------------------------- */
 
 static void on_message(struct sim_event *event)
 {
 	struct sim_message *message = event->data;
-	struct sim_unit *unit = &message->manager->list[message->unit];
 
 	if (message->told_next) {
 		deliver(message);
 	} else {
-		message->manager->copies->kind->perform(unit, message);
+		sim_jobs_submit(message);
 	}
+}
+
+static void on_timeout(struct sim_event *event);
+
+static struct sim_message *message_create(
+	struct sim_manager *manager, struct blx__unit_call *call, unsigned unit)
+{
+	struct sim_message *message = sim_alloc(sizeof *message);
+
+	*message = (struct sim_message){.manager = manager,
+		.unit = unit,
+		.verb = call->verb,
+		.exclusive = true,
+		.call = call};
+	blx__list_init(&message->link);
+	blx__list_init(&message->queued);
+	blx__list_push_back(&manager->messages, &message->link);
+	sim_event_init(&message->event, on_message, message);
+	sim_event_init(&message->timeout, on_timeout, message);
+	return message;
+}
+
+/* The caller gets an error from the table. What has reached PID 1 goes on. */
+static void message_abandon(struct sim_message *message, int code)
+{
+	struct sim_message *answer;
+
+	if (message->call != NULL) {
+		answer = message_create(message->manager, message->call, message->unit);
+		answer->is_local = true;
+		message->call = NULL;
+		sim_message_reply(answer, code);
+	}
+}
+
+static void on_timeout(struct sim_event *event)
+{
+	message_abandon(event->data, BLX_ETIMEOUT);
 }
 
 static void on_call(struct blx__units *units, struct blx__unit_call *call)
 {
 	struct sim_manager *manager = manager_of(units);
-	struct sim_message *message = sim_alloc(sizeof *message);
 	int number = manager->copies->kind->number(call->unit);
+	struct sim_message *message = message_create(manager, call, (unsigned)number);
 
 	PRE(number >= 0);
-	message->manager = manager;
-	message->unit = (unsigned)number;
-	message->verb = call->verb;
 	message->stop_ns = call->setup != NULL ? call->setup->stop_timeout_ms * SIM_MS : SIM_S;
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
-	message->call = call;
-	blx__list_init(&message->link);
-	blx__list_push_back(&manager->messages, &message->link);
-	sim_event_init(&message->event, on_message, message);
+	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	if (is_lost(manager)) {
+		message->is_local = true;
 		sim_message_reply(message, BLX_ECONNECT);
 		return;
 	}
+	sim_event_after(sim_manager_world(manager), &message->timeout,
+		sim_manager_by_clock(manager, call->timeout_ms * SIM_MS));
 	sim_event_after(sim_manager_world(manager), &message->event,
 		sim_spread(&manager->rng, 10 * SIM_US, 20 * SIM_MS));
 }
 
+/* NULL: the host has no such unit. */
+static struct sim_unit *unit_find(struct sim_manager *manager, const char *name)
+{
+	int number = manager->copies->kind->number(name);
+
+	if (number >= 0) {
+		return &manager->list[number];
+	}
+	return strcmp(name, "shutdown.target") == 0 ? &manager->shutdown.target : NULL;
+}
+
 static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
 {
-	struct sim_manager *manager = manager_of(units);
-	int number = manager->copies->kind->number(watch->unit);
+	struct sim_unit *unit = unit_find(manager_of(units), watch->unit);
+	uint64_t stop_ns = watch->stop_timeout_ms * SIM_MS;
 
-	if (number < 0) {
+	if (unit == NULL || (unit->is_forbidden && !watch->is_probe)) {
 		return blx__error_set(error, BLX_EPERM, "%s: none of this host's", watch->unit);
 	}
-	manager->list[number].watch = watch;
-	manager->list[number].gated |= watch->gated;
-	if (manager->list[number].stop_ns == 0 && watch->gated) {
-		manager->list[number].stop_ns = watch->stop_timeout_ms * SIM_MS;
+	unit->watch = watch;
+	if (watch->gated && !unit->written.exists) {
+		sim_jobs_write_gate(unit, (struct sim_gate){.exists = true, .stop_ns = stop_ns});
 	}
-	sim_unit_tell_soon(&manager->list[number]);
+	if (unit->stop_ns == 0 && watch->gated) {
+		unit->stop_ns = stop_ns;
+	}
+	sim_unit_tell_soon(unit);
 	return 0;
+}
+
+static void watch_end(struct sim_unit *unit)
+{
+	unit->watch = NULL;
+	sim_event_cancel(sim_manager_world(unit->manager), &unit->tell);
 }
 
 static void on_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 {
-	struct sim_manager *manager = manager_of(units);
-	struct sim_unit *unit = &manager->list[manager->copies->kind->number(watch->unit)];
+	struct sim_unit *unit = unit_find(manager_of(units), watch->unit);
 
 	if (unit->watch == watch) {
-		unit->watch = NULL;
-		sim_event_cancel(sim_manager_world(manager), &unit->tell);
+		watch_end(unit);
 	}
+}
+
+static void watches_end(struct sim_manager *manager)
+{
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count; i++) {
+		watch_end(&manager->list[i]);
+	}
+	watch_end(&manager->shutdown.target);
 }
 
 /* ---- ending --------------------------------------------------------------------- */
@@ -192,12 +270,8 @@ static void on_closed(struct sim_event *event)
 static void on_close(struct blx__units *units, void (*cb)(void *data), void *data)
 {
 	struct sim_manager *manager = manager_of(units);
-	unsigned i;
 
-	for (i = 0; i < manager->copies->count; i++) {
-		manager->list[i].watch = NULL;
-		sim_event_cancel(sim_manager_world(manager), &manager->list[i].tell);
-	}
+	watches_end(manager);
 	manager->holding.is_awaited = false;
 	manager->close_cb = cb;
 	manager->close_data = data;
@@ -226,6 +300,19 @@ static const struct blx__units_ops ops = {.call = on_call,
 	.hold = sim_guard_hold,
 	.close = on_close};
 
+void sim_manager_on_start(struct sim_manager *manager)
+{
+	unsigned i;
+
+	if (!manager->is_off) {
+		return;
+	}
+	manager->is_off = false;
+	for (i = 0; manager->copies->kind->boot != NULL && i < manager->copies->count; i++) {
+		manager->copies->kind->boot(&manager->list[i]);
+	}
+}
+
 static void lose_units(struct sim_manager *manager)
 {
 	unsigned i;
@@ -237,29 +324,24 @@ static void lose_units(struct sim_manager *manager)
 		sim_event_cancel(sim_manager_world(manager), &unit->crash);
 		unit->waits = NULL;
 		unit->again = false;
-		unit->held = false;
-		unit->next_held = false;
 		manager->copies->kind->lose(unit);
 	}
 	while (!blx__list_empty(&manager->messages)) {
 		sim_message_free(
 			blx__container_of(manager->messages.next, struct sim_message, link));
 	}
-	manager->hold_until = 0;
-	manager->holding.is_sent = false;
-	sim_event_cancel(sim_manager_world(manager), &manager->holding.event);
-	sim_event_cancel(sim_manager_world(manager), &manager->guard);
+	manager->is_off = true;
+	sim_event_cancel(sim_manager_world(manager), &manager->shutdown.poll);
+	sim_jobs_lose(manager);
+	sim_guard_lose(manager);
 }
 
 void sim_manager_on_end(struct sim_manager *manager, bool power)
 {
 	struct blx__list *link;
-	unsigned i;
 
-	for (i = 0; i < manager->copies->count; i++) {
-		manager->list[i].watch = NULL;
-		sim_event_cancel(sim_manager_world(manager), &manager->list[i].tell);
-	}
+	sim_manager_resume(manager);
+	watches_end(manager);
 	blx__list_foreach (link, &manager->messages) {
 		blx__container_of(link, struct sim_message, link)->call = NULL;
 	}
@@ -280,6 +362,7 @@ static void on_back(struct sim_event *event)
 	for (i = 0; i < manager->copies->count; i++) {
 		sim_unit_tell_soon(&manager->list[i]);
 	}
+	sim_unit_tell_soon(&manager->shutdown.target);
 }
 
 /* The bus is gone for a while: who waits is told so; what they asked for goes on. */
@@ -294,22 +377,15 @@ static void lose_bus(struct sim_manager *manager)
 	sim_event_at(sim_manager_world(manager), &manager->back, manager->lost_until_ns);
 	sim_tell(sim_manager_world(manager), manager->env->host.name, "  its bus is lost");
 	for (i = 0; i < manager->copies->count; i++) {
+		sim_event_cancel(sim_manager_world(manager), &manager->list[i].tell);
 		sim_unit_tell_soon(&manager->list[i]);
 	}
 	blx__list_foreach_safe (link, tmp, &manager->messages) {
 		struct sim_message *message = blx__container_of(link, struct sim_message, link);
-		struct sim_message *word;
 
-		if (message->call == NULL || message->told_next) {
-			continue;
+		if (!message->told_next) {
+			message_abandon(message, BLX_ECONNECT);
 		}
-		word = sim_alloc(sizeof *word);
-		*word = *message;
-		message->call = NULL;
-		blx__list_init(&word->link);
-		blx__list_push_front(&manager->messages, &word->link);
-		sim_event_init(&word->event, on_message, word);
-		sim_message_reply(word, BLX_ECONNECT);
 	}
 }
 
@@ -329,7 +405,10 @@ static void on_chance(struct sim_event *event)
 		lose_bus(manager);
 		break;
 	case 1:
-		manager->copies->kind->by_hand(unit);
+		if (sim_manager_world(manager)->now_ns >= manager->jobs.busy_until_ns &&
+			!manager->is_off && !sim_manager_shuts_down(manager)) {
+			manager->copies->kind->by_hand(unit); /* root needs no D-Bus */
+		}
 		break;
 	default:
 		manager->copies->kind->crash(unit);
@@ -357,7 +436,7 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 	sim_world_rng(env->world, "crashes", number, &manager->crashes);
 	sim_world_rng(env->world, "holds", number, &manager->holds);
 	blx__list_init(&manager->messages);
-	sim_guard_init(manager);
+	sim_jobs_init(manager, number);
 	sim_event_init(&manager->chance, on_chance, manager);
 	sim_event_init(&manager->back, on_back, manager);
 	sim_event_init(&manager->closed, on_closed, manager);
@@ -367,6 +446,10 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 		sim_event_init(&manager->list[i].tell, on_tell, &manager->list[i]);
 		copies->kind->init(&manager->list[i]);
 	}
+	manager->shutdown.target =
+		(struct sim_unit){.manager = manager, .active = BLX_UNIT_INACTIVE};
+	sim_event_init(&manager->shutdown.target.tell, on_tell, &manager->shutdown.target);
+	sim_guard_init(manager);
 	sim_event_after(
 		env->world, &manager->chance, sim_spread(&manager->rng, 200, 6000) * SIM_MS);
 }

@@ -7,6 +7,11 @@
  * whatever became of the member. What it was asked is done even if who asked is dead by
  * then. It ends with the host's power only.
  *
+ *	manager.c        the table, and the bus
+ *	jobs.c           PID 1, whose reloads and hangs starve all jobs
+ *	guard.c          the hold, the gate and the guard
+ *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
+ *
  * Who runs where is known to all of them: of an exclusive unit there may be one at a
  * time, and none with a token older than one that was seen.
  */
@@ -33,16 +38,45 @@ struct sim_unit;
 /* A call on its way to the manager, or back; the manager's memory. */
 struct sim_message {
 	struct blx__list link;
+	struct blx__list queued; /* in a list of struct sim_jobs, or in none */
 	struct sim_event event;
+	struct sim_event timeout;
 	struct sim_manager *manager;
 	unsigned unit;
 	int verb;
 	uint64_t stop_ns;
 	uint64_t epoch;
 	bool exclusive;
+	bool is_transient;
 	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
 	int code;                    /* to be told, when it was done */
 	bool told_next;
+	bool is_local; /* the answer is the table's own, and needs no bus */
+};
+
+/* The drop-in of an exclusive unit. */
+struct sim_gate {
+	bool exists;
+	uint64_t stop_ns;
+};
+
+static inline bool sim_gate_is(struct sim_gate a, struct sim_gate b)
+{
+	return a.exists == b.exists && a.stop_ns == b.stop_ns;
+}
+
+struct sim_jobs {
+	struct blx__rng rng;
+	uint64_t reload_ns;         /* how long one takes */
+	bool has_slow_stops;        /* units ask for more time, or are ordered after each other */
+	uint64_t busy_until_ns;     /* PID 1 reloads or hangs */
+	uint64_t bus_until_ns;      /* D-Bus is stopped */
+	uint64_t stopping_until_ns; /* the end of the last stop */
+	struct blx__list queue;     /* calls that PID 1 has not read yet */
+	struct blx__list gating;    /* calls that wait for a reload, or for a new guard */
+	struct sim_event resume;
+	struct sim_event reload; /* the end of the member's reload */
+	bool is_reload_due;      /* a gate has changed since that began */
 };
 
 /* How the units of a run behave. The bus, the hold and the guard are the same for all kinds. */
@@ -52,8 +86,11 @@ struct sim_unit_kind {
 	void (*init)(struct sim_unit *unit);
 	void (*describe)(const struct sim_unit *unit, blx_unit_status *status);
 	void (*perform)(struct sim_unit *unit, struct sim_message *message);
-	void (*allowed)(struct sim_unit *unit); /* a hold has opened its gate; may be NULL */
-	void (*expire)(struct sim_unit *unit);  /* the lease is over */
+	void (*allowed)(struct sim_unit *unit);   /* a hold has opened its gate; may be NULL */
+	void (*expire)(struct sim_unit *unit);    /* the lease is over, and PID 1 stops it */
+	bool (*kill)(struct sim_unit *unit);      /* by the kernel; false: it had no process */
+	void (*shut_down)(struct sim_unit *unit); /* the host does, and PID 1 stops it */
+	void (*boot)(struct sim_unit *unit);      /* may be NULL */
 	void (*by_hand)(struct sim_unit *unit);
 	void (*crash)(struct sim_unit *unit);
 	void (*lose)(struct sim_unit *unit); /* the host loses power */
@@ -73,6 +110,11 @@ struct sim_copies {
 	uint64_t behind;           /* done behind the cluster's back */
 	uint64_t hung;             /* starts that went on until the manager gave up */
 	uint64_t crashed;          /* after they were up */
+	uint64_t killed;           /* by the guard */
+	uint64_t reloads;          /* that members have asked for */
+	/* A start has passed the gate. May be NULL. */
+	void (*on_admitted)(struct sim_manager *manager, void *data);
+	void *admitted_data;
 	const struct sim_unit_kind *kind;
 	unsigned count; /* of units on each host */
 	void *data;     /* of the kind */
@@ -81,19 +123,27 @@ struct sim_copies {
 struct sim_unit {
 	struct sim_manager *manager;
 	unsigned number;
-	int active;            /* enum blx_unit_active */
-	uint64_t epoch;        /* it was started with */
-	uint64_t env_epoch;    /* it will be */
-	uint64_t stop_ns;      /* how long it may take */
-	bool gated;            /* it starts only where the hold file says so */
-	bool bound;            /* the copy that runs was started as an exclusive one */
-	int ends;              /* what its start comes to: 0 or BLX_E... */
-	bool again;            /* to be started when it has stopped */
-	struct sim_event next; /* end of starting or stopping */
+	int active;              /* enum blx_unit_active */
+	uint64_t epoch;          /* it was started with */
+	uint64_t env_epoch;      /* it will be */
+	uint64_t stop_ns;        /* how long it may take */
+	struct sim_gate written; /* on the disk */
+	struct sim_gate loading; /* as the reload in flight has read it */
+	struct sim_gate loaded; /* if it exists, the unit starts only where the hold file says so */
+	bool has_process;       /* of a plain service; PID 1 learns of its end later */
+	bool is_admitted;       /* its start has passed the gate, and has no process yet */
+	bool bound;             /* the copy that runs was started as an exclusive one */
+	int ends;               /* what its start comes to: 0 or BLX_E... */
+	bool again;             /* to be started when it has stopped */
+	struct sim_event next;  /* end of starting or stopping */
 	struct sim_event crash;
 	struct sim_message *waits;     /* owned; for that end; NULL: nobody */
 	struct blx__unit_watch *watch; /* the process's; NULL: none */
 	struct sim_event tell;
+	bool is_missing;   /* the host has no such unit */
+	bool is_forbidden; /* by the host's own list */
+	bool is_enabled;   /* by its package */
+	bool is_foreign;   /* the copy that runs was started without a gate, and by no member */
 	bool held;         /* the gate allows it */
 	bool env_incoming; /* it will start as the target of a live migration */
 	bool next_held;    /* these three are in the hold on its way */
@@ -111,6 +161,33 @@ struct sim_holding {
 	void *data;
 };
 
+/* Times are by CLOCK_BOOTTIME. An offset is its lead over CLOCK_MONOTONIC. */
+struct sim_guard {
+	uint64_t until_ns; /* of the hold; 0: nothing may run */
+	uint64_t ended_ns; /* the end of the lease that the countdown counts from; 0: none runs */
+	struct sim_event poll;
+	struct sim_event notice; /* PID 1 sees that the guard has ended */
+	/* As in struct head of sys/hold.c. */
+	uint64_t asked_ns;
+	uint64_t trusted_ns;
+	uint64_t seen_ns;
+	unsigned doubts;
+};
+
+struct sim_suspension {
+	uint64_t offset_ns; /* the sum of those that have ended */
+	uint64_t rate_ppm;  /* of the clocks before it; 0: the host is not suspended */
+	uint64_t began_ns;  /* in the world's time */
+	uint64_t boot_ns;   /* the same by CLOCK_BOOTTIME */
+	struct sim_event end;
+};
+
+struct sim_shutdown {
+	struct sim_event poll;  /* pending while the host shuts down */
+	struct sim_unit target; /* shutdown.target; only its watch is used */
+	bool is_judged;
+};
+
 struct sim_manager {
 	struct blx__units units; /* first */
 	struct sim_env *env;     /* borrowed */
@@ -120,10 +197,13 @@ struct sim_manager {
 	struct blx__rng crashes;
 	struct blx__rng holds; /* which take effect later */
 	struct sim_holding holding;
+	struct sim_jobs jobs;
+	struct sim_shutdown shutdown;
+	bool is_off;
 	struct sim_unit *list;     /* owned; copies->count of them */
 	struct blx__list messages; /* on their way */
-	uint64_t hold_until;       /* by the clock of the host; 0: nothing may run */
-	struct sim_event guard;
+	struct sim_guard guard;
+	struct sim_suspension suspension;
 	struct sim_event chance; /* the next that happens by itself */
 	uint64_t lost_until_ns;  /* the bus */
 	struct sim_event back;
@@ -144,14 +224,49 @@ void sim_manager_finish(struct sim_manager *manager);
 /* The process ended; the host did, and with it all units. */
 void sim_manager_on_end(struct sim_manager *manager, bool power);
 
+/* A process of the member starts, so the host boots if it was off. */
+void sim_manager_on_start(struct sim_manager *manager);
+
+static inline bool sim_manager_shuts_down(const struct sim_manager *manager)
+{
+	return sim_event_pending(&manager->shutdown.poll);
+}
+
 /* The host is off but for what a lease ends there. */
 void sim_manager_end_shared(struct sim_manager *manager);
 
 void sim_manager_calm(struct sim_manager *manager);
 
+/* ---- jobs.c ---- */
+
+void sim_jobs_init(struct sim_manager *manager, unsigned number);
+/* The host loses power. Its next boot loads the gates. */
+void sim_jobs_lose(struct sim_manager *manager);
+/* A call has arrived. */
+void sim_jobs_submit(struct sim_message *message);
+/* A reload or the guard has ended, so starts that have waited may go on. */
+void sim_jobs_retry(struct sim_manager *manager);
+/* The gate takes effect after a reload. */
+void sim_jobs_write_gate(struct sim_unit *unit, struct sim_gate gate);
+/* These two return false if PID 1 cannot do that now. The event then comes again. */
+bool sim_jobs_may_run(struct sim_manager *manager, struct sim_event *event);
+bool sim_jobs_may_answer(struct sim_manager *manager, struct sim_event *event);
+void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns);
+/* Returns how long a stop takes on this host, if it needs own_ns by itself. */
+uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns);
+
 /* ---- guard.c ---- */
 
 void sim_guard_init(struct sim_manager *manager);
+/* The host loses power. */
+void sim_guard_lose(struct sim_manager *manager);
+static inline bool sim_guard_is_ending(const struct sim_manager *manager)
+{
+	return manager->guard.ended_ns != 0;
+}
+/* The member, PID 1 and CLOCK_MONOTONIC are paused for that time, or until the resume. */
+void sim_manager_suspend(struct sim_manager *manager, uint64_t for_ns);
+void sim_manager_resume(struct sim_manager *manager);
 int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error);
 
 /* ---- for the kinds of units ---- */
@@ -164,6 +279,21 @@ static inline struct sim_world *sim_manager_world(const struct sim_manager *mana
 /* Returns whether the gate allows the unit now. */
 bool sim_unit_may_run(struct sim_unit *unit);
 
+/* The same, and a guard can run, to which the unit is then bound. */
+bool sim_unit_may_start(struct sim_unit *unit);
+
+/* Returns whether the guard lets no new process of the unit run, because its time is over. */
+bool sim_unit_is_frozen(struct sim_unit *unit);
+
+/* As PID 1 sees it. */
+static inline bool sim_unit_is_active(const struct sim_unit *unit)
+{
+	return unit->active != BLX_UNIT_INACTIVE && unit->active != BLX_UNIT_HAS_FAILED;
+}
+
+/* Call when a start has passed the gate. */
+void sim_unit_note_admitted(struct sim_unit *unit);
+
 /* Reports the state of the unit to its watch, a moment later. */
 void sim_unit_tell_soon(struct sim_unit *unit);
 
@@ -175,6 +305,21 @@ void sim_message_free(struct sim_message *message);
 
 /* Converts a duration by the clock of the host into the world's time. */
 uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns);
+
+/* ---- service_unit.c ---- */
+
+/* Its service is a command line, and the unit is loaded only while it runs. */
+static inline bool sim_unit_is_transient(unsigned number)
+{
+	return number % 2 == 1;
+}
+
+/* As systemctl does with --now, but disabling ends only a foreign copy, and at once. */
+void sim_unit_enable(struct sim_unit *unit);
+void sim_unit_disable(struct sim_unit *unit);
+
+/* Returns how many copies of the unit run that are not foreign. */
+unsigned sim_copies_owned(const struct sim_copies *copies, unsigned number);
 
 /* "u0.service" and so on. -1: none of ours. */
 int sim_unit_number(const char *unit);

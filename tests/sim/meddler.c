@@ -49,7 +49,7 @@ static bool adopt(struct blx__rng *rng, const struct sim_member *member, const c
 	bool is_new = sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0;
 
 	if (is_new) {
-		(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
+		sim_service_set_unit(service, name);
 		(void)snprintf(service->node, BLX_NAME_SIZE, "%s", node);
 		(void)snprintf(service->owner, BLX_NAME_SIZE, "%s", node);
 		(void)snprintf(service->seen_node, BLX_NAME_SIZE, "%s", node);

@@ -16,6 +16,8 @@
 /* Of the units, those that services are defined of. The others were left by a run before. */
 #define SIM_SERVICES SIM_LEFT
 
+struct blx__service;
+
 struct sim_meddling {
 	const struct sim_member *member;
 	const char *service;
@@ -27,6 +29,9 @@ struct sim_meddling {
 bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct blx__txn *txn);
 
 /* ---- operators.c ---- */
+
+/* A service with an odd number is a command, as its unit is a transient one. */
+void sim_service_set_unit(struct blx__service *service, const char *name);
 
 /* As the member has it. 0: there is none; the record is zeroed then. */
 uint64_t sim_record_read(const struct sim_member *member, int kind, const char *name, void *record);

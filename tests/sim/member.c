@@ -323,6 +323,7 @@ bool sim_member_start(struct sim_member *member)
 
 	PRE(member->state == SIM_MEMBER_DOWN);
 	sim_host_up(&member->env.host);
+	sim_manager_on_start(&member->manager);
 	run_init(member);
 	sim_env_enter(&member->env, true);
 	rv = open_and_begin(member, &error);

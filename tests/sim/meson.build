@@ -12,7 +12,8 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
-  'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin']
+  'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
+  'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
 sim_link_args = kept_db_link_args
@@ -28,7 +29,7 @@ blixard_sim = executable('blixard-sim',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
-    'guard.c', 'service_unit.c',
+    'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -60,35 +61,76 @@ test('sim-kept-db',
 sanitize = get_option('b_sanitize')
 plain = sanitize == 'none'
 part = {'none': 0, 'address,undefined': 1, 'thread': 2}.get(sanitize, 1)
-test('sim-seeds', blixard_sim, args: ['--seeds', ['1..800', '1..40', '1..40'][part], '-j', '2'],
-  suite: 'sim', timeout: 600, is_parallel: false)
-test('sim-twice', blixard_sim, args: ['--seeds', ['1..50', '1..10', '1..5'][part], '--twice', '-j', '2'],
-  suite: 'sim', timeout: 300)
-test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')],
-  suite: 'sim', timeout: 300)
 
-# Two regions: many entries under way, and entries that are not sent again.
-test('sim-far', blixard_sim, args: ['--far', '--seeds', ['1..60', '1..10', '1..3'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
+# Each kind of run has its arguments, its first seed, and its numbers of seeds: in the default tier of
+# the plain build, with ASan, with TSan, in the plain build with the tier 'all', and fresh ones for
+# each commit. The default tier of this file takes about 150 s of CPU time.
+foreach name, kind : {
+    'seeds': [[], 1, [90, 40, 40, 800, 40]],
+    'twice': [['--twice'], 1, [10, 10, 5, 50, 0]],
+    # Two regions: many entries under way, and entries that are not sent again.
+    'far': [['--far'], 1, [15, 10, 3, 60, 0]],
+    # Services with their managers: one copy at a time, whatever happens.
+    'services': [['--services'], 1, [60, 40, 10, 300, 40]],
+    'services-twice': [['--services', '--twice'], 1, [4, 2, 1, 30, 0]],
+    # VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
+    'vms': [['--vms'], 1, [40, 30, 10, 300, 20]],
+    # Shards: strictly serializable over all groups, while slots move.
+    'groups': [['--groups'], 1, [16, 8, 3, 40, 6]],
+    # Each group reads its commands from the shared log again, for its start and for its followers.
+    'groups-lean': [['--groups', '--lean'], 41, [5, 3, 1, 12, 0]],
+    # Services and VMs in shards, while the rule comes and goes, and single replicas lag.
+    'sharded-services': [['--groups', '--services'], 1, [8, 3, 1, 16, 4]],
+    'sharded-vms': [['--groups', '--vms'], 1, [4, 2, 1, 8, 0]],
+    # Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
+    'regions': [['--regions'], 1, [25, 10, 3, 100, 10]],
+    # A disk that is full is no reason to end, nor not to start; and what members write does not fill
+    # even a small one.
+    'full-disk': [['--faults', 'kill,power,stop,partition,full'], 1, [40, 20, 15, 400, 0]],
+    'small-disk': [['--faults', 'kill,power,stop', '--disk-bytes', '8388608', '--chaos-ms', '20000'],
+      1, [8, 6, 5, 100, 0]],
+    # Leases for reads: never stale with clocks within their bound.
+    'leases': [['--leases'], 1, [30, 20, 15, 200, 0]],
+    # Access rules: what they forbid is not done, also while they change. And nobody is taken for a
+    # member without its key.
+    'rules': [['--rules'], 1, [30, 20, 15, 200, 0]],
+    # Without faults, also not by a copy of all that it has.
+    'copies': [['--rules', '--faults=none'], 1, [10, 8, 4, 60, 0]],
+    # From one voter to two or three, and back.
+    'grow': [['--grow'], 1, [50, 40, 15, 600, 0]],
+    # Autopilot: a rolling reboot of three of five keeps the quorum, and all vote again after faults.
+    'autopilot': [['--autopilot'], 1, [16, 6, 2, 100, 0]],
+    # A rolling upgrade to a later version of the formats, with ways back while one member is old.
+    'upgrade': [['--upgrade'], 1, [25, 20, 15, 400, 0]],
+    'upgrade-services': [['--upgrade', '--services'], 1, [16, 4, 2, 100, 0]],
+  }
+  args = kind[0] + ['-j', '2']
+  before = kind[1] - 1
+  counts = kind[2]
+  test('sim-' + name, blixard_sim,
+    args: args + ['--seeds', '@0@..@1@'.format(before + 1, before + counts[part])],
+    suite: 'sim', timeout: 300)
+  if plain
+    test('sim-' + name + '-rest', blixard_sim,
+      args: args + ['--seeds', '@0@..@1@'.format(before + counts[0] + 1, before + counts[3])],
+      suite: ['sim', 'all'], timeout: 900)
+  endif
+  if plain and counts[4] > 0
+    test('sim-' + name + '-fresh', blixard_sim, args: args + ['--fresh', counts[4].to_string()],
+      suite: 'sim', timeout: 300)
+  endif
+endforeach
 
-# Services with their managers: one copy at a time, whatever happens.
-test('sim-services', blixard_sim,
-  args: ['--services', '--seeds', ['1..300', '1..40', '1..10'][part], '-j', '2'],
-  suite: 'sim', timeout: 600, is_parallel: false)
-test('sim-services-regressions', blixard_sim,
-  args: ['--services', '--seeds-file', files('regressions-services')], suite: 'sim',
-  timeout: 300)
-
-# VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
-test('sim-vms', blixard_sim, args: ['--vms', '--seeds', ['1..300', '1..30', '1..10'][part], '-j', '2'],
-  suite: 'sim', timeout: 600, is_parallel: false)
-test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('regressions-vms')],
-  suite: 'sim', timeout: 300)
 test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
   suite: 'sim', timeout: 300)
 
-# Shards: strictly serializable over all groups, while slots move.
-test('sim-groups', blixard_sim, args: ['--groups', '--seeds', ['1..40', '1..8', '1..3'][part], '-j', '2'],
+# The seeds that have failed once.
+test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')],
+  suite: 'sim', timeout: 300)
+test('sim-services-regressions', blixard_sim,
+  args: ['--services', '--seeds-file', files('regressions-services')], suite: 'sim',
+  timeout: 300)
+test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('regressions-vms')],
   suite: 'sim', timeout: 300)
 if plain
   test('sim-sharded-regressions', blixard_sim,
@@ -96,70 +138,11 @@ if plain
     timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
-endif
-
-# Each group reads its commands from the shared log again, for its start and for its followers.
-test('sim-groups-lean', blixard_sim,
-  args: ['--groups', '--lean', '--seeds', ['41..52', '41..43', '41..41'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-
-# Services and VMs in shards, while the rule comes and goes, and single replicas lag.
-foreach name, args : {
-    'services': ['--services', '--seeds', ['1..16', '1..3', '1..1'][part]],
-    'vms': ['--vms', '--seeds', ['1..8', '1..2', '1..1'][part]],
-  }
-  test('sim-sharded-' + name, blixard_sim, args: args + ['--groups', '-j', '2'], suite: 'sim', timeout: 300)
-endforeach
-
-# Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
-test('sim-regions', blixard_sim, args: ['--regions', '--seeds', ['1..100', '1..10', '1..3'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-if plain
-  test('sim-regions-twice', blixard_sim, args: ['--regions', '--seeds', '1..6', '--twice'], suite: 'sim',
-    timeout: 300)
   test('sim-regions-regressions', blixard_sim,
     args: ['--regions', '--seeds-file', files('regressions-regions')], suite: 'sim', timeout: 300)
+  test('sim-regions-twice', blixard_sim, args: ['--regions', '--seeds', '1..6', '--twice'], suite: 'sim',
+    timeout: 300)
 endif
-
-# A disk that is full is no reason to end, nor not to start; and what members write does not fill
-# even a small one.
-test('sim-full-disk', blixard_sim,
-  args: ['--faults', 'kill,power,stop,partition,full', '--seeds', ['1..400', '1..20', '1..15'][part],
-    '-j', '2'], suite: 'sim', timeout: 600, is_parallel: false)
-test('sim-small-disk', blixard_sim,
-  args: ['--faults', 'kill,power,stop', '--disk-bytes', '8388608', '--chaos-ms', '20000', '--seeds',
-    ['1..100', '1..6', '1..5'][part], '-j', '2'], suite: 'sim', timeout: 300)
-
-# Leases for reads: never stale with clocks within their bound.
-test('sim-leases', blixard_sim,
-  args: ['--leases', '--seeds', ['1..200', '1..20', '1..15'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-
-# Access rules: what they forbid is not done, also while they change. And nobody is taken for a member
-# without its key.
-test('sim-rules', blixard_sim,
-  args: ['--rules', '--seeds', ['1..200', '1..20', '1..15'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-
-# Without faults, also not by a copy of all that it has.
-test('sim-copies', blixard_sim,
-  args: ['--rules', '--faults=none', '--seeds', ['1..60', '1..8', '1..4'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-
-# From one voter to two or three, and back.
-test('sim-grow', blixard_sim,
-  args: ['--grow', '--seeds', ['1..600', '1..40', '1..15'][part], '-j', '2'],
-  suite: 'sim', timeout: 600, is_parallel: false)
-
-# Autopilot: a rolling reboot of three of five keeps the quorum, and all vote again after faults.
-test('sim-autopilot', blixard_sim,
-  args: ['--autopilot', '--seeds', ['1..100', '1..6', '1..2'][part], '-j', '2'],
-  suite: 'sim', timeout: 300)
-
-# A rolling upgrade to a later version of the formats, with ways back while one member is old.
-test('sim-upgrade', blixard_sim,
-  args: ['--upgrade', '--seeds', ['1..400', '1..20', '1..15'][part], '-j', '2'],
-  suite: 'sim', timeout: 600, is_parallel: false)
 
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
@@ -191,6 +174,10 @@ if plain
       'take-node': ['is started on', '1..3000', '--services'],
       'forget-lease': ['is started on', '320..3000', '--services'],
       'forget-left': ['runs 2 times', '1480..4000', '--services'],
+      'no-kernel-kill': ['runs on', '1..300', '--services', '--faults=reloads'],
+      'late-start': ['runs on', '1..3000', '--services', '--faults=hang'],
+      'no-boottime': ['runs on', '1..3000', '--services', '--faults=suspend'],
+      'no-wait': ['runs on', '1..3000', '--services', '--faults=enabled,isolate'],
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],
@@ -224,7 +211,7 @@ if plain
     test('sim-finds-' + name.replace(':', '-'), blixard_sim,
       args: ['--mutate', name, '--found-by', args[0], '--seeds', args[1], '-j', '2'] + (
         args.length() > 2 ? [args[2]] : []) + (args.length() > 3 ? [args[3]] : []),
-      suite: 'sim', timeout: 300)
+      suite: name == 'no-kernel-kill' ? 'sim' : ['sim', 'all'], timeout: 600)
   endforeach
 endif
 

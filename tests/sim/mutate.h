@@ -13,60 +13,65 @@
 
 enum sim_mutation {
 	SIM_MUTATE_NONE,
-	SIM_MUTATE_STALE_READ,    /* consistent reads ask nobody */
-	SIM_MUTATE_EARLY_ACK,     /* the log says that entries are durable before they are */
-	SIM_MUTATE_LYING_DISK,    /* the disk says so */
-	SIM_MUTATE_TWICE,         /* commands that are sent again are applied again */
-	SIM_MUTATE_FORGET_VOTE,   /* a vote is not written down */
-	SIM_MUTATE_SKIP_ENTRY,    /* a follower leaves one out */
-	SIM_MUTATE_LONG_LEASE,    /* leases outlast what they rest on */
-	SIM_MUTATE_OLD_AGE,       /* replicas pass for newer than they are */
-	SIM_MUTATE_SKIP_EVENT,    /* a watch leaves out a transaction */
-	SIM_MUTATE_FAST_LEASE,    /* the time of leases passes twice as fast */
-	SIM_MUTATE_STALE_VIEW,    /* a view misses that a value was removed */
-	SIM_MUTATE_NO_GUARD,      /* nobody but the member stops what its lease is over for */
-	SIM_MUTATE_SHORT_FENCE,   /* what a host ran is given away when its lease is over, without
-				   * the time to stop it */
-	SIM_MUTATE_STALE_REPORT,  /* what was seen before a service was taken counts */
-	SIM_MUTATE_KEEP_ALWAYS,   /* hosts are kept while something is taken from them */
-	SIM_MUTATE_NO_RULES,      /* clients may do anything to records that members act by */
-	SIM_MUTATE_KEEP_STRAYS,   /* what is of no record runs on */
-	SIM_MUTATE_KEEP_DEPARTED, /* who is no member any more keeps what it has */
-	SIM_MUTATE_TAKE_NODE,     /* who joins takes the node of the member that had its name */
-	SIM_MUTATE_FORGET_LEASE,  /* the lease of a node may go while something runs there */
-	SIM_MUTATE_FORGET_LEFT,   /* nobody knows where a shared service was before */
-	SIM_MUTATE_EARLY_FORMAT,  /* members do not wait until all understand a format */
-	SIM_MUTATE_FORGET_RIGHTS, /* nobody checks what the access rules allow */
-	SIM_MUTATE_LATE_RIGHTS,   /* only the leader does, before it logs a write */
-	SIM_MUTATE_ANY_KEY,       /* whoever has a key is the member that it says */
-	SIM_MUTATE_DEAF,          /* members do not hear that another one still runs */
-	SIM_MUTATE_EARLY_START,   /* a node gets a VM before the last one has confirmed its stop */
-	SIM_MUTATE_EARLY_FREE,    /* a VM loses an address while it stops */
-	SIM_MUTATE_ANY_HASH,      /* hosts ignore the hash of a definition */
-	SIM_MUTATE_OPEN_GATE,     /* the gate of the source stays open during the copy */
-	SIM_MUTATE_STALE_COPY,    /* the source wakes its guest to shut it down, which outdates the
-				     copy */
-	SIM_MUTATE_UNSENT,        /* the leader hands a VM over on the word of the target alone */
-	SIM_MUTATE_LOST_DECISION, /* a home commits, and does not store its decision */
-	SIM_MUTATE_EARLY_UNLOCK,  /* writers pass the locks of a part that is not finished */
-	SIM_MUTATE_BLIND_READ,    /* linearizable reads do */
-	SIM_MUTATE_LATE_ABORT,    /* a part is aborted although its home has committed */
-	SIM_MUTATE_STALE_MAP,     /* a group answers reads of slots that have left */
-	SIM_MUTATE_NO_FREEZE,     /* the source of a move takes writes until the release */
-	SIM_MUTATE_LOST_SESSIONS, /* slots move without the sessions */
-	SIM_MUTATE_NO_RESOLVER,   /* leaders do not ask about old parts */
-	SIM_MUTATE_ANY_LEADER,    /* members believe the messages of raft of a learner */
-	SIM_MUTATE_STREAM_GAP,    /* a source leaves a transaction out of its feed */
-	SIM_MUTATE_OLD_EPOCH,     /* a cluster takes writes although it knows a higher epoch */
-	SIM_MUTATE_HALF_DEAL,     /* a follower misses a part of a transaction over groups */
-	SIM_MUTATE_BLIND_DIFF,    /* the diff leaves out removals */
-	SIM_MUTATE_SHORT_LEASE,   /* the time of leases passes twice as fast after a promotion */
-	SIM_MUTATE_HASTY_PILOT,   /* autopilot demotes one dead voter of five */
-	SIM_MUTATE_ANY_EPOCH,     /* a host runs sharded services from before its fence */
-	SIM_MUTATE_NO_LAPSE,      /* groups take services from a failed node without a fence */
-	SIM_MUTATE_NO_DOUBT,      /* a member acts on records from before its restart */
-	SIM_MUTATE_NO_USES,       /* deciders know what is on a node only from the other groups */
-	SIM_MUTATE_CURE           /* of the guard's cures some are left out */
+	SIM_MUTATE_STALE_READ,     /* consistent reads ask nobody */
+	SIM_MUTATE_EARLY_ACK,      /* the log says that entries are durable before they are */
+	SIM_MUTATE_LYING_DISK,     /* the disk says so */
+	SIM_MUTATE_TWICE,          /* commands that are sent again are applied again */
+	SIM_MUTATE_FORGET_VOTE,    /* a vote is not written down */
+	SIM_MUTATE_SKIP_ENTRY,     /* a follower leaves one out */
+	SIM_MUTATE_LONG_LEASE,     /* leases outlast what they rest on */
+	SIM_MUTATE_OLD_AGE,        /* replicas pass for newer than they are */
+	SIM_MUTATE_SKIP_EVENT,     /* a watch leaves out a transaction */
+	SIM_MUTATE_FAST_LEASE,     /* the time of leases passes twice as fast */
+	SIM_MUTATE_STALE_VIEW,     /* a view misses that a value was removed */
+	SIM_MUTATE_NO_GUARD,       /* nobody but the member stops what its lease is over for */
+	SIM_MUTATE_SHORT_FENCE,    /* what a host ran is given away when its lease is over, without
+				    * the time to stop it */
+	SIM_MUTATE_STALE_REPORT,   /* what was seen before a service was taken counts */
+	SIM_MUTATE_KEEP_ALWAYS,    /* hosts are kept while something is taken from them */
+	SIM_MUTATE_NO_RULES,       /* clients may do anything to records that members act by */
+	SIM_MUTATE_KEEP_STRAYS,    /* what is of no record runs on */
+	SIM_MUTATE_KEEP_DEPARTED,  /* who is no member any more keeps what it has */
+	SIM_MUTATE_TAKE_NODE,      /* who joins takes the node of the member that had its name */
+	SIM_MUTATE_FORGET_LEASE,   /* the lease of a node may go while something runs there */
+	SIM_MUTATE_FORGET_LEFT,    /* nobody knows where a shared service was before */
+	SIM_MUTATE_EARLY_FORMAT,   /* members do not wait until all understand a format */
+	SIM_MUTATE_FORGET_RIGHTS,  /* nobody checks what the access rules allow */
+	SIM_MUTATE_LATE_RIGHTS,    /* only the leader does, before it logs a write */
+	SIM_MUTATE_ANY_KEY,        /* whoever has a key is the member that it says */
+	SIM_MUTATE_DEAF,           /* members do not hear that another one still runs */
+	SIM_MUTATE_EARLY_START,    /* a node gets a VM before the last one has confirmed its stop */
+	SIM_MUTATE_EARLY_FREE,     /* a VM loses an address while it stops */
+	SIM_MUTATE_ANY_HASH,       /* hosts ignore the hash of a definition */
+	SIM_MUTATE_OPEN_GATE,      /* the gate of the source stays open during the copy */
+	SIM_MUTATE_STALE_COPY,     /* the source wakes its guest to shut it down, which outdates the
+				      copy */
+	SIM_MUTATE_UNSENT,         /* the leader hands a VM over on the word of the target alone */
+	SIM_MUTATE_LOST_DECISION,  /* a home commits, and does not store its decision */
+	SIM_MUTATE_EARLY_UNLOCK,   /* writers pass the locks of a part that is not finished */
+	SIM_MUTATE_BLIND_READ,     /* linearizable reads do */
+	SIM_MUTATE_LATE_ABORT,     /* a part is aborted although its home has committed */
+	SIM_MUTATE_STALE_MAP,      /* a group answers reads of slots that have left */
+	SIM_MUTATE_NO_FREEZE,      /* the source of a move takes writes until the release */
+	SIM_MUTATE_LOST_SESSIONS,  /* slots move without the sessions */
+	SIM_MUTATE_NO_RESOLVER,    /* leaders do not ask about old parts */
+	SIM_MUTATE_ANY_LEADER,     /* members believe the messages of raft of a learner */
+	SIM_MUTATE_STREAM_GAP,     /* a source leaves a transaction out of its feed */
+	SIM_MUTATE_OLD_EPOCH,      /* a cluster takes writes although it knows a higher epoch */
+	SIM_MUTATE_HALF_DEAL,      /* a follower misses a part of a transaction over groups */
+	SIM_MUTATE_BLIND_DIFF,     /* the diff leaves out removals */
+	SIM_MUTATE_SHORT_LEASE,    /* the time of leases passes twice as fast after a promotion */
+	SIM_MUTATE_HASTY_PILOT,    /* autopilot demotes one dead voter of five */
+	SIM_MUTATE_ANY_EPOCH,      /* a host runs sharded services from before its fence */
+	SIM_MUTATE_NO_LAPSE,       /* groups take services from a failed node without a fence */
+	SIM_MUTATE_NO_DOUBT,       /* a member acts on records from before its restart */
+	SIM_MUTATE_NO_USES,        /* deciders know what is on a node only from the other groups */
+	SIM_MUTATE_NO_KERNEL_KILL, /* the guard relies on systemd to stop and to kill */
+	SIM_MUTATE_LATE_START,     /* the guard kills, but does not freeze: a late start runs for a
+				      moment */
+	SIM_MUTATE_NO_BOOTTIME,    /* the guard does not count a suspension */
+	SIM_MUTATE_NO_WAIT,        /* the first start does not wait for the gates */
+	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 
 struct sim_mutations {

@@ -180,7 +180,7 @@ static void pause_one(struct sim_nemesis *nemesis)
 	struct sim_member *victim = pick(nemesis);
 	uint64_t time = some_time(nemesis);
 
-	if (victim->state == SIM_MEMBER_UP) {
+	if (victim->state == SIM_MEMBER_UP && victim->manager.suspension.rate_ppm == 0) {
 		sim_tell(nemesis->cluster->world, victim->name, "is paused for %llu ms",
 			(ull)(time / SIM_MS));
 		sim_env_pause(&victim->env, time);
@@ -192,7 +192,7 @@ static void clock_change(struct sim_nemesis *nemesis)
 	struct sim_member *victim = pick(nemesis);
 	int64_t jump;
 
-	if (sim_chance(&nemesis->rng, 500)) {
+	if (sim_chance(&nemesis->rng, 500) && victim->manager.suspension.rate_ppm == 0) {
 		uint64_t rate = sim_between(&nemesis->rng, 900000, 1100000);
 
 		sim_env_drift(&victim->env, rate);
@@ -452,7 +452,7 @@ static void inflict(struct sim_nemesis *nemesis, enum sim_fault fault)
 	case SIM_FAULT_GHOST:
 		make_ghost(nemesis);
 		break;
-	case SIM_FAULT_ALL:
+	default:
 		break;
 	}
 }
@@ -468,17 +468,17 @@ static void again(struct sim_nemesis *nemesis)
 static void on_next(struct sim_event *event)
 {
 	struct sim_nemesis *nemesis = event->data;
-	unsigned faults = nemesis->cluster->plan->faults;
-	unsigned i = (unsigned)blx__rng_below(&nemesis->rng, SIM_FAULTS);
+	unsigned faults = nemesis->cluster->plan->faults & ~SIM_FAULTS_OF_HOSTS;
+	unsigned i = (unsigned)blx__rng_below(&nemesis->rng, SIM_NEMESIS_FAULTS);
 
 	if (faults == 0) {
 		return;
 	}
 	while (nemesis->aim != NULL && (faults & AIMED & (1u << i)) == 0) {
-		i = (unsigned)blx__rng_below(&nemesis->rng, SIM_FAULTS);
+		i = (unsigned)blx__rng_below(&nemesis->rng, SIM_NEMESIS_FAULTS);
 	}
 	while ((faults & (1u << i)) == 0) {
-		i = (i + 1) % SIM_FAULTS;
+		i = (i + 1) % SIM_NEMESIS_FAULTS;
 	}
 	nemesis->count[i]++;
 	inflict(nemesis, (enum sim_fault)(1u << i));
@@ -521,6 +521,23 @@ void sim_nemesis_init(
 void sim_nemesis_begin(struct sim_nemesis *nemesis)
 {
 	again(nemesis);
+}
+
+void sim_nemesis_silence(struct sim_nemesis *nemesis, struct sim_member *member, uint64_t for_ns)
+{
+	unsigned faults = nemesis->cluster->plan->faults;
+
+	if (member->state != SIM_MEMBER_UP || member->manager.suspension.rate_ppm != 0) {
+		return;
+	}
+	if ((faults & (SIM_FAULT_ISOLATE | SIM_FAULT_PARTITION)) != 0 &&
+		sim_chance(&nemesis->rng, 600)) {
+		partition(nemesis, 1u << member->number);
+		sim_event_after(nemesis->cluster->world, &nemesis->mend, for_ns);
+	} else {
+		sim_tell(nemesis->cluster->world, member->name, "is paused meanwhile");
+		sim_env_pause(&member->env, for_ns);
+	}
 }
 
 void sim_nemesis_sever(struct sim_nemesis *nemesis)

@@ -30,6 +30,9 @@ void sim_nemesis_aim(struct sim_nemesis *nemesis, struct sim_member *member);
 void sim_nemesis_aim_after(
 	struct sim_nemesis *nemesis, struct sim_member *member, uint64_t delay_ns);
 
+/* Cuts the member off for that time. It is paused instead at times, or if the plan has no cuts. */
+void sim_nemesis_silence(struct sim_nemesis *nemesis, struct sim_member *member, uint64_t for_ns);
+
 /* Cuts the links between two clusters for some time, if the plan allows that. */
 void sim_nemesis_sever(struct sim_nemesis *nemesis);
 

@@ -8,6 +8,7 @@
 #include "node/impl.h"
 #include "record/fields.h"
 #include "record/replace.h"
+#include "record/unit_report.h"
 #include "store/slots.h"
 
 #include <stdio.h>
@@ -105,6 +106,15 @@ static bool has_shared(const struct sim_operator *op)
 	return (op->guest.cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) == 0;
 }
 
+void sim_service_set_unit(struct blx__service *service, const char *name)
+{
+	(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
+	if (sim_unit_is_transient((unsigned)sim_unit_number(name))) {
+		(void)snprintf(service->command[0], sizeof service->command[0], "/bin/%s", name);
+		service->command_count = 1;
+	}
+}
+
 static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
@@ -113,7 +123,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	char name[8];
 
 	(void)snprintf(name, sizeof name, "u%u", op->guest.number * 2 + op->defined % 2);
-	(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
+	sim_service_set_unit(service, name);
 	service->state = BLX_SERVICE_STOPPED;
 	service->wanted = BLX_SERVICE_RUNNING;
 	service->stop_timeout = (int64_t)sim_spread(rng, 10, 200);
@@ -291,6 +301,44 @@ bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn)
 	return false;
 }
 
+/* Forces a first start that waits for a node whose host may never return. */
+static bool force_start(struct sim_operators *operators, const struct sim_member *member,
+	unsigned unit, struct blx__txn *txn)
+{
+	struct blx__service *service = calloc(1, sizeof *service);
+	char name[8];
+	uint64_t revision;
+	bool is_due;
+
+	(void)snprintf(name, sizeof name, "u%u", unit);
+	revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	is_due = revision != 0 && service->reason == BLX_REASON_GATE_PENDING &&
+		 service->owner[0] == '\0' &&
+		 service->gate_digest != blx__gate_digest(name, service);
+	if (is_due) {
+		sim_packages_disable(&operators->packages, unit);
+		service->gate_digest = blx__gate_digest(name, service);
+		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	}
+	free(service);
+	return is_due;
+}
+
+static bool repair(
+	struct sim_operators *operators, const struct sim_member *member, struct blx__txn *txn)
+{
+	unsigned i;
+
+	for (i = 0; i < SIM_SERVICES && sim_cluster_has_lost_host(operators->cluster); i++) {
+		if (force_start(operators, member, i, txn)) {
+			return true;
+		}
+	}
+	return operators->finale.stage == SIM_FINALE_DRAIN
+		       ? sim_finale_drain(&operators->finale, member, txn)
+		       : sim_restore_nodes(member, txn);
+}
+
 static void turn(struct sim_guest *guest, struct sim_member *member)
 {
 	struct sim_operator *op = operator_of(guest);
@@ -299,7 +347,9 @@ static void turn(struct sim_guest *guest, struct sim_member *member)
 	bool asks;
 
 	blx__txn_init(&txn);
-	asks = op->operators->stopping ? sim_restore_nodes(member, &txn) : choose(op, member, &txn);
+	asks = op->operators->stopping ? repair(op->operators, member, &txn)
+				       : sim_packages_install(&op->operators->packages, member) &&
+						 choose(op, member, &txn);
 	if (!asks) {
 		blx__txn_finish(&txn);
 		sim_guest_turn_after(guest, 100 * SIM_MS);
@@ -326,6 +376,7 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 
 	*operators = (struct sim_operators){
 		.cluster = guests->cluster, .count = guests->cluster->plan->operators};
+	sim_packages_init(&operators->packages, guests->cluster);
 	for (i = 0; i < operators->count; i++) {
 		struct sim_operator *op = &operators->list[i];
 
@@ -354,6 +405,7 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 	size_t len;
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
+	sim_packages_see(&operators->packages, change);
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||
 		kind == BLX_RECORD_MIGRATED || kind == BLX_RECORD_VM || kind == BLX_RECORD_HOST) {
 		sim_tell(operators->cluster->world, NULL, "  %.*s: %.*s", (int)len, name,
@@ -362,16 +414,33 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 	}
 }
 
+static bool can_run_anywhere(const struct sim_member *leader, unsigned unit)
+{
+	unsigned i;
+
+	for (i = 0; i < leader->cluster->count; i++) {
+		const struct sim_member *host = &leader->cluster->members[i];
+
+		if (sim_host_can_run(host, leader, unit) || host->state == SIM_MEMBER_DOWN) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool service_done(struct sim_operators *operators, const struct sim_member *member,
 	const char *name, char *why, size_t size)
 {
 	struct blx__service *service = calloc(1, sizeof *service);
 	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	unsigned running = operators->cluster->copies.running[sim_unit_number(name)];
+	unsigned unit = (unsigned)sim_unit_number(name);
+	unsigned running = sim_copies_owned(&operators->cluster->copies, unit);
 	bool wanted = revision != 0 && service->wanted == BLX_SERVICE_RUNNING;
 	bool done;
 
-	if (wanted) {
+	if (wanted && !can_run_anywhere(member, unit)) {
+		done = running == 0;
+	} else if (wanted) {
 		done = running == 1 && service->state == BLX_SERVICE_RUNNING &&
 		       service->seen == BLX_SERVICE_RUNNING && service->migration[0] == '\0';
 	} else {
@@ -535,6 +604,9 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 	if (leader == NULL) {
 		return false;
 	}
+	if (sim_finale_is_busy(&operators->finale, leader, ret_why, size)) {
+		return false;
+	}
 	for (i = 0; i < operators->count; i++) {
 		if (operators->list[i].guest.call != NULL) {
 			(void)snprintf(ret_why, size, "an operator waits for an answer");
@@ -549,5 +621,6 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 		}
 	}
 	return sim_dirs_are_empty(leader, dirs, ret_why, size) &&
-	       departed_have_nothing(leader, ret_why, size);
+	       departed_have_nothing(leader, ret_why, size) &&
+	       !sim_finale_begin(&operators->finale, leader);
 }

@@ -8,8 +8,10 @@
 #ifndef SIM_OPERATORS_H
 #define SIM_OPERATORS_H
 
+#include "finale.h"
 #include "guest.h"
 #include "manager.h"
+#include "packages.h"
 #include "watch/history.h"
 
 #include <stdbool.h>
@@ -26,6 +28,8 @@ struct sim_operators {
 	struct sim_cluster *cluster; /* borrowed */
 	unsigned count;
 	struct sim_operator list[SIM_OPERATORS_MAX];
+	struct sim_packages packages;
+	struct sim_finale finale;
 	uint64_t asked; /* counter */
 	uint64_t migrations;
 	bool stopping;

@@ -10,7 +10,8 @@
 
 static const char *const names[SIM_FAULTS] = {"partition", "one-way", "isolate", "slow", "reset",
 	"kill", "power", "stop", "pause", "stall", "disk", "full", "clock", "members", "transfer",
-	"wipe", "ghost"};
+	"wipe", "ghost", "reloads", "hang", "bus", "slow-stop", "suspend", "shutdown", "enabled",
+	"missing"};
 
 const char *sim_fault_name(unsigned i)
 {

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cluster.h"
 #include "grower.h"
+#include "host_faults.h"
 #include "impostor.h"
 #include "sim/memory.h"
 #include "mutate.h"
@@ -38,6 +39,7 @@ struct run {
 	struct sim_workload workload;
 	struct sim_admin admin;
 	struct sim_nemesis nemesis;
+	struct sim_host_faults host_faults;
 	struct sim_grower grower;
 	struct sim_piloted piloted;
 	struct sim_upgrader upgrader;
@@ -85,6 +87,7 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_starters_see(&run->starters, change);
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
+	sim_upgrader_see(&run->upgrader, change);
 	if (run->cluster.vms != NULL) {
 		sim_vms_see(run->cluster.vms, change);
 	}
@@ -238,6 +241,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_workload_begin(&run->workload);
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
+	sim_host_faults_begin(&run->host_faults, &run->nemesis);
 	sim_grower_begin(&run->grower);
 	sim_piloted_begin(&run->piloted);
 	sim_upgrader_begin(&run->upgrader);
@@ -245,6 +249,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_impostor_begin(&run->impostor);
 	run_until(run, plan->chaos_ns, plan->steps_max);
 	if (!run->world.failed) {
+		sim_host_faults_end(&run->host_faults);
 		sim_nemesis_end(&run->nemesis);
 		sim_grower_end(&run->grower);
 		sim_upgrader_finish(&run->upgrader);
@@ -330,6 +335,8 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.operated = run->operators.asked + run->vm_operators.asked,
 		.started = run->cluster.copies.starts,
 		.guarded = run->cluster.copies.guarded,
+		.killed = run->cluster.copies.killed,
+		.reloads = run->cluster.copies.reloads,
 		.gated = run->cluster.copies.denied,
 		.hung = run->cluster.copies.hung,
 		.crashed = run->cluster.copies.crashed};
@@ -348,6 +355,8 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 	}
 	memcpy(ret->failure, run->world.failure, sizeof ret->failure);
 	memcpy(ret->faults, run->nemesis.count, sizeof ret->faults);
+	ret->faults[__builtin_ctz(SIM_FAULT_ENABLED)] = run->operators.packages.enabled;
+	ret->faults[__builtin_ctz(SIM_FAULT_MISSING)] = run->operators.packages.missing;
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		const struct sim_disk *disk = &run->cluster.members[i].env.disk;
 

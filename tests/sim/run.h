@@ -54,6 +54,8 @@ struct sim_outcome {
 	uint64_t operated;
 	uint64_t started; /* units */
 	uint64_t guarded; /* stopped by the guard */
+	uint64_t killed;  /* by the guard */
+	uint64_t reloads;
 	uint64_t gated;
 	uint64_t hung;
 	uint64_t crashed;

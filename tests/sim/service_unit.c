@@ -13,11 +13,6 @@ int sim_unit_number(const char *unit)
 
 /* ---- copies --------------------------------------------------------------------- */
 
-static bool has_copy(const struct sim_unit *unit)
-{
-	return unit->active != BLX_UNIT_INACTIVE && unit->active != BLX_UNIT_HAS_FAILED;
-}
-
 /* Returns how many copies run that an operator has said to be off. */
 static unsigned written_off(const struct sim_copies *copies, unsigned i)
 {
@@ -27,7 +22,7 @@ static unsigned written_off(const struct sim_copies *copies, unsigned i)
 	for (host = 0; host < SIM_HOSTS_MAX; host++) {
 		const struct sim_manager *manager = copies->managers[host];
 
-		count += manager != NULL && manager->written_off && has_copy(&manager->list[i]) &&
+		count += manager != NULL && manager->written_off && manager->list[i].has_process &&
 			 !manager->list[i].bound;
 	}
 	return count;
@@ -40,7 +35,7 @@ static void copy_begins(struct sim_unit *unit)
 	unsigned i = unit->number;
 
 	copies->starts++;
-	unit->bound = unit->gated;
+	unit->has_process = true;
 	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
 		sim_fail(copies->world, "u%u runs on %c, and now on %c, too", i,
 			'A' + (int)copies->where[i], 'A' + (int)host);
@@ -60,29 +55,33 @@ static void copy_begins(struct sim_unit *unit)
 	copies->where[i] = host;
 }
 
-/* One from a command line: it is loaded while it runs. */
-static bool is_transient(const struct sim_unit *unit)
+static bool copy_ends(struct sim_unit *unit)
 {
-	return unit->number % 2 == 1;
+	if (!unit->has_process) {
+		return false;
+	}
+	unit->has_process = false;
+	unit->manager->copies->running[unit->number]--;
+	unit->manager->copies->bound[unit->number] -= unit->bound;
+	return true;
 }
 
 static void describe(const struct sim_unit *unit, blx_unit_status *status)
 {
-	status->load = is_transient(unit) && !has_copy(unit) ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
+	bool is_unloaded = sim_unit_is_transient(unit->number) && !sim_unit_is_active(unit);
+
+	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
 }
 
 static void set_active(struct sim_unit *unit, int active)
 {
-	bool had = has_copy(unit);
-	bool unloaded = active == BLX_UNIT_HAS_FAILED && is_transient(unit);
+	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number);
 
 	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
-	if (!had && has_copy(unit)) {
-		copy_begins(unit);
-	} else if (had && !has_copy(unit)) {
-		unit->manager->copies->running[unit->number]--;
-		unit->manager->copies->bound[unit->number] -= unit->bound;
+	unit->is_admitted = false;
+	if (!sim_unit_is_active(unit)) {
+		(void)copy_ends(unit);
 	}
 	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
 		"  u%u is %s, epoch %llu", unit->number, blx_unit_active_text(active),
@@ -95,42 +94,59 @@ static void set_active(struct sim_unit *unit, int active)
 static void begin_start(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_manager *manager = unit->manager;
-	uint64_t took_ns;
 
-	if (unit->gated && !sim_unit_may_run(unit)) {
+	unit->waits = message;
+	if (unit->loaded.exists && !sim_unit_may_start(unit)) {
 		manager->copies->denied++;
-		unit->waits = message;
 		sim_unit_settle(unit, BLX_ESKIPPED);
 		return;
 	}
-	unit->waits = message;
-	unit->epoch = message != NULL && !unit->gated ? message->epoch : unit->env_epoch;
+	unit->bound = unit->loaded.exists;
+	unit->is_foreign = message == NULL && !unit->bound;
+	unit->epoch = message != NULL && !unit->bound ? message->epoch : unit->env_epoch;
+	set_active(unit, BLX_UNIT_ACTIVATING);
+	unit->is_admitted = true;
+	sim_event_after(sim_manager_world(manager), &unit->next,
+		sim_spread(&manager->rng, 100 * SIM_US, 10 * SIM_MS));
+	sim_unit_note_admitted(unit);
+}
+
+static void spawn(struct sim_unit *unit)
+{
+	struct sim_manager *manager = unit->manager;
+	uint64_t took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS;
+
+	if (sim_unit_is_frozen(unit)) {
+		set_active(unit, BLX_UNIT_HAS_FAILED);
+		sim_unit_settle(unit, BLX_EFAILED);
+		return;
+	}
+	unit->is_admitted = false;
 	unit->ends = !manager->calm && sim_chance(&manager->rng, 60) ? BLX_EFAILED : 0;
-	took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS;
 	if (!manager->calm && sim_chance(&manager->hangs, 30)) {
 		manager->copies->hung++;
 		unit->ends = BLX_ETIMEOUT;
 		took_ns = sim_spread(&manager->hangs, 500, 8000) * SIM_MS;
 	}
-	set_active(unit, BLX_UNIT_ACTIVATING);
 	sim_event_after(sim_manager_world(manager), &unit->next, took_ns);
+	copy_begins(unit);
 }
 
 static void begin_stop(struct sim_unit *unit)
 {
 	struct sim_manager *manager = unit->manager;
 	uint64_t most = 2 * unit->stop_ns;
+	uint64_t own_ns;
 
-	if (!has_copy(unit) || unit->active == BLX_UNIT_DEACTIVATING) {
+	if (!sim_unit_is_active(unit) || unit->active == BLX_UNIT_DEACTIVATING) {
 		return;
 	}
 	sim_unit_settle(unit, BLX_ECANCELED);
 	set_active(unit, BLX_UNIT_DEACTIVATING);
+	own_ns =
+		sim_chance(&manager->rng, 200) ? most : sim_spread(&manager->rng, 1 * SIM_MS, most);
 	sim_event_after(sim_manager_world(manager), &unit->next,
-		sim_manager_by_clock(
-			manager, sim_chance(&manager->rng, 200)
-					 ? most
-					 : sim_spread(&manager->rng, 1 * SIM_MS, most)));
+		sim_jobs_stop_ns(manager, sim_manager_by_clock(manager, own_ns)));
 }
 
 static void on_started(struct sim_unit *unit)
@@ -180,7 +196,12 @@ static void on_next(struct sim_event *event)
 {
 	struct sim_unit *unit = event->data;
 
-	if (unit->active == BLX_UNIT_DEACTIVATING) {
+	if (!sim_jobs_may_run(unit->manager, event)) {
+		return;
+	}
+	if (unit->is_admitted) {
+		spawn(unit);
+	} else if (unit->active == BLX_UNIT_DEACTIVATING) {
 		on_stopped(unit);
 	} else {
 		on_started(unit);
@@ -192,15 +213,19 @@ static void on_next(struct sim_event *event)
 /* One that runs already is bound to the guard, or not any more. */
 static void bind(struct sim_unit *unit, bool exclusive)
 {
-	unit->gated = exclusive;
-	if (has_copy(unit) && unit->bound != exclusive) {
+	if (unit->has_process && unit->bound != exclusive) {
 		unit->manager->copies->bound[unit->number] += exclusive ? 1u : -1u;
-		unit->bound = exclusive;
 	}
+	unit->bound = exclusive;
+	unit->is_foreign = false;
 }
 
 static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
+	if (unit->is_missing) {
+		sim_message_reply(message, BLX_ENOENT);
+		return;
+	}
 	bind(unit, message->exclusive);
 	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
 		sim_message_reply(message, 0); /* it is as it is to be */
@@ -210,7 +235,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 		sim_unit_settle(unit, BLX_ECANCELED);
 	}
 	unit->stop_ns = message->stop_ns;
-	if (has_copy(unit)) {
+	if (sim_unit_is_active(unit)) {
 		if (unit->active == BLX_UNIT_ACTIVATING) {
 			unit->waits = message; /* the job that is there counts for it */
 			return;
@@ -227,7 +252,7 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_manager *manager = unit->manager;
 
-	if (!has_copy(unit)) {
+	if (!sim_unit_is_active(unit)) {
 		sim_message_reply(message, 0);
 		return;
 	}
@@ -251,16 +276,80 @@ static void perform(struct sim_unit *unit, struct sim_message *message)
 
 static void expire(struct sim_unit *unit)
 {
-	if (has_copy(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
+	if (sim_unit_is_active(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
 		unit->manager->copies->guarded++;
 		unit->again = false;
 		begin_stop(unit);
 	}
 }
 
+static void shut_down(struct sim_unit *unit)
+{
+	unit->again = false;
+	if (unit->active == BLX_UNIT_DEACTIVATING && unit->waits != NULL &&
+		unit->waits->verb != BLX_UNIT_STOP && unit->waits->verb != BLX_UNIT_KILL) {
+		sim_unit_settle(unit, BLX_ECANCELED);
+	}
+	begin_stop(unit);
+}
+
+static void boot(struct sim_unit *unit)
+{
+	if (unit->is_enabled && !sim_unit_is_active(unit)) {
+		begin_start(unit, NULL);
+	}
+}
+
+void sim_unit_enable(struct sim_unit *unit)
+{
+	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name, "has u%u enabled",
+		unit->number);
+	unit->is_enabled = true;
+	unit->stop_ns = sim_spread(&unit->manager->rng, 10 * SIM_MS, 500 * SIM_MS);
+	if (!unit->manager->is_off && !sim_manager_shuts_down(unit->manager)) {
+		boot(unit);
+	}
+}
+
+void sim_unit_disable(struct sim_unit *unit)
+{
+	unit->is_enabled = false;
+	if (unit->is_foreign && sim_unit_is_active(unit)) {
+		set_active(unit, BLX_UNIT_DEACTIVATING);
+		(void)copy_ends(unit);
+		sim_event_after(sim_manager_world(unit->manager), &unit->next, SIM_MS);
+	}
+}
+
+unsigned sim_copies_owned(const struct sim_copies *copies, unsigned number)
+{
+	unsigned count = copies->running[number];
+	unsigned host;
+
+	for (host = 0; host < SIM_HOSTS_MAX; host++) {
+		const struct sim_unit *unit = &copies->managers[host]->list[number];
+
+		count -= unit->has_process && unit->is_foreign;
+	}
+	return count;
+}
+
+static bool kill_process(struct sim_unit *unit)
+{
+	if (!copy_ends(unit)) {
+		return false;
+	}
+	if (unit->active != BLX_UNIT_DEACTIVATING) {
+		sim_unit_settle(unit, BLX_EFAILED);
+		set_active(unit, BLX_UNIT_DEACTIVATING);
+	}
+	sim_event_after(sim_manager_world(unit->manager), &unit->next, SIM_MS);
+	return true;
+}
+
 static void lose(struct sim_unit *unit)
 {
-	if (has_copy(unit)) {
+	if (sim_unit_is_active(unit)) {
 		set_active(unit, BLX_UNIT_INACTIVE);
 	}
 }
@@ -271,7 +360,8 @@ static void by_hand(struct sim_unit *unit)
 	unit->manager->copies->behind++;
 	if (sim_chance(&unit->manager->rng, 500)) {
 		begin_stop(unit);
-	} else if (!has_copy(unit) && unit->stop_ns != 0 && unit->gated) {
+	} else if (!sim_unit_is_active(unit) && unit->stop_ns != 0 &&
+		   (unit->loaded.exists || unit->is_enabled)) {
 		/* One that is shared would run on: what is started by hand is nobody's. */
 		begin_start(unit, NULL);
 	}
@@ -286,7 +376,7 @@ void sim_manager_end_shared(struct sim_manager *manager)
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
-		if (has_copy(unit) && !unit->bound) {
+		if (sim_unit_is_active(unit) && !unit->bound) {
 			sim_event_cancel(sim_manager_world(manager), &unit->next);
 			sim_unit_settle(unit, BLX_ECANCELED);
 			unit->again = false;
@@ -311,8 +401,11 @@ static void init(struct sim_unit *unit)
 	if (unit->number == SIM_LEFT + unit->manager->env->host.number) {
 		unit->env_epoch = unit->epoch = 1;
 		unit->stop_ns = 100 * SIM_MS;
-		unit->gated = true;
+		unit->written = (struct sim_gate){.exists = true, .stop_ns = unit->stop_ns};
+		unit->loaded = unit->written;
+		unit->bound = true;
 		set_active(unit, BLX_UNIT_ACTIVE);
+		copy_begins(unit);
 	}
 }
 
@@ -329,6 +422,9 @@ void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
 		.describe = describe,
 		.perform = perform,
 		.expire = expire,
+		.kill = kill_process,
+		.shut_down = shut_down,
+		.boot = boot,
 		.by_hand = by_hand,
 		.crash = crash,
 		.lose = lose};

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "upgrader.h"
 
+#include "base/format.h"
 #include "formats.h"
+#include "record/settings.h"
+#include "record/unit_report.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static void restart(struct sim_upgrader *upgrader, struct sim_member *member, bool newer)
 {
@@ -56,7 +60,12 @@ static void again(struct sim_upgrader *upgrader)
 static void on_next(struct sim_event *event)
 {
 	struct sim_upgrader *upgrader = event->data;
+	const struct sim_plan *plan = upgrader->cluster->plan;
 
+	if (plan->operators + plan->vms > 0 && plan->seed % 2 == 0 &&
+		upgrader->cluster->world->now_ns > plan->chaos_ns / 4) {
+		upgrader->finishing = true;
+	}
 	if (upgrader->cluster->over) {
 		return;
 	}
@@ -87,6 +96,38 @@ void sim_upgrader_begin(struct sim_upgrader *upgrader)
 void sim_upgrader_finish(struct sim_upgrader *upgrader)
 {
 	upgrader->finishing = true;
+}
+
+/* Returns what the item has of BLX__FORMAT_HOST_REPORTS; NULL: nothing. */
+static const char *news_of(const struct blx__item *item)
+{
+	static const char *const fields[] = {
+		"\"gate_digest\"", "\"started_with\"", "\"shutting_down\""};
+	size_t i;
+
+	for (i = 0; blx__item_key(item)[0] == ':' && i < sizeof fields / sizeof fields[0]; i++) {
+		if (memmem(blx__item_value(item), item->value_len, fields[i], strlen(fields[i])) !=
+			NULL) {
+			return fields[i];
+		}
+	}
+	return blx__item_begins(item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) ? "a report on units"
+									     : NULL;
+}
+
+void sim_upgrader_see(struct sim_upgrader *upgrader, const struct blx__change *change)
+{
+	const struct blx__item *item = change->new_item;
+
+	if (item == NULL || upgrader->version >= BLX__FORMAT_HOST_REPORTS) {
+		return;
+	}
+	if (blx__item_begins(item, BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN)) {
+		upgrader->version = (uint64_t)(*(const char *)blx__item_value(item) - '0');
+	} else if (upgrader->cluster->plan->upgrade && news_of(item) != NULL) {
+		sim_fail(upgrader->cluster->world, "%s is stored at cluster version %llu",
+			news_of(item), (unsigned long long)upgrader->version);
+	}
 }
 
 bool sim_upgrader_done(const struct sim_upgrader *upgrader, char *ret_why, size_t size)

@@ -218,7 +218,7 @@ static void see_vm(struct sim_vm *vm, const struct blx__vm *record)
 	records->state = record->state;
 	records->host_node = record->host_node[0];
 	records->home = record->home[0];
-	records->hash = (unsigned)atoi(record->config_hash);
+	records->hash = record->forced ? 0 : (unsigned)atoi(record->config_hash);
 	records->restart = record->restart;
 	records->addresses = sim_addresses_of(record);
 	if (records->exists) {

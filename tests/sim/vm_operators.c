@@ -394,6 +394,18 @@ static bool has_lost_its_disk(struct sim_vm *vm, const struct sim_member *leader
 	       (home == NULL || !home->has_disk || !sim_site_is_served(home, leader));
 }
 
+/* The first start waits for a node whose host may never return. */
+static bool force(struct turn *turn, struct sim_vm *vm)
+{
+	load(turn, vm);
+	if (turn->revision == 0 || turn->record.reason != BLX_REASON_GATE_PENDING ||
+		turn->record.forced) {
+		return false;
+	}
+	turn->record.forced = 1;
+	return store(turn);
+}
+
 /* Removes whatever keeps a VM from running, and stops those whose disk is gone. */
 static bool repair(struct turn *turn)
 {
@@ -411,6 +423,10 @@ static bool repair(struct turn *turn)
 		if (vm->records.is_wanted && has_lost_its_disk(vm, leader)) {
 			load(turn, vm);
 			return turn->revision != 0 && stop(turn);
+		}
+		if (vm->records.is_wanted && sim_cluster_has_lost_host(vms->cluster) &&
+			force(turn, vm)) {
+			return true;
 		}
 	}
 	return sim_restore_nodes(turn->member, &turn->txn);

@@ -78,12 +78,13 @@ static void begin_start(struct sim_unit *unit)
 		unit->active = BLX_UNIT_HAS_FAILED;
 	} else if (site->hash == 0) {
 		refuse(unit, BLX_EFAILED, "has no runner");
-	} else if (!sim_unit_may_run(unit)) {
+	} else if (!sim_unit_may_start(unit)) {
 		unit->manager->copies->denied++;
 		refuse(unit, BLX_ESKIPPED, "is denied by the gate");
 	} else {
 		unit->manager->copies->starts++;
 		enter(unit, SIM_SITE_ADMITTED, sim_vms_ms(vms_of(unit), 1, 30));
+		sim_unit_note_admitted(unit);
 	}
 }
 
@@ -98,7 +99,8 @@ static void spawn(struct sim_unit *unit)
 	struct sim_site *site = site_of(unit);
 	struct sim_vms *vms = vms_of(unit);
 
-	if (site->hash == 0 || (site->vm->records.home != 0 && !site->has_disk) ||
+	if (sim_unit_is_frozen(unit) || site->hash == 0 ||
+		(site->vm->records.home != 0 && !site->has_disk) ||
 		sim_vms_fault(vms, vms->failure_chance)) {
 		sim_site_tell(site, "fails to start");
 		wait_for_restart(unit);
@@ -121,7 +123,9 @@ static void begin_stop(struct sim_unit *unit)
 	if (site->phase != SIM_SITE_STOPPING) {
 		sim_site_tell(site, "is stopped by systemd");
 		enter(unit, SIM_SITE_STOPPING,
-			site->process.pid != 0 ? sim_manager_by_clock(unit->manager, ns) : SIM_MS);
+			sim_jobs_stop_ns(unit->manager,
+				site->process.pid != 0 ? sim_manager_by_clock(unit->manager, ns)
+						       : SIM_MS));
 		sim_process_ask_to_shut_down(site);
 	}
 }
@@ -152,6 +156,9 @@ static void on_next(struct sim_event *event)
 	struct sim_unit *unit = event->data;
 	struct sim_site *site = site_of(unit);
 
+	if (!sim_jobs_may_run(unit->manager, event)) {
+		return;
+	}
 	if (site->phase == SIM_SITE_ADMITTED) {
 		spawn(unit);
 	} else if (site->phase == SIM_SITE_STARTING) {
@@ -175,7 +182,6 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 
 	PRE(message->exclusive);
 
-	unit->gated = true;
 	unit->stop_ns = message->stop_ns;
 	site->starts = 0; /* each start resets a failed unit first */
 	if (site->phase == SIM_SITE_UP && message->verb == BLX_UNIT_START) {
@@ -239,6 +245,22 @@ static void expire(struct sim_unit *unit)
 	unit->manager->copies->guarded += stop_unasked(unit);
 }
 
+static void shut_down(struct sim_unit *unit)
+{
+	if (!stop_unasked(unit) && unit->again) {
+		unit->again = false;
+		sim_unit_settle(unit, BLX_ECANCELED);
+	}
+}
+
+static bool kill_process(struct sim_unit *unit)
+{
+	bool has_process = site_of(unit)->process.pid != 0;
+
+	sim_process_crash(site_of(unit));
+	return has_process;
+}
+
 static void by_hand(struct sim_unit *unit)
 {
 	unit->manager->copies->behind += stop_unasked(unit);
@@ -288,6 +310,8 @@ const struct sim_unit_kind sim_vm_units = {.number = number,
 	.perform = perform,
 	.allowed = allowed,
 	.expire = expire,
+	.kill = kill_process,
+	.shut_down = shut_down,
 	.by_hand = by_hand,
 	.crash = crash,
 	.lose = lose};

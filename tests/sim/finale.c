@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "finale.h"
+
+#include "meddler.h"
+#include "operators.h"
+#include "record/fields.h"
+#include "shutdown.h"
+#include "sim/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A later finale would not end within the time that a run has. */
+#define BEGIN_UNTIL_NS (60 * SIM_S)
+
+/* Returns the host that runs the service of the unit; NULL: none. */
+static struct sim_member *host_of(struct sim_cluster *cluster, unsigned unit)
+{
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		const struct sim_unit *copy = &cluster->members[i].manager.list[unit];
+
+		if (copy->has_process && !copy->is_foreign) {
+			return &cluster->members[i];
+		}
+	}
+	return NULL;
+}
+
+static bool can_run_elsewhere(
+	const struct sim_member *host, const struct sim_member *leader, unsigned unit)
+{
+	const struct sim_cluster *cluster = leader->cluster;
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		if (i != host->number && sim_host_can_run(&cluster->members[i], leader, unit)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader)
+{
+	struct sim_cluster *cluster = leader->cluster;
+	const struct sim_plan *plan = cluster->plan;
+	uint64_t choice = plan->seed / 4 % 4;
+	unsigned i;
+
+	if (finale->stage != SIM_FINALE_DUE) {
+		return false;
+	}
+	finale->stage = SIM_FINALE_OVER;
+	for (i = 0; i < SIM_SERVICES && finale->host == NULL; i++) {
+		finale->host = host_of(cluster, (unsigned)((plan->seed + i) % SIM_SERVICES));
+	}
+	if (finale->host == NULL || plan->upgrade || cluster->world->now_ns > BEGIN_UNTIL_NS) {
+		return false;
+	}
+	if (choice == 0) {
+		sim_tell(cluster->world, finale->host->name, "is drained at last");
+		finale->stage = SIM_FINALE_DRAIN;
+	} else if (choice == 1 && !sim_cluster_has_lost_host(cluster) &&
+		   sim_shutdown_begin(finale->host, true)) {
+		finale->stage = SIM_FINALE_SHUTDOWN;
+	}
+	return finale->stage != SIM_FINALE_OVER;
+}
+
+bool sim_finale_is_busy(
+	struct sim_finale *finale, const struct sim_member *leader, char *ret_why, size_t size)
+{
+	unsigned i;
+
+	if (finale->stage == SIM_FINALE_SHUTDOWN &&
+		sim_manager_shuts_down(&finale->host->manager)) {
+		(void)snprintf(
+			ret_why, size, "the shutdown of %s does not end", finale->host->name);
+		return true;
+	}
+	for (i = 0; finale->stage == SIM_FINALE_DRAIN && i < SIM_SERVICES; i++) {
+		const struct sim_member *host = host_of(leader->cluster, i);
+
+		if (host == finale->host && can_run_elsewhere(host, leader, i)) {
+			(void)snprintf(ret_why, size, "the drain of %s does not end: it runs u%u",
+				host->name, i);
+			return true;
+		}
+	}
+	finale->stage = finale->stage == SIM_FINALE_DUE ? SIM_FINALE_DUE : SIM_FINALE_OVER;
+	return false;
+}
+
+bool sim_finale_drain(
+	const struct sim_finale *finale, const struct sim_member *member, struct blx__txn *txn)
+{
+	struct blx__host *info = sim_alloc(sizeof *info);
+	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, finale->host->name, info);
+	bool is_due = revision != 0 && (!info->draining || info->evicted);
+	unsigned i;
+
+	if (is_due) {
+		info->draining = 1;
+		info->evicted = 0;
+		info->drain_deadline = 0;
+		sim_record_put(txn, BLX_RECORD_HOST, finale->host->name, info, revision);
+	}
+	free(info);
+	for (i = 0; !is_due && i < member->cluster->count; i++) {
+		const char *node = member->cluster->members[i].name;
+
+		is_due = node[0] != finale->host->name[0] &&
+			 sim_change_node(NULL, member, node, txn);
+	}
+	return is_due;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One more operation after the faults, when all services run: a node is drained, or its host shuts
+ * down. Among faults either may fail, and a timeout then hides one that can never succeed. Here it
+ * must succeed, for shared and exclusive services alike.
+ */
+#ifndef SIM_FINALE_H
+#define SIM_FINALE_H
+
+#include "member.h"
+#include "store/txn.h"
+
+enum sim_finale_stage { SIM_FINALE_DUE, SIM_FINALE_DRAIN, SIM_FINALE_SHUTDOWN, SIM_FINALE_OVER };
+
+struct sim_finale {
+	enum sim_finale_stage stage;
+	struct sim_member *host; /* borrowed */
+};
+
+/* Call when all services are as wanted. Returns false if this seed has no finale left. */
+bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader);
+
+/* Returns whether the operation is in progress, and then says what it waits for. */
+bool sim_finale_is_busy(
+	struct sim_finale *finale, const struct sim_member *leader, char *ret_why, size_t size);
+
+/* An operator's turn during a drain. Returns false if there is nothing to write. */
+bool sim_finale_drain(
+	const struct sim_finale *finale, const struct sim_member *member, struct blx__txn *txn);
+
+#endif

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shutdown.h"
+
+#include "cluster.h"
+#include "meddler.h"
+#include "record/fields.h"
+#include "sim/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define POLL_NS (20 * SIM_MS)
+
+/* By the member's own replica, no service waits for this host's fence. */
+static void check_handed_over(struct sim_member *member)
+{
+	struct blx__service *service = sim_alloc(sizeof *service);
+	char name[8];
+	unsigned i;
+
+	for (i = 0; i < SIM_SERVICES; i++) {
+		(void)snprintf(name, sizeof name, "u%u", i);
+		if (sim_record_read(member, BLX_RECORD_SERVICE, name, service) != 0 &&
+			(strcmp(service->owner, member->name) == 0 ||
+				(strcmp(service->seen_node, member->name) == 0 &&
+					service->seen != BLX_SERVICE_STOPPED &&
+					service->seen != BLX_SERVICE_FAILED))) {
+			sim_fail(member->env.world,
+				"%s shuts down without faults, and has not handed %s over",
+				member->name, name);
+		}
+	}
+	free(service);
+}
+
+static void member_stop(struct sim_member *member, struct sim_event *event)
+{
+	bool must_wait;
+
+	if (!sim_env_wake(&member->env, event)) {
+		return;
+	}
+	must_wait = blx__node_hands_over(member->node);
+	sim_env_leave(&member->env);
+	if (must_wait) {
+		return;
+	}
+	if (member->manager.shutdown.is_judged) {
+		check_handed_over(member);
+	}
+	sim_member_stop(member);
+}
+
+static bool has_active_unit(const struct sim_manager *manager)
+{
+	unsigned i;
+
+	for (i = 0; i < manager->copies->count; i++) {
+		if (sim_unit_is_active(&manager->list[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void on_poll(struct sim_event *event)
+{
+	struct sim_member *member = event->data;
+	struct sim_world *world = member->env.world;
+
+	sim_event_after(world, event, POLL_NS);
+	if (member->state == SIM_MEMBER_UP) {
+		member_stop(member, event);
+	}
+	if (member->node != NULL && member->state != SIM_MEMBER_GONE) {
+		return;
+	}
+	sim_event_cancel(world, &member->restart);
+	if (has_active_unit(&member->manager)) {
+		return;
+	}
+	sim_tell(world, member->name, "has shut down");
+	sim_manager_on_end(&member->manager, true);
+	if (!member->cluster->over) {
+		sim_member_start_after(
+			member, sim_spread(&member->manager.rng, 200 * SIM_MS, 2 * SIM_S));
+	}
+}
+
+bool sim_shutdown_begin(struct sim_member *member, bool is_judged)
+{
+	struct sim_manager *manager = &member->manager;
+	struct sim_world *world = member->env.world;
+	unsigned i;
+
+	if (!sim_member_is_up(member) || sim_manager_shuts_down(manager) ||
+		world->now_ns < manager->jobs.busy_until_ns) {
+		return false;
+	}
+	sim_tell(world, member->name, "shuts down");
+	manager->shutdown.is_judged = is_judged;
+	sim_event_init(&manager->shutdown.poll, on_poll, member);
+	sim_event_after(
+		world, &manager->shutdown.poll, sim_spread(&manager->rng, SIM_US, 50 * SIM_MS));
+	sim_unit_tell_soon(&manager->shutdown.target);
+	for (i = 0; i < manager->copies->count; i++) {
+		manager->copies->kind->shut_down(&manager->list[i]);
+	}
+	return true;
+}
