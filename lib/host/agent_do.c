@@ -392,6 +392,23 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 	}
 }
 
+/* A restart with another stop timeout waits for the leader, which acts only after a migration. The
+ * migration must not wait for that restart. */
+static void plan(const struct blx__agent_view *seen, const struct blx__tree *tree,
+	struct blx__agent_step *ret_step)
+{
+	struct blx__agent_view view = *seen;
+	struct blx__agent_wish wish = *seen->wish;
+	bool waits = wish.has_new_stop_timeout && wish.restart > wish.restarted &&
+		     has_host_reports(tree);
+
+	view.wish = &wish;
+	view.awaits_leader = waits && !wish.migrating;
+	wish.restart = waits ? wish.restarted : wish.restart;
+	blx__plan_agent(&view, ret_step);
+	ret_step->was_restarted = ret_step->was_restarted && !waits;
+}
+
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_view view;
@@ -412,9 +429,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		!blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;
 	}
-	view.awaits_leader = entry->wish.has_new_stop_timeout && !entry->wish.migrating &&
-			     entry->wish.restart > entry->wish.restarted && has_host_reports(tree);
-	blx__plan_agent(&view, &step);
+	plan(&view, tree, &step);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, step.verb);
 	} else if (step.verb != 0) {
