@@ -72,6 +72,13 @@ Test(life, a_blocking_call_of_the_thread_that_started_the_loop_is_refused, .init
 	cr_assert_eq(blx_put(one.client, "/a", "1", 1, NULL, NULL, &one.error), BLX_EINVAL);
 }
 
+Test(life, a_member_without_services_hands_nothing_over, .init = begin_host, .fini = end)
+{
+	cr_assert_eq(blx_node_hand_over(NULL, &one.error), BLX_EINVAL);
+	cr_assert_eq(blx_node_hand_over(one.node, &one.error), 0);
+	cr_assert_eq(process_once(), 0); /* it still runs */
+}
+
 static void *put_shortly(void *data)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
