@@ -120,6 +120,8 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 
 	entry->stop_failed = error->code != 0 && error->code != BLX_ECONNECT;
 	entry->is_tidy = error->code == 0 && unit->verb == BLX_UNIT_STOP && !call->is_racing;
+	/* The service may have come back to this host meanwhile. This end is no failure then. */
+	entry->ran = entry->ran && (error->code != 0 || entry->wish.seen == BLX_SERVICE_RUNNING);
 	entry->stop_again_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 	if (error->code != 0 && error->code != BLX_ECANCELED) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,

@@ -183,6 +183,8 @@ def has_outcome(cell: Cell, record: Record, running: list[Process]) -> bool:
         return is_in_state(cell, cell.outcome.title(), record, running)
     if record["state"] != "Running" or record["migration"] or record["left"] or len(running) != 1:
         return False
+    if record["failures"] > 0 and cell.state != "Failed":
+        return False
     node, _, argument = running[0]
     is_updated = cell.verb == "update" and cell.code == 0
     if is_updated and (record["stop_agreed"] != record["stop_timeout"] or record["restarted"] != record["restart"]):
@@ -209,7 +211,7 @@ def await_all(what: str, cells: list[Cell], holds: Callable[[Cell, Record, list[
         time.sleep(0.3)  # between two looks
     for cell in late:
         record = found.get(cell.name, {})
-        shown = {key: record.get(key) for key in ("state", "node", "owner", "seen", "left", "detail")}
+        shown = {key: record.get(key) for key in ("state", "node", "owner", "seen", "left", "failures", "detail")}
         cell.fault = f"not {what}: {shown}, processes {running.get(cell.unit, [])}"
     print(f"{len(cells) - len(late)} of {len(cells)} cells are {what} after {time.monotonic() - began:.1f} s")
 
@@ -248,6 +250,9 @@ def check_code(cell: Cell, done: subprocess.CompletedProcess[str]) -> None:
 
 def run_verb(cell: Cell) -> None:
     wait = ["--wait"] if cell.state in STEADY else []
+    if cell.verb == "abort":
+        check_code(cell, blixard("migrate", "abort", records()[cell.name]["migration"] or "none", check=False))
+        return
     if cell.verb == "update":
         blixard("svc", "define", cell.name, *cell.options(2))
     arguments = {
