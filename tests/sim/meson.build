@@ -165,15 +165,15 @@ if plain
       'cure:17': ['liveness', '1..3000', '--grow'],
       'cure:2': ['one log', '1880..4000', '--grow'],
       'cure:26': ['liveness', '1300..3000', '--grow'],
-      'no-guard': ['runs on', '1..3000', '--services'],
-      'short-fence': ['runs on', '1..3000', '--services'],
-      'stale-report': ['runs on', '1..3000', '--services'],
-      'no-rules': ['runs on', '1..3000', '--services'],
+      'no-guard': ['runs on', '1..3000', '--services', '--faults=hang'],
+      'short-fence': ['runs on', '1..3000', '--services', '--faults=hang,slow-stop'],
+      'stale-report': ['runs on', '1..3000', '--services', '--faults=hang,slow-stop'],
+      'no-rules': ['runs on', '1..3000', '--services', '--faults=slow-stop'],
       'keep-strays': ['liveness', '1..3000', '--services'],
       'keep-departed': ['is no member', '1..3000', '--services'],
       'take-node': ['is started on', '1..3000', '--services'],
-      'forget-lease': ['is started on', '320..3000', '--services'],
-      'forget-left': ['runs 2 times', '1480..4000', '--services'],
+      'forget-lease': ['is started on', '1..3000', '--services', '--faults=hang'],
+      'forget-left': ['runs on', '1..3000', '--services', '--faults=suspend'],
       'no-kernel-kill': ['runs on', '1..300', '--services', '--faults=reloads'],
       'late-start': ['runs on', '1..3000', '--services', '--faults=hang'],
       'no-boottime': ['runs on', '1..3000', '--services', '--faults=suspend'],
@@ -196,7 +196,7 @@ if plain
       'no-freeze': ['two groups', '1..1000', '--groups'],
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
-      'any-epoch': ['the gate of', '86..1000', '--groups', '--services'],
+      'any-epoch': ['the gate of', '1..1000', '--groups', '--services', '--faults=hang'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],
       'no-doubt': ['the gate of', '16..1000', '--groups', '--services'],
       'no-uses': ['exceed the capacity', '1..100', '--groups', '--crowd=40'],
@@ -206,11 +206,14 @@ if plain
       'blind-diff': ['diff', '1..300', '--regions'],
       'short-lease': ['full time', '1..300', '--regions'],
       'hasty-pilot': ['lost the quorum', '33..600', '--autopilot'],
-      'early-format': ['unsupported version', '1..300', '--upgrade'],
+      'early-format': ['needs a newer version', '1..300', '--upgrade'],
     }
+    options = []
+    foreach i : range(2, args.length())
+      options += args[i]
+    endforeach
     test('sim-finds-' + name.replace(':', '-'), blixard_sim,
-      args: ['--mutate', name, '--found-by', args[0], '--seeds', args[1], '-j', '2'] + (
-        args.length() > 2 ? [args[2]] : []) + (args.length() > 3 ? [args[3]] : []),
+      args: ['--mutate', name, '--found-by', args[0], '--seeds', args[1], '-j', '2'] + options,
       suite: name == 'no-kernel-kill' ? 'sim' : ['sim', 'all'], timeout: 600)
   endforeach
 endif

@@ -171,6 +171,26 @@ static bool change_service(struct sim_operator *op, const struct sim_member *mem
 	return revision != 0;
 }
 
+/* Tries to make a shared service exclusive while a copy is left on another host: first a stop, then
+ * the change and a start. False: there is no such copy. */
+static bool make_exclusive(const struct sim_member *member, const char *name, struct blx__txn *txn)
+{
+	struct blx__service *service = calloc(1, sizeof *service);
+	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	unsigned copies =
+		sim_copies_owned(&member->cluster->copies, (unsigned)sim_unit_number(name));
+	bool is_stopped = service->wanted == BLX_SERVICE_STOPPED;
+	bool is_due = revision != 0 && service->shared && copies > (is_stopped ? 0 : 1);
+
+	if (is_due) {
+		service->shared = !is_stopped;
+		service->wanted = is_stopped ? BLX_SERVICE_RUNNING : BLX_SERVICE_STOPPED;
+		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	}
+	free(service);
+	return is_due;
+}
+
 static void id_of(const struct sim_operator *op, const char *service, char ret_id[32])
 {
 	bool is_marked = op->guest.cluster->plan->has_sharded_services;
@@ -266,6 +286,9 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	(void)snprintf(service, sizeof service, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
 	(void)snprintf(node, sizeof node, "%c",
 		(char)('A' + blx__rng_below(rng, op->guest.cluster->count)));
+	if (make_exclusive(member, service, txn)) {
+		return true;
+	}
 	if (blx__rng_below(rng, 3) == 0) {
 		return meddle(op, member, service, node, txn);
 	}
