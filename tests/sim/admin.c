@@ -20,6 +20,7 @@
 #define JOIN_TRIES 4
 
 struct sim_admin_call {
+	bool was_written_off; /* the target, by an earlier removal that may have been applied */
 	struct blx__request request;
 	struct blx__buf body;
 	struct sim_admin *admin;
@@ -253,7 +254,8 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 		sim_tell(world, call->target->name, "is %s", what_done(call));
 	} else {
 		call->admin->refused++;
-		call->target->manager.written_off &= response->outcome == BLX_OUTCOME_UNKNOWN;
+		call->target->manager.written_off &=
+			call->was_written_off || response->outcome == BLX_OUTCOME_UNKNOWN;
 		sim_tell(world, call->target->name, "is not %s: %.*s%s", what_done(call),
 			(int)response->message_len, response->message,
 			response->outcome == BLX_OUTCOME_UNKNOWN ? " (or may be yet)" : "");
@@ -297,6 +299,7 @@ bool sim_admin_ask(
 	sim_event_init(&call->after, on_after, call);
 	blx__buf_init(&call->body);
 	blx__buf_init(&call->keys);
+	call->was_written_off = target->manager.written_off;
 	target->manager.written_off |= op == BLX__OP_REMOVE;
 	for (i = 0; op == BLX__OP_REMOVE && i < target->manager.copies->count; i++) {
 		sim_unit_disable(&target->manager.list[i]);
