@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs verbs.table on the hosts of verbs.sh. Each cell has a service of its own, and all run at once.
+"""Runs verbs.table on the hosts of verbs.sh. Each cell has a service of its own, and many run at once.
 
 usage: verbs.py DIR TABLE [WORD...]
 
@@ -26,6 +26,7 @@ DIR = Path(sys.argv[1])
 RIG = Path(__file__).parent.parent / "rig" / "systemd.sh"
 UID = 65534
 PATIENCE_S = int(os.environ.get("PATIENCE_S", "120"))
+ROUND_MAX = 120  # with more cells, two cores cannot keep the leases, and migrations time out
 KINDS = ("unit", "sharedunit", "command", "sharedcommand", "template", "user")
 STEADY = ("Stopped", "Running", "Failed")
 QUESTIONS = ("status", "owner", "can-run")
@@ -259,7 +260,7 @@ def run_verb(cell: Cell) -> None:
         "can-run": ["--node", "n2"],
         "define": ["--priority", "5", *cell.options()],
         "set": ["--priority", "5"],
-        "migrate": ["--to", "n2", *wait],
+        "migrate": ["--to", "n3" if cell.state == "Migrating" else "n2", *wait],  # it is on its way to n2
         "reassign": ["--from", cell.node, *wait],
         "adopt": ["--node", "n1"],
         **dict.fromkeys(("start", "stop", "restart", "update"), wait),
@@ -287,6 +288,7 @@ def remove(cells: list[Cell]) -> None:
     services = [cell for cell in {cell.name: cell for cell in cells}.values() if cell.name in names]
     each(services, lambda cell: blixard("svc", "stop", cell.name))
     await_all("stopped", services, lambda cell, *seen: is_in_state(cell, "Stopped", *seen))
+    each(services, lambda cell: blixard("svc", "rm", cell.name, check=False))
 
 
 def run_round(verb: str, cells: list[Cell], is_last: bool) -> None:
@@ -311,11 +313,15 @@ def run_round(verb: str, cells: list[Cell], is_last: bool) -> None:
 def main() -> int:
     cells = read_table(Path(sys.argv[2]), set(sys.argv[3:]))
     install(cells)
-    rounds = {verb: [cell for cell in cells if cell.verb == verb] for verb in NODE_VERBS}
-    rounds[""] = [cell for cell in cells if cell.verb not in NODE_VERBS]
-    chosen = [verb for verb in rounds if rounds[verb]]
-    for verb in chosen:
-        run_round(verb, rounds[verb], verb == chosen[-1])
+    on_services = [cell for cell in cells if cell.verb not in NODE_VERBS]
+    rounds = [(verb, [cell for cell in cells if cell.verb == verb]) for verb in NODE_VERBS]
+    if len(on_services) <= ROUND_MAX:
+        rounds.append(("", on_services))
+    else:
+        rounds += [("", [cell for cell in on_services if cell.kind == kind]) for kind in KINDS]
+    rounds = [(verb, some) for verb, some in rounds if some]
+    for verb, some in rounds:
+        run_round(verb, some, some is rounds[-1][1])
     wrong = [cell for cell in cells if cell.fault]
     for cell in wrong:
         print(f"{cell.verb} of a {cell.state} {cell.kind}: {cell.fault}")
