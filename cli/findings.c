@@ -3,6 +3,7 @@
 
 #include "exam.h"
 #include "findings_pending.h"
+#include "findings_units.h"
 #include "scrape.h"
 #include "survey.h"
 
@@ -494,65 +495,6 @@ static void check_migration(struct exam *exam, const char *id, const json_t *mig
 	}
 }
 
-/* ---- unit files ---- */
-
-/* A service that was never started has no drop-ins, and a shared one needs none. */
-static void check_gate(
-	struct exam *exam, const char *node, const json_t *service, const json_t *files)
-{
-	const char *unit = survey_text(files, "unit");
-	double agreed_ms = survey_number(service, "stop_agreed");
-
-	if (json_is_true(json_object_get(service, "shared")) ||
-		survey_number(service, "epoch") < 1) {
-		return;
-	}
-	if (!json_is_true(json_object_get(files, "is_gated"))) {
-		exam_add(exam, WARNING, DROP_IN,
-			"the drop-in of %s on %s is missing or changed: the unit can run there and "
-			"elsewhere at once",
-			unit, node);
-	} else if (is(service, "owner", node) && is(service, "state", "Running") && agreed_ms > 0 &&
-		   survey_number(files, "stop_timeout_ms") > agreed_ms) {
-		exam_add(exam, WARNING, STOP_TIMEOUT,
-			"%s on %s may take longer to stop than the %g s that a failover allows for",
-			unit, node, agreed_ms / 1000);
-	}
-}
-
-/* A node need not have the unit: the service then goes to others. */
-static void check_units(struct exam *exam, const char *name, const json_t *service)
-{
-	json_t *nodes = json_object_get(exam->survey, "units");
-	const char *first = NULL;
-	double first_sum = 0;
-	void *at;
-
-	for (at = json_object_iter(nodes); at != NULL; at = json_object_iter_next(nodes, at)) {
-		const char *node = json_object_iter_key(at);
-		const json_t *files = json_object_get(json_object_iter_value(at), name);
-		double sum = survey_number(files, "checksum");
-
-		if (!is(files, "load", "loaded")) {
-			continue;
-		}
-		check_gate(exam, node, service, files);
-		if (json_is_true(json_object_get(files, "is_stale"))) {
-			exam_add(exam, WARNING, UNIT_FILES,
-				"a file of %s on %s has changed or is gone, and systemd has not "
-				"noticed yet",
-				survey_text(files, "unit"), node);
-		} else if (sum > 0 && first == NULL) {
-			first = node;
-			first_sum = sum;
-		} else if (sum > 0 && (sum < first_sum || sum > first_sum)) {
-			exam_add(exam, WARNING, UNIT_FILES,
-				"the files of %s differ between %s and %s",
-				survey_text(files, "unit"), first, node);
-		}
-	}
-}
-
 /* ---- all ---- */
 
 static void check_each(struct exam *exam, const char *field,
@@ -577,7 +519,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "services", findings_check_definition);
 		check_each(exam, "nodes", findings_check_drain);
 	}
-	check_each(exam, "services", check_units);
+	check_each(exam, "services", findings_check_units);
 	if (runs_them) {
 		check_each(exam, "migrations", check_migration);
 	}
