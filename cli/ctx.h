@@ -63,7 +63,9 @@ const char *ctx_data_dir(const struct ctx *ctx);
 
 /* Prints an error of the library. Returns the exit code. */
 int fail(const struct ctx *ctx, const blx_error *error);
-/* The same, with the current value after a failed comparison (NULL: no value). */
+/* fail() for a verb with --wait. Names --timeout if its default has ended the wait. */
+int fail_wait(const struct ctx *ctx, const blx_error *error);
+/* fail(), with the current value after a failed comparison (NULL: no value). */
 int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met);
 /* Prints an error of the command line and the command for its help. */
 __attribute__((format(printf, 2, 3))) int fail_usage(

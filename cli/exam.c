@@ -73,8 +73,17 @@ static const struct {
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
 				      "constraints\", with the right ones as options."},
-	[DROP_IN] = {"drop-in", "See \"systemctl cat UNIT\" there. Remove what overrides "
-				"zz-blixard.conf. A restart of the member writes that file again."},
+	[CONSTRAINT] = {"constraint",
+		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
+		"--together-with. For a VM, repeat \"blixard vm define\"."},
+	[LEFT] = {"left", "Bring that node back, and it stops the service. If it is lost for good, "
+			  "switch it off and run \"blixard cluster remove NODE\"."},
+	[DROP_IN] = {"drop-in",
+		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
+		"restart "
+		"of the member writes that file again, if /etc/blixard.units allows the unit."},
+	[FORBIDDEN] = {"drop-in",
+		"Add the unit to /etc/blixard.units on that node, or remove the unit there."},
 	[UNIT_FILES] = {"unit-files",
 		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
 		"them, and run \"systemctl daemon-reload\"."},

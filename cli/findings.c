@@ -461,6 +461,9 @@ static void check_service(struct exam *exam, const char *name, const json_t *ser
 	double state_ms = survey_number(service, "state_ms");
 	double failures = survey_number(service, "failures");
 
+	if (is(service, "reason", "NoPlace") && json_object_get(service, "unmet") != NULL) {
+		return; /* findings_check_definition() names the cause */
+	}
 	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
 		exam_add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
 			"the service %s does not run%s%s: %s", name, node[0] != '\0' ? " on " : "",
@@ -517,6 +520,7 @@ static void check_services(struct exam *exam)
 	if (runs_them) {
 		check_each(exam, "services", check_service);
 		check_each(exam, "services", findings_check_definition);
+		check_each(exam, "services", findings_check_left);
 		check_each(exam, "nodes", findings_check_drain);
 	}
 	check_each(exam, "services", findings_check_units);

@@ -77,4 +77,33 @@ void findings_check_definition(struct exam *exam, const char *name, const json_t
 		exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s", name,
 			survey_text(service, "definition_error"));
 	}
+	if (json_object_get(service, "unmet") != NULL) {
+		bool is_stuck = is(service, "wanted", "Running") &&
+				!is(service, "state", "Running") &&
+				is(service, "reason", "NoPlace");
+
+		exam_add(exam, is_stuck ? CRITICAL : WARNING, CONSTRAINT, "the service %s %s: %s",
+			name, is_stuck ? "does not run" : "cannot be placed or fail over",
+			survey_text(service, "unmet"));
+	}
+}
+
+/* A healthy node confirms the stop by itself. */
+void findings_check_left(struct exam *exam, const char *name, const json_t *service)
+{
+	const json_t *nodes = json_object_get(exam->survey, "nodes");
+	const json_t *left;
+	size_t i;
+
+	json_array_foreach(json_object_get(service, "left"), i, left)
+	{
+		const json_t *node = json_object_get(nodes, json_string_value(left));
+
+		if (node != NULL && !is(node, "health", "Healthy")) {
+			exam_add(exam, WARNING, LEFT,
+				"the service %s may still run on %s, which has not confirmed its "
+				"stop",
+				name, json_string_value(left));
+		}
+	}
 }

@@ -7,5 +7,6 @@
 
 void findings_check_drain(struct exam *exam, const char *name, const json_t *node);
 void findings_check_definition(struct exam *exam, const char *name, const json_t *service);
+void findings_check_left(struct exam *exam, const char *name, const json_t *service);
 
 #endif

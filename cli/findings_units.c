@@ -10,10 +10,26 @@ static bool is(const json_t *object, const char *key, const char *text)
 	return strcmp(survey_text(object, key), text) == 0;
 }
 
-/* A service that was never started has no drop-ins, and a shared one needs none. */
-static void check_gate(
-	struct exam *exam, const char *node, const json_t *service, const json_t *files)
+static bool is_forbidden(const struct exam *exam, const char *node, const char *name)
 {
+	const json_t *report = json_object_get(json_object_get(exam->survey, "reports"), node);
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(report, "units"), i, row)
+	{
+		if (is(row, "service", name)) {
+			return is(row, "fault", "Forbidden");
+		}
+	}
+	return false;
+}
+
+/* A service that was never started has no drop-ins, and a shared one needs none. */
+static void check_gate(struct exam *exam, const char *node, const char *name, const json_t *service,
+	const json_t *files)
+{
+	bool is_gated = json_is_true(json_object_get(files, "is_gated"));
 	const char *unit = survey_text(files, "unit");
 	double agreed_ms = survey_number(service, "stop_agreed");
 
@@ -21,7 +37,12 @@ static void check_gate(
 		survey_number(service, "epoch") < 1) {
 		return;
 	}
-	if (!json_is_true(json_object_get(files, "is_gated"))) {
+	if (!is_gated && is_forbidden(exam, node, name)) {
+		exam_add(exam, WARNING, FORBIDDEN,
+			"the allow list of %s forbids %s, so it has no drop-in: the unit can run "
+			"there and elsewhere at once",
+			node, unit);
+	} else if (!is_gated) {
 		exam_add(exam, WARNING, DROP_IN,
 			"the drop-in of %s on %s is missing or changed: the unit can run there and "
 			"elsewhere at once",
@@ -50,7 +71,7 @@ void findings_check_units(struct exam *exam, const char *name, const json_t *ser
 		if (!is(files, "load", "loaded")) {
 			continue;
 		}
-		check_gate(exam, node, service, files);
+		check_gate(exam, node, name, service, files);
 		if (json_is_true(json_object_get(files, "is_stale"))) {
 			exam_add(exam, WARNING, UNIT_FILES,
 				"a file of %s on %s has changed or is gone, and systemd has not "

@@ -24,7 +24,7 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 	}
 	opts = svc_opts_of(ctx);
 	if (blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, &error) != 0) {
-		return fail(ctx, &error);
+		return fail_wait(ctx, &error);
 	}
 	progress_end();
 	if (ctx->json) {
@@ -51,7 +51,7 @@ int svc_reassign(struct ctx *ctx)
 	}
 	opts = svc_opts_of(ctx);
 	if (blx_service_reassign(ctx->client, ctx->args.words[0], from, &opts, &error) != 0) {
-		return fail(ctx, &error);
+		return fail_wait(ctx, &error);
 	}
 	return out_done(ctx);
 }
@@ -114,18 +114,25 @@ int failover(struct ctx *ctx)
 
 /* ---- drain ---------------------------------------------------------------------- */
 
-static int wait_empty(struct ctx *ctx, const char *node)
+/* Without --timeout, the time that services get to stop after the deadline. */
+#define AFTER_DEADLINE_MS 60000
+
+static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
 	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
+	if (deadline_ms > 0 && opt_text(&ctx->args, "timeout") == NULL) {
+		ctx->timeout_ms = deadline_ms + AFTER_DEADLINE_MS;
+		ctx_restart(ctx);
+	}
 	progress_begin(ctx);
 	rv = blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), &error);
 	progress_end();
 	if (rv == 0) {
 		return EXIT_OK;
 	}
-	rv = fail(ctx, &error);
+	rv = fail_wait(ctx, &error);
 	hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
 	return rv;
 }
@@ -146,7 +153,7 @@ int node_drain(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	if (rv == EXIT_OK && opt_flag(&ctx->args, "wait")) {
-		rv = wait_empty(ctx, ctx->args.words[0]);
+		rv = wait_empty(ctx, ctx->args.words[0], deadline_ms);
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }

@@ -3,6 +3,7 @@
 #include "ctx.h"
 #include "out.h"
 #include "progress.h"
+#include "status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -13,15 +14,58 @@ struct gated {
 	char manager[BLX_NAME_SIZE];
 };
 
+/* Lists the members that are nodes, which are those that blx_service_release() asks. */
+static void list_nodes(const struct ctx *ctx, char *text, size_t size)
+{
+	blx_read_opts opts = ctx_read_opts(ctx);
+	json_t *status = NULL;
+	const json_t *member;
+	size_t i;
+
+	(void)status_read(ctx->client, ctx_left_ms(ctx), &status, NULL);
+	(void)snprintf(text, size, "%s", status != NULL ? "" : "all nodes");
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		const char *name = status_text(member, "name");
+		blx_record *node = NULL;
+		size_t len = strlen(text);
+
+		if (blx_record_get(ctx->client, BLX_RECORD_HOST, name, &opts, &node, NULL) !=
+			BLX_ENOENT) {
+			(void)snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", name);
+		}
+		blx_record_free(node);
+	}
+	json_decref(status);
+}
+
+/* Any valid name can be released, so only this line shows a wrong one. */
+static void say_released(const struct ctx *ctx, const char *name, const char *node)
+{
+	const char *suffix = strrchr(name, '.');
+	char nodes[1024] = "";
+
+	if (node == NULL && !ctx->json) {
+		list_nodes(ctx, nodes, sizeof nodes);
+	}
+	hint(ctx, "released %s%s on %s", name,
+		suffix != NULL && strcmp(suffix, ".service") == 0 ? "" : ".service",
+		node != NULL       ? node
+		: nodes[0] != '\0' ? nodes
+				   : "no node: the cluster has none");
+}
+
 static int release(struct ctx *ctx, const char *name, const char *manager)
 {
+	const char *node = opt_text(&ctx->args, "node");
 	blx_error error = BLX_ERROR_INIT;
 
 	progress_begin(ctx);
-	return blx_service_release(ctx->client, name, manager, opt_text(&ctx->args, "node"),
-		       ctx_left_ms(ctx), &error) == 0
-		       ? EXIT_OK
-		       : fail(ctx, &error);
+	if (blx_service_release(ctx->client, name, manager, node, ctx_left_ms(ctx), &error) != 0) {
+		return fail(ctx, &error);
+	}
+	say_released(ctx, name, node);
+	return EXIT_OK;
 }
 
 int svc_release(struct ctx *ctx)
@@ -35,20 +79,38 @@ int svc_release(struct ctx *ctx)
 /* Follows a removal. */
 static int release_or_hint(struct ctx *ctx, const struct gated *gated)
 {
-	bool releases = opt_flag(&ctx->args, "release");
-	int rv = EXIT_OK;
+	const char *name = ctx->args.words[0];
+	const char *option = gated->manager[0] != '\0' ? " --manager " : "";
+	int rv;
 
-	if (gated->unit[0] != '\0' && releases) {
-		rv = release(ctx, gated->unit, gated->manager);
+	if (gated->unit[0] == '\0') {
+		return out_done(ctx);
 	}
-	if (gated->unit[0] != '\0' && (!releases || rv != EXIT_OK)) {
+	if (!opt_flag(&ctx->args, "release")) {
 		hint(ctx,
 			"%s is removed. If it was ever started, %s stays gated and cannot start; "
 			"to give it back to the hosts: blixard svc release %s%s%s",
-			ctx->args.words[0], gated->unit, gated->unit,
-			gated->manager[0] != '\0' ? " --manager " : "", gated->manager);
+			name, gated->unit, gated->unit, option, gated->manager);
+		return out_done(ctx);
+	}
+	rv = release(ctx, gated->unit, gated->manager);
+	if (rv != EXIT_OK) {
+		hint(ctx,
+			"%s is removed, but the release is not complete. Once the cause is gone, "
+			"finish it with: blixard svc release %s%s%s",
+			name, gated->unit, option, gated->manager);
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
+}
+
+static int fail_removal(const struct ctx *ctx, const blx_error *error)
+{
+	int rv = fail(ctx, error);
+
+	if (error->code == BLX_ENOENT && opt_flag(&ctx->args, "release")) {
+		hint(ctx, "if it is removed already, release its unit: blixard svc release UNIT");
+	}
+	return rv;
 }
 
 /* A shared service has a gate only if it was exclusive before, which its record does not tell. So
@@ -92,7 +154,7 @@ int svc_rm(struct ctx *ctx)
 	}
 	return blx_service_remove(ctx->client, name, ctx_left_ms(ctx), &error) == 0
 		       ? release_or_hint(ctx, &gated)
-		       : fail(ctx, &error);
+		       : fail_removal(ctx, &error);
 }
 
 int vm_rm(struct ctx *ctx)
@@ -108,5 +170,5 @@ int vm_rm(struct ctx *ctx)
 	(void)snprintf(gated.unit, sizeof gated.unit, "microvm@%s.service", name);
 	return blx_vm_remove(ctx->client, name, ctx_left_ms(ctx), &error) == 0
 		       ? release_or_hint(ctx, &gated)
-		       : fail(ctx, &error);
+		       : fail_removal(ctx, &error);
 }

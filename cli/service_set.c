@@ -4,6 +4,7 @@
 #include "definition.h"
 #include "diff.h"
 #include "records.h"
+#include "unknown.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -159,6 +160,9 @@ int svc_set(struct ctx *ctx)
 			     &diff, &error) == 0
 			     ? diff_done(ctx, "changed", diff)
 			     : fail(ctx, &error);
+	}
+	if (rv == EXIT_OK && !opt_flag(&ctx->args, "remove")) {
+		unknown_warn(ctx, service);
 	}
 	blx_free(diff);
 	free(changes);

@@ -7,6 +7,7 @@
 #include "progress.h"
 #include "records.h"
 #include "stale.h"
+#include "unknown.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +15,23 @@
 #include <string.h>
 
 /* ---- define, adopt -------------------------------------------------------------- */
+
+/* Warns of a stored definition that is valid, but probably not what was meant. */
+static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
+{
+	const char *name = ctx->args.words[0];
+	const char *suffix = strrchr(name, '.');
+
+	if (suffix != NULL && suffix != name && strcmp(suffix, ".service") == 0 &&
+		blx_record_text(service, "unit")[0] == '\0') {
+		hint(ctx,
+			"blixard: warning: the unit of this service is %s.service; for the unit "
+			"%s, "
+			"remove the service and use \"blixard svc %s %.*s\"",
+			name, name, ctx->verb->name, (int)(suffix - name), name);
+	}
+	unknown_warn(ctx, service);
+}
 
 int svc_define(struct ctx *ctx)
 {
@@ -32,6 +50,9 @@ int svc_define(struct ctx *ctx)
 				       diff)
 			     : fail(ctx, &error);
 	}
+	if (rv == EXIT_OK) {
+		warn_of_slips(ctx, service);
+	}
 	blx_free(diff);
 	blx_record_free(service);
 	return rv;
@@ -49,6 +70,9 @@ int svc_adopt(struct ctx *ctx)
 	if (rv == EXIT_OK && blx_service_adopt(ctx->client, ctx->args.words[0], service, node,
 				     ctx_left_ms(ctx), &error) != 0) {
 		rv = fail(ctx, &error);
+	}
+	if (rv == EXIT_OK) {
+		warn_of_slips(ctx, service);
 	}
 	blx_record_free(service);
 	return rv == EXIT_OK ? out_done(ctx) : rv;
@@ -75,18 +99,39 @@ static void hint_migration(const struct ctx *ctx, const char *name, const blx_re
 		blx_record_text(migration, "from"), blx_record_text(migration, "to"), more);
 }
 
+/* A record names at most 8 such nodes. */
+#define LEFT_SIZE (8 * (BLX_NAME_SIZE + 2) + 32)
+
+/* Names the nodes that have not confirmed the stop of a shared service, after the prefix. The text
+ * is empty if there are none. */
+static void say_left(const blx_record *service, const char *prefix, char ret_text[LEFT_SIZE])
+{
+	size_t i;
+
+	ret_text[0] = '\0';
+	for (i = 0; i < blx_record_count(service, "left"); i++) {
+		size_t len = strlen(ret_text);
+
+		(void)snprintf(ret_text + len, LEFT_SIZE - len, "%s%s%s", i == 0 ? prefix : "",
+			i == 0 ? "may still run on " : ", ", blx_record_item(service, "left", i));
+	}
+}
+
 static void on_progress(
 	const char *name, const blx_record *service, const blx_record *migration, void *data)
 {
 	const struct ctx *ctx = data;
 	const char *node = blx_record_text(service, "node");
 	const char *detail = blx_record_text(service, "detail");
+	char left[LEFT_SIZE];
 
+	say_left(service, "; ", left);
 	if (migration != NULL) {
 		hint_migration(ctx, name, migration);
 	} else {
-		progress_line(ctx, "%s: %s%s%s%s%s", name, blx_record_text(service, "state"),
-			node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail);
+		progress_line(ctx, "%s: %s%s%s%s%s%s", name, blx_record_text(service, "state"),
+			node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail,
+			left);
 	}
 }
 
@@ -114,7 +159,7 @@ static int perform(struct ctx *ctx, service_call call, const char *node)
 	opts.node = node;
 	opts.force = call == blx_service_start && opt_flag(&ctx->args, "force");
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
-		return fail(ctx, &error);
+		return fail_wait(ctx, &error);
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
@@ -229,6 +274,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 int svc_status(struct ctx *ctx)
 {
 	blx_record *service = NULL;
+	char left[LEFT_SIZE];
 	struct stale stale;
 	bool well;
 	int rv = read_service(ctx, &service, &stale);
@@ -240,6 +286,12 @@ int svc_status(struct ctx *ctx)
 	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state");
 	rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
 		       : print_status(ctx, service, &stale);
+	say_left(service, "", left);
+	if (left[0] != '\0') {
+		(void)fflush(stdout); /* the note follows the table */
+		hint(ctx, "blixard: %s %s: its stop there is not confirmed", ctx->args.words[0],
+			left);
+	}
 	blx_record_free(service);
 	if (rv == EXIT_OK && stale.state.is_stale) {
 		return EXIT_NOQUORUM;

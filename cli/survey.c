@@ -5,6 +5,7 @@
 #include "out.h"
 #include "scrape.h"
 #include "status.h"
+#include "unknown.h"
 #include "utc.h"
 
 #include <stdio.h>
@@ -215,6 +216,29 @@ static void add_units(blx_client *client, const char *name, json_t *survey)
 	blx_free(text);
 }
 
+/* The reports only explain other findings, so it is no finding if they cannot be read. */
+static void add_reports(blx_client *client, json_t *survey)
+{
+	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	json_t *reports;
+	blx_list *list;
+	size_t i;
+
+	if (blx_list_children(client, "/:units", &opts, &list, NULL) != 0) {
+		return;
+	}
+	reports = json_object();
+	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		if (entry.value != NULL) {
+			(void)out_json_set(reports, entry.name,
+				json_loadb(entry.value, entry.value_len, 0, NULL));
+		}
+	}
+	blx_list_free(list);
+	(void)json_object_set_new(survey, "reports", reports);
+}
+
 void survey_add_units(blx_client *client, json_t *survey)
 {
 	json_t *answered = json_object_get(survey, "metrics");
@@ -223,6 +247,7 @@ void survey_add_units(blx_client *client, json_t *survey)
 	if (json_object_size(json_object_get(survey, "services")) == 0) {
 		return;
 	}
+	add_reports(client, survey);
 	(void)json_object_set_new(survey, "units", json_object());
 	for (at = json_object_iter(answered); at != NULL;
 		at = json_object_iter_next(answered, at)) {
@@ -248,6 +273,7 @@ static void add_migrated(blx_client *client, json_t *survey)
 
 int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	json_t *survey;
 	json_t *status;
 	int rv = status_read(client, timeout_ms, &status, error);
@@ -267,6 +293,7 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
 	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
+	unknown_mark_unmet(client, &opts, survey);
 	add_migrated(client, survey);
 	add_settings(client, survey);
 	add_shards(client, survey);

@@ -10,12 +10,13 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
- *	               A service may also have restart_pending and definition_error
+ *	               A service may also have restart_pending, definition_error and unmet
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting
  *	units          after survey_add_units(); by node, then by service: examiner.h
+ *	reports        likewise; by node: its report at /:units
  */
 #ifndef BLX_CLI_SURVEY_H
 #define BLX_CLI_SURVEY_H

@@ -3,6 +3,7 @@
 #include "definition.h"
 #include "diff.h"
 #include "out.h"
+#include "unknown.h"
 #include "vms.h"
 
 #include <stdio.h>
@@ -193,6 +194,9 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 		     ? diff_done(ctx, node != NULL ? "changed" : "replaced the whole definition",
 			       diff)
 		     : fail(ctx, &error);
+	if (rv == EXIT_OK) {
+		unknown_warn(ctx, vm);
+	}
 	blx_free(diff);
 	return rv;
 }

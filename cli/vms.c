@@ -73,7 +73,7 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	opts.data = ctx;
 	progress_begin(ctx);
 	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
-		return fail(ctx, &error);
+		return fail_wait(ctx, &error);
 	}
 	if (rv == EXIT_OK && opts.wait && call == blx_vm_stop) {
 		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);

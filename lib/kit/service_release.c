@@ -268,7 +268,7 @@ static int report(const struct release *release, blx_error *error)
 	}
 	return blx__error_set(error, first->is_pending ? BLX_ETIMEOUT : first->failure.code,
 		"release %.80s: not released on %s%s; %s: %s", release->unit, nodes,
-		first->is_pending ? ", so repeat it later" : "", first->node,
+		first->is_pending ? ", so release it there later" : "", first->node,
 		first->failure.message);
 }
 

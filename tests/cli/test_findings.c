@@ -234,3 +234,54 @@ Test(findings, the_files_of_a_unit_are_gated_and_the_same_on_all_nodes)
 		assert_finds(survey_with("", "", change), cases[i][2]);
 	}
 }
+
+Test(findings, an_unmet_constraint_and_an_unconfirmed_stop_are_found)
+{
+	static const char *const cases[][2] = {
+		{"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'unmet': 'x'}}}",
+			"constraint"},
+		{"{'services': {'s': {'wanted': 'Running', 'reason': 'NoPlace', 'detail': 'x'}}}",
+			"place!"},
+		{"{'services': {'s': {'wanted': 'Running', 'reason': 'NoPlace', 'detail': 'x',"
+		 " 'unmet': 'x'}}}",
+			"constraint!"},
+		{"{'services': {'s': {'left': ['a']}}, 'nodes': {'a': {'health': 'Healthy'}}}", ""},
+		{"{'services': {'s': {'left': ['a']}}, 'nodes': {'a': {'health': 'Failed'}}}",
+			"node left"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
+	}
+}
+
+Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_reports_that)
+{
+	/* the node that reports, its row, and what the finding says */
+	static const char *const cases[][3] = {
+		{"b", "'service': 's', 'fault': 'Forbidden'",
+			"the allow list of b forbids u.service"},
+		{"b", "'service': 't', 'fault': 'Forbidden'", "is missing or changed"},
+		{"b", "'service': 's', 'active': true", "is missing or changed"},
+		{"a", "'service': 's', 'fault': 'Forbidden'", "is missing or changed"},
+	};
+	char change[512];
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		json_t *survey;
+		json_t *findings;
+
+		(void)snprintf(change, sizeof change,
+			"{'services': {'s': {'epoch': 1}}, 'reports': {'%s': {'units': [{%s}]}},"
+			" 'units': {'b': {'s': {'unit': 'u.service', 'load': 'loaded'}}}}",
+			cases[i][0], cases[i][1]);
+		survey = survey_with("", "", change);
+		findings = findings_of(survey);
+		cr_assert_not_null(
+			strstr(survey_text(json_array_get(findings, 0), "text"), cases[i][2]));
+		json_decref(findings);
+		assert_finds(survey, "drop-in");
+	}
+}

@@ -20,6 +20,8 @@ has_rules() { # TEXT: its constraints, each as KIND:KEY=VALUES
 	has "[.constraints[] | .kind + \":\" + .key + \"=\" + (.values | join(\",\"))] | join(\" \") == \"$1\""
 }
 
+expect 0 "" b kv put /:nodes/n2 '{}'
+
 echo "-- define replaces, and says what it has dropped"
 full=(--cpu 100 --not-on n2 --stop-timeout 60s -- /usr/bin/web --port 80)
 [ -z "$(b svc define web "${full[@]}" 2>&1)" ] || fail "a new service prints something"
@@ -86,3 +88,27 @@ expect 0 "" create --image converted.qcow2
 
 echo "-- the stop of a VM ends with its state"
 expect 0 "guest: Stopped" b vm stop guest --wait
+
+echo "-- a name that nothing has gets a warning, and the doctor finds what cannot be met"
+warns() { # TEXT WORD...
+	[ -z "$(b "${@:2}" 2>"$dir/said")" ] || fail "${*:2}: prints on standard output"
+	grep -qF -- "$1" "$dir/said" || fail "no \"$1\" in: $(cat "$dir/said")"
+}
+is_calm() { [[ $(b "$@" 2>&1) != *warning* ]] || fail "$*: warns"; }
+is_unmet() { [[ $(b doctor) == *"service app "*"there is no such"* ]]; }
+is_calm svc define app --on n2 --together-with web --apart-from guest
+! is_unmet || fail "$(b doctor)"
+warns "--not-on: there is no node n7" svc define app --not-on n7
+warns "--apart-from: there is no service or VM typo" svc set app --apart-from typo
+warns "--on: there is no node n7" svc set app --on n2,n8,n7
+is_calm svc set app --together-with guest
+! is_unmet || fail "$(b doctor)"
+is_calm svc set app --remove --on n2,n8
+expect 1 "it must run on n7, and there is no such node" b doctor
+warns "there is no service or VM rediss" svc define app --together-with web,rediss
+expect 1 "it must run together with rediss" b doctor
+warns "--on: there is no node n7" vm define guest --on n7
+
+echo "-- a unit's name as the name of a service gets a warning"
+warns 'use "blixard svc define db"' svc define db.service
+is_calm svc define db.service --unit db.service

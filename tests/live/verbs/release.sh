@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A unit goes from the hosts to the cluster, and back.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/live/hosts.sh
@@ -15,7 +16,7 @@ is_gated() { host_in "$1" systemctl cat u.service 2>/dev/null | grep zz-blixard.
 # I STATE: the state of the unit after a start by hand.
 starts_to() {
 	host_in "$1" systemctl start u.service 2>/dev/null || true
-	[ "$(host_unit_is "$1" u.service)" = "$2" ] || fail "u.service on n$1 is not $2"
+	[ "$(host_unit_is "$1" u.service)" = "$2" ] || fail "u.service on n$1 is not $2: $(host_in "$1" systemctl status u.service)"
 }
 run_once() {
 	expect 0 "" b svc define web --unit u.service
@@ -45,7 +46,7 @@ starts_to 2 active
 starts_to 3 inactive
 host_in 2 systemctl restart blixard
 host_ready 2
-expect 0 "" b svc release u --node n2
+expect 0 "released u.service on n2" b svc release u --node n2
 
 echo "-- a silent node is named, and the others release it"
 n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster transfer n1; }
@@ -56,7 +57,7 @@ until_true 20 b svc release u --node n1
 is_gated 3 || fail "n3 has lost its gate"
 [ "$(host_unit_is 2 u.service)" = active ] || fail "n2 has stopped the released unit"
 net_mend 3
-expect 0 "" b svc release u.service
+expect 0 "released u.service on n1, n2, n3" b svc release u.service
 for i in 1 2 3; do
 	starts_to "$i" active
 	host_in "$i" systemctl stop u.service
@@ -79,5 +80,5 @@ done
 
 echo "-- rm --release does both"
 expect 0 "" b svc stop web --wait
-expect 0 "" b svc rm web --release
+expect 0 "released u.service on n1, n2, n3" b svc rm web --release
 for i in 1 2 3; do starts_to "$i" active; done

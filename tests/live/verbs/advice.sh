@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# What the verbs say when a wait is long, or a host is cut off.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/../hosts.sh"
+
+hosts_up --election-timeout-ms 500
+b() { host_on 1 --timeout 60s "$@"; }
+says() { [[ $(b "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
+n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster transfer n1; }
+until_true 20 b kv get /:config/version
+until_true 30 n1_leads
+
+echo "-- a drain waits beyond its deadline, and a wait that ends by default names --timeout"
+expect 0 "" b svc define pinned --on n2 -- /bin/sleep 1000
+expect 0 "" b svc start pinned --wait
+expect 6 "--timeout sets a longer time" host_on 1 node drain n2 --wait
+expect 0 "" b node undrain n2
+expect 0 "" host_on 1 node drain n2 --deadline 6s --wait
+expect 0 "" b svc stop pinned --wait
+
+echo "-- a confirmed stop of a shared service leaves no doubt"
+expect 0 "" b svc define web --shared -- /bin/sleep 1000
+expect 0 "" b svc start web --node n3 --wait
+said=$(b svc stop web --wait 2>&1)
+[ "${said##*$'\n'}" = "web: Stopped" ] || fail "the last line: $said"
+
+echo "-- a shared service may still run on a host that is cut off"
+expect 0 "" b svc start web --node n3 --wait
+net_cut 3
+until_true 60 says "web may still run on n3" svc status web
+expect 0 "web: Stopped; may still run on n3" b svc stop web --wait
+expect 0 "web may still run on n3" b svc status web
+diagnosed "web may still run on n3" b
+
+echo "-- the advice after a partial release works"
+expect 6 "finish it with: blixard svc release pinned.service" host_on 1 svc rm pinned --release
+expect 4 "blixard svc release UNIT" b svc rm pinned --release
+net_mend 3
+expect 0 "released pinned.service on n1, n2, n3" b svc release pinned.service
+is_confirmed() { ! says "may still run" svc status web; }
+until_true 60 is_confirmed
