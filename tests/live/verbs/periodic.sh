@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The periodic job of docs/services.md: its runs never overlap, also if the service migrates or its
 # host is cut off during a run.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/live/hosts.sh

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # What the status of a service says about a pending restart, an election, and a lost quorum.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/live/hosts.sh
