@@ -24,7 +24,7 @@ enum cluster_fault {
 	CLUSTER_IS_NOT_INSTALLED,
 	CLUSTER_IS_FORBIDDEN,
 	CLUSTER_RELOADS_NOT, /* so its gate does not take effect */
-	CLUSTER_BUS_STALLS, /* no status arrives */
+	CLUSTER_BUS_STALLS,  /* no status arrives */
 	CLUSTER_PREPARE_FAILS,
 	CLUSTER_PREPARE_HANGS
 };

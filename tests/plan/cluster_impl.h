@@ -5,7 +5,7 @@
 
 #include "cluster.h"
 
-#include "feed.h"
+#include "../unit/watch/feed.h"
 #include "host/agent.h"
 #include "host/reconcile.h"
 

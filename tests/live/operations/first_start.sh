@@ -18,7 +18,7 @@ cat >"$dir/copy" <<E2
 exec 9>>"$dir/\$1.lock"
 flock -n 9 || hostname >>"$dir/\$1.twice"
 trap 'sleep \${2:-0}; exit' TERM
-sleep infinity 9>&- &
+sleep infinity 9>&- & # until the service is stopped
 wait
 E2
 chmod 755 "$dir/copy"
@@ -33,6 +33,7 @@ is() { [ "$(host_unit_is "$1" "app-$2.service")" = "$3" ]; }
 never_twice() { [ ! -e "$dir/$1.twice" ] || fail "$1 ran twice: $(cat "$dir/$1.twice")"; }
 avoids() { [[ $(host_on 1 place explain --name "$1" 2>&1) == *"$2"* ]]; }
 
+# shellcheck disable=SC2119 # the members need no arguments
 hosts_up
 for setting in host.lease=3s health.degraded_after=2s health.failed_after=4s; do
 	host_on 1 config set "${setting%=*}" "${setting#*=}" >/dev/null

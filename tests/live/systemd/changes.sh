@@ -23,6 +23,7 @@ check() { shows "$@" || fail "$2 of $1 is \"$(show "$1" "$2")\", without \"$3\""
 runs() { host_in 1 pgrep -fx "/bin/sleep $1" >/dev/null; }
 says() { [[ $(svc can-run "$1" --node n1 2>&1) == *"$2"* ]]; }
 can_run() { svc can-run "$1" --node n1; }
+# shellcheck disable=SC2119 # the members need no arguments
 hosts_up
 fault_slow_reloads 1 0
 

@@ -35,6 +35,7 @@ check() {
 	done
 }
 
+# shellcheck disable=SC2119 # the members need no arguments
 hosts_up
 for i in 1 2 3; do
 	[ "$kind" != loaded ] || host_in "$i" systemctl start keep.target
