@@ -233,7 +233,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	entry->stray = false;
 	entry->relevant = concerns(&entry->wish);
 	entry->was_given = entry->was_given || entry->wish.owned;
-	entry->gate_token = blx__gate_token(entry->service, service, item->create_revision);
+	entry->gate_token =
+		entry->wish.owned || service->owner[0] == '\0'
+			? blx__gate_token(entry->service, service, item->create_revision)
+			: 0;
 	blx__agent_watch_unit(entry, service);
 }
 

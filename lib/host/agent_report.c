@@ -109,15 +109,29 @@ static bool runs_outside(const struct blx__agent_entry *entry)
 	return row != NULL && row->active;
 }
 
+static void confirm_adoption(const struct blx__agent_entry *entry, struct blx__unit_row *row)
+{
+	bool is_known = blx__agent_is_answered(entry) || !entry->watching || lacks_manager(entry);
+
+	row->gate = is_known ? entry->gate_token : 0;
+	/* Without a watch this host starts nothing either, and the record will say why. */
+	row->active =
+		!entry->watching || (blx__agent_is_answered(entry) && !blx__agent_is_down(entry));
+}
+
 /* Returns the rank of the entry's row; RANKS: it has none. Leaves the name out. */
 static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_row *ret_row)
 {
 	if (entry->revision == 0 || entry->is_doubted || entry->watches_former) {
 		return RANKS;
 	}
-	ret_row->gate = entry->gate_token != 0 && is_secured(entry) ? entry->gate_token : 0;
 	ret_row->fault = blx__agent_unit_fault(entry);
-	ret_row->active = runs_outside(entry);
+	if (entry->gate_token != 0 && entry->wish.owned) {
+		confirm_adoption(entry, ret_row);
+	} else {
+		ret_row->gate = entry->gate_token != 0 && is_secured(entry) ? entry->gate_token : 0;
+		ret_row->active = runs_outside(entry);
+	}
 	if (ret_row->fault != BLX__UNIT_FAULT_NONE && entry->was_given) {
 		return RANK_GIVEN_FAULT;
 	}

@@ -78,6 +78,31 @@ bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_
 	return model != NULL && wait_of(model, service).count == 0;
 }
 
+enum blx__adoption blx__gates_judge_adoption(
+	struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const blx_place_model *model;
+	const struct blx__plan_node *node;
+	struct blx__unit_row row;
+
+	if (!scene->has_unit_reports || service->gate_token == 0) {
+		return BLX__ADOPTION_VALID;
+	}
+	model = blx__scene_model(scene);
+	if (model == NULL) {
+		return BLX__ADOPTION_PENDING;
+	}
+	node = blx__model_node(model, service->owner);
+	if (node == NULL || node->unmanned) {
+		return BLX__ADOPTION_VALID; /* no host there would start it */
+	}
+	row = blx__model_unit_row(model, node, service->name);
+	if (row.gate == service->gate_token) {
+		return row.active ? BLX__ADOPTION_VALID : BLX__ADOPTION_VOID;
+	}
+	return blx__plan_is_lost(node) ? BLX__ADOPTION_VOID : BLX__ADOPTION_PENDING;
+}
+
 void blx__gates_stamp(
 	const struct blx__scene *scene, const char *name, struct blx__service *service)
 {

@@ -15,6 +15,16 @@
 /* Returns whether the service, which has no owner, needs no further confirmation to start. */
 bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_service *service);
 
+enum blx__adoption {
+	BLX__ADOPTION_PENDING, /* its owner has not said yet whether the unit runs there */
+	BLX__ADOPTION_VALID,
+	BLX__ADOPTION_VOID /* the unit does not run there, so the owner would make a first start */
+};
+
+/* Judges a service that was adopted, and has no token yet. */
+enum blx__adoption blx__gates_judge_adoption(
+	struct blx__scene *scene, const struct blx__scene_service *service);
+
 /* Notes in the service's record that its unit needs no further confirmation. */
 void blx__gates_stamp(
 	const struct blx__scene *scene, const char *name, struct blx__service *service);

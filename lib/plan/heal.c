@@ -2,6 +2,7 @@
 /* Corrects those fields of a record that follow from the owner and the reported state. */
 #include "plan/deciders.h"
 #include "base/assert.h"
+#include "plan/gates.h"
 #include "plan/service.h"
 #include "store/path.h"
 
@@ -71,13 +72,15 @@ static bool may_accept(struct blx__hand *hand, struct blx__why *ret_why)
 }
 
 /* Gives an adopted service its token, or takes it from its node. */
-static void accept(struct blx__hand *hand)
+static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 {
 	struct blx__service *record = hand->service;
 	struct blx__why why;
 
 	record->stop_agreed = blx__stop_agreed_ms(record);
-	if (may_accept(hand, &why)) {
+	if (adoption == BLX__ADOPTION_VOID) {
+		memcpy(record->prefer, record->owner, sizeof record->prefer);
+	} else if (may_accept(hand, &why)) {
 		record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
 	} else {
 		(void)blx__service_explain(record, why.reason, why.text);
@@ -94,8 +97,11 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 	bool stray = is_stray(scene, service);
 	struct blx__hand hand;
 	struct blx__service *record;
+	enum blx__adoption adoption = is_adopted(service)
+					      ? blx__gates_judge_adoption(scene, service)
+					      : BLX__ADOPTION_VALID;
 
-	if (!blx__hand_begin(&hand, scene, service->name)) {
+	if (adoption == BLX__ADOPTION_PENDING || !blx__hand_begin(&hand, scene, service->name)) {
 		return;
 	}
 	record = hand.service;
@@ -105,7 +111,7 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);
 	}
 	if (is_adopted(service)) {
-		accept(&hand);
+		accept(&hand, adoption);
 	} else if (has_returned(scene, service)) {
 		blx__hand_stamp(&hand);
 	}

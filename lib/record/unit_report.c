@@ -94,9 +94,10 @@ int64_t blx__gate_digest_due(const char *name, const struct blx__service *servic
 int64_t blx__gate_token(const char *name, const struct blx__service *service, uint64_t created)
 {
 	char text[64];
+	bool is_adopted = service->owner[0] != '\0' && service->epoch == 0;
 	int64_t digest;
 
-	if (service->wanted != BLX_SERVICE_RUNNING || service->owner[0] != '\0' ||
+	if (service->wanted != BLX_SERVICE_RUNNING || (service->owner[0] != '\0' && !is_adopted) ||
 		service->migration[0] != '\0' || !blx__service_needs_gates(service) ||
 		(service->gate_digest == 0 && service->epoch > 0)) {
 		return 0;
@@ -105,7 +106,7 @@ int64_t blx__gate_token(const char *name, const struct blx__service *service, ui
 	if (service->gate_digest == digest) {
 		return 0;
 	}
-	(void)snprintf(
-		text, sizeof text, "%lld %llu", (long long)digest, (unsigned long long)created);
+	(void)snprintf(text, sizeof text, "%lld %llu %d", (long long)digest,
+		(unsigned long long)created, is_adopted);
 	return digest_of(text, strlen(text));
 }

@@ -75,7 +75,8 @@ int64_t blx__gate_digest(const char *name, const struct blx__service *service);
 int64_t blx__gate_digest_due(const char *name, const struct blx__service *service);
 
 /* Returns what each host must report before the service may start; 0: nothing. created: the create
- * revision of the record, so that a confirmation never counts for a later service of that name. */
+ * revision of the record, so that a confirmation never counts for a later service of that name.
+ * An adopted service has another token, with which only its owner says whether the unit runs. */
 int64_t blx__gate_token(const char *name, const struct blx__service *service, uint64_t created);
 
 #endif

@@ -15,7 +15,7 @@ plan_story = executable('plan-story', files('cluster.c', 'facts.c', 'lag.c', 're
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
-    'beside', 'companion',
+    'adoption', 'beside', 'companion',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',
