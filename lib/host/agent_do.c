@@ -105,6 +105,8 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
 					  blx__agent_backoff_ns(entry->wish.failures + 1);
 			entry->failed = *error;
+			/* The old process may run on. Its uptime must not hide the failure. */
+			entry->up_ns = agent->ops->mono_ns(agent->data);
 		}
 	}
 	call_end(call);

@@ -8,7 +8,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/../hosts.sh"
 . "$(dirname "$0")/../installed.sh"
 
-echo 'unit app-*.service' >"$dir/units.list"
+printf '%s\n' 'unit app-*.service' 'command /bin/sleep' >"$dir/units.list"
 host_unit() { installed_unit "$1"; }
 host_boot() { installed_boot "$1" election-timeout-ms=500; }
 
@@ -69,6 +69,13 @@ until_true 20 is 1 stuck deactivating
 expect 0 "Running on n1" host_on 1 --timeout 40s svc start quick --node n1 --wait
 is 1 stuck deactivating || fail "the start has waited for the stop"
 host_in 1 systemctl kill -s KILL app-stuck.service
+
+echo "-- a restart with a command that the list forbids fails, each time"
+host_on 1 svc define app-line -- /bin/sleep infinity
+expect 0 "Running" host_on 1 --timeout 40s svc start app-line --wait
+host_on 1 svc set app-line -- /bin/true
+for _ in 1 2 3; do expect 1 "/bin/true" host_on 1 --timeout 40s svc restart app-line --wait; done
+expect 0 "Stopped" host_on 1 --timeout 40s svc stop app-line --wait
 
 echo "-- a copy on a host that is cut off"
 host_in 3 systemctl start app-cut.service
