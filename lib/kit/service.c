@@ -49,9 +49,16 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 			"start %s on %s: it is on %s; migrate it", wish->name, wish->node,
 			service->owner);
 	}
-	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL &&
-		!(wish->is_forced && service->owner[0] == '\0')) {
-		return 1;
+	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL) {
+		bool is_pinned =
+			service->prefer[0] != '\0' && service->reason == BLX_REASON_NO_PLACE;
+
+		if (service->owner[0] != '\0' || !(wish->is_forced || is_pinned)) {
+			return 1;
+		}
+		if (is_pinned) { /* by an earlier start, on a node that does not fit */
+			memset(service->prefer, 0, sizeof service->prefer);
+		}
 	}
 	if (wish->is_forced) {
 		service->gate_digest = blx__gate_digest(wish->name, service);
@@ -80,6 +87,7 @@ static int change_stop(void *record, int exists, void *data, blx_error *error)
 		return 1;
 	}
 	service->wanted = BLX_SERVICE_STOPPED;
+	memset(service->prefer, 0, sizeof service->prefer); /* of a start that never happened */
 	return 0;
 }
 

@@ -77,6 +77,14 @@ host_on 1 svc set app-line -- /bin/true
 for _ in 1 2 3; do expect 1 "/bin/true" host_on 1 --timeout 40s svc restart app-line --wait; done
 expect 0 "Stopped" host_on 1 --timeout 40s svc stop app-line --wait
 
+echo "-- a start on a node that does not fit does not bind the next start"
+host_on 1 node drain n3
+expect 5 "n3 is Draining" host_on 1 --timeout 40s svc start app-line --node n3 --wait
+host_on 1 svc set app-line -- /bin/sleep infinity
+expect 0 "Running" host_on 1 --timeout 40s svc start app-line --wait
+expect 0 "Stopped" host_on 1 --timeout 40s svc stop app-line --wait
+host_on 1 node undrain n3
+
 echo "-- a copy on a host that is cut off"
 host_in 3 systemctl start app-cut.service
 net_cut 3
