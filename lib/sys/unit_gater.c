@@ -3,6 +3,8 @@
 
 #include "base/assert.h"
 
+#include <string.h>
+
 /* ---- what systemd has loaded ---------------------------------------------------- */
 
 /* A transient unit of the cluster has the gate among its own properties. */
@@ -146,6 +148,9 @@ enum blx__unit_gater_next blx__unit_gater_step(struct blx__unit_gater *gater,
 	gater->is_pending = true;
 	if (gater->gating != NULL) {
 		return BLX__GATER_WRITES;
+	}
+	if (status->id[0] != '\0' && strcmp(status->id, gater->unit) != 0) {
+		return BLX__GATER_DONE; /* the drop-in of an alias would gate another unit */
 	}
 	if (gater->is_written && !gater->is_doubted && is_same(&form, &gater->form)) {
 		return judge(gater, status, facts, true);

@@ -130,6 +130,7 @@ start alias
 until_tells alias "is another name of real.service"
 host_on 1 --timeout 10s svc stop alias --wait >/dev/null || true
 [ "$(host_unit_is 1 real.service)" = active ] || fail "real.service was stopped by its other name"
+[ ! -e "$dir/h1/units/alias.service.d" ] || fail "the other name has gated real.service"
 
 echo "-- the same on the target of a migration only"
 for h in 1 2; do printf '%s\n' '[Service]' "$sleeps" >"$dir/h$h/units/there.service"; done
