@@ -40,7 +40,7 @@ static const char *cause_of(const struct blx__plan_node *node, const struct blx_
 		return "the node does not answer";
 	}
 	if (row->active && row->fault != BLX__UNIT_FAULT_NONE) {
-		return "the unit runs there, and only an operator may stop it";
+		return "the unit runs there, but the node's list forbids the cluster to stop it";
 	}
 	return row->active ? "the unit is still active there" : NULL;
 }
@@ -156,7 +156,7 @@ static bool explain_wait(
 }
 
 /* Returns the first node that runs the unit of a stopped service; NULL: none. */
-static const char *active_on(const blx_place_model *model, const char *service)
+static const struct blx__plan_node *active_on(const blx_place_model *model, const char *service)
 {
 	size_t i;
 
@@ -164,7 +164,7 @@ static const char *active_on(const blx_place_model *model, const char *service)
 		const struct blx__plan_node *node = &model->nodes[i];
 
 		if (!blx__plan_is_lost(node) && blx__model_unit_row(model, node, service).active) {
-			return blx__word_text(&model->words, node->name);
+			return node;
 		}
 	}
 	return NULL;
@@ -174,7 +174,7 @@ static const char *active_on(const blx_place_model *model, const char *service)
 static bool explain_stopped(const blx_place_model *model, const struct blx__scene_service *service,
 	struct blx__why *ret_why)
 {
-	const char *node = active_on(model, service->name);
+	const struct blx__plan_node *node = active_on(model, service->name);
 
 	*ret_why = (struct blx__why){.reason = BLX_REASON_NONE};
 	if (node == NULL) {
@@ -182,10 +182,13 @@ static bool explain_stopped(const blx_place_model *model, const struct blx__scen
 		       service->reason == BLX_REASON_GATE_PENDING;
 	}
 	ret_why->reason = BLX_REASON_UNIT_ACTIVE;
-	(void)snprintf(ret_why->text, sizeof ret_why->text,
-		"its unit runs on %s, outside the cluster's control; a start of the service stops "
-		"it there first",
-		node);
+	(void)snprintf(ret_why->text, sizeof ret_why->text, "its unit runs on %s, %s",
+		blx__word_text(&model->words, node->name),
+		blx__model_unit_row(model, node, service->name).fault == BLX__UNIT_FAULT_FORBIDDEN
+			? "whose list forbids the cluster to stop it; allow the unit there, or "
+			  "stop it by hand"
+			: "outside the cluster's control; a start of the service stops it there "
+			  "first");
 	return true;
 }
 
@@ -212,8 +215,7 @@ static void update(struct blx__scene *scene, const struct blx__scene_service *se
 static bool is_concerned(const struct blx__scene_service *service)
 {
 	return !service->moved && service->owner[0] == '\0' && service->migration[0] == '\0' &&
-	       (service->gate_token != 0 ||
-		       (service->wanted == BLX_SERVICE_STOPPED && service->node[0] == '\0'));
+	       (service->gate_token != 0 || service->wanted == BLX_SERVICE_STOPPED);
 }
 
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)

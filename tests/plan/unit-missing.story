@@ -43,3 +43,10 @@ given typo is to run
 then typo is Failed within 3 s
 when typo is repaired on d
 then typo runs on d within 4 s
+
+# A stop that the host's list forbids says so.
+given mail runs on c
+given mail is forbidden on c
+when the member of c restarts
+when an operator stops mail
+then mail says its unit runs on c, whose list forbids within 3 s
