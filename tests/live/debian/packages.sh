@@ -27,7 +27,7 @@ for i in 1 2 3; do
 done
 
 echo "-- the first start waits for a copy of apt that is slow to stop"
-printf '[Service]\nExecStop=/bin/sleep 2\n' | install -D -m 644 /dev/stdin \
+printf '[Service]\nExecStop=+/bin/sleep 2\n' | install -D -m 644 /dev/stdin \
 	"$dir/h2/units/redis-server.service.d/slow.conf"
 host_in 2 systemctl daemon-reload
 host_in 1 systemctl stop redis-server
