@@ -214,8 +214,12 @@ static void update(struct blx__scene *scene, const struct blx__scene_service *se
 
 static bool is_concerned(const struct blx__scene_service *service)
 {
-	return !service->moved && service->owner[0] == '\0' && service->migration[0] == '\0' &&
-	       (service->gate_token != 0 || service->wanted == BLX_SERVICE_STOPPED);
+	if (service->moved || service->migration[0] != '\0') {
+		return false;
+	}
+	return service->owner[0] != '\0'
+		       ? service->gate_digest_due != 0
+		       : service->gate_token != 0 || service->wanted == BLX_SERVICE_STOPPED;
 }
 
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
@@ -236,8 +240,9 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 		if (blx__moves_full(moves) || blx__scene_model(scene) == NULL) {
 			break;
 		}
-		has_why = service->gate_token != 0 ? explain_wait(scene, service, &why)
-						   : explain_stopped(scene->model, service, &why);
+		has_why = service->owner[0] != '\0'  ? false
+			  : service->gate_token != 0 ? explain_wait(scene, service, &why)
+						     : explain_stopped(scene->model, service, &why);
 		if (has_why || service->gate_digest_due != 0) {
 			update(scene, service, has_why ? &why : NULL, moves);
 			left--;

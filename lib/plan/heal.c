@@ -82,6 +82,10 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 		memcpy(record->prefer, record->owner, sizeof record->prefer);
 	} else if (may_accept(hand, &why)) {
 		record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
+		if (hand->scene->has_unit_reports && blx__service_needs_gates(record)) {
+			record->gate_digest =
+				BLX__GATE_DIGEST_STALE; /* until its host has bound it */
+		}
 	} else {
 		(void)blx__service_explain(record, why.reason, why.text);
 	}

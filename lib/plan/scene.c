@@ -98,6 +98,7 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	to->unit_hash = blx__use_unit_hash(use.unit);
 	to->gate_token = blx__gate_token(name, from, item->create_revision);
 	to->gate_digest_due = blx__gate_digest_due(name, from);
+	to->is_unfenced = from->gate_digest == BLX__GATE_DIGEST_STALE && to->gate_digest_due == 0;
 	to->has_unit = from->epoch != 0 && !blx__service_has_ended(from);
 }
 

@@ -45,7 +45,8 @@ struct blx__scene_service {
 	int reason;
 	int64_t timestamp;
 	int64_t gate_token;      /* that the nodes must report before it starts; 0: none */
-	int64_t gate_digest_due; /* that the record should have while it is stopped; 0: it has */
+	int64_t gate_digest_due; /* that the record should get; 0: none */
+	bool is_unfenced;        /* adopted, and its host has not reported it under the guard */
 	int64_t waits_since;     /* for those reports, with this record; 0: not noticed yet */
 	uint64_t use_digest;     /* of record/use.h, like the next */
 	uint32_t unit_hash;

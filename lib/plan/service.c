@@ -393,7 +393,9 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		/* Also if the service is down, because its node may just be restarting it. */
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
 	} else if (node == NULL || needs->lost[node - scene->nodes]) {
-		if (blx__scene_is_fenced(scene, service, service->owner)) {
+		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
+			revoke(scene, service, moves, BLX_REASON_NONE, "");
+		} else if (blx__scene_is_fenced(scene, service, service->owner)) {
 			needs_add(needs, service, service->owner, service->owner);
 		}
 	} else if (node->shutting_down) {

@@ -81,6 +81,10 @@ int64_t blx__gate_digest(const char *name, const struct blx__service *service)
 
 int64_t blx__gate_digest_due(const char *name, const struct blx__service *service)
 {
+	if (service->gate_digest == BLX__GATE_DIGEST_STALE && service->owner[0] != '\0' &&
+		service->seen == BLX_SERVICE_RUNNING) {
+		return blx__gate_digest(name, service);
+	}
 	if (service->wanted != BLX_SERVICE_STOPPED ||
 		service->gate_digest == BLX__GATE_DIGEST_STALE) {
 		return 0;

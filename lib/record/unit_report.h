@@ -8,7 +8,8 @@
  * A service's gate_digest says for which unit the hosts have confirmed their gates:
  *
  *	0                       none; if the service has an epoch, it has run without that step
- *	BLX__GATE_DIGEST_STALE  none: its unit has changed since
+ *	BLX__GATE_DIGEST_STALE  none: its unit has changed since; or it was adopted, and its host
+ *	                        has not bound the unit to the guard yet
  *	blx__gate_digest()      this unit; or an operator has forced the start
  */
 #ifndef BLX_RECORD_UNIT_REPORT_H
@@ -70,8 +71,8 @@ bool blx__service_needs_gates(const struct blx__service *service);
 /* Returns a number that changes with the unit that the service needs gated. */
 int64_t blx__gate_digest(const char *name, const struct blx__service *service);
 
-/* Returns the gate_digest that the record of a stopped service should get; 0: it is right. A unit
- * that the service has given up may be released, so its confirmation must not count again. */
+/* Returns the gate_digest that the record should get; 0: it is right. A unit that a stopped service
+ * has given up may be released, so its confirmation must not count again. */
 int64_t blx__gate_digest_due(const char *name, const struct blx__service *service);
 
 /* Returns what each host must report before the service may start; 0: nothing. created: the create

@@ -17,3 +17,16 @@ then db says waits for b within 3 s
 then db runs nowhere but on b for 10 s
 when db is repaired on b
 then db runs on a within 3 s
+
+# A host that may not touch the unit cannot fence it, so its loss starts no second copy.
+given the unit of mail was started by hand on c
+given mail is forbidden on c
+given mail is defined wanted Running state Unknown owner c node c seen_node c
+when 3 s pass
+when host c is cut off
+then mail says waits for c within 60 s
+then mail runs nowhere but on c for 30 s
+
+# An adopted unit that its host has bound to the guard fails over like any other.
+when host a is cut off
+then web runs on b within 60 s
