@@ -192,6 +192,21 @@ static int read_field(const struct read *read, const json_t *json, void *base)
 	IMPOSSIBLE("a field of no known type");
 }
 
+/* Returns whether the value of an added field belongs to the unknown ones. */
+static bool is_foreign(
+	const struct blx__record *record, const struct blx__field *field, const json_t *json)
+{
+	const struct read read = {.record = record, .field = field};
+	int64_t number;
+
+	if (!field->is_added || json == NULL) {
+		return false;
+	}
+	PRE(field->type == BLX__FIELD_BOOL || field->type == BLX__FIELD_INTEGER);
+	return field->type == BLX__FIELD_BOOL ? !json_is_boolean(json)
+					      : read_integer(&read, json, &number) != 0;
+}
+
 /* Stores the fields that the table does not have, or refuses them. */
 static int keep_unknown(
 	const struct blx__record *record, const json_t *root, void *to, blx_error *error)
@@ -201,7 +216,11 @@ static int keep_unknown(
 	size_t i;
 
 	for (i = 0; i < record->count; i++) {
-		(void)json_object_del(rest, record->fields[i].name);
+		const struct blx__field *field = &record->fields[i];
+
+		if (!is_foreign(record, field, json_object_get(root, field->name))) {
+			(void)json_object_del(rest, field->name);
+		}
 	}
 	if (rest != NULL && json_object_size(rest) > 0 && record->extra_at == 0) {
 		(void)blx__error_set(error, BLX_EINVAL, "%s: unknown field \"%s\"", record->what,
@@ -240,7 +259,7 @@ int blx__record_read(
 		const json_t *json = json_object_get(root, record->fields[i].name);
 
 		read.field = &record->fields[i];
-		if (json != NULL) {
+		if (json != NULL && !is_foreign(record, read.field, json)) {
 			known++;
 			rv = read_field(&read, json, to);
 		}

@@ -40,6 +40,9 @@ struct blx__field {
 	const struct blx__record *of;
 	const struct blx__text_rule *rule;
 	bool always; /* written even if it has its default */
+	/* A released version keeps this field as an unknown one, with any value. So a value that is
+	 * not valid counts as an unknown field here too, or replicas would differ. */
+	bool is_added;
 };
 
 struct blx__record {

@@ -51,6 +51,11 @@
 		.name = #field, .type = BLX__FIELD_INTEGER, .at = offsetof(of_, field),            \
 		.min = (low), .max = (high)                                                        \
 	}
+#define ADDED(of_, field, type_)                                                                   \
+	{                                                                                          \
+		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = COUNTER_MAX,   \
+		.is_added = true                                                                   \
+	}
 #define TIME(of_, field)                                                                           \
 	{                                                                                          \
 		.name = #field, .type = BLX__FIELD_TIME, .at = offsetof(of_, field)                \
@@ -163,7 +168,7 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__service, lease_epoch, 0, COUNTER_MAX),
-	INTEGER(struct blx__service, gate_digest, 0, COUNTER_MAX),
+	ADDED(struct blx__service, gate_digest, BLX__FIELD_INTEGER),
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
@@ -172,7 +177,7 @@ static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),
 	INTEGER(struct blx__service, restarted, 0, COUNTER_MAX),
-	INTEGER(struct blx__service, started_with, 0, COUNTER_MAX),
+	ADDED(struct blx__service, started_with, BLX__FIELD_INTEGER),
 	INTEGER(struct blx__service, failures, 0, COUNTER_MAX),
 	TIME(struct blx__service, failed_at),
 	INTEGER(struct blx__service, failures_before, 0, COUNTER_MAX),
@@ -201,7 +206,7 @@ static const struct blx__field node_fields[] = {
 	TIME(struct blx__host, drain_deadline),
 	INTEGER(struct blx__host, lease_epoch, 0, COUNTER_MAX),
 	INTEGER(struct blx__host, fenced_stop, 0, STOP_TIMEOUT_MAX),
-	BOOL(struct blx__host, shutting_down),
+	ADDED(struct blx__host, shutting_down, BLX__FIELD_BOOL),
 };
 
 static const struct blx__field use_fields[] = {

@@ -503,3 +503,25 @@ Test(records, written_whole_they_have_every_field_and_are_read_as_before)
 		free(record);
 	}
 }
+
+Test(records, an_added_field_with_another_type_stays_an_unknown_one)
+{
+	static struct blx__service service;
+	static struct blx__host host;
+	char *text;
+
+	cr_assert_eq(
+		decode(BLX_RECORD_SERVICE, "{\"gate_digest\":\"x\",\"started_with\":-1}", &service),
+		0);
+	cr_assert_eq(service.gate_digest, 0);
+	service.gate_digest = 7;
+	text = encode(BLX_RECORD_SERVICE, &service);
+	cr_assert_not_null(strstr(text, "\"gate_digest\":7"));
+	cr_assert_not_null(strstr(text, "\"started_with\":-1"));
+	free(text);
+	clear(BLX_RECORD_SERVICE, &service);
+	cr_assert_eq(decode(BLX_RECORD_HOST, "{\"shutting_down\":\"soon\"}", &host), 0);
+	cr_assert_eq(host.shutting_down, 0);
+	cr_assert_str_eq(host.extra, "{\"shutting_down\":\"soon\"}");
+	clear(BLX_RECORD_HOST, &host);
+}
