@@ -194,7 +194,7 @@ static bool is_movable(struct blx__scene *scene, const struct blx__scene_service
 	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
 	       service->migration[0] == '\0' && (!service->moved || service->is_foreign) &&
 	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
-	       !went_wrong(scene, service->name);
+	       !(can_migrate(service) && went_wrong(scene, service->name));
 }
 
 /* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
