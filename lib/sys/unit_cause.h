@@ -61,6 +61,7 @@ struct blx__unit_facts {
 	/* The unit's KillMode= is "process" or "none": some of its processes go on when
 	 * systemd reports that it has stopped. */
 	bool leaves;
+	bool has_cgroup; /* if the unit is down, processes are left in it */
 	struct blx__unit_loaded loaded;
 };
 

@@ -93,6 +93,8 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 		facts->walled = facts->walled || value[0] != '\0';
 	} else if (strcmp(key, "KillMode") == 0) {
 		facts->leaves = strcmp(value, "process") == 0 || strcmp(value, "none") == 0;
+	} else if (strcmp(key, "ControlGroup") == 0) {
+		facts->has_cgroup = value[0] != '\0';
 	} else if (strcmp(key, "DevicePolicy") == 0) {
 		facts->walled = facts->walled || strcmp(value, "strict") == 0;
 	} else if (strcmp(key, "Result") == 0) {

@@ -7,6 +7,7 @@
 #include "sys/hold.h"
 #include "sys/unit_gater.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +16,9 @@
 
 /* Pause after a change of a file, in which further changes may follow. */
 #define SETTLE_MS 200
+
+/* A control group that outlasts this many kills has no process that still runs. */
+#define KILLS_MAX 3
 
 /* A watch, with the state that it last reported. */
 struct blx__watched {
@@ -39,6 +43,8 @@ struct blx__watched {
 	bool is_refused;           /* nothing more is reported */
 	bool was_forbidden;        /* of a probe: the list has not allowed the unit at some time */
 	bool is_allowed;           /* of a probe */
+	bool has_leftovers;        /* the unit is down, and processes of it may run */
+	unsigned kills;            /* of these */
 	bool has_warned;           /* that the unit is not gated */
 	struct blx__unit_may may;
 	bool asks; /* whether this process may manage the unit is not known yet */
@@ -49,8 +55,9 @@ struct blx__watched {
 static void tell(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
-	bool is_pending = watch->gated && (status->active == BLX_UNIT_LOST ||
-						  watched->gater.is_pending || watched->is_ungated);
+	bool is_pending =
+		watch->gated && (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
+					watched->is_ungated || watched->has_leftovers);
 
 	if (watched->is_refused) {
 		return;
@@ -137,6 +144,31 @@ static bool has_gate(struct blx__watched *watched)
 	return (watch->gated || watched->keeps_gate) && !watched->is_ungated;
 }
 
+/* A unit that was stopped before it had a gate may have left processes behind (KillMode=). They are
+ * a copy of the service like any other. */
+static void kill_leftovers(struct blx__watched *watched, const blx_unit_status *status)
+{
+	struct blx__unit_manager *manager = watched->manager;
+	const char *unit = watched->watch->unit;
+	bool is_left =
+		watched->watch->gated && watched->gater.is_written && !status->job &&
+		watched->read.facts.has_cgroup &&
+		(status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
+
+	watched->kills = is_left ? watched->kills : 0;
+	watched->has_leftovers = is_left && watched->kills < KILLS_MAX;
+	if (!watched->has_leftovers) {
+		return;
+	}
+	if (blx__list_empty(&manager->calls)) { /* or the signal could hit a new run */
+		watched->kills++;
+		(void)sd_bus_call_method_async(blx__bus_get(manager->bus), NULL, BLX__SD_DEST,
+			BLX__SD_PATH, BLX__SD_MANAGER, "KillUnit", NULL, NULL, "ssi", unit, "all",
+			SIGKILL);
+	}
+	(void)blx__timer_start_ms(manager->owner->env, &watched->retry, SETTLE_MS);
+}
+
 /* Returns false if the status is not to be reported, because another read follows at once. */
 static bool gate(struct blx__watched *watched, const blx_unit_status *status)
 {
@@ -147,6 +179,7 @@ static bool gate(struct blx__watched *watched, const blx_unit_status *status)
 	if (watched->gater.is_written && watched->dir_id < 0) {
 		watched->dir_id = blx__unit_notice_drop_ins(watched->manager, watched->watch->unit);
 	}
+	kill_leftovers(watched, status);
 	switch (next) {
 	case BLX__GATER_READ:
 		read_again(watched);

@@ -85,6 +85,19 @@ expect 0 "Running" host_on 1 --timeout 40s svc start app-line --wait
 expect 0 "Stopped" host_on 1 --timeout 40s svc stop app-line --wait
 host_on 1 node undrain n3
 
+echo "-- a process that a stopped unit has left behind"
+for i in 1 2; do
+	install_on "$i" left
+	printf '[Service]\nKillMode=none\n' >>"$dir/h$i/units/app-left.service"
+done
+host_in 2 systemctl start app-left.service
+until_true 10 eval "! flock -n $dir/left.lock true"
+host_in 2 systemctl stop app-left.service
+define left
+expect 0 "Running on n1" host_on 1 --timeout 40s svc start left --node n1 --wait
+until_true 10 eval "! flock -n $dir/left.lock true"
+never_twice left
+
 echo "-- a copy on a host that is cut off"
 host_in 3 systemctl start app-cut.service
 net_cut 3
