@@ -89,6 +89,9 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		agent->measures.started++;
 		agent->measures.migrated += call->service->migration[0] != '\0';
 		entry->set_up = call->epoch;
+		if (!call->was_up || unit->verb == BLX_UNIT_RESTART) {
+			memcpy(entry->program, call->service->command[0], sizeof entry->program);
+		}
 		entry->restarted = call->restart;
 		entry->failed.code = 0;
 		entry->crashed = false;

@@ -216,28 +216,33 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	struct blx__agent *agent = entry->agent;
 	const char *program = service->command_count > 0 ? service->command[0] : "";
 	char unit[BLX_UNIT_NAME_SIZE + 16];
+	bool is_same_unit;
 
 	if (service->unit[0] != '\0') {
 		(void)snprintf(unit, sizeof unit, "%s", service->unit);
 	} else {
 		(void)snprintf(unit, sizeof unit, "%s.service", entry->service);
 	}
-	entry->watches_former = strcmp(unit, entry->unit) != 0 ||
-				strcmp(service->manager, entry->manager) != 0 ||
-				strcmp(program, entry->program) != 0;
+	is_same_unit =
+		strcmp(unit, entry->unit) == 0 && strcmp(service->manager, entry->manager) == 0;
+	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0;
 	if (is_watched(entry, !entry->watches_former)) {
 		return;
 	}
-	entry->watches_former = false;
+	/* The host's list may forbid the next program. The one that runs must still be stopped. */
+	entry->watches_former = entry->watches_former && is_same_unit && entry->set_up != 0 &&
+				entry->refused.code == 0;
 	if (entry->watching) {
 		agent->units->ops->unwatch(agent->units, &entry->watch);
 	}
-	if (strcmp(unit, entry->unit) != 0 || strcmp(service->manager, entry->manager) != 0) {
+	if (!is_same_unit) {
 		entry->restarts = -1;
 	}
 	(void)snprintf(entry->unit, sizeof entry->unit, "%s", unit);
 	(void)snprintf(entry->manager, sizeof entry->manager, "%s", service->manager);
-	(void)snprintf(entry->program, sizeof entry->program, "%s", program);
+	if (!entry->watches_former) {
+		(void)snprintf(entry->program, sizeof entry->program, "%s", program);
+	}
 	agent->units_due = true;
 	blx__agent_watch(entry);
 }
