@@ -210,6 +210,7 @@ static void look(
 	if (reconcile->ops->share != NULL) {
 		scene->share = reconcile->ops->share(reconcile->data);
 	}
+	scene->mono_ns = (int64_t)reconcile->ops->mono_ns(reconcile->data);
 	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
 	if ((scene->share.is_remote && !scene->share.is_sharded) ||
 		blx__scene_look(scene, blx__image_tree(image), blx__image_meta(image)->revision,

@@ -116,8 +116,13 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 	const blx_place_model *model;
 	const struct blx__plan_node *node;
 
-	if (service->state != BLX_SERVICE_FAILED ||
-		scene->time_ns - service->timestamp < FAILURE_SHOWN_NS) {
+	if (service->state != BLX_SERVICE_FAILED) {
+		return false;
+	}
+	if (service->waits_since == 0) {
+		scene->services[service - scene->services].waits_since = scene->mono_ns;
+	}
+	if (scene->mono_ns - service->waits_since < FAILURE_SHOWN_NS) {
 		return false;
 	}
 	model = blx__scene_model(scene);
@@ -136,10 +141,10 @@ static bool explain_wait(
 	char others[48] = "";
 
 	if (service->waits_since == 0) {
-		service->waits_since = scene->time_ns;
+		service->waits_since = scene->mono_ns;
 	}
 	if (wait.count == 0 ||
-		(wait.cause == NULL && scene->time_ns - service->waits_since < QUIET_NS)) {
+		(wait.cause == NULL && scene->mono_ns - service->waits_since < QUIET_NS)) {
 		return false;
 	}
 	if (wait.count > 1) {

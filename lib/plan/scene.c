@@ -65,7 +65,6 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
 	to->reason = from->reason;
-	to->timestamp = from->timestamp;
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
 	to->priority = from->priority;

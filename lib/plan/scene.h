@@ -43,11 +43,10 @@ struct blx__scene_service {
 	int64_t epoch;
 	int64_t lease_epoch;
 	int reason;
-	int64_t timestamp;
 	int64_t gate_token;      /* that the nodes must report before it starts; 0: none */
 	int64_t gate_digest_due; /* that the record should get; 0: none */
 	bool is_unfenced;        /* adopted, and its host has not reported it under the guard */
-	int64_t waits_since;     /* for those reports, with this record; 0: not noticed yet */
+	int64_t waits_since;     /* by mono_ns, with this record; 0: no wait has begun */
 	uint64_t use_digest;     /* of record/use.h, like the next */
 	uint32_t unit_hash;
 	bool has_unit;          /* it has had a token, and has not ended since */
@@ -163,6 +162,7 @@ struct blx__scene {
 	void *data;
 	blx__has_member has_member;    /* set by the creator of the scene; may be NULL */
 	struct blx__scene_share share; /* likewise, before each look */
+	int64_t mono_ns;               /* likewise; time_ns pauses after a clock is set back */
 	uint64_t revision;             /* of the system group */
 	int64_t time_ns;
 	blx_place_model *model; /* owned; NULL: not needed yet */
