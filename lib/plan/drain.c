@@ -32,10 +32,16 @@ static bool went_wrong(const struct blx__scene *scene, const char *service)
 	size_t i;
 
 	for (i = 0; i < scene->migrated_count; i++) {
-		const struct blx__scene_migrated *migrated = &scene->migrated[i];
+		struct blx__scene_migrated *migrated = &scene->migrated[i];
 
-		if (migrated->failed && strcmp(migrated->service, service) == 0 &&
-			scene->time_ns - migrated->ended_at < AGAIN_AFTER_NS) {
+		if (!migrated->failed || strcmp(migrated->service, service) != 0 ||
+			scene->time_ns - migrated->ended_at >= AGAIN_AFTER_NS) {
+			continue;
+		}
+		if (migrated->noticed_ns == 0) {
+			migrated->noticed_ns = scene->mono_ns;
+		}
+		if (scene->mono_ns - migrated->noticed_ns < AGAIN_AFTER_NS) {
 			return true;
 		}
 	}
