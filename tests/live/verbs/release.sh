@@ -18,6 +18,16 @@ starts_to() {
 	host_in "$1" systemctl start u.service 2>/dev/null || true
 	[ "$(host_unit_is "$1" u.service)" = "$2" ] || fail "u.service on n$1 is not $2: $(host_in "$1" systemctl status u.service)"
 }
+# I: a start by hand does not get past the gate. The unit ends as failed if the member's stop kills
+# the gate before that has refused.
+is_refused() {
+	local show=(host_in "$1" systemctl show u.service -P) before after
+	before=$("${show[@]}" ExecMainStartTimestampMonotonic)
+	host_in "$1" systemctl start u.service 2>/dev/null || true
+	after=$("${show[@]}" ExecMainStartTimestampMonotonic)
+	[ "$after" = 0 ] || [ "$after" = "$before" ] || fail "u.service has run on n$1"
+	[[ $(host_unit_is "$1" u.service) =~ ^(inactive|failed)$ ]] || fail "u.service is up on n$1"
+}
 run_once() {
 	expect 0 "" b svc define web --unit u.service
 	expect 0 "" b svc start web --node n1 --wait
@@ -32,18 +42,18 @@ echo "-- the unit of a service is not released"
 run_once
 expect 5 "the service web exists" b svc release u.service
 expect 5 "the service web exists" b svc release web
-starts_to 2 inactive
+is_refused 2
 
 echo "-- rm leaves the gates, and says how to remove them"
 expect 0 yes b svc can-run web --node n2
 expect 0 "blixard svc release u.service" b svc rm web
-starts_to 2 inactive
+is_refused 2
 
 echo "-- one node releases it, and then leaves it alone"
 expect 4 "there is no node n9" b svc release u --node n9
 prints svc-release b svc release u --node n2 -o json
 starts_to 2 active
-starts_to 3 inactive
+is_refused 3
 host_in 2 systemctl restart blixard
 host_ready 2
 expect 0 "released u.service on n2" b svc release u --node n2
@@ -75,7 +85,7 @@ wait "$racer" || status=$?
 [ "$status" = 0 ] || [ "$status" = 5 ] || fail "the release has ended with $status"
 for i in 2 3; do
 	until_true 20 is_gated "$i"
-	starts_to "$i" inactive
+	is_refused "$i"
 done
 
 echo "-- rm --release does both"
