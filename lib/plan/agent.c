@@ -275,6 +275,15 @@ static bool must_stop(const struct blx__agent_view *view)
 	       (!wish->shared || wish->here || wish->left || view->set_up != 0);
 }
 
+/* The gate refuses a start by hand within a moment. A stop would make that start fail instead. */
+static bool is_at_gate(const struct blx__agent_view *view)
+{
+	const blx_unit_status *status = view->status;
+
+	return view->calling == 0 && !view->settled && !view->wish->shared && !view->wish->here &&
+	       (status->active == BLX_UNIT_INACTIVE || strcmp(status->sub, "condition") == 0);
+}
+
 static void rest(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -285,7 +294,7 @@ static void rest(const struct blx__agent_view *view, struct blx__agent_step *ste
 	PRE(is_known(view->status));
 
 	if (!is_down(view->status)) {
-		if (waits && view->may_stop && must_stop(view)) {
+		if (waits && view->may_stop && must_stop(view) && !is_at_gate(view)) {
 			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
 		}
 	} else if (view->calling == 0 && view->licensed && wish->here && !told &&

@@ -56,7 +56,10 @@ never_twice slow
 
 echo "-- a package's script restarts the unit on a host that has never run a service"
 until_true 20 host_in 3 systemctl restart app-slow.service
-is 3 slow inactive || fail "it runs on n3"
+for _ in 1 2 3 4; do
+	expect 0 "" host_in 3 systemctl restart app-slow.service
+	is 3 slow inactive || fail "it is $(host_unit_is 3 app-slow.service) on n3"
+done
 
 echo "-- a service that is slow to stop delays no other start on its host"
 install_on 1 stuck 600

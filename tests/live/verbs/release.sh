@@ -18,15 +18,14 @@ starts_to() {
 	host_in "$1" systemctl start u.service 2>/dev/null || true
 	[ "$(host_unit_is "$1" u.service)" = "$2" ] || fail "u.service on n$1 is not $2: $(host_in "$1" systemctl status u.service)"
 }
-# I: a start by hand does not get past the gate. The unit ends as failed if the member's stop kills
-# the gate before that has refused.
+# I: a start by hand does not get past the gate.
 is_refused() {
 	local show=(host_in "$1" systemctl show u.service -P) before after
 	before=$("${show[@]}" ExecMainStartTimestampMonotonic)
 	host_in "$1" systemctl start u.service 2>/dev/null || true
 	after=$("${show[@]}" ExecMainStartTimestampMonotonic)
 	[ "$after" = 0 ] || [ "$after" = "$before" ] || fail "u.service has run on n$1"
-	[[ $(host_unit_is "$1" u.service) =~ ^(inactive|failed)$ ]] || fail "u.service is up on n$1"
+	[ "$(host_unit_is "$1" u.service)" = inactive ] || fail "u.service is not inactive on n$1"
 }
 run_once() {
 	expect 0 "" b svc define web --unit u.service
