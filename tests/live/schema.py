@@ -328,6 +328,7 @@ def of_services():
     for name in ("here", "there"):
         put(f"/:services/{name}", {"state": "Running", "wanted": "Running", "node": "a",
             "unit": f"{name}.service", "detail": ESC})
+        json_run("svc", "start", name, "--force")  # no service manager confirms a gate
     both("svc", "can-run", f"none{PERCENT}", "--node", "a", code=4, lines=0)
     both("svc", "migrate", f"none{PERCENT}", "--to", "a", code=4, lines=0)
     both("migrate", "show", f"none{PERCENT}", code=4, lines=0)
