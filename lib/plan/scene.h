@@ -100,7 +100,7 @@ struct blx__scene_migrated {
 	char service[BLX_NAME_SIZE];
 	int64_t ended_at;
 	int64_t noticed_ns; /* by mono_ns, when it first delayed a migration; 0: not yet */
-	bool failed; /* and the leader had planned it */
+	bool failed;        /* and the leader had planned it */
 };
 
 /* The placement record, from which clients read where a service is. */
