@@ -229,7 +229,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	if (is_watched(entry, !entry->watches_former)) {
 		return;
 	}
-	/* The host's list may forbid the next program. The one that runs must still be stopped. */
+	/* The host's list may forbid the next program. The running one must still be stopped. */
 	entry->watches_former = entry->watches_former && is_same_unit && entry->set_up != 0 &&
 				entry->refused.code == 0;
 	if (entry->watching) {
