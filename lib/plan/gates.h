@@ -18,7 +18,7 @@ bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_
 enum blx__adoption {
 	BLX__ADOPTION_PENDING, /* its owner has not said yet whether the unit runs there */
 	BLX__ADOPTION_VALID,
-	BLX__ADOPTION_VOID /* the unit does not run there, so the owner would make a first start */
+	BLX__ADOPTION_VOID /* the unit does not run there, so a first start is due */
 };
 
 /* Judges a service that was adopted, and has no token yet. */

@@ -79,7 +79,8 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 
 	record->stop_agreed = blx__stop_agreed_ms(record);
 	if (adoption == BLX__ADOPTION_VOID) {
-		memcpy(record->prefer, record->owner, sizeof record->prefer);
+		(void)blx__service_explain(record, BLX_REASON_REFUSED,
+			"not adopted: the unit is not known to run on that node");
 	} else if (may_accept(hand, &why)) {
 		record->epoch = blx__service_next_epoch(record, blx__hand_revision(hand));
 		if (hand->scene->has_unit_reports && blx__service_needs_gates(record)) {

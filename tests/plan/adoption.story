@@ -9,7 +9,7 @@ then web runs on a within 2 s
 then the guest of web has booted 0 times
 when host c is back
 
-# The operator names the wrong node. That is a first start there, which waits for the real copy.
+# The operator names the wrong node. That is a first start, which waits for the real copy.
 given the unit of db was started by hand on b
 given db does not stop on b
 given db is defined wanted Running state Unknown owner a node a seen_node a
