@@ -25,12 +25,16 @@ host_on 1 --timeout 20s svc start slow --node n1 --wait
 well
 host_on 1 svc migrate slow --to n3
 
-echo "-- a drop-in that is gone, and the remedy"
+echo "-- a drop-in that is gone comes back; one that cannot, and the remedy"
 drop_ins=$dir/h2/units/web.service.d
 rm "$drop_ins/zz-blixard.conf"
+until_true 20 test -e "$drop_ins/zz-blixard.conf"
+mount_point=/etc/systemd/system/web.service.d
+host_in 2 mount -t tmpfs -o ro none "$mount_point" # so that the member cannot write it again
 diagnosed "a file of web.service on n2 has changed or is gone" host_on 1
 reload 2
 diagnosed "the drop-in of web.service on n2 is missing or changed" host_on 1
+host_in 2 umount "$mount_point"
 host_in 2 systemctl restart blixard
 is_gated() { [[ $(host_on 1 doctor) != *web.service* ]] && host_is_ready 2; }
 until_true 20 is_gated

@@ -21,10 +21,10 @@ is_down() { [ "$(host_unit_is "$1" web.service)" = inactive ]; }
 runs_on() { [ "$(field 3 web state)" = Running ] && [ "$(field 3 web node)" = "$1" ]; }
 token() { field 3 web epoch; }
 # define_on NODE: it starts there, and its token is greater than the last one.
-define_on() {
+define_on() { # NODE [OPTION]
 	local before=${epoch:-0}
 	expect 0 "" host_on 3 svc define web --on "$1" --stop-timeout 3s
-	expect 0 "Running on $1" host_on 3 --timeout 20s svc start web --wait
+	expect 0 "Running on $1" host_on 3 --timeout 20s svc start web --wait "${@:2}"
 	epoch=$(token)
 	[ "$epoch" -gt "$before" ] || fail "the token was $before, and is $epoch"
 	tail -n 1 "$beats" | grep -q " $epoch " || fail "it has not that token: $(tail -n 1 "$beats")"
@@ -72,7 +72,7 @@ expect 0 "" host_on 1 svc stop web
 removed() { host_on 1 kv rm -r /:services; }
 until_true 20 removed
 is_down 2 || fail "its record is gone, and it is $(host_unit_is 2 web.service)"
-define_on n1
+define_on n1 --force # the member of n2 confirms no gate
 before=$(lines_of h2)
 host_in 2 systemctl start blixard.service
 host_ready 2

@@ -17,6 +17,7 @@ for i in 1 2 3; do
 		>"$dir/h$i/units/web.service"
 	# At each boot, too: only the gate stands before it.
 	ln -sf ../web.service "$dir/h$i/units/multi-user.target.wants/"
+	host_in "$i" systemctl daemon-reload # as "systemctl enable" does
 done
 hosts_fast
 runs_on() { [ "$(field 1 web state)" = Running ] && [ "$(field 1 web node)" = "$1" ]; }
