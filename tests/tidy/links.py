@@ -39,8 +39,11 @@ CIRCLES = {
         "one connection: its frames, its handshake, and the proof of the secret",
     frozenset("sys/uv_env sys/uv_work".split()):
         "one env: its loop, and its other threads",
-    frozenset("host/agent host/agent_do host/agent_units".split()):
-        "one agent: what it looks after, what it does, and its units",
+    frozenset("host/agent host/agent_do host/agent_hold host/agent_report host/agent_room host/agent_units "
+              "host/agent_watch".split()):
+        "one agent: what it looks after, what it does and reports, and its units",
+    frozenset("record/rule record/rule_item".split()):
+        "one set of rules: about a change, and about one item",
     frozenset("snapshot/query snapshot/query_func snapshot/query_table".split()):
         "one connection with its functions and its table",
     frozenset("shard/beat shard/calm".split()):
@@ -49,9 +52,10 @@ CIRCLES = {
         "one handle: its connection asks for the next address, and a probe ends that connection",
     frozenset("node/dispatch node/expire node/node".split()):
         "one member: its events lead to requests, which lead to events",
-    frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_manager "
-              "sys/unit_outcome sys/unit_steps sys/unit_watch".split()):
-        "one table of units: managers, watches, calls, and what is allowed",
+    frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_gater sys/unit_manager "
+              "sys/unit_notice sys/unit_outcome sys/unit_release sys/unit_remake sys/unit_setup sys/unit_steps "
+              "sys/unit_watch".split()):
+        "one table of units: managers, watches, gates, calls, and what is allowed",
 }
 
 
