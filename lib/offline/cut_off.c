@@ -10,6 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Exists from before the log is made until the identity is written. */
+#define MARKER "member.json.tmp"
+
 struct look {
 	bool (*ours)(const char *name);
 	char first[64];   /* the first name that belongs to the remains; "": none */
@@ -19,9 +22,9 @@ struct look {
 
 static bool is_of_dir(const char *name)
 {
-	static const char *const names[] = {"LOCK", "wal", "snapshots", "member.json.tmp",
-		BLX__KEY_FILE, BLX__KEY_FILE ".new", BLX__SECRET_FILE, BLX__SECRET_FILE ".new",
-		BLX__KEYS_FILE, BLX__KEYS_FILE ".new"};
+	static const char *const names[] = {"LOCK", "wal", "snapshots", MARKER, BLX__KEY_FILE,
+		BLX__KEY_FILE ".new", BLX__SECRET_FILE, BLX__SECRET_FILE ".new", BLX__KEYS_FILE,
+		BLX__KEYS_FILE ".new"};
 	const char *suffix = strrchr(name, '.');
 	size_t i;
 
@@ -37,12 +40,18 @@ static bool is_of_dir(const char *name)
 	return false;
 }
 
-/* A member that has run has a second segment. If only its identity was lost, the log contains
- * data and must not be removed. */
+/* A second segment may be that of a member that has run. If only its identity was lost, the log
+ * contains data and must not be removed. */
 static bool is_of_log(const char *name)
 {
 	return strcmp(name, "wal-00000000000000000001.seg") == 0 || strcmp(name, "wal.mark") == 0 ||
 	       strcmp(name, "next.tmp") == 0;
+}
+
+/* Beside the marker, the second segment is the spare one of a new log. */
+static bool is_of_new_log(const char *name)
+{
+	return is_of_log(name) || strcmp(name, "wal-00000000000000000002.seg") == 0;
 }
 
 /* Accepts only unfinished snapshots. */
@@ -127,22 +136,54 @@ static int clear(const struct blx__files *files, const char *dir, bool (*ours)(c
 	return rv;
 }
 
+static int marker_open(
+	const struct blx__files *files, const char *path, unsigned flags, blx_error *error)
+{
+	struct blx__file *file;
+	int rv = files->ops->open(files, path, flags, &file, error);
+
+	if (rv == 0) {
+		files->ops->close(file);
+	}
+	return rv;
+}
+
 int blx__cut_off_clear(const struct blx__files *files, const char *dir, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *log = blx__strjoin(dir, "/", "wal");
 	BLX__CLEANUP_FREE char *snapshots = blx__strjoin(dir, "/", "snapshots");
+	BLX__CLEANUP_FREE char *marker = blx__strjoin(dir, "/", MARKER);
+	bool (*is_ours)(const char *name);
+	bool is_marked;
 	int rv;
 
-	if (log == NULL || snapshots == NULL) {
+	if (log == NULL || snapshots == NULL || marker == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "make %s: out of memory", dir);
 	}
+	is_marked = marker_open(files, marker, 0, NULL) == 0;
+	is_ours = is_marked ? is_of_new_log : is_of_log;
 	/* Check both before removing anything. */
-	rv = check(files, log, is_of_log, error);
+	rv = check(files, log, is_ours, error);
 	if (rv == 0) {
 		rv = check(files, snapshots, is_of_snapshots, error);
 	}
 	if (rv == 0) {
-		rv = clear(files, log, is_of_log, error);
+		rv = clear(files, log, is_ours, error);
 	}
-	return rv == 0 ? clear(files, snapshots, is_of_snapshots, error) : rv;
+	if (rv == 0) {
+		rv = clear(files, snapshots, is_of_snapshots, error);
+	}
+	return rv != 0 || is_marked
+		       ? rv
+		       : marker_open(files, marker, BLX__OPEN_WRITE | BLX__OPEN_CREATE, error);
+}
+
+void blx__cut_off_unmark(const struct blx__files *files, const char *dir)
+{
+	BLX__CLEANUP_FREE char *marker = blx__strjoin(dir, "/", MARKER);
+
+	if (marker != NULL) {
+		/* The member is complete: beside an identity, the marker has no effect. */
+		(void)files->ops->remove(files, marker, NULL);
+	}
 }

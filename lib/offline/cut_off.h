@@ -14,8 +14,11 @@
  * such remains. BLX_EINUSE: error names what else it holds. */
 int blx__cut_off_check(const struct blx__files *files, const char *dir, blx_error *error);
 
-/* Removes the files of an unfinished log and unfinished snapshots. The caller must hold the
- * lock. */
+/* Removes the files of an unfinished log and unfinished snapshots, and marks the directory as
+ * unfinished. The caller must hold the lock. */
 int blx__cut_off_clear(const struct blx__files *files, const char *dir, blx_error *error);
+
+/* Removes that mark. Call it when the identity is written. */
+void blx__cut_off_unmark(const struct blx__files *files, const char *dir);
 
 #endif

@@ -474,6 +474,9 @@ static int make(struct blx__env *env, const char *dir, const struct blx__identit
 	if (rv == 0) {
 		rv = blx__identity_write(env->files, dir, identity, error);
 	}
+	if (rv == 0) {
+		blx__cut_off_unmark(env->files, dir);
+	}
 	if (lock != NULL) {
 		env->files->ops->close(lock);
 	}

@@ -244,6 +244,19 @@ Test(found, one_that_was_cut_off_is_begun_again_in_its_directory, .init = begin,
 	cr_assert_not_null(strstr(error.message, "has a member already"), "%s", error.message);
 }
 
+Test(found, one_that_was_cut_off_after_its_spare_segment_is_begun_again, .init = begin, .fini = end)
+{
+	struct blx__found_opts opts = opts_of("a", three, 3);
+	char path[300];
+
+	leave_cut_off(opts.dir);
+	put_file(opts.dir, "member.json.tmp");
+	put_file(opts.dir, "wal/wal-00000000000000000002.seg");
+	cr_assert_eq(blx__found(&opts, &error), 0, "%s", error.message);
+	(void)snprintf(path, sizeof path, "%s/member.json.tmp", opts.dir);
+	cr_assert_neq(access(path, F_OK), 0, "a member that runs must have no marker");
+}
+
 Test(found, what_is_not_of_one_that_was_cut_off_is_left_alone, .init = begin, .fini = end)
 {
 	struct blx__found_opts opts = opts_of("a", three, 3);
