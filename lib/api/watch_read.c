@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "client/cancel.h"
 #include "client/root.h"
+#include "sys/fd.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -313,7 +314,10 @@ int blx_watch_fd(blx_watch *watch)
 	}
 	(void)pthread_mutex_lock(&watch->lock);
 	if (watch->fd < 0) {
-		watch->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+		BLX__RESERVE_STDIO;
+
+		watch->fd =
+			blx__fd_raise(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC));
 	}
 	fd = watch->fd;
 	blx__watch_fd_update(watch);

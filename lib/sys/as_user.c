@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/time.h"
+#include "sys/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -116,6 +117,7 @@ static _Noreturn void child(const struct job *job, int to, pid_t parent)
 		(void)syscall(SYS_close_range, 0U, (unsigned)to - 1, 0U);
 	}
 	(void)syscall(SYS_close_range, (unsigned)to + 1, UINT_MAX, 0U);
+	blx__stdio_disable();
 	if (getppid() == parent) {
 		rv = perform(job, &fd);
 		send_answer(to, rv, rv >= 0 ? fd : -1);
@@ -168,6 +170,7 @@ static int wait_answer(int from, int *ret_fd)
 
 static int run(const struct job *job, int *ret_fd)
 {
+	BLX__RESERVE_STDIO; /* for the pair, and for the descriptor in the answer */
 	pid_t parent = getpid();
 	int pair[2];
 	long pid;

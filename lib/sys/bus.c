@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "record/names.h"
 #include "sys/as_user.h"
+#include "sys/fd.h"
 #include "sys/uv_impl.h"
 
 #include <errno.h>
@@ -238,6 +239,7 @@ static void work_run(struct blx__work *work)
  * becomes that user for the time of the call. */
 static int start_as(sd_bus *sd, long uid)
 {
+	BLX__RESERVE_STDIO;
 	bool is_other = uid > 0 && geteuid() == 0;
 	int rv;
 

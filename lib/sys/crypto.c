@@ -2,16 +2,31 @@
 #include "sys/crypto.h"
 
 #include "base/assert.h"
+#include "base/error.h"
 #include "sys/openssl.h"
 
 #include <blixard/error.h>
+#include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #define ENTROPY_MAX 256 /* of one getentropy() */
+
+int blx__random_check(blx_error *error)
+{
+	uint8_t byte;
+
+	if (getrandom(&byte, 0, 0) == 0 || errno == EINTR) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EPERM,
+		"get random numbers: %s; allow getrandom() in the sandbox of this process",
+		strerror(errno));
+}
 
 void blx__random_bytes(void *ret_bytes, size_t len)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Random numbers, HMAC-SHA256 and Ed25519 signatures (RFC 8032), by the system and OpenSSL.
- * Any thread. Functions that return int fail with
- * BLX_ENOMEM only.
+ * Any thread. Unless stated, functions that return int fail with BLX_ENOMEM only.
  */
 #ifndef BLX_SYS_CRYPTO_H
 #define BLX_SYS_CRYPTO_H
 
+#include <blixard/error.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,6 +15,9 @@
 #define BLX__SEED_LEN      32 /* the secret half of a key pair */
 #define BLX__PUBLIC_LEN    32
 #define BLX__SIGNATURE_LEN 64
+
+/* BLX_EPERM: a sandbox forbids random numbers. The other functions have no way to report that. */
+int blx__random_check(blx_error *error);
 
 /* Fills bytes that nobody can guess. */
 void blx__random_bytes(void *ret_bytes, size_t len);

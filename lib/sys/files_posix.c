@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/fd.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -22,9 +23,13 @@
 /* Alignment of buffers that bypass the page cache. */
 #define DIRECT_ALIGN ((size_t)4096)
 
+/* The free space of a file system that reports no size, such as ramfs. */
+#define FREE_UNLIMITED ((uint64_t)1 << 40)
+
 struct posix_file {
 	struct blx__file file;
 	int fd;
+	bool is_locked;
 };
 
 static int fd_of(const struct blx__file *file)
@@ -56,7 +61,7 @@ static int open_fd(const char *path, unsigned flags)
 	int fd;
 
 	do {
-		fd = open(path, open_flags(flags), 0600);
+		fd = blx__fd_open(path, open_flags(flags), 0600);
 	} while (fd < 0 && errno == EINTR);
 	if (fd >= 0 && (flags & BLX__OPEN_DIRECT) != 0) {
 		/* Some file systems do not support O_DIRECT. If open() asks for it, they
@@ -65,6 +70,19 @@ static int open_fd(const char *path, unsigned flags)
 		(void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT);
 	}
 	return fd;
+}
+
+/* O_DIRECT fails with EINVAL on sectors larger than DIRECT_ALIGN. Returns whether the file had the
+ * flag, and goes through the page cache from now on. Keeps errno. */
+static bool drop_direct(int fd)
+{
+	int errnum = errno;
+	int flags = errnum == EINVAL ? fcntl(fd, F_GETFL) : -1;
+	bool is_dropped =
+		flags >= 0 && (flags & O_DIRECT) != 0 && fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
+
+	errno = errnum;
+	return is_dropped;
 }
 
 static bool is_open_to_all(int fd)
@@ -77,6 +95,12 @@ static bool is_open_to_all(int fd)
 /* musl has a posix_close() of its own. */
 static void posix_close_file(struct blx__file *file)
 {
+	struct flock unlock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+
+	/* A child of the host may have a copy of the descriptor, which would keep the lock. */
+	if (((struct posix_file *)file)->is_locked) {
+		(void)fcntl(fd_of(file), F_OFD_SETLK, &unlock);
+	}
 	/* Whatever had to be durable was synced before, so a failure here does not matter. */
 	(void)close(fd_of(file));
 	blx__free(file->path);
@@ -124,7 +148,7 @@ static int posix_write(
 		ssize_t n = pwrite(
 			fd_of(file), bytes, len < TRANSFER_MAX ? len : TRANSFER_MAX, (off_t)offset);
 
-		if (n < 0 && errno == EINTR) {
+		if (n < 0 && (errno == EINTR || drop_direct(fd_of(file)))) {
 			continue;
 		}
 		if (n <= 0) {
@@ -147,7 +171,7 @@ static int posix_read(struct blx__file *file, void *data, size_t len, uint64_t o
 		ssize_t n = pread(fd_of(file), (uint8_t *)data + done,
 			left < TRANSFER_MAX ? left : TRANSFER_MAX, (off_t)(offset + done));
 
-		if (n < 0 && errno == EINTR) {
+		if (n < 0 && (errno == EINTR || drop_direct(fd_of(file)))) {
 			continue;
 		}
 		if (n < 0) {
@@ -239,6 +263,7 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
 	if (fcntl(fd_of(file), F_OFD_SETLK, &lock) == 0) {
+		((struct posix_file *)file)->is_locked = true;
 		return 0;
 	}
 	if (errno == EAGAIN || errno == EACCES) {
@@ -279,7 +304,7 @@ static int posix_make_dir(const struct blx__files *files, const char *path, blx_
 
 static int posix_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
 {
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
 	int rv = 0;
 
 	(void)files;
@@ -333,6 +358,7 @@ static int names_add(struct names *names, const char *name)
 
 static int names_read(struct names *names, const char *path, blx_error *error)
 {
+	BLX__RESERVE_STDIO;
 	DIR *dir = opendir(path);
 	struct dirent *entry;
 	int rv = 0;
@@ -388,7 +414,7 @@ static int posix_free_space(
 	if (statvfs(path, &info) != 0) {
 		return fail(error, "look at the free space of", path, errno);
 	}
-	*ret_bytes = (uint64_t)info.f_bavail * info.f_frsize;
+	*ret_bytes = info.f_blocks == 0 ? FREE_UNLIMITED : (uint64_t)info.f_bavail * info.f_frsize;
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "sys/fd.h"
 #include "sys/text_file.h"
 
 #include <errno.h>
@@ -191,7 +192,7 @@ static int head_read(const char *run_dir, struct head *head)
 	if (!path_of(run_dir, path, sizeof path)) {
 		return -ENAMETOOLONG;
 	}
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	fd = blx__fd_open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0);
 	if (fd < 0) {
 		return -errno;
 	}

@@ -53,7 +53,7 @@ static char *text_of(EVP_PKEY *pair, X509 *cert)
 	return text;
 }
 
-int blx__keypair_make(struct blx__keypair *ret_key, blx_error *error)
+static int keypair_generate(struct blx__keypair *ret_key, blx_error *error)
 {
 	OSSL_LIB_CTX *lib = blx__openssl();
 	EVP_PKEY *pair = lib != NULL ? EVP_PKEY_Q_keygen(lib, NULL, "EC", "P-256") : NULL;
@@ -71,6 +71,13 @@ int blx__keypair_make(struct blx__keypair *ret_key, blx_error *error)
 	}
 	*ret_key = key;
 	return 0;
+}
+
+int blx__keypair_make(struct blx__keypair *ret_key, blx_error *error)
+{
+	int rv = blx__random_check(error);
+
+	return rv != 0 ? rv : keypair_generate(ret_key, error);
 }
 
 /* Returns the pin of the certificate if it belongs to the private key. */

@@ -2,6 +2,7 @@
 #include "sys/text_file.h"
 
 #include "base/mem.h"
+#include "sys/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -59,7 +60,8 @@ int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
 		return -EINVAL;
 	}
 	(void)unlinkat(dir_fd, TMP, 0); /* left by a run that was killed, or made by a user */
-	fd = openat(dir_fd, TMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
+	fd = blx__fd_openat(
+		dir_fd, TMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
 	if (fd < 0) {
 		return -errno;
 	}
@@ -78,7 +80,7 @@ int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
 
 bool blx__file_is_at(int dir_fd, const char *name, const char *text, size_t len)
 {
-	int fd = is_name(name) ? openat(dir_fd, name, READ_FLAGS | O_NOFOLLOW) : -1;
+	int fd = is_name(name) ? blx__fd_openat(dir_fd, name, READ_FLAGS | O_NOFOLLOW, 0) : -1;
 	char part[1024];
 	struct stat stat;
 	size_t at = 0;
@@ -109,7 +111,7 @@ int blx__file_replace(const char *path, const char *text, size_t len, blx_error 
 	}
 	memcpy(dir, path, (size_t)(name - path));
 	(void)strcpy(dir + (name - path), "."); /* also correct for "a/", "/" and "" */
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	fd = blx__fd_open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
 	if (fd < 0) {
 		return fail(error, "write", path);
 	}
@@ -129,7 +131,8 @@ int blx__dir_open_at(int dir_fd, const char *name, bool make)
 	if (make && mkdirat(dir_fd, name, 0755) != 0 && errno != EEXIST) {
 		return -errno;
 	}
-	fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	fd = blx__fd_openat(
+		dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0);
 	return fd >= 0 ? fd : -errno;
 }
 
@@ -174,7 +177,7 @@ static char *read_all(int fd, size_t len)
 
 char *blx__file_read(const char *path, int flags, size_t max)
 {
-	int fd = open(path, READ_FLAGS | flags);
+	int fd = blx__fd_open(path, READ_FLAGS | flags, 0);
 	struct stat stat;
 	char *text = NULL;
 

@@ -8,6 +8,17 @@
 
 #define NAME_LEN_MAX 15 /* the kernel's */
 
+/* musl gives a thread 128 KiB, and the host may set any default. A larger default stays, because
+ * the host's callbacks run on these threads. */
+static void raise_stack_size(pthread_attr_t *attr)
+{
+	size_t size = 0;
+
+	if (pthread_attr_getstacksize(attr, &size) != 0 || size < BLX__THREAD_STACK_MIN) {
+		(void)pthread_attr_setstacksize(attr, BLX__THREAD_STACK_MIN);
+	}
+}
+
 void blx__signals_block(sigset_t *ret_before)
 {
 	sigset_t all;
@@ -23,14 +34,21 @@ void blx__signals_restore(const sigset_t *before)
 
 int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *), void *data)
 {
+	pthread_attr_t attr;
 	sigset_t before;
 	int rv;
 
 	PRE(strlen(name) <= NAME_LEN_MAX);
 
+	rv = pthread_attr_init(&attr);
+	if (rv != 0) {
+		return rv;
+	}
+	raise_stack_size(&attr);
 	blx__signals_block(&before);
-	rv = pthread_create(thread, NULL, run, data);
+	rv = pthread_create(thread, &attr, run, data);
 	blx__signals_restore(&before);
+	(void)pthread_attr_destroy(&attr);
 	if (rv == 0) {
 		(void)pthread_setname_np(*thread, name);
 	}

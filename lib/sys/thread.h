@@ -6,6 +6,10 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stddef.h>
+
+/* The least stack of a thread. jansson and SQLite recurse 2,000 levels deep into JSON. */
+#define BLX__THREAD_STACK_MIN ((size_t)2 << 20)
 
 /* Starts a thread. name has at most 15 characters. Returns 0, or a positive value of errno. */
 int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *), void *data);

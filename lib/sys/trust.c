@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/trust.h"
 
+#include "sys/fd.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -115,7 +117,7 @@ bool blx__uid_is_shared(unsigned uid, const char *overflow, const char *map)
 
 static void read_text(const char *path, const char *otherwise, char *to, size_t size)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int fd = blx__fd_open(path, O_RDONLY | O_CLOEXEC, 0);
 	ssize_t n = fd >= 0 ? read(fd, to, size - 1) : -1;
 
 	if (fd >= 0) {

@@ -3,6 +3,7 @@
  * one if it is shared. The files disappear with the run directory when the host restarts, and then
  * none of the units runs. */
 #include "record/names.h"
+#include "sys/fd.h"
 #include "sys/text_file.h"
 #include "sys/unit_gate_files.h"
 
@@ -32,7 +33,8 @@ static void find_one(
 	if (blx__unit_name_ok(name)) {
 		find->cb(find->data, manager, name);
 	} else if (is_top && name[0] != '.' && blx__manager_name_ok(name)) {
-		fd = openat(dirfd(dir), name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		fd = blx__fd_openat(
+			dirfd(dir), name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
 		if (fd >= 0) {
 			find_in(find, fd, name, false);
 		}
@@ -65,7 +67,7 @@ void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data)
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
 		(void)snprintf(path, sizeof path, "%s/%s", bus->run_dir, dirs[i]);
-		fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
 		if (fd >= 0) {
 			find_in(&find, fd, "", true);
 		}

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "sys/as_user.h"
+#include "sys/fd.h"
 #include "sys/text_file.h"
 #include "sys/unit_dirs.h"
 #include "sys/unit_gate_files.h"
@@ -79,7 +80,7 @@ static int change_at(const char *dir, const struct blx__unit_gating *gating, enu
 	if (change == WRITE && creates(gating, change) && blx__dir_make(dir, NULL) != 0) {
 		return -errno;
 	}
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	fd = blx__fd_open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
 	rv = change_in(fd >= 0 ? fd : -errno, gating, change);
 	if (rv > 0 && change == REMOVE) {
 		remove_gate_unit(dir);

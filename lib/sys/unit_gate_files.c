@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/unit_gate_files.h"
 
+#include "sys/fd.h"
 #include "sys/text_file.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ static int sync_fd(int fd)
 
 static int sync_file(int dir_fd, const char *name)
 {
-	int fd = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	int fd = blx__fd_openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0);
 	int rv = fd >= 0 ? sync_fd(fd) : -errno;
 
 	if (fd >= 0) {

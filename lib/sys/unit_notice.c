@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "record/names.h"
+#include "sys/fd.h"
 #include "sys/unit_dirs.h"
 #include "sys/uv_impl.h"
 
@@ -212,7 +213,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 /* Returns false, with errno, if inotify is not available. */
 static bool begin(struct blx__unit_notice *notice)
 {
-	int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	BLX__RESERVE_STDIO;
+	int fd = blx__fd_raise(inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
 
 	if (fd >= 0 && uv_poll_init(&blx__uv_of(notice->bus->env)->loop, &notice->poll, fd) != 0) {
 		(void)close(fd);

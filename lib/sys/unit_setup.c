@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/buf.h"
 #include "base/assert.h"
+#include "sys/fd.h"
 #include "sys/guard/list.h"
 #include "sys/text_file.h"
 #include "sys/unit_impl.h"
@@ -53,7 +54,7 @@ int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_e
 	int fd;
 
 	(void)snprintf(path, sizeof path, "%s/env", run_dir);
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
 	if (fd < 0) {
 		return blx__error_set(
 			error, blx__code_of_errno(errno), "open %s: %s", path, strerror(errno));

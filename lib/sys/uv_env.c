@@ -4,9 +4,11 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "sys/crypto.h"
 #include "sys/files.h"
 #include "sys/thread.h"
 #include "sys/uv_impl.h"
+#include "sys/uv_loop.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -415,7 +417,7 @@ bool blx__uv_env_is_threadless(const struct blx__env *env)
 
 static int handles_init(struct blx__uv *uv)
 {
-	int rv = uv_loop_init(&uv->loop);
+	int rv = blx__uv_loop_init(&uv->loop);
 
 	if (rv != 0) {
 		return rv;
@@ -440,10 +442,14 @@ static int handles_init(struct blx__uv *uv)
 
 int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 {
-	struct blx__uv *uv = blx__calloc(1, sizeof *uv);
+	struct blx__uv *uv;
 	unsigned i;
-	int rv;
+	int rv = blx__random_check(error);
 
+	if (rv != 0) {
+		return rv;
+	}
+	uv = blx__calloc(1, sizeof *uv);
 	if (uv != NULL) {
 		uv->read_buf = blx__malloc(BLX__UV_READ_SIZE);
 	}
@@ -467,6 +473,7 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
 		(void)blx__worker_init(&uv->workers[i], uv);
 	}
+	blx__lookups_init(&uv->lookups, &uv->env);
 	uv->net = (struct blx__net){.ops = &blx__uv_net_ops, .impl = uv};
 	uv->stalls.use = thread_use;
 	uv->stalls.whole.doing = BLX__STALL_TURN;
@@ -496,6 +503,7 @@ void blx__uv_env_destroy(struct blx__env *env)
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
 		blx__worker_finish(&uv->workers[i]);
 	}
+	blx__lookups_abandon(&uv->lookups);
 	finished_run(uv);
 	/* The last streams and connections have left memory to be freed in posts. */
 	for (i = 0; i < PROCESS_ROUNDS && has_due(uv); i++) {

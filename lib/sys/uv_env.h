@@ -2,8 +2,8 @@
 /*
  * The env for production: a libuv loop, its clock, one worker thread for each queue, the
  * files of the host, and TCP and unix streams. It blocks SIGPIPE for no other code and
- * installs no signal handler. It leaves no threads behind except libuv's own, which look up
- * names, take no signals and end with the process. The loop runs on one thread, which may be
+ * installs no signal handler. It leaves no thread behind, except for a lookup of a name, which
+ * ends when the resolver answers. The loop runs on one thread, which may be
  * any: the first to call run or process.
  */
 #ifndef BLX_SYS_UV_ENV_H
@@ -20,7 +20,7 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error);
 /* Which threads an env may start. Without workers, the loop runs the works. */
 enum blx__uv_threads {
 	BLX__UV_THREADS_ALL = 0,
-	BLX__UV_THREADS_LOOKUP, /* only those of libuv, if an address has a name */
+	BLX__UV_THREADS_LOOKUP, /* only those that look up names */
 	BLX__UV_THREADS_NONE    /* a connection to a name fails */
 };
 

@@ -10,6 +10,7 @@
 #include "sys/stalls.h"
 #include "sys/stream.h"
 #include "sys/uv_env.h"
+#include "sys/uv_lookup.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -56,6 +57,7 @@ struct blx__uv {
 	_Atomic uint64_t busy_max_ns;
 	struct blx__stalls stalls;
 
+	struct blx__lookups lookups;
 	unsigned streams;  /* streams and listeners that still exist */
 	uint8_t *read_buf; /* owned; one for all streams */
 };

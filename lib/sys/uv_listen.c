@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,6 +32,7 @@ struct blx__listener {
 	blx__accept_cb cb;
 	void *data;
 	int fd;
+	bool is_inherited; /* another process may listen on the socket after this one */
 	uv_poll_t poll;
 	struct blx__timer rest;
 	char address[BLX__ADDRESS_TEXT_SIZE];
@@ -63,7 +65,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 	/* The callback may close the listener. */
 	for (i = 0; i < ACCEPT_MAX && !uv_is_closing((uv_handle_t *)poll); i++) {
 		struct blx__stream *stream;
-		int fd = accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = blx__fd_accept(listener->fd, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 		if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM ||
 				      errno == ENOBUFS)) {
@@ -87,7 +89,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
  * left it. */
 static bool is_answered(const struct blx__address *address)
 {
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int fd = blx__fd_socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK);
 	int rv;
 
 	if (fd < 0) {
@@ -143,6 +145,7 @@ static int bind_tcp(int fd, const struct blx__address *address, const char *text
 /* Looks up a name. May block, because the loop does not run yet. */
 static int look_up(struct blx__address *address, const char *text, blx_error *error)
 {
+	BLX__RESERVE_STDIO; /* the resolver opens files and sockets */
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
 	struct addrinfo *found;
 	int rv = getaddrinfo(address->host, address->port, &hints, &found);
@@ -165,8 +168,8 @@ static int listen_fd(struct blx__listener *listener, struct blx__address *addres
 	if (rv != 0) {
 		return rv;
 	}
-	listener->fd =
-		socket(address->storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	listener->fd = blx__fd_socket(
+		address->storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (listener->fd < 0) {
 		return blx__error_set(error, BLX_EBUSY, "listen at %s: %s", text, strerror(errno));
 	}
@@ -203,6 +206,7 @@ static int take_fd(struct blx__listener *listener, const char *text, blx_error *
 		return blx__error_set(error, BLX_EINVAL, "listen at %s: no listening socket", text);
 	}
 	listener->fd = (int)fd;
+	listener->is_inherited = true;
 	flags = fcntl(listener->fd, F_GETFL);
 	if (fcntl(listener->fd, F_SETFL, flags | O_NONBLOCK) != 0 ||
 		fcntl(listener->fd, F_SETFD, FD_CLOEXEC) != 0) {
@@ -219,6 +223,10 @@ static bool is_fd(const char *text)
 
 static void listener_free(struct blx__listener *listener)
 {
+	if (listener->fd >= 0 && !listener->is_inherited) {
+		/* A child of the host may have a copy, which would keep the address in use. */
+		(void)shutdown(listener->fd, SHUT_RDWR);
+	}
 	if (listener->fd >= 0) {
 		(void)close(listener->fd);
 	}

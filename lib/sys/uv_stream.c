@@ -4,9 +4,10 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "sys/fd.h"
 #include "sys/tcp_far.h"
-#include "sys/thread.h"
 #include "sys/trust.h"
+#include "sys/uv_loop.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,14 +47,15 @@ static void stream_gone(struct blx__stream *stream)
 	struct blx__uv *uv = stream->uv;
 
 	PRE(stream->state == STREAM_CLOSED);
-	PRE(!stream->looking_up);
 	INVARIANT(uv->streams > 0);
 
 	(void)blx__env_does(&uv->env, "connection");
+	if (stream->fd >= 0 && stream->forks != blx__uv_forks()) {
+		(void)shutdown(stream->fd, SHUT_RDWR);
+	}
 	if (stream->fd >= 0) {
 		(void)close(stream->fd);
 	}
-	uv_freeaddrinfo(stream->found);
 	uv->streams--;
 	if (stream->cbs != NULL && stream->cbs->on_close != NULL) {
 		stream->cbs->on_close(stream, stream->status, stream->text, stream->data);
@@ -82,10 +84,8 @@ static void stream_end(struct blx__stream *stream, int status)
 	stream->state = STREAM_CLOSED;
 	stream->status = status;
 	stream->out = NULL;
-	if (stream->looking_up) {
-		(void)uv_cancel((uv_req_t *)&stream->lookup); /* its callback continues from here */
-		return;
-	}
+	stream->found_next = NULL;
+	blx__lookup_release(&stream->lookup);
 	if (stream->has_poll) {
 		(void)uv_poll_stop(&stream->poll);
 	}
@@ -287,6 +287,7 @@ static struct blx__stream *stream_create(struct blx__uv *uv)
 	}
 	stream->uv = uv;
 	stream->fd = -1;
+	stream->forks = blx__uv_forks();
 	blx__post_init(&stream->written_post, on_written_post, stream);
 	blx__post_init(&stream->gone_post, on_ended, stream);
 	uv->streams++;
@@ -337,7 +338,7 @@ void blx__uv_accept(struct blx__stream *stream, const struct blx__stream_cbs *cb
  * the same number, by which libuv knows what it watches. Returns 0 or an errno. */
 static int socket_make(struct blx__stream *stream, int family)
 {
-	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int fd = blx__fd_socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
 	int errnum = 0;
 
 	if (fd < 0) {
@@ -394,24 +395,20 @@ static void connect_next(struct blx__stream *stream, int errnum)
 	}
 }
 
-static void on_looked_up(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
+static void on_looked_up(
+	struct blx__lookup_req *lookup, const struct addrinfo *found, const char *failure)
 {
 	struct blx__stream *stream = lookup->data;
 
+	PRE(stream->state == STREAM_RESOLVING);
+
 	(void)blx__env_does(&stream->uv->env, "connection");
-	stream->looking_up = false;
-	if (stream->state == STREAM_CLOSED) {
-		uv_freeaddrinfo(found);
-		stream_gone(stream);
-		return;
-	}
-	if (status != 0) {
-		(void)snprintf(stream->text, sizeof stream->text, "look up %s: %s", stream->peer,
-			uv_strerror(status));
+	if (found == NULL) {
+		(void)snprintf(
+			stream->text, sizeof stream->text, "look up %s: %s", stream->peer, failure);
 		stream_end(stream, BLX_ECONNECT);
 		return;
 	}
-	stream->found = found;
 	stream->found_next = found;
 	connect_next(stream, EADDRNOTAVAIL);
 }
@@ -431,26 +428,17 @@ static void refuse_name(struct blx__stream *stream)
 
 static void look_up(struct blx__stream *stream)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
-	sigset_t before;
 	int rv;
-
-	PRE(!stream->looking_up);
 
 	if (stream->uv->threads == BLX__UV_THREADS_NONE) {
 		refuse_name(stream);
 		return;
 	}
-	stream->lookup.data = stream;
-	blx__signals_block(&before); /* the first lookup starts libuv's threads */
-	rv = uv_getaddrinfo(&stream->uv->loop, &stream->lookup, on_looked_up, stream->address.host,
-		stream->address.port, &hints);
-	blx__signals_restore(&before);
+	stream->lookup = (struct blx__lookup_req){.cb = on_looked_up, .data = stream};
+	rv = blx__lookup_start(&stream->uv->lookups, &stream->address, &stream->lookup);
 	if (rv != 0) {
-		stream_fail(stream, "look up", -rv);
-		return;
+		stream_fail(stream, "look up", rv);
 	}
-	stream->looking_up = true;
 }
 
 int blx__uv_connect(struct blx__net *net, const char *address, const struct blx__channel *channel,

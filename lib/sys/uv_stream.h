@@ -35,10 +35,9 @@ struct blx__stream {
 	bool out_told; /* all is written, on_written is posted */
 	struct blx__post written_post;
 	struct blx__post gone_post; /* for a CLOSED stream without a libuv handle */
-	uv_getaddrinfo_t lookup;
-	bool looking_up;
-	struct addrinfo *found;      /* owned, from libc; NULL: the host is not a name */
-	struct addrinfo *found_next; /* borrowed from found: not tried yet */
+	struct blx__lookup_req lookup;
+	const struct addrinfo *found_next; /* borrowed from lookup: not tried yet */
+	unsigned forks;                    /* blx__uv_forks() at its creation */
 	struct blx__address address;
 	char peer[BLX__ADDRESS_TEXT_SIZE]; /* the address as given */
 	int status;                        /* for on_close */

@@ -2,6 +2,7 @@
 #include "sys/guard/killer.h"
 
 #include "base/time.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 
 #include <errno.h>
@@ -144,6 +145,7 @@ static int fail(int errnum, blx_error *error)
  * or an errno. */
 static int process_fork(struct blx__killer *killer, int guard_fd, struct blx__hold_term term)
 {
+	BLX__RESERVE_STDIO;
 	struct process process = {.killer = killer, .guard = getpid(), .guard_fd = guard_fd};
 	sigset_t before;
 	int ends[2];

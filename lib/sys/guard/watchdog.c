@@ -2,6 +2,7 @@
 #include "sys/guard/watchdog.h"
 
 #include "base/time.h"
+#include "sys/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -125,7 +126,7 @@ int blx__watchdog_open(struct blx__watchdog *watchdog, blx_error *error)
 	if (rv != 0) {
 		return rv;
 	}
-	watchdog->fd = open(path, O_WRONLY | O_NOCTTY | O_CLOEXEC);
+	watchdog->fd = blx__fd_open(path, O_WRONLY | O_NOCTTY | O_CLOEXEC, 0);
 	if (watchdog->fd < 0) {
 		return blx__error_set(error, blx__code_of_errno(errno),
 			"guard: open the watchdog %.200s: %s%s", path, strerror(errno),

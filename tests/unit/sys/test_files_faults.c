@@ -220,6 +220,21 @@ Test(files_faults, zeros_may_be_written_past_the_page_cache, .init = begin, .fin
 	reserves_by_writing(BLX__OPEN_DIRECT, EOPNOTSUPP);
 }
 
+Test(files_faults, large_sectors_are_written_through_the_page_cache, .init = begin, .fini = end)
+{
+	struct blx__file *file = made(BLX__OPEN_DIRECT);
+
+	/* As unaligned for this disk as 4 KiB are for sectors of 8 KiB. */
+	cr_assert_eq(files->ops->write(file, "abc", 3, 0, &error), 0, "%s", error.message);
+	files->ops->close(file);
+	file = made(BLX__OPEN_DIRECT);
+	holds(file, "abc", 3);
+	system_fail(SYSTEM_WRITE, 2, EINVAL);
+	cr_assert_neq(files->ops->write(file, "abc", 3, 0, &error), 0);
+	told("write", "Invalid argument");
+	files->ops->close(file);
+}
+
 Test(files_faults, reserving_less_than_there_is_changes_nothing, .init = begin, .fini = end)
 {
 	struct blx__file *file = made(0);

@@ -37,6 +37,7 @@ static const struct {
 
 static sigset_t blocked; /* in the thread that looked up */
 static atomic_uint looked_up;
+static atomic_uint freed;
 static atomic_bool let_go;
 static atomic_int found_count; /* that were given out and not freed */
 
@@ -70,9 +71,9 @@ __attribute__((visibility("default"))) void freeaddrinfo(struct addrinfo *found)
 		atomic_fetch_sub(&found_count, 1);
 		found = next;
 	}
+	atomic_fetch_add(&freed, 1);
 }
 
-/* Visible, or libuv would not find it. */
 __attribute__((visibility("default"))) int getaddrinfo(const char *node, const char *service,
 	const struct addrinfo *hints, struct addrinfo **ret_found)
 {
@@ -302,6 +303,9 @@ Test(names, may_be_given_up_at_any_step, .init = begin, .timeout = 60)
 		cr_assert_eq(closed, 1);
 		cr_assert_eq(status, BLX_ECANCELED, "%s", text);
 	}
+	while (atomic_load(&freed) < atomic_load(&looked_up)) {
+		step(1);
+	}
 	end();
 }
 
@@ -315,13 +319,33 @@ Test(names, may_be_given_up_while_they_are_looked_up, .init = begin, .timeout = 
 		(void)sched_yield();
 	}
 	net->close(stream);
-	step(0);
-	cr_assert_eq(closed, 0, "the stream is in use until then");
-	atomic_store(&let_go, true);
 	UNTIL(closed);
 	cr_assert_eq(status, BLX_ECANCELED, "%s", text);
+	atomic_store(&let_go, true);
+	UNTIL(atomic_load(&freed) == 1);
 	cr_assert_eq(connected, 0);
 	end();
+}
+
+Test(names, that_hang_share_a_thread_and_delay_nothing_else, .init = begin, .timeout = 60)
+{
+	char address[BLX__ADDRESS_TEXT_SIZE];
+	unsigned i;
+
+	for (i = 0; i < 10; i++) {
+		connect_to("slow.test", address);
+		net->close(stream);
+		UNTIL(closed);
+		closed = 0;
+	}
+	reaches("one.test");
+	end();
+	atomic_store(&let_go, true);
+	while (atomic_load(&freed) < 2) {
+		(void)sched_yield();
+	}
+	cr_assert_eq(atomic_load(&looked_up), 2);
+	cr_assert_eq(atomic_load(&found_count), 0);
 }
 
 Test(names, are_looked_up_where_no_signal_of_the_host_goes, .init = begin, .timeout = 60)
