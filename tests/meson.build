@@ -32,6 +32,7 @@ if get_option('b_sanitize') == 'none'
   subdir('consumer')
   subdir('cost')
   subdir('loops')
+  subdir('embedding')
 endif
 if with_cli
   subdir('cli')

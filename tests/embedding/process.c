@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Hosts that change the state of their process: descriptors, children, limits and mounts. */
+#include "host.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sched.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <uv.h>
+
+static void close_stdio(void)
+{
+	for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+		OK(close(fd));
+	}
+}
+
+static atomic_bool is_quiet;
+
+/* Every write must fail: the descriptors are closed. */
+static void *chatter(void *data)
+{
+	while (!atomic_load(&is_quiet)) {
+		for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+			CHECK(write(fd, "a stray line\n", 13) < 0 && errno == EBADF);
+		}
+		usleep(20);
+	}
+	return NULL;
+}
+
+static void output_to_closed_descriptors_reaches_no_file_or_socket(void)
+{
+	blx_node_opts opts = small_opts("d");
+	blx_client *client;
+	blx_watch *watch;
+	pthread_t thread;
+	blx_node *node;
+
+	bootstrap_one();
+	close_stdio();
+	OK(pthread_create(&thread, NULL, chatter, NULL));
+	opts.socket_path = "s";
+	node = start_with(&opts);
+	client = open_socket("s");
+	fill(node);
+	OK(blx_watch_open(client, "/k/0", NULL, &watch, &error));
+	CHECK(blx_watch_fd(watch) > STDERR_FILENO);
+	blx_watch_free(watch);
+	blx_client_free(client);
+	blx_node_free(node);
+	check_filled("d");
+	atomic_store(&is_quiet, true);
+	OK(pthread_join(thread, NULL));
+	for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+		CHECK(open("/dev/null", O_RDWR) == fd);
+	}
+}
+
+static blx_node *start_three(void)
+{
+	blx_node *node = start("n1");
+
+	start("n2");
+	start("n3");
+	return node;
+}
+
+/* Without standard descriptors, and with names to look up. */
+static void a_forked_child_exits(void)
+{
+	pid_t pid;
+
+	bootstrap_three("localhost");
+	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &error));
+	close_stdio();
+	pid = fork();
+	if (pid == 0) {
+		exit(0);
+	}
+	CHECK(has_succeeded(pid));
+}
+
+static void a_forked_child_keeps_no_lock_address_or_connection(void)
+{
+	struct pollfd peer = {.events = POLLIN};
+	unsigned port = bootstrap_one();
+	blx_node *node = start("d");
+	int alive[2];
+	char byte;
+	pid_t pid;
+
+	peer.fd = connect_to(port);
+	fill(node);
+	OK(pipe(alive));
+	pid = fork();
+	if (pid == 0) {
+		close(alive[1]);
+		_exit((int)read(alive[0], &byte, 1));
+	}
+	blx_node_free(node);
+	CHECK(poll(&peer, 1, 60000) == 1);
+	check_filled("d");
+	close(alive[1]);
+	CHECK(has_succeeded(pid));
+}
+
+static void block_forever(uv_work_t *work)
+{
+	for (;;) {
+		pause();
+	}
+}
+
+static void members_connect_while_the_host_fills_the_pool_of_libuv(void)
+{
+	static uv_work_t work;
+
+	OK(setenv("UV_THREADPOOL_SIZE", "1", 1));
+	OK(uv_queue_work(uv_default_loop(), &work, block_forever, NULL));
+	bootstrap_three("localhost");
+	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &error));
+	_exit(0); /* exit() would wait for the work */
+}
+
+static void too_few_descriptors_for_a_loop_are_an_error(void)
+{
+	blx_node_opts opts = small_opts("d");
+	struct rlimit limit;
+	blx_node *node;
+	int first_free = dup(STDERR_FILENO);
+
+	OK(close(first_free));
+	OK(getrlimit(RLIMIT_NOFILE, &limit));
+	for (int spare = 0; spare < 6; spare++) {
+		limit.rlim_cur = (rlim_t)first_free + (rlim_t)spare;
+		OK(setrlimit(RLIMIT_NOFILE, &limit));
+		CHECK(blx_node_create(&opts, &node, &error) == BLX_EBUSY);
+	}
+}
+
+static void a_sandbox_without_random_numbers_is_refused(void)
+{
+	struct sock_filter filter[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_getrandom, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	struct sock_fprog program = {.len = sizeof filter / sizeof filter[0], .filter = filter};
+	blx_node_opts opts = small_opts("d");
+	char pin[BLX_PIN_SIZE];
+	blx_node *node;
+
+	bootstrap_one();
+	OK(prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL));
+	OK(prctl(PR_SET_SECCOMP, (unsigned long)SECCOMP_MODE_FILTER, &program));
+	CHECK(blx_node_create(&opts, &node, &error) == BLX_EPERM);
+	CHECK(blx_node_key("other", pin, &error) == BLX_EPERM);
+}
+
+static void write_map(const char *path, unsigned id)
+{
+	int fd = open(path, O_WRONLY);
+
+	CHECK(fd >= 0 && dprintf(fd, "0 %u 1", id) > 0);
+	close(fd);
+}
+
+static void enter_mount_namespace(void)
+{
+	uid_t uid = geteuid();
+	gid_t gid = getegid();
+
+	if (unshare(CLONE_NEWNS) != 0) {
+		int fd;
+
+		OK(unshare(CLONE_NEWUSER | CLONE_NEWNS));
+		fd = open("/proc/self/setgroups", O_WRONLY);
+		CHECK(fd >= 0 && write(fd, "deny", 4) == 4);
+		close(fd);
+		write_map("/proc/self/uid_map", uid);
+		write_map("/proc/self/gid_map", gid);
+	}
+	OK(mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL));
+}
+
+static void a_file_system_without_a_size_is_not_full(void)
+{
+	blx_node *node;
+
+	enter_mount_namespace();
+	OK(mkdir("m", 0700));
+	OK(mount("none", "m", "ramfs", 0, NULL));
+	OK(chdir("m"));
+	bootstrap_one();
+	node = start("d");
+	fill(node);
+	blx_node_free(node);
+	check_filled("d");
+}
+
+const struct host_case process_cases[] = {
+	{"closed-stdio", output_to_closed_descriptors_reaches_no_file_or_socket},
+	{"fork-exit", a_forked_child_exits},
+	{"fork-stay", a_forked_child_keeps_no_lock_address_or_connection},
+	{"uv-pool", members_connect_while_the_host_fills_the_pool_of_libuv},
+	{"few-descriptors", too_few_descriptors_for_a_loop_are_an_error},
+	{"no-random", a_sandbox_without_random_numbers_is_refused},
+	{"ramfs", a_file_system_without_a_size_is_not_full},
+	{NULL, NULL},
+};
