@@ -8,7 +8,9 @@
  *
  * Only the leader counts the time, on its monotonic clock, and only while it is in contact
  * with a majority. Time during which its process was stopped does not count. A new leader
- * gives every lease its full time to live again.
+ * gives every lease its full time to live again, less its checkpoint: if a lease of more than
+ * 10 s is not renewed, the leader writes the time spent into the field "checkpoint" of its
+ * record, after each 2/5 of the time to live or five minutes. The next renewal removes it.
  *
  * A lease therefore never expires early. When a grant or a renewal returns BLX_OK, the
  * lease lives for its full time to live from the moment the holder sent the request,

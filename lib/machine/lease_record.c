@@ -2,6 +2,7 @@
 #include "machine/lease_record.h"
 
 #include "base/hash.h"
+#include "base/mem.h"
 #include "store/json.h"
 #include "store/path.h"
 
@@ -59,7 +60,18 @@ uint64_t blx__lease_of_value(const uint8_t *key, size_t key_len)
 	return id != 0 ? id : 1; /* 0 is no lease */
 }
 
-int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms)
+static struct blx__lease_checkpoint checkpoint_of(const json_t *root)
+{
+	const json_t *pair = json_object_get(root, "checkpoint");
+	json_int_t spent_ms = json_integer_value(json_array_get(pair, 1));
+
+	return (struct blx__lease_checkpoint){
+		.era = (uint64_t)json_integer_value(json_array_get(pair, 0)),
+		.spent_ms = spent_ms > 0 ? (uint64_t)spent_ms : 0};
+}
+
+int blx__lease_decode(const void *value, size_t len, uint64_t *ret_ttl_ms,
+	struct blx__lease_checkpoint *ret_checkpoint)
 {
 	bool nomem;
 	json_t *root;
@@ -75,9 +87,37 @@ int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms)
 	}
 	ttl = json_object_get(root, "ttl_ms");
 	ttl_ms = json_is_integer(ttl) ? json_integer_value(ttl) : 0;
+	*ret_checkpoint = checkpoint_of(root);
 	json_decref(root);
 	*ret_ttl_ms = (uint64_t)ttl_ms;
 	return ttl_ms >= BLX_LEASE_TTL_MIN_MS && ttl_ms <= BLX_LEASE_TTL_MAX_MS ? 0 : BLX_EINVAL;
+}
+
+int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms)
+{
+	struct blx__lease_checkpoint checkpoint;
+
+	return blx__lease_decode(value, len, ret_ttl_ms, &checkpoint);
+}
+
+char *blx__lease_with_checkpoint(
+	const void *value, size_t len, const struct blx__lease_checkpoint *checkpoint)
+{
+	bool nomem;
+	json_t *root = blx__json_parse(value, len, 0, &nomem);
+	int rv = checkpoint->spent_ms == 0
+			 ? json_object_del(root, "checkpoint")
+			 : json_object_set_new(root, "checkpoint",
+				   json_pack("[I, I]", (json_int_t)checkpoint->era,
+					   (json_int_t)checkpoint->spent_ms));
+	char *text = rv == 0 ? blx__json_text(root, JSON_COMPACT) : NULL;
+
+	json_decref(root);
+	if (text != NULL && strlen(text) > BLX_LEASE_RECORD_MAX) {
+		blx__free(text);
+		return NULL;
+	}
+	return text;
 }
 
 int blx__lease_put_check(const struct blx__txn_line *put, blx_error *error)

@@ -33,6 +33,24 @@ uint64_t blx__lease_of_value(const uint8_t *key, size_t key_len);
 /* Reads the time to live from the record. BLX_EINVAL: not a valid lease. BLX_ENOMEM. */
 int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms);
 
+/* The field "checkpoint" of a record, [era, spent_ms]: see serve/checkpoints.h. */
+struct blx__lease_checkpoint {
+	uint64_t era;
+	uint64_t spent_ms; /* 0: the record has none */
+};
+
+/* An era must stay exact as a number of JSON. */
+#define BLX__LEASE_ERA_MAX ((UINT64_C(1) << 48) - 1)
+
+/* Like blx__lease_ttl(), and also reads the checkpoint. A malformed one counts as none. */
+int blx__lease_decode(const void *value, size_t len, uint64_t *ret_ttl_ms,
+	struct blx__lease_checkpoint *ret_checkpoint);
+
+/* Returns the record with this checkpoint. Free it with blx__free(). NULL: out of memory, or the
+ * record would be too long. */
+char *blx__lease_with_checkpoint(
+	const void *value, size_t len, const struct blx__lease_checkpoint *checkpoint);
+
 /* Refuses puts below /:leases that are not valid leases: BLX_EINVAL, with the path. */
 blx__put_check blx__lease_put_check;
 

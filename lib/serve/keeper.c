@@ -21,6 +21,7 @@ void blx__keeper_init(
 {
 	*keeper = (struct blx__keeper){
 		.group = group, .watches = watches, .leases = {.hash_key = group->env->hash_key}};
+	keeper->checkpoints = (struct blx__checkpoints){.group = group, .leases = &keeper->leases};
 	blx__post_init(&keeper->post, on_ended_all, keeper);
 }
 
@@ -38,6 +39,8 @@ static int begin(struct blx__keeper *keeper)
 	struct blx__image *image = blx__machine_pin(keeper->group->machine);
 	int rv = BLX_ENOMEM;
 
+	keeper->leases.era = blx__checkpoints_era(keeper->group);
+	blx__checkpoints_on_reload(&keeper->checkpoints);
 	if (image != NULL) {
 		rv = blx__leases_begin(
 			&keeper->leases, blx__image_tree(image), blx__image_meta(image)->revision);
@@ -158,6 +161,7 @@ static void end_some(struct blx__keeper *keeper,
 	for (i = 0; i < count; i++) {
 		end_one(keeper, &due[i]);
 	}
+	blx__checkpoints_tick(&keeper->checkpoints);
 	(void)blx__env_does(keeper->group->env, before);
 }
 
@@ -217,6 +221,8 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 			"renew a lease: %s is no longer the leader", keeper->group->identity->name);
 	} else if (!blx__leases_keep(&keeper->leases, id)) {
 		blx__request_fail(request, BLX_ENOENT, "lease %016" PRIx64 " has ended", id);
+	} else if (!blx__checkpoints_clear(&keeper->checkpoints, id)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &keeper->group->desk->waiting);
 	} else {
 		keeper->kept++;
 		blx__request_finish(request, &response);

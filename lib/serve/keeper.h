@@ -7,7 +7,8 @@
  * renewal arrived, and a later leader gives every lease its full time to live from its
  * election on. If a previous leader's entry revoked the lease, that entry has been applied by
  * then, and the answer is that the lease is gone. The renewal resets the time counted before
- * it arrived.
+ * it arrived. A later leader deducts the time of a checkpoint, so the lease must have none then
+ * (checkpoints.h).
  *
  * Why a lease never expires early: time counts only while this member leads and is in contact
  * with a majority. Between two ticks, at most the length of two ticks counts. A process that
@@ -19,6 +20,7 @@
 #define BLX_SERVE_KEEPER_H
 
 #include "request/request.h"
+#include "serve/checkpoints.h"
 #include "serve/watches.h"
 #include "watch/leases.h"
 
@@ -33,6 +35,7 @@ struct blx__keeper {
 	struct blx__group *group;     /* borrowed */
 	struct blx__watches *watches; /* borrowed; own the history that the keeper follows */
 	struct blx__leases leases;
+	struct blx__checkpoints checkpoints;
 	uint64_t term;         /* the term in which this member counts time; 0: it does not count */
 	uint64_t ticked_ns;    /* when time was last counted */
 	unsigned ending;       /* revocations under way */

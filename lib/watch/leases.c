@@ -23,6 +23,10 @@ struct lease {
 	uint64_t revision;
 	uint64_t period_ns;
 	enum lease_state state;
+	struct blx__heap_item checkpoint; /* its key is when the next one is due */
+	uint64_t step_ns;                 /* 2/5 of its time to live; 0: it gets no checkpoints */
+	bool has_checkpoint;              /* in its record */
+	bool is_writing;
 };
 
 static struct lease *lease_of(struct blx__table_link *link)
@@ -49,6 +53,7 @@ static void drop(struct blx__leases *leases, struct lease *lease)
 {
 	blx__list_remove(&lease->over);
 	blx__heap_remove(&leases->order, &lease->item);
+	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
 	blx__table_remove(&leases->table, &lease->link);
 	blx__free(lease);
 }
@@ -63,7 +68,8 @@ void blx__leases_finish(struct blx__leases *leases)
 	}
 	blx__table_finish(&leases->table);
 	blx__heap_finish(&leases->order);
-	*leases = (struct blx__leases){.hash_key = leases->hash_key};
+	blx__heap_finish(&leases->checkpoints);
+	*leases = (struct blx__leases){.hash_key = leases->hash_key, .era = leases->era};
 }
 
 /* ---- which leases exist --------------------------------------------------------- */
@@ -77,13 +83,29 @@ static void look_at(struct blx__leases *leases, struct lease *lease, uint64_t wh
 	INVARIANT(is_in); /* it has just left room for itself */
 }
 
-static void run(struct blx__leases *leases, struct lease *lease)
+static void checkpoint_in(struct blx__leases *leases, struct lease *lease, uint64_t delay_ns)
 {
-	PRE(lease->period_ns > 0);
+	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
+	if (lease->step_ns != 0) { /* without memory the lease only lives longer */
+		(void)blx__heap_insert(
+			&leases->checkpoints, &lease->checkpoint, leases->clock_ns + delay_ns);
+	}
+}
+
+static void checkpoint_next(struct blx__leases *leases, struct lease *lease)
+{
+	uint64_t max_ns = (uint64_t)BLX__LEASE_CHECKPOINT_MAX_MS * BLX__NS_PER_MS;
+
+	checkpoint_in(leases, lease, lease->step_ns < max_ns ? lease->step_ns : max_ns);
+}
+
+static void run(struct blx__leases *leases, struct lease *lease, uint64_t spent_ns)
+{
+	PRE(spent_ns < lease->period_ns);
 
 	blx__list_remove(&lease->over);
 	lease->state = LEASE_RUNS;
-	look_at(leases, lease, leases->clock_ns + lease->period_ns);
+	look_at(leases, lease, leases->clock_ns + lease->period_ns - spent_ns);
 }
 
 static struct lease *add(struct blx__leases *leases, uint64_t id)
@@ -107,12 +129,14 @@ static struct lease *add(struct blx__leases *leases, uint64_t id)
 	return lease;
 }
 
-/* Adds or updates a lease. A lease that is written again has its full time again. */
+/* Adds or updates a lease. A lease that is written again has its full time again, less its
+ * checkpoint. */
 static int take_in(struct blx__leases *leases, const struct blx__item *item, uint64_t id)
 {
 	struct lease *lease = find(leases, id);
+	struct blx__lease_checkpoint checkpoint;
 	uint64_t ttl_ms;
-	int rv = blx__lease_ttl(blx__item_value(item), item->value_len, &ttl_ms);
+	int rv = blx__lease_decode(blx__item_value(item), item->value_len, &ttl_ms, &checkpoint);
 
 	if (rv != 0) {
 		/* Invalid leases are refused before they reach the log. If one exists, it never
@@ -126,7 +150,14 @@ static int take_in(struct blx__leases *leases, const struct blx__item *item, uin
 	INVARIANT(item->mod_revision >= lease->revision);
 	lease->revision = item->mod_revision;
 	lease->period_ns = (ttl_ms + ttl_ms / BLX__LEASE_DRIFT_PART) * BLX__NS_PER_MS;
-	run(leases, lease);
+	lease->step_ns = ttl_ms > BLX__LEASE_LONG_MS ? ttl_ms * BLX__NS_PER_MS / 5 * 2 : 0;
+	lease->has_checkpoint = checkpoint.spent_ms != 0;
+	if (checkpoint.era != leases->era ||
+		checkpoint.spent_ms >= lease->period_ns / BLX__NS_PER_MS) {
+		checkpoint.spent_ms = 0;
+	}
+	run(leases, lease, checkpoint.spent_ms * BLX__NS_PER_MS);
+	checkpoint_next(leases, lease);
 	return 0;
 }
 
@@ -225,7 +256,8 @@ bool blx__leases_keep(struct blx__leases *leases, uint64_t id)
 	if (lease == NULL || lease->state == LEASE_TOLD) {
 		return false;
 	}
-	run(leases, lease);
+	run(leases, lease, 0);
+	checkpoint_in(leases, lease, lease->step_ns);
 	return true;
 }
 
@@ -280,4 +312,58 @@ void blx__leases_again(struct blx__leases *leases, uint64_t id)
 		lease->state = LEASE_OVER;
 		blx__list_push_front(&leases->over, &lease->over);
 	}
+}
+
+/* ---- checkpoints ---------------------------------------------------------------- */
+
+bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_spent *ret_spent)
+{
+	struct blx__heap_item *item;
+
+	while ((item = blx__heap_min(&leases->checkpoints)) != NULL &&
+		item->key <= leases->clock_ns) {
+		struct lease *lease = blx__container_of(item, struct lease, checkpoint);
+		uint64_t end_ns = lease->item.key;
+
+		checkpoint_next(leases, lease);
+		if (lease->state == LEASE_RUNS && !lease->is_writing && end_ns > leases->clock_ns) {
+			lease->is_writing = true;
+			*ret_spent = (struct blx__lease_spent){.id = lease->id,
+				.revision = lease->revision,
+				.spent_ms = (leases->clock_ns + lease->period_ns - end_ns) /
+					    BLX__NS_PER_MS};
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__leases_checkpoint_stale(
+	struct blx__leases *leases, uint64_t id, struct blx__lease_spent *ret_spent)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease == NULL || !lease->has_checkpoint || lease->is_writing ||
+		lease->state == LEASE_TOLD) {
+		return false;
+	}
+	lease->is_writing = true;
+	*ret_spent = (struct blx__lease_spent){.id = id, .revision = lease->revision};
+	return true;
+}
+
+void blx__leases_written(struct blx__leases *leases, uint64_t id)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease != NULL) {
+		lease->is_writing = false;
+	}
+}
+
+bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id)
+{
+	const struct lease *lease = find(leases, id);
+
+	return lease == NULL || (!lease->has_checkpoint && !lease->is_writing);
 }

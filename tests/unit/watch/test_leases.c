@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "watch/leases.h"
 
+#include "base/mem.h"
 #include "base/rng.h"
 #include "feed.h"
 #include "machine/lease_record.h"
@@ -98,6 +99,68 @@ Test(leases, one_is_told_once_and_only_when_it_was_over_before, .init = begin, .
 	cr_assert_not(blx__leases_has(&leases, 7));
 	blx__leases_again(&leases, 7);
 	cr_assert_eq(due(&one), 0);
+}
+
+#define LONG_MS UINT64_C(80000)
+
+static void grant_spent(uint64_t id, uint64_t era, uint64_t spent_ms)
+{
+	static const char record[] = "{\"ttl_ms\": 80000}";
+	struct blx__lease_checkpoint checkpoint = {.era = era, .spent_ms = spent_ms};
+	char *value = blx__lease_with_checkpoint(record, strlen(record), &checkpoint);
+
+	cr_assert_not_null(value);
+	feed_line(&feed, BLX__TXN_PUT, path_of(id), value);
+	cr_assert_eq(feed_commit(&feed), 0);
+	blx__free(value);
+}
+
+Test(leases, only_a_long_one_that_is_not_renewed_gets_checkpoints, .init = begin, .fini = end)
+{
+	struct blx__lease_spent spent;
+	unsigned i;
+
+	(void)grant(1, BLX__LEASE_LONG_MS);
+	(void)grant(2, LONG_MS);
+	restart();
+	for (i = 0; i < 5; i++) {
+		blx__leases_pass(&leases, LONG_MS / 3 * MS);
+		cr_assert_not(blx__leases_checkpoint_due(&leases, &spent));
+		cr_assert(blx__leases_keep(&leases, 2));
+	}
+	cr_assert(blx__leases_is_clear(&leases, 2));
+	blx__leases_pass(&leases, LONG_MS / 2 * MS);
+	cr_assert(blx__leases_checkpoint_due(&leases, &spent));
+	cr_assert_eq(spent.id, 2);
+	cr_assert_eq(spent.spent_ms, LONG_MS / 2);
+	cr_assert_not(blx__leases_checkpoint_due(&leases, &spent));
+	cr_assert_not(blx__leases_is_clear(&leases, 2), "the write may still be applied");
+}
+
+Test(leases, a_new_leader_deducts_only_a_checkpoint_of_its_era, .init = begin, .fini = end)
+{
+	struct blx__lease_spent spent;
+	struct blx__lease_due one;
+
+	leases.era = 5;
+	grant_spent(1, 5, 60000);
+	grant_spent(2, 4, 60000);
+	grant_spent(3, 5, 900000); /* more than it has */
+	restart();
+	blx__leases_pass(&leases, 30000 * MS - 1);
+	cr_assert_eq(due(&one) + due(&one), 0);
+	blx__leases_pass(&leases, 1);
+	cr_assert_eq(due(&one) + due(&one), 1);
+	cr_assert_eq(one.id, 1);
+
+	cr_assert_not(blx__leases_is_clear(&leases, 2), "its era may come back");
+	cr_assert(blx__leases_checkpoint_stale(&leases, 2, &spent));
+	cr_assert_eq(spent.spent_ms, 0);
+	cr_assert_not(blx__leases_checkpoint_stale(&leases, 2, &spent), "it is being removed");
+	(void)grant(2, LONG_MS);
+	cr_assert_eq(blx__leases_follow(&leases, feed.history), 0);
+	blx__leases_written(&leases, 2);
+	cr_assert(blx__leases_is_clear(&leases, 2));
 }
 
 Test(leases, the_first_to_expire_comes_first, .init = begin, .fini = end)

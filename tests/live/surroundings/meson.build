@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+# Members whose host, clock, names or operator go wrong.
+foreach name : [
+  'lease_checkpoints',
+]
+  test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
+    suite: 'live', timeout: 300)
+endforeach
