@@ -6,10 +6,30 @@
 #include "status.h"
 
 #include <stdio.h>
+#include <string.h>
+
+/* Tells the user if the file may lack writes that the primary had acknowledged. */
+static void warn_if_not_current(const struct ctx *ctx, const char *path)
+{
+	char *text = NULL;
+	json_t *info =
+		blx_snapshot_inspect(path, &text, NULL) == 0 ? json_loads(text, 0, NULL) : NULL;
+	const char *consistency = status_text(info, "consistency");
+
+	if (strcmp(consistency, "stale") == 0) {
+		hint(ctx, "warning: this backup is stale: no majority has confirmed it");
+	} else if (strcmp(consistency, "not_primary") == 0) {
+		hint(ctx, "warning: this backup is of a cluster that is not the primary, and may "
+			  "lack the primary's latest writes");
+	}
+	json_decref(info);
+	blx_free(text);
+}
 
 int snapshot_save(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
+	bool is_stale = opt_flag(&ctx->args, "stale");
 	blx_error error = BLX_ERROR_INIT;
 	int rv = ctx_connect(ctx);
 
@@ -17,10 +37,18 @@ int snapshot_save(struct ctx *ctx)
 		return rv;
 	}
 	progress_begin(ctx);
-	if (blx_snapshot_save(ctx->client, path, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
+	rv = (is_stale ? blx_snapshot_save_stale : blx_snapshot_save)(
+		ctx->client, path, ctx_left_ms(ctx), &error);
+	if (rv != 0) {
+		int status = fail(ctx, &error);
+
+		if (!is_stale && (rv == BLX_ENOQUORUM || rv == BLX_EREMOVED)) {
+			hint(ctx, "--stale saves what this member has, however old it is");
+		}
+		return status;
 	}
 	progress_end();
+	warn_if_not_current(ctx, path);
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:o}", "saved", out_json_text(path)));
 	}
@@ -40,6 +68,7 @@ int snapshot_verify(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	progress_end();
+	warn_if_not_current(ctx, path);
 	if (ctx->json) {
 		return out_json(
 			ctx, json_pack("{s:o, s:b}", "file", out_json_text(path), "ok", true));

@@ -498,7 +498,7 @@ const struct verb verbs[] = {
 		"Without VALUE, it writes the present value again, or an empty one.\n", NULL,
 		debug_trace},
 	{"snapshot", "save", "FILE", 1, 1, VERB_MEMBER | VERB_LONG,
-		"save the member's current state to a file", NULL, NULL, snapshot_save},
+		"save a backup that a majority has confirmed", NULL, opts_save, snapshot_save},
 	{"snapshot", "verify", "FILE", 1, 1, 0, "verify a snapshot file completely", NULL, NULL,
 		snapshot_verify},
 	{"snapshot", "inspect", "FILE", 1, 1, 0, "print the metadata of a snapshot file", NULL,

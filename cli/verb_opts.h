@@ -44,6 +44,7 @@ extern const struct opt opts_recover[];
 extern const struct opt opts_rm[];
 extern const struct opt opts_rpc[];
 extern const struct opt opts_run[];
+extern const struct opt opts_save[];
 extern const struct opt opts_region_follow[];
 extern const struct opt opts_region_promote[];
 extern const struct opt opts_region_replay[];

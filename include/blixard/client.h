@@ -349,13 +349,21 @@ BLX_API int blx_client_enroll(const blx_enroll_opts *opts, blx_error *error);
 BLX_API int blx_leader_transfer(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
-/* Makes the member write a snapshot of its current state, an SQLite file, and copies the
- * file to path. The file appears there complete or not at all. Works without a quorum: the file
- * records its revision. timeout_ms 0: 60 s. BLX_EEXIST: path exists.
+/* Saves a backup: makes the member write a snapshot, an SQLite file, and copies the file to path.
+ * The file appears there complete or not at all. A majority confirms that it has each write that
+ * was acknowledged before the call. With shards it is a consistent cut of all groups, without half
+ * transactions. timeout_ms 0: 60 s.
  *
- * With shards the file has a consistent cut of all groups: each write that was acknowledged before
- * the call, and no half transaction. BLX_ENOQUORUM: the message names a group without a quorum. */
+ * BLX_EEXIST: path exists. BLX_ENOQUORUM: no majority; with shards the message names the group.
+ * BLX_EREMOVED: the member was removed. BLX_EBUSY: the cluster is a follower that has no copy of
+ * its source yet, or too many saves are running. */
 BLX_API int blx_snapshot_save(
+	blx_client *client, const char *path, uint32_t timeout_ms, blx_error *error);
+
+/* Like blx_snapshot_save(), but needs no quorum: saves the member's replicas as they are, however
+ * old. The file records that it is stale; see "consistency" of blx_snapshot_inspect().
+ * BLX_ENOQUORUM: the cluster has shards, and this member does not have all of them. */
+BLX_API int blx_snapshot_save_stale(
 	blx_client *client, const char *path, uint32_t timeout_ms, blx_error *error);
 
 #ifdef __cplusplus

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The client handle, and requests for status and snapshots. */
+/* The client handle, and requests for status. */
 #include <blixard/client.h>
 
-#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/opts.h"
@@ -11,9 +10,7 @@
 #include "client/client.h"
 #include "client/remote.h"
 #include "client/root.h"
-#include "sys/files.h"
 
-#include <stdio.h>
 #include <string.h>
 
 void blx_client_opts_init(blx_client_opts *opts)
@@ -196,159 +193,4 @@ int blx_health_get_async(blx_client *client, uint32_t timeout_ms, blx_json_cb cb
 	struct pending pending = {.cb = cb, .data = data, .what = BLX__TEXT_HEALTH_FAILED};
 
 	return text_start(client, &ask, &pending, error);
-}
-
-/* ---- saving a snapshot ---------------------------------------------------------- */
-
-struct save {
-	blx_client *client;
-	const struct blx__files *files;
-	struct blx__file *file;
-	const char *path;
-	uint32_t timeout_ms;
-	uint64_t token;
-	uint64_t size;
-	uint32_t crc;
-};
-
-static int save_make(struct save *save, blx_error *error)
-{
-	struct blx__ask ask = {.op = BLX__OP_SNAP_MAKE, .timeout_ms = save->timeout_ms};
-	struct blx__answer answer;
-	struct blx__reader reader;
-	int rv = blx__client_call(save->client, &ask, &answer, error);
-
-	if (rv == 0) {
-		reader = blx__reader_of(answer.body, answer.body_len);
-		save->token = blx__get_u64(&reader);
-		save->size = blx__get_u64(&reader);
-		save->crc = blx__get_u32(&reader);
-		if (!blx__reader_done(&reader)) {
-			rv = blx__error_set(error, BLX_EPROTO, "save a snapshot: malformed answer");
-		}
-	}
-	blx__answer_finish(&answer);
-	return rv;
-}
-
-/* Fetches one piece and writes it to its place in the file. *crc continues over the piece. */
-static int save_piece(
-	struct save *save, uint64_t offset, uint32_t *crc, size_t *ret_len, blx_error *error)
-{
-	struct blx__ask ask = {.op = BLX__OP_SNAP_PIECE, .timeout_ms = save->timeout_ms};
-	struct blx__answer answer;
-	struct blx__reader reader;
-	uint8_t body[16];
-	const uint8_t *bytes;
-	uint32_t piece_crc;
-	int rv;
-
-	blx__store_u64(body, save->token);
-	blx__store_u64(body + 8, offset);
-	ask.body = body;
-	ask.body_len = sizeof body;
-	rv = blx__client_call(save->client, &ask, &answer, error);
-	if (rv == 0) {
-		reader = blx__reader_of(answer.body, answer.body_len);
-		piece_crc = blx__get_u32(&reader);
-		bytes = blx__get_bytes(&reader, answer.body_len, ret_len);
-		if (!blx__reader_done(&reader) || *ret_len == 0 ||
-			blx__crc32c(0, bytes, *ret_len) != piece_crc) {
-			rv = blx__error_set(error, BLX_EPROTO,
-				"save %s: a piece arrived damaged; try again", save->path);
-		} else {
-			*crc = blx__crc32c(*crc, bytes, *ret_len);
-			rv = save->files->ops->write(save->file, bytes, *ret_len, offset, error);
-		}
-	}
-	blx__answer_finish(&answer);
-	return rv;
-}
-
-static int save_all(struct save *save, blx_error *error)
-{
-	uint64_t offset = 0;
-	uint32_t crc = 0;
-	int rv = 0;
-
-	while (rv == 0 && offset < save->size) {
-		size_t len = 0;
-
-		rv = save_piece(save, offset, &crc, &len, error);
-		if (rv == 0) {
-			/* A member's log may be on this disk, and would wait for one long sync. */
-			rv = save->files->ops->sync(save->file, error);
-		}
-		offset += len;
-	}
-	if (rv == 0 && (offset != save->size || crc != save->crc)) {
-		rv = blx__error_set(error, BLX_EPROTO,
-			"save %s: the file arrived damaged; try again", save->path);
-	}
-	return rv;
-}
-
-static int save_to(struct save *save, const char *tmp, blx_error *error)
-{
-	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
-	int rv = save_make(save, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	rv = save->files->ops->open(save->files, tmp, flags, &save->file, error);
-	if (rv != 0) {
-		return rv;
-	}
-	rv = save_all(save, error);
-	save->files->ops->close(save->file);
-	if (rv == 0) {
-		rv = save->files->ops->rename(save->files, tmp, save->path, error);
-	}
-	if (rv != 0) {
-		/* Returns the first error, so ignore this one. */
-		(void)save->files->ops->remove(save->files, tmp, NULL);
-	}
-	return rv;
-}
-
-static bool file_exists(const struct blx__files *files, const char *path)
-{
-	struct blx__file *file;
-
-	if (files->ops->open(files, path, BLX__OPEN_READ, &file, NULL) != 0) {
-		return false;
-	}
-	files->ops->close(file);
-	return true;
-}
-
-int blx_snapshot_save(blx_client *client, const char *path, uint32_t timeout_ms, blx_error *error)
-{
-	BLX__ENTER(error);
-
-	struct save save = {.client = client,
-		.files = &blx__files_posix,
-		.path = path,
-		.timeout_ms = timeout_ms != 0 ? timeout_ms : 60000};
-	char *tmp;
-	size_t size;
-	int rv;
-
-	if (client == NULL || path == NULL) {
-		return blx__error_set(
-			error, BLX_EINVAL, "save a snapshot: client and path must not be NULL");
-	}
-	if (file_exists(save.files, path)) {
-		return blx__error_set(error, BLX_EEXIST, "save %s: the file exists already", path);
-	}
-	size = strlen(path) + sizeof ".part";
-	tmp = blx__malloc(size);
-	if (tmp == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "save %s: out of memory", path);
-	}
-	(void)snprintf(tmp, size, "%s.part", path);
-	rv = save_to(&save, tmp, error);
-	blx__free(tmp);
-	return rv;
 }

@@ -69,6 +69,10 @@ static json_t *members_json(const struct blx__snapshot_info *info)
 /* Returns text that blx_free() can free. */
 static char *info_text(const struct blx__snapshot_info *info)
 {
+	static const char *const consistencies[] = {[BLX__SNAPSHOT_UNKNOWN] = "unknown",
+		[BLX__SNAPSHOT_CONFIRMED] = "confirmed",
+		[BLX__SNAPSHOT_STALE] = "stale",
+		[BLX__SNAPSHOT_NOT_PRIMARY] = "not_primary"};
 	char cluster_id[BLX__CLUSTER_ID_TEXT];
 	char hash[17];
 	json_t *root;
@@ -77,13 +81,13 @@ static char *info_text(const struct blx__snapshot_info *info)
 
 	blx__cluster_id_text(info->meta.cluster_id, cluster_id);
 	(void)snprintf(hash, sizeof hash, "%016llx", (unsigned long long)info->hash);
-	root = json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o}", "format",
-		(json_int_t)info->format, "cluster_id", cluster_id, "revision",
+	root = json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:s, s:o}",
+		"format", (json_int_t)info->format, "cluster_id", cluster_id, "revision",
 		(json_int_t)info->meta.revision, "index", (json_int_t)info->meta.index, "term",
 		(json_int_t)info->meta.term, "time_ms", (json_int_t)info->meta.time_ms, "items",
 		(json_int_t)info->items, "sessions", (json_int_t)info->sessions, "size",
-		(json_int_t)info->size, "hash", hash, "product", info->product, "members",
-		members_json(info));
+		(json_int_t)info->size, "hash", hash, "product", info->product, "consistency",
+		consistencies[info->consistency], "members", members_json(info));
 	dumped = blx__json_text(root, JSON_COMPACT);
 	text = dumped != NULL ? blx__strdup(dumped) : NULL;
 	blx__free(dumped);

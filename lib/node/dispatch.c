@@ -11,6 +11,7 @@
 #include "group/removed.h"
 #include "host/release.h"
 #include "node/impl.h"
+#include "node/saves.h"
 #include "serve/forward.h"
 #include "serve/permit.h"
 #include "shard/planner.h"
@@ -109,15 +110,6 @@ static void answer_list(struct blx__node *node, struct blx__request *request)
 static void answer_image(struct blx__node *node, struct blx__request *request)
 {
 	blx__images_add(&replica_of(node, request)->images, request);
-}
-
-static void answer_save(struct blx__node *node, struct blx__request *request)
-{
-	if (blx__machine_inside(node->group->machine).holdings->count > 0) {
-		blx__cuts_add(&node->cuts, request);
-	} else {
-		answer_image(node, request);
-	}
 }
 
 static void answer_cut_pin(struct blx__node *node, struct blx__request *request)
@@ -241,7 +233,7 @@ static const struct performer {
 	[BLX__OP_REMOVE] = {.lead = lead_removal},
 	[BLX__OP_TRANSFER] = {.lead = lead_change},
 	[BLX__OP_JOIN] = {.lead = lead_join},
-	[BLX__OP_SNAP_MAKE] = {.answer = answer_save},
+	[BLX__OP_SNAP_MAKE] = {.answer = blx__saves_answer},
 	[BLX__OP_SNAP_PIECE] = {.answer = answer_image},
 	[BLX__OP_IMAGE_PIECE] = {.answer = answer_image},
 	[BLX__OP_WATCH] = {.answer = answer_watch},
@@ -282,6 +274,9 @@ static struct blx__fresh fresh_of(const struct blx__request *request)
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	struct blx__fresh fresh = {0};
 
+	if (request->op == BLX__OP_SNAP_MAKE) {
+		return blx__saves_fresh(request);
+	}
 	if (performers[request->op].is_fresh) {
 		fresh = blx__fresh_get(&reader);
 	}
@@ -384,7 +379,7 @@ static void on_cut(struct blx__request *request, struct blx__image *image, void 
 	} else if (request->op == BLX__OP_REGION_FEED) {
 		blx__feed_add_cut(&node->regions.feed, request, image);
 	} else {
-		blx__images_save(&node->system.images, request, image);
+		blx__saves_answer_cut(node, request, image);
 	}
 }
 

@@ -26,13 +26,14 @@ struct group {
 
 struct blx__sources {
 	struct blx__env *env;
-	const char *file;         /* borrowed; NULL: none */
-	struct blx__image *saved; /* owned: the content of that file */
-	struct blx__image *image; /* owned */
-	bool is_folded;           /* the cluster had shards */
-	bool is_primary;          /* it was neither demoted nor a follower */
-	struct blx__buf damages;  /* a line for each replica that cannot be read */
-	blx_error system_error;   /* why a replica of the system group cannot be read */
+	const char *file;                           /* borrowed; NULL: none */
+	struct blx__image *saved;                   /* owned: the content of that file */
+	enum blx__snapshot_consistency consistency; /* of that file */
+	struct blx__image *image;                   /* owned */
+	bool is_folded;                             /* the cluster had shards */
+	bool is_primary;                            /* it was neither demoted nor a follower */
+	struct blx__buf damages; /* a line for each replica that cannot be read */
+	blx_error system_error;  /* why a replica of the system group cannot be read */
 	struct blx__fold_report report;
 	struct group groups[BLX__GROUPS_MAX];
 	size_t count;
@@ -129,12 +130,15 @@ static int read_member(
 static int read_file(struct blx__sources *sources, const char *path, blx_error *error)
 {
 	struct blx__snapshot_ctl ctl = {.files = sources->env->files};
+	struct blx__snapshot_info info;
 	struct blx__image *image;
-	int rv = blx__snapshot_load(path, &ctl, &image, NULL, error);
+	int rv = blx__snapshot_load(path, &ctl, &image, &info, error);
 
 	if (rv != 0) {
 		return rv;
 	}
+	sources->consistency = info.consistency;
+	blx__snapshot_info_finish(&info);
 	if (sources->file != NULL) {
 		blx__image_unref(image);
 		return blx__error_set(error, BLX_EINVAL,
@@ -269,7 +273,9 @@ static int fold(struct blx__sources *sources, blx_error *error)
 	if (rv != 0) {
 		return rv;
 	}
-	sources->is_primary = is_of_primary(input.images[BLX__SYSTEM_GROUP]);
+	sources->is_primary =
+		is_of_primary(input.images[BLX__SYSTEM_GROUP]) &&
+		(sources->count > 0 || sources->consistency != BLX__SNAPSHOT_NOT_PRIMARY);
 	sources->is_folded = blx__fold_is_needed(&input);
 	if (!sources->is_folded) {
 		sources->image = blx__image_ref(input.images[BLX__SYSTEM_GROUP]);
@@ -441,6 +447,12 @@ void blx__sources_describe(const struct blx__sources *sources, struct blx__buf *
 		say_member(&sources->groups[BLX__SYSTEM_GROUP], buf);
 	} else if (sources->count > 0) {
 		say_groups(sources, buf);
+	}
+	if (sources->consistency == BLX__SNAPSHOT_STALE) {
+		blx__say(buf,
+			"  %s is a stale backup: it may also lack writes from before it was "
+			"saved.\n",
+			sources->file);
 	}
 	blx__buf_append(buf, sources->damages.data, sources->damages.len);
 	if (report->committed + report->aborted > 0) {

@@ -13,18 +13,19 @@
 
 /* The numbers go over the wire. A number is never reused. */
 enum blx__op {
-	BLX__OP_WRITE = 1,        /* a command of machine/command.h */
-	BLX__OP_GET = 2,          /* struct blx__get */
-	BLX__OP_LIST = 3,         /* request/list.h */
-	BLX__OP_BARRIER = 4,      /* base/fresh.h; answered when the replica is that current */
-	BLX__OP_READ_INDEX = 5,   /* between members: answer u64 index */
-	BLX__OP_STATUS = 6,       /* answer: JSON text */
-	BLX__OP_PROMOTE = 7,      /* name */
-	BLX__OP_DEMOTE = 8,       /* name */
-	BLX__OP_REMOVE = 9,       /* name */
-	BLX__OP_TRANSFER = 10,    /* name, may be empty */
-	BLX__OP_JOIN = 11,        /* name, address; answer u64 id, cluster id, members */
-	BLX__OP_SNAP_MAKE = 12,   /* answer: u64 token, u64 size, u32 crc */
+	BLX__OP_WRITE = 1,      /* a command of machine/command.h */
+	BLX__OP_GET = 2,        /* struct blx__get */
+	BLX__OP_LIST = 3,       /* request/list.h */
+	BLX__OP_BARRIER = 4,    /* base/fresh.h; answered when the replica is that current */
+	BLX__OP_READ_INDEX = 5, /* between members: answer u64 index */
+	BLX__OP_STATUS = 6,     /* answer: JSON text */
+	BLX__OP_PROMOTE = 7,    /* name */
+	BLX__OP_DEMOTE = 8,     /* name */
+	BLX__OP_REMOVE = 9,     /* name */
+	BLX__OP_TRANSFER = 10,  /* name, may be empty */
+	BLX__OP_JOIN = 11,      /* name, address; answer u64 id, cluster id, members */
+	BLX__OP_SNAP_MAKE =
+		12, /* u8 BLX__SAVE_STALE, or nothing; answer: u64 token, size, u32 crc */
 	BLX__OP_SNAP_PIECE = 13,  /* u64 token, u64 offset; answer u32 crc, bytes */
 	BLX__OP_IMAGE_PIECE = 14, /* between members: u64 index, u64 term, u64 offset */
 	BLX__OP_WATCH = 15,       /* watch/stream_wire.h; answered when there are events */
@@ -57,6 +58,9 @@ enum blx__op {
 	 * name of the service that has the unit, empty if the unit is released */
 	BLX__OP_RELEASE = 39
 };
+
+/* The body of BLX__OP_SNAP_MAKE for a backup that no majority need confirm. */
+#define BLX__SAVE_STALE 1
 
 enum blx__call_flags {
 	/* Sent by a member that took the receiver for the performer. The receiver does not forward

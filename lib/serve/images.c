@@ -25,10 +25,10 @@
 struct image_work {
 	struct blx__work work;
 	struct blx__images *images;
-	struct blx__request *request; /* borrowed; NULL: ended */
-	struct blx__image *image;     /* owned; the image to write, or NULL */
-	struct blx__piece piece;      /* data owned; the piece to read */
-	char *path;                   /* owned */
+	struct blx__request *request;    /* borrowed; NULL: ended */
+	struct blx__save_source *source; /* owned, with its images; what to write, or NULL */
+	struct blx__piece piece;         /* data owned; the piece to read */
+	char *path;                      /* owned */
 	uint64_t token;
 	bool remove; /* only remove the file */
 	struct blx__snapshot_info info;
@@ -52,12 +52,55 @@ static char *save_path(const struct blx__group *group, uint64_t token)
 	return blx__strjoin(group->data_dir, "/", name);
 }
 
+static void source_free(struct blx__save_source *source)
+{
+	unsigned i;
+
+	for (i = 0; source != NULL && i < BLX__GROUPS_MAX; i++) {
+		blx__image_unref(source->images[i]);
+	}
+	blx__free(source);
+}
+
+static struct blx__save_source *source_copy(const struct blx__save_source *source)
+{
+	struct blx__save_source *copy = blx__memdup(source, sizeof *source);
+	unsigned i;
+
+	for (i = 0; copy != NULL && i < BLX__GROUPS_MAX; i++) {
+		if (copy->images[i] != NULL) {
+			(void)blx__image_ref(copy->images[i]);
+		}
+	}
+	return copy;
+}
+
 static void work_free(struct image_work *work)
 {
-	blx__image_unref(work->image);
+	source_free(work->source);
 	blx__free(work->piece.data);
 	blx__free(work->path);
 	blx__free(work);
+}
+
+static int work_write(struct image_work *work)
+{
+	const struct blx__save_source *source = work->source;
+	struct blx__image *joined = NULL;
+	struct blx__snapshot_write_opts opts = {
+		.ctl = {.files = work->images->group->env->files, .cancel = &work->images->cancel},
+		.path = work->path,
+		.product = "libblixard " BLX_VERSION_STRING,
+		.consistency = source->consistency,
+	};
+	int rv = source->join != NULL ? source->join(source->images, &joined, &work->error) : 0;
+
+	if (rv == 0) {
+		opts.image = joined != NULL ? joined : source->images[0];
+		rv = blx__snapshot_write(&opts, &work->info, &work->error);
+	}
+	blx__image_unref(joined);
+	return rv;
 }
 
 static void work_run(struct blx__work *job)
@@ -68,17 +111,10 @@ static void work_run(struct blx__work *job)
 	if (work->remove) {
 		/* if it fails, the next start removes the file */
 		(void)files->ops->remove(files, work->path, NULL);
-	} else if (work->image != NULL) {
-		struct blx__snapshot_write_opts opts = {
-			.ctl = {.files = files, .cancel = &work->images->cancel},
-			.path = work->path,
-			.image = work->image,
-			.product = "libblixard " BLX_VERSION_STRING,
-		};
-
-		work->code = blx__snapshot_write(&opts, &work->info, &work->error);
-		blx__image_unref(work->image);
-		work->image = NULL;
+	} else if (work->source != NULL) {
+		work->code = work_write(work);
+		source_free(work->source);
+		work->source = NULL;
 	} else {
 		work->code =
 			blx__snapshot_read_piece(files, work->path, &work->piece, &work->error);
@@ -234,8 +270,8 @@ static size_t make_room(struct blx__images *images)
 	return slot_of(images, 0);
 }
 
-void blx__images_save(
-	struct blx__images *images, struct blx__request *request, struct blx__image *image)
+void blx__images_save(struct blx__images *images, struct blx__request *request,
+	const struct blx__save_source *source)
 {
 	struct blx__group *group = images->group;
 	struct image_work *work;
@@ -252,11 +288,10 @@ void blx__images_save(
 	images->saves[i].is_read = false;
 	work = work_create(images, request, save_path(group, images->saves[i].token));
 	if (work != NULL) {
-		work->image =
-			image != NULL ? blx__image_ref(image) : blx__machine_pin(group->machine);
+		work->source = source_copy(source);
 		work->token = images->saves[i].token;
 	}
-	if (work == NULL || work->image == NULL) {
+	if (work == NULL || work->source == NULL) {
 		images->saves[i].token = 0;
 		if (work != NULL) {
 			work_free(work);
@@ -336,7 +371,7 @@ static void add_credit(struct blx__group *system, uint64_t now)
 	}
 }
 
-static void piece(struct blx__images *images, struct blx__request *request)
+void blx__images_add(struct blx__images *images, struct blx__request *request)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	uint64_t first = blx__get_u64(&reader); /* a snapshot's index, or a token */
@@ -373,15 +408,6 @@ static void piece(struct blx__images *images, struct blx__request *request)
 		return;
 	}
 	work_submit(work);
-}
-
-void blx__images_add(struct blx__images *images, struct blx__request *request)
-{
-	if (request->op == BLX__OP_SNAP_MAKE) {
-		blx__images_save(images, request, NULL);
-	} else {
-		piece(images, request);
-	}
 }
 
 void blx__images_tick(struct blx__images *images)

@@ -11,6 +11,7 @@
 #define BLX_SERVE_IMAGES_H
 
 #include "request/request.h"
+#include "snapshot/snapshot.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -40,14 +41,22 @@ void blx__images_finish(struct blx__images *images);
 void blx__images_tick(struct blx__images *images);
 bool blx__images_idle(const struct blx__images *images);
 
-/* Takes over a request with op SNAP_MAKE, SNAP_PIECE or IMAGE_PIECE. */
+/* Takes over a request with op SNAP_PIECE or IMAGE_PIECE. */
 void blx__images_add(struct blx__images *images, struct blx__request *request);
 
-/* Takes over a request with op SNAP_MAKE, and writes this image. It is borrowed until return.
- * NULL: that of the replica. */
-struct blx__image;
-void blx__images_save(
-	struct blx__images *images, struct blx__request *request, struct blx__image *image);
+/* The content of a backup. */
+struct blx__save_source {
+	struct blx__image *images[BLX__GROUPS_MAX]; /* borrowed; all but the first may be NULL */
+	/* Makes one image of them, on a worker. NULL: the first is the content. */
+	int (*join)(
+		struct blx__image *const *images, struct blx__image **ret_image, blx_error *error);
+	enum blx__snapshot_consistency consistency;
+};
+
+/* Takes over a request with op SNAP_MAKE, and writes its file. The source is borrowed until return.
+ */
+void blx__images_save(struct blx__images *images, struct blx__request *request,
+	const struct blx__save_source *source);
 
 /* Removes files that a killed process left. Call before the loop runs. */
 void blx__images_clean(struct blx__group *group);

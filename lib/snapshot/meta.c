@@ -13,6 +13,9 @@
 /* 8 hex digits and the NUL. */
 #define CRC_TEXT_SIZE 9
 
+/* An optional item of the extension: one byte, enum blx__snapshot_consistency. */
+#define ITEM_CONSISTENCY 1
+
 /* The numbers in meta, in the order of number_names. */
 enum number {
 	NUMBER_FORMAT,
@@ -147,24 +150,44 @@ static void format_crc(uint32_t crc, char ret_text[CRC_TEXT_SIZE])
 	(void)snprintf(ret_text, CRC_TEXT_SIZE, "%08" PRIx32, crc);
 }
 
-static int format_extension(char ret_text[BLX__SNAPSHOT_TEXT_MAX + 1])
+static int format_extension(
+	const struct blx__snapshot_info *info, char ret_text[BLX__SNAPSHOT_TEXT_MAX + 1])
 {
-	static const struct blx__ext none;
-	struct blx__buf bytes;
+	uint8_t consistency = (uint8_t)info->consistency;
+	struct blx__ext_item item = {.number = ITEM_CONSISTENCY, .data = &consistency, .len = 1};
+	struct blx__buf items = {0};
+	struct blx__buf bytes = {0};
 	int rv = BLX_ENOMEM;
 
-	blx__buf_init(&bytes);
-	blx__ext_put(&bytes, BLX__FORMAT_SNAPSHOT, &none);
-	if (blx__buf_ok(&bytes)) {
+	if (info->consistency != BLX__SNAPSHOT_UNKNOWN) {
+		blx__ext_add(&items, &item);
+	}
+	if (blx__buf_ok(&items)) {
+		blx__ext_put(&bytes, BLX__FORMAT_SNAPSHOT,
+			&(struct blx__ext){.data = items.data, .len = items.len});
+	}
+	if (blx__buf_ok(&items) && blx__buf_ok(&bytes)) {
 		INVARIANT(bytes.len <= BLX__SNAPSHOT_TEXT_MAX / 2);
 		format_hex(bytes.data, bytes.len, ret_text);
 		rv = BLX_OK;
 	}
+	blx__buf_finish(&items);
 	blx__buf_finish(&bytes);
 	return rv;
 }
 
-static int check_extension(const char *text, const char *path, blx_error *error)
+static enum blx__snapshot_consistency consistency_of(const struct blx__ext *ext)
+{
+	struct blx__ext_item item;
+
+	return blx__ext_find(ext, ITEM_CONSISTENCY, &item) && item.len == 1 &&
+			       item.data[0] <= BLX__SNAPSHOT_NOT_PRIMARY
+		       ? (enum blx__snapshot_consistency)item.data[0]
+		       : BLX__SNAPSHOT_UNKNOWN;
+}
+
+static int read_extension(
+	struct blx__snapshot_info *info, const char *text, const char *path, blx_error *error)
 {
 	uint8_t bytes[BLX__SNAPSHOT_TEXT_MAX / 2];
 	size_t len = strlen(text) / 2;
@@ -182,9 +205,11 @@ static int check_extension(const char *text, const char *path, blx_error *error)
 		return blx__error_set(error, rv,
 			"snapshot %s: written by a newer version: upgrade this program", path);
 	}
-	return rv == 0 && blx__reader_done(&reader)
-		       ? BLX_OK
-		       : blx__db_corrupt(path, error, "the extension of meta is malformed");
+	if (rv != 0 || !blx__reader_done(&reader)) {
+		return blx__db_corrupt(path, error, "the extension of meta is malformed");
+	}
+	info->consistency = consistency_of(&ext);
+	return BLX_OK;
 }
 
 static int rows_of_info(struct rows *rows, const struct blx__snapshot_info *info)
@@ -205,7 +230,7 @@ static int rows_of_info(struct rows *rows, const struct blx__snapshot_info *info
 	(void)snprintf(
 		rows->texts[TEXT_HASH], sizeof rows->texts[TEXT_HASH], "%016" PRIx64, info->hash);
 	memcpy(rows->texts[TEXT_PRODUCT], info->product, sizeof info->product);
-	if (format_extension(rows->texts[TEXT_EXTENSION]) != BLX_OK) {
+	if (format_extension(info, rows->texts[TEXT_EXTENSION]) != BLX_OK) {
 		return BLX_ENOMEM;
 	}
 	format_crc(crc_of(rows, info), rows->texts[TEXT_META_CRC]);
@@ -374,7 +399,7 @@ static int info_of_rows(struct blx__snapshot_info *info, const struct rows *rows
 		return blx__db_corrupt(path, error, "hash is not 16 hex digits");
 	}
 	rv = has_text(rows, TEXT_EXTENSION)
-		     ? check_extension(rows->texts[TEXT_EXTENSION], path, error)
+		     ? read_extension(info, rows->texts[TEXT_EXTENSION], path, error)
 		     : BLX_OK;
 	if (rv != BLX_OK) {
 		return rv;

@@ -73,6 +73,14 @@ struct blx__snapshot_member {
 	const char *role; /* "voter", "standby", "spare" */
 };
 
+/* How current a backup was when it was saved. These numbers are stored in the file. */
+enum blx__snapshot_consistency {
+	BLX__SNAPSHOT_UNKNOWN = 0,    /* a member's own snapshot, or a backup of release 0.1 */
+	BLX__SNAPSHOT_CONFIRMED = 1,  /* it has every write that was acknowledged before */
+	BLX__SNAPSHOT_STALE = 2,      /* no majority has confirmed it */
+	BLX__SNAPSHOT_NOT_PRIMARY = 3 /* confirmed, but by a follower or a demoted cluster */
+};
+
 struct blx__snapshot_write_opts {
 	struct blx__snapshot_ctl ctl;
 	const char *path;               /* the final path; an existing file is replaced */
@@ -80,6 +88,7 @@ struct blx__snapshot_write_opts {
 	const struct blx__snapshot_member *members; /* borrowed until return */
 	size_t members_count;
 	const char *product; /* name and version of the program; may be NULL */
+	enum blx__snapshot_consistency consistency;
 };
 
 /* The properties of a file. */
@@ -91,6 +100,7 @@ struct blx__snapshot_info {
 	uint64_t size; /* of the file in bytes */
 	uint32_t crc;  /* CRC-32C of the whole file; 0 from inspect, which does not compute it */
 	uint32_t format;
+	enum blx__snapshot_consistency consistency;
 	char product[BLX__SNAPSHOT_TEXT_MAX + 1];
 	/* blx__snapshot_write() does not fill these in. */
 	struct blx__snapshot_member *members; /* owned, with its texts */

@@ -339,6 +339,7 @@ static void init_info(struct blx__snapshot_info *info, const struct blx__snapsho
 	*info = (struct blx__snapshot_info){
 		.meta = *blx__image_meta(opts->image),
 		.format = BLX__SNAPSHOT_FORMAT,
+		.consistency = opts->consistency,
 		/* Only read during the write, and not returned to the caller. */
 		.members = (struct blx__snapshot_member *)(uintptr_t)opts->members,
 		.members_count = opts->members_count,

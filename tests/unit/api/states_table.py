@@ -45,13 +45,14 @@ READS = set("""
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
+    blx_snapshot_save_stale
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
 # Of those that take a client and wait for an answer: these have one without a quorum, even if
 # reads are linearizable. The member of that test has no key, and refuses to make one.
 ALONE = set("""
-    blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save blx_status
+    blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save_stale blx_status
     blx_metrics_text blx_staleness_get blx_watch_open
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
 """.split())
@@ -107,6 +108,7 @@ TEXTS = {
 TEXTS_OF = {
     ("blx_get_many", "paths"): "/states/a", ("blx_get_many_async", "paths"): "/states/a",
     ("blx_snapshot_save", "path"): "/dev/null/states.db",
+    ("blx_snapshot_save_stale", "path"): "/dev/null/states.db",
     ("blx_snapshot_verify", "path"): "/dev/null/states.db",
     ("blx_snapshot_inspect", "path"): "/dev/null/states.db",
     ("blx_member_remove", "name"): "nobody", ("blx_member_demote", "name"): "nobody",

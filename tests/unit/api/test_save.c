@@ -7,12 +7,19 @@
 #include "serve/images.h"
 
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 static struct one one;
 
 static void begin(void)
 {
 	one_init(&one, true);
+}
+
+static void begin_lonely(void)
+{
+	one_init_lonely(&one, true);
 }
 
 static void end(void)
@@ -57,4 +64,51 @@ Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin, .fini = end
 		cr_assert_eq(make_unread(), 0);
 	}
 	cr_assert_eq(save(1), BLX_EBUSY);
+}
+
+static bool is_marked(const char *name, const char *consistency)
+{
+	char *text;
+	bool is;
+
+	cr_assert_eq(blx_snapshot_inspect(dirs_path(&one.dirs, name), &text, NULL), 0);
+	is = strstr(text, consistency) != NULL;
+	blx_free(text);
+	return is;
+}
+
+Test(save, the_file_says_whether_a_majority_has_confirmed_it, .init = begin, .fini = end)
+{
+	cr_assert_eq(save(0), 0);
+	cr_assert(is_marked("0.db", "\"confirmed\""));
+	cr_assert_eq(
+		blx_snapshot_save_stale(one.client, dirs_path(&one.dirs, "old.db"), 0, NULL), 0);
+	cr_assert(is_marked("old.db", "\"stale\""));
+}
+
+Test(save, without_a_quorum_only_a_stale_one_is_made, .init = begin_lonely, .fini = end)
+{
+	/* A client of release 0.1 sends this request and no barrier. */
+	struct blx__ask ask = {.op = BLX__OP_SNAP_MAKE, .timeout_ms = 200};
+	struct blx__answer answer;
+
+	cr_assert_neq(blx__client_call(one.client, &ask, &answer, NULL), 0);
+	blx__answer_finish(&answer);
+	cr_assert_neq(blx_snapshot_save(one.client, dirs_path(&one.dirs, "0.db"), 200, NULL), 0);
+	cr_assert_eq(blx_snapshot_save_stale(one.client, dirs_path(&one.dirs, "0.db"), 0, NULL), 0);
+}
+
+Test(save, the_part_of_a_killed_save_is_replaced, .init = begin, .fini = end)
+{
+	const struct blx__files *files = &blx__files_posix;
+	struct blx__file *part;
+
+	cr_assert_eq(files->ops->open(files, dirs_path(&one.dirs, "0.db.part"),
+			     BLX__OPEN_WRITE | BLX__OPEN_CREATE, &part, NULL),
+		0);
+	cr_assert_eq(files->ops->lock(part, NULL), 0);
+	cr_assert_eq(save(0), BLX_EEXIST, "that save still runs");
+	files->ops->close(part);
+	cr_assert_eq(save(0), 0, "%s", one.error.message);
+	cr_assert_neq(access(dirs_path(&one.dirs, "0.db.part"), F_OK), 0);
 }
