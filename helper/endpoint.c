@@ -16,6 +16,26 @@ static bool is_ip(const char *text)
 	       !IN6_IS_ADDR_UNSPECIFIED(&bytes);
 }
 
+static bool is_loopback(const char *ip)
+{
+	return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
+}
+
+/* Many systems map the host's own name to loopback first, which no other host can reach. */
+static void choose(const struct addrinfo *found, struct endpoint *endpoint)
+{
+	char ip[sizeof endpoint->host];
+
+	for (; found != NULL; found = found->ai_next) {
+		if (getnameinfo(found->ai_addr, found->ai_addrlen, ip, sizeof ip, NULL, 0,
+			    NI_NUMERICHOST) == 0 &&
+			(endpoint->host[0] == '\0' ||
+				(is_loopback(endpoint->host) && !is_loopback(ip) && is_ip(ip)))) {
+			memcpy(endpoint->host, ip, sizeof ip);
+		}
+	}
+}
+
 int endpoint_resolve(struct request *request, struct endpoint *ret_endpoint)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
@@ -28,8 +48,7 @@ int endpoint_resolve(struct request *request, struct endpoint *ret_endpoint)
 		(void)sscanf(text + (text[0] == '['), "%255[^]]", host);
 	}
 	if (getaddrinfo(host, NULL, &hints, &found) == 0) {
-		(void)getnameinfo(found->ai_addr, found->ai_addrlen, endpoint.host,
-			sizeof endpoint.host, NULL, 0, NI_NUMERICHOST);
+		choose(found, &endpoint);
 		freeaddrinfo(found);
 	}
 	if (!is_ip(endpoint.host)) {

@@ -129,9 +129,24 @@ static void serve_known(
 
 static int address_check(struct blx__joins *joins, const struct blx__join *join, blx_error *error)
 {
+	const struct blx__members *members = blx__group_members(joins->group);
+	unsigned i;
+
 	if (!blx__address_valid(join->address)) {
 		return blx__error_set(
 			error, BLX_EINVAL, "address \"%s\": must be HOST:PORT", join->address);
+	}
+	if (!blx__address_is_unicast(join->address)) {
+		return blx__error_set(
+			error, BLX_EINVAL, "address \"%s\": " BLX__NOT_UNICAST, join->address);
+	}
+	for (i = 0; i < members->count; i++) {
+		if (strcmp(members->list[i].address, join->address) == 0) {
+			return blx__error_set(error, BLX_EEXIST,
+				"%s has the address %s; choose another one, or remove that member "
+				"first",
+				members->list[i].name, join->address);
+		}
 	}
 	return blx__changes_address_check(joins->group, join->address, error);
 }
@@ -156,6 +171,7 @@ static void use_for_member(struct blx__joins *joins, struct blx__request *reques
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
+	request->maybe_applied = true;
 	used.state = BLX_TOKEN_JOINING;
 	used.expires_at = used.expires_at > until_ns ? used.expires_at : until_ns;
 	memcpy(used.address, join->address, sizeof used.address);
@@ -180,8 +196,8 @@ static void use(struct blx__joins *joins, struct blx__request *request,
 			token->role == BLX_TOKEN_CLIENT ? "client; use \"blixard client enroll\""
 							: "member; use \"blixard cluster join\"");
 	} else if (!joins->writing) {
-		request->maybe_applied = true;
 		if (token->role == BLX_TOKEN_CLIENT) {
+			request->maybe_applied = true;
 			blx__token_use_for_client(joins, join, token, revision);
 		} else {
 			use_for_member(joins, request, join, token, revision);

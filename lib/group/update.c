@@ -20,6 +20,10 @@ static int address_check(const struct blx__members *members, const struct blx__m
 			"[::1]:7400",
 			member->name, address);
 	}
+	if (!blx__address_is_unicast(address)) {
+		return blx__error_set(error, BLX_EINVAL, "%s: address \"%s\": " BLX__NOT_UNICAST,
+			member->name, address);
+	}
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *other = &members->list[i];
 

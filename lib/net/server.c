@@ -312,6 +312,11 @@ int blx__server_listen(struct blx__server *server, blx_error *error)
 	return net->ops->listen(net, local, on_accept, server, &server->local, error);
 }
 
+const char *blx__server_address(const struct blx__server *server)
+{
+	return server->tcp != NULL ? server->opts.env->net->ops->listener_address(server->tcp) : "";
+}
+
 static void listeners_close(struct blx__server *server)
 {
 	struct blx__net *net = server->opts.env->net;

@@ -78,6 +78,9 @@ int blx__server_create(const struct blx__server_opts *opts, struct blx__server *
 /* Listens at the address and the socket. BLX_EINUSE: error names the one in use. */
 int blx__server_listen(struct blx__server *server, blx_error *error);
 
+/* Returns the TCP address that it listens at; empty: its name does not resolve yet. */
+const char *blx__server_address(const struct blx__server *server);
+
 /* Refuses new connections and closes the existing ones. Calls cb when none is left. */
 void blx__server_close(struct blx__server *server, void (*cb)(void *data), void *data);
 /* Closes the remaining connections without waiting for clients to read their answers. Call

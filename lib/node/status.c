@@ -293,6 +293,7 @@ static char *status_text(struct blx__node *node, bool all)
 	add_progress(node, all, root);
 	(void)json_object_set_new(
 		root, "insecure_transport", json_boolean(node->opts.insecure_transport));
+	(void)json_object_set_new(root, "listen", json_string(blx__server_address(node->server)));
 	(void)json_object_set_new(root, "version", json_string(BLX_VERSION_STRING));
 	(void)json_object_set_new(
 		root, "cluster_version", json_integer((json_int_t)blx__group_version(node->group)));

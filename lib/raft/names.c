@@ -80,6 +80,29 @@ bool blx__address_valid(const char *address)
 	return *end == '\0' && port > 0 && port <= 65535;
 }
 
+static bool is_unicast_v4(uint32_t ip)
+{
+	return ip != INADDR_ANY && ip != INADDR_BROADCAST && !IN_MULTICAST(ip);
+}
+
+bool blx__address_is_unicast(const char *address)
+{
+	char host[BLX__ADDRESS_LEN_MAX + 1];
+	struct in6_addr in6;
+	struct in_addr in;
+
+	(void)snprintf(host, sizeof host, "%s", address + (address[0] == '['));
+	host[strcspn(host, address[0] == '[' ? "%]" : ":")] = '\0';
+	if (inet_pton(AF_INET6, host, &in6) != 1) {
+		/* Like the resolver, this also takes short forms such as "0". */
+		return inet_aton(host, &in) == 0 || is_unicast_v4(ntohl(in.s_addr));
+	}
+	memcpy(&in, &in6.s6_addr[12], sizeof in);
+	return IN6_IS_ADDR_V4MAPPED(&in6)
+		       ? is_unicast_v4(ntohl(in.s_addr))
+		       : !IN6_IS_ADDR_UNSPECIFIED(&in6) && !IN6_IS_ADDR_MULTICAST(&in6);
+}
+
 /* A host name may also start with "127.", so parse the whole address. */
 static bool is_loopback_v4(const char *address)
 {

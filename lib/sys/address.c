@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <ctype.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,6 +115,35 @@ int blx__address_parse(const char *text, struct blx__address *ret_address, blx_e
 	set_literal(&address, port);
 	*ret_address = address;
 	return 0;
+}
+
+bool blx__address_on_loopback(const struct sockaddr *address)
+{
+	const void *any = address;
+
+	if (address->sa_family == AF_INET) {
+		return ntohl(((const struct sockaddr_in *)any)->sin_addr.s_addr) >> 24 == 127;
+	}
+	return address->sa_family == AF_INET6 &&
+	       IN6_IS_ADDR_LOOPBACK(&((const struct sockaddr_in6 *)any)->sin6_addr);
+}
+
+static const struct addrinfo *first_from(const struct addrinfo *at, bool on_loopback)
+{
+	while (at != NULL && blx__address_on_loopback(at->ai_addr) != on_loopback) {
+		at = at->ai_next;
+	}
+	return at;
+}
+
+const struct addrinfo *blx__address_next(
+	const struct addrinfo *found, const struct addrinfo *previous)
+{
+	bool on_loopback = previous != NULL && blx__address_on_loopback(previous->ai_addr);
+	const struct addrinfo *next =
+		first_from(previous != NULL ? previous->ai_next : found, on_loopback);
+
+	return next != NULL || on_loopback ? next : first_from(found, true);
 }
 
 static void format(const struct sockaddr_storage *storage, char *ret_text)

@@ -28,4 +28,13 @@ void blx__address_of_socket(int fd, char ret_text[BLX__ADDRESS_TEXT_SIZE]);
 /* The same for the other end of a connection. */
 void blx__address_of_peer(int fd, char ret_text[BLX__ADDRESS_TEXT_SIZE]);
 
+struct addrinfo;
+
+bool blx__address_on_loopback(const struct sockaddr *address);
+
+/* Returns the answer of the resolver to listen at after previous (NULL: the first); NULL: none is
+ * left. Loopback comes last, because many systems map the host's own name to it. */
+const struct addrinfo *blx__address_next(
+	const struct addrinfo *found, const struct addrinfo *previous);
+
 #endif

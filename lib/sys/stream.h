@@ -103,7 +103,8 @@ typedef void (*blx__accept_cb)(
 
 struct blx__net_ops {
 	/* BLX_EINUSE: the address is taken. A unix path that a dead process left is
-	 * replaced; a path that answers is not. */
+	 * replaced; a path that answers is not. BLX_EUNAVAILABLE: the host lacks the address. A
+	 * name that does not resolve is tried again; the listener's address is empty until then. */
 	int (*listen)(struct blx__net *net, const char *address, blx__accept_cb cb, void *data,
 		struct blx__listener **ret_listener, blx_error *error);
 	/* Returns the address at which it listens. If port 0 was given, it has the port that

@@ -2,6 +2,7 @@
 #include "sys/uv_stream.h"
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "sys/fd.h"
 
@@ -27,6 +28,9 @@
 /* How long a listener pauses if there are no descriptors left. */
 #define REST_MS 200
 
+/* The pause between two attempts to resolve the name of a listener. */
+#define RESOLVE_MS 1000
+
 struct blx__listener {
 	struct blx__uv *uv;
 	blx__accept_cb cb;
@@ -37,6 +41,10 @@ struct blx__listener {
 	struct blx__timer rest;
 	char address[BLX__ADDRESS_TEXT_SIZE];
 	char *path; /* owned; of a unix socket, removed when the listener closes */
+	/* While its name does not resolve, it has no socket, and poll is not initialized. */
+	char text[BLX__ADDRESS_TEXT_SIZE];
+	struct blx__lookup_req lookup;
+	struct blx__timer retry;
 };
 
 static void on_connection(uv_poll_t *poll, int status, int events);
@@ -138,36 +146,22 @@ static int bind_tcp(int fd, const struct blx__address *address, const char *text
 		return blx__error_set(error, BLX_EINUSE,
 			"listen at %s: the address is taken by another process", text);
 	}
+	if (errno == EADDRNOTAVAIL) { /* it may come later, for example by DHCP */
+		return blx__error_set(error, BLX_EUNAVAILABLE,
+			"listen at %s: this host does not have that address; start again when it "
+			"has, "
+			"or see --listen",
+			text);
+	}
 	return blx__error_set(error, errno == EACCES ? BLX_EPERM : BLX_EINVAL, "listen at %s: %s",
 		text, strerror(errno));
 }
 
-/* Looks up a name. May block, because the loop does not run yet. */
-static int look_up(struct blx__address *address, const char *text, blx_error *error)
+static int listen_fd(struct blx__listener *listener, const struct blx__address *address,
+	const char *text, blx_error *error)
 {
-	BLX__RESERVE_STDIO; /* the resolver opens files and sockets */
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-	struct addrinfo *found;
-	int rv = getaddrinfo(address->host, address->port, &hints, &found);
+	int rv;
 
-	if (rv != 0) {
-		return blx__error_set(
-			error, BLX_EINVAL, "listen at %s: %s", text, gai_strerror(rv));
-	}
-	memcpy(&address->storage, found->ai_addr, found->ai_addrlen);
-	address->len = found->ai_addrlen;
-	freeaddrinfo(found);
-	return 0;
-}
-
-static int listen_fd(struct blx__listener *listener, struct blx__address *address, const char *text,
-	blx_error *error)
-{
-	int rv = address->len == 0 ? look_up(address, text, error) : 0;
-
-	if (rv != 0) {
-		return rv;
-	}
 	listener->fd = blx__fd_socket(
 		address->storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (listener->fd < 0) {
@@ -234,6 +228,122 @@ static void listener_free(struct blx__listener *listener)
 	blx__free(listener);
 }
 
+static int watch(struct blx__listener *listener, blx_error *error)
+{
+	if (uv_poll_init(&listener->uv->loop, &listener->poll, listener->fd) != 0) {
+		return blx__error_set(
+			error, BLX_EBUSY, "listen at %s: cannot be watched", listener->text);
+	}
+	listener->poll.data = listener;
+	(void)uv_poll_start(&listener->poll, UV_READABLE, on_connection);
+	return 0;
+}
+
+/* ---- names ---- */
+
+static void log_resolved(const struct blx__listener *listener, const struct addrinfo *used)
+{
+	if (blx__address_on_loopback(used->ai_addr) &&
+		strncmp(listener->text, "localhost", 9) != 0) {
+		blx__log(BLX__LOG_WARN, "net",
+			"listen at %s: of this host's addresses, the name resolves only to "
+			"loopback, "
+			"%s, which other hosts cannot reach; correct /etc/hosts, or use --listen "
+			"0.0.0.0%s",
+			listener->text, listener->address, strrchr(listener->address, ':'));
+	} else {
+		blx__log(BLX__LOG_INFO, "net", "listen at %s: that is %s", listener->text,
+			listener->address);
+	}
+}
+
+/* Listens at the first answer that is an address of this host. */
+static int listen_found(
+	struct blx__listener *listener, const struct addrinfo *found, blx_error *error)
+{
+	const struct addrinfo *at = NULL;
+	blx_error why = BLX_ERROR_INIT;
+	int rv = BLX_EUNAVAILABLE;
+
+	while (rv != BLX_EINUSE && (at = blx__address_next(found, at)) != NULL) {
+		struct blx__address address = {.len = at->ai_addrlen};
+
+		memcpy(&address.storage, at->ai_addr, at->ai_addrlen);
+		rv = listen_fd(listener, &address, listener->text, &why);
+		rv = rv != 0 ? rv : watch(listener, &why);
+		if (rv == 0) {
+			log_resolved(listener, at);
+			return 0;
+		}
+		if (listener->fd >= 0) {
+			(void)close(listener->fd);
+		}
+		listener->fd = -1;
+		listener->address[0] = '\0';
+	}
+	blx__error_copy(error, &why);
+	return rv;
+}
+
+static void retry_later(struct blx__listener *listener)
+{
+	(void)blx__timer_start_ms(&listener->uv->env, &listener->retry, RESOLVE_MS);
+}
+
+static void on_resolved(
+	struct blx__lookup_req *req, const struct addrinfo *found, const char *failure)
+{
+	struct blx__listener *listener = req->data;
+	blx_error why = BLX_ERROR_INIT;
+
+	if (failure != NULL) {
+		retry_later(listener);
+	} else if (listen_found(listener, found, &why) != 0) {
+		blx__log(BLX__LOG_WARN, "net", "%s", why.message);
+		(void)blx__timer_start_ms(&listener->uv->env, &listener->retry, 10UL * RESOLVE_MS);
+	}
+	blx__lookup_release(req);
+}
+
+static void on_retry(struct blx__timer *timer)
+{
+	struct blx__listener *listener = timer->data;
+	struct blx__address address;
+
+	listener->lookup = (struct blx__lookup_req){.cb = on_resolved, .data = listener};
+	if (blx__address_parse(listener->text, &address, NULL) != 0 ||
+		blx__lookup_start(&listener->uv->lookups, &address, &listener->lookup) != 0) {
+		retry_later(listener);
+	}
+}
+
+/* The first lookup may block, because the loop does not run yet. Later ones need a thread. */
+static int listen_name(
+	struct blx__listener *listener, const struct blx__address *address, blx_error *error)
+{
+	BLX__RESERVE_STDIO; /* the resolver opens files and sockets */
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
+	struct addrinfo *found;
+	int rv = getaddrinfo(address->host, address->port, &hints, &found);
+
+	if (rv == 0) {
+		rv = listen_found(listener, found, error);
+		freeaddrinfo(found);
+		return rv;
+	}
+	if (listener->uv->threads == BLX__UV_THREADS_NONE) {
+		return blx__error_set(error, BLX_EUNAVAILABLE,
+			"listen at %s: %s; start again when the name resolves", listener->text,
+			gai_strerror(rv));
+	}
+	blx__log(BLX__LOG_WARN, "net", "listen at %s: %s; trying again until the name resolves",
+		listener->text, gai_strerror(rv));
+	retry_later(listener);
+	return 0;
+}
+
+/* ---- the table ---- */
+
 static int uv_net_listen(struct blx__net *net, const char *text, blx__accept_cb cb, void *data,
 	struct blx__listener **ret_listener, blx_error *error)
 {
@@ -249,18 +359,20 @@ static int uv_net_listen(struct blx__net *net, const char *text, blx__accept_cb 
 	}
 	*listener = (struct blx__listener){.uv = net->impl, .cb = cb, .data = data, .fd = -1};
 	blx__timer_init(&listener->rest, on_rested, listener);
-	rv = is_fd(text) ? take_fd(listener, text, error)
-			 : listen_fd(listener, &address, text, error);
-	if (rv == 0 && uv_poll_init(&listener->uv->loop, &listener->poll, listener->fd) != 0) {
-		rv = blx__error_set(error, BLX_EBUSY, "listen at %s: cannot be watched", text);
+	blx__timer_init(&listener->retry, on_retry, listener);
+	(void)snprintf(listener->text, sizeof listener->text, "%s", text);
+	if (!is_fd(text) && address.len == 0) {
+		rv = listen_name(listener, &address, error);
+	} else {
+		rv = is_fd(text) ? take_fd(listener, text, error)
+				 : listen_fd(listener, &address, text, error);
+		rv = rv != 0 ? rv : watch(listener, error);
 	}
 	if (rv != 0) {
 		listener_free(listener);
 		return rv;
 	}
-	listener->poll.data = listener;
 	listener->uv->streams++;
-	(void)uv_poll_start(&listener->poll, UV_READABLE, on_connection);
 	*ret_listener = listener;
 	return 0;
 }
@@ -289,6 +401,12 @@ static void uv_listener_close(struct blx__listener *listener)
 	blx__timer_stop(&listener->uv->env, &listener->rest);
 	INVARIANT(listener->uv->streams > 0);
 	listener->uv->streams--;
+	if (listener->fd < 0) {
+		blx__timer_stop(&listener->uv->env, &listener->retry);
+		blx__lookup_release(&listener->lookup);
+		listener_free(listener);
+		return;
+	}
 	uv_close((uv_handle_t *)&listener->poll, on_listener_closed);
 }
 

@@ -2,6 +2,7 @@
 # Members whose host, clock, names or operator go wrong.
 foreach name : [
   'lease_checkpoints',
+  'names',
 ]
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 300)

@@ -360,6 +360,21 @@ Test(names, are_looked_up_where_no_signal_of_the_host_goes, .init = begin, .time
 	end();
 }
 
+Test(names, are_listened_at_on_loopback_last)
+{
+	struct addrinfo *found = found_make("127.0.0.2", "1",
+		found_make("192.0.2.1", "1",
+			found_make("127.0.1.1", "1", found_make("192.0.2.2", "1", NULL))));
+	const struct addrinfo *order[] = {found->ai_next, found->ai_next->ai_next->ai_next, found,
+		found->ai_next->ai_next, NULL};
+	size_t i;
+
+	for (i = 0; i < sizeof order / sizeof order[0]; i++) {
+		cr_assert_eq(blx__address_next(found, i > 0 ? order[i - 1] : NULL), order[i]);
+	}
+	freeaddrinfo(found);
+}
+
 Test(names, may_be_listened_at, .init = begin, .timeout = 60)
 {
 	struct blx__listener *named;
@@ -369,8 +384,12 @@ Test(names, may_be_listened_at, .init = begin, .timeout = 60)
 		error.message);
 	cr_assert_eq(strncmp(net->listener_address(named), "127.0.0.1:", 10), 0);
 	net->listener_close(named);
+	cr_assert_eq(net->listen(env->net, "unknown.test:0", on_accept, NULL, &named, &error), 0);
+	cr_assert_str_eq(net->listener_address(named), "", "it waits for the name");
+	net->listener_close(named);
+	blx__uv_env_limit_threads(env, BLX__UV_THREADS_NONE);
 	cr_assert_eq(net->listen(env->net, "unknown.test:0", on_accept, NULL, &named, &error),
-		BLX_EINVAL);
+		BLX_EUNAVAILABLE);
 	cr_assert_eq(
 		strncmp(error.message, "listen at unknown.test:0: ", 26), 0, "%s", error.message);
 	end();
