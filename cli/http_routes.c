@@ -88,6 +88,8 @@ static const char *fault_of_readiness(blx_node *node)
 		fault = "the member has not caught up";
 	} else if (strcmp(survey_text(json_object_get(status, "disk"), "state"), "full") == 0) {
 		fault = "the disk is full";
+	} else if (strcmp(survey_text(json_object_get(status, "disk"), "state"), "lost") == 0) {
+		fault = "the data directory was deleted or replaced";
 	} else {
 		rv = blx_get_consistent(
 			blx_node_client(node), "/:config/version", &opts, &value, NULL, NULL);

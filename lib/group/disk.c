@@ -195,6 +195,10 @@ static void look_run(struct blx__work *work)
 	struct blx__disk *disk = work->data;
 	const struct blx__files *files = disk->group->env->files;
 
+	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, disk->group->data_dir);
+	if (disk->found_lost) {
+		return;
+	}
 	(void)files->ops->free_space(files, disk->group->data_dir, &disk->found_free, NULL);
 	blx__space_reserve_make(
 		files, disk->group->data_dir, disk->reserve_want, &disk->found_reserve);
@@ -229,6 +233,42 @@ static void low_check(struct blx__disk *disk)
 	}
 }
 
+int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
+{
+	if (!shared(disk)->is_lost) {
+		return 0;
+	}
+	return blx__error_set(why, BLX_EIO,
+		"the data directory %.200s was deleted or replaced; move it back, or save the "
+		"values "
+		"with \"blixard kv export\" before the member stops",
+		disk->group->data_dir);
+}
+
+/* A sole voter may have the only copy of the data in its memory, so it keeps serving reads. */
+static void lost_check(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	const struct blx__members *members = blx__group_members(group);
+	const struct blx__member *self = blx__members_find(members, group->identity->id);
+	bool is_news = disk->found_lost && !disk->is_lost;
+	blx_error why = BLX_ERROR_INIT;
+
+	disk->is_lost = disk->found_lost;
+	if (is_news && self != NULL && self->role == BLX__VOTER &&
+		blx__members_voters(members) == 1) {
+		(void)blx__disk_lost(disk, &why);
+		blx__log(BLX__LOG_ERROR, "node", "%s refuses writes: %s", self->name, why.message);
+	} else if (is_news) {
+		(void)blx__error_set(&why, BLX_EIO,
+			"the data directory %.200s was deleted or replaced; move the original back "
+			"and "
+			"start %s again, or remove it from the cluster and join again",
+			group->data_dir, group->identity->name);
+		blx__group_fail(group, &why);
+	}
+}
+
 static void on_looked(struct blx__work *work)
 {
 	struct blx__disk *disk = work->data;
@@ -243,6 +283,7 @@ static void on_looked(struct blx__work *work)
 	}
 	blx__wal_set_free(group->wal, disk->free_bytes);
 	low_check(disk);
+	lost_check(disk);
 }
 
 bool blx__disk_idle(const struct blx__disk *disk)

@@ -31,6 +31,7 @@
 
 #include "base/error.h"
 #include "sys/env.h"
+#include "wal/data_dir.h"
 #include "wal/wal.h"
 
 #include <stdbool.h>
@@ -86,6 +87,9 @@ struct blx__disk {
 	uint64_t recorded;   /* index of the snapshot file that must not be removed */
 	uint64_t found_free; /* written by the worker until it is done */
 	uint64_t found_reserve;
+	bool found_lost;
+	struct blx__data_dir dir; /* the worker's */
+	bool is_lost;             /* the data directory was deleted or replaced */
 	uint64_t free_bytes;
 	uint64_t reserve_bytes;  /* current size of the reserve */
 	uint64_t snapshot_bytes; /* size of the newest snapshot file */
@@ -125,6 +129,9 @@ uint64_t blx__disk_memory(const struct blx__disk *disk);
 void blx__disk_reserve_free(const struct blx__group *group);
 
 /* ---- writes ---- */
+
+/* Returns BLX_EIO and the reason while the data directory is lost; otherwise 0. */
+int blx__disk_lost(const struct blx__disk *disk, blx_error *why);
 
 /* Checks whether the log has space for n entries of that many bytes in total. Returns like
  * blx__wal_admit(); also BLX_EBUSY while the log waits for a snapshot. */

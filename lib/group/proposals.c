@@ -135,8 +135,9 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 		blx__request_fail(request, rv, "%s", why.message);
 		return;
 	}
-	if (blx__disk_refusal(&proposals->group->disk, request, &why) == BLX_ENOSPC) {
-		blx__request_fail(request, BLX_ENOSPC, "%s", why.message);
+	if (blx__disk_lost(&proposals->group->disk, &why) != 0 ||
+		blx__disk_refusal(&proposals->group->disk, request, &why) == BLX_ENOSPC) {
+		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
 	if (proposals->group->system != NULL) {

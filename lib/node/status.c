@@ -171,9 +171,10 @@ static json_t *disk_json(struct blx__node *node)
 
 	blx__wal_stats_get(node->group->wal, &wal);
 	root = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "state",
-		disk->full  ? "full"
-		: disk->low ? "low"
-			    : "ok",
+		disk->is_lost ? "lost"
+		: disk->full  ? "full"
+		: disk->low   ? "low"
+			      : "ok",
 		"free_bytes", (json_int_t)disk->free_bytes, "low_below_bytes",
 		(json_int_t)disk->low_below, "log_bytes", (json_int_t)wal.disk_bytes,
 		"log_limit_bytes", (json_int_t)wal.limit, "reserve_bytes",

@@ -23,6 +23,11 @@ struct blx__file {
 	char *path; /* owned */
 };
 
+struct blx__file_id {
+	uint64_t device;
+	uint64_t inode;
+};
+
 enum blx__open_flags {
 	BLX__OPEN_READ = 0,      /* for reading only */
 	BLX__OPEN_WRITE = 1,     /* for reading and writing */
@@ -65,6 +70,9 @@ struct blx__files_ops {
 	/* Takes an exclusive lock that lasts until the file is closed. BLX_EINUSE: another
 	 * holder has it. */
 	int (*lock)(struct blx__file *file, blx_error *error);
+	/* Tells which file the path names. NULL: nobody else changes this file system. */
+	int (*identify)(
+		const struct blx__files *files, const char *path, struct blx__file_id *ret_id);
 };
 
 struct blx__files {

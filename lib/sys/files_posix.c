@@ -418,6 +418,19 @@ static int posix_free_space(
 	return 0;
 }
 
+static int posix_identify(
+	const struct blx__files *files, const char *path, struct blx__file_id *ret_id)
+{
+	struct stat info;
+
+	(void)files;
+	if (stat(path, &info) != 0) {
+		return blx__code_of_errno(errno);
+	}
+	*ret_id = (struct blx__file_id){.device = info.st_dev, .inode = info.st_ino};
+	return 0;
+}
+
 static const struct blx__files_ops posix_ops = {
 	.open = posix_open,
 	.close = posix_close_file,
@@ -434,6 +447,7 @@ static const struct blx__files_ops posix_ops = {
 	.list = posix_list,
 	.free_space = posix_free_space,
 	.lock = posix_lock,
+	.identify = posix_identify,
 };
 
 const struct blx__files blx__files_posix = {.ops = &posix_ops};

@@ -2,6 +2,7 @@
 # Members whose host, clock, names or operator go wrong.
 foreach name : [
   'lease_checkpoints',
+  'lost_dir',
   'names',
 ]
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,

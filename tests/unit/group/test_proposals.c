@@ -135,6 +135,13 @@ void blx__disk_poll(struct blx__disk *disk)
 	disk->full = world.full;
 }
 
+int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
+{
+	(void)disk;
+	(void)why;
+	return 0;
+}
+
 int blx__disk_refusal(struct blx__disk *disk, const struct blx__request *request, blx_error *why)
 {
 	(void)why;
