@@ -206,6 +206,9 @@ static void check_region(struct exam *exam, const json_t *region)
 			"this follower has writes that its source lacks, and has stopped");
 	} else if (is(region, "state", "conflict")) {
 		exam_add(exam, CRITICAL, REGION_CONFLICT, "two clusters take writes: %s", why);
+	} else if (is(region, "state", "folding")) {
+		exam_add(exam, WARNING, REGION_LAG, "this cluster is not fenced yet: %s",
+			why[0] != '\0' ? why : "its shards are moving back to group 0");
 	} else if (is(region, "role", "demoted")) {
 		exam_add(exam, WARNING, REGION_DEMOTED,
 			"this cluster is demoted: it takes no writes, and follows no other");

@@ -129,9 +129,34 @@ int region_resume(struct ctx *ctx)
 	return order(ctx, blx_region_resume);
 }
 
+static bool has_state(struct ctx *ctx, const char *state)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *status = read_status(ctx, SUMMARY_MS, &error);
+	bool has = status != NULL && is_in_state(status, state);
+
+	json_decref(status);
+	return has;
+}
+
+/* Slots take as long to move back as the store is large, so only --timeout limits that. */
 int region_demote(struct ctx *ctx)
 {
-	return order(ctx, blx_region_demote);
+	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+
+	if (rv != 0) {
+		return rv;
+	}
+	progress_begin(ctx);
+	while ((rv = blx_region_demote(ctx->client, ctx_left_ms(ctx), &error)) == BLX_ETIMEOUT &&
+		ctx_now_ms() < until_ms &&
+		(has_state(ctx, "folding") || has_state(ctx, "read-only"))) {
+		ctx_restart(ctx);
+	}
+	progress_end();
+	return finish(ctx, rv, &error);
 }
 
 int region_accept(struct ctx *ctx)
@@ -159,6 +184,10 @@ int region_promote(struct ctx *ctx)
 	progress_begin(ctx);
 	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), &error);
 	progress_end();
+	if (rv == 0 && flags != 0 && !opt_flag(&ctx->args, "wait") && has_state(ctx, "fencing")) {
+		hint(ctx, "blixard: the old primary may take writes until it is fenced; \"blixard "
+			  "region status --wait\" waits for that");
+	}
 	return finish(ctx, rv, &error);
 }
 
@@ -185,6 +214,9 @@ static int print_status(const struct ctx *ctx, json_t *status)
 	out_table_init(&table, 2);
 	json_object_foreach(status, key, value)
 	{
+		if (json_is_array(value)) {
+			continue; /* the error names the unfenced groups */
+		}
 		out_table_add(&table, key);
 		if (json_object_get(value, "revision") != NULL) {
 			add_position(&table, value);

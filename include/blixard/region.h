@@ -70,13 +70,19 @@ BLX_API int blx_region_resume(blx_client *client, uint32_t timeout_ms, blx_error
  * follower takes the rest of its changes. BLX_ETIMEOUT: the switchover goes on.
  *
  * BLX_REGION_FORCE does not wait for the source. What the follower has not got stays there. The
- * source takes writes until this cluster reaches it, which it keeps trying.
+ * source may take writes for as long as the state of this cluster is "fencing".
  */
 BLX_API int blx_region_promote(
 	blx_client *client, uint32_t flags, uint32_t timeout_ms, blx_error *error);
 
-/* Makes a primary refuse writes. It still feeds its followers. Its shards move back to group 0, and
- * out again after a promotion. Succeeds if the cluster is no primary. */
+/*
+ * Makes a primary refuse writes. It still feeds its followers. Its shards move back to group 0, and
+ * out again after a promotion. Succeeds when no group can take a write, also if the cluster was no
+ * primary before.
+ *
+ * BLX_ETIMEOUT, BLX_ENOQUORUM: the demotion may go on. The message and "unfenced_groups" in the
+ * status name the groups that may still take writes. The call is idempotent.
+ */
 BLX_API int blx_region_demote(blx_client *client, uint32_t timeout_ms, blx_error *error);
 
 /*
@@ -85,19 +91,20 @@ BLX_API int blx_region_demote(blx_client *client, uint32_t timeout_ms, blx_error
  *	{"cluster": ID, "role": "follower", "state": "streaming", "epoch": 1, "primary": ID,
  *	 "source": "unix:/run/a", "fork": null,
  *	 "position": {"cluster": ID, "epoch": 1, "revision": 7, "cut": false},
- *	 "lag_revisions": 0, "lag_ms": 90, "bytes_per_s": 4096, "error": null}
+ *	 "lag_revisions": 0, "lag_ms": 90, "bytes_per_s": 4096, "unfenced_groups": [],
+ *	 "error": null}
  *
  *	role      states
- *	primary   writable; fencing: writable, and the old primary does not know it yet;
+ *	primary   writable; fencing: writable, and the old primary may be, too;
  *	          conflict: writable, and so is another cluster of the same epoch
- *	demoted   folding: its shards move back; read-only
+ *	demoted   folding: its shards move back, and unfenced_groups may take writes; read-only
  *	follower  folding, connecting, installing, streaming, paused, diverged, promoting
  *
  * epoch is the highest that the cluster knows, and primary is the cluster of that epoch. position
  * is what a follower has applied, and fork is what it had at its last promotion. "cut" means that
  * the source has shards. The follower has all that the source had lag_ms ago; without writes that
  * goes up to half a second. Lags are null if unknown. error is why the last call to the other
- * cluster has failed.
+ * cluster has failed, or what the state "folding" waits for.
  */
 BLX_API int blx_region_status(
 	blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error);

@@ -84,14 +84,30 @@ static int check_own(struct blx__group *group, struct blx__subject *subject, blx
 		       : blx__error_set(error, BLX_EPERM, "a member writes only in its own name");
 }
 
-static int check_role(
-	const struct blx__machine *system, const struct blx__command *command, blx_error *error)
+/* A pair may have fenced the cluster while this member was down. The write is repeated while the
+ * member catches up, and fails if the system group stays without a leader. */
+static int refuse_unknown_role(const struct blx__group *system, blx_error *error)
 {
-	const struct blx__region *region = blx__machine_region(system);
+	uint64_t election_ns = 2 * BLX__NS_PER_MS * (uint64_t)system->opts.election_timeout_ms;
+	bool is_leaderless = system->leader == 0 && system->leaderless_since_ns != 0 &&
+			     blx__mono_ns(system->env) - system->leaderless_since_ns > election_ns;
+
+	return blx__error_set(error, is_leaderless ? BLX_ENOQUORUM : BLX__ELOCKED,
+		"%s has heard no leader of group 0 since its start, and a paired cluster may have "
+		"become the primary meanwhile; start a majority of the voters",
+		system->identity->name);
+}
+
+static int check_role(
+	const struct blx__group *system, const struct blx__command *command, blx_error *error)
+{
+	const struct blx__region *region = blx__machine_region(system->machine);
 	int rv = blx__region_check_write(region, command->body, command->body_len, error);
 
 	if (rv != 0) {
-		blx__region_name_voters(region, blx__machine_inside(system).tree, error);
+		blx__region_name_voters(region, blx__machine_inside(system->machine).tree, error);
+	} else if (!system->caught_up && blx__machine_has_pairs(system->machine)) {
+		rv = refuse_unknown_role(system, error);
 	}
 	return rv;
 }
@@ -183,7 +199,7 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 	}
 	/* The system group refuses when it applies. The slots of the others move back to it. */
 	if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {
-		rv = check_role(group->system->machine, &first.command, error);
+		rv = check_role(group->system, &first.command, error);
 	}
 	if (rv == 0) {
 		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,

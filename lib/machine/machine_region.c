@@ -47,6 +47,16 @@ static bool is_paired(const struct blx__machine *machine, struct blx__region_id 
 	return blx__tree_get(machine->tree, key, BLX__PAIR_KEY_LEN) != NULL;
 }
 
+bool blx__machine_has_pairs(const struct blx__machine *machine)
+{
+	static const char dir[] = BLX__PAIRS_DIR; /* the NUL separates the components */
+	struct blx__cursor cursor;
+
+	return blx__item_begins(
+		blx__cursor_seek(&cursor, machine->tree, (const uint8_t *)dir, sizeof dir), dir,
+		sizeof dir);
+}
+
 bool blx__machine_is_fencing(const struct blx__machine *machine)
 {
 	const struct blx__region *region = &machine->region;
@@ -251,6 +261,10 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 		.family = region->family, .primary = own_id(machine), .epoch = epoch};
 	region->position =
 		(struct blx__region_position){.cluster = own_id(machine), .epoch = epoch};
+
+	/* One primary an epoch, and no fencing token of the old one is used again. */
+	POST(region->claim.epoch > region->origin.fork.epoch);
+	POST(region->origin.revision > BLX__REGION_STEP);
 
 	if (rv == 0 && is_own && how == FORCED) {
 		rv = end_reservations(machine, &any);

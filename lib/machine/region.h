@@ -250,6 +250,8 @@ static inline bool blx__machine_is_primary(const struct blx__machine *machine)
 	return blx__machine_region(machine)->role == BLX__REGION_PRIMARY;
 }
 
+bool blx__machine_has_pairs(const struct blx__machine *machine);
+
 /* Returns whether a primary has yet to tell the old one of its epoch. It cannot tell a cluster with
  * which it is no longer paired. */
 bool blx__machine_is_fencing(const struct blx__machine *machine);

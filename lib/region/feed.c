@@ -342,22 +342,13 @@ void blx__feed_poll(struct blx__feed *feed)
 	}
 }
 
-static bool is_paired(const struct blx__tree *tree)
-{
-	static const char dir[] = ":pairs";
-	struct blx__cursor cursor;
-
-	return blx__item_begins(
-		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir), dir, sizeof dir);
-}
-
 /* Every member keeps that much, because a follower may ask any of them after an outage. */
 static void size_history(struct blx__feed *feed)
 {
 	const struct blx__tree *tree = blx__machine_inside(group_of(feed)->machine).tree;
 	uint64_t bytes = blx__setting_of(tree, BLX__SETTING_HISTORY_BYTES);
 
-	if (bytes == 0 && is_paired(tree)) {
+	if (bytes == 0 && blx__machine_has_pairs(group_of(feed)->machine)) {
 		bytes = PAIRED_HISTORY_BYTES;
 	}
 	bytes = bytes > BLX__HISTORY_BYTES ? bytes : BLX__HISTORY_BYTES;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "region/orders.h"
 
+#include "region/fence.h"
 #include "region/propose.h"
 #include "shard/fan.h"
 #include "shard/replica.h"
@@ -10,6 +11,8 @@ struct order {
 	struct blx__orders *orders;
 	struct blx__request *request; /* borrowed; NULL: it has ended */
 	uint8_t verb;
+	bool is_forced;
+	struct blx__region_claim claim;
 };
 
 static struct blx__group *group_of(const struct blx__orders *orders)
@@ -30,19 +33,34 @@ void blx__orders_init(struct blx__orders *orders, struct blx__pull *pull)
 	*orders = (struct blx__orders){.pull = pull, .holder.forget = forget};
 	blx__list_init(&orders->proposed);
 	blx__list_init(&orders->switching);
+	blx__list_init(&orders->demoting);
 }
 
 void blx__orders_stop(struct blx__orders *orders)
 {
 	blx__requests_fail(&orders->proposed, BLX_ECANCELED, "the member is stopping");
 	blx__requests_fail(&orders->switching, BLX_ECANCELED, "the member is stopping");
+	blx__requests_fail(&orders->demoting, BLX_ECANCELED, "the member is stopping");
 }
 
-static void answer_head(struct blx__orders *orders, struct blx__request *request)
+/* A new primary takes its own claim in the answer to a forced fence as proof that this cluster
+ * takes no writes. A planned switchover learns that from the end of the history instead. */
+static void answer_fence(struct blx__orders *orders, struct blx__request *request,
+	const struct blx__region_claim *claim, bool is_forced)
 {
-	struct blx__feed_head head = blx__feed_head_of(group_of(orders)->machine);
+	const struct blx__replica *system = orders->pull->system;
+	struct blx__feed_head head = blx__feed_head_of(system->group.machine);
 	struct blx__buf body = {0};
 
+	if (is_forced && blx__region_claim_equal(claim, &head.claim) &&
+		!blx__machine_is_primary(system->group.machine) &&
+		!blx__fence_is_complete(system)) {
+		blx_error why = BLX_ERROR_INIT;
+
+		(void)blx__fence_explain(system, &why);
+		blx__request_fail(request, BLX_ECHANGING, "%s", why.message);
+		return;
+	}
 	head.is_halted = orders->is_halted != NULL && orders->is_halted(orders->data);
 	blx__feed_head_put(&body, &head);
 	blx__fan_answer(request, 0, &body);
@@ -61,7 +79,9 @@ static void on_applied(const struct blx__response *response, void *data, uint64_
 	if (response->code == 0 && order.verb == BLX__REGION_PROMOTE) {
 		blx__request_move(order.request, BLX__REQUEST_WORKING, &order.orders->switching);
 	} else if (response->code == 0 && order.verb == BLX__REGION_FENCE) {
-		answer_head(order.orders, order.request);
+		answer_fence(order.orders, order.request, &order.claim, order.is_forced);
+	} else if (response->code == 0 && order.verb == BLX__REGION_DEMOTE) {
+		blx__request_move(order.request, BLX__REQUEST_WORKING, &order.orders->demoting);
 	} else {
 		blx__request_finish(order.request, response);
 	}
@@ -110,7 +130,8 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 	}
 	if (command.verb == BLX__REGION_FENCE &&
 		!blx__region_claim_beats(&command.claim, &region->claim)) {
-		answer_head(orders, request); /* repeated for as long as a conflict lasts */
+		/* It is repeated for as long as a conflict lasts, or slots move back. */
+		answer_fence(orders, request, &command.claim, command.is_forced);
 		return;
 	}
 	command.generation = region->generation;
@@ -120,12 +141,49 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 		blx__request_fail(request, BLX_ENOMEM, "region: out of memory");
 		return;
 	}
-	*order = (struct order){.orders = orders, .request = request, .verb = command.verb};
+	*order = (struct order){.orders = orders,
+		.request = request,
+		.verb = command.verb,
+		.is_forced = command.is_forced,
+		.claim = command.claim};
 	request->maybe_applied = true;
 	blx__request_hold(request, BLX__REQUEST_WORKING, &orders->proposed, &orders->holder, order);
 }
 
-void blx__orders_poll(struct blx__orders *orders)
+/* Returns whether the answer must go out now, to arrive before the caller's deadline. */
+static bool is_due(const struct blx__orders *orders, const struct blx__request *request)
+{
+	return blx__request_left_ms(request) <= 2 * group_of(orders)->opts.heartbeat_ms;
+}
+
+static void poll_demotions(struct blx__orders *orders)
+{
+	const struct blx__replica *system = orders->pull->system;
+	struct blx__list *link = orders->demoting.next;
+
+	while (link != &orders->demoting) {
+		struct blx__request *request = blx__container_of(link, struct blx__request, link);
+		blx_error why = BLX_ERROR_INIT;
+
+		if (blx__fence_is_complete(system)) {
+			blx__request_finish(request,
+				&(struct blx__response){
+					.revision = blx__machine_revision(system->group.machine)});
+		} else if (blx__machine_is_primary(system->group.machine)) {
+			blx__request_fail(request, BLX_ECONFLICT,
+				"the cluster was promoted again before its demotion was complete");
+		} else if (is_due(orders, request)) {
+			(void)blx__fence_explain(system, &why);
+			blx__request_fail(request, why.code, "%s", why.message);
+		} else {
+			link = link->next;
+			continue;
+		}
+		link = orders->demoting.next; /* its callback may have ended other requests */
+	}
+}
+
+static void poll_switchovers(struct blx__orders *orders)
 {
 	struct blx__group *group = group_of(orders);
 	const struct blx__region *region = blx__machine_region(group->machine);
@@ -142,7 +200,7 @@ void blx__orders_poll(struct blx__orders *orders)
 			   (region->flags & BLX__REGION_HELD) != 0) {
 			blx__request_fail(request, BLX_ECONFLICT,
 				"the switchover was interrupted; see the status of the region");
-		} else if (blx__request_left_ms(request) <= 2 * group->opts.heartbeat_ms) {
+		} else if (is_due(orders, request)) {
 			blx__request_fail(request, BLX_ETIMEOUT,
 				"the switchover goes on (%.130s); if the source is lost, force the "
 				"promotion",
@@ -153,4 +211,10 @@ void blx__orders_poll(struct blx__orders *orders)
 		}
 		link = orders->switching.next; /* its callback may have ended other requests */
 	}
+}
+
+void blx__orders_poll(struct blx__orders *orders)
+{
+	poll_switchovers(orders);
+	poll_demotions(orders);
 }

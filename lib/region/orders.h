@@ -14,6 +14,7 @@ struct blx__orders {
 	struct blx__holder holder;
 	struct blx__list proposed;  /* requests whose command is under way */
 	struct blx__list switching; /* those that wait for the end of a switchover */
+	struct blx__list demoting;  /* those that wait until no group takes writes */
 };
 
 void blx__orders_init(struct blx__orders *orders, struct blx__pull *pull);

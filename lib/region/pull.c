@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "region/pull.h"
 
+#include "base/assert.h"
 #include "base/log.h"
 #include "region/propose.h"
 #include "shard/replica.h"
@@ -177,6 +178,9 @@ static int on_caught_up(struct blx__pull *pull, const struct blx__feed_head *hea
 		propose_last(pull, fence_of(&head->claim));
 		return name_successor(head, error);
 	} else if (is_promoting) {
+		/* The source has stored this cluster's claim, has no shards, and has sent all. */
+		INVARIANT(blx__region_claim_beats(&head->claim, &head->data));
+		INVARIANT(pull->cursor.run == 0 && pull->cursor.position.cut == 0);
 		propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_TAKE_OVER,
 					   .from = pull->cursor.position});
 	} else {
@@ -252,6 +256,8 @@ static int on_told(struct blx__pull *pull, const struct blx__feed_head *head, bl
 		return blx__error_set(
 			error, BLX_ECLUSTER, "%.150s is not the old primary", pull->link.address);
 	}
+	INVARIANT(region->role == BLX__REGION_PRIMARY);
+	INVARIANT(blx__region_id_equal(region->claim.primary, own_id(pull)));
 	if ((region->flags & BLX__REGION_TELLING) != 0) {
 		propose_last(pull, (struct blx__region_command){.verb = BLX__REGION_TOLD});
 	} else if (head->is_halted) {
@@ -297,7 +303,10 @@ static void on_answer(struct blx__link *link, const struct blx__response *respon
 	}
 	if (response->code != 0) {
 		set_back(pull, &why, RETRY_NS);
-		blx__link_hang_up(link, link->is_open);
+		/* Every member of an old primary that is giving up its shards answers alike. */
+		if (response->code != BLX_ECHANGING) {
+			blx__link_hang_up(link, link->is_open);
+		}
 	} else if (take_answer(pull, response, was_fence, &why) == 0) {
 		blx_error_init(&pull->error);
 	} else {

@@ -2,7 +2,8 @@
 /*
  * What the leader does towards the other cluster. At a follower it asks for data, and proposes
  * them. It asks again at once, so the link and the log work at the same time. After a forced
- * promotion it tells the old source of the new epoch, until that has stored it. Loop thread only.
+ * promotion it tells the old source of the new epoch, until that is fenced (region/fence.h). Loop
+ * thread only.
  *
  * Nothing here is needed for the order of the data: the machine refuses what does not fit. After a
  * refusal, and in a new term, the leader continues from the stored position.

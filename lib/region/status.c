@@ -2,6 +2,7 @@
 /* The status of the region, and its metrics. <blixard/region.h> describes the fields. */
 #include "region/regions.h"
 
+#include "region/fence.h"
 #include "shard/replica.h"
 #include "store/json.h"
 
@@ -120,15 +121,44 @@ static json_t *position_json(const struct blx__region_position *position)
 		position->cut != 0);
 }
 
+static json_t *unfenced_json(const struct blx__replica *system)
+{
+	struct blx__group_set groups = blx__fence_open_groups(system);
+	json_t *list = json_array();
+	unsigned group;
+
+	for (group = 0; group < BLX__GROUPS_MAX; group++) {
+		if (blx__group_set_has(&groups, group) &&
+			json_array_append_new(list, json_integer(group)) != 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
+/* Returns what keeps the cluster from its next state, or an empty string. */
+static const char *error_of(const struct blx__pull *pull, blx_error *why)
+{
+	const struct blx__region *region = blx__machine_region(pull->system->group.machine);
+
+	if (region->role != BLX__REGION_PRIMARY && !blx__fence_is_complete(pull->system)) {
+		(void)blx__fence_explain(pull->system, why);
+		return why->message;
+	}
+	return is_failing(pull, region) ? pull->error.message : "";
+}
+
 void blx__regions_answer_status(struct blx__regions *regions, struct blx__request *request)
 {
 	const struct blx__pull *pull = &regions->pull;
 	const struct blx__group *group = &pull->system->group;
 	const struct blx__region *region = blx__machine_region(group->machine);
+	blx_error why = BLX_ERROR_INIT;
 
 	blx__regions_answer_json(request,
-		json_pack("{s:o, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o}", "cluster",
-			id_json(blx__region_id_of(group->identity->cluster_id)), "role",
+		json_pack("{s:o, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
+			"cluster", id_json(blx__region_id_of(group->identity->cluster_id)), "role",
 			roles[region->role], "state", state_of(pull, region), "epoch",
 			(json_int_t)region->claim.epoch, "primary", id_json(region->claim.primary),
 			"source", text_or_null(region->addresses), "position",
@@ -136,8 +166,8 @@ void blx__regions_answer_status(struct blx__regions *regions, struct blx__reques
 			position_json(&region->origin.fork), "lag_revisions",
 			number_or_null(lag_revisions(pull, region)), "lag_ms",
 			number_or_null(lag_ms(pull, region)), "bytes_per_s",
-			(json_int_t)pull->bytes_per_s, "error",
-			text_or_null(is_failing(pull, region) ? pull->error.message : "")));
+			(json_int_t)pull->bytes_per_s, "unfenced_groups",
+			unfenced_json(pull->system), "error", text_or_null(error_of(pull, &why))));
 }
 
 void blx__regions_add_summary(const struct blx__regions *regions, json_t *status)

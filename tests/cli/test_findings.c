@@ -162,6 +162,7 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'region': {'state': 'connecting', 'error': 'x'}}", "region-lag"},
 		{"{'region': {'state': 'paused'}}", "region-lag"},
 		{"{'region': {'state': 'fencing'}}", "region-lag"},
+		{"{'region': {'role': 'demoted', 'state': 'folding'}}", "region-lag"},
 		{"{'region': {'state': 'diverged'}}", "region-diverged!"},
 		{"{'region': {'state': 'conflict', 'error': 'x'}}", "region-conflict!"},
 		{"{'region': {'role': 'demoted'}}", "region-demoted"},

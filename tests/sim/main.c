@@ -481,7 +481,7 @@ static const char usage[] =
 	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
-	"                   stream-gap old-epoch half-deal blind-diff short-lease\n"
+	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
 	"                   (with --regions)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"

@@ -12,6 +12,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
+  'blx__fence_is_complete',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
@@ -204,6 +205,7 @@ if plain
       'old-epoch': ['fenced', '1..300', '--regions'],
       'half-deal': ['over groups', '1..300', '--regions'],
       'blind-diff': ['diff', '1..300', '--regions'],
+      'early-fence': ['fence confirmed', '1..1000', '--regions'],
       'short-lease': ['full time', '1..300', '--regions'],
       'hasty-pilot': ['lost the quorum', '33..600', '--autopilot'],
       'early-format': ['needs a newer version', '1..300', '--upgrade'],

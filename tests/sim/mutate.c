@@ -40,9 +40,9 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"forget-rights", "late-rights", "any-key", "deaf", "early-start", "early-free", "any-hash",
 	"open-gate", "stale-copy", "unsent", "lost-decision", "early-unlock", "blind-read",
 	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader",
-	"stream-gap", "old-epoch", "half-deal", "blind-diff", "short-lease", "hasty-pilot",
-	"any-epoch", "no-lapse", "no-doubt", "no-uses", "no-kernel-kill", "late-start",
-	"no-boottime", "no-wait"};
+	"stream-gap", "old-epoch", "half-deal", "blind-diff", "early-fence", "short-lease",
+	"hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses", "no-kernel-kill",
+	"late-start", "no-boottime", "no-wait"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -60,6 +60,7 @@ enum sim_mutation {
 	SIM_MUTATE_OLD_EPOCH,      /* a cluster takes writes although it knows a higher epoch */
 	SIM_MUTATE_HALF_DEAL,      /* a follower misses a part of a transaction over groups */
 	SIM_MUTATE_BLIND_DIFF,     /* the diff leaves out removals */
+	SIM_MUTATE_EARLY_FENCE,    /* a cluster reports its fence before its shards are back */
 	SIM_MUTATE_SHORT_LEASE,    /* the time of leases passes twice as fast after a promotion */
 	SIM_MUTATE_HASTY_PILOT,    /* autopilot demotes one dead voter of five */
 	SIM_MUTATE_ANY_EPOCH,      /* a host runs sharded services from before its fence */

@@ -3,7 +3,9 @@
 #include "machine/cargo.h"
 #include "machine/region_loss.h"
 #include "mutate.h"
+#include "region/fence.h"
 #include "regions.h"
+#include "shard/replica.h"
 #include "watch/history.h"
 
 int __real_blx__history_create(size_t bytes_max, struct blx__history **ret_history);
@@ -39,6 +41,16 @@ int __wrap_blx__region_check_write(
 			       region->claim.epoch > region->position.epoch
 		       ? 0
 		       : __real_blx__region_check_write(region, txn, len, error);
+}
+
+bool __real_blx__fence_is_complete(const struct blx__replica *system);
+bool __wrap_blx__fence_is_complete(const struct blx__replica *system);
+
+bool __wrap_blx__fence_is_complete(const struct blx__replica *system)
+{
+	return sim_mutations.which == SIM_MUTATE_EARLY_FENCE
+		       ? !blx__machine_is_primary(system->group.machine)
+		       : __real_blx__fence_is_complete(system);
 }
 
 bool __real_blx__region_is_lost(

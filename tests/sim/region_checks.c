@@ -94,6 +94,9 @@ static void check_may_write(const struct step *step, uint32_t id)
 	if (side->is_replaced) {
 		sim_fail(step->world, "two writers: %s applies deal %u after a planned switchover",
 			side->name, id);
+	} else if (side->is_fenced) {
+		sim_fail(step->world, "fence confirmed: %s applies deal %u in group %u", side->name,
+			id, step->machine->group);
 	} else if (side->region.role != BLX__REGION_PRIMARY &&
 		   (deal->is_late || (step->is_txn && step->machine->group == BLX__SYSTEM_GROUP))) {
 		sim_fail(step->world, "fenced: %s applies deal %u with role %u in epoch %llu",
@@ -376,6 +379,15 @@ static void check_gives_way(const struct step *step)
 	}
 }
 
+/* The old primary may have been promoted again since its answer. */
+static void see_told(const struct step *step)
+{
+	struct sim_side *old = &step->regions->sides[step->side == &step->regions->sides[0]];
+
+	old->is_fenced |= old->region.role != BLX__REGION_PRIMARY &&
+			  blx__region_claim_equal(&old->region.claim, &step->machine->region.claim);
+}
+
 static void see_promotion(const struct step *step)
 {
 	struct sim_side *side = step->side;
@@ -386,6 +398,7 @@ static void see_promotion(const struct step *step)
 	}
 	step->regions->counters[SIM_REGION_FORCED] += step->command.is_forced;
 	side->is_replaced = false;
+	side->is_fenced = false;
 	begin_reign(step, blx__region_id_equal(side->region.position.cluster,
 				  step->machine->region.position.cluster));
 	for (i = 0; side->region.role == BLX__REGION_FOLLOWER && i < SIM_REGION_LEASES; i++) {
@@ -443,6 +456,9 @@ static void see_verb(const struct step *step)
 	}
 	if (region->role == BLX__REGION_PRIMARY && before->role != BLX__REGION_PRIMARY) {
 		see_promotion(step);
+	}
+	if (verb == BLX__REGION_TOLD) {
+		see_told(step);
 	}
 	if (verb == BLX__REGION_FENCE && !step->command.is_forced && region->role != before->role) {
 		check_gives_way(step);

@@ -81,6 +81,7 @@ struct sim_side {
 	unsigned line;
 	bool has_followed;
 	bool is_replaced; /* by a planned switchover, and not promoted since */
+	bool is_fenced;   /* the new primary has stored that it is; likewise */
 	uint32_t shows[SIM_ACCOUNTS_MAX];
 	uint64_t revisions[SIM_ACCOUNTS_MAX];
 	uint8_t holder[SIM_ACCOUNTS_MAX];     /* the group that has last taken each */
