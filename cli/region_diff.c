@@ -26,6 +26,7 @@ static void add_row(struct out_table *table, const json_t *entry)
 	size_t len = json_string_length(value);
 
 	out_table_add(table, has(entry, "kept")         ? "kept"
+			     : has(entry, "uncertain")  ? "unknown"
 			     : has(entry, "superseded") ? "superseded"
 							: "lost");
 	status_add_cell(table, json_object_get(entry, "path"));
@@ -92,7 +93,8 @@ int region_diff(struct ctx *ctx)
 		return rv;
 	}
 	if (!has(page, "exact")) {
-		hint(ctx, "the clusters have no common revision, so this lists all that differs");
+		hint(ctx, "the state at which the clusters parted is not fully known, so this "
+			  "lists all that may be lost; check each line");
 	}
 	if (!ctx->json) {
 		out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
@@ -267,7 +269,8 @@ int region_replay(struct ctx *ctx)
 	input_finish(&input);
 	if (rv == 0 && conflicts > 0) {
 		return fail_with(ctx, BLX_ECONFLICT,
-			"this cluster has changed %u of the paths; --force overwrites them",
+			"this cluster has changed %u of the paths, or may have; --force overwrites "
+			"them",
 			conflicts);
 	}
 	return rv;

@@ -113,7 +113,8 @@ BLX_API int blx_region_status(
  * Lists the writes that blx_region_accept() would drop, as JSON text. Free it with blx_free().
  *
  *	{"lost": [{"path": "/a", "removed": false, "revision": 9, "value": "x",
- *		   "conditional": false, "superseded": false, "source_revision": 0}],
+ *		   "conditional": false, "superseded": false, "uncertain": false,
+ *		   "source_revision": 0}],
  *	 "kept": [{"path": "/aa", "revision": 10}], "exact": true, "next": "/b"}
  *
  * "removed" marks a removal that is lost. A value that is no text is in "value_hex". "conditional"
@@ -122,9 +123,9 @@ BLX_API int blx_region_status(
  * after the fork whose values the source has, too. Of several writes to a path only the last shows.
  *
  * The list begins at path, or with NULL at the first one. Call again with "next" until that is
- * null. "exact" is false if the clusters have no common past, if one was promoted again since they
- * parted, or if the old primary had shards. Then every value counts as lost that the source does
- * not have, older values that only the source has may count as removed, and "kept" is empty.
+ * null. "exact" is false if the clusters have no common past, or if the state at which they parted
+ * is not fully known; docs/regions.md lists these cases. Where either cluster may have changed a
+ * path, its line is both "uncertain" and "superseded".
  *
  * BLX_ECONFLICT: the state is not "diverged".
  */

@@ -177,6 +177,12 @@ static int entry_begin(struct blx__machine *machine, uint64_t index, uint64_t te
 	return rv;
 }
 
+/* Names the process and the term of an entry; never 0. A sole voter may restart in its term. */
+static uint64_t leader_of(const struct blx__entry_header *header, uint64_t term)
+{
+	return (header->incarnation + 2 * term) | 1;
+}
+
 int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data)
 {
@@ -207,6 +213,9 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 	}
 	blx__preload_finish(&preload);
 	rv = entry_begin(machine, index, term, entry.header.time_ms);
+	if (rv == 0 && leader_of(&entry.header, term) != machine->noted_leader) {
+		rv = blx__machine_note_leader(machine, leader_of(&entry.header, term));
+	}
 	while (rv == 0 && blx__entry_next(&entry, &bytes, &bytes_len)) {
 		struct blx__command command;
 		struct blx__reply reply;

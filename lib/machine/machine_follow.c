@@ -4,7 +4,9 @@
 #include "base/assert.h"
 #include "machine/cargo.h"
 #include "machine/machine_impl.h"
+#include "machine/region_fork.h"
 #include "machine/region_loss.h"
+#include "machine/region_timeline.h"
 
 /* An image with at most this many differences is applied like a transaction, so that watches go
  * on. A larger one replaces the tree, which takes no time. */
@@ -319,6 +321,13 @@ static bool is_next_piece(
 	       blx__region_position_equal(&command->to, &staging->to);
 }
 
+static bool has_loss(const struct blx__machine *machine)
+{
+	return machine->version >= BLX__FORMAT_LINEAGE
+		       ? blx__fork_has_loss(&machine->region, machine->tree, machine->staged)
+		       : blx__region_has_loss(&machine->region, machine->tree, machine->staged);
+}
+
 static int stage(struct blx__machine *machine, const struct blx__region_command *command)
 {
 	struct blx__region *region = &machine->region;
@@ -334,8 +343,7 @@ static int stage(struct blx__machine *machine, const struct blx__region_command 
 	if (rv != 0 || !command->is_last) {
 		return rv;
 	}
-	if ((region->flags & BLX__REGION_DISCARDING) == 0 &&
-		blx__region_has_loss(region, machine->tree, machine->staged)) {
+	if ((region->flags & BLX__REGION_DISCARDING) == 0 && has_loss(machine)) {
 		/* The order to promote fails now, and must not come back to life with ACCEPT. */
 		region->flags &= (uint8_t)~BLX__REGION_PROMOTING;
 		region->flags |= BLX__REGION_HELD;

@@ -58,6 +58,9 @@ struct blx__machine {
 	 * Owned references; NULL: none. Applying thread. */
 	struct blx__tree *staged;
 	struct blx__tree *staged_kept;
+	/* The timeline needs no further run for this leader. 0 after a change of anything that
+	 * decides that. Applying thread. */
+	uint64_t noted_leader;
 };
 
 static inline void blx__machine_lock(struct blx__machine *machine)
@@ -78,7 +81,7 @@ static inline struct blx__callers_now blx__machine_now(const struct blx__machine
 		.subject = machine->subjects->number};
 }
 
-/* The functions of the next five files run on the applying thread, under the lock. */
+/* The functions of the next six files run on the applying thread, under the lock. */
 
 /* ---- machine_txn.c ---- */
 
@@ -154,6 +157,18 @@ int blx__machine_unstage(struct blx__machine *machine);
 /* Reads the state and the staged image from the ledger. BLX_ECORRUPT, BLX_ENOMEM. */
 int blx__machine_read_region(struct blx__machine *machine);
 void blx__machine_staged_free(struct blx__machine *machine);
+
+/* ---- machine_lineage.c ---- */
+
+/* Puts a value at the next revision, and reports the change. BLX_ENOMEM. */
+int blx__machine_put(struct blx__machine *machine, struct blx__span key, struct blx__span value);
+
+/* Removes the merge base, and writes that of the present data if it is wanted. BLX_ENOMEM. */
+int blx__machine_renew_base(struct blx__machine *machine, bool is_wanted);
+
+/* Begins a run in the timeline, unless its last one is this leader's. Call before the commands of
+ * an entry, without the lock. BLX_ENOMEM. */
+int blx__machine_note_leader(struct blx__machine *machine, uint64_t leader);
 
 /* ---- machine_v1.c ---- */
 

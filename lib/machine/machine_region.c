@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "machine/keeps_impl.h"
 #include "machine/machine_impl.h"
+#include "machine/region_fork.h"
+#include "machine/region_timeline.h"
 #include "record/pair_names.h"
 #include "record/promote.h"
 #include "record/recover.h"
@@ -87,19 +89,8 @@ static struct blx__region_id own_id(const struct blx__machine *machine)
 
 static int put_text(struct blx__machine *machine, const uint8_t *key, size_t len, const char *text)
 {
-	const struct blx__item *old = blx__tree_get(machine->tree, key, len);
-	struct blx__item *item = blx__item_create(key, len, text, strlen(text));
-	int rv;
-
-	if (item == NULL) {
-		return BLX_ENOMEM;
-	}
-	item->mod_revision = machine->meta.revision + 1;
-	item->create_revision = old != NULL ? old->create_revision : item->mod_revision;
-	item->version = old != NULL ? old->version + 1 : 1;
-	rv = blx__machine_set(machine, key, len, item);
-	blx__item_unref(item);
-	return rv;
+	return blx__machine_put(machine, (struct blx__span){key, len},
+		(struct blx__span){(const uint8_t *)text, strlen(text)});
 }
 
 /* Frees the room that the cluster's own migrations have reserved. No leader will end them here.
@@ -266,6 +257,11 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 	POST(region->claim.epoch > region->origin.fork.epoch);
 	POST(region->origin.revision > BLX__REGION_STEP);
 
+	/* Only after a forced promotion may another cluster have writes that this one lacks. */
+	rv = rv != 0 ? rv
+		     : blx__machine_renew_base(machine,
+			       how == FORCED && !blx__region_id_equal(region->origin.fork.cluster,
+							own_id(machine)));
 	if (rv == 0 && is_own && how == FORCED) {
 		rv = end_reservations(machine, &any);
 	}
@@ -364,12 +360,15 @@ static int told(struct blx__machine *machine, const struct blx__region_command *
 
 /* ---- following -------------------------------------------------------------------- */
 
-static bool has_replicated_key(const struct blx__tree *tree)
+/* A new cluster starts its timeline when it is paired, which is before it follows. */
+static bool has_data(const struct blx__machine *machine)
 {
 	struct blx__cursor cursor;
-	const struct blx__item *item = blx__cursor_seek(&cursor, tree, NULL, 0);
+	const struct blx__item *item = blx__cursor_seek(&cursor, machine->tree, NULL, 0);
 
-	while (item != NULL && blx__region_key_is_local(blx__item_key(item), item->key_len)) {
+	while (item != NULL &&
+		(blx__region_key_is_local(blx__item_key(item), item->key_len) ||
+			(machine->version >= BLX__FORMAT_LINEAGE && blx__fork_is_lineage(item)))) {
 		item = blx__cursor_next(&cursor);
 	}
 	return item != NULL;
@@ -386,7 +385,7 @@ static int follow(struct blx__machine *machine, const struct blx__region_command
 		return BLX_EPROTO;
 	}
 	if (region->role == BLX__REGION_PRIMARY &&
-		(machine->holdings.count > 0 || has_replicated_key(machine->tree))) {
+		(machine->holdings.count > 0 || has_data(machine))) {
 		return refuse(machine, "this cluster is a primary, and has data; demote it first");
 	}
 	/* With sharded services, the map that drops their prefix does that. */
@@ -488,6 +487,7 @@ int blx__machine_change_region(struct blx__machine *machine, struct blx__span by
 	if (rv != 0) {
 		return rv;
 	}
+	machine->noted_leader = 0;
 	machine->region.generation += command.verb <= BLX__REGION_PROMOTE;
 	blx__buf_init(&value);
 	blx__region_put(&value, &machine->region);

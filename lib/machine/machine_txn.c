@@ -31,6 +31,9 @@ void blx__machine_take_change(
 	}
 	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
 	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
+	if (is_system) {
+		machine->noted_leader = 0;
+	}
 	if (is_system && blx__quota_is_setting(item)) {
 		machine->settings_stale = true;
 	}
@@ -99,6 +102,7 @@ int blx__machine_read_settings(struct blx__machine *machine)
 	machine->quota = blx__quota_of(machine->tree);
 	machine->version = (uint32_t)blx__setting_of(machine->tree, BLX__SETTING_VERSION);
 	machine->settings_stale = false;
+	machine->noted_leader = 0;
 	rv = blx__machine_compile_rights(machine);
 	return rv != 0 ? rv : blx__callers_limit(&machine->callers, replies_max(&machine->quota));
 }

@@ -9,6 +9,6 @@ lib_machine = static_library('blx-machine',
     'shard_rule.c', 'subjects.c', 'view_record.c'),
   files('caller_v1.c', 'keeps_v1.c', 'machine_v1.c'),
   files('machine_follow.c', 'machine_region.c', 'region.c', 'region_loss.c'),
-  files('region_base.c', 'region_timeline.c'),
+  files('machine_lineage.c', 'region_base.c', 'region_fork.c', 'region_timeline.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson, dep_threads], pic: true,
   install: false)

@@ -13,7 +13,7 @@
  * conditions are not checked.
  *
  * No acknowledged write is dropped unseen. An image of another history waits for ACCEPT, unless it
- * has all that the cluster holds (machine/region_loss.h).
+ * has all that the cluster holds (machine/region_fork.h).
  *
  * Each promotion begins a higher epoch. A cluster stores the highest claim that it has heard
  * of, and neither writes nor follows below it. Two forced promotions may reach the same epoch.
@@ -137,6 +137,13 @@ void blx__region_points_put(struct blx__buf *buf, const struct blx__region_posit
 	const struct blx__region_points *points);
 void blx__region_points_get(struct blx__reader *reader, const struct blx__region_position *position,
 	struct blx__region_points *ret_points);
+
+/* Returns how far a position has got in the system group. */
+static inline uint64_t blx__region_system_revision(
+	const struct blx__region_position *position, const struct blx__region_points *points)
+{
+	return position->cut != 0 ? points->of[BLX__SYSTEM_GROUP].revision : position->revision;
+}
 
 /* Returns the point of a group in this state. */
 struct blx__image_meta;

@@ -64,7 +64,8 @@ static bool is_related(const struct blx__region *region)
 	return blx__region_id_equal(region->family, region->claim.family);
 }
 
-uint64_t blx__region_shared(const struct blx__region *region)
+/* Returns the last revision that the staged image shares with the data. 0: none is known. */
+static uint64_t shared_of(const struct blx__region *region)
 {
 	const struct blx__region_position *fork = &region->staging.origin.fork;
 
@@ -82,11 +83,12 @@ static bool may_have_removed(const struct blx__region *region)
 	       (region->position.revision == 0 && is_related(region));
 }
 
-bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2])
+/* items: the own one, and that of the image. */
+static bool is_lost(const struct blx__region *region, const struct blx__item *const items[2])
 {
 	const struct blx__region_origin *origin = &region->staging.origin;
 	const struct blx__item *any = items[0] != NULL ? items[0] : items[1];
-	uint64_t shared = blx__region_shared(region);
+	uint64_t shared = shared_of(region);
 
 	if (blx__region_key_is_local(blx__item_key(any), any->key_len)) {
 		return false;
@@ -132,7 +134,7 @@ bool blx__region_has_loss(const struct blx__region *region, const struct blx__tr
 	}
 	blx__tree_pair_begin(&pair, own, staged, &(struct blx__key){.len = 0});
 	while ((sees_removals || pair.next[0] != NULL) && blx__tree_pair_next(&pair, items)) {
-		if (blx__region_is_lost(region, items)) {
+		if (is_lost(region, items)) {
 			return true;
 		}
 	}

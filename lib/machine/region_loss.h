@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the replicated keys of two trees, and tells which writes an image of another history
- * would drop. Pure.
+ * would drop. Clusters of version 3 decide by this rule, and later ones by machine/region_fork.h.
+ * Pure.
  *
  * If that history has forked from this one, a value is lost if it was written after the fork and
  * the image has another one or none. A removal is lost if the image still has the value of before
@@ -31,15 +32,8 @@ bool blx__tree_pair_next(struct blx__tree_pair *pair, const struct blx__item *re
 /* Returns the key that comes next. False: the end. */
 bool blx__tree_pair_peek(const struct blx__tree_pair *pair, struct blx__key *ret_key);
 
-/* Returns whether the staged image would drop a write. items: the own one, and that of the image.
- */
-bool blx__region_is_lost(const struct blx__region *region, const struct blx__item *const items[2]);
-
-/* Returns whether that is so at any key. */
+/* Returns whether the staged image would drop a write. */
 bool blx__region_has_loss(const struct blx__region *region, const struct blx__tree *own,
 	const struct blx__tree *staged);
-
-/* Returns the last revision that the staged image shares with the data. 0: none is known. */
-uint64_t blx__region_shared(const struct blx__region *region);
 
 #endif

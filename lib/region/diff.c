@@ -3,6 +3,7 @@
 #include "region/regions.h"
 
 #include "base/fresh.h"
+#include "machine/region_fork.h"
 #include "machine/region_loss.h"
 #include "shard/replica.h"
 
@@ -57,36 +58,22 @@ static json_t *path_json(const uint8_t *key, size_t len)
 	return text != NULL ? text : json_stringn(escaped, at);
 }
 
-/* Returns whether the source has written or removed the key since its promotion. */
-static bool is_superseded(const struct blx__region *region, const struct blx__item *const items[2])
-{
-	return items[1] != NULL ? items[1]->mod_revision >= region->staging.origin.revision
-				: items[0]->create_revision <= blx__region_shared(region);
-}
-
-/* Returns whether a key that is not lost was written after the fork. The source has that value. */
-static bool is_kept(const struct blx__region *region, const struct blx__item *own)
-{
-	uint64_t shared = blx__region_shared(region);
-
-	return own != NULL && shared != 0 && own->mod_revision > shared &&
-	       !blx__region_key_is_local(blx__item_key(own), own->key_len);
-}
-
 static json_t *kept_json(const struct blx__item *own)
 {
 	return json_pack("{s:o, s:I}", "path", path_json(blx__item_key(own), own->key_len),
 		"revision", (json_int_t)own->mod_revision);
 }
 
-static json_t *lost_json(const struct blx__region *region, const struct blx__item *const items[2])
+/* A reader that ignores "uncertain" must not replay such a line, so it is "superseded" too. */
+static json_t *lost_json(enum blx__fate fate, const struct blx__item *const items[2])
 {
 	const struct blx__item *own = items[0];
 	const struct blx__item *any = own != NULL ? own : items[1];
-	json_t *entry = json_pack("{s:o, s:b, s:b, s:b, s:I}", "path",
+	json_t *entry = json_pack("{s:o, s:b, s:b, s:b, s:b, s:I}", "path",
 		path_json(blx__item_key(any), any->key_len), "removed", own == NULL, "conditional",
-		own != NULL && own->keep_len != 0, "superseded", is_superseded(region, items),
-		"source_revision", (json_int_t)(items[1] != NULL ? items[1]->mod_revision : 0));
+		own != NULL && own->keep_len != 0, "superseded", fate != BLX__FATE_LOST,
+		"uncertain", fate == BLX__FATE_UNKNOWN, "source_revision",
+		(json_int_t)(items[1] != NULL ? items[1]->mod_revision : 0));
 
 	if (entry != NULL && own != NULL &&
 		(json_object_set_new(
@@ -101,24 +88,26 @@ static json_t *lost_json(const struct blx__region *region, const struct blx__ite
 
 static json_t *page_json(const struct blx__machine *machine, struct blx__key *key)
 {
-	const struct blx__region *region = blx__machine_region(machine);
+	const struct blx__tree *own = blx__machine_inside(machine).tree;
 	json_t *lost = json_array();
 	json_t *kept = json_array();
 	const struct blx__item *items[2];
 	struct blx__tree_pair pair;
+	struct blx__fork fork;
 	size_t bytes = 0;
 	size_t steps = 0;
 
-	blx__tree_pair_begin(
-		&pair, blx__machine_inside(machine).tree, blx__machine_staged(machine), key);
+	blx__fork_init(&fork, blx__machine_region(machine), own, blx__machine_staged(machine));
+	blx__tree_pair_begin(&pair, own, blx__machine_staged(machine), key);
 	while (bytes < PAGE_BYTES && steps++ < PAGE_STEPS && blx__tree_pair_next(&pair, items)) {
-		bool is_lost = blx__region_is_lost(region, items);
+		enum blx__fate fate = blx__fork_fate(&fork, items);
+		bool is_lost = fate != BLX__FATE_KEPT;
 
-		if (!is_lost && !is_kept(region, items[0])) {
+		if (fate == BLX__FATE_NONE) {
 			continue;
 		}
 		if (json_array_append_new(is_lost ? lost : kept,
-			    is_lost ? lost_json(region, items) : kept_json(items[0])) != 0) {
+			    is_lost ? lost_json(fate, items) : kept_json(items[0])) != 0) {
 			json_decref(lost);
 			json_decref(kept);
 			return NULL;
@@ -127,7 +116,7 @@ static json_t *page_json(const struct blx__machine *machine, struct blx__key *ke
 			 (items[0] != NULL ? blx__item_bytes(items[0]) : items[1]->key_len);
 	}
 	return json_pack("{s:o, s:o, s:b, s:o}", "lost", lost, "kept", kept, "exact",
-		blx__region_shared(region) != 0, "next",
+		blx__fork_is_exact(&fork), "next",
 		blx__tree_pair_peek(&pair, key) ? path_json(key->bytes, key->len) : json_null());
 }
 

@@ -3,6 +3,7 @@
 
 #include "group/release.h"
 #include "record/settings.h"
+#include "region/lineage.h"
 #include "region/pack.h"
 #include "shard/replica.h"
 
@@ -110,7 +111,7 @@ static void send_pieces(struct turn *turn, struct blx__feed_transfer *transfer)
 		.from = transfer->from,
 		.to = transfer->to,
 		.points = transfer->points,
-		.origin = blx__machine_region(group_of(turn->feed)->machine)->origin,
+		.origin = blx__lineage_origin(group_of(turn->feed)->machine, &transfer->from),
 		.run = transfer->run};
 	struct blx__feed_cursor *cursor = &turn->ask.cursor;
 	bool is_first = cursor->piece == 0;
@@ -171,6 +172,14 @@ static bool is_of_own_history(const struct turn *turn, const struct blx__region_
 	       position->epoch == turn->head.data.epoch;
 }
 
+/* Returns whether the changes after the follower's position are those of this cluster. A request
+ * for a further piece of an image has no stamp, so it does not show that. */
+static bool may_continue(const struct turn *turn)
+{
+	return is_of_own_history(turn, &turn->ask.cursor.position) && turn->ask.cursor.run == 0 &&
+	       blx__lineage_has(group_of(turn->feed)->machine, &turn->ask);
+}
+
 static void hold(struct turn *turn)
 {
 	if (turn->request->state != BLX__REQUEST_WATCHING) {
@@ -185,7 +194,7 @@ static bool send_changes(struct turn *turn, struct blx__feed_transfer *transfer)
 	struct blx__region_position *position = &turn->ask.cursor.position;
 	uint64_t last = blx__history_last(history);
 
-	if (!is_of_own_history(turn, position) || position->cut != 0 ||
+	if (!may_continue(turn) || position->cut != 0 ||
 		!blx__pack_reaches(history, position->revision)) {
 		return false;
 	}
@@ -218,8 +227,7 @@ static bool send_stream(struct turn *turn, struct blx__feed_transfer *transfer)
 		.commands = &turn->commands,
 		.error = &why};
 
-	if (!is_of_own_history(turn, &turn->ask.cursor.position) ||
-		turn->ask.cursor.position.cut == 0) {
+	if (!may_continue(turn) || turn->ask.cursor.position.cut == 0) {
 		return false;
 	}
 	switch (blx__feed_streams_serve(&turn->feed->streams, &call)) {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_region = static_library('blx-region',
-  files('braid.c', 'diff.c', 'feed.c', 'fence.c', 'greeter.c', 'lane.c', 'link.c', 'orders.c',
-    'pack.c', 'pull.c', 'regions.c', 'round.c', 'status.c', 'stream.c', 'wire.c'),
+  files('braid.c', 'diff.c', 'feed.c', 'fence.c', 'greeter.c', 'lane.c', 'lineage.c', 'link.c',
+    'orders.c', 'pack.c', 'pull.c', 'regions.c', 'round.c', 'status.c', 'stream.c',
+    'wire.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "machine/region_timeline.h"
 #include "region/propose.h"
 #include "shard/replica.h"
 
@@ -118,6 +119,7 @@ static int propose_data(
 	uint64_t current_ns = current_ns_of(pull, head);
 	struct blx__feed_cursor *cursor = &pull->cursor;
 
+	pull->is_staging = pull->is_staging && pull->proposed > 0;
 	if (head->is_end && blx__reader_left(reader) == 0 && pull->proposed == 0) {
 		pull->current_ns = current_ns;
 	}
@@ -131,6 +133,7 @@ static int propose_data(
 			return BLX_EPROTO;
 		}
 		propose(pull, command, head->is_end && blx__reader_done(reader) ? current_ns : 0);
+		pull->is_staging = pull->is_staging || command.verb == BLX__REGION_STAGE;
 		if (command.verb == BLX__REGION_APPLY || command.is_last) {
 			*cursor = (struct blx__feed_cursor){
 				.position = command.to, .points = command.points};
@@ -167,9 +170,9 @@ static int on_caught_up(struct blx__pull *pull, const struct blx__feed_head *hea
 
 	if (blx__region_claim_equal(&head->claim, &head->data)) {
 		/* An image that was only proposed may yet wait for ACCEPT. */
-		pull->is_fencing =
-			is_promoting && blx__region_same_history(
-						&region_of(pull)->position, &pull->cursor.position);
+		pull->is_fencing = is_promoting && !(pull->is_staging && pull->proposed > 0) &&
+				   blx__region_same_history(
+					   &region_of(pull)->position, &pull->cursor.position);
 		pull->fence = (struct blx__region_command){
 			.verb = BLX__REGION_FENCE, .claim = next, .from = pull->cursor.position};
 	} else if (!is_final) {
@@ -320,6 +323,21 @@ static void on_answer(struct blx__link *link, const struct blx__response *respon
 
 /* ---- calls ------------------------------------------------------------------------ */
 
+/* The stamp in the store belongs to the cursor only when all proposals are applied. */
+static uint64_t stamp_of(const struct blx__pull *pull)
+{
+	const struct blx__tree *tree = blx__machine_inside(group_of(pull)->machine).tree;
+
+	return pull->proposed == 0 ? blx__timeline_last(tree).stamp : 0;
+}
+
+/* A new connection may lead to a source whose disk went back, so its first call has a stamp. */
+static bool may_call(const struct blx__pull *pull)
+{
+	return !pull->is_ending && pull->proposed < (pull->link.is_open ? PROPOSED_MAX : 1) &&
+	       blx__link_is_free(&pull->link) && now_of(pull) >= pull->retry_ns;
+}
+
 static void call(struct blx__pull *pull)
 {
 	const struct blx__region *region = region_of(pull);
@@ -336,7 +354,8 @@ static void call(struct blx__pull *pull)
 		blx__feed_ask_put(&body, &(struct blx__feed_ask){.follower = own_id(pull),
 						 .claim = region->claim,
 						 .is_urgent = pull->is_urgent,
-						 .cursor = pull->cursor});
+						 .cursor = pull->cursor,
+						 .stamp = stamp_of(pull)});
 	}
 	if (blx__link_call(&pull->link, region->addresses,
 		    pull->is_fencing ? BLX__OP_REGION_FENCE : BLX__OP_REGION_FEED, &body,
@@ -391,8 +410,7 @@ void blx__pull_poll(struct blx__pull *pull)
 		}
 		start_over(pull);
 	}
-	if (!pull->is_ending && pull->proposed < PROPOSED_MAX && blx__link_is_free(&pull->link) &&
-		now_of(pull) >= pull->retry_ns) {
+	if (may_call(pull)) {
 		call(pull);
 	}
 }

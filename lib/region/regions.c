@@ -10,7 +10,7 @@
 void blx__regions_init(
 	struct blx__regions *regions, struct blx__replica *system, struct blx__cuts *cuts)
 {
-	*regions = (struct blx__regions){.role = BLX__REGION_PRIMARY};
+	*regions = (struct blx__regions){.role = BLX__REGION_PRIMARY, .lineage.system = system};
 	blx__feed_init(&regions->feed, system, cuts);
 	blx__pull_init(&regions->pull, system);
 	blx__orders_init(&regions->orders, &regions->pull);
@@ -79,6 +79,7 @@ void blx__regions_poll(struct blx__regions *regions)
 void blx__regions_tick(struct blx__regions *regions)
 {
 	blx__feed_tick(&regions->feed);
+	blx__lineage_tick(&regions->lineage, regions->feed.bytes != 0);
 	blx__greeter_tick(&regions->greeter);
 	blx__pull_tick(&regions->pull);
 }

@@ -9,6 +9,7 @@
 #include "base/metric.h"
 #include "region/feed.h"
 #include "region/greeter.h"
+#include "region/lineage.h"
 #include "region/orders.h"
 
 struct blx__regions {
@@ -16,6 +17,7 @@ struct blx__regions {
 	struct blx__pull pull;
 	struct blx__orders orders;
 	struct blx__greeter greeter;
+	struct blx__lineage lineage;
 	/* Owned. The state from before a staged image. A worker frees it, and not the entry that
 	 * replaces it. NULL: none. */
 	struct blx__image *before;

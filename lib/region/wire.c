@@ -22,7 +22,7 @@ void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask)
 	blx__region_position_put(buf, &ask->cursor.position);
 	blx__region_points_put(buf, &ask->cursor.position, &ask->cursor.points);
 	blx__put_varint(buf, ask->cursor.run);
-	blx__put_varint(buf, ask->cursor.piece);
+	blx__put_varint(buf, ask->cursor.run != 0 ? ask->cursor.piece : ask->stamp);
 	blx__put_bytes(buf, ask->cursor.next.bytes, ask->cursor.next.len);
 }
 
@@ -30,6 +30,7 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	struct blx__fresh fresh = blx__fresh_get(&reader);
+	uint64_t number;
 
 	ret_ask->follower = blx__region_id_get(&reader);
 	ret_ask->claim = blx__region_claim_get(&reader);
@@ -37,7 +38,9 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 	ret_ask->cursor.position = blx__region_position_get(&reader);
 	blx__region_points_get(&reader, &ret_ask->cursor.position, &ret_ask->cursor.points);
 	ret_ask->cursor.run = blx__get_varint(&reader);
-	ret_ask->cursor.piece = blx__get_varint(&reader);
+	number = blx__get_varint(&reader);
+	ret_ask->cursor.piece = ret_ask->cursor.run != 0 ? number : 0;
+	ret_ask->stamp = ret_ask->cursor.run != 0 ? 0 : number;
 	blx__feed_key_get(&reader, &ret_ask->cursor.next);
 	return blx__reader_done(&reader) && fresh.mode == BLX__FRESH_CONFIRMED;
 }

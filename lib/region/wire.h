@@ -21,6 +21,9 @@ struct blx__feed_ask {
 	struct blx__region_claim claim; /* the highest that it knows */
 	bool is_urgent;                 /* the answer does not wait for a change */
 	struct blx__feed_cursor cursor;
+	/* Of the follower's timeline (machine/region_timeline.h); 0: unknown. It takes the place of
+	 * cursor.piece while there is no run, where a source of version 3 ignores it. */
+	uint64_t stamp;
 };
 
 void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask);

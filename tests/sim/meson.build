@@ -11,7 +11,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
-  'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__region_is_lost', 'blx__cargo_get',
+  'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__fork_fate', 'blx__cargo_get',
   'blx__fence_is_complete',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
   'blx__gates_are_confirmed']

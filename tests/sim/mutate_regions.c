@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The taps and the planted faults of runs with two clusters; mutate.h says how they get in. */
 #include "machine/cargo.h"
-#include "machine/region_loss.h"
+#include "machine/region_fork.h"
 #include "mutate.h"
 #include "region/fence.h"
 #include "regions.h"
@@ -53,16 +53,17 @@ bool __wrap_blx__fence_is_complete(const struct blx__replica *system)
 		       : __real_blx__fence_is_complete(system);
 }
 
-bool __real_blx__region_is_lost(
-	const struct blx__region *region, const struct blx__item *const items[2]);
-bool __wrap_blx__region_is_lost(
-	const struct blx__region *region, const struct blx__item *const items[2]);
+enum blx__fate __real_blx__fork_fate(
+	const struct blx__fork *fork, const struct blx__item *const items[2]);
+enum blx__fate __wrap_blx__fork_fate(
+	const struct blx__fork *fork, const struct blx__item *const items[2]);
 
-bool __wrap_blx__region_is_lost(
-	const struct blx__region *region, const struct blx__item *const items[2])
+enum blx__fate __wrap_blx__fork_fate(
+	const struct blx__fork *fork, const struct blx__item *const items[2])
 {
-	return (sim_mutations.which != SIM_MUTATE_BLIND_DIFF || items[0] != NULL) &&
-	       __real_blx__region_is_lost(region, items);
+	return sim_mutations.which == SIM_MUTATE_BLIND_DIFF && items[0] == NULL
+		       ? BLX__FATE_NONE
+		       : __real_blx__fork_fate(fork, items);
 }
 
 /* Returns whether a follower gets the first account of a deal over groups. */

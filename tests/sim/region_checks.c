@@ -307,29 +307,44 @@ static void see_copy(const struct step *step)
 	}
 }
 
-/* A removal is not lost if the source has written the key again. */
+/* Notes what the diff must say of an account that the cluster has written after the fork. Only
+ * an exact diff knows of a removal if the source has written the key again. */
+static void expect_in_diff(const struct step *step, unsigned i, uint32_t own, uint32_t other)
+{
+	struct sim_side *side = step->side;
+	uint32_t base = own;
+	bool is_theirs;
+	bool has_mark;
+
+	while (!leads_to(step->regions, i, base, other)) {
+		base = step->regions->deals[base].versions[i].parent;
+	}
+	is_theirs = other != base;
+	has_mark = own % 2 != 0 || (other % 2 != 0 && base % 2 != 0);
+	side->lost |= (own % 2 != 0 || (has_mark && !is_theirs) ? 3u : 1u) << 2 * i;
+	side->changed |= (has_mark ? 3u : 1u) << 2 * i;
+	if (is_theirs) {
+		side->superseded |= (has_mark && (other % 2 != 0 || base % 2 != 0) ? 3u : 1u)
+				    << 2 * i;
+	}
+}
+
 static void see_divergence(const struct step *step)
 {
 	const struct blx__region *region = &step->machine->region;
-	const struct blx__region_position *fork = &region->staging.origin.fork;
 	struct sim_side *side = step->side;
 	unsigned i;
 
 	side->holds++;
-	side->lost = 0;
-	side->is_exact = blx__region_same_history(fork, &region->position) && fork->cut == 0 &&
-			 region->position.cut == 0;
+	side->lost = side->changed = side->superseded = 0;
+	side->is_exact = blx__region_same_history(&region->staging.origin.fork, &region->position);
 	step->regions->counters[SIM_REGION_DIVERGED]++;
 	for (i = 0; i < step->accounts; i++) {
 		uint64_t revision;
-		uint32_t own = side->shows[i];
 		uint32_t other = read_account(step, step->machine->staged, i, &revision);
 
-		if (!leads_to(step->regions, i, own, other)) {
-			bool has_mark = own % 2 != 0 ||
-					(other % 2 != 0 && leads_to(step->regions, i, other, own));
-
-			side->lost |= (has_mark ? 3u : 1u) << 2 * i;
+		if (!leads_to(step->regions, i, side->shows[i], other)) {
+			expect_in_diff(step, i, side->shows[i], other);
 		}
 	}
 }

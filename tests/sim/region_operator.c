@@ -180,8 +180,9 @@ static void on_turn(struct sim_guest *guest, struct sim_member *any)
 
 /* ---- answers ---- */
 
-/* Returns the bits of the keys in the list, as in struct sim_side. All are on the first page. */
-static uint32_t listed_of(const struct sim_regions *regions, const json_t *list)
+/* Returns the bits of the keys in the list, as in struct sim_side. All are on the first page.
+ * flag: only those that have it; NULL: all. */
+static uint32_t listed_of(const struct sim_regions *regions, const json_t *list, const char *flag)
 {
 	uint32_t bits = 0;
 	size_t k;
@@ -191,6 +192,9 @@ static uint32_t listed_of(const struct sim_regions *regions, const json_t *list)
 		const char *path =
 			json_string_value(json_object_get(json_array_get(list, k), "path"));
 
+		if (flag != NULL && !json_is_true(json_object_get(json_array_get(list, k), flag))) {
+			continue;
+		}
 		for (i = 0; path != NULL && i < 2 * regions->cluster->plan->accounts; i++) {
 			const struct blx__key *key =
 				i % 2 == 0 ? &regions->keys[i / 2] : &regions->marks[i / 2];
@@ -208,14 +212,20 @@ static void check_diff(struct sim_region_operator *admin, const struct blx__resp
 	struct sim_regions *regions = admin->regions;
 	const struct sim_side *side = &regions->sides[admin->side];
 	json_t *root = json_loadb((const char *)response->body, response->body_len, 0, NULL);
-	uint32_t listed = listed_of(regions, json_object_get(root, "lost"));
+	uint32_t listed = listed_of(regions, json_object_get(root, "lost"), NULL);
+	uint32_t superseded = listed_of(regions, json_object_get(root, "lost"), "superseded");
 	bool is_exact = side->is_exact || json_is_true(json_object_get(root, "exact"));
 
 	json_decref(root);
-	if ((side->lost & ~listed) != 0 || (is_exact && listed != side->lost)) {
+	if ((side->lost & ~listed) != 0 || (is_exact && listed != side->changed)) {
 		sim_fail(regions->cluster->world,
 			"diff: %s lists the keys %#x, and would lose %#x%s", side->name, listed,
-			side->lost, side->is_exact ? "" : " (no known fork)");
+			side->changed, side->is_exact ? "" : " (no known fork)");
+	} else if ((listed & ~superseded & ~(side->changed & ~side->superseded)) != 0 ||
+		   (is_exact && superseded != side->superseded)) {
+		sim_fail(regions->cluster->world,
+			"diff: %s offers the keys %#x for a replay, which may apply only %#x",
+			side->name, listed & ~superseded, side->changed & ~side->superseded);
 	}
 	admin->diffed[admin->side] = side->holds;
 	regions->counters[SIM_REGION_DIFFS]++;

@@ -88,9 +88,11 @@ struct sim_side {
 	uint64_t lease_ns[SIM_REGION_LEASES]; /* since when it has its time; 0: there is none */
 
 	/* While it is diverged. Bits: two for each account, for its value and its mark. */
-	unsigned holds; /* counts the images that have waited */
-	uint32_t lost;
-	bool is_exact; /* the clusters know their fork, so the diff must have nothing else */
+	unsigned holds;      /* counts the images that have waited */
+	uint32_t lost;       /* each diff must have these */
+	uint32_t changed;    /* an exact one has these, and no others */
+	uint32_t superseded; /* those among them that the source has changed, too */
+	bool is_exact;       /* the clusters know their fork, so the diff must have nothing else */
 };
 
 struct sim_region_guest {
