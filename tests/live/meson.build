@@ -82,6 +82,12 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
     suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
 endforeach
+test('live-region_fence', find_program('region_fence.sh'), env: live_env, depends: blixard_exe,
+  suite: 'live', timeout: 300)
+foreach mode, suites : {'plain': ['live', 'all'], 'shards': ['live']}
+  test('live-region_diff-' + mode, find_program('region_diff.sh'), args: [mode], env: live_env,
+    depends: blixard_exe, suite: suites, timeout: 300)
+endforeach
 subdir('fence')
 subdir('systemd')
 subdir('operations')
