@@ -7,7 +7,7 @@
 #include "base/time.h"
 #include "client/cancel.h"
 #include "request/join.h"
-#include "request/protocol.h"
+#include "request/request.h"
 #include "rpc/conn.h"
 #include "sys/tls.h"
 #include "sys/uv_env.h"
@@ -145,9 +145,10 @@ static int answer_read(struct join *join, const struct blx__frame *frame)
 			"join via %s: the answer is malformed", join->address);
 	}
 	if (response.code != 0) {
-		return blx__error_set_write(join->error, response.code, response.outcome,
-			"join via %s: %.*s", join->address, (int)response.message_len,
-			response.message);
+		return blx__error_set_write(join->error,
+			blx__response_is_of_stop(&response) ? BLX_ECONNECT : response.code,
+			response.outcome, "join via %s: %.*s", join->address,
+			(int)response.message_len, response.message);
 	}
 	blx__buf_append(join->answer, response.body, response.body_len);
 	return 0;

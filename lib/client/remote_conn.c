@@ -113,8 +113,7 @@ void blx__remote_send_waiting(struct remote *remote)
 	}
 }
 
-/* Returns whether the request can be sent again safely. */
-static bool may_repeat(const struct blx__request *request)
+bool blx__remote_may_repeat(const struct blx__request *request)
 {
 	return !blx__request_is_write(request) || !request->maybe_applied ||
 	       (request->op == BLX__OP_WRITE &&
@@ -127,7 +126,7 @@ bool blx__remote_may_move(const struct remote *remote)
 	struct blx__list *link;
 
 	for (link = sent->next; link != sent; link = link->next) {
-		if (is_bound(request_of(link)) || !may_repeat(request_of(link))) {
+		if (is_bound(request_of(link)) || !blx__remote_may_repeat(request_of(link))) {
 			return false;
 		}
 	}
@@ -201,26 +200,6 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 	blx__remote_send_waiting(remote);
 }
 
-/* Passes the request on to the next member if this one was removed from the cluster or has no
- * quorum. Each member gets the request once; the caller gets the refusal of the last one. Returns
- * whether it was passed on. */
-static bool pass_on(
-	struct remote *remote, struct blx__request *request, const struct blx__response *response)
-{
-	int code = response->code;
-
-	if (remote->secure.tls == NULL || (code != BLX_EREMOVED && code != BLX_ENOQUORUM) ||
-		!may_repeat(request) || request->passed_on + 1 >= remote->addresses.count) {
-		return false;
-	}
-	if (response->outcome == BLX_OUTCOME_NOT_APPLIED) {
-		request->maybe_applied = request->sent_before; /* this copy did nothing */
-	}
-	request->passed_on++;
-	blx__remote_drop(remote);
-	return true;
-}
-
 static void take_seen(struct remote *remote, const struct blx__frame *frame)
 {
 	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
@@ -291,10 +270,7 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 		}
 		return;
 	}
-	if (!pass_on(remote, request, &response)) {
-		response.outcome = blx__response_outcome(&response, request->sent_before);
-		blx__request_finish(request, &response);
-	}
+	blx__remote_on_reply(remote, request, &response);
 }
 
 /* Returns the revision up to which a watch on the lost connection has seen everything. 0: unknown,
@@ -315,9 +291,7 @@ static uint64_t seen_by(const struct remote *remote, const struct blx__request *
 	return spec.from.revision <= seen ? seen : 0;
 }
 
-/* Answers a watch that waited on the lost connection as the member would have: nothing more has
- * matched up to the revision that it has seen. Returns false if it must be asked again. */
-static bool answer_seen(struct remote *remote, struct blx__request *request)
+bool blx__remote_answer_seen(struct remote *remote, struct blx__request *request)
 {
 	uint64_t seen = seen_by(remote, request);
 	struct blx__watch_head head = {.next.revision = seen + 1, .revision = seen};
@@ -350,10 +324,10 @@ static void sent_take_back(struct remote *remote)
 	while (!blx__list_empty(sent)) {
 		struct blx__request *request = request_of(sent->next);
 
-		if (answer_seen(remote, request)) {
+		if (blx__remote_answer_seen(remote, request)) {
 			continue;
 		}
-		if (may_repeat(request)) {
+		if (blx__remote_may_repeat(request)) {
 			blx__table_remove(&remote->calls, &request->call);
 			blx__request_move(request, BLX__REQUEST_WAITING, &again);
 		} else {
@@ -536,7 +510,11 @@ void blx__remote_dial(struct blx__timer *timer)
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
-	if (remote->closing || remote->conn != NULL) {
+	if (remote->closing) {
+		return;
+	}
+	if (remote->conn != NULL) {
+		blx__remote_send_waiting(remote);
 		return;
 	}
 	if (move_to != NULL && !move(remote, move_to)) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A remote handle, shared by remote.c, remote_conn.c and near.c. */
+/* A remote handle, shared by remote.c, remote_conn.c, remote_reply.c and near.c. */
 #ifndef BLX_CLIENT_REMOTE_IMPL_H
 #define BLX_CLIENT_REMOTE_IMPL_H
 
@@ -69,13 +69,22 @@ static inline const char *blx__remote_address(const struct remote *remote)
 	return blx__addresses_current(&remote->addresses);
 }
 
-/* Callback of the timer redial: connects to the current address. */
+/* Callback of the timer redial: connects to the current address, or sends the waiting requests if
+ * there is a connection. */
 void blx__remote_dial(struct blx__timer *timer);
 /* Starts a connection to the address, as this client. Errors of blx__conn_connect(). */
 int blx__remote_connect(struct remote *remote, const char *address, const struct blx__conn_cbs *cbs,
 	struct blx__conn **ret_conn, blx_error *error);
 /* Closes the connection, which must exist. Requests wait for the next one. */
 void blx__remote_drop(struct remote *remote);
+/* Returns whether the request can be sent again safely. */
+bool blx__remote_may_repeat(const struct blx__request *request);
+/* Answers a watch whose member is lost or stops as the member would have: nothing more has matched
+ * up to the revision that it has seen. Returns false if the request must be sent again. */
+bool blx__remote_answer_seen(struct remote *remote, struct blx__request *request);
+/* Takes the last answer to a request that was sent. Ends the request, or sends it again. */
+void blx__remote_on_reply(
+	struct remote *remote, struct blx__request *request, const struct blx__response *response);
 /* Returns whether all requests can continue at another member. */
 bool blx__remote_may_move(const struct remote *remote);
 /* Sends the waiting requests, if there is a connection. */

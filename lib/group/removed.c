@@ -62,6 +62,12 @@ void blx__removed_refuse(struct blx__group *group, struct blx__request *request)
 {
 	PRE(group->removed);
 
+	/* The member that has forwarded it would take BLX_EREMOVED for its own removal. */
+	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
+		blx__request_fail(request, BLX_ENOTLEADER, "%s was removed from the cluster",
+			group->identity->name);
+		return;
+	}
 	blx__request_fail(request, BLX_EREMOVED,
 		"%s was removed from the cluster%s; ask another member", group->identity->name,
 		other_cause(group));

@@ -210,6 +210,13 @@ static inline bool blx__request_is_direct(const struct blx__request *request)
 	return request->is_direct || (request->flags & BLX__CALL_FORWARDED) != 0;
 }
 
+/* Returns whether another process has ended the request because its member stops. The asker treats
+ * that like a lost connection: BLX_ECANCELED would tell a program that it has canceled the call. */
+static inline bool blx__response_is_of_stop(const struct blx__response *response)
+{
+	return response->code == BLX_ECANCELED && !response->for_all_copies;
+}
+
 /* Call when the group of a request is chosen. */
 static inline void blx__request_note_group(const struct blx__request *request)
 {

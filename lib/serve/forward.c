@@ -23,8 +23,18 @@ static void answer(
 {
 	struct blx__response told = *response;
 
+	told.code = blx__response_is_of_stop(response) ? BLX_ECONNECT : response->code;
 	told.outcome = blx__response_outcome(response, was_maybe_applied);
 	blx__request_finish(request, &told);
+}
+
+/* Returns whether the refusal concerns only the member that was asked, so that another one can
+ * perform the request: the member does not lead, is stopping, or has failed. */
+static bool is_for_another(const struct blx__request *request, const struct blx__response *response)
+{
+	return !blx__request_is_of_a_member(request) &&
+	       (response->code == BLX_ENOTLEADER || response->code == BLX_EUNAVAILABLE ||
+		       blx__response_is_of_stop(response));
 }
 
 static void on_answer(int code, const struct blx__response *response, void *data)
@@ -45,7 +55,7 @@ static void on_answer(int code, const struct blx__response *response, void *data
 	if (code == 0 && response->code == BLX_EREMOVED) {
 		blx__peers_note_refusal(group->peers, to);
 	}
-	if (code == 0 && response->code != BLX_ENOTLEADER) {
+	if (code == 0 && !is_for_another(request, response)) {
 		answer(request, response, was_maybe_applied);
 		return;
 	}
@@ -58,8 +68,7 @@ static void on_answer(int code, const struct blx__response *response, void *data
 			"have taken effect");
 		return;
 	}
-	/* The member no longer leads, or the connection is lost. The request waits for the
-	 * next leader. */
+	/* The request waits for the next leader. */
 	blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Forwards requests to the leader, or to another member. A request waits here for its answer.
- * If the leader is lost meanwhile, the request is forwarded to the next one.
+ * If the leader is lost or stops meanwhile, the request is forwarded to the next one.
  */
 #ifndef BLX_SERVE_FORWARD_H
 #define BLX_SERVE_FORWARD_H

@@ -197,6 +197,7 @@ static void tell(struct blx__request *request, const struct asked *asked)
 	if (asked->code != 0) {
 		response.outcome =
 			BLX_OUTCOME_NOT_APPLIED; /* the function itself refused the call */
+		response.for_all_copies = true;
 		response.message = asked->answer != NULL ? (const char *)asked->answer : "";
 		response.message_len = asked->len;
 	} else {

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether an answer ends the request of a remote handle, or another attempt follows. */
+#include "client/remote_impl.h"
+#include "request/op.h"
+
+/* The pause before a request is sent again to a member that is stopping. */
+#define RESEND_MS 20
+
+/* Returns whether the refusal concerns only the member that was asked, and lasts. */
+static bool is_for_another(
+	const struct remote *remote, const struct blx__request *request, int code)
+{
+	switch (code) {
+	case BLX_EREMOVED:
+		return true;
+	case BLX_EUNAVAILABLE:
+		return !blx__request_is_of_a_member(request);
+	case BLX_ENOQUORUM:
+		if (request->op == BLX__OP_WATCH) { /* it keeps trying, and must cut no call off */
+			return (remote->secure.tls != NULL ||
+				       request->group == BLX__SYSTEM_GROUP) &&
+			       blx__remote_may_move(remote);
+		}
+		return remote->secure.tls != NULL;
+	default:
+		return false;
+	}
+}
+
+/* Each member gets the request once; the caller gets the refusal of the last one. */
+static bool may_pass_on(const struct remote *remote, const struct blx__request *request, int code)
+{
+	return is_for_another(remote, request, code) && blx__remote_may_repeat(request) &&
+	       request->passed_on + 1 < remote->addresses.count;
+}
+
+/* A function is never called again without its caller, and a key is that of one member. */
+static bool may_resend(const struct blx__request *request)
+{
+	return request->op != BLX__OP_CALL && request->op != BLX__OP_ROTATE &&
+	       blx__remote_may_repeat(request);
+}
+
+/* The member closes the connection soon, and may still answer other requests until then. If there
+ * is no memory for the timer, the next connection takes the request. */
+static void resend(struct remote *remote, struct blx__request *request)
+{
+	if (blx__remote_answer_seen(remote, request)) {
+		return;
+	}
+	blx__remote_forget(&remote->holder, request);
+	blx__request_move(request, BLX__REQUEST_WAITING, &remote->desk.waiting);
+	(void)blx__timer_start_ms(remote->env, &remote->redial, RESEND_MS);
+}
+
+void blx__remote_on_reply(
+	struct remote *remote, struct blx__request *request, const struct blx__response *response)
+{
+	bool is_of_stop = blx__response_is_of_stop(response);
+	struct blx__response told = *response;
+
+	if (response->outcome == BLX_OUTCOME_NOT_APPLIED &&
+		(is_of_stop || may_pass_on(remote, request, response->code))) {
+		request->maybe_applied = request->sent_before; /* this copy did nothing */
+	}
+	if (is_of_stop && may_resend(request)) {
+		resend(remote, request);
+	} else if (may_pass_on(remote, request, response->code)) {
+		request->passed_on++;
+		blx__remote_drop(remote);
+	} else {
+		told.code = is_of_stop ? BLX_ECONNECT : response->code;
+		told.outcome = blx__response_outcome(response, request->sent_before);
+		blx__request_finish(request, &told);
+	}
+}
