@@ -99,6 +99,10 @@ BLX_API int blx_testcluster_heal(blx_testcluster *cluster, blx_error *error);
 BLX_API int blx_testcluster_pause(
 	blx_testcluster *cluster, uint32_t member, uint32_t ms, blx_error *error);
 
+/* Stops the member gracefully, like SIGTERM: a leader hands over first. Waits until the member has
+ * ended, and callbacks fire meanwhile. Does nothing if the member is down. */
+BLX_API int blx_testcluster_stop(blx_testcluster *cluster, uint32_t member, blx_error *error);
+
 /* Ends the member's process, like SIGKILL. Its connections are reset. member may be
  * BLX_TESTCLUSTER_ALL, here and in the next two functions. */
 BLX_API int blx_testcluster_kill(blx_testcluster *cluster, uint32_t member, blx_error *error);

@@ -14,7 +14,7 @@
 #define LATENCY_NS              (50 * SIM_US)
 #define GIVE_UP_NS              (2 * SIM_S)
 
-/* For a member that has neither a disk nor a network, by its own clock. */
+/* The time that a member has for its stop, by its own clock. */
 #define SHUT_MS 1000
 
 /* The first leader is elected long before this number of election timeouts. */
@@ -52,7 +52,19 @@ static void on_after(struct sim_env *env, void *data)
 
 static void on_shut(void *data)
 {
-	*(bool *)data = true;
+	struct blx__lab_member *member = data;
+
+	member->is_shut = true;
+}
+
+void blx__lab_shut(struct blx__lab_member *member)
+{
+	if (member->node != NULL && !member->is_shutting) {
+		member->is_shutting = true;
+		sim_env_enter(&member->env, false);
+		blx__node_shut(member->node, SHUT_MS, on_shut, member);
+		sim_env_leave(&member->env);
+	}
 }
 
 /*
@@ -64,16 +76,13 @@ static void unwind(struct blx__lab_member *member, enum sim_end how)
 {
 	struct sim_env *env = &member->env;
 	struct blx__node *node = member->node;
-	bool is_shut = false;
 
-	member->node = NULL;
 	sim_env_sever(env, how);
-	sim_env_enter(env, false);
-	blx__node_shut(node, SHUT_MS, on_shut, &is_shut);
-	sim_env_leave(env);
-	while (!is_shut && sim_env_turn(env)) {
+	blx__lab_shut(member);
+	member->node = NULL;
+	while (!member->is_shut && sim_env_turn(env)) {
 	}
-	if (!is_shut || blx__node_left(node, NULL) != 0) {
+	if (!member->is_shut || blx__node_left(node, NULL) != 0) {
 		sim_fail(env->world, "%s does not free its memory", member->name);
 		return;
 	}
@@ -96,6 +105,8 @@ void blx__lab_end(struct blx__lab *lab, unsigned index, enum sim_end how)
 	sim_env_end(&member->env, how);
 	member->leads = false;
 	member->is_failed = false;
+	member->is_shutting = false;
+	member->is_shut = false;
 }
 
 int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)

@@ -26,6 +26,8 @@ struct blx__lab_member {
 	bool is_changed; /* since the story was last told */
 	bool leads;      /* as the story has it */
 	bool is_failed;  /* it has stopped by itself */
+	bool is_shutting;
+	bool is_shut;
 };
 
 struct blx__lab {
@@ -50,6 +52,9 @@ void blx__lab_set_wall(struct blx__lab *lab, int64_t wall_ms);
 
 /* Starts a member that is down. After an error it is still down. */
 int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error);
+
+/* Begins the graceful stop of a member, if it runs. When is_shut is set, call blx__lab_end(). */
+void blx__lab_shut(struct blx__lab_member *member);
 
 /* Ends the process of a member at once, if it runs. */
 void blx__lab_end(struct blx__lab *lab, unsigned index, enum sim_end how);

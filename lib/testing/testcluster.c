@@ -11,6 +11,9 @@
 /* Between two looks for a leader. */
 #define LEADER_POLL_MS 2
 
+/* Between two checks whether a member has stopped. */
+#define STOP_POLL_MS 2
+
 /* Checks a call that may name all members. has_place: its output is not NULL. */
 static int check(const blx_testcluster *cluster, uint32_t member, bool has_place, blx_error *error)
 {
@@ -219,6 +222,39 @@ int blx_testcluster_kill(blx_testcluster *cluster, uint32_t member, blx_error *e
 	BLX__ENTER(error);
 
 	return end(cluster, member, SIM_END_KILL, error);
+}
+
+/* Returns whether the member's graceful stop is in progress. Ends its process afterwards. */
+static bool is_stopping(blx_testcluster *cluster, unsigned index)
+{
+	const struct blx__lab_member *member = &cluster->lab.members[index];
+	bool is_shutting;
+
+	blx__cluster_enter(cluster);
+	if (member->is_shut) {
+		blx__lab_end(&cluster->lab, index, SIM_END_KILL);
+	}
+	is_shutting = member->is_shutting;
+	blx__cluster_leave(cluster);
+	return is_shutting;
+}
+
+int blx_testcluster_stop(blx_testcluster *cluster, uint32_t member, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = check_one(cluster, member, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	blx__cluster_enter(cluster);
+	blx__lab_shut(&cluster->lab.members[member - 1]);
+	blx__cluster_leave(cluster);
+	while (rv == 0 && is_stopping(cluster, member - 1)) {
+		rv = blx__pause(STOP_POLL_MS, error);
+	}
+	return rv;
 }
 
 int blx_testcluster_power_off(blx_testcluster *cluster, uint32_t member, blx_error *error)

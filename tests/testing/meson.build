@@ -5,6 +5,13 @@ test('unit-testing',
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_threads]),
   suite: 'unit', timeout: 120)
+foreach name : ['stop']
+  test('unit-' + name,
+    executable('test-' + name, files('rig.c', 'test_' + name + '.c'),
+      include_directories: inc_tests, link_with: lib_test_support,
+      dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
+    suite: 'unit', timeout: 120)
+endforeach
 if with_examples and get_option('b_sanitize') == 'none'
   test('example-testcluster', examples['testcluster'], suite: 'sim')
   test('example-fencing', find_program('examples.sh'), args: examples['fencing'], suite: 'sim',

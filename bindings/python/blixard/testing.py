@@ -104,6 +104,10 @@ class Cluster:
         """Freezes a member, like SIGSTOP. Returns at once."""
         self._call(lib.blx_testcluster_pause, member, ms(seconds))
 
+    def stop(self, member: int) -> None:
+        """Stops a member gracefully, like SIGTERM, and waits for its end."""
+        self._call(lib.blx_testcluster_stop, member)
+
     def kill(self, member: int) -> None:
         """Ends a member, like SIGKILL."""
         self._call(lib.blx_testcluster_kill, member)

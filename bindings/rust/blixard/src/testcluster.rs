@@ -98,6 +98,11 @@ impl TestCluster {
         call(|e| unsafe { sys::blx_testcluster_pause(self.0.ptr(), member, raw::ms(time), e) })
     }
 
+    /// Stops a member gracefully, and waits for its end.
+    pub fn stop(&self, member: u32) -> Result<()> {
+        call(|e| unsafe { sys::blx_testcluster_stop(self.0.ptr(), member, e) })
+    }
+
     /// Ends a member's process.
     pub fn kill(&self, member: u32) -> Result<()> {
         call(|e| unsafe { sys::blx_testcluster_kill(self.0.ptr(), member, e) })
