@@ -220,10 +220,10 @@ static int open_again(struct logs *logs)
 	return open_channel(logs);
 }
 
+/* A signal cancels the call, and ends the command without an error. */
 static bool may_pass(int code)
 {
-	return code == 0 || code == BLX_ETIMEOUT || code == BLX_ECONNECT || code == BLX_ESESSION ||
-	       code == BLX_EBUSY || code == BLX_ECANCELED || code == BLX_EUNAVAILABLE;
+	return code == 0 || code == BLX_ECANCELED || blx_err_is_temporary(code);
 }
 
 static int follow(struct logs *logs)

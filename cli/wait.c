@@ -18,13 +18,6 @@ static void pause_a_step(void)
 	(void)nanosleep(&step, NULL);
 }
 
-/* Returns whether the error is temporary: the member is starting. */
-static bool may_pass(int code)
-{
-	return code == BLX_ECONNECT || code == BLX_ENOQUORUM || code == BLX_EUNAVAILABLE ||
-	       code == BLX_ETIMEOUT || code == BLX_EBUSY || code == BLX_ECANCELED;
-}
-
 int wait_connected(
 	const struct ctx *ctx, const char *address, blx_client **ret_client, blx_error *error)
 {
@@ -32,7 +25,7 @@ int wait_connected(
 		blx_client_opts opts = ctx_client_opts(ctx);
 		int rv = blx_client_open(address, &opts, ret_client, error);
 
-		if (!may_pass(rv) || ctx_left_ms(ctx) <= STEP_MS) {
+		if (!blx_err_is_temporary(rv) || ctx_left_ms(ctx) <= STEP_MS) {
 			return rv;
 		}
 		pause_a_step();
@@ -41,13 +34,7 @@ int wait_connected(
 
 int wait_ready(const struct ctx *ctx, blx_client *client, blx_error *error)
 {
-	int rv = blx_ready_wait(client, ctx_left_ms(ctx), error);
-
-	while (rv == BLX_ECANCELED && ctx_left_ms(ctx) > STEP_MS) { /* the member is restarting */
-		pause_a_step();
-		rv = blx_ready_wait(client, ctx_left_ms(ctx), error);
-	}
-	return rv;
+	return blx_ready_wait(client, ctx_left_ms(ctx), error);
 }
 
 int cluster_wait(struct ctx *ctx)

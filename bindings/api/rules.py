@@ -31,8 +31,8 @@ INT_RESULTS = {
     **dict.fromkeys(("blx_allocator_set", "blx_place_model_remove_node"), "code"),
     **dict.fromkeys(("blx_node_fd", "blx_node_process", "blx_watch_fd"), "value_or_code"),
     **dict.fromkeys("""
-        blx_list_more blx_node_timeout_ms blx_record_kind_at blx_record_kind_of blx_sql_next
-        blx_sql_type blx_sim_continues blx_txn_result_succeeded
+        blx_err_is_temporary blx_list_more blx_node_timeout_ms blx_record_kind_at
+        blx_record_kind_of blx_sql_next blx_sql_type blx_sim_continues blx_txn_result_succeeded
     """.split(), "value"),
 }
 

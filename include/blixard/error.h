@@ -128,6 +128,17 @@ BLX_API const char *blx_strerror(int code);
 /* Returns the name of a code, for example "BLX_ENOQUORUM". Never NULL. */
 BLX_API const char *blx_err_name(int code);
 
+/*
+ * Returns 1 if the same call may succeed later although nobody changes it or the data, and 0
+ * otherwise. These codes are temporary: BLX_ENOQUORUM, BLX_ETIMEOUT, BLX_ENOTLEADER, BLX_EBUSY,
+ * BLX_ESESSION, BLX_EUNAVAILABLE, BLX_ECONNECT and BLX_ECHANGING. A later release may add new ones.
+ *
+ * Pause before a retry, and limit their number. A write with BLX_OUTCOME_UNKNOWN may have been
+ * applied, so repeat it only if it is idempotent or has a guard. After BLX_EUNAVAILABLE from a
+ * member in this process, only the program itself can start a member again.
+ */
+BLX_API int blx_err_is_temporary(int code);
+
 #ifdef __cplusplus
 }
 #endif

@@ -275,18 +275,13 @@ static bool may_pass(const struct blx__lane *lane, int code)
 	blx_client *client = lane->watch->client;
 	bool is_of_shards = lane->group != BLX__SYSTEM_GROUP;
 
-	switch (code) {
-	case BLX_ETIMEOUT:
-	case BLX_EBUSY:
-	case BLX_ENOQUORUM:
-	case BLX_ECONNECT:
-		return !atomic_load(&client->closing);
-	case BLX_ECANCELED:
-	case BLX_EUNAVAILABLE:
-		return (client->replica == NULL || is_of_shards) && !atomic_load(&client->closing);
-	default:
-		return is_of_shards && blx__watch_has_lost_replica(code);
+	if (atomic_load(&client->closing)) {
+		return false;
 	}
+	if (client->replica != NULL && (code == BLX_ECANCELED || code == BLX_EUNAVAILABLE)) {
+		return is_of_shards;
+	}
+	return blx_err_is_temporary(code) || (is_of_shards && blx__watch_has_lost_replica(code));
 }
 
 static void take_failure(struct blx__lane *lane, const struct blx__response *response)

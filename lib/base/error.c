@@ -79,6 +79,23 @@ const char *blx_err_name(int code)
 	return code <= 0 && i < codes_count ? codes[i].name : "BLX_E?";
 }
 
+int blx_err_is_temporary(int code)
+{
+	switch (code) {
+	case BLX_ENOQUORUM:
+	case BLX_ETIMEOUT:
+	case BLX_ENOTLEADER:
+	case BLX_EBUSY:
+	case BLX_ESESSION:
+	case BLX_EUNAVAILABLE:
+	case BLX_ECONNECT:
+	case BLX_ECHANGING:
+		return 1;
+	default:
+		return 0;
+	}
+}
+
 int blx__error_enter(blx_error *error)
 {
 	if (error == NULL) {

@@ -53,17 +53,9 @@ int blx__error_prefix(blx_error *error, const char *prefix)
 
 bool blx__is_no_agreement(int code)
 {
-	switch (code) {
-	case BLX_ENOQUORUM:
-	case BLX_ETIMEOUT:
-	case BLX_EUNAVAILABLE:
-	case BLX_ENOTLEADER:
-	case BLX_ECONNECT:
-	case BLX_ECANCELED:
-		return true;
-	default:
-		return false;
-	}
+	bool is_refusal = code == BLX_EBUSY || code == BLX_ESESSION || code == BLX_ECHANGING;
+
+	return code == BLX_ECANCELED || (blx_err_is_temporary(code) && !is_refusal);
 }
 
 int blx__consensus_failed(int code, blx_error *error)

@@ -15,13 +15,6 @@
 /* Timeout of one read. A member that starts may need a new read to notice its leader. */
 #define READ_MS 1000
 
-/* Returns whether the error is temporary: the member is starting or has no leader yet. */
-static bool may_pass(int code)
-{
-	return code == BLX_ECONNECT || code == BLX_ENOQUORUM || code == BLX_EUNAVAILABLE ||
-	       code == BLX_ETIMEOUT || code == BLX_EBUSY;
-}
-
 /* Waits as a consistent read does, but reads nothing, because that would need a right to a path. */
 static int try_barrier(blx_client *client, uint32_t left_ms, blx_error *error)
 {
@@ -41,7 +34,7 @@ int blx_ready_wait(blx_client *client, uint32_t timeout_ms, blx_error *error)
 		return blx__error_set(error, BLX_EINVAL, "ready: client must not be NULL");
 	}
 	rv = try_barrier(client, blx__left_ms(until_ns), error);
-	while (may_pass(rv) && blx__left_ms(until_ns) > STEP_MS) {
+	while (blx_err_is_temporary(rv) && blx__left_ms(until_ns) > STEP_MS) {
 		rv = blx__pause(STEP_MS, error);
 		rv = rv == 0 ? try_barrier(client, blx__left_ms(until_ns), error) : rv;
 	}

@@ -185,11 +185,6 @@ static int ask_node(
 	return rv;
 }
 
-static bool may_pass(int code)
-{
-	return code == BLX_EBUSY || (code != BLX_ECANCELED && blx__is_no_agreement(code));
-}
-
 /* Returns an error only if it ends the whole release. */
 static int ask_target(
 	const struct release *release, struct target *target, uint32_t timeout_ms, blx_error *error)
@@ -201,7 +196,7 @@ static int ask_target(
 		blx__error_copy(error, &why);
 		return rv;
 	}
-	target->is_pending = may_pass(rv);
+	target->is_pending = blx_err_is_temporary(rv);
 	if (rv == 0 || (rv == BLX_ENOSYS && release->only == NULL)) {
 		target->failure.code = 0;
 	} else if (target->failure.code == 0 || !blx__is_no_agreement(rv)) {

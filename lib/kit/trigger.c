@@ -48,10 +48,11 @@ void blx_trigger_opts_init(blx_trigger_opts *opts)
 	}
 }
 
-static bool may_pass(int code)
+/* A member in this process does not return. */
+static bool may_pass(const struct run *run, int code)
 {
-	return code == BLX_ETIMEOUT || code == BLX_ENOQUORUM || code == BLX_ECONNECT ||
-	       code == BLX_EBUSY || code == BLX_ENOTLEADER || code == BLX_ESESSION;
+	return blx_err_is_temporary(code) &&
+	       (code != BLX_EUNAVAILABLE || run->client->replica == NULL);
 }
 
 static int fail_lost(struct run *run)
@@ -73,7 +74,7 @@ static int save(struct run *run)
 		blx__cancel_hold();
 		rv = blx__trigger_mark_save(&run->mark, run->client, run->lock, &run->error);
 		blx__cancel_release();
-		if (!may_pass(rv) || blx_lock_left_ms(run->lock) == 0) {
+		if (!may_pass(run, rv) || blx_lock_left_ms(run->lock) == 0) {
 			return rv == BLX_ECONFLICT ? fail_lost(run) : rv;
 		}
 		rv = blx__pause(PAUSE_MS, &run->error);
@@ -356,7 +357,7 @@ static int run_all(struct run *run)
 	int rv = run_once(run);
 
 	while (run->opts.wait_ms == 0 && !run->is_done &&
-		(may_pass(rv) || rv == BLX_ECONFLICT || rv == BLX_ENOENT)) {
+		(may_pass(run, rv) || rv == BLX_ECONFLICT || rv == BLX_ENOENT)) {
 		rv = blx__pause(PAUSE_MS, &run->error);
 		rv = rv != 0 ? rv : run_once(run);
 	}

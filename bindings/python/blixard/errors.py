@@ -34,6 +34,11 @@ class Error(Exception):
         self.code, self.message, self.outcome, self.revision = code, message, outcome, revision
         self.name: str = lib.blx_err_name(code).decode()
 
+    @property
+    def temporary(self) -> bool:
+        """Whether the same call may succeed later. Check outcome before you repeat a write."""
+        return bool(lib.blx_err_is_temporary(self.code))
+
     def __str__(self) -> str:
         return f"{self.message} ({self.name})"
 

@@ -186,6 +186,22 @@ Test(error, every_code_has_a_name_and_a_text_of_its_own)
 	cr_assert_str_eq(blx_strerror(1), "unknown error");
 }
 
+Test(error, only_codes_that_pass_by_themselves_are_temporary)
+{
+	static const int temporary[] = {BLX_ENOQUORUM, BLX_ETIMEOUT, BLX_ENOTLEADER, BLX_EBUSY,
+		BLX_ESESSION, BLX_EUNAVAILABLE, BLX_ECONNECT, BLX_ECHANGING};
+	size_t count = 0;
+	int code;
+
+	for (code = 1; code >= -200; code--) {
+		count += (size_t)blx_err_is_temporary(code);
+	}
+	cr_assert_eq(count, sizeof temporary / sizeof temporary[0]);
+	while (count-- > 0) {
+		cr_assert_eq(blx_err_is_temporary(temporary[count]), 1);
+	}
+}
+
 Test(error, set_fills_and_returns_the_code)
 {
 	blx_error error = BLX_ERROR_INIT;

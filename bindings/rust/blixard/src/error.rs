@@ -54,6 +54,12 @@ pub struct Error {
 }
 
 impl Error {
+    /// Whether the same call may succeed later. Check `outcome` before you repeat a write.
+    pub fn is_temporary(&self) -> bool {
+        // SAFETY: the function takes any number.
+        unsafe { sys::blx_err_is_temporary(self.code.0) != 0 }
+    }
+
     /// An error that was found before anything was sent.
     pub(crate) fn local(code: Code, message: String) -> Error {
         Error { code, outcome: Outcome::None, revision: 0, message }
