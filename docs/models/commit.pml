@@ -37,8 +37,8 @@
  *	1. An attempt has one verdict. The first DECIDE or ASK in the log of the home stores it.
  *	   It stays until the deadline. After the deadline the home commits nothing.
  *	2. A part that a commit names has been locked since its vote. Only an abort could have ended
- *	   it before. But a coordinator aborts on its own only without a DECIDE, and every other
- *	   abort is the verdict of 1.
+ *	   it before. But a coordinator aborts on its own only if no DECIDE can reach a log, and
+ *	   every other abort is the verdict of 1.
  *	3. That part ends with the commit. The home answers "abort" for it only after it has
  *	   forgotten the decision, and it forgets only when all named parts have ended.
  *	4. No other part commits. A late PREPARE makes a part with another ticket, and a verdict

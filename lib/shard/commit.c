@@ -6,6 +6,8 @@
 #include "group/group.h"
 #include "request/account.h"
 #include "shard/errand.h"
+#include "shard/replica.h"
+#include "shard/route.h"
 
 #include <string.h>
 
@@ -31,7 +33,9 @@ struct commit {
 	uint64_t digest;
 	bool was_sent; /* an earlier attempt may have committed */
 
-	unsigned waiting; /* for votes */
+	unsigned waiting;  /* for votes, and for the confirmation of the home */
+	bool is_confirmed; /* the home has had a majority since the attempt began */
+	bool is_deciding;  /* DECIDE may be applied, so only the home can abort */
 	unsigned count;
 	struct part *parts;                /* owned */
 	struct blx__findings *findings;    /* owned; by the number of the group */
@@ -137,6 +141,8 @@ static void finish(struct commit *commit, const struct blx__decision *decision)
 {
 	unsigned i;
 
+	PRE(commit->waiting == 0); /* or a part could be prepared afterwards */
+
 	for (i = 0; i < commit->count; i++) {
 		const struct part *part = &commit->parts[i];
 		struct blx__errand_opts opts = {
@@ -158,6 +164,8 @@ static void finish(struct commit *commit, const struct blx__decision *decision)
 
 static void abort_parts(struct commit *commit)
 {
+	PRE(!commit->is_deciding);
+
 	finish(commit, &(struct blx__decision){.verdict = BLX__VERDICT_ABORT});
 	commit_free(commit);
 }
@@ -187,6 +195,13 @@ static void ask_home(struct commit *commit)
 	}
 }
 
+/* Returns whether no copy of the command has reached a log, because the home has no leader. */
+static bool is_undelivered(const struct blx__response *response)
+{
+	return (response->code == BLX_ENOQUORUM || response->code == BLX_ETIMEOUT) &&
+	       response->outcome == BLX_OUTCOME_NOT_APPLIED;
+}
+
 static void on_ruling(const struct blx__response *response, void *data, uint64_t tag)
 {
 	struct commit *commit = data;
@@ -196,6 +211,7 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 		response->code == 0 && blx__ruling_get(response->body, response->body_len, &ruling);
 
 	(void)tag;
+	INVARIANT(commit->is_deciding);
 	if (commit->request != NULL && (is_ruled ? ruling.verdict == BLX__VERDICT_ABORT
 						 : response->outcome == BLX_OUTCOME_NOT_APPLIED)) {
 		/* After its deadline, the home may have forgotten a verdict. Then a part was
@@ -206,7 +222,8 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 	}
 	if (!is_ruled) {
 		refuse(commit, response);
-		ask_home(commit);
+		commit->is_deciding = !is_undelivered(response);
+		(commit->is_deciding ? ask_home : abort_parts)(commit);
 		return;
 	}
 	shards->ahead_ms[commit->attempt.home] =
@@ -245,6 +262,7 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 		return rv != 0 ? rv : BLX_ETOOBIG;
 	}
 	for (i = 0; i < commit->count; i++) {
+		INVARIANT(commit->parts[i].ticket != 0); /* each part has voted, and is locked */
 		blx__put_u8(&bytes[3], commit->parts[i].group);
 		blx__put_u64(&bytes[3], commit->parts[i].ticket);
 	}
@@ -265,13 +283,18 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 static void decide(struct commit *commit)
 {
 	struct blx__buf bytes[5] = {{0}};
-	int rv = send_rest(commit, bytes);
 	unsigned i;
+	int rv;
 
+	PRE(commit->waiting == 0 && !commit->is_deciding);
+	PRE(commit->is_confirmed || commit->count == 0);
+
+	rv = send_rest(commit, bytes);
 	for (i = 0; i < 5; i++) {
 		blx__buf_finish(&bytes[i]);
 	}
 	if (rv == 0) {
+		commit->is_deciding = true;
 		commit->request->maybe_applied = true;
 		commit->request->group = commit->attempt.home;
 		return;
@@ -313,22 +336,22 @@ static void take_vote(
 	}
 }
 
-/* Names a group that has not voted, for the message if the request times out. */
+/* Names a group that has not answered, for the message if the request times out. */
 static void note_awaited(struct commit *commit)
 {
 	unsigned i = 0;
 
-	while (i + 1 < commit->count && commit->parts[i].ticket != 0) {
+	while (i < commit->count && commit->parts[i].ticket != 0) {
 		i++;
 	}
-	commit->request->group = commit->parts[i].group;
+	commit->request->group = i < commit->count ? commit->parts[i].group : commit->attempt.home;
 }
 
-static void on_vote(const struct blx__response *response, void *data, uint64_t i)
+/* Call after each vote, and after the confirmation. One that fails has ended the request. */
+static void count_answer(struct commit *commit)
 {
-	struct commit *commit = data;
+	PRE(commit->waiting > 0);
 
-	take_vote(commit, &commit->parts[i], response);
 	if (--commit->waiting > 0) {
 		if (commit->request != NULL) {
 			note_awaited(commit);
@@ -338,6 +361,48 @@ static void on_vote(const struct blx__response *response, void *data, uint64_t i
 	} else {
 		abort_parts(commit);
 	}
+}
+
+static void on_vote(const struct blx__response *response, void *data, uint64_t i)
+{
+	struct commit *commit = data;
+
+	take_vote(commit, &commit->parts[i], response);
+	count_answer(commit);
+}
+
+/* If the home is only slow or elects a leader, the write is repeated without its locks. */
+static void on_confirmed(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct commit *commit = data;
+
+	(void)tag;
+	commit->is_confirmed = response->code == 0;
+	if (!commit->is_confirmed && commit->request != NULL) {
+		commit->request->group = commit->attempt.home;
+		if (blx_err_is_temporary(response->code)) {
+			refuse_with(commit, BLX__ELOCKED, "the home group has not answered");
+		} else {
+			refuse(commit, response);
+		}
+	}
+	count_answer(commit);
+}
+
+/* Asks for a read index, which proves that a majority of the home is there. */
+static bool confirm_home(struct commit *commit)
+{
+	struct blx__group *system = commit->shards->system;
+	struct blx__errand_opts opts = {.owner = system,
+		.group = commit->attempt.home,
+		.timeout_ms = system->opts.election_timeout_ms,
+		.cb = on_confirmed,
+		.data = commit};
+	struct blx__buf body = {0};
+	bool is_sent = blx__errand_start(&opts, BLX__OP_READ_INDEX, &body);
+
+	commit->waiting += is_sent;
+	return is_sent;
 }
 
 static bool prepare(struct commit *commit, unsigned i)
@@ -438,6 +503,29 @@ static int check(struct commit *commit, blx_error *error)
 				 &commit->txn, error);
 }
 
+static bool has_no_quorum(const struct blx__shards *shards, unsigned group)
+{
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
+
+	return (replica == NULL || replica->group.leader == 0) &&
+	       blx__shards_is_leaderless(shards, group);
+}
+
+/* Ends the request if one of its groups is known to have no quorum. Returns whether it has. */
+static bool ends_without_quorum(struct commit *commit)
+{
+	unsigned i;
+
+	for (i = 0; i < commit->lines; i++) {
+		if (has_no_quorum(commit->shards, commit->groups[i])) {
+			commit->request->group = commit->groups[i];
+			blx__route_fail_without_quorum(commit->shards, commit->request);
+			return true;
+		}
+	}
+	return false;
+}
+
 static void prepare_all(struct commit *commit)
 {
 	struct blx__group *system = commit->shards->system;
@@ -458,7 +546,7 @@ static void prepare_all(struct commit *commit)
 	while (i < commit->count && prepare(commit, i)) {
 		i++;
 	}
-	if (i < commit->count) {
+	if (i < commit->count || !confirm_home(commit)) {
 		refuse_with(commit, BLX_ENOMEM, "out of memory");
 	}
 	if (commit->waiting == 0) {
@@ -486,10 +574,11 @@ void blx__commit_begin(struct blx__shards *shards, struct blx__request *request,
 	if (rv == 0 && divide(commit) != 0) {
 		rv = blx__error_set(&why, BLX_ENOMEM, "out of memory");
 	}
-	if (rv == 0) {
+	if (rv != 0) {
+		blx__request_fail(request, rv, "%s", why.message);
+	} else if (!ends_without_quorum(commit)) {
 		prepare_all(commit);
 		return;
 	}
-	blx__request_fail(request, rv, "%s", why.message);
 	commit_free(commit);
 }

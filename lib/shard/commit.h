@@ -21,7 +21,11 @@
  *
  * If the coordinator dies, the leader of each prepared group asks the home (shard/sweep.h). The
  * first verdict in the home's log counts, and a question writes "abort". A coordinator aborts on
- * its own only before it has sent DECIDE.
+ * its own only before it has sent DECIDE, or if DECIDE has reached no log.
+ *
+ * After DECIDE the locks stay until the home answers. So that a home without a majority blocks no
+ * other group, the coordinator confirms its leader during step 1, and sends DECIDE only then. It
+ * prepares nothing if it knows that one of the groups has no quorum.
  *
  * A write is applied once, because its reply is in the session of its home. Sessions move with
  * slots, so a retry finds the reply in its home or in a group that it prepares. For that, each
