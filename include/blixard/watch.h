@@ -124,7 +124,8 @@ BLX_API void blx_event_init(blx_event *event);
  *
  * While the member is unreachable, the watch keeps trying to reconnect and reports nothing.
  * A program that must notice this sets progress_ms. If then neither a change nor
- * BLX_EVENT_PROGRESS arrives for clearly longer than that, the member is unreachable.
+ * BLX_EVENT_PROGRESS arrives for clearly longer than that, the member is unreachable, or gets no
+ * changes itself. BLX_EREMOVED: it was removed from the cluster, and the handle has no other.
  */
 typedef void (*blx_watch_cb)(int code, const blx_error *error, const blx_event *event, void *data);
 
@@ -186,10 +187,11 @@ BLX_API void blx_watch_free(blx_watch *watch);
  * until the next call for this watch. Waits for at most timeout_ms. BLX_FOREVER waits
  * without limit. 0 does not wait and is allowed in callbacks too.
  *
- * BLX_ETIMEOUT: no event yet. If the member is unreachable, the message says so, and the
- * watch keeps trying to reconnect. Any other code ends the watch. BLX_ECOMPACTED: follows
- * BLX_EVENT_COMPACTED. BLX_ECANCELED: the member in this process was stopped. If blx_op_cancel()
- * ended this call, the watch continues, and no event is lost.
+ * BLX_ETIMEOUT: no event yet. If the member is unreachable or gets no changes itself, the message
+ * says so, and the watch keeps trying. Any other code ends the watch. BLX_ECOMPACTED: follows
+ * BLX_EVENT_COMPACTED. BLX_EREMOVED: the member was removed from the cluster, and the handle has no
+ * other. BLX_ECANCELED: the member in this process was stopped. If blx_op_cancel() ended this call,
+ * the watch continues, and no event is lost.
  */
 BLX_API int blx_watch_next(
 	blx_watch *watch, uint32_t timeout_ms, blx_event *ret_event, blx_error *error);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "store/pattern.h"
+#include "watch/arrivals.h"
 
 #include <time.h>
 
@@ -17,10 +18,24 @@ struct opening {
 	uint32_t timeout_ms; /* for the next request */
 	blx_error *error;
 
+	/* For a wide watch. */
+	struct blx__arrivals arrivals; /* of the answers in this pass */
+	uint64_t confirm;              /* replicas that may lack this move are confirmed; 0: none */
+
 	/* Of the last answer. */
 	uint64_t next;
 	struct blx__watch_tail tail;
 };
+
+/* An older member tells only its last move. */
+static bool take_tail(struct opening *opening, struct blx__reader *reader)
+{
+	if (blx__watch_tail_take(reader, &opening->tail) != 0) {
+		return false;
+	}
+	blx__arrivals_add(&opening->arrivals, opening->tail.group, opening->tail.move);
+	return blx__arrivals_decode(reader, &opening->arrivals);
+}
 
 /* Asks a group for its next revision. */
 static int ask_once(struct opening *opening, unsigned group, uint8_t flags, uint8_t start)
@@ -39,6 +54,7 @@ static int ask_once(struct opening *opening, unsigned group, uint8_t flags, uint
 
 	spec.flags |= flags;
 	spec.start = start;
+	spec.move = opening->confirm;
 	spec.wait_ms = 0;
 	blx__buf_init(&body);
 	blx__watch_spec_put(&body, &spec);
@@ -46,7 +62,7 @@ static int ask_once(struct opening *opening, unsigned group, uint8_t flags, uint
 	if (rv == 0) {
 		reader = blx__reader_of(answer.body, answer.body_len);
 		if (blx__watch_head_get(&reader, &head) != 0 ||
-			(flags != 0 && blx__watch_tail_take(&reader, &opening->tail) != 0)) {
+			(flags != 0 && !take_tail(opening, &reader))) {
 			rv = blx__error_set(opening->error, BLX_EPROTO, "watch: malformed answer");
 		}
 		opening->next = head.next.revision;
@@ -86,34 +102,67 @@ static int ask_group(struct opening *opening, unsigned group, uint8_t start)
 	return rv;
 }
 
-/* Sets *ret_is_torn if a group starts after the arrival of slots, and their source before it has
- * released them. The watch could then report an older change of a key, and miss a newer one. */
-static int ask_all(struct opening *opening, struct blx__position *position, bool *ret_is_torn)
+/* Returns whether a group may be the source of a move that another one has forgotten. The next pass
+ * then asks for confirmed replicas, which have all changes from before the moves seen so far. */
+static bool needs_confirmed(
+	struct opening *opening, const struct blx__position *position, const uint64_t *done)
 {
-	uint64_t needed[BLX__GROUPS_MAX] = {0};
-	uint64_t done[BLX__GROUPS_MAX] = {0};
-	const struct blx__watch_tail *tail = &opening->tail;
-	struct blx__watch_tail first = *tail;
+	uint64_t lost = opening->arrivals.lost;
+	bool is_unsure = false;
+	uint64_t last = 0;
 	unsigned i;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		if (i == BLX__SYSTEM_GROUP || blx__watch_tail_has(&first, i)) {
-			int rv = ask_group(opening, i, BLX__WATCH_AT);
+		is_unsure = is_unsure || (position->revisions[i] != 0 && done[i] < lost);
+		last = done[i] > last ? done[i] : last;
+	}
+	if (!is_unsure || lost <= opening->confirm) {
+		return false;
+	}
+	opening->confirm = last > lost ? last : lost;
+	return true;
+}
 
-			if (rv != 0) {
-				return rv;
-			}
-			position->revisions[i] = opening->next;
-			done[i] = tail->done;
-			if (tail->move > needed[tail->group]) {
-				needed[tail->group] = tail->move;
-			}
+/* BLX__GROUPS_MAX: none. */
+static unsigned first_missing(
+	const struct blx__group_set *named, const struct blx__group_set *asked)
+{
+	unsigned i = 0;
+
+	while (i < BLX__GROUPS_MAX &&
+		(!blx__group_set_has(named, i) || blx__group_set_has(asked, i))) {
+		i++;
+	}
+	return i;
+}
+
+/* Asks each group that some answer names, once. Sets *ret_is_torn if the start is or may be torn
+ * (watch/arrivals.h). */
+static int ask_all(struct opening *opening, struct blx__position *position, bool *ret_is_torn)
+{
+	uint64_t done[BLX__GROUPS_MAX] = {0};
+	struct blx__group_set named = {{0}};
+	struct blx__group_set asked = {{0}};
+	unsigned group = BLX__SYSTEM_GROUP;
+	unsigned i;
+
+	opening->arrivals = (struct blx__arrivals){.lost = 0};
+	while (group < BLX__GROUPS_MAX) {
+		int rv = ask_group(opening, group, BLX__WATCH_AT);
+
+		if (rv != 0) {
+			return rv;
 		}
+		position->revisions[group] = opening->next;
+		done[group] = opening->tail.done;
+		blx__group_set_add(&asked, group);
+		for (i = 0; i < sizeof named.bits; i++) {
+			named.bits[i] |= opening->tail.founded[i];
+		}
+		group = first_missing(&named, &asked);
 	}
-	*ret_is_torn = false;
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		*ret_is_torn = *ret_is_torn || done[i] < needed[i];
-	}
+	*ret_is_torn = needs_confirmed(opening, position, done) ||
+		       blx__arrivals_are_torn(&opening->arrivals, done);
 	return 0;
 }
 

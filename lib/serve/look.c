@@ -7,6 +7,7 @@
 #include "machine/rights_log.h"
 #include "serve/look_start.h"
 #include "serve/watches.h"
+#include "watch/arrivals.h"
 #include "watch/custody.h"
 #include "watch/stream.h"
 
@@ -97,6 +98,19 @@ static uint64_t revision_sure(const struct blx__look *look)
 	return move != NULL && move->other < revision ? move->other : revision;
 }
 
+bool blx__look_starts_now(const struct blx__look *look)
+{
+	return knows_groups(look) && look->from == 0 && look->start == BLX__WATCH_AT;
+}
+
+static void arrivals_add(const struct blx__watches *watches, struct blx__buf *body)
+{
+	struct blx__arrivals arrivals = {.lost = 0};
+
+	blx__arrivals_add_history(&arrivals, watches->history, watches->group->number);
+	blx__arrivals_encode(body, &arrivals);
+}
+
 static void tail_add(const struct blx__look *look, struct blx__buf *body)
 {
 	const struct blx__shard_map *map = *look->watches->map;
@@ -105,7 +119,10 @@ static void tail_add(const struct blx__look *look, struct blx__buf *body)
 	const struct blx__history_move *moves = blx__history_moves(look->watches->history, &count);
 	unsigned i;
 
-	if (look->from == 0 && look->start == BLX__WATCH_AT && count > 0) {
+	if (blx__look_starts_now(look)) {
+		arrivals_add(look->watches, body);
+	}
+	if (blx__look_starts_now(look) && count > 0) {
 		tail.move = moves[count - 1].move.id;
 		tail.group = moves[count - 1].move.from;
 	}

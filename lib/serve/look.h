@@ -38,6 +38,9 @@ struct blx__look {
 bool blx__look_get(
 	struct blx__watches *watches, struct blx__request *request, struct blx__look *ret_look);
 
+/* Returns whether a watch over groups asks for the current position of this one. */
+bool blx__look_starts_now(const struct blx__look *look);
+
 /* Checks the changes from look->at on, and advances look->at. Returns whether the request has
  * ended. An answer ends the request, unless the client takes more answers. Adds to *work like
  * blx__watch_fill(). */

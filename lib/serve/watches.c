@@ -3,8 +3,10 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/texts.h"
 #include "group/group.h"
 #include "group/release.h"
+#include "group/removed.h"
 #include "machine/command.h"
 #include "request/op.h"
 #include "machine/ledger.h"
@@ -20,6 +22,15 @@
 /* Interval between checks whether held watches can continue. */
 #define HELD_MS 5
 
+/* A replica is stalled if it has not been current for this many election timeouts. */
+#define STALLED_TIMEOUTS 3
+
+/* The longest wait of a watch at a stalled replica. */
+#define STALLED_WAIT_MS 5000
+
+/* When a replica stalls, this many waits end in each millisecond. */
+#define ENDS_PER_MS 64
+
 /* A waiting watch. The place of its request points to it. To save memory, it does not store the
  * pattern, but decodes it from the request again. */
 struct waiting {
@@ -30,6 +41,45 @@ struct waiting {
 	struct blx__list held;   /* in the list of that name */
 	struct blx__timer timer;
 };
+
+/* ---- a replica that gets no changes ------------------------------------------------ */
+
+static bool is_stalled(struct blx__group *group)
+{
+	return blx__group_system(group)->removed ||
+	       blx__group_age_ms(group) >
+		       STALLED_TIMEOUTS * (uint64_t)group->opts.election_timeout_ms;
+}
+
+/* An empty answer would tell the watcher that nothing has changed. */
+static void refuse_stalled(struct blx__group *group, struct blx__request *request)
+{
+	if (blx__group_system(group)->removed) {
+		blx__removed_refuse(blx__group_system(group), request);
+	} else if (group->leader == 0) {
+		blx__request_fail(request, BLX_ENOQUORUM,
+			BLX__TEXT_NO_QUORUM ": %s knows no leader of group %u, and gets no changes",
+			group->identity->name, group->number);
+	} else {
+		blx__request_fail(request, BLX_EBUSY,
+			"%s lacks changes of group %u; see \"blixard doctor\"",
+			group->identity->name, group->number);
+	}
+}
+
+/* Ends all waits soon. A timer that cannot be restarted leaves its request to the deadline. */
+static void end_waits(struct blx__watches *watches)
+{
+	struct blx__list *link;
+	unsigned ended = 0;
+
+	blx__list_foreach (link, &watches->waiting) {
+		struct waiting *waiting = blx__container_of(link, struct blx__request, link)->place;
+
+		(void)blx__timer_start_ms(
+			watches->group->env, &waiting->timer, ended++ / ENDS_PER_MS);
+	}
+}
 
 /* ---- waiting watches ------------------------------------------------------------- */
 
@@ -48,10 +98,16 @@ static void on_wait_end(struct blx__timer *timer)
 	uint64_t since = blx__watch_index_since(&watches->index, &waiting->entry);
 	struct blx__look look;
 
-	if (blx__look_get(waiting->watches, waiting->request, &look)) {
-		look.at = blx__list_empty(&waiting->held)
-				  ? position(waiting, since != 0 ? since : watches->seen + 1)
-				  : waiting->at;
+	if (!blx__look_get(waiting->watches, waiting->request, &look)) {
+		return;
+	}
+	look.at = blx__list_empty(&waiting->held)
+			  ? position(waiting, since != 0 ? since : watches->seen + 1)
+			  : waiting->at;
+	/* A watcher needs its new position first, or another member may no longer have the old. */
+	if (look.at.revision == look.from && is_stalled(watches->group)) {
+		refuse_stalled(watches->group, waiting->request);
+	} else {
 		blx__look_end(waiting->request, &look);
 	}
 }
@@ -67,7 +123,9 @@ static int wait_prepare(struct waiting *waiting, const struct blx__look *look)
 		return rv;
 	}
 	blx__timer_init(&waiting->timer, on_wait_end, waiting);
-	rv = blx__timer_start_ms(watches->group->env, &waiting->timer, look->wait_ms);
+	rv = blx__timer_start_ms(watches->group->env, &waiting->timer,
+		watches->is_stalled && look->wait_ms > STALLED_WAIT_MS ? STALLED_WAIT_MS
+								       : look->wait_ms);
 	if (rv != 0) {
 		blx__watch_index_remove(&watches->index, &waiting->entry);
 	}
@@ -200,11 +258,19 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 	struct waiting *waiting;
 	uint64_t work = 0;
 
+	if (blx__group_system(watches->group)->removed) {
+		refuse_stalled(watches->group, request);
+		return;
+	}
 	if (!blx__look_get(watches, request, &look)) {
 		return;
 	}
-	if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0 &&
-		look.start == BLX__WATCH_AT) {
+	if (blx__look_starts_now(&look) && watches->holdings->done < look.move &&
+		request->index == 0) {
+		blx__reads_add(&watches->group->reads, request); /* it returns with an index */
+		blx__reads_pump(&watches->group->reads);
+	} else if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0 &&
+		   look.start == BLX__WATCH_AT) {
 		waiting = wait_begin(request, &look);
 		if (waiting != NULL) {
 			hold(waiting);
@@ -299,6 +365,12 @@ void blx__watches_denied(
 
 void blx__watches_poll(struct blx__watches *watches)
 {
+	bool was_stalled = watches->is_stalled;
+
+	watches->is_stalled = (watches->count > 0 || was_stalled) && is_stalled(watches->group);
+	if (watches->is_stalled && !was_stalled) {
+		end_waits(watches);
+	}
 	if (!watches->resting) {
 		pass_on(watches);
 	}

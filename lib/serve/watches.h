@@ -4,8 +4,8 @@
  * them. A request gets several answers, until the buffer of its client may be full. The client then
  * sends another request with its position, to this member or to another. Between requests the
  * member keeps no state of a watch. A slow watcher therefore delays no other, and a lost one leaves
- * nothing behind. Watches report only applied changes, which are always committed. Loop thread
- * only.
+ * nothing behind. Watches report only applied changes, which are always committed. A replica that
+ * gets no changes ends their waits with an error. Loop thread only.
  */
 #ifndef BLX_SERVE_WATCHES_H
 #define BLX_SERVE_WATCHES_H
@@ -48,6 +48,7 @@ struct blx__watches {
 	bool resting;                  /* until it fires */
 	struct blx__list held;         /* waiting watches of clients with too many unread answers */
 	struct blx__timer held_timer;  /* runs while held is not empty */
+	bool is_stalled;               /* the replica got no changes at the last poll */
 	struct blx__buf events;        /* scratch */
 	uint64_t events_told;          /* counters: events sent, BLX_ECOMPACTED answers */
 	uint64_t compacted_told;

@@ -2,6 +2,7 @@
 #include "shard/position.h"
 
 #include "shard/replica.h"
+#include "watch/arrivals.h"
 #include "watch/reach.h"
 
 /* The latest state of a group that this member knows. */
@@ -22,6 +23,9 @@ static struct known known_of(const struct blx__shards *shards, unsigned group)
 		return (struct known){report->term != 0, report->revision, report->done};
 	}
 	inside = blx__machine_inside(replica->group.machine);
+	if (report->done > inside.holdings->done) {
+		return (struct known){true, report->revision, report->done};
+	}
 	return (struct known){true, inside.meta->revision, inside.holdings->done};
 }
 
@@ -66,29 +70,60 @@ static int find_narrow(const struct blx__shards *shards, const struct blx__patte
 	return known.is_known && known.done <= map->version ? 0 : BLX_EBUSY;
 }
 
-static int find_wide(const struct blx__shards *shards, struct blx__position *position)
+static bool is_founded(const struct blx__shards *shards, unsigned group)
+{
+	return group == BLX__SYSTEM_GROUP || shards->map->groups[group].is_founded;
+}
+
+/* Returns whether the start is or may be torn (watch/arrivals.h). The sources of a group's arrivals
+ * are unknown if its replica is elsewhere, lags, or has forgotten them. Only the report of a leader
+ * then tells that a group lacks no move. */
+static bool may_be_torn(const struct blx__shards *shards, const uint64_t done[BLX__GROUPS_MAX])
 {
 	const struct blx__slot_move *move = &shards->map->move;
+	struct blx__arrivals arrivals = {.lost = 0};
 	unsigned i;
 
-	if (move->id != 0 && known_of(shards, move->to).done >= move->id &&
-		known_of(shards, move->from).done < move->id) {
-		return BLX_EBUSY; /* it could report an older change of a key, and miss a newer one
-				   */
+	if (move->id != 0 && done[move->to] >= move->id) {
+		blx__arrivals_add(&arrivals, move->from, move->id);
 	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL && replica->watches.holdings->done == done[i]) {
+			blx__arrivals_add_history(&arrivals, replica->watches.history, i);
+		} else if (done[i] > arrivals.lost) {
+			arrivals.lost = done[i];
+		}
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (is_founded(shards, i) && done[i] < arrivals.lost &&
+			shards->reports[i].leader == 0) {
+			return true;
+		}
+	}
+	return blx__arrivals_are_torn(&arrivals, done);
+}
+
+static int find_wide(const struct blx__shards *shards, struct blx__position *position)
+{
+	uint64_t done[BLX__GROUPS_MAX] = {0};
+	unsigned i;
+
 	position->kind = BLX__POSITION_WIDE;
 	position->move = 1;
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		if (i == BLX__SYSTEM_GROUP || shards->map->groups[i].is_founded) {
+		if (is_founded(shards, i)) {
 			struct known known = known_of(shards, i);
 
-			if (!known.is_known) {
+			if (!known.is_known || known.done > shards->map->version) {
 				return BLX_EBUSY;
 			}
 			position->revisions[i] = known.revision + 1;
+			done[i] = known.done;
 		}
 	}
-	return 0;
+	return may_be_torn(shards, done) ? BLX_EBUSY : 0;
 }
 
 int blx__shards_position(const struct blx__shards *shards, const struct blx__pattern *pattern,

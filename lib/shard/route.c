@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/texts.h"
 #include "base/time.h"
+#include "group/removed.h"
 #include "machine/region.h"
 #include "request/channel.h"
 #include "serve/forward.h"
@@ -401,6 +402,10 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 	if (request->group == BLX__SYSTEM_GROUP) {
 		return shards->replicas[BLX__SYSTEM_GROUP];
 	}
+	if (request->op == BLX__OP_WATCH && shards->system->removed) {
+		blx__removed_refuse(shards->system, request);
+		return NULL;
+	}
 	if (request->op == BLX__OP_WATCH && ends_outdated_watch(shards, request)) {
 		return NULL;
 	}
@@ -414,7 +419,7 @@ bool blx__route_expire(struct blx__shards *shards, struct blx__request *request)
 	bool is_retry = request->tries > 0 && request->state == BLX__REQUEST_WAITING;
 	bool has_leader = shards->reports[request->group].leader != 0;
 
-	if (request->group == BLX__SYSTEM_GROUP && !is_retry) {
+	if (request->group == BLX__SYSTEM_GROUP && (!is_retry || shards->system->leader == 0)) {
 		return false;
 	}
 	if (!has_leader && request->group != BLX__SYSTEM_GROUP) {

@@ -52,8 +52,10 @@ struct blx__watch_spec {
 	size_t text_len;
 
 	/* With GROUPS: */
-	uint8_t start;  /* enum blx__watch_start */
-	uint64_t move;  /* for BLX__WATCH_SEEK */
+	uint8_t start; /* enum blx__watch_start */
+	/* For BLX__WATCH_SEEK. For a start now: a replica in which neither this move nor a later
+	 * one has ended is confirmed first. */
+	uint64_t move;
 	uint64_t least; /* changes before this revision are left out, but moves are not */
 	/* The revision of the system group from which changes of access rules concern the watch. 0:
 	 * unknown. */
@@ -124,7 +126,8 @@ enum blx__watch_turn {
 	BLX__TURN_EARLIER    /* the start is before the keys arrived from the group */
 };
 
-/* With BLX__WATCH_GROUPS, this follows the events. */
+/* With BLX__WATCH_GROUPS, this follows the events. For a start now, the group's arrivals
+ * (watch/arrivals.h) precede it, unless the member is older than version 4. */
 struct blx__watch_tail {
 	uint8_t turn; /* enum blx__watch_turn */
 	bool is_wide; /* with a turn: the watch must read all groups */

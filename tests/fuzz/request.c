@@ -18,6 +18,7 @@
 #include "request/update.h"
 #include "rpc/hello.h"
 #include "store/txn.h"
+#include "watch/arrivals.h"
 #include "watch/position.h"
 #include "watch/stream_wire.h"
 #include "watch/views_wire.h"
@@ -106,7 +107,7 @@ static int pass_query(const uint8_t *data, size_t len, struct blx__buf *again)
 	return rv;
 }
 
-/* These two only have to survive any bytes. */
+/* These only have to survive any bytes. */
 static void try_groups(const uint8_t *data, size_t len)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
@@ -115,6 +116,7 @@ static void try_groups(const uint8_t *data, size_t len)
 	struct blx__watch_tail tail;
 
 	(void)blx__watch_tail_take(&reader, &tail);
+	(void)blx__arrivals_decode(&reader, &(struct blx__arrivals){.lost = 0});
 	if (len > 0 && len < sizeof text) {
 		memcpy(text, data, len);
 	}

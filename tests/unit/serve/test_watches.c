@@ -53,6 +53,7 @@ static void begin(void)
 	memset(&group, 0, sizeof group);
 	group.env = &net.env;
 	group.identity = &identity;
+	atomic_store(&group.is_leader, true);
 	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
 	blx__watches_init(&watches, &group);
 	cr_assert_eq(blx__watches_begin(&watches, group.machine), 0);
