@@ -11,6 +11,7 @@
 #include "group/group.h"
 #include "group/version.h"
 #include "group/release.h"
+#include "machine/access_change.h"
 #include "raft/shed.h"
 
 #include <string.h>
@@ -141,6 +142,22 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
 	return rv;
 }
 
+static bool changes_access_after(struct blx__group *group, uint64_t applied)
+{
+	uint64_t index;
+
+	for (index = applied + 1; index <= blx__raft_last(group->raft); index++) {
+		const struct raft_entry *entry =
+			blx__shed_entry(blx__raft_inner(group->raft), index);
+
+		if (entry != NULL && entry->type == RAFT_COMMAND &&
+			blx__entry_changes_access(entry->buf.base, entry->buf.len)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void blx__fsm_replay(struct blx__group *group)
 {
 	uint64_t last = blx__io_known_commit(group->io);
@@ -155,6 +172,7 @@ void blx__fsm_replay(struct blx__group *group)
 			(void)apply_entry(group, index, &entry->buf); /* a failure ends the group */
 		}
 	}
+	group->lacks_access = group->system == NULL && changes_access_after(group, index - 1);
 	group->replayed = last;
 	blx__guard_know_commit(group->guard, last);
 	blx__io_replayed(group->io);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_machine = static_library('blx-machine',
   files(
-    'access.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'cargo.c', 'clock.c',
+    'access.c', 'access_change.c', 'caller.c', 'callers.c', 'callers_order.c', 'callers_set.c', 'cargo.c', 'clock.c',
     'command.c', 'holdings.c', 'image.c', 'image_piece.c', 'keeps.c', 'keeps_settle.c',
     'catalog.c', 'claims.c', 'lease_record.c', 'ledger.c', 'merge.c',
     'ledger_command.c', 'machine.c', 'machine_commit.c', 'machine_move.c', 'machine_rights.c',

@@ -161,12 +161,16 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 	char name[BLX__SUBJECT_NAME_SIZE];
+	bool is_client = name_of(item, name);
 	struct known *known;
 
 	(void)revision;
-	clients->changed = clients->changed || blx__rights_concern(item) ||
-			   blx__item_begins(item, BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR);
-	if (!name_of(item, name)) {
+	if (is_client || blx__rights_concern(item) ||
+		blx__item_begins(item, BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR)) {
+		clients->changed = true;
+		clients->written = true;
+	}
+	if (!is_client) {
 		return true;
 	}
 	known = known_find(clients, name);
@@ -176,7 +180,6 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	if (change->new_item != NULL) {
 		record_take(clients, name, change->new_item);
 	}
-	clients->changed = true;
 	return true;
 }
 

@@ -26,6 +26,7 @@ struct blx__clients {
 	struct blx__table pins;  /* struct pinned: the same, by each key */
 	struct blx__hash_key hash_key;
 	bool changed; /* clients or access rules have changed since the owner cleared this */
+	bool written; /* likewise, but by an entry and not by a snapshot */
 };
 
 /* Starts to follow the machine. Call before any entry is applied. */

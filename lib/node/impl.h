@@ -15,6 +15,7 @@
 #include "net/server.h"
 #include "sys/keys.h"
 #include "sys/tls_files.h"
+#include "node/access_commit.h"
 #include "node/node.h"
 #include "node/own_zone.h"
 #include "node/recent.h"
@@ -47,6 +48,7 @@ struct blx__node {
 	struct blx__tls_watch tls_watch;
 	struct blx__rotation rotation;
 	struct blx__own_zone own_zone;
+	struct blx__access_commit access_commit;
 	struct blx__pilot *pilot; /* owned; NULL: autopilot does not run here */
 	struct blx__file *lock;
 	uint64_t tick_due_ns;

@@ -156,6 +156,7 @@ void blx__node_poll(struct blx__node *node)
 	if (blx__group_catch_up(group)) {
 		blx__node_wake_waiting(&node->system);
 	}
+	blx__access_commit_poll(&node->access_commit, group, &node->clients);
 	if (node->clients.changed || changed) {
 		node->clients.changed = false;
 		blx__server_check_clients(node->server);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/texts.h"
 #include "group/group.h"
 #include "machine/access.h"
 #include "machine/lease_record.h"
@@ -265,12 +266,28 @@ static bool is_pair_or_admin(struct blx__request *request)
 	return ok;
 }
 
+/* The member may have applied that change before its restart, and have refused this subject. */
+static bool may_have_lost_access(
+	const struct blx__group *system, const struct blx__subject *subject)
+{
+	return system->lacks_access && !system->caught_up && !subject->is_admin &&
+	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
+}
+
 bool blx__request_permitted(struct blx__group *group, struct blx__request *request)
 {
 	struct blx__permit permit;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
+	if (may_have_lost_access(blx__group_system(group), &request->subject)) {
+		blx__request_fail(request, BLX_ENOQUORUM,
+			BLX__TEXT_NO_QUORUM
+			": %s does not know whether the last change of clients or access rules is "
+			"committed, and serves only administrators until it hears a leader",
+			group->identity->name);
+		return false;
+	}
 	if (blx__op_row(request->op)->needs == BLX__NEEDS_PAIR) {
 		return is_pair_or_admin(request);
 	}

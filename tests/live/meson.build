@@ -82,6 +82,8 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
     suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
 endforeach
+test('live-access_restart', find_program('access_restart.sh'), env: live_env, depends: blixard_exe,
+  suite: 'live', timeout: 300)
 test('live-region_fence', find_program('region_fence.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 300)
 foreach mode, suites : {'plain': ['live', 'all'], 'shards': ['live']}

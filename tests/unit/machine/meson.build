@@ -2,7 +2,7 @@
 
 # Each name is a program test_<name>.c; then what else it is made of.
 machine_tests = {
-  'access': [],
+  'access': ['test_access_change.c'],
   'callers': ['drive.c'],
   'clock': [],
   'command': [],

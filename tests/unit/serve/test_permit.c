@@ -128,6 +128,21 @@ static int two_names(uint8_t op, const char *first, const char *second)
 	return code;
 }
 
+Test(permit, a_change_of_access_that_may_be_committed_keeps_all_but_administrators_out)
+{
+	static const struct blx__subject root = {.kind = BLX__SUBJECT_USER, .is_admin = true};
+	static struct blx__identity identity = {.name = "n1"};
+
+	begin();
+	group.identity = &identity;
+	group.lacks_access = true;
+	cr_assert_eq(ask(BLX__OP_STATUS, NULL), BLX_ENOQUORUM);
+	cr_assert_eq(ask_as(&root, BLX__OP_STATUS, NULL), 1);
+	group.caught_up = true;
+	cr_assert_eq(ask(BLX__OP_STATUS, NULL), 1);
+	end();
+}
+
 Test(permit, value_needs_the_right_to_read_it, .init = begin, .fini = end)
 {
 	cr_assert_eq(get("/app/x"), BLX_EPERM);
