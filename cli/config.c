@@ -349,6 +349,22 @@ int config_load(
 	return 0;
 }
 
+int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
+	struct config *ret_config, char fault[CONFIG_FAULT_SIZE])
+{
+	struct origin origin = {.text = "default", .fault = fault};
+	struct config config = {.log_level = BLX_LOG_WARN};
+
+	if (set_text(&config.data_dir, data_dir, &origin) != 0 ||
+		set_text(&config.socket, socket, &origin) != 0 ||
+		apply_options(&config, args, fault) != 0) {
+		config_finish(&config);
+		return -1;
+	}
+	*ret_config = config;
+	return 0;
+}
+
 void config_finish(struct config *config)
 {
 	size_t i;

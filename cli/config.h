@@ -45,6 +45,10 @@ struct config {
 /* Returns 0, or -1 with a fault. After -1 there is nothing to finish. */
 int config_load(
 	const struct opt_args *args, struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
+/* config_load() for a development member: reads neither the file nor the environment, which
+ * describe the host's own member, and logs only warnings by default. */
+int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
+	struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
 void config_finish(struct config *config);
 
 #endif

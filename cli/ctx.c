@@ -2,6 +2,7 @@
 #include "ctx.h"
 
 #include "colour.h"
+#include "dev.h"
 #include "out.h"
 #include "progress.h"
 #include "stopper.h"
@@ -53,6 +54,10 @@ static void take_address(struct ctx *ctx)
 	const char *credentials = opt_text(&ctx->args, "credentials");
 	const char *usual = getenv("BLIXARD_SOCKET");
 
+	if (opt_flag(&ctx->args, "dev")) {
+		ctx->socket = dev_socket();
+		return;
+	}
 	if (credentials == NULL && (socket == NULL || begins(socket, REMOTE_SCHEME))) {
 		credentials = text_or(getenv("BLIXARD_CREDENTIALS"), NULL);
 	}
@@ -93,7 +98,9 @@ int ctx_settle(struct ctx *ctx)
 	}
 	ctx_restart(ctx);
 	take_address(ctx);
-	return 0;
+	return opt_flag(&ctx->args, "dev") && (ctx->verb->flags & VERB_MEMBER) != 0
+		       ? dev_check_client(ctx)
+		       : 0;
 }
 
 void ctx_restart(struct ctx *ctx)
@@ -139,7 +146,9 @@ static int fail_connect(const struct ctx *ctx, const blx_error *error)
 {
 	int rv = fail(ctx, error);
 
-	if (error->code == BLX_ECONNECT && ctx->credentials == NULL) {
+	if (error->code == BLX_ECONNECT && opt_flag(&ctx->args, "dev")) {
+		hint(ctx, "start it with \"blixard node run --dev\"");
+	} else if (error->code == BLX_ECONNECT && ctx->credentials == NULL) {
 		hint(ctx, "start the member, or name its socket with --socket");
 	}
 	return rv;
@@ -193,6 +202,9 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 	char address[ADDRESS_SIZE];
 	blx_client_opts opts;
 
+	if (opt_flag(&ctx->args, "dev") && dev_is_foreign()) {
+		return;
+	}
 	ctx->timeout_ms = timeout_ms;
 	ctx_restart(ctx);
 	take_address(ctx);

@@ -21,7 +21,7 @@ cli_shell = [files('complete.c', 'offer.c', 'shell.c', dep_edit.found() ? 'edito
   custom_target('completion', input: completion_scripts,
     output: 'completion.inc', command: [find_program('page/embed'), '@INPUT@'], capture: true)]
 blixard_exe = executable('blixard',
-  cli_shell, files('colour.c', 'command.c', 'progress.c', 'suggest.c'),
+  cli_shell, files('colour.c', 'command.c', 'dev.c', 'progress.c', 'suggest.c'),
   files('apply.c', 'kv_export.c', 'kv_import.c'),
   cli_core, cli_http, cli_runner, files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   files(

@@ -2,6 +2,7 @@
 /* node run: runs a member until a signal stops it or it fails. */
 #include "config.h"
 #include "ctx.h"
+#include "dev.h"
 #include "examiner.h"
 #include "http.h"
 #include "journal.h"
@@ -37,6 +38,7 @@
 #define HAND_OVER_MAX_US  (UINT64_C(30) * 1000000)
 
 struct run {
+	const struct ctx *ctx; /* borrowed */
 	struct config config;
 	blx_node *node;
 	int wake_fd; /* eventfd that wakes the main loop */
@@ -110,6 +112,9 @@ static void tell_ready(struct run *run, const blx_node_state *state, int64_t now
 		(void)notify("READY=1");
 		journal(BLX_LOG_INFO, "member %s ready, term %" PRIu64 ", revision %" PRIu64,
 			state->name, state->term, state->revision);
+		if (opt_flag(&run->ctx->args, "dev")) {
+			dev_greet(run->ctx);
+		}
 	} else if (now - run->extended_ms >= 1000) {
 		run->extended_ms = now;
 		(void)notify("EXTEND_TIMEOUT_USEC=%" PRIu64, CATCH_UP_MAX_US);
@@ -286,31 +291,53 @@ static int run_member(struct run *run)
 	return rv;
 }
 
+static int run_configured(struct run *run)
+{
+	const struct config *config = &run->config;
+	int rv;
+
+	if (config->http == NULL && (config->http_tokens != NULL || config->http_key != NULL)) {
+		return fail_usage(
+			run->ctx, "http-tokens and http-key need http, the address to listen at");
+	}
+	journal_start(config->log_level);
+	run->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (run->wake_fd < 0) {
+		return fail_with(run->ctx, BLX_EIO, "create an eventfd: %s", strerror(errno));
+	}
+	recorder_start(config->data_dir);
+	rv = run_member(run);
+	recorder_stop();
+	(void)close(run->wake_fd);
+	return rv;
+}
+
+static int run_dev(struct run *run)
+{
+	struct dev dev;
+	int rv = dev_init(&dev, run->ctx, &run->config);
+
+	if (rv == 0) {
+		rv = run_configured(run);
+		dev_finish(&dev);
+		config_finish(&run->config);
+	}
+	return rv;
+}
+
 int node_run(struct ctx *ctx)
 {
 	char fault[CONFIG_FAULT_SIZE];
-	struct run run = {0};
+	struct run run = {.ctx = ctx};
 	int rv;
 
+	if (opt_flag(&ctx->args, "dev")) {
+		return run_dev(&run);
+	}
 	if (config_load(&ctx->args, &run.config, fault) != 0) {
 		return fail_usage(ctx, "%s", fault);
 	}
-	if (run.config.http == NULL &&
-		(run.config.http_tokens != NULL || run.config.http_key != NULL)) {
-		config_finish(&run.config);
-		return fail_usage(
-			ctx, "http-tokens and http-key need http, the address to listen at");
-	}
-	journal_start(run.config.log_level);
-	run.wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (run.wake_fd < 0) {
-		rv = fail_with(ctx, BLX_EIO, "create an eventfd: %s", strerror(errno));
-	} else {
-		recorder_start(run.config.data_dir);
-		rv = run_member(&run);
-		recorder_stop();
-		(void)close(run.wake_fd);
-	}
+	rv = run_configured(&run);
 	config_finish(&run.config);
 	return rv;
 }

@@ -17,7 +17,7 @@
 
 /* The options of the shell that its lines inherit. */
 static const char *const inherited[] = {
-	"output", "timeout", "socket", "credentials", "other-credentials", "zone"};
+	"output", "timeout", "socket", "credentials", "other-credentials", "zone", "dev"};
 
 #define INHERITED (sizeof inherited / sizeof inherited[0])
 
@@ -30,7 +30,8 @@ struct shell {
 
 static bool names_member(const struct ctx *line)
 {
-	return opt_flag(&line->args, "socket") || opt_flag(&line->args, "credentials");
+	return opt_flag(&line->args, "socket") || opt_flag(&line->args, "credentials") ||
+	       opt_flag(&line->args, "dev");
 }
 
 /* A process of its own is for a verb that handles signals, that Ctrl-C must be able to end, or that
@@ -91,10 +92,12 @@ static int run_command(const struct ctx *ctx, const struct ctx *line, const stru
 	for (i = 0; i < INHERITED; i++) {
 		const char *value = opt_text(&ctx->args, inherited[i]);
 
-		if (value != NULL && inherits(line, inherited[i])) {
+		if (opt_flag(&ctx->args, inherited[i]) && inherits(line, inherited[i])) {
 			(void)snprintf(names[i], sizeof names[i], "--%s", inherited[i]);
 			argv[argc++] = names[i];
-			memcpy(&argv[argc++], &value, sizeof value); /* argv is only read */
+			if (value != NULL) { /* argv is only read */
+				memcpy(&argv[argc++], &value, sizeof value);
+			}
 		}
 	}
 	memcpy(argv + argc, words->at, words->count * sizeof *argv);

@@ -9,7 +9,9 @@
 const struct verb verbs[] = {
 	{"node", "run", "", 0, 0, 0, "run a member until SIGTERM",
 		"Options override the environment (BLIXARD_DATA_DIR and so on), which overrides\n"
-		"the file. Supports the notify and watchdog protocols of systemd.\n",
+		"the file. Supports the notify and watchdog protocols of systemd.\n"
+		"To try things out, run \"blixard node run --dev\", and give --dev to other "
+		"verbs.\n",
 		opts_run, node_run},
 	{"node", "key", "", 0, 0, 0, "print the pin of a member's key, and make the key if needed",
 		"The pin goes into the list of members for \"cluster init\".\n", opts_key,
@@ -562,7 +564,7 @@ bool verb_takes(const struct verb *verb, const struct opt *opt)
 	}
 	if (strcmp(opt->name, "socket") == 0 || strcmp(opt->name, "credentials") == 0 ||
 		strcmp(opt->name, "other-credentials") == 0 || strcmp(opt->name, "zone") == 0 ||
-		strcmp(opt->name, "wait-ready") == 0) {
+		strcmp(opt->name, "wait-ready") == 0 || strcmp(opt->name, "dev") == 0) {
 		return (verb->flags & VERB_MEMBER) != 0;
 	}
 	if (strcmp(opt->name, "timeout") == 0) {

@@ -9,6 +9,7 @@
 const struct opt verb_opts_common[] = {
 	{"output", 'o', "table|json", "output format of results and errors (table)"},
 	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)"},
+	{"dev", 0, NULL, "ask this user's member of \"node run --dev\""},
 	{"credentials", 0, "FILE",
 		"ask members of other hosts, as this client (BLIXARD_CREDENTIALS)"},
 	{"other-credentials", 0, "FILE", "those of a second cluster; asks the primary of the two"},
@@ -392,6 +393,7 @@ const struct opt opts_recover[] = {
 };
 
 const struct opt opts_run[] = {
+	{"dev", 0, NULL, "run a temporary cluster of one, which needs no setup"},
 	{"config", 0, "FILE", "file of \"key = value\" lines; the keys are these options"},
 	{"data-dir", 0, "DIR", "data directory (/var/lib/blixard)"},
 	{"socket", 0, "PATH", "socket for clients, or none (/run/blixard/blixard.sock)"},

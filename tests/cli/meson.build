@@ -18,6 +18,8 @@ test('cli-bound-values', find_program('bash'), args: [files('bound_values.sh'), 
   suite: 'cli', timeout: 120)
 test('cli-node-run', find_program('python3'), args: [files('node_run.py'), blixard_exe],
   suite: 'cli', timeout: 120)
+test('cli-dev', find_program('python3'), args: ['-B', files('dev.py'), blixard_exe],
+  suite: 'cli', timeout: 120)
 test('cli-exposure', find_program('exposure.sh'), suite: 'cli')
 test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixard_exe],
   suite: 'cli', timeout: 300)
