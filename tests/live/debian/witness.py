@@ -111,7 +111,8 @@ def lives_of(host, log, row_times):
         at = datetime.datetime.fromisoformat(stamp + "+00:00").timestamp()
         events.append((at, "starting PostgreSQL" in text))
     lives = []
-    for at, is_start in sorted(events):
+    # The next lines of a server often have the same millisecond as its first.
+    for at, is_start in sorted(events, key=lambda event: (event[0], not event[1])):
         if is_start or not lives:
             lives.append([at, at, host])
         lives[-1][1] = at
@@ -168,7 +169,8 @@ def check(top):
 
 def selftest():
     log = "".join(f"1970-01-01 00:00:0{at}.000 UTC [7] LOG:  {text}\n" for at, text in [
-        (1, "starting PostgreSQL 15"), (2, "ready"), (7, "starting PostgreSQL 15"), (9, "down")])
+        (1, "starting PostgreSQL 15"), (2, "ready"),
+        (7, "starting PostgreSQL 15"), (7, "listening"), (9, "down")])
     lives = lives_of("1", log, [3, 8])
     assert lives == [[1, 3, "1"], [7, 9, "1"]], lives
     acks = [(3, "1", "1"), (3.5, "1", "2"), (5, "2", "3")]
