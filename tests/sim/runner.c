@@ -10,10 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A run that takes longer is stuck. */
+/* A run that takes more CPU time is stuck. Real time depends on the load of the machine. */
 #define RUN_S 120
 
 /* And that part of the virtual time. */
@@ -30,10 +31,12 @@ struct job {
 
 static void job_run(const struct sim_plan *plan, int answer, int error)
 {
+	struct itimerval limit = {
+		.it_value.tv_sec = RUN_S + (time_t)(plan->chaos_ns / SIM_S / RUN_PART)};
 	struct sim_outcome outcome;
 
 	(void)dup2(error, STDERR_FILENO);
-	(void)alarm(RUN_S + (unsigned)(plan->chaos_ns / SIM_S / RUN_PART));
+	(void)setitimer(ITIMER_PROF, &limit, NULL);
 	sim_run(plan, NULL, &outcome);
 	if (write(answer, &outcome, sizeof outcome) != (ssize_t)sizeof outcome) {
 		_exit(3);
@@ -86,9 +89,9 @@ static size_t read_all(int fd, void *data, size_t size)
 static void died(struct sim_outcome *outcome, uint64_t seed, int status, const char *said)
 {
 	*outcome = (struct sim_outcome){.seed = seed, .failed = true};
-	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF) {
 		(void)snprintf(outcome->failure, sizeof outcome->failure,
-			"stuck: not over after %d s of real time", RUN_S);
+			"stuck: not over after %d s of CPU time", RUN_S);
 	} else {
 		(void)snprintf(outcome->failure, sizeof outcome->failure, "crash: %s %d: %.900s",
 			WIFSIGNALED(status) ? "signal" : "status",
