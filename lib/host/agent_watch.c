@@ -192,6 +192,15 @@ static bool is_just_refused(const struct blx__agent_entry *entry)
 	       agent->ops->mono_ns(agent->data) - entry->refused_ns < REFUSED_NS;
 }
 
+/* Every host follows a new stop timeout at once, so that neither a failover nor the next start of
+ * its member waits for a reload. On the owner, the start does that. */
+static bool has_former_timeout(const struct blx__agent_entry *entry)
+{
+	return entry->watching && entry->watch.gated && !entry->wish.owned && !entry->wish.here &&
+	       entry->watch.stop_timeout_ms != (uint32_t)entry->wish.stop_ms &&
+	       blx__agent_is_down(entry) && !blx__agent_is_busy(entry);
+}
+
 /* Returns whether the current watch is still the right one. A watch that the host's list
  * refused is renewed, because the list may have changed. A watch of an alias is not renewed:
  * each question would discard its status. */
@@ -204,6 +213,9 @@ static bool is_watched(const struct blx__agent_entry *entry, bool is_same_unit)
 
 	if (is_same_unit && is_just_refused(entry)) {
 		return true;
+	}
+	if (has_former_timeout(entry)) {
+		return false;
 	}
 	return entry->watching && !entry->watch.is_probe &&
 	       (entry->watch.gated || !is_to_be_gated(entry)) &&

@@ -16,6 +16,16 @@
 #define PROOF_MAX_NS      (30 * BLX__NS_PER_S)
 #define FAILURES_MAX      1000000
 
+/* Until its first owner, a service has the timeout that this owner will get. Gates with another
+ * one would have to be written and loaded again. */
+static int64_t stop_ms_of(const struct blx__service *service)
+{
+	bool is_new = service->stop_agreed == 0 && service->epoch == 0 && service->owner[0] == '\0';
+
+	return is_new && service->stop_timeout > 0 ? service->stop_timeout
+						   : blx__stop_agreed_ms(service);
+}
+
 void blx__agent_wish_of(
 	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
 {
@@ -41,7 +51,7 @@ void blx__agent_wish_of(
 		.migrating = service->migration[0] != '\0',
 		.vm = service->vm != 0,
 		.receiver_epoch = service->receiver_epoch,
-		.stop_ms = blx__stop_agreed_ms(service),
+		.stop_ms = stop_ms_of(service),
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
