@@ -112,7 +112,7 @@ static void cancel_gating(struct sim_manager *manager, unsigned unit)
 static void message_perform(struct sim_message *message)
 {
 	struct sim_manager *manager = message->manager;
-	const struct blx__unit_watch *watch = manager->list[message->unit].watch;
+	const struct blx__unit_watch *watch = manager->list[message->unit].watches[0];
 
 	if (message->verb == BLX_UNIT_STOP || message->verb == BLX_UNIT_KILL) {
 		cancel_gating(manager, message->unit);

@@ -23,7 +23,7 @@ static bool is_lost(const struct sim_manager *manager)
 
 void sim_unit_tell_soon(struct sim_unit *unit)
 {
-	if (unit->watch != NULL && !sim_event_pending(&unit->tell)) {
+	if (unit->watches[0] != NULL && !sim_event_pending(&unit->tell)) {
 		sim_event_after(sim_manager_world(unit->manager), &unit->tell,
 			sim_spread(&unit->manager->rng, 10 * SIM_US, 20 * SIM_MS));
 	}
@@ -34,21 +34,27 @@ static void on_tell(struct sim_event *event)
 	struct sim_unit *unit = event->data;
 	struct sim_manager *manager = unit->manager;
 	blx_unit_status status = {.size = sizeof status};
+	size_t i;
 
-	if (unit->watch == NULL || (!is_lost(manager) && !sim_jobs_may_answer(manager, event)) ||
+	if (unit->watches[0] == NULL ||
+		(!is_lost(manager) && !sim_jobs_may_answer(manager, event)) ||
 		!sim_env_wake(manager->env, event)) {
 		return;
 	}
 	status.active = is_lost(manager) ? BLX_UNIT_LOST : unit->active;
-	unit->watch->is_gate_pending = unit->watch->gated && !unit->loaded.exists;
-	unit->watch->is_allowed = !unit->is_forbidden;
 	if (unit == &manager->shutdown.target) {
 		status.load = BLX_UNIT_LOADED;
 		status.job = sim_manager_shuts_down(manager);
 	} else {
 		manager->copies->kind->describe(unit, &status);
 	}
-	unit->watch->changed(unit->watch, &status);
+	for (i = 0; i < SIM_UNIT_WATCHES && unit->watches[i] != NULL; i++) {
+		struct blx__unit_watch *watch = unit->watches[i];
+
+		watch->is_gate_pending = watch->gated && !unit->loaded.exists;
+		watch->is_allowed = !unit->is_forbidden;
+		watch->changed(watch, &status);
+	}
 	sim_env_leave(manager->env);
 }
 
@@ -203,7 +209,9 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	if (unit == NULL || (unit->is_forbidden && !watch->is_probe)) {
 		return blx__error_set(error, BLX_EPERM, "%s: none of this host's", watch->unit);
 	}
-	unit->watch = watch;
+	INVARIANT(unit->watches[SIM_UNIT_WATCHES - 1] == NULL);
+	memmove(unit->watches + 1, unit->watches, sizeof unit->watches - sizeof watch);
+	unit->watches[0] = watch;
 	if (watch->gated && !unit->written.exists) {
 		sim_jobs_write_gate(unit, (struct sim_gate){.exists = true, .stop_ns = stop_ns});
 	}
@@ -216,15 +224,25 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 
 static void watch_end(struct sim_unit *unit)
 {
-	unit->watch = NULL;
+	memset(unit->watches, 0, sizeof unit->watches);
 	sim_event_cancel(sim_manager_world(unit->manager), &unit->tell);
 }
 
 static void on_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 {
 	struct sim_unit *unit = unit_find(manager_of(units), watch->unit);
+	size_t kept = 0;
+	size_t i;
 
-	if (unit->watch == watch) {
+	for (i = 0; i < SIM_UNIT_WATCHES; i++) {
+		struct blx__unit_watch *other = unit->watches[i];
+
+		unit->watches[i] = NULL;
+		if (other != watch) {
+			unit->watches[kept++] = other;
+		}
+	}
+	if (unit->watches[0] == NULL) {
 		watch_end(unit);
 	}
 }

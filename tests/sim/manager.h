@@ -120,6 +120,8 @@ struct sim_copies {
 	void *data;     /* of the kind */
 };
 
+#define SIM_UNIT_WATCHES 4
+
 struct sim_unit {
 	struct sim_manager *manager;
 	unsigned number;
@@ -137,8 +139,10 @@ struct sim_unit {
 	bool again;             /* to be started when it has stopped */
 	struct sim_event next;  /* end of starting or stopping */
 	struct sim_event crash;
-	struct sim_message *waits;     /* owned; for that end; NULL: nobody */
-	struct blx__unit_watch *watch; /* the process's; NULL: none */
+	struct sim_message *waits; /* owned; for that end; NULL: nobody */
+	/* The process's, newest first; NULL: no more. A unit that is left from a removed service
+	 * has two for a moment when the service is defined again. */
+	struct blx__unit_watch *watches[SIM_UNIT_WATCHES];
 	struct sim_event tell;
 	bool is_missing;   /* the host has no such unit */
 	bool is_forbidden; /* by the host's own list */
@@ -184,7 +188,7 @@ struct sim_suspension {
 
 struct sim_shutdown {
 	struct sim_event poll;  /* pending while the host shuts down */
-	struct sim_unit target; /* shutdown.target; only its watch is used */
+	struct sim_unit target; /* shutdown.target; only its watches are used */
 	bool is_judged;
 };
 
@@ -294,7 +298,7 @@ static inline bool sim_unit_is_active(const struct sim_unit *unit)
 /* Call when a start has passed the gate. */
 void sim_unit_note_admitted(struct sim_unit *unit);
 
-/* Reports the state of the unit to its watch, a moment later. */
+/* Reports the state of the unit to its watches, a moment later. */
 void sim_unit_tell_soon(struct sim_unit *unit);
 
 /* Answers the call that waits for the unit, if there is one. */

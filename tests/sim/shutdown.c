@@ -99,7 +99,8 @@ bool sim_shutdown_begin(struct sim_member *member, bool is_judged)
 		return false;
 	}
 	sim_tell(world, member->name, "shuts down");
-	manager->shutdown.is_judged = is_judged;
+	/* Without its bus, a member cannot tell a shutdown from its own stop. */
+	manager->shutdown.is_judged = is_judged && world->now_ns >= manager->lost_until_ns;
 	sim_event_init(&manager->shutdown.poll, on_poll, member);
 	sim_event_after(
 		world, &manager->shutdown.poll, sim_spread(&manager->rng, SIM_US, 50 * SIM_MS));
