@@ -64,7 +64,7 @@ part = {'none': 0, 'address,undefined': 1, 'thread': 2}.get(sanitize, 1)
 
 # Each kind of run has its arguments, its first seed, and its numbers of seeds: in the default tier of
 # the plain build, with ASan, with TSan, in the plain build with the tier 'all', and fresh ones for
-# each commit. The default tier of this file takes about 150 s of CPU time.
+# each commit. The default tier runs the first fifth of those with ASan.
 foreach name, kind : {
     'seeds': [[], 1, [90, 40, 40, 800, 40]],
     'twice': [['--twice'], 1, [10, 10, 5, 50, 0]],
@@ -107,12 +107,14 @@ foreach name, kind : {
   args = kind[0] + ['-j', '2']
   before = kind[1] - 1
   counts = kind[2]
+  first = part == 1 ? (counts[1] + 4) / 5 : counts[part]
+  last = plain ? counts[3] : counts[part]
   test('sim-' + name, blixard_sim,
-    args: args + ['--seeds', '@0@..@1@'.format(before + 1, before + counts[part])],
+    args: args + ['--seeds', '@0@..@1@'.format(before + 1, before + first)],
     suite: 'sim', timeout: 300)
-  if plain
+  if last > first
     test('sim-' + name + '-rest', blixard_sim,
-      args: args + ['--seeds', '@0@..@1@'.format(before + counts[0] + 1, before + counts[3])],
+      args: args + ['--seeds', '@0@..@1@'.format(before + first + 1, before + last)],
       suite: ['sim', 'all'], timeout: 900)
   endif
   if plain and counts[4] > 0
