@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from report import Report, Result, Step
-from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
+from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests, share_out
 
 AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
 # With -O2 and full debug information, the sanitizers take twice as long to compile. Their reports need
@@ -149,9 +149,11 @@ class Run:
                 self.meson_test(build, lane, tests, [test.name for test in tests])
 
     def compile_the_rest(self, builds: list[Build]) -> None:
+        for build in builds[1:]:
+            self.configure(build, finds_tools=False, is_idle=True)
+        if self.tier == "default" and [build.name for build in builds] == ["plain", "asan"]:
+            builds[0].tests, builds[1].tests = share_out(builds[0].tests, builds[1].tests)
         for build in builds:
-            if build is not builds[0]:
-                self.configure(build, finds_tools=False, is_idle=True)
             self.compile(build, "build what the tests need", build.tests, is_idle=True)
 
     def run_tier(self, builds: list[Build]) -> None:

@@ -31,6 +31,15 @@ OTHER = Lane("other", CORES + 1, 2)
 IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
 IDLE_PREFIXES = ("plan-", "header-", "compiles-for-")
 
+# Under ASan, each of these takes from 20 seconds to minutes. The default tier runs them without it.
+PLAIN_BY_DEFAULT = frozenset("""
+    cli-command cli-measure helper-migration helper-runners plan-operator plan-scale
+    sim-services-regressions unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
+    unit-embed-life unit-host-crash unit-kit-place-model unit-kit-reserve unit-machine-keeps
+    unit-machine-shard_map unit-net-server-in unit-plan-failover unit-plan-scene unit-raft-guard_chaos
+    unit-raft-guard_grow unit-snapshot-query unit-store-tree unit-store-txn-model unit-wal-crash
+    unit-wal-space unit-watch-index unit-watch-views""".split())
+
 
 @dataclass(frozen=True)
 class Test:
@@ -51,6 +60,13 @@ class Test:
         if "all" in self.suites:
             return tier == "all"
         return tier != "quick" or "unit" in self.suites or self.name == "tidy"
+
+
+def share_out(plain: list[Test], sanitized: list[Test]) -> tuple[list[Test], list[Test]]:
+    """The tests of the two builds in the default tier, which builds and runs each unit test once."""
+    sanitized = [test for test in sanitized if test.name not in PLAIN_BY_DEFAULT]
+    taken = {test.name for test in sanitized if "unit" in test.suites}
+    return [test for test in plain if test.name not in taken], sanitized
 
 
 def bare_name(printed: str) -> str:

@@ -30,6 +30,7 @@ class Tiers(unittest.TestCase):
         shutil.copy(ROOT / "scripts/test", cls.tree / "scripts")
         (cls.tree / "scripts/deps").symlink_to(shutil.which("true"))
         (cls.tree / "meson.build").write_text(PROJECT)
+        (cls.tree / "meson_options.txt").write_text("option('bench', type: 'boolean')\n")
 
     def run_tier(self, last_line, *arguments, **environment):
         """Returns the output, and the niceness of each test that ran."""
@@ -49,6 +50,12 @@ class Tiers(unittest.TestCase):
         self.assertEqual(ran, {"unit": os.nice(0), "waiting": os.nice(0), "alone": os.nice(0), "sim": 19})
         self.assertFalse((self.tree / "build-plain/long").exists())
         self.assertIn("where the time went", output)
+
+    def test_the_default_tier_runs_a_unit_test_in_one_build_and_all_in_both(self):
+        self.run_tier("7 passed, 0 failed, 0 skipped")
+        self.assertFalse((self.tree / "build-plain/unit").exists())
+        self.assertTrue((self.tree / "build-asan/unit").exists())
+        self.run_tier("10 passed, 0 failed, 0 skipped", "all", "plain", "asan")
 
     def test_quick_runs_the_unit_tests(self):
         self.assertEqual(list(self.run_tier("1 passed, 0 failed, 0 skipped", "quick")[1]), ["unit"])
