@@ -163,11 +163,26 @@ static void hint_secret(const struct ctx *ctx, const char *data_dir)
 	}
 }
 
+/* Returns the name that the token has given the member. NULL: the directory cannot be read. */
+static json_t *joined_name(const char *data_dir)
+{
+	char path[PATH_MAX];
+	json_t *identity;
+	json_t *name;
+
+	(void)snprintf(path, sizeof path, "%s/member.json", data_dir);
+	identity = json_load_file(path, 0, NULL);
+	name = json_incref(json_object_get(identity, "name"));
+	json_decref(identity);
+	return name;
+}
+
 static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 {
 	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s, s:o}", "role", "learner", "data_dir",
-					     out_json_text(opts->data_dir)));
+		return out_json(
+			ctx, json_pack("{s:o*, s:s, s:o}", "name", joined_name(opts->data_dir),
+				     "role", "learner", "data_dir", out_json_text(opts->data_dir)));
 	}
 	printf("joined, in ");
 	out_text(stdout, opts->data_dir);
@@ -177,13 +192,28 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 	return EXIT_OK;
 }
 
+/* With these options, anybody who reached a member of release 2efc159 could join it. */
+static int refuse_tokenless(const struct ctx *ctx)
+{
+	const char *name = opt_text(&ctx->args, "name");
+
+	if (name == NULL && !opt_flag(&ctx->args, "via")) {
+		return 0;
+	}
+	return fail_usage(ctx,
+		"a token replaces --name and --via; run \"blixard token create --name %.64s --role "
+		"learner\" at a member, and give its output to --token",
+		name != NULL ? name : "NAME");
+}
+
 int cluster_join(struct ctx *ctx)
 {
 	blx_join_opts opts = BLX_JOIN_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	char token[TOKEN_SIZE];
-	int rv = need(ctx, "address");
+	int rv = refuse_tokenless(ctx);
 
+	rv = rv == 0 ? need(ctx, "address") : rv;
 	rv = rv == 0 ? token_take(ctx, token) : rv;
 	if (rv != 0) {
 		return rv;

@@ -40,6 +40,7 @@ static const struct setting settings[] = {
 	{"election-timeout-ms", SETTING_NUMBER, AT(election_timeout_ms), 20, 60000},
 	{"heartbeat-ms", SETTING_NUMBER, AT(heartbeat_ms), 1, 60000},
 	{"log-bytes", SETTING_NUMBER, AT(log_bytes), 1, UINT64_MAX},
+	{"snapshot-bytes", SETTING_NUMBER, AT(snapshot_bytes), 1, UINT64_MAX},
 	{"snapshot-entries", SETTING_NUMBER, AT(snapshot_entries), 1, UINT64_MAX},
 	{"segment-bytes", SETTING_NUMBER, AT(segment_bytes), 1, UINT64_MAX},
 	{"tls-dir", SETTING_TEXT, AT(tls_dir), 0, 0},
@@ -363,6 +364,15 @@ int config_load_options(const struct opt_args *args, const char *data_dir, const
 	}
 	*ret_config = config;
 	return 0;
+}
+
+uint64_t config_log_bytes(const struct config *config)
+{
+	if (config->log_bytes != 0) {
+		return config->log_bytes;
+	}
+	/* A member writes a snapshot when its log has used half of the limit. */
+	return config->snapshot_bytes <= UINT64_MAX / 2 ? 2 * config->snapshot_bytes : UINT64_MAX;
 }
 
 void config_finish(struct config *config)

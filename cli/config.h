@@ -23,6 +23,7 @@ struct config {
 	uint64_t election_timeout_ms; /* 0 in a number selects the library's default */
 	uint64_t heartbeat_ms;
 	uint64_t log_bytes;
+	uint64_t snapshot_bytes;
 	uint64_t snapshot_entries;
 	uint64_t segment_bytes;
 	bool insecure_transport;
@@ -49,6 +50,8 @@ int config_load(
  * describe the host's own member, and logs only warnings by default. */
 int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
 	struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
+/* Returns the limit of the log: log-bytes, else twice snapshot-bytes. */
+uint64_t config_log_bytes(const struct config *config);
 void config_finish(struct config *config);
 
 #endif

@@ -78,6 +78,22 @@ static bool is_format(const char *output, bool draws)
 	       (draws && (strcmp(output, "svg") == 0 || strcmp(output, "html") == 0));
 }
 
+bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret_ms)
+{
+	const char *text = opt_text(&ctx->args, option);
+	uint64_t ms;
+
+	if (!opt_parse_number(text, 1, OPT_DURATION_MAX_MS, &ms)) {
+		return opt_parse_duration(text, ret_ms);
+	}
+	if (ms < 1000) {
+		hint(ctx, "blixard: --%s %s means %sms; for seconds, write %ss", option, text, text,
+			text);
+	}
+	*ret_ms = (uint32_t)ms;
+	return true;
+}
+
 int ctx_settle(struct ctx *ctx)
 {
 	const char *timeout = opt_text(&ctx->args, "timeout");
@@ -90,7 +106,7 @@ int ctx_settle(struct ctx *ctx)
 	}
 	ctx->json = output != NULL && strcmp(output, "json") == 0;
 	ctx->timeout_ms = BLX_TIMEOUT_DEFAULT_MS;
-	if (timeout != NULL && !opt_parse_duration(timeout, &ctx->timeout_ms)) {
+	if (timeout != NULL && !ctx_parse_duration(ctx, "timeout", &ctx->timeout_ms)) {
 		return fail_usage(ctx,
 			"--timeout \"%s\": must be a number with its unit, like 5s, 500ms or "
 			"2m, at most a day",

@@ -34,6 +34,9 @@ struct ctx {
 
 /* Reads --output, --socket, --credentials and --timeout. Returns 0 or the exit code. */
 int ctx_settle(struct ctx *ctx);
+/* opt_parse_duration() for the options that also take milliseconds without a unit, as scripts for
+ * release 2efc159 give them. Warns of a number so small that it may be meant as seconds. */
+bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret_ms);
 /* Restarts the timeout, after a wait that it does not cover. */
 void ctx_restart(struct ctx *ctx);
 /* Returns the options for a connection, with the time left. */

@@ -47,7 +47,7 @@ static int set_stop_timeout(const struct ctx *ctx, blx_record *record)
 	if (text == NULL) {
 		return EXIT_OK;
 	}
-	if (!opt_parse_duration(text, &ms)) {
+	if (!ctx_parse_duration(ctx, "stop-timeout", &ms)) {
 		return fail_usage(ctx, "--stop-timeout \"%.40s\": must be a time like 5s", text);
 	}
 	return blx_record_set_integer(record, "stop_timeout", ms, &error) == 0 ? EXIT_OK

@@ -61,7 +61,7 @@ static int held_begin(struct held *held)
 	int rv = lease_options(held->ctx, &held->options);
 
 	held->wait_ms = BLX_FOREVER;
-	if (rv == 0 && wait != NULL && !opt_parse_duration(wait, &held->wait_ms)) {
+	if (rv == 0 && wait != NULL && !ctx_parse_duration(held->ctx, "wait", &held->wait_ms)) {
 		return fail_usage(held->ctx, "--wait \"%.40s\": must be a time like 5s", wait);
 	}
 	if (rv == 0) {

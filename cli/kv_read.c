@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv get, kv ls. */
+#include "kv_read.h"
+
 #include "ctx.h"
 #include "out.h"
 
@@ -151,7 +153,7 @@ static int print_values(
 
 /* ---- get --------------------------------------------------------------------- */
 
-static json_t *value_json(const char *path, const blx_value *value, const blx_read_info *info)
+json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_info *info)
 {
 	json_t *root = json_pack("{s:o}", "path", out_json_text(path));
 
@@ -172,7 +174,7 @@ static json_t *value_json(const char *path, const blx_value *value, const blx_re
 	return root;
 }
 
-static void print_rev_info(const blx_value *value, const blx_read_info *info)
+void kv_print_rev_info(const blx_value *value, const blx_read_info *info)
 {
 	char age[24] = "never";
 
@@ -189,7 +191,7 @@ static void print_rev_info(const blx_value *value, const blx_read_info *info)
 static int print_value(const struct ctx *ctx, const blx_value *value, const blx_read_info *info)
 {
 	if (ctx->json) {
-		return out_json(ctx, value_json(ctx->args.words[0], value, info));
+		return out_json(ctx, kv_value_json(ctx->args.words[0], value, info));
 	}
 	if (isatty(STDOUT_FILENO)) {
 		/* Escape control bytes for a terminal; programs get the exact bytes. */
@@ -200,7 +202,7 @@ static int print_value(const struct ctx *ctx, const blx_value *value, const blx_
 		printf("%s", ctx->shared != NULL ? "\n" : ""); /* the next line's output follows */
 	}
 	if (opt_flag(&ctx->args, "rev-info")) {
-		print_rev_info(value, info);
+		kv_print_rev_info(value, info);
 	}
 	return EXIT_OK;
 }
@@ -243,13 +245,9 @@ static int get_opts(const struct ctx *ctx, blx_read_opts *opts)
 	return 0;
 }
 
-int kv_get(struct ctx *ctx)
+int kv_get_begin(struct ctx *ctx, blx_read_opts *ret_opts)
 {
-	const char *path = ctx->args.words[0];
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_read_info info = BLX_READ_INFO_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	blx_value *value = NULL;
 	int rv = get_opts(ctx, &opts);
 
 	if (rv == 0) {
@@ -260,6 +258,22 @@ int kv_get(struct ctx *ctx)
 	}
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.consistency = ctx_read_opts(ctx).consistency;
+	*ret_opts = opts;
+	return 0;
+}
+
+int kv_get(struct ctx *ctx)
+{
+	const char *path = ctx->args.words[0];
+	blx_read_info info = BLX_READ_INFO_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	blx_value *value = NULL;
+	blx_read_opts opts;
+	int rv = kv_get_begin(ctx, &opts);
+
+	if (rv != 0) {
+		return rv;
+	}
 	if (ctx->args.words_count > 1) {
 		return get_many(ctx, &opts);
 	}

@@ -32,7 +32,7 @@ int lease_options(const struct ctx *ctx, struct lease_options *ret_options)
 	char host[HOST_NAME_MAX + 1] = "";
 
 	*ret_options = (struct lease_options){0};
-	if (ttl != NULL && (!opt_parse_duration(ttl, &ret_options->ttl_ms) ||
+	if (ttl != NULL && (!ctx_parse_duration(ctx, "ttl", &ret_options->ttl_ms) ||
 				   ret_options->ttl_ms < BLX_LEASE_TTL_MIN_MS)) {
 		return fail_usage(ctx, "--ttl \"%.40s\": must be from 100ms to 24h", ttl);
 	}

@@ -144,7 +144,7 @@ int node_drain(struct ctx *ctx)
 	uint32_t deadline_ms = 0;
 	int rv;
 
-	if (deadline != NULL && !opt_parse_duration(deadline, &deadline_ms)) {
+	if (deadline != NULL && !ctx_parse_duration(ctx, "deadline", &deadline_ms)) {
 		return fail_usage(ctx, "--deadline \"%.40s\": must be a time like 5m", deadline);
 	}
 	rv = ctx_connect(ctx);

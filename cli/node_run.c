@@ -231,7 +231,7 @@ static int open_node(struct run *run)
 		     (config->services ? (uint32_t)BLX_NODE_SERVICES : 0u);
 	opts.election_timeout_ms = (uint32_t)config->election_timeout_ms;
 	opts.heartbeat_ms = (uint32_t)config->heartbeat_ms;
-	opts.log_bytes = config->log_bytes;
+	opts.log_bytes = config_log_bytes(config);
 	opts.snapshot_entries = config->snapshot_entries;
 	opts.segment_bytes = config->segment_bytes;
 	opts.run_dir = config->run_dir;

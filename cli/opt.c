@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DURATION_MAX_MS (24u * 60 * 60 * 1000)
-
 int opt_args_init(struct opt_args *args, int argc)
 {
 	size_t room = argc > 0 ? (size_t)argc : 1;
@@ -231,7 +229,7 @@ bool opt_parse_duration(const char *text, uint32_t *ret_ms)
 	for (i = 0; i < sizeof units / sizeof units[0]; i++) {
 		if (strcmp(text + digits, units[i].unit) == 0) {
 			if (!opt_parse_number(
-				    number_text, 1, DURATION_MAX_MS / units[i].ms, &number)) {
+				    number_text, 1, OPT_DURATION_MAX_MS / units[i].ms, &number)) {
 				return false;
 			}
 			*ret_ms = (uint32_t)number * units[i].ms;

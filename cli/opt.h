@@ -9,7 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPT_FAULT_SIZE 320
+#define OPT_FAULT_SIZE      320
+#define OPT_DURATION_MAX_MS (24u * 60 * 60 * 1000)
 
 struct opt {
 	const char *name; /* name without dashes; NULL ends a table */

@@ -3,6 +3,7 @@
 #include "settings.h"
 
 #include "ctx.h"
+#include "kv_read.h"
 #include "near.h"
 #include "out.h"
 
@@ -138,14 +139,34 @@ static size_t index_of(const char *name)
 	return i;
 }
 
-static int print_setting(const struct ctx *ctx, const char *name, const char *value, bool is_set)
+/* The effective value, with the path and the revisions of the stored one. NULL: out of memory. */
+static json_t *setting_json(
+	const char *path, const char *effective, const blx_value *stored, const blx_read_info *info)
+{
+	json_t *root = json_pack("{s:s, s:s, s:b}", "name", path + sizeof DIRECTORY, "value",
+		effective, "set", stored != NULL);
+	json_t *more = stored != NULL ? kv_value_json(path, stored, info) : json_object();
+
+	(void)json_object_del(more, "value_base64");
+	if (json_object_update_missing(root, more) != 0) {
+		json_decref(root);
+		root = NULL;
+	}
+	json_decref(more);
+	return root;
+}
+
+static int print_setting(const struct ctx *ctx, const char *path, const char *effective,
+	const blx_value *stored, const blx_read_info *info)
 {
 	if (ctx->json) {
-		return out_json(ctx,
-			json_pack("{s:s, s:s, s:b}", "name", name, "value", value, "set", is_set));
+		return out_json(ctx, setting_json(path, effective, stored, info));
 	}
-	out_text(stdout, value);
+	out_text(stdout, effective);
 	printf("\n");
+	if (stored != NULL && opt_flag(&ctx->args, "rev-info")) {
+		kv_print_rev_info(stored, info);
+	}
 	return EXIT_OK;
 }
 
@@ -183,6 +204,7 @@ int config_get(struct ctx *ctx)
 {
 	blx_config config = BLX_CONFIG_INIT;
 	blx_error error = BLX_ERROR_INIT;
+	blx_read_info info = BLX_READ_INFO_INIT;
 	size_t i = index_of(ctx->args.words[0]);
 	blx_read_opts opts;
 	char path[BLX_PATH_LEN_MAX + 1];
@@ -197,19 +219,19 @@ int config_get(struct ctx *ctx)
 		}
 		return rv;
 	}
-	rv = ctx_connect(ctx);
+	rv = kv_get_begin(ctx, &opts);
 	if (rv != 0) {
 		return rv;
 	}
-	opts = ctx_read_opts(ctx);
 	if (blx_config_get(ctx->client, &opts, &config, &error) != 0) {
 		return fail(ctx, &error);
 	}
 	(void)snprintf(path, sizeof path, DIRECTORY "/%s", known[i].name);
-	rv = blx_get(ctx->client, path, NULL, &value, NULL, &error);
-	blx_value_free(value);
+	(void)blx_get(ctx->client, path, NULL, &value, &info, NULL); /* no value: not set */
 	effective_text(&config, i, text);
-	return print_setting(ctx, known[i].name, text, rv == 0);
+	rv = print_setting(ctx, path, text, value, &info);
+	blx_value_free(value);
+	return rv;
 }
 
 int config_set(struct ctx *ctx)

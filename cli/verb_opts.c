@@ -363,6 +363,8 @@ const struct opt opts_join[] = {
 	OPT_DATA_DIR,
 	{"token", 0, "TOKEN|-", "a token by \"token create\"; -: read it from standard input"},
 	{"address", 0, "HOST:PORT", "address of the new member for the others"},
+	{"name", 0, "NAME", "refused: the token has the name"},
+	{"via", 0, "HOST:PORT", "refused: the token has the addresses of members"},
 	{0},
 };
 
@@ -402,6 +404,7 @@ const struct opt opts_run[] = {
 	{"election-timeout-ms", 0, "N", "20 to 60000, the same on all members (1000)"},
 	{"heartbeat-ms", 0, "N", "interval of heartbeats (a tenth of the election timeout)"},
 	{"log-bytes", 0, "N", "limit of the log's disk space (64 MiB, less on a small disk)"},
+	{"snapshot-bytes", 0, "N", "without --log-bytes: sets it to twice N"},
 	{"snapshot-entries", 0, "N", "log entries that trigger a snapshot (100000)"},
 	{"segment-bytes", 0, "N", "size of one log file (an eighth of the limit, at most 8 MiB)"},
 	{"tls-dir", 0, "DIR", "directory of key.pem, ca.pem and crl.pem (the data directory)"},

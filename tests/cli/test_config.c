@@ -190,6 +190,30 @@ Test(config, a_fault_names_the_file_and_the_line, .init = clean, .fini = clean)
 	}
 }
 
+Test(config, snapshot_bytes_is_half_of_the_log_unless_that_is_set, .init = clean, .fini = clean)
+{
+	static const struct opt snapshot = {"snapshot-bytes", 0, "N", ""};
+	static const struct opt log = {"log-bytes", 0, "N", ""};
+	static const char text[] = "snapshot-bytes = 1000\n";
+	static const struct {
+		const struct opt *opt;
+		const char *value;
+		uint64_t log_bytes;
+	} cases[] = {{NULL, NULL, 2000}, {&log, "500", 500},
+		{&snapshot, "9223372036854775808", UINT64_MAX}};
+	char fault[CONFIG_FAULT_SIZE] = "";
+	struct config config;
+	size_t i;
+
+	write_file(text, sizeof text - 1);
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		cr_assert_eq(
+			load(path, cases[i].opt, cases[i].value, &config, fault), 0, "%s", fault);
+		cr_assert_eq(config_log_bytes(&config), cases[i].log_bytes);
+		config_finish(&config);
+	}
+}
+
 Test(config, a_nul_byte_in_a_file_hides_nothing, .init = clean, .fini = clean)
 {
 	static const char text[] = "listen = a:1\0 hidden\n";
