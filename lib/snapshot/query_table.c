@@ -7,11 +7,12 @@
 
 #include <string.h>
 
+/* mod_revision is the name that release 2efc159 has for revision. "*" leaves it out. */
 static const char schema[] =
 	"CREATE TABLE kv(path TEXT PRIMARY KEY, value, create_revision INTEGER, "
-	"revision INTEGER, version INTEGER) WITHOUT ROWID";
+	"revision INTEGER, version INTEGER, mod_revision INTEGER HIDDEN) WITHOUT ROWID";
 
-enum column { COLUMN_PATH, COLUMN_VALUE, COLUMN_CREATE, COLUMN_MOD, COLUMN_VERSION };
+enum column { COLUMN_PATH, COLUMN_VALUE, COLUMN_CREATE, COLUMN_MOD, COLUMN_VERSION, COLUMN_ALIAS };
 
 /* The arguments of a scan, in this order, as bits of idxNum. */
 enum scan {
@@ -413,6 +414,7 @@ static int column(sqlite3_vtab_cursor *base, sqlite3_context *context, int numbe
 		sqlite3_result_int64(context, (sqlite3_int64)item->create_revision);
 		break;
 	case COLUMN_MOD:
+	case COLUMN_ALIAS:
 		sqlite3_result_int64(context, (sqlite3_int64)item->mod_revision);
 		break;
 	case COLUMN_VERSION:

@@ -144,6 +144,15 @@ Test(query, it_gives_what_is_there, .init = begin_small, .fini = end)
 		ask_with("SELECT ?1 || path FROM kv WHERE path = '/bin'", "at "), "'at /bin'");
 }
 
+Test(query, mod_revision_is_another_name_of_revision, .init = begin_small, .fini = end)
+{
+	cr_assert_str_eq(
+		ask("SELECT count(*), max(mod_revision) FROM kv WHERE mod_revision = revision"),
+		"5,5");
+	cr_assert_str_eq(ask("SELECT * FROM kv WHERE mod_revision = '5' AND path = '/kept'"),
+		"'/kept','1',3,5,2");
+}
+
 Test(query, rows_that_the_caller_may_not_see_are_not_there, .init = begin_small, .fini = end)
 {
 	static const char *const rules[] = {
