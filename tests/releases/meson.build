@@ -15,7 +15,34 @@ endforeach
 test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,
   suite: 'live', timeout: 240)
 
+releases_library_dir = meson.project_build_root() / 'lib'
+releases_has_all_verbs = dep_systemd.found() and dep_http.found()
+releases_are_shared = get_option('default_library') != 'static'
+if releases_has_all_verbs
+  test('releases-interface', find_program('interface.py'), args: ['check', '2efc159', '3565d22b'],
+    env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
+endif
+releases_parts = {'examples': [], 'python': link_blixard_client, 'loops': []}
+if with_sim
+  releases_parts += {'simulator': lib_blixard_sim, 'languages': [lib_blixard_sim, link_blixard_client]}
+endif
+if dep_systemd.found()
+  releases_parts += {'tinyblix': []}
+endif
+foreach part, more : releases_are_shared ? releases_parts : {}
+  test('releases-programs-' + part, python3,
+    args: [files('programs.py'), part, '3565d22b', releases_library_dir, cc.cmd_array()], env: releases_env,
+    depends: [blixard_exe, link_blixard, more],
+    suite: part in ['examples', 'python'] ? 'live' : ['live', 'all'],
+    is_parallel: part not in ['languages', 'tinyblix'], timeout: 600)
+endforeach
+
 # These build a release first.
+if releases_has_all_verbs and releases_are_shared
+  test('releases-old-command', find_program('interface.py'),
+    args: ['old-command', '3565d22b', releases_library_dir], depends: link_blixard,
+    suite: ['live', 'all'], timeout: 900)
+endif
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)
 if with_bench
