@@ -32,4 +32,5 @@ if is_alone and with_sim
 endif
 if is_alone
   install_headers(public_headers, subdir: 'blixard')
+  install_headers('blixard/deprecated/names.h', subdir: 'blixard/deprecated')
 endif

@@ -76,7 +76,8 @@ class Headers:
         if any(header["name"] == name for header in self.headers):
             return
         text = re.sub(r"#ifdef __cplusplus.*?#endif", "", self.texts[name], flags=re.S)
-        for other in re.findall(r"#include <blixard/(.*)>", text):
+        # Bindings and the manual leave out blixard/deprecated/.
+        for other in re.findall(r"#include <blixard/([^/]*)>", text):
             self.read(other)
         items = list(ITEM.finditer(text))
         self.headers.append({"name": name, "doc": prose(items[1]["comment"])})

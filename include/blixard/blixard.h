@@ -25,4 +25,8 @@
 #include <blixard/serve.h>
 #include <blixard/unit.h>
 
+#ifndef BLX_NO_DEPRECATED
+#include <blixard/deprecated/names.h>
+#endif
+
 #endif
