@@ -176,3 +176,11 @@ int blx__founders_key(const struct blx__files *files, const char *dir, const cha
 	return count == 1 && self->pins.count == 0 ? sole_key(files, dir, self, error)
 						   : key_check(files, dir, self, error);
 }
+
+int blx__refuse_2efc159(const char *operation, blx_error *error)
+{
+	return blx__error_set(error, BLX_EVERSION,
+		"%s: this program was built with release 2efc159 of libblixard, whose structs "
+		"differ; build it again with \"pkg-config --cflags --libs libblixard-compat\"",
+		operation);
+}

@@ -37,4 +37,8 @@ int blx__founders_key(const struct blx__files *files, const char *dir, const cha
 /* The same for a sole founder without a key: it gets the cluster's secret only. */
 int blx__founder_secret(const struct blx__files *files, const char *dir, blx_error *error);
 
+/* Returns BLX_EVERSION, for a program whose options have the size that they had in release 2efc159.
+ * The loader accepts such a program, because the soname is the same. */
+int blx__refuse_2efc159(const char *operation, blx_error *error);
+
 #endif

@@ -13,6 +13,7 @@
 #include "sys/uv_env.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <string.h>
 
 _Static_assert(BLX_PIN_SIZE == BLX__PIN_TEXT_SIZE, "callers have space for a pin");
@@ -83,7 +84,7 @@ static int plain_check(size_t count, blx_error *error)
 
 static int init_by_list(const blx_init_opts *opts, blx_error *error)
 {
-	bool plain = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0;
+	bool plain = (opts->flags & (BLX_NODE_INSECURE_TRANSPORT | BLX_INIT_NO_SECRET)) != 0;
 	struct blx__founder founders[BLX__FOUNDERS_MAX];
 	struct blx__found_opts founding = {.dir = opts->data_dir,
 		.name = opts->name,
@@ -101,6 +102,9 @@ static int init_by_list(const blx_init_opts *opts, blx_error *error)
 	}
 	if (rv == 0) {
 		rv = blx__founders_check(founders, founding.count, plain, error);
+	}
+	if (rv == 0 && (opts->flags & BLX_INIT_NO_SECRET) != 0) {
+		return found(&founding, error);
 	}
 	if (rv == 0 && plain) {
 		rv = plain_check(founding.count, error);
@@ -174,9 +178,13 @@ int blx_cluster_init(const blx_init_opts *user_opts, blx_error *error)
 
 	blx_init_opts opts;
 
+	/* That release had no field "from", and its blx_member had no pin. */
+	if (user_opts != NULL && user_opts->size == offsetof(blx_init_opts, from)) {
+		return blx__refuse_2efc159("create a cluster", error);
+	}
 	if (BLX__OPTS(&opts, user_opts, BLX_INIT_OPTS_INIT, error) != 0 ||
-		blx__flags_check(opts.flags, BLX_NODE_INSECURE_TRANSPORT, "blx_init_opts",
-			BLX_OUTCOME_NONE, error) != 0) {
+		blx__flags_check(opts.flags, BLX_NODE_INSECURE_TRANSPORT | BLX_INIT_NO_SECRET,
+			"blx_init_opts", BLX_OUTCOME_NONE, error) != 0) {
 		return BLX_EINVAL;
 	}
 	return opts.from != NULL ? init_by_bundle(&opts, error) : init_by_list(&opts, error);

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opts.h"
+#include "embed/founders.h"
 #include "embed/local.h"
 #include "node/node.h"
 #include "shard/shards.h"
@@ -18,6 +19,7 @@
 #include "sys/tls_files.h"
 #include "sys/uv_env.h"
 
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -221,6 +223,10 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 	blx_node *node;
 	int rv;
 
+	/* The options of that release end here, and have on_change and data in other places. */
+	if (user_opts != NULL && user_opts->size == offsetof(blx_node_opts, guard_command)) {
+		return blx__refuse_2efc159("create a member", error);
+	}
 	if (BLX__OPTS(&opts, user_opts, BLX_NODE_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}

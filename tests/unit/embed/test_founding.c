@@ -109,6 +109,21 @@ Test(founding, several_without_keys_need_more_than_a_list, .init = begin, .fini 
 	cr_assert_neq(access(path("a"), F_OK), 0, "nothing was made");
 }
 
+Test(founding, several_without_a_secret_must_say_so, .init = begin, .fini = end)
+{
+	static const blx_member two[] = {{"a", "127.0.0.1:1"}, {"b", "127.0.0.1:2"}};
+	struct blx__identity a;
+	struct blx__identity b;
+
+	cr_assert_eq(init("a", two, 2, BLX_INIT_NO_SECRET), 0, "%s", error.message);
+	cr_assert_eq(init("b", two, 2, BLX_INIT_NO_SECRET), 0, "%s", error.message);
+	cr_assert_not(has_key("a") || has_secret("a"));
+	a = identity_of("a");
+	b = identity_of("b");
+	cr_assert_arr_eq(a.cluster_id, b.cluster_id, sizeof a.cluster_id);
+	cr_assert_eq(init("a", two, 2, BLX_INIT_NO_SECRET), BLX_EINUSE);
+}
+
 Test(founding, a_bundle_without_keys_has_the_secret, .init = begin, .fini = end)
 {
 	static const blx_member two[] = {{"a", "127.0.0.1:1"}, {"b", "127.0.0.1:2"}};
