@@ -77,7 +77,7 @@ class Headers:
             return
         text = re.sub(r"#ifdef __cplusplus.*?#endif", "", self.texts[name], flags=re.S)
         # Bindings and the manual leave out blixard/deprecated/.
-        for other in re.findall(r"#include <blixard/([^/]*)>", text):
+        for other in re.findall(r"#include <blixard/([\w.-]+)>", text):
             self.read(other)
         items = list(ITEM.finditer(text))
         self.headers.append({"name": name, "doc": prose(items[1]["comment"])})
