@@ -17,6 +17,7 @@ HTTP_PORT = 7480
 TOKEN = "a-token-that-protects-nothing"
 # Whether these are there depends on the host or on timing. The schemas have them.
 VOLATILE = (".findings[]", ".loop_stalls[]", ".capabilities[]", ".state_ms", ".sync_p99_us")
+NO_KEYS = {"config", "dev", "help", "output"}  # the other options of "node run" are keys
 TYPES = {dict: "object", list: "array", str: "string", int: "integer", float: "number", bool: "boolean"}
 
 
@@ -65,17 +66,17 @@ def key_facts(command, verbs, work):
     """A member that accepts its configuration goes on to find that its data directory is missing."""
     missing = f"{work}/none"
     base = {"data-dir": missing, "socket": "none", "run-dir": missing}
-    samples = {None: "no", "N": "1000", "HOST:PORT": "127.0.0.1:1", "ZONE": "z"}
+    samples = {None: ["no"], "N": ["100", "1048576"], "HOST:PORT": ["127.0.0.1:1"], "ZONE": ["z"]}
     for option in verbs["node run"]["options"]:
         key = option["name"]
-        if key in ("config", "output", "help"):
+        if key in NO_KEYS:
             continue
-        for value in choices_of(option) or [samples.get(option["argument"], missing)]:
+        for value in choices_of(option) or samples.get(option["argument"], [missing]):
             keys = {**base, **({"http": "127.0.0.1:1"} if key.startswith("http") else {}), key: value}
             Path(work, "conf").write_text("".join(f"{name} = {text}\n" for name, text in keys.items()))
             done = subprocess.run([command, "node", "run", "--config", f"{work}/conf"], capture_output=True,
                                   timeout=LONG_S, check=False)
-            if done.returncode == 4:
+            if done.returncode == 4 or b": not found: " in done.stderr:  # 2efc159 exits with 1
                 yield f"key {key}", value.replace(missing, "PATH")
 
 

@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from facts import HERE, describe, routes_of
+from facts import HERE, NO_KEYS, describe, routes_of
 from members import enter_own_network, run
 
 ROOT = HERE.parents[1]
@@ -42,6 +42,9 @@ def record(release, source):
     subjects = {}
     for subject, word in set.intersection(*(describe(command, source, routes_of(source)) for _ in range(RECORDINGS))):
         subjects.setdefault(subject, set()).add(word)
+    keys = {word[2:].split("=")[0] for word in subjects["verb node run"] if word.startswith("--")} - NO_KEYS
+    if unseen := sorted(key for key in keys if f"key {key}" not in subjects):
+        sys.exit(f"record {release}: no sample value of key_facts() is valid for {unseen}; add one")
     lines = [subject + SEPARATOR + " ".join(essential(words)) for subject, words in sorted(subjects.items())]
     head = f"# Written by scripts/release-fixtures {release}. facts.py explains the words. Do not edit.\n"
     (HERE / release / "interface.txt").write_text(head + "\n".join(lines) + "\n")
@@ -73,8 +76,8 @@ def check(command, releases, is_old=False):
     sys.exit("\n".join(faults) or 0)
 
 
-def check_old_command(release, libraries):
-    command = subprocess.check_output([HERE / "build.sh", release], text=True).strip()
+def check_old_command(command, release, libraries):
+    command = command or subprocess.check_output([HERE / "build.sh", release], text=True).strip()
     os.environ["LD_LIBRARY_PATH"] = libraries
     assert f"{libraries}/libblixard.so" in run("ldd", command), "the command does not load this library"
     check(command, [release], is_old=True)
@@ -82,12 +85,13 @@ def check_old_command(release, libraries):
 
 def main(mode, *words):
     enter_own_network()
+    other = os.environ.get("BLIXARD_OTHER")  # the release's command, if it is built already
     for name in [name for name in os.environ if name.startswith("BLIXARD_")]:
         del os.environ[name]
     if mode == "record":
         record(*words)
     elif mode == "old-command":
-        check_old_command(*words)
+        check_old_command(other, *words)
     else:
         check(os.environ["BLIXARD"], words)
 
