@@ -59,6 +59,7 @@ subdir('include')
 subdir('lib')
 if is_alone
   subdir('bindings')
+  subdir('compat')
 endif
 if with_cli
   dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))

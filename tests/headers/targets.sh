@@ -7,7 +7,7 @@
 # no such compiler.
 set -euo pipefail
 cd "$1"
-folders=(lib cli helper examples bench)
+folders=(lib compat cli helper examples bench)
 machine=/usr/include/x86_64-linux-gnu
 case $2 in
 m32) command=(gcc -m32 -isystem "$machine") probe=gnu/stubs.h ;;

@@ -43,9 +43,9 @@ UNPLAIN = ("anew", "begins so", "in silence", "is to be had", "is told", "it goe
            "so many", "somebody", "the one that", "the one who", "there was", "whoever",
            "yet to come")
 PLAIN_IN = ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs/", "include/",
-            "lib/", "cli/", "helper/")
+            "lib/", "compat/", "cli/", "helper/")
 
-C_DIRS = ("include", "lib", "cli", "helper", "examples", "tests", "bench")
+C_DIRS = ("include", "lib", "compat", "cli", "helper", "examples", "tests", "bench")
 SKIPPED_DIRS = {".git", "subprojects", "__pycache__"}
 
 faults = []
