@@ -20,6 +20,7 @@ member_deps = [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_sys
 
 # Each layer's tests are programs of their own: tests/unit/<layer>/test_<file>.c.
 subdir('unit')
+subdir('compat')
 if with_sim
   subdir('testing')
 endif
