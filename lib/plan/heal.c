@@ -57,13 +57,15 @@ static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene
 	       placement->epoch != service->epoch;
 }
 
-/* The group of a sharded service could not check its node and its unit when it was adopted. */
+/* The group of a sharded service could not check its node and its unit when it was adopted. And the
+ * node may have lost its member while the adoption waited for the host's report. */
 static bool may_accept(struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(hand->scene, hand->service->owner);
 
 	blx__hand_rely_on_view(hand, hand->service->owner);
-	if (hand->scene->share.is_sharded && (node == NULL || !node->claimed)) {
+	if ((hand->scene->share.is_sharded || hand->scene->has_unit_reports) &&
+		(node == NULL || !node->claimed)) {
 		*ret_why = (struct blx__why){
 			BLX_REASON_REFUSED, "not adopted: no member has written its node's record"};
 		return false;
