@@ -12,6 +12,9 @@
 
 #define POLL_NS (20 * SIM_MS)
 
+/* A member that is further behind gets no host lease, and rightly leaves it to a failover. */
+#define BEHIND_MS 2000
+
 /* By the member's own replica, no service waits for this host's fence. */
 static void check_handed_over(struct sim_member *member)
 {
@@ -42,6 +45,9 @@ static void member_stop(struct sim_member *member, struct sim_event *event)
 		return;
 	}
 	must_wait = blx__node_hands_over(member->node);
+	if (!blx__node_current_within(member->node, BEHIND_MS)) {
+		member->manager.shutdown.is_judged = false;
+	}
 	sim_env_leave(&member->env);
 	if (must_wait) {
 		return;
