@@ -31,10 +31,11 @@ OTHER = Lane("other", CORES + 1, 2)
 IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
 IDLE_PREFIXES = ("plan-", "header-", "compiles-for-")
 
-# Under ASan, each of these takes from 20 seconds to minutes. The default tier runs them without it.
+# Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it.
 PLAIN_BY_DEFAULT = frozenset("""
     cli-command cli-measure helper-migration helper-runners plan-operator plan-scale
-    sim-services-regressions unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
+    sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions
+    unit-store-path unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
     unit-embed-life unit-host-crash unit-kit-place-model unit-kit-reserve unit-machine-keeps
     unit-machine-shard_map unit-net-server-in unit-plan-failover unit-plan-scene unit-raft-guard_chaos
     unit-raft-guard_grow unit-snapshot-query unit-store-tree unit-store-txn-model unit-wal-crash

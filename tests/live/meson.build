@@ -35,7 +35,7 @@ test('live-bank', find_program('bank.sh'), suite: 'live', is_parallel: false, ti
   env: {'BLIXARD': blixard_exe.full_path(), 'BANK': live_bank.full_path()},
   depends: [blixard_exe, live_bank])
 if with_examples
-  test('live-tinyblix', find_program('tinyblix.sh'), suite: 'live', is_parallel: false, timeout: 120,
+  test('live-tinyblix', find_program('tinyblix.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 120,
     env: {'BLIXARD': blixard_exe.full_path(), 'TINYBLIX': examples['tinyblix'].full_path()},
     depends: [blixard_exe, examples['tinyblix']])
 endif

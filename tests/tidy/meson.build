@@ -4,13 +4,13 @@ test('tidy', python,
   args: [files('tidy.py'), meson.project_source_root(), lib_blixard.get_shared_lib(),
     lib_blixard_client.get_shared_lib()],
   suite: 'tidy')
-test('tidy-itself', python, args: [files('test_tidy.py'), files('tidy.py')], suite: 'tidy')
+test('tidy-itself', python, args: [files('test_tidy.py'), files('tidy.py')], suite: ['tidy', 'all'])
 test('tidy-packages', python, args: [files('packages.py'), meson.project_source_root()], suite: 'tidy')
 test('tidy-links', python,
   args: [files('links.py'), meson.project_source_root(), meson.project_build_root(),
     lib_blixard_client.get_shared_lib()],
   depends: lib_blixard.get_shared_lib(), suite: 'tidy')
-test('tidy-links-itself', python, args: [files('test_links.py'), files('links.py')], suite: 'tidy')
+test('tidy-links-itself', python, args: [files('test_links.py'), files('links.py')], suite: ['tidy', 'all'])
 test('tidy-format', find_program('../../scripts/format'), args: '--check', suite: 'tidy', timeout: 120)
 # Adds one thing of each kind to a copy of the tree; the second name is a program to link it like.
 foreach name, like : {
