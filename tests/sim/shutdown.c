@@ -12,6 +12,9 @@
 
 #define POLL_NS (20 * SIM_MS)
 
+/* A member that is further behind gets no host lease, and rightly leaves it to a failover. */
+#define BEHIND_MS 2000
+
 /* By the member's own replica, no service waits for this host's fence. */
 static void check_handed_over(struct sim_member *member)
 {
@@ -42,6 +45,9 @@ static void member_stop(struct sim_member *member, struct sim_event *event)
 		return;
 	}
 	must_wait = blx__node_hands_over(member->node);
+	if (!blx__node_current_within(member->node, BEHIND_MS)) {
+		member->manager.shutdown.is_judged = false;
+	}
 	sim_env_leave(&member->env);
 	if (must_wait) {
 		return;
@@ -99,7 +105,8 @@ bool sim_shutdown_begin(struct sim_member *member, bool is_judged)
 		return false;
 	}
 	sim_tell(world, member->name, "shuts down");
-	manager->shutdown.is_judged = is_judged;
+	/* Without its bus, a member cannot tell a shutdown from its own stop. */
+	manager->shutdown.is_judged = is_judged && world->now_ns >= manager->lost_until_ns;
 	sim_event_init(&manager->shutdown.poll, on_poll, member);
 	sim_event_after(
 		world, &manager->shutdown.poll, sim_spread(&manager->rng, SIM_US, 50 * SIM_MS));
