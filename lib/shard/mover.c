@@ -250,6 +250,24 @@ static void on_answer(const struct blx__response *response, void *data, uint64_t
 	pause_ms(replica, wait_ms);
 }
 
+/* The order of a move (mover.h), as far as the source knows it. */
+static void check_order(const struct blx__replica *replica, uint8_t verb)
+{
+	const struct blx__mover *mover = &replica->mover;
+	const struct blx__holdings *holdings = inside_of(replica).holdings;
+
+	PRE(!mover->is_waiting); /* one command at a time, so that the parts stay in order */
+	INVARIANT(mover->move.from == replica->group.number && mover->move.id > holdings->done);
+	if (verb == BLX__VERB_ARRIVE) {
+		INVARIANT(holdings->move.id == mover->move.id); /* or two groups would serve them */
+		INVARIANT(blx__tree_count(mover->changed) ==
+			  0); /* or the target would lack a write */
+	}
+	if (verb == BLX__VERB_RELEASE) {
+		INVARIANT(mover->arrival != 0); /* or no group would have them */
+	}
+}
+
 static void send(struct blx__replica *replica, uint8_t verb)
 {
 	struct blx__mover *mover = &replica->mover;
@@ -270,6 +288,7 @@ static void send(struct blx__replica *replica, uint8_t verb)
 		.time_ms = inside_of(replica).meta->time_ms,
 		.bytes = {mover->cargo.data, mover->cargo.len}};
 
+	check_order(replica, verb);
 	mover->is_waiting = blx__errand_command(&opts, &command);
 }
 
