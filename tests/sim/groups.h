@@ -170,8 +170,8 @@ void sim_groups_tell(struct sim_groups *groups);
 /* Lets time pass: the idle groups must fall asleep, and stay so. */
 void sim_groups_check_sleep(struct sim_groups *groups);
 
-/* Kills a majority of one group: a write to another one must work. Returns whether there were two
- * such groups. The members start again soon. */
+/* Kills a majority of one group: a write to another one must work, also after a transaction over
+ * both. Returns whether there were two such groups. The members start again soon. */
 bool sim_groups_check_outage(struct sim_groups *groups);
 
 /* ---- truth.c ---- */
@@ -203,8 +203,8 @@ uint32_t sim_tellers_deal_of(
 /* Returns whether all have been served after the faults, and have stopped. */
 bool sim_tellers_done(const struct sim_groups *groups);
 
-/* Lets an idle teller write to this account, and to no other. */
-void sim_teller_touch(struct sim_teller *teller, unsigned account);
+/* Lets an idle teller write to the accounts with these bits, and to no other. */
+void sim_teller_touch(struct sim_teller *teller, unsigned accounts);
 
 /* ---- surveys.c ---- */
 

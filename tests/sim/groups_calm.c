@@ -370,12 +370,37 @@ static bool works_without(struct sim_groups *groups, unsigned group, unsigned ki
 	return 2 * left > voters;
 }
 
+/* Returns a bit for one account whose group has no majority without these members. 0: none. */
+static unsigned find_stranded(struct sim_groups *groups, unsigned killed)
+{
+	unsigned i;
+
+	for (i = 0; i < groups->books.accounts; i++) {
+		if (!works_without(groups, groups->holder[i], killed)) {
+			return 1u << i;
+		}
+	}
+	return 0;
+}
+
+/* The deal fails, and must leave no lock in a group that works. */
+static void deal_in_vain(struct sim_groups *groups, unsigned accounts)
+{
+	struct sim_teller *teller = &groups->tellers[0];
+
+	sim_teller_touch(teller, accounts);
+	while (!groups->cluster->world->failed && teller->deal != 0) {
+		pass(groups->cluster->world, SIM_MS);
+	}
+}
+
 static void write_without(struct sim_groups *groups, unsigned account, unsigned killed)
 {
 	struct sim_cluster *cluster = groups->cluster;
 	struct sim_teller *teller = &groups->tellers[0];
-	uint64_t until_ns = cluster->world->now_ns + PATIENCE_NS;
-	uint32_t ended = groups->books.ended;
+	unsigned stranded = find_stranded(groups, killed);
+	uint64_t until_ns;
+	uint32_t ended;
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
@@ -384,9 +409,15 @@ static void write_without(struct sim_groups *groups, unsigned account, unsigned 
 		}
 	}
 	pass(cluster->world, sim_spread(&groups->rng, SIM_MS, 2 * SIM_S));
+	/* Under a read lease, a leader counts as confirmed for a while after the loss. */
+	if (stranded != 0 && teller->deal == 0 && !cluster->plan->leases) {
+		deal_in_vain(groups, stranded | 1u << account);
+	}
+	until_ns = cluster->world->now_ns + PATIENCE_NS;
+	ended = groups->books.ended;
 	while (!cluster->world->failed && groups->books.ended == ended) {
 		if (teller->deal == 0) {
-			sim_teller_touch(teller, account);
+			sim_teller_touch(teller, 1u << account);
 		}
 		if (cluster->world->now_ns > until_ns) {
 			sim_fail(cluster->world,

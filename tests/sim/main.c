@@ -478,7 +478,7 @@ static const char usage[] =
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
-	"                   no-freeze lost-sessions no-resolver (with --groups)\n"
+	"                   no-freeze lost-sessions no-resolver dead-home (with --groups)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"

@@ -72,6 +72,7 @@ enum sim_mutation {
 				      moment */
 	SIM_MUTATE_NO_BOOTTIME,    /* the guard does not count a suspension */
 	SIM_MUTATE_NO_WAIT,        /* the first start does not wait for the gates */
+	SIM_MUTATE_DEAD_HOME,      /* only the home aborts, even if it has got no command */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

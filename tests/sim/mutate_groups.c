@@ -28,6 +28,14 @@ void __wrap_blx__beat_poll(struct blx__replica *replica)
 	__real_blx__beat_poll(replica);
 }
 
+/* Nobody waits for the FINISH of a coordinator. Its last byte is the verdict. */
+static bool is_own_abort(
+	const struct blx__errand_opts *opts, const struct blx__ledger_command *command)
+{
+	return command->verb == BLX__VERB_FINISH && opts->cb == NULL &&
+	       command->bytes.data[command->bytes.len - 1] == BLX__VERDICT_ABORT;
+}
+
 bool __real_blx__errand_command(
 	const struct blx__errand_opts *opts, const struct blx__ledger_command *command);
 bool __wrap_blx__errand_command(
@@ -39,6 +47,9 @@ bool __wrap_blx__errand_command(
 	struct sim_groups *groups = sim_taps_cluster()->groups;
 
 	if (sim_mutations.which == SIM_MUTATE_NO_RESOLVER && command->verb == BLX__VERB_ASK) {
+		return false;
+	}
+	if (sim_mutations.which == SIM_MUTATE_DEAD_HOME && is_own_abort(opts, command)) {
 		return false;
 	}
 	if (groups != NULL) {

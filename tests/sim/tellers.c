@@ -262,12 +262,12 @@ static void plan_deal(struct sim_teller *teller)
 	}
 }
 
-void sim_teller_touch(struct sim_teller *teller, unsigned account)
+void sim_teller_touch(struct sim_teller *teller, unsigned accounts)
 {
 	PRE(teller->deal == 0);
 
 	begin(teller);
-	plan_write(teller, 1u << account, 0);
+	plan_write(teller, accounts, 0);
 	sim_guest_turn_after(&teller->guest, 0);
 }
 
