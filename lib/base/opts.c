@@ -2,8 +2,8 @@
 #include "base/opts.h"
 
 #include "base/assert.h"
+#include "base/c_locale.h"
 
-#include <ctype.h>
 #include <stdio.h>
 
 /* For a type's name in messages. All INIT macros are shorter. */
@@ -18,7 +18,7 @@ static const char *type_of(const char *init, char name[NAME_SIZE])
 	len = len > 5 && strcmp(init + len - 5, "_INIT") == 0 ? len - 5 : len;
 	INVARIANT(len < NAME_SIZE);
 	for (i = 0; i < len && i < NAME_SIZE - 1; i++) {
-		name[i] = (char)tolower((unsigned char)init[i]);
+		name[i] = blx__ascii_lower(init[i]);
 	}
 	name[i] = '\0';
 	return name;
