@@ -85,7 +85,7 @@ int blx__enrolled_read(const char *path, struct blx__enrolled *ret_enrolled, blx
 	if (rv != 0) {
 		return rv;
 	}
-	root = json_loads(text, 0, NULL);
+	root = blx__json_loads(text, 0);
 	rv = parse(root, &enrolled);
 	root_free(root);
 	blx__private_free(text);

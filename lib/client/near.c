@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "client/remote_impl.h"
 #include "record/zone.h"
+#include "store/json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -161,7 +162,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 
 static bool is_current(const struct blx__response *response)
 {
-	json_t *status = json_loadb((const char *)response->body, response->body_len, 0, NULL);
+	json_t *status = blx__json_loadb((const char *)response->body, response->body_len, 0);
 	const json_t *age = json_object_get(status, "replica_age_ms");
 	json_int_t heard_ms = json_integer_value(json_object_get(status, "leader_age_ms"));
 	bool is = json_is_string(json_object_get(status, "leader")) &&

@@ -7,6 +7,7 @@
 #include "kit/load.h"
 #include "kit/record.h"
 #include "record/fields.h"
+#include "store/json.h"
 
 #include <string.h>
 
@@ -50,7 +51,7 @@ void blx_place_move_init(blx_place_move *move)
 /* Reads the list as a field of a service, so that the same rules apply. */
 static int read_constraints(const char *json, struct blx__service *to, blx_error *error)
 {
-	json_t *list = json_loads(json, JSON_REJECT_DUPLICATES, NULL);
+	json_t *list = blx__json_loads(json, JSON_REJECT_DUPLICATES);
 	json_t *root;
 	int rv;
 

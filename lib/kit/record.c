@@ -351,7 +351,7 @@ int blx_record_set_json(blx_record *record, const char *field, const char *json,
 		return blx__error_set(
 			error, BLX_EINVAL, "record: record and json must not be NULL");
 	}
-	value = json_loads(json, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
+	value = blx__json_loads(json, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY);
 	if (value == NULL || (field == NULL && !json_is_object(value))) {
 		const char *what = blx__record_of(record->kind)->what;
 

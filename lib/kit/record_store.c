@@ -9,6 +9,7 @@
 #include "kit/load.h"
 #include "kit/record.h"
 #include "record/fields.h"
+#include "store/json.h"
 
 #include <string.h>
 
@@ -28,7 +29,7 @@ static void fill_heard(
 	size_t i;
 
 	if (blx_status(client, timeout_ms, &text, NULL) == 0) {
-		root = json_loads(text, 0, NULL);
+		root = blx__json_loads(text, 0);
 		blx_free(text);
 	}
 	json_array_foreach(json_object_get(root, "members"), i, member)
@@ -222,7 +223,7 @@ static int cas_fields(
 static int parse_expect(
 	int kind, const char *json, json_t **ret_fields, blx_record **ret_expect, blx_error *error)
 {
-	json_t *fields = json_loads(json, JSON_REJECT_DUPLICATES, NULL);
+	json_t *fields = blx__json_loads(json, JSON_REJECT_DUPLICATES);
 	const struct blx__record *table = blx__record_of(kind);
 	const char *field;
 	json_t *value;

@@ -14,6 +14,7 @@
 #include "kit/load.h"
 #include "kit/service.h"
 #include "plan/place.h"
+#include "store/json.h"
 
 #include <blixard/placement.h>
 #include <blixard/region.h>
@@ -27,7 +28,7 @@ static int check_primary(blx_client *client, uint32_t timeout_ms, blx_error *err
 	blx_error why = BLX_ERROR_INIT;
 	char *text = NULL;
 	int rv = blx_region_status(client, timeout_ms, &text, &why);
-	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
 	const char *role = json_string_value(json_object_get(status, "role"));
 
 	if (rv == BLX_ENOSYS) { /* a member that knows no regions cannot follow one */

@@ -129,7 +129,7 @@ static int edited(
 	if (rv != 0) {
 		return rv;
 	}
-	json = json_loadb(blx_value_data(old), blx_value_len(old), 0, NULL);
+	json = blx__json_loadb(blx_value_data(old), blx_value_len(old), 0);
 	rv = json != NULL ? order->edit(order, &rule, json, error) : no_memory(error);
 	if (rv == 0 && (*ret_text = blx__json_text(json, JSON_COMPACT)) == NULL) {
 		rv = no_memory(error);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/opts.h"
 #include "kit/change.h"
+#include "store/json.h"
 
 #include <blixard/blixard.h>
 #include <string.h>
@@ -21,7 +22,7 @@ int blx__status_load(blx_client *client, uint32_t timeout_ms, json_t **ret_statu
 {
 	char *text = NULL;
 	int rv = blx_status(client, timeout_ms, &text, error);
-	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
 
 	blx_free(text);
 	if (rv == 0 && status == NULL) {

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "client/hosts.h"
 #include "request/invite.h"
+#include "store/json.h"
 #include "sys/crypto.h"
 
 #include <jansson.h>
@@ -53,7 +54,7 @@ static int hosts_take(
 	if (rv != 0) {
 		return rv;
 	}
-	status = json_loads(text, 0, NULL);
+	status = blx__json_loads(text, 0);
 	blx_free(text);
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{

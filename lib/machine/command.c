@@ -23,6 +23,8 @@
 #include "record/settings.h"
 #include "record/zone.h"
 #include "record/together.h"
+#include "store/json.h"
+#include "store/path.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -107,12 +109,44 @@ int blx__command_decode(const void *data, size_t len, struct blx__command *ret_c
 	return 0;
 }
 
+/* Tenants, locks and elections have the values of their users, which are not parsed. */
+static bool is_record_path(const char *path)
+{
+	static const char *const opaque[] = {"/:tenants/", "/:locks/", "/:elections/"};
+	size_t i;
+
+	for (i = 0; i < sizeof opaque / sizeof opaque[0]; i++) {
+		if (strncmp(path, opaque[i], strlen(opaque[i])) == 0) {
+			return false;
+		}
+	}
+	return strncmp(path, "/:", 2) == 0;
+}
+
+/* Members parse records on stacks of the host, which may be small. This is checked
+ * before a command is logged, and never when it is applied. */
+static int check_depth(const struct blx__txn_line *put, blx_error *error)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+
+	if (!blx__json_is_too_deep(put->value, put->value_len)) {
+		return 0;
+	}
+	(void)blx__path_format(put->key, put->key_len, path);
+	if (!is_record_path(path)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EINVAL,
+		"put %.100s: a record may be nested at most %d levels deep", path,
+		BLX__JSON_TREE_DEPTH_MAX);
+}
+
 /* Refuses invalid values for the records that members act on. */
 static int check_put(const struct blx__txn_line *put, blx_error *error)
 {
-	static blx__put_check *const checks[] = {blx__setting_put_check, blx__zone_put_check,
-		blx__lease_put_check, blx__view_put_check, blx__record_put_check,
-		blx__acl_put_check, blx__shard_rule_put_check};
+	static blx__put_check *const checks[] = {check_depth, blx__setting_put_check,
+		blx__zone_put_check, blx__lease_put_check, blx__view_put_check,
+		blx__record_put_check, blx__acl_put_check, blx__shard_rule_put_check};
 	int rv = 0;
 	size_t i;
 

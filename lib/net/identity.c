@@ -78,7 +78,7 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 	if (rv != 0) {
 		return rv;
 	}
-	root = json_loads(text, 0, NULL);
+	root = blx__json_loads(text, 0);
 	rv = root != NULL ? identity_of_json(root, &identity) : BLX_ECORRUPT;
 	json_decref(root);
 	if (rv == BLX_EVERSION) {

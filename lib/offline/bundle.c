@@ -250,7 +250,7 @@ int blx__bundle_read(const struct blx__files *files, const char *path,
 	if (rv != 0) {
 		return rv;
 	}
-	*ret_bundle = (struct blx__bundle){.root = json_loads(text, 0, NULL)};
+	*ret_bundle = (struct blx__bundle){.root = blx__json_loads(text, 0)};
 	blx__private_free(text);
 	rv = ret_bundle->root != NULL ? bundle_parse(ret_bundle->root, ret_bundle) : BLX_ECORRUPT;
 	if (rv == 0) {

@@ -434,7 +434,7 @@ static int add_unknown(const struct blx__record *record, const void *from, json_
 	if (extra == NULL) {
 		return 0;
 	}
-	rest = json_loads(extra, 0, NULL);
+	rest = blx__json_loads(extra, 0);
 	rv = json_is_object(rest) ? json_object_update_missing(root, rest) : -1;
 	json_decref(rest);
 	return rv;

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/fresh.h"
+#include "store/json.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -92,7 +93,7 @@ static int code_of(const char *name)
 
 int blx__channel_answer_get(const void *line, size_t len, uint64_t *ret_size, blx_error *error)
 {
-	json_t *root = len > 0 ? json_loadb(line, len, 0, NULL) : NULL;
+	json_t *root = len > 0 ? blx__json_loadb(line, len, 0) : NULL;
 	const char *name = json_string_value(json_object_get(root, "code"));
 	const char *text = json_string_value(json_object_get(root, "message"));
 	json_int_t size = json_integer_value(json_object_get(root, "size"));

@@ -108,7 +108,8 @@ static bool pair_read(const json_t *root, struct blx__pair *pair)
 
 bool blx__pair_parse(const void *text, size_t len, struct blx__pair *ret_pair)
 {
-	json_t *root = len > 0 ? json_loadb(text, len, 0, NULL) : NULL;
+	json_t *root =
+		len > 0 && !blx__json_is_too_deep(text, len) ? blx__json_loadb(text, len, 0) : NULL;
 	bool ok = pair_read(root, ret_pair);
 
 	json_decref(root);

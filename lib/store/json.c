@@ -2,6 +2,7 @@
 #include "store/json.h"
 
 #include "base/assert.h"
+#include "base/c_locale.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/json_scan.h"
@@ -10,8 +11,55 @@
 
 /* ---- parsing ---------------------------------------------------------------------------- */
 
+/* jansson converts a decimal point of one byte, and aborts on a longer one. Other locales stay:
+ * jansson calls localeconv(), whose result all threads share. */
+#define JANSSON_LOCALE BLX__C_LOCALE_IF(blx__locale_has_wide_point())
+
+json_t *blx__json_loadb(const void *text, size_t len, size_t flags)
+{
+	JANSSON_LOCALE;
+
+	return json_loadb(text, len, flags, NULL);
+}
+
+json_t *blx__json_loads(const char *text, size_t flags)
+{
+	return text != NULL ? blx__json_loadb(text, strlen(text), flags) : NULL;
+}
+
+/* Returns the index after the string that begins at text[at]. */
+static size_t skip_quoted(const char *text, size_t len, size_t at)
+{
+	for (at++; at < len && text[at] != '"'; at++) {
+		at += text[at] == '\\';
+	}
+	return at + 1;
+}
+
+bool blx__json_is_too_deep(const void *data, size_t len)
+{
+	const char *text = data;
+	size_t depth = 0;
+	size_t at = 0;
+
+	while (at < len && depth <= BLX__JSON_TREE_DEPTH_MAX) {
+		char c = text[at];
+
+		if (c == '[' || c == '{') {
+			depth++;
+		} else if (depth == 0 && c != ' ' && c != '\t' && c != '\n' && c != '\r') {
+			return false; /* a parser stops here */
+		} else if (c == ']' || c == '}') {
+			depth--;
+		}
+		at = c == '"' ? skip_quoted(text, len, at) : at + 1;
+	}
+	return depth > BLX__JSON_TREE_DEPTH_MAX;
+}
+
 static json_t *parse(const void *text, size_t len, size_t flags, bool *ret_nomem, bool *ret_unsure)
 {
+	JANSSON_LOCALE;
 	json_error_t error = {.line = 0}; /* the code, too: it is not always set */
 	json_t *json = json_loadb(text, len, flags, &error);
 	enum json_error_code code =
@@ -326,6 +374,7 @@ int blx__json_pick(const void *text, size_t len, const json_t *shape, json_t **r
 
 char *blx__json_text(const json_t *root, size_t flags)
 {
+	JANSSON_LOCALE;
 	size_t size = root != NULL ? json_dumpb(root, NULL, 0, flags) : 0;
 	char *text = size > 0 ? blx__malloc(size + 1) : NULL;
 

@@ -15,6 +15,10 @@
 /* Maximum nesting of objects and arrays. */
 #define BLX__JSON_DEPTH_MAX 64
 
+/* Maximum nesting of a value that is parsed into a tree. jansson recurses once for each level, and
+ * its own limit of 2,048 overflows a stack of 128 KiB. */
+#define BLX__JSON_TREE_DEPTH_MAX 128
+
 /* Maximum length of a field name that can be looked up. */
 #define BLX__JSON_NAME_MAX 255
 
@@ -36,6 +40,14 @@ bool blx__json_has(const void *text, size_t len, json_t *wanted, bool *ret_nomem
  * allocations as errors of the text.
  */
 json_t *blx__json_parse(const void *text, size_t len, size_t flags, bool *ret_nomem);
+
+/* Like json_loadb() and json_loads(), in every locale. */
+json_t *blx__json_loadb(const void *text, size_t len, size_t flags);
+json_t *blx__json_loads(const char *text, size_t flags);
+
+/* Returns whether a parser could descend more than BLX__JSON_TREE_DEPTH_MAX levels. Does not
+ * recurse, and accepts any bytes. */
+bool blx__json_is_too_deep(const void *data, size_t len);
 
 /*
  * Adds a field to the shape for blx__json_pick(). Names of nested fields are separated by

@@ -113,7 +113,8 @@ static int fields_hold(const struct blx__txn_line *guard, const struct blx__item
 static int fields_check(const struct blx__txn_line *guard, blx_error *error)
 {
 	bool nomem = false;
-	json_t *wanted = guard->value_len > BLX_TXN_FIELDS_VALUE_MAX
+	json_t *wanted = guard->value_len > BLX_TXN_FIELDS_VALUE_MAX ||
+					 blx__json_is_too_deep(guard->value, guard->value_len)
 				 ? NULL
 				 : object_of(guard->value, guard->value_len, &nomem);
 	bool ok = fields_fit(wanted);

@@ -11,6 +11,7 @@
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
  * allowed only if a line names that user.
  */
+#include "base/c_locale.h"
 #include "base/mem.h"
 #include "record/names.h"
 #include "sys/text_file.h"
@@ -40,6 +41,14 @@ struct rule {
 	char user[BLX__USER_NAME_SIZE]; /* empty: as the manager runs it */
 };
 
+/* In other locales, a range such as [a-z] may include capitals. */
+static bool matches(const char *pattern, const char *text, int flags)
+{
+	BLX__C_LOCALE;
+
+	return fnmatch(pattern, text, flags) == 0;
+}
+
 /* Reads the next word before end. Returns false if there is none or if it is too long. If it
  * is too long, *ret_end is NULL, so that it is not mistaken for a missing word. */
 static bool word(const char *at, const char *end, char *to, size_t size, const char **ret_end)
@@ -65,7 +74,8 @@ static bool user_ok(const char *name)
 	size_t i;
 
 	for (i = 0; name[i] != '\0'; i++) {
-		if (!isalnum((unsigned char)name[i]) && strchr("_.-", name[i]) == NULL) {
+		if ((unsigned char)name[i] >= 0x80 ||
+			(!isalnum((unsigned char)name[i]) && strchr("_.-", name[i]) == NULL)) {
 			return false;
 		}
 	}
@@ -201,7 +211,7 @@ static bool is_protected(const char *unit)
 	size_t i;
 
 	for (i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
-		if (fnmatch(patterns[i], unit, 0) == 0) {
+		if (matches(patterns[i], unit, 0)) {
 			return true;
 		}
 	}
@@ -252,7 +262,7 @@ static bool find(const struct blx__unit_bus *bus, enum rule_kind kind, const cha
 		size_t len = strcspn(line, "\n");
 
 		if (rule_parse(line, len, ret_rule) && ret_rule->kind == kind &&
-			fnmatch(ret_rule->pattern, text, flags) == 0) {
+			matches(ret_rule->pattern, text, flags)) {
 			return true;
 		}
 		line += len;

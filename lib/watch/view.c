@@ -2,6 +2,7 @@
 #include "watch/view.h"
 
 #include "base/assert.h"
+#include "base/c_locale.h"
 #include "base/codec.h"
 #include "base/list.h"
 #include "base/mem.h"
@@ -103,6 +104,8 @@ static bool name_take(const json_t *field, struct place *place)
 		place->name_len = (size_t)snprintf(
 			number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(field));
 	} else if (json_is_real(field)) {
+		BLX__C_LOCALE;
+
 		place->name_len =
 			(size_t)snprintf(number, sizeof number, "%.17g", json_real_value(field));
 	} else if (json_is_boolean(field)) {
