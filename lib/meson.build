@@ -43,10 +43,15 @@ project_numbers = meson.project_version().split('.')
 library_version = '.'.join([soversion, project_numbers[1], project_numbers[2]])
 pkgconfig = import('pkgconfig')
 
+# Handlers for fork() and exit(), libraft's heap and threads that wait for a resolver point into the
+# libraries, so dlclose() must not unmap them.
+stay_loaded = ['-Wl,-z,nodelete']
+
 member_library = {
   'link_whole': blixard_layers,
   'dependencies': blixard_deps,
-  'link_args': ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard.sym'],
+  'link_args': stay_loaded +
+    ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard.sym'],
   'link_depends': files('libblixard.sym'),
   'soversion': soversion,
   'version': library_version}
@@ -58,7 +63,8 @@ client_library = {
   'link_with': [lib_client, lib_watch, lib_machine, lib_request, lib_rpc, lib_sys, lib_record,
     lib_store, lib_base],
   'dependencies': [dep_uv, dep_jansson, dep_openssl, dep_threads],
-  'link_args': ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-client.sym'],
+  'link_args': stay_loaded +
+    ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-client.sym'],
   'link_depends': files('libblixard-client.sym'),
   'soversion': soversion,
   'version': library_version}

@@ -7,6 +7,8 @@
 #include "client/client.h"
 #include "client/enrolled.h"
 #include "client/remote.h"
+#include "store/json.h"
+#include "sys/absolute_path.h"
 #include "sys/thread.h"
 
 #include <jansson.h>
@@ -48,7 +50,7 @@ static int side_init(struct side *side, const char *path, blx_error *error)
 		return rv;
 	}
 	side->rank = file.primary_rank;
-	side->path = blx__strdup(path);
+	side->path = blx__absolute_path(path);
 	blx__enrolled_finish(&file);
 	return side->path != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "open: out of memory");
 }
@@ -74,7 +76,7 @@ static void rank_store(const struct side *side)
 
 static bool side_take(struct side *side, const struct blx__answer *answer)
 {
-	json_t *status = json_loadb((const char *)answer->body, answer->body_len, 0, NULL);
+	json_t *status = blx__json_loadb((const char *)answer->body, answer->body_len, 0);
 	const char *role = json_string_value(json_object_get(status, "role"));
 	json_int_t epoch = json_integer_value(json_object_get(status, "epoch"));
 	bool ok = role != NULL && epoch >= 0 && epoch < INT64_MAX;

@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "request/protocol.h"
+#include "store/json.h"
+#include "sys/absolute_path.h"
 #include "sys/tls_files.h"
 
 #include <jansson.h>
@@ -89,7 +91,7 @@ static void hosts_take(struct blx__secure *secure, const json_t *members)
  * so it is ignored. */
 static void learn(struct blx__secure *secure, const struct blx__response *response)
 {
-	json_t *status = json_loadb((const char *)response->body, response->body_len, 0, NULL);
+	json_t *status = blx__json_loadb((const char *)response->body, response->body_len, 0);
 	const json_t *leader = json_object_get(status, "leader");
 
 	if (json_is_string(leader)) {
@@ -200,7 +202,7 @@ int blx__secure_init(struct blx__secure *secure, struct blx__desk *desk, const c
 	int rv;
 
 	*secure = (struct blx__secure){.desk = desk, .cbs = cbs, .data = data};
-	secure->path = blx__strdup(path);
+	secure->path = blx__absolute_path(path);
 	if (secure->path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", path);
 	}

@@ -4,11 +4,11 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "sys/openssl.h"
+#include "sys/openssl_gate.h"
 
 #include <blixard/error.h>
 #include <errno.h>
 #include <openssl/crypto.h>
-#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <string.h>
 #include <sys/random.h>
@@ -61,7 +61,8 @@ void blx__secret_free(void *secret, size_t len)
 int blx__mac(const void *key, size_t key_len, const void *bytes, size_t len,
 	uint8_t ret_mac[BLX__MAC_LEN])
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	uint8_t mac[BLX__MAC_LEN];
 	size_t mac_len = 0;
 	bool is_done = lib != NULL && EVP_Q_mac(lib, "HMAC", NULL, "SHA256", NULL, key, key_len,
@@ -90,7 +91,8 @@ static EVP_PKEY *pair_of(OSSL_LIB_CTX *lib, const uint8_t seed[BLX__SEED_LEN])
 
 int blx__sign_public(const uint8_t seed[BLX__SEED_LEN], uint8_t ret_public[BLX__PUBLIC_LEN])
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	EVP_PKEY *key = pair_of(lib, seed);
 	size_t len = BLX__PUBLIC_LEN;
 	bool is_done = key != NULL && EVP_PKEY_get_raw_public_key(key, ret_public, &len) == 1;
@@ -102,9 +104,10 @@ int blx__sign_public(const uint8_t seed[BLX__SEED_LEN], uint8_t ret_public[BLX__
 int blx__sign(const uint8_t seed[BLX__SEED_LEN], const void *bytes, size_t len,
 	uint8_t ret_signature[BLX__SIGNATURE_LEN])
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	EVP_PKEY *key = pair_of(lib, seed);
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	EVP_MD_CTX *ctx = key != NULL ? EVP_MD_CTX_new() : NULL;
 	size_t signature_len = BLX__SIGNATURE_LEN;
 	bool is_done = key != NULL && ctx != NULL &&
 		       EVP_DigestSignInit_ex(ctx, NULL, NULL, lib, NULL, key, NULL) == 1 &&
@@ -118,17 +121,17 @@ int blx__sign(const uint8_t seed[BLX__SEED_LEN], const void *bytes, size_t len,
 bool blx__signed_by(const uint8_t public[BLX__PUBLIC_LEN], const void *bytes, size_t len,
 	const uint8_t signature[BLX__SIGNATURE_LEN])
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	EVP_PKEY *key = lib != NULL ? EVP_PKEY_new_raw_public_key_ex(
 					      lib, "ED25519", NULL, public, BLX__PUBLIC_LEN)
 				    : NULL;
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	EVP_MD_CTX *ctx = key != NULL ? EVP_MD_CTX_new() : NULL;
 	bool is_valid = key != NULL && ctx != NULL &&
 			EVP_DigestVerifyInit_ex(ctx, NULL, NULL, lib, NULL, key, NULL) == 1 &&
 			EVP_DigestVerify(ctx, signature, BLX__SIGNATURE_LEN, bytes, len) == 1;
 
 	EVP_MD_CTX_free(ctx);
 	EVP_PKEY_free(key);
-	ERR_clear_error();
 	return is_valid;
 }

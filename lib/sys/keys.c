@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "sys/crypto.h"
 #include "sys/openssl.h"
+#include "sys/openssl_gate.h"
 #include "sys/private_file.h"
 
 #include <openssl/evp.h>
@@ -55,7 +56,8 @@ static char *text_of(EVP_PKEY *pair, X509 *cert)
 
 static int keypair_generate(struct blx__keypair *ret_key, blx_error *error)
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	EVP_PKEY *pair = lib != NULL ? EVP_PKEY_Q_keygen(lib, NULL, "EC", "P-256") : NULL;
 	X509 *cert = lib != NULL ? X509_new_ex(lib, NULL) : NULL;
 	struct blx__keypair key = {0};
@@ -96,7 +98,8 @@ static int pin_of_text(OSSL_LIB_CTX *lib, const char *text, struct blx__pin *ret
 
 int blx__keypair_parse(const char *text, struct blx__keypair *ret_key, blx_error *error)
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	struct blx__keypair key = {0};
 	int rv = lib != NULL ? pin_of_text(lib, text, &key.pin) : BLX_ENOMEM;
 

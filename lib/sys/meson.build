@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 sys_files = files(
-  'address.c', 'as_user.c', 'crypto.c', 'fd.c', 'fiber.c', 'files_posix.c', 'host.c', 'keys.c', 'next_key.c',
-  'openssl.c', 'private_file.c', 'small_file.c', 'stalls.c', 'tcp_far.c',
+  'absolute_path.c', 'address.c', 'as_user.c', 'crypto.c', 'fd.c', 'fiber.c', 'files_posix.c', 'host.c', 'keys.c', 'next_key.c',
+  'openssl.c', 'openssl_gate.c', 'private_file.c', 'resident.c', 'small_file.c', 'stack.c',
+  'stalls.c', 'tcp_far.c',
   'text_file.c', 'thread.c', 'tls.c',
   'tls_codec.c', 'tls_context.c', 'tls_files.c', 'tls_step.c', 'tls_stream.c', 'trust.c',
   'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c', 'uv_stream.c', 'uv_work.c')

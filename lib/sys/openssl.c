@@ -25,9 +25,6 @@ OSSL_LIB_CTX *blx__openssl(void)
 	if (lib != NULL) {
 		return lib;
 	}
-	/* Without this flag, exit() frees OpenSSL's tables while threads of the library still run.
-	 * The flag has no effect if the process has used OpenSSL before. */
-	(void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	made = OSSL_LIB_CTX_new();
 	if (made != NULL && !atomic_compare_exchange_strong(&shared, &lib, made)) {
 		OSSL_LIB_CTX_free(made); /* another thread was faster */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Functions for the files of this layer that use OpenSSL. Any thread.
+ * Functions for the files of this layer that use OpenSSL. Any thread, within sys/openssl_gate.h.
  */
 #ifndef BLX_SYS_OPENSSL_H
 #define BLX_SYS_OPENSSL_H

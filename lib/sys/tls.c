@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "sys/openssl.h"
+#include "sys/openssl_gate.h"
 #include "sys/tls_context.h"
 #include "sys/tls_impl.h"
 
@@ -123,8 +124,12 @@ static int64_t expiry_of(const SSL_CTX *context)
 
 int blx__tls_use(struct blx__tls *tls, SSL_CTX *context, bool has_ca)
 {
+	BLX__OPENSSL_ENTER(is_entered);
 	struct blx__pin key;
 
+	if (!is_entered) {
+		return BLX_ENOMEM;
+	}
 	if (blx__pin_of_cert(blx__openssl(), SSL_CTX_get0_certificate(context), &key) != 0) {
 		SSL_CTX_free(context);
 		return BLX_ENOMEM;
@@ -149,6 +154,15 @@ int blx__tls_set(struct blx__tls *tls, const struct blx__tls_texts *texts, blx_e
 	return rv;
 }
 
+static void context_free(SSL_CTX *context)
+{
+	BLX__OPENSSL_ENTER(is_entered);
+
+	if (is_entered) {
+		SSL_CTX_free(context);
+	}
+}
+
 void blx__tls_destroy(struct blx__tls *tls)
 {
 	if (tls == NULL) {
@@ -157,7 +171,9 @@ void blx__tls_destroy(struct blx__tls *tls)
 	PRE(tls->streams == 0);
 
 	tls->env->net = tls->below;
-	SSL_CTX_free(tls->context);
+	if (tls->context != NULL) {
+		context_free(tls->context);
+	}
 	blx__buf_finish(&tls->plain);
 	blx__free(tls);
 }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "sys/openssl.h"
+#include "sys/openssl_gate.h"
 #include "sys/tls_context.h"
 
 #include <limits.h>
@@ -224,9 +225,12 @@ static int shake(struct blx__tls_codec *codec, blx_error *error)
 int blx__tls_codec_init(struct blx__tls_codec *codec, SSL_CTX *context,
 	const struct blx__channel *channel, const struct blx__trust *trust)
 {
+	BLX__OPENSSL_ENTER(is_entered);
+
 	PRE((channel == NULL) != (trust == NULL));
 
-	*codec = (struct blx__tls_codec){.ssl = SSL_new(context), .is_dialing = channel != NULL};
+	*codec = (struct blx__tls_codec){
+		.ssl = is_entered ? SSL_new(context) : NULL, .is_dialing = channel != NULL};
 	blx__buf_init(&codec->out);
 	codec->judge = (struct blx__tls_judge){.accepts = accepts, .data = codec};
 	if (codec->ssl == NULL || bio_set(codec) != 0) {
@@ -245,10 +249,21 @@ int blx__tls_codec_init(struct blx__tls_codec *codec, SSL_CTX *context,
 	return blx__tls_ask_protocol(codec->ssl, channel->protocol);
 }
 
+static void ssl_free(struct blx__tls_codec *codec)
+{
+	BLX__OPENSSL_ENTER(is_entered);
+
+	if (is_entered) {
+		SSL_free(codec->ssl);
+		BIO_meth_free(codec->method);
+	}
+}
+
 void blx__tls_codec_finish(struct blx__tls_codec *codec)
 {
-	SSL_free(codec->ssl);
-	BIO_meth_free(codec->method);
+	if (codec->ssl != NULL) {
+		ssl_free(codec);
+	}
 	blx__buf_finish(&codec->out);
 	blx__buf_finish(&codec->rest);
 	*codec = (struct blx__tls_codec){.ssl = NULL};
@@ -300,6 +315,7 @@ static int keep_rest(struct blx__tls_codec *codec, blx_error *error)
 int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len,
 	struct blx__buf *plain, blx_error *error)
 {
+	BLX__OPENSSL_ENTER(is_entered);
 	int rv = 0;
 
 	PRE(!codec->is_ended);
@@ -311,10 +327,9 @@ int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t 
 		codec->in_len = len;
 	}
 	codec->records = 0;
-	if (ERR_peek_error() != 0) { /* clearing takes long, even without errors */
-		ERR_clear_error();   /* SSL_get_error() would report errors of other code */
-	}
-	if (!codec->is_open) {
+	if (!is_entered) {
+		rv = blx__error_set(error, BLX_ECANCELED, "the host has shut OpenSSL down");
+	} else if (!codec->is_open) {
 		rv = shake(codec, error);
 	}
 	if (rv == 0 && codec->is_open) {
@@ -331,10 +346,13 @@ int blx__tls_receive(struct blx__tls_codec *codec, const uint8_t *bytes, size_t 
 
 int blx__tls_send(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len)
 {
+	BLX__OPENSSL_ENTER(is_entered);
+
 	PRE(codec->is_open);
 	PRE(len > 0 && len <= INT_MAX);
 
-	if (!blx__buf_reserve(&codec->out, len + (len / RECORD_MAX + 1) * RECORD_MORE)) {
+	if (!is_entered ||
+		!blx__buf_reserve(&codec->out, len + (len / RECORD_MAX + 1) * RECORD_MORE)) {
 		return BLX_ENOMEM;
 	}
 	return SSL_write(codec->ssl, bytes, (int)len) == (int)len ? 0 : BLX_ENOMEM;
@@ -342,8 +360,12 @@ int blx__tls_send(struct blx__tls_codec *codec, const uint8_t *bytes, size_t len
 
 void blx__tls_send_end(struct blx__tls_codec *codec)
 {
+	BLX__OPENSSL_ENTER(is_entered);
+
 	PRE(codec->is_open);
 
-	ERR_clear_error();
-	(void)SSL_shutdown(codec->ssl); /* without memory the other end sees a closed stream */
+	if (is_entered) {
+		/* Without memory the other end sees a closed stream. */
+		(void)SSL_shutdown(codec->ssl);
+	}
 }

@@ -3,8 +3,8 @@
 
 #include "base/assert.h"
 #include "sys/openssl.h"
+#include "sys/openssl_gate.h"
 
-#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -212,7 +212,8 @@ static int ca_use(
 int blx__tls_context_create(
 	const struct blx__tls_texts *texts, SSL_CTX **ret_context, blx_error *error)
 {
-	OSSL_LIB_CTX *lib = blx__openssl();
+	BLX__OPENSSL_ENTER(is_entered);
+	OSSL_LIB_CTX *lib = is_entered ? blx__openssl() : NULL;
 	struct blx__credentials credentials;
 	SSL_CTX *context;
 	int rv = 0;
@@ -232,7 +233,6 @@ int blx__tls_context_create(
 	if (rv == 0) {
 		rv = ca_use(context, lib, texts, error);
 	}
-	ERR_clear_error();
 	if (rv != 0) {
 		SSL_CTX_free(context);
 		return rv;

@@ -3,9 +3,11 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sys/openssl_gate.h"
 #include "sys/uv_env.h"
 
 #include <pthread.h>
+#include <setjmp.h>
 
 enum verdict { UNDECIDED, ACCEPTED, REFUSED };
 
@@ -22,6 +24,7 @@ struct blx__tls_step {
 	struct blx__post question;
 	struct blx__post end;
 	pthread_t caller;
+	jmp_buf escape;            /* out of OpenSSL, if the host's exit() has freed it meanwhile */
 	struct blx__far_end claim; /* written before the question is posted */
 	pthread_mutex_t lock;
 	pthread_cond_t decided;
@@ -43,6 +46,7 @@ static bool ask_loop(const struct blx__far_end *claim, void *data)
 		return false; /* a verdict is for one certificate */
 	}
 	step->claim = *claim;
+	blx__openssl_pause();
 	blx__env_post(step->env, &step->question);
 	(void)pthread_mutex_lock(&step->lock);
 	while (step->verdict == UNDECIDED) {
@@ -50,7 +54,20 @@ static bool ask_loop(const struct blx__far_end *claim, void *data)
 	}
 	is_accepted = step->verdict == ACCEPTED;
 	(void)pthread_mutex_unlock(&step->lock);
+	if (!blx__openssl_resume()) {
+		longjmp(step->escape, 1);
+	}
 	return is_accepted;
+}
+
+static int step_receive(struct blx__tls_step *step)
+{
+	if (setjmp(step->escape) != 0) {
+		return blx__error_set(
+			&step->result.why, BLX_ECANCELED, "the host has shut OpenSSL down");
+	}
+	return blx__tls_receive(step->codec, step->input.data, step->input.len, &step->result.plain,
+		&step->result.why);
 }
 
 static void step_run(struct blx__work *work)
@@ -66,8 +83,7 @@ static void step_run(struct blx__work *work)
 		result->code = BLX_ECANCELED; /* closed connections must not fill the queue */
 		return;
 	}
-	result->code = blx__tls_receive(
-		step->codec, step->input.data, step->input.len, &result->plain, &result->why);
+	result->code = step_receive(step);
 }
 
 /* ---- on the loop ---- */
