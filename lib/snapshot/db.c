@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
+#include "snapshot/sqlite_shared.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -81,6 +82,15 @@ static int db_open(
 	}
 	rc = sqlite3_open_v2(db->path, &db->handle,
 		flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE, db->vfs.name);
+	if (rc != SQLITE_OK && rc != SQLITE_NOMEM && db->vfs.error.code == BLX_OK) {
+		/* SQLite has not looked at the content yet, so the file is not to blame. */
+		return blx__error_set(error, BLX_EINVAL, "snapshot %s: SQLite refuses: %s",
+			db->path,
+			db->handle != NULL ? sqlite3_errmsg(db->handle) : sqlite3_errstr(rc));
+	}
+	if (rc == SQLITE_OK) {
+		rc = blx__sqlite_reset(db->handle);
+	}
 	if (rc != SQLITE_OK) {
 		return blx__db_fail(db, rc, error);
 	}

@@ -12,8 +12,7 @@ enum header_at {
 	HEADER_PAGES = 28,
 	HEADER_ENCODING = 56,
 	HEADER_USER_VERSION = 60,
-	HEADER_APPLICATION_ID = 68,
-	HEADER_LEN = 100
+	HEADER_APPLICATION_ID = 68
 };
 
 static const char header_magic[16] = "SQLite format 3";
@@ -23,8 +22,8 @@ static uint32_t load_be32(const uint8_t *p)
 	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
-/* Checks that the file is a database of ours, in a known format, and as long as its header says. */
-static int check_header(const uint8_t *header, uint64_t size, const char *path, blx_error *error)
+int blx__snapshot_header_check(const uint8_t header[BLX__SNAPSHOT_HEADER_LEN], uint64_t size,
+	const char *path, blx_error *error)
 {
 	uint32_t page_size = (uint32_t)header[HEADER_PAGE_SIZE] << 8 | header[HEADER_PAGE_SIZE + 1];
 	uint32_t format = load_be32(header + HEADER_USER_VERSION);
@@ -57,7 +56,7 @@ static int check_header(const uint8_t *header, uint64_t size, const char *path, 
 int blx__snapshot_header_read(const struct blx__files *files, const char *path,
 	struct blx__snapshot_info *info, blx_error *error)
 {
-	uint8_t header[HEADER_LEN];
+	uint8_t header[BLX__SNAPSHOT_HEADER_LEN];
 	struct blx__file *file;
 	size_t len = 0;
 	int rv = files->ops->open(files, path, BLX__OPEN_READ, &file, error);
@@ -77,7 +76,7 @@ int blx__snapshot_header_read(const struct blx__files *files, const char *path,
 		return blx__db_corrupt(path, error, "it is too short for a snapshot");
 	}
 	info->format = load_be32(header + HEADER_USER_VERSION);
-	return check_header(header, info->size, path, error);
+	return blx__snapshot_header_check(header, info->size, path, error);
 }
 
 static const struct blx__db_table tables_v1[] = {

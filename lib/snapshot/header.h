@@ -15,4 +15,10 @@ int blx__snapshot_header_read(const struct blx__files *files, const char *path,
  * trigger or generated column could make SQLite compute whatever the file wants. */
 int blx__snapshot_schema_check(struct blx__db *db, uint32_t format, blx_error *error);
 
+#define BLX__SNAPSHOT_HEADER_LEN 100
+
+/* Checks that the file is a database of ours, in a known format, and as long as its header says. */
+int blx__snapshot_header_check(const uint8_t header[BLX__SNAPSHOT_HEADER_LEN], uint64_t size,
+	const char *path, blx_error *error);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "snapshot/header.h"
 #include "sys/fiber.h"
 
 #include <inttypes.h>
@@ -56,8 +57,10 @@ int blx__snapshot_read_piece(const struct blx__files *files, const char *path,
 /* One pass over a file from its beginning. */
 struct scan {
 	const atomic_bool *cancel;
-	uint64_t len; /* bytes read */
-	uint32_t crc; /* of these bytes */
+	const struct blx__pages *pages; /* that the file must have; may be NULL */
+	uint64_t len;                   /* bytes read */
+	uint32_t crc;                   /* of these bytes */
+	uint8_t header[BLX__SNAPSHOT_HEADER_LEN];
 };
 
 static int scan_with(struct scan *scan, struct blx__file *file, uint8_t *data, blx_error *error)
@@ -65,6 +68,7 @@ static int scan_with(struct scan *scan, struct blx__file *file, uint8_t *data, b
 	size_t len = BLX__SNAPSHOT_PIECE_SIZE;
 
 	while (len == BLX__SNAPSHOT_PIECE_SIZE) {
+		uint64_t offset;
 		int rv;
 
 		blx__fiber_yield();
@@ -76,6 +80,14 @@ static int scan_with(struct scan *scan, struct blx__file *file, uint8_t *data, b
 			file, data, BLX__SNAPSHOT_PIECE_SIZE, scan->len, &len, error);
 		if (rv != BLX_OK) {
 			return rv;
+		}
+		if (scan->pages != NULL &&
+			!blx__pages_match(scan->pages, data, len, scan->len, &offset)) {
+			return blx__error_set(error, BLX_ECORRUPT,
+				"the page at offset %" PRIu64 " is not as it was written", offset);
+		}
+		if (scan->len == 0 && len >= sizeof scan->header) {
+			memcpy(scan->header, data, sizeof scan->header);
 		}
 		scan->crc = blx__crc32c(scan->crc, data, len);
 		scan->len += len;
@@ -93,23 +105,45 @@ static int scan_file(struct scan *scan, struct blx__file *file, blx_error *error
 	return scan_with(scan, file, data, error);
 }
 
-int blx__snapshot_crc(const char *path, const struct blx__snapshot_ctl *ctl, uint64_t *ret_size,
-	uint32_t *ret_crc, blx_error *error)
+static int scan_path(
+	struct scan *scan, const struct blx__files *files, const char *path, blx_error *error)
 {
-	struct scan scan = {.cancel = ctl->cancel};
 	struct blx__file *file;
-	int rv = ctl->files->ops->open(ctl->files, path, BLX__OPEN_READ, &file, error);
+	int rv = files->ops->open(files, path, BLX__OPEN_READ, &file, error);
 
 	if (rv != BLX_OK) {
 		return rv;
 	}
-	rv = scan_file(&scan, file, error);
+	rv = scan_file(scan, file, error);
 	file->files->ops->close(file);
+	return rv;
+}
+
+int blx__snapshot_crc(const char *path, const struct blx__snapshot_ctl *ctl, uint64_t *ret_size,
+	uint32_t *ret_crc, blx_error *error)
+{
+	struct scan scan = {.cancel = ctl->cancel};
+	int rv = scan_path(&scan, ctl->files, path, error);
+
 	if (rv == BLX_OK) {
 		*ret_size = scan.len;
 		*ret_crc = scan.crc;
 	}
 	return rv;
+}
+
+int blx__snapshot_read_back(const char *path, const struct blx__snapshot_ctl *ctl,
+	const struct blx__pages *pages, struct blx__snapshot_info *info, blx_error *error)
+{
+	struct scan scan = {.cancel = ctl->cancel, .pages = pages};
+	int rv = scan_path(&scan, ctl->files, path, error);
+
+	if (rv != BLX_OK) {
+		return rv;
+	}
+	info->size = scan.len;
+	info->crc = scan.crc;
+	return blx__snapshot_header_check(scan.header, scan.len, path, error);
 }
 
 /* Empties the part file, so that the transfer starts from the beginning. */

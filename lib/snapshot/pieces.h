@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "snapshot/manifest.h"
+#include "snapshot/pages.h"
 #include "sys/files.h"
 
 #include <stdatomic.h>
@@ -40,6 +41,11 @@ int blx__snapshot_read_piece(const struct blx__files *files, const char *path,
 /* Computes the size and the CRC-32C of a whole file. */
 int blx__snapshot_crc(const char *path, const struct blx__snapshot_ctl *ctl, uint64_t *ret_size,
 	uint32_t *ret_crc, blx_error *error);
+
+/* Sets info->size and info->crc from a file that was just written. BLX_ECORRUPT: a page is not as
+ * it was written, or the header does not fit the file. */
+int blx__snapshot_read_back(const char *path, const struct blx__snapshot_ctl *ctl,
+	const struct blx__pages *pages, struct blx__snapshot_info *info, blx_error *error);
 
 struct blx__snapshot_recv;
 

@@ -6,6 +6,7 @@
 #include "snapshot/db.h"
 #include "machine/ledger.h"
 #include "snapshot/query_impl.h"
+#include "snapshot/sqlite_shared.h"
 #include "sys/fiber.h"
 
 #include <string.h>
@@ -48,9 +49,7 @@ bool blx__query_must_stop(struct blx__query_guard *guard)
 	const struct blx__query_opts *opts = guard->opts;
 
 	blx__fiber_yield();
-	/* This is the memory of the whole process, including the host's own use of SQLite. The
-	 * limit is therefore well above what a statement needs. */
-	if (sqlite3_memory_used() - guard->memory_begin > BLX__QUERY_MEMORY_MAX) {
+	if (blx__query_memory_is_exceeded(&guard->memory)) {
 		guard->greedy = true;
 	}
 	if (opts->stop != NULL && opts->stop(opts->data)) {
@@ -257,6 +256,10 @@ static int run_open(struct run *run)
 			SQLITE_OPEN_PRIVATECACHE,
 		run->temp.name);
 	if (rc == SQLITE_OK) {
+		rc = blx__sqlite_reset(run->db);
+	}
+	if (rc == SQLITE_OK) {
+		blx__query_memory_init(&run->guard.memory, &run->temp);
 		harden(run->db);
 		rc = sqlite3_exec(run->db, CACHE_PRAGMA, NULL, NULL, NULL);
 	}
@@ -344,7 +347,7 @@ int blx__query_run(const struct blx__query *query, const struct blx__query_opts 
 		.opts = opts,
 		.buf = buf,
 		.begin = buf->len,
-		.guard = {.opts = opts, .memory_begin = sqlite3_memory_used()},
+		.guard = {.opts = opts},
 		.error = error,
 		.head = {.revision = blx__image_meta(opts->image)->revision}};
 	size_t params_len = 0;

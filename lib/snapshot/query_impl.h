@@ -6,6 +6,7 @@
 #include "machine/holdings.h"
 #include "machine/image.h"
 #include "snapshot/query.h"
+#include "sys/resident.h"
 
 #include <sqlite3.h>
 #include <stdbool.h>
@@ -22,16 +23,30 @@
 #define BLX__QUERY_COPIES_MAX  64
 #define BLX__QUERY_NESTING_MAX 128
 
+/* ---- query_memory.c ---- */
+
+struct blx__query_temp;
+
+struct blx__query_memory {
+	const struct blx__query_temp *temp; /* borrowed */
+	sqlite3_int64 sqlite_begin; /* memory that SQLite used before; 0: SQLite does not count */
+	struct blx__resident resident; /* is measured instead then */
+};
+
+/* Call this when the connection is open. */
+void blx__query_memory_init(struct blx__query_memory *memory, const struct blx__query_temp *temp);
+bool blx__query_memory_is_exceeded(struct blx__query_memory *memory);
+
 /* ---- query.c ---- */
 
 /* Keeps a running statement within its limits. */
 struct blx__query_guard {
 	const struct blx__query_opts *opts; /* borrowed */
-	sqlite3_int64 memory_begin;         /* memory that SQLite used before */
-	bool stopped;                       /* the caller no longer waits */
-	bool greedy;                        /* the statement used too much memory */
-	struct blx__holdings holdings;      /* of the image */
-	bool needs_shards;                  /* a scan has reached one of their prefixes */
+	struct blx__query_memory memory;
+	bool stopped;                  /* the caller no longer waits */
+	bool greedy;                   /* the statement used too much memory */
+	struct blx__holdings holdings; /* of the image */
+	bool needs_shards;             /* a scan has reached one of their prefixes */
 };
 
 /* Checks the limits. Called between steps and before anything that may take long. */

@@ -10,10 +10,10 @@
 #include "snapshot/query_impl.h"
 
 #include "base/assert.h"
+#include "base/c_locale.h"
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 struct token {
 	const char *text;
@@ -38,7 +38,7 @@ static void lexer_skip(struct lexer *lexer)
 		size_t left = (size_t)(lexer->end - lexer->at);
 		const char *close;
 
-		if (isspace((unsigned char)*lexer->at)) {
+		if ((unsigned char)*lexer->at < 0x80 && isspace((unsigned char)*lexer->at)) {
 			lexer->at++;
 		} else if (left >= 2 && memcmp(lexer->at, "--", 2) == 0) {
 			close = memchr(lexer->at, '\n', left);
@@ -98,7 +98,7 @@ static struct token lexer_next(struct lexer *lexer)
 static bool token_is(const struct token *token, const char *word)
 {
 	return token->kind == 'n' && token->len == strlen(word) &&
-	       strncasecmp(token->text, word, token->len) == 0;
+	       blx__ascii_equal_nocase(token->text, word, token->len);
 }
 
 /* Counts how often the name occurs in the statement. */
@@ -110,7 +110,7 @@ static size_t names_of(const char *sql, size_t len, const struct token *name)
 
 	while ((token = lexer_next(&lexer)).kind != 0) {
 		count += token.kind == 'n' && token.len == name->len &&
-			 strncasecmp(token.text, name->text, token.len) == 0;
+			 blx__ascii_equal_nocase(token.text, name->text, token.len);
 	}
 	return count;
 }

@@ -5,11 +5,17 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 /* The smallest size of a file's buffer. */
-#define GROW_MIN 65536
+#define GROW_MIN     65536
 
-#define SECTOR   4096
+#define SECTOR       4096
+
+#define PATH_LEN_MAX 512
+
+/* The start of 1970, in milliseconds since the start of the Julian days. */
+#define EPOCH_JULIAN_MS ((sqlite3_int64)210866760000000)
 
 struct temp_file {
 	sqlite3_file base;
@@ -212,26 +218,33 @@ static int on_full_pathname(sqlite3_vfs *vfs, const char *name, int size, char *
 	return SQLITE_OK;
 }
 
+/* The default file system of SQLite may be the host's, whose functions need their own pAppData.
+ * This one therefore borrows none. */
+static int on_current_time_ms(sqlite3_vfs *vfs, sqlite3_int64 *ret_julian_ms)
+{
+	struct timespec now;
+
+	(void)vfs;
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	*ret_julian_ms = EPOCH_JULIAN_MS + (sqlite3_int64)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return SQLITE_OK;
+}
+
 int blx__query_temp_init(struct blx__query_temp *temp, size_t max)
 {
-	/* Time, randomness and sleep come from the default file system. */
-	const sqlite3_vfs *system = sqlite3_vfs_find(NULL);
-
-	if (system == NULL) {
-		return SQLITE_ERROR;
-	}
 	*temp = (struct blx__query_temp){.max = max};
 	(void)snprintf(temp->name, sizeof temp->name, "blixard-query-%p", (void *)temp);
-	temp->base = *system;
-	temp->base.iVersion = 1;
-	temp->base.szOsFile = sizeof(struct temp_file);
-	temp->base.pNext = NULL;
-	temp->base.zName = temp->name;
-	temp->base.pAppData = temp;
-	temp->base.xOpen = on_open;
-	temp->base.xDelete = on_delete;
-	temp->base.xAccess = on_access;
-	temp->base.xFullPathname = on_full_pathname;
+	/* SQLite takes randomness from its default file system, and sleeps only for locks. */
+	temp->base = (sqlite3_vfs){.iVersion = 2,
+		.szOsFile = sizeof(struct temp_file),
+		.mxPathname = PATH_LEN_MAX,
+		.zName = temp->name,
+		.pAppData = temp,
+		.xOpen = on_open,
+		.xDelete = on_delete,
+		.xAccess = on_access,
+		.xFullPathname = on_full_pathname,
+		.xCurrentTimeInt64 = on_current_time_ms};
 	return sqlite3_vfs_register(&temp->base, 0);
 }
 

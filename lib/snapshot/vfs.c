@@ -92,6 +92,10 @@ static int on_write(sqlite3_file *base, const void *data, int len, sqlite3_int64
 	if (blx__vfs_cancelled(vfs)) {
 		return SQLITE_IOERR_WRITE;
 	}
+	if (vfs->pages != NULL &&
+		blx__pages_record(vfs->pages, data, (size_t)len, (uint64_t)offset) != 0) {
+		return SQLITE_NOMEM;
+	}
 	rv = file->file->files->ops->write(file->file, data, (size_t)len, (uint64_t)offset, &error);
 	vfs->unsynced += (uint64_t)len;
 	if (rv == BLX_OK && vfs->unsynced >= SYNC_BYTES) {

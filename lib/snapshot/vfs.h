@@ -12,6 +12,7 @@
 #define BLX_SNAPSHOT_VFS_H
 
 #include "base/error.h"
+#include "snapshot/pages.h"
 #include "snapshot/snapshot.h"
 #include "sys/files.h"
 
@@ -28,6 +29,7 @@ struct blx__vfs {
 	const struct blx__snapshot_ctl *ctl; /* borrowed */
 	blx_error error;                     /* the first disk error, or the cancel; code 0: none */
 	uint64_t unsynced;                   /* bytes written since the last sync */
+	struct blx__pages *pages;            /* borrowed; records what is written; may be NULL */
 };
 
 /* Registers the vfs with SQLite under vfs->name. Fails with BLX_ENOMEM. */

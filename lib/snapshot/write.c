@@ -2,9 +2,11 @@
 #include "snapshot/snapshot.h"
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "snapshot/db.h"
 #include "snapshot/dir.h"
+#include "snapshot/header.h"
 #include "snapshot/meta.h"
 #include "snapshot/pieces.h"
 #include "store/path.h"
@@ -31,10 +33,14 @@
 
 _Static_assert(ROWS_PER_CHECK % ROWS_PER_INSERT == 0, "each check follows an insert");
 
+/* How often a file is written that fails its check. */
+#define ATTEMPTS 2
+
 struct writer {
 	const struct blx__snapshot_write_opts *opts;
 	struct blx__snapshot_info info; /* borrows the members of opts */
 	struct blx__db db;
+	struct blx__pages pages;
 	sqlite3_stmt *stmt; /* owned; the current insert statement */
 	uint64_t many;      /* the number of items that are inserted ROWS_PER_INSERT at once */
 	uint64_t due;
@@ -217,6 +223,9 @@ static int write_tables(struct writer *writer)
 		writer->info.hash = blx__image_hash(writer->opts->image);
 		rv = blx__snapshot_meta_write(&writer->db, &writer->info, writer->error);
 	}
+	if (rv == BLX_OK) {
+		rv = blx__snapshot_schema_check(&writer->db, BLX__SNAPSHOT_FORMAT, writer->error);
+	}
 	return rv != BLX_OK ? rv : blx__db_exec(&writer->db, "COMMIT", writer->error);
 }
 
@@ -227,6 +236,7 @@ static int write_db(struct writer *writer, const char *path)
 	int rc;
 
 	if (rv == BLX_OK) {
+		writer->db.vfs.pages = &writer->pages;
 		rv = write_tables(writer);
 	}
 	rc = blx__db_close(&writer->db, &closing);
@@ -276,6 +286,8 @@ static int publish(
 	return rv != BLX_OK ? rv : files->ops->sync_dir(files, dir, error);
 }
 
+/* The snapshot will replace the log, so the file gets its name only if it has the tables that a
+ * load requires, and reads back as SQLite wrote it. */
 static int write_file(struct writer *writer, const char *tmp)
 {
 	const struct blx__snapshot_write_opts *opts = writer->opts;
@@ -285,9 +297,10 @@ static int write_file(struct writer *writer, const char *tmp)
 		rv = sync_file(opts->ctl.files, tmp, writer->error);
 	}
 	if (rv == BLX_OK) {
-		rv = blx__snapshot_crc(
-			tmp, &opts->ctl, &writer->info.size, &writer->info.crc, writer->error);
+		rv = blx__snapshot_read_back(
+			tmp, &opts->ctl, &writer->pages, &writer->info, writer->error);
 	}
+	blx__pages_finish(&writer->pages);
 	return rv != BLX_OK ? rv : publish(opts->ctl.files, tmp, opts->path, writer->error);
 }
 
@@ -350,23 +363,13 @@ static void init_info(struct blx__snapshot_info *info, const struct blx__snapsho
 	}
 }
 
-int blx__snapshot_write(const struct blx__snapshot_write_opts *opts,
+/* BLX_ECORRUPT: the file failed its check. */
+static int write_attempt(const struct blx__snapshot_write_opts *opts, const char *tmp,
 	struct blx__snapshot_info *ret_info, blx_error *error)
 {
-	blx_error ignored = BLX_ERROR_INIT;
-	struct writer writer = {.opts = opts, .error = error != NULL ? error : &ignored};
-	BLX__CLEANUP_FREE char *tmp = NULL;
-	int rv = check_opts(opts, error);
+	struct writer writer = {.opts = opts, .error = error};
+	int rv = remove_tmp(opts->ctl.files, tmp, error);
 
-	if (rv != BLX_OK) {
-		return rv;
-	}
-	tmp = blx__malloc(strlen(opts->path) + sizeof BLX__SNAPSHOT_TMP_SUFFIX);
-	if (tmp == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "snapshot %s: out of memory", opts->path);
-	}
-	(void)stpcpy(stpcpy(tmp, opts->path), BLX__SNAPSHOT_TMP_SUFFIX);
-	rv = remove_tmp(opts->ctl.files, tmp, error);
 	if (rv != BLX_OK) {
 		return rv;
 	}
@@ -382,4 +385,46 @@ int blx__snapshot_write(const struct blx__snapshot_write_opts *opts,
 		ret_info->members_count = 0;
 	}
 	return BLX_OK;
+}
+
+static int write_checked(const struct blx__snapshot_write_opts *opts, const char *tmp,
+	struct blx__snapshot_info *ret_info, blx_error *error)
+{
+	unsigned attempt;
+
+	for (attempt = 0; attempt < ATTEMPTS; attempt++) {
+		blx_error failure = BLX_ERROR_INIT;
+		int rv = write_attempt(opts, tmp, ret_info, &failure);
+
+		if (rv == BLX_OK) {
+			return rv;
+		}
+		if (rv != BLX_ECORRUPT) {
+			blx__error_copy(error, &failure);
+			return rv;
+		}
+		blx__log(BLX__LOG_WARN, "snapshot", "%s failed its check, and is discarded: %s",
+			tmp, failure.message);
+	}
+	return blx__error_set(error, BLX_EIO,
+		"write a snapshot: the file does not read back as it was written; check the disk, "
+		"and what else writes to %s",
+		tmp);
+}
+
+int blx__snapshot_write(const struct blx__snapshot_write_opts *opts,
+	struct blx__snapshot_info *ret_info, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *tmp = NULL;
+	int rv = check_opts(opts, error);
+
+	if (rv != BLX_OK) {
+		return rv;
+	}
+	tmp = blx__malloc(strlen(opts->path) + sizeof BLX__SNAPSHOT_TMP_SUFFIX);
+	if (tmp == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "snapshot %s: out of memory", opts->path);
+	}
+	(void)stpcpy(stpcpy(tmp, opts->path), BLX__SNAPSHOT_TMP_SUFFIX);
+	return write_checked(opts, tmp, ret_info, error);
 }

@@ -101,6 +101,10 @@ static int write_page(const void *data, uint64_t offset, blx_error *error)
 		blx__error_copy(error, &kept.user->vfs.error);
 		return BLX_ECANCELED;
 	}
+	if (kept.user->vfs.pages != NULL &&
+		blx__pages_record(kept.user->vfs.pages, data, kept.page_len, offset) != 0) {
+		return pass_on(blx__error_set(error, BLX_ENOMEM, "snapshot: out of memory"), error);
+	}
 	kept.written = offset < kept.written ? kept.written : offset + kept.page_len;
 	return pass_on(
 		kept.file->files->ops->write(kept.file, data, kept.page_len, offset, error), error);

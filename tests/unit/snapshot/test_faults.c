@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -164,6 +165,68 @@ static void write_with_each_call_failing(int code)
 		cr_assert_eq(scratch_count(&s.scratch), was_last ? 1 : 0, "call %d", calls);
 	}
 	cr_assert_gt(calls, 20);
+	saved_finish(&s);
+}
+
+static int strays_left;
+static uint64_t stray_offset;
+
+/* Adds a foreign line to the file before it is made durable. */
+static int straying_sync(struct blx__file *file, blx_error *error)
+{
+	if (strays_left > 0) {
+		strays_left--;
+		cr_assert_eq(faulty_write(file, "a stray line\n", 13, stray_offset, error), 0);
+	}
+	return faulty_sync(file, error);
+}
+
+static int write_with_strays(struct saved *s, int strays, uint64_t offset, blx_error *error)
+{
+	struct blx__files_ops ops = faulty_ops;
+	struct faulty faulty;
+	struct blx__snapshot_ctl ctl = {.files = &faulty.files};
+	int rv;
+
+	faulty_init(&faulty, 1000000, BLX_EIO);
+	ops.sync = straying_sync;
+	faulty.files.ops = &ops;
+	strays_left = strays;
+	stray_offset = offset;
+	rv = saved_write(s, &ctl, NULL, error);
+	cr_assert_eq(strays_left, 0);
+	return rv;
+}
+
+Test(faults, a_file_with_foreign_bytes_anywhere_replaces_no_other)
+{
+	struct saved s;
+	uint64_t offset;
+
+	saved_init(&s, images_regular(300, 100));
+	for (offset = 0; offset <= s.info.size; offset += 8192) {
+		blx_error error = BLX_ERROR_INIT;
+
+		cr_assert_eq(
+			write_with_strays(&s, 2, offset, &error), BLX_EIO, "%s", error.message);
+		cr_assert_not_null(
+			strstr(error.message, "does not read back"), "%s", error.message);
+		cr_assert_eq(scratch_count(&s.scratch), 1);
+		cr_assert_eq(saved_load_and_compare(&s), 0);
+	}
+	saved_finish(&s);
+}
+
+Test(faults, a_file_that_fails_its_check_once_is_written_again)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct saved s;
+
+	saved_init(&s, images_regular(300, 100));
+	cr_assert_eq(unlink(s.path), 0);
+	cr_assert_eq(write_with_strays(&s, 1, 20000, &error), 0, "%s", error.message);
+	cr_assert_eq(error.code, 0);
+	cr_assert_eq(saved_load_and_compare(&s), 0);
 	saved_finish(&s);
 }
 
