@@ -62,8 +62,9 @@ typedef struct blx_allocator {
 BLX_API void blx_allocator_init(blx_allocator *allocator);
 
 /*
- * Replaces the allocator, including libraft's. Must be the first call into the library. The struct
- * is copied; its data must live as long as the process. NULL: malloc() and free() again.
+ * Replaces the allocator. Must be the first call into the library. The struct is copied; its data
+ * must live as long as the process. NULL: malloc() and free() again. It also becomes the heap of
+ * libraft for the whole process; without this call, the library leaves that heap alone.
  * BLX_EINVAL: the size is wrong, or a function is missing.
  */
 BLX_API int blx_allocator_set(const blx_allocator *allocator);

@@ -59,48 +59,46 @@ static size_t room_of(const struct blx__list *queued, unsigned count)
 	return room;
 }
 
-static void entry_encode(struct blx__group *group, const struct blx__list *queued, unsigned count,
-	uint64_t token, struct blx__buf *buf)
+/* Fails only without memory. The memory is libraft's (raft/heap.h), so buf must never grow. */
+static bool entry_encode(const struct blx__entry_header *header, const struct blx__list *queued,
+	unsigned count, struct raft_buffer *ret_buf)
 {
-	struct blx__entry_header header = {.origin = group->identity->id,
-		.incarnation = group->incarnation,
-		.token = token,
-		.time_ms = blx__group_time_ms(group)};
+	size_t capacity = room_of(queued, count) + header->ext.len;
+	struct blx__buf buf = {.data = raft_malloc(capacity), .cap = capacity};
 	const struct blx__list *link = queued;
-	struct blx__buf items;
 	unsigned i;
 
-	blx__buf_init(&items);
-	put_subjects(group, queued, count, &items);
-	if (blx__buf_ok(&items)) {
-		header.ext = (struct blx__ext){.data = items.data, .len = items.len};
-		blx__buf_init_sized(buf, room_of(queued, count) + items.len);
-		blx__entry_begin(buf, &header);
-		for (i = 0; i < count; i++) {
-			link = link->next;
-			blx__entry_add(buf, request_of(link)->body, request_of(link)->body_len);
-		}
-		blx__entry_end(buf);
-	} else {
-		buf->failed = true;
+	if (buf.data == NULL) {
+		return false;
 	}
-	blx__buf_finish(&items);
+	blx__entry_begin(&buf, header);
+	for (i = 0; i < count; i++) {
+		link = link->next;
+		blx__entry_add(&buf, request_of(link)->body, request_of(link)->body_len);
+	}
+	blx__entry_end(&buf);
+	POST(blx__buf_ok(&buf) && buf.cap == capacity);
+	POST(buf.len % 8 == 0);
+	*ret_buf = (struct raft_buffer){.base = buf.data, .len = buf.len};
+	return true;
 }
 
 int blx__batch_encode(struct blx__group *group, const struct blx__list *queued, unsigned count,
 	uint64_t token, struct raft_buffer *ret_buf)
 {
-	struct blx__buf bytes;
+	struct blx__entry_header header = {.origin = group->identity->id,
+		.incarnation = group->incarnation,
+		.token = token,
+		.time_ms = blx__group_time_ms(group)};
+	struct blx__buf items;
+	bool is_done;
 
 	PRE(count > 0);
 
-	blx__buf_init(&bytes);
-	entry_encode(group, queued, count, token, &bytes);
-	if (!blx__buf_ok(&bytes)) {
-		blx__buf_finish(&bytes);
-		return BLX_ENOMEM;
-	}
-	INVARIANT(bytes.len % 8 == 0);
-	ret_buf->base = blx__buf_take(&bytes, &ret_buf->len); /* raft has our heap (raft/heap.h) */
-	return 0;
+	blx__buf_init(&items);
+	put_subjects(group, queued, count, &items);
+	header.ext = (struct blx__ext){.data = items.data, .len = items.len};
+	is_done = blx__buf_ok(&items) && entry_encode(&header, queued, count, ret_buf);
+	blx__buf_finish(&items);
+	return is_done ? 0 : BLX_ENOMEM;
 }

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "raft/heap.h"
 
 #include <string.h>
 
@@ -227,9 +228,16 @@ int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 
 /* ---- loading ------------------------------------------------------------- */
 
-/* Gives the entries to raft, with their data: the heap of raft is that of this library
- * (raft/heap.h), and a large log is not copied. Commands that recovery has left on disk are shed
- * (raft/shed.h). */
+static void entries_free(struct raft_entry *entries, size_t count)
+{
+	while (count > 0) {
+		raft_free(entries[--count].buf.base);
+	}
+	raft_free(entries);
+}
+
+/* Gives the entries to raft, with their data, one at a time: a large log is never in memory twice.
+ * Commands that recovery has left on disk are shed (raft/shed.h). */
 static int entries_to_raft(const struct blx__wal_state *state, struct raft_entry **ret_entries)
 {
 	struct raft_entry *entries = raft_calloc(state->count, sizeof *entries);
@@ -242,10 +250,15 @@ static int entries_to_raft(const struct blx__wal_state *state, struct raft_entry
 	}
 	for (i = 0; i < state->count; i++) {
 		struct blx__wal_entry *record = &state->entries[i];
+		void *data = (void *)(uintptr_t)record->data;
 
+		if (data != NULL && (data = blx__raft_heap_adopt(data, record->len)) == NULL) {
+			entries_free(entries, i);
+			return RAFT_NOMEM;
+		}
 		entries[i] = (struct raft_entry){.term = record->term,
 			.type = record->type,
-			.buf = {.base = (void *)(uintptr_t)record->data, .len = record->len}};
+			.buf = {.base = data, .len = record->len}};
 		if (record->data == NULL) {
 			entries[i].buf.len = BLX__SHED_LEN;
 			POST(blx__entry_is_shed(&entries[i]));

@@ -273,6 +273,7 @@ static int put_fill(struct put *put, const struct raft_snapshot *snapshot)
 	if (raft_configuration_encode(&snapshot->configuration, &conf) != 0) {
 		return BLX_ENOMEM;
 	}
+	blx__conf_clear_padding(&conf);
 	put->snapshot.conf = blx__memdup(conf.base, conf.len);
 	put->snapshot.conf_len = conf.len;
 	raft_free(conf.base);

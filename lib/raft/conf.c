@@ -45,6 +45,24 @@ static int decode_server(struct blx__reader *reader, struct raft_configuration *
 	return code_of_raft(raft_configuration_add(conf, id, address, role));
 }
 
+void blx__conf_clear_padding(const struct raft_buffer *buf)
+{
+	struct blx__reader reader = blx__reader_of(buf->base, buf->len);
+	uint64_t n;
+
+	(void)blx__get_u8(&reader);
+	for (n = blx__get_u64(&reader); n > 0 && blx__reader_ok(&reader); n--) {
+		(void)blx__get_u64(&reader);
+		if (get_address(&reader) == NULL) {
+			return;
+		}
+		(void)blx__get_u8(&reader);
+	}
+	if (blx__reader_ok(&reader)) {
+		memset((uint8_t *)buf->base + reader.at, 0, blx__reader_left(&reader));
+	}
+}
+
 int blx__conf_decode(const void *data, size_t len, struct raft_configuration *ret_conf)
 {
 	struct blx__reader reader = blx__reader_of(data, len);

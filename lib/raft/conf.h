@@ -23,6 +23,10 @@
  * BLX_ENOMEM. */
 int blx__conf_decode(const void *data, size_t len, struct raft_configuration *ret_conf);
 
+/* Zeroes the end of a configuration that libraft has encoded. libraft leaves old memory there,
+ * which would go to disks and peers. */
+void blx__conf_clear_padding(const struct raft_buffer *buf);
+
 /* Fails with BLX_ENOMEM. ret_conf need not be initialised. */
 int blx__conf_copy(const struct raft_configuration *conf, struct raft_configuration *ret_conf);
 

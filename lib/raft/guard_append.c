@@ -229,6 +229,21 @@ void blx__guard_disk_pump(struct blx__guard *guard)
 
 /* Never returns an error to raft, because raft_add() would close a configuration that is in use
  * by then. */
+/* libraft does not fill its own entries completely, and would write and send old memory. The
+ * leader appends an entry before it sends it. */
+static void clear_unused_bytes(const struct raft_entry entries[], unsigned n)
+{
+	unsigned i;
+
+	for (i = 0; i < n; i++) {
+		if (entries[i].type == RAFT_BARRIER) {
+			memset(entries[i].buf.base, 0, entries[i].buf.len);
+		} else if (entries[i].type == RAFT_CHANGE) {
+			blx__conf_clear_padding(&entries[i].buf);
+		}
+	}
+}
+
 int blx__guard_append(struct raft_io *io, struct raft_io_append *req,
 	const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
 {
@@ -238,6 +253,9 @@ int blx__guard_append(struct raft_io *io, struct raft_io_append *req,
 	PRE(n > 0);
 
 	req->cb = cb;
+	if (guard->raft->state == RAFT_LEADER) {
+		clear_unused_bytes(entries, n);
+	}
 	if (op == NULL) {
 		blx__guard_fail(guard, RAFT_NOMEM, "write to the log");
 		return 0; /* leaks libraft's request; the member ends */

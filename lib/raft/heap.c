@@ -5,17 +5,16 @@
 #include "raft/libraft.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
-/* Small allocations are zeroed. libraft does not fill the ends of encoded configurations and
- * barriers, and writes them to disk and sends them as they are; this keeps old memory from
- * leaking. */
-#define ZEROED_MAX 16384
+static atomic_bool is_set;
 
 static void *heap_malloc(void *data, size_t size)
 {
 	(void)data;
-	return size <= ZEROED_MAX ? blx__calloc(1, size) : blx__malloc(size);
+	return blx__malloc(size);
 }
 
 static void heap_free(void *data, void *ptr)
@@ -62,11 +61,29 @@ static void heap_set(void)
 	};
 
 	raft_heap_set(&heap);
+	atomic_store(&is_set, true);
 }
 
 void blx__raft_heap_set(void)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-	(void)pthread_once(&once, heap_set);
+	if (!blx__allocator_is_libc()) {
+		(void)pthread_once(&once, heap_set);
+	}
+}
+
+void *blx__raft_heap_adopt(void *data, size_t len)
+{
+	void *copy;
+
+	if (atomic_load(&is_set)) {
+		return data;
+	}
+	copy = raft_malloc(len);
+	if (copy != NULL) {
+		memcpy(copy, data, len);
+		blx__free(data);
+	}
+	return copy;
 }

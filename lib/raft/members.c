@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "raft/conf.h"
 #include "raft/libraft.h"
 
 #include <blixard/error.h>
@@ -95,6 +96,7 @@ int blx__members_encode(const struct blx__members *members, void **ret_data, siz
 	if (rv != 0) {
 		return rv;
 	}
+	blx__conf_clear_padding(&buf);
 	*ret_data = blx__memdup(buf.base, buf.len);
 	*ret_len = buf.len;
 	raft_free(buf.base);

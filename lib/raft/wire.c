@@ -104,6 +104,7 @@ static int put_install_snapshot(struct blx__buf *buf, const struct raft_install_
 	if (raft_configuration_encode(&args->conf, &conf) != 0) {
 		return BLX_ENOMEM;
 	}
+	blx__conf_clear_padding(&conf);
 	blx__put_u64(buf, args->term);
 	blx__put_u64(buf, args->last_index);
 	blx__put_u64(buf, args->last_term);
