@@ -18,8 +18,9 @@
  * the scan: "=", a GLOB that begins with fixed text, and "path >= ... AND path < ...". Any
  * other statement reads every value.
  *
- * With a handle of blx_node_client() the statement runs on the caller's thread. With a
- * handle of blx_client_open() it runs on a thread of the member, one statement at a time.
+ * With a handle of blx_node_client() the statement runs on the caller's thread, and on a
+ * stack of its own if the caller has less than 1 MiB left. With a handle of
+ * blx_client_open() it runs on a thread of the member, one statement at a time.
  * Up to 16 statements wait; one more fails with BLX_EBUSY.
  *
  * A statement that scans below a sharded prefix runs on a thread of the member, over a

@@ -11,6 +11,7 @@
 #include "shard/route.h"
 #include "shard/route_read.h"
 #include "snapshot/query.h"
+#include "sys/stack.h"
 #include "watch/views.h"
 
 #include <unistd.h>
@@ -182,20 +183,41 @@ static bool is_late(void *data)
 	return blx__client_now_ns() >= *(const uint64_t *)data || blx__cancel_is_due();
 }
 
+struct query_call {
+	const struct blx__query *query;
+	struct blx__query_opts opts;
+	struct blx__query_head *head;
+	struct blx__buf *buf;
+	blx_error *error;
+	int code;
+};
+
+static void query_call_run(void *data)
+{
+	struct query_call *call = data;
+
+	call->code = blx__query_run(call->query, &call->opts, call->head, call->buf, call->error);
+}
+
 static int replica_query(blx_client *client, const struct blx__query *query, uint64_t until_ns,
 	struct blx__query_head *ret_head, struct blx__buf *buf, blx_error *error)
 {
 	struct blx__image *image = blx__machine_pin(blx__node_machine(node_of(client)));
-	struct blx__query_opts opts = {.image = image, .stop = is_late, .data = &until_ns};
-	int rv;
+	struct query_call call = {.query = query,
+		.opts = {.image = image, .stop = is_late, .data = &until_ns},
+		.head = ret_head,
+		.buf = buf,
+		.error = error};
 
 	if (image == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "sql: out of memory");
 	}
-	rv = blx__query_run(query, &opts, ret_head, buf, error);
+	if (!blx__stack_run(query_call_run, &call)) {
+		call.code = blx__error_set(error, BLX_ENOMEM, "sql: no memory for a stack");
+	}
 	ret_head->age_ms = replica_age_ms(client);
 	blx__image_unref(image);
-	return rv;
+	return call.code;
 }
 
 static const struct blx__replica_ops replica_ops = {

@@ -6,6 +6,7 @@
 #include "embed/node.h"
 
 #include "agentd/units.h"
+#include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -14,8 +15,11 @@
 #include "embed/local.h"
 #include "node/node.h"
 #include "shard/shards.h"
+#include "snapshot/sqlite_shared.h"
+#include "sys/absolute_path.h"
 #include "sys/drivers.h"
 #include "sys/host.h"
+#include "sys/stack.h"
 #include "sys/tls_files.h"
 #include "sys/uv_env.h"
 
@@ -81,19 +85,35 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 	};
 }
 
+struct open_call {
+	struct blx__node_opts opts;
+	blx_node *node;
+	blx_error *error;
+	int code;
+};
+
+static void open_call_run(void *data)
+{
+	struct open_call *call = data;
+
+	call->code = blx__node_open(&call->opts, &call->node->node, call->error);
+}
+
 static int open_inner(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
 	struct blx__host *host = blx__malloc(sizeof *host);
-	struct blx__node_opts inner;
-	int rv;
+	struct open_call call = {.node = node, .error = error};
 
 	if (host == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	}
-	inner_opts(opts, node, host, &inner);
-	rv = blx__node_open(&inner, &node->node, error);
+	inner_opts(opts, node, host, &call.opts);
+	if (!blx__stack_run(open_call_run, &call)) {
+		call.code =
+			blx__error_set(error, BLX_ENOMEM, "create a member: no memory for a stack");
+	}
 	blx__free(host);
-	return rv;
+	return call.code;
 }
 
 /* Encrypts the connections of this member once it has a key. */
@@ -215,12 +235,90 @@ static int flags_check(uint32_t flags, blx_error *error)
 		"blx_node_opts", BLX_OUTCOME_NONE, error);
 }
 
+/* The absolute forms of the paths in the options, so that the host may call chdir(). */
+struct paths {
+	char *copies[16]; /* each owned */
+	size_t count;
+};
+
+static bool path_resolve(struct paths *paths, const char **path, char *(*resolve)(const char *))
+{
+	PRE(paths->count < sizeof paths->copies / sizeof paths->copies[0]);
+
+	if (*path == NULL) {
+		return true;
+	}
+	*path = paths->copies[paths->count++] = resolve(*path);
+	return *path != NULL;
+}
+
+/* run_dir and guard_command must be absolute anyway. False: out of memory. */
+static bool paths_resolve(struct paths *paths, blx_node_opts *opts)
+{
+	return path_resolve(paths, &opts->data_dir, blx__absolute_path) &&
+	       path_resolve(paths, &opts->tls_dir, blx__absolute_path) &&
+	       path_resolve(paths, &opts->unit_dir, blx__absolute_path) &&
+	       path_resolve(paths, &opts->allow_file, blx__absolute_path) &&
+	       path_resolve(paths, &opts->socket_path, blx__absolute_socket_path) &&
+	       path_resolve(paths, &opts->agentd_socket, blx__absolute_socket_path) &&
+	       path_resolve(paths, &opts->vm_socket, blx__absolute_socket_path) &&
+	       path_resolve(paths, &opts->logs_socket, blx__absolute_socket_path);
+}
+
+static void paths_finish(struct paths *paths)
+{
+	while (paths->count > 0) {
+		blx__free(paths->copies[--paths->count]);
+	}
+}
+
+static int create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error)
+{
+	blx_node *node = blx__calloc(1, sizeof *node);
+	int rv;
+
+	if (node == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
+	}
+	blx__api_node_init(node);
+	node->host_loop = (opts->flags & (BLX_NODE_HOST_LOOP | BLX_NODE_NO_THREADS)) != 0;
+	node->on_change = opts->on_change;
+	node->data = opts->data;
+	rv = blx__uv_env_create(&node->env, error);
+	if (rv == 0 && (opts->flags & BLX_NODE_NO_THREADS) != 0) {
+		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
+	}
+	if (rv == 0) {
+		rv = open_tls(opts, node, error);
+	}
+	if (rv == 0) {
+		rv = open_inner(opts, node, error);
+	}
+	if (rv == 0) {
+		rv = open_client(opts, node, error);
+	}
+	if (rv == 0) {
+		rv = open_units(opts, node, error);
+	}
+	if (rv != 0 && node->node != NULL) {
+		blx_node_free(node); /* also closes its log, as after a run */
+		return rv;
+	}
+	if (rv != 0) {
+		blx__api_node_release(node);
+		return rv;
+	}
+	*ret_node = node;
+	/* success: clears errors about files that need not exist */
+	return blx__error_leave(0, error);
+}
+
 int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_error *error)
 {
 	BLX__ENTER(error);
 
 	blx_node_opts opts;
-	blx_node *node;
+	struct paths paths = {.count = 0};
 	int rv;
 
 	/* The options of that release end here, and have on_change and data in other places. */
@@ -238,41 +336,15 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 		return blx__error_set(
 			error, BLX_EINVAL, "create a member: no data directory given");
 	}
-	node = blx__calloc(1, sizeof *node);
-	if (node == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
-	}
-	blx__api_node_init(node);
-	node->host_loop = (opts.flags & (BLX_NODE_HOST_LOOP | BLX_NODE_NO_THREADS)) != 0;
-	node->on_change = opts.on_change;
-	node->data = opts.data;
-	rv = blx__uv_env_create(&node->env, error);
-	if (rv == 0 && (opts.flags & BLX_NODE_NO_THREADS) != 0) {
-		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
-	}
-	if (rv == 0) {
-		rv = open_tls(&opts, node, error);
-	}
-	if (rv == 0) {
-		rv = open_inner(&opts, node, error);
-	}
-	if (rv == 0) {
-		rv = open_client(&opts, node, error);
-	}
-	if (rv == 0) {
-		rv = open_units(&opts, node, error);
-	}
-	if (rv != 0 && node->node != NULL) {
-		blx_node_free(node); /* also closes its log, as after a run */
-		return rv;
-	}
+	rv = blx__sqlite_check((opts.flags & BLX_NODE_NO_THREADS) == 0, error);
 	if (rv != 0) {
-		blx__api_node_release(node);
 		return rv;
 	}
-	*ret_node = node;
-	/* success: clears errors about files that need not exist */
-	return blx__error_leave(0, error);
+	rv = paths_resolve(&paths, &opts)
+		     ? create(&opts, ret_node, error)
+		     : blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
+	paths_finish(&paths);
+	return rv;
 }
 
 /* ---- questions ------------------------------------------------------------------- */

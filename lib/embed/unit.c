@@ -13,6 +13,7 @@
 #include "client/process.h"
 #include "embed/unit.h"
 #include "record/names.h"
+#include "sys/absolute_path.h"
 #include "sys/drivers.h"
 #include "sys/hold.h"
 #include "sys/thread.h"
@@ -106,6 +107,7 @@ int blx_units_open(const blx_units_opts *user_opts, blx_units **ret_units, blx_e
 	BLX__ENTER(error);
 
 	struct blx__units_opts inner = {.holds_nothing = true};
+	BLX__CLEANUP_FREE char *allow_file = NULL;
 	blx_units_opts opts;
 	blx_units *units;
 	int rv;
@@ -116,13 +118,16 @@ int blx_units_open(const blx_units_opts *user_opts, blx_units **ret_units, blx_e
 	if (ret_units == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "units: ret_units must not be NULL");
 	}
+	if (opts.allow_file != NULL && (allow_file = blx__absolute_path(opts.allow_file)) == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "units: out of memory");
+	}
 	units = blx__calloc(1, sizeof *units);
 	if (units == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "units: out of memory");
 	}
 	inner.manager = opts.manager != NULL && opts.manager[0] != '\0' ? opts.manager : NULL;
 	inner.address = opts.bus_address;
-	inner.allow_file = opts.allow_file;
+	inner.allow_file = allow_file;
 	blx__post_init(&units->stop, on_stop, units);
 	rv = blx__uv_env_create(&units->env, error);
 	if (rv == 0) {
