@@ -153,6 +153,20 @@ int query(blx_client *client, const char *sql)
 	return rv;
 }
 
+long long query_number(blx_client *client, const char *sql)
+{
+	blx_sql_opts opts = BLX_SQL_OPTS_INIT;
+	blx_sql *result;
+	long long number;
+
+	opts.timeout_ms = WAIT_MS;
+	OK(blx_sql_query(client, sql, &opts, &result, &error));
+	CHECK(blx_sql_next(result) == 1 && blx_sql_type(result, 0) == BLX_SQL_INTEGER);
+	number = blx_sql_integer(result, 0);
+	blx_sql_free(result);
+	return number;
+}
+
 int connect_to(unsigned port)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET,
@@ -178,7 +192,7 @@ bool has_succeeded(pid_t pid)
 
 static const struct host_case *find_case(const char *name)
 {
-	static const struct host_case *const lists[] = {process_cases};
+	static const struct host_case *const lists[] = {library_cases, process_cases, thread_cases};
 
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
 		for (const struct host_case *one = lists[i]; one->name != NULL; one++) {

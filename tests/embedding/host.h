@@ -14,7 +14,9 @@ struct host_case {
 };
 
 /* Each list ends with an empty case. */
+extern const struct host_case library_cases[];
 extern const struct host_case process_cases[];
+extern const struct host_case thread_cases[];
 
 extern _Thread_local blx_error error;
 
@@ -47,6 +49,9 @@ void check_filled(const char *dir);
 
 /* Returns the code of the statement. */
 int query(blx_client *client, const char *sql);
+
+/* Returns the result of a statement that selects one integer. */
+long long query_number(blx_client *client, const char *sql);
 
 /* Returns a connection to the port on loopback. */
 int connect_to(unsigned port);

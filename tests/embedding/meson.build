@@ -1,8 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # The library in host programs with habits: docs/embedding.md, "The host's process".
-embedding_exe = executable('test-embedding', files('host.c', 'process.c', '../support/port.c'),
-  include_directories: inc_tests, dependencies: [dep_blixard, dep_uv, dep_threads])
+embedding_exe = executable('test-embedding',
+  files('host.c', 'libraries.c', 'process.c', 'threads.c', '../support/port.c'),
+  include_directories: inc_tests,
+  dependencies: [dep_blixard, dep_openssl, dep_raft, dep_sqlite, dep_uv, dep_threads])
 foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descriptors', 'no-random',
-    'ramfs']
+    'ramfs', 'sqlite-extension', 'sqlite-writing-extension', 'sqlite-single-thread',
+    'sqlite-default-vfs', 'sqlite-no-statistics', 'openssl-errors', 'openssl-exit', 'small-stacks',
+    'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
+test('embedding-unload',
+  executable('test-embedding-unload', files('unload.c'),
+    dependencies: cc.find_library('dl', required: false)),
+  args: [lib_blixard.get_shared_lib(), lib_blixard_client.get_shared_lib()], suite: 'embedding')

@@ -69,6 +69,26 @@ static void output_to_closed_descriptors_reaches_no_file_or_socket(void)
 	}
 }
 
+static void relative_paths_survive_chdir(void)
+{
+	blx_node_opts opts = small_opts("d");
+	blx_node *node;
+
+	bootstrap_one();
+	opts.socket_path = "s";
+	OK(blx_node_create(&opts, &node, &error));
+	OK(mkdir("elsewhere", 0700));
+	OK(chdir("elsewhere"));
+	OK(blx_node_start(node, &error));
+	OK(access("../s", F_OK));
+	fill(node);
+	blx_node_free(node);
+	OK(chdir(".."));
+	OK(rmdir("elsewhere"));
+	CHECK(access("s", F_OK) != 0);
+	check_filled("d");
+}
+
 static blx_node *start_three(void)
 {
 	blx_node *node = start("n1");
@@ -214,6 +234,7 @@ static void a_file_system_without_a_size_is_not_full(void)
 
 const struct host_case process_cases[] = {
 	{"closed-stdio", output_to_closed_descriptors_reaches_no_file_or_socket},
+	{"chdir", relative_paths_survive_chdir},
 	{"fork-exit", a_forked_child_exits},
 	{"fork-stay", a_forked_child_keeps_no_lock_address_or_connection},
 	{"uv-pool", members_connect_while_the_host_fills_the_pool_of_libuv},
