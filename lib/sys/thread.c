@@ -2,6 +2,7 @@
 #include "sys/thread.h"
 
 #include "base/assert.h"
+#include "sys/fd.h"
 
 #include <string.h>
 #include <sys/resource.h>
@@ -50,6 +51,8 @@ int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *),
 	blx__signals_restore(&before);
 	(void)pthread_attr_destroy(&attr);
 	if (rv == 0) {
+		BLX__RESERVE_STDIO; /* it writes to a file in /proc */
+
 		(void)pthread_setname_np(*thread, name);
 	}
 	return rv;

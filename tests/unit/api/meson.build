@@ -8,7 +8,8 @@ api_fake = static_library('blx-test-fake',
     '../../../lib/api/txn_result.c', '../../../lib/api/list.c', '../../../lib/api/list_read.c', '../../../lib/client/client.c',
     '../../../lib/client/op.c', '../../../lib/client/cancel.c', '../../../lib/client/task.c',
     '../../../lib/client/process.c', '../../../lib/client/root.c',
-    '../../../lib/client/session.c', '../../../lib/client/waiter.c', '../../../lib/sys/thread.c', '../../../lib/request/protocol.c', '../../../lib/request/op.c'),
+    '../../../lib/client/session.c', '../../../lib/client/waiter.c', '../../../lib/sys/fd.c', '../../../lib/sys/thread.c',
+    '../../../lib/request/protocol.c', '../../../lib/request/op.c'),
   include_directories: [inc_public, inc_lib, inc_tests],
   dependencies: [dep_criterion, dep_raft, dep_threads])
 foreach name : ['write', 'read', 'txn', 'list']
