@@ -162,6 +162,13 @@ void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
 {
 	disk->written_then = disk->written_before;
 	disk->retry_ns = blx__mono_ns(disk->group->env) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
+	if (why->code == BLX_ENOMEM) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: no memory for a snapshot: %s; raise the limit of the process or of "
+			"SQLite; the member then tries again",
+			disk->group->identity->name, why->message);
+		return;
+	}
 	blx__log(BLX__LOG_WARN, "node",
 		"%s: no space for a snapshot: %s; %llu bytes were free; free some space; the "
 		"member then tries again",

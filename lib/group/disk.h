@@ -113,7 +113,7 @@ void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected);
 
 /* Returns whether the log has grown enough to justify a snapshot of state_bytes. */
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state_bytes);
-/* Returns true for a while after a snapshot failed for lack of space. */
+/* Returns true for a while after a snapshot failed for lack of space or memory. */
 bool blx__disk_snapshot_waits(const struct blx__disk *disk);
 void blx__disk_snapshot_begun(struct blx__disk *disk);
 void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why);

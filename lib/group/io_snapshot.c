@@ -205,7 +205,7 @@ static void on_written(struct blx__work *work)
 	struct blx__buf bytes;
 
 	(void)blx__env_does(io->group->env, "snapshot");
-	if (put->code == BLX_ENOSPC) {
+	if (put->code == BLX_ENOSPC || put->code == BLX_ENOMEM) {
 		blx__disk_snapshot_failed(&io->group->disk, &put->error);
 		put_end(put, RAFT_BUSY);
 		return;

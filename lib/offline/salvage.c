@@ -556,7 +556,7 @@ bool blx__salvage_is_rebased(const struct blx__image *image, uint64_t *ret_salt)
 	if (item == NULL) {
 		return false;
 	}
-	root = json_loadb((const char *)blx__item_value(item), blx__item_value_len(item), 0, NULL);
+	root = blx__json_loadb(blx__item_value(item), blx__item_value_len(item), 0);
 	is = root != NULL &&
 	     json_unpack(root, "{s:I, s:s}", "from_index", &index, "salt", &salt) == 0 &&
 	     (uint64_t)index + 1 == meta->index && item->mod_revision == meta->revision;

@@ -468,8 +468,10 @@ void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 {
 	static struct blx__shard_map *const no_map = NULL;
 
-	*watches =
-		(struct blx__watches){.group = group, .map = &no_map, .holder = {.forget = forget}};
+	memset(watches, 0, sizeof *watches); /* a compound literal would not fit a small stack */
+	watches->group = group;
+	watches->map = &no_map;
+	watches->holder.forget = forget;
 	blx__list_init(&watches->waiting);
 	blx__list_init(&watches->held);
 	blx__timer_init(&watches->held_timer, on_held_timer, watches);

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <raft.h>
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -128,6 +129,32 @@ static void a_statement_is_bounded_without_the_statistics_of_sqlite(void)
 			i % 25 == 24 ? " FROM kv WHERE path='/v')" : "");
 	}
 	CHECK(query(client, sql) == BLX_ETOOBIG);
+}
+
+static atomic_bool has_lacked_memory;
+
+static void on_log(int level, const char *component, const char *message, void *data)
+{
+	if (strstr(message, "no memory for a snapshot") != NULL) {
+		sqlite3_hard_heap_limit64(0);
+		atomic_store(&has_lacked_memory, true);
+	}
+}
+
+static void a_snapshot_waits_while_the_heap_of_sqlite_is_full(void)
+{
+	blx_node *node;
+
+	blx_log_set(BLX_LOG_WARN, on_log, NULL);
+	bootstrap_one();
+	node = start("d");
+	sqlite3_hard_heap_limit64(sqlite3_memory_used() + 100000);
+	while (!atomic_load(&has_lacked_memory)) {
+		fill(node);
+	}
+	fill(node);
+	blx_node_free(node);
+	check_filled("d");
 }
 
 /* ---- OpenSSL ---- */
@@ -271,6 +298,7 @@ const struct host_case library_cases[] = {
 	{"sqlite-single-thread", single_thread_mode_needs_a_member_without_threads},
 	{"sqlite-default-vfs", a_query_knows_the_time_under_the_default_vfs_of_the_host},
 	{"sqlite-no-statistics", a_statement_is_bounded_without_the_statistics_of_sqlite},
+	{"sqlite-heap-limit", a_snapshot_waits_while_the_heap_of_sqlite_is_full},
 	{"openssl-errors", the_error_queue_keeps_the_errors_of_the_host_only},
 	{"openssl-exit", the_host_exits_during_handshakes},
 	{"raft-heap", the_heap_of_the_host_stays},
