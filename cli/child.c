@@ -99,7 +99,9 @@ static int spawn(const struct child_spec *spec, int input, char **env, pid_t *re
 	(void)posix_spawnattr_init(&attr);
 	(void)posix_spawnattr_setsigdefault(&attr, &defaults);
 	(void)posix_spawnattr_setsigmask(&attr, &blocked);
-	(void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+	(void)posix_spawnattr_setflags(
+		&attr, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK |
+			       (spec->own_group ? POSIX_SPAWN_SETPGROUP : 0));
 	if (input >= 0) {
 		rv = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
 	}
@@ -112,6 +114,12 @@ static int spawn(const struct child_spec *spec, int input, char **env, pid_t *re
 	return -rv;
 }
 
+int child_status(int wait_status)
+{
+	return WIFSIGNALED(wait_status) ? EXIT_BY_SIGNAL + WTERMSIG(wait_status)
+					: WEXITSTATUS(wait_status);
+}
+
 int child_wait(pid_t pid, int *ret_status)
 {
 	int status;
@@ -121,7 +129,7 @@ int child_wait(pid_t pid, int *ret_status)
 			return -errno;
 		}
 	}
-	*ret_status = WIFSIGNALED(status) ? EXIT_BY_SIGNAL + WTERMSIG(status) : WEXITSTATUS(status);
+	*ret_status = child_status(status);
 	return 0;
 }
 

@@ -14,6 +14,7 @@ struct child_spec {
 	const void *input;
 	size_t input_len;
 	bool own_input; /* it inherits standard input; input is ignored */
+	bool own_group; /* it leads a new process group */
 };
 
 /* Runs the program and waits for its end. *ret_status is its exit code, or 128 plus the number
@@ -23,5 +24,8 @@ int child_run(const struct child_spec *spec, int *ret_status);
 /* The same in two steps. Both return 0 or a negative errno. */
 int child_start(const struct child_spec *spec, pid_t *ret_pid);
 int child_wait(pid_t pid, int *ret_status);
+
+/* Converts a status of waitpid() as child_run() does. */
+int child_status(int wait_status);
 
 #endif

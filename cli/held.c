@@ -5,21 +5,25 @@
 #include "leases.h"
 #include "out.h"
 #include "stopper.h"
+#include "supervisor.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-/* The time between SIGTERM and SIGKILL after the lease is lost. */
-#define GRACE_MS 5000
+/* If the lease is not renewed, the command gets SIGTERM and SIGKILL while these parts of the time
+ * to live are left, so that it is gone when the lock passes on. */
+#define TERM_PART        10
+#define KILL_PART        40
+#define KILL_LEAD_MAX_MS 1000
 
-#define VAR_SIZE (BLX_PATH_LEN_MAX + 32)
+#define REFRESH_MIN_MS   2
+
+#define VAR_SIZE         (BLX_PATH_LEN_MAX + 32)
 
 struct held {
 	struct ctx *ctx;
@@ -166,39 +170,76 @@ static int lost(const struct held *held)
 		held->ctx, BLX_ECANCELED, "%s: the lease was lost", blx_lock_path(held->lock));
 }
 
-/* Waits for the command. Forwards signals to it, and ends it if the lease is lost. */
-static int look_after(const struct held *held, pid_t pid, int pid_fd, int *ret_status)
+static int64_t min_of(int64_t a, int64_t b)
 {
-	struct pollfd fds[] = {{.fd = pid_fd, .events = POLLIN},
+	return a < b ? a : b;
+}
+
+/* Returns how long before the end of the lease the signals are due. */
+static struct supervisor_deadline lead_of(const struct held *held)
+{
+	int64_t ttl_ms =
+		held->options.ttl_ms != 0 ? held->options.ttl_ms : BLX_LEASE_TTL_DEFAULT_MS;
+	int64_t kill_ms = min_of(ttl_ms / KILL_PART, KILL_LEAD_MAX_MS);
+
+	return (struct supervisor_deadline){
+		.term_ms = min_of(ttl_ms / TERM_PART, kill_ms + SUPERVISOR_GRACE_MS),
+		.kill_ms = kill_ms};
+}
+
+/* Reads the clock first, so that a pause in between makes the deadline early and not late. */
+static struct supervisor_deadline deadline_of(const struct held *held)
+{
+	struct supervisor_deadline lead = lead_of(held);
+	int64_t now_ms = supervisor_now_ms();
+	int64_t end_ms = now_ms + blx_lock_left_ms(held->lock);
+
+	return (struct supervisor_deadline){
+		.term_ms = end_ms - lead.term_ms, .kill_ms = end_ms - lead.kill_ms};
+}
+
+/* A revoked lease ends without warning. The command gets the same time between the signals. */
+static struct supervisor_deadline deadline_after_loss(
+	const struct held *held, struct supervisor_deadline before)
+{
+	struct supervisor_deadline lead = lead_of(held);
+	int64_t now_ms = supervisor_now_ms();
+
+	return (struct supervisor_deadline){.term_ms = now_ms,
+		.kill_ms = min_of(before.kill_ms, now_ms + lead.term_ms - lead.kill_ms)};
+}
+
+/* Waits until all processes of the command have ended. Passes signals and renewals of the lease to
+ * the supervisor meanwhile. Returns whether the lease was lost. */
+static bool look_after(const struct held *held, const struct supervisor *supervisor,
+	struct supervisor_deadline deadline)
+{
+	struct pollfd fds[] = {{.fd = supervisor->fd, .events = POLLIN},
 		{.fd = held->stop_fd, .events = POLLIN}, {.fd = held->lost_fd, .events = POLLIN}};
 	bool is_lost = false;
-	int timeout_ms = -1;
 
-	for (;;) {
-		wait_any(fds, 3, timeout_ms);
-		if (fds[0].revents != 0) {
-			break;
-		}
+	while (fds[0].revents == 0) {
+		int64_t wait_ms = (deadline.term_ms - supervisor_now_ms()) / 2;
+
+		wait_any(fds, 3,
+			is_lost                    ? -1
+			: wait_ms > REFRESH_MIN_MS ? (int)wait_ms
+						   : REFRESH_MIN_MS);
 		if (fds[1].revents != 0) {
-			(void)kill(pid, stopper_signal());
+			supervisor_forward(supervisor, stopper_signal());
 			fds[1].fd =
 				-1; /* only the first signal; the second one ends this process */
-		} else if (fds[2].revents != 0) {
-			(void)kill(pid, SIGTERM);
-			is_lost = true;
-			timeout_ms = GRACE_MS;
-			fds[2].fd = -1;
-		} else {
-			(void)kill(pid, SIGKILL);
-			timeout_ms = -1;
 		}
-		fds[1].revents = 0;
-		fds[2].revents = 0;
+		if (!is_lost) {
+			struct supervisor_deadline next = deadline_of(held);
+
+			is_lost = blx_lock_left_ms(held->lock) == 0;
+			deadline = is_lost ? deadline_after_loss(held, deadline) : next;
+			supervisor_set_deadline(supervisor, deadline);
+			fds[2].fd = is_lost ? -1 : fds[2].fd;
+		}
 	}
-	if (child_wait(pid, ret_status) != 0) {
-		return fail_with(held->ctx, BLX_EIO, "wait for the command: %s", strerror(errno));
-	}
-	return is_lost ? lost(held) : *ret_status;
+	return is_lost;
 }
 
 static int run(const struct held *held, const char *const *argv)
@@ -207,28 +248,31 @@ static int run(const struct held *held, const char *const *argv)
 	char path[VAR_SIZE];
 	const char *vars[] = {fence, path, NULL};
 	struct child_spec spec = {.argv = argv, .vars = vars, .own_input = true};
+	struct supervisor_deadline deadline = deadline_of(held);
+	struct supervisor supervisor;
+	enum supervisor_end end;
 	int status = 0;
-	int pid_fd;
-	pid_t pid;
+	bool is_lost;
 	int rv;
 
 	(void)snprintf(fence, sizeof fence, "BLX_FENCE=%" PRIu64, blx_lock_fence(held->lock));
 	(void)snprintf(path, sizeof path, "BLX_LOCK_PATH=%s", blx_lock_path(held->lock));
 	(void)fflush(stdout);
-	rv = child_start(&spec, &pid);
+	if (deadline.term_ms <= supervisor_now_ms()) {
+		return lost(held);
+	}
+	rv = supervisor_start(&supervisor, &spec, deadline);
 	if (rv != 0) {
 		return fail_with(held->ctx, BLX_EIO, "run %s: %s", argv[0], strerror(-rv));
 	}
-	pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
-	if (pid_fd < 0) {
-		rv = errno;
-		(void)kill(pid, SIGKILL);
-		(void)child_wait(pid, &status);
-		return fail_with(held->ctx, BLX_EIO, "wait for %s: %s", argv[0], strerror(rv));
+	is_lost = look_after(held, &supervisor, deadline);
+	end = supervisor_finish(&supervisor, &status);
+	if (end == SUPERVISOR_KILLED) {
+		return fail_with(held->ctx, BLX_ECANCELED,
+			"%s: the command was ended, because its supervisor was killed",
+			blx_lock_path(held->lock));
 	}
-	rv = look_after(held, pid, pid_fd, &status);
-	(void)close(pid_fd);
-	return rv;
+	return is_lost || end == SUPERVISOR_EXPIRED ? lost(held) : status;
 }
 
 /* From now on a signal no longer ends this process, but releases the lock. */
