@@ -71,6 +71,8 @@ if has_guest
       timeout: 480)
   endforeach
 endif
+test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: blixard_exe,
+  suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
 alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases', 'record', 'sql', 'place']
