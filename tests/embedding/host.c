@@ -20,13 +20,14 @@
 #define WAIT_MS      60000
 #define CASE_LIMIT_S 100
 
-_Thread_local blx_error error = BLX_ERROR_INIT;
+_Thread_local blx_error last_error = BLX_ERROR_INIT;
 
 static int report_fd = STDERR_FILENO;
 
 void fail(const char *file, int line, const char *what)
 {
-	dprintf(report_fd, "%s:%d: failed: %s (last error: %s)\n", file, line, what, error.message);
+	dprintf(report_fd, "%s:%d: failed: %s (last error: %s)\n", file, line, what,
+		last_error.message);
 	_exit(1);
 }
 
@@ -41,7 +42,7 @@ unsigned bootstrap_one(void)
 	opts.data_dir = "d";
 	opts.members = &member;
 	opts.members_count = 1;
-	OK(blx_cluster_init(&opts, &error));
+	OK(blx_cluster_init(&opts, &last_error));
 	return port;
 }
 
@@ -58,7 +59,7 @@ void bootstrap_three(const char *host)
 	bundle.dir = "keys";
 	bundle.members = members;
 	bundle.members_count = 3;
-	OK(blx_cluster_bundle(&bundle, &error));
+	OK(blx_cluster_bundle(&bundle, &last_error));
 	for (int i = 0; i < 3; i++) {
 		blx_init_opts opts = BLX_INIT_OPTS_INIT;
 		char from[32];
@@ -66,7 +67,7 @@ void bootstrap_three(const char *host)
 		snprintf(from, sizeof from, "keys/%s.bundle", members[i].name);
 		opts.data_dir = members[i].name;
 		opts.from = from;
-		OK(blx_cluster_init(&opts, &error));
+		OK(blx_cluster_init(&opts, &last_error));
 	}
 }
 
@@ -85,8 +86,8 @@ blx_node *start_with(const blx_node_opts *opts)
 {
 	blx_node *node;
 
-	OK(blx_node_create(opts, &node, &error));
-	OK(blx_node_start(node, &error));
+	OK(blx_node_create(opts, &node, &last_error));
+	OK(blx_node_start(node, &last_error));
 	return node;
 }
 
@@ -105,7 +106,7 @@ blx_client *open_socket(const char *name)
 
 	CHECK(getcwd(dir, sizeof dir) != NULL);
 	snprintf(address, sizeof address, "unix:%s/%s", dir, name);
-	OK(blx_client_open(address, NULL, &client, &error));
+	OK(blx_client_open(address, NULL, &client, &last_error));
 	return client;
 }
 
@@ -119,22 +120,24 @@ void fill(blx_node *node)
 		char path[32];
 
 		snprintf(path, sizeof path, "/k/%d", i);
-		OK(blx_put(blx_node_client(node), path, value, sizeof value, &opts, NULL, &error));
+		OK(blx_put(blx_node_client(node), path, value, sizeof value, &opts, NULL,
+			&last_error));
 	}
-	OK(blx_node_failure(node, &error));
+	OK(blx_node_failure(node, &last_error));
 }
 
 void check_filled(const char *dir)
 {
 	blx_node *node = start(dir);
 
-	OK(blx_ready_wait(blx_node_client(node), WAIT_MS, &error));
+	OK(blx_ready_wait(blx_node_client(node), WAIT_MS, &last_error));
 	for (int i = 0; i < FILL_COUNT; i++) {
 		blx_value *value;
 		char path[32];
 
 		snprintf(path, sizeof path, "/k/%d", i);
-		OK(blx_get_consistent(blx_node_client(node), path, NULL, &value, NULL, &error));
+		OK(blx_get_consistent(
+			blx_node_client(node), path, NULL, &value, NULL, &last_error));
 		CHECK(blx_value_len(value) == FILL_SIZE);
 		blx_value_free(value);
 	}
@@ -148,7 +151,7 @@ int query(blx_client *client, const char *sql)
 	int rv;
 
 	opts.timeout_ms = WAIT_MS;
-	rv = blx_sql_query(client, sql, &opts, &result, &error);
+	rv = blx_sql_query(client, sql, &opts, &result, &last_error);
 	blx_sql_free(result);
 	return rv;
 }
@@ -160,7 +163,7 @@ long long query_number(blx_client *client, const char *sql)
 	long long number;
 
 	opts.timeout_ms = WAIT_MS;
-	OK(blx_sql_query(client, sql, &opts, &result, &error));
+	OK(blx_sql_query(client, sql, &opts, &result, &last_error));
 	CHECK(blx_sql_next(result) == 1 && blx_sql_type(result, 0) == BLX_SQL_INTEGER);
 	number = blx_sql_integer(result, 0);
 	blx_sql_free(result);

@@ -18,7 +18,7 @@ extern const struct host_case library_cases[];
 extern const struct host_case process_cases[];
 extern const struct host_case thread_cases[];
 
-extern _Thread_local blx_error error;
+extern _Thread_local blx_error last_error;
 
 /* Reports through a copy of stderr, because cases close the original. */
 _Noreturn void fail(const char *file, int line, const char *what);

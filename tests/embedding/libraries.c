@@ -64,8 +64,8 @@ static void an_extension_that_must_write_is_refused(void)
 
 	bootstrap_one();
 	OK(sqlite3_auto_extension((void (*)(void))insist_on_writing));
-	CHECK(blx_node_create(&opts, &node, &error) == BLX_EINVAL);
-	CHECK(strstr(error.message, "automatic extensions") != NULL);
+	CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EINVAL);
+	CHECK(strstr(last_error.message, "automatic extensions") != NULL);
 }
 
 static void single_thread_mode_needs_a_member_without_threads(void)
@@ -75,7 +75,7 @@ static void single_thread_mode_needs_a_member_without_threads(void)
 
 	OK(sqlite3_config(SQLITE_CONFIG_SINGLETHREAD));
 	bootstrap_one();
-	CHECK(blx_node_create(&opts, &node, &error) == BLX_EINVAL);
+	CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EINVAL);
 	opts.flags = BLX_NODE_NO_THREADS;
 	blx_node_free(start_with(&opts));
 }
@@ -120,7 +120,7 @@ static void a_statement_is_bounded_without_the_statistics_of_sqlite(void)
 	opts.data_dir = "d";
 	client = blx_node_client(start_with(&opts));
 	memset(value, 'a', sizeof value);
-	OK(blx_put(client, "/v", value, sizeof value, NULL, NULL, &error));
+	OK(blx_put(client, "/v", value, sizeof value, NULL, NULL, &last_error));
 	CHECK(query_number(client, "SELECT length(max(value || 1)) FROM kv WHERE path = '/v'") ==
 		sizeof value + 1);
 	for (int i = 0; i < 200; i++) {

@@ -56,7 +56,7 @@ static void output_to_closed_descriptors_reaches_no_file_or_socket(void)
 	node = start_with(&opts);
 	client = open_socket("s");
 	fill(node);
-	OK(blx_watch_open(client, "/k/0", NULL, &watch, &error));
+	OK(blx_watch_open(client, "/k/0", NULL, &watch, &last_error));
 	CHECK(blx_watch_fd(watch) > STDERR_FILENO);
 	blx_watch_free(watch);
 	blx_client_free(client);
@@ -76,10 +76,10 @@ static void relative_paths_survive_chdir(void)
 
 	bootstrap_one();
 	opts.socket_path = "s";
-	OK(blx_node_create(&opts, &node, &error));
+	OK(blx_node_create(&opts, &node, &last_error));
 	OK(mkdir("elsewhere", 0700));
 	OK(chdir("elsewhere"));
-	OK(blx_node_start(node, &error));
+	OK(blx_node_start(node, &last_error));
 	OK(access("../s", F_OK));
 	fill(node);
 	blx_node_free(node);
@@ -104,7 +104,7 @@ static void a_forked_child_exits(void)
 	pid_t pid;
 
 	bootstrap_three("localhost");
-	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &error));
+	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &last_error));
 	close_stdio();
 	pid = fork();
 	if (pid == 0) {
@@ -151,7 +151,7 @@ static void members_connect_while_the_host_fills_the_pool_of_libuv(void)
 	OK(setenv("UV_THREADPOOL_SIZE", "1", 1));
 	OK(uv_queue_work(uv_default_loop(), &work, block_forever, NULL));
 	bootstrap_three("localhost");
-	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &error));
+	OK(blx_ready_wait(blx_node_client(start_three()), 60000, &last_error));
 	_exit(0); /* exit() would wait for the work */
 }
 
@@ -167,7 +167,7 @@ static void too_few_descriptors_for_a_loop_are_an_error(void)
 	for (int spare = 0; spare < 6; spare++) {
 		limit.rlim_cur = (rlim_t)first_free + (rlim_t)spare;
 		OK(setrlimit(RLIMIT_NOFILE, &limit));
-		CHECK(blx_node_create(&opts, &node, &error) == BLX_EBUSY);
+		CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EBUSY);
 	}
 }
 
@@ -187,8 +187,8 @@ static void a_sandbox_without_random_numbers_is_refused(void)
 	bootstrap_one();
 	OK(prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL));
 	OK(prctl(PR_SET_SECCOMP, (unsigned long)SECCOMP_MODE_FILTER, &program));
-	CHECK(blx_node_create(&opts, &node, &error) == BLX_EPERM);
-	CHECK(blx_node_key("other", pin, &error) == BLX_EPERM);
+	CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EPERM);
+	CHECK(blx_node_key("other", pin, &last_error) == BLX_EPERM);
 }
 
 static void write_map(const char *path, unsigned id)

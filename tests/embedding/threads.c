@@ -26,7 +26,7 @@ static const char *nested(const char *before, size_t depth, const char *after)
 
 static int put_text(blx_client *client, const char *path, const char *text)
 {
-	return blx_put(client, path, text, strlen(text), NULL, NULL, &error);
+	return blx_put(client, path, text, strlen(text), NULL, NULL, &last_error);
 }
 
 static void send_deep_json(blx_client *client)
@@ -39,7 +39,7 @@ static void send_deep_json(blx_client *client)
 	OK(query(client, nested("SELECT json_valid('", DEEP, "')")));
 	for (size_t i = 0; i < sizeof records / sizeof records[0]; i++) {
 		CHECK(put_text(client, records[i], nested("{\"a\":", DEEP, "}")) == BLX_EINVAL);
-		CHECK(strstr(error.message, "at most 128 levels") != NULL);
+		CHECK(strstr(last_error.message, "at most 128 levels") != NULL);
 	}
 }
 
@@ -104,13 +104,13 @@ static void check_real_numbers(void)
 	CHECK(strcmp(localeconv()->decimal_point, ".") != 0);
 	bootstrap_one();
 	client = blx_node_client(start("d"));
-	OK(blx_view_declare(client, "v", "/a/*", "w", NULL, &error));
+	OK(blx_view_declare(client, "v", "/a/*", "w", NULL, &last_error));
 	OK(put_text(client, "/a/1", "{\"w\":1.5}"));
 	OK(put_text(client, "/:nodes/n1", "{\"w\":1.5}"));
 	opts.consistency = BLX_READ_LINEARIZABLE;
-	OK(blx_view_values(client, "v", "1.5", &opts, &list, &error));
+	OK(blx_view_values(client, "v", "1.5", &opts, &list, &last_error));
 	CHECK(blx_list_count(list) == 1);
-	OK(blx_status(client, 0, &status, &error));
+	OK(blx_status(client, 0, &status, &last_error));
 }
 
 static void a_decimal_comma_changes_no_view(void)
