@@ -59,12 +59,35 @@ static void harden(struct blx__db *db)
 {
 	PRE(!db->writing);
 
-	(void)sqlite3_limit(db->handle, SQLITE_LIMIT_ATTACHED, 0);
+	(void)sqlite3_limit(db->handle, SQLITE_LIMIT_ATTACHED, db->is_attached ? 1 : 0);
 	(void)sqlite3_limit(db->handle, SQLITE_LIMIT_LENGTH, LENGTH_MAX);
 	(void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	(void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
 	(void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	(void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+}
+
+static int db_connect(struct blx__db *db, const char *path, int flags)
+{
+	return sqlite3_open_v2(path, &db->handle,
+		flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE, db->vfs.name);
+}
+
+/* SQLite has not looked at the content of the file yet, so an automatic extension has failed. */
+static bool is_refused(const struct blx__db *db, int rc)
+{
+	return rc != SQLITE_OK && rc != SQLITE_NOMEM && db->vfs.error.code == BLX_OK;
+}
+
+/* An extension that writes fails on a read-only file. It gets a database in memory instead, which
+ * is emptied afterwards, so that the names of tables find the attached file. */
+static int db_attach(struct blx__db *db)
+{
+	char *sql = sqlite3_mprintf("ATTACH %Q AS " BLX__DB_ATTACHED, db->path);
+	int rc = sql != NULL ? sqlite3_exec(db->handle, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
+
+	sqlite3_free(sql);
+	return rc;
 }
 
 static int db_open(
@@ -80,10 +103,14 @@ static int db_open(
 		return blx__error_set(error, BLX_EINVAL, "snapshot: the path is longer than %d",
 			BLX__VFS_PATH_MAX);
 	}
-	rc = sqlite3_open_v2(db->path, &db->handle,
-		flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE, db->vfs.name);
-	if (rc != SQLITE_OK && rc != SQLITE_NOMEM && db->vfs.error.code == BLX_OK) {
-		/* SQLite has not looked at the content yet, so the file is not to blame. */
+	db->vfs.is_read_only = !db->writing;
+	rc = db_connect(db, db->path, flags);
+	if (is_refused(db, rc) && !db->writing) {
+		(void)sqlite3_close(db->handle);
+		db->is_attached = true;
+		rc = db_connect(db, ":memory:", SQLITE_OPEN_READWRITE);
+	}
+	if (is_refused(db, rc)) {
 		return blx__error_set(error, BLX_EINVAL, "snapshot %s: SQLite refuses: %s",
 			db->path,
 			db->handle != NULL ? sqlite3_errmsg(db->handle) : sqlite3_errstr(rc));
@@ -103,6 +130,7 @@ int blx__db_open_read(
 	struct blx__db *db, const char *path, const struct blx__snapshot_ctl *ctl, blx_error *error)
 {
 	int rv;
+	int rc;
 
 	*db = (struct blx__db){.path = path};
 	rv = db_open(db, ctl, SQLITE_OPEN_READONLY, error);
@@ -110,7 +138,9 @@ int blx__db_open_read(
 		return rv;
 	}
 	harden(db);
-	return blx__db_exec(db, settings_read, error);
+	rc = db->is_attached ? db_attach(db) : SQLITE_OK;
+	return rc == SQLITE_OK ? blx__db_exec(db, settings_read, error)
+			       : blx__db_fail(db, rc, error);
 }
 
 int blx__db_open_write(

@@ -25,11 +25,14 @@ struct blx__db_table {
 #define BLX__DB_TABLES_COUNT 5
 extern const struct blx__db_table blx__db_tables[BLX__DB_TABLES_COUNT];
 
+#define BLX__DB_ATTACHED "image"
+
 struct blx__db {
 	struct blx__vfs vfs;
 	sqlite3 *handle;  /* owned */
 	const char *path; /* borrowed; used in messages */
 	bool writing;
+	bool is_attached; /* the file is the schema BLX__DB_ATTACHED, and "main" is empty */
 };
 
 /* blx__db_open_read() opens the file with everything switched off that a hostile file could

@@ -94,8 +94,11 @@ int blx__snapshot_schema_check(struct blx__db *db, uint32_t format, blx_error *e
 	const struct blx__db_table *tables = is_v1 ? tables_v1 : blx__db_tables;
 	size_t tables_count = is_v1 ? sizeof tables_v1 / sizeof tables_v1[0] : BLX__DB_TABLES_COUNT;
 	BLX__CLEANUP_STMT sqlite3_stmt *stmt = NULL;
-	int rv = blx__db_prepare(
-		db, "SELECT name, sql FROM sqlite_master ORDER BY name", &stmt, error);
+	int rv = blx__db_prepare(db,
+		db->is_attached ? "SELECT name, sql FROM " BLX__DB_ATTACHED
+				  ".sqlite_master ORDER BY name"
+				: "SELECT name, sql FROM sqlite_master ORDER BY name",
+		&stmt, error);
 	size_t count = 0;
 	int rc;
 

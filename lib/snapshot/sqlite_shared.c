@@ -17,15 +17,15 @@ int blx__sqlite_check(bool has_threads, blx_error *error)
 {
 	sqlite3 *db = NULL;
 	int rc = sqlite3_open_v2(
-		":memory:", &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_FULLMUTEX, NULL);
+		":memory:", &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_FULLMUTEX, NULL);
 	int rv = 0;
 
 	if (rc == SQLITE_NOMEM) {
 		rv = blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	} else if (rc != SQLITE_OK) {
 		rv = blx__error_set(error, BLX_EINVAL,
-			"create a member: SQLite opens no read-only database in this process; "
-			"automatic extensions must accept one: %.120s",
+			"create a member: SQLite opens no database in this process; its automatic "
+			"extensions must accept an empty one: %.120s",
 			db != NULL ? sqlite3_errmsg(db) : sqlite3_errstr(rc));
 	} else if (has_threads && sqlite3_db_mutex(db) == NULL) {
 		/* sqlite3_threadsafe() knows only how SQLite was compiled. */

@@ -183,6 +183,56 @@ static const sqlite3_io_methods io_methods = {
 	.xDeviceCharacteristics = on_device_characteristics,
 };
 
+/* A journal that keeps nothing. An automatic extension may write before the journal is switched
+ * off, and what it writes is discarded anyway. */
+static int sink_close(sqlite3_file *base)
+{
+	return SQLITE_OK;
+}
+
+static int sink_read(sqlite3_file *base, void *data, int len, sqlite3_int64 offset)
+{
+	memset(data, 0, (size_t)len);
+	return SQLITE_IOERR_SHORT_READ;
+}
+
+static int sink_write(sqlite3_file *base, const void *data, int len, sqlite3_int64 offset)
+{
+	return SQLITE_OK;
+}
+
+static int sink_truncate(sqlite3_file *base, sqlite3_int64 size)
+{
+	return SQLITE_OK;
+}
+
+static int sink_sync(sqlite3_file *base, int flags)
+{
+	return SQLITE_OK;
+}
+
+static int sink_size(sqlite3_file *base, sqlite3_int64 *ret_size)
+{
+	*ret_size = 0;
+	return SQLITE_OK;
+}
+
+static const sqlite3_io_methods sink_methods = {
+	.iVersion = 1,
+	.xClose = sink_close,
+	.xRead = sink_read,
+	.xWrite = sink_write,
+	.xTruncate = sink_truncate,
+	.xSync = sink_sync,
+	.xFileSize = sink_size,
+	.xLock = on_lock,
+	.xUnlock = on_lock,
+	.xCheckReservedLock = on_check_reserved_lock,
+	.xFileControl = on_file_control,
+	.xSectorSize = on_sector_size,
+	.xDeviceCharacteristics = on_device_characteristics,
+};
+
 static int on_open(
 	sqlite3_vfs *base, const char *name, sqlite3_file *base_file, int flags, int *ret_flags)
 {
@@ -192,10 +242,18 @@ static int on_open(
 	unsigned open_flags = BLX__OPEN_READ;
 
 	*file = (struct vfs_file){.vfs = vfs};
+	if ((flags & SQLITE_OPEN_MAIN_JOURNAL) != 0 && !vfs->is_read_only) {
+		file->base.pMethods = &sink_methods;
+		return SQLITE_OK;
+	}
 	/* Opens only the database itself. Everything else that SQLite could open is switched
 	 * off. */
 	if (name == NULL || (flags & SQLITE_OPEN_MAIN_DB) == 0) {
 		return SQLITE_CANTOPEN;
+	}
+	if (vfs->is_read_only) {
+		flags = (flags & ~(SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE)) |
+			SQLITE_OPEN_READONLY;
 	}
 	if ((flags & SQLITE_OPEN_READWRITE) != 0) {
 		open_flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;

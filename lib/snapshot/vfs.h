@@ -5,7 +5,7 @@
  * code and text, and each page checks for a cancel. One call of this layer owns one vfs, on one
  * thread, for one database file.
  *
- * The vfs has no locks, journals, shared memory or temporary files, because our files have one
+ * The vfs has no locks, real journals, shared memory or temporary files, because our files have one
  * user while they are written and never change afterwards.
  */
 #ifndef BLX_SNAPSHOT_VFS_H
@@ -29,6 +29,7 @@ struct blx__vfs {
 	const struct blx__snapshot_ctl *ctl; /* borrowed */
 	blx_error error;                     /* the first disk error, or the cancel; code 0: none */
 	uint64_t unsynced;                   /* bytes written since the last sync */
+	bool is_read_only;                   /* whatever SQLite asks for */
 	struct blx__pages *pages;            /* borrowed; records what is written; may be NULL */
 };
 

@@ -57,13 +57,35 @@ static int insist_on_writing(sqlite3 *db, char **message, const void *api)
 	return sqlite3_exec(db, "CREATE TABLE IF NOT EXISTS host(a)", NULL, NULL, message);
 }
 
-static void an_extension_that_must_write_is_refused(void)
+/* SQLite fails to open a connection on which this statement fails. */
+static void an_extension_may_insist_on_writing(void)
+{
+	blx_node *node;
+
+	OK(sqlite3_auto_extension((void (*)(void))insist_on_writing));
+	bootstrap_one();
+	node = start("d");
+	fill(node);
+	CHECK(query_number(blx_node_client(node), "SELECT count(*) FROM kv WHERE path = '/k/1'") ==
+		1);
+	blx_node_free(node);
+	check_filled("d");
+	sqlite3_reset_auto_extension();
+	check_filled("d");
+}
+
+static int always_fail(sqlite3 *db, char **message, const void *api)
+{
+	return SQLITE_ERROR;
+}
+
+static void an_extension_that_always_fails_is_refused(void)
 {
 	blx_node_opts opts = small_opts("d");
 	blx_node *node;
 
 	bootstrap_one();
-	OK(sqlite3_auto_extension((void (*)(void))insist_on_writing));
+	OK(sqlite3_auto_extension((void (*)(void))always_fail));
 	CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EINVAL);
 	CHECK(strstr(last_error.message, "automatic extensions") != NULL);
 }
@@ -294,7 +316,8 @@ static void the_heap_of_the_host_stays(void)
 
 const struct host_case library_cases[] = {
 	{"sqlite-extension", an_automatic_extension_changes_no_snapshot_or_query},
-	{"sqlite-writing-extension", an_extension_that_must_write_is_refused},
+	{"sqlite-writing-extension", an_extension_may_insist_on_writing},
+	{"sqlite-failing-extension", an_extension_that_always_fails_is_refused},
 	{"sqlite-single-thread", single_thread_mode_needs_a_member_without_threads},
 	{"sqlite-default-vfs", a_query_knows_the_time_under_the_default_vfs_of_the_host},
 	{"sqlite-no-statistics", a_statement_is_bounded_without_the_statistics_of_sqlite},

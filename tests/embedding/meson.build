@@ -7,7 +7,8 @@ embedding_exe = executable('test-embedding',
 foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descriptors', 'no-random',
     'ramfs', 'sqlite-extension', 'sqlite-writing-extension', 'sqlite-single-thread',
     'sqlite-default-vfs', 'sqlite-no-statistics', 'openssl-errors', 'openssl-exit', 'small-stacks',
-    'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap', 'sqlite-heap-limit']
+    'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap', 'sqlite-heap-limit',
+    'sqlite-failing-extension']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
 test('embedding-unload',
