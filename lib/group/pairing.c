@@ -46,6 +46,44 @@ static bool is_repeated(struct blx__group *group, const struct blx__join *join,
 	       blx__join_signed_by(join, group->identity->cluster_id, stored->token.bytes);
 }
 
+static bool has_host(const struct blx__pair *pair, const struct blx__host_at *host)
+{
+	unsigned i;
+	unsigned k;
+
+	for (k = 0; k < host->pins.count; k++) {
+		if (!blx__pair_has(pair, &host->pins.list[k])) {
+			return false;
+		}
+	}
+	for (i = 0; i < pair->count && strcmp(pair->hosts[i].address, host->address) != 0; i++) {
+	}
+	return i < pair->count;
+}
+
+/* A token proves nothing about the id that its user names. So it may renew a pair, but bring in no
+ * key and no address. */
+static bool renews(const struct blx__pair *told, const struct blx__pair *stored)
+{
+	unsigned i = 0;
+
+	while (i < told->count && has_host(stored, &told->hosts[i])) {
+		i++;
+	}
+	return i == told->count;
+}
+
+static void refuse_replacement(struct blx__request *request, const struct blx__pair *stored)
+{
+	char id[BLX__CLUSTER_ID_TEXT];
+
+	blx__cluster_id_text(stored->id, id);
+	blx__request_fail(request, BLX_ECONFLICT,
+		"cluster %s is paired already, with other voters; run \"blixard region unpair %s\" "
+		"at the cluster that made the token, and use the token again",
+		id, id);
+}
+
 /* Sets the field token of the pair. */
 static bool is_invited(struct blx__joins *joins, const struct blx__join *join,
 	const struct blx__token *token, struct blx__pair *told)
@@ -79,12 +117,15 @@ void blx__pairing_serve(
 	} else if (memcmp(told.id, group->identity->cluster_id, sizeof told.id) == 0) {
 		blx__request_fail(request, BLX_EINVAL,
 			"this token was made by the same cluster; use it at the other one");
+	} else if (is_known && !renews(&told, &stored)) {
+		refuse_replacement(request, &stored);
 	} else if (!is_known && blx__pairs_at(group, BLX__PAIRS_MAX - 1, &stored)) {
 		blx__request_fail(request, BLX_ETOOBIG,
 			"the cluster is paired with %d others; unpair one first", BLX__PAIRS_MAX);
 	} else if (!joins->writing) {
 		request->maybe_applied = true;
 		told.index = 0;
-		blx__token_use_for_pair(joins, join->name, &told, revision);
+		stored.token = told.token;
+		blx__token_use_for_pair(joins, join->name, is_known ? &stored : &told, revision);
 	}
 }

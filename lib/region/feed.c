@@ -5,6 +5,7 @@
 #include "record/settings.h"
 #include "region/lineage.h"
 #include "region/pack.h"
+#include "request/pair.h"
 #include "shard/replica.h"
 
 /* The images of a follower that has not asked for this long are released. */
@@ -248,6 +249,15 @@ static bool send_stream(struct turn *turn, struct blx__feed_transfer *transfer)
 	}
 }
 
+/* A pair that could name other followers would take all places for images and streams. */
+static bool is_own_name(const struct blx__request *request, struct blx__region_id follower)
+{
+	char name[BLX__SUBJECT_NAME_SIZE];
+
+	blx__subject_pair_name(follower.bytes, name);
+	return !blx__subject_is_pair(&request->subject) || strcmp(name, request->subject.name) == 0;
+}
+
 /* Returns false if the request has ended. Without data, the head tells the follower why. */
 static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__request *request)
 {
@@ -256,6 +266,11 @@ static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__re
 		.head = blx__feed_head_of(group_of(feed)->machine)};
 	if (!blx__feed_ask_get(request->body, request->body_len, &turn->ask)) {
 		blx__request_fail(request, BLX_EPROTO, "feed a follower: the request is malformed");
+		return false;
+	}
+	if (!is_own_name(request, turn->ask.follower)) {
+		blx__request_fail(request, BLX_EPERM,
+			"feed a follower: a paired cluster may ask only under its own id");
 		return false;
 	}
 	if (turn->head.role == BLX__REGION_FOLLOWER ||

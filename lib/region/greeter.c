@@ -23,7 +23,7 @@
 
 static uint64_t now_of(const struct blx__greeter *greeter)
 {
-	return blx__mono_ns(greeter->link.env);
+	return blx__mono_ns(greeter->system->env);
 }
 
 static bool speaks(struct blx__group *group)
@@ -43,17 +43,19 @@ static void expect(struct blx__greeter *greeter, unsigned number, const struct b
 		memcmp(greeting->id, pair->id, sizeof pair->id) == 0) {
 		return;
 	}
-	*greeting = (struct blx__greeting){.sum = sum, .since_ns = now_of(greeter)};
+	greeting->sum = sum;
+	greeting->is_stored = false;
+	greeting->failures = 0;
+	greeting->since_ns = now_of(greeter);
+	greeting->retry_ns = 0;
 	memcpy(greeting->id, pair->id, sizeof pair->id);
-	if (number == greeter->current) {
-		blx__link_hang_up(&greeter->link, false); /* its answer is about the former list */
-	}
+	blx__link_hang_up(&greeting->link, false); /* its answer is about the former list */
 }
 
 /* Finds out which greetings are due. Returns false if this member has nothing to say now. */
 static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 {
-	struct blx__group *group = greeter->link.system;
+	struct blx__group *group = greeter->system;
 	uint64_t hash = blx__tree_hash(blx__machine_inside(group->machine).tree);
 	bool is_known = greeter->count > 0 && hash == greeter->tree_hash &&
 			now_of(greeter) - greeter->parsed_ns < BEHIND_NS;
@@ -81,41 +83,39 @@ static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 	greeter->parsed_ns = now_of(greeter);
 	do {
 		expect(greeter, count, &pair);
-	} while (blx__pairs_at(group, ++count, &pair));
+	} while (++count < BLX__PAIRS_MAX && blx__pairs_at(group, count, &pair));
 	greeter->count = count;
 	return true;
 }
 
-static void set_back(struct blx__greeter *greeter, const char *why, size_t len)
+static void set_back(struct blx__greeting *greeting, const char *why, size_t len)
 {
-	struct blx__greeting *greeting = &greeter->greetings[greeter->current];
 	unsigned doublings =
 		greeting->failures < DOUBLINGS_MAX ? greeting->failures : DOUBLINGS_MAX;
 	char id[BLX__CLUSTER_ID_TEXT];
 
-	greeting->retry_ns = now_of(greeter) + ((uint64_t)RETRY_NS << doublings);
+	greeting->retry_ns = blx__mono_ns(greeting->link.env) + ((uint64_t)RETRY_NS << doublings);
 	if (++greeting->failures == FAILURES_TO_LOG) {
 		blx__cluster_id_text(greeting->id, id);
 		blx__log(BLX__LOG_WARN, "region", "%s: cannot tell cluster %s of the voters: %.*s",
-			greeter->link.system->identity->name, id, (int)len, len > 0 ? why : "");
+			greeting->link.system->identity->name, id, (int)len, len > 0 ? why : "");
 	}
 }
 
 static void on_answer(struct blx__link *link, const struct blx__response *response)
 {
-	struct blx__greeter *greeter = blx__container_of(link, struct blx__greeter, link);
+	struct blx__greeting *greeting = blx__container_of(link, struct blx__greeting, link);
 
 	if (response->code == 0) {
-		greeter->greetings[greeter->current].is_stored = true;
+		greeting->is_stored = true;
 	} else {
-		set_back(greeter, response->message, response->message_len);
+		set_back(greeting, response->message, response->message_len);
 	}
 	blx__link_hang_up(link, false);
 }
 
-static void greet(struct blx__greeter *greeter, const struct blx__pair *own)
+static void greet(struct blx__greeting *greeting, const struct blx__pair *own)
 {
-	const struct blx__greeting *greeting = &greeter->greetings[greeter->current];
 	char source[sizeof BLX__PAIR_SOURCE + BLX__CLUSTER_ID_TEXT] = BLX__PAIR_SOURCE;
 	BLX__CLEANUP_FREE char *text = blx__pair_text(own);
 	blx_error why = BLX_ERROR_INIT;
@@ -126,9 +126,9 @@ static void greet(struct blx__greeter *greeter, const struct blx__pair *own)
 	}
 	blx__cluster_id_text(greeting->id, source + strlen(source));
 	blx__buf_append(&body, text, strlen(text));
-	greeter->link.turn = greeting->failures;
-	if (blx__link_call(&greeter->link, source, BLX__OP_REGION_GREET, &body, &why) != 0) {
-		set_back(greeter, why.message, strlen(why.message));
+	greeting->link.turn = greeting->failures;
+	if (blx__link_call(&greeting->link, source, BLX__OP_REGION_GREET, &body, &why) != 0) {
+		set_back(greeting, why.message, strlen(why.message));
 	}
 	blx__buf_finish(&body);
 }
@@ -136,20 +136,19 @@ static void greet(struct blx__greeter *greeter, const struct blx__pair *own)
 void blx__greeter_tick(struct blx__greeter *greeter)
 {
 	struct blx__pair own;
+	bool has_own = look(greeter, &own);
 	unsigned i;
 
-	blx__link_tick(&greeter->link);
-	if (!look(greeter, &own) || !blx__link_is_free(&greeter->link)) {
-		return;
-	}
-	for (i = 1; i <= greeter->count; i++) {
-		unsigned next = (greeter->current + i) % greeter->count;
-		const struct blx__greeting *greeting = &greeter->greetings[next];
+	for (i = 0; i < BLX__PAIRS_MAX; i++) {
+		struct blx__greeting *greeting = &greeter->greetings[i];
 
-		if (!greeting->is_stored && now_of(greeter) >= greeting->retry_ns) {
-			greeter->current = next;
-			greet(greeter, &own);
-			return;
+		if (greeting->link.conn != NULL) {
+			blx__link_tick(&greeting->link);
+		}
+		if (has_own && i < greeter->count && !greeting->is_stored &&
+			blx__link_is_free(&greeting->link) &&
+			now_of(greeter) >= greeting->retry_ns) {
+			greet(greeting, &own);
 		}
 	}
 }
@@ -214,7 +213,7 @@ static void store(struct blx__greeter *greeter, struct blx__request *request,
 
 	blx__txn_init(&txn);
 	if (storing != NULL && blx__pairs_put(&txn, pair, revision) == 0 &&
-		blx__own_write(greeter->link.system, &txn, &opts) == 0) {
+		blx__own_write(greeter->system, &txn, &opts) == 0) {
 		*storing = (struct storing){.greeter = greeter, .request = request};
 		request->maybe_applied = true;
 		blx__request_hold(request, BLX__REQUEST_WORKING, &greeter->storing,
@@ -248,7 +247,7 @@ void blx__greeter_hear(struct blx__greeter *greeter, struct blx__request *reques
 		return;
 	}
 	blx__subject_pair_name(told.id, name);
-	revision = blx__pairs_find(greeter->link.system, told.id, &stored);
+	revision = blx__pairs_find(greeter->system, told.id, &stored);
 	if (revision == 0 || !blx__subject_is_pair(&request->subject) ||
 		strcmp(name, request->subject.name) != 0) {
 		blx__request_fail(request, BLX_EPERM, "only a paired cluster can name its voters");
@@ -262,14 +261,41 @@ void blx__greeter_hear(struct blx__greeter *greeter, struct blx__request *reques
 
 void blx__greeter_init(struct blx__greeter *greeter, struct blx__group *system)
 {
-	*greeter = (struct blx__greeter){.holder.forget = forget};
+	unsigned i;
+
+	*greeter = (struct blx__greeter){.system = system, .holder.forget = forget};
 	blx__list_init(&greeter->storing);
-	blx__link_init(&greeter->link, system, on_answer);
+	for (i = 0; i < BLX__PAIRS_MAX; i++) {
+		blx__link_init(&greeter->greetings[i].link, system, on_answer);
+	}
 }
 
 void blx__greeter_stop(struct blx__greeter *greeter)
 {
+	unsigned i;
+
 	greeter->is_stopped = true;
 	blx__requests_fail(&greeter->storing, BLX_ECANCELED, "the member is stopping");
-	blx__link_hang_up(&greeter->link, false);
+	for (i = 0; i < BLX__PAIRS_MAX; i++) {
+		blx__link_hang_up(&greeter->greetings[i].link, false);
+	}
+}
+
+bool blx__greeter_idle(const struct blx__greeter *greeter)
+{
+	unsigned i = 0;
+
+	while (i < BLX__PAIRS_MAX && greeter->greetings[i].link.conn == NULL) {
+		i++;
+	}
+	return i == BLX__PAIRS_MAX;
+}
+
+void blx__greeter_finish(struct blx__greeter *greeter)
+{
+	unsigned i;
+
+	for (i = 0; i < BLX__PAIRS_MAX; i++) {
+		blx__link_finish(&greeter->greetings[i].link);
+	}
 }

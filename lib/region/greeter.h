@@ -4,8 +4,8 @@
  *
  * Each voter greets each pair after its start, and after each change of the voters, until the
  * leader there has stored the list. So a single voter whose key is still known introduces all
- * others. A list replaces only an older one. Nothing is sent while nothing changes. Loop thread
- * only.
+ * others. A list replaces only an older one. Nothing is sent while nothing changes. Each pair has
+ * a link of its own, so one that does not answer delays no other. Loop thread only.
  */
 #ifndef BLX_REGION_GREETER_H
 #define BLX_REGION_GREETER_H
@@ -15,7 +15,7 @@
 #include "request/request.h"
 
 struct blx__greeter {
-	struct blx__link link;
+	struct blx__group *system; /* borrowed */
 	struct blx__holder holder;
 	struct blx__list storing; /* greetings of others, whose write is under way */
 	struct blx__greeting {
@@ -25,17 +25,19 @@ struct blx__greeter {
 		unsigned failures;
 		uint64_t since_ns;
 		uint64_t retry_ns;
+		struct blx__link link;
 	} greetings[BLX__PAIRS_MAX];
 	unsigned count;
 	uint64_t tree_hash; /* of the store, when the greetings were made from it */
 	uint32_t own_sum;   /* of the own voters then */
 	uint64_t parsed_ns; /* they are parsed again after a while, in case memory was short */
-	unsigned current;   /* of the call under way, or of the last one */
 	bool is_stopped;
 };
 
 void blx__greeter_init(struct blx__greeter *greeter, struct blx__group *system);
 void blx__greeter_stop(struct blx__greeter *greeter);
+bool blx__greeter_idle(const struct blx__greeter *greeter);
+void blx__greeter_finish(struct blx__greeter *greeter);
 void blx__greeter_tick(struct blx__greeter *greeter);
 
 /* Returns whether the voters have just changed, and a pair has not stored that. A member must not

@@ -15,10 +15,14 @@
 #define PING_NS BLX__NS_PER_S
 #define LOST_NS (4 * BLX__NS_PER_S)
 
-#define LOCAL   "unix:"
-#define FAR     "tls://"
+/* A member that answers pings, but not its call, is given up after this time. The answer may be
+ * large, and the link slow. */
+#define OVERDUE_NS (4 * BLX__NS_PER_MS * CALL_MS)
 
-#define NO_PAIR "its key is not that of a paired cluster"
+#define LOCAL      "unix:"
+#define FAR        "tls://"
+
+#define NO_PAIR    "its key is not that of a paired cluster"
 
 void blx__link_init(struct blx__link *link, struct blx__group *system, blx__link_cb cb)
 {
@@ -284,7 +288,7 @@ void blx__link_tick(struct blx__link *link)
 	}
 	heard_ns = blx__conn_heard_ns(link->conn);
 	heard_ns = heard_ns > link->sent_ns ? heard_ns : link->sent_ns;
-	if (now - heard_ns > LOST_NS) {
+	if (now - heard_ns > LOST_NS || now - link->sent_ns > OVERDUE_NS) {
 		fail(link, BLX_ETIMEOUT, "the member does not answer");
 	} else if (now - heard_ns > PING_NS) {
 		blx__conn_ping(link->conn);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "machine/quota.h"
 #include "machine/region_timeline.h"
 #include "region/propose.h"
 #include "shard/replica.h"
@@ -16,6 +17,13 @@
 /* The pause after a failed call, and after an answer that will not change soon. */
 #define RETRY_NS   (100 * BLX__NS_PER_MS)
 #define REFUSED_NS (500 * BLX__NS_PER_MS)
+
+/* A follower may exceed its quotas by this part. Its source may be at the same quotas, and its own
+ * keys come on top. */
+#define QUOTA_SLACK_PART 8
+
+/* The pieces of an image also have revisions and removals. They may take this many quotas. */
+#define PIECES_FACTOR 4
 
 static struct blx__group *group_of(const struct blx__pull *pull)
 {
@@ -65,6 +73,7 @@ static void on_applied(const struct blx__response *response, void *data, uint64_
 
 	INVARIANT(pull->proposed > 0);
 	pull->proposed--;
+	pull->proposed_bytes = pull->proposed > 0 ? pull->proposed_bytes : 0;
 	if (response->code == 0) {
 		pull->current_ns = current_ns != 0 ? current_ns : pull->current_ns;
 		return;
@@ -84,6 +93,7 @@ static void propose(struct blx__pull *pull, struct blx__region_command command, 
 	command.generation = pull->generation;
 	if (blx__region_propose(group_of(pull), &command, on_applied, pull, current_ns)) {
 		pull->proposed++;
+		pull->proposed_bytes += command.bytes.len;
 	} else {
 		pull->term = 0;
 	}
@@ -331,6 +341,33 @@ static uint64_t stamp_of(const struct blx__pull *pull)
 	return pull->proposed == 0 ? blx__timeline_last(tree).stamp : 0;
 }
 
+static bool exceeds(uint64_t used, uint64_t quota)
+{
+	return quota != 0 && used > quota + quota / QUOTA_SLACK_PART;
+}
+
+/* Returns BLX_EQUOTA if the store, or the image that is being staged, must not grow. The pieces of
+ * an image are in the ledger, where they take memory even if they repeat a key. */
+static int check_quota(const struct blx__pull *pull, blx_error *error)
+{
+	const struct blx__machine *machine = group_of(pull)->machine;
+	struct blx__machine_inside inside = blx__machine_inside(machine);
+	const struct blx__tree *staged = blx__machine_staged(machine);
+	const struct blx__tree *tree = staged != NULL ? staged : inside.tree;
+	struct blx__quota quota = blx__quota_of(inside.tree);
+	bool has_bytes = exceeds(blx__tree_bytes(tree) + pull->proposed_bytes, quota.bytes) ||
+			 (staged != NULL && exceeds(blx__tree_bytes(inside.ledger) / PIECES_FACTOR,
+						    quota.bytes));
+
+	if (!has_bytes && !exceeds(blx__tree_count(tree), quota.keys)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EQUOTA,
+		"the data of the source exceed quota.%s of this follower; raise it here with "
+		"\"blixard config set\"",
+		has_bytes ? "bytes" : "keys");
+}
+
 /* A new connection may lead to a source whose disk went back, so its first call has a stamp. */
 static bool may_call(const struct blx__pull *pull)
 {
@@ -400,6 +437,7 @@ static void start_over(struct blx__pull *pull)
 void blx__pull_poll(struct blx__pull *pull)
 {
 	bool works = has_work(pull);
+	blx_error why;
 
 	if (!works || !is_current(pull) || pull->term != blx__raft_term(group_of(pull)->raft) ||
 		(pull->is_ending && pull->proposed == 0)) {
@@ -410,8 +448,14 @@ void blx__pull_poll(struct blx__pull *pull)
 		}
 		start_over(pull);
 	}
-	if (may_call(pull)) {
+	if (!may_call(pull)) {
+		return;
+	}
+	blx_error_init(&why);
+	if (region_of(pull)->role != BLX__REGION_FOLLOWER || check_quota(pull, &why) == 0) {
 		call(pull);
+	} else if (pull->proposed == 0) {
+		set_back(pull, &why, REFUSED_NS);
 	}
 }
 

@@ -40,16 +40,17 @@ struct blx__pull {
 	bool is_fencing;                /* the next call, or that under way, is this fence */
 	struct blx__region_command fence;
 	bool is_urgent;
-	bool is_ending;      /* the last command of this generation was proposed */
-	bool is_staging;     /* pieces of an image may be among the commands under way */
-	unsigned proposed;   /* commands under way */
-	uint64_t retry_ns;   /* no call begins before */
-	blx_error error;     /* why the last call failed; code 0: it did not */
-	bool has_rival;      /* another cluster has answered as the primary of the same epoch */
-	bool has_answer;     /* in this term and generation */
-	uint64_t revision;   /* of the source, at the last answer */
-	uint64_t current_ns; /* the follower has all that the source had then; 0: unknown */
-	uint64_t bytes;      /* counter */
+	bool is_ending;          /* the last command of this generation was proposed */
+	bool is_staging;         /* pieces of an image may be among the commands under way */
+	unsigned proposed;       /* commands under way */
+	uint64_t proposed_bytes; /* at least their size */
+	uint64_t retry_ns;       /* no call begins before */
+	blx_error error;         /* why the last call failed; code 0: it did not */
+	bool has_rival;          /* another cluster has answered as the primary of the same epoch */
+	bool has_answer;         /* in this term and generation */
+	uint64_t revision;       /* of the source, at the last answer */
+	uint64_t current_ns;     /* the follower has all that the source had then; 0: unknown */
+	uint64_t bytes;          /* counter */
 	uint64_t bytes_per_s;
 	uint64_t rate_bytes; /* when that was last measured */
 	uint64_t rate_ns;

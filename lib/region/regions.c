@@ -42,13 +42,13 @@ void blx__regions_stop(struct blx__regions *regions)
 
 bool blx__regions_idle(const struct blx__regions *regions)
 {
-	return regions->pull.link.conn == NULL && regions->greeter.link.conn == NULL;
+	return regions->pull.link.conn == NULL && blx__greeter_idle(&regions->greeter);
 }
 
 void blx__regions_finish(struct blx__regions *regions)
 {
 	blx__link_finish(&regions->pull.link);
-	blx__link_finish(&regions->greeter.link);
+	blx__greeter_finish(&regions->greeter);
 }
 
 void blx__regions_poll(struct blx__regions *regions)

@@ -3,14 +3,19 @@
 #include "base/mem.h"
 #include "client/client.h"
 #include "client/enrolled.h"
+#include "client/join.h"
 #include "machine/region.h"
 #include "one.h"
+#include "region/wire.h"
 #include "request/pair.h"
 #include "support/test.h"
 #include "sys/private_file.h"
 
+#include <netinet/in.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define OK(one, call) cr_assert_eq(call, 0, "%s", (one)->error.message)
 
@@ -201,6 +206,93 @@ Test(pair, a_token_pairs_one_cluster_and_nothing_else, .init = begin, .fini = en
 	blx_free(token);
 }
 
+/* Uses a new token of a in the name of this cluster. */
+static int pair_as(const struct blx__pair *claimed)
+{
+	char *token = token_of(&a, "again", BLX_TOKEN_REGION);
+	char *text = blx__pair_text(claimed);
+	struct blx__keypair key = {0};
+	struct blx__invite invite;
+	struct blx__buf answer = {0};
+	struct blx__join_opts opts = {.invite = &invite,
+		.key = &key,
+		.address = "",
+		.pair = text,
+		.timeout_ms = ONE_LONG_MS};
+	int rv;
+
+	cr_assert_eq(blx__invite_parse(token, &invite), 0);
+	OK(&a, blx__keypair_make(&key, &a.error));
+	rv = blx__join(&opts, &answer, &a.error);
+	(void)blx_delete(a.client, "/:tokens/again", NULL, NULL, NULL);
+	blx__keypair_finish(&key);
+	blx__buf_finish(&answer);
+	blx__free(text);
+	blx_free(token);
+	return rv;
+}
+
+Test(pair, a_token_renews_a_pair_but_replaces_it_only_after_an_unpairing, .init = begin,
+	.fini = end)
+{
+	struct blx__pair real = pair_of(&b);
+	struct blx__pair other = real;
+
+	pair_b_with_a();
+	other.hosts[other.count] = real.hosts[0];
+	other.hosts[other.count++].pins.list[0].bytes[0]++;
+	cr_assert_eq(pair_as(&other), BLX_ECONFLICT);
+	other = real;
+	strcpy(other.hosts[0].address, "127.0.0.1:1");
+	cr_assert_eq(pair_as(&other), BLX_ECONFLICT);
+	OK(&a, pair_as(&real));
+	catch_up(&b, &a, "/still");
+
+	OK(&a, blx_delete(a.client, with_id("/:pairs/", &b), NULL, NULL, &a.error));
+	OK(&a, pair_as(&other));
+}
+
+/* Returns a listening socket that never answers, and stores pairs at its address. */
+static int add_silent_pairs(struct one *one, struct blx__pair pair, unsigned count)
+{
+	struct sockaddr_in address = {
+		.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof address;
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	unsigned i;
+
+	cr_assert(bind(fd, (struct sockaddr *)&address, len) == 0 && listen(fd, 64) == 0 &&
+		  getsockname(fd, (struct sockaddr *)&address, &len) == 0);
+	(void)snprintf(pair.hosts[0].address, sizeof pair.hosts[0].address, "127.0.0.1:%u",
+		ntohs(address.sin_port));
+	for (i = 0; i < count; i++) {
+		char path[64] = "/:pairs/";
+		char *text;
+
+		pair.id[0]++;
+		pair.hosts[0].pins.list[0].bytes[0]++;
+		blx__cluster_id_text(pair.id, path + strlen(path));
+		text = blx__pair_text(&pair);
+		one_put(one, path, text);
+		blx__free(text);
+	}
+	return fd;
+}
+
+Test(pair, a_silent_pair_delays_no_other, .init = begin, .fini = end)
+{
+	int listener = add_silent_pairs(&a, pair_of(&b), 2);
+	struct pollfd first = {.fd = accept(listener, NULL, NULL), .events = POLLRDHUP};
+	int second = accept(listener, NULL, NULL);
+
+	/* The second is called while the member still waits for the first. */
+	cr_assert(first.fd >= 0 && second >= 0);
+	cr_assert_eq(poll(&first, 1, 0), 0);
+	(void)close(first.fd);
+	(void)close(second);
+	(void)close(listener);
+}
+
 Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini = end)
 {
 	char pin[BLX_PIN_SIZE];
@@ -367,6 +459,21 @@ Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = begin, .f
 
 	OK(&a, blx_delete(a.client, with_id("/:pairs/", &b), NULL, NULL, &a.error));
 	cr_assert_eq(open_guest(files[0], NULL), BLX_EPERM);
+}
+
+Test(pair, a_pair_is_fed_only_under_its_own_id, .init = begin, .fini = end)
+{
+	struct blx__buf body = {0};
+	struct blx__ask request = {
+		.op = BLX__OP_REGION_FEED, .timeout_ms = ONE_LONG_MS, .encoded = &body};
+	struct blx__answer answer;
+
+	pair_b_with_a();
+	steal_key();
+	OK(&a, open_guest(files[0], NULL));
+	blx__feed_ask_put(&body, &(struct blx__feed_ask){.follower = {{1}}});
+	cr_assert_eq(blx__client_call(guest, &request, &answer, &a.error), BLX_EPERM);
+	blx__answer_finish(&answer);
 }
 
 Test(pair, no_client_may_feed_or_fence_whatever_the_rules, .init = begin, .fini = end)

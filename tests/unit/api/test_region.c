@@ -161,6 +161,38 @@ Test(region, a_follower_gets_an_image_if_the_history_is_too_short, .init = begin
 	}
 }
 
+static void put_large(struct one *one, const char *dir)
+{
+	char *large = calloc(1, LARGE_LEN + 1);
+	char path[32];
+	int i;
+
+	memset(large, 'x', LARGE_LEN);
+	for (i = 0; i < LARGE_COUNT; i++) {
+		(void)snprintf(path, sizeof path, "%s/%02d", dir, i);
+		one_put(one, path, large);
+	}
+	free(large);
+}
+
+Test(region, a_follower_stops_at_its_quota_until_that_is_raised, .init = begin, .fini = end)
+{
+	one_put(&b, "/:config/quota.bytes", "1000000");
+	put_large(&a, "/image");
+	OK(&b, try_follow(&b, &a, 0));
+	wait_for_status(&b, "exceed quota.bytes");
+	cr_assert_eq(revision_of(&b, "/image/00"), 0);
+
+	one_put(&b, "/:config/quota.bytes", "11000000");
+	catch_up(&b, &a);
+	put_large(&a, "/stream");
+	wait_for_status(&b, "exceed quota.bytes");
+	cr_assert_eq(revision_of(&b, "/stream/19"), 0);
+
+	erase(&b, "/:config/quota.bytes");
+	catch_up(&b, &a);
+}
+
 Test(region, a_planned_switchover_and_the_way_back_lose_nothing, .init = begin, .fini = end)
 {
 	uint64_t last;
