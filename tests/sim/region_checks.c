@@ -398,9 +398,18 @@ static void check_gives_way(const struct step *step)
 static void see_told(const struct step *step)
 {
 	struct sim_side *old = &step->regions->sides[step->side == &step->regions->sides[0]];
+	unsigned i;
 
 	old->is_fenced |= old->region.role != BLX__REGION_PRIMARY &&
 			  blx__region_claim_equal(&old->region.claim, &step->machine->region.claim);
+	/* A write needs a rare partition, but the group could take it in any. */
+	for (i = 0; old->is_fenced && i < step->accounts; i++) {
+		if (old->holder[i] != BLX__SYSTEM_GROUP) {
+			sim_fail(step->world,
+				"fence confirmed: group %u of %s still holds account %u",
+				old->holder[i], old->name, i);
+		}
+	}
 }
 
 static void see_promotion(const struct step *step)
