@@ -45,12 +45,17 @@ static bool points_reach(const struct blx__region_points *a, const struct blx__r
 	return true;
 }
 
+static struct blx__timeline_point own_point(const struct sides *sides)
+{
+	return (struct blx__timeline_point){.stamp = blx__timeline_last(sides->own).stamp,
+		.revision = blx__region_system_revision(
+			&sides->region->position, &sides->region->points)};
+}
+
 static bool is_rolled_back(const struct sides *sides)
 {
 	const struct blx__region *region = sides->region;
 	const struct blx__region_staging *staging = &region->staging;
-	struct blx__timeline_point point = {.stamp = blx__timeline_last(sides->own).stamp,
-		.revision = blx__region_system_revision(&region->position, &region->points)};
 	unsigned i;
 
 	/* A cut has no point for a group without slots. */
@@ -60,8 +65,8 @@ static bool is_rolled_back(const struct sides *sides)
 			return true;
 		}
 	}
-	return !blx__timeline_has(
-		sides->staged, blx__region_system_revision(&staging->to, &staging->points), point);
+	return !blx__timeline_has(sides->staged,
+		blx__region_system_revision(&staging->to, &staging->points), own_point(sides));
 }
 
 static void fork_in_same_history(struct blx__fork *fork, const struct sides *sides)
@@ -143,15 +148,23 @@ static bool choose_kind(struct blx__fork *fork, const struct sides *sides)
 static void fork_from_own_history(struct blx__fork *fork, const struct sides *sides)
 {
 	const struct blx__region *region = sides->region;
+	const struct blx__region_origin *origin = &region->staging.origin;
 	bool is_cut = choose_kind(fork, sides);
 	int order = has_own_data(region) ? 1 : compare_with_fork(fork, sides, is_cut);
-
 	/* A source that was promoted on its own data has all of that history. */
-	if (order <= 0 || blx__region_id_equal(region->staging.origin.fork.cluster,
-				  region->staging.to.cluster)) {
-		fork->kind = BLX__FORK_BEHIND;
-	}
+	bool is_resumed = blx__region_id_equal(origin->fork.cluster, region->staging.to.cluster);
+
 	fork->is_ahead = order == 1;
+	if (order > 0 && !is_resumed) {
+		return;
+	}
+	/* The disk of the old primary may have gone back before the fork. */
+	if (blx__timeline_has(sides->staged, is_resumed ? origin->fork.revision : UINT64_MAX,
+		    own_point(sides))) {
+		fork->kind = BLX__FORK_BEHIND;
+	} else {
+		fork->kind = BLX__FORK_UNKNOWN;
+	}
 }
 
 /* Both were promoted from one history. The revisions of the cluster have jumped then. */

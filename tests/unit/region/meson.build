@@ -6,3 +6,9 @@ test('unit-region-braid',
       lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
+test('unit-region-fork',
+  executable('test-region-fork', files('test_fork.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
