@@ -78,7 +78,8 @@ typedef struct blx_client_opts {
 	 * (region.h). Needs such a file in credentials too, and no address. The handle uses the
 	 * primary of the highest epoch that it or an earlier one has seen, and moves after a
 	 * promotion. Writes that it has sent then fail with BLX_ECLUSTER and BLX_OUTCOME_UNKNOWN.
-	 * Watches end with BLX_EVENT_COMPACTED. Held leases and locks are lost. NULL: none. */
+	 * Watches end with BLX_EVENT_COMPACTED. Held leases and locks are lost. A linearizable
+	 * read first asks whether its cluster is the primary, and waits for one. NULL: none. */
 	const char *other_credentials;
 } blx_client_opts;
 

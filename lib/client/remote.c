@@ -47,11 +47,11 @@ static void on_expire(struct blx__desk *desk, struct blx__request *request)
 
 static void on_dispatch(struct blx__desk *desk, struct blx__request *request)
 {
-	const struct remote *remote = remote_at(desk);
+	struct remote *remote = remote_at(desk);
 
 	if (remote->is_foreign) {
 		blx__request_fail(request, BLX_ECLUSTER, "%s", remote->why.message);
-	} else {
+	} else if (!blx__role_check_takes(&remote->role_check, request)) {
 		blx__request_move(request, BLX__REQUEST_WAITING, &desk->waiting);
 	}
 }
@@ -144,6 +144,7 @@ void blx__client_remote_move(blx_client *client, const char *credentials)
 void blx__client_remote_attach(blx_client *client, const struct blx__remote_mover *mover)
 {
 	remote_of(client)->mover = *mover;
+	blx__role_check_init(&remote_of(client)->role_check, &remote_of(client)->desk);
 }
 
 /* Also frees an env of which some parts were not started. */

@@ -46,6 +46,7 @@ struct blx__remote_mover {
 	void *data;
 };
 
+/* From then on, linearizable reads go only to a primary (client/role_check.h). */
 void blx__client_remote_attach(blx_client *client, const struct blx__remote_mover *mover);
 
 /* Makes a handle with credentials use the cluster of these. The path is borrowed until free().

@@ -8,6 +8,7 @@
 #include "client/near.h"
 #include "client/opening.h"
 #include "client/remote.h"
+#include "client/role_check.h"
 #include "client/secure.h"
 #include "rpc/conn.h"
 #include "sys/env.h"
@@ -56,6 +57,7 @@ struct remote {
 	struct blx__remote_mover mover; /* zeroed: the handle stays with its cluster */
 	struct blx__post move_post;
 	_Atomic(const char *) move_to; /* the credentials for the next connection; NULL: the same */
+	struct blx__role_check role_check;
 
 	struct blx__opening opening; /* has a lock of its own */
 

@@ -559,6 +559,75 @@ Test(pair, a_client_of_both_moves_to_the_promoted_one_for_good, .init = begin, .
 	cr_assert(has_value(&b, "/third"));
 }
 
+/* These return 0 if the handle finds the value at the path. */
+static int find_by_get(const char *path, uint32_t timeout_ms)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	int rv;
+
+	opts.timeout_ms = timeout_ms;
+	rv = blx_get_consistent(guest, path, &opts, &value, NULL, &a.error);
+	blx_value_free(value);
+	return rv;
+}
+
+static int find_by_barrier(const char *path, uint32_t timeout_ms)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	int rv;
+
+	opts.timeout_ms = timeout_ms;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx_barrier(guest, &opts, &a.error);
+	rv = rv != 0 ? rv : blx_get(guest, path, NULL, &value, NULL, &a.error);
+	blx_value_free(value);
+	return rv;
+}
+
+static int find_by_guard(const char *path, uint32_t timeout_ms)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_txn *txn = NULL;
+	int rv;
+
+	opts.timeout_ms = timeout_ms;
+	cr_assert(blx_txn_create(&txn) == 0 && blx_txn_if_value(txn, path, "x", 1) == 0 &&
+		  blx_txn_get(txn, path) == 0);
+	rv = blx_txn_commit(guest, txn, &opts, NULL, &a.error);
+	blx_txn_free(txn);
+	return rv;
+}
+
+Test(pair, a_client_of_both_reads_nothing_stale_after_a_switchover, .init = begin, .fini = end)
+{
+	int (*const finds[])(const char *, uint32_t) = {
+		find_by_get, find_by_barrier, find_by_guard};
+	static const char *const paths[] = {"/get", "/barrier", "/guard"};
+	static const char *const marks[] = {"/0", "/1", "/2"};
+	struct one *primary = &a;
+	unsigned i;
+
+	enroll(&a, files[0]);
+	enroll(&b, files[1]);
+	pair_b_with_a();
+	for (i = 0; i < 3; i++) {
+		struct one *old = primary;
+
+		OK(&a, open_guest(files[0], files[1]));
+		primary = old == &a ? &b : &a;
+		promote(primary, 0);
+		one_put(primary, paths[i], "x");
+		OK(&a, finds[i](paths[i], ONE_LONG_MS));
+		OK(old, try_follow(old, with_id("cluster:", primary)));
+		catch_up(old, primary, marks[i]);
+	}
+
+	OK(primary, blx_region_demote(primary->client, ONE_LONG_MS, &primary->error));
+	cr_assert_eq(find_by_get("/get", 400), BLX_ETIMEOUT);
+}
+
 /* Keeps the loop of a member from working, as if its host had stopped. */
 static pthread_mutex_t stall = PTHREAD_MUTEX_INITIALIZER;
 static atomic_bool is_stalled;
