@@ -6,6 +6,7 @@
 #include "machine/region_base.h"
 #include "machine/region_timeline.h"
 #include "shard/replica.h"
+#include "store/json.h"
 
 #include <jansson.h>
 
@@ -115,7 +116,7 @@ struct blx__region_origin blx__lineage_origin(
 	if (origin.revision != 0 || note == NULL) {
 		return origin;
 	}
-	root = json_loadb((const char *)blx__item_value(note), note->value_len, 0, NULL);
+	root = blx__json_loadb((const char *)blx__item_value(note), note->value_len, 0);
 	if (root != NULL &&
 		json_unpack(root, "{s:s, s:I}", "from_cluster", &id, "from_revision", &revision) ==
 			0 &&
