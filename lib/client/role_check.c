@@ -2,6 +2,7 @@
 #include "client/role_check.h"
 
 #include "machine/command.h"
+#include "store/json.h"
 #include "store/txn.h"
 
 #include <jansson.h>
@@ -47,7 +48,7 @@ static bool needs_primary(const struct blx__request *request)
 
 static bool says_primary(const struct blx__response *response)
 {
-	json_t *status = json_loadb((const char *)response->body, response->body_len, 0, NULL);
+	json_t *status = blx__json_loadb((const char *)response->body, response->body_len, 0);
 	const char *role = json_string_value(json_object_get(status, "role"));
 	bool is = role != NULL && strcmp(role, "primary") == 0;
 
