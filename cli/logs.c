@@ -209,15 +209,27 @@ static int look(struct logs *logs)
 	return 0;
 }
 
+/* The node counts the age from the moment at which its helper runs. If that took longer than was
+ * allowed for, the channel may begin too late, and is opened once more. */
 static int open_again(struct logs *logs)
 {
-	int64_t age_ms;
+	int64_t allowed_ms = OVERLAP_MS / 2;
 
 	(void)poll(NULL, 0, LOOK_MS); /* a node that fails at once is not asked in a tight loop */
-	age_ms = ctx_now_ms() - logs->read_ms + OVERLAP_MS;
-	logs->opts.age_ms = age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX;
-	logs->opts.node = logs->node;
-	return open_channel(logs);
+	for (;;) {
+		int64_t asked_ms = ctx_now_ms();
+		int64_t age_ms = asked_ms - logs->read_ms + OVERLAP_MS / 2 + allowed_ms;
+		int rv;
+
+		logs->opts.age_ms = age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX;
+		logs->opts.node = logs->node;
+		rv = open_channel(logs);
+		if (rv != 0 || ctx_now_ms() - asked_ms <= allowed_ms) {
+			return rv;
+		}
+		allowed_ms = 2 * (ctx_now_ms() - asked_ms);
+		close_channel(logs);
+	}
 }
 
 static bool may_pass(int code)

@@ -169,6 +169,9 @@ expect 0 BLX_EINVAL asks '"unit":"systemd-*"'
 expect 0 "does not allow units of user 0" asks '"unit":"mine.service","manager":"user:0"'
 
 echo "-- followed from node to node, and over a restart of the node's member"
+# The helper of the next node takes longer to start than the service.
+sed -i 's|^ExecStart=|ExecStartPre=/bin/sleep 2\n&|' "$dir/h3/units/blixard-logs@.service"
+host_in 3 systemctl daemon-reload
 expect 0 "" host_on 1 svc define talk --stop-timeout 300ms
 expect 0 "Running on n2" host_on 1 --timeout 20s svc start talk --node n2 --wait
 "$BLIXARD" --socket "$dir/h1/sock" svc logs talk --follow >"$dir/follow.log" 2>&1 &
