@@ -12,10 +12,14 @@ install_headers('blixard-compat.h', 'blixard-compat-calls.h', 'blixard-compat-st
   subdir: compat_headers)
 subdir('blixard')
 
+meson.override_dependency('libblixard-compat', declare_dependency(link_with: lib_blixard_compat,
+  include_directories: [include_directories('.'), inc_public],
+  dependencies: [dep_blixard, dep_jansson, dep_threads]))
+
 pkgconfig.generate(
   name: 'libblixard-compat',
   filebase: 'libblixard-compat',
   description: 'The interface of release 2efc159 on top of libblixard',
   subdirs: compat_headers,
-  libraries: ['-L${libdir}', '-lblixard-compat', '-pthread'],
+  libraries: [lib_blixard_compat, '-pthread'],
   requires: ['libblixard', 'jansson'])
