@@ -9,10 +9,11 @@ static const struct {
 } checks[] = {
 	[REMOVED] = {"removed", "Stop it and ask another member. To come back, it must join with "
 				"an empty data directory."},
-	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. If they are lost for "
-				    "good, see \"blixard recover --help\"."},
-	[UNREACHABLE] = {"unreachable", "Check its host, its log and the network. If it is lost "
-					"for good: \"blixard cluster remove NAME\"."},
+	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. Only if they do not "
+				    "run, and are lost for good, see \"blixard recover --help\"."},
+	[UNREACHABLE] = {"unreachable",
+		"Check its host, its log, its release and the network. Only if it does not run, "
+		"and is lost for good: \"blixard cluster remove NAME\"."},
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
