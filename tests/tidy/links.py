@@ -48,8 +48,10 @@ CIRCLES = {
         "one connection with its functions and its table",
     frozenset("shard/beat shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
-    frozenset("client/near client/remote_conn".split()):
-        "one handle: its connection asks for the next address, and a probe ends that connection",
+    frozenset("client/near client/remote_conn client/remote_reply".split()):
+        "one handle: its connection asks for the next address, and a probe or a reply ends that connection",
+    frozenset("shard/commit shard/route".split()):
+        "one request: its route begins a commit over groups, which fails it if a group has no quorum",
     frozenset("node/dispatch node/expire node/node".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_gater sys/unit_manager "
