@@ -215,7 +215,7 @@ bool opt_parse_duration(const char *text, uint32_t *ret_ms)
 	static const struct {
 		const char *unit;
 		uint32_t ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}};
+	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
 	size_t digits = strspn(text, "0123456789");
 	char number_text[12];
 	uint64_t number;

@@ -51,7 +51,7 @@ bool opt_flag(const struct opt_args *args, const char *name);
 
 /* Parses the whole text as a decimal number from min to max. */
 bool opt_parse_number(const char *text, uint64_t min, uint64_t max, uint64_t *ret_number);
-/* Parses "5s", "500ms" or "2m", from 1 ms to one day. The unit is required, because people would
+/* Parses "500ms", "5s", "2m" or "1h", from 1 ms to one day. The unit is required: people would
  * mean seconds without it and programs milliseconds. */
 bool opt_parse_duration(const char *text, uint32_t *ret_ms);
 

@@ -10,10 +10,14 @@
 #include "machine/region.h"
 #include "machine/rules.h"
 #include "record/rule.h"
+#include "record/settings.h"
 #include "record/together.h"
 #include "request/account.h"
 
 #include <string.h>
+
+/* The first version in which settings may have the unit h. */
+#define SETTING_HOURS_VERSION 4
 
 /* Refuses a command that some members of the cluster could not apply. */
 static int check_version(struct blx__group *group, const struct blx__ext *ext, blx_error *error)
@@ -217,5 +221,10 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 	if (rv != 0 || !first.is_system || request->subject.kind == BLX__SUBJECT_SYSTEM) {
 		return rv;
 	}
-	return check_records(group, request, &first, error);
+	if (first.command.kind == BLX__COMMAND_TXN &&
+		blx__group_version(group) < SETTING_HOURS_VERSION) {
+		rv = blx__txn_check_puts(
+			first.command.body, first.command.body_len, blx__setting_v3_check, error);
+	}
+	return rv != 0 ? rv : check_records(group, request, &first, error);
 }

@@ -137,6 +137,9 @@ static uint64_t unit_of(const char *text, size_t len)
 	if (len == 1 && text[0] == 's') {
 		return BLX__NS_PER_S;
 	}
+	if (len == 1 && text[0] == 'h') {
+		return 3600 * BLX__NS_PER_S;
+	}
 	return len == 1 && text[0] == 'm' ? 60 * BLX__NS_PER_S : 0;
 }
 
@@ -241,6 +244,20 @@ static const char *family_of(const char *name, size_t len)
 		}
 	}
 	return NULL;
+}
+
+int blx__setting_v3_check(const struct blx__txn_line *put, blx_error *error)
+{
+	int setting = blx__setting_of_key(put->key, put->key_len);
+
+	if (setting < 0 || !settings[setting].duration || put->value_len == 0 ||
+		memchr(put->value, 'h', put->value_len) == NULL) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"/" CONFIG "/%s: some members are too old for the unit h; give minutes, or upgrade "
+		"all members",
+		settings[setting].name);
 }
 
 int blx__setting_put_check(const struct blx__txn_line *put, blx_error *error)

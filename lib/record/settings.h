@@ -69,6 +69,9 @@ int blx__setting_of_key(const uint8_t *key, size_t key_len);
  * "quota.": BLX_EINVAL, with the path. Other values below /:config may be anything. */
 blx__put_check blx__setting_put_check;
 
+/* Refuses valid values that members before version 4 would ignore: BLX_EVERSION. */
+blx__put_check blx__setting_v3_check;
+
 /* Returns whether this version knows a setting with this key. */
 bool blx__setting_key_is(const uint8_t *key, size_t key_len);
 

@@ -46,7 +46,7 @@ until "$blixard" kv put /begun 1 >"$dir/out" 2>&1; do
 	sleep 0.05
 done
 
-run 0 kv put /kept 1 --ttl 5m
+run 0 kv put /kept 1 --ttl 24h
 run 0 kv put /a 1 --ttl 300ms
 gone /a
 run 0 kv cas /begun 2 --expect 1 --ttl 300ms

@@ -113,7 +113,7 @@ usage 'needs one of --expect VALUE and --rev N' kv cas /x new --expect old --rev
 usage '--rev "x": must be a number' kv cas /x new --rev x
 usage '--lease "12": must be 16' kv put /x 1 --lease 12
 usage '--ttl "99ms": must be from' kv put /x 1 --ttl 99ms
-usage '--ttl "1h": must be from' kv cas /x 1 --rev 1 --ttl 1h
+usage '--ttl "25h": must be from' kv cas /x 1 --rev 1 --ttl 25h
 usage 'exclude each other' kv put /x 1 --ttl 1s --lease 0123456789abcdef
 usage 'needs --name' cluster init n1=h:1 n2=h:2
 usage 'has the members' cluster init --from n1.bundle n1=h:1

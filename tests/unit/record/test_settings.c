@@ -28,7 +28,8 @@ Test(settings, durations_are_read_and_nothing_else)
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, ""));
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "s"));
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "-5s"));
-	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "5h"));
+	cr_assert(parse(BLX__SETTING_FAILED_AFTER, "5h") && value == 18000 * S);
+	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "25h"));
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "5ss"));
 	cr_assert_not(parse(BLX__SETTING_FAILED_AFTER, "99999999999999999999s"));
 }
@@ -66,6 +67,19 @@ static int check(int kind, const char *key, size_t key_len, const char *text)
 }
 
 #define CHECK(key, text) check(BLX__TXN_PUT, key, sizeof(key) - 1, text)
+
+Test(settings, hours_are_refused_while_older_members_would_ignore_them)
+{
+	static const char key[] = ":config\0autopilot.demote_after";
+	struct blx__txn_line put = {.key = (const uint8_t *)key,
+		.key_len = sizeof key - 1,
+		.value = (const uint8_t *)"2h",
+		.value_len = 2};
+
+	cr_assert_eq(blx__setting_v3_check(&put, NULL), BLX_EVERSION);
+	put.value = (const uint8_t *)"2m";
+	cr_assert_eq(blx__setting_v3_check(&put, NULL), 0);
+}
 
 Test(settings, what_one_cannot_be_is_refused_before_it_is_logged)
 {
