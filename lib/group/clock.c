@@ -24,15 +24,12 @@ static int64_t later(int64_t a_ms, int64_t b_ms)
 int64_t blx__group_time_ms(struct blx__group *group)
 {
 	struct blx__group *system = blx__group_system(group);
-	int64_t wall_ms = blx__wall_ms(group->env);
+	int64_t mono_ms = (int64_t)blx__mono_ms(group->env);
+	int64_t wall_ms = blx__clock_believe(&system->clock, blx__wall_ms(group->env), mono_ms);
 	int64_t time_ms =
 		later(blx__machine_time_ms(group->machine), atomic_load(&system->latest_ms));
 
-	if (blx__clock_has_line(&system->clock)) {
-		wall_ms = blx__clock_believe(
-			&system->clock, wall_ms, (int64_t)blx__mono_ms(group->env));
-	}
-	return later(wall_ms < BLX__TIME_MAX_MS ? wall_ms : BLX__TIME_MAX_MS, time_ms);
+	return later(wall_ms, later(time_ms, blx__clock_floor(&system->clock, mono_ms)));
 }
 
 uint64_t blx__read_lease_ns(uint32_t promise_ms)

@@ -7,6 +7,6 @@ lib_group = static_library('blx-group',
     'io_snapshot.c', 'io_trust.c', 'join_step.c', 'joiner.c', 'joins.c', 'lost_key.c', 'measures.c',
     'members.c', 'own_write.c', 'pairing.c', 'pairs.c', 'proposals.c', 'quiet.c', 'read_lease.c', 'reads.c',
     'release.c', 'removed.c', 'rotate_step.c', 'space.c', 'state.c', 'tokens.c', 'trace.c',
-    'update.c', 'version.c', 'vet.c'),
+    'update.c', 'version.c', 'vet.c', 'voter_clocks.c'),
   dependencies: [dep_raft, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

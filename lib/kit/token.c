@@ -40,9 +40,22 @@ static void host_add(struct blx__invite *invite, const json_t *member)
 	}
 }
 
-/* Takes the cluster's id and some of its members from the status. */
-static int hosts_take(
-	blx_client *client, uint32_t timeout_ms, struct blx__invite *invite, blx_error *error)
+/* The leader judges a token by the cluster's time. Members of older releases do not report it. */
+static int64_t time_of(const json_t *status)
+{
+	const json_t *time_ms = json_object_get(status, "time_ms");
+	struct timespec now;
+
+	if (json_integer_value(time_ms) > 0 && json_integer_value(time_ms) <= BLX__TIME_MAX_MS) {
+		return json_integer_value(time_ms);
+	}
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	return (int64_t)now.tv_sec * 1000;
+}
+
+/* Takes the cluster's id, its time and some of its members from the status. */
+static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invite *invite,
+	int64_t *ret_time_ms, blx_error *error)
 {
 	char *text = NULL;
 	const json_t *member;
@@ -71,25 +84,23 @@ static int hosts_take(
 			       invite->hosts_count == 0)) {
 		rv = blx__error_set(error, BLX_EPROTO, "make a token: the status is malformed");
 	}
+	*ret_time_ms = time_of(status);
 	json_decref(status);
 	return rv;
 }
 
 /* ---- the record ------------------------------------------------------------------------ */
 
-static int record_fill(
-	blx_record *record, const blx_token_opts *opts, const char *key, blx_error *error)
+static int record_fill(blx_record *record, const blx_token_opts *opts, const char *key,
+	int64_t time_ms, blx_error *error)
 {
-	struct timespec now;
 	int rv = blx_record_set_integer(record, "role", opts->role, error);
 
-	(void)clock_gettime(CLOCK_REALTIME, &now);
 	if (rv == 0) {
 		rv = blx_record_set_text(record, "key", key, error);
 	}
 	return rv == 0 ? blx_record_set_integer(record, "expires_at",
-				 ((int64_t)now.tv_sec * 1000 + opts->ttl_ms) * BLX__NS_PER_MS,
-				 error)
+				 (time_ms + opts->ttl_ms) * BLX__NS_PER_MS, error)
 		       : rv;
 }
 
@@ -113,7 +124,7 @@ static int trust_fill(
 }
 
 static int record_put(blx_client *client, const blx_token_opts *opts,
-	const struct blx__invite *invite, blx_error *error)
+	const struct blx__invite *invite, int64_t time_ms, blx_error *error)
 {
 	blx_write_opts write = BLX_WRITE_OPTS_INIT;
 	struct blx__pin public; /* has the same form */
@@ -125,7 +136,7 @@ static int record_put(blx_client *client, const blx_token_opts *opts,
 		rv = blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
 	}
 	if (rv == 0) {
-		rv = record_fill(record, opts, blx__pin_text(&public, key), error);
+		rv = record_fill(record, opts, blx__pin_text(&public, key), time_ms, error);
 	}
 	if (rv == 0) {
 		rv = trust_fill(client, opts, record, error);
@@ -179,6 +190,7 @@ int blx_token_create(
 	struct blx__invite invite = {.hosts_count = 0};
 	char text[BLX__INVITE_TEXT_SIZE];
 	blx_token_opts opts;
+	int64_t time_ms = 0;
 	int rv;
 
 	if (BLX__WRITE_OPTS(&opts, user_opts, BLX_TOKEN_OPTS_INIT, error) != 0) {
@@ -195,12 +207,12 @@ int blx_token_create(
 	(void)snprintf(invite.name, sizeof invite.name, "%s", opts.name);
 	invite.role = (uint8_t)opts.role;
 	blx__random_bytes(invite.seed, sizeof invite.seed);
-	rv = hosts_take(client, opts.timeout_ms, &invite, error);
+	rv = hosts_take(client, opts.timeout_ms, &invite, &time_ms, error);
 	if (rv == 0 && blx__invite_text(&invite, text) != 0) {
 		rv = blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
 	}
 	if (rv == 0) {
-		rv = record_put(client, &opts, &invite, error);
+		rv = record_put(client, &opts, &invite, time_ms, error);
 	}
 	if (rv == 0) {
 		*ret_token = blx__strdup(text);

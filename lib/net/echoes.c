@@ -37,6 +37,7 @@ static void take_reply(struct blx__env *env, struct blx__echo *echo, const struc
 	echo->trip_ns = blx__mono_ns(env) - echo->asked_ns;
 	echo->offset_ms =
 		(int64_t)(wall_ms + echo->trip_ns / 2 / BLX__NS_PER_MS) - blx__wall_ms(env);
+	echo->clock_ms = (int64_t)wall_ms - (int64_t)blx__mono_ms(env);
 	blx__histogram_add(&echo->trips, echo->trip_ns);
 }
 
@@ -53,6 +54,17 @@ void blx__echo_on_frame(struct peer *peer, const struct blx__frame *frame)
 		blx__store_u64(wall, (uint64_t)blx__wall_ms(env));
 		(void)blx__conn_send(peer->conn, &reply); /* or one is missed */
 	}
+}
+
+bool blx__echoes_time(const struct blx__peers *peers, uint64_t id, int64_t *ret_time_ms)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	if (peer == NULL || peer->conn == NULL) {
+		return false;
+	}
+	*ret_time_ms = peer->echo.clock_ms + (int64_t)blx__mono_ms(peers->opts.env);
+	return true;
 }
 
 /* ---- metrics ---- */

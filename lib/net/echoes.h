@@ -19,12 +19,16 @@ struct blx__echo {
 	bool is_awaited;
 	bool is_known;
 	int64_t offset_ms;
+	int64_t clock_ms; /* its time minus our monotonic clock, by its hello or a later echo */
 	uint64_t trip_ns; /* of that measurement */
 	struct blx__histogram trips;
 };
 
 /* Handles BLX__KIND_ECHO and BLX__KIND_ECHO_REPLY. */
 void blx__echo_on_frame(struct peer *peer, const struct blx__frame *frame);
+
+/* Returns the present time by the clock of a connected member. False: it is not connected. */
+bool blx__echoes_time(const struct blx__peers *peers, uint64_t id, int64_t *ret_time_ms);
 
 void blx__echoes_ask(struct blx__peers *peers);
 void blx__echoes_metrics(const struct blx__peers *peers, struct blx__metrics *out);

@@ -297,6 +297,10 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->asked_ns = 0;
 	peer->made_ns = blx__mono_ns(peers->opts.env);
 	peer->heard_ns = peer->made_ns;
+	peer->echo.clock_ms = hello->time_ms < 0                  ? 0
+			      : hello->time_ms < BLX__TIME_MAX_MS ? hello->time_ms
+								  : BLX__TIME_MAX_MS;
+	peer->echo.clock_ms -= (int64_t)(peer->made_ns / BLX__NS_PER_MS);
 	blx__timer_stop(peers->opts.env, &peer->timer);
 	blx__conn_hold(conn, peers->held);
 	prove(peer);

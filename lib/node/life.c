@@ -4,6 +4,7 @@
 #include "base/log_event.h"
 #include "base/mem.h"
 #include "group/version.h"
+#include "group/voter_clocks.h"
 #include "node/impl.h"
 #include "node/pilot.h"
 #include "raft/heap.h"
@@ -389,6 +390,7 @@ static void on_tick(struct blx__timer *timer)
 	}
 	blx__disk_tick(&node->group->disk);
 	blx__quiet_tick(node->group);
+	blx__voter_clocks_tick(node->group);
 	blx__group_version_tick(node->group);
 	blx__node_poll(node);
 	blx__changes_poll(&node->group->changes);

@@ -80,6 +80,17 @@ static void add_keys(const struct blx__node *node, struct blx__metrics *out)
 	}
 }
 
+static void add_time(const struct blx__node *node, struct blx__metrics *out)
+{
+	int64_t wall_ms = blx__wall_ms(node->env);
+
+	wall_ms = wall_ms < BLX__TIME_MAX_MS ? wall_ms : BLX__TIME_MAX_MS;
+	blx__metric_begin(out, BLX__GAUGE, "cluster_time_offset_seconds",
+		"How far the cluster's time is ahead of the wall clock of this member.");
+	blx__metric_value(
+		out, NULL, (blx__group_time_ms(node->group) - wall_ms) * (int64_t)BLX__NS_PER_MS);
+}
+
 static void add_served(const struct blx__node *node, struct blx__metrics *out)
 {
 	blx__metric_gauge(
@@ -108,6 +119,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
 	blx__echoes_metrics(node->group->peers, out);
+	add_time(node, out);
 	blx__trips_metrics(node->group->peers, out);
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);

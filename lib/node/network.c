@@ -4,6 +4,7 @@
 #include "base/log_event.h"
 #include "group/pairs.h"
 #include "group/version.h"
+#include "group/voter_clocks.h"
 #include "node/impl.h"
 #include "shard/beat.h"
 #include "shard/life.h"
@@ -142,6 +143,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 	if (!connected) {
 		blx__server_on_peer_gone(node->server, id);
 	} else {
+		blx__voter_clocks_compare(node->group);
 		blx__group_offer_again(node->group, id);
 		blx__node_wake_waiting(&node->system);
 		blx__reads_pump(&node->group->reads);

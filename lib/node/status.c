@@ -255,6 +255,7 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 		age == UINT64_MAX ? json_null() : json_integer((json_int_t)age));
 	(void)json_object_set_new(root, "replica_age_ms",
 		replica_age == UINT64_MAX ? json_null() : json_integer((json_int_t)replica_age));
+	(void)json_object_set_new(root, "time_ms", json_integer(blx__group_time_ms(node->group)));
 	(void)json_object_set_new(root, "caught_up", json_boolean(node->group->caught_up));
 }
 

@@ -31,6 +31,19 @@ Test(clock, one_that_jumps_ahead_is_cut_at_the_line_of_the_others)
 		NOW + HOUR + HOUR / 4 + BLX__CLOCK_AHEAD_MS);
 }
 
+Test(clock, a_time_that_is_ahead_keeps_running_and_is_caught_up_with)
+{
+	struct blx__clock clock = {0};
+
+	cr_assert_eq(blx__clock_floor(&clock, HOUR), 0);
+	blx__clock_reach(&clock, NOW + HOUR, 8000);
+	blx__clock_reach(&clock, NOW, 16000);
+	cr_assert_eq(blx__clock_floor(&clock, 16000), NOW + HOUR + 7000);
+	cr_assert_eq(blx__clock_floor(&clock, 8000 + 8 * HOUR), NOW + 8 * HOUR);
+	blx__clock_reach(&clock, BLX__TIME_MAX_MS, 0);
+	cr_assert_eq(blx__clock_floor(&clock, HOUR), BLX__TIME_MAX_MS);
+}
+
 Test(clock, a_leader_does_not_follow_its_own_entries)
 {
 	struct blx__clock clock = {0};

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Lets a majority of the voters decide how far this member trusts its wall clock (machine/clock.h).
+ * The line is the time that the clocks of a majority have reached. So a member that starts with a
+ * clock years ahead does not move the cluster's time, and a step of all clocks is believed. For the
+ * system group; loop thread only.
+ */
+#ifndef BLX_GROUP_VOTER_CLOCKS_H
+#define BLX_GROUP_VOTER_CLOCKS_H
+
+struct blx__group;
+
+/* Call when a member has connected: its hello has its time. */
+void blx__voter_clocks_compare(struct blx__group *group);
+
+/* Keeps the cluster's time running, and asks the others while the wall clock is not believed. */
+void blx__voter_clocks_tick(struct blx__group *group);
+
+#endif
