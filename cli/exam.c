@@ -37,6 +37,14 @@ static const struct {
 		"If this does not pass, check its disk, its log and the network to the leader."},
 	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
 			    "times in records depend on them."},
+	[CLUSTER_TIME] = {"cluster-time",
+		"A clock was ahead, or all are behind. The gap shrinks by three hours a day, and "
+		"times in records are wrong meanwhile. \"blixard recover\" resets it."},
+	[LISTEN] = {"listen",
+		"Correct /etc/hosts or the DNS, or give it an address with listen, such "
+		"as 0.0.0.0:PORT."},
+	[DATA_DIR] = {"data-dir", "Move the directory back. Or save the values with \"blixard kv "
+				  "export /\" before the member stops."},
 	[DISK_FULL] = {"disk-full",
 		"Free space on the disk of its data directory. The member continues by itself."},
 	[DISK_FILLS] = {"disk-fills",
@@ -57,6 +65,9 @@ static const struct {
 				  "demote the far voter."},
 	[CERTIFICATE] = {"certificate",
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
+	[CA] = {"ca", "Put a new CA into its ca.pem, and remove the old one when it is unused."},
+	[REVOCATION_LIST] = {"revocation-list",
+		"Replace the list in its crl.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "

@@ -2,6 +2,7 @@
 #include "findings.h"
 
 #include "exam.h"
+#include "findings_host.h"
 #include "findings_pending.h"
 #include "findings_units.h"
 #include "scrape.h"
@@ -546,6 +547,7 @@ json_t *findings_of(const json_t *survey)
 	} else {
 		check_cluster(&exam);
 		check_each(&exam, "metrics", check_member);
+		findings_check_hosts(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
 	}

@@ -92,6 +92,18 @@ groups:
         expr: blixard_certificate_left_seconds < 14 * 24 * 3600
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has a certificate for less than 14 days"}
+      - alert: BlixardCa
+        expr: blixard_ca_left_seconds < 14 * 24 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has a CA certificate for less than 14 days"}
+      - alert: BlixardRevocationList
+        expr: blixard_crl_left_seconds < 3 * 24 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has a revocation list for less than 3 days"}
+      - alert: BlixardDataDir
+        expr: blixard_data_dir_is_lost == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has lost its data directory"}
       - alert: BlixardHostLease
         expr: blixard_host_lease_left_seconds == 0
         for: 1m

@@ -65,19 +65,32 @@ static void add_memory(const struct blx__env *env, struct blx__metrics *out)
 	}
 }
 
-static void add_keys(const struct blx__node *node, struct blx__metrics *out)
+static void add_left(const struct blx__node *node, int64_t expires_s, struct blx__metrics *out)
 {
 	const int64_t far_s = INT32_MAX; /* years such as 9999 do not fit into nanoseconds */
-	int64_t left_s = node->env->net->expires_s - blx__wall_ms(node->env) / 1000;
+	int64_t left_s = expires_s - blx__wall_ms(node->env) / 1000;
+
+	if (node->env->net->has_ca && expires_s != INT64_MAX) {
+		left_s = left_s < 0 ? 0 : left_s < far_s ? left_s : far_s;
+		blx__metric_value(out, NULL, left_s * (int64_t)BLX__NS_PER_S);
+	}
+}
+
+static void add_keys(const struct blx__node *node, struct blx__metrics *out)
+{
+	const struct blx__net *net = node->env->net;
 
 	blx__metric_gauge(out, "insecure_transport", node->opts.insecure_transport,
 		"1 if this member allows connections without encryption.");
 	blx__metric_begin(out, BLX__GAUGE, "certificate_left_seconds",
 		"Time until the certificate of this member expires; 0: it has. Only with a CA.");
-	if (node->env->net->has_ca) {
-		left_s = left_s < 0 ? 0 : left_s < far_s ? left_s : far_s;
-		blx__metric_value(out, NULL, left_s * (int64_t)BLX__NS_PER_S);
-	}
+	add_left(node, net->expires_s, out);
+	blx__metric_begin(out, BLX__GAUGE, "ca_left_seconds",
+		"Time until the first certificate in ca.pem expires; 0: it has.");
+	add_left(node, net->ca_expires_s, out);
+	blx__metric_begin(out, BLX__GAUGE, "crl_left_seconds",
+		"Time until the first revocation list in crl.pem expires; 0: it has.");
+	add_left(node, net->crl_expires_s, out);
 }
 
 static void add_time(const struct blx__node *node, struct blx__metrics *out)

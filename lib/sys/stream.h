@@ -143,6 +143,10 @@ struct blx__net {
 	struct blx__pin key; /* that new ones show */
 	bool has_ca;         /* it also identifies other ends by names in certificates */
 	int64_t expires_s;   /* of its own certificate, since 1970; only matters with a CA */
+	/* The earliest end of a revocation list, and of a CA, likewise. INT64_MAX: there is none.
+	 */
+	int64_t crl_expires_s;
+	int64_t ca_expires_s;
 	void *impl;
 };
 

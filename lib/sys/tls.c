@@ -112,14 +112,35 @@ int blx__tls_create(struct blx__env *env, const struct blx__tls_texts *texts,
 	return 0;
 }
 
-/* 0: the certificate has no valid end, so others refuse it. */
-static int64_t expiry_of(const SSL_CTX *context)
+/* 0: the time is not valid, so OpenSSL refuses what has it. NULL is a list without an end. */
+static int64_t seconds_of(const ASN1_TIME *time)
 {
 	struct tm end;
 
-	return ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end) == 1
-		       ? (int64_t)timegm(&end)
-		       : 0;
+	if (time == NULL) {
+		return INT64_MAX;
+	}
+	return ASN1_TIME_to_tm(time, &end) == 1 ? (int64_t)timegm(&end) : 0;
+}
+
+/* Once a CA or its list has expired, OpenSSL refuses every certificate of that CA. */
+static void expiries_read(struct blx__net *net, const SSL_CTX *context)
+{
+	STACK_OF(X509_OBJECT) *trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+	int i;
+
+	net->expires_s = seconds_of(X509_get0_notAfter(SSL_CTX_get0_certificate(context)));
+	net->crl_expires_s = INT64_MAX;
+	net->ca_expires_s = INT64_MAX;
+	for (i = 0; i < sk_X509_OBJECT_num(trusted); i++) {
+		const X509_CRL *list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(trusted, i));
+		const X509 *ca = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i));
+		int64_t list_s = seconds_of(list != NULL ? X509_CRL_get0_nextUpdate(list) : NULL);
+		int64_t ca_s = seconds_of(ca != NULL ? X509_get0_notAfter(ca) : NULL);
+
+		net->crl_expires_s = list_s < net->crl_expires_s ? list_s : net->crl_expires_s;
+		net->ca_expires_s = ca_s < net->ca_expires_s ? ca_s : net->ca_expires_s;
+	}
 }
 
 int blx__tls_use(struct blx__tls *tls, SSL_CTX *context, bool has_ca)
@@ -139,7 +160,7 @@ int blx__tls_use(struct blx__tls *tls, SSL_CTX *context, bool has_ca)
 	tls->net.has_key = true;
 	tls->net.key = key;
 	tls->net.has_ca = has_ca;
-	tls->net.expires_s = expiry_of(context);
+	expiries_read(&tls->net, context);
 	return 0;
 }
 

@@ -115,7 +115,10 @@ static const struct {
 		"replaced"},
 	{ALERT(UNKNOWN_CA), BLX_EPERM,
 		"the other end does not know the CA of this end's certificate"},
-	{ALERT(CERTIFICATE_EXPIRED), BLX_EPERM, "the certificate of this end has expired"},
+	{ALERT(CERTIFICATE_EXPIRED), BLX_EPERM,
+		"the certificate of this end has expired, or its CA or revocation list at the "
+		"other "
+		"end has"},
 	{ALERT(CERTIFICATE_REVOKED), BLX_EPERM, "the certificate of this end was revoked"},
 	{ALERT(NO_APPLICATION_PROTOCOL), BLX_EVERSION,
 		"the other end does not know this kind of connection: upgrade it"},

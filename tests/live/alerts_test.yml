@@ -131,6 +131,30 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_ca_left_seconds{instance="good"}', values: 1300000x60}
+      - {series: 'blixard_ca_left_seconds{instance="bad"}', values: 1200000x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardCa", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_crl_left_seconds{instance="good"}', values: 260000x60}
+      - {series: 'blixard_crl_left_seconds{instance="bad"}', values: 259000x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardRevocationList", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_data_dir_is_lost{instance="good"}', values: 0x60}
+      - {series: 'blixard_data_dir_is_lost{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDataDir", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_host_lease_left_seconds{instance="good"}', values: 8x60}
       - {series: 'blixard_host_lease_left_seconds{instance="bad"}', values: 0x60}
     promql_expr_test:

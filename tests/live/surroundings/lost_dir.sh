@@ -32,6 +32,7 @@ mv "$dir/away" "$dir/s"
 until_true 30 on s kv put /back 1
 rm -rf "$dir/s"
 until_true 30 is_lost
+diagnosed "the data directory of s was deleted" on s
 expect 1 "kv export" on s kv put /k 2
 expect 0 "/back" on s kv export /
 expect 0 "precious" on s kv get --consistent /k

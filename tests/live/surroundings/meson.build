@@ -4,6 +4,7 @@ foreach name : [
   'lease_checkpoints',
   'lost_dir',
   'names',
+  'revocation_list',
   'wrong_clock',
 ]
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,

@@ -26,12 +26,14 @@ in_private "$BLIXARD" node run --data-dir "$dir/a" --socket "$dir/a.sock" 2>"$di
 pids+=($!)
 until_true 20 is_up
 listens_at a "" || fail "a listens at $(status a listen)"
+diagnosed "a does not listen yet" on a
 grep -q "listen at a.test:$own: .*trying again" "$dir/a.log" || fail "a does not log its wait"
 
 echo "-- and says so if other hosts cannot reach the result"
 echo "127.0.1.1 a.test" >>"$dir/hosts"
 until_true 20 listens_at a "127.0.1.1:$own"
 grep -q "resolves only to loopback" "$dir/a.log" || fail "a does not warn of loopback"
+diagnosed "a listens at 127.0.1.1:$own" on a
 
 echo "-- an address must name one host, and belong to one member"
 found c

@@ -39,3 +39,4 @@ is_in_time s && fail "the clock was not ahead"
 expect 0 "" join "$(invite s t)" t
 on s token create --name late --ttl 1s &>/dev/null
 until_true 30 has_no_token late
+diagnosed "ahead of the clocks of all members" on s

@@ -268,7 +268,9 @@ CA_TEST(expired_certificate_is_refused_by_that_word)
 	cr_assert_not(meet(&late, &member_b, "b"));
 	cr_assert_str_eq(
 		listens_why.message, "the certificate of the other end: certificate has expired");
-	cr_assert_str_eq(dials_why.message, "the certificate of this end has expired");
+	cr_assert_str_eq(dials_why.message, "the certificate of this end has expired, or its CA or "
+					    "revocation list at the other "
+					    "end has");
 }
 
 CA_TEST(revoked_certificate_is_refused_by_that_word)
