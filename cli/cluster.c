@@ -134,6 +134,16 @@ static int change(struct ctx *ctx, change_fn fn)
 	return print_done(ctx, ctx->verb->name, name);
 }
 
+static bool is_forced(const struct ctx *ctx)
+{
+	return opt_flag(&ctx->args, "force");
+}
+
+static change_fn removal_of(const struct ctx *ctx)
+{
+	return is_forced(ctx) ? blx_member_force_remove : blx_member_remove;
+}
+
 int cluster_transfer(struct ctx *ctx)
 {
 	return change(ctx, blx_leader_transfer);
@@ -162,7 +172,7 @@ static void hint_replicas(struct ctx *ctx)
 
 int cluster_demote(struct ctx *ctx)
 {
-	int rv = change(ctx, blx_member_demote);
+	int rv = change(ctx, is_forced(ctx) ? blx_member_force_demote : blx_member_demote);
 
 	if (rv == EXIT_OK && !ctx->json) {
 		hint_replicas(ctx);
@@ -172,7 +182,7 @@ int cluster_demote(struct ctx *ctx)
 
 int cluster_remove(struct ctx *ctx)
 {
-	return change(ctx, blx_member_remove);
+	return change(ctx, removal_of(ctx));
 }
 
 int node_set_address(struct ctx *ctx)
@@ -292,7 +302,7 @@ static int leave_as(struct ctx *ctx, const char *name)
 {
 	blx_error error = BLX_ERROR_INIT;
 	bool leads = false;
-	int rv = opt_flag(&ctx->args, "force") ? 0 : drain_first(ctx, name);
+	int rv = is_forced(ctx) ? 0 : drain_first(ctx, name);
 
 	if (rv == 0) {
 		rv = ask_whether_it_leads(ctx, &leads);
@@ -306,10 +316,37 @@ static int leave_as(struct ctx *ctx, const char *name)
 	if (rv != 0) {
 		return rv;
 	}
-	if (blx_member_remove(ctx->client, name, ctx_left_ms(ctx), &error) != 0) {
+	if (removal_of(ctx)(ctx->client, name, ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
 	}
 	return print_done(ctx, "leave", name);
+}
+
+/* The leader decides, but only after the drain. A member that must stay should keep its services.
+ * Returns 0 or the exit code. */
+static int check_majority(struct ctx *ctx, const json_t *status, const char *name)
+{
+	const json_t *member;
+	unsigned voters = 0;
+	unsigned connected = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		if (strcmp(status_text(member, "role"), "voter") == 0 &&
+			strcmp(status_text(member, "name"), name) != 0) {
+			voters++;
+			connected += json_is_true(json_object_get(member, "connected"));
+		}
+	}
+	if (is_forced(ctx) || strcmp(status_text(status, "role"), "voter") != 0 || voters == 0 ||
+		2 * connected > voters) {
+		return 0;
+	}
+	return fail_with(ctx, BLX_ENOQUORUM,
+		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "
+		"bring the missing voters back or remove them first, or use --force",
+		name, connected, voters);
 }
 
 int cluster_leave(struct ctx *ctx)
@@ -326,7 +363,8 @@ int cluster_leave(struct ctx *ctx)
 		rv = fail_with(
 			ctx, BLX_EPROTO, "the member at %s did not report its name", ctx->socket);
 	} else {
-		rv = leave_as(ctx, name);
+		rv = check_majority(ctx, status, name);
+		rv = rv != 0 ? rv : leave_as(ctx, name);
 	}
 	json_decref(status);
 	return rv;

@@ -467,11 +467,11 @@ const struct verb verbs[] = {
 		"Waits until the learner has caught up.\n", NULL, cluster_promote},
 	{"cluster", "demote", "NAME", 1, 1, VERB_MEMBER, "make a voter a learner",
 		"Its replicas of shards then move to other members, unless groups.learners is 1.\n",
-		NULL, cluster_demote},
+		opts_unvote, cluster_demote},
 	{"cluster", "remove", "NAME", 1, 1, VERB_MEMBER, "remove a member permanently",
 		"If the member still runs, use \"cluster leave\" instead. Its replicas of shards\n"
 		"move away first. Exit 5: that takes longer than --timeout; repeat the command.\n",
-		NULL, cluster_remove},
+		opts_unvote, cluster_remove},
 	{"token", "create", "", 0, 0, VERB_MEMBER, "make a token, by which one member can join",
 		"Prints one word. Keep it secret until it is used. It works once.\n", opts_token,
 		token_create},

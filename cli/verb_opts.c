@@ -251,7 +251,12 @@ const struct opt opts_drain[] = {
 
 const struct opt opts_leave[] = {
 	{"deadline", 0, "DURATION", "time for its services to move (1m)"},
-	{"force", 0, NULL, "leave now; services move when the host lease has expired"},
+	{"force", 0, NULL, "leave without a drain, and even if the majority is lost"},
+	{0},
+};
+
+const struct opt opts_unvote[] = {
+	{"force", 0, NULL, "even if no majority of the remaining voters is available"},
 	{0},
 };
 

@@ -30,6 +30,7 @@ extern const struct opt opts_bench[];
 extern const struct opt opts_check[];
 extern const struct opt opts_key[];
 extern const struct opt opts_leave[];
+extern const struct opt opts_unvote[];
 extern const struct opt opts_locate[];
 extern const struct opt opts_logs[];
 extern const struct opt opts_copy_disks[];

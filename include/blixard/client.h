@@ -255,7 +255,8 @@ BLX_API int blx_health_get_async(blx_client *client, uint32_t timeout_ms, blx_js
 BLX_API int blx_member_promote(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
-/* Makes a voter a learner: it keeps replicating but no longer counts for a majority. */
+/* Makes a voter a learner: it keeps replicating but no longer counts for a majority.
+ * BLX_ENOQUORUM: too few of the remaining voters are available; nothing was changed. */
 BLX_API int blx_member_demote(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
@@ -266,8 +267,20 @@ BLX_API int blx_member_demote(
  * on its status says "removed", calls that need the cluster fail with BLX_EREMOVED, and
  * local reads return the data it has. It contacts the others only once a minute. The
  * program decides whether to exit: see blx_node_state.is_removed, which on_change reports.
+ *
+ * BLX_ENOQUORUM: too few of the remaining voters are available; nothing was changed.
  */
 BLX_API int blx_member_remove(
+	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
+
+/* Like blx_member_demote(), but also if no majority of the remaining voters is available. The
+ * cluster then takes no writes until enough of them are back. */
+BLX_API int blx_member_force_demote(
+	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
+
+/* Like blx_member_remove(), but also if no majority of the remaining voters is available. The
+ * cluster then takes no writes until enough of them are back. */
+BLX_API int blx_member_force_remove(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
 /* Changes the "HOST:PORT" at which the other members reach a member. They connect to the new

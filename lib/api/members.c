@@ -8,6 +8,7 @@
 #include "base/pin.h"
 #include "client/client.h"
 #include "request/op.h"
+#include "request/target.h"
 #include "request/update.h"
 
 #include <stdbool.h>
@@ -18,13 +19,13 @@ _Static_assert(BLX_PIN_SIZE == BLX__PIN_TEXT_SIZE, "the public size has room for
 /* Each connection of the member takes up to a second. */
 #define ROTATE_MS 30000
 
-static int by_name(
-	blx_client *client, uint8_t op, const char *name, uint32_t timeout_ms, blx_error *error)
+static int by_name(blx_client *client, uint8_t op, const char *name, bool is_forced,
+	uint32_t timeout_ms, blx_error *error)
 {
 	struct blx__ask ask = {.op = op,
 		.timeout_ms = timeout_ms,
 		.body = name,
-		.body_len = name != NULL ? strlen(name) : 0};
+		.body_len = name != NULL ? blx__target_len(name, is_forced) : 0};
 	struct blx__answer answer;
 	int rv;
 
@@ -39,19 +40,33 @@ static int by_name(
 int blx_member_promote(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
-	return by_name(client, BLX__OP_PROMOTE, name, timeout_ms, error);
+	return by_name(client, BLX__OP_PROMOTE, name, false, timeout_ms, error);
 }
 
 int blx_member_demote(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
-	return by_name(client, BLX__OP_DEMOTE, name, timeout_ms, error);
+	return by_name(client, BLX__OP_DEMOTE, name, false, timeout_ms, error);
 }
 
 int blx_member_remove(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
-	return by_name(client, BLX__OP_REMOVE, name, timeout_ms, error);
+	return by_name(client, BLX__OP_REMOVE, name, false, timeout_ms, error);
+}
+
+int blx_member_force_demote(
+	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+	return by_name(client, BLX__OP_DEMOTE, name, true, timeout_ms, error);
+}
+
+int blx_member_force_remove(
+	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+	return by_name(client, BLX__OP_REMOVE, name, true, timeout_ms, error);
 }
 
 /* Returns false if the text is missing, empty or too long. */
@@ -124,5 +139,5 @@ int blx_member_rotate_key(
 int blx_leader_transfer(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER_WRITE(error);
-	return by_name(client, BLX__OP_TRANSFER, name, timeout_ms, error);
+	return by_name(client, BLX__OP_TRANSFER, name, false, timeout_ms, error);
 }

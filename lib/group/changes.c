@@ -9,6 +9,7 @@
 #include "group/update.h"
 #include "raft/libraft.h"
 #include "raft/text.h"
+#include "request/target.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -116,13 +117,16 @@ static void change_begun(
 	blx__guard_poll(changes->group->guard);
 }
 
+_Static_assert(BLX__TARGET_NAME_SIZE == BLX__NAME_LEN_MAX + 1, "a target holds every name");
+
 static bool parse_name(struct blx__request *request, char ret_name[BLX__NAME_LEN_MAX + 1])
 {
-	if (request->body_len == 0 || request->body_len > BLX__NAME_LEN_MAX) {
+	struct blx__target target;
+
+	if (blx__target_decode(request->body, request->body_len, &target) != 0) {
 		return false;
 	}
-	memcpy(ret_name, request->body, request->body_len);
-	ret_name[request->body_len] = '\0';
+	memcpy(ret_name, target.name, sizeof target.name);
 	return blx__name_valid(ret_name);
 }
 

@@ -10,6 +10,7 @@
 #include "net/identity.h"
 #include "group/group.h"
 #include "request/protocol.h"
+#include "request/target.h"
 #include "request/update.h"
 #include "plan/told.h"
 #include "store/path.h"
@@ -223,7 +224,7 @@ static bool what_asked(const struct blx__request *request, char *ret_text, size_
 		[BLX__OP_DEMOTE] = "demote",
 		[BLX__OP_REMOVE] = "remove",
 		[BLX__OP_TRANSFER] = "hand leadership to"};
-	char name[BLX__NAME_LEN_MAX + 1] = "";
+	struct blx__target target;
 
 	if (request->op == BLX__OP_WRITE) {
 		return what_written(request, ret_text, size);
@@ -242,15 +243,13 @@ static bool what_asked(const struct blx__request *request, char *ret_text, size_
 	if (request->op >= sizeof verbs / sizeof verbs[0] || verbs[request->op] == NULL) {
 		return false;
 	}
-	if (request->body_len > BLX__NAME_LEN_MAX) {
+	if (blx__target_decode(request->body, request->body_len, &target) != 0 ||
+		(target.name[0] != '\0' && !blx__name_valid(target.name))) {
 		return false;
 	}
-	memcpy(name, request->body, request->body_len); /* a 0 byte in the name ends it */
-	if (name[0] != '\0' && !blx__name_valid(name)) {
-		return false;
-	}
-	(void)snprintf(ret_text, size, "%s the member %s", verbs[request->op],
-		name[0] != '\0' ? name : "that has most of the log");
+	(void)snprintf(ret_text, size, "%s the member %s%s", verbs[request->op],
+		target.name[0] != '\0' ? target.name : "that has most of the log",
+		target.is_forced ? " by force" : "");
 	return true;
 }
 

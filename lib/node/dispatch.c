@@ -8,6 +8,7 @@
 #include "base/texts.h"
 #include "base/time.h"
 #include "group/lost_key.h"
+#include "group/majority.h"
 #include "group/removed.h"
 #include "host/release.h"
 #include "node/impl.h"
@@ -64,7 +65,9 @@ static void lead_host_renewal(struct blx__node *node, struct blx__request *reque
 
 static void lead_change(struct blx__node *node, struct blx__request *request)
 {
-	blx__changes_add(&node->group->changes, request);
+	if (blx__majority_admits(node->group, request)) {
+		blx__changes_add(&node->group->changes, request);
+	}
 }
 
 static void lead_removal(struct blx__node *node, struct blx__request *request)

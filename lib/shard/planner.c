@@ -4,9 +4,11 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "group/majority.h"
 #include "group/version.h"
 #include "machine/region.h"
 #include "record/zone.h"
+#include "request/target.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 
@@ -375,13 +377,12 @@ bool blx__planner_needs(const struct blx__shards *shards, uint64_t id)
 bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
 {
 	struct blx__group *system = shards->system;
-	char name[BLX__NAME_LEN_MAX + 1] = "";
+	struct blx__target target = {0};
+	const char *name = target.name;
 	uint64_t id;
 	unsigned group;
 
-	if (request->body_len > 0 && request->body_len < sizeof name) {
-		memcpy(name, request->body, request->body_len);
-	}
+	(void)blx__target_decode(request->body, request->body_len, &target);
 	id = blx__group_member_id(system, name);
 	group = id != 0 && id != system->identity->id ? group_in_need(shards, id) : 0;
 	if (group == 0 && is_map_coming(shards)) {
@@ -390,6 +391,10 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	}
 	if (group == 0) {
 		return true;
+	}
+	if (shards->reports[group].leader != 0 && !blx__majority_admits(system, request)) {
+		forget_leaving(shards, id); /* no replica moves for a removal that is refused */
+		return false;
 	}
 	note_leaving(shards, id);
 	if (blx__request_left_ms(request) > request->timeout_ms / 8) {

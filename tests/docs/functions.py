@@ -26,6 +26,8 @@ BY_COMMAND = {
     "blx_guard_run": ("tests/live/guard.sh", "guard"),
     "blx_host_drain_wait": ("tests/live/drain.sh", "node drain"),
     "blx_member_demote": ("tests/live/membership.sh", "cluster demote"),
+    "blx_member_force_demote": ("tests/live/surroundings/majority.sh", "cluster demote --force"),
+    "blx_member_force_remove": ("tests/live/surroundings/majority.sh", "cluster remove --force"),
     "blx_member_promote": ("tests/live/membership.sh", "cluster promote"),
     "blx_vm_copy_disks": ("tests/live/channels.sh", "vm copy-disks"),
 }

@@ -8,6 +8,7 @@
 #include "meddler.h"
 #include "node/impl.h"
 #include "request/join.h"
+#include "request/target.h"
 #include "request/update.h"
 #include "strangers.h"
 
@@ -310,7 +311,10 @@ bool sim_admin_ask(
 	} else if (op == BLX__OP_UPDATE) {
 		put_update(admin, target, &call->body);
 	} else {
-		blx__buf_append(&call->body, target->name, strlen(target->name));
+		/* Forced, so that changes without a majority are tried, too. */
+		blx__buf_append(&call->body, target->name,
+			blx__target_len(
+				target->name, op == BLX__OP_DEMOTE || op == BLX__OP_REMOVE));
 	}
 	admin->call = call;
 	submit(call, via);

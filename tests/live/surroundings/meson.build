@@ -3,6 +3,7 @@
 foreach name : [
   'lease_checkpoints',
   'lost_dir',
+  'majority',
   'names',
   'revocation_list',
   'wrong_clock',

@@ -112,6 +112,7 @@ TEXTS_OF = {
     ("blx_snapshot_verify", "path"): "/dev/null/states.db",
     ("blx_snapshot_inspect", "path"): "/dev/null/states.db",
     ("blx_member_remove", "name"): "nobody", ("blx_member_demote", "name"): "nobody",
+    ("blx_member_force_remove", "name"): "nobody", ("blx_member_force_demote", "name"): "nobody",
     ("blx_member_promote", "name"): "nobody", ("blx_leader_transfer", "name"): "nobody",
     ("blx_member_set_address", "name"): "nobody", ("blx_shard_add", "prefix"): "/sharded",
     ("blx_config_set", "name"): "drain.parallel", ("blx_config_set", "value"): "2",

@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# No demotion, removal or leave loses the majority, unless it is forced.
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+declare -A pid_of
+up() {
+	member "$1" --election-timeout-ms 500
+	pid_of[$1]=$pid
+}
+down() {
+	kill -9 "${pid_of[$1]}"
+	wait "${pid_of[$1]}" 2>/dev/null || true
+}
+has_voters() { status_is a 'members | map(select(.role == "voter") | .name) | join(" ")' "$1"; }
+lead() { on a cluster transfer a && status_is a state leader; }
+# An election on a busy machine gives another error, and changes nothing either.
+says() { [[ $(on "${@:2}" --timeout 2s 2>&1) == *"$1"* ]]; }
+refused() {
+	until_true 30 says "$@"
+	has_voters "a b c" || fail "the voters have changed: ${*:2}"
+}
+
+found a b c
+for name in a b c; do up "$name"; done
+settled a
+until_true 30 lead
+
+echo "-- a voter that has just stopped answering does not count"
+kill -STOP "${pid_of[c]}"
+refused "1 of the 2 remaining voters available: c does not answer" a cluster remove b
+
+echo "-- nor does one that is down, whoever is asked about whom"
+down c
+refused "the cluster would lose its majority" b cluster demote b
+refused "the cluster would lose its majority" a cluster remove a
+refused "b reaches 1 of the 2 remaining voters" b cluster leave
+expect 0 "revision" on a --timeout 20s kv put /k 1
+
+echo "-- a forced change is made, and the cluster continues when the voter is back"
+until_true 30 lead
+on a --timeout 2s cluster demote --force b && fail "a and b alone have committed it"
+has_voters "a c" || fail "the forced demotion is not in the log"
+up c
+until_true 30 on a kv put /k 2
+# b has never got the demotion, so it may have won the election and undone it.
+until_true 30 on a cluster remove --force b
+until_true 30 has_voters "a c"
+
+echo "-- the voter that is down can be removed"
+join "$(invite a d voter)" d >/dev/null
+up d
+until_true 30 has_voters "a c d"
+down c
+until_true 30 on a cluster remove c
+expect 0 "revision" on a --timeout 20s kv put /k 3
