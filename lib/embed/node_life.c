@@ -129,6 +129,7 @@ static int start(blx_node *node, blx_error *error)
 			blx__desk_close(blx__node_desk(node->node));
 		}
 	}
+	blx__uv_env_spare_fds(node->env, rv == 0);
 	node->phase = rv == 0 ? BLX__PHASE_RUNNING : BLX__PHASE_BROKEN;
 	return rv;
 }
@@ -293,6 +294,7 @@ static void on_stop_post(struct blx__post *post)
 static void stop_begin(blx_node *node, uint32_t timeout_ms)
 {
 	blx__tasks_close(&node->client->tasks);
+	blx__uv_env_spare_fds(node->env, false);
 	node->phase = BLX__PHASE_STOPPING;
 	node->stop_timeout_ms = timeout_ms != 0 ? timeout_ms : STOP_TIMEOUT_MS;
 	blx__post_init(&node->stop_post, on_stop_post, node);

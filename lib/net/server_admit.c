@@ -139,6 +139,13 @@ int blx__guest_admit(struct guest *guest, const struct blx__hello *hello, blx_er
 			"some",
 			opts->identity->name, (unsigned)far_end->uid);
 	}
+	if (far_end->is_scarce && hello->role == BLX__ROLE_CLIENT) {
+		return blx__error_set(refusal, BLX_EBUSY,
+			"%s has too few file descriptors for another client; close some clients, "
+			"or "
+			"raise its limit (LimitNOFILE, ulimit -n)",
+			opts->identity->name);
+	}
 	if (guest->is_local) {
 		return admit_local(guest, hello, refusal);
 	}

@@ -4,7 +4,8 @@
  * never on the loop thread. Paths are complete. Every call returns 0 or a negative code. If
  * it fails and error is not NULL, error names the path and has the system's message. Files
  * are made with mode 0600, directories with 0700. Files are opened with O_CLOEXEC and
- * O_NOFOLLOW. Offsets and lengths are in bytes.
+ * O_NOFOLLOW. Offsets and lengths are in bytes. BLX_EBUSY: no file descriptor is free, and the
+ * call has done nothing.
  */
 #ifndef BLX_SYS_FILES_H
 #define BLX_SYS_FILES_H

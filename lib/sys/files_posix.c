@@ -39,8 +39,9 @@ static int fd_of(const struct blx__file *file)
 
 static int fail(blx_error *error, const char *what, const char *path, int errnum)
 {
-	return blx__error_set(
-		error, blx__code_of_errno(errnum), "%s %s: %s", what, path, strerror(errnum));
+	int code = errnum == EMFILE || errnum == ENFILE ? BLX_EBUSY : blx__code_of_errno(errnum);
+
+	return blx__error_set(error, code, "%s %s: %s", what, path, strerror(errnum));
 }
 
 /* ---- one file ------------------------------------------------------------------ */

@@ -64,6 +64,7 @@ struct blx__far_end {
 	uint32_t uid;                        /* of a USER; or BLX__UID_NONE */
 	uint32_t pid;                        /* likewise; 0: in another namespace */
 	char address[BLX__FAR_ADDRESS_SIZE]; /* of a TCP stream; empty: unknown */
+	bool is_scarce; /* the process had few descriptors left when it made the stream */
 	/* Of a KEY: */
 	enum blx__protocol protocol;
 	struct blx__pin pin;

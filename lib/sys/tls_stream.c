@@ -462,6 +462,7 @@ void blx__tls_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_e
 	*ret_far_end =
 		stream->step == NULL && stream->codec.is_open ? stream->codec.far_end : below;
 	memcpy(ret_far_end->address, below.address, sizeof below.address);
+	ret_far_end->is_scarce = below.is_scarce;
 }
 
 static bool is_connected(const struct blx__stream *stream)

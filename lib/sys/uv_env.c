@@ -473,13 +473,14 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
 		(void)blx__worker_init(&uv->workers[i], uv);
 	}
+	blx__spare_fds_init(&uv->spare, &uv->env, blx__uv_env_inside);
 	blx__lookups_init(&uv->lookups, &uv->env);
 	uv->net = (struct blx__net){.ops = &blx__uv_net_ops, .impl = uv};
 	uv->stalls.use = thread_use;
 	uv->stalls.whole.doing = BLX__STALL_TURN;
 	blx__stalls_resume(&uv->stalls);
 	uv->env = (struct blx__env){.ops = &uv_ops,
-		.files = &blx__files_posix,
+		.files = &uv->spare.files,
 		.net = &uv->net,
 		.stalls = &uv->stalls,
 		.impl = uv};
@@ -517,6 +518,7 @@ void blx__uv_env_destroy(struct blx__env *env)
 	(void)uv_run(&uv->loop, UV_RUN_DEFAULT);
 	i = (unsigned)uv_loop_close(&uv->loop);
 	POST(i == 0);
+	blx__spare_fds_finish(&uv->spare);
 	blx__heap_finish(&uv->timers);
 	(void)pthread_mutex_destroy(&uv->lock);
 	blx__free(uv->read_buf);
@@ -550,6 +552,11 @@ void blx__uv_env_run(struct blx__env *env)
 	}
 	atomic_store(&uv->stop, false);
 	run_end(uv);
+}
+
+void blx__uv_env_spare_fds(struct blx__env *env, bool is_active)
+{
+	blx__spare_fds_activate(&blx__uv_of(env)->spare, is_active);
 }
 
 bool blx__uv_env_inside(struct blx__env *env)

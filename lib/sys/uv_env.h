@@ -54,4 +54,7 @@ void blx__uv_env_process(struct blx__env *env);   /* does all that is ready, wit
  * ANY THREAD. */
 uint64_t blx__uv_env_busy_max_ns(struct blx__env *env, bool reset);
 
+/* ANY THREAD. Sets whether files outlast a lack of descriptors: see sys/spare_fds.h. */
+void blx__uv_env_spare_fds(struct blx__env *env, bool is_active);
+
 #endif

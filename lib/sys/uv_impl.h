@@ -7,6 +7,7 @@
 #include "base/list.h"
 #include "sys/env.h"
 #include "sys/fiber.h"
+#include "sys/spare_fds.h"
 #include "sys/stalls.h"
 #include "sys/stream.h"
 #include "sys/uv_env.h"
@@ -57,6 +58,7 @@ struct blx__uv {
 	_Atomic uint64_t busy_max_ns;
 	struct blx__stalls stalls;
 
+	struct blx__spare_fds spare;
 	struct blx__lookups lookups;
 	unsigned streams;  /* streams and listeners that still exist */
 	uint8_t *read_buf; /* owned; one for all streams */

@@ -501,7 +501,8 @@ void blx__uv_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_en
 	socklen_t own_len = sizeof own;
 	char address[BLX__ADDRESS_TEXT_SIZE];
 
-	*ret_far_end = (struct blx__far_end){.kind = BLX__FAR_UNKNOWN};
+	*ret_far_end = (struct blx__far_end){
+		.kind = BLX__FAR_UNKNOWN, .is_scarce = blx__fd_is_scarce(stream->fd)};
 	if (getsockname(stream->fd, (struct sockaddr *)&own, &own_len) == 0 &&
 		own.ss_family == AF_UNIX &&
 		getsockopt(stream->fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) == 0) {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Members whose host, clock, names or operator go wrong.
 foreach name : [
+  'descriptors',
   'lease_checkpoints',
   'lost_dir',
   'majority',
