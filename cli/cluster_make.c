@@ -147,6 +147,30 @@ int node_key(struct ctx *ctx)
 	return EXIT_OK;
 }
 
+int cluster_set_addresses(struct ctx *ctx)
+{
+	const char *dir = ctx_data_dir(ctx);
+	blx_error error = BLX_ERROR_INIT;
+	struct members members;
+	int rv = members_read(ctx, &members);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx_cluster_set_addresses(dir, members.members, members.count, &error);
+	members_finish(&members);
+	if (rv != 0) {
+		return fail(ctx, &error);
+	}
+	if (ctx->json) {
+		return out_json(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)));
+	}
+	printf("done: set-addresses\n");
+	hint(ctx, "do the same on the other hosts, adapt any \"listen\" option, and start the "
+		  "members");
+	return EXIT_OK;
+}
+
 /* ---- join --------------------------------------------------------------------- */
 
 /* A cluster sends its secret only over an encrypted connection. */

@@ -444,6 +444,10 @@ const struct verb verbs[] = {
 		"The token has the name of the new member. Then run the member. If this command\n"
 		"fails, repeat it with the same data directory.\n",
 		opts_join, cluster_join},
+	{"cluster", "set-addresses", "NAME=HOST:PORT [...]", 1, VERB_WORDS_ANY, 0,
+		"give a stopped member the new addresses of all members",
+		"Run it with the same list on each host, then start the members.\n", opts_key,
+		cluster_set_addresses},
 	{"cluster", "leave", "", 0, 0, VERB_MEMBER | VERB_HERE,
 		"remove the member at --socket permanently",
 		"Its services first move to other nodes. If some cannot, the member stays in the\n"

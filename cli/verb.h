@@ -108,6 +108,7 @@ int client_ls(struct ctx *ctx);
 int client_rm(struct ctx *ctx);
 int node_run(struct ctx *ctx);
 int node_key(struct ctx *ctx);
+int cluster_set_addresses(struct ctx *ctx);
 int node_rotate_key(struct ctx *ctx);
 int lease_grant(struct ctx *ctx);
 int lease_keep(struct ctx *ctx);

@@ -61,6 +61,15 @@ typedef struct blx_member {
  */
 BLX_API int blx_node_key(const char *data_dir, char ret_pin[BLX_PIN_SIZE], blx_error *error);
 
+/*
+ * Gives a stopped member the new addresses of all members, for example after their hosts have moved
+ * to another network. Call it with the same list on each host, then start the members. They stay
+ * the same cluster, and its leader stores the addresses. The list has members_count entries, whose
+ * pins are ignored. BLX_EINUSE: the member runs. BLX_EPERM: the directory belongs to another user.
+ */
+BLX_API int blx_cluster_set_addresses(
+	const char *data_dir, const blx_member *members, size_t members_count, blx_error *error);
+
 typedef struct blx_bundle_opts {
 	size_t size;
 	const char *dir;           /* for the files; created if absent */

@@ -321,6 +321,17 @@ static int make_remove(struct blx__changes *changes, uint64_t id)
 	return rv != 0 ? rv : blx__raft_remove(group->raft, id, on_changed, changes);
 }
 
+static int make_update(struct blx__changes *changes, const struct blx__member *member)
+{
+	struct blx__group *group = changes->group;
+	char server[BLX__SERVER_TEXT_SIZE];
+	int rv = blx__member_text(member, server, sizeof server);
+
+	rv = rv != 0 ? rv : blx__member_may_update(group->guard, member->id, server, NULL);
+	return rv != 0 ? rv
+		       : blx__raft_update(group->raft, member->id, server, on_changed, changes);
+}
+
 void blx__changes_make(
 	struct blx__changes *changes, enum blx__own_change change, const struct blx__member *member)
 {
@@ -347,6 +358,9 @@ void blx__changes_make(
 		break;
 	case BLX__CHANGE_REMOVE:
 		rv = make_remove(changes, member->id);
+		break;
+	case BLX__CHANGE_UPDATE:
+		rv = make_update(changes, member);
 		break;
 	}
 	INVARIANT(changes->request == NULL);

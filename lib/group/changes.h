@@ -42,7 +42,8 @@ enum blx__own_change {
 	BLX__CHANGE_LEARN,     /* it becomes a learner */
 	BLX__CHANGE_PROMOTE,
 	BLX__CHANGE_DEMOTE,
-	BLX__CHANGE_REMOVE
+	BLX__CHANGE_REMOVE,
+	BLX__CHANGE_UPDATE /* it gets this address and these keys */
 };
 
 /* Starts a change, unless another one is under way or the change is not safe now. The result

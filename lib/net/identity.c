@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "store/json.h"
+#include "sys/private_file.h"
 #include "sys/small_file.h"
 
 #include <jansson.h>
@@ -141,6 +142,15 @@ int blx__identity_write(const struct blx__files *files, const char *dir,
 			path);
 	}
 	return rv;
+}
+
+int blx__identity_replace(const struct blx__files *files, const char *dir,
+	const struct blx__identity *identity, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *text = identity_text(identity);
+
+	return text != NULL ? blx__private_write(files, dir, "member.json", text, error)
+			    : blx__error_set(error, BLX_ENOMEM, "write %s: out of memory", dir);
 }
 
 int blx__identity_lock(const struct blx__files *files, const char *dir, struct blx__file **ret_lock,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The identity of a member, stored in its data directory. The file <data>/member.json is
- * written when the directory is created and never changed. All calls block; make them before
- * the loop runs.
+ * written when the directory is created. Only its address may change. All calls block; make them
+ * before the loop runs.
  */
 #ifndef BLX_NET_IDENTITY_H
 #define BLX_NET_IDENTITY_H
@@ -30,6 +30,10 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 
 /* Writes the identity durably. BLX_EINUSE: the directory already holds a member. */
 int blx__identity_write(const struct blx__files *files, const char *dir,
+	const struct blx__identity *identity, blx_error *error);
+
+/* Replaces the identity durably. The directory must be locked. */
+int blx__identity_replace(const struct blx__files *files, const char *dir,
 	const struct blx__identity *identity, blx_error *error);
 
 /* Locks the directory for this process. The lock is held until *ret_lock is closed. */

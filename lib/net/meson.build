@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_net = static_library('blx-net',
   files(
-    'calls.c', 'clients.c', 'echoes.c', 'identity.c', 'keyring.c', 'keyring_file.c', 'known.c',
+    'addresses.c', 'calls.c', 'clients.c', 'echoes.c', 'identity.c', 'keyring.c', 'keyring_file.c', 'known.c',
     'on_behalf.c', 'peer.c', 'peers.c', 'peers_admit.c', 'peers_keys.c', 'refusals.c', 'server.c',
     'server_admit.c', 'server_calls.c', 'server_input.c', 'server_places.c', 'trips.c'),
   dependencies: [dep_threads],

@@ -26,7 +26,10 @@ static void configure_one(struct blx__peers *peers, const struct blx__member *me
 	if (member->name[0] != '\0') {
 		memcpy(peer->name, member->name, sizeof peer->name);
 	}
-	memcpy(peer->address, member->address, sizeof peer->address);
+	(void)snprintf(peer->address, sizeof peer->address, "%s",
+		peers->opts.cbs->address != NULL
+			? peers->opts.cbs->address(member, peers->opts.data)
+			: member->address);
 	peer->is_voter = member->role == BLX__VOTER;
 	if (!peer->is_member) {
 		peer->is_member = true;

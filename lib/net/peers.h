@@ -47,6 +47,8 @@ struct blx__peers_cbs {
 	/* Returns the cluster version (group/version.h). Members that do not support it are
 	 * refused. NULL: none are refused. */
 	uint32_t (*version)(void *data);
+	/* Returns the address at which to dial the member. NULL: that of the configuration. */
+	const char *(*address)(const struct blx__member *member, void *data);
 };
 
 struct blx__peers_opts {

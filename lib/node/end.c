@@ -163,7 +163,7 @@ static void shut_drain(struct blx__node *node)
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
 		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts) &&
-		blx__regions_idle(&node->regions)) {
+		!node->readdress.is_removing && blx__regions_idle(&node->regions)) {
 		shut_next(node);
 		return;
 	}

@@ -18,6 +18,7 @@
 #include "node/access_commit.h"
 #include "node/node.h"
 #include "node/own_zone.h"
+#include "node/readdress.h"
 #include "node/recent.h"
 #include "node/rotation.h"
 #include "region/regions.h"
@@ -49,6 +50,7 @@ struct blx__node {
 	struct blx__rotation rotation;
 	struct blx__own_zone own_zone;
 	struct blx__access_commit access_commit;
+	struct blx__readdress readdress;
 	struct blx__pilot *pilot; /* owned; NULL: autopilot does not run here */
 	struct blx__file *lock;
 	uint64_t tick_due_ns;

@@ -416,6 +416,7 @@ static void on_tick(struct blx__timer *timer)
 		blx__rotation_tick(&node->rotation);
 	}
 	blx__own_zone_tick(&node->own_zone);
+	blx__readdress_tick(&node->readdress);
 	blx__shards_tick(&node->shards);
 	blx__pilot_tick(node);
 	blx__regions_tick(&node->regions);
@@ -443,6 +444,7 @@ void blx__node_free(struct blx__node *node)
 	blx__steward_finish(&node->steward);
 	blx__chronicle_finish(&node->chronicle);
 	blx__rotation_finish(&node->rotation);
+	blx__readdress_finish(&node->readdress);
 	blx__clients_finish(&node->clients);
 	blx__functions_finish(&node->functions);
 	blx__channels_finish(&node->channels);

@@ -243,7 +243,13 @@ static uint32_t cluster_version(void *data)
 	return blx__group_version(((struct blx__node *)data)->group);
 }
 
+static const char *address_of(const struct blx__member *member, void *data)
+{
+	return blx__readdress_of(&((struct blx__node *)data)->readdress, member);
+}
+
 static const struct blx__peers_cbs peers_cbs = {
+	.address = address_of,
 	.on_frame = on_peer_frame,
 	.on_link = on_peer_link,
 	.on_gone = on_peer_gone,
@@ -319,6 +325,7 @@ int blx__node_begin_network(struct blx__node *node, blx_error *error)
 	};
 	const char *listen = node->listen != NULL ? node->listen : node->identity.address;
 
+	rv = rv != 0 ? rv : blx__readdress_begin(&node->readdress, node->group, error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -6,6 +6,7 @@ foreach name : [
   'lost_dir',
   'majority',
   'names',
+  'new_addresses',
   'revocation_list',
   'wrong_clock',
 ]

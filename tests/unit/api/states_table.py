@@ -249,6 +249,9 @@ class Call:
                 "1" if "len" in param or param == "count" else "0")
         if kind in ("uint32_t", "uint64_t", "int64_t", "int"):
             return "0" if kind == "int" else "1"
+        if kind == "const blx_member *":
+            self.before.append(f'static const blx_member {param}[] = {{{{"a", "a:1", NULL}}}};')
+            return param
         if kind == "const blx_allocator *":
             return "NULL"
         fail(f"{self.name}: teach me to make a \"{kind}\" ({param})")
