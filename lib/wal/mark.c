@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "wal/record.h"
 
 #include <string.h>
@@ -83,9 +84,8 @@ static int read_slots(struct blx__wal_mark *mark, const char *path, blx_error *e
 	}
 	if (rv == 0 && valid == 0) {
 		return blx__error_set(error, BLX_ECORRUPT,
-			"open %s: no valid mark in it, so nobody can tell whether the "
-			"log is whole; "
-			"remove this member and join again with an empty directory",
+			"open %s: damaged, so a lost end of the log would not "
+			"show; " BLX__REMEDY_DAMAGE,
 			path);
 	}
 	return rv;
@@ -126,6 +126,21 @@ int blx__wal_mark_open(struct blx__wal_mark *mark, const struct blx__files *file
 		return rv;
 	}
 	return create ? make(mark, files, dir, error) : read_slots(mark, path, error);
+}
+
+int blx__wal_mark_read(struct blx__wal_mark *mark, const struct blx__files *files, const char *dir,
+	blx_error *error)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", BLX__WAL_MARK_NAME);
+	int rv;
+
+	PRE(mark->file == NULL);
+
+	if (path == NULL || blx__wal_mem_reserve(&mark->mem, SLOTS * BLX__WAL_BLOCK) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "open the mark of %s: out of memory", dir);
+	}
+	rv = files->ops->open(files, path, BLX__OPEN_READ, &mark->file, error);
+	return rv != 0 ? rv : read_slots(mark, path, error);
 }
 
 int blx__wal_mark_write(struct blx__wal_mark *mark, uint64_t lsn, blx_error *error)

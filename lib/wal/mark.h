@@ -25,6 +25,9 @@ struct blx__wal_mark {
  * create a missing file is BLX_ENOENT. */
 int blx__wal_mark_open(struct blx__wal_mark *mark, const struct blx__files *files, const char *dir,
 	bool create, blx_error *error);
+/* Opens it for reading only. */
+int blx__wal_mark_read(struct blx__wal_mark *mark, const struct blx__files *files, const char *dir,
+	blx_error *error);
 int blx__wal_mark_write(struct blx__wal_mark *mark, uint64_t lsn, blx_error *error);
 void blx__wal_mark_finish(struct blx__wal_mark *mark);
 
