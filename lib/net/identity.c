@@ -2,7 +2,10 @@
 #include "net/identity.h"
 
 #include "base/assert.h"
+#include "base/codec.h"
+#include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "store/json.h"
 #include "sys/private_file.h"
 #include "sys/small_file.h"
@@ -24,6 +27,29 @@ static bool instance_parse(const char *text, uint64_t *ret_instance)
 	}
 	*ret_instance = strtoull(text, NULL, 16);
 	return true;
+}
+
+/* Covers all fields. The texts count with their NULs, so that their ends do. */
+static uint32_t identity_crc(const struct blx__identity *identity)
+{
+	uint8_t numbers[16];
+	uint32_t crc = blx__crc32c(0, identity->cluster_id, sizeof identity->cluster_id);
+
+	blx__store_u64(numbers, identity->id);
+	blx__store_u64(numbers + 8, identity->instance);
+	crc = blx__crc32c(crc, numbers, sizeof numbers);
+	crc = blx__crc32c(crc, identity->cluster, strlen(identity->cluster) + 1);
+	crc = blx__crc32c(crc, identity->name, strlen(identity->name) + 1);
+	return blx__crc32c(crc, identity->address, strlen(identity->address) + 1);
+}
+
+/* A file of release 0.1 has no checksum. */
+static bool crc_fits(const json_t *root, const struct blx__identity *identity)
+{
+	const json_t *crc = json_object_get(root, "crc");
+
+	return crc == NULL ||
+	       (json_is_integer(crc) && json_integer_value(crc) == identity_crc(identity));
 }
 
 static int identity_of_json(json_t *root, struct blx__identity *ret)
@@ -55,7 +81,7 @@ static int identity_of_json(json_t *root, struct blx__identity *ret)
 	(void)snprintf(ret->cluster, sizeof ret->cluster, "%s", cluster);
 	(void)snprintf(ret->name, sizeof ret->name, "%s", name);
 	(void)snprintf(ret->address, sizeof ret->address, "%s", address);
-	return 0;
+	return crc_fits(root, ret) ? 0 : BLX_ECORRUPT;
 }
 
 int blx__identity_read(const struct blx__files *files, const char *dir,
@@ -88,9 +114,7 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 	}
 	if (rv != 0) {
 		return blx__error_set(error, rv,
-			"read %s: damaged; restore the file from a copy, or remove this member "
-			"from "
-			"the cluster and join again with an empty directory",
+			"read %s: damaged; restore this file from a copy, or, " BLX__REMEDY_DAMAGE,
 			path);
 	}
 	*ret_identity = identity;
@@ -107,9 +131,10 @@ static char *identity_text(const struct blx__identity *identity)
 	blx__cluster_id_text(identity->cluster_id, cluster_id);
 	(void)snprintf(
 		instance, sizeof instance, "%016llx", (unsigned long long)identity->instance);
-	root = json_pack("{s:i, s:s, s:s, s:I, s:s, s:s, s:s}", "format", FORMAT, "cluster_id",
+	root = json_pack("{s:i, s:s, s:s, s:I, s:s, s:s, s:s, s:I}", "format", FORMAT, "cluster_id",
 		cluster_id, "cluster", identity->cluster, "id", (json_int_t)identity->id, "name",
-		identity->name, "address", identity->address, "instance", instance);
+		identity->name, "address", identity->address, "instance", instance, "crc",
+		(json_int_t)identity_crc(identity));
 	text = root != NULL ? blx__json_text(root, JSON_INDENT(2)) : NULL;
 	json_decref(root);
 	return text;

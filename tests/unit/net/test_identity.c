@@ -292,6 +292,30 @@ Test(identity, a_file_cut_anywhere_is_refused)
 	}
 }
 
+Test(identity, no_flipped_bit_gives_another_identity)
+{
+	struct blx__identity out = identity();
+	struct blx__identity in;
+	struct memory_file *file;
+	size_t bit;
+
+	cr_assert_eq(blx__identity_write(&files, "/d", &out, NULL), 0);
+	file = find("/d/member.json");
+	for (bit = 0; bit < 8 * file->len; bit++) {
+		file->text[bit / 8] ^= (char)(1 << bit % 8);
+		if (blx__identity_read(&files, "/d", &in, NULL) == 0) {
+			cr_assert(in.id == out.id && in.instance == out.instance &&
+					  memcmp(in.cluster_id, out.cluster_id,
+						  sizeof in.cluster_id) == 0 &&
+					  strcmp(in.cluster, out.cluster) == 0 &&
+					  strcmp(in.name, out.name) == 0 &&
+					  strcmp(in.address, out.address) == 0,
+				"bit %zu", bit);
+		}
+		file->text[bit / 8] ^= (char)(1 << bit % 8);
+	}
+}
+
 Test(identity, a_file_that_cannot_be_read_is_not_called_damaged)
 {
 	struct blx__identity out = identity();
