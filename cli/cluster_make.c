@@ -301,7 +301,8 @@ static int recover_members(struct ctx *ctx, const struct members *members)
 	opts.members = members->members;
 	opts.members_count = members->count;
 	opts.confirmed = opt_flag(&ctx->args, "i-understand");
-	opts.flags = transport_flags(ctx);
+	opts.flags = transport_flags(ctx) |
+		     (opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0);
 	if (blx_cluster_recover(&opts, &plan, &error) != 0) {
 		return fail(ctx, &error);
 	}

@@ -395,7 +395,8 @@ const struct opt opts_recover[] = {
 	OPT_MEMBER,
 	OPT_INSECURE,
 	{"i-understand", 0, NULL, "recover; without this option only the plan is printed"},
-	{"accept-loss", 0, NULL, "recover even if the plan lists missing data of shards"},
+	{"accept-loss", 0, NULL, "recover even if the plan lists missing data"},
+	{"skip-damage", 0, NULL, "also apply the log entries that follow lost ones"},
 	{0},
 };
 

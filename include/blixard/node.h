@@ -400,16 +400,22 @@ typedef struct blx_recover_opts {
 	const blx_member *members; /* voters of the new cluster */
 	size_t members_count;
 	int confirmed;  /* 0: only describe the plan */
-	uint32_t flags; /* as for blx_cluster_init(); likewise the pins of members */
+	uint32_t flags; /* as for blx_cluster_init(); likewise the pins of members. Also
+			 * BLX_RECOVER_SKIP_DAMAGE */
 	/* Further sources: the directories of other stopped members. Each group is taken from
 	 * the directory with its newest log. Beside directories, one snapshot file may be
 	 * given. It supplies only the slots of shards that no directory has. */
 	const char *const *more;
 	uint32_t more_count; /* at most BLX_RECOVER_MORE_MAX */
-	int accept_loss;     /* recover even if the plan lists missing data of shards */
+	int accept_loss;     /* recover even if the plan lists missing data */
 } blx_recover_opts;
 
 #define BLX_RECOVER_MORE_MAX 255
+
+/* A flag: if a log has lost entries that no other source has, apply the later ones all the same.
+ * The result is a state that the old cluster never had. Without it, the group ends at the damage.
+ */
+#define BLX_RECOVER_SKIP_DAMAGE 256
 
 #define BLX_RECOVER_OPTS_INIT                                                                      \
 	{                                                                                          \

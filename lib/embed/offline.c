@@ -11,6 +11,7 @@
 #include "offline/cut_off.h"
 #include "offline/found.h"
 #include "net/identity.h"
+#include "offline/chores.h"
 #include "offline/say.h"
 #include "offline/sources.h"
 #include "snapshot/snapshot.h"
@@ -150,8 +151,8 @@ static int recovery_read(struct recovery *recovery, blx_error *error)
 		}
 		paths[i + 1] = opts->more[i];
 	}
-	return blx__sources_read(
-		recovery->found.env, paths, opts->more_count + 1, &recovery->sources, error);
+	return blx__sources_read(recovery->found.env, paths, opts->more_count + 1,
+		(opts->flags & BLX_RECOVER_SKIP_DAMAGE) != 0, &recovery->sources, error);
 }
 
 /* Refuses to go on with losses that the caller has not accepted. */
@@ -258,6 +259,7 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 			"when the host leases\n  of an old cluster without a quorum have "
 			"expired.\n",
 			BLX__SALVAGE_KEY);
+		blx__chores_say(recovery->image, &recovery->found, buf);
 	}
 	blx__say(buf, "%s: %s, for member %s\n",
 		opts->confirmed ? "made" : "would make, once it is confirmed", opts->data_dir,
@@ -355,8 +357,8 @@ int blx_cluster_recover(const blx_recover_opts *user_opts, char **ret_plan, blx_
 		return blx__error_set(
 			error, BLX_EINVAL, "recover: opts.from and ret_plan must not be NULL");
 	}
-	rv = blx__flags_check(opts.flags, BLX_NODE_INSECURE_TRANSPORT, "blx_recover_opts",
-		BLX_OUTCOME_NONE, error);
+	rv = blx__flags_check(opts.flags, BLX_NODE_INSECURE_TRANSPORT | BLX_RECOVER_SKIP_DAMAGE,
+		"blx_recover_opts", BLX_OUTCOME_NONE, error);
 	if (rv == 0) {
 		rv = blx__founders_of(opts.members, opts.members_count, recovery.founders, error);
 	}

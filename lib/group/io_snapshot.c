@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "raft/conf.h"
 #include "group/group.h"
 #include "group/io_impl.h"
@@ -379,9 +380,8 @@ int blx__io_snapshot_restore_meta(struct blx__io *io, const struct blx__wal_stat
 	}
 	if (rv != 0) {
 		(void)blx__error_set(&io->load_error, BLX_ECORRUPT,
-			"open %s: the log's record of the snapshot at index %llu is malformed; "
-			"remove this member from the cluster and join again with an empty "
-			"directory",
+			"open %s: the log's record of the snapshot at index %llu is "
+			"malformed; " BLX__REMEDY_DAMAGE,
 			io->group->data_dir, (unsigned long long)state->snapshot_index);
 		return RAFT_CORRUPT;
 	}
@@ -478,21 +478,23 @@ void blx__io_image_give(struct blx__io *io, struct blx__image *image)
 	io->given = image;
 }
 
-/* Rewrites the error so that the remedy comes before the cause, because a long text may be
- * cut. The member cannot continue from the log before the snapshot, and must not vote without
- * the snapshot. */
-static int damaged(int code, const char *path, blx_error *error)
+/* The member cannot continue from the log before the snapshot, and must not vote without the
+ * snapshot. A message has no room for the path, the reason and the remedy, so the log gets the
+ * first two. */
+static int damaged(
+	const struct blx__io *io, const struct blx__manifest *manifest, int code, blx_error *error)
 {
-	blx_error why = BLX_ERROR_INIT;
-
-	if (code != BLX_ECORRUPT) {
+	if (code != BLX_ECORRUPT && code != BLX_ENOENT) {
 		return code;
 	}
-	blx__error_copy(&why, error);
+	if (error != NULL) {
+		blx__log(BLX__LOG_ERROR, "node", "%s: %s", io->group->identity->name,
+			error->message);
+	}
 	return blx__error_set(error, BLX_ECORRUPT,
-		"open %s: put a copy of the file there, or remove this member from the cluster and "
-		"join again with an empty directory: %.300s",
-		path, why.message);
+		"open %s: the snapshot of group %u at index %llu is %s; " BLX__REMEDY_DAMAGE,
+		io->group->data_dir, io->group->number, (unsigned long long)manifest->index,
+		code == BLX_ENOENT ? "missing" : "damaged");
 }
 
 static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
@@ -512,21 +514,14 @@ static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
 			error, BLX_ENOMEM, "open %s: out of memory", io->group->data_dir);
 	}
 	rv = blx__snapshot_load(path, &ctl, &image, &info, error);
-	if (rv == BLX_ENOENT) {
-		return blx__error_set(error, BLX_ECORRUPT,
-			"open %s: the snapshot that the log follows is missing; put the file back, "
-			"or remove this member from the cluster and join again with an empty "
-			"directory",
-			path);
-	}
 	if (rv != 0) {
-		return damaged(rv, path, error);
+		return damaged(io, manifest, rv, error);
 	}
 	rv = blx__manifest_check(manifest, &info, error);
 	blx__snapshot_info_finish(&info);
 	if (rv != 0) {
 		blx__image_unref(image);
-		return damaged(rv, path, error);
+		return damaged(io, manifest, rv, error);
 	}
 	*ret_image = image;
 	return 0;

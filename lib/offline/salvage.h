@@ -3,10 +3,10 @@
  * Recovers the content of a stopped member from its data directory, and builds the first
  * state of a new cluster from it. Offline and blocking.
  *
- * The content of a group is its newest snapshot and all log entries after it. The directory
- * does not show which of the last entries a majority had, so all are applied. The result may
- * include writes that were never acknowledged. It includes every acknowledged write that this
- * member had.
+ * The content of a group is its newest intact snapshot and the log entries after it, up to the
+ * first one that is lost. The directory does not show which of the last entries a majority had, so
+ * all are applied. The result may include writes that were never acknowledged. If the directory is
+ * intact, it includes every acknowledged write that this member had. Nothing is written to it.
  */
 #ifndef BLX_OFFLINE_SALVAGE_H
 #define BLX_OFFLINE_SALVAGE_H
@@ -17,6 +17,7 @@
 #include "net/identity.h"
 #include "raft/voters.h"
 #include "sys/env.h"
+#include "wal/scavenge.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,19 +26,24 @@ struct blx__salvage_dir {
 	struct blx__env *env;          /* borrowed */
 	const char *path;              /* borrowed */
 	struct blx__identity identity; /* of the stopped member */
-	struct blx__file *lock;        /* owned */
-	struct blx__wal *wal;          /* owned */
+	bool lacks_identity;        /* member.json is lost, so only the ids in identity are real */
+	struct blx__file *lock;     /* owned; NULL: the directory has no lock file */
+	struct blx__scavenged *log; /* owned */
+	bool skips_damage;          /* the caller may set it: see with_holes */
 };
 
-/* Locks the directory, and reads its log. Truncates an incomplete end of the log after a crash,
- * like a normal start. BLX_EINUSE: the member is running. BLX_ENOENT: there is no member. */
+/* Locks the directory, and reads its log. BLX_EINUSE: the member is running. BLX_ENOENT: there is
+ * no member. BLX_ECORRUPT: neither its identity nor its log can be read. */
 int blx__salvage_open(
 	struct blx__env *env, const char *path, struct blx__salvage_dir *ret_dir, blx_error *error);
 void blx__salvage_close(struct blx__salvage_dir *dir);
 
 /* What a member has of one group. */
 struct blx__salvage {
-	struct blx__image *image;  /* owned; NULL: the member has no replica */
+	struct blx__image *image; /* owned; NULL: the member has no replica */
+	/* With skips_damage and after_hole: the result of all readable entries. No member has ever
+	 * had this state. Owned; otherwise NULL. */
+	struct blx__image *with_holes;
 	struct blx__voters voters; /* of the last configuration in the log */
 	/* The newest entry that the member has had, even in a replica that it has dropped. */
 	struct blx__io_floor reached;
@@ -46,12 +52,14 @@ struct blx__salvage {
 	/* If the newest snapshot is damaged or missing, its index; snapshot_index is then
 	 * that of an older one. 0: the newest is intact. */
 	uint64_t damaged_index;
-	/* Entries after this index are lost. Equal to last_index if nothing is lost, because
-	 * the log reaches back to the snapshot. */
+	bool is_altered; /* the snapshot has the recorded content, but other bytes */
+	/* The image ends here. Less than last_index if the next entry is lost. */
 	uint64_t upto_index;
+	uint64_t after_hole; /* the number of readable entries after that one */
+	bool is_in_doubt;    /* lost records of the log may have been further entries */
 };
 
-/* Call at most once for each group. BLX_ECORRUPT: no snapshot is intact. Sets ret_salvage->reached
+/* BLX_ECORRUPT: no snapshot is intact, and the log lacks its beginning. Sets ret_salvage->reached
  * even if it fails. */
 int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
 	struct blx__salvage *ret_salvage, blx_error *error);
@@ -78,6 +86,7 @@ uint64_t blx__salvage_salt(const struct blx__image *image);
  *   - The sessions of the old clients are gone.
  *   - Index and term are one higher, and the revision is BLX__RECOVERY_STEP higher.
  *     The revisions between count as compacted.
+ *   - The time of the cluster is 0.
  *   - BLX__SALVAGE_KEY records the origin.
  *   - Values keep their conditions, and the new cluster checks all of them again.
  *   - No node owns a service. An exclusive service does not start until hosts of the

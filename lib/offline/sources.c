@@ -15,13 +15,15 @@
 struct member {
 	const char *path; /* borrowed */
 	struct blx__identity identity;
-	bool has_replica[BLX__GROUPS_MAX];
+	bool has_replica[BLX__GROUPS_MAX]; /* and it is known how far that had got */
 };
 
 struct group {
 	struct blx__salvage best;
 	const struct member *member;  /* that has it; NULL: none has a replica */
 	struct blx__io_floor reached; /* the newest entry that any member has had */
+	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
+	uint64_t skipped;             /* the number of entries in the holes of best.image */
 };
 
 struct blx__sources {
@@ -30,8 +32,10 @@ struct blx__sources {
 	struct blx__image *saved;                   /* owned: the content of that file */
 	enum blx__snapshot_consistency consistency; /* of that file */
 	struct blx__image *image;                   /* owned */
-	bool is_folded;                             /* the cluster had shards */
-	bool is_primary;                            /* it was neither demoted nor a follower */
+	bool skips_damage;
+	bool has_damaged_log;
+	bool is_folded;          /* the cluster had shards */
+	bool is_primary;         /* it was neither demoted nor a follower */
 	struct blx__buf damages; /* a line for each replica that cannot be read */
 	blx_error system_error;  /* why a replica of the system group cannot be read */
 	struct blx__fold_report report;
@@ -86,7 +90,8 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	if (rv != 0) {
 		blx__error_copy(error, &why);
 	} else if (replica.image != NULL) {
-		member->has_replica[number] = true;
+		member->has_replica[number] = !replica.is_in_doubt;
+		group->doubter = replica.is_in_doubt ? member : group->doubter;
 		offer(group, member, &replica);
 	}
 	return rv;
@@ -102,6 +107,32 @@ static int check_cluster(const struct blx__sources *sources, const char *path,
 	return blx__error_set(error, BLX_ECLUSTER,
 		"recover from %s: it belongs to another cluster than %s; leave one of them out",
 		path, sources->members[0].path);
+}
+
+static void note_damages(struct blx__sources *sources, const struct blx__salvage_dir *dir)
+{
+	const struct blx__scavenged *log = dir->log;
+
+	sources->has_damaged_log = sources->has_damaged_log || !log->is_found || log->lost > 0;
+	if (dir->lacks_identity) {
+		blx__say(&sources->damages,
+			"  %s/member.json is damaged or missing; its log names the member, %s.\n",
+			dir->path, dir->identity.name);
+	}
+	if (!log->is_found) {
+		blx__say(&sources->damages, "  The log in %s is gone; only snapshots are left.\n",
+			dir->path);
+	} else if (log->lost > 0) {
+		blx__say(&sources->damages,
+			"  The log in %s is damaged. Records that cannot be read: %" PRIu64 ".\n",
+			dir->path, log->lost);
+	}
+	if (log->is_found && !log->has_mark) {
+		blx__say(&sources->damages,
+			"  %s/wal/wal.mark is damaged or missing, so a lost end of the log would "
+			"not show.\n",
+			dir->path);
+	}
 }
 
 static int read_member(
@@ -121,6 +152,7 @@ static int read_member(
 	}
 	*member = (struct member){.path = dir->path, .identity = dir->identity};
 	sources->count++;
+	note_damages(sources, dir);
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = read_group(sources, member, dir, i, error);
 	}
@@ -153,11 +185,22 @@ static int read_file(struct blx__sources *sources, const char *path, blx_error *
 static int read_path(struct blx__sources *sources, const char *path, blx_error *error)
 {
 	struct blx__salvage_dir dir;
-	int rv = blx__salvage_open(sources->env, path, &dir, error);
+	blx_error why = BLX_ERROR_INIT;
+	int rv = blx__salvage_open(sources->env, path, &dir, &why);
 
-	if (rv != 0) {
-		return rv == BLX_ENOENT ? read_file(sources, path, error) : rv;
+	if (rv == BLX_ENOENT) {
+		return read_file(sources, path, error);
 	}
+	if (rv == BLX_ECORRUPT) { /* the other sources may be enough */
+		blx__say(&sources->damages, "  %s\n", why.message);
+		blx__error_copy(&sources->system_error, &why);
+		return 0;
+	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	dir.skips_damage = sources->skips_damage;
 	rv = read_member(sources, &dir, error);
 	blx__salvage_close(&dir);
 	return rv;
@@ -192,7 +235,8 @@ static bool is_whole(const struct blx__sources *sources, unsigned number)
 {
 	const struct group *group = &sources->groups[number];
 
-	return !is_behind(group) && 2 * voters_read(sources, number) > group->best.voters.count;
+	return !is_behind(group) && group->skipped == 0 &&
+	       2 * voters_read(sources, number) > group->best.voters.count;
 }
 
 /* Only the system group has the map. */
@@ -236,20 +280,68 @@ static int check_system(
 	return 0;
 }
 
-static void say_behind(struct blx__sources *sources)
+/* Takes the entries after the holes, if the best replica has holes and that was asked for. */
+static void skip_damage(struct group *group)
 {
+	struct blx__salvage *best = &group->best;
+
+	if (best->with_holes != NULL) {
+		blx__image_unref(best->image);
+		best->image = best->with_holes;
+		best->with_holes = NULL;
+		group->skipped =
+			blx__image_meta(best->image)->index - best->upto_index - best->after_hole;
+	}
+}
+
+static void say_losses_of(struct blx__sources *sources, unsigned number)
+{
+	const struct group *group = &sources->groups[number];
+	const struct blx__salvage *best = &group->best;
+	struct blx__buf *losses = &sources->report.losses;
+
+	if (group->skipped > 0) {
+		blx__say(losses,
+			"  group %u lacks %" PRIu64 " entries after index %" PRIu64 ". The %" PRIu64
+			" later ones are applied without them, and may have other effects than "
+			"they had\n",
+			number, group->skipped, best->upto_index, best->after_hole);
+	}
+	if (is_behind(group)) {
+		blx__say(losses,
+			"  group %u lacks writes: it ends at index %" PRIu64
+			", and a damaged or dropped replica had reached index %" PRIu64 "\n",
+			number, blx__image_meta(best->image)->index, group->reached.index);
+	} else if (group->doubter != NULL && !is_whole(sources, number)) {
+		blx__say(losses,
+			"  group %u may lack writes: the records that the log of %s has lost may "
+			"have "
+			"been its entries\n",
+			number, group->doubter->identity.name);
+	}
+	if (group->skipped == 0 && best->after_hole > 0) {
+		blx__say(losses,
+			"    %" PRIu64
+			" of its later entries can be read; --skip-damage applies them\n",
+			best->after_hole);
+	}
+}
+
+static void say_losses(struct blx__sources *sources)
+{
+	const struct blx__image *system = sources->groups[BLX__SYSTEM_GROUP].best.image;
 	unsigned i;
 
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		const struct group *group = &sources->groups[i];
-
-		if (is_behind(group)) {
-			blx__say(&sources->report.losses,
-				"  group %u lacks writes: it ends at index %" PRIu64
-				", and a damaged or dropped replica had reached index %" PRIu64
-				"\n",
-				i, blx__image_meta(group->best.image)->index, group->reached.index);
-		}
+	for (i = 0; i < BLX__GROUPS_MAX && (sources->is_folded || sources->has_damaged_log); i++) {
+		say_losses_of(sources, i);
+	}
+	if (system != NULL && sources->saved != NULL &&
+		blx__image_meta(sources->saved)->index > blx__image_meta(system)->index &&
+		blx__image_meta(sources->saved)->revision > blx__image_meta(system)->revision) {
+		blx__say(&sources->report.losses,
+			"  group 0 lacks writes that %s has; recover from that file alone to keep "
+			"them\n",
+			sources->file);
 	}
 }
 
@@ -260,6 +352,7 @@ static int fold(struct blx__sources *sources, blx_error *error)
 	int rv = 0;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		skip_damage(&sources->groups[i]);
 		input.images[i] = sources->groups[i].best.image;
 		input.is_whole[i] = is_whole(sources, i);
 	}
@@ -277,20 +370,20 @@ static int fold(struct blx__sources *sources, blx_error *error)
 		is_of_primary(input.images[BLX__SYSTEM_GROUP]) &&
 		(sources->count > 0 || sources->consistency != BLX__SNAPSHOT_NOT_PRIMARY);
 	sources->is_folded = blx__fold_is_needed(&input);
-	if (!sources->is_folded) {
+	say_losses(sources);
+	if (sources->is_folded) {
+		rv = blx__fold(&input, &sources->report, &sources->image);
+	} else {
 		sources->image = blx__image_ref(input.images[BLX__SYSTEM_GROUP]);
-		return 0;
 	}
-	say_behind(sources);
-	if (!blx__buf_ok(&sources->damages) ||
-		blx__fold(&input, &sources->report, &sources->image) != 0) {
+	if (rv != 0 || !blx__buf_ok(&sources->damages) || !blx__buf_ok(&sources->report.losses)) {
 		return blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
 	}
 	return 0;
 }
 
 int blx__sources_read(struct blx__env *env, const char *const *paths, size_t count,
-	struct blx__sources **ret_sources, blx_error *error)
+	bool skips_damage, struct blx__sources **ret_sources, blx_error *error)
 {
 	struct blx__sources *sources =
 		blx__calloc(1, sizeof *sources + count * sizeof sources->members[0]);
@@ -303,6 +396,7 @@ int blx__sources_read(struct blx__env *env, const char *const *paths, size_t cou
 		return blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
 	}
 	sources->env = env;
+	sources->skips_damage = skips_damage;
 	blx_error_init(&sources->system_error);
 	for (i = 0; rv == 0 && i < count; i++) {
 		rv = read_path(sources, paths[i], error);
@@ -357,13 +451,17 @@ const struct blx__buf *blx__sources_losses(const struct blx__sources *sources)
 
 static void say_damaged(const struct blx__salvage *salvage, struct blx__buf *buf)
 {
+	if (salvage->is_altered) {
+		blx__say(buf, "  The newest snapshot is damaged, but its content has the right "
+			      "hash, so nothing is lost by that.\n");
+	}
 	if (salvage->damaged_index == 0) {
 		return;
 	}
-	blx__say(buf,
-		"  The newest snapshot, at index %" PRIu64
-		", is damaged or missing; this is an older one.\n",
-		salvage->damaged_index);
+	blx__say(buf, "  The newest snapshot, at index %" PRIu64 ", is damaged or missing; %s.\n",
+		salvage->damaged_index,
+		salvage->snapshot_index != 0 ? "this is an older one"
+					     : "the log is read from its start");
 	if (salvage->upto_index < salvage->last_index) {
 		blx__say(buf,
 			"  The log does not reach back to it: the entries after index %" PRIu64
@@ -388,7 +486,7 @@ static void say_member(const struct group *group, struct blx__buf *buf)
 		"  were acknowledged are missing if this member did not have them.\n",
 		group->member->identity.name, group->member->identity.id, salvage->snapshot_index,
 		salvage->last_index,
-		salvage->upto_index == salvage->last_index
+		salvage->upto_index == salvage->last_index && !salvage->is_in_doubt
 			? "  All entries of the log are included.\n"
 			: "");
 	say_damaged(salvage, buf);

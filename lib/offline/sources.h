@@ -15,9 +15,10 @@ struct blx__sources;
 
 /* Reads and folds them (offline/fold.h). The paths are borrowed until the end. BLX_ECLUSTER: they
  * are of different clusters. BLX_EINVAL: a member is given twice, or there are two files.
- * BLX_ENOENT: they lack the system group. The codes of blx__salvage_open(). */
+ * BLX_ENOENT: they lack the system group. The codes of blx__salvage_open().
+ * skips_damage: a group that no directory has whole also gets the entries after its lost ones. */
 int blx__sources_read(struct blx__env *env, const char *const *paths, size_t count,
-	struct blx__sources **ret_sources, blx_error *error);
+	bool skips_damage, struct blx__sources **ret_sources, blx_error *error);
 void blx__sources_destroy(struct blx__sources *sources); /* NULL is allowed */
 
 /* Returns the content of all groups, borrowed. */
@@ -28,8 +29,7 @@ bool blx__sources_are_a_file(const struct blx__sources *sources);
 /* Returns false if the cluster was demoted or a follower. */
 bool blx__sources_are_of_a_primary(const struct blx__sources *sources);
 
-/* Returns a line for each loss that the sources show, borrowed and without a NUL. Only a cluster
- * with shards has such lines. */
+/* Returns a line for each loss that the sources show, borrowed and without a NUL.  */
 const struct blx__buf *blx__sources_losses(const struct blx__sources *sources);
 
 /* Appends what was read, and from where. */

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "raft/raft.h"
 #include "shard/beat.h"
 #include "shard/calm.h"
@@ -469,9 +470,8 @@ static int open_stored(
 	}
 	if (code != 0) {
 		return blx__error_set(error, BLX_ECORRUPT,
-			"open %s: the log's record of the snapshot of group %u is malformed; "
-			"remove this "
-			"member from the cluster and join again with an empty directory",
+			"open %s: the log's record of the snapshot of group %u is "
+			"malformed; " BLX__REMEDY_DAMAGE,
 			shards->system->data_dir, number);
 	}
 	state->has_snapshot = state->has_snapshot && state->snapshot_index != 0;

@@ -68,8 +68,8 @@ struct blx__files_ops {
 	/* Free bytes of the file system that holds path, for an ordinary user. */
 	int (*free_space)(const struct blx__files *files, const char *path, uint64_t *ret_bytes,
 		blx_error *error);
-	/* Takes an exclusive lock that lasts until the file is closed. BLX_EINUSE: another
-	 * holder has it. */
+	/* Takes a lock that lasts until the file is closed. It is exclusive, or shared if the file
+	 * is open for reading only. BLX_EINUSE: another holder has it. */
 	int (*lock)(struct blx__file *file, blx_error *error);
 	/* Tells which file the path names. NULL: nobody else changes this file system. */
 	int (*identify)(

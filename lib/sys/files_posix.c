@@ -261,7 +261,8 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 	/* The lock belongs to the open file, not to the process. It therefore also keeps out
 	 * a second member in this process, and closing another descriptor of the file does
 	 * not release it. */
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	bool is_shared = (fcntl(fd_of(file), F_GETFL) & O_ACCMODE) == O_RDONLY;
+	struct flock lock = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
 
 	if (fcntl(fd_of(file), F_OFD_SETLK, &lock) == 0) {
 		((struct posix_file *)file)->is_locked = true;

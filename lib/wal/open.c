@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "wal/recover.h"
 #include "wal/wal_impl.h"
 
@@ -335,9 +336,8 @@ static int open_mark(struct blx__wal *wal, const struct names *names, blx_error 
 			error, BLX_ENOENT, "open the log %s: there is none", wal->dir);
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
-		"open the log %s: the file " BLX__WAL_MARK_NAME " is missing, so nobody can tell "
-		"whether the log is whole; put it back, or remove this member and join "
-		"again with an empty directory",
+		"open the log %s: " BLX__WAL_MARK_NAME
+		" is missing, so a lost end would not show; " BLX__REMEDY_DAMAGE,
 		wal->dir);
 }
 
@@ -348,10 +348,8 @@ static int not_found(const struct blx__wal *wal, blx_error *error)
 			error, BLX_ENOENT, "open the log %s: there is none", wal->dir);
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
-		"open the log %s: its segments are missing, and the disk had confirmed "
-		"%llu records; "
-		"the member must not vote: remove it and join again with an empty "
-		"directory",
+		"open the log %s: its segments are missing, and the disk had confirmed %llu "
+		"records; " BLX__REMEDY_DAMAGE,
 		wal->dir, (unsigned long long)wal->mark.lsn);
 }
 

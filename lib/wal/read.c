@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 #include "wal/wal_impl.h"
 
 static uint64_t end_of(const struct blx__wal_place *place)
@@ -126,9 +127,8 @@ int blx__wal_read_run(struct blx__wal_read *read, blx_error *error)
 	for (i = 0; rv == 0 && i < read->count; i++) {
 		if (!decode(read, &span, i)) {
 			rv = blx__error_set(error, BLX_ECORRUPT,
-				"read %s: entry %llu is damaged; remove this member and join again "
-				"with an empty directory",
-				read->path, (unsigned long long)(read->first + i));
+				"read %s: entry %llu is damaged; " BLX__REMEDY_DAMAGE, read->path,
+				(unsigned long long)(read->first + i));
 		}
 	}
 	return rv;

@@ -23,12 +23,9 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/remedy.h"
 
 #include <string.h>
-
-#define ADVICE                                                                                     \
-	"restore the directory from this member's own disk, or remove this member and "            \
-	"join again with an empty directory"
 
 /* The segment that is being read. */
 struct reader {
@@ -47,7 +44,7 @@ struct reader {
 static int damaged(const struct reader *reader, const char *path, size_t offset, const char *what)
 {
 	return blx__error_set(reader->error, BLX_ECORRUPT,
-		"%s: damaged at offset %zu (%s); " ADVICE, path, offset, what);
+		"%s: damaged at offset %zu (%s); " BLX__REMEDY_DAMAGE, path, offset, what);
 }
 
 static int no_memory(const struct reader *reader)
@@ -436,7 +433,8 @@ static int load_all(struct blx__wal_recovery *recovery, blx_error *error)
 			rv = no_memory(&reader);
 		} else if (i > 0 && reader.seq != recovery->seqs[i - 1] + 1) {
 			rv = blx__error_set(error, BLX_ECORRUPT,
-				"%s: the segment before it is missing; " ADVICE, reader.path);
+				"%s: the segment before it is missing; " BLX__REMEDY_DAMAGE,
+				reader.path);
 		} else {
 			rv = load_segment(&reader, i + 1 == recovery->count);
 			recovery->sizes[i] = reader.size;
@@ -457,12 +455,9 @@ static int check_whole(const struct blx__wal_recovery *recovery, blx_error *erro
 
 	if (recovery->mark >= writer->lsn) {
 		return blx__error_set(error, BLX_ECORRUPT,
-			"%s: this disk lost writes it had confirmed: the log ends at "
-			"record %llu, not "
-			"%llu; the member must not vote: remove it and join again with an "
-			"empty "
-			"directory",
-			writer->dir, (unsigned long long)(writer->lsn - 1),
+			"%s: this disk lost writes it had confirmed (records %llu to %llu), so the "
+			"member must not vote; " BLX__REMEDY_DAMAGE,
+			writer->dir, (unsigned long long)writer->lsn,
 			(unsigned long long)recovery->mark);
 	}
 	for (i = 0; i < writer->groups_max; i++) {
@@ -473,7 +468,7 @@ static int check_whole(const struct blx__wal_recovery *recovery, blx_error *erro
 			return blx__error_set(error, BLX_ECORRUPT,
 				"%s: the segments with the entries %llu to %llu of group "
 				"%u are "
-				"missing; " ADVICE,
+				"missing; " BLX__REMEDY_DAMAGE,
 				writer->dir, (unsigned long long)group->first,
 				(unsigned long long)loaded->first - 1, i);
 		}

@@ -120,7 +120,10 @@ ready e
 kill "$pid"
 wait "$pid" || true
 find "$dir/d/snapshots" -name 'snapshot-*.db' -delete
-expect 1 "snapshot" "$BLIXARD" recover --from "$dir/d" --data-dir "$dir/g" --name d --member "d=$address" --i-understand
+expect 1 "the log is read from its start" "$BLIXARD" recover --from "$dir/d" --data-dir "$dir/g" --name d \
+	--member "d=$address"
+dd if=/dev/zero of="$(find "$dir/d/wal" -name '*.seg' | sort | head -n 1)" bs=4096 seek=1 count=20 conv=notrunc status=none
+expect 1 "no snapshot is intact" "$BLIXARD" recover --from "$dir/d" --data-dir "$dir/g" --name d --member "d=$address" --i-understand
 
 echo "-- a member of another cluster"
 other=127.0.0.1:$(port)

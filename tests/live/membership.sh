@@ -84,7 +84,7 @@ wait "${pid_of[d]}" 2>/dev/null || true
 newest=$(find "$dir/d/snapshots" -name 'snapshot-*.db' | sort | tail -n 1)
 cp "$newest" "$dir/copy.db"
 printf 'XXXXXXXX' | dd of="$newest" bs=1 seek=5000 conv=notrunc status=none
-expect 1 "put a copy of the file there, or remove this member from the cluster and join again" \
+expect 1 "is damaged; if the others have a majority, remove this member and join again" \
 	timeout 20 "$BLIXARD" node run --data-dir "$dir/d" --socket "$dir/d.sock"
 cp "$dir/copy.db" "$newest"
 run d
@@ -93,7 +93,7 @@ kill "${pid_of[d]}"
 wait "${pid_of[d]}" 2>/dev/null || true
 newest=$(find "$dir/d/snapshots" -name 'snapshot-*.db' | sort | tail -n 1)
 rm "$newest"
-expect 1 "put the file back, or remove this member from the cluster and join again" \
+expect 1 "is missing; if the others have a majority, remove this member and join again" \
 	timeout 20 "$BLIXARD" node run --data-dir "$dir/d" --socket "$dir/d.sock"
 expect 0 "done" on b --timeout 20s cluster remove d
 rm -rf "$dir/d"

@@ -82,9 +82,12 @@ echo "-- a member with a damaged group does not start, and a recovery names the 
 cp -a "$dir/$last" "$dir/rot"
 printf 'XXXXXXXX' | dd of="$(newest_of "$dir/rot/groups/2")" bs=1 seek=5000 conv=notrunc status=none
 rotten() { timeout 20 "$BLIXARD" node run --data-dir "$dir/rot" --socket "$dir/rot.sock"; }
-expect 1 "put a copy of the file there, or remove this member" rotten
+expect 1 "is damaged; if the others have a majority, remove this member" rotten
 rm -r "$dir/rot/groups/2"
-expect 1 "put the file back, or remove this member" rotten
+expect 1 "is missing; if the others have a majority, remove this member" rotten
+expect 1 "the log is read from its start" recover y "${without[@]}" --from "$dir/rot"
+dd if=/dev/zero of="$(find "$dir/rot/wal" -name '*.seg' | sort | head -n 1)" bs=4096 seek=1 conv=notrunc \
+	count="$(($(grep -abo balance "$dir"/rot/wal/*1.seg | tail -n 1 | cut -d: -f1) / 4096 - 1))" status=none
 expect 1 "group 2 of $last cannot be read" recover y "${without[@]}" --from "$dir/rot"
 expect 5 "--accept-loss" recover y "${without[@]}" --from "$dir/rot" --i-understand
 

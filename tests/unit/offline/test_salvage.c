@@ -174,6 +174,7 @@ Test(salvage, the_first_state_of_the_new_cluster_has_all_and_a_note, .init = beg
 	cr_assert_eq(blx__image_sessions(image), 0);
 	cr_assert_eq(blx__image_meta(image)->index, 6);
 	cr_assert_eq(blx__image_meta(image)->term, 3);
+	cr_assert_eq(blx__image_meta(image)->time_ms, 0, "the old time may be far ahead");
 	cr_assert_eq(blx__image_meta(image)->revision, 3 + BLX__RECOVERY_STEP);
 	cr_assert_arr_eq(blx__image_meta(image)->cluster_id, "0123456789abcdef", 16);
 	cr_assert_eq(blx__image_hash(image), blx__image_hash(again), "the same on every host");

@@ -281,7 +281,8 @@ Test(recover, damage_is_told_with_file_and_offset_and_advice, .init = begin, .fi
 	cr_assert_eq(opened(&error), BLX_ECORRUPT);
 	cr_assert_not_null(strstr(error.message, FIRST_SEG), "%s", error.message);
 	cr_assert_not_null(strstr(error.message, "offset 8192"), "%s", error.message);
-	cr_assert_not_null(strstr(error.message, "empty directory"), "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "join again"), "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "blixard recover"), "%s", error.message);
 }
 
 static void three_segments(void)
