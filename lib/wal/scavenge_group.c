@@ -31,7 +31,7 @@ static int add_entry(struct blx__scavenged *log, struct blx__scavenged_group *gr
 {
 	struct blx__wal_entry entry;
 
-	if (!blx__wal_entry_of(record, &entry) || entry.index == 0) {
+	if (!blx__wal_entry_of(record, &entry) || entry.index == 0 || entry.index == UINT64_MAX) {
 		return BLX_ECORRUPT;
 	}
 	if (log->lost > group->lost_before && group->count > 0 &&

@@ -15,6 +15,7 @@
 #include "fuzz_disk.h"
 #include "wal/mark.h"
 #include "wal/record.h"
+#include "wal/scavenge.h"
 #include "wal/wal.h"
 
 #include <stdio.h>
@@ -269,6 +270,22 @@ static void write_and_open_again(struct fake *fake, struct blx__wal *wal)
 	}
 }
 
+/* A recovery of the cluster reads any files, and gets entries in ascending order. */
+static void scavenge(struct fake *fake)
+{
+	static struct blx__scavenged log;
+	size_t i;
+
+	memset(&log, 0, sizeof log);
+	(void)blx__wal_scavenge(&fake->files, DIR, &log, NULL);
+	for (i = 0; i < log.groups[0].count; i++) {
+		FUZZ_ALWAYS(log.groups[0].entries[i].index < log.groups[0].next);
+		FUZZ_ALWAYS(i == 0 ||
+			    log.groups[0].entries[i - 1].index < log.groups[0].entries[i].index);
+	}
+	blx__scavenged_finish(&log);
+}
+
 static void run(const uint8_t *data, size_t len)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
@@ -283,6 +300,7 @@ static void run(const uint8_t *data, size_t len)
 	if ((flags & AS_IS) == 0) {
 		seal_all(&fake);
 	}
+	scavenge(&fake);
 	fuzz_disk_fail(&fake, fail_at);
 	if (wal_open(&fake, (flags & CREATES) != 0, &wal, &error) == 0) {
 		write_and_open_again(&fake, wal);
