@@ -70,6 +70,15 @@ uint64_t blx__image_sessions(const struct blx__image *image)
 	return image->callers.count;
 }
 
+void blx__image_advance(struct blx__image *image, const struct blx__image_meta *meta)
+{
+	PRE(atomic_load(&image->refs) == 1);
+	PRE(meta->index >= image->meta.index && meta->term >= image->meta.term);
+	PRE(meta->revision >= image->meta.revision);
+
+	image->meta = *meta;
+}
+
 uint64_t blx__image_hash(const struct blx__image *image)
 {
 	return blx__content_hash(image->tree, image->ledger, image->due, &image->callers);

@@ -28,6 +28,9 @@ struct blx__image *blx__image_ref(struct blx__image *image);
  * takes long for a large store. */
 void blx__image_unref(struct blx__image *image);
 
+/* Gives the same content a later index, term and revision. The caller has the only reference. */
+void blx__image_advance(struct blx__image *image, const struct blx__image_meta *meta);
+
 const struct blx__image_meta *blx__image_meta(const struct blx__image *image);
 /* Borrowed. */
 const struct blx__tree *blx__image_tree(const struct blx__image *image);

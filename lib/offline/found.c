@@ -341,14 +341,14 @@ static int write_image(const struct blx__found_opts *opts, const struct founders
 	return blx__snapshot_write(&write, ret_info, error);
 }
 
-static int put_record(struct blx__wal *wal, const struct blx__snapshot_info *info,
-	const struct conf *conf, blx_error *error)
+static int put_record(struct blx__wal *wal, unsigned group, const struct blx__snapshot_info *info,
+	const void *conf, size_t conf_len, blx_error *error)
 {
 	struct blx__wal_snapshot record = {.index = info->meta.index,
 		.term = info->meta.term,
 		.keep_from = info->meta.index + 1};
 	struct blx__io_snapshot_meta meta = {
-		.conf_index = info->meta.index, .conf = conf->data, .conf_len = conf->len};
+		.conf_index = info->meta.index, .conf = conf, .conf_len = conf_len};
 	struct blx__manifest manifest;
 	struct blx__buf manifest_bytes;
 	struct blx__buf bytes;
@@ -367,11 +367,19 @@ static int put_record(struct blx__wal *wal, const struct blx__snapshot_info *inf
 	record.meta = bytes.data;
 	record.meta_len = bytes.len;
 	rv = blx__buf_ok(&manifest_bytes) && blx__buf_ok(&bytes)
-		     ? blx__wal_snapshot_sync(wal, BLX__SYSTEM_GROUP, &record, error)
+		     ? blx__wal_snapshot_sync(wal, group, &record, error)
 		     : blx__error_set(error, BLX_ENOMEM, "write the log: out of memory");
 	blx__buf_finish(&manifest_bytes);
 	blx__buf_finish(&bytes);
 	return rv;
+}
+
+int blx__found_from_snapshot(struct blx__wal *wal, unsigned group,
+	const struct blx__snapshot_info *info, const void *conf, size_t conf_len, blx_error *error)
+{
+	int rv = blx__wal_write_hard_state_sync(wal, group, info->meta.term, 0, error);
+
+	return rv != 0 ? rv : put_record(wal, group, info, conf, conf_len, error);
 }
 
 /* Writes a snapshot with the configuration. The log after it is empty. */
@@ -382,11 +390,8 @@ static int begin_image(struct blx__wal *wal, const struct blx__found_opts *opts,
 	int rv = write_image(opts, founders, &info, error);
 
 	if (rv == 0) {
-		rv = blx__wal_write_hard_state_sync(
-			wal, BLX__SYSTEM_GROUP, info.meta.term, 0, error);
-	}
-	if (rv == 0) {
-		rv = put_record(wal, &info, conf, error);
+		rv = blx__found_from_snapshot(
+			wal, BLX__SYSTEM_GROUP, &info, conf->data, conf->len, error);
 	}
 	blx__snapshot_info_finish(&info);
 	return rv;

@@ -54,4 +54,11 @@ int blx__found(const struct blx__found_opts *opts, blx_error *error);
 int blx__found_joined(struct blx__env *env, const char *dir, const struct blx__identity *identity,
 	blx_error *error);
 
+/* Lets the log of a group start again after a snapshot file, in its term and with this encoded
+ * configuration. */
+struct blx__snapshot_info;
+struct blx__wal;
+int blx__found_from_snapshot(struct blx__wal *wal, unsigned group,
+	const struct blx__snapshot_info *info, const void *conf, size_t conf_len, blx_error *error);
+
 #endif

@@ -65,6 +65,9 @@ int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
 	struct blx__salvage *ret_salvage, blx_error *error);
 void blx__salvage_finish(struct blx__salvage *salvage);
 
+/* Returns false if the image of the system group is that of a demoted cluster or a follower. */
+bool blx__salvage_is_of_primary(const struct blx__image *image);
+
 /* The key where the new cluster records its origin, as JSON. */
 #define BLX__SALVAGE_KEY "/:config/recovered"
 

@@ -6,7 +6,9 @@
 #include "base/format.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "machine/ledger.h"
 #include "machine/machine.h"
+#include "machine/region.h"
 #include "snapshot/dir.h"
 #include "snapshot/manifest.h"
 #include "snapshot/snapshot.h"
@@ -109,7 +111,9 @@ static int load_snapshot(struct reading *reading, struct blx__salvage *salvage, 
 	}
 	/* The record's index may be above that of its file, because raft has entries of its own. */
 	index = blx__machine_inside(reading->machine).meta->index;
-	salvage->snapshot_index = index != 0 && index == reading->manifest.index ? recorded : index;
+	salvage->snapshot_index = index != 0 && index == reading->manifest.index && recorded > index
+					  ? recorded
+					  : index;
 	salvage->damaged_index = salvage->snapshot_index < recorded ? recorded : 0;
 	salvage->is_altered = index != 0 && index == reading->manifest.index &&
 			      reading->crc != reading->manifest.crc;
@@ -318,6 +322,16 @@ int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
 	}
 	blx__machine_destroy(reading.machine);
 	return rv;
+}
+
+bool blx__salvage_is_of_primary(const struct blx__image *image)
+{
+	const struct blx__item *item =
+		blx__ledger_get(blx__image_ledger(image), blx__ledger_key(BLX__LEDGER_REGION));
+	struct blx__region region;
+
+	return item == NULL || (blx__region_get(blx__item_value(item), item->value_len, &region) &&
+				       region.role == BLX__REGION_PRIMARY);
 }
 
 void blx__salvage_finish(struct blx__salvage *salvage)

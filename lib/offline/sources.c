@@ -4,7 +4,6 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "machine/ledger.h"
-#include "machine/region.h"
 #include "offline/fold.h"
 #include "offline/say.h"
 #include "snapshot/snapshot.h"
@@ -248,16 +247,6 @@ static bool is_of_other_group(const struct blx__image *image)
 	       blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP)) == NULL;
 }
 
-static bool is_of_primary(const struct blx__image *image)
-{
-	const struct blx__item *item =
-		blx__ledger_get(blx__image_ledger(image), blx__ledger_key(BLX__LEDGER_REGION));
-	struct blx__region region;
-
-	return item == NULL || (blx__region_get(blx__item_value(item), item->value_len, &region) &&
-				       region.role == BLX__REGION_PRIMARY);
-}
-
 static int check_system(
 	const struct blx__sources *sources, const struct blx__image *image, blx_error *error)
 {
@@ -367,7 +356,7 @@ static int fold(struct blx__sources *sources, blx_error *error)
 		return rv;
 	}
 	sources->is_primary =
-		is_of_primary(input.images[BLX__SYSTEM_GROUP]) &&
+		blx__salvage_is_of_primary(input.images[BLX__SYSTEM_GROUP]) &&
 		(sources->count > 0 || sources->consistency != BLX__SNAPSHOT_NOT_PRIMARY);
 	sources->is_folded = blx__fold_is_needed(&input);
 	say_losses(sources);

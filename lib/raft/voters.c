@@ -23,6 +23,12 @@ int blx__voters_decode(const void *data, size_t len, struct blx__voters *ret_vot
 			ret_voters->ids[ret_voters->count++] = conf.servers[i].id;
 		}
 	}
+	ret_voters->total = ret_voters->count;
+	for (i = 0; i < conf.n; i++) {
+		if (conf.servers[i].role != RAFT_VOTER) {
+			ret_voters->ids[ret_voters->total++] = conf.servers[i].id;
+		}
+	}
 	raft_configuration_close(&conf);
 	return 0;
 }

@@ -7,6 +7,7 @@
 
 struct blx__voters {
 	unsigned count;
+	unsigned total; /* with the members that have no vote, whose ids follow */
 	uint64_t ids[BLX__MEMBERS_MAX];
 };
 
