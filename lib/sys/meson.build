@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 sys_files = files(
   'absolute_path.c', 'address.c', 'as_user.c', 'crypto.c', 'fd.c', 'fiber.c', 'files_posix.c', 'host.c', 'keys.c', 'next_key.c',
-  'openssl.c', 'openssl_gate.c', 'private_file.c', 'resident.c', 'small_file.c', 'stack.c',
+  'openssl.c', 'openssl_gate.c', 'private_file.c', 'resident.c', 'shell.c', 'small_file.c', 'stack.c',
   'stalls.c', 'tcp_far.c',
   'text_file.c', 'thread.c', 'tls.c',
   'tls_codec.c', 'tls_context.c', 'tls_files.c', 'tls_step.c', 'tls_stream.c', 'trust.c',
