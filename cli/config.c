@@ -18,6 +18,7 @@ enum setting_kind {
 	SETTING_TEXT,
 	SETTING_SOCKET, /* text; "none" means no socket */
 	SETTING_NUMBER,
+	SETTING_DURATION,
 	SETTING_YESNO,
 	SETTING_LEVEL
 };
@@ -43,6 +44,10 @@ static const struct setting settings[] = {
 	{"snapshot-bytes", SETTING_NUMBER, AT(snapshot_bytes), 1, UINT64_MAX},
 	{"snapshot-entries", SETTING_NUMBER, AT(snapshot_entries), 1, UINT64_MAX},
 	{"segment-bytes", SETTING_NUMBER, AT(segment_bytes), 1, UINT64_MAX},
+	{"backup-dir", SETTING_TEXT, AT(backup_dir), 0, 0},
+	{"backup-every", SETTING_DURATION, AT(backup_every_ms), 0, 0},
+	{"backup-keep", SETTING_NUMBER, AT(backup_keep), 1, 100000},
+	{"backup-command", SETTING_TEXT, AT(backup_command), 0, 0},
 	{"tls-dir", SETTING_TEXT, AT(tls_dir), 0, 0},
 	{"insecure-transport", SETTING_YESNO, AT(insecure_transport), 0, 0},
 	{"lease-reads", SETTING_YESNO, AT(lease_reads), 0, 0},
@@ -160,6 +165,10 @@ static int set(struct config *config, const struct setting *setting, const char 
 		return set_socket(field, value, origin);
 	case SETTING_NUMBER:
 		return set_number(setting, field, value, origin);
+	case SETTING_DURATION:
+		return opt_parse_duration(value, field)
+			       ? 0
+			       : bad(origin, value, "a time of up to a day, such as 30m");
 	case SETTING_YESNO:
 		return set_yesno(field, value, origin);
 	default:

@@ -26,6 +26,10 @@ struct config {
 	uint64_t snapshot_bytes;
 	uint64_t snapshot_entries;
 	uint64_t segment_bytes;
+	char *backup_dir;
+	char *backup_command;
+	uint32_t backup_every_ms;
+	uint64_t backup_keep;
 	bool insecure_transport;
 	bool lease_reads;
 	bool exit_when_removed;

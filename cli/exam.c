@@ -17,7 +17,8 @@ static const struct {
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
-		"Start its members. If they are lost for good, see \"blixard recover --help\"."},
+		"Start its members. If they are lost for good, remove them with --force, and run "
+		"\"blixard recover --group N\" at one that is left."},
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing ones are back, or are removed and replaced."},
 	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
@@ -70,6 +71,8 @@ static const struct {
 		"Replace the list in its crl.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
+	[BACKUP] = {"backup",
+		"Its log has the cause. It needs a quorum, and room in its backup-dir."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
 				      "and that of blixard-agentd."},
 	[NODE] = {"node",

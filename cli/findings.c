@@ -2,6 +2,7 @@
 #include "findings.h"
 
 #include "exam.h"
+#include "findings_backup.h"
 #include "findings_host.h"
 #include "findings_pending.h"
 #include "findings_units.h"
@@ -439,6 +440,7 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 {
 	check_disk(exam, name, scrape);
 	check_security(exam, name, scrape);
+	findings_check_backup(exam, name, scrape);
 	check_progress(exam, name, scrape);
 	check_links(exam, name, scrape);
 	check_distance(exam, name, scrape);

@@ -182,6 +182,22 @@ static void hand_over(struct run *run)
 	}
 }
 
+static int schedule_backups(const struct run *run)
+{
+	blx_backup_opts opts = BLX_BACKUP_OPTS_INIT;
+	blx_error error = BLX_ERROR_INIT;
+
+	opts.dir = run->config.backup_dir;
+	opts.command = run->config.backup_command;
+	opts.every_ms = run->config.backup_every_ms;
+	opts.keep = (uint32_t)run->config.backup_keep;
+	if (opts.dir == NULL || blx_node_schedule_backups(run->node, &opts, &error) == 0) {
+		return EXIT_OK;
+	}
+	journal(BLX_LOG_ERROR, "backup-dir: %s: %s", blx_strerror(error.code), error.message);
+	return exit_code_of(error.code, error.outcome);
+}
+
 static int start_and_look_after(struct run *run)
 {
 	blx_error error = BLX_ERROR_INIT;
@@ -192,7 +208,8 @@ static int start_and_look_after(struct run *run)
 		return exit_code_of(error.code, error.outcome);
 	}
 	watchdog_init(&run->watchdog, blx_node_client(run->node), run->wake_fd);
-	rv = look_after(run);
+	rv = schedule_backups(run);
+	rv = rv != EXIT_OK ? rv : look_after(run);
 	(void)notify("STOPPING=1\nSTATUS=stopping");
 	if (rv == EXIT_OK) {
 		hand_over(run);
@@ -299,6 +316,13 @@ static int run_configured(struct run *run)
 	if (config->http == NULL && (config->http_tokens != NULL || config->http_key != NULL)) {
 		return fail_usage(
 			run->ctx, "http-tokens and http-key need http, the address to listen at");
+	}
+	if (config->backup_dir == NULL &&
+		(config->backup_command != NULL || config->backup_every_ms != 0 ||
+			config->backup_keep != 0)) {
+		return fail_usage(run->ctx,
+			"--backup-every, --backup-keep and --backup-command require "
+			"--backup-dir DIR");
 	}
 	journal_start(config->log_level);
 	run->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

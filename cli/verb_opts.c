@@ -396,6 +396,7 @@ const struct opt opts_recover[] = {
 	OPT_INSECURE,
 	{"i-understand", 0, NULL, "recover; without this option only the plan is printed"},
 	{"accept-loss", 0, NULL, "recover even if the plan lists missing data"},
+	{"group", 0, "N", "recover only this group of shards, at the stopped member in --data-dir"},
 	{"skip-damage", 0, NULL, "also apply the log entries that follow lost ones"},
 	{0},
 };
@@ -413,6 +414,10 @@ const struct opt opts_run[] = {
 	{"snapshot-bytes", 0, "N", "without --log-bytes: sets it to twice N"},
 	{"snapshot-entries", 0, "N", "log entries that trigger a snapshot (100000)"},
 	{"segment-bytes", 0, "N", "size of one log file (an eighth of the limit, at most 8 MiB)"},
+	{"backup-dir", 0, "DIR", "take backups on a schedule, into this directory"},
+	{"backup-every", 0, "TIME", "interval of these backups (60m)"},
+	{"backup-keep", 0, "N", "how many of them stay (24)"},
+	{"backup-command", 0, "COMMAND", "shell command that ships each; $1 is the file"},
 	{"tls-dir", 0, "DIR", "directory of key.pem, ca.pem and crl.pem (the data directory)"},
 	{"insecure-transport", 0, NULL,
 		"allow connections without encryption, in trusted networks"},

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 public_headers = files(
   'blixard/acl.h',
+  'blixard/backup.h',
   'blixard/blixard-client.h',
   'blixard/blixard.h',
   'blixard/cache.h',

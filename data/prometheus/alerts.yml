@@ -104,6 +104,13 @@ groups:
         expr: blixard_data_dir_is_lost == 1
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has lost its data directory"}
+      - alert: BlixardBackup
+        expr: >-
+          blixard_backup_is_failing == 1 or blixard_backup_is_unshipped == 1
+          or blixard_backup_age_seconds > 2 * blixard_backup_interval_seconds + 60
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not make or ship its backups"}
       - alert: BlixardHostLease
         expr: blixard_host_lease_left_seconds == 0
         for: 1m

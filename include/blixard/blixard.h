@@ -20,6 +20,7 @@
 #ifndef BLIXARD_BLIXARD_H
 #define BLIXARD_BLIXARD_H
 
+#include <blixard/backup.h>
 #include <blixard/blixard-client.h>
 #include <blixard/node.h>
 #include <blixard/serve.h>

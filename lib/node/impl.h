@@ -16,6 +16,7 @@
 #include "sys/keys.h"
 #include "sys/tls_files.h"
 #include "node/access_commit.h"
+#include "node/backup_stats.h"
 #include "node/node.h"
 #include "node/own_zone.h"
 #include "node/readdress.h"
@@ -87,6 +88,7 @@ struct blx__node {
 
 	struct blx__tally tally;
 	struct blx__recent recent;
+	struct blx__backup_stats backups; /* ANY THREAD */
 
 	bool settling; /* a transaction for due conditions is under way (machine/keeps.h) */
 

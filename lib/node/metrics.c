@@ -140,6 +140,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__metric_gauge(out, "surge_requests", node->tally.surge.rate,
 		"Requests in a second, while they are ten times as many as usual; otherwise 0.");
 	add_served(node, out);
+	blx__backup_stats_metrics(&node->backups, now.at_ns, out);
 	blx__host_metrics(&node->overseer, out);
 	if (node->env->stalls != NULL) {
 		blx__stalls_metrics(node->env->stalls, out);

@@ -50,6 +50,11 @@ struct blx__functions *blx__node_functions(struct blx__node *node)
 	return &node->functions;
 }
 
+struct blx__backup_stats *blx__node_backup_stats(struct blx__node *node)
+{
+	return &node->backups;
+}
+
 struct blx__desk *blx__node_desk(struct blx__node *node)
 {
 	return &node->system.desk;

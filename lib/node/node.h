@@ -110,6 +110,9 @@ struct blx__desk *blx__node_desk(struct blx__node *node);
 
 struct blx__functions *blx__node_functions(struct blx__node *node);
 
+/* ANY THREAD. */
+struct blx__backup_stats *blx__node_backup_stats(struct blx__node *node);
+
 /* ANY THREAD: returns the cluster's time as this member estimates it. That is its own wall
  * clock, or the time of the last applied entry if that is later. */
 int64_t blx__node_time_ms(struct blx__node *node);

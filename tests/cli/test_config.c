@@ -102,6 +102,7 @@ Test(config, every_key_of_a_file_is_taken, .init = clean, .fini = clean)
 			       "log-bytes = 1\nsnapshot-entries = 2\nsegment-bytes = 3\n"
 			       "insecure-transport = yes\nlease-reads = yes\n"
 			       "exit-when-removed = yes\nservices = yes\n"
+			       "backup-every = 30m\nbackup-command = cp \"$1\" /b\n"
 			       "log-level = debug",
 			     &config, fault),
 		0, "%s", fault);
@@ -114,6 +115,8 @@ Test(config, every_key_of_a_file_is_taken, .init = clean, .fini = clean)
 	cr_assert_eq(config.log_bytes, 1);
 	cr_assert_eq(config.snapshot_entries, 2);
 	cr_assert_eq(config.segment_bytes, 3);
+	cr_assert_eq(config.backup_every_ms, 1800000);
+	cr_assert_str_eq(config.backup_command, "cp \"$1\" /b");
 	cr_assert(config.insecure_transport);
 	cr_assert(config.lease_reads);
 	cr_assert(config.exit_when_removed);
@@ -173,6 +176,7 @@ Test(config, a_fault_names_the_file_and_the_line, .init = clean, .fini = clean)
 		{"election-timeout-ms = 19\n", "must be a number from 20 to 60000"},
 		{"election-timeout-ms = 60001\n", "must be a number from 20 to 60000"},
 		{"heartbeat-ms = 10ms\n", ":1: heartbeat-ms: \"10ms\""},
+		{"backup-every = 30\n", "must be a time"},
 		{"segment-bytes = 0\n", "must be a number, at least 1"},
 		{"insecure-transport = maybe\n", "must be yes or no"},
 		{"log-level = loud\n", "must be error, warn, info or debug"},

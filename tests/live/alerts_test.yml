@@ -155,6 +155,16 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_backup_interval_seconds{instance="good"}', values: 3600x60}
+      - {series: 'blixard_backup_age_seconds{instance="good"}', values: 7000x60}
+      - {series: 'blixard_backup_interval_seconds{instance="bad"}', values: 3600x60}
+      - {series: 'blixard_backup_age_seconds{instance="bad"}', values: 7500x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardBackup", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_host_lease_left_seconds{instance="good"}', values: 8x60}
       - {series: 'blixard_host_lease_left_seconds{instance="bad"}', values: 0x60}
     promql_expr_test:

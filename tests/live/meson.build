@@ -78,7 +78,7 @@ test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live'
 alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases', 'record', 'sql', 'place']
 foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
-  'autopilot', 'backup', 'damage', 'follower', 'services_no_quorum', 'shards',
+  'autopilot', 'backup', 'backup_schedule', 'damage', 'follower', 'services_no_quorum', 'shards',
   'timeline', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
@@ -92,6 +92,10 @@ foreach mode, suites : {'plain': ['live', 'all'], 'shards': ['live']}
   test('live-region_diff-' + mode, find_program('region_diff.sh'), args: [mode], env: live_env,
     depends: blixard_exe, suite: suites, timeout: 300)
 endforeach
+test('live-recover_group', find_program('recover_group.sh'), env: live_env, depends: blixard_exe,
+  suite: 'live', timeout: 240)
+test('live-recover_group-4', find_program('recover_group.sh'), depends: blixard_exe,
+  env: {'BLIXARD': blixard_exe.full_path(), 'REPLICAS': '4'}, suite: ['live', 'all'], timeout: 240)
 subdir('fence')
 subdir('systemd')
 subdir('operations')
