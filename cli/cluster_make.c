@@ -311,7 +311,37 @@ static int recover_members(struct ctx *ctx, const struct members *members)
 	return rv;
 }
 
-int recover(struct ctx *ctx)
+static int recover_group(struct ctx *ctx)
+{
+	static const char *const others[] = {"from", "name", "member", "cluster"};
+	bool is_confirmed = opt_flag(&ctx->args, "i-understand");
+	blx_error error = BLX_ERROR_INIT;
+	char *plan = NULL;
+	uint64_t group;
+	size_t i;
+	int rv;
+
+	for (i = 0; i < sizeof others / sizeof others[0]; i++) {
+		if (opt_text(&ctx->args, others[i]) != NULL) {
+			return fail_usage(ctx,
+				"--group changes the member in --data-dir, and takes no --%s",
+				others[i]);
+		}
+	}
+	if (!opt_parse_number(opt_text(&ctx->args, "group"), 0, UINT32_MAX, &group)) {
+		return fail_usage(
+			ctx, "--group must be the number of a group; see \"blixard shard status\"");
+	}
+	if (blx_shard_recover(ctx_data_dir(ctx), (uint32_t)group, is_confirmed, &plan, &error) !=
+		0) {
+		return fail(ctx, &error);
+	}
+	rv = print_plan(ctx, plan, is_confirmed);
+	blx_free(plan);
+	return rv;
+}
+
+static int recover_cluster(struct ctx *ctx)
 {
 	struct members members;
 	int rv = need(ctx, "from");
@@ -324,4 +354,9 @@ int recover(struct ctx *ctx)
 	rv = recover_members(ctx, &members);
 	members_finish(&members);
 	return rv;
+}
+
+int recover(struct ctx *ctx)
+{
+	return opt_text(&ctx->args, "group") != NULL ? recover_group(ctx) : recover_cluster(ctx);
 }

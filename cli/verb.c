@@ -515,7 +515,9 @@ const struct verb verbs[] = {
 		"them runs, both clusters accept writes and run each service.\n"
 		"Works offline. Data that only the lost members had is lost. The new cluster has\n"
 		"a new id and refuses members of the old one. Give --from for each member that\n"
-		"is left: with shards, no member needs to have all groups.\n",
+		"is left: with shards, no member needs to have all groups.\n"
+		"--group recovers one group of shards instead, while the others run. First run\n"
+		"\"cluster remove --force\" for its lost voters, and stop one that is left.\n",
 		opts_recover, recover},
 	{"version", NULL, "", 0, 0, 0, "print the version", NULL, NULL, version},
 	{"shell", NULL, "", 0, 0, VERB_MEMBER, "run many commands over one connection",

@@ -341,8 +341,9 @@ static bool works_without(
 }
 
 /* Returns a group that needs the member. A member that runs must have given up its replicas. One
- * that is down is not missed by a group that has a leader and a majority. 0: none. */
-static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
+ * that is down is not missed by a group that has a leader and a majority. is_forced: nor by one
+ * that has lost its majority, and is to be recovered (offline/group_recovery.h). 0: none. */
+static unsigned group_in_need(const struct blx__shards *shards, uint64_t id, bool is_forced)
 {
 	bool runs = is_up(shards, id);
 	unsigned i;
@@ -350,6 +351,9 @@ static unsigned group_in_need(const struct blx__shards *shards, uint64_t id)
 	for (i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
 		const struct blx__group_report *report = &shards->reports[i];
 
+		if (is_forced && !runs && blx__shards_is_leaderless(shards, i)) {
+			continue;
+		}
 		if (holds(shards, i, id)
 				? runs || !works_without(shards, report, id)
 				: shards->map->groups[i].is_founded && report->voters.count == 0) {
@@ -371,7 +375,7 @@ static bool is_map_coming(const struct blx__shards *shards)
 
 bool blx__planner_needs(const struct blx__shards *shards, uint64_t id)
 {
-	return group_in_need(shards, id) != 0 || is_map_coming(shards);
+	return group_in_need(shards, id, false) != 0 || is_map_coming(shards);
 }
 
 bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
@@ -384,7 +388,8 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 
 	(void)blx__target_decode(request->body, request->body_len, &target);
 	id = blx__group_member_id(system, name);
-	group = id != 0 && id != system->identity->id ? group_in_need(shards, id) : 0;
+	group = id != 0 && id != system->identity->id ? group_in_need(shards, id, target.is_forced)
+						      : 0;
 	if (group == 0 && is_map_coming(shards)) {
 		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
 		return false;
@@ -403,7 +408,8 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
 		blx__request_fail(request, BLX_ENOQUORUM,
 			"group %u has no leader, and may need %s for a majority; start its members "
-			"first, or see \"blixard recover --help\" if they are lost",
+			"first, or, if they are lost, add --force and see \"blixard recover "
+			"--help\"",
 			group, name);
 	} else {
 		blx__request_fail(request, BLX_ECHANGING,
