@@ -103,6 +103,9 @@ void blx__changes_make(
 	case BLX__CHANGE_PROMOTE:
 		there->role = BLX__VOTER;
 		break;
+	case BLX__CHANGE_UPDATE:
+		cr_assert_fail("a join changes no address");
+		break;
 	case BLX__CHANGE_DEMOTE:
 		cr_assert_fail("a join demotes nobody");
 		break;

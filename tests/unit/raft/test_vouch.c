@@ -6,8 +6,8 @@
 
 #define ROUND 100
 
-static const struct blx__testimony own = {.term = 2, .index = 10, .voters = {3, {1, 2, 3}}};
-static const struct blx__testimony grown = {.term = 2, .index = 11, .voters = {4, {1, 2, 3, 4}}};
+static const struct blx__testimony own = {.term = 2, .index = 10, .voters = {3, 3, {1, 2, 3}}};
+static const struct blx__testimony grown = {.term = 2, .index = 11, .voters = {4, 4, {1, 2, 3, 4}}};
 
 static struct blx__vouch vouch;
 static uint64_t now;
@@ -51,7 +51,7 @@ Test(vouch, only_a_voter_with_a_newer_log_vouches, .init = begin)
 
 Test(vouch, a_new_voter_vouches_for_the_next, .init = begin)
 {
-	struct blx__testimony later = {.term = 3, .index = 20, .voters = {3, {1, 4, 5}}};
+	struct blx__testimony later = {.term = 3, .index = 20, .voters = {3, 3, {1, 4, 5}}};
 
 	cr_assert(blx__vouch_hear(&vouch, 2, &grown, now));
 	cr_assert(blx__vouch_hear(&vouch, 4, &later, now));
