@@ -15,7 +15,8 @@ from members import Member, enter_own_network, run, until
 
 BLIXARD = os.environ["BLIXARD"]
 VERSION = "/:config/version"  # members write it after an upgrade
-RECOVERY = ("/:config/recovered", "/:recovery")  # what a recovery adds
+RECOVERY = ("/:config/recovered", "/:recovery", "/:fork/")  # what a recovery adds
+TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an upgrade
 # What the leader reports about a service, and a recovery resets.
 REPORTED = ("state", "detail", "reason", "timestamp")
 
@@ -42,7 +43,9 @@ def compare_items(member, old, is_recovered):
     assert revision >= old["revision"], f"{member.name}: the revision went back to {revision}"
     for path in sorted(old["items"].keys() | items.keys()):
         was, now = old["items"].get(path), items.get(path)
-        if was == now or path == VERSION or (is_recovered and was is None and path.startswith(RECOVERY)):
+        if was == now or path == VERSION:
+            continue
+        if was is None and (path.startswith(TIMELINE) or (is_recovered and path.startswith(RECOVERY))):
             continue
         where = f"{member.name}: {path}"
         assert was and now and path.startswith("/:services/"), f"{where}: {now} instead of {was}"
