@@ -188,4 +188,5 @@ Test(scavenge, a_crash_is_no_damage, .init = begin, .fini = end)
 				next != 0 ? next : 1, world->state[group].next, "round %u", round);
 		}
 	}
+	world_close(world);
 }
