@@ -311,10 +311,13 @@ bool sim_admin_ask(
 	} else if (op == BLX__OP_UPDATE) {
 		put_update(admin, target, &call->body);
 	} else {
-		/* Forced, so that changes without a majority are tried, too. */
-		blx__buf_append(&call->body, target->name,
-			blx__target_len(
-				target->name, op == BLX__OP_DEMOTE || op == BLX__OP_REMOVE));
+		/* Forced, so that changes without a majority are tried, too. But with shards, force
+		 * gives up a group that has no leader, and nobody here would recover it. */
+		bool is_forced = (op == BLX__OP_DEMOTE || op == BLX__OP_REMOVE) &&
+				 !admin->cluster->plan->groups;
+
+		blx__buf_append(
+			&call->body, target->name, blx__target_len(target->name, is_forced));
 	}
 	admin->call = call;
 	submit(call, via);
