@@ -226,7 +226,7 @@ static _Noreturn void exit_after(unsigned delay_us)
 	late_nodes[0] = start("n1");
 	late_nodes[1] = start("n2");
 	late_nodes[2] = start("n3");
-	usleep(delay_us);
+	usleep(delay_us); /* selects the phase of the members' start that exit() interrupts */
 	exit(0);
 }
 

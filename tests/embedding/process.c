@@ -36,7 +36,7 @@ static void *chatter(void *data)
 		for (int fd = 0; fd <= STDERR_FILENO; fd++) {
 			CHECK(write(fd, "a stray line\n", 13) < 0 && errno == EBADF);
 		}
-		usleep(20);
+		usleep(20); /* leaves CPU time to the member; nothing waits for this */
 	}
 	return NULL;
 }
