@@ -41,8 +41,8 @@ struct blx__pull {
 	struct blx__region_command fence;
 	bool is_urgent;
 	bool is_ending;          /* the last command of this generation was proposed */
-	bool is_staging;         /* pieces of an image may be among the commands under way */
-	unsigned proposed;       /* commands under way */
+	bool is_staging;         /* pieces of an image may be among the commands in flight */
+	unsigned proposed;       /* commands in flight */
 	uint64_t proposed_bytes; /* at least their size */
 	uint64_t retry_ns;       /* no call begins before */
 	blx_error error;         /* why the last call failed; code 0: it did not */
