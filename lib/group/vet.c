@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "group/vet.h"
 
+#include "base/format.h"
 #include "base/time.h"
 #include "group/group.h"
 #include "group/version.h"
@@ -9,6 +10,7 @@
 #include "machine/ledger_command.h"
 #include "machine/region.h"
 #include "machine/rules.h"
+#include "record/added.h"
 #include "record/rule.h"
 #include "record/settings.h"
 #include "record/together.h"
@@ -184,6 +186,29 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 	return rv;
 }
 
+struct added {
+	uint32_t version;
+	blx_error *error;
+};
+
+static int check_added_line(void *data, const struct blx__txn_line *line)
+{
+	const struct added *added = data;
+
+	return blx__added_check_put(line, added->version, added->error);
+}
+
+/* Refuses a record that some members of the cluster could not read. */
+static int check_added(
+	struct blx__group *group, const struct blx__command *command, blx_error *error)
+{
+	struct added added = {.version = blx__group_version(group), .error = error};
+
+	return added.version < BLX__FORMAT ? blx__txn_each_line(command->body, command->body_len,
+						     check_added_line, &added)
+					   : 0;
+}
+
 int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
 {
 	struct blx__command_first first;
@@ -225,6 +250,9 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 		blx__group_version(group) < SETTING_HOURS_VERSION) {
 		rv = blx__txn_check_puts(
 			first.command.body, first.command.body_len, blx__setting_v3_check, error);
+	}
+	if (rv == 0) {
+		rv = check_added(group, &first.command, error);
 	}
 	return rv != 0 ? rv : check_records(group, request, &first, error);
 }

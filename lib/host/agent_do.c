@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "plan/hand.h"
+#include "record/added.h"
 #include "record/fields.h"
 #include "record/replace.h"
 #include "store/path.h"
@@ -246,12 +247,32 @@ static bool has_report(const struct blx__agent_step *step)
 	       step->has_left;
 }
 
+/* Returns the record for a report. NULL: it has changed, or out of memory. */
+static struct blx__service *read_for_report(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
+	struct blx__service *service = blx__agent_read(entry, tree);
+	struct blx__key key;
+
+	if (service == NULL || has_host_reports(tree)) {
+		return service;
+	}
+	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) != 0 ||
+		blx__added_keep(record, blx__tree_get(tree, key.bytes, key.len), service) != 0) {
+		blx__free(service->extra);
+		blx__free(service);
+		return NULL;
+	}
+	return service;
+}
+
 static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step)
 {
 	struct blx__agent *agent = entry->agent;
 	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
-	struct blx__service *service = blx__agent_read(entry, tree);
+	struct blx__service *service = read_for_report(entry, tree);
 	struct blx__key key;
 	struct blx__txn txn;
 

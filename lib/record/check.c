@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "record/check.h"
 
+#include "base/format.h"
 #include "base/mem.h"
 #include "record/fields.h"
 #include "record/pool.h"
@@ -17,6 +18,30 @@ static bool is_plain_placement(int kind, const struct blx__txn_line *line)
 	       line->value_len < BLX_NAME_SIZE && line->value[0] != '{';
 }
 
+/* Members of cluster version 3 cannot read a record with an invalid value in a field of that
+ * version, and earlier ones can. So such a value must not get into the log. unknown may be NULL. */
+static int check_unknown(const struct blx__record *record, const char *unknown, blx_error *error)
+{
+	json_t *root = unknown != NULL ? json_loads(unknown, 0, NULL) : NULL;
+	size_t i;
+	int rv = unknown != NULL && root == NULL
+			 ? blx__error_set(error, BLX_ENOMEM, "%s: out of memory", record->what)
+			 : 0;
+
+	for (i = 0; rv == 0 && root != NULL && i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+
+		if (field->since == BLX__FORMAT_GROUPS &&
+			json_object_get(root, field->name) != NULL) {
+			rv = blx__error_set(error, BLX_EINVAL,
+				"%s: \"%s\" must be an integer from 0 to %lld", record->what,
+				field->name, (long long)field->max);
+		}
+	}
+	json_decref(root);
+	return rv;
+}
+
 static int check_value(int kind, const struct blx__txn_line *line, blx_error *error)
 {
 	const struct blx__record *record = blx__record_of(kind);
@@ -31,8 +56,11 @@ static int check_value(int kind, const struct blx__txn_line *line, blx_error *er
 	}
 	rv = blx__record_decode(record, line->value, line->value_len, struct_of, &why);
 	if (rv == 0) {
-		blx__free(*(char **)((char *)struct_of + record->extra_at));
-		rv = kind == BLX_RECORD_POOL ? blx__pool_parse(struct_of, &range, &why) : 0;
+		char *unknown = *(char **)((char *)struct_of + record->extra_at);
+
+		rv = kind == BLX_RECORD_POOL ? blx__pool_parse(struct_of, &range, &why)
+					     : check_unknown(record, unknown, &why);
+		blx__free(unknown);
 	}
 	if (rv == 0) {
 		return 0;

@@ -40,9 +40,13 @@ struct blx__field {
 	const struct blx__record *of;
 	const struct blx__text_rule *rule;
 	bool always; /* written even if it has its default */
-	/* A released version keeps this field as an unknown one, with any value. So a value that is
+	/* An earlier version keeps this field as an unknown one, with any value. So a value that is
 	 * not valid counts as an unknown field here too, or replicas would differ. */
 	bool is_added;
+	/* The cluster version that has added the field, or the names of an enum from first_added
+	 * on. 0: all versions have it. See record/added.h. */
+	uint32_t since;
+	size_t first_added;
 };
 
 struct blx__record {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables, one per record. A new field needs a line here and a place in the struct. */
 #include "base/assert.h"
+#include "base/format.h"
 #include "record/fields.h"
 #include "record/structs.h"
 #include "record/unit_report.h"
@@ -51,10 +52,16 @@
 		.name = #field, .type = BLX__FIELD_INTEGER, .at = offsetof(of_, field),            \
 		.min = (low), .max = (high)                                                        \
 	}
-#define ADDED(of_, field, type_)                                                                   \
+#define ADDED(of_, field, type_, high, version)                                                    \
 	{                                                                                          \
-		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = COUNTER_MAX,   \
-		.is_added = true                                                                   \
+		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = (high),        \
+		.is_added = true, .since = (version)                                               \
+	}
+#define REASON(of_, field)                                                                         \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_ENUM, .at = offsetof(of_, field),               \
+		.names = reasons, .since = BLX__FORMAT_HOST_REPORTS,                               \
+		.first_added = BLX_REASON_GATE_PENDING                                             \
 	}
 #define TIME(of_, field)                                                                           \
 	{                                                                                          \
@@ -167,8 +174,10 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
-	INTEGER(struct blx__service, lease_epoch, 0, COUNTER_MAX),
-	ADDED(struct blx__service, gate_digest, BLX__FIELD_INTEGER),
+	ADDED(struct blx__service, lease_epoch, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_GROUPS),
+	ADDED(struct blx__service, gate_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_HOST_REPORTS),
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
@@ -177,11 +186,12 @@ static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),
 	INTEGER(struct blx__service, restarted, 0, COUNTER_MAX),
-	ADDED(struct blx__service, started_with, BLX__FIELD_INTEGER),
+	ADDED(struct blx__service, started_with, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_HOST_REPORTS),
 	INTEGER(struct blx__service, failures, 0, COUNTER_MAX),
 	TIME(struct blx__service, failed_at),
 	INTEGER(struct blx__service, failures_before, 0, COUNTER_MAX),
-	ENUM(struct blx__service, reason, reasons, false),
+	REASON(struct blx__service, reason),
 	TEXT(struct blx__service, detail),
 };
 
@@ -204,9 +214,10 @@ static const struct blx__field node_fields[] = {
 	INTEGER(struct blx__host, member, 0, COUNTER_MAX),
 	BOOL(struct blx__host, gone),
 	TIME(struct blx__host, drain_deadline),
-	INTEGER(struct blx__host, lease_epoch, 0, COUNTER_MAX),
-	INTEGER(struct blx__host, fenced_stop, 0, STOP_TIMEOUT_MAX),
-	ADDED(struct blx__host, shutting_down, BLX__FIELD_BOOL),
+	ADDED(struct blx__host, lease_epoch, BLX__FIELD_INTEGER, COUNTER_MAX, BLX__FORMAT_GROUPS),
+	ADDED(struct blx__host, fenced_stop, BLX__FIELD_INTEGER, STOP_TIMEOUT_MAX,
+		BLX__FORMAT_GROUPS),
+	ADDED(struct blx__host, shutting_down, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
 };
 
 static const struct blx__field use_fields[] = {
@@ -287,7 +298,7 @@ static const struct blx__field vm_fields[] = {
 	ENUM(struct blx__vm, phase, vm_phases, false),
 	INTEGER(struct blx__vm, epoch, 0, COUNTER_MAX),
 	INTEGER(struct blx__vm, restarted, 0, COUNTER_MAX),
-	ENUM(struct blx__vm, reason, reasons, false),
+	REASON(struct blx__vm, reason),
 	TEXT(struct blx__vm, detail),
 	TEXTS(struct blx__vm, claims),
 	INTEGER(struct blx__vm, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1),
@@ -309,9 +320,9 @@ static const struct blx__field migration_fields[] = {
 	INTEGER(struct blx__migration, timeout, 0, STOP_TIMEOUT_MAX),
 	TEXT(struct blx__migration, reason),
 	BOOL(struct blx__migration, abort),
-	ENUM(struct blx__migration, answer_reason, reasons, false),
+	REASON(struct blx__migration, answer_reason),
 	TEXT(struct blx__migration, answer),
-	ENUM(struct blx__migration, error_reason, reasons, false),
+	REASON(struct blx__migration, error_reason),
 	TEXT(struct blx__migration, error),
 	TIME(struct blx__migration, ended_at),
 	ENUM(struct blx__migration, mode, migration_modes, false),

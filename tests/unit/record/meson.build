@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['acl', 'on_node', 'pool', 'records', 'rule', 'settings', 'together', 'unit_filter']
+foreach name : ['acl', 'added', 'on_node', 'pool', 'records', 'rule', 'settings', 'together', 'unit_filter']
   test('unit-record-' + name,
     executable('test-record-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],

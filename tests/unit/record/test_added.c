@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Records that members of different versions must read alike. */
+#include "base/mem.h"
+#include "record/added.h"
+#include "record/check.h"
+#include "record/fields.h"
+#include "record/rule.h"
+#include "record/structs.h"
+#include "store/path.h"
+#include "support/test.h"
+
+#include <string.h>
+
+static uint8_t key[BLX__KEY_LEN_MAX];
+static struct blx__tree *tree;
+static uint64_t revision;
+
+static void begin(void)
+{
+	cr_assert_eq(blx__tree_create(&tree), 0);
+}
+
+static void end(void)
+{
+	blx__tree_unref(tree);
+}
+
+static struct blx__txn_line line_of(const char *path, const char *value)
+{
+	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+		.key = key,
+		.value = (const uint8_t *)value,
+		.value_len = strlen(value)};
+
+	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
+	return line;
+}
+
+/* Returns the item, which the tree owns. */
+static const struct blx__item *put(const char *path, const char *value)
+{
+	struct blx__txn_line line = line_of(path, value);
+	struct blx__txn_outcome outcome;
+	struct blx__buf body = {0};
+	struct blx__buf result = {0};
+	struct blx__txn txn;
+
+	blx__txn_init(&txn);
+	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+	blx__txn_encode(&txn, &body);
+	cr_assert_eq(blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result), 0);
+	blx__txn_finish(&txn);
+	blx__buf_finish(&body);
+	blx__buf_finish(&result);
+	return blx__tree_get(tree, key, line.key_len);
+}
+
+/* A leader of version 2 logs such a write. Its replica refuses it for the epoch. */
+Test(added, a_malformed_lease_epoch_hides_no_other_field, .init = begin, .fini = end)
+{
+	const struct blx__item *item;
+
+	(void)put("/:config/version", "2");
+	item = put("/:services/web", "{\"epoch\":7,\"lease_epoch\":\"x\"}");
+	cr_assert_eq(blx__rule_check(tree, NULL, NULL, item, NULL), BLX_EPERM);
+	item = put("/:nodes/a", "{\"member\":7,\"fenced_stop\":-1}");
+	cr_assert_eq(blx__rule_check(tree, NULL, NULL, item, NULL), BLX_EPERM);
+}
+
+Test(added, a_leader_refuses_what_version_3_cannot_read)
+{
+	static const char *const puts[][2] = {{"/:services/web", "{\"lease_epoch\":\"x\"}"},
+		{"/:nodes/a", "{\"lease_epoch\":-1}"}, {"/:nodes/a", "{\"fenced_stop\":true}"}};
+	blx_error error = BLX_ERROR_INIT;
+	struct blx__txn_line line;
+	size_t i;
+
+	for (i = 0; i < sizeof puts / sizeof puts[0]; i++) {
+		line = line_of(puts[i][0], puts[i][1]);
+		cr_assert_eq(blx__record_put_check(&line, &error), BLX_EINVAL);
+		cr_assert_not_null(strstr(error.message, "must be an integer"));
+	}
+	line = line_of("/:services/web", "{\"lease_epoch\":3,\"gate_digest\":\"x\",\"other\":1}");
+	cr_assert_eq(blx__record_put_check(&line, NULL), 0);
+}
+
+Test(added, a_new_reason_needs_its_version)
+{
+	static const char *const puts[][2] = {{"/:services/web", "{\"reason\":\"GatePending\"}"},
+		{"/:vms/web", "{\"reason\":\"UnitActive\"}"},
+		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"}};
+	struct blx__txn_line line;
+	size_t i;
+
+	for (i = 0; i < sizeof puts / sizeof puts[0]; i++) {
+		line = line_of(puts[i][0], puts[i][1]);
+		cr_assert_eq(blx__added_check_put(&line, 3, NULL), BLX_EVERSION);
+		cr_assert_eq(blx__added_check_put(&line, 4, NULL), 0);
+	}
+	line = line_of("/:services/web", "{\"reason\":\"CopyFailed\"}");
+	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
+	line = line_of("/data", puts[0][1]);
+	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
+}
+
+Test(added, an_added_field_with_its_default_is_written_back, .init = begin, .fini = end)
+{
+	static struct blx__service service;
+	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__item *item =
+		put("/:services/web", "{\"gate_digest\":0,\"failures\":0,\"other\":1}");
+	char *text;
+
+	cr_assert_eq(
+		blx__record_decode(record, blx__item_value(item), item->value_len, &service, NULL),
+		0);
+	cr_assert_eq(blx__added_keep(record, item, &service), 0);
+	text = blx__record_encode(record, &service, NULL);
+	cr_assert_not_null(strstr(text, "\"gate_digest\":0"));
+	cr_assert_not_null(strstr(text, "\"other\":1"));
+	cr_assert_null(strstr(text, "failures"));
+	cr_assert_null(strstr(text, "started_with"));
+	blx__free(text);
+	blx__free(service.extra);
+}
