@@ -55,6 +55,17 @@ int blx__machine_set(
 	return rv;
 }
 
+static take_fn stage_set;
+
+/* A source of version 3 sends keys that are local from version 4 on. A staged image keeps them
+ * until it is installed, because a replica may stage it again after the version has risen. */
+static bool is_taken(
+	const struct blx__machine *machine, take_fn *take, const struct blx__image_item *item)
+{
+	return take == stage_set ||
+	       !blx__region_key_is_local_at(machine->version, item->key, item->key_len);
+}
+
 /* Reads cargo with revisions up to this one. take NULL: only checks it. BLX_EPROTO, BLX_ENOMEM. */
 static int unload(struct blx__machine *machine, struct blx__span bytes, uint64_t revision,
 	take_fn *take, uint64_t *ret_count)
@@ -70,13 +81,13 @@ static int unload(struct blx__machine *machine, struct blx__span bytes, uint64_t
 
 		/* A version that wraps to 0 after a promotion would spoil each snapshot. */
 		if (cargo.kind == BLX__CARGO_SESSION || from->version > BLX__REGION_NUMBER_MAX ||
-			blx__region_key_is_local(from->key, from->key_len)) {
+			blx__region_key_is_local_at(BLX__FORMAT_GROUPS, from->key, from->key_len)) {
 			return BLX_EPROTO;
 		}
 		if (cargo.kind == BLX__CARGO_ITEM) {
 			rv = blx__image_item_create(&source, from, &item);
 		}
-		if (rv == 0 && take != NULL) {
+		if (rv == 0 && take != NULL && is_taken(machine, take, from)) {
 			rv = take(machine, from->key, from->key_len, item);
 		}
 		if (item != NULL) {
@@ -215,7 +226,7 @@ static int copy_local(struct blx__machine *machine)
 		if (key[0] != ':') {
 			break;
 		}
-		if (blx__region_key_is_local(key, any->key_len)) {
+		if (blx__region_key_is_local_at(machine->version, key, any->key_len)) {
 			rv = stage_set(machine, key, any->key_len,
 				blx__tree_get(machine->tree, key, any->key_len));
 		}

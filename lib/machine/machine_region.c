@@ -367,7 +367,8 @@ static bool has_data(const struct blx__machine *machine)
 	const struct blx__item *item = blx__cursor_seek(&cursor, machine->tree, NULL, 0);
 
 	while (item != NULL &&
-		(blx__region_key_is_local(blx__item_key(item), item->key_len) ||
+		(blx__region_key_is_local_at(
+			 machine->version, blx__item_key(item), item->key_len) ||
 			(machine->version >= BLX__FORMAT_LINEAGE && blx__fork_is_lineage(item)))) {
 		item = blx__cursor_next(&cursor);
 	}

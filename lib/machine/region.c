@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "machine/region.h"
 
+#include "base/format.h"
 #include "machine/image.h"
 #include "machine/ledger.h"
 #include "record/pair_names.h"
+#include "record/unit_report.h"
 #include "store/slots.h"
 #include "store/tree.h"
 #include "store/txn.h"
@@ -54,19 +56,29 @@ bool blx__region_key_is_local(const uint8_t *key, size_t len)
 	return false;
 }
 
+bool blx__region_key_is_local_at(uint32_t version, const uint8_t *key, size_t len)
+{
+	bool is_report = len > sizeof BLX__UNITS_DIR &&
+			 memcmp(key, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) == 0;
+
+	return is_report ? version >= BLX__FORMAT_HOST_REPORTS : blx__region_key_is_local(key, len);
+}
+
+static bool writes_replicated_v3(const struct blx__txn_line *op)
+{
+	return blx__txn_writes(op->kind) &&
+	       !blx__region_key_is_local_at(BLX__FORMAT_GROUPS, op->key, op->key_len);
+}
+
 static bool writes_replicated(const struct blx__txn_line *op)
 {
 	return blx__txn_writes(op->kind) && !blx__region_key_is_local(op->key, op->key_len);
 }
 
-int blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
+static int refuse_write(const struct blx__region *region, blx_error *error)
 {
 	char primary[BLX__CLUSTER_ID_TEXT];
 
-	if (region->role == BLX__REGION_PRIMARY || !blx__txn_has_op(txn, len, writes_replicated)) {
-		return 0;
-	}
 	if (region->role == BLX__REGION_FOLLOWER) {
 		return blx__error_set(error, BLX_EREADONLY,
 			"this cluster is a follower; write to its primary at %.160s",
@@ -81,6 +93,23 @@ int blx__region_check_write(
 		"cluster %s is the primary since epoch %" PRIu64
 		"; write there, and let this cluster follow it",
 		primary, region->claim.epoch);
+}
+
+int blx__region_check_write(
+	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
+{
+	return region->role != BLX__REGION_PRIMARY && blx__txn_has_op(txn, len, writes_replicated)
+		       ? refuse_write(region, error)
+		       : 0;
+}
+
+int blx__region_check_write_v3(
+	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
+{
+	return region->role != BLX__REGION_PRIMARY &&
+			       blx__txn_has_op(txn, len, writes_replicated_v3)
+		       ? refuse_write(region, error)
+		       : 0;
 }
 
 /* Searches the text, because a parser could run out of memory at one replica only. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "machine/region_loss.h"
 
+#include "base/format.h"
+
 void blx__tree_pair_begin(struct blx__tree_pair *pair, const struct blx__tree *first,
 	const struct blx__tree *second, const struct blx__key *from)
 {
@@ -90,7 +92,7 @@ static bool is_lost(const struct blx__region *region, const struct blx__item *co
 	const struct blx__item *any = items[0] != NULL ? items[0] : items[1];
 	uint64_t shared = shared_of(region);
 
-	if (blx__region_key_is_local(blx__item_key(any), any->key_len)) {
+	if (blx__region_key_is_local_at(BLX__FORMAT_GROUPS, blx__item_key(any), any->key_len)) {
 		return false;
 	}
 	if (items[0] == NULL) {

@@ -7,6 +7,8 @@
 #include "store/txn.h"
 #include "support/test.h"
 
+#include <stdio.h>
+
 static const struct blx__region_claim source = {.family = {{9}}, .primary = {{9}}, .epoch = 1};
 
 static struct entries one;
@@ -61,10 +63,21 @@ static struct blx__region_position at(uint64_t revision)
 	return (struct blx__region_position){source.primary, source.epoch, revision, 0};
 }
 
-/* Runs the command with one item, of this revision. is_diff makes a transaction an amendment. */
-static int run_with(struct blx__region_command command, const char *key, uint64_t revision)
+static struct blx__key key_of(const char *name)
 {
-	struct blx__item *item = blx__item_create(key, strlen(key), "x", 1);
+	struct blx__key key;
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/%s", name);
+	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
+	return key;
+}
+
+/* Runs the command with one item, of this revision. is_diff makes a transaction an amendment. */
+static int run_with(struct blx__region_command command, const char *name, uint64_t revision)
+{
+	struct blx__key key = key_of(name);
+	struct blx__item *item = blx__item_create(key.bytes, key.len, "x", 1);
 	struct blx__buf cargo = {0};
 	struct blx__buf txn = {0};
 	int rv;
@@ -387,4 +400,50 @@ Test(region, a_fork_in_another_family_shares_nothing, .init = begin, .fini = end
 	follow_fork((struct blx__region_id){{7}}, 10);
 
 	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
+}
+
+static int put_own(const char *name, const char *value)
+{
+	struct blx__key key = key_of(name);
+	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
+		.key = key.bytes,
+		.key_len = key.len,
+		.value = (const uint8_t *)value,
+		.value_len = strlen(value)};
+	struct blx__buf body = {0};
+	struct blx__txn txn;
+
+	blx__txn_init(&txn);
+	cr_assert_eq(blx__txn_add(&txn, &put), 0);
+	blx__txn_encode(&txn, &body);
+	entries_begin(&one);
+	entries_add(
+		&one, &(struct blx__command){
+			      .kind = BLX__COMMAND_OWN, .body = body.data, .body_len = body.len});
+	cr_assert_eq(entries_end(&one), 0);
+	blx__txn_finish(&txn);
+	blx__buf_finish(&body);
+	return one.replies[0].code;
+}
+
+static bool has(const char *name)
+{
+	struct blx__key key = key_of(name);
+
+	return blx__tree_get(blx__machine_inside(one.machine).tree, key.bytes, key.len) != NULL;
+}
+
+/* Members of version 3 know nothing of these keys, and clients may write them. */
+Test(region, reports_on_units_are_replicated_before_version_4, .init = begin, .fini = end)
+{
+	cr_assert_eq(put_own(":config/version", "3"), 0);
+	cr_assert_eq(put_own(":units/own", "{}"), BLX_EREADONLY);
+	cr_assert_eq(stage(0, true, ":units/staged"), 0);
+	cr_assert_eq(apply(10, ":units/early", 11), 0);
+	cr_assert(has(":units/staged") && has(":units/early"));
+
+	cr_assert_eq(put_own(":config/version", "4"), 0);
+	cr_assert_eq(put_own(":units/own", "{}"), 0);
+	cr_assert_eq(apply(11, ":units/late", 12), 0);
+	cr_assert_not(has(":units/late"));
 }
