@@ -183,6 +183,9 @@ size_t blx__guard_queued(const struct blx__guard *guard, unsigned *ret_n);
 /* True if a failure has ended this member. on_fail has been called or will be. */
 bool blx__guard_failed(const struct blx__guard *guard);
 
+/* True if that failure is a leader with other entries than those that are committed here. */
+bool blx__guard_has_diverged(const struct blx__guard *guard);
+
 /* True if a membership change may start: this member leads, an entry of its own term is
  * committed, and no change or transfer is in progress (Ongaro, raft-dev 2015). */
 bool blx__guard_may_change(const struct blx__guard *guard);

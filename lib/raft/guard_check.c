@@ -130,6 +130,17 @@ bool blx__guard_is_committed(const struct blx__guard *guard, raft_index index)
 	return index <= guard->raft->commit_index || index <= guard->known_commit;
 }
 
+void blx__guard_diverge(struct blx__guard *guard, const char *what)
+{
+	guard->has_diverged = guard->has_diverged || !guard->failed;
+	blx__guard_fail(guard, RAFT_CORRUPT, what);
+}
+
+bool blx__guard_has_diverged(const struct blx__guard *guard)
+{
+	return guard->has_diverged;
+}
+
 static bool went_back(const struct blx__guard *guard)
 {
 	const struct raft *raft = guard->raft;

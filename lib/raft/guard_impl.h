@@ -48,6 +48,7 @@ struct blx__guard {
 	bool stopping;
 	bool closed; /* raft must not be called any more */
 	bool failed;
+	bool has_diverged;
 	bool failure_told;
 	int fail_status;
 	const char *fail_what; /* static */
@@ -68,6 +69,9 @@ struct blx__guard {
 		raft_id leader; /* that was heard in this term */
 		raft_term term;
 		raft_time pace_ms; /* about how often it sends */
+		raft_time gap_ms;  /* between its last two messages */
+		raft_time late_ms; /* how late heartbeats have lately been, as of late_at_ms */
+		raft_time late_at_ms;
 		raft_time ticked_ms;
 		bool is_gone; /* the leader's process has ended */
 		raft_time gone_ms;
@@ -279,5 +283,8 @@ void blx__guard_check_truncate(struct blx__guard *guard, raft_index index);
 void blx__guard_check_state(struct blx__guard *guard);
 /* Returns whether raft or the log knows that the entry is committed. */
 bool blx__guard_is_committed(const struct blx__guard *guard, raft_index index);
+
+/* Ends the member, because the leader contradicts what is committed here. what is static. */
+void blx__guard_diverge(struct blx__guard *guard, const char *what);
 
 #endif

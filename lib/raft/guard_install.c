@@ -48,8 +48,8 @@ static void deliver(struct blx__guard *guard, struct raft_message *message)
 	if (covers(guard, args)) {
 		blx__guard_ack_note(guard, args->term, args->last_index);
 	} else if (local != 0 && blx__guard_is_committed(guard, args->last_index)) {
-		blx__guard_fail(guard, RAFT_CORRUPT,
-			"the leader's snapshot differs from what is committed here");
+		blx__guard_diverge(
+			guard, "the leader's snapshot differs from what is committed here");
 		blx__guard_drop(guard, message);
 		return;
 	} else if (local > args->last_term && blx__guard_cures(guard, BLX__CURE_INSTALL)) {

@@ -145,14 +145,34 @@ static void limit_commit(struct blx__guard *guard, struct raft_append_entries *a
 	}
 }
 
-/* A leader has all that is committed, so this is another cluster's, or damaged. libraft 0.22 would
- * free the entries twice. */
+/* Terms never decrease along a log, so the snapshot bounds those of the entries in it. */
+static bool differs_at(const struct blx__guard *guard, raft_index index, raft_term term)
+{
+	raft_index snapshot = blx__inner_snapshot_index(guard->raft);
+	raft_term own = blx__guard_term_of(guard, index);
+
+	if (own == 0 && index < snapshot) {
+		own = blx__guard_term_of(guard, snapshot);
+		return own != 0 && term > own;
+	}
+	return own != 0 && term != own;
+}
+
+/* A leader has all that is committed, unless it was elected with a disk that went back. Call this
+ * before trim(), which would hide the difference. libraft 0.22 would free the entries twice. */
 static bool denies_committed(const struct blx__guard *guard, const struct raft_append_entries *args)
 {
-	raft_term term = blx__guard_term_of(guard, args->prev_log_index);
+	raft_index prev = args->prev_log_index;
+	unsigned i;
 
-	return blx__guard_is_committed(guard, args->prev_log_index) && term != 0 &&
-	       term != args->prev_log_term;
+	for (i = 0; i <= args->n_entries && blx__guard_is_committed(guard, prev + i); i++) {
+		raft_term term = i == 0 ? args->prev_log_term : args->entries[i - 1].term;
+
+		if (prev + i != 0 && differs_at(guard, prev + i, term)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static bool fits(const struct blx__guard *guard, const struct raft_append_entries *args)
@@ -193,10 +213,8 @@ static bool in_use(const struct blx__guard *guard)
 /* Prepares for raft to truncate its log from conflict on. False: the request must be dropped. */
 static bool conflict_prepare(struct blx__guard *guard, raft_index conflict)
 {
-	if (blx__guard_is_committed(guard, conflict)) {
-		blx__guard_fail(guard, RAFT_CORRUPT, DIFFERS);
-		return false;
-	}
+	PRE(!blx__guard_is_committed(guard, conflict)); /* denies_committed() has compared these */
+
 	if (in_use(guard)) {
 		return false;
 	}
@@ -233,12 +251,12 @@ static void recv_append_entries(struct blx__guard *guard, struct raft_message *m
 		blx__guard_drop(guard, message);
 		return;
 	}
-	trim(guard, args);
 	if (denies_committed(guard, args)) {
-		blx__guard_fail(guard, RAFT_CORRUPT, DIFFERS);
+		blx__guard_diverge(guard, DIFFERS);
 		blx__guard_drop(guard, message);
 		return;
 	}
+	trim(guard, args);
 	withhold(guard, args);
 	limit_commit(guard, args);
 	if (fits(guard, args)) {

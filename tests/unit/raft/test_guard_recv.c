@@ -214,6 +214,31 @@ Test(guard_recv, a_leader_that_differs_from_what_is_committed_here_ends_the_memb
 	raft_sim_destroy(sim);
 }
 
+/* Such a request is cut to begin at the commit index, which must not hide what it says of the
+ * entries before. */
+Test(guard_recv, a_leader_that_differs_below_the_commit_index_ends_the_member)
+{
+	static const struct raft_sim_command first[] = {{2, 'A'}, {2, 'B'}, {2, 'C'}};
+	raft_term term;
+
+	for (term = 2; term <= 3; term++) {
+		const struct raft_sim_command again[] = {{term, 'A'}};
+		struct raft_append_entries args = {
+			.term = 2, .prev_log_index = 1, .prev_log_term = 1, .leader_commit = 4};
+		struct raft_sim *sim = raft_sim_create(0, 0);
+
+		begin_alone(sim);
+		raft_sim_tell_entries(sim, 1, 2, &args, first, 3);
+		raft_sim_run(sim, 50);
+		args = (struct raft_append_entries){
+			.term = 3, .prev_log_index = 1, .prev_log_term = 1};
+		raft_sim_tell_entries(sim, 1, 3, &args, again, 1);
+		cr_assert_eq(sim->member[1].failed, term == 3);
+		cr_assert_eq(blx__guard_has_diverged(sim->member[1].guard), term == 3);
+		raft_sim_destroy(sim);
+	}
+}
+
 /* The start has applied the entries 2 and 3 ahead of raft. Entry 4 is not committed. */
 static struct raft_sim *begin_ahead(void)
 {
