@@ -15,6 +15,9 @@
  *   request for its vote need one and a half to reach it.
  * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
  *   sends it late. In a quiet cluster it is due a heartbeat after the last one, under load sooner.
+ * - A host that delays heartbeats also prolongs each pause of the leader. So while heartbeats have
+ *   lately been late, silence begins twice that delay after the next one was due, and at most a
+ *   quarter of the election timeout later than otherwise.
  * - Time in which this process itself was held up is not silence of the others, whose messages wait
  *   in the socket. That holds for a leader, too. It would step down each time.
  * - A long start counts as waiting for a leader, except for two heartbeats in which the member can
@@ -37,6 +40,9 @@
  */
 #include "base/assert.h"
 #include "raft/guard_impl.h"
+
+/* Milliseconds in which a delay of heartbeats fades by one. */
+#define LATE_FADE 1024
 
 static raft_time now_of(const struct blx__guard *guard)
 {
@@ -78,6 +84,12 @@ static raft_time later(raft_time a, raft_time b)
 	return a > b ? a : b;
 }
 
+/* Returns how late the leader's next message may be before its silence begins. */
+static raft_time allowance_of(const struct blx__guard *guard)
+{
+	return later(guard->opts.turn_ms / 2, 2 * guard->turn.late_ms);
+}
+
 /* Returns when this member stands unless it hears its leader. */
 static raft_time due_of(const struct blx__guard *guard)
 {
@@ -85,8 +97,7 @@ static raft_time due_of(const struct blx__guard *guard)
 	raft_time trip_ms = guard->turn.trip_ms;
 	/* until all know, and for messages on their way */
 	raft_time slack_ms = later(turn_ms / 4, trip_ms);
-	raft_time next_ms =
-		guard->turn.pace_ms + turn_ms / 2; /* until the next message is overdue */
+	raft_time next_ms = guard->turn.pace_ms + allowance_of(guard);
 	raft_time due = guard->turn.is_gone ? guard->turn.gone_ms + slack_ms
 					    : guard->raft->election_timer_start + next_ms +
 						      guard->opts.patience_ms;
@@ -143,6 +154,24 @@ unsigned blx__guard_next_tick_ms(const struct blx__guard *guard, unsigned tick_m
 	return due > now && due - now < tick_ms ? (unsigned)(due - now) : tick_ms;
 }
 
+/* A leader sends heartbeats at its ticks, but none within a heartbeat after other messages. So only
+ * a gap that follows a long one is expected to last exactly one heartbeat. */
+static void note_delay(struct blx__guard *guard, raft_time gap)
+{
+	raft_time turn_ms = guard->opts.turn_ms;
+	raft_time expected_ms = guard->turn.gap_ms > turn_ms / 2 ? turn_ms : 2 * turn_ms;
+	raft_time max_ms = (turn_ms / 2 + guard->opts.patience_ms / 4) / 2;
+	raft_time faded_ms = (now_of(guard) - guard->turn.late_at_ms) / LATE_FADE;
+	raft_time late_ms = guard->turn.late_ms > faded_ms ? guard->turn.late_ms - faded_ms : 0;
+
+	if (gap > expected_ms) {
+		late_ms = later(late_ms, gap - expected_ms);
+	}
+	guard->turn.late_ms = late_ms < max_ms ? late_ms : max_ms;
+	guard->turn.late_at_ms += faded_ms * LATE_FADE;
+	guard->turn.gap_ms = gap;
+}
+
 void blx__guard_turn_hear(struct blx__guard *guard, raft_id leader, raft_term term)
 {
 	raft_time gap = now_of(guard) - guard->raft->election_timer_start;
@@ -151,6 +180,7 @@ void blx__guard_turn_hear(struct blx__guard *guard, raft_id leader, raft_term te
 	if (term < guard->raft->current_term) {
 		return;
 	}
+	note_delay(guard, is_led(guard) ? gap : 0);
 	if (!is_led(guard) || gap > guard->opts.turn_ms) {
 		gap = guard->opts.turn_ms; /* that of heartbeats */
 	}

@@ -6,3 +6,8 @@
 ok
 > shake 3600 295
 0 elections
+
+# Such hosts also prolong a pause. The voters have seen late heartbeats, and allow for that.
+
+> shake 600 360
+0 elections

@@ -44,6 +44,32 @@ Test(guard_turn, the_voter_after_a_silent_leader_stands_when_that_is_a_timeout_l
 	end(sim);
 }
 
+/* Returns the term of a follower after its leader was silent for that long. */
+static raft_term term_after_silence(struct raft_sim *sim, unsigned silent_ms)
+{
+	raft_sim_cut(sim, 1, 2, true);
+	raft_sim_cut(sim, 1, 3, true);
+	raft_sim_run(sim, silent_ms);
+	raft_sim_cut(sim, 1, 2, false);
+	raft_sim_cut(sim, 1, 3, false);
+	return sim->member[2].raft.current_term;
+}
+
+Test(guard_turn, late_heartbeats_make_voters_wait_longer_for_a_while)
+{
+	unsigned silent_ms = RAFT_SIM_ELECTION_MS + 5 * RAFT_SIM_HEARTBEAT_MS / 2;
+	unsigned calm_ms;
+
+	for (calm_ms = 1000; calm_ms <= 181000; calm_ms += 180000) {
+		struct raft_sim *sim = begin(3);
+		raft_term term = term_after_silence(sim, 4 * RAFT_SIM_HEARTBEAT_MS);
+
+		raft_sim_run(sim, calm_ms);
+		cr_assert_eq(term_after_silence(sim, silent_ms) > term, calm_ms > 1000);
+		end(sim);
+	}
+}
+
 Test(guard_turn, the_next_voter_stands_if_the_first_is_away)
 {
 	struct raft_sim *sim = begin(5);
