@@ -24,6 +24,9 @@
 /* The first version in which hosts report their gates, and announce their shutdown. */
 #define BLX__FORMAT_HOST_REPORTS 4
 
+/* The first version in which members compare their replicas: group/compare.h. */
+#define BLX__FORMAT_DIGESTS 4
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

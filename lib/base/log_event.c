@@ -33,6 +33,10 @@ static const struct kind {
 		"73cef8f298374e8e95e1164a3ae59da6"},
 	[BLX__LOGGED_DISK_FULL] = {"disk-full", BLX__LOG_WARN, "node",
 		"6c807787e5664a268cf62f9fc3ce0ab0"},
+	[BLX__LOGGED_DIVERGED] = {"diverged", BLX__LOG_ERROR, "node",
+		"b817770187954fb1ae75f54716f2beb2"},
+	[BLX__LOGGED_ROLLBACK] = {"disk-went-back", BLX__LOG_ERROR, "node",
+		"37c230ae6818403e89a140c9600749d7"},
 	[BLX__LOGGED_NODE] = {"node", BLX__LOG_INFO, "cluster", "775aea3fde414754b6895fda578beb3f"},
 	[BLX__LOGGED_SERVICE] = {"service", BLX__LOG_INFO, "cluster",
 		"811502f90c7648e59708cc40dc0d4561"},
@@ -66,6 +70,7 @@ static bool is_of_group(enum blx__log_kind kind)
 {
 	return kind == BLX__LOGGED_REMOVED || kind == BLX__LOGGED_VOTE ||
 	       kind == BLX__LOGGED_LEADER || kind == BLX__LOGGED_NO_LEADER ||
+	       kind == BLX__LOGGED_DIVERGED || kind == BLX__LOGGED_ROLLBACK ||
 	       kind == BLX__LOGGED_TRACE || kind == BLX__LOGGED_STEP;
 }
 

@@ -102,6 +102,7 @@ static int apply_command(
 				: blx_strerror(rv));
 	}
 	group->log_bytes += buf->len;
+	blx__compare_applied(group);
 	return 0;
 }
 
@@ -250,6 +251,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 	}
 	raft_free(buf->base);
 	group->log_bytes = 0;
+	blx__compare_applied(group);
 	return 0;
 }
 

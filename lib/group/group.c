@@ -47,6 +47,10 @@ static void on_guard_fail(void *data, int status, const char *what)
 	struct blx__group *group = data;
 	blx_error error = BLX_ERROR_INIT;
 
+	if (blx__guard_has_diverged(group->guard)) {
+		blx__divergence_stop(group, BLX__DIVERGED_LOG, what);
+		return;
+	}
 	(void)blx__error_set(&error, status == RAFT_NOSPACE ? BLX_ENOSPC : BLX_EIO, "%s: %s: %s",
 		group->data_dir, what, blx__raft_text(status));
 	blx__group_fail(group, &error);
@@ -159,10 +163,12 @@ void blx__group_finish(struct blx__group *group)
 }
 
 /* The offer of a snapshot may have been lost with its connection, or its receiver may have
- * restarted. libraft would wait for the answer for INSTALL_TIMEOUT_MS. */
+ * restarted. libraft would wait for the answer for INSTALL_TIMEOUT_MS. A leader that sleeps would
+ * not learn that a rebuilt replica is empty. */
 void blx__group_offer_again(struct blx__group *group, uint64_t id)
 {
 	if (blx__group_is_leader(group)) {
+		blx__io_wake(group->io);
 		blx__raft_offer_again(group->raft, id);
 	}
 }

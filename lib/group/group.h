@@ -14,7 +14,9 @@
 #include "base/error.h"
 #include "group/behind.h"
 #include "group/changes.h"
+#include "group/compare.h"
 #include "group/disk.h"
+#include "group/divergence.h"
 #include "group/io.h"
 #include "group/io_meta.h"
 #include "group/joins.h"
@@ -23,6 +25,7 @@
 #include "group/quiet.h"
 #include "group/read_lease.h"
 #include "group/reads.h"
+#include "group/rollback.h"
 #include "group/trace.h"
 #include "machine/clock.h"
 #include "machine/command.h"
@@ -176,6 +179,9 @@ struct blx__group {
 	struct blx__counters counters;
 	struct blx__measures measures;
 	struct blx__traces traces;
+	struct blx__compare compare;
+	struct blx__rollback rollback;
+	struct blx__divergence divergence;
 };
 
 /* Initializes the group. The caller has zeroed it and set the member's fields and opts.

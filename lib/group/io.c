@@ -99,14 +99,23 @@ uint64_t blx__io_wakes(const struct blx__io *system_io)
 	return system_io->wakes;
 }
 
+/* Returns whether a log that ends with this entry lacks entries that this member once had. */
+static bool is_below_floors(const struct blx__group *group, uint64_t term, uint64_t index)
+{
+	return blx__io_floor_is_above(group->floor, term, index) ||
+	       blx__io_floor_is_above(group->rollback.lost, term, index);
+}
+
 bool blx__io_is_below_floor(const struct blx__io *io)
 {
 	struct blx__group *group = io->group;
-	uint64_t last = group->floor.index != 0 ? blx__raft_last(group->raft) : 0;
+	uint64_t last;
 
-	return group->floor.index != 0 &&
-	       blx__io_floor_is_above(
-		       group->floor, last != 0 ? blx__guard_term_of(group->guard, last) : 0, last);
+	if (group->floor.index == 0 && group->rollback.lost.index == 0) {
+		return false;
+	}
+	last = blx__raft_last(group->raft);
+	return is_below_floors(group, last != 0 ? blx__guard_term_of(group->guard, last) : 0, last);
 }
 
 void blx__io_hard_state(const struct blx__io *io, uint64_t *ret_term, uint64_t *ret_vote)
@@ -222,9 +231,29 @@ static bool is_late_answer(const struct blx__io *io, const struct raft_message *
 	       result->term == blx__raft_term(io->group->raft);
 }
 
-static bool is_of_election(const struct raft_message *message)
+/* Below its floor, a replica votes as if it still had the entries, and does not stand. */
+static bool is_barred_by_floor(const struct blx__io *io, const struct raft_message *message)
 {
-	return message->type == RAFT_IO_REQUEST_VOTE || message->type == RAFT_IO_TIMEOUT_NOW;
+	if (message->type == RAFT_IO_REQUEST_VOTE) {
+		return blx__io_is_below_floor(io) &&
+		       is_below_floors(io->group, message->request_vote.last_log_term,
+			       message->request_vote.last_log_index);
+	}
+	return message->type == RAFT_IO_TIMEOUT_NOW && blx__io_is_below_floor(io);
+}
+
+/* A follower lacks an entry that it has acknowledged: its disk went back, or it was rebuilt. raft
+ * takes such a refusal for a late one, and would send nothing before the next write. */
+static void notice_lost_entries(
+	struct blx__io *io, const struct raft_append_entries_result *result, raft_id from)
+{
+	struct blx__raft *raft = io->group->raft;
+
+	if (result->last_log_index < result->rejected && result->term == blx__raft_term(raft) &&
+		result->rejected <= blx__raft_match(raft, from) &&
+		blx__raft_offered(raft, from) == 0) {
+		blx__raft_forget_match(raft, from);
+	}
 }
 
 bool blx__io_asks_vote(const struct blx__frame *frame)
@@ -255,8 +284,7 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		blx__peers_break(io->group->peers, from, why);
 		return;
 	}
-	if ((is_of_election(&message) && blx__io_is_below_floor(io)) ||
-		!blx__io_believes(io, &message, from)) {
+	if (is_barred_by_floor(io, &message) || !blx__io_believes(io, &message, from)) {
 		if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 			blx__io_install_decline(io, from, message.install_snapshot.last_index);
 		}
@@ -277,6 +305,9 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 	if (message.type == RAFT_IO_APPEND_ENTRIES_RESULT &&
 		!blx__io_take_answer(io, &message.append_entries_result, from)) {
 		return;
+	}
+	if (message.type == RAFT_IO_APPEND_ENTRIES_RESULT) {
+		notice_lost_entries(io, &message.append_entries_result, from);
 	}
 	blx__io_refusal_translate(io, &message, from);
 	blx__io_deliver(io, &message, from);

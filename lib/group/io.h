@@ -57,7 +57,8 @@ bool blx__io_is_asleep(const struct blx__io *io);
 /* Returns how often any replica of the member was woken. */
 uint64_t blx__io_wakes(const struct blx__io *system_io);
 
-/* Returns whether the log is behind the group's floor (group/io_meta.h). */
+/* Returns whether the log is behind the group's floor (group/io_meta.h), or behind entries that
+ * its disk has lost (group/rollback.h). */
 bool blx__io_is_below_floor(const struct blx__io *io);
 
 /* Returns the term and the vote as the log will have them. */

@@ -6,6 +6,7 @@
 #include "base/format.h"
 #include "base/log_event.h"
 #include "base/mem.h"
+#include "group/emptied.h"
 #include "group/group.h"
 #include "group/version.h"
 #include "raft/heap.h"
@@ -308,7 +309,11 @@ int blx__io_load(struct raft_io *raft_io, raft_term *term, raft_id *vote,
 	if (rv != 0) {
 		return raft_status(rv);
 	}
-	rv = load_state(io, &state, snapshot, entries);
+	if (io->group->system == NULL) {
+		rv = raft_status(blx__emptied_load(
+			io->group->wal, &state, &io->group->floor, &io->load_error));
+	}
+	rv = rv != 0 ? rv : load_state(io, &state, snapshot, entries);
 	*term = state.term;
 	*vote = state.vote;
 	*start_index = state.first_index;

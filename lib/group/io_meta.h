@@ -10,9 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The last entry that a member had when it dropped its replica of a group. Index 0: it never has.
- * Its vote protected the entries up to this one. So with a new replica it neither votes nor stands
- * before its log has caught up with this entry (dissertation 3.6.1). */
+/* The last entry that a member had when it dropped or rebuilt its replica of a group. Index 0: it
+ * never has. Its vote protected the entries up to this one. So until the new replica has caught up
+ * with this entry, it does not stand, and votes only for candidates that have (dissertation 3.6.1).
+ */
 struct blx__io_floor {
 	uint64_t term;
 	uint64_t index;

@@ -8,5 +8,6 @@ lib_group = static_library('blx-group',
     'majority.c', 'members.c', 'own_write.c', 'pairing.c', 'pairs.c', 'proposals.c', 'quiet.c', 'read_lease.c', 'reads.c',
     'release.c', 'removed.c', 'rotate_step.c', 'space.c', 'state.c', 'tokens.c', 'trace.c',
     'update.c', 'version.c', 'vet.c', 'voter_clocks.c'),
+  files('compare.c', 'divergence.c', 'emptied.c', 'rollback.c', 'witness.c'),
   dependencies: [dep_raft, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

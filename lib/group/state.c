@@ -227,6 +227,7 @@ bool blx__group_poll(struct blx__group *group)
 
 	blx__guard_poll(group->guard);
 	blx__behind_apply(&group->behind, blx__raft_applied(group->raft));
+	blx__compare_poll(group);
 	changed = role_changed(group);
 	if (group->system == NULL) {
 		blx__lost_key_check(group);

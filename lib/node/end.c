@@ -125,6 +125,7 @@ static void shut_doors(struct blx__node *node)
 {
 	PRE(!node->group->closing);
 
+	blx__integrity_stop(&node->integrity);
 	node->group->closing = true;
 	blx__read_lease_end(&node->group->read_lease);
 	blx__timer_stop(node->env, &node->tick);
@@ -163,7 +164,8 @@ static void shut_drain(struct blx__node *node)
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
 		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts) &&
-		!node->readdress.is_removing && blx__regions_idle(&node->regions)) {
+		!node->readdress.is_removing && blx__regions_idle(&node->regions) &&
+		blx__integrity_drain(&node->integrity)) {
 		shut_next(node);
 		return;
 	}

@@ -31,6 +31,7 @@
 #include "serve/queries.h"
 #include "serve/turns.h"
 #include "shard/cut.h"
+#include "shard/integrity.h"
 #include "shard/run.h"
 
 #include <pthread.h>
@@ -62,6 +63,7 @@ struct blx__node {
 	struct blx__replica system;
 	struct blx__group *group;  /* that of system */
 	struct blx__shards shards; /* the other groups */
+	struct blx__integrity integrity;
 
 	struct blx__server *server;
 	struct blx__clients clients; /* of other hosts */

@@ -236,6 +236,14 @@ static int open_snapshots(struct blx__node *node, blx_error *error)
 	return rv != 0 ? rv : blx__snapshot_dir_clean(node->env->files, dir, error);
 }
 
+static int open_integrity(struct blx__node *node, blx_error *error)
+{
+	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.witness_path) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
+	}
+	return blx__divergence_check_dir(node->env->files, node->data_dir, error);
+}
+
 static int node_open(struct blx__node *node, blx_error *error)
 {
 	const struct blx__files *files = node->env->files;
@@ -256,6 +264,9 @@ static int node_open(struct blx__node *node, blx_error *error)
 	}
 	if (rv == 0) {
 		rv = blx__identity_lock(files, node->data_dir, &node->lock, error);
+	}
+	if (rv == 0) {
+		rv = open_integrity(node, error);
 	}
 	if (rv == 0) {
 		rv = blx__known_load(node->env, node->data_dir, &node->group->known, error);
@@ -363,6 +374,7 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 	if (rv != 0) {
 		return rv;
 	}
+	blx__integrity_begin(&node->integrity);
 	blx__wal_begin(node->group->wal);
 	tick_next(node);
 	blx__node_poll(node);
@@ -422,6 +434,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__regions_tick(&node->regions);
 	blx__node_wake_waiting(&node->system);
 	blx__proposals_pump(&node->group->proposals);
+	blx__integrity_tick(&node->integrity);
 }
 
 /* ---- freeing --------------------------------------------------------------------- */
@@ -445,6 +458,7 @@ void blx__node_free(struct blx__node *node)
 	blx__chronicle_finish(&node->chronicle);
 	blx__rotation_finish(&node->rotation);
 	blx__readdress_finish(&node->readdress);
+	blx__integrity_finish(&node->integrity);
 	blx__clients_finish(&node->clients);
 	blx__functions_finish(&node->functions);
 	blx__channels_finish(&node->channels);

@@ -131,6 +131,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__shards_metrics(&node->shards, out);
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
+	blx__integrity_metrics(&node->integrity, out);
 	blx__echoes_metrics(node->group->peers, out);
 	add_time(node, out);
 	blx__trips_metrics(node->group->peers, out);

@@ -46,7 +46,8 @@ static bool is_of_group(const struct blx__frame *frame)
 {
 	return frame->kind == BLX__KIND_RAFT || frame->kind == BLX__KIND_PROBE ||
 	       frame->kind == BLX__KIND_PROBE_REPLY || frame->kind == BLX__KIND_WHO_VOTES ||
-	       frame->kind == BLX__KIND_VOTERS;
+	       frame->kind == BLX__KIND_VOTERS || frame->kind == BLX__KIND_DIGEST ||
+	       frame->kind == BLX__KIND_RECEIPT;
 }
 
 /* Without a replica the frame is lost, as it may be in any network. */
@@ -69,6 +70,10 @@ static void on_group_frame(struct blx__node *node, uint64_t id, const struct blx
 		blx__io_on_who_votes(replica->group.io, id);
 	} else if (frame->kind == BLX__KIND_VOTERS) {
 		blx__io_on_voters(replica->group.io, id, &reader);
+	} else if (frame->kind == BLX__KIND_DIGEST) {
+		blx__compare_on_frame(&replica->group, id, &reader);
+	} else if (frame->kind == BLX__KIND_RECEIPT) {
+		blx__rollback_on_frame(&replica->group, id, &reader);
 	} else {
 		on_probe_reply(&replica->group, id, &reader);
 	}
@@ -95,7 +100,12 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	case BLX__KIND_PROBE_REPLY:
 	case BLX__KIND_WHO_VOTES:
 	case BLX__KIND_VOTERS:
+	case BLX__KIND_DIGEST:
+	case BLX__KIND_RECEIPT:
 		on_group_frame(node, id, frame);
+		break;
+	case BLX__KIND_DIVERGED:
+		blx__divergence_on_frame(node->group, id);
 		break;
 	case BLX__KIND_HEARD:
 		reader = blx__reader_of(frame->payload, frame->len);
@@ -134,6 +144,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 	if (connected) {
 		blx__log_event(BLX__LOGGED(CONNECTED, own, .peer = name), "%s: connected to %s",
 			own, name);
+		blx__integrity_on_link(&node->integrity, id);
 	} else {
 		blx__log_event(BLX__LOGGED(DISCONNECTED, own, .peer = name),
 			"%s: lost the connection to %s", own, name);

@@ -43,6 +43,18 @@ void blx__members_of_conf(const struct raft_configuration *conf, struct blx__mem
 	}
 }
 
+int blx__members_decode(const void *data, size_t len, struct blx__members *ret_members)
+{
+	struct raft_configuration conf;
+	int rv = blx__conf_decode(data, len, &conf);
+
+	if (rv == 0) {
+		blx__members_of_conf(&conf, ret_members);
+		raft_configuration_close(&conf);
+	}
+	return rv;
+}
+
 int blx__member_role_raft(enum blx__member_role role)
 {
 	PRE(role <= BLX__SPARE);

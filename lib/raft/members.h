@@ -49,6 +49,9 @@ void blx__members_of_conf(const struct raft_configuration *conf, struct blx__mem
  * caller frees *ret_data with blx__free(). BLX_ENOMEM; BLX_ETOOBIG: a name or an address. */
 int blx__members_encode(const struct blx__members *members, void **ret_data, size_t *ret_len);
 
+/* The reverse. Fails as blx__conf_decode() does. */
+int blx__members_decode(const void *data, size_t len, struct blx__members *ret_members);
+
 /* Appends a member and returns it, so that the caller can set its pins. There must be space for
  * it. */
 struct blx__member *blx__members_add(struct blx__members *members, uint64_t id,

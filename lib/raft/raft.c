@@ -303,6 +303,16 @@ uint64_t blx__raft_offered(const struct blx__raft *raft, uint64_t id)
 	return follows(raft, id, &i) ? blx__inner_offered(&raft->raft, i) : 0;
 }
 
+void blx__raft_forget_match(struct blx__raft *raft, uint64_t id)
+{
+	unsigned i;
+
+	if (follows(raft, id, &i)) {
+		blx__inner_offer_set(&raft->raft, i, 0); /* probes from the old match index down */
+		blx__inner_match_set(&raft->raft, i, 0);
+	}
+}
+
 void blx__raft_offer_again(struct blx__raft *raft, uint64_t id)
 {
 	unsigned i;

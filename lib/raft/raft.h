@@ -136,4 +136,7 @@ uint64_t blx__raft_offered(const struct blx__raft *raft, uint64_t id);
  * needs. */
 void blx__raft_offer_again(struct blx__raft *raft, uint64_t id);
 
+/* Leader only: forgets which entries the member has acknowledged, and probes its log again. */
+void blx__raft_forget_match(struct blx__raft *raft, uint64_t id);
+
 #endif

@@ -42,7 +42,10 @@ enum blx__kind {
 	BLX__KIND_ECHO_REPLY = 29, /* the same frame id; u64 wall time in ms */
 	BLX__KIND_BEAT = 30,       /* the groups that the sender holds and leads: shard/beat.h */
 	BLX__KIND_WHO_VOTES = 31,  /* frame id: a group; asks for the next kind */
-	BLX__KIND_VOTERS = 32      /* the same frame id; its voters: group/io_trust.c */
+	BLX__KIND_VOTERS = 32,     /* the same frame id; its voters: group/io_trust.c */
+	BLX__KIND_DIGEST = 33,     /* frame id: a group; a step of group/compare.h */
+	BLX__KIND_RECEIPT = 34,    /* frame id: a group; an entry that the receiver had */
+	BLX__KIND_DIVERGED = 35    /* empty: the sender stops, group/divergence.h */
 };
 
 /* Returns whether name is valid in BLX__OP_CALL for a member, a function or an id: 1 to

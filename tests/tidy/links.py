@@ -32,7 +32,7 @@ CIRCLES = {
         "one log: opening it, its space, and writing to it",
     frozenset("group/batch group/changes group/disk group/disk_leader group/io group/io_install "
               "group/io_log group/io_reread group/io_send group/io_snapshot group/io_trust "
-              "group/joiner group/joins "
+              "group/compare group/divergence group/joiner group/joins group/rollback "
               "group/proposals group/read_lease group/reads group/state group/version group/vet".split()):
         "one state machine: each part asks state.c who leads, and state.c tells each what changed",
     frozenset("rpc/conn rpc/conn_hello rpc/conn_proof".split()):
