@@ -15,6 +15,7 @@
 struct config {
 	char *data_dir; /* the text fields are owned; NULL: not set */
 	char *socket;   /* NULL: no socket */
+	char *witness;  /* NULL: beside the socket; "none": no witness */
 	char *listen;
 	char *zone;
 	char *http;

@@ -54,6 +54,13 @@ static const struct {
 				    "\"blixard check perf --disk-only\" measures it there."},
 	[DISK_HANGS] = {"disk-hangs",
 		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
+	[DISK_WENT_BACK] = {"disk-went-back", "See its log for what is lost, and never restore a "
+					      "data directory. A restart of the "
+					      "member ends this finding."},
+	[DIVERGED] = {"diverged", "On its host: copy its data directory, run \"blixard node "
+				  "rebuild\", and start it."},
+	[DISPUTED] = {"disputed", "Start all voters, and the majority decides. Or stop the wrong "
+				  "one, and run \"blixard node rebuild --force\" there."},
 	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
 	[LIMITED] = {"limited",
 		"A client asks too much at once. \"blixard events --audit\" shows who writes."},

@@ -73,6 +73,18 @@ static void check_lag(struct exam *exam, const char *name)
 	}
 }
 
+static bool has_diverged(const struct exam *exam, const char *name)
+{
+	json_t *others = json_object_get(exam->survey, "metrics");
+	void *at = json_object_iter(others);
+
+	while (at != NULL &&
+		!(scrape_of_peer(json_object_iter_value(at), "peer_diverged", name) > 0)) {
+		at = json_object_iter_next(others, at);
+	}
+	return at != NULL;
+}
+
 /* Tells a member that is down from one behind a slow link, or behind a link that is cut. */
 static void check_absent(struct exam *exam, const json_t *member, const char *why)
 {
@@ -115,7 +127,11 @@ static void check_quorum(struct exam *exam)
 
 		voters += is(member, "role", "voter");
 		reached += is(member, "role", "voter") && why == NULL;
-		if (why != NULL) {
+		if (has_diverged(exam, survey_text(member, "name"))) {
+			exam_add(exam, CRITICAL, DIVERGED,
+				"%s has stopped, because its replica has diverged",
+				survey_text(member, "name"));
+		} else if (why != NULL) {
 			check_absent(exam, member, why);
 		}
 		check_lag(exam, survey_text(member, "name"));
@@ -307,6 +323,21 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 	}
 }
 
+static void check_replicas(struct exam *exam, const char *name, const json_t *scrape)
+{
+	if (scrape_value(scrape, "disk_went_back") > 0) {
+		exam_add(exam, CRITICAL, DISK_WENT_BACK,
+			"the disk of %s went back in time: it has lost writes that it had stored",
+			name);
+	}
+	if (scrape_value(scrape, "groups_disputed") > 0) {
+		exam_add(exam, CRITICAL, DISPUTED,
+			"voters have different replicas in a group that %s leads, and no majority "
+			"says which is right",
+			name);
+	}
+}
+
 static void check_security(struct exam *exam, const char *name, const json_t *scrape)
 {
 	double left_s = scrape_value(scrape, "certificate_left_seconds");
@@ -439,6 +470,7 @@ static void check_differences(struct exam *exam, const char *name, const json_t 
 static void check_member(struct exam *exam, const char *name, const json_t *scrape)
 {
 	check_disk(exam, name, scrape);
+	check_replicas(exam, name, scrape);
 	check_security(exam, name, scrape);
 	findings_check_backup(exam, name, scrape);
 	check_progress(exam, name, scrape);

@@ -48,6 +48,7 @@ struct run {
 	int64_t extended_ms; /* time of the last request for more time */
 	char status[256];    /* last status sent to systemd */
 	char own_path[4096];
+	char witness_path[256]; /* the path of a socket is shorter */
 };
 
 static int64_t now_ms(void)
@@ -233,6 +234,21 @@ static const char *own_path(struct run *run)
 	return run->own_path;
 }
 
+/* Returns NULL for no witness. */
+static const char *witness_path(struct run *run)
+{
+	const struct config *config = &run->config;
+
+	if (config->witness != NULL) {
+		return strcmp(config->witness, "none") != 0 ? config->witness : NULL;
+	}
+	if (config->socket == NULL) {
+		return NULL;
+	}
+	(void)snprintf(run->witness_path, sizeof run->witness_path, "%s.witness", config->socket);
+	return run->witness_path;
+}
+
 static int open_node(struct run *run)
 {
 	const struct config *config = &run->config;
@@ -241,6 +257,7 @@ static int open_node(struct run *run)
 
 	opts.data_dir = config->data_dir;
 	opts.socket_path = config->socket;
+	opts.witness_path = witness_path(run);
 	opts.listen = config->listen;
 	opts.zone = config->zone;
 	opts.flags = (config->insecure_transport ? (uint32_t)BLX_NODE_INSECURE_TRANSPORT : 0u) |

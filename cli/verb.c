@@ -16,6 +16,10 @@ const struct verb verbs[] = {
 	{"node", "key", "", 0, 0, 0, "print the pin of a member's key, and make the key if needed",
 		"The pin goes into the list of members for \"cluster init\".\n", opts_key,
 		node_key},
+	{"node", "rebuild", "", 0, 0, 0, "empty the diverged replica of a stopped member",
+		"At its next start, the member fetches the data from the others. It keeps its\n"
+		"name and its keys. Copy its data directory first if you want the old data.\n",
+		opts_rebuild, node_rebuild},
 	{"node", "rotate-key", "", 0, 0, VERB_MEMBER | VERB_HERE,
 		"replace the key of this member while it runs",
 		"Prints the pin of the new key when the previous one is no longer accepted. All\n"

@@ -109,6 +109,7 @@ int client_rm(struct ctx *ctx);
 int node_run(struct ctx *ctx);
 int node_key(struct ctx *ctx);
 int cluster_set_addresses(struct ctx *ctx);
+int node_rebuild(struct ctx *ctx);
 int node_rotate_key(struct ctx *ctx);
 int lease_grant(struct ctx *ctx);
 int lease_keep(struct ctx *ctx);

@@ -29,6 +29,7 @@ extern const struct opt opts_join[];
 extern const struct opt opts_bench[];
 extern const struct opt opts_check[];
 extern const struct opt opts_key[];
+extern const struct opt opts_rebuild[];
 extern const struct opt opts_leave[];
 extern const struct opt opts_unvote[];
 extern const struct opt opts_locate[];

@@ -67,6 +67,18 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} will have a full disk within a day"}
+      - alert: BlixardDiverged
+        expr: blixard_peer_diverged > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.peer }} has stopped, because its replica has diverged"}
+      - alert: BlixardDisputed
+        expr: blixard_groups_disputed > 0
+        labels: {severity: critical}
+        annotations: {summary: "voters differ in a group that {{ $labels.instance }} leads"}
+      - alert: BlixardDiskWentBack
+        expr: blixard_disk_went_back > 0
+        labels: {severity: critical}
+        annotations: {summary: "the disk of {{ $labels.instance }} went back in time"}
       - alert: BlixardQuota
         expr: >
           (blixard_store_bytes + sum without (group) (blixard_group_bytes) or blixard_store_bytes) / (blixard_quota_bytes > 0) >= 0.9

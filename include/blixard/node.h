@@ -250,6 +250,10 @@ typedef struct blx_node_opts {
 	 * The member keeps it at /:zones/<name>, and in the record of its node. NULL: the zone
 	 * that the cluster has for it stays. */
 	const char *zone;
+	/* A small file outside of data_dir, in which the member notes how far its log goes. The
+	 * member logs an error and sets a metric if it is started with an older copy of data_dir.
+	 * NULL: none; only other members can then reveal that. */
+	const char *witness_path;
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET "/run/blixard-agentd/socket"
@@ -259,7 +263,7 @@ typedef struct blx_node_opts {
 #define BLX_NODE_OPTS_INIT                                                                         \
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL                 \
+			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL           \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 
@@ -428,6 +432,20 @@ BLX_API void blx_recover_opts_init(blx_recover_opts *opts);
  * empty. BLX_ECLUSTER: the sources are of different clusters. BLX_ECONFLICT: it is confirmed, but
  * data is missing and accept_loss is 0. */
 BLX_API int blx_cluster_recover(const blx_recover_opts *opts, char **ret_plan, blx_error *error);
+
+enum blx_rebuild_flags {
+	BLX_REBUILD_FORCE = 1 /* empty all replicas, also if none has diverged */
+};
+
+/*
+ * Empties the replica of a member that has stopped with BLX_ECORRUPT because the replica differs
+ * from the others. At its next start, the member fetches the data from them. It keeps its name, its
+ * keys and its role. A group that has no other voter stays as it is. flags: enum blx_rebuild_flags.
+ *
+ * BLX_EINUSE: the member runs. BLX_ENOENT: the directory holds no member. BLX_ECONFLICT: no replica
+ * has diverged, or the cluster has no other voter.
+ */
+BLX_API int blx_node_rebuild(const char *data_dir, uint32_t flags, blx_error *error);
 
 #ifdef __cplusplus
 }

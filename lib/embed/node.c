@@ -65,6 +65,7 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 		.env = node->env,
 		.data_dir = opts->data_dir,
 		.socket_path = opts->socket_path,
+		.witness_path = opts->witness_path,
 		.listen = opts->listen,
 		.zone = opts->zone,
 		.tls = node->tls,

@@ -30,6 +30,7 @@ BY_COMMAND = {
     "blx_member_force_demote": ("tests/live/surroundings/majority.sh", "cluster demote --force"),
     "blx_member_force_remove": ("tests/live/surroundings/majority.sh", "cluster remove --force"),
     "blx_member_promote": ("tests/live/membership.sh", "cluster promote"),
+    "blx_node_rebuild": ("tests/live/diverge.sh", "node rebuild"),
     "blx_vm_copy_disks": ("tests/live/channels.sh", "vm copy-disks"),
 }
 

@@ -76,6 +76,30 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_peer_diverged{instance="good"}', values: 0x60}
+      - {series: 'blixard_peer_diverged{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiverged", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_groups_disputed{instance="good"}', values: 0x60}
+      - {series: 'blixard_groups_disputed{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDisputed", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_disk_went_back{instance="good"}', values: 0x60}
+      - {series: 'blixard_disk_went_back{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardDiskWentBack", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_disk_is_full{instance="good"}', values: 0x60}
       - {series: 'blixard_disk_is_full{instance="bad"}', values: 1x60}
     promql_expr_test:

@@ -78,7 +78,7 @@ test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live'
 alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases', 'record', 'sql', 'place']
 foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
-  'autopilot', 'backup', 'backup_schedule', 'damage', 'follower', 'services_no_quorum', 'shards',
+  'autopilot', 'backup', 'backup_schedule', 'damage', 'diverge', 'follower', 'services_no_quorum', 'shards',
   'timeline', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.

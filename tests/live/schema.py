@@ -508,6 +508,8 @@ def of_files():
     json_run("cluster", "init", "--from", f"{DIR}/bundles/m.bundle", "--data-dir", f"{DIR}/m")
     json_run("node", "key", "--data-dir", f"{DIR}/m")
     json_run("cluster", "set-addresses", "--data-dir", f"{DIR}/m", "n=127.0.0.1:3", "m=127.0.0.1:4")
+    json_run("node", "rebuild", "--force", "--data-dir", f"{DIR}/m")
+    text_run("node", "rebuild", "--force", "--data-dir", f"{DIR}/m")
     text_run("node", "key", "--data-dir", f"{DIR}/key{ESC}")
     both("recover", "--from", file, *options, f"{DIR}/re", code=1)
     json_run("recover", "--from", file, "--i-understand", *options, f"{DIR}/re")

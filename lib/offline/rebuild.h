@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Empties replicas of a stopped member, so that it fetches them from their leaders again. The
+ * member keeps its id, its keys, its terms and its votes. Each emptied replica gets a floor
+ * (group/io_meta.h), so it cannot help to elect a leader that lacks what it had acknowledged.
+ * Idempotent, also after a crash. Offline and blocking.
+ */
+#ifndef BLX_OFFLINE_REBUILD_H
+#define BLX_OFFLINE_REBUILD_H
+
+#include "base/error.h"
+#include "sys/env.h"
+
+#include <stdbool.h>
+
+/* Empties the replicas that the file of group/divergence.h names, or with is_forced all. A group
+ * without another voter is left as it is. BLX_ECONFLICT: there is no such file and is_forced is
+ * false, or the system group has no other voter. BLX_EINUSE: the member runs. */
+int blx__rebuild(struct blx__env *env, const char *dir, bool is_forced, blx_error *error);
+
+#endif
