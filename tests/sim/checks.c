@@ -86,6 +86,9 @@ void sim_checks_applied(struct sim_checks *checks, const struct sim_apply *apply
 		}
 		return;
 	}
+	if (checks->may_fork) {
+		return;
+	}
 	if (known->term != apply->term || known->digest != apply->digest) {
 		sim_fail(checks->world,
 			"one log: %s applies another entry at index %llu of group %u (term %llu) "
@@ -107,7 +110,7 @@ void sim_checks_restored(
 	const struct sim_applied *known = applied_at(&checks->logs[group], index);
 
 	sim_world_mix(checks->world, index, state);
-	if (known->term != 0 && known->state != state) {
+	if (known->term != 0 && known->state != state && !checks->may_fork) {
 		sim_fail(checks->world,
 			"equal states: the snapshot that %s takes at index %llu of group %u has "
 			"the "

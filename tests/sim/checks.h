@@ -60,6 +60,7 @@ struct sim_checks {
 	size_t denied_count;
 	size_t denied_size;
 	uint64_t terms; /* counter: terms that had a leader */
+	bool may_fork;  /* a story lets replicas diverge */
 	struct sim_feed feed;
 	/* Told of each change when a member is the first to apply it. May be NULL. */
 	void (*on_change)(const struct blx__change *change, void *data);

@@ -13,6 +13,7 @@
 #include "sim/memory.h"
 #include "mutate.h"
 #include "piloted.h"
+#include "restorer.h"
 #include "runner.h"
 #include "story.h"
 #include "vm_operators.h"
@@ -45,6 +46,7 @@ struct wanted {
 	bool rules;
 	bool grow;
 	bool autopilot;
+	bool restores;
 	bool upgrade;
 	bool services;
 	bool vms;
@@ -90,6 +92,9 @@ static void adjust(struct sim_plan *plan, void *data)
 	}
 	if (wanted->autopilot) {
 		sim_plan_piloted(plan);
+	}
+	if (wanted->restores) {
+		sim_plan_restores(plan);
 	}
 	if (wanted->far) {
 		sim_plan_far(plan);
@@ -458,6 +463,7 @@ static const char usage[] =
 	"  --lean           members keep almost no applied commands in memory\n"
 	"  --rules          access rules bind some clients\n"
 	"  --grow           from one voter to two or three and back, again and again\n"
+	"  --restores       members are rebuilt; in even seeds their disks go back instead\n"
 	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
@@ -483,6 +489,7 @@ static const char usage[] =
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
 	"                   (with --regions)\n"
+	"                   no-receipts (with --restores) silent-fork (with its story)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
@@ -510,6 +517,7 @@ enum option_id {
 	OPT_RULES,
 	OPT_GROW,
 	OPT_AUTOPILOT,
+	OPT_RESTORES,
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_VMS,
@@ -539,6 +547,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"steps", required_argument, NULL, OPT_STEPS}, {"twice", no_argument, NULL, OPT_TWICE},
 	{"lean", no_argument, NULL, OPT_LEAN}, {"leases", no_argument, NULL, OPT_LEASES},
 	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
+	{"restores", no_argument, NULL, OPT_RESTORES},
 	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"vms", no_argument, NULL, OPT_VMS}, {"groups", no_argument, NULL, OPT_GROUPS},
@@ -653,6 +662,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->lean;
 	case OPT_RULES:
 		return &wanted->rules;
+	case OPT_RESTORES:
+		return &wanted->restores;
 	case OPT_AUTOPILOT:
 		return &wanted->autopilot;
 	case OPT_GROW:

@@ -3,9 +3,11 @@
 
 #include "base/assert.h"
 #include "cluster.h"
+#include "mutate.h"
 #include "net/keyring_file.h"
 #include "offline/found.h"
 #include "node/impl.h"
+#include "sim/inode.h"
 #include "vms.h"
 
 #include <stddef.h>
@@ -57,6 +59,9 @@ void sim_member_finish(struct sim_member *member)
 {
 	sim_event_cancel(member->env.world, &member->restart);
 	sim_event_cancel(member->env.world, &member->late);
+	if (member->image != NULL) {
+		sim_inode_unref(member->image);
+	}
 	sim_manager_finish(&member->manager);
 	sim_env_finish(&member->env);
 }
@@ -152,11 +157,22 @@ static void on_failed(struct sim_member *member)
 	}
 }
 
+/* A planted fault may lose entries, and has a checker of its own. */
+static void check_alert(const struct sim_member *member)
+{
+	if (member->node != NULL && member->node->group->rollback.is_detected &&
+		!member->went_back && !member->damaged && sim_mutations.which == SIM_MUTATE_NONE) {
+		sim_fail(member->env.world, "false alarm: %s says that its disk went back",
+			member->name);
+	}
+}
+
 static void on_after(struct sim_env *env, void *data)
 {
 	struct sim_member *member = data;
 	struct blx__node_view view;
 
+	check_alert(member);
 	if (!member->changed || member->node == NULL) {
 		return;
 	}
@@ -185,6 +201,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	struct blx__node_opts opts = {.env = &member->env.env,
 		.data_dir = DIR,
 		.socket_path = plan->near > 0 ? member->socket : NULL,
+		.witness_path = member->has_witness ? "/witness" : NULL,
 		.insecure_transport = !plan->keys_shown,
 		.join_ms = JOIN_MS,
 		.lease_reads = plan->leases,

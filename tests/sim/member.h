@@ -41,7 +41,9 @@ struct sim_member {
 	bool newer_next;      /* and so is the next one */
 	bool outdated;        /* it may be older than the cluster, and stop by itself for that */
 	bool damaged;         /* what its disk holds was damaged: it may refuse to start */
-	bool changed;         /* role, leader or failure changed since last looked at */
+	bool went_back;       /* its disk has: it may raise that alert */
+	bool has_witness;
+	bool changed; /* role, leader or failure changed since last looked at */
 	bool leads;
 	bool told_failed;
 	uint64_t seen_leader;
@@ -49,6 +51,7 @@ struct sim_member {
 	uint64_t start_budget;  /* the next start gets so far, in file calls; 0: all the
 				   way */
 	enum sim_end start_end;
+	struct sim_inode *image; /* owned; of its data directory (restorer.h); may be NULL */
 	struct sim_event restart;
 	struct sim_event late; /* it was to stop, and has not yet */
 };

@@ -14,6 +14,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__fork_fate', 'blx__cargo_get',
   'blx__fence_is_complete',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
+  'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -31,6 +32,7 @@ blixard_sim = executable('blixard-sim',
     'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
+    'mutate_disks.c', 'restorer.c', 'stage_disk.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -101,6 +103,9 @@ foreach name, kind : {
     'grow': [['--grow'], 1, [50, 40, 15, 600, 0]],
     # Autopilot: a rolling reboot of three of five keeps the quorum, and all vote again after faults.
     'autopilot': [['--autopilot'], 1, [16, 6, 2, 100, 0]],
+    # Disks that go back are noticed and refilled, and a rebuild under faults loses nothing.
+    'restores': [['--restores'], 1, [10, 4, 2, 100, 0]],
+    'groups-rebuilds': [['--groups', '--restores'], 1, [2, 1, 1, 20, 0]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
     'upgrade': [['--upgrade'], 1, [25, 20, 15, 400, 0]],
     'upgrade-services': [['--upgrade', '--services'], 1, [16, 4, 2, 100, 0]],
@@ -211,6 +216,7 @@ if plain
       'early-fence': ['fence confirmed', '1..300', '--regions'],
       'short-lease': ['full time', '1..300', '--regions'],
       'hasty-pilot': ['lost the quorum', '33..600', '--autopilot'],
+      'no-receipts': ['went back unnoticed', '1..300', '--restores'],
       'early-format': ['needs a newer version', '1..300', '--upgrade'],
     }
     options = []
@@ -226,10 +232,14 @@ endif
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
+  'restored-voter', 'witness', 'spoiled-replica', 'rebuilt-founder',
   'forged-leader', 'unknown-voter', 'long-log']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach
 test('sim-finds-any-leader', blixard_sim,
   args: ['--mutate', 'any-leader', '--story', files('stories/forged-leader.story')],
+  suite: 'sim', should_fail: true)
+test('sim-finds-silent-fork', blixard_sim,
+  args: ['--mutate', 'silent-fork', '--story', files('stories/restored-voter.story')],
   suite: 'sim', should_fail: true)

@@ -101,6 +101,7 @@ struct sim_plan {
 	bool keys_shown; /* members have keys, and know each other by them */
 	bool grow;       /* from one voter to more and back, again and again */
 	bool autopilot;  /* it is on */
+	bool restores;   /* disks go back, and members are rebuilt */
 	bool upgrade;    /* members are upgraded to a later version */
 	bool rules;      /* access rules bind some clients */
 	bool leases;     /* members answer consistent reads by the leader's lease */

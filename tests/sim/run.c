@@ -15,6 +15,7 @@
 #include "operators.h"
 #include "piloted.h"
 #include "replacer.h"
+#include "restorer.h"
 #include "starters.h"
 #include "strangers.h"
 #include "tenants.h"
@@ -44,6 +45,7 @@ struct run {
 	struct sim_piloted piloted;
 	struct sim_upgrader upgrader;
 	struct sim_replacer replacer;
+	struct sim_restorer restorer;
 	struct sim_impostor impostor;
 	struct sim_guests guests;
 	struct sim_watchers watchers;
@@ -246,6 +248,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_piloted_begin(&run->piloted);
 	sim_upgrader_begin(&run->upgrader);
 	sim_replacer_begin(&run->replacer);
+	sim_restorer_begin(&run->restorer);
 	sim_impostor_begin(&run->impostor);
 	run_until(run, plan->chaos_ns, plan->steps_max);
 	if (!run->world.failed) {
@@ -254,6 +257,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		sim_grower_end(&run->grower);
 		sim_upgrader_finish(&run->upgrader);
 		sim_replacer_end(&run->replacer);
+		sim_restorer_end(&run->restorer);
 		if (run->cluster.groups != NULL) {
 			sim_groups_calm(run->cluster.groups);
 		}
@@ -318,7 +322,7 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.messages = run->cluster.net.messages,
 		.snapshots = run->snapshots,
 		.installs = run->installs,
-		.changes = run->admin.done + run->piloted.changes,
+		.changes = run->admin.done + run->piloted.changes + run->restorer.done,
 		.grown = run->grower.grown,
 		.shrunk = run->grower.shrunk,
 		.upgrades = run->upgrader.upgrades,
@@ -401,6 +405,7 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_nemesis_init(&run->nemesis, &run->cluster, &run->admin);
 	sim_upgrader_init(&run->upgrader, &run->cluster);
 	sim_grower_init(&run->grower, &run->cluster, &run->admin);
+	sim_restorer_init(&run->restorer, &run->cluster);
 	sim_piloted_init(&run->piloted, &run->cluster);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);

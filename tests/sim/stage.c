@@ -10,6 +10,7 @@
 #include "raft/shed.h"
 #include "node/impl.h"
 #include "group/io_impl.h"
+#include "stage_disk.h"
 #include "tenants.h"
 #include "wish.h"
 
@@ -687,6 +688,14 @@ static bool do_forge(struct sim_stage *stage, char **words)
 	return answer(stage, "ignored");
 }
 
+/* disk VERB MEMBER: stage_disk.c */
+static bool do_disk(struct sim_stage *stage, char **words)
+{
+	const char *text = sim_stage_disk(stage, words[1], member_of(stage, words[2]));
+
+	return answer(stage, "%s", text != NULL ? text : "not understood") && text != NULL;
+}
+
 static const struct {
 	const char *verb;
 	unsigned words; /* with the verb */
@@ -702,7 +711,7 @@ static const struct {
 	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
 	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
 	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
-	{"forge", 5, do_forge}, {"memory", 2, do_memory}};
+	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}};
 
 #define WORDS_MAX 5
 

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The planted faults of disks that go back; see mutate.h. */
+#include "mutate.h"
+
+#include "group/group.h"
+#include "raft/guard_impl.h"
+
+void __real_blx__guard_diverge(struct blx__guard *guard, const char *what);
+void __wrap_blx__guard_diverge(struct blx__guard *guard, const char *what);
+
+void __wrap_blx__guard_diverge(struct blx__guard *guard, const char *what)
+{
+	if (sim_mutations.which != SIM_MUTATE_SILENT_FORK) {
+		__real_blx__guard_diverge(guard, what);
+	}
+}
+
+void __real_blx__compare_tick(struct blx__group *group);
+void __wrap_blx__compare_tick(struct blx__group *group);
+
+void __wrap_blx__compare_tick(struct blx__group *group)
+{
+	if (sim_mutations.which != SIM_MUTATE_SILENT_FORK) {
+		__real_blx__compare_tick(group);
+	}
+}
+
+void __real_blx__rollback_on_link(struct blx__group *group, uint64_t id);
+void __wrap_blx__rollback_on_link(struct blx__group *group, uint64_t id);
+
+void __wrap_blx__rollback_on_link(struct blx__group *group, uint64_t id)
+{
+	if (sim_mutations.which != SIM_MUTATE_NO_RECEIPTS) {
+		__real_blx__rollback_on_link(group, id);
+	}
+}

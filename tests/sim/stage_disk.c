@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "stage_disk.h"
+
+#include "machine/machine_impl.h"
+#include "node/impl.h"
+#include "restorer.h"
+
+#include <string.h>
+
+/* From its next start on, the member has a witness. */
+static const char *do_witness(struct sim_stage *stage, struct sim_member *member)
+{
+	member->has_witness = true;
+	return "";
+}
+
+static const char *do_image(struct sim_stage *stage, struct sim_member *member)
+{
+	sim_image_take(member);
+	return "";
+}
+
+static const char *do_restore(struct sim_stage *stage, struct sim_member *member)
+{
+	sim_member_end(member, SIM_END_KILL);
+	sim_image_restore(member);
+	return "";
+}
+
+/* The member may diverge. The checks of one log and of equal states would end the story. */
+static const char *do_doom(struct sim_stage *stage, struct sim_member *member)
+{
+	stage->cluster.checks.may_fork = true;
+	member->hurt = true;
+	member->damaged = true;
+	return "";
+}
+
+/* Its replica loses a value, as by faulty memory or a bug. */
+static const char *do_spoil(struct sim_stage *stage, struct sim_member *member)
+{
+	struct blx__machine *machine = blx__node_machine(member->node);
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(&cursor, machine->tree, NULL, 0);
+	struct blx__key key;
+	bool found;
+
+	while (item != NULL && blx__key_is_system(blx__item_key(item), item->key_len)) {
+		item = blx__cursor_next(&cursor);
+	}
+	if (item == NULL) {
+		return "it has no value";
+	}
+	key.len = item->key_len;
+	memcpy(key.bytes, blx__item_key(item), key.len);
+	sim_env_enter(&member->env, false);
+	(void)blx__tree_delete(&machine->tree, key.bytes, key.len, &found);
+	sim_env_leave(&member->env);
+	return do_doom(stage, member);
+}
+
+static const char *rebuild(struct sim_member *member, bool is_forced)
+{
+	int rv;
+
+	sim_member_end(member, SIM_END_KILL);
+	sim_event_cancel(member->env.world, &member->restart);
+	member->state = SIM_MEMBER_DOWN;
+	rv = sim_rebuild(member, is_forced);
+	member->damaged = member->damaged && rv != 0;
+	return rv == 0 ? "ok" : blx_strerror(rv);
+}
+
+static const char *do_rebuild(struct sim_stage *stage, struct sim_member *member)
+{
+	return rebuild(member, false);
+}
+
+static const char *do_force(struct sim_stage *stage, struct sim_member *member)
+{
+	return rebuild(member, true);
+}
+
+static const char *do_alerts(struct sim_stage *stage, struct sim_member *member)
+{
+	const struct blx__group *group = member->node != NULL ? member->node->group : NULL;
+
+	if (group == NULL) {
+		return member->state == SIM_MEMBER_GONE ? "it refuses to start" : "it is down";
+	}
+	if (group->divergence.is_own) {
+		return "it has diverged";
+	}
+	if (group->divergence.count > 0) {
+		return "another member has diverged";
+	}
+	if (blx__compare_is_disputed(group)) {
+		return "the voters differ";
+	}
+	return group->rollback.is_detected ? "its disk went back" : "none";
+}
+
+/* Fails the story, because no planted fault may pass this. */
+static const char *do_agree(struct sim_stage *stage, struct sim_member *member)
+{
+	if (!sim_replicas_agree(&stage->cluster)) {
+		sim_fail(&stage->world, "silent divergence: members serve different replicas");
+	}
+	return "all that serve have the same";
+}
+
+static const struct {
+	const char *verb;
+	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
+} verbs[] = {{"witness", do_witness}, {"image", do_image}, {"restore", do_restore},
+	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
+	{"alerts", do_alerts}, {"agree", do_agree}};
+
+const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
+{
+	size_t i;
+
+	for (i = 0; member != NULL && i < sizeof verbs / sizeof verbs[0]; i++) {
+		if (strcmp(verb, verbs[i].verb) == 0) {
+			return verbs[i].cb(stage, member);
+		}
+	}
+	return NULL;
+}
