@@ -234,7 +234,7 @@ static const char *own_path(struct run *run)
 	return run->own_path;
 }
 
-/* Returns NULL for no witness. */
+/* Returns NULL for no witness. A development member leaves no file behind. */
 static const char *witness_path(struct run *run)
 {
 	const struct config *config = &run->config;
@@ -242,7 +242,7 @@ static const char *witness_path(struct run *run)
 	if (config->witness != NULL) {
 		return strcmp(config->witness, "none") != 0 ? config->witness : NULL;
 	}
-	if (config->socket == NULL) {
+	if (config->socket == NULL || opt_flag(&run->ctx->args, "dev")) {
 		return NULL;
 	}
 	(void)snprintf(run->witness_path, sizeof run->witness_path, "%s.witness", config->socket);
