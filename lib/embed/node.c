@@ -260,6 +260,7 @@ static bool paths_resolve(struct paths *paths, blx_node_opts *opts)
 	       path_resolve(paths, &opts->tls_dir, blx__absolute_path) &&
 	       path_resolve(paths, &opts->unit_dir, blx__absolute_path) &&
 	       path_resolve(paths, &opts->allow_file, blx__absolute_path) &&
+	       path_resolve(paths, &opts->witness_path, blx__absolute_path) &&
 	       path_resolve(paths, &opts->socket_path, blx__absolute_socket_path) &&
 	       path_resolve(paths, &opts->agentd_socket, blx__absolute_socket_path) &&
 	       path_resolve(paths, &opts->vm_socket, blx__absolute_socket_path) &&
