@@ -173,12 +173,17 @@ static char **extra_of(int kind, union any *any)
 					    : &any->migration.extra;
 }
 
-/* False: the item is not a valid record. */
+/* False: the item is not a valid record, and the result is all zeros. */
 static bool decode(int kind, const struct blx__item *item, union any *ret_any)
 {
-	memset(ret_any, 0, sizeof *ret_any);
-	return item == NULL || blx__record_decode(blx__record_of(kind), blx__item_value(item),
-				       item->value_len, ret_any, NULL) == 0;
+	const struct blx__record *record = blx__record_of(kind);
+
+	if (item == NULL) {
+		memset(ret_any, 0, record->size);
+		return true;
+	}
+	return blx__record_decode(record, blx__item_value(item), item->value_len, ret_any, NULL) ==
+	       0;
 }
 
 static bool tell_any(

@@ -143,6 +143,18 @@ static int fill_begin(struct blx__wal_keeper *keeper, size_t from, blx_error *er
 	return rv;
 }
 
+/* A small segment needs less than a slice. */
+static int zeros_reserve(struct blx__wal_keeper *keeper)
+{
+	size_t len = keeper->want < SLICE ? keeper->want : SLICE;
+	int rv = blx__wal_mem_reserve(&keeper->zeros, len);
+
+	if (rv == 0) {
+		memset(keeper->zeros.data, 0, len);
+	}
+	return rv;
+}
+
 static int make(struct blx__wal_keeper *keeper, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *path = blx__strjoin(keeper->dir, "/", BLX__WAL_TMP_NAME);
@@ -151,10 +163,9 @@ static int make(struct blx__wal_keeper *keeper, blx_error *error)
 	PRE(!keeper->making);
 	PRE(keeper->next.file == NULL);
 
-	if (path == NULL || blx__wal_mem_reserve(&keeper->zeros, SLICE) != 0) {
+	if (path == NULL || zeros_reserve(keeper) != 0) {
 		return no_memory(keeper, error);
 	}
-	memset(keeper->zeros.data, 0, SLICE);
 	rv = look_for(keeper, keeper->want, error);
 	if (rv != 0) {
 		return rv;
@@ -173,10 +184,9 @@ static int grow(struct blx__wal_keeper *keeper, blx_error *error)
 	PRE(!keeper->ready); /* the loop could begin the segment while zeros are written to it */
 	PRE(keeper->next.size < keeper->want);
 
-	if (blx__wal_mem_reserve(&keeper->zeros, SLICE) != 0) {
+	if (zeros_reserve(keeper) != 0) {
 		return no_memory(keeper, error);
 	}
-	memset(keeper->zeros.data, 0, SLICE);
 	return fill_begin(keeper, keeper->next.size, error);
 }
 
