@@ -2,6 +2,7 @@
 #include "sim/inode.h"
 
 #include "base/assert.h"
+#include "sim/content.h"
 #include "sim/disk.h"
 #include "sim/memory.h"
 
@@ -11,13 +12,10 @@
 #define SECTORS (SIM_PAGE / SIM_SECTOR)
 
 struct sim_page {
-	uint8_t *data;    /* owned, unless it is zeros */
-	uint8_t *durable; /* owned, unless it is zeros; NULL: the same as data */
-	uint8_t dirty;    /* a bit for each sector that is not durable */
+	struct sim_content *data;    /* owned */
+	struct sim_content *durable; /* owned; NULL: the same as data */
+	uint8_t dirty;               /* a bit for each sector that is not durable */
 };
-
-/* Most pages of new segments and of small snapshots have this content. Never written. */
-static uint8_t zeros[SIM_PAGE];
 
 /*
  * A list of names. In that of what is durable the names of the last sync come
@@ -47,36 +45,16 @@ struct sim_inode *sim_inode_ref(struct sim_inode *inode)
 	return inode;
 }
 
-/* Returns a copy of the content of a page that the caller may change. */
-static uint8_t *content_copy(const uint8_t *content)
+/* Changes the page without making it dirty, as only the disk itself can. */
+static void page_replace(struct sim_page *page, const uint8_t bytes[SIM_PAGE])
 {
-	uint8_t *copy = sim_pages.alloc(SIM_PAGE);
-
-	if (copy == NULL) {
-		sim_memory_exhausted();
-	}
-	return memcpy(copy, content, SIM_PAGE);
-}
-
-static void content_free(uint8_t *content)
-{
-	if (content != zeros) {
-		sim_pages.free(content);
-	}
-}
-
-/* Returns the data of the page for a change in place. */
-static uint8_t *page_own(struct sim_page *page)
-{
-	if (page->data == zeros) {
-		page->data = content_copy(zeros);
-	}
-	return page->data;
+	sim_content_destroy(page->data);
+	page->data = sim_content_create(bytes);
 }
 
 static void page_sync(struct sim_page *page)
 {
-	content_free(page->durable);
+	sim_content_destroy(page->durable);
 	page->durable = NULL;
 	page->dirty = 0;
 }
@@ -85,7 +63,7 @@ static void page_free(struct sim_page *page)
 {
 	if (page != NULL) {
 		page_sync(page);
-		content_free(page->data);
+		sim_content_destroy(page->data);
 		free(page);
 	}
 }
@@ -134,26 +112,26 @@ static struct sim_page *page_make(struct sim_inode *inode, size_t at)
 	}
 	if (inode->pages[at] == NULL) {
 		inode->pages[at] = sim_alloc(sizeof *inode->pages[at]);
-		inode->pages[at]->data = zeros;
+		inode->pages[at]->data = sim_content_create(NULL);
 	}
 	return inode->pages[at];
 }
 
 static void page_write(struct sim_page *page, size_t from, const uint8_t *bytes, size_t len)
 {
-	uint8_t *old = page->data;
+	struct sim_content *old = page->data;
+	uint8_t whole[SIM_PAGE];
 	size_t sector;
 
-	if (len == SIM_PAGE) {
-		page->data = memcmp(bytes, zeros, len) == 0 ? zeros : content_copy(bytes);
-	} else {
-		page->data = content_copy(old);
-		memcpy(page->data + from, bytes, len);
+	if (len < SIM_PAGE) {
+		sim_content_read(old, whole, SIM_PAGE, 0);
+		memcpy(whole + from, bytes, len);
 	}
+	page->data = sim_content_create(len < SIM_PAGE ? whole : bytes);
 	if (page->durable == NULL) {
 		page->durable = old;
 	} else {
-		content_free(old);
+		sim_content_destroy(old);
 	}
 	for (sector = from / SIM_SECTOR; sector <= (from + len - 1) / SIM_SECTOR; sector++) {
 		page->dirty |= (uint8_t)(1u << sector);
@@ -196,7 +174,7 @@ size_t sim_inode_read(const struct sim_inode *inode, void *data, size_t len, uin
 		size_t n = SIM_PAGE - in < len - done ? SIM_PAGE - in : len - done;
 
 		if (at < inode->pages_count && inode->pages[at] != NULL) {
-			memcpy(bytes + done, inode->pages[at]->data + in, n);
+			sim_content_read(inode->pages[at]->data, bytes + done, n, in);
 		} else {
 			memset(bytes + done, 0, n);
 		}
@@ -207,6 +185,7 @@ size_t sim_inode_read(const struct sim_inode *inode, void *data, size_t len, uin
 
 void sim_inode_truncate(struct sim_inode *inode, uint64_t size)
 {
+	static const uint8_t zeros[SIM_PAGE];
 	size_t at;
 
 	for (at = (size_t)(size / SIM_PAGE); at < inode->pages_count; at++) {
@@ -365,6 +344,7 @@ void sim_inode_sync_names(struct sim_inode *dir)
 
 static void pages_copy(const struct sim_inode *from, struct sim_inode *to)
 {
+	uint8_t bytes[SIM_PAGE];
 	size_t i;
 
 	to->pages = sim_resize(NULL, from->pages_count * sizeof to->pages[0]);
@@ -373,7 +353,8 @@ static void pages_copy(const struct sim_inode *from, struct sim_inode *to)
 		to->pages[i] = NULL;
 		if (from->pages[i] != NULL) {
 			to->pages[i] = sim_alloc(sizeof *to->pages[i]);
-			to->pages[i]->data = content_copy(from->pages[i]->data);
+			sim_content_read(from->pages[i]->data, bytes, SIM_PAGE, 0);
+			to->pages[i]->data = sim_content_create(bytes);
 		}
 	}
 }
@@ -459,15 +440,18 @@ struct sim_inode *sim_inode_find(struct sim_inode *root, const char *path)
 static void page_lose_power(
 	struct sim_page *page, struct blx__rng *rng, struct sim_inode_loss *loss)
 {
-	unsigned sector;
+	uint8_t bytes[SIM_PAGE];
+	size_t sector;
 
+	sim_content_read(page->data, bytes, SIM_PAGE, 0);
 	for (sector = 0; sector < SECTORS; sector++) {
 		if ((page->dirty & (1u << sector)) != 0 && sim_chance(rng, 500)) {
-			memcpy(page_own(page) + sector * SIM_SECTOR,
-				page->durable + sector * SIM_SECTOR, SIM_SECTOR);
+			sim_content_read(page->durable, bytes + sector * SIM_SECTOR, SIM_SECTOR,
+				sector * SIM_SECTOR);
 			loss->sectors++;
 		}
 	}
+	page_replace(page, bytes);
 	page_sync(page);
 }
 
@@ -579,6 +563,7 @@ static struct sim_page *nth_page(struct sim_inode *inode, size_t *n)
 bool sim_inode_rot(struct sim_inode *inode, struct blx__rng *rng)
 {
 	size_t count = count_pages(inode);
+	uint8_t bytes[SIM_PAGE];
 	struct sim_page *page;
 	size_t n;
 
@@ -588,6 +573,8 @@ bool sim_inode_rot(struct sim_inode *inode, struct blx__rng *rng)
 	n = (size_t)blx__rng_below(rng, count);
 	page = nth_page(inode, &n);
 	INVARIANT(page != NULL);
-	page_own(page)[blx__rng_below(rng, SIM_PAGE)] ^= (uint8_t)(1u << blx__rng_below(rng, 8));
+	sim_content_read(page->data, bytes, SIM_PAGE, 0);
+	bytes[blx__rng_below(rng, SIM_PAGE)] ^= (uint8_t)(1u << blx__rng_below(rng, 8));
+	page_replace(page, bytes);
 	return true;
 }

@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-#define SLOTS    128
-#define TEXT_MAX 2048
+#define SLOTS    2048
 #define PART_LEN 128
+#define SKIP_LEN 1024
 
 /* A record has room for its limits, and is nearly all zeros. Only its other parts are kept. */
 struct part {
@@ -24,7 +24,7 @@ struct part {
 struct slot {
 	const struct blx__record *record; /* NULL: empty */
 	size_t len;
-	char text[TEXT_MAX];
+	char *text;         /* owned until the process ends */
 	struct part *parts; /* owned until the process ends */
 	size_t count;
 	size_t room;
@@ -32,7 +32,7 @@ struct slot {
 
 static void slot_store(struct slot *slot, const uint8_t *decoded)
 {
-	static const uint8_t zeros[PART_LEN];
+	static const uint8_t zeros[SKIP_LEN];
 	size_t size = slot->record->size;
 	size_t at;
 
@@ -40,6 +40,11 @@ static void slot_store(struct slot *slot, const uint8_t *decoded)
 	for (at = 0; at < size; at += PART_LEN) {
 		size_t len = size - at < PART_LEN ? size - at : PART_LEN;
 
+		if (at % SKIP_LEN == 0 && size - at >= SKIP_LEN &&
+			memcmp(decoded + at, zeros, SKIP_LEN) == 0) {
+			at += SKIP_LEN - PART_LEN;
+			continue;
+		}
 		if (memcmp(decoded + at, zeros, len) == 0) {
 			continue;
 		}
@@ -81,10 +86,10 @@ int __wrap_blx__record_decode(
 	}
 	rv = __real_blx__record_decode(record, text, len, to, error);
 	/* Unknown fields are in memory that the caller owns. */
-	if (rv == 0 && len <= TEXT_MAX && *(char **)((char *)to + record->extra_at) == NULL) {
+	if (rv == 0 && *(char **)((char *)to + record->extra_at) == NULL) {
 		slot->record = record;
 		slot->len = len;
-		memcpy(slot->text, text, len);
+		slot->text = memcpy(sim_resize(slot->text, len), text, len);
 		slot_store(slot, to);
 	}
 	return rv;

@@ -87,6 +87,7 @@ void *sim_pool_alloc(size_t size)
 	} else if (unused[class] != NULL) {
 		head = unused[class];
 		unused[class] = head->next;
+		__builtin_prefetch(head->next, 1);
 	} else {
 		head = take_fresh(sizeof *head + room_of(size));
 	}

@@ -273,3 +273,36 @@ Test(disk, a_copy_has_what_was_seen)
 	fixture_finish(&from);
 	fixture_finish(&to);
 }
+
+/* Sectors of zeros at the ends of a page are not stored. */
+Test(disk, sparse_pages_read_back_at_any_offset)
+{
+	uint8_t expected[3 * SIM_PAGE] = {0};
+	uint8_t bytes[sizeof expected];
+	struct fixture fixture;
+	struct blx__file *file;
+	struct blx__rng rng;
+	unsigned i;
+
+	fixture_init(&fixture, 1);
+	blx__rng_init(&rng, 1);
+	file = open_file(&fixture, BLX__OPEN_WRITE | BLX__OPEN_CREATE);
+	cr_assert_eq(file->files->ops->write(file, expected, sizeof expected, 0, NULL), 0);
+	for (i = 0; i < 2000; i++) {
+		size_t at = (size_t)blx__rng_below(&rng, sizeof expected);
+		size_t len = 1 + (size_t)blx__rng_below(&rng, sizeof expected - at);
+		size_t got;
+
+		memset(expected + at, 0, len);
+		expected[at + blx__rng_below(&rng, len)] = (uint8_t)i;
+		cr_assert_eq(file->files->ops->write(file, expected + at, len, at, NULL), 0);
+		at = (size_t)blx__rng_below(&rng, sizeof expected);
+		len = 1 + (size_t)blx__rng_below(&rng, sizeof expected - at);
+		memset(bytes, 0xff, sizeof bytes);
+		cr_assert_eq(file->files->ops->read(file, bytes, len, at, &got, NULL), 0);
+		cr_assert_eq(got, len);
+		cr_assert_eq(memcmp(bytes, expected + at, len), 0, "write %u", i);
+	}
+	file->files->ops->close(file);
+	fixture_finish(&fixture);
+}
