@@ -3,10 +3,11 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "machine/quota.h"
 #include "machine/region_timeline.h"
+#include "region/capacity.h"
 #include "region/propose.h"
 #include "shard/replica.h"
+#include "sys/memory_limit.h"
 
 #include <inttypes.h>
 
@@ -17,13 +18,6 @@
 /* The pause after a failed call, and after an answer that will not change soon. */
 #define RETRY_NS   (100 * BLX__NS_PER_MS)
 #define REFUSED_NS (500 * BLX__NS_PER_MS)
-
-/* A follower may exceed its quotas by this part. Its source may be at the same quotas, and its own
- * keys come on top. */
-#define QUOTA_SLACK_PART 8
-
-/* The pieces of an image also have revisions and removals. They may take this many quotas. */
-#define PIECES_FACTOR 4
 
 static struct blx__group *group_of(const struct blx__pull *pull)
 {
@@ -341,31 +335,10 @@ static uint64_t stamp_of(const struct blx__pull *pull)
 	return pull->proposed == 0 ? blx__timeline_last(tree).stamp : 0;
 }
 
-static bool exceeds(uint64_t used, uint64_t quota)
+static int check_capacity(const struct blx__pull *pull, blx_error *error)
 {
-	return quota != 0 && used > quota + quota / QUOTA_SLACK_PART;
-}
-
-/* Returns BLX_EQUOTA if the store, or the image that is being staged, must not grow. The pieces of
- * an image are in the ledger, where they take memory even if they repeat a key. */
-static int check_quota(const struct blx__pull *pull, blx_error *error)
-{
-	const struct blx__machine *machine = group_of(pull)->machine;
-	struct blx__machine_inside inside = blx__machine_inside(machine);
-	const struct blx__tree *staged = blx__machine_staged(machine);
-	const struct blx__tree *tree = staged != NULL ? staged : inside.tree;
-	struct blx__quota quota = blx__quota_of(inside.tree);
-	bool has_bytes = exceeds(blx__tree_bytes(tree) + pull->proposed_bytes, quota.bytes) ||
-			 (staged != NULL && exceeds(blx__tree_bytes(inside.ledger) / PIECES_FACTOR,
-						    quota.bytes));
-
-	if (!has_bytes && !exceeds(blx__tree_count(tree), quota.keys)) {
-		return 0;
-	}
-	return blx__error_set(error, BLX_EQUOTA,
-		"the data of the source exceed quota.%s of this follower; raise it here with "
-		"\"blixard config set\"",
-		has_bytes ? "bytes" : "keys");
+	return blx__capacity_check(
+		group_of(pull)->machine, pull->proposed_bytes, pull->memory_limit, error);
 }
 
 /* A new connection may lead to a source whose disk went back, so its first call has a stamp. */
@@ -432,6 +405,7 @@ static void start_over(struct blx__pull *pull)
 	pull->is_urgent = true;
 	pull->is_ending = false;
 	pull->has_answer = false;
+	pull->memory_limit = blx__memory_limit();
 }
 
 void blx__pull_poll(struct blx__pull *pull)
@@ -452,10 +426,11 @@ void blx__pull_poll(struct blx__pull *pull)
 		return;
 	}
 	blx_error_init(&why);
-	if (region_of(pull)->role != BLX__REGION_FOLLOWER || check_quota(pull, &why) == 0) {
+	if (region_of(pull)->role != BLX__REGION_FOLLOWER || check_capacity(pull, &why) == 0) {
 		call(pull);
 	} else if (pull->proposed == 0) {
 		set_back(pull, &why, REFUSED_NS);
+		pull->memory_limit = blx__memory_limit(); /* it may have been raised */
 	}
 }
 

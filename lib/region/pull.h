@@ -44,6 +44,7 @@ struct blx__pull {
 	bool is_staging;         /* pieces of an image may be among the commands in flight */
 	unsigned proposed;       /* commands in flight */
 	uint64_t proposed_bytes; /* at least their size */
+	uint64_t memory_limit;   /* of the process, when it was last read */
 	uint64_t retry_ns;       /* no call begins before */
 	blx_error error;         /* why the last call failed; code 0: it did not */
 	bool has_rival;          /* another cluster has answered as the primary of the same epoch */

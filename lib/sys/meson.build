@@ -6,7 +6,7 @@ sys_files = files(
   'text_file.c', 'thread.c', 'tls.c',
   'tls_codec.c', 'tls_context.c', 'tls_files.c', 'tls_step.c', 'tls_stream.c', 'trust.c',
   'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c', 'uv_stream.c', 'uv_work.c')
-sys_files += files('spare_fds.c')
+sys_files += files('memory_limit.c', 'spare_fds.c')
 # The drivers of service managers. Without one, a member runs no units.
 if dep_systemd.found()
   sys_files += files(

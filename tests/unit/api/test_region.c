@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 /* More of these than the history of a member holds. */
 #define LARGE_LEN     (512 * 1024)
@@ -191,6 +192,37 @@ Test(region, a_follower_stops_at_its_quota_until_that_is_raised, .init = begin, 
 
 	erase(&b, "/:config/quota.bytes");
 	catch_up(&b, &a);
+}
+
+static void limit_memory(rlim_t mib)
+{
+	struct rlimit limit;
+
+	cr_assert_eq(getrlimit(RLIMIT_RSS, &limit), 0);
+	limit.rlim_cur = mib != 0 ? mib * 1024 * 1024 : limit.rlim_max;
+	cr_assert_eq(setrlimit(RLIMIT_RSS, &limit), 0);
+}
+
+/* Each put_large() adds 10 MiB. An image takes its size twice until it is complete. */
+Test(region, a_follower_without_a_quota_stops_before_its_memory_is_full, .init = begin, .fini = end)
+{
+	limit_memory(3);
+	put_large(&a, "/image");
+	OK(&b, try_follow(&b, &a, 0));
+	wait_for_status(&b, "two thirds of this follower's memory of 3 MiB");
+	cr_assert_eq(revision_of(&b, "/image/00"), 0);
+
+	limit_memory(36);
+	catch_up(&b, &a);
+	put_large(&a, "/stream");
+	put_large(&a, "/more");
+	wait_for_status(&b, "two thirds of this follower's memory of 36 MiB");
+	cr_assert_neq(revision_of(&b, "/stream/19"), 0);
+	cr_assert_eq(revision_of(&b, "/more/19"), 0);
+
+	one_put(&b, "/:config/quota.bytes", "40000000");
+	catch_up(&b, &a);
+	limit_memory(0);
 }
 
 Test(region, a_planned_switchover_and_the_way_back_lose_nothing, .init = begin, .fini = end)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 sys_tests = ['address', 'as_user', 'crypto', 'env', 'files', 'keys', 'names', 'next_key', 'small_file',
-  'spare_fds',
+  'memory_limit', 'spare_fds',
   'stalls', 'stream', 'text_file', 'thread', 'tls', 'tls_ca', 'tls_files', 'tls_step', 'trust']
 if dep_systemd.found()
   sys_tests += ['unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
