@@ -24,10 +24,6 @@
 #define ARGS_MAX     64
 #define DEPTH_MAX    100
 
-/* Switches off the flattener and the push-down of conditions. These optimizations copy an
- * expression to each place that names it, and a chain of subqueries multiplies the copies. */
-#define OPTIMIZATIONS_OFF (0x0001 | 0x1000)
-
 /* A statement that is being run. */
 struct run {
 	const struct blx__query *query;
@@ -39,6 +35,7 @@ struct run {
 	struct blx__buf *buf;
 	size_t begin; /* where the answer begins in buf */
 	struct blx__query_guard guard;
+	bool may_have_subquery; /* SQLite is known not to copy its expressions */
 	blx_error *error;
 };
 
@@ -102,7 +99,6 @@ static void harden(sqlite3 *db)
 	(void)sqlite3_limit(db, SQLITE_LIMIT_EXPR_DEPTH, DEPTH_MAX);
 	(void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	(void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);
-	(void)sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, OPTIMIZATIONS_OFF);
 }
 
 static int fail(struct run *run, int rc)
@@ -264,6 +260,9 @@ static int run_open(struct run *run)
 		rc = sqlite3_exec(run->db, CACHE_PRAGMA, NULL, NULL, NULL);
 	}
 	if (rc == SQLITE_OK) {
+		rc = blx__query_copies_stop(run->db, &run->may_have_subquery);
+	}
+	if (rc == SQLITE_OK) {
 		rc = blx__query_table(run->db, &run->guard);
 	}
 	if (rc == SQLITE_OK) {
@@ -307,6 +306,12 @@ static int run_prepare(struct run *run)
 			"sql: its common table expressions name each other too often; they may "
 			"become %d copies",
 			BLX__QUERY_COPIES_MAX);
+	}
+	if (!run->may_have_subquery && blx__query_has_subquery(query->sql, query->sql_len)) {
+		return blx__error_set(run->error, BLX_ETOOBIG,
+			"sql: the cost of a subquery cannot be bounded with this build of SQLite "
+			"%.20s; use no subquery, or an SQLite built without SQLITE_UNTESTABLE",
+			sqlite3_libversion());
 	}
 	rc = sqlite3_prepare_v2(run->db, query->sql, (int)query->sql_len, &run->stmt, &tail);
 	if (rc != SQLITE_OK) {

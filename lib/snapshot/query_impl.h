@@ -52,6 +52,12 @@ struct blx__query_guard {
 /* Checks the limits. Called between steps and before anything that may take long. */
 bool blx__query_must_stop(struct blx__query_guard *guard);
 
+/* ---- query_copies.c ---- */
+
+/* Tries to switch off the optimizations that copy the expressions of subqueries. Call it before the
+ * authorizer is set. Returns an SQLite code. */
+int blx__query_copies_stop(sqlite3 *db, bool *ret_has_stopped);
+
 /* ---- query_func.c ---- */
 
 bool blx__query_may_call(const char *name);
@@ -63,6 +69,9 @@ int blx__query_functions(sqlite3 *db, struct blx__query_guard *guard);
 
 /* True if SQLite can prepare the statement without making too many copies of its parts. */
 bool blx__query_shape_fits(const char *sql, size_t len);
+
+/* True if the statement may have a subquery or a common table expression. */
+bool blx__query_has_subquery(const char *sql, size_t len);
 
 /* ---- query_table.c ---- */
 

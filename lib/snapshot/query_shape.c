@@ -176,3 +176,19 @@ bool blx__query_shape_fits(const char *sql, size_t len)
 	}
 	return true;
 }
+
+bool blx__query_has_subquery(const char *sql, size_t len)
+{
+	struct lexer lexer = {sql, sql + len};
+	struct token token;
+	char before = 0;
+
+	while ((token = lexer_next(&lexer)).kind != 0) {
+		if (before == '(' && (token_is(&token, "select") || token_is(&token, "values") ||
+					     token_is(&token, "with"))) {
+			return true;
+		}
+		before = token.kind;
+	}
+	return false;
+}

@@ -8,7 +8,9 @@
 #include "support/rules.h"
 #include "support/test.h"
 
+#include <dlfcn.h>
 #include <sqlite3.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -372,6 +374,44 @@ Test(query, subqueries_are_not_copied_into_each_other, .init = begin_small, .fin
 		memcpy(sql, outer, sizeof sql);
 	}
 	cr_assert_eq(strncmp(ask(sql), "BLX", 3) != 0, true, "%s", sql);
+}
+
+static unsigned ignored_bits;
+
+/* Stands for a build of SQLite that ignores the call, or a version that has other bits. */
+int sqlite3_test_control(int op, ...)
+{
+	void *symbol = dlsym(RTLD_NEXT, "sqlite3_test_control");
+	int (*real)(int, ...);
+	va_list args;
+	sqlite3 *db;
+	unsigned bits;
+
+	cr_assert_eq(op, SQLITE_TESTCTRL_OPTIMIZATIONS);
+	va_start(args, op);
+	db = va_arg(args, sqlite3 *);
+	bits = va_arg(args, unsigned);
+	va_end(args);
+	memcpy(&real, &symbol, sizeof real);
+	return real(op, db, bits & ~ignored_bits);
+}
+
+Test(query, subqueries_are_refused_if_sqlite_would_copy_them, .init = begin_small, .fini = end)
+{
+	static const unsigned ignored[] = {0x0001, 0x1000, ~0U, 0};
+	static const char *const nested[] = {"SELECT x FROM (SELECT 1 AS x)",
+		"SELECT * FROM ((/* */values(1)))", "WITH a AS (\nselect 1) SELECT * FROM a",
+		"SELECT * FROM (WITH a AS (SELECT 1) SELECT * FROM a)"};
+
+	for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++) {
+		ignored_bits = ignored[i];
+		for (size_t j = 0; j < sizeof nested / sizeof nested[0]; j++) {
+			cr_assert_str_eq(ask(nested[j]), ignored_bits != 0 ? "BLX_ETOOBIG" : "1",
+				"%#x: %s", ignored_bits, nested[j]);
+		}
+		cr_assert_str_eq(ask("SELECT (1 + 1) UNION SELECT 3"), "2;3");
+		cr_assert_str_eq(ask("SELECT blx_probe(1)"), "BLX_EINVAL");
+	}
 }
 
 /* Sixty columns of one MiB each are in memory together; four times as many are refused. */
