@@ -420,11 +420,11 @@ static void print_once(struct said *said, const char *message, FILE *to)
 	}
 }
 
-static void print_json(const blx_error *error, const blx_value *met)
+static void print_json(const blx_error *error, const char *message, const blx_value *met)
 {
 	json_t *root = json_pack("{s:{s:i, s:s, s:o, s:s, s:I}}", "error", "code", error->code,
-		"name", blx_err_name(error->code), "message", out_json_text(error->message),
-		"outcome", outcome_name(error->outcome), "revision", (json_int_t)error->revision);
+		"name", blx_err_name(error->code), "message", out_json_text(message), "outcome",
+		outcome_name(error->outcome), "revision", (json_int_t)error->revision);
 	char *text;
 
 	if (root != NULL && met != NULL) {
@@ -469,22 +469,24 @@ static void print_met(const blx_value *met)
 	fprintf(stderr, "%s\n", len > MET_SHOWN ? " ..." : "");
 }
 
-int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met)
+/* message takes the place of the one in error. */
+static int print_failure(
+	const struct ctx *ctx, const blx_error *error, const char *message, const blx_value *met)
 {
 	const char *text = blx_strerror(error->code);
 	struct said said = {.count = 0};
 
 	if (ctx->json) {
-		print_json(error, met);
+		print_json(error, message, met);
 		return exit_code_of(error->code, error->outcome);
 	}
 	print_program();
 	print_where(ctx, &said, stderr);
 	/* Print the kind of failure unless the message contains it. */
-	if (!out_says(error->message, text)) {
-		fprintf(stderr, "%s%s", text, error->message[0] != '\0' ? ": " : "");
+	if (!out_says(message, text)) {
+		fprintf(stderr, "%s%s", text, message[0] != '\0' ? ": " : "");
 	}
-	print_once(&said, error->message, stderr);
+	print_once(&said, message, stderr);
 	fprintf(stderr, "%s\n", outcome_note(error->outcome));
 	if (met != NULL) {
 		print_met(met);
@@ -492,16 +494,25 @@ int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met
 	return exit_code_of(error->code, error->outcome);
 }
 
+int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met)
+{
+	return print_failure(ctx, error, error->message, met);
+}
+
+/* The command's own messages may quote one of the library, and paths. */
+#define MESSAGE_SIZE (2 * 4096 + 2 * BLX_ERROR_MESSAGE_SIZE)
+
 int fail_with(const struct ctx *ctx, int code, const char *format, ...)
 {
 	blx_error error = BLX_ERROR_INIT;
+	char message[MESSAGE_SIZE];
 	va_list args;
 
 	error.code = code;
 	va_start(args, format);
-	(void)vsnprintf(error.message, sizeof error.message, format, args);
+	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
-	return fail(ctx, &error);
+	return print_failure(ctx, &error, message, NULL);
 }
 
 static void print_help_at(const struct ctx *ctx)
@@ -520,6 +531,7 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 {
 	blx_error error = BLX_ERROR_INIT;
 	struct said said = {.count = 0};
+	char message[MESSAGE_SIZE];
 	va_list args;
 
 	if (ctx->is_quiet) {
@@ -527,15 +539,15 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 	}
 	error.code = BLX_EINVAL;
 	va_start(args, format);
-	(void)vsnprintf(error.message, sizeof error.message, format, args);
+	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
 	if (ctx->json) {
-		print_json(&error, NULL);
+		print_json(&error, message, NULL);
 		return EXIT_USAGE;
 	}
 	print_program();
 	print_where(ctx, &said, stderr);
-	print_once(&said, error.message, stderr);
+	print_once(&said, message, stderr);
 	fprintf(stderr, "\n");
 	print_help_at(ctx);
 	return EXIT_USAGE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/error.h"
 
+#include "base/shorten.h"
 #include "base/texts.h"
 
 #include <errno.h>
@@ -134,12 +135,28 @@ int blx__error_leave(int rv, blx_error *error)
 	return rv;
 }
 
+/* Not inlined, so that only a long message takes the stack for two paths of the largest length. */
+__attribute__((noinline)) static void set_long(blx_error *error, const char *format, va_list args)
+{
+	char whole[2 * 4096 + BLX_ERROR_MESSAGE_SIZE];
+
+	(void)vsnprintf(whole, sizeof whole, format, args);
+	blx__shorten(whole, error->message, sizeof error->message);
+}
+
 static void error_vset(blx_error *error, int code, int outcome, const char *format, va_list args)
 {
+	va_list again;
+
 	error->code = code;
 	error->outcome = outcome;
 	error->revision = 0;
-	(void)vsnprintf(error->message, sizeof error->message, format, args);
+	va_copy(again, args);
+	if (vsnprintf(error->message, sizeof error->message, format, args) >=
+		BLX_ERROR_MESSAGE_SIZE) {
+		set_long(error, format, again);
+	}
+	va_end(again);
 }
 
 int blx__error_set(blx_error *error, int code, const char *format, ...)

@@ -217,10 +217,9 @@ static int key_again(struct joining *joining, blx_error *error)
 	if (joining->invite.hosts[0].pins.count > 0 &&
 		blx__keypair_pin(&blx__files_posix, joining->dir, &pin, NULL) == BLX_ENOENT) {
 		return blx__error_set(error, BLX_EINUSE,
-			"join: %s holds the member %s, whose key is lost: remove it from the "
-			"cluster (\"blixard cluster remove %s\" on another member), delete the "
-			"directory, and join with a new token",
-			joining->dir, joining->invite.name, joining->invite.name);
+			"join: %s holds a member whose key is lost: run \"blixard cluster remove "
+			"%s\" on another member, delete the directory, and join with a new token",
+			joining->dir, joining->invite.name);
 	}
 	return key_take(joining, error);
 }

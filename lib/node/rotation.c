@@ -228,10 +228,10 @@ static bool may_rotate(const struct blx__rotation *rotation, struct blx__request
 	} else if (!group->env->net->has_key && group->secret == NULL &&
 		   blx__group_members(group)->count > 1) {
 		blx__request_fail(request, BLX_EINVAL,
-			"%s has no key, and the cluster has no secret, which members with and "
-			"without a key need to identify each other: stop all members, give each "
-			"the same new file %s/%s (64 hexadecimal digits), and start them",
-			name, group->data_dir, BLX__SECRET_FILE);
+			"%s has no key, and the cluster has no secret to identify it by: stop all "
+			"members, put the same new file %s (64 hexadecimal digits) in each data "
+			"directory, and start them",
+			name, BLX__SECRET_FILE);
 	} else {
 		return true;
 	}

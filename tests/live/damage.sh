@@ -94,6 +94,14 @@ echo "-- the snapshots of a group"
 copy
 printf 'XXXXXXXX' | dd of="$(newest_in groups/1)" bs=1 seek=100 conv=notrunc status=none
 is_refused "(use another copy): "
+# Long paths push neither the cause nor the remedy out of a message.
+deep=$dir/$(printf '%0200d/%0200d' 1 2)
+mkdir -p "$deep"
+cp -a "$dir/rot" "$deep"
+for text in "(use another copy): " 'otherwise run "blixard recover"'; do
+	expect 1 "$text" timeout 20 "$BLIXARD" node run --data-dir "$deep/rot" --socket "$dir/rot.sock"
+done
+expect 4 "No such file or directory" on a kv import "$deep/none"
 expect 0 "nothing is lost by that" recover
 has_all
 rm -r "$dir/rot/groups" "$dir/rot/snapshots"

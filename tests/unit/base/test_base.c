@@ -212,6 +212,52 @@ Test(error, set_fills_and_returns_the_code)
 	cr_assert_eq(blx__code_of_errno(ENOSPC), BLX_ENOSPC);
 }
 
+static bool ends_with(const char *text, const char *end)
+{
+	return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
+}
+
+Test(error, long_paths_give_way_to_the_cause_and_the_remedy)
+{
+	static char dir[4000];
+	blx_error error = BLX_ERROR_INIT;
+	blx_error outer = BLX_ERROR_INIT;
+
+	for (size_t len = 0; len < sizeof dir - 1; len += len < 300 ? 1 : 500) {
+		memset(dir, 'd', len);
+		(void)blx__error_set(&error, BLX_EIO, "rename /srv%s/old to /srv%s/new: %s", dir,
+			dir, "it is broken; mend it");
+		(void)blx__error_set(&outer, BLX_EIO, "start n1: %s; then retry", error.message);
+		cr_assert_eq(strncmp(outer.message, "start n1: rename /srv", 21), 0);
+		cr_assert_not_null(strstr(outer.message, "/old to /srv"), "%s", outer.message);
+		cr_assert(ends_with(outer.message, "/new: it is broken; mend it; then retry"));
+		if (2 * len + 50 < sizeof error.message) {
+			cr_assert_eq(strlen(error.message), 2 * len + 50, "%s", error.message);
+		} else {
+			cr_assert_geq(strlen(error.message), sizeof error.message - 2);
+		}
+	}
+}
+
+Test(error, a_message_is_never_cut_within_a_character)
+{
+	char word[601] = "";
+	blx_error error = BLX_ERROR_INIT;
+
+	for (size_t i = 0; i + 1 < sizeof word; i += 2) {
+		word[i] = '\xc3';
+		word[i + 1] = '\xa4';
+	}
+	for (int shift = 0; shift < 8; shift++) {
+		(void)blx__error_set(&error, BLX_EIO, "%.*s%s%s", shift / 2, "abc",
+			shift % 2 != 0 ? "/" : " ", word);
+		for (const char *at = error.message; *at != '\0'; at++) {
+			cr_assert_eq(at[0] == '\xc3', at[1] == '\xa4', "%s", error.message);
+		}
+		cr_assert_eq(strstr(error.message, "...") != NULL, shift % 2 != 0);
+	}
+}
+
 static void *failing_malloc(size_t size, void *data)
 {
 	(void)size;
