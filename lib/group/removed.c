@@ -36,11 +36,18 @@ static const char *other_cause(struct blx__group *group)
 		       : "";
 }
 
+/* A removed member counts as leaderless, so a leader that was heard later still sends to it. */
+static bool is_refused(struct blx__group *group)
+{
+	bool is_led_again = atomic_load(&group->heard_ns) > group->leaderless_since_ns;
+
+	return (group->removed && !is_led_again) ||
+	       blx__members_majority(blx__group_members(group), refuses, group);
+}
+
 bool blx__removed_check(struct blx__group *group)
 {
-	bool removed = is_left_out(group) ||
-		       (!group->lost_key &&
-			       blx__members_majority(blx__group_members(group), refuses, group));
+	bool removed = is_left_out(group) || (!group->lost_key && is_refused(group));
 
 	if (removed == group->removed) {
 		return false;

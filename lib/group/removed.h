@@ -6,9 +6,12 @@
  * A member counts as removed in two cases. Either the committed configuration that it has no
  * longer contains it, or a majority of the voters that it knows refuses it as a non-member.
  * The second is proof because a majority commits each membership change, and a voter that has
- * the entry of this member's addition does not refuse it. A connection to a voter clears its
- * refusal. A member that has lost its key is refused as well, and does not count as removed
- * (lost_key.h).
+ * the entry of this member's addition does not refuse it. A member that has lost its key is
+ * refused as well, and does not count as removed (lost_key.h).
+ *
+ * A connection to a voter clears its refusal, but does not end the removal: a voter that restarts
+ * connects until it learns again that the removal is committed. Only a leader ends it, by sending
+ * to this member. That happens if the cause was a certificate that the others did not trust.
  *
  * A removed member idles. It reports the removal in its status, refuses requests that need
  * the cluster, answers local reads from its replica, and dials the others only once a minute.

@@ -178,6 +178,43 @@ Test(outage, a_watch_at_a_removed_member_moves_on_or_ends)
 	}
 }
 
+static bool knows_its_removal(blx_client *client)
+{
+	char *json = NULL;
+	bool knows;
+
+	OK(blx_status(client, 0, &json, &error));
+	knows = strstr(json, "\"removed\"") != NULL;
+	blx_free(json);
+	return knows;
+}
+
+/* A member that restarts does not know at first that the removal is committed, and connects. */
+Test(outage, a_removed_member_stays_removed_while_the_others_restart)
+{
+	blx_client *removed;
+
+	rig_begin(3, 1);
+	removed = rig_open(3);
+	OK(blx_leader_transfer(rig_open(1), "n1", 0, &error));
+	OK(blx_testcluster_cut(cluster, 3, 1, &error)); /* so its log lacks the removal */
+	OK(blx_member_remove(rig_open(1), "n3", 60000, &error));
+	OK(blx_testcluster_heal(cluster, &error));
+	while (!knows_its_removal(removed)) {
+		cr_assert_lt(rig_now_ms(), 60000);
+		rig_sleep(10); /* between two polls */
+	}
+	for (uint32_t member = 1; member <= 2; member++) {
+		OK(blx_testcluster_power_off(cluster, member, &error));
+		OK(blx_testcluster_restart(cluster, member, &error));
+		for (unsigned i = 0; i < 100; i++) {
+			cr_assert(knows_its_removal(removed));
+			rig_sleep(RIG_ELECTION_MS / 10); /* between two polls */
+		}
+	}
+	rig_end();
+}
+
 Test(outage, a_watch_at_a_member_that_is_cut_off_moves_on_or_reports_no_progress)
 {
 	blx_event event = BLX_EVENT_INIT;
