@@ -334,6 +334,15 @@ static int parts_begin(
 		       : rv;
 }
 
+/* The other half of the timeout is for the last attempt, whose error has the reason. */
+static uint64_t patience_ns(const blx_client_opts *opts)
+{
+	enum { PATIENCE_MAX_MS = 30000 };
+	uint64_t ms = opts->connect_timeout_ms / 2;
+
+	return (ms < PATIENCE_MAX_MS ? ms : PATIENCE_MAX_MS) * BLX__NS_PER_MS;
+}
+
 static int remote_create(const char *address, const blx_client_opts *opts,
 	struct blx__remote_loop *loop, struct remote **ret_remote, blx_error *error)
 {
@@ -360,6 +369,7 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 		return rv;
 	}
 	remote->backoff_ms = BLX__REMOTE_REDIAL_MIN_MS;
+	remote->patient_ns = blx__mono_ns(remote->env) + patience_ns(opts);
 	remote->holder.forget = blx__remote_forget;
 	blx_error_init(&remote->why);
 	blx__buf_init(&remote->scratch);

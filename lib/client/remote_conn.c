@@ -372,20 +372,21 @@ static void explain(struct remote *remote, const struct blx__conn *conn, const b
 	} else if (why->code == BLX_OK) {
 		reason.code = BLX_ECONNECT;
 	}
-	if (remote->secure.tls != NULL && reason.code == BLX_ECONNECT &&
-		!blx__conn_found_nobody(conn)) {
+	if (remote->secure.tls != NULL && !blx__conn_found_nobody(conn) &&
+		(reason.code == BLX_ECONNECT || reason.code == BLX_ETIMEOUT)) {
 		remote->may_be_crowded = true;
 	}
 	reason_add(remote, &reason);
 }
 
 /* All addresses have failed. Returns the pause before the next attempt. A member drops handshakes
- * without a word if too many come at once, so opening then goes on for a second or two. The pause
- * is partly random, or the same clients would meet again. */
+ * without a word if too many come at once, and a busy one answers late, so opening then goes on.
+ * The pause is partly random, or the same clients would meet again. */
 static uint64_t round_end(struct remote *remote)
 {
 	uint32_t backoff_ms = remote->backoff_ms;
-	bool is_patient = remote->may_be_crowded && backoff_ms < REDIAL_MAX_MS;
+	bool is_patient = remote->may_be_crowded && blx__mono_ns(remote->env) < remote->patient_ns;
+	bool is_spread = is_patient || (remote->may_be_crowded && backoff_ms < REDIAL_MAX_MS);
 
 	if (remote->why.code == BLX_ECONNECT) {
 		blx_error before = remote->why;
@@ -399,7 +400,7 @@ static uint64_t round_end(struct remote *remote)
 	remote->failed = 0;
 	remote->may_be_crowded = false;
 	remote->backoff_ms = backoff_ms * 2 < REDIAL_MAX_MS ? backoff_ms * 2 : REDIAL_MAX_MS;
-	return backoff_ms + (is_patient ? blx__random_u64(remote->env) % (2 * backoff_ms) : 0);
+	return backoff_ms + (is_spread ? blx__random_u64(remote->env) % (2 * backoff_ms) : 0);
 }
 
 /* Goes on with the next address: at once, or after a pause if all have failed. */

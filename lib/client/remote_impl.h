@@ -41,8 +41,9 @@ struct remote {
 	bool has_cluster;       /* has been connected before */
 	bool is_foreign;        /* another cluster has answered at the address since */
 	uint8_t cluster_id[16]; /* of the first connection */
-	bool may_be_crowded;    /* one of the failed addresses may only have had no place for a
-				   handshake */
+	bool may_be_crowded;    /* one of the failed addresses may only have had no place or no time
+				   for a handshake */
+	uint64_t patient_ns;    /* until then, such a failure does not end the opening */
 	uint32_t backoff_ms;
 	struct blx__timer redial;
 	uint64_t bound_ns; /* when a request last ended whose next step needs this connection */

@@ -60,11 +60,14 @@ stop c
 kill -STOP "${pid_of[a]}" # so that they come at once
 crowd=()
 for _ in {1..48}; do
-	as alice --timeout 30s kv get /app/x >/dev/null &
+	as alice --timeout 60s kv get /app/x >/dev/null &
 	crowd+=($!)
 done
 is_crowded() { [ "$(ss -Htln "src ${at[a]}" | awk '{ print $2 }')" -ge 48 ]; }
 until_true 20 is_crowded
+# After 2 s without an answer a client connects again, and its first connection stays in the queue.
+has_retried() { [ "$(ss -Htln "src ${at[a]}" | awk '{ print $2 }')" -ge 96 ]; }
+until_true 20 has_retried
 kill -CONT "${pid_of[a]}"
 for pid in "${crowd[@]}"; do wait "$pid" || fail "a client of the crowd has given up"; done
 for name in b c; do run "$name"; done
