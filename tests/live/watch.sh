@@ -205,4 +205,14 @@ last=$(put a /w/x/4 4)
 expect 1 "resume with --from $last" on a watch '/w/x/*' --from "$first" --exec -- sh -c \
 	'[ "$BLX_PATH" != /w/x/4 ]'
 expect 1 "run /none/such" on a watch '/w/x/*' --from "$first" --exec /none/such
+
+echo "-- a process that the command leaves behind goes on, unless the command runs under a lock"
+# shellcheck disable=SC2016
+leave=(sh -c 'echo "$BLX_PATH $(cat)"; sleep 60 >/dev/null 2>&1 & echo $! >"$0/left"' "$dir") # until it is killed
+expect 0 "/w/x/4 4" on a watch /w/x/4 --from "$last" --count 1 --exec -- "${leave[@]}"
+until_true 10 grep -q sleeping "/proc/$(<"$dir/left")/status"
+kill "$(<"$dir/left")"
+expect 0 "/w/x/4 4" on a watch /w/x/4 --from "$last" --count 1 --exec -- \
+	"$BLIXARD" --socket "$dir/a.sock" lock handler -- "${leave[@]}"
+[ ! -e "/proc/$(<"$dir/left")" ] || fail "a process has outlived the lock"
 echo "every change once and in order, or told"
