@@ -16,6 +16,10 @@
 #define PROOF_MAX_NS      (30 * BLX__NS_PER_S)
 #define FAILURES_MAX      1000000
 
+/* Failures after which a copy without a usable unit file is stopped. An upgrade of its package may
+ * take the file away for a moment. */
+#define UNLOADABLE_FAILURES 3
+
 /* Until its first owner, a service has the timeout that this owner will get. Gates with another
  * one would have to be written and loaded again. */
 static int64_t stop_ms_of(const struct blx__service *service)
@@ -206,6 +210,20 @@ static bool is_crash_to_be_told(const struct blx__agent_view *view)
 	       !is_down(view->status);
 }
 
+/* A unit runs on when its file is removed, masked or broken, but systemd refuses the start that
+ * binds it to the guard. Such a copy must not run for ever while its record says Failed. */
+static bool is_to_be_given_up(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	int load = view->status->load;
+	bool is_unloadable =
+		load == BLX_UNIT_NOT_FOUND || load == BLX_UNIT_MASKED || load == BLX_UNIT_BAD;
+
+	return is_unloadable && !wish->transient && !wish->vm && !is_set_up(view) &&
+	       wish->seen == BLX_SERVICE_FAILED && wish->failures >= UNLOADABLE_FAILURES &&
+	       view->may_try && view->may_stop;
+}
+
 static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -213,7 +231,9 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 	PRE(view->calling == 0);
 	PRE(is_up(view->status));
 
-	if (is_to_be_started(view)) {
+	if (is_to_be_given_up(view)) {
+		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+	} else if (is_to_be_started(view)) {
 		step->verb = !view->may_try    ? 0
 			     : is_set_up(view) ? BLX_UNIT_RESTART
 					       : BLX_UNIT_START;

@@ -150,9 +150,11 @@ static const struct blx__units_ops units_ops = {.call = op_call,
 
 static int start(struct unit *unit, const struct blx__unit_call *call)
 {
-	if (unit->fault == CLUSTER_STARTS_NOT || unit->fault == CLUSTER_IS_NOT_INSTALLED) {
-		set(unit, unit->fault == CLUSTER_STARTS_NOT ? BLX_UNIT_HAS_FAILED
-							    : BLX_UNIT_INACTIVE);
+	if (unit->fault == CLUSTER_IS_NOT_INSTALLED) {
+		return BLX_EFAILED; /* a copy that has lost its file runs on */
+	}
+	if (unit->fault == CLUSTER_STARTS_NOT) {
+		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;

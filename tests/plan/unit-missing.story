@@ -50,3 +50,18 @@ given mail is forbidden on c
 when the member of c restarts
 when an operator stops mail
 then mail says its unit runs on c, whose list forbids within 3 s
+
+# A copy that has lost its file cannot be bound to the guard after its member's restart. No other
+# host has the unit, so the copy is stopped, and the record is right to say Failed.
+given old is not installed on a
+given old is not installed on b
+given old is not installed on c
+given old runs on d
+given old is not installed on d
+then old runs on d for 5 s
+when the member of d restarts
+then old is Failed within 3 s
+then old runs nowhere within 10 s
+then old is Failed for 20 s
+when old is repaired on d
+then old runs on d within 40 s

@@ -97,6 +97,38 @@ Test(agent, one_that_runs_is_bound_first_and_then_told)
 	then(0, 0);
 }
 
+Test(agent, one_that_runs_without_a_usable_file_is_stopped_after_three_failures)
+{
+	static const int loads[] = {BLX_UNIT_NOT_FOUND, BLX_UNIT_MASKED, BLX_UNIT_BAD};
+	size_t i;
+
+	for (i = 0; i < sizeof loads / sizeof loads[0]; i++) {
+		given(BLX_UNIT_ACTIVE);
+		view.set_up = 0;
+		wish.seen = BLX_SERVICE_FAILED;
+		wish.failures = 3;
+		when_decided();
+		then(BLX_UNIT_START, 0); /* it has a file */
+		status.load = loads[i];
+		when_decided();
+		then(BLX_UNIT_STOP, 0);
+		view.stop_failed = true;
+		when_decided();
+		then(BLX_UNIT_KILL, 0);
+		view.may_try = false;
+		when_decided();
+		then(0, 0);
+		view.may_try = true;
+		wish.failures = 2;
+		when_decided();
+		then(BLX_UNIT_START, 0);
+		wish.failures = 3;
+		view.set_up = 3; /* it was bound before it lost its file */
+		when_decided();
+		then(0, BLX_SERVICE_RUNNING);
+	}
+}
+
 Test(agent, a_restart_is_done_once_and_told)
 {
 	given(BLX_UNIT_ACTIVE);
