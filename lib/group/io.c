@@ -222,6 +222,30 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	io->is_answer_dropped = false;
 }
 
+/* An entry of the current term is the leader's, and so are all before it (Raft 5.3). The leader
+ * could have sent this heartbeat, and does not wait for an answer. */
+void blx__io_sleeping_leader(struct blx__io *io, uint64_t id, uint64_t commit)
+{
+	struct blx__group *group = io->group;
+	struct raft_message heartbeat = {.type = RAFT_IO_APPEND_ENTRIES};
+	struct raft_append_entries *args = &heartbeat.append_entries;
+
+	PRE(!blx__group_is_leader(group));
+
+	args->term = blx__raft_term(group->raft);
+	args->prev_log_index = commit;
+	args->prev_log_term = args->term;
+	args->leader_commit = commit;
+	if (io->closed || !io->started || commit == 0 || commit > blx__raft_stored(group->raft) ||
+		blx__guard_term_of(group->guard, commit) != args->term ||
+		!blx__io_believes(io, &heartbeat, id)) {
+		return;
+	}
+	io->is_answer_dropped = true;
+	blx__io_deliver(io, &heartbeat, id);
+	io->is_answer_dropped = false;
+}
+
 /* Returns whether it is the answer to a heartbeat from before the leader fell asleep. */
 static bool is_late_answer(const struct blx__io *io, const struct raft_message *message)
 {

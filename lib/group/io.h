@@ -54,6 +54,10 @@ void blx__io_sleep(struct blx__io *io);
 void blx__io_wake(struct blx__io *io);
 bool blx__io_is_asleep(const struct blx__io *io);
 
+/* Stands in for the heartbeat of a leader that sleeps in this replica's term, with that commit
+ * index. Does nothing unless the log is known to match the leader's up to there. */
+void blx__io_sleeping_leader(struct blx__io *io, uint64_t id, uint64_t commit);
+
 /* Returns how often any replica of the member was woken. */
 uint64_t blx__io_wakes(const struct blx__io *system_io);
 

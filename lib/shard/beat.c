@@ -326,19 +326,25 @@ static bool follow(struct blx__replica *replica, const struct blx__group_report 
 {
 	struct blx__group *group = &replica->group;
 	uint64_t term = blx__raft_term(group->raft);
+	bool is_own_sleeping_leader = report->is_asleep && report->term == term &&
+				      !blx__group_is_leader(group) &&
+				      (blx__group_report_has(report, group->identity->id) ||
+					      blx__shards_is_listener(replica->shards,
+						      group->identity->id, group->number));
 
-	if (report->is_asleep && report->term == term && !blx__group_is_leader(group) &&
-		blx__raft_leader(group->raft) == report->leader && has_applied_all(group) &&
-		blx__raft_committed(group->raft) == report->commit &&
-		(blx__group_report_has(report, group->identity->id) ||
-			blx__shards_is_listener(
-				replica->shards, group->identity->id, group->number))) {
+	if (is_own_sleeping_leader && blx__raft_leader(group->raft) == report->leader &&
+		has_applied_all(group) && blx__raft_committed(group->raft) == report->commit) {
 		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
 		blx__io_sleep(group->io);
 		return true;
 	}
 	if (report->term >= term) {
 		blx__io_wake(group->io);
+	}
+	/* The last heartbeat may have come before the last entry was stored here. A learner starts
+	 * no election, so nothing else would tell it of the commit before the next write. */
+	if (is_own_sleeping_leader) {
+		blx__io_sleeping_leader(group->io, report->leader, report->commit);
 	}
 	return false;
 }

@@ -9,7 +9,8 @@
  * The beat also stands in for raft's heartbeats. A leader whose followers have all entries falls
  * asleep after a few idle ticks (group/io.h), and says so. A follower sleeps only while the beats
  * of its leader keep coming and keep saying that. A leader wakes at a write, at a message, when a
- * connection changes, and when it does not hear a majority.
+ * connection changes, and when it does not hear a majority. A follower that has missed the last
+ * commit takes it from the beat.
  */
 #ifndef BLX_SHARD_BEAT_H
 #define BLX_SHARD_BEAT_H
