@@ -37,8 +37,10 @@ static void on_wake(struct sim_event *event)
 
 	if (strand->host != NULL && sim_env_paused(strand->host)) {
 		sim_event_at(strand->scheduler->world, event, strand->host->paused_until_ns);
+	} else if (strand == &strand->scheduler->root) {
+		strand->scheduler->is_root_due = true;
 	} else {
-		strand->scheduler->next = strand;
+		give_turn(strand);
 	}
 }
 
@@ -53,21 +55,14 @@ static void wake_soon(struct blx__strand *strand)
 /* Runs events and other threads until it is the turn of the root. */
 static void drive(struct blx__scheduler *scheduler)
 {
-	for (;;) {
-		struct blx__strand *next;
+	PRE(scheduler->world->goes_on);
 
-		while (scheduler->next == NULL) {
-			if (!sim_world_step(scheduler->world, BLX__NEVER)) {
-				IMPOSSIBLE("all threads of a test cluster wait for ever");
-			}
+	while (!scheduler->is_root_due) {
+		if (!sim_world_step(scheduler->world, BLX__NEVER)) {
+			IMPOSSIBLE("all threads of a test cluster wait for ever");
 		}
-		next = scheduler->next;
-		scheduler->next = NULL;
-		if (next == &scheduler->root) {
-			return;
-		}
-		give_turn(next);
 	}
+	scheduler->is_root_due = false;
 }
 
 bool blx__scheduler_wait(const void *object, uint64_t until_ns)
@@ -205,7 +200,6 @@ void blx__scheduler_await(pthread_t thread)
 void blx__scheduler_begin(struct blx__scheduler *scheduler, struct sim_world *world)
 {
 	PRE(self == NULL);
-	PRE(world->goes_on);
 
 	*scheduler = (struct blx__scheduler){.world = world};
 	sim_world_rng(world, "scheduler", 0, &scheduler->rng);

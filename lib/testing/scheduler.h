@@ -3,8 +3,9 @@
  * Threads in virtual time. They are real threads, but only one of them runs at a time, and it runs
  * until it waits. The world's events decide which one is next, so a seed decides the order.
  *
- * The thread that calls blx__scheduler_begin() is the root. It runs the events while it waits.
- * Threads that it starts belong to the scheduler too. libc.c leads their waits here.
+ * The thread that calls blx__scheduler_begin() is the root. It runs the events while it waits, or
+ * by sim_world_step(). Threads that it starts belong to the scheduler too. libc.c leads their waits
+ * here.
  */
 #ifndef BLX_TESTING_SCHEDULER_H
 #define BLX_TESTING_SCHEDULER_H
@@ -38,7 +39,7 @@ struct blx__scheduler {
 	struct blx__rng rng;     /* also for the random numbers of its threads */
 	struct blx__list strands;
 	struct blx__strand root;
-	struct blx__strand *next; /* chosen by the last event; NULL: none */
+	bool is_root_due; /* its wait has ended */
 };
 
 /* Puts the calling thread into virtual time, until it calls blx__scheduler_end(). */
