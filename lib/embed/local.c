@@ -94,6 +94,18 @@ static bool replica_has_shards(blx_client *client)
 	return blx__shards_are_on(blx__node_shards(node_of(client)));
 }
 
+/* The map may be older than the machine. Unless the machine confirms that it holds the keys, the
+ * first request must. A replica that lags or has lost its history may be unable to. */
+static uint8_t kind_of_unsharded(struct blx__node *node, const struct blx__pattern *pattern)
+{
+	size_t len;
+
+	(void)blx__pattern_dir(pattern, &len);
+	return blx__machine_has_tree(blx__node_machine(node), pattern->key, len, true)
+		       ? BLX__POSITION_PLAIN
+		       : BLX__POSITION_BARE;
+}
+
 /* Reports of other groups are some ticks old, so they serve only where no request can be sent. */
 static int replica_position(blx_client *client, const struct blx__pattern *pattern, bool is_audit,
 	struct blx__position *ret_position)
@@ -102,8 +114,9 @@ static int replica_position(blx_client *client, const struct blx__pattern *patte
 	uint64_t revision = replica_revision(client);
 
 	if (!blx__shards_are_on(shards) || blx__shards_is_plain(shards, pattern)) {
-		*ret_position = (struct blx__position){
-			.kind = BLX__POSITION_BARE, .revisions[BLX__SYSTEM_GROUP] = revision + 1};
+		*ret_position =
+			(struct blx__position){.kind = kind_of_unsharded(node_of(client), pattern),
+				.revisions[BLX__SYSTEM_GROUP] = revision + 1};
 		return 0;
 	}
 	return local_on_loop(client) ? blx__shards_position(shards, pattern, is_audit, ret_position)

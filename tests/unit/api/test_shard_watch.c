@@ -434,6 +434,27 @@ Test(shard_watch, a_group_that_has_dropped_changes_ends_the_watch, .init = begin
 	}
 }
 
+Test(shard_watch, a_start_from_now_is_not_taken_for_a_revision, .init = begin, .fini = end)
+{
+	static char large[BLX_VALUE_LEN_MAX];
+	blx_watch *watch = open_from("/s/*", 0);
+	unsigned i;
+
+	(void)position_of(watch);
+	blx_watch_free(watch);
+	one_shard(&one, "/s", "1");
+	memset(large, 'x', sizeof large - 1);
+	for (i = 0; i < 17; i++) {
+		(void)one_put(&one, "/other", large); /* the history loses the move */
+	}
+
+	watch = open_with("/s/*", (blx_watch_opts){.from_position = position});
+
+	next(watch);
+	cr_assert_eq(event.kind, BLX_EVENT_COMPACTED);
+	blx_watch_free(watch);
+}
+
 Test(shard_watch, a_position_must_fit_its_watch, .init = begin, .fini = end)
 {
 	blx_watch_opts opts = {.size = sizeof opts, .from_position = position};
