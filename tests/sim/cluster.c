@@ -121,9 +121,9 @@ struct sim_member *sim_cluster_impostor(struct sim_cluster *cluster)
 struct sim_member *sim_cluster_spare(struct sim_cluster *cluster)
 {
 	struct sim_member *spare = &cluster->members[cluster->count];
+	unsigned max = cluster->groups != NULL ? SIM_CLIENT_HOST : SIM_HOSTS_MAX;
 
-	return cluster->count < SIM_HOSTS_MAX && spare != sim_cluster_impostor(cluster) ? spare
-											: NULL;
+	return cluster->count < max && spare != sim_cluster_impostor(cluster) ? spare : NULL;
 }
 
 static const struct blx__member *listed(

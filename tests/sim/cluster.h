@@ -9,6 +9,9 @@
 #include "plan.h"
 #include "sim/world.h"
 
+/* In a run with shards, this place is for the remote handles of clients, and not for a member. */
+#define SIM_CLIENT_HOST (SIM_HOSTS_MAX - 2)
+
 struct sim_cluster {
 	struct sim_world *world;     /* borrowed */
 	const struct sim_plan *plan; /* borrowed */

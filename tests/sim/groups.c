@@ -22,9 +22,9 @@ typedef unsigned long long ull;
 const char *sim_group_counter_name(unsigned i)
 {
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
-		"events", "unknown", "commits over groups", "aborts", "questions to homes", "moves",
-		"accounts moved", "changes of replicas", "aimed faults", "sleeps", "outages",
-		"fences", "owners in other groups", "lags"};
+		"watches", "events", "compacted watches", "unknown", "commits over groups",
+		"aborts", "questions to homes", "moves", "accounts moved", "changes of replicas",
+		"aimed faults", "sleeps", "outages", "fences", "owners in other groups", "lags"};
 
 	return names[i];
 }
@@ -353,6 +353,7 @@ void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t ve
 		4 * (plan->latency_ns + plan->apart_ns + plan->jitter_ns / 2) + plan->disk.high_ns;
 	struct sim_member *victim;
 
+	sim_lag_move(groups, verb);
 	if ((plan->aims >> verb & 1) == 0 || cluster->world->now_ns < groups->aim_ns ||
 		!sim_chance(&groups->rng, 300)) {
 		return;
@@ -381,7 +382,7 @@ struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemes
 	INVARIANT(blx__tree_create(&groups->records) == 0);
 	sim_tellers_init(groups, guests);
 	sim_sharder_init(groups, guests);
-	sim_follower_init(groups, guests);
+	groups->consumers = sim_consumers_create(groups, guests);
 	sim_event_init(&groups->look, on_look, groups);
 	sim_event_after(cluster->world, &groups->look, LOOK_NS);
 	return groups;
@@ -391,6 +392,7 @@ void sim_groups_destroy(struct sim_groups *groups)
 {
 	if (groups != NULL) {
 		sim_event_cancel(groups->cluster->world, &groups->look);
+		sim_consumers_destroy(groups->consumers);
 		sim_books_finish(&groups->books);
 		blx__tree_unref(groups->records);
 		free(groups);

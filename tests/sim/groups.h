@@ -8,11 +8,11 @@
 #define BLX_SIM_GROUPS_H
 
 #include "books.h"
+#include "consumers.h"
 #include "guest.h"
 #include "machine/machine.h"
 #include "nemesis.h"
 #include "store/txn.h"
-#include "watch/stream_wire.h"
 
 struct blx__replica;
 
@@ -21,7 +21,9 @@ enum sim_group_counter {
 	SIM_COUNT_AUDITS,
 	SIM_COUNT_LISTS,
 	SIM_COUNT_CUTS,
+	SIM_COUNT_WATCHES,
 	SIM_COUNT_EVENTS,
+	SIM_COUNT_COMPACTED,
 	SIM_COUNT_UNKNOWN,
 	SIM_COUNT_COMMITS,
 	SIM_COUNT_ABORTS,
@@ -74,16 +76,6 @@ struct sim_sharder {
 	unsigned extra_slots;      /* in the next rule */
 };
 
-/* The watcher of one account. */
-struct sim_follower {
-	struct sim_guest guest;
-	struct sim_groups *groups; /* borrowed */
-	unsigned account;
-	struct blx__watch_at at; /* in the group of the guest */
-	uint32_t seen;           /* the deal of the last event */
-	bool is_done;
-};
-
 /* A part that waits for its verdict. */
 struct sim_part {
 	uint64_t id;
@@ -108,9 +100,9 @@ struct sim_groups {
 	struct sim_books books;
 	struct sim_teller tellers[SIM_TELLERS_MAX];
 	struct sim_sharder sharder;
-	struct sim_follower follower;
-	uint64_t calm_ns; /* when the faults have ended; 0: they go on */
-	uint64_t aim_ns;  /* no fault is aimed before */
+	struct sim_consumers *consumers; /* owned */
+	uint64_t calm_ns;                /* when the faults have ended; 0: they go on */
+	uint64_t aim_ns;                 /* no fault is aimed before */
 
 	struct blx__key keys[SIM_ACCOUNTS_MAX];
 	struct blx__key marks[SIM_ACCOUNTS_MAX]; /* below these; they exist after odd deals */
@@ -189,6 +181,9 @@ bool sim_truth_done(const struct sim_groups *groups, char *ret_why, size_t size)
 void sim_lag_look(struct sim_groups *groups);
 void sim_lag_fenced(struct sim_groups *groups, char node);
 
+/* A member sends a step of a move to a group. */
+void sim_lag_move(struct sim_groups *groups, uint8_t verb);
+
 /* Returns whether the host loses the entries of the group now. */
 bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group);
 
@@ -216,10 +211,6 @@ uint8_t sim_survey_encode(const struct sim_teller *teller, struct blx__buf *body
 
 /* Returns false if the answer is malformed. */
 bool sim_survey_take(struct sim_teller *teller, const struct blx__response *response);
-
-/* ---- follower.c ---- */
-
-void sim_follower_init(struct sim_groups *groups, struct sim_guests *guests);
 
 /* ---- sharder.c ---- */
 

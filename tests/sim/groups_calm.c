@@ -216,11 +216,8 @@ bool sim_groups_done(struct sim_groups *groups, char *ret_why, size_t size)
 	if (!sim_tellers_done(groups)) {
 		return not_yet(&look, "a teller is not served");
 	}
-	if (!groups->follower.is_done) {
-		return not_yet(
-			&look, "the watch of account %u has not got all", groups->follower.account);
-	}
 	return is_map_done(&look) && sim_truth_done(groups, ret_why, size) &&
+	       sim_consumers_done(groups->consumers, ret_why, size) &&
 	       (blx__list_empty(&groups->sharder.guest.calls) ||
 		       not_yet(&look, "a rule is being written"));
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Lets replicas lag in a run with sharded services. Faults of links hold up all replicas of a
- * member alike, but the dangers come from one that is recent beside one that is not.
+ * Lets replicas lag in a run with shards. Faults of links hold up all replicas of a member alike,
+ * but the dangers to services and watches come from one that is recent beside one that is not.
  */
 #include "groups.h"
+#include "machine/ledger_command.h"
 
 static void deafen(struct sim_groups *groups, unsigned host, unsigned bits, uint64_t low_ms)
 {
@@ -22,6 +23,37 @@ static bool has_lags(const struct sim_groups *groups)
 	const struct sim_plan *plan = groups->cluster->plan;
 
 	return plan->has_sharded_services && plan->faults != 0 && groups->calm_ns == 0;
+}
+
+static bool lags_in_moves(const struct sim_groups *groups)
+{
+	const struct sim_plan *plan = groups->cluster->plan;
+
+	return !plan->has_sharded_services && plan->faults != 0 && plan->seed % 3 == 1 &&
+	       groups->calm_ns == 0;
+}
+
+/* One member misses the moves in some groups, and a watch opens there after an arrival. */
+void sim_lag_move(struct sim_groups *groups, uint8_t verb)
+{
+	struct sim_cluster *cluster = groups->cluster;
+	unsigned host = 0;
+
+	if (!lags_in_moves(groups)) {
+		return;
+	}
+	while (host < cluster->count && cluster->world->now_ns >= groups->lags[host].until_ns) {
+		host++;
+	}
+	if (verb == BLX__VERB_BEGIN && host == cluster->count) {
+		unsigned bits = (unsigned)blx__rng_below(&groups->rng, 1U << cluster->plan->groups);
+
+		deafen(groups, (unsigned)blx__rng_below(&groups->rng, cluster->count), bits << 1,
+			300);
+	} else if (verb == BLX__VERB_RELEASE && host < cluster->count &&
+		   sim_chance(&groups->rng, 500)) {
+		sim_consumers_aim(groups->consumers, &cluster->members[host]);
+	}
 }
 
 void sim_lag_look(struct sim_groups *groups)
@@ -56,6 +88,7 @@ void sim_lag_fenced(struct sim_groups *groups, char node)
 
 bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group)
 {
-	return has_lags(groups) && groups->cluster->world->now_ns < groups->lags[host].until_ns &&
+	return groups->calm_ns == 0 &&
+	       groups->cluster->world->now_ns < groups->lags[host].until_ns &&
 	       (groups->lags[host].groups >> group & 1) != 0;
 }

@@ -12,7 +12,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__holdings_custody', 'blx__callers_merge',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__fork_fate', 'blx__cargo_get',
-  'blx__fence_is_complete',
+  'blx__fence_is_complete', 'blx__arrivals_add_history', 'getpid', 'geteuid',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
   'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
   'blx__gates_are_confirmed']
@@ -29,15 +29,17 @@ blixard_sim = executable('blixard-sim',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
-    'books.c', 'follower.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
+    'books.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
+    'consumers.c', 'handles.c', 'watch_judge.c',
     'mutate_disks.c', 'restorer.c', 'stage_disk.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
-  link_with: sim_libs, link_args: sim_link_args, dependencies: sim_deps)
+  link_with: sim_libs + [lib_testing], link_args: sim_link_args + testing_link_args,
+  dependencies: sim_deps)
 
 # The simulator's own parts.
 foreach name, sources : {
@@ -205,6 +207,7 @@ if plain
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
       'dead-home': ['takes no write', '1..1000', '--groups'],
+      'torn-start': ['skips a change', '61..3000', '--groups'],
       'any-epoch': ['the gate of', '1..1000', '--groups', '--services', '--faults=hang'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],
       'no-doubt': ['the gate of', '16..1000', '--groups', '--services'],

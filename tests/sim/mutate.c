@@ -42,7 +42,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver", "any-leader",
 	"stream-gap", "old-epoch", "half-deal", "blind-diff", "early-fence", "short-lease",
 	"hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses", "no-kernel-kill",
-	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts"};
+	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts",
+	"torn-start"};
 
 bool sim_mutations_parse(const char *text)
 {

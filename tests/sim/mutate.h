@@ -75,6 +75,7 @@ enum sim_mutation {
 	SIM_MUTATE_DEAD_HOME,      /* only the home aborts, even if it has got no command */
 	SIM_MUTATE_SILENT_FORK,    /* a member serves on although the leader contradicts its log */
 	SIM_MUTATE_NO_RECEIPTS,    /* members do not tell each other what they had stored */
+	SIM_MUTATE_TORN_START,     /* a new watch learns only the last arrival of each group */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

@@ -11,6 +11,7 @@
 #include "shard/beat.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
+#include "watch/arrivals.h"
 
 /* ---- taps ---- */
 
@@ -134,6 +135,26 @@ int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__ca
 	return sim_mutations.which == SIM_MUTATE_LOST_SESSIONS
 		       ? 0
 		       : __real_blx__callers_merge(callers, from, now);
+}
+
+/* ---- watches ---- */
+
+void __real_blx__arrivals_add_history(
+	struct blx__arrivals *arrivals, const struct blx__history *history, unsigned group);
+void __wrap_blx__arrivals_add_history(
+	struct blx__arrivals *arrivals, const struct blx__history *history, unsigned group);
+
+void __wrap_blx__arrivals_add_history(
+	struct blx__arrivals *arrivals, const struct blx__history *history, unsigned group)
+{
+	size_t count;
+	const struct blx__history_move *moves = blx__history_moves(history, &count);
+
+	if (sim_mutations.which != SIM_MUTATE_TORN_START) {
+		__real_blx__arrivals_add_history(arrivals, history, group);
+	} else if (count > 0 && moves[count - 1].move.to == group) {
+		blx__arrivals_add(arrivals, moves[count - 1].move.from, moves[count - 1].move.id);
+	}
 }
 
 /* ---- sharded services ---- */

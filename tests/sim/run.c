@@ -272,6 +272,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 			run_quiet(run);
 		}
 		sim_books_check(&run->cluster.groups->books);
+		sim_consumers_stop(run->cluster.groups->consumers);
 	}
 	if (!run->world.failed) {
 		check_disks(run, plan);

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "handles.h"
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "client/remote.h"
+#include "embed/local.h"
+
+#include <unistd.h>
+
+#define CONNECT_MS 1000
+
+/* ---- remote handles ---- */
+
+struct loop {
+	struct blx__remote_loop loop;
+	struct sim_env *host; /* borrowed */
+	bool is_stopped;
+};
+
+static struct loop *loop_of(struct blx__remote_loop *loop)
+{
+	return blx__container_of(loop, struct loop, loop);
+}
+
+static int on_check(struct blx__remote_loop *loop, blx_error *error)
+{
+	return 0; /* all threads are in virtual time */
+}
+
+static bool on_is_inside(struct blx__remote_loop *loop)
+{
+	return sim_env_current() != NULL;
+}
+
+static void on_stop(struct blx__remote_loop *loop)
+{
+	loop_of(loop)->is_stopped = true;
+}
+
+static void on_join(struct blx__remote_loop *loop)
+{
+	while (!loop_of(loop)->is_stopped || !blx__list_empty(&loop_of(loop)->host->posts)) {
+		blx__scheduler_sleep(SIM_MS);
+	}
+}
+
+static void on_release(struct blx__remote_loop *loop)
+{
+	blx__free(loop_of(loop));
+}
+
+/* The addresses include those of members that may join later. */
+int sim_handles_open(struct sim_handles *handles, const struct sim_member *first,
+	blx_client **ret_client, blx_error *error)
+{
+	char addresses[SIM_CLIENT_HOST * sizeof ",unix:" SIM_SOCKET];
+	struct loop *loop = blx__malloc(sizeof *loop);
+	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
+	size_t len = 0;
+	unsigned i;
+
+	if (loop == NULL) {
+		sim_memory_exhausted();
+	}
+	*loop = (struct loop){.host = handles->host,
+		.loop = {.env = &handles->host->env,
+			.check = on_check,
+			.is_inside = on_is_inside,
+			.stop = on_stop,
+			.join = on_join,
+			.release = on_release}};
+	for (i = 0; i < SIM_CLIENT_HOST; i++) {
+		len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%sunix:%s",
+			i > 0 ? "," : "",
+			handles->cluster->members[(first->number + i) % SIM_CLIENT_HOST].socket);
+	}
+	opts.connect_timeout_ms = CONNECT_MS;
+	return blx__client_remote_open_on(addresses, &opts, &loop->loop, ret_client, error);
+}
+
+/* ---- local handles ---- */
+
+/* A local handle puts these into its requests, whose length must depend on the seed alone. */
+pid_t __real_getpid(void);
+pid_t __wrap_getpid(void);
+uid_t __real_geteuid(void);
+uid_t __wrap_geteuid(void);
+
+pid_t __wrap_getpid(void)
+{
+	return sim_env_current() != NULL ? 1 : __real_getpid();
+}
+
+uid_t __wrap_geteuid(void)
+{
+	return sim_env_current() != NULL ? 0 : __real_geteuid();
+}
+
+static bool on_loop(void *data)
+{
+	return true;
+}
+
+blx_client *sim_handles_local(struct sim_handles *handles, struct sim_member *member)
+{
+	struct blx__local_opts opts = {.node = member->node, .on_loop = on_loop};
+	blx_client **client = &handles->locals[member->number];
+
+	PRE(sim_env_current() == &member->env);
+
+	if (*client == NULL || handles->incarnations[member->number] != member->incarnation) {
+		/* It must outlive the requests that the member ends while it stops. */
+		struct sim_owner *was = sim_memory_enter(NULL);
+
+		blx__client_local_destroy(*client);
+		INVARIANT(blx__client_local_create(&opts, client, NULL) == 0);
+		handles->incarnations[member->number] = member->incarnation;
+		(void)sim_memory_enter(was);
+	}
+	return *client;
+}
+
+/* ---- the whole ---- */
+
+void sim_handles_init(struct sim_handles *handles, struct sim_cluster *cluster)
+{
+	*handles = (struct sim_handles){
+		.cluster = cluster, .host = &cluster->members[SIM_CLIENT_HOST].env};
+	blx__scheduler_begin(&handles->scheduler, cluster->world);
+}
+
+void sim_handles_finish(struct sim_handles *handles)
+{
+	unsigned i;
+
+	for (i = 0; i < SIM_HOSTS_MAX; i++) {
+		blx__client_local_destroy(handles->locals[i]);
+	}
+	blx__scheduler_end(&handles->scheduler);
+}
