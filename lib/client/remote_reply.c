@@ -1,10 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides whether an answer ends the request of a remote handle, or another attempt follows. */
+#include "base/time.h"
 #include "client/remote_impl.h"
 #include "request/op.h"
 
 /* The pause before a request is sent again to a member that is stopping. */
 #define RESEND_MS 20
+
+/* Between two changes of the socket for the sake of a shard group. */
+#define STAY_NS (10 * BLX__NS_PER_S)
+
+/* A watch keeps trying, and must cut no call off. A shard group may lack its quorum at every
+ * member, and the calls to other groups must then have time to end. */
+static bool may_watch_elsewhere(const struct remote *remote, const struct blx__request *request)
+{
+	bool has_stayed =
+		remote->left_ns == 0 || blx__mono_ns(remote->env) - remote->left_ns >= STAY_NS;
+
+	return (remote->secure.tls != NULL || request->group == BLX__SYSTEM_GROUP || has_stayed) &&
+	       blx__remote_may_move(remote);
+}
 
 /* Returns whether the refusal concerns only the member that was asked, and lasts. */
 static bool is_for_another(
@@ -16,12 +31,8 @@ static bool is_for_another(
 	case BLX_EUNAVAILABLE:
 		return !blx__request_is_of_a_member(request);
 	case BLX_ENOQUORUM:
-		if (request->op == BLX__OP_WATCH) { /* it keeps trying, and must cut no call off */
-			return (remote->secure.tls != NULL ||
-				       request->group == BLX__SYSTEM_GROUP) &&
-			       blx__remote_may_move(remote);
-		}
-		return remote->secure.tls != NULL;
+		return request->op == BLX__OP_WATCH ? may_watch_elsewhere(remote, request)
+						    : remote->secure.tls != NULL;
 	default:
 		return false;
 	}
@@ -67,6 +78,7 @@ void blx__remote_on_reply(
 		resend(remote, request);
 	} else if (may_pass_on(remote, request, response->code)) {
 		request->passed_on++;
+		remote->left_ns = blx__mono_ns(remote->env);
 		blx__remote_drop(remote);
 	} else {
 		told.code = is_of_stop ? BLX_ECONNECT : response->code;

@@ -446,6 +446,28 @@ Test(remote, a_lost_connection_is_replaced_by_the_next_address, .init = member_b
 	link_remove("one");
 }
 
+Test(remote, a_watch_of_a_shard_group_without_quorum_moves_but_seldom, .init = member_begin,
+	.fini = end)
+{
+	struct blx__ask ask = {.op = BLX__OP_WATCH, .group = 1, .timeout_ms = LONG_MS};
+	struct blx__answer answer;
+
+	link_make("one");
+	link_make("two");
+	cr_assert_eq(open_at(two_links(), LONG_MS), 0, "%s", error.message);
+	atomic_store(&member.manner, FAILS);
+
+	cr_assert_eq(blx__client_call(client, &ask, &answer, &error), BLX_ENOQUORUM);
+	blx__answer_finish(&answer);
+	cr_assert_eq(atomic_load(&member.calls), 2, "once at each address");
+
+	cr_assert_eq(blx__client_call(client, &ask, &answer, &error), BLX_ENOQUORUM);
+	blx__answer_finish(&answer);
+	cr_assert_eq(atomic_load(&member.calls), 3, "the connection stays for other calls");
+	link_remove("one");
+	link_remove("two");
+}
+
 Test(remote, a_list_of_addresses_is_checked_as_a_whole, .init = member_begin, .fini = member_end)
 {
 	cr_assert_eq(open_at("unix:/a,", LONG_MS), BLX_EINVAL);
