@@ -216,6 +216,11 @@ static int store_part(struct blx__machine *machine, const struct blx__command *w
 	struct blx__buf value;
 	int rv;
 
+	PRE(machine->group != BLX__SYSTEM_GROUP); /* its deciders never wait for a lock */
+	PRE(machine->group != command->attempt.home);
+	PRE(trial->ticket ==
+		prepared.ticket); /* the home's decision names the ticket of the vote */
+
 	report(machine, &command->attempt, machine->meta.revision,
 		(struct blx__machine_mark){.kind = BLX__MARK_PREPARE});
 	blx__buf_init(&value);
@@ -369,6 +374,12 @@ static int store_decision(struct blx__machine *machine, const struct blx__attemp
 {
 	struct blx__buf value;
 
+	PRE(attempt->home == machine->group);
+	/* The first verdict counts, and "abort" is the verdict from the deadline on. */
+	PRE(blx__ledger_get(machine->ledger, decision_key(attempt)) == NULL);
+	PRE(!is_late(machine, attempt->deadline_ms));
+	PRE(decision->verdict != BLX__VERDICT_ABORT || decision->tickets.len == 0);
+
 	blx__buf_init(&value);
 	blx__decision_put(&value, decision);
 	return blx__ledger_put(&machine->ledger, decision_key(attempt), &value);
@@ -513,7 +524,9 @@ static int gate(struct blx__machine *machine, uint64_t id, bool closes)
 	return blx__ledger_put(&machine->ledger, key, &value);
 }
 
-int blx__machine_commit(struct blx__machine *machine, const struct blx__command *outer,
+/* ---- the verbs ------------------------------------------------------------------ */
+
+static int step(struct blx__machine *machine, const struct blx__command *outer,
 	const struct blx__ledger_command *command)
 {
 	bool is_home = command->attempt.home == machine->group;
@@ -539,4 +552,19 @@ int blx__machine_commit(struct blx__machine *machine, const struct blx__command 
 	default:
 		IMPOSSIBLE("a verb that is not about transactions");
 	}
+}
+
+int blx__machine_commit(struct blx__machine *machine, const struct blx__command *outer,
+	const struct blx__ledger_command *command)
+{
+	bool may_write = command->verb == BLX__VERB_DECIDE || command->verb == BLX__VERB_FINISH;
+	const struct blx__tree *tree = machine->tree;
+	uint64_t revision = machine->meta.revision;
+	int rv = step(machine, outer, command);
+
+	/* Nothing of a transaction shows before its verdict. */
+	POST(may_write || (machine->tree == tree && machine->meta.revision == revision));
+	/* The next write must not get the results or vetoes of this one. */
+	POST(machine->foreign == NULL && machine->vetoes == NULL);
+	return rv;
 }

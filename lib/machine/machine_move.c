@@ -186,6 +186,8 @@ static int end_move(struct blx__machine *machine, uint64_t other, uint64_t arriv
 	struct blx__holdings *holdings = &machine->holdings;
 	unsigned i;
 
+	PRE(holdings->move.id > holdings->done); /* each move ends once, and in order */
+
 	for (i = 0; i < machine->watchers_count; i++) {
 		const struct blx__machine_observer *observer = &machine->watchers[i].observer;
 
@@ -246,6 +248,7 @@ static int release(struct blx__machine *machine, const struct blx__ledger_comman
 		return BLX_ECONFLICT;
 	}
 	blx__slots_remove_all(&holdings->slices[i].slots, &slice->slots);
+	INVARIANT(count_held(holdings, slice) == 0);
 	if (machine->group != BLX__SYSTEM_GROUP &&
 		blx__slots_count(&holdings->slices[i].slots) == 0) {
 		slice_drop(holdings, i);
@@ -366,8 +369,13 @@ static int unload(
 static int import(struct blx__machine *machine, const struct blx__ledger_command *command)
 {
 	struct due due;
-	int rv = unload(machine, command, true);
+	int rv;
 
+	PRE(count_held(&machine->holdings, &machine->holdings.move.slice) == 0);
+	PRE(command->run == machine->holdings.run && command->part == machine->holdings.part);
+	PRE(!machine->holdings.is_dirty); /* or the purge would remove what arrives */
+
+	rv = unload(machine, command, true);
 	if (rv != 0) {
 		return rv;
 	}
@@ -386,8 +394,12 @@ static int arrive(struct blx__machine *machine, const struct blx__ledger_command
 	struct blx__holdings *holdings = &machine->holdings;
 	const struct blx__slice *slice = &holdings->move.slice;
 	unsigned i = blx__holdings_find_prefix(holdings, &slice->prefix);
-	int rv = blx__callers_raise_floor(&machine->callers, command->floor_ms);
+	int rv;
 
+	PRE(holdings->move.to == machine->group && i < BLX__SHARDS_MAX);
+	PRE(machine->meta.revision > command->revision); /* the revisions of a key only grow */
+
+	rv = blx__callers_raise_floor(&machine->callers, command->floor_ms);
 	/* A session that has expired in the source has not come along, and must not begin here. */
 	if (rv == 0 && command->time_ms > machine->meta.time_ms) {
 		machine->meta.time_ms = command->time_ms;
@@ -397,6 +409,7 @@ static int arrive(struct blx__machine *machine, const struct blx__ledger_command
 		holdings->slices[holdings->count++] = *slice;
 	}
 	blx__slots_add_all(&holdings->slices[i].slots, &slice->slots);
+	INVARIANT(count_held(holdings, slice) == blx__slots_count(&slice->slots));
 	holdings->arrived = holdings->move.id;
 	return rv != 0 ? rv : end_move(machine, command->revision, machine->meta.revision + 1);
 }
@@ -446,9 +459,52 @@ static int step(struct blx__machine *machine, const struct blx__ledger_command *
 	}
 }
 
+/* What a verb may change only in certain ways. */
+struct progress {
+	uint64_t move;
+	uint64_t done;
+	uint64_t arrived;
+	unsigned prefixes;
+	unsigned slots;
+};
+
+static struct progress progress_of(const struct blx__holdings *holdings)
+{
+	struct progress progress = {.move = holdings->move.id,
+		.done = holdings->done,
+		.arrived = holdings->arrived,
+		.prefixes = holdings->count};
+	unsigned i;
+
+	for (i = 0; i < holdings->count; i++) {
+		progress.slots += blx__slots_count(&holdings->slices[i].slots);
+	}
+	return progress;
+}
+
+/* These hold for any command, also for a late, repeated or forged one. */
+static void check_progress(const struct blx__machine *machine, struct progress before, uint8_t verb)
+{
+	struct progress after = progress_of(&machine->holdings);
+	bool has_ended = after.done != before.done;
+
+	/* A move is never taken back or replaced, so frozen slots do not thaw. */
+	POST(before.move == 0 || after.move == before.move || has_ended);
+	POST(!has_ended || (after.done == before.move && after.move == 0));
+	POST(!has_ended || verb == BLX__VERB_ARRIVE || verb == BLX__VERB_RELEASE);
+	POST(after.arrived ==
+		(has_ended && verb == BLX__VERB_ARRIVE ? after.done : before.arrived));
+	/* Slots come and go only with the end of a move, or with their prefix. */
+	POST(has_ended || verb == BLX__VERB_MAP || after.slots == before.slots);
+	/* A fence that is complete stays so (region/fence.h). */
+	POST(machine->group != BLX__SYSTEM_GROUP || machine->region.role == BLX__REGION_PRIMARY ||
+		after.prefixes <= before.prefixes);
+}
+
 int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command)
 {
 	const struct blx__holdings *holdings = &machine->holdings;
+	struct progress before = progress_of(holdings);
 	int rv = 0;
 
 	if (command->verb == BLX__VERB_MAP) {
@@ -462,5 +518,9 @@ int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_com
 		blx__put_u64(&machine->answer,
 			command->move.id <= holdings->done ? holdings->done_revision : 0);
 	}
-	return rv != 0 ? rv : blx__machine_store_holdings(machine);
+	if (rv != 0) {
+		return rv;
+	}
+	check_progress(machine, before, command->verb);
+	return blx__machine_store_holdings(machine);
 }

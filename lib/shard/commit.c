@@ -63,6 +63,7 @@ static void commit_free(struct commit *commit)
 	unsigned i;
 
 	PRE(commit->request == NULL);
+	PRE(commit->waiting == 0); /* a vote that is in flight refers to it */
 
 	for (i = 0; i < commit->count; i++) {
 		blx__free(commit->parts[i].vote);
@@ -142,6 +143,8 @@ static void finish(struct commit *commit, const struct blx__decision *decision)
 	unsigned i;
 
 	PRE(commit->waiting == 0); /* or a part could be prepared afterwards */
+	PRE(decision->verdict == BLX__VERDICT_ABORT ||
+		commit->is_deciding); /* only the home commits */
 
 	for (i = 0; i < commit->count; i++) {
 		const struct part *part = &commit->parts[i];
@@ -189,6 +192,8 @@ static void ask_home(struct commit *commit)
 {
 	struct blx__errand_opts opts = errand_of(commit, commit->attempt.home, on_asked);
 	struct blx__ledger_command ask = {.verb = BLX__VERB_ASK, .attempt = commit->attempt};
+
+	PRE(commit->is_deciding);
 
 	if (!blx__errand_command(&opts, &ask)) {
 		commit_free(commit);
@@ -351,6 +356,7 @@ static void note_awaited(struct commit *commit)
 static void count_answer(struct commit *commit)
 {
 	PRE(commit->waiting > 0);
+	PRE(!commit->is_deciding); /* all keys are locked before the decision */
 
 	if (--commit->waiting > 0) {
 		if (commit->request != NULL) {
@@ -412,6 +418,9 @@ static bool prepare(struct commit *commit, unsigned i)
 	struct blx__ledger_command command;
 	struct blx__buf txn;
 	bool is_sent = false;
+
+	PRE(opts.group != commit->attempt.home && opts.group != BLX__SYSTEM_GROUP);
+	PRE(!commit->parts[i].may_be_prepared); /* one vote for each part */
 
 	blx__buf_init(&txn);
 	opts.tag = i;

@@ -258,7 +258,15 @@ static void check_order(const struct blx__replica *replica, uint8_t verb)
 
 	PRE(!mover->is_waiting); /* one command at a time, so that the parts stay in order */
 	INVARIANT(mover->move.from == replica->group.number && mover->move.id > holdings->done);
+	/* The target prefers the run of the latest leader. */
+	INVARIANT(mover->term == blx__raft_term(replica->group.raft));
+	INVARIANT(!mover->has_lost); /* each change is in a part, or is still to be sent */
+	if (verb == BLX__VERB_FREEZE) {
+		INVARIANT(mover->cargo.len == 0); /* the target has confirmed the copy so far */
+	}
 	if (verb == BLX__VERB_ARRIVE) {
+		INVARIANT(
+			mover->session == mover->sessions.count); /* or a retry could apply twice */
 		INVARIANT(holdings->move.id == mover->move.id); /* or two groups would serve them */
 		INVARIANT(blx__tree_count(mover->changed) ==
 			  0); /* or the target would lack a write */
@@ -383,6 +391,8 @@ static void begin(struct blx__replica *replica, const struct blx__slot_move *mov
 		.committed = on_committed,
 		.replaced = on_replaced,
 		.data = mover};
+
+	PRE(mover->stage == BLX__MOVER_IDLE && mover->part == 0 && mover->changed == NULL);
 
 	if (!mover->is_observing) {
 		mover->is_observing = true;

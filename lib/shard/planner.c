@@ -205,6 +205,8 @@ static void write_map(struct blx__shards *shards, const struct blx__shard_map *m
 		.owner = shards->system, .here_only = true, .cb = on_written, .data = shards};
 	struct blx__buf bytes;
 
+	PRE(!shards->is_planning); /* each map follows from the one before */
+
 	blx__buf_init(&bytes);
 	blx__shard_map_put(&bytes, map);
 	shards->is_planning =

@@ -76,6 +76,7 @@ static void on_decision(const struct blx__response *response, void *data, uint64
 	struct blx__buf list;
 
 	blx__free(data);
+	INVARIANT(replica->sweep.resolving > 0);
 	replica->sweep.resolving--;
 	if (response->code == 0 && blx__reader_done(&reader)) {
 		blx__buf_init(&list);
@@ -190,6 +191,8 @@ static void forgetting_end(struct forgetting *forgetting)
 	struct blx__buf list;
 	size_t i;
 
+	PRE(forgetting->waiting == 0); /* a part that asked after FORGET would be aborted */
+
 	blx__buf_init(&list);
 	for (i = 0; i < forgetting->count; i++) {
 		if (is_finished(forgetting, forgetting->items[i])) {
@@ -206,6 +209,8 @@ static void forgetting_end(struct forgetting *forgetting)
 static void on_finished(const struct blx__response *response, void *data, uint64_t group)
 {
 	struct forgetting *forgetting = data;
+
+	PRE(forgetting->waiting > 0);
 
 	forgetting->has_failed[group] = response->code != 0;
 	if (--forgetting->waiting == 0) {
@@ -259,6 +264,8 @@ static void forget_old(struct blx__replica *replica)
 		blx__cursor_seek(&cursor, ledger_of(replica), next->bytes, next->len);
 	struct forgetting *forgetting =
 		is_expired(item, time_ms) ? blx__calloc(1, sizeof *forgetting) : NULL;
+
+	PRE(!replica->sweep.is_forgetting);
 
 	*next = blx__ledger_key(BLX__LEDGER_DECISION);
 	if (forgetting == NULL) {
