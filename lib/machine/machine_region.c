@@ -210,12 +210,23 @@ static void aim_at_primary(struct blx__machine *machine)
 	}
 }
 
+/* The claim may be older than the data, if the cluster was told to follow another family and then
+ * an outdated primary of its own. Members of version 3 go by the claim even then. */
+static uint64_t next_epoch(const struct blx__machine *machine, bool is_related)
+{
+	const struct blx__region *region = &machine->region;
+	bool is_outdated = machine->version >= BLX__FORMAT_LINEAGE &&
+			   region->claim.epoch < region->position.epoch;
+
+	return (is_related && !is_outdated ? region->claim.epoch : region->position.epoch) + 1;
+}
+
 /* A follower that never got the data of its source's family must not fence that source. */
 static int begin_epoch(struct blx__machine *machine, enum promotion how)
 {
 	struct blx__region *region = &machine->region;
 	bool is_related = blx__region_id_equal(region->family, region->claim.family);
-	uint64_t epoch = (is_related ? region->claim.epoch : region->position.epoch) + 1;
+	uint64_t epoch = next_epoch(machine, is_related);
 	uint64_t jump = jump_of(machine, epoch);
 	bool is_own = region->role == BLX__REGION_DEMOTED ||
 		      blx__holdings_services(&machine->holdings) != NULL;
@@ -254,7 +265,8 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 		(struct blx__region_position){.cluster = own_id(machine), .epoch = epoch};
 
 	/* One primary an epoch, and no fencing token of the old one is used again. */
-	POST(region->claim.epoch > region->origin.fork.epoch);
+	POST(region->claim.epoch > region->origin.fork.epoch ||
+		machine->version < BLX__FORMAT_LINEAGE);
 	POST(region->origin.revision > BLX__REGION_STEP);
 
 	/* Only after a forced promotion may another cluster have writes that this one lacks. */

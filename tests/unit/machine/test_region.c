@@ -447,3 +447,36 @@ Test(region, reports_on_units_are_replicated_before_version_4, .init = begin, .f
 	cr_assert_eq(apply(11, ":units/late", 12), 0);
 	cr_assert_not(has(":units/late"));
 }
+
+static void follow_again(struct blx__region_claim claim)
+{
+	cr_assert_eq(run((struct blx__region_command){
+			     .verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/t", 7}}),
+		0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = claim}), 0);
+}
+
+/* The follower has data of epoch 1, and ends up bound to the primary of epoch 0. */
+static void promote_under_an_outdated_claim(const char *cluster_version)
+{
+	cr_assert_eq(put_own(":config/version", cluster_version), 0);
+	cr_assert_eq(stage(0, true, "a"), 0);
+	follow_again((struct blx__region_claim){.family = {{7}}, .primary = {{7}}});
+	follow_again((struct blx__region_claim){.family = source.family, .primary = {{8}}});
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+}
+
+Test(region, a_promotion_passes_the_epoch_of_its_data, .init = begin, .fini = end)
+{
+	promote_under_an_outdated_claim("4");
+	cr_assert_eq(region()->claim.epoch, source.epoch + 1);
+}
+
+Test(region, a_promotion_goes_by_the_claim_before_version_4, .init = begin, .fini = end)
+{
+	promote_under_an_outdated_claim("3");
+	cr_assert_eq(region()->claim.epoch, 1);
+}
