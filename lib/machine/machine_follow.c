@@ -427,6 +427,10 @@ static int apply(struct blx__machine *machine, const struct blx__region_command 
 {
 	int rv;
 
+	/* Only a follower takes data, and without a gap or a repetition. */
+	PRE(machine->region.role == BLX__REGION_FOLLOWER);
+	PRE(blx__region_position_equal(&command->from, &machine->region.position));
+
 	if (!is_step_ahead(command)) {
 		return BLX_EPROTO;
 	}

@@ -484,8 +484,54 @@ static int (*const steps[BLX__REGION_VERBS])(
 	[BLX__REGION_STAGE] = blx__machine_follow,
 };
 
+/* Returns whether the verb may change the role in this way (machine/region.h). */
+static bool is_transition(uint8_t from, uint8_t to, uint8_t verb)
+{
+	switch (to) {
+	case BLX__REGION_PRIMARY:
+		return verb == BLX__REGION_PROMOTE || verb == BLX__REGION_TAKE_OVER;
+	case BLX__REGION_DEMOTED:
+		return from == BLX__REGION_PRIMARY &&
+		       (verb == BLX__REGION_DEMOTE || verb == BLX__REGION_FENCE);
+	default:
+		return verb == BLX__REGION_FOLLOW;
+	}
+}
+
+/* What a verb may change only in certain ways. */
+struct standing {
+	uint8_t role;
+	struct blx__region_claim claim;
+	uint64_t revision;
+};
+
+/* These hold for any command that is not refused, from any sender. */
+static void check_standing(
+	const struct blx__machine *machine, const struct standing *before, uint8_t verb)
+{
+	const struct blx__region *region = &machine->region;
+
+	POST(region->role == before->role || is_transition(before->role, region->role, verb));
+	/* The epoch never goes back, and a primary that learns of a higher one stops writing. */
+	POST(!blx__region_claim_beats(&before->claim, &region->claim));
+	POST(region->role != BLX__REGION_PRIMARY ||
+		blx__region_claim_equal(&before->claim, &region->claim) ||
+		blx__region_id_equal(region->claim.primary, own_id(machine)));
+	if (region->role == BLX__REGION_PRIMARY && before->role != BLX__REGION_PRIMARY) {
+		/* A promotion begins an epoch of its own, beyond all earlier fencing tokens. */
+		POST(!blx__region_claim_equal(&before->claim, &region->claim));
+		POST(blx__region_id_equal(region->position.cluster, own_id(machine)));
+		POST(region->position.epoch == region->claim.epoch);
+		POST(machine->meta.revision > before->revision + BLX__REGION_STEP);
+		POST(region->staging.run == 0); /* no image of the old source can be installed */
+	}
+}
+
 int blx__machine_change_region(struct blx__machine *machine, struct blx__span bytes)
 {
+	struct standing before = {.role = machine->region.role,
+		.claim = machine->region.claim,
+		.revision = machine->meta.revision};
 	struct blx__region_command command;
 	struct blx__buf value;
 	int rv = blx__region_command_get(bytes.data, bytes.len, &command);
@@ -500,6 +546,7 @@ int blx__machine_change_region(struct blx__machine *machine, struct blx__span by
 	if (rv != 0) {
 		return rv;
 	}
+	check_standing(machine, &before, command.verb);
 	machine->noted_leader = 0;
 	machine->region.generation += command.verb <= BLX__REGION_PROMOTE;
 	blx__buf_init(&value);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "region/feed.h"
 
+#include "base/assert.h"
 #include "group/release.h"
 #include "record/settings.h"
 #include "region/lineage.h"
@@ -91,6 +92,11 @@ static struct blx__feed_transfer *transfer_of(const struct turn *turn)
 static void answer(struct turn *turn)
 {
 	struct blx__buf body = {0};
+
+	/* Data come only from the cluster that wrote them, and not from an outdated epoch. */
+	PRE(turn->commands.len == 0 || turn->head.role != BLX__REGION_FOLLOWER);
+	PRE(turn->commands.len == 0 ||
+		!blx__region_claim_beats(&turn->ask.claim, &turn->head.data));
 
 	blx__feed_head_put(&body, &turn->head);
 	blx__buf_append(&body, turn->commands.data, turn->commands.len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "region/orders.h"
 
+#include "base/assert.h"
 #include "region/fence.h"
 #include "region/propose.h"
 #include "shard/fan.h"
@@ -134,6 +135,9 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 		answer_fence(orders, request, &command.claim, command.is_forced);
 		return;
 	}
+	/* Only the leader's own pull takes over, confirms a fence, or brings data. */
+	INVARIANT(command.verb <= BLX__REGION_FENCE);
+	INVARIANT((command.verb == BLX__REGION_FENCE) == (request->op == BLX__OP_REGION_FENCE));
 	command.generation = region->generation;
 	order = blx__malloc(sizeof *order);
 	if (order == NULL || !blx__region_propose(group, &command, on_applied, order, 0)) {

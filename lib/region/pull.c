@@ -95,6 +95,10 @@ static void propose(struct blx__pull *pull, struct blx__region_command command, 
 
 static void propose_last(struct blx__pull *pull, struct blx__region_command command)
 {
+	/* Only a planned switchover promotes without an order of the operator at that moment. */
+	PRE(command.verb != BLX__REGION_TAKE_OVER ||
+		(region_of(pull)->flags & BLX__REGION_PROMOTING) != 0);
+
 	pull->is_ending = true;
 	propose(pull, command, 0);
 }
@@ -202,6 +206,8 @@ static int on_data(struct blx__pull *pull, const struct blx__feed_head *head,
 {
 	const struct blx__region *region = region_of(pull);
 	int rv;
+
+	PRE(region->role != BLX__REGION_PRIMARY); /* a primary takes no data */
 
 	if (head->role == BLX__REGION_FOLLOWER) {
 		return blx__error_set(error, BLX_ECLUSTER,
@@ -354,6 +360,9 @@ static void call(struct blx__pull *pull)
 	blx_error why = BLX_ERROR_INIT;
 	struct blx__buf body = {0};
 
+	/* The cursor and the fence are those of the present role. */
+	PRE(is_current(pull) && !pull->is_ending);
+
 	if (region->role == BLX__REGION_PRIMARY) {
 		pull->is_fencing = true;
 		pull->fence = fence_of(&region->claim);
@@ -391,6 +400,8 @@ static bool has_work(const struct blx__pull *pull)
 static void start_over(struct blx__pull *pull)
 {
 	const struct blx__region *region = region_of(pull);
+
+	PRE(pull->proposed == 0); /* so the stored position is that of the next APPLY */
 
 	if (pull->generation != region->generation) {
 		blx_error_init(&pull->error);
