@@ -8,6 +8,10 @@
 
 typedef unsigned long long ull;
 
+/* The recovery of a group adds multiples of these to its index and its term. */
+#define INDEX_JUMP (UINT64_C(1) << 32)
+#define TERM_JUMP  (UINT64_C(1) << 24)
+
 void sim_checks_init(struct sim_checks *checks, struct sim_world *world)
 {
 	*checks = (struct sim_checks){.world = world};
@@ -26,10 +30,25 @@ void sim_checks_finish(struct sim_checks *checks)
 	sim_feed_finish(&checks->feed);
 }
 
+void sim_checks_forget(struct sim_checks *checks, unsigned group)
+{
+	free(checks->logs[group].applied);
+	free(checks->logs[group].leaders);
+	checks->logs[group] = (struct sim_log){0};
+}
+
 /* ---- one sequence ---- */
+
+const struct sim_applied *sim_log_applied(const struct sim_log *log, uint64_t index)
+{
+	index %= INDEX_JUMP;
+	return index < log->applied_size && log->applied[index].term != 0 ? &log->applied[index]
+									  : NULL;
+}
 
 static struct sim_applied *applied_at(struct sim_log *log, uint64_t index)
 {
+	index %= INDEX_JUMP;
 	if (index >= log->applied_size) {
 		size_t size = (size_t)(index + 1) * 2 + 256;
 
@@ -43,9 +62,7 @@ static struct sim_applied *applied_at(struct sim_log *log, uint64_t index)
 
 bool sim_checks_is_first(const struct sim_checks *checks, unsigned group, uint64_t index)
 {
-	const struct sim_log *log = &checks->logs[group];
-
-	return index >= log->applied_size || log->applied[index].term == 0;
+	return sim_log_applied(&checks->logs[group], index) == NULL;
 }
 
 void sim_checks_changed(struct sim_checks *checks, const struct blx__history *history,
@@ -231,6 +248,7 @@ void sim_checks_leads(
 {
 	struct sim_log *log = &checks->logs[group];
 
+	term %= TERM_JUMP;
 	if (term >= log->leaders_size) {
 		size_t size = (size_t)term * 2 + 64;
 

@@ -67,8 +67,14 @@ struct sim_checks {
 	void *data;
 };
 
+/* Returns NULL if nobody has applied the index. */
+const struct sim_applied *sim_log_applied(const struct sim_log *log, uint64_t index);
+
 void sim_checks_init(struct sim_checks *checks, struct sim_world *world);
 void sim_checks_finish(struct sim_checks *checks);
+
+/* The group is recovered: its entries and leaders from here on follow a jump. */
+void sim_checks_forget(struct sim_checks *checks, unsigned group);
 
 /* A member applied an entry. First: nobody did before. */
 struct sim_apply {
