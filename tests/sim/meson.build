@@ -33,7 +33,7 @@ blixard_sim = executable('blixard-sim',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
-    'mutate_disks.c', 'restorer.c', 'stage_disk.c',
+    'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -236,7 +236,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', '
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'restored-voter', 'witness', 'spoiled-replica', 'rebuilt-founder',
-  'forged-leader', 'unknown-voter', 'long-log']
+  'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

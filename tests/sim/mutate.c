@@ -200,7 +200,7 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 		rv = __real_blx__machine_apply(machine, index, term, data, len, on_reply, &tap);
 		is_applying = false;
 	}
-	if (rv == 0 && tapped->groups == NULL && tapped->regions == NULL &&
+	if (rv == 0 && tapped->plan->groups == 0 && tapped->regions == NULL &&
 		sim_checks_is_first(taps(), machine->group, index)) {
 		sim_checks_changed(taps(), node->system.watches.history, before + 1,
 			blx__machine_revision(machine));

@@ -11,6 +11,7 @@
 #include "node/impl.h"
 #include "group/io_impl.h"
 #include "stage_disk.h"
+#include "stage_groups.h"
 #include "tenants.h"
 #include "wish.h"
 
@@ -696,6 +697,31 @@ static bool do_disk(struct sim_stage *stage, char **words)
 	return answer(stage, "%s", text != NULL ? text : "not understood") && text != NULL;
 }
 
+/* set MEMBER PATH VALUE: any key, also a shard rule */
+static bool do_set(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	struct blx__buf body;
+
+	stage->plan.groups = 1; /* revisions may have gaps from here on */
+	blx__buf_init(&body);
+	return is_there(stage, member) && sim_stage_encode_put(words[2], words[3], &body) &&
+	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
+}
+
+/* replica MEMBER GROUP */
+static bool do_replica(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	if (!is_there(stage, member)) {
+		return false;
+	}
+	sim_stage_describe_replica(
+		member, (unsigned)atoi(words[2]), stage->answer, stage->answer_size);
+	return true;
+}
+
 static const struct {
 	const char *verb;
 	unsigned words; /* with the verb */
@@ -711,7 +737,8 @@ static const struct {
 	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
 	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
 	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
-	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}};
+	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
+	{"replica", 3, do_replica}};
 
 #define WORDS_MAX 5
 

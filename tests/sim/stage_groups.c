@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "stage_groups.h"
+
+#include "machine/command.h"
+#include "node/impl.h"
+#include "store/path.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body)
+{
+	uint8_t key[BLX__KEY_LEN_MAX];
+	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+		.key = key,
+		.value = (const uint8_t *)value,
+		.value_len = strlen(value)};
+	struct blx__txn txn;
+	bool is_valid;
+
+	blx__txn_init(&txn);
+	is_valid = blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0 &&
+		   blx__txn_add(&txn, &line) == 0;
+	if (is_valid) {
+		blx__command_of_txn(&txn, body);
+	}
+	blx__txn_finish(&txn);
+	return is_valid;
+}
+
+void sim_stage_describe_replica(
+	const struct sim_member *member, unsigned number, char *ret_text, size_t size)
+{
+	struct blx__replica *replica = number < BLX__GROUPS_MAX
+					       ? blx__shards_replica(&member->node->shards, number)
+					       : NULL;
+	const struct blx__member *self;
+	struct blx__group *group;
+
+	if (replica == NULL) {
+		(void)snprintf(ret_text, size, "none");
+		return;
+	}
+	group = &replica->group;
+	self = blx__members_find(blx__group_members(group), member->node->identity.id);
+	(void)snprintf(ret_text, size, "%s, %s, %" PRIu64 " entries not applied",
+		self != NULL && self->role == BLX__VOTER ? "voter" : "learner",
+		blx__io_is_asleep(group->io) ? "asleep" : "awake",
+		blx__raft_last(group->raft) - blx__raft_applied(group->raft));
+}

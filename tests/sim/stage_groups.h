@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What stories about shards need. */
+#ifndef SIM_STAGE_GROUPS_H
+#define SIM_STAGE_GROUPS_H
+
+#include "stage.h"
+
+/* Appends the command that puts the value at the path. False: the path is invalid. */
+bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body);
+
+/* Describes the member's replica of the group. */
+void sim_stage_describe_replica(
+	const struct sim_member *member, unsigned number, char *ret_text, size_t size);
+
+#endif
