@@ -87,6 +87,10 @@ void sim_replacer_begin(struct sim_replacer *replacer)
 {
 	const struct sim_plan *plan = replacer->cluster->plan;
 
+	/* The restorer would give the new member the disk of the one that it has replaced. */
+	if (plan->restores && plan->faults == 0) {
+		return;
+	}
 	if ((plan->operators > 0 || (plan->vms > 0 && !plan->crowd)) && !plan->upgrade &&
 		(plan->faults & LOSSES) == 0 && sim_chance(&replacer->rng, 500)) {
 		sim_event_after(replacer->cluster->world, &replacer->next,

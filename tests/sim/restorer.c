@@ -150,6 +150,7 @@ static unsigned take_step(struct sim_restorer *restorer)
 		}
 		return 3;
 	case STOP:
+		INVARIANT(sim_member_is_up(victim)); /* there are no other faults */
 		restorer->receipt = 0;
 		if (leader != NULL && leader != victim) {
 			const struct blx__group *group = leader->node->group;
