@@ -218,6 +218,17 @@ static bool conf_check(struct blx__group *group)
 	return true;
 }
 
+/* A member that has joined or was rebuilt may get the log from its beginning. The keys in those
+ * configurations may have been replaced, and it would refuse the leader that has the later ones. */
+static void initial_keys_check(struct blx__group *group)
+{
+	if (blx__peers_has_initial_keys(group->peers) &&
+		blx__members_find(blx__group_members(group), group->identity->id) != NULL &&
+		(group->floor.index == 0 || !blx__io_is_below_floor(group->io))) {
+		blx__peers_forget_initial_keys(group->peers);
+	}
+}
+
 bool blx__group_poll(struct blx__group *group)
 {
 	uint64_t leader;
@@ -239,6 +250,9 @@ bool blx__group_poll(struct blx__group *group)
 		changed = true;
 	}
 	changed = conf_check(group) || changed;
+	if (group->system == NULL) {
+		initial_keys_check(group);
+	}
 	if (blx__raft_committed(group->raft) != group->commit_seen) {
 		group->commit_seen = blx__raft_committed(group->raft);
 		blx__io_commit_notice(group->io);

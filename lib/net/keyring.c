@@ -34,11 +34,16 @@ static void remove_newer(struct blx__keyring *keyring, unsigned at)
 void blx__keyring_configure(struct blx__keyring *keyring, const struct blx__members *latest,
 	const struct blx__members *committed, uint64_t id_max)
 {
-	unsigned i = 0;
-
 	keyring->count = 0;
 	add_all(keyring, latest);
 	add_all(keyring, committed);
+	blx__keyring_forget(keyring, id_max);
+}
+
+void blx__keyring_forget(struct blx__keyring *keyring, uint64_t id_max)
+{
+	unsigned i = 0;
+
 	while (i < keyring->newer_count) {
 		if (keyring->newer[i].id <= id_max) {
 			remove_newer(keyring, i);

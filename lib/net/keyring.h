@@ -39,6 +39,9 @@ struct blx__keyring {
 void blx__keyring_configure(struct blx__keyring *keyring, const struct blx__members *latest,
 	const struct blx__members *committed, uint64_t id_max);
 
+/* Forgets newer members up to id_max. */
+void blx__keyring_forget(struct blx__keyring *keyring, uint64_t id_max);
+
 /* Stores the keys of a newer member, which is in no configuration here yet. */
 void blx__keyring_add(struct blx__keyring *keyring, uint64_t id, const struct blx__pins *pins);
 

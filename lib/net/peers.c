@@ -71,7 +71,8 @@ void blx__peers_configure(struct blx__peers *peers, const struct blx__members *l
 	}
 	configure_all(peers, committed);
 	configure_all(peers, latest);
-	blx__keyring_configure(&peers->keyring, latest, committed, peers->id_max);
+	blx__keyring_configure(
+		&peers->keyring, latest, committed, peers->has_initial_keys ? 0 : peers->id_max);
 	blx__list_foreach (link, &peers->list) {
 		blx__peer_check_key(peer_of(link));
 		blx__peer_tell_keys(peer_of(link));

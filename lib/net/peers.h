@@ -81,8 +81,12 @@ void blx__peers_configure(struct blx__peers *peers, const struct blx__members *l
  * the second case, the hello shows whether it still is a member. */
 bool blx__peers_trust(const struct blx__peers *peers, const struct blx__far_end *far_end);
 
-/* Reads the keys that this member got when it joined (net/keyring_file.h). Blocks. */
+/* Reads the initial keys: those of the time when this member joined or was rebuilt
+ * (net/keyring_file.h). They are trusted beside those of the configuration until they are
+ * forgotten. Blocks. */
 int blx__peers_read_keys(struct blx__peers *peers, const char *dir, blx_error *error);
+bool blx__peers_has_initial_keys(const struct blx__peers *peers);
+void blx__peers_forget_initial_keys(struct blx__peers *peers);
 
 /* Appends the members' keys for a joining member. Appends nothing if none has a key. */
 void blx__peers_put_keys(const struct blx__peers *peers, struct blx__buf *buf);

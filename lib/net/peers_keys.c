@@ -86,7 +86,26 @@ bool blx__peers_trust(const struct blx__peers *peers, const struct blx__far_end 
 
 int blx__peers_read_keys(struct blx__peers *peers, const char *dir, blx_error *error)
 {
-	return blx__keyring_read(peers->opts.env->files, dir, &peers->keyring, error);
+	int rv = blx__keyring_read(peers->opts.env->files, dir, &peers->keyring, error);
+
+	peers->has_initial_keys = peers->keyring.newer_count > 0;
+	return rv;
+}
+
+bool blx__peers_has_initial_keys(const struct blx__peers *peers)
+{
+	return peers->has_initial_keys;
+}
+
+void blx__peers_forget_initial_keys(struct blx__peers *peers)
+{
+	struct blx__list *link;
+
+	peers->has_initial_keys = false;
+	blx__keyring_forget(&peers->keyring, peers->id_max);
+	blx__list_foreach (link, &peers->list) {
+		blx__peer_check_key(peer_of(link));
+	}
 }
 
 void blx__peers_put_keys(const struct blx__peers *peers, struct blx__buf *buf)
