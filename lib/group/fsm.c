@@ -173,7 +173,9 @@ void blx__fsm_replay(struct blx__group *group)
 			(void)apply_entry(group, index, &entry->buf); /* a failure ends the group */
 		}
 	}
-	group->lacks_access = group->system == NULL && changes_access_after(group, index - 1);
+	group->lacks_access =
+		group->system == NULL &&
+		(blx__io_is_below_floor(group->io) || changes_access_after(group, index - 1));
 	group->replayed = last;
 	blx__guard_know_commit(group->guard, last);
 	blx__io_replayed(group->io);

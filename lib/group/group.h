@@ -150,7 +150,7 @@ struct blx__group {
 	uint64_t catch_up_index;      /* this member has caught up when this index is applied */
 	bool leader_commit_heard;     /* a leader has reported its commit index */
 	bool caught_up;
-	bool lacks_access; /* the start has not applied a change of access that is in its log */
+	bool lacks_access; /* it may lack a change of access that it had before its start */
 	bool was_member;   /* a committed configuration contained this member; removed.h */
 	bool removed;
 	bool lost_key; /* lost_key.h */

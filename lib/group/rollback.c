@@ -127,6 +127,9 @@ bool blx__rollback_check(
 		return false;
 	}
 	report(group, entry.index, source);
+	if (group->system == NULL) {
+		group->lacks_access = true; /* the lost entries may have removed a client */
+	}
 	/* A leader and a sole voter would wait for entries that nobody sends. */
 	if (is_trusted && !blx__group_is_leader(group) && !is_sole_voter(group) &&
 		blx__io_floor_is_above(entry, lost->term, lost->index)) {

@@ -100,6 +100,16 @@ static const char *do_alerts(struct sim_stage *stage, struct sim_member *member)
 	return group->rollback.is_detected ? "its disk went back" : "none";
 }
 
+static const char *do_serves(struct sim_stage *stage, struct sim_member *member)
+{
+	const struct blx__group *group = member->node != NULL ? member->node->group : NULL;
+
+	if (group == NULL) {
+		return "it is down";
+	}
+	return group->lacks_access && !group->caught_up ? "only administrators" : "all clients";
+}
+
 /* Fails the story, because no planted fault may pass this. */
 static const char *do_agree(struct sim_stage *stage, struct sim_member *member)
 {
@@ -114,7 +124,7 @@ static const struct {
 	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
 } verbs[] = {{"witness", do_witness}, {"image", do_image}, {"restore", do_restore},
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
-	{"alerts", do_alerts}, {"agree", do_agree}};
+	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -25,7 +25,8 @@ ok
 > get A 1
 11
 
-# An empty member does not help to elect one that lacks what it had.
+# An empty member does not help to elect one that lacks what it had. Old entries could bring back a
+# client that it has seen removed, so it refuses clients until it has caught up.
 
 > join C A
 ok
@@ -45,9 +46,13 @@ ok
 > run 5000
 > who AC
 none of them leads, 0 of 2 know a leader
+> disk serves A
+only administrators
 > start B
 > run 4000
 > get C 1
 12
+> disk serves A
+all clients
 > settle
 all have the same
