@@ -52,6 +52,9 @@ void blx__witness_finish(struct blx__witness *witness)
 {
 	PRE(!witness->is_busy);
 
+	if (witness->file != NULL) {
+		witness->system->env->files->ops->close(witness->file);
+	}
 	blx__free(witness->path);
 }
 
@@ -76,20 +79,24 @@ void blx__witness_note(struct blx__witness *witness, const struct blx__group *gr
 	}
 }
 
-/* Makes a new file each time, so that a link at the path is never followed. */
+/* Makes a new file once, so that a link at the path is never followed. Later writes go to the same
+ * file: one that is replaced every second would never reach the disk, and be empty after a crash of
+ * the host. */
 static void write_run(struct blx__work *work)
 {
 	struct blx__witness *witness = work->data;
 	const struct blx__files *files = witness->system->env->files;
 	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
-	struct blx__file *file;
 
 	blx_error_init(&witness->error);
-	(void)files->ops->remove(files, witness->path, NULL);
-	if (files->ops->open(files, witness->path, flags, &file, &witness->error) == 0) {
+	if (witness->file == NULL) {
+		(void)files->ops->remove(files, witness->path, NULL);
+		(void)files->ops->open(
+			files, witness->path, flags, &witness->file, &witness->error);
+	}
+	if (witness->file != NULL) {
 		(void)files->ops->write(
-			file, witness->bytes, sizeof witness->bytes, 0, &witness->error);
-		files->ops->close(file);
+			witness->file, witness->bytes, sizeof witness->bytes, 0, &witness->error);
 	}
 }
 

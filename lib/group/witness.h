@@ -32,6 +32,7 @@ struct blx__witness {
 	bool is_warned; /* of a failed write */
 	bool is_busy;   /* a worker has the following */
 	struct blx__work work;
+	struct blx__file *file; /* owned; NULL: not made yet */
 	uint8_t bytes[BLX__WITNESS_SIZE];
 	blx_error error;
 };
