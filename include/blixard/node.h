@@ -442,8 +442,8 @@ enum blx_rebuild_flags {
  * from the others. At its next start, the member fetches the data from them. It keeps its name, its
  * keys and its role. A group that has no other voter stays as it is. flags: enum blx_rebuild_flags.
  *
- * BLX_EINUSE: the member runs. BLX_ENOENT: the directory holds no member. BLX_ECONFLICT: no replica
- * has diverged, or the cluster has no other voter.
+ * BLX_EINUSE: it runs. BLX_ENOENT: no member. BLX_EPERM: another user's directory. BLX_EVERSION: a
+ * cluster version below 4. BLX_ECONFLICT: no replica has diverged, or there is no other voter.
  */
 BLX_API int blx_node_rebuild(const char *data_dir, uint32_t flags, blx_error *error);
 

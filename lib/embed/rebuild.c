@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/opts.h"
+#include "embed/owner.h"
 #include "offline/rebuild.h"
 #include "sys/uv_env.h"
 
@@ -20,11 +21,13 @@ int blx_node_rebuild(const char *data_dir, uint32_t flags, blx_error *error)
 	}
 	rv = blx__flags_check(
 		flags, BLX_REBUILD_FORCE, "blx_node_rebuild", BLX_OUTCOME_NONE, error);
+	rv = rv != 0 ? rv : blx__owner_check("rebuild a member", data_dir, error);
 	rv = rv != 0 ? rv : blx__uv_env_create(&env, error);
 	if (rv != 0) {
 		return rv;
 	}
-	rv = blx__rebuild(env, data_dir, (flags & BLX_REBUILD_FORCE) != 0, error);
+	rv = blx__rebuild_check_version(env, data_dir, error);
+	rv = rv != 0 ? rv : blx__rebuild(env, data_dir, (flags & BLX_REBUILD_FORCE) != 0, error);
 	blx__uv_env_destroy(env);
 	return rv;
 }

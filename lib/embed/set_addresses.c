@@ -5,25 +5,11 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/opts.h"
+#include "embed/owner.h"
 #include "net/addresses.h"
 #include "net/identity.h"
 
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-/* The member could not read the files of another user, such as root. */
-static int check_owner(const char *dir, blx_error *error)
-{
-	struct stat info;
-
-	if (stat(dir, &info) != 0 || info.st_uid == geteuid()) {
-		return 0;
-	}
-	return blx__error_set(error, BLX_EPERM,
-		"set addresses: %s belongs to user %u; run this as that user", dir,
-		(unsigned)info.st_uid);
-}
 
 static int write_locked(const char *dir, const struct blx__members *list,
 	struct blx__identity *identity, blx_error *error)
@@ -64,7 +50,7 @@ int blx_cluster_set_addresses(
 		rv = blx__addresses_add(list, members[i].name, members[i].address, error);
 	}
 	rv = rv != 0 ? rv : blx__identity_read(&blx__files_posix, data_dir, &identity, error);
-	rv = rv != 0 ? rv : check_owner(data_dir, error);
+	rv = rv != 0 ? rv : blx__owner_check("set addresses", data_dir, error);
 	rv = rv != 0 ? rv : blx__identity_lock(&blx__files_posix, data_dir, &lock, error);
 	if (rv != 0) {
 		return rv;

@@ -4,24 +4,9 @@
 
 #include "base/groups.h"
 #include "base/opts.h"
+#include "embed/owner.h"
 #include "offline/group_recovery.h"
 #include "sys/uv_env.h"
-
-#include <sys/stat.h>
-#include <unistd.h>
-
-/* The member could not read a file that another user has made. */
-static int check_owner(const char *data_dir, uint32_t group, blx_error *error)
-{
-	struct stat info;
-
-	if (stat(data_dir, &info) != 0 || info.st_uid == geteuid()) {
-		return 0;
-	}
-	return blx__error_set(error, BLX_EPERM,
-		"recover group %u: %s belongs to the user with uid %u; run this as that user",
-		(unsigned)group, data_dir, (unsigned)info.st_uid);
-}
 
 int blx_shard_recover(
 	const char *data_dir, uint32_t group, int confirmed, char **ret_plan, blx_error *error)
@@ -44,7 +29,7 @@ int blx_shard_recover(
 			"cluster",
 			(unsigned)group, BLX__GROUPS_MAX - 1);
 	}
-	rv = opts.is_confirmed ? check_owner(data_dir, group, error) : 0;
+	rv = opts.is_confirmed ? blx__owner_check("recover a group", data_dir, error) : 0;
 	rv = rv != 0 ? rv : blx__uv_env_create(&opts.env, error);
 	if (rv != 0) {
 		return rv;

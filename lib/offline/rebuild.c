@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "offline/rebuild.h"
 
+#include "base/format.h"
 #include "base/groups.h"
 #include "base/mem.h"
 #include "group/divergence.h"
 #include "group/emptied.h"
 #include "net/identity.h"
 #include "net/keyring_file.h"
+#include "offline/salvage.h"
 #include "raft/heap.h"
 #include "raft/raft.h"
+#include "record/settings.h"
 #include "snapshot/dir.h"
 #include "sys/private_file.h"
 
@@ -205,4 +208,32 @@ int blx__rebuild(struct blx__env *env, const char *dir, bool is_forced, blx_erro
 	rv = rebuild_locked(rebuild, is_forced, error);
 	env->files->ops->close(lock);
 	return rv;
+}
+
+int blx__rebuild_check_version(struct blx__env *env, const char *dir, blx_error *error)
+{
+	struct blx__salvage system = {0};
+	struct blx__salvage_dir opened;
+	struct blx__identity identity;
+	int64_t version = BLX__FORMAT_DIGESTS;
+	int rv = blx__identity_read(env->files, dir, &identity, error);
+
+	blx__raft_heap_set();
+	rv = rv != 0 ? rv : blx__salvage_open(env, dir, &opened, error);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx__salvage_group(&opened, BLX__SYSTEM_GROUP, &system, error);
+	blx__salvage_close(&opened);
+	if (system.image != NULL && system.upto_index >= system.reached.index) {
+		version = blx__setting_of(blx__image_tree(system.image), BLX__SETTING_VERSION);
+	}
+	blx__salvage_finish(&system);
+	if (version >= BLX__FORMAT_DIGESTS) {
+		return rv == BLX_ECORRUPT ? blx__error_leave(0, error) : rv;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"rebuild %.100s: this needs cluster version %d, and the member has seen only %d; "
+		"remove it from the cluster instead, and let it join with an empty directory",
+		dir, BLX__FORMAT_DIGESTS, (int)version);
 }

@@ -18,4 +18,9 @@
  * false, or the system group has no other voter. BLX_EINUSE: the member runs. */
 int blx__rebuild(struct blx__env *env, const char *dir, bool is_forced, blx_error *error);
 
+/* Call before that. BLX_EVERSION: the cluster version still allows a downgrade to a release that
+ * cannot open an emptied system group. A replica that is damaged or emptied already passes, because
+ * that release cannot open it either. BLX_EINUSE: the member runs. */
+int blx__rebuild_check_version(struct blx__env *env, const char *dir, blx_error *error);
+
 #endif

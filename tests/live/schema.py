@@ -420,6 +420,7 @@ def of_the_cluster():
         token = json_run("token", "create", "--name", "c")[0]["token"]
         json_run("cluster", "join", "--token", token, "--address", "127.0.0.1:1",
             "--data-dir", f"{DIR}/c")
+        both("node", "rebuild", "--force", "--data-dir", f"{DIR}/c")
         token = json_run("token", "create", "--name", "f", "--role", "client")[0]["token"]
         both("client", "enroll", "--token", token, "--credentials", f"{DIR}/f.cred")
         json_run("token", "create", "--name", "d", "--role", "client")
@@ -508,8 +509,7 @@ def of_files():
     json_run("cluster", "init", "--from", f"{DIR}/bundles/m.bundle", "--data-dir", f"{DIR}/m")
     json_run("node", "key", "--data-dir", f"{DIR}/m")
     json_run("cluster", "set-addresses", "--data-dir", f"{DIR}/m", "n=127.0.0.1:3", "m=127.0.0.1:4")
-    json_run("node", "rebuild", "--force", "--data-dir", f"{DIR}/m")
-    text_run("node", "rebuild", "--force", "--data-dir", f"{DIR}/m")
+    both("node", "rebuild", "--force", "--data-dir", f"{DIR}/m", code=1, lines=0)
     text_run("node", "key", "--data-dir", f"{DIR}/key{ESC}")
     both("recover", "--from", file, *options, f"{DIR}/re", code=1)
     json_run("recover", "--from", file, "--i-understand", *options, f"{DIR}/re")
