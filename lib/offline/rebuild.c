@@ -101,7 +101,7 @@ static int keep_keys(struct rebuild *rebuild, blx_error *error)
 static int remove_snapshots(const struct rebuild *rebuild, unsigned group, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *dir = blx__snapshot_dir_path(rebuild->dir, group);
-	struct blx__snapshot_dir list;
+	struct blx__snapshot_dir list = {0};
 	size_t i;
 	int rv = dir != NULL ? blx__snapshot_dir_list(rebuild->env->files, dir, &list, error)
 			     : fail_nomem(rebuild, error);
