@@ -52,12 +52,15 @@ root_make() {
 
 # root_run DIR COMMAND...: runs it inside, in namespaces that end with it. The project is at /src.
 # The hosts of the live tests need control groups, and a root that nsenter keeps: chroot gives none.
+# Their long links need /dev/net/tun, which debootstrap does not make.
 root_run() {
 	unshare --mount --pid --fork --kill-child=KILL --propagation private -- /bin/bash -euc '
 		root=$1 source=$2
 		shift 2
 		mount --bind "$root" "$root"
 		mount --bind "$root/dev" "$root/dev"
+		mkdir -p "$root/dev/net"
+		[ ! -c /dev/net/tun ] || [ -c "$root/dev/net/tun" ] || cp -a /dev/net/tun "$root/dev/net/"
 		mount --rbind /sys "$root/sys"
 		mkdir -p "$root/src"
 		mount --bind "$source" "$root/src"
@@ -78,4 +81,11 @@ root_install() { # DIR PACKAGE...
 		tail "$1.log" >&2
 		return 1
 	}
+}
+
+# No system here has a package of ruff, so it gets that of this machine. Otherwise the linters skip.
+root_copy_ruff() { # DIR
+	local ruff
+	ruff=$(PATH=$PWD/build-tools/ruff/bin:$PATH command -v ruff) || return 0
+	cp "$ruff" "$1/usr/bin/"
 }
