@@ -97,6 +97,39 @@ __attribute__((weak)) int main(void)
 #else
 
 /* Criterion brings its own main(). */
-typedef int blx_test_nothing;
+
+#include <stdarg.h>
+#include <stdio.h>
+
+void blx_test_fail(const char *file, int line, const char *what, const char *format, ...)
+{
+	char message[8192];
+	struct criterion_assert_stats failure = {
+		.message = message, .file = file, .line = (unsigned)line};
+	int length = snprintf(message, sizeof(message), "failed: %.4000s ", what);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message + length, sizeof(message) - (size_t)length, format, args);
+	va_end(args);
+	criterion_send_assert(&failure);
+	criterion_abort_test();
+}
+
+/* The process of each test would start libgit2, which reads all certificates of the system.
+ * Criterion needs it only for the differences that <criterion/new/assert.h> prints, and no test
+ * includes that. */
+__attribute__((visibility("default"))) int git_libgit2_init(void);
+__attribute__((visibility("default"))) int git_libgit2_shutdown(void);
+
+int git_libgit2_init(void)
+{
+	return 1;
+}
+
+int git_libgit2_shutdown(void)
+{
+	return 0;
+}
 
 #endif

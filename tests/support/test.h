@@ -21,6 +21,19 @@
 
 #include <criterion/criterion.h>
 
+/* Criterion expands each assertion to a dozen calls, which take half the time of compiling a test.
+ * Those below fail through one call. */
+#undef cr_assert
+#undef cr_assert_not
+#undef cr_assert_eq
+#undef cr_assert_neq
+#undef cr_assert_lt
+#undef cr_assert_leq
+#undef cr_assert_gt
+#undef cr_assert_geq
+#undef cr_assert_null
+#undef cr_assert_not_null
+
 #else
 
 #include <stdbool.h>
@@ -46,8 +59,6 @@ struct blx_test {
 };
 
 void blx_test_register(struct blx_test *test);
-__attribute__((noreturn, format(printf, 4, 5))) void blx_test_fail(
-	const char *file, int line, const char *what, const char *format, ...);
 __attribute__((noreturn)) void blx_test_skip(void);
 
 #define Test(s, n, ...)                                                                            \
@@ -59,28 +70,12 @@ __attribute__((noreturn)) void blx_test_skip(void);
 	}                                                                                          \
 	static void s##_##n##_fn(void)
 
-#define cr_assert_(ok, text, ...)                                                                  \
-	do {                                                                                       \
-		if (!(ok)) {                                                                       \
-			blx_test_fail(__FILE__, __LINE__, text, "" __VA_ARGS__);                   \
-		}                                                                                  \
-	} while (0)
-#define cr_assert(x, ...)           cr_assert_((x), #x, __VA_ARGS__)
-#define cr_assert_not(x, ...)       cr_assert_(!(x), "not " #x, __VA_ARGS__)
-#define cr_assert_eq(a, b, ...)     cr_assert_((a) == (b), #a " == " #b, __VA_ARGS__)
-#define cr_assert_neq(a, b, ...)    cr_assert_((a) != (b), #a " != " #b, __VA_ARGS__)
-#define cr_assert_lt(a, b, ...)     cr_assert_((a) < (b), #a " < " #b, __VA_ARGS__)
-#define cr_assert_leq(a, b, ...)    cr_assert_((a) <= (b), #a " <= " #b, __VA_ARGS__)
-#define cr_assert_gt(a, b, ...)     cr_assert_((a) > (b), #a " > " #b, __VA_ARGS__)
-#define cr_assert_geq(a, b, ...)    cr_assert_((a) >= (b), #a " >= " #b, __VA_ARGS__)
-#define cr_assert_null(a, ...)      cr_assert_((a) == NULL, #a " is NULL", __VA_ARGS__)
-#define cr_assert_not_null(a, ...)  cr_assert_((a) != NULL, #a " is not NULL", __VA_ARGS__)
-#define cr_assert_str_eq(a, b, ...) cr_assert_(strcmp((a), (b)) == 0, #a " is " #b, __VA_ARGS__)
+#define cr_assert_str_eq(a, b, ...) BLX_ASSERT(strcmp((a), (b)) == 0, #a " is " #b, __VA_ARGS__)
 #define cr_assert_str_neq(a, b, ...)                                                               \
-	cr_assert_(strcmp((a), (b)) != 0, #a " is not " #b, __VA_ARGS__)
+	BLX_ASSERT(strcmp((a), (b)) != 0, #a " is not " #b, __VA_ARGS__)
 #define cr_assert_arr_eq(a, b, n, ...)                                                             \
-	cr_assert_(memcmp((a), (b), (n)) == 0, #a " equals " #b, __VA_ARGS__)
-#define cr_assert_fail(...) cr_assert_(0, "fail", __VA_ARGS__)
+	BLX_ASSERT(memcmp((a), (b), (n)) == 0, #a " equals " #b, __VA_ARGS__)
+#define cr_assert_fail(...) BLX_ASSERT(0, "fail", __VA_ARGS__)
 #define cr_log_info(...)    ((void)(printf(__VA_ARGS__), putchar('\n')))
 #define cr_skip_test(...)                                                                          \
 	do {                                                                                       \
@@ -90,6 +85,26 @@ __attribute__((noreturn)) void blx_test_skip(void);
 	} while (0)
 
 #endif
+
+__attribute__((noreturn, format(printf, 4, 5))) void blx_test_fail(
+	const char *file, int line, const char *what, const char *format, ...);
+
+#define BLX_ASSERT(ok, text, ...)                                                                  \
+	do {                                                                                       \
+		if (!(ok)) {                                                                       \
+			blx_test_fail(__FILE__, __LINE__, text, "" __VA_ARGS__);                   \
+		}                                                                                  \
+	} while (0)
+#define cr_assert(x, ...)          BLX_ASSERT((x), #x, __VA_ARGS__)
+#define cr_assert_not(x, ...)      BLX_ASSERT(!(x), "not " #x, __VA_ARGS__)
+#define cr_assert_eq(a, b, ...)    BLX_ASSERT((a) == (b), #a " == " #b, __VA_ARGS__)
+#define cr_assert_neq(a, b, ...)   BLX_ASSERT((a) != (b), #a " != " #b, __VA_ARGS__)
+#define cr_assert_lt(a, b, ...)    BLX_ASSERT((a) < (b), #a " < " #b, __VA_ARGS__)
+#define cr_assert_leq(a, b, ...)   BLX_ASSERT((a) <= (b), #a " <= " #b, __VA_ARGS__)
+#define cr_assert_gt(a, b, ...)    BLX_ASSERT((a) > (b), #a " > " #b, __VA_ARGS__)
+#define cr_assert_geq(a, b, ...)   BLX_ASSERT((a) >= (b), #a " >= " #b, __VA_ARGS__)
+#define cr_assert_null(a, ...)     BLX_ASSERT((a) == NULL, #a " is NULL", __VA_ARGS__)
+#define cr_assert_not_null(a, ...) BLX_ASSERT((a) != NULL, #a " is not NULL", __VA_ARGS__)
 
 /* An emulator of the processor does not have all of the kernel. Meson names the one that it uses.
  */
