@@ -24,11 +24,12 @@ from report import Report, Result, Step
 from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests, share_out
 
 AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
-# With -O2 and full debug information, the sanitizers take twice as long to compile. Their reports need
-# only the line numbers.
-SANITIZED = ["-Doptimization=1", "-Ddebug=false", "-Dc_args=-g1", "-Db_lundef=false", "-Dbench=false"]
-OPTIONS: dict[str, list[str]] = {"plain": [], "asan": ["-Db_sanitize=address,undefined", *SANITIZED],
-                                 "tsan": ["-Db_sanitize=thread", *SANITIZED]}
+# With -O2 and full debug information, the sanitizers take more than twice as long to compile. Their reports
+# need only the line numbers. They make gcc warn falsely, so the plain build judges the warnings.
+SANITIZED = ["-Ddebug=false", "-Dc_args=-g1 -Wno-error", "-Db_lundef=false", "-Dbench=false"]
+OPTIONS: dict[str, list[str]] = {"plain": [],
+                                 "asan": ["-Db_sanitize=address,undefined", "-Doptimization=g", *SANITIZED],
+                                 "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED]}
 SANITIZER_SLOWDOWN = 3
 FUZZ_SECONDS = 30
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-lib_cli_core = static_library('cli-core', cli_core,
-  dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_threads])
+lib_cli_core = static_library('cli-core', objects: blixard_exe.extract_objects(cli_core))
 foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'panels',
   'scrape', 'timeline', 'trim', 'txn_file', 'utc', 'import_file', 'plan', 'words']
   test('cli-' + name.replace('_', '-'),
