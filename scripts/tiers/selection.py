@@ -23,7 +23,7 @@ class Lane:
 # Tests that bound a time or load the machine. Only work of idle priority runs beside them.
 ALONE = Lane("alone", 1, 1)
 # Live tests that mostly wait.
-WAITING = Lane("waiting", 2 * CORES, 2)
+WAITING = Lane("waiting", 2 * CORES + 1, 2)
 # Tests that do not depend on real time. They get the CPU time that the other lanes leave.
 IDLE = Lane("idle", CORES, 20)
 OTHER = Lane("other", CORES + 1, 2)

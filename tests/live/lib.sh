@@ -55,11 +55,13 @@ expect() {
 
 # soon SECONDS COMMAND...: whether the command succeeds in that time. What it prints is lost.
 soon() {
-	local until=$(($(date +%s%N) / 1000000 + $1 * 1000))
+	local soon_began_us=${EPOCHREALTIME/[.,]/} soon_limit_ms=$(($1 * 1000)) soon_ms
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ $(($(date +%s%N) / 1000000)) -lt "$until" ] || return 1
-		sleep 0.05 # between two looks
+		soon_ms=$(((${EPOCHREALTIME/[.,]/} - soon_began_us) / 1000))
+		[ "$soon_ms" -lt "$soon_limit_ms" ] || return 1
+		# A look starts processes, so the pause grows to a twentieth of the time that has passed.
+		sleep "$((soon_ms < 1000 ? 50 : soon_ms < 5000 ? soon_ms / 20 : 250))e-3" # between two looks
 	done
 }
 
