@@ -75,8 +75,12 @@ done
 
 echo "-- small writes: the log stays within what it may take"
 for i in $(seq 24); do
-	seq 100 | xargs -P 4 -I{} "$BLIXARD" --socket "$dir/a.sock" kv put "/k/{}" "$i" >/dev/null ||
-		fail "a put on a disk with room"
+	writers=()
+	for key in 1 2 3 4; do
+		seq -f "kv put /k/%g $i" "$key" 4 100 | on a shell >/dev/null &
+		writers+=($!)
+	done
+	for writer in "${writers[@]}"; do wait "$writer" || fail "a put on a disk with room"; done
 done
 for name in "${names[@]}"; do
 	log=$(status "$name" disk.log_bytes)
