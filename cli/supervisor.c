@@ -115,9 +115,12 @@ static int command_start(struct supervision *run, struct child_spec spec, int tr
  * descriptors are above 2. */
 static void keep_only_own_fds(struct supervision *run, int tripwire_fd)
 {
-	run->holder_fd = dup2(run->holder_fd, 0);
-	run->child_fd = dup2(run->child_fd, 1);
+	(void)dup2(run->holder_fd, 0);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): command_start() checked it */
+	(void)dup2(run->child_fd, 1);
 	(void)dup2(tripwire_fd, 2);
+	run->holder_fd = 0;
+	run->child_fd = 1;
 	(void)syscall(SYS_close_range, 3U, UINT_MAX, 0U);
 }
 

@@ -256,10 +256,11 @@ static void the_host_exits_during_handshakes(void)
 /* The blocks are not zeroed, and begin with a tag, so that no other heap can free them. */
 static void *tagged_realloc(void *data, void *ptr, size_t size)
 {
-	char *block = ptr != NULL ? (char *)ptr - strlen(TAG) : NULL;
+	char *old = ptr != NULL ? (char *)ptr - strlen(TAG) : NULL;
+	char *block;
 
-	CHECK(block == NULL || memcmp(block, TAG, strlen(TAG)) == 0);
-	block = realloc(block, strlen(TAG) + size);
+	CHECK(old == NULL || memcmp(old, TAG, strlen(TAG)) == 0);
+	block = realloc(old, strlen(TAG) + size);
 	CHECK(block != NULL);
 	if (ptr == NULL) {
 		memset(mempcpy(block, TAG, strlen(TAG)), 0xa5, size);
