@@ -21,6 +21,9 @@ static const struct {
 		"\"blixard recover --group N\" at one that is left."},
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing ones are back, or are removed and replaced."},
+	[LOCKED_KEYS] = {"locked-keys",
+		"Start the members of the group without a leader, or recover it. The keys are then "
+		"released by themselves."},
 	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
 	[REGION_LAG] = {"region-lag",
 		"Check the other cluster and the link to it. See \"blixard region status\"."},

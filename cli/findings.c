@@ -4,6 +4,7 @@
 #include "exam.h"
 #include "findings_backup.h"
 #include "findings_host.h"
+#include "findings_locked.h"
 #include "findings_pending.h"
 #include "findings_units.h"
 #include "scrape.h"
@@ -212,6 +213,7 @@ static void check_shards(struct exam *exam, const json_t *shards)
 			exam_add(exam, WARNING, SHARDS, "%s", survey_text(one, "text"));
 		}
 	}
+	findings_check_locked(exam, shards);
 	check_groups(exam, json_object_get(shards, "groups"));
 }
 

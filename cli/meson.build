@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
 cli_core = files('blackbox.c', 'blackbox_line.c', 'config.c', 'exam.c', 'exit.c',
-  'findings.c', 'findings_backup.c', 'findings_host.c', 'findings_pending.c', 'findings_units.c',
+  'findings.c', 'findings_backup.c', 'findings_host.c', 'findings_locked.c',
+  'findings_pending.c', 'findings_units.c',
   'http_tokens.c', 'journal.c', 'near.c', 'notify.c', 'opt.c', 'panels.c', 'scrape.c', 'status_read.c',
   'timeline.c',
   'timeline_draw.c', 'trim.c', 'txn_file.c', 'utc.c', 'words.c') + files('definition_next.c', 'desired.c',

@@ -7,6 +7,7 @@
 #include "request/locate.h"
 #include "shard/beat.h"
 #include "shard/run.h"
+#include "shard/status_locked.h"
 #include "shard/status_text.h"
 #include "store/json.h"
 
@@ -235,11 +236,11 @@ static json_t *status_json(const struct blx__shards_look *look)
 		.look = look, .pending = json_array(), .warnings = json_array()};
 
 	blx__plan_pending(&look->all->facts, look->map, on_pending, &findings);
-	return json_pack("{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "member",
+	return json_pack("{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "member",
 		look->shards->system->identity->name, "map_version", (json_int_t)look->map->version,
 		"settled", json_array_size(findings.pending) == 0, "pending", findings.pending,
 		"warnings", findings.warnings, "move", move_json(&look->map->move), "rules",
-		rules_json(look), "groups", groups_json(look));
+		rules_json(look), "groups", groups_json(look), "locked", blx__locked_json(look));
 }
 
 static bool is_for_admin(const struct blx__shards *shards, const struct blx__request *request)

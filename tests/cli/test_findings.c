@@ -75,6 +75,29 @@ static void assert_finds(json_t *survey, const char *wanted)
 	json_decref(survey);
 }
 
+#define GROUPS(first_leader, voter, locks)                                                         \
+	"{'shards': {'member': 'a', 'groups': [{'group': 1, 'leader': " first_leader "},"          \
+	" {'group': 2, 'leader': 'b', 'voters': ['b', '" voter "'], 'locks': " locks "}]}}"
+
+Test(findings, keys_that_wait_for_a_group_without_a_leader_are_named)
+{
+	json_t *survey = survey_with("", "",
+		"{'shards': {'locked': [{'group': 2, 'home': 1, 'transactions': 3, "
+		"'paths': ['/a/x', '/a/y']}, {'group': 3, 'home': 1, 'transactions': 1, "
+		"'paths': null}]}}");
+	json_t *findings = findings_of(survey);
+
+	cr_assert_str_eq(survey_text(json_array_get(findings, 0), "text"),
+		"keys of group 2 stay locked, because group 1 has no leader to decide 3 of their "
+		"transactions: /a/x, /a/y");
+	json_decref(findings);
+	assert_finds(survey, "locked-keys! locked-keys!");
+	assert_finds(survey_with("", "", GROUPS("null", "c", "1")), "locked-keys");
+	assert_finds(survey_with("", "", GROUPS("null", "c", "0")), "");
+	assert_finds(survey_with("", "", GROUPS("null", "a", "1")), "");
+	assert_finds(survey_with("", "", GROUPS("'c'", "c", "1")), "");
+}
+
 Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 {
 	static const char *const cases[][3] = {

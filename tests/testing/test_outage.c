@@ -2,6 +2,7 @@
 /* What transactions and watches do while a part of the cluster is out. */
 #include "rig.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 
 struct outage {
 	blx_client *client;
+	bool has_failed;             /* commit_until_failure() has returned */
 	unsigned lost;               /* a bit for each member that goes down */
 	char dead[RIG_PATH_SIZE];    /* in the group that loses its majority */
 	char healthy[RIG_PATH_SIZE]; /* in one that keeps it */
@@ -41,9 +43,9 @@ static uint32_t choose_lost(blx_client *client, bool with_leader, unsigned *ret_
 }
 
 /* The group of the least key is the home of a transaction. */
-static struct outage outage_begin(bool with_leader, bool is_home)
+static struct outage outage_plan(bool with_leader, bool is_home)
 {
-	struct outage outage;
+	struct outage outage = {.has_failed = false};
 	uint32_t member = 1;
 	uint32_t healthy;
 
@@ -57,11 +59,25 @@ static struct outage outage_begin(bool with_leader, bool is_home)
 		member++;
 	}
 	outage.client = rig_open(member);
-	for (member = 1; member <= 5; member++) {
-		if ((outage.lost & 1U << member) != 0) {
-			OK(blx_testcluster_power_off(cluster, member, &error));
+	return outage;
+}
+
+/* act: blx_testcluster_power_off() or blx_testcluster_restart(). */
+static void for_each_lost(
+	const struct outage *outage, int (*act)(blx_testcluster *, uint32_t, blx_error *))
+{
+	for (uint32_t member = 1; member <= 5; member++) {
+		if ((outage->lost & 1U << member) != 0) {
+			OK(act(cluster, member, &error));
 		}
 	}
+}
+
+static struct outage outage_begin(bool with_leader, bool is_home)
+{
+	struct outage outage = outage_plan(with_leader, is_home);
+
+	for_each_lost(&outage, blx_testcluster_power_off);
 	return outage;
 }
 
@@ -115,6 +131,88 @@ Test(outage, a_transaction_fails_at_once_if_a_group_is_known_to_have_no_quorum)
 	OK(rig_put(outage.client, outage.healthy, "after"));
 	cr_assert_lt(rig_now_ms() - began_ms, RIG_ELECTION_MS / 4);
 	rig_end();
+}
+
+static int commit_until_failure(blx_client *client, void *data, blx_error *why)
+{
+	const struct outage *outage = data;
+	blx_txn *txn = NULL;
+	int rv = blx_txn_create(&txn);
+
+	rv = rv != 0 ? rv : blx_txn_put(txn, outage->dead, "t", 1);
+	rv = rv != 0 ? rv : blx_txn_get(txn, outage->healthy);
+	rv = rv != 0 ? rv : blx_txn_put(txn, outage->healthy, "t", 1);
+	while (rv == 0) {
+		rv = blx_txn_commit(client, txn, NULL, NULL, why);
+	}
+	blx_txn_free(txn);
+	return rv;
+}
+
+static void on_failure(int code, const blx_error *why, void *data)
+{
+	struct outage *outage = data;
+
+	outage->has_failed = true;
+}
+
+/* Returns how many members name the healthy key, and no other, as locked by group 1. */
+static unsigned count_naming(const struct outage *outage)
+{
+	unsigned count = 0;
+
+	for (uint32_t member = 1; member <= 5; member++) {
+		const char *path = NULL;
+		char *text = NULL;
+		json_t *status;
+		json_t *locked;
+		int home;
+
+		if ((outage->lost & 1U << member) != 0) {
+			continue;
+		}
+		OK(blx_shard_status(rig_open(member), NULL, &text, &error));
+		status = json_loads(text, 0, NULL);
+		locked = json_object_get(status, "locked");
+		if (json_array_size(locked) > 0) {
+			cr_assert_eq(json_unpack(locked, "[{s:i, s:[s!]}!]", "home", &home, "paths",
+					     &path),
+				0, "%s", text);
+			cr_assert(home == 1 && strcmp(path, outage->healthy) == 0, "%s", text);
+			count++;
+		}
+		json_decref(status);
+		blx_free(text);
+	}
+	return count;
+}
+
+/* The loss hits the transactions at another step each time, until one stays undecided. */
+Test(outage, the_status_names_the_keys_that_stay_locked_until_their_home_is_back)
+{
+	bool is_locked = false;
+
+	for (uint32_t delay_ms = 20; !is_locked; delay_ms++) {
+		struct outage outage = outage_plan(true, true);
+
+		cr_assert_lt(delay_ms, 60, "no transaction has stayed undecided");
+		OK(blx_async(
+			outage.client, commit_until_failure, on_failure, &outage, NULL, &error));
+		rig_sleep(delay_ms); /* transactions run */
+		cr_assert_eq(count_naming(&outage), 0);
+		for_each_lost(&outage, blx_testcluster_power_off);
+		while (!outage.has_failed) {
+			rig_sleep(RIG_ELECTION_MS); /* between two polls */
+		}
+		is_locked = rig_put(outage.client, outage.healthy, "during") != 0;
+		cr_assert_eq(count_naming(&outage) >= 2, is_locked);
+		if (is_locked) {
+			for_each_lost(&outage, blx_testcluster_restart);
+			OK(rig_put(outage.client, outage.healthy, "after"));
+			cr_assert_eq(count_naming(&outage), 0);
+		}
+		rig_end();
+	}
 }
 
 /* ---- a watch at a member that gets no changes ---- */
