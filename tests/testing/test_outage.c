@@ -121,7 +121,7 @@ Test(outage, a_transaction_fails_at_once_if_a_group_is_known_to_have_no_quorum)
 	uint64_t began_ms;
 	uint64_t revision;
 
-	rig_sleep(10 * RIG_ELECTION_MS);
+	rig_sleep(10 * RIG_ELECTION_MS); /* until the member knows that group 1 has no leader */
 	OK(rig_put(outage.client, outage.healthy, "before"));
 	revision = revision_of(outage.client, outage.healthy);
 	began_ms = rig_now_ms();
@@ -346,7 +346,7 @@ static void move_to(blx_client *client, const char *path, uint32_t group)
 	OK(blx_shard_move(client, "a", rig_locate(client, path).slot, group, 0, &error));
 	while (rig_locate(client, path).group != group) {
 		cr_assert_lt(rig_now_ms(), until_ms);
-		rig_sleep(10);
+		rig_sleep(10); /* between two polls */
 	}
 }
 
@@ -379,9 +379,10 @@ static void forget_moves(blx_client *writer, uint32_t member)
 		OK(blx_put(writer, KEY "/large", large, LARGE, NULL, NULL, &error));
 	}
 	free(large);
-	rig_sleep(6000);
+	rig_sleep(6000); /* until the log has been quiet for long enough to cause a snapshot */
 	OK(blx_testcluster_restart(cluster, member, &error));
-	rig_sleep(10 * RIG_ELECTION_MS);
+	rig_sleep(10 *
+		  RIG_ELECTION_MS); /* until it has opened its replicas and heard their leaders */
 }
 
 static uint32_t leader_of(blx_client *client, uint32_t group)
@@ -417,7 +418,7 @@ static void open_while_source_lags(bool forgets)
 	target = 3 - source;
 	while (leader_of(writer, source) == leader_of(writer, target)) {
 		cr_assert_lt(rig_now_ms(), 60000, "the leaders are not balanced");
-		rig_sleep(RIG_ELECTION_MS);
+		rig_sleep(RIG_ELECTION_MS); /* between two polls */
 	}
 	member = 6 - leader_of(writer, source) - leader_of(writer, target);
 	writer = rig_open(leader_of(writer, target));
@@ -426,7 +427,7 @@ static void open_while_source_lags(bool forgets)
 	move_to(writer, KEY, target);
 	OK(rig_put(writer, KEY, "2"));
 	OK(rig_put(writer, KEY, "3"));
-	rig_sleep(5 * RIG_ELECTION_MS);
+	rig_sleep(5 * RIG_ELECTION_MS); /* until the slot in exchange has moved, too */
 	if (forgets) {
 		forget_moves(writer, member);
 	}
@@ -437,7 +438,7 @@ static void open_while_source_lags(bool forgets)
 	OK(blx_testcluster_heal(cluster, &error));
 	if (watch == NULL) {
 		OK(blx_ready_wait(reader, 0, &error));
-		rig_sleep(10 * RIG_ELECTION_MS);
+		rig_sleep(10 * RIG_ELECTION_MS); /* until its replica of the source has caught up */
 		OK(open_wide(reader, &watch));
 	}
 	OK(rig_put(writer, KEY, "4"));

@@ -155,7 +155,7 @@ static void workers_begin(blx_client *client)
 		workers[i] = (struct worker){.call = calls[i]};
 		OK(blx_async(client, work, on_worked, &workers[i], NULL, &error));
 	}
-	rig_sleep(10);
+	rig_sleep(10); /* until each worker has a call in flight */
 }
 
 static void workers_end(void)
@@ -163,7 +163,7 @@ static void workers_end(void)
 	is_over = true;
 	for (size_t i = 0; i < WORKERS; i++) {
 		while (!workers[i].has_ended) {
-			rig_sleep(10);
+			rig_sleep(10); /* between two polls */
 		}
 		cr_assert_eq(workers[i].end.code, 0, "call %zu: %s: %s", i,
 			blx_err_name(workers[i].end.code), workers[i].end.message);
@@ -257,7 +257,7 @@ Test(stop, no_call_at_another_member_notices_that_the_disk_of_the_leader_fails)
 	leader = rig_leader();
 	workers_begin(rig_open(leader % 3 + 1));
 	OK(blx_testcluster_disk_fault(cluster, leader, BLX_DISK_WRITE_ERROR, &error));
-	rig_sleep(20);
+	rig_sleep(20); /* until a write has met the fault */
 	workers_end();
 	cr_assert_neq(rig_leader(), leader);
 	rig_end();
@@ -268,7 +268,7 @@ Test(stop, a_handle_with_several_members_moves_on_when_its_own_fails)
 	rig_begin(3, 1);
 	workers_begin(rig_open(ALL));
 	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_WRITE_ERROR, &error));
-	rig_sleep(20);
+	rig_sleep(20); /* until a write has met the fault */
 	workers_end();
 	rig_end();
 }
@@ -297,10 +297,10 @@ Test(stop, a_call_of_the_stopping_member_fails_like_one_of_a_lost_member)
 		OK(blx_leader_transfer(rig_open(1), "n2", 0, &error));
 		OK(blx_async(
 			rig_open(through), ping_until_refused, on_worked, &worker, NULL, &error));
-		rig_sleep(5);
+		rig_sleep(5); /* until a ping is in flight */
 		OK(blx_testcluster_stop(cluster, 2, &error));
 		while (!worker.has_ended) {
-			rig_sleep(10);
+			rig_sleep(10); /* between two polls */
 		}
 		cr_assert_eq(worker.end.code, BLX_ECONNECT, "%s", worker.end.message);
 		rig_end();
