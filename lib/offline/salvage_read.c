@@ -102,7 +102,7 @@ static int restore_newest(struct reading *reading, blx_error *error)
 
 static int load_snapshot(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
-	uint64_t recorded = reading->log->snapshot_index;
+	uint64_t recorded = reading->log->known.snapshot_index;
 	uint64_t index;
 	int rv = restore_newest(reading, error);
 
@@ -223,13 +223,13 @@ static int apply_rest(struct reading *reading, struct blx__salvage *salvage, blx
 static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
 	const struct blx__scavenged_group *log = reading->log;
-	struct blx__io_floor last = {log->snapshot_term, log->snapshot_index};
+	struct blx__io_floor last = {log->known.snapshot_term, log->known.snapshot_index};
 	blx_error why = BLX_ERROR_INIT;
-	int rv = log->has_snapshot
-			 ? blx__io_snapshot_meta_get(log->meta, log->meta_len, &reading->meta)
-			 : 0;
+	int rv = log->known.has_snapshot ? blx__io_snapshot_meta_get(log->known.meta,
+						   log->known.meta_len, &reading->meta)
+					 : 0;
 
-	if (rv == 0 && log->snapshot_index != 0) {
+	if (rv == 0 && log->known.snapshot_index != 0) {
 		rv = blx__manifest_decode(reading->meta.manifest, reading->meta.manifest_len,
 			&reading->manifest, &why);
 	}

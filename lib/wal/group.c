@@ -85,7 +85,8 @@ static void trim_runs(struct blx__wal_group *group)
 	}
 }
 
-int blx__wal_group_snapshot(struct blx__wal_group *group, const struct blx__wal_snapshot *snapshot)
+int blx__wal_group_set_snapshot(
+	struct blx__wal_group *group, const struct blx__wal_snapshot *snapshot)
 {
 	void *meta = blx__memdup(snapshot->meta, snapshot->meta_len);
 
@@ -98,6 +99,16 @@ int blx__wal_group_snapshot(struct blx__wal_group *group, const struct blx__wal_
 	group->has_snapshot = true;
 	group->snapshot_index = snapshot->index;
 	group->snapshot_term = snapshot->term;
+	return 0;
+}
+
+int blx__wal_group_snapshot(struct blx__wal_group *group, const struct blx__wal_snapshot *snapshot)
+{
+	int rv = blx__wal_group_set_snapshot(group, snapshot);
+
+	if (rv != 0) {
+		return rv;
+	}
 	if (blx__wal_snapshot_restarts(snapshot)) {
 		group->first = snapshot->keep_from;
 		group->next = snapshot->keep_from;

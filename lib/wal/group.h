@@ -39,7 +39,10 @@ void blx__wal_group_finish(struct blx__wal_group *group);
 int blx__wal_group_append(struct blx__wal_group *group, uint64_t index, uint64_t seq);
 void blx__wal_group_truncate(struct blx__wal_group *group, uint64_t index);
 void blx__wal_group_hard_state(struct blx__wal_group *group, uint64_t term, uint64_t vote);
-/* Copies the meta data. BLX_ENOMEM. */
+/* Copies the meta data, and leaves the entries as they are. BLX_ENOMEM. */
+int blx__wal_group_set_snapshot(
+	struct blx__wal_group *group, const struct blx__wal_snapshot *snapshot);
+/* The same, and gives up the entries that the snapshot replaces. */
 int blx__wal_group_snapshot(struct blx__wal_group *group, const struct blx__wal_snapshot *snapshot);
 
 /* Returns whether the snapshot replaces the whole log. */

@@ -197,6 +197,29 @@ bool blx__wal_entry_of(const struct blx__wal_record *record, struct blx__wal_ent
 	return true;
 }
 
+bool blx__wal_snapshot_of(
+	const struct blx__wal_record *record, struct blx__wal_snapshot *ret_snapshot)
+{
+	if (record->len < BLX__WAL_SNAPSHOT_LEN) {
+		return false;
+	}
+	*ret_snapshot = (struct blx__wal_snapshot){.index = blx__load_u64(record->payload),
+		.term = blx__load_u64(record->payload + 8),
+		.keep_from = blx__load_u64(record->payload + 16),
+		.meta = record->payload + BLX__WAL_SNAPSHOT_LEN,
+		.meta_len = record->len - BLX__WAL_SNAPSHOT_LEN};
+	return true;
+}
+
+bool blx__wal_truncation_of(const struct blx__wal_record *record, uint64_t *ret_index)
+{
+	if (record->len != BLX__WAL_TRUNCATE_LEN) {
+		return false;
+	}
+	*ret_index = blx__load_u64(record->payload);
+	return true;
+}
+
 bool blx__wal_get_record(struct blx__wal_decoder *decoder, struct blx__wal_record *ret_record)
 {
 	const uint8_t *at = decoder->data + decoder->at;

@@ -139,6 +139,12 @@ void blx__wal_entry_put(const struct blx__wal_entry *entry, uint8_t ret_fixed[BL
 /* Converts a record of an entry. The data is borrowed from it. False: it is malformed. */
 bool blx__wal_entry_of(const struct blx__wal_record *record, struct blx__wal_entry *ret_entry);
 
+/* The same for a record of a snapshot, and for one that removes the entries from an index on. */
+struct blx__wal_snapshot;
+bool blx__wal_snapshot_of(
+	const struct blx__wal_record *record, struct blx__wal_snapshot *ret_snapshot);
+bool blx__wal_truncation_of(const struct blx__wal_record *record, uint64_t *ret_index);
+
 /* Decodes one batch. */
 struct blx__wal_decoder {
 	const uint8_t *data; /* borrowed */

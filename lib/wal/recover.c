@@ -83,11 +83,7 @@ static int load_truncate(struct blx__wal_group *group, struct blx__wal_loaded *l
 {
 	uint64_t index;
 
-	if (record->len != BLX__WAL_TRUNCATE_LEN) {
-		return BLX_ECORRUPT;
-	}
-	index = blx__load_u64(record->payload);
-	if (index == 0 || index > group->next) {
+	if (!blx__wal_truncation_of(record, &index) || index == 0 || index > group->next) {
 		return BLX_ECORRUPT;
 	}
 	blx__wal_group_truncate(group, index);
@@ -101,14 +97,9 @@ static int load_snapshot(struct blx__wal_group *group, struct blx__wal_loaded *l
 	struct blx__wal_snapshot snapshot;
 	int rv;
 
-	if (record->len < BLX__WAL_SNAPSHOT_LEN) {
+	if (!blx__wal_snapshot_of(record, &snapshot)) {
 		return BLX_ECORRUPT;
 	}
-	snapshot = (struct blx__wal_snapshot){.index = blx__load_u64(record->payload),
-		.term = blx__load_u64(record->payload + 8),
-		.keep_from = blx__load_u64(record->payload + 16),
-		.meta = record->payload + BLX__WAL_SNAPSHOT_LEN,
-		.meta_len = record->len - BLX__WAL_SNAPSHOT_LEN};
 	if (!blx__wal_snapshot_restarts(&snapshot) && snapshot.keep_from > group->next) {
 		return BLX_ECORRUPT;
 	}

@@ -14,6 +14,7 @@
 #define BLX_WAL_SCAVENGE_H
 
 #include "base/groups.h"
+#include "wal/group.h"
 #include "wal/wal.h"
 
 /* What is left of the log of one group. */
@@ -24,11 +25,8 @@ struct blx__scavenged_group {
 	size_t cap;
 	uint64_t next; /* the index after the last entry that the log is known to have had */
 
-	bool has_snapshot; /* the last record of one that was read */
-	uint64_t snapshot_index;
-	uint64_t snapshot_term;
-	void *meta; /* owned */
-	size_t meta_len;
+	/* Only its snapshot is set: that of the last record of one that was read. */
+	struct blx__wal_group known;
 
 	uint64_t lost_before; /* records that were lost when the end of this log was last known */
 	/* The last entry that follows lost records and begins a term. These may have replaced the
@@ -60,7 +58,6 @@ bool blx__scavenged_is_in_doubt(const struct blx__scavenged *log, unsigned group
 
 /* For scavenge.c: notes an intact record. BLX_ECORRUPT: it is malformed. BLX_EVERSION, BLX_ENOMEM.
  */
-struct blx__wal_record;
 int blx__scavenged_add(struct blx__scavenged *log, const struct blx__wal_record *record);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Builds the logs of the groups from records of which some may be missing. */
-#include "base/codec.h"
 #include "base/mem.h"
 #include "wal/group.h"
 #include "wal/scavenge.h"
@@ -59,43 +58,21 @@ static int add_entry(struct blx__scavenged *log, struct blx__scavenged_group *gr
 	return 0;
 }
 
-static int note_snapshot(
-	struct blx__scavenged_group *group, const struct blx__wal_snapshot *snapshot)
-{
-	void *meta = blx__memdup(snapshot->meta, snapshot->meta_len);
-
-	if (meta == NULL) {
-		return BLX_ENOMEM;
-	}
-	blx__free(group->meta);
-	group->meta = meta;
-	group->meta_len = snapshot->meta_len;
-	group->has_snapshot = true;
-	group->snapshot_index = snapshot->index;
-	group->snapshot_term = snapshot->term;
-	return 0;
-}
-
 static int add_snapshot(const struct blx__scavenged *log, struct blx__scavenged_group *group,
 	const struct blx__wal_record *record)
 {
 	struct blx__wal_snapshot snapshot;
 
-	if (record->len < BLX__WAL_SNAPSHOT_LEN) {
+	if (!blx__wal_snapshot_of(record, &snapshot)) {
 		return BLX_ECORRUPT;
 	}
-	snapshot = (struct blx__wal_snapshot){.index = blx__load_u64(record->payload),
-		.term = blx__load_u64(record->payload + 8),
-		.keep_from = blx__load_u64(record->payload + 16),
-		.meta = record->payload + BLX__WAL_SNAPSHOT_LEN,
-		.meta_len = record->len - BLX__WAL_SNAPSHOT_LEN};
 	if (blx__wal_snapshot_restarts(&snapshot)) { /* the old entries may be of another history */
 		group_truncate(group, 0);
 		group->next = snapshot.keep_from;
 		group->lost_before = log->lost;
 		group->seam = 0;
 	}
-	return note_snapshot(group, &snapshot);
+	return blx__wal_group_set_snapshot(&group->known, &snapshot);
 }
 
 static int add_checkpoint(struct blx__scavenged *log, struct blx__scavenged_group *group,
@@ -114,10 +91,11 @@ static int add_checkpoint(struct blx__scavenged *log, struct blx__scavenged_grou
 		group_end_at(log, group, said.next);
 	}
 	if (rv == 0 && said.has_snapshot) {
-		rv = note_snapshot(group, &(struct blx__wal_snapshot){.index = said.snapshot_index,
-						  .term = said.snapshot_term,
-						  .meta = said.meta,
-						  .meta_len = said.meta_len});
+		rv = blx__wal_group_set_snapshot(
+			&group->known, &(struct blx__wal_snapshot){.index = said.snapshot_index,
+					       .term = said.snapshot_term,
+					       .meta = said.meta,
+					       .meta_len = said.meta_len});
 	}
 	blx__wal_group_finish(&said);
 	return rv;
@@ -126,6 +104,7 @@ static int add_checkpoint(struct blx__scavenged *log, struct blx__scavenged_grou
 int blx__scavenged_add(struct blx__scavenged *log, const struct blx__wal_record *record)
 {
 	struct blx__scavenged_group *group;
+	uint64_t index;
 
 	if (record->group >= BLX__GROUPS_MAX) {
 		return BLX_EVERSION;
@@ -139,10 +118,10 @@ int blx__scavenged_add(struct blx__scavenged *log, const struct blx__wal_record 
 	case BLX__WAL_SNAPSHOT:
 		return add_snapshot(log, group, record);
 	case BLX__WAL_TRUNCATE:
-		if (record->len != BLX__WAL_TRUNCATE_LEN) {
+		if (!blx__wal_truncation_of(record, &index)) {
 			return BLX_ECORRUPT;
 		}
-		group_truncate(group, blx__load_u64(record->payload));
+		group_truncate(group, index);
 		return 0;
 	case BLX__WAL_HARD_STATE:
 		return 0;
@@ -167,7 +146,7 @@ void blx__scavenged_finish(struct blx__scavenged *log)
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		group_truncate(&log->groups[i], 0);
 		blx__free(log->groups[i].entries);
-		blx__free(log->groups[i].meta);
+		blx__wal_group_finish(&log->groups[i].known);
 		log->groups[i] = (struct blx__scavenged_group){0};
 	}
 }

@@ -154,7 +154,7 @@ Test(scavenge, entries_before_a_snapshot_stay_unless_it_was_installed, .init = b
 	world_snapshot(world, 1, 70, 71);
 	world_close(world);
 	scavenge(&got);
-	cr_assert_eq(got.groups[0].snapshot_index, 10);
+	cr_assert_eq(got.groups[0].known.snapshot_index, 10);
 	cr_assert_eq(got.groups[0].count, 60);
 	cr_assert_eq(got.groups[1].count, 0);
 	cr_assert_eq(got.groups[1].next, 71);
