@@ -49,17 +49,5 @@ static bool command_changes_access(const uint8_t *data, size_t len)
 
 bool blx__entry_changes_access(const void *data, size_t len)
 {
-	struct blx__entry entry;
-	const uint8_t *command;
-	size_t command_len;
-
-	if (blx__entry_read(data, len, &entry) != 0 || entry.is_v1) {
-		return false;
-	}
-	while (blx__entry_next(&entry, &command, &command_len)) {
-		if (command_changes_access(command, command_len)) {
-			return true;
-		}
-	}
-	return false;
+	return blx__entry_has(data, len, command_changes_access) == 1;
 }

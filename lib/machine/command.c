@@ -399,19 +399,29 @@ bool blx__entry_next(struct blx__entry *entry, const uint8_t **ret_command, size
 	return true;
 }
 
-bool blx__entry_frees(const void *data, size_t len)
+int blx__entry_has(const void *data, size_t len, bool (*test)(const uint8_t *command, size_t len))
 {
 	struct blx__entry entry;
 	const uint8_t *command;
 	size_t command_len;
 
 	if (blx__entry_read(data, len, &entry) != 0 || entry.is_v1) {
-		return false;
+		return BLX_EPROTO;
 	}
 	while (blx__entry_next(&entry, &command, &command_len)) {
-		if (!blx__command_frees(command, command_len)) {
-			return false;
+		if (test(command, command_len)) {
+			return 1;
 		}
 	}
-	return true;
+	return 0;
+}
+
+static bool may_grow(const uint8_t *command, size_t len)
+{
+	return !blx__command_frees(command, len);
+}
+
+bool blx__entry_frees(const void *data, size_t len)
+{
+	return blx__entry_has(data, len, may_grow) == 0;
 }

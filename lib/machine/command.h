@@ -138,6 +138,10 @@ struct blx__entry {
 };
 int blx__entry_read(const void *data, size_t len, struct blx__entry *ret_entry);
 
+/* Returns 1 if the test is true for a command of the entry, otherwise 0. Negative: the entry is
+ * malformed, or of format 1. */
+int blx__entry_has(const void *data, size_t len, bool (*test)(const uint8_t *command, size_t len));
+
 /* Returns whether blx__command_frees() is true for all commands of the entry. */
 bool blx__entry_frees(const void *data, size_t len);
 
