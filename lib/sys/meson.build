@@ -5,7 +5,7 @@ sys_files = files(
   'stalls.c', 'tcp_far.c',
   'text_file.c', 'thread.c', 'tls.c',
   'tls_codec.c', 'tls_context.c', 'tls_files.c', 'tls_step.c', 'tls_stream.c', 'trust.c',
-  'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c', 'uv_stream.c', 'uv_work.c')
+  'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c', 'uv_stream.c', 'uv_timer.c', 'uv_work.c')
 sys_files += files('memory_limit.c', 'spare_fds.c')
 # The drivers of service managers. Without one, a member runs no units.
 if dep_systemd.found()

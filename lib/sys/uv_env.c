@@ -22,10 +22,6 @@
 /* Rounds of posts before the sockets are looked at again. */
 #define SETTLE_ROUNDS 4
 
-/* libuv counts whole milliseconds, so it may wake the loop just too early, and then once more. From
- * this delay on, a timer is rather a millisecond late. */
-#define ROUNDED_UP_MS 50
-
 /* ---- clock and randomness -------------------------------------------------------- */
 
 static uint64_t uv_mono_ns(struct blx__env *env)
@@ -70,18 +66,6 @@ static struct blx__thread_use thread_use(void)
 
 /* ---- posts and finished works ------------------------------------------------------ */
 
-static bool on_loop_thread(struct blx__uv *uv)
-{
-	return atomic_load_explicit(&uv->running, memory_order_relaxed) ==
-	       (uintptr_t)pthread_self();
-}
-
-/* Returns whether this thread may touch the loop: it runs the loop, or nobody does. */
-static bool is_ours(struct blx__uv *uv)
-{
-	return on_loop_thread(uv) || atomic_load_explicit(&uv->running, memory_order_relaxed) == 0;
-}
-
 void blx__uv_wake(struct blx__uv *uv)
 {
 	bool tell;
@@ -102,7 +86,7 @@ static void uv_post(struct blx__env *env, struct blx__post *post)
 
 	(void)pthread_mutex_lock(&uv->lock);
 	/* The loop runs the posts before it waits, so its own thread need not wake it. */
-	tell = !post->queued && !uv->woken && !on_loop_thread(uv);
+	tell = !post->queued && !uv->woken && !blx__uv_on_loop_thread(uv);
 	if (!post->queued) {
 		post->queued = true;
 		blx__list_push_back(&uv->posts, &post->link);
@@ -222,11 +206,9 @@ static void on_async(uv_async_t *async)
 	}
 }
 
-static void timers_join(struct blx__uv *uv);
-
 static void on_check(uv_check_t *check)
 {
-	timers_join(check->data);
+	blx__uv_timers_join(check->data);
 	posts_settle(check->data);
 }
 
@@ -266,106 +248,6 @@ static void on_prepare(uv_prepare_t *prepare)
 	turn_end(uv);
 }
 
-/* ---- timers --------------------------------------------------------------------------
- */
-
-static void on_timer(uv_timer_t *timer);
-
-/* One uv timer serves all timers. It fires with the earliest or a little before, and is then
- * started again. This is cheap for callers that start and stop many timers that never fire. */
-static void timer_arm(struct blx__uv *uv)
-{
-	struct blx__heap_item *first = blx__heap_min(&uv->timers);
-	uint64_t now;
-	uint64_t delay;
-
-	if (first == NULL || first->key >= uv->armed_ns) {
-		return;
-	}
-	now = uv_hrtime();
-	delay = first->key > now ? (first->key - now + BLX__NS_PER_MS - 1) / BLX__NS_PER_MS : 0;
-	uv->armed_ns = first->key;
-	uv_update_time(&uv->loop);
-	(void)uv_timer_start(&uv->timer, on_timer, delay + (delay >= ROUNDED_UP_MS), 0);
-}
-
-static void on_rearm(struct blx__post *post)
-{
-	struct blx__uv *uv = post->data;
-
-	uv->armed_ns = UINT64_MAX;
-	timer_arm(uv);
-}
-
-/* Returns the first timer if it may fire. Its key is the latest time for that. */
-static struct blx__timer *timer_due(struct blx__uv *uv, uint64_t now)
-{
-	struct blx__heap_item *first = blx__heap_min(&uv->timers);
-	struct blx__timer *timer;
-
-	if (first == NULL) {
-		return NULL;
-	}
-	timer = blx__container_of(first, struct blx__timer, item);
-	return first->key <= now + 2 * timer->slack_ns ? timer : NULL;
-}
-
-/* Leaves it to a post to start the uv timer again. If a callback started it without a delay, libuv
- * 1.44 would fire it again before it reads any socket. */
-static void timers_run(struct blx__uv *uv, uint64_t now)
-{
-	struct blx__timer *due;
-
-	uv->armed_ns = 0;
-	while ((due = timer_due(uv, now)) != NULL) {
-		(void)blx__env_does(&uv->env, "timer");
-		blx__heap_remove(&uv->timers, &due->item);
-		due->cb(due);
-	}
-	uv_post(&uv->env, &uv->rearm);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-	timers_run(timer->data, uv_hrtime());
-}
-
-/* Lets timers with slack join a turn that other work has begun. What they send goes out with the
- * answers of that turn. */
-static void timers_join(struct blx__uv *uv)
-{
-	uint64_t now = uv->stalls.since_ns; /* recent enough, and read already */
-	const struct blx__timer *due = timer_due(uv, now);
-
-	if (due != NULL && due->slack_ns > 0) {
-		timers_run(uv, now);
-	}
-}
-
-static int uv_timer_start_ns(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns)
-{
-	struct blx__uv *uv = blx__uv_of(env);
-	uint64_t from = uv_hrtime() + timer->slack_ns;
-	uint64_t due = delay_ns < UINT64_MAX - from ? from + delay_ns : UINT64_MAX;
-
-	PRE(is_ours(uv));
-	PRE(timer->slack_ns <= delay_ns / 2); /* or it could fire again and again in one turn */
-
-	blx__heap_remove(&uv->timers, &timer->item);
-	if (!blx__heap_insert(&uv->timers, &timer->item, due)) {
-		return BLX_ENOMEM;
-	}
-	timer_arm(uv);
-	return 0;
-}
-
-static void uv_timer_stop_it(struct blx__env *env, struct blx__timer *timer)
-{
-	PRE(is_ours(blx__uv_of(env)));
-
-	blx__heap_remove(&blx__uv_of(env)->timers, &timer->item);
-}
-
 /* ---- works ----------------------------------------------------------------------- */
 
 static const char *const worker_names[BLX__QUEUE_COUNT] = {
@@ -374,7 +256,7 @@ static const char *const worker_names[BLX__QUEUE_COUNT] = {
 static void uv_submit(struct blx__env *env, enum blx__queue queue, struct blx__work *work)
 {
 	PRE((unsigned)queue < BLX__QUEUE_COUNT);
-	PRE(is_ours(blx__uv_of(env)));
+	PRE(blx__uv_is_ours(blx__uv_of(env)));
 
 	blx__worker_submit(&blx__uv_of(env)->workers[queue], work, worker_names[queue]);
 }
@@ -383,8 +265,8 @@ static const struct blx__env_ops uv_ops = {
 	.mono_ns = uv_mono_ns,
 	.wall_ms = uv_wall_ms,
 	.random_u64 = uv_random_u64,
-	.timer_start = uv_timer_start_ns,
-	.timer_stop = uv_timer_stop_it,
+	.timer_start = blx__uv_timer_start,
+	.timer_stop = blx__uv_timer_stop,
 	.post = uv_post,
 	.submit = uv_submit,
 	.run_two = blx__thread_run_two,
@@ -394,8 +276,8 @@ static const struct blx__env_ops threadless_ops = {
 	.mono_ns = uv_mono_ns,
 	.wall_ms = uv_wall_ms,
 	.random_u64 = uv_random_u64,
-	.timer_start = uv_timer_start_ns,
-	.timer_stop = uv_timer_stop_it,
+	.timer_start = blx__uv_timer_start,
+	.timer_stop = blx__uv_timer_stop,
 	.post = uv_post,
 	.submit = uv_submit,
 };
@@ -464,10 +346,8 @@ int blx__uv_env_create(struct blx__env **ret_env, blx_error *error)
 		return blx__error_set(error, rv == UV_ENOMEM ? BLX_ENOMEM : BLX_EBUSY,
 			"make an event loop: %s", uv_strerror(rv));
 	}
-	blx__heap_init(&uv->timers);
-	uv->armed_ns = UINT64_MAX;
+	blx__uv_timers_init(uv);
 	(void)pthread_mutex_init(&uv->lock, NULL);
-	blx__post_init(&uv->rearm, on_rearm, uv);
 	blx__list_init(&uv->posts);
 	blx__list_init(&uv->finished);
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
@@ -496,7 +376,7 @@ void blx__uv_env_destroy(struct blx__env *env)
 	unsigned i;
 
 	PRE(uv->streams == 0);
-	PRE(is_ours(uv));
+	PRE(blx__uv_is_ours(uv));
 
 	while (has_works(uv)) {
 		works_turn(uv); /* steps of handshakes that were canceled */
@@ -561,7 +441,7 @@ void blx__uv_env_spare_fds(struct blx__env *env, bool is_active)
 
 bool blx__uv_env_inside(struct blx__env *env)
 {
-	return on_loop_thread(blx__uv_of(env));
+	return blx__uv_on_loop_thread(blx__uv_of(env));
 }
 
 void blx__uv_env_stop(struct blx__env *env)

@@ -71,8 +71,28 @@ static inline struct blx__uv *blx__uv_of(struct blx__env *env)
 	return env->impl;
 }
 
+static inline bool blx__uv_on_loop_thread(struct blx__uv *uv)
+{
+	return atomic_load_explicit(&uv->running, memory_order_relaxed) ==
+	       (uintptr_t)pthread_self();
+}
+
+/* Returns whether this thread may touch the loop: it runs the loop, or nobody does. */
+static inline bool blx__uv_is_ours(struct blx__uv *uv)
+{
+	return blx__uv_on_loop_thread(uv) ||
+	       atomic_load_explicit(&uv->running, memory_order_relaxed) == 0;
+}
+
 /* ANY THREAD. Makes the loop look at posts and finished works soon. */
 void blx__uv_wake(struct blx__uv *uv);
+
+void blx__uv_timers_init(struct blx__uv *uv);
+int blx__uv_timer_start(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns);
+void blx__uv_timer_stop(struct blx__env *env, struct blx__timer *timer);
+/* Lets timers with slack join a turn that other work has begun. What they send goes out with the
+ * answers of that turn. */
+void blx__uv_timers_join(struct blx__uv *uv);
 
 int blx__worker_init(struct blx__worker *worker, struct blx__uv *uv);
 void blx__worker_submit(struct blx__worker *worker, struct blx__work *work, const char *name);
