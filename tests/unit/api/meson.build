@@ -26,7 +26,7 @@ test('unit-api-watch',
     link_with: member_libs,
     dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
-foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'pair', 'region',
+foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
   'root', 'save', 'shard_abuse',
   'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call']
   test('unit-api-' + name.replace('_', '-'),
@@ -38,6 +38,13 @@ foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'pair', '
       dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-api-pair',
+  executable('test-api-pair', files('pair_rig.c', 'test_pair.c', 'test_pair_client.c'),
+    link_whole: fixtures['one'],
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: member_libs,
+    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 test('unit-api-cut',
   executable('test-api-cut', files('test_cut.c'),
     link_whole: fixtures['one'],

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Paired clusters, who may ask them what, and a client of both. Each has one member here. */
+/* Paired clusters, and who may ask them what. */
 #include "base/mem.h"
 #include "client/client.h"
 #include "client/enrolled.h"
 #include "client/join.h"
 #include "machine/region.h"
-#include "one.h"
+#include "pair_rig.h"
 #include "region/wire.h"
 #include "request/pair.h"
 #include "support/test.h"
@@ -16,133 +16,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define OK(one, call) cr_assert_eq(call, 0, "%s", (one)->error.message)
-
-static struct one a;
-static struct one b;
-static char files[2][192];
-static blx_client *guest;
-
-static void begin(void)
-{
-	one_init(&a, false);
-	one_init(&b, false);
-	(void)snprintf(files[0], sizeof files[0], "%s", dirs_path(&a.dirs, "cred"));
-	(void)snprintf(files[1], sizeof files[1], "%s", dirs_path(&b.dirs, "cred"));
-}
-
-static void end(void)
-{
-	blx_client_free(guest);
-	guest = NULL;
-	one_finish(&a);
-	one_finish(&b);
-}
-
-static void start(struct one *one)
-{
-	one_start(one);
-	one->client = blx_node_client(one->node);
-}
-
-static char *token_of(struct one *one, const char *name, int role)
-{
-	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
-	char *token = NULL;
-
-	opts.name = name;
-	opts.role = role;
-	opts.timeout_ms = ONE_LONG_MS;
-	OK(one, blx_token_create(one->client, &opts, &token, &one->error));
-	return token;
-}
-
-static int try_follow(struct one *one, const char *source)
-{
-	return blx_region_follow(one->client, source, 0, ONE_LONG_MS, &one->error);
-}
-
-static bool has_status(struct one *one, const char *text)
-{
-	char *json = NULL;
-	bool has = blx_region_status(one->client, ONE_LONG_MS, &json, &one->error) == 0 &&
-		   strstr(json, text) != NULL;
-
-	blx_free(json);
-	return has;
-}
-
-static bool has_value(struct one *one, const char *path)
-{
-	blx_value *value = NULL;
-	int rv = blx_get_consistent(one->client, path, NULL, &value, NULL, &one->error);
-
-	blx_value_free(value);
-	return rv == 0;
-}
-
-static void catch_up(struct one *one, struct one *source, const char *path)
-{
-	one_put(source, path, "x");
-	while (!has_value(one, path)) {
-	}
-}
-
-static void pair_b_with_a(void)
-{
-	char *token = token_of(&a, "b", BLX_TOKEN_REGION);
-
-	OK(&b, try_follow(&b, token));
-	blx_free(token);
-	catch_up(&b, &a, "/paired");
-}
-
-static struct blx__pair pair_of(struct one *one)
-{
-	struct blx__pair pair;
-	char *status;
-
-	OK(one, blx_status(one->client, ONE_LONG_MS, &status, &one->error));
-	cr_assert(blx__pair_of_status(status, &pair));
-	blx_free(status);
-	return pair;
-}
-
-/* Returns the prefix and the id of the cluster, until the next call. */
-static const char *with_id(const char *prefix, struct one *one)
-{
-	static char text[64];
-	struct blx__pair pair = pair_of(one);
-
-	strcpy(text, prefix);
-	blx__cluster_id_text(pair.id, text + strlen(prefix));
-	return text;
-}
-
-static void enroll(struct one *one, const char *file)
-{
-	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
-	char *token = token_of(one, "alice", BLX_TOKEN_CLIENT);
-
-	opts.token = token;
-	opts.credentials = file;
-	opts.timeout_ms = ONE_LONG_MS;
-	OK(one, blx_client_enroll(&opts, &one->error));
-	blx_free(token);
-}
-
-static int open_guest(const char *file, const char *other)
-{
-	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
-
-	blx_client_free(guest);
-	guest = NULL;
-	opts.credentials = file;
-	opts.other_credentials = other;
-	opts.connect_timeout_ms = ONE_LONG_MS;
-	return blx_client_open(NULL, &opts, &guest, &a.error);
-}
 
 /* Writes credentials for a, with the key of the member of b. */
 static void steal_key(void)
@@ -171,12 +44,7 @@ static int ask(uint8_t op, const char *body)
 	return rv;
 }
 
-static int put(const char *path)
-{
-	return blx_put(guest, path, "x", 1, NULL, NULL, &a.error);
-}
-
-Test(pair, a_token_pairs_one_cluster_and_nothing_else, .init = begin, .fini = end)
+Test(pair, a_token_pairs_one_cluster_and_nothing_else, .init = pair_begin, .fini = pair_end)
 {
 	char *for_client = token_of(&a, "alice", BLX_TOKEN_CLIENT);
 	char *removed = token_of(&a, "removed", BLX_TOKEN_REGION);
@@ -232,8 +100,8 @@ static int pair_as(const struct blx__pair *claimed)
 	return rv;
 }
 
-Test(pair, a_token_renews_a_pair_but_replaces_it_only_after_an_unpairing, .init = begin,
-	.fini = end)
+Test(pair, a_token_renews_a_pair_but_replaces_it_only_after_an_unpairing, .init = pair_begin,
+	.fini = pair_end)
 {
 	struct blx__pair real = pair_of(&b);
 	struct blx__pair other = real;
@@ -279,7 +147,7 @@ static int add_silent_pairs(struct one *one, struct blx__pair pair, unsigned cou
 	return fd;
 }
 
-Test(pair, a_silent_pair_delays_no_other, .init = begin, .fini = end)
+Test(pair, a_silent_pair_delays_no_other, .init = pair_begin, .fini = pair_end)
 {
 	int listener = add_silent_pairs(&a, pair_of(&b), 2);
 	struct pollfd first = {.fd = accept(listener, NULL, NULL), .events = POLLRDHUP};
@@ -293,7 +161,7 @@ Test(pair, a_silent_pair_delays_no_other, .init = begin, .fini = end)
 	(void)close(listener);
 }
 
-Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini = end)
+Test(pair, the_link_survives_new_keys_in_both_directions, .init = pair_begin, .fini = pair_end)
 {
 	char pin[BLX_PIN_SIZE];
 
@@ -308,11 +176,6 @@ Test(pair, the_link_survives_new_keys_in_both_directions, .init = begin, .fini =
 	catch_up(&a, &b, "/back");
 }
 
-static void promote(struct one *one, uint32_t flags)
-{
-	OK(one, blx_region_promote(one->client, flags, ONE_LONG_MS, &one->error));
-}
-
 /* The first has just been promoted, while the second was stopped. */
 static void check_fences(struct one *one, struct one *old)
 {
@@ -323,7 +186,8 @@ static void check_fences(struct one *one, struct one *old)
 	cr_assert(has_status(old, "\"demoted\""));
 }
 
-Test(pair, a_demoted_cluster_that_is_forced_fences_its_successor, .init = begin, .fini = end)
+Test(pair, a_demoted_cluster_that_is_forced_fences_its_successor, .init = pair_begin,
+	.fini = pair_end)
 {
 	pair_b_with_a();
 	promote(&b, 0);
@@ -332,7 +196,7 @@ Test(pair, a_demoted_cluster_that_is_forced_fences_its_successor, .init = begin,
 	check_fences(&a, &b);
 }
 
-Test(pair, a_follower_fences_a_successor_whose_data_it_lacks, .init = begin, .fini = end)
+Test(pair, a_follower_fences_a_successor_whose_data_it_lacks, .init = pair_begin, .fini = pair_end)
 {
 	char *tokens[] = {token_of(&a, "c", BLX_TOKEN_REGION), token_of(&b, "c", BLX_TOKEN_REGION)};
 	struct one c;
@@ -353,7 +217,7 @@ Test(pair, a_follower_fences_a_successor_whose_data_it_lacks, .init = begin, .fi
 	blx_free(tokens[1]);
 }
 
-Test(pair, fencing_rests_only_while_demoted_or_unpaired, .init = begin, .fini = end)
+Test(pair, fencing_rests_only_while_demoted_or_unpaired, .init = pair_begin, .fini = pair_end)
 {
 	struct blx__pair old = pair_of(&a);
 	char *text = blx__pair_text(&old);
@@ -373,7 +237,8 @@ Test(pair, fencing_rests_only_while_demoted_or_unpaired, .init = begin, .fini = 
 	blx__free(text);
 }
 
-Test(pair, a_switchover_ends_although_the_source_follows_too_early, .init = begin, .fini = end)
+Test(pair, a_switchover_ends_although_the_source_follows_too_early, .init = pair_begin,
+	.fini = pair_end)
 {
 	struct blx__region_command fence = {.verb = BLX__REGION_FENCE, .is_forced = true};
 	struct blx__ask request = {.op = BLX__OP_REGION_FENCE, .timeout_ms = ONE_LONG_MS};
@@ -400,7 +265,7 @@ Test(pair, a_switchover_ends_although_the_source_follows_too_early, .init = begi
 	catch_up(&a, &b, "/back");
 }
 
-Test(pair, a_pair_cannot_lock_out_a_client_by_listing_its_key, .init = begin, .fini = end)
+Test(pair, a_pair_cannot_lock_out_a_client_by_listing_its_key, .init = pair_begin, .fini = pair_end)
 {
 	struct blx__pair other = pair_of(&b);
 	struct blx__enrolled alice;
@@ -418,7 +283,7 @@ Test(pair, a_pair_cannot_lock_out_a_client_by_listing_its_key, .init = begin, .f
 	blx__free(text);
 }
 
-Test(pair, a_pair_gets_the_shards_of_a_source_with_rules, .init = begin, .fini = end)
+Test(pair, a_pair_gets_the_shards_of_a_source_with_rules, .init = pair_begin, .fini = pair_end)
 {
 	char path[ONE_PATH_SIZE];
 
@@ -428,7 +293,7 @@ Test(pair, a_pair_gets_the_shards_of_a_source_with_rules, .init = begin, .fini =
 	catch_up(&b, &a, one_path_in(&a, "/s", 2, 0, path));
 }
 
-Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = begin, .fini = end)
+Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = pair_begin, .fini = pair_end)
 {
 	struct blx__pair other;
 	unsigned op;
@@ -461,7 +326,7 @@ Test(pair, a_pair_may_only_feed_fence_and_name_its_own_voters, .init = begin, .f
 	cr_assert_eq(open_guest(files[0], NULL), BLX_EPERM);
 }
 
-Test(pair, a_pair_is_fed_only_under_its_own_id, .init = begin, .fini = end)
+Test(pair, a_pair_is_fed_only_under_its_own_id, .init = pair_begin, .fini = pair_end)
 {
 	struct blx__buf body = {0};
 	struct blx__ask request = {
@@ -476,7 +341,7 @@ Test(pair, a_pair_is_fed_only_under_its_own_id, .init = begin, .fini = end)
 	blx__answer_finish(&answer);
 }
 
-Test(pair, no_client_may_feed_or_fence_whatever_the_rules, .init = begin, .fini = end)
+Test(pair, no_client_may_feed_or_fence_whatever_the_rules, .init = pair_begin, .fini = pair_end)
 {
 	int round;
 
@@ -494,7 +359,7 @@ Test(pair, no_client_may_feed_or_fence_whatever_the_rules, .init = begin, .fini 
 	}
 }
 
-Test(pair, the_rules_of_the_source_hold_at_its_follower, .init = begin, .fini = end)
+Test(pair, the_rules_of_the_source_hold_at_its_follower, .init = pair_begin, .fini = pair_end)
 {
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 	blx_event event = BLX_EVENT_INIT;
@@ -522,146 +387,4 @@ Test(pair, the_rules_of_the_source_hold_at_its_follower, .init = begin, .fini = 
 	OK(&b, blx_region_promote(b.client, 0, ONE_LONG_MS, &b.error));
 	OK(&a, put("/app/own"));
 	cr_assert_eq(put("/other"), BLX_EPERM);
-}
-
-Test(pair, a_client_of_both_moves_to_the_promoted_one_for_good, .init = begin, .fini = end)
-{
-	blx_lease_opts lease_opts = BLX_LEASE_OPTS_INIT;
-	blx_event event = BLX_EVENT_INIT;
-	blx_watch *watch;
-	blx_lock *lock;
-
-	enroll(&a, files[0]);
-	enroll(&b, files[1]);
-	pair_b_with_a();
-	OK(&a, open_guest(files[1], files[0]));
-	OK(&a, put("/first"));
-	lease_opts.ttl_ms = ONE_LONG_MS;
-	OK(&a, blx_lock_acquire(guest, "l", &lease_opts, &lock, &a.error));
-	OK(&a, blx_watch_open(guest, "/second", NULL, &watch, &a.error));
-
-	OK(&b, blx_delete(b.client, with_id("/:pairs/", &a), NULL, NULL, &b.error)); /* no fence */
-	OK(&b, blx_region_promote(b.client, BLX_REGION_FORCE, ONE_LONG_MS, &b.error));
-	OK(&a, blx_watch_next(watch, ONE_LONG_MS, &event, &a.error));
-	cr_assert_eq(event.kind, BLX_EVENT_COMPACTED);
-	cr_assert_eq(blx_lock_left_ms(lock), 0);
-	OK(&a, put("/second"));
-	cr_assert(has_value(&b, "/second") && !has_value(&a, "/second"));
-	blx_watch_free(watch);
-	blx_lock_free(lock);
-
-	one_stop(&b);
-	cr_assert(has_status(&a, "writable"));
-	cr_assert_eq(open_guest(files[0], files[1]), BLX_ECONNECT);
-	start(&b);
-	OK(&a, open_guest(files[0], files[1]));
-	OK(&a, put("/third"));
-	cr_assert(has_value(&b, "/third"));
-}
-
-/* These return 0 if the handle finds the value at the path. */
-static int find_by_get(const char *path, uint32_t timeout_ms)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_value *value = NULL;
-	int rv;
-
-	opts.timeout_ms = timeout_ms;
-	rv = blx_get_consistent(guest, path, &opts, &value, NULL, &a.error);
-	blx_value_free(value);
-	return rv;
-}
-
-static int find_by_barrier(const char *path, uint32_t timeout_ms)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_value *value = NULL;
-	int rv;
-
-	opts.timeout_ms = timeout_ms;
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_barrier(guest, &opts, &a.error);
-	rv = rv != 0 ? rv : blx_get(guest, path, NULL, &value, NULL, &a.error);
-	blx_value_free(value);
-	return rv;
-}
-
-static int find_by_guard(const char *path, uint32_t timeout_ms)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_txn *txn = NULL;
-	int rv;
-
-	opts.timeout_ms = timeout_ms;
-	cr_assert(blx_txn_create(&txn) == 0 && blx_txn_if_value(txn, path, "x", 1) == 0 &&
-		  blx_txn_get(txn, path) == 0);
-	rv = blx_txn_commit(guest, txn, &opts, NULL, &a.error);
-	blx_txn_free(txn);
-	return rv;
-}
-
-Test(pair, a_client_of_both_reads_nothing_stale_after_a_switchover, .init = begin, .fini = end)
-{
-	int (*const finds[])(const char *, uint32_t) = {
-		find_by_get, find_by_barrier, find_by_guard};
-	static const char *const paths[] = {"/get", "/barrier", "/guard"};
-	static const char *const marks[] = {"/0", "/1", "/2"};
-	struct one *primary = &a;
-	unsigned i;
-
-	enroll(&a, files[0]);
-	enroll(&b, files[1]);
-	pair_b_with_a();
-	for (i = 0; i < 3; i++) {
-		struct one *old = primary;
-
-		OK(&a, open_guest(files[0], files[1]));
-		primary = old == &a ? &b : &a;
-		promote(primary, 0);
-		one_put(primary, paths[i], "x");
-		OK(&a, finds[i](paths[i], ONE_LONG_MS));
-		OK(old, try_follow(old, with_id("cluster:", primary)));
-		catch_up(old, primary, marks[i]);
-	}
-
-	OK(primary, blx_region_demote(primary->client, ONE_LONG_MS, &primary->error));
-	cr_assert_eq(find_by_get("/get", 400), BLX_ETIMEOUT);
-}
-
-/* Keeps the loop of a member from working, as if its host had stopped. */
-static pthread_mutex_t stall = PTHREAD_MUTEX_INITIALIZER;
-static atomic_bool is_stalled;
-
-static void on_stall(const struct blx__response *response, void *data)
-{
-	(void)response;
-	(void)data;
-	atomic_store(&is_stalled, true);
-	(void)pthread_mutex_lock(&stall);
-	(void)pthread_mutex_unlock(&stall);
-}
-
-Test(pair, a_write_that_was_sent_is_not_repeated_in_the_other_cluster, .init = begin, .fini = end)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	int rv;
-
-	enroll(&a, files[0]);
-	enroll(&b, files[1]);
-	pair_b_with_a();
-	OK(&a, open_guest(files[0], files[1]));
-	(void)pthread_mutex_lock(&stall);
-	OK(&a, blx__client_start(a.client, &(struct blx__ask){.op = BLX__OP_STATUS}, on_stall, NULL,
-		       &a.error));
-	while (!atomic_load(&is_stalled)) {
-	}
-
-	OK(&b, blx_region_promote(b.client, BLX_REGION_FORCE, ONE_LONG_MS, &b.error));
-	opts.timeout_ms = ONE_LONG_MS;
-	rv = blx_put(guest, "/sent", "x", 1, &opts, NULL, &a.error);
-	(void)pthread_mutex_unlock(&stall);
-
-	/* The handle may have moved before it got the write. */
-	cr_assert_eq(has_value(&b, "/sent"), rv == 0);
-	cr_assert(rv == 0 || (rv == BLX_ECLUSTER && a.error.outcome == BLX_OUTCOME_UNKNOWN));
 }
