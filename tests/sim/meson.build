@@ -26,7 +26,8 @@ sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
-    'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c', 'piloted.c', 'plan.c',
+    'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
+    'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
     'books.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
