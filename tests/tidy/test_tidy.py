@@ -29,6 +29,8 @@ CLEAN = {
     "lib/embed/local.c": LICENCE + '#include "client/client.h"\n',
     "lib/base/texts.h": LICENCE + '#define BLX__TEXT_A "is gone"\n',
     "lib/sys/text.c": LICENCE + 'const char *a = BLX__TEXT_A;\n',
+    "tests/meson.build": "# SPDX-License-Identifier: Apache-2.0\nsubdir('live')\n",
+    "tests/live/meson.build": "# SPDX-License-Identifier: Apache-2.0\n",
     "tests/live/a.sh": "# SPDX-License-Identifier: Apache-2.0\nsleep 2 # nothing may happen\n"
                        "f -- sleep 100 &\n",
     "lib/base/assert.c": LICENCE + "void f(void);\nvoid f(void)\n{\n\tabort();\n}\n",
@@ -78,6 +80,8 @@ FAULTS = {
     "an unplain word in a page": ("docs/a.md", "It begins anew.\n"),
     "a sleep without a reason": (
         "tests/live/a.sh", "# SPDX-License-Identifier: Apache-2.0\nf || sleep 1\n"),
+    "tests that meson never reads": (
+        "tests/live/more/meson.build", "# SPDX-License-Identifier: Apache-2.0\n"),
     "public includes private": ("include/blixard/b.h", LICENCE + '#include "lib/a.h"\n'),
 }
 

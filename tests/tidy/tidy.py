@@ -308,6 +308,14 @@ def check_sleeps(path, text):
         fault(path, line_of(text, match.start()), "sleep: wait for a fact, or say why not")
 
 
+def check_subdir(root, path):
+    """Meson says nothing about a folder of tests that no subdir() names, and they never run."""
+    parent, name = os.path.split(os.path.dirname(path))
+    above = os.path.join(parent, "meson.build")
+    if os.path.exists(os.path.join(root, above)) and f"'{name}'" not in read(root, above):
+        fault(path, 1, f"{above} does not name this folder: add subdir('{name}')")
+
+
 def check_file(root, path, layers):
     is_c = path.endswith((".c", ".h"))
     if path.startswith(PLAIN_IN) and not path.endswith(".png"):
@@ -319,6 +327,8 @@ def check_file(root, path, layers):
         return
     text = read(root, path)
     check_licence(path, text)
+    if path.startswith("tests/") and path.endswith("/meson.build"):
+        check_subdir(root, path)
     if path.startswith("tests/live/") and path.endswith(".sh"):
         check_sleeps(path, text)
     if not is_c:
