@@ -14,9 +14,10 @@ from .results import Event, event_of
 
 
 def client(address: str | None, root: str | None, credentials: File | None, zone: str | None,
-           timeout: float | None) -> Handle:
+           timeout: float | None, other_credentials: File | None) -> Handle:
     opts = ffi.blx_client_opts(root=optional(root), credentials=optional(credentials),
-                               zone=optional(zone), connect_timeout_ms=ms(timeout))
+                               zone=optional(zone), connect_timeout_ms=ms(timeout),
+                               other_credentials=optional(other_credentials))
     pointer = ctypes.c_void_p()
     check_time(None)
     checked(lib.blx_client_open, optional(address), opts, pointer)

@@ -292,11 +292,12 @@ class Client:
 
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
-            zone: str | None = None, timeout: float | None = None) -> Opening[Client]:
+            other_credentials: File | None = None, zone: str | None = None,
+            timeout: float | None = None) -> Opening[Client]:
     """As blixard.connect()."""
     async def begin() -> Client:
         opening = asyncio.get_running_loop().run_in_executor(
-            None, _opening.client, address, root, credentials, zone, timeout)
+            None, _opening.client, address, root, credentials, zone, timeout, other_credentials)
         return Client(await _owned(opening, lambda handle: handle))
 
     return Opening(begin)

@@ -182,8 +182,10 @@ class Client:
 
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
-            zone: str | None = None, timeout: float | None = None) -> Client:
+            other_credentials: File | None = None, zone: str | None = None,
+            timeout: float | None = None) -> Client:
     """Connects to a member: "unix:PATH", or "tls://HOST:PORT" with credentials. Several addresses
     have commas between them; None: those in the credentials. With a root, the client sees only what
-    is below that path."""
-    return Client(_opening.client(address, root, credentials, zone, timeout))
+    is below that path. With other_credentials, those for a paired cluster, and no address, the
+    client uses the primary of the two."""
+    return Client(_opening.client(address, root, credentials, zone, timeout, other_credentials))
