@@ -31,3 +31,11 @@ bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	*ret_subject = subject;
 	return true;
 }
+
+bool blx__on_behalf_names_client(const struct blx__ext *ext)
+{
+	struct blx__subject subject = {0};
+
+	return blx__call_subject_get(ext, &subject) &&
+	       (subject.kind == BLX__SUBJECT_USER || subject.kind == BLX__SUBJECT_CLIENT);
+}

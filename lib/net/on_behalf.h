@@ -19,4 +19,7 @@
 bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	struct blx__subject *ret_subject);
 
+/* Returns whether the call names a user or a client as its subject. */
+bool blx__on_behalf_names_client(const struct blx__ext *ext);
+
 #endif

@@ -286,13 +286,21 @@ void blx__server_tell_seen(struct blx__server *server, uint64_t revision)
 	}
 }
 
-/* Returns false if the member's call is malformed. */
-static bool subject_of_peer(struct blx__server *server, uint64_t from,
+/*
+ * BLX_EPROTO: the member's call is malformed. BLX_ENOTLEADER: the sender is just being removed, or
+ * has joined unknown to this member, so it cannot vouch for its client. The rules would deny that
+ * client everything, although it has the rights. With this code the sender tries again instead.
+ */
+static int subject_of_peer(struct blx__server *server, uint64_t from,
 	const struct blx__call_head *head, struct blx__subject *ret_subject)
 {
 	const struct blx__member *member = server->opts.cbs->member(from, server->opts.data);
 
-	return blx__on_behalf(member, &head->ext, ret_subject);
+	if (member == NULL && server->opts.cbs->has_rules(server->opts.data) &&
+		blx__on_behalf_names_client(&head->ext)) {
+		return BLX_ENOTLEADER;
+	}
+	return blx__on_behalf(member, &head->ext, ret_subject) ? 0 : BLX_EPROTO;
 }
 
 /* from: the member that sent the frame; 0: the guest did. */
@@ -311,8 +319,8 @@ static struct call *call_create(struct blx__server *server, struct guest *guest,
 	}
 	if (guest != NULL) {
 		subject = guest->subject;
-	} else if (*ret_code == 0 && !subject_of_peer(server, from, &head, &subject)) {
-		*ret_code = BLX_EPROTO;
+	} else if (*ret_code == 0) {
+		*ret_code = subject_of_peer(server, from, &head, &subject);
 	}
 	if (*ret_code != 0) {
 		return NULL;
@@ -513,6 +521,12 @@ void blx__server_on_peer_call(
 		return;
 	}
 	call = call_create(server, NULL, from, frame, &code);
+	if (code == BLX_ENOTLEADER) {
+		refuse_peer_call(server, from, frame->id, code,
+			"this member is just joining or leaving the cluster; ask again, or ask "
+			"another");
+		return;
+	}
 	if (call == NULL) {
 		refuse_peer_call(server, from, frame->id, code,
 			code == BLX_EVERSION ? LATER_CALL : blx_strerror(code));

@@ -73,7 +73,7 @@ static const struct blx__member *member(uint64_t id, void *data)
 {
 	static const struct blx__member peer = {.id = 2, .role = BLX__VOTER, .name = "m2"};
 
-	return id == peer.id ? &peer : NULL;
+	return id == peer.id && !node.lacks_peer ? &peer : NULL;
 }
 
 static int client_of(

@@ -23,6 +23,7 @@ struct played {
 	struct blx__server *server;
 	bool failed;
 	bool rules;      /* access rules are enabled */
+	bool lacks_peer; /* the configuration does not have the member that connects */
 	int client_code; /* why it does not say who is a client; 0: it does */
 };
 

@@ -87,6 +87,29 @@ SERVER_TEST(member_says_for_whom_it_forwards_a_call)
 	answer(0, NULL, 0);
 }
 
+SERVER_TEST(member_outside_the_configuration_asks_again_for_its_clients)
+{
+	const struct blx__subject subjects[] = {{.kind = BLX__SUBJECT_USER, .is_admin = true},
+		{.kind = BLX__SUBJECT_CLIENT, .name = "alice"}};
+	unsigned i;
+
+	dial(&caller, REMOTE, BLX__ROLE_MEMBER);
+	node.rules = true;
+	node.lacks_peer = true;
+	for (i = 0; i < 2; i++) {
+		ask_for(&subjects[i], BLX__CALL_FORWARDED);
+		cr_assert_eq(asked_count, 0, "the rules would refuse an unknown subject for good");
+		cr_assert_eq(caller.replies, i + 1);
+		cr_assert_eq(caller.code, BLX_ENOTLEADER);
+		cr_assert_eq(caller.outcome, BLX_OUTCOME_NOT_APPLIED);
+	}
+
+	node.lacks_peer = false;
+	ask_for(&subjects[1], BLX__CALL_FORWARDED);
+	cr_assert_str_eq(first_asked()->subject.name, "alice");
+	answer(0, NULL, 0);
+}
+
 SERVER_TEST(call_for_a_group_that_the_member_does_not_have_is_refused)
 {
 	struct blx__call_head head = {.op = BLX__OP_GET, .group = BLX__GROUPS_MAX};
