@@ -16,6 +16,7 @@ struct host_case {
 /* Each list ends with an empty case. */
 extern const struct host_case library_cases[];
 extern const struct host_case process_cases[];
+extern const struct host_case setting_cases[];
 extern const struct host_case thread_cases[];
 
 extern _Thread_local blx_error last_error;

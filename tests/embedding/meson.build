@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # The library in host programs with habits: docs/embedding.md, "The host's process".
 embedding_exe = executable('test-embedding',
-  files('host.c', 'libraries.c', 'process.c', 'threads.c', '../support/port.c'),
+  files('host.c', 'libraries.c', 'process.c', 'settings.c', 'threads.c', '../support/port.c'),
   include_directories: inc_tests,
-  dependencies: [dep_blixard, dep_openssl, dep_raft, dep_sqlite, dep_uv, dep_threads])
+  dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_raft, dep_sqlite, dep_uv, dep_threads])
 foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descriptors', 'no-random',
     'ramfs', 'sqlite-extension', 'sqlite-writing-extension', 'sqlite-single-thread',
     'sqlite-default-vfs', 'sqlite-no-statistics', 'openssl-errors', 'openssl-exit', 'small-stacks',
     'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap', 'sqlite-heap-limit',
-    'sqlite-failing-extension']
+    'sqlite-failing-extension', 'settings']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
 test('embedding-unload',
