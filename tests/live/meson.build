@@ -86,6 +86,8 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
 endforeach
 test('live-access_restart', find_program('access_restart.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 300)
+test('live-rebuild', find_program('rebuild.sh'), env: live_env, depends: blixard_exe,
+  suite: ['live', 'all'], timeout: 300)
 test('live-region_fence', find_program('region_fence.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 300)
 foreach mode, suites : {'plain': ['live', 'all'], 'shards': ['live']}
