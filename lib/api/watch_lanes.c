@@ -170,7 +170,8 @@ static void turn_bare(struct blx__lane *lane, const struct blx__watch_tail *tail
 		end_bare(lane->watch);
 	} else {
 		lane->must_pause =
-			tail->turn == BLX__TURN_ELSEWHERE && lane->group != BLX__SYSTEM_GROUP;
+			tail->turn == BLX__TURN_ELSEWHERE &&
+			(lane->group != BLX__SYSTEM_GROUP || tail->group == BLX__SYSTEM_GROUP);
 		lane->start = tail->turn == BLX__TURN_EARLIER ? BLX__WATCH_TRACE : BLX__WATCH_FIND;
 		lane->group = tail->group;
 	}

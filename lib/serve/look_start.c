@@ -71,7 +71,8 @@ static uint8_t owner_of(const struct blx__look *look)
 }
 
 /* The revisions of a key only grow, also over a move. So if the keys arrive after the revision,
- * their earlier changes are in the source, and have smaller revisions than the arrival. */
+ * their earlier changes are in the source, and have smaller revisions than the arrival. That
+ * also holds below the floor, where the map would only lead back to this group. */
 static int find(struct blx__look *look)
 {
 	const struct blx__history *history = look->watches->history;
@@ -87,7 +88,7 @@ static int find(struct blx__look *look)
 	look->tail.is_wide = custody.is_wide || is_audit(look);
 	if (custody.is_whole) {
 		look->at.revision = revision;
-	} else if (look->tail.is_wide || move == NULL || !is_kept) {
+	} else if (look->tail.is_wide || move == NULL) {
 		look->at.revision = revision;
 		look->tail.turn = BLX__TURN_ELSEWHERE;
 		look->tail.group = owner_of(look);
