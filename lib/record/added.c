@@ -76,8 +76,8 @@ static int copy_added(const struct blx__record *record, const json_t *from, json
 int blx__added_keep(const struct blx__record *record, const struct blx__item *item, void *decoded)
 {
 	char **extra = (char **)((char *)decoded + record->extra_at);
-	json_t *root = json_loadb((const char *)blx__item_value(item), item->value_len, 0, NULL);
-	json_t *unknown = *extra != NULL ? json_loads(*extra, 0, NULL) : json_object();
+	json_t *root = blx__json_loadb(blx__item_value(item), item->value_len, 0);
+	json_t *unknown = *extra != NULL ? blx__json_loads(*extra, 0) : json_object();
 	char *text = NULL;
 
 	if (root != NULL && unknown != NULL && copy_added(record, root, unknown) == 0) {

@@ -6,6 +6,7 @@
 #include "record/fields.h"
 #include "record/pool.h"
 #include "record/structs.h"
+#include "store/json.h"
 #include "store/path.h"
 #include "store/txn.h"
 
@@ -22,7 +23,7 @@ static bool is_plain_placement(int kind, const struct blx__txn_line *line)
  * version, and earlier ones can. So such a value must not get into the log. unknown may be NULL. */
 static int check_unknown(const struct blx__record *record, const char *unknown, blx_error *error)
 {
-	json_t *root = unknown != NULL ? json_loads(unknown, 0, NULL) : NULL;
+	json_t *root = blx__json_loads(unknown, 0);
 	size_t i;
 	int rv = unknown != NULL && root == NULL
 			 ? blx__error_set(error, BLX_ENOMEM, "%s: out of memory", record->what)
