@@ -12,6 +12,7 @@
 #include <openssl/evp.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define ENTROPY_MAX 256 /* of one getentropy() */
@@ -20,7 +21,9 @@ int blx__random_check(blx_error *error)
 {
 	uint8_t byte;
 
-	if (getrandom(&byte, 0, 0) == 0 || errno == EINTR) {
+	/* From glibc 2.41 on, getrandom() may answer without the system call that getentropy()
+	 * needs. */
+	if (syscall(SYS_getrandom, &byte, (size_t)0, 0U) == 0 || errno == EINTR) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_EPERM,
