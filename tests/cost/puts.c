@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define MEMBERS_MAX 3
 #define VALUE_SIZE  256
@@ -137,10 +138,18 @@ static void leader_wait(void)
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	blx_node_state state = {.size = sizeof state};
 	blx_error error = BLX_ERROR_INIT;
+	time_t began = time(NULL);
 	unsigned i;
+	int rv;
 
 	opts.timeout_ms = 60000;
-	if (blx_put(blx_node_client(nodes[0]), "/cost/0", "", 0, &opts, NULL, &error) != 0) {
+	/* After two election timeouts a member refuses at once, and valgrind may need longer. */
+	while ((rv = blx_put(blx_node_client(nodes[0]), "/cost/0", "", 0, &opts, NULL, &error)) ==
+			BLX_ENOQUORUM &&
+		time(NULL) - began < 60) {
+		(void)nanosleep(&(struct timespec){.tv_nsec = 500000000}, NULL);
+	}
+	if (rv != 0) {
 		fail("the first put", &error);
 	}
 	for (i = 0; i < members_count; i++) {

@@ -121,9 +121,11 @@ mkdir -p /etc/systemd/system /var/lib/blixard
 mount --bind "$DIR/units" /etc/systemd/system
 mount --bind "$DIR/state" /var/lib/blixard
 cp "$DIR/etc/system.conf" /etc/systemd/
+# From systemd 253 on, generators have a /tmp of their own, and DIR is below /tmp.
+mount --bind --mkdir "$DIR/empty" /run/generators
 exec env -i "$@" \
 	SYSTEMD_UNIT_PATH="/run/systemd/transient:/etc/systemd/system:/run/systemd/system:$DIR/base" \
-	SYSTEMD_GENERATOR_PATH="$DIR/empty" SYSTEMD_ENVIRONMENT_GENERATOR_PATH="$DIR/empty" \
+	SYSTEMD_GENERATOR_PATH=/run/generators SYSTEMD_ENVIRONMENT_GENERATOR_PATH="$DIR/empty" \
 	/lib/systemd/systemd --system
 INNER
 }

@@ -208,6 +208,13 @@ Test(guard_turn, the_next_tick_is_when_a_member_stands)
 	end(sim);
 }
 
+static void count_long_start(struct raft_sim_member *member)
+{
+	blx__guard_count_start(member->guard, 2 * RAFT_SIM_NEVER_MS);
+	/* Otherwise the simulation takes this timeout for one of libraft 0.22, and replaces it. */
+	member->waits_ms = member->raft.follower_state.randomized_election_timeout;
+}
+
 Test(guard_turn, a_long_start_counts_as_waiting_for_a_leader)
 {
 	struct raft_sim *sim = begin(3);
@@ -217,7 +224,7 @@ Test(guard_turn, a_long_start_counts_as_waiting_for_a_leader)
 	raft_sim_crash(sim, 3);
 	raft_sim_start(sim, 2);
 	raft_sim_start(sim, 3);
-	blx__guard_count_start(sim->member[2].guard, 2 * RAFT_SIM_NEVER_MS);
+	count_long_start(&sim->member[2]);
 	raft_sim_run(sim, RAFT_SIM_HEARTBEAT_MS);
 	cr_assert_eq(raft_sim_leader(sim), 0);
 	raft_sim_run(sim, RAFT_SIM_HEARTBEAT_MS + ELECTION_MS);
@@ -232,7 +239,7 @@ Test(guard_turn, a_member_does_not_depose_its_leader_after_a_long_start)
 	raft_sim_crash(sim, 2);
 	raft_sim_cut(sim, 1, 2, true);
 	raft_sim_start(sim, 2);
-	blx__guard_count_start(sim->member[2].guard, 2 * RAFT_SIM_NEVER_MS);
+	count_long_start(&sim->member[2]);
 	raft_sim_run(sim, 3 * RAFT_SIM_ELECTION_MS);
 	cr_assert_eq(raft_sim_leader(sim), 1);
 	end(sim);

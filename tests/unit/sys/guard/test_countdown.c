@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -101,13 +102,17 @@ static bool has_sigterm(pid_t pid)
 {
 	char text[8192] = "";
 	char path[64];
+	const char *mask;
 	int fd;
 
 	(void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	cr_assert_gt(read(fd, text, sizeof text - 1), 0);
 	(void)close(fd);
-	return strstr(text, "ShdPnd:\t0000000000004000") != NULL;
+	mask = strstr(text, "ShdPnd:");
+	cr_assert_not_null(mask);
+	/* SIGCONT may be pending, too: fork() of glibc 2.41 blocks it until the child runs. */
+	return (strtoull(mask + strlen("ShdPnd:"), NULL, 16) & (1ULL << (SIGTERM - 1))) != 0;
 }
 
 static void assert_killed_at_deadline(pid_t pid)
