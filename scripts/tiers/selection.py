@@ -31,7 +31,8 @@ OTHER = Lane("other", CORES + 1, 2)
 IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
 IDLE_PREFIXES = ("plan-", "header-", "compiles-for-")
 
-# Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it.
+# Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
+# the quick tier leaves them out.
 PLAIN_BY_DEFAULT = frozenset("""
     cli-command cli-measure helper-migration helper-runners plan-operator plan-scale
     sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions
@@ -60,7 +61,9 @@ class Test:
     def is_in(self, tier: str) -> bool:
         if "all" in self.suites:
             return tier == "all"
-        return tier != "quick" or "unit" in self.suites or self.name == "tidy"
+        if tier == "quick":
+            return self.name == "tidy" or ("unit" in self.suites and self.name not in PLAIN_BY_DEFAULT)
+        return True
 
 
 def share_out(plain: list[Test], sanitized: list[Test]) -> tuple[list[Test], list[Test]]:
