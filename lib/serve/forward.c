@@ -83,7 +83,18 @@ static void forget(const struct blx__holder *holder, struct blx__request *reques
 
 static const struct blx__holder holder = {.forget = forget};
 
-/* Calls the member. Includes the subject if the cluster's version allows it. */
+/* A replica that lags has an old version of the cluster. The other member may have access rules by
+ * then, and would refuse a user or client that the call does not name. */
+static bool names_subject(struct blx__group *group, const struct blx__subject *subject, uint64_t to)
+{
+	bool is_bound = subject->kind == BLX__SUBJECT_USER || subject->kind == BLX__SUBJECT_CLIENT;
+
+	return blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT) ||
+	       (is_bound && blx__format_has(BLX__FORMAT_CALL, blx__peers_format(group->peers, to),
+				    BLX__CALL_SUBJECT));
+}
+
+/* Calls the member. Includes the subject if that member reads it. */
 static int send(struct blx__group *group, struct forward *forward)
 {
 	struct blx__request *request = forward->request;
@@ -98,7 +109,7 @@ static int send(struct blx__group *group, struct forward *forward)
 
 	blx__buf_init(&items);
 	if (request->group != BLX__SYSTEM_GROUP ||
-		blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
+		names_subject(group, &request->subject, forward->to)) {
 		blx__call_subject_put(&items, &request->subject);
 	}
 	if (blx__buf_ok(&items)) {
