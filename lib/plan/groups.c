@@ -148,8 +148,22 @@ static bool replace(
 	return true;
 }
 
+static bool are_voters(const struct blx__replicas *set, const struct blx__group_report *report)
+{
+	unsigned i = 0;
+
+	while (i < set->count && blx__replicas_have(&report->voters, set->ids[i])) {
+		i++;
+	}
+	return i == set->count;
+}
+
 /* Takes a replica from a member that cannot have it, or that has never got it and is down. A lost
- * member keeps it if nobody else can take it. */
+ * member keeps it if nobody else can take it.
+ *
+ * Lost voters are replaced one after the other. A report outlasts its group's majority for a
+ * moment, and the recovery of that group needs a lost voter in the map (offline/group_recovery.c).
+ */
 static bool repair(
 	const struct look *look, struct blx__replicas *set, const struct blx__group_report *report)
 {
@@ -159,7 +173,7 @@ static bool repair(
 		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
 		bool is_out = member == NULL || !member->may_hold;
 
-		if (!is_out && !member->is_lost &&
+		if (!is_out && !(member->is_lost && are_voters(set, report)) &&
 			(member->is_up || blx__replicas_have(&report->voters, member->id))) {
 			continue;
 		}

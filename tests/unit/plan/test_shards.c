@@ -342,6 +342,26 @@ Test(groups, a_member_keeps_its_replicas_while_it_is_down_and_not_when_it_is_los
 	cr_assert_eq(held_by(2), 8, "no other member can take them");
 }
 
+Test(groups, one_that_has_lost_its_majority_keeps_a_lost_voter_in_the_map, .init = begin,
+	.fini = end)
+{
+	struct blx__replicas before;
+	unsigned i;
+
+	join("aaaaa");
+	want_groups(1);
+	(void)settle();
+	before = map.groups[1].wanted;
+
+	for (i = 0; i < 2; i++) {
+		members[before.ids[i] - 1].is_up = false;
+		members[before.ids[i] - 1].is_lost = true;
+	}
+	while (plan()) { /* the group follows no map */
+	}
+	cr_assert(blx__replicas_have(&map.groups[1].wanted, before.ids[1]));
+}
+
 Test(groups, a_member_that_leaves_gives_up_all_but_the_last_replica, .init = begin, .fini = end)
 {
 	join("aaa");
