@@ -153,13 +153,25 @@ static void count_missing(const struct blx__fold_input *input, const struct blx_
 	}
 }
 
+/* A slot leaves a group only when its parts are finished. So a system group that has all slots back
+ * lacks no part, although its decisions still name the groups. A backup then has only that group.
+ */
+static bool has_all_slots(const struct blx__image *system)
+{
+	struct blx__holdings holdings;
+
+	blx__ledger_holdings(blx__image_ledger(system), &holdings);
+	return holdings.count == 0;
+}
+
 void blx__fold_check_decisions(const struct blx__fold_input *input, struct blx__fold_report *report)
 {
 	unsigned missing[BLX__GROUPS_MAX] = {0};
 	unsigned i;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		if (input->images[i] != NULL) {
+		if (input->images[i] != NULL &&
+			!(i == BLX__SYSTEM_GROUP && has_all_slots(input->images[i]))) {
 			count_missing(input, input->images[i], missing);
 		}
 	}
