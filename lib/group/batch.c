@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "group/voter_clocks.h"
 #include "machine/command.h"
 #include "raft/libraft.h"
 
@@ -89,7 +90,7 @@ int blx__batch_encode(struct blx__group *group, const struct blx__list *queued, 
 	struct blx__entry_header header = {.origin = group->identity->id,
 		.incarnation = group->incarnation,
 		.token = token,
-		.time_ms = blx__group_time_ms(group)};
+		.time_ms = blx__voter_clocks_time_ms(group)};
 	struct blx__buf items;
 	bool is_done;
 

@@ -45,6 +45,31 @@ void blx__voter_clocks_compare(struct blx__group *group)
 		blx__clock_note(&group->clock, times_ms[(count < majority ? count : majority) - 1],
 			(int64_t)blx__mono_ms(group->env), false);
 	}
+	if (others > 0 && count >= majority) {
+		blx__clock_confirm(&group->clock, (int64_t)blx__mono_ms(group->env));
+	}
+}
+
+bool blx__voter_clocks_are_awaited(struct blx__group *group)
+{
+	struct blx__group *system = blx__group_system(group);
+	const struct blx__members *members;
+	const struct blx__member *own;
+
+	if (blx__clock_has_line(&system->clock)) {
+		return false;
+	}
+	members = blx__group_members(system);
+	own = blx__members_find(members, system->identity->id);
+	return own == NULL || own->role != BLX__VOTER || blx__members_voters(members) > 1;
+}
+
+int64_t blx__voter_clocks_time_ms(struct blx__group *group)
+{
+	return blx__voter_clocks_are_awaited(group)
+		       ? blx__clock_floor(&blx__group_system(group)->clock,
+				 (int64_t)blx__mono_ms(group->env))
+		       : blx__group_time_ms(group);
 }
 
 void blx__voter_clocks_tick(struct blx__group *group)

@@ -8,10 +8,21 @@
 #ifndef BLX_GROUP_VOTER_CLOCKS_H
 #define BLX_GROUP_VOTER_CLOCKS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 struct blx__group;
 
 /* Call when a member has connected: its hello has its time. */
 void blx__voter_clocks_compare(struct blx__group *group);
+
+/* Any group. Returns whether there are other voters, and this run has not heard any of them. */
+bool blx__voter_clocks_are_awaited(struct blx__group *group);
+
+/* Any group. Returns the time for what is stored. A member may lead a group with a single voter, or
+ * coordinate a transaction, before it has compared its wall clock. Until then, the time continues
+ * from the last entry. */
+int64_t blx__voter_clocks_time_ms(struct blx__group *group);
 
 /* Keeps the cluster's time running, and asks the others while the wall clock is not believed. */
 void blx__voter_clocks_tick(struct blx__group *group);

@@ -2,6 +2,7 @@
 /* Makes tokens: a record in the store, and the text that belongs to it. */
 #include <blixard/client.h>
 #include <blixard/record.h>
+#include <blixard/store.h>
 
 #include "base/cluster_id.h"
 #include "base/mem.h"
@@ -53,22 +54,56 @@ static int64_t time_of(const json_t *status)
 	return (int64_t)now.tv_sec * 1000;
 }
 
+static int status_read(
+	blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_status(client, timeout_ms, &text, error);
+
+	*ret_status = rv == 0 ? blx__json_loads(text, 0) : NULL;
+	blx_free(text);
+	return rv;
+}
+
+/* A member that has just started reports its own clock as the cluster's time, until it has heard a
+ * voter. A linearizable read waits for that, also if it finds nothing. */
+static int status_confirmed(
+	blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	int rv = status_read(client, timeout_ms, ret_status, error);
+
+	if (rv != 0 || !json_is_false(json_object_get(*ret_status, "caught_up"))) {
+		return rv;
+	}
+	json_decref(*ret_status);
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	opts.timeout_ms = timeout_ms;
+	rv = blx_get(client, "/:tokens", &opts, &value, NULL, error);
+	blx_value_free(value);
+	if (!blx_err_is_temporary(rv)) {
+		return status_read(client, timeout_ms, ret_status, error);
+	}
+	if (error != NULL) {
+		error->outcome = BLX_OUTCOME_NOT_APPLIED;
+	}
+	return rv;
+}
+
 /* Takes the cluster's id, its time and some of its members from the status. */
 static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invite *invite,
 	int64_t *ret_time_ms, blx_error *error)
 {
-	char *text = NULL;
 	const json_t *member;
 	const char *id;
 	json_t *status;
 	size_t i;
-	int rv = blx_status(client, timeout_ms, &text, error);
+	int rv = status_confirmed(client, timeout_ms, &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	status = blx__json_loads(text, 0);
-	blx_free(text);
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		const char *name = json_string_value(json_object_get(member, "name"));

@@ -44,15 +44,20 @@ bool blx__clock_has_line(const struct blx__clock *clock)
 	return atomic_load(&clock->has_line);
 }
 
+void blx__clock_confirm(struct blx__clock *clock, int64_t mono_ms)
+{
+	atomic_store(&clock->since_ms, mono_ms);
+}
+
 int64_t blx__clock_believe(const struct blx__clock *clock, int64_t wall_ms, int64_t mono_ms)
 {
-	int64_t max_ms = BLX__TIME_MAX_MS;
+	int64_t time_ms = wall_ms;
 
 	if (blx__clock_has_line(clock)) {
-		int64_t line_ms = atomic_load(&clock->offset_ms) + mono_ms + BLX__CLOCK_AHEAD_MS +
-				  (mono_ms - atomic_load(&clock->since_ms)) / DRIFT_PART;
+		int64_t line_ms = atomic_load(&clock->offset_ms) + mono_ms;
+		int64_t drift_ms = (mono_ms - atomic_load(&clock->since_ms)) / DRIFT_PART;
 
-		max_ms = line_ms < max_ms ? line_ms : max_ms;
+		time_ms = wall_ms > line_ms + BLX__CLOCK_AHEAD_MS + drift_ms ? line_ms : wall_ms;
 	}
-	return wall_ms < max_ms ? wall_ms : max_ms;
+	return time_ms < BLX__TIME_MAX_MS ? time_ms : BLX__TIME_MAX_MS;
 }

@@ -7,7 +7,10 @@
  * The times that other leaders proposed while this member followed them form a reference
  * line, which advances with the monotonic clock. The wall clock may be at most
  * BLX__CLOCK_AHEAD_MS ahead of the line, plus a quarter of the time since the line was set,
- * to allow for drift. The clocks of a majority of the voters also set and raise the line
+ * to allow for drift. If it is further ahead, the member proposes the line itself. Any lead over
+ * the line would come back in the entries of other leaders, raise the line, and so add up.
+ *
+ * The clocks of a majority of the voters also set, raise and confirm the line
  * (group/voter_clocks.h). A member without a line, such as a sole voter at its start, trusts its
  * wall clock.
  *
@@ -44,9 +47,12 @@ int64_t blx__clock_floor(const struct blx__clock *clock, int64_t mono_ms);
  * proposed the entry. */
 void blx__clock_note(struct blx__clock *clock, int64_t time_ms, int64_t mono_ms, bool own);
 
+/* Notes that the line is not behind the clocks of a majority, so drift counts from now. */
+void blx__clock_confirm(struct blx__clock *clock, int64_t mono_ms);
+
 bool blx__clock_has_line(const struct blx__clock *clock);
 
-/* Returns the time to propose: the wall clock, limited by the line and by BLX__TIME_MAX_MS. */
+/* Returns the time to propose: the wall clock or the line, and at most BLX__TIME_MAX_MS. */
 int64_t blx__clock_believe(const struct blx__clock *clock, int64_t wall_ms, int64_t mono_ms);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "group/group.h"
 #include "request/account.h"
+#include "group/voter_clocks.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 #include "shard/route.h"
@@ -232,7 +233,7 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 		return;
 	}
 	shards->ahead_ms[commit->attempt.home] =
-		ruling.time_ms - blx__group_time_ms(shards->system);
+		ruling.time_ms - blx__voter_clocks_time_ms(shards->system);
 	finish(commit, &(struct blx__decision){.verdict = ruling.verdict});
 	answer(commit, &ruling.reply, is_final(ruling.reply.code));
 	commit_free(commit);
@@ -539,7 +540,7 @@ static void prepare_all(struct commit *commit)
 {
 	struct blx__group *system = commit->shards->system;
 	int64_t time_ms =
-		blx__group_time_ms(system) + commit->shards->ahead_ms[commit->attempt.home];
+		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[commit->attempt.home];
 	unsigned i = 0;
 
 	commit->digest = blx__command_digest(&commit->write);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "group/voter_clocks.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 
@@ -258,7 +259,7 @@ static bool is_expired(const struct blx__item *item, uint64_t time_ms)
 static void forget_old(struct blx__replica *replica)
 {
 	struct blx__ledger_key *next = &replica->sweep.next_decision;
-	uint64_t time_ms = (uint64_t)blx__group_time_ms(&replica->group);
+	uint64_t time_ms = (uint64_t)blx__voter_clocks_time_ms(&replica->group);
 	struct blx__cursor cursor;
 	struct blx__item *item =
 		blx__cursor_seek(&cursor, ledger_of(replica), next->bytes, next->len);

@@ -20,15 +20,33 @@ Test(clock, without_a_line_the_wall_clock_is_believed_up_to_the_year_2100)
 
 Test(clock, one_that_jumps_ahead_is_cut_at_the_line_of_the_others)
 {
+	const int64_t limit = NOW + HOUR + HOUR / 4 + BLX__CLOCK_AHEAD_MS;
 	struct blx__clock clock = {0};
 
 	blx__clock_note(&clock, NOW, 5000, false);
 	cr_assert_eq(blx__clock_believe(&clock, NOW + 100, 5100), NOW + 100);
 	cr_assert_eq(blx__clock_believe(&clock, NOW - YEAR, 5100), NOW - YEAR);
-	cr_assert_eq(blx__clock_believe(&clock, NOW + YEAR, 5000), NOW + BLX__CLOCK_AHEAD_MS);
-	/* Time goes on by the monotonic clock, and a quarter for drift. */
-	cr_assert_eq(blx__clock_believe(&clock, NOW + YEAR, 5000 + HOUR),
-		NOW + HOUR + HOUR / 4 + BLX__CLOCK_AHEAD_MS);
+	cr_assert_eq(blx__clock_believe(&clock, NOW + YEAR, 5000), NOW);
+	/* Time goes on by the monotonic clock, and a quarter is allowed for drift. */
+	cr_assert_eq(blx__clock_believe(&clock, limit, 5000 + HOUR), limit);
+	cr_assert_eq(blx__clock_believe(&clock, limit + 1, 5000 + HOUR), NOW + HOUR);
+	blx__clock_confirm(&clock, 5000 + HOUR);
+	cr_assert_eq(blx__clock_believe(&clock, limit, 5000 + HOUR), NOW + HOUR);
+}
+
+Test(clock, a_lead_does_not_add_up_when_the_leaders_take_turns)
+{
+	struct blx__clock wrong = {0};
+	struct blx__clock right = {0};
+	int64_t time = NOW;
+	int i;
+
+	for (i = 0; i < 1000; i++) {
+		blx__clock_note(&wrong, time, i, false);
+		blx__clock_reach(&right, blx__clock_believe(&wrong, NOW + YEAR, i), i);
+		time = blx__clock_floor(&right, i);
+	}
+	cr_assert_leq(time, NOW + 1000);
 }
 
 Test(clock, a_time_that_is_ahead_keeps_running_and_is_caught_up_with)
