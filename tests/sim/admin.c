@@ -11,6 +11,7 @@
 #include "request/target.h"
 #include "request/update.h"
 #include "strangers.h"
+#include "upkeep.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -249,6 +250,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	struct sim_admin_call *call = request->data;
 	struct sim_world *world = call->admin->cluster->world;
 
+	sim_stops_check(call->via, request, response);
 	call->code = response->code;
 	if (response->code == 0) {
 		call->admin->done++;
@@ -289,7 +291,9 @@ bool sim_admin_ask(
 	struct sim_admin_call *call;
 	unsigned i;
 
-	if (admin->call != NULL) {
+	/* blx_token_create() takes the time only from a member that has caught up. */
+	if (admin->call != NULL || (op == BLX__OP_JOIN && admin->cluster->plan->has_wrong_clock &&
+					   !via->node->group->caught_up)) {
 		return false;
 	}
 	call = sim_alloc(sizeof *call);
@@ -312,9 +316,9 @@ bool sim_admin_ask(
 		put_update(admin, target, &call->body);
 	} else {
 		/* Forced, so that changes without a majority are tried, too. But with shards, force
-		 * gives up a group that has no leader, and nobody here would recover it. */
+		 * gives up a group that has no leader, which somebody must then recover. */
 		bool is_forced = (op == BLX__OP_DEMOTE || op == BLX__OP_REMOVE) &&
-				 !admin->cluster->plan->groups;
+				 (admin->cluster->plan->groups == 0 || admin->gives_up_groups);
 
 		blx__buf_append(
 			&call->body, target->name, blx__target_len(target->name, is_forced));

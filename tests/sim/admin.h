@@ -16,6 +16,7 @@ struct sim_admin {
 	struct sim_cluster *cluster; /* borrowed */
 	struct sim_admin_call *call; /* owned; NULL: none under way */
 	int code;                    /* what the last one came to */
+	bool gives_up_groups;        /* it forces removals although there are shards */
 	struct blx__rng rng;
 	uint64_t done; /* counters */
 	uint64_t refused;

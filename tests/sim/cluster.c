@@ -110,10 +110,13 @@ struct sim_member *sim_cluster_any(struct sim_cluster *cluster, struct blx__rng 
 	return NULL;
 }
 
-/* Without keys anybody may pose as a member. */
+/* Without keys anybody may pose as a member. With shards, a copy would lead each group that has a
+ * single voter. A copy with the key is refused only while the member runs. */
 struct sim_member *sim_cluster_impostor(struct sim_cluster *cluster)
 {
-	return cluster->plan->rules && cluster->plan->keys_shown
+	const struct sim_plan *plan = cluster->plan;
+
+	return plan->rules && plan->keys_shown && plan->groups == 0 && !plan->is_rolling
 		       ? &cluster->members[SIM_HOSTS_MAX - 1]
 		       : NULL;
 }

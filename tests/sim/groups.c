@@ -6,6 +6,7 @@
 #include "machine/machine_impl.h"
 #include "sim/memory.h"
 #include "node/impl.h"
+#include "origin.h"
 #include "shard/replica.h"
 
 #include <stdlib.h>
@@ -327,6 +328,7 @@ void sim_groups_see(
 	}
 	see_accounts(groups, machine);
 	sim_truth_see(groups, machine);
+	sim_trespassers_see(&groups->trespassers, machine);
 	groups->revisions[machine->group] = machine->meta.revision;
 }
 
@@ -382,6 +384,10 @@ struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemes
 	INVARIANT(blx__tree_create(&groups->records) == 0);
 	sim_tellers_init(groups, guests);
 	sim_sharder_init(groups, guests);
+	sim_trespassers_init(&groups->trespassers, guests);
+	if (cluster->plan->origin != NULL) {
+		sim_origin_open_books(cluster->plan->origin, groups);
+	}
 	groups->consumers = sim_consumers_create(groups, guests);
 	sim_event_init(&groups->look, on_look, groups);
 	sim_event_after(cluster->world, &groups->look, LOOK_NS);
@@ -393,6 +399,7 @@ void sim_groups_destroy(struct sim_groups *groups)
 	if (groups != NULL) {
 		sim_event_cancel(groups->cluster->world, &groups->look);
 		sim_consumers_destroy(groups->consumers);
+		sim_trespassers_finish(&groups->trespassers);
 		sim_books_finish(&groups->books);
 		blx__tree_unref(groups->records);
 		free(groups);

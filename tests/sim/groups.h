@@ -13,6 +13,7 @@
 #include "machine/machine.h"
 #include "nemesis.h"
 #include "store/txn.h"
+#include "trespassers.h"
 
 struct blx__replica;
 
@@ -100,6 +101,7 @@ struct sim_groups {
 	struct sim_books books;
 	struct sim_teller tellers[SIM_TELLERS_MAX];
 	struct sim_sharder sharder;
+	struct sim_trespassers trespassers;
 	struct sim_consumers *consumers; /* owned */
 	uint64_t calm_ns;                /* when the faults have ended; 0: they go on */
 	uint64_t aim_ns;                 /* no fault is aimed before */
@@ -208,6 +210,12 @@ unsigned sim_survey_accounts(const struct sim_groups *groups, enum sim_deal_kind
 
 /* Returns the operation. */
 uint8_t sim_survey_encode(const struct sim_teller *teller, struct blx__buf *body);
+
+/* Returns for each account the deal whose value it has in the tree. */
+void sim_survey_read(struct sim_groups *groups, const struct blx__tree *tree, uint32_t *ret_deals);
+
+/* The deal has read the tree, which must be a cut of all groups. */
+void sim_survey_take_cut(struct sim_groups *groups, uint32_t deal, const struct blx__tree *tree);
 
 /* Returns false if the answer is malformed. */
 bool sim_survey_take(struct sim_teller *teller, const struct blx__response *response);

@@ -3,6 +3,7 @@
 
 #include "sim/memory.h"
 #include "strangers.h"
+#include "upkeep.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -32,6 +33,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	struct sim_guest_call *call = request->data;
 	struct sim_guest *guest = call->guest;
 
+	sim_stops_check(call->member, request, response);
 	if (guest->call == call) {
 		sim_event_cancel(world_of(guest), &guest->patience);
 		guest->call = NULL;

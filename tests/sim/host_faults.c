@@ -117,7 +117,7 @@ void sim_host_faults_begin(struct sim_host_faults *faults, struct sim_nemesis *n
 
 	*faults = (struct sim_host_faults){.cluster = cluster, .nemesis = nemesis};
 	sim_event_init(&faults->next, on_next, faults);
-	if (plan->operators == 0 && plan->vms == 0) {
+	if (!sim_plan_has_units(plan)) {
 		return;
 	}
 	sim_world_rng(cluster->world, "host faults", 0, &faults->rng);

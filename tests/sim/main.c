@@ -47,6 +47,7 @@ struct wanted {
 	bool grow;
 	bool autopilot;
 	bool restores;
+	bool upkeep;
 	bool upgrade;
 	bool services;
 	bool vms;
@@ -96,6 +97,9 @@ static void adjust(struct sim_plan *plan, void *data)
 	if (wanted->restores) {
 		sim_plan_restores(plan);
 	}
+	if (wanted->upkeep) {
+		sim_plan_upkeep(plan);
+	}
 	if (wanted->far) {
 		sim_plan_far(plan);
 	}
@@ -108,7 +112,7 @@ static void adjust(struct sim_plan *plan, void *data)
 	plan->disk_bytes = wanted->disk_bytes;
 	plan->leases = wanted->leases;
 	plan->lean = wanted->lean;
-	plan->rules = wanted->rules;
+	plan->rules |= wanted->rules;
 	if (wanted->grow) {
 		/* Services need nodes to go to. */
 		plan->grow = true;
@@ -124,7 +128,7 @@ static void adjust(struct sim_plan *plan, void *data)
 	}
 	if (wanted->services) {
 		plan->services = true;
-		plan->operators = SIM_OPERATORS_MAX;
+		plan->operators = wanted->regions ? 0 : SIM_OPERATORS_MAX;
 		plan->clients = 2;
 	}
 	if (!(wanted->services || wanted->vms) || wanted->leases) {
@@ -205,6 +209,9 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	}
 	for (i = 0; i < SIM_REGION_COUNTERS; i++) {
 		total->regions[i] += outcome->regions[i];
+	}
+	for (i = 0; i < SIM_UPKEEP_COUNTERS; i++) {
+		total->upkeep[i] += outcome->upkeep[i];
 	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
@@ -292,6 +299,10 @@ static void print_groups(const struct wanted *wanted)
 	for (i = 0; wanted->regions && i < SIM_REGION_COUNTERS; i++) {
 		printf("%" PRIu64 " %s%s", wanted->total.regions[i], sim_region_counter_name(i),
 			i + 1 < SIM_REGION_COUNTERS ? ", " : "\n");
+	}
+	for (i = 0; wanted->upkeep && i < SIM_UPKEEP_COUNTERS; i++) {
+		printf("%" PRIu64 " %s%s", wanted->total.upkeep[i], sim_upkeep_counter_name(i),
+			i + 1 < SIM_UPKEEP_COUNTERS ? ", " : "\n");
 	}
 }
 
@@ -464,6 +475,8 @@ static const char usage[] =
 	"  --rules          access rules bind some clients\n"
 	"  --grow           from one voter to two or three and back, again and again\n"
 	"  --restores       members are rebuilt; in even seeds their disks go back instead\n"
+	"  --upkeep         graceful stops, a clock that jumps by years, long leases, backups\n"
+	"                   and recoveries; the seed may add --groups and --rules\n"
 	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
@@ -471,7 +484,8 @@ static const char usage[] =
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
 	"                   with --services or --vms, these are sharded, too\n"
-	"  --regions        two clusters far apart, which follow each other and are promoted\n"
+	"  --regions        two clusters far apart, which follow each other and are promoted;\n"
+	"                   with --services, these run at the primary\n"
 	"  --far            one cluster is in two regions, with a long link between them\n"
 	"  --mutate NAME    plant a fault, and succeed when a checker finds it: "
 	"stale-read\n"
@@ -490,6 +504,9 @@ static const char usage[] =
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
 	"                   (with --regions)\n"
+	"                   early-halt hasty-primary (with --regions --services)\n"
+	"                   any-clock no-checkpoint old-checkpoint loud-stop stale-backup\n"
+	"                   short-fold (with --upkeep)\n"
 	"                   no-receipts (with --restores) silent-fork (with its story)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
 	"  --found-by TEXT  only by a checker that says so\n"
@@ -519,6 +536,7 @@ enum option_id {
 	OPT_GROW,
 	OPT_AUTOPILOT,
 	OPT_RESTORES,
+	OPT_UPKEEP,
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_VMS,
@@ -548,7 +566,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"steps", required_argument, NULL, OPT_STEPS}, {"twice", no_argument, NULL, OPT_TWICE},
 	{"lean", no_argument, NULL, OPT_LEAN}, {"leases", no_argument, NULL, OPT_LEASES},
 	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
-	{"restores", no_argument, NULL, OPT_RESTORES},
+	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
 	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"vms", no_argument, NULL, OPT_VMS}, {"groups", no_argument, NULL, OPT_GROUPS},
@@ -665,6 +683,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->rules;
 	case OPT_RESTORES:
 		return &wanted->restores;
+	case OPT_UPKEEP:
+		return &wanted->upkeep;
 	case OPT_AUTOPILOT:
 		return &wanted->autopilot;
 	case OPT_GROW:
@@ -744,9 +764,13 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "%s", usage);
 		return 2;
 	}
-	if (wanted.regions && (wanted.services || wanted.vms)) {
-		(void)fprintf(stderr,
-			"--regions has no services or VMs: their judge knows one cluster\n");
+	if (wanted.regions && wanted.vms) {
+		(void)fprintf(stderr, "--regions has no VMs: their judge knows one cluster\n");
+		return 2;
+	}
+	if (wanted.upkeep && (wanted.regions || wanted.services || wanted.vms || wanted.grow ||
+				     wanted.upgrade || wanted.autopilot || wanted.restores)) {
+		(void)fprintf(stderr, "--upkeep goes with no other kind of run but --groups\n");
 		return 2;
 	}
 	sim_memory_install();

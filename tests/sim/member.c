@@ -7,6 +7,7 @@
 #include "net/keyring_file.h"
 #include "offline/found.h"
 #include "node/impl.h"
+#include "origin.h"
 #include "sim/inode.h"
 #include "vms.h"
 
@@ -93,7 +94,8 @@ bool sim_member_found(struct sim_member *member, unsigned founders)
 		}
 	}
 	sim_env_enter(&member->env, true);
-	rv = blx__found(&opts, &error);
+	rv = cluster->plan->origin != NULL ? sim_origin_found(cluster->plan->origin, opts, &error)
+					   : blx__found(&opts, &error);
 	sim_env_leave(&member->env);
 	if (rv != 0) {
 		sim_fail(
@@ -224,7 +226,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		member->node = NULL;
 		return rv;
 	}
-	if (plan->operators > 0 || plan->vms > 0) {
+	if (sim_plan_has_units(plan)) {
 		blx__node_units(member->node, &member->manager.units);
 	}
 	if (plan->vms > 0) {
@@ -480,5 +482,8 @@ int64_t sim_member_time_ms(struct sim_member *member)
 	int64_t wall = blx__wall_ms(&member->env.env);
 	int64_t cluster = blx__machine_time_ms(blx__node_machine(member->node));
 
+	if (member->cluster->plan->has_wrong_clock) {
+		return blx__node_time_ms(member->node);
+	}
 	return wall > cluster ? wall : cluster;
 }

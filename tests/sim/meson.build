@@ -15,6 +15,8 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__fence_is_complete', 'blx__arrivals_add_history', 'getpid', 'geteuid',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
   'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
+  'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
+  'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -35,6 +37,8 @@ blixard_sim = executable('blixard-sim',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c',
+    'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
+    'region_services.c', 'trespassers.c',
     'watchers.c', 'wish.c', 'workload.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -109,6 +113,12 @@ foreach name, kind : {
     # Disks that go back are noticed and refilled, and a rebuild under faults loses nothing.
     'restores': [['--restores'], 1, [10, 4, 2, 100, 0]],
     'groups-rebuilds': [['--groups', '--restores'], 1, [2, 1, 1, 20, 0]],
+    # Graceful stops, a clock that jumps by years, long leases, backups and recoveries.
+    'upkeep': [['--upkeep'], 2, [12, 4, 2, 60, 0]],
+    # What access rules forbid is done in no group.
+    'groups-rules': [['--groups', '--rules'], 1, [5, 2, 1, 30, 0]],
+    # Exclusive services never run twice across promotions.
+    'regions-services': [['--regions', '--services'], 1, [8, 3, 1, 50, 0]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
     'upgrade': [['--upgrade'], 1, [25, 20, 15, 400, 0]],
     'upgrade-services': [['--upgrade', '--services'], 1, [16, 4, 2, 100, 0]],
@@ -221,6 +231,14 @@ if plain
       'short-lease': ['full time', '1..300', '--regions'],
       'hasty-pilot': ['lost the quorum', '33..600', '--autopilot'],
       'no-receipts': ['went back unnoticed', '1..300', '--restores'],
+      'any-clock': ['wrong clock', '1..100', '--upkeep'],
+      'no-checkpoint': ['long lease', '1..100', '--upkeep'],
+      'old-checkpoint': ['before its time', '1..300', '--upkeep'],
+      'loud-stop': ['runs, and fails', '1..100', '--upkeep'],
+      'stale-backup': ['old backup', '1..100', '--upkeep'],
+      'short-fold': ['recovery', '1..100', '--upkeep'],
+      'early-halt': ['runs on', '1..100', '--regions', '--services'],
+      'hasty-primary': ['runs on', '1..300', '--regions', '--services'],
       'early-format': ['needs a newer version', '1..300', '--upgrade'],
     }
     options = []

@@ -43,7 +43,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"stream-gap", "old-epoch", "half-deal", "blind-diff", "early-fence", "short-lease",
 	"hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses", "no-kernel-kill",
 	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts",
-	"torn-start"};
+	"torn-start", "any-clock", "no-checkpoint", "old-checkpoint", "loud-stop", "stale-backup",
+	"short-fold", "early-halt", "hasty-primary"};
 
 bool sim_mutations_parse(const char *text)
 {
@@ -180,14 +181,15 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data)
 {
 	struct tap tap = {.cb = cb, .data = cb_data, .machine = machine, .index = index};
-	struct blx__node *node = ((struct blx__group *)cb_data)->member;
 	bool is_system = machine->group == BLX__SYSTEM_GROUP;
+	struct blx__node *node;
 	uint64_t before;
 	int rv;
 
-	if (sim_env_current() == NULL) {
+	if (sim_env_current() == NULL || cb_data == NULL) { /* a recovery, and no member */
 		return __real_blx__machine_apply(machine, index, term, data, len, cb, cb_data);
 	}
+	node = ((struct blx__group *)cb_data)->member;
 	tap.first = sim_checks_is_first(taps(), machine->group, index) &&
 		    blx__entry_read(data, len, &tap.entry) == 0;
 	before = blx__machine_revision(machine);

@@ -76,6 +76,14 @@ enum sim_mutation {
 	SIM_MUTATE_SILENT_FORK,    /* a member serves on although the leader contradicts its log */
 	SIM_MUTATE_NO_RECEIPTS,    /* members do not tell each other what they had stored */
 	SIM_MUTATE_TORN_START,     /* a new watch learns only the last arrival of each group */
+	SIM_MUTATE_ANY_CLOCK,      /* a member believes its wall clock */
+	SIM_MUTATE_NO_CHECKPOINT,  /* long leases get none */
+	SIM_MUTATE_OLD_CHECKPOINT, /* a renewal leaves the checkpoint */
+	SIM_MUTATE_LOUD_STOP,      /* a member passes on that its leader is stopping */
+	SIM_MUTATE_STALE_BACKUP,   /* no majority confirms a backup */
+	SIM_MUTATE_SHORT_FOLD,     /* a recovery leaves out a group, and reports no loss */
+	SIM_MUTATE_EARLY_HALT,     /* an old primary reports at once that its units are down */
+	SIM_MUTATE_HASTY_PRIMARY,  /* a new primary does not wait for the old one's host leases */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

@@ -13,6 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct blx__image;
+
 /* What can be done to a cluster; bits of plan.faults. */
 enum sim_fault {
 	SIM_FAULT_PARTITION = 1 << 0,  /* two sides, both ways */
@@ -106,6 +108,16 @@ struct sim_plan {
 	bool rules;      /* access rules bind some clients */
 	bool leases;     /* members answer consistent reads by the leader's lease */
 	bool lean;       /* members keep almost no applied commands in memory */
+
+	bool upkeep; /* upkeep.h, with the parts that the next five choose */
+	bool is_rolling;
+	bool has_wrong_clock;
+	bool has_long_lease;
+	bool loses_group;
+	bool is_recovered_next;
+	const struct blx__image
+		*origin; /* borrowed; the cluster is recovered from it. May be NULL */
+
 	unsigned election_ms;
 	unsigned heartbeat_ms;
 	uint64_t log_bytes;
@@ -141,6 +153,12 @@ void sim_plan_groups(struct sim_plan *plan, bool has_services);
 /* Makes it a run with two clusters. Its aims are verbs of machine/region.h, and its ballast is the
  * size of three values. */
 void sim_plan_regions(struct sim_plan *plan);
+
+/* Returns whether the hosts have a service manager. */
+static inline bool sim_plan_has_units(const struct sim_plan *plan)
+{
+	return plan->operators > 0 || plan->vms > 0 || (plan->near > 0 && plan->services);
+}
 
 /* One line. */
 void sim_plan_format(const struct sim_plan *plan, char *ret_text, size_t size);

@@ -171,6 +171,12 @@ static void on_turn(struct sim_guest *guest, struct sim_member *any)
 	member = sim_regions_any(regions, admin->side);
 	order = regions->is_calm ? choose_needed(admin, admin->side)
 				 : choose_by_chance(admin, admin->side);
+	/* No service would start for the rest of the faults, so few runs with services have force.
+	 */
+	if (!regions->is_calm && guest->cluster->plan->services &&
+		guest->cluster->plan->seed % 4 != 0) {
+		order %= FORCED;
+	}
 	if (member == NULL || order == WAIT) {
 		rest(guest);
 	} else {

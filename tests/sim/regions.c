@@ -13,6 +13,9 @@ typedef unsigned long long ull;
 /* Several orders follow each other, and slots may move back one by one. */
 #define SETTLE_NS (90 * SIM_S)
 
+/* A forced promotion waits for the longest lease, and a service that has failed for two minutes. */
+#define SERVED_NS (300 * SIM_S)
+
 const char *sim_region_counter_name(unsigned i)
 {
 	static const char *const names[SIM_REGION_COUNTERS] = {"deals", "over groups", "refused",
@@ -140,6 +143,7 @@ static const char *miss(struct sim_regions *regions)
 	unsigned primary = regions->sides[1].region.role == BLX__REGION_PRIMARY;
 	const struct blx__region *source = &regions->sides[primary].region;
 	const struct blx__region *follower = &regions->sides[!primary].region;
+	const char *why;
 	unsigned i;
 
 	if (source->role != BLX__REGION_PRIMARY || follower->role != BLX__REGION_FOLLOWER ||
@@ -154,7 +158,8 @@ static const char *miss(struct sim_regions *regions)
 			return "a teller is not served";
 		}
 	}
-	return miss_in_data(regions, primary);
+	why = regions->cluster->plan->services ? sim_region_services_miss(regions, primary) : NULL;
+	return why != NULL ? why : miss_in_data(regions, primary);
 }
 
 static void describe(struct sim_regions *regions, unsigned side, char *ret_text, size_t size)
@@ -171,7 +176,8 @@ static void describe(struct sim_regions *regions, unsigned side, char *ret_text,
 static void run_until_settled(struct sim_regions *regions)
 {
 	struct sim_world *world = regions->cluster->world;
-	uint64_t until_ns = world->now_ns + SETTLE_NS;
+	uint64_t patience_ns = regions->cluster->plan->services ? SERVED_NS : SETTLE_NS;
+	uint64_t until_ns = world->now_ns + patience_ns;
 	char sides[2][400];
 	const char *why;
 
@@ -182,7 +188,7 @@ static void run_until_settled(struct sim_regions *regions)
 			describe(regions, 0, sides[0], sizeof sides[0]);
 			describe(regions, 1, sides[1], sizeof sides[1]);
 			sim_fail(world, "liveness: %u s without faults, and %s: %s; %s",
-				(unsigned)(SETTLE_NS / SIM_S), why, sides[0], sides[1]);
+				(unsigned)(patience_ns / SIM_S), why, sides[0], sides[1]);
 		}
 		while (sim_world_step(world, next_ns)) {
 		}
@@ -191,7 +197,12 @@ static void run_until_settled(struct sim_regions *regions)
 
 void sim_regions_settle(struct sim_regions *regions)
 {
+	unsigned i;
+
 	regions->is_calm = true;
+	for (i = 0; regions->cluster->plan->services && i < SIM_HOSTS_MAX; i++) {
+		sim_manager_calm(&regions->cluster->members[i].manager);
+	}
 	run_until_settled(regions);
 	if (sim_chance(&regions->rng, 300)) {
 		regions->admin.must_switch = true;
@@ -212,6 +223,9 @@ struct sim_regions *sim_regions_create(struct sim_guests *guests, struct sim_nem
 	sim_world_rng(guests->cluster->world, "regions", 0, &regions->rng);
 	sim_bank_init(regions, guests);
 	sim_region_operator_init(regions, guests);
+	if (guests->cluster->plan->services) {
+		sim_region_services_init(regions, guests);
+	}
 	return regions;
 }
 

@@ -131,6 +131,7 @@ struct sim_regions {
 	struct sim_region_guest tellers[SIM_TELLERS_MAX];
 	struct sim_region_guest tenant;
 	struct sim_region_guest sharder;
+	struct sim_region_guest deployer; /* of services */
 	struct sim_region_operator admin;
 	bool is_calm;    /* the faults have ended */
 	uint64_t aim_ns; /* no fault is aimed before */
@@ -171,6 +172,13 @@ uint64_t sim_bank_lease(unsigned i);
 
 /* Returns the deal that has written this value. 0: none has. */
 uint32_t sim_bank_deal_of(const struct sim_regions *regions, const uint8_t *value, size_t len);
+
+/* ---- region_services.c ---- */
+
+void sim_region_services_init(struct sim_regions *regions, struct sim_guests *guests);
+
+/* Returns NULL if each service that is wanted runs at the primary, and no other one runs. */
+const char *sim_region_services_miss(struct sim_regions *regions, unsigned primary);
 
 /* ---- region_operator.c ---- */
 

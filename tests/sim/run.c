@@ -13,6 +13,7 @@
 #include "nemesis.h"
 #include "node/impl.h"
 #include "operators.h"
+#include "origin.h"
 #include "piloted.h"
 #include "replacer.h"
 #include "restorer.h"
@@ -54,6 +55,7 @@ struct run {
 	struct sim_strangers strangers;
 	struct sim_operators operators;
 	struct sim_vm_operators vm_operators;
+	struct sim_upkeep *upkeep; /* owned; may be NULL */
 	uint64_t snapshots;
 	uint64_t installs;
 };
@@ -261,9 +263,13 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		if (run->cluster.groups != NULL) {
 			sim_groups_calm(run->cluster.groups);
 		}
+		sim_upkeep_calm(run->upkeep);
 		run_load(run, plan);
 	}
 	if (!run->world.failed) {
+		run_quiet(run);
+	}
+	if (sim_upkeep_disturb(run->upkeep)) {
 		run_quiet(run);
 	}
 	if (!run->world.failed && run->cluster.groups != NULL) {
@@ -295,13 +301,34 @@ static void run_regions(struct run *run, const struct sim_plan *plan)
 	sim_regions_begin(run->cluster.regions);
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
+	sim_host_faults_begin(&run->host_faults, &run->nemesis);
 	run_until(run, plan->chaos_ns, plan->steps_max);
 	if (!run->world.failed) {
+		sim_host_faults_end(&run->host_faults);
 		sim_nemesis_end(&run->nemesis);
 		sim_regions_settle(run->cluster.regions);
 	}
 	if (!run->world.failed) {
 		run_down(run);
+	}
+}
+
+/* Adds those of the parts that only some runs have. */
+static void counters_of(const struct run *run, struct sim_outcome *ret)
+{
+	if (run->cluster.vms != NULL) {
+		ret->vms = run->cluster.vms->counters;
+	}
+	if (run->cluster.groups != NULL) {
+		memcpy(ret->groups, run->cluster.groups->counters, sizeof ret->groups);
+		ret->bound_writes += run->cluster.groups->trespassers.written;
+		ret->bound_refusals += run->cluster.groups->trespassers.refused;
+	}
+	if (run->upkeep != NULL) {
+		memcpy(ret->upkeep, run->upkeep->counters, sizeof ret->upkeep);
+	}
+	if (run->cluster.regions != NULL) {
+		memcpy(ret->regions, run->cluster.regions->counters, sizeof ret->regions);
 	}
 }
 
@@ -345,18 +372,11 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.gated = run->cluster.copies.denied,
 		.hung = run->cluster.copies.hung,
 		.crashed = run->cluster.copies.crashed};
-	if (run->cluster.vms != NULL) {
-		ret->vms = run->cluster.vms->counters;
-	}
-	if (run->cluster.groups != NULL) {
-		memcpy(ret->groups, run->cluster.groups->counters, sizeof ret->groups);
-	}
-	if (run->cluster.regions != NULL) {
-		memcpy(ret->regions, run->cluster.regions->counters, sizeof ret->regions);
-	}
+	counters_of(run, ret);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		ret->applied += run->cluster.checks.logs[i].last_index +
-				run->cluster.far_checks.logs[i].last_index;
+		ret->applied +=
+			(uint32_t)run->cluster.checks.logs[i].last_index + /* without jumps */
+			run->cluster.far_checks.logs[i].last_index;
 	}
 	memcpy(ret->failure, run->world.failure, sizeof ret->failure);
 	memcpy(ret->faults, run->nemesis.count, sizeof ret->faults);
@@ -372,12 +392,15 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 	}
 }
 
-void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_outcome)
+/* Returns a reference to the image from which a second run starts. NULL: there is none. */
+static struct blx__image *run_one(
+	const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_outcome)
 {
 	struct run *run = sim_alloc(sizeof *run);
+	struct blx__image *origin;
 	char text[512];
 
-	sim_world_init(&run->world, plan->seed, story);
+	sim_world_init(&run->world, plan->origin != NULL ? ~plan->seed : plan->seed, story);
 	if (story != NULL) {
 		blx__log_set(on_log, BLX__LOG_INFO, &run->world);
 		sim_plan_format(plan, text, sizeof text);
@@ -410,20 +433,50 @@ void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_o
 	sim_piloted_init(&run->piloted, &run->cluster);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);
+	run->upkeep = sim_upkeep_create(&run->guests, &run->admin, &run->tenants);
 	(plan->near > 0 ? run_regions : run_all)(run, plan);
 	if (run->world.failed && run->cluster.groups != NULL) {
 		sim_groups_tell(run->cluster.groups);
 	}
 	outcome_of(run, ret_outcome);
+	origin = run->world.failed ? NULL : sim_upkeep_origin(run->upkeep);
 	sim_workload_finish(&run->workload);
 	sim_guests_finish(&run->guests);
 	sim_admin_finish(&run->admin);
 	sim_cluster_finish(&run->cluster);
 	sim_vm_operators_finish(&run->vm_operators);
+	sim_upkeep_destroy(run->upkeep);
 	sim_groups_destroy(run->cluster.groups);
 	sim_regions_destroy(run->cluster.regions);
 	sim_vms_destroy(run->cluster.vms);
 	sim_world_finish(&run->world);
 	blx__log_set(NULL, 0, NULL);
 	free(run);
+	return origin;
+}
+
+void sim_run(const struct sim_plan *plan, FILE *story, struct sim_outcome *ret_outcome)
+{
+	struct blx__image *origin = run_one(plan, story, ret_outcome);
+	struct sim_plan next = *plan;
+	struct sim_outcome second;
+	unsigned i;
+
+	if (origin == NULL) {
+		return;
+	}
+	sim_plan_origin(&next, origin);
+	blx__image_unref(run_one(&next, story, &second));
+	blx__image_unref(origin);
+	ret_outcome->hash ^= second.hash;
+	ret_outcome->steps += second.steps;
+	ret_outcome->virtual_ns += second.virtual_ns;
+	for (i = 0; i < SIM_UPKEEP_COUNTERS; i++) {
+		ret_outcome->upkeep[i] += second.upkeep[i];
+	}
+	ret_outcome->failed = second.failed;
+	if (second.failed) {
+		(void)snprintf(ret_outcome->failure, sizeof ret_outcome->failure,
+			"%.990s (after a recovery)", second.failure);
+	}
 }

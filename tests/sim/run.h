@@ -9,6 +9,7 @@
 #include "groups.h"
 #include "plan.h"
 #include "regions.h"
+#include "upkeep.h"
 #include "vms.h"
 
 #include <stdbool.h>
@@ -62,6 +63,7 @@ struct sim_outcome {
 	struct sim_vm_counters vms;
 	uint64_t groups[SIM_GROUP_COUNTERS];
 	uint64_t regions[SIM_REGION_COUNTERS];
+	uint64_t upkeep[SIM_UPKEEP_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
 };
 

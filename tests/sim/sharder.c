@@ -109,7 +109,9 @@ static void set_zones(struct sim_guest *guest, struct blx__txn *txn)
 
 static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
-	bool has_losses = (guest->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0;
+	const struct sim_plan *plan = guest->cluster->plan;
+	bool has_losses = (plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0 ||
+			  plan->is_rolling || plan->loses_group;
 	enum rule rule = guest->cluster->plan->has_sharded_services ? SERVICES
 			 : sim_chance(&guest->rng, 300)             ? DEEP
 								    : FLAT;

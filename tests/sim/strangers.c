@@ -132,10 +132,11 @@ void sim_strangers_see(struct sim_strangers *strangers, const struct blx__change
 
 void sim_strangers_init(struct sim_strangers *strangers, struct sim_guests *guests)
 {
+	const struct sim_plan *plan = guests->cluster->plan; /* with shards: trespassers.h */
 	unsigned i;
 
 	*strangers = (struct sim_strangers){.cluster = guests->cluster,
-		.count = guests->cluster->plan->rules ? SIM_STRANGERS : 0};
+		.count = plan->rules && plan->groups == 0 ? SIM_STRANGERS : 0};
 	for (i = 0; i < strangers->count; i++) {
 		struct sim_guest *guest = &strangers->list[i];
 

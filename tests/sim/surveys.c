@@ -159,6 +159,37 @@ static bool take_rows(struct survey *survey, struct blx__reader *reader)
 	return true;
 }
 
+void sim_survey_read(struct sim_groups *groups, const struct blx__tree *tree, uint32_t *ret_deals)
+{
+	unsigned i;
+
+	for (i = 0; i < groups->books.accounts; i++) {
+		const struct blx__key *key = &groups->keys[i];
+		const struct blx__key *mark = &groups->marks[i];
+		const struct blx__item *item = blx__tree_get(tree, key->bytes, key->len);
+
+		ret_deals[i] = item != NULL ? sim_tellers_deal_of(groups, i, blx__item_value(item),
+						      item->value_len)
+					    : 0;
+		if ((blx__tree_get(tree, mark->bytes, mark->len) != NULL) != ret_deals[i] % 2) {
+			sim_fail(groups->cluster->world, "survey: an image has account %u torn", i);
+		}
+	}
+}
+
+void sim_survey_take_cut(struct sim_groups *groups, uint32_t deal, const struct blx__tree *tree)
+{
+	uint32_t read[SIM_ACCOUNTS_MAX] = {0};
+	unsigned i;
+
+	sim_survey_read(groups, tree, read);
+	for (i = 0; i < groups->books.accounts; i++) {
+		sim_books_glance(&groups->books, deal, i, read[i]);
+	}
+	memcpy(groups->books.deals[deal].read, read, sizeof read);
+	sim_books_audit(&groups->books, deal);
+}
+
 bool sim_survey_take(struct sim_teller *teller, const struct blx__response *response)
 {
 	struct blx__reader reader = blx__reader_of(response->body, response->body_len);

@@ -6,6 +6,7 @@
 #include "request/protocol.h"
 #include "store/keep.h"
 #include "store/txn.h"
+#include "watch/leases.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,6 +88,12 @@ void sim_lease_encode(uint64_t id, uint64_t ttl_ms, const char *bound, struct bl
 	blx__txn_finish(&txn);
 }
 
+/* See long_lease.c. */
+static bool is_long(const struct sim_tenant *tenant)
+{
+	return tenant->guest.number == 0 && tenant->guest.cluster->plan->has_long_lease;
+}
+
 static void new_lease(struct sim_tenant *tenant)
 {
 	struct blx__rng *rng = &tenant->guest.rng;
@@ -97,6 +104,10 @@ static void new_lease(struct sim_tenant *tenant)
 	tenant->removed_ns = 0;
 	tenant->quit_ns = world_of(tenant)->now_ns + sim_spread(rng, 100, 6000) * SIM_MS;
 	tenant->asked = true;
+	if (is_long(tenant)) {
+		tenant->ttl_ns += BLX__LEASE_LONG_MS * SIM_MS;
+		tenant->quit_ns = UINT64_MAX;
+	}
 }
 
 static void turn(struct sim_guest *guest, struct sim_member *member)
@@ -149,7 +160,8 @@ static void promised(struct sim_tenant *tenant)
 static void answer(struct sim_guest *guest, const struct blx__response *response)
 {
 	struct sim_tenant *tenant = tenant_of(guest);
-	uint64_t wait_ns = tenant->ttl_ns / 3;
+	uint64_t wait_ns = is_long(tenant) ? sim_between(&guest->rng, 30, 90) * tenant->ttl_ns / 100
+					   : tenant->ttl_ns / 3;
 
 	if (response != NULL && response->code == 0) {
 		promised(tenant);

@@ -7,6 +7,7 @@
 #include "sim/memory.h"
 #include "request/request.h"
 #include "strangers.h"
+#include "upkeep.h"
 #include "wish.h"
 
 #include <stddef.h>
@@ -104,6 +105,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	struct sim_client *client = call->client;
 	struct sim_member *member = call->member;
 
+	sim_stops_check(member, request, response);
 	if (client != NULL) {
 		sim_event_cancel(world_of(client), &client->patience);
 		client->call = NULL;

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The first tenant has a lease that gets checkpoints, and often renews it only after one. The
+ * tenant judges that the lease does not end early. After the faults, each leader stays for less
+ * than the time to live, so only the checkpoints can end the lease.
+ */
+#include "upkeep.h"
+
+#include "group/version.h"
+#include "node/impl.h"
+
+/* Each leader writes one checkpoint, so the third one ends the lease. A renewal may still be in
+ * flight when the first one begins. */
+#define LEADERS_MAX 4
+
+/* A leader that hands over by itself writes no checkpoint, and does not count. */
+#define ROUNDS_MAX 8
+
+/* Of the cluster, for checkpoints. */
+#define VERSION_MIN 4
+
+/* Returns whether one member leads for 11/20 of the time to live. */
+static bool leads_long(struct sim_upkeep *upkeep, const struct sim_tenant *tenant)
+{
+	uint64_t terms;
+
+	sim_upkeep_pass(upkeep, SIM_S); /* for the hand-over */
+	(void)sim_upkeep_await_leader(upkeep);
+	terms = upkeep->cluster->checks.terms;
+	sim_upkeep_pass(upkeep, tenant->ttl_ns * 11 / 20);
+	return upkeep->cluster->checks.terms == terms;
+}
+
+void sim_long_lease_check(struct sim_upkeep *upkeep)
+{
+	struct sim_tenant *tenant = &upkeep->tenants->list[0];
+	unsigned leaders = 0;
+	unsigned rounds = 0;
+
+	sim_tenants_stop(upkeep->tenants);
+	while (tenant->id != 0 && tenant->removed_ns == 0) {
+		struct sim_member *leader = sim_upkeep_await_leader(upkeep);
+
+		/* The version stays low while a member has never started. */
+		if (leader == NULL || blx__group_version(leader->node->group) < VERSION_MIN ||
+			rounds++ == ROUNDS_MAX) {
+			return;
+		}
+		if (leaders == LEADERS_MAX) {
+			sim_fail(upkeep->cluster->world,
+				"long lease: it restarts with each of %u leaders", LEADERS_MAX);
+			return;
+		}
+		sim_member_stop(leader);
+		leaders += leads_long(upkeep, tenant);
+	}
+	upkeep->counters[SIM_UPKEEP_LEASES] += rounds > 0;
+}

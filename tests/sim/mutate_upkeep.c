@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The planted faults of upkeep.h, trespassers.h and region_services.c; see mutate.h. */
+#include "mutate.h"
+
+#include "base/fresh.h"
+#include "machine/clock.h"
+#include "node/saves.h"
+#include "offline/fold.h"
+#include "plan/halt.h"
+#include "plan/scene.h"
+#include "request/request.h"
+#include "serve/checkpoints.h"
+
+/* ---- clocks and leases ---- */
+
+int64_t __real_blx__clock_believe(const struct blx__clock *clock, int64_t wall_ms, int64_t mono_ms);
+int64_t __wrap_blx__clock_believe(const struct blx__clock *clock, int64_t wall_ms, int64_t mono_ms);
+
+int64_t __wrap_blx__clock_believe(const struct blx__clock *clock, int64_t wall_ms, int64_t mono_ms)
+{
+	return sim_mutations.which == SIM_MUTATE_ANY_CLOCK
+		       ? wall_ms
+		       : __real_blx__clock_believe(clock, wall_ms, mono_ms);
+}
+
+void __real_blx__checkpoints_tick(struct blx__checkpoints *checkpoints);
+void __wrap_blx__checkpoints_tick(struct blx__checkpoints *checkpoints);
+
+void __wrap_blx__checkpoints_tick(struct blx__checkpoints *checkpoints)
+{
+	if (sim_mutations.which != SIM_MUTATE_NO_CHECKPOINT) {
+		__real_blx__checkpoints_tick(checkpoints);
+	}
+}
+
+bool __real_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id);
+bool __wrap_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id);
+
+bool __wrap_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id)
+{
+	return sim_mutations.which == SIM_MUTATE_OLD_CHECKPOINT ||
+	       __real_blx__checkpoints_clear(checkpoints, id);
+}
+
+/* ---- stops ---- */
+
+void __real_blx__request_move(
+	struct blx__request *request, enum blx__request_state state, struct blx__list *list);
+void __wrap_blx__request_move(
+	struct blx__request *request, enum blx__request_state state, struct blx__list *list);
+
+/* A forwarded request that would wait for the next leader gets the answer of the old one. */
+void __wrap_blx__request_move(
+	struct blx__request *request, enum blx__request_state state, struct blx__list *list)
+{
+	if (sim_mutations.which == SIM_MUTATE_LOUD_STOP && state == BLX__REQUEST_WAITING &&
+		request->state == BLX__REQUEST_FORWARDED) {
+		blx__request_fail(request, BLX_ECANCELED, "the leader is stopping");
+		return;
+	}
+	__real_blx__request_move(request, state, list);
+}
+
+/* ---- backups and recovery ---- */
+
+struct blx__fresh __real_blx__saves_fresh(const struct blx__request *request);
+struct blx__fresh __wrap_blx__saves_fresh(const struct blx__request *request);
+
+struct blx__fresh __wrap_blx__saves_fresh(const struct blx__request *request)
+{
+	return sim_mutations.which == SIM_MUTATE_STALE_BACKUP
+		       ? (struct blx__fresh){.mode = BLX__FRESH_LOCAL}
+		       : __real_blx__saves_fresh(request);
+}
+
+int __real_blx__fold(const struct blx__fold_input *input, struct blx__fold_report *report,
+	struct blx__image **ret_image);
+int __wrap_blx__fold(const struct blx__fold_input *input, struct blx__fold_report *report,
+	struct blx__image **ret_image);
+
+/* A group is left out, and nobody is told. */
+int __wrap_blx__fold(const struct blx__fold_input *input, struct blx__fold_report *report,
+	struct blx__image **ret_image)
+{
+	struct blx__fold_input less = *input;
+	int rv;
+
+	if (sim_mutations.which != SIM_MUTATE_SHORT_FOLD) {
+		return __real_blx__fold(input, report, ret_image);
+	}
+	less.images[1] = NULL;
+	rv = __real_blx__fold(&less, report, ret_image);
+	blx__buf_reset(&report->losses);
+	return rv;
+}
+
+/* ---- services across a promotion ---- */
+
+bool __real_blx__plan_is_halted(
+	struct blx__halt *halt, const struct blx__tree *tree, int64_t ago_ns);
+bool __wrap_blx__plan_is_halted(
+	struct blx__halt *halt, const struct blx__tree *tree, int64_t ago_ns);
+
+bool __wrap_blx__plan_is_halted(
+	struct blx__halt *halt, const struct blx__tree *tree, int64_t ago_ns)
+{
+	return sim_mutations.which == SIM_MUTATE_EARLY_HALT ||
+	       __real_blx__plan_is_halted(halt, tree, ago_ns);
+}
+
+bool __real_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
+bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
+
+bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
+{
+	return sim_mutations.which == SIM_MUTATE_HASTY_PRIMARY ||
+	       __real_blx__scene_has_outlived(scene, stop_ms);
+}
