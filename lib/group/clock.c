@@ -2,20 +2,6 @@
 /* The cluster's time, as estimated from the members' clocks. */
 #include "base/time.h"
 #include "group/group.h"
-#include "group/voter_clocks.h"
-
-void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header)
-{
-	bool own =
-		header->origin == group->identity->id && header->incarnation == group->incarnation;
-
-	/* Entries applied before this replica caught up were proposed at an earlier time. */
-	if (group->caught_up &&
-		!(own && group->system != NULL && blx__voter_clocks_are_awaited(group))) {
-		blx__clock_note(&blx__group_system(group)->clock, header->time_ms,
-			(int64_t)blx__mono_ms(group->env), own);
-	}
-}
 
 static int64_t later(int64_t a_ms, int64_t b_ms)
 {

@@ -72,6 +72,19 @@ int64_t blx__voter_clocks_time_ms(struct blx__group *group)
 		       : blx__group_time_ms(group);
 }
 
+void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header)
+{
+	bool own =
+		header->origin == group->identity->id && header->incarnation == group->incarnation;
+
+	/* Entries applied before this replica caught up were proposed at an earlier time. */
+	if (group->caught_up &&
+		!(own && group->system != NULL && blx__voter_clocks_are_awaited(group))) {
+		blx__clock_note(&blx__group_system(group)->clock, header->time_ms,
+			(int64_t)blx__mono_ms(group->env), own);
+	}
+}
+
 void blx__voter_clocks_tick(struct blx__group *group)
 {
 	struct blx__clock *clock = &group->clock;
