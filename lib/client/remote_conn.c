@@ -376,6 +376,11 @@ static void explain(struct remote *remote, const struct blx__conn *conn, const b
 		(reason.code == BLX_ECONNECT || reason.code == BLX_ETIMEOUT)) {
 		remote->may_be_crowded = true;
 	}
+	/* The credentials have worked, and another address may work again: a new member has only
+	 * taken this one. So a retry is worthwhile. */
+	if (blx__conn_found_stranger(conn) && remote->has_cluster && remote->addresses.count > 1) {
+		reason.code = BLX_ECONNECT;
+	}
 	reason_add(remote, &reason);
 }
 

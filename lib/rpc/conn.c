@@ -54,6 +54,7 @@ static void on_stream_close(struct blx__stream *stream, int status, const char *
 		conn->nobody = true;
 		status = BLX_ECONNECT;
 	}
+	conn->stranger = status == BLX_EPERM && conn->state == CONNECTING;
 	if (conn->why.code == 0 && status != 0) {
 		(void)blx__error_set(&conn->why, status, "%s", text);
 	}
@@ -80,6 +81,11 @@ bool blx__conn_was_refused(const struct blx__conn *conn)
 bool blx__conn_found_nobody(const struct blx__conn *conn)
 {
 	return conn->nobody;
+}
+
+bool blx__conn_found_stranger(const struct blx__conn *conn)
+{
+	return conn->stranger;
 }
 
 void blx__conn_close(struct blx__conn *conn)

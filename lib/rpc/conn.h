@@ -152,6 +152,9 @@ bool blx__conn_was_refused(const struct blx__conn *conn);
 /* For on_close: returns whether the host answered that nobody listens at the address. */
 bool blx__conn_found_nobody(const struct blx__conn *conn);
 
+/* For on_close: returns whether the dialled end showed a key that this one does not accept. */
+bool blx__conn_found_stranger(const struct blx__conn *conn);
+
 /* Starts closing. Queued frames are lost. on_close follows. May be called twice. */
 void blx__conn_close(struct blx__conn *conn);
 

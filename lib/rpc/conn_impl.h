@@ -58,8 +58,9 @@ struct blx__conn {
 	bool writing;
 	bool held;
 	bool paused;
-	bool refused; /* by the peer, in its welcome */
-	bool nobody;  /* listens at the address */
+	bool refused;  /* by the peer, in its welcome */
+	bool nobody;   /* listens at the address */
+	bool stranger; /* does: this end did not accept its key */
 	struct blx__post flush_post;
 	struct blx__post resume_post;
 	struct blx__post free_post;

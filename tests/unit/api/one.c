@@ -78,8 +78,8 @@ static void init(struct one *one, size_t members_count, uint32_t election_timeou
 		one->socket_path, sizeof one->socket_path, "%s", dirs_path(&one->dirs, "a.sock"));
 	(void)snprintf(
 		one->helper_path, sizeof one->helper_path, "%s", dirs_path(&one->dirs, "helper"));
-	(void)snprintf(address, sizeof address, "127.0.0.1:%u", free_port());
-	members[0].address = address;
+	(void)snprintf(one->address, sizeof one->address, "127.0.0.1:%u", free_port());
+	members[0].address = one->address;
 	if (members_count > 1) {
 		one_found_plain(one, members, members_count);
 	} else {

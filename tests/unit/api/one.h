@@ -16,6 +16,7 @@ struct one {
 	struct dirs dirs;
 	char data_dir[160];
 	char socket_path[160];
+	char address[32];      /* for members, and for clients of other hosts */
 	char helper_path[160]; /* where the member looks for both helpers; empty: nowhere */
 	blx_node *node;        /* owned; NULL: stopped */
 	blx_client *client;    /* that is asked */
