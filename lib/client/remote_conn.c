@@ -187,6 +187,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 	remote->has_cluster = true;
 	remote->is_foreign = false;
 	remote->open = true;
+	remote->was_open = true;
 	remote->seen = 0;
 	atomic_store(&remote->client.keeps_seen, (hello->features & BLX__FEATURE_SEEN) != 0);
 	remote->backoff_ms = BLX__REMOTE_REDIAL_MIN_MS;
@@ -378,7 +379,7 @@ static void explain(struct remote *remote, const struct blx__conn *conn, const b
 	}
 	/* The credentials have worked, and another address may work again: a new member has only
 	 * taken this one. So a retry is worthwhile. */
-	if (blx__conn_found_stranger(conn) && remote->has_cluster && remote->addresses.count > 1) {
+	if (blx__conn_found_stranger(conn) && remote->was_open && remote->addresses.count > 1) {
 		reason.code = BLX_ECONNECT;
 	}
 	reason_add(remote, &reason);

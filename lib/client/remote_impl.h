@@ -37,6 +37,7 @@ struct remote {
 	unsigned failed; /* addresses that failed since the last connection, or the last pause */
 	struct blx__conn *conn; /* NULL: not connected and not dialing */
 	bool open;
+	bool was_open; /* ever */
 	bool closing;
 	bool has_cluster;       /* has been connected before */
 	bool is_foreign;        /* another cluster has answered at the address since */

@@ -287,20 +287,21 @@ Test(enroll, a_stranger_at_another_address_is_no_refusal, .init = begin, .fini =
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_value *value = NULL;
 	struct one stranger;
-	char addresses[128];
+	char address[64];
 
 	cr_assert_eq(enroll_as("alice", BLX_TOKEN_CLIENT), 0, "%s", one.error.message);
 	one_init(&stranger, false);
-	(void)snprintf(addresses, sizeof addresses, "tls://%s", stranger.address);
-	cr_assert_eq(open_with(addresses, file), BLX_EPERM, "%s", one.error.message);
-	(void)snprintf(
-		addresses, sizeof addresses, "tls://%s,tls://%s", one.address, stranger.address);
-	cr_assert_eq(open_with(addresses, file), 0, "%s", one.error.message);
+	(void)snprintf(address, sizeof address, "tls://%s", stranger.address);
+	cr_assert_eq(open_with(address, file), 0, "the credentials name the member, too");
 	one_stop(&one);
 
 	opts.timeout_ms = 300;
 	cr_assert(blx_err_is_temporary(blx_get(alice, "/a", &opts, &value, NULL, &one.error)), "%s",
 		one.error.message);
+
+	blx_client_free(alice);
+	alice = NULL;
+	cr_assert_eq(open_with(address, file), BLX_EPERM, "the credentials may be the wrong ones");
 	one_finish(&stranger);
 }
 
