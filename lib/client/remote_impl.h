@@ -49,7 +49,8 @@ struct remote {
 	struct blx__timer redial;
 	uint64_t bound_ns; /* when a request last ended whose next step needs this connection */
 	uint64_t left_ns;  /* when it last left a member because of a refusal; 0: never */
-	uint64_t call_id;  /* of the last call */
+	bool was_session_refused;  /* of the last write */
+	uint64_t call_id;          /* of the last call */
 	struct blx__table calls;   /* requests in "forwarded", by the id of their call */
 	struct blx__holder holder; /* of the same */
 	uint64_t seen_call;        /* of the last BLX__KIND_SEEN: the calls that it is about, */

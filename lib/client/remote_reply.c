@@ -7,17 +7,26 @@
 /* The pause before a request is sent again to a member that is stopping. */
 #define RESEND_MS 20
 
-/* Between two changes of the socket for the sake of a shard group. */
+/* Between two changes of the connection that may not help. */
 #define STAY_NS (10 * BLX__NS_PER_S)
+
+static bool has_stayed(const struct remote *remote)
+{
+	return remote->left_ns == 0 || blx__mono_ns(remote->env) - remote->left_ns >= STAY_NS;
+}
+
+static void leave(struct remote *remote)
+{
+	remote->left_ns = blx__mono_ns(remote->env);
+	blx__remote_drop(remote);
+}
 
 /* A watch keeps trying, and must cut no call off. A shard group may lack its quorum at every
  * member, and the calls to other groups must then have time to end. */
 static bool may_watch_elsewhere(const struct remote *remote, const struct blx__request *request)
 {
-	bool has_stayed =
-		remote->left_ns == 0 || blx__mono_ns(remote->env) - remote->left_ns >= STAY_NS;
-
-	return (remote->secure.tls != NULL || request->group == BLX__SYSTEM_GROUP || has_stayed) &&
+	return (remote->secure.tls != NULL || request->group == BLX__SYSTEM_GROUP ||
+		       has_stayed(remote)) &&
 	       blx__remote_may_move(remote);
 }
 
@@ -64,6 +73,18 @@ static void resend(struct remote *remote, struct blx__request *request)
 	(void)blx__timer_start_ms(remote->env, &remote->redial, RESEND_MS);
 }
 
+/* A new session bears the cluster's time, as the last hello gave it. If the session that replaces
+ * a refused one is refused too, that time may be wrong, and only another hello corrects it. */
+static void check_time(struct remote *remote, int write_code)
+{
+	bool is_again = remote->was_session_refused && write_code == BLX_ESESSION;
+
+	remote->was_session_refused = write_code == BLX_ESESSION;
+	if (is_again && remote->open && has_stayed(remote) && blx__remote_may_move(remote)) {
+		leave(remote);
+	}
+}
+
 void blx__remote_on_reply(
 	struct remote *remote, struct blx__request *request, const struct blx__response *response)
 {
@@ -78,11 +99,15 @@ void blx__remote_on_reply(
 		resend(remote, request);
 	} else if (may_pass_on(remote, request, response->code)) {
 		request->passed_on++;
-		remote->left_ns = blx__mono_ns(remote->env);
-		blx__remote_drop(remote);
+		leave(remote);
 	} else {
+		bool is_write = request->op == BLX__OP_WRITE;
+
 		told.code = is_of_stop ? BLX_ECONNECT : response->code;
 		told.outcome = blx__response_outcome(response, request->sent_before);
 		blx__request_finish(request, &told);
+		if (is_write) {
+			check_time(remote, told.code);
+		}
 	}
 }

@@ -34,6 +34,7 @@ enum manner {
 	PARTS,   /* answers a watch that goes on, and breaks the connection */
 	FLOODS,  /* answers it without end */
 	LIES,    /* the same, and they have seen a revision that cannot be */
+	EXPIRES, /* refuses each session */
 	REFUSES, /* lets nobody in */
 	NO_HELLO /* takes connections and says nothing */
 };
@@ -52,7 +53,8 @@ static struct {
 	sem_t done;
 	sem_t called;
 	atomic_int manner;
-	atomic_int cluster; /* which it is of */
+	atomic_int cluster;    /* which it is of */
+	atomic_llong ahead_ms; /* of the time in its hello */
 	atomic_uint drops;
 	atomic_uint calls;
 	bool ending;
@@ -87,9 +89,9 @@ static void say_part(struct blx__conn *conn, uint64_t id, uint64_t seen)
 	blx__buf_finish(&buf);
 }
 
-static void refuse(struct blx__conn *conn, uint64_t id)
+static void refuse(struct blx__conn *conn, uint64_t id, int code)
 {
-	struct blx__response response = {.code = BLX_ENOQUORUM, .outcome = BLX_OUTCOME_NOT_APPLIED};
+	struct blx__response response = {.code = code, .outcome = BLX_OUTCOME_NOT_APPLIED};
 	struct blx__buf buf;
 
 	blx__buf_init(&buf);
@@ -139,7 +141,9 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 		atomic_fetch_sub(&member.drops, 1);
 		blx__conn_close(conn);
 	} else if (atomic_load(&member.manner) == FAILS) {
-		refuse(conn, frame->id);
+		refuse(conn, frame->id, BLX_ENOQUORUM);
+	} else if (atomic_load(&member.manner) == EXPIRES) {
+		refuse(conn, frame->id, BLX_ESESSION);
 	} else if (atomic_load(&member.manner) != MUTE) {
 		answer(conn, BLX__KIND_REPLY, frame->id, frame->payload + reader.at,
 			blx__reader_left(&reader));
@@ -152,7 +156,7 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 	struct blx__hello own = {.major = BLX__HELLO_MAJOR,
 		.role = BLX__ROLE_MEMBER,
 		.id = 1,
-		.time_ms = CLUSTER_MS,
+		.time_ms = CLUSTER_MS + atomic_load(&member.ahead_ms),
 		.name = "m1"};
 	blx_error why = BLX_ERROR_INIT;
 
@@ -331,6 +335,19 @@ Test(remote, opens_asks_and_knows_the_cluster_s_time, .init = begin, .fini = end
 	cr_assert_geq(now, CLUSTER_MS);
 	cr_assert_lt(now, CLUSTER_MS + LONG_MS);
 	cr_assert_null(client->replica);
+}
+
+Test(remote, a_wrong_time_of_the_hello_does_not_last, .init = member_begin, .fini = end)
+{
+	atomic_store(&member.ahead_ms, CLUSTER_MS);
+	cr_assert_eq(open_at(member.address, LONG_MS), 0, "%s", error.message);
+	atomic_store(&member.ahead_ms, 0);
+	atomic_store(&member.manner, EXPIRES);
+	cr_assert_eq(outcome_of(BLX__OP_WRITE, LONG_MS), BLX_ESESSION);
+
+	atomic_store(&member.manner, ANSWERS);
+	cr_assert_eq(outcome_of(BLX__OP_GET, LONG_MS), 0);
+	cr_assert_lt(client->ops->time_ms(client), CLUSTER_MS + LONG_MS);
 }
 
 Test(remote, opening_where_nobody_listens_says_what_to_do, .init = member_begin, .fini = member_end)
