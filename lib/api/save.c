@@ -192,12 +192,13 @@ static int save_to(struct save *save, const char *part, blx_error *error)
 {
 	int rv = save_confirm(save, error);
 
-	rv = rv != 0 ? rv : save_make(save, error);
+	/* The member keeps only a few files that nobody reads, so the path is tried first. */
 	rv = rv != 0 ? rv : part_open(save, part, error);
 	if (rv != 0) {
 		return rv;
 	}
-	rv = save_all(save, error);
+	rv = save_make(save, error);
+	rv = rv != 0 ? rv : save_all(save, error);
 	rv = rv != 0 ? rv : part_publish(save, part, error);
 	if (rv != 0) {
 		/* Returns the first error, so ignore this one. */

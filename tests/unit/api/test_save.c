@@ -64,6 +64,19 @@ Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin, .fini = end
 		cr_assert_eq(make_unread(), 0);
 	}
 	cr_assert_eq(save(1), BLX_EBUSY);
+	cr_assert_neq(access(dirs_path(&one.dirs, "1.db.part"), F_OK), 0);
+}
+
+Test(save, a_wrong_path_blocks_no_later_save, .init = begin, .fini = end)
+{
+	unsigned i;
+
+	for (i = 0; i < BLX__SAVES_MAX; i++) {
+		const char *path = dirs_path(&one.dirs, "missing/0.db");
+
+		cr_assert_eq(blx_snapshot_save(one.client, path, ONE_LONG_MS, NULL), BLX_ENOENT);
+	}
+	cr_assert_eq(save(0), 0, "%s", one.error.message);
 }
 
 static bool is_marked(const char *name, const char *consistency)
