@@ -44,9 +44,8 @@ static const struct {
 	[CLUSTER_TIME] = {"cluster-time",
 		"A clock was ahead, or all are behind. The gap shrinks by three hours a day, and "
 		"times in records are wrong meanwhile. \"blixard recover\" resets it."},
-	[LISTEN] = {"listen",
-		"Correct /etc/hosts or the DNS, or give it an address with listen, such "
-		"as 0.0.0.0:PORT."},
+	[LISTEN] = {"listen", "Correct /etc/hosts or the DNS, or give it an address with listen, "
+			      "such as 0.0.0.0:PORT. Then restart it."},
 	[DATA_DIR] = {"data-dir", "Move the directory back. Or save the values with \"blixard kv "
 				  "export /\" before the member stops."},
 	[DISK_FULL] = {"disk-full",

@@ -248,8 +248,8 @@ static void log_resolved(const struct blx__listener *listener, const struct addr
 		blx__log(BLX__LOG_WARN, "net",
 			"listen at %s: of this host's addresses, the name resolves only to "
 			"loopback, "
-			"%s, which other hosts cannot reach; correct /etc/hosts, or use --listen "
-			"0.0.0.0%s",
+			"%s, which other hosts cannot reach; correct /etc/hosts and restart, or "
+			"use --listen 0.0.0.0%s",
 			listener->text, listener->address, strrchr(listener->address, ':'));
 	} else {
 		blx__log(BLX__LOG_INFO, "net", "listen at %s: that is %s", listener->text,

@@ -35,6 +35,15 @@ until_true 20 listens_at a "127.0.1.1:$own"
 grep -q "resolves only to loopback" "$dir/a.log" || fail "a does not warn of loopback"
 diagnosed "a listens at 127.0.1.1:$own" on a
 
+echo "-- a corrected name takes the restart that the doctor advises"
+expect 1 "Then restart it" on a doctor
+echo "127.0.2.1 a.test" >"$dir/hosts"
+kill "${pids[0]}"
+wait "${pids[0]}"
+in_private "$BLIXARD" node run --data-dir "$dir/a" --socket "$dir/a.sock" 2>"$dir/a.log" &
+pids+=($!)
+until_true 20 listens_at a "127.0.2.1:$own"
+
 echo "-- an address must name one host, and belong to one member"
 found c
 member c
