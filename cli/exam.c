@@ -46,8 +46,10 @@ static const struct {
 		"times in records are wrong meanwhile. \"blixard recover\" resets it."},
 	[LISTEN] = {"listen", "Correct /etc/hosts or the DNS, or give it an address with listen, "
 			      "such as 0.0.0.0:PORT. Then restart it."},
-	[DATA_DIR] = {"data-dir", "Move the directory back. Or save the values with \"blixard kv "
-				  "export /\" before the member stops."},
+	[DATA_DIR] = {"data-dir",
+		"Move the directory back. Or save the values with \"blixard kv "
+		"export /\" before the member stops. That leaves out the records below /:, so also "
+		"export those that you need, such as /:services."},
 	[DISK_FULL] = {"disk-full",
 		"Free space on the disk of its data directory. The member continues by itself."},
 	[DISK_FILLS] = {"disk-fills",

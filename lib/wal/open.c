@@ -53,13 +53,19 @@ static int no_memory(const char *dir, blx_error *error)
 	return blx__error_set(error, BLX_ENOMEM, "open the log %s: out of memory", dir);
 }
 
+static int no_log(const struct blx__wal *wal, blx_error *error)
+{
+	return blx__error_set(
+		error, BLX_ENOENT, "open the log %s: there is none; " BLX__REMEDY_DAMAGE, wal->dir);
+}
+
 static int list_names(struct blx__wal *wal, struct names *names, blx_error *error)
 {
 	const struct blx__files *files = wal->env->files;
 	int rv = files->ops->list(files, wal->dir, on_name, names, error);
 
 	if (rv == BLX_ENOENT) {
-		return blx__error_set(error, rv, "open the log %s: there is none", wal->dir);
+		return no_log(wal, error);
 	}
 	return rv == 0 && names->failed ? no_memory(wal->dir, error) : rv;
 }
@@ -332,8 +338,7 @@ static int open_mark(struct blx__wal *wal, const struct names *names, blx_error 
 		return blx__wal_mark_open(&wal->mark, wal->env->files, wal->dir, false, error);
 	}
 	if (names->count == 0) {
-		return blx__error_set(
-			error, BLX_ENOENT, "open the log %s: there is none", wal->dir);
+		return no_log(wal, error);
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
 		"open the log %s: " BLX__WAL_MARK_NAME
@@ -344,8 +349,7 @@ static int open_mark(struct blx__wal *wal, const struct names *names, blx_error 
 static int not_found(const struct blx__wal *wal, blx_error *error)
 {
 	if (wal->mark.lsn == 0) {
-		return blx__error_set(
-			error, BLX_ENOENT, "open the log %s: there is none", wal->dir);
+		return no_log(wal, error);
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
 		"open the log %s: its segments are missing, and the disk had confirmed %llu "

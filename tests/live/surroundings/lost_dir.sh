@@ -21,11 +21,17 @@ wait "$pid" && fail "c has ended without an error"
 grep -q "was deleted or replaced" "$dir/c.log" || fail "c does not say why it has ended"
 until_true 30 on a kv put /k 1
 
+echo "-- a member without its log says how it can return"
+rm "$dir"/c/wal/*
+expect 4 "remove this member and join again" "$BLIXARD" node run --data-dir "$dir/c" \
+	--socket "$dir/c.sock"
+
 echo "-- a sole voter has the only copy in memory, so it stays and refuses writes"
 found s
 member s
 settled s
 on s kv put /k precious
+on s svc define web
 mv "$dir/s" "$dir/away"
 until_true 30 is_lost
 mv "$dir/away" "$dir/s"
@@ -35,4 +41,6 @@ until_true 30 is_lost
 diagnosed "the data directory of s was deleted" on s
 expect 1 "kv export" on s kv put /k 2
 expect 0 "/back" on s kv export /
+expect 1 "such as /:services" on s doctor
+expect 0 "web.service" on s kv export /:services
 expect 0 "precious" on s kv get --consistent /k
