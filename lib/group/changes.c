@@ -449,9 +449,12 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 	rv = blx__changes_transfer_begin(group, member != NULL ? member->id : 0);
 	if (rv == BLX_EBUSY) {
 		blx__request_fail(request, rv, "leadership is being handed over already");
+	} else if (rv != 0 && member != NULL) {
+		blx__request_fail(request, rv, "%s: not a voter that can lead", name);
 	} else if (rv != 0) {
-		blx__request_fail(request, rv, "%s: not a voter that can lead",
-			member != NULL ? name : "every other member");
+		blx__request_fail(request, rv,
+			"no other voter can take over from %s; start or add one first",
+			group->identity->name);
 	} else {
 		INVARIANT(changes->transfer == NULL);
 		changes->transfer = request;

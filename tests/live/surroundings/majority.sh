@@ -55,3 +55,7 @@ until_true 30 has_voters "a c d"
 down c
 until_true 30 on a cluster remove c
 expect 0 "revision" on a --timeout 20s kv put /k 3
+
+echo "-- the last voter cannot leave"
+until_true 30 on a cluster remove d
+until_true 30 says "no other voter can take over from a" a cluster leave
