@@ -42,8 +42,9 @@ static const struct {
 	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
 			    "times in records depend on them."},
 	[CLUSTER_TIME] = {"cluster-time",
-		"A clock was ahead, or all are behind. The gap shrinks by three hours a day, and "
-		"times in records are wrong meanwhile. \"blixard recover\" resets it."},
+		"If all clocks are behind, set them. Otherwise one was ahead: the gap shrinks by "
+		"three hours a day, and times in records are wrong meanwhile. Only a new cluster "
+		"by \"blixard recover\" ends that at once."},
 	[LISTEN] = {"listen", "Correct /etc/hosts or the DNS, or give it an address with listen, "
 			      "such as 0.0.0.0:PORT. Then restart it."},
 	[DATA_DIR] = {"data-dir",

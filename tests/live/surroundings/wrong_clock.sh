@@ -40,3 +40,4 @@ expect 0 "" join "$(invite s t)" t
 on s token create --name late --ttl 1s &>/dev/null
 until_true 30 has_no_token late
 diagnosed "ahead of the clocks of all members" on s
+expect 1 "a new cluster" on s doctor
