@@ -27,7 +27,7 @@ endforeach
 sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
 blixard_sim = executable('blixard-sim',
-  files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
+  files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'author.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
     'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
@@ -57,6 +57,14 @@ foreach name, sources : {
       link_with: sim_libs + [lib_test_support], dependencies: sim_deps + [dep_criterion]),
     suite: 'unit')
 endforeach
+
+test('sim-author',
+  executable('test-sim-author',
+    files('author.c', 'test_author.c', '../unit/machine/entries.c', '../unit/machine/groups.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit')
 
 test('sim-kept-db',
   executable('test-sim-kept-db', files('kept_db.c', 'test_kept_db.c'),

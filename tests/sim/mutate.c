@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "mutate.h"
 
+#include "author.h"
 #include "host/agent_impl.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
@@ -104,13 +105,14 @@ struct tap {
 	struct blx__entry entry;
 	bool first;
 	uint64_t index;
-	uint64_t revision;
+	struct sim_author author;
 };
 
 static void on_reply(void *data, const struct blx__entry_header *header, unsigned position,
 	const struct blx__reply *reply)
 {
 	struct tap *tap = data;
+	bool is_author = sim_author_take(&tap->author, reply);
 	struct blx__command command;
 	const uint8_t *bytes;
 	size_t len;
@@ -124,14 +126,11 @@ static void on_reply(void *data, const struct blx__entry_header *header, unsigne
 	if (tap->first && tap->machine->group == BLX__SYSTEM_GROUP &&
 		blx__entry_next(&tap->entry, &bytes, &len) &&
 		blx__command_decode(bytes, len, &command) == 0 && command.session != 0 &&
-		reply->code == 0 && reply->revision > tap->revision) {
+		is_author) {
 		sim_checks_done(taps(), &(struct sim_done){.session = command.session,
 						.seq = command.seq,
 						.index = tap->index,
 						.revision = reply->revision});
-	}
-	if (reply->code == 0 && reply->revision > tap->revision) {
-		tap->revision = reply->revision;
 	}
 	tap->cb(tap->data, header, position, reply);
 }
@@ -193,7 +192,7 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 	tap.first = sim_checks_is_first(taps(), machine->group, index) &&
 		    blx__entry_read(data, len, &tap.entry) == 0;
 	before = blx__machine_revision(machine);
-	tap.revision = before;
+	tap.author = sim_author_of(machine);
 	if (skips(index)) {
 		blx__machine_skip(machine, index, term);
 		rv = 0;
