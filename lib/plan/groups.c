@@ -158,11 +158,25 @@ static bool are_voters(const struct blx__replicas *set, const struct blx__group_
 	return i == set->count;
 }
 
+static bool has_majority_up(const struct look *look, const struct blx__replicas *voters)
+{
+	unsigned up = 0;
+	unsigned i;
+
+	for (i = 0; i < voters->count; i++) {
+		const struct blx__holder_facts *member = member_of(look, voters->ids[i]);
+
+		up += member != NULL && member->is_up;
+	}
+	return 2 * up > voters->count;
+}
+
 /* Takes a replica from a member that cannot have it, or that has never got it and is down. A lost
  * member keeps it if nobody else can take it.
  *
- * Lost voters are replaced one after the other. A report outlasts its group's majority for a
- * moment, and the recovery of that group needs a lost voter in the map (offline/group_recovery.c).
+ * Lost voters are replaced one after the other, and a dead one that is being removed only while a
+ * majority is up. A report outlasts its group's majority for a moment, and the recovery of that
+ * group needs a lost voter in the map (offline/group_recovery.c).
  */
 static bool repair(
 	const struct look *look, struct blx__replicas *set, const struct blx__group_report *report)
@@ -173,6 +187,11 @@ static bool repair(
 		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
 		bool is_out = member == NULL || !member->may_hold;
 
+		if (is_out && (member == NULL || !member->is_up) &&
+			blx__replicas_have(&report->voters, set->ids[i]) &&
+			!has_majority_up(look, &report->voters)) {
+			continue;
+		}
 		if (!is_out && !(member->is_lost && are_voters(set, report)) &&
 			(member->is_up || blx__replicas_have(&report->voters, member->id))) {
 			continue;

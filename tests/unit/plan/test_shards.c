@@ -362,6 +362,27 @@ Test(groups, one_that_has_lost_its_majority_keeps_a_lost_voter_in_the_map, .init
 	cr_assert(blx__replicas_have(&map.groups[1].wanted, before.ids[1]));
 }
 
+Test(groups, one_without_a_majority_keeps_a_voter_that_is_being_removed, .init = begin, .fini = end)
+{
+	struct blx__replicas before;
+
+	join("aaaaa");
+	want_groups(1);
+	(void)settle();
+	before = map.groups[1].wanted;
+
+	members[before.ids[0] - 1].is_up = false;
+	members[before.ids[1] - 1].is_up = false;
+	members[before.ids[1] - 1].may_hold = false;
+	while (plan()) { /* the group follows no map */
+	}
+	cr_assert(blx__replicas_equal(&map.groups[1].wanted, &before));
+
+	members[before.ids[0] - 1].is_up = true;
+	(void)settle();
+	cr_assert_not(blx__replicas_have(&map.groups[1].wanted, before.ids[1]));
+}
+
 Test(groups, a_member_that_leaves_gives_up_all_but_the_last_replica, .init = begin, .fini = end)
 {
 	join("aaa");
