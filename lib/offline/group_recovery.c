@@ -101,6 +101,11 @@ static int check_is_lost(struct recovery *recovery, blx_error *error)
 	const struct blx__replicas *wanted = &recovery->map.groups[recovery->opts->group].wanted;
 	unsigned left = count_members(recovery, voters->ids, voters->count);
 
+	if (voters->count == 1 && own_place(recovery) == 0) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			REFUSED "%s is its only voter already; start this member",
+			recovery->opts->group, recovery->identity.name);
+	}
 	if (2 * left > voters->count ||
 		count_members(recovery, wanted->ids, wanted->count) == wanted->count) {
 		return blx__error_set(error, BLX_ECONFLICT,

@@ -61,6 +61,7 @@ if chown 1 "$dir/$last" 2>/dev/null; then
 	chown "$(id -u)" "$dir/$last"
 fi
 expect 0 "made: $last the only voter" recover 1 "$last" --i-understand
+expect 5 "its only voter already" recover 1 "$last" --i-understand
 run "$last"
 
 echo "-- the group works, repeats no revision, and gets its replicas again"
