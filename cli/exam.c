@@ -83,8 +83,8 @@ static const struct {
 		"Replace the list in its crl.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
-	[BACKUP] = {"backup",
-		"Its log has the cause. It needs a quorum, and room in its backup-dir."},
+	[BACKUP] = {"backup", "Its log has the cause. A backup needs a quorum and room in "
+			      "backup-dir, and is shipped when backup-command exits with 0."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
 				      "and that of blixard-agentd."},
 	[NODE] = {"node",
