@@ -335,7 +335,8 @@ static bool is_next_piece(
 static bool has_loss(const struct blx__machine *machine)
 {
 	return machine->version >= BLX__FORMAT_LINEAGE
-		       ? blx__fork_has_loss(&machine->region, machine->tree, machine->staged)
+		       ? blx__fork_has_loss(&machine->region, machine->tree, machine->meta.revision,
+				 machine->staged)
 		       : blx__region_has_loss(&machine->region, machine->tree, machine->staged);
 }
 

@@ -8,6 +8,7 @@
 struct sides {
 	const struct blx__region *region;
 	const struct blx__tree *own;
+	uint64_t own_revision;
 	const struct blx__tree *staged;
 };
 
@@ -144,6 +145,38 @@ static bool choose_kind(struct blx__fork *fork, const struct sides *sides)
 	return is_cut;
 }
 
+/* Returns whether an old primary has had the state that the source has taken over from it. It has
+ * not if its disk went back, or if it was founded again under the same id. */
+static bool has_had_fork(const struct blx__fork *fork, const struct sides *sides, bool is_cut)
+{
+	const struct blx__region_origin *origin = &sides->region->staging.origin;
+	struct blx__timeline_run run = blx__timeline_before(sides->staged, origin->revision);
+	struct blx__timeline_point point = {.stamp = run.stamp, .revision = run.start};
+
+	if (!is_cut) {
+		point.revision = origin->fork.revision;
+	} else if (fork->kind == BLX__FORK_BASE && fork->base.kind == BLX__BASE_POINTS) {
+		point.revision = fork->base.points.of[BLX__SYSTEM_GROUP].revision;
+	}
+	return blx__timeline_has(sides->own, sides->own_revision, point);
+}
+
+/* The old primary has not removed the keys that it has forgotten. */
+static void fork_before_promotion(struct blx__fork *fork, const struct sides *sides, bool is_cut)
+{
+	uint64_t shared = 0;
+	bool has_common_past = blx__timeline_shared(sides->own, sides->staged, &shared);
+
+	if (has_common_past && !is_cut && shared <= sides->own_revision) {
+		fork->kind = BLX__FORK_REVISION;
+		fork->shared = shared;
+		fork->since = shared + 1;
+	} else {
+		fork->kind = BLX__FORK_UNKNOWN;
+		fork->seen = has_common_past ? UINT64_MAX : 0;
+	}
+}
+
 /* The source has parted from the history of the cluster's data. */
 static void fork_from_own_history(struct blx__fork *fork, const struct sides *sides)
 {
@@ -156,6 +189,9 @@ static void fork_from_own_history(struct blx__fork *fork, const struct sides *si
 
 	fork->is_ahead = order == 1;
 	if (order > 0 && !is_resumed) {
+		if (has_own_data(region) && !has_had_fork(fork, sides, is_cut)) {
+			fork_before_promotion(fork, sides, is_cut);
+		}
 		return;
 	}
 	/* The disk of the old primary may have gone back before the fork. */
@@ -182,10 +218,11 @@ static void fork_of_rivals(struct blx__fork *fork, const struct sides *sides)
 }
 
 void blx__fork_init(struct blx__fork *fork, const struct blx__region *region,
-	const struct blx__tree *own, const struct blx__tree *staged)
+	const struct blx__tree *own, uint64_t own_revision, const struct blx__tree *staged)
 {
 	const struct blx__region_origin *origin = &region->staging.origin;
-	struct sides sides = {.region = region, .own = own, .staged = staged};
+	struct sides sides = {
+		.region = region, .own = own, .own_revision = own_revision, .staged = staged};
 	uint64_t revision;
 	bool has_common_past = is_related(region) || blx__timeline_shared(own, staged, &revision);
 
@@ -320,14 +357,14 @@ enum blx__fate blx__fork_fate(const struct blx__fork *fork, const struct blx__it
 }
 
 bool blx__fork_has_loss(const struct blx__region *region, const struct blx__tree *own,
-	const struct blx__tree *staged)
+	uint64_t own_revision, const struct blx__tree *staged)
 {
 	const struct blx__item *items[2];
 	struct blx__tree_pair pair;
 	struct blx__fork fork;
 	bool sees_removals;
 
-	blx__fork_init(&fork, region, own, staged);
+	blx__fork_init(&fork, region, own, own_revision, staged);
 	if (fork.kind == BLX__FORK_BEHIND) {
 		return false;
 	}

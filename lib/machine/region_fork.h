@@ -41,9 +41,9 @@ enum blx__fate {
 	BLX__FATE_UNKNOWN     /* they differ, and either may have changed it */
 };
 
-/* The staged image must be complete. The fork borrows it. */
+/* The staged image must be complete. The fork borrows it. own_revision: that of own. */
 void blx__fork_init(struct blx__fork *fork, const struct blx__region *region,
-	const struct blx__tree *own, const struct blx__tree *staged);
+	const struct blx__tree *own, uint64_t own_revision, const struct blx__tree *staged);
 
 /* Returns whether no key can have the fate BLX__FATE_UNKNOWN, and the two have a common past. */
 bool blx__fork_is_exact(const struct blx__fork *fork);
@@ -56,6 +56,6 @@ enum blx__fate blx__fork_fate(const struct blx__fork *fork, const struct blx__it
 
 /* Returns whether the image may drop a write. */
 bool blx__fork_has_loss(const struct blx__region *region, const struct blx__tree *own,
-	const struct blx__tree *staged);
+	uint64_t own_revision, const struct blx__tree *staged);
 
 #endif

@@ -66,6 +66,21 @@ struct blx__timeline_run blx__timeline_last(const struct blx__tree *tree)
 	return runs.count > 0 ? run_at(runs, runs.count - 1) : (struct blx__timeline_run){0};
 }
 
+struct blx__timeline_run blx__timeline_before(const struct blx__tree *tree, uint64_t revision)
+{
+	struct runs runs = runs_of(tree);
+	size_t i = runs.count;
+
+	/* The first run has the start 0, whenever it began. */
+	if (i > 0 && item_of(tree)->create_revision >= revision) {
+		i = 0;
+	}
+	while (i > 0 && run_at(runs, i - 1).start >= revision) {
+		i--;
+	}
+	return i > 0 ? run_at(runs, i - 1) : (struct blx__timeline_run){0};
+}
+
 void blx__timeline_extend(
 	const struct blx__tree *tree, struct blx__timeline_run run, struct blx__buf *value)
 {

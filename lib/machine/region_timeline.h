@@ -39,6 +39,9 @@ bool blx__timeline_exists(const struct blx__tree *tree);
 /* Returns the latest run. Zeroed: there is none. */
 struct blx__timeline_run blx__timeline_last(const struct blx__tree *tree);
 
+/* Returns the latest run that began before the revision. Zeroed: there is none. */
+struct blx__timeline_run blx__timeline_before(const struct blx__tree *tree, uint64_t revision);
+
 /* Encodes the timeline of the tree with a further run. */
 void blx__timeline_extend(
 	const struct blx__tree *tree, struct blx__timeline_run run, struct blx__buf *value);

@@ -97,7 +97,8 @@ static json_t *page_json(const struct blx__machine *machine, struct blx__key *ke
 	size_t bytes = 0;
 	size_t steps = 0;
 
-	blx__fork_init(&fork, blx__machine_region(machine), own, blx__machine_staged(machine));
+	blx__fork_init(&fork, blx__machine_region(machine), own,
+		blx__machine_inside(machine).meta->revision, blx__machine_staged(machine));
 	blx__tree_pair_begin(&pair, own, blx__machine_staged(machine), key);
 	while (bytes < PAGE_BYTES && steps++ < PAGE_STEPS && blx__tree_pair_next(&pair, items)) {
 		enum blx__fate fate = blx__fork_fate(&fork, items);

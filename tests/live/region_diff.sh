@@ -133,3 +133,25 @@ fi
 has f /s/c base || fail "the follower has mixed both histories"
 run f region accept --wait
 has f /s/c second8
+
+echo "-- the primary goes back again, and its follower is promoted"
+down e
+cp -a "$dir/e" "$dir/copy"
+up e
+run e kv put /s/forgotten 1
+run f region status --wait
+down e
+rm -r "$dir/e"
+mv "$dir/copy" "$dir/e"
+up e
+run e kv put /s/third 1
+run e region demote
+run f region promote --force --wait
+follow e f
+if [ "$mode" = plain ]; then
+	diff_is e "lost /s/third"
+else
+	diff_is e "unknown /s/third" "unknown /s/forgotten"
+fi
+on f region replay "$dir/diff" >/dev/null 2>&1 || true
+has f /s/forgotten 1 || fail "the replay has removed what the old primary had forgotten"

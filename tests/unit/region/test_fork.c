@@ -15,6 +15,7 @@ static const struct blx__region_id source = {{2}};
 
 static struct blx__region region;
 static struct blx__tree *own;
+static uint64_t own_revision = 20;
 static struct blx__tree *staged;
 
 static void put_bytes(struct blx__tree **tree, struct blx__span key, struct blx__span value,
@@ -107,7 +108,7 @@ static void check(const char *expected)
 	struct blx__fork fork;
 	char text[128] = "";
 
-	blx__fork_init(&fork, &region, own, staged);
+	blx__fork_init(&fork, &region, own, own_revision, staged);
 	blx__tree_pair_begin(&pair, own, staged, &(struct blx__key){.len = 0});
 	while (blx__tree_pair_next(&pair, items)) {
 		enum blx__fate fate = blx__fork_fate(&fork, items);
@@ -119,7 +120,7 @@ static void check(const char *expected)
 		}
 	}
 	cr_assert_str_eq(text, expected);
-	cr_assert_eq(blx__fork_has_loss(&region, own, staged), expected[0] != '\0');
+	cr_assert_eq(blx__fork_has_loss(&region, own, own_revision, staged), expected[0] != '\0');
 	cr_assert(strchr(text, 'U') == NULL || !blx__fork_is_exact(&fork));
 }
 
@@ -226,6 +227,71 @@ Test(fork, a_promotion_does_not_hide_that_the_old_primary_went_back, .init = beg
 
 	begin_run(&staged, 8, 8);
 	check("c:U");
+}
+
+/* The old primary has its own data, and lacks "c", which it had written before the fork. */
+static void forget_c(void)
+{
+	region.position.revision = 0;
+	begin_run(&own, 7, 1);
+	begin_run(&staged, 7, 1);
+	begin_run(&staged, 9, SINCE + 1);
+	put(&staged, "c", 9, 9);
+}
+
+Test(fork, an_old_primary_has_not_removed_what_it_has_forgotten, .init = begin, .fini = end)
+{
+	forget_c();
+	erase(&own, "a", 1);
+	put(&own, "b", 4, 12);
+	put(&staged, "b", 4, 10);
+	check("a:L b:L c:L");
+
+	own_revision = 8;
+	check("a:U b:U c:U");
+
+	own_revision = 20;
+	begin_run(&own, 8, 8);
+	check("a:L b:S");
+}
+
+Test(fork, what_an_old_primary_with_shards_has_forgotten_is_unknown, .init = begin, .fini = end)
+{
+	forget_c();
+	promote_at_cut();
+	check("c:L");
+
+	begin_run(&own, 8, 8);
+	check("c:U");
+}
+
+Test(fork, an_empty_cluster_with_the_id_of_the_old_primary_has_no_loss, .init = begin, .fini = end)
+{
+	region.position.revision = 0;
+	erase(&own, "a", 1);
+	erase(&own, "b", 1);
+	own_revision = 2;
+	check("");
+
+	own_revision = 20;
+	begin_run(&own, 8, 2);
+	begin_run(&staged, 7, 1);
+	check("");
+}
+
+Test(fork, a_timeline_that_began_after_the_fork_shows_no_rollback, .init = begin, .fini = end)
+{
+	struct blx__buf value = {0};
+
+	region.position.revision = 0;
+	blx__timeline_extend(staged, (struct blx__timeline_run){.stamp = 7}, &value);
+	put_bytes(&staged,
+		(struct blx__span){(const uint8_t *)BLX__TIMELINE_RUNS_KEY, BLX__TIMELINE_RUNS_LEN},
+		(struct blx__span){value.data, value.len}, SINCE + 1, SINCE + 1);
+	blx__buf_finish(&value);
+	erase(&own, "a", 1);
+
+	check("a:L");
 }
 
 Test(fork, a_follower_that_is_older_than_the_timeline_may_go_on, .init = begin, .fini = end)
