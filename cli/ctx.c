@@ -5,6 +5,7 @@
 #include "dev.h"
 #include "out.h"
 #include "progress.h"
+#include "redact.h"
 #include "stopper.h"
 #include "wait.h"
 
@@ -20,7 +21,10 @@
 
 #define ADDRESS_SIZE   256
 #define ADDRESS_SCHEME "unix:"
-#define REMOTE_SCHEME  "tls://"
+
+/* The command's own messages may quote one of the library, and paths. */
+#define MESSAGE_SIZE  (2 * 4096 + 2 * BLX_ERROR_MESSAGE_SIZE)
+#define REMOTE_SCHEME "tls://"
 
 /* The limit of one line. Longer text is cut. */
 #define HINT_SIZE 2048
@@ -376,8 +380,11 @@ static void print_where(const struct ctx *ctx, struct said *said, FILE *to)
 		remember(said, verb->name, strlen(verb->name));
 	}
 	if (has_object(ctx)) {
+		char object[MESSAGE_SIZE];
+
+		(void)snprintf(object, sizeof object, "%s", ctx->args.words[0]);
 		fprintf(to, " ");
-		out_printable(to, ctx->args.words[0], strlen(ctx->args.words[0]));
+		out_printable(to, object, strlen(redact_tokens(object)));
 		remember(said, ctx->args.words[0], strlen(ctx->args.words[0]));
 		if (verb->name != NULL &&
 			(size_t)snprintf(said->both, sizeof said->both, "%s %s", verb->name,
@@ -469,13 +476,14 @@ static void print_met(const blx_value *met)
 	fprintf(stderr, "%s\n", len > MET_SHOWN ? " ..." : "");
 }
 
-/* message takes the place of the one in error. */
+/* message takes the place of the one in error, and is changed. */
 static int print_failure(
-	const struct ctx *ctx, const blx_error *error, const char *message, const blx_value *met)
+	const struct ctx *ctx, const blx_error *error, char *message, const blx_value *met)
 {
 	const char *text = blx_strerror(error->code);
 	struct said said = {.count = 0};
 
+	redact_tokens(message);
 	if (ctx->json) {
 		print_json(error, message, met);
 		return exit_code_of(error->code, error->outcome);
@@ -496,11 +504,10 @@ static int print_failure(
 
 int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met)
 {
-	return print_failure(ctx, error, error->message, met);
-}
+	blx_error copy = *error;
 
-/* The command's own messages may quote one of the library, and paths. */
-#define MESSAGE_SIZE (2 * 4096 + 2 * BLX_ERROR_MESSAGE_SIZE)
+	return print_failure(ctx, error, copy.message, met);
+}
 
 int fail_with(const struct ctx *ctx, int code, const char *format, ...)
 {
@@ -541,6 +548,7 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
+	redact_tokens(message);
 	if (ctx->json) {
 		print_json(&error, message, NULL);
 		return EXIT_USAGE;

@@ -38,7 +38,7 @@ blixard_exe = executable('blixard',
   files('console.c', 'logs.c', 'region_diff.c', 'region_pairs.c', 'regions.c'),
   files('diff.c', 'service_rm.c', 'service_set.c', 'stale.c', 'unknown.c',
     'verb_opts_backup.c', 'verb_opts_services.c'),
-  files('process_tree.c', 'supervisor.c'),
+  files('process_tree.c', 'redact.c', 'supervisor.c'),
   files('shard_status.c', 'shards.c', 'vm_host.c'),
   dependencies: [dep_blixard, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
   install: true)

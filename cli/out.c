@@ -4,6 +4,7 @@
 #include "colour.h"
 #include "ctx.h"
 #include "progress.h"
+#include "redact.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -36,15 +37,20 @@ int out_revision(const struct ctx *ctx, const char *path, uint64_t revision)
 int out_done(const struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
+	json_t *name = json_null();
 
 	progress_end();
 	if (!ctx->json) {
 		return EXIT_OK;
 	}
+	if (ctx->args.words_count > 0) {
+		char *word = strdup(ctx->args.words[0]);
+
+		name = word != NULL ? out_json_text(redact_tokens(word)) : NULL;
+		free(word);
+	}
 	return out_json(ctx, json_pack("{s:s, s:o}", "done",
-				     verb->name != NULL ? verb->name : verb->noun, "name",
-				     ctx->args.words_count > 0 ? out_json_text(ctx->args.words[0])
-							       : json_null()));
+				     verb->name != NULL ? verb->name : verb->noun, "name", name));
 }
 
 int out_finish(const struct ctx *ctx, int exit_code)

@@ -95,6 +95,18 @@ expect 0 "" follow new
 on new kv put /after 1 >/dev/null
 until_true 20 on f kv get /after
 
+echo "-- a token is not repeated, also where it does not belong"
+token=$(on new region token 2>/dev/null)
+hides() { # CODE ARG...
+	expect "$1" "blxtoken-..." "${@:2}"
+	[[ $("${@:2}" 2>&1) != *"${token:30:16}"* ]] || fail "${*:2:4} prints the token"
+}
+hides 2 on new region follow "$token"
+hides 2 on new region follow "token=$token" -o json
+hides 2 "$BLIXARD" cluster join "$token"
+hides 2 on new token rm "$token"
+hides 0 on f region pair "$token" -o json
+
 echo "-- the doctor's advice for a full quota"
 on new config set quota.keys 1 >/dev/null
 diagnosed 'raise the limit with "blixard config set"' on new
