@@ -476,11 +476,10 @@ static void print_met(const blx_value *met)
 	fprintf(stderr, "%s\n", len > MET_SHOWN ? " ..." : "");
 }
 
-/* message takes the place of the one in error, and is changed. */
-static int print_failure(
-	const struct ctx *ctx, const blx_error *error, char *message, const blx_value *met)
+/* message takes the place of the one in error, and is changed. kind is printed before it. */
+static int print_failure(const struct ctx *ctx, const blx_error *error, const char *kind,
+	char *message, const blx_value *met)
 {
-	const char *text = blx_strerror(error->code);
 	struct said said = {.count = 0};
 
 	redact_tokens(message);
@@ -491,8 +490,8 @@ static int print_failure(
 	print_program();
 	print_where(ctx, &said, stderr);
 	/* Print the kind of failure unless the message contains it. */
-	if (!out_says(message, text)) {
-		fprintf(stderr, "%s%s", text, message[0] != '\0' ? ": " : "");
+	if (kind != NULL && !out_says(message, kind)) {
+		fprintf(stderr, "%s%s", kind, message[0] != '\0' ? ": " : "");
 	}
 	print_once(&said, message, stderr);
 	fprintf(stderr, "%s\n", outcome_note(error->outcome));
@@ -506,7 +505,7 @@ int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met
 {
 	blx_error copy = *error;
 
-	return print_failure(ctx, error, copy.message, met);
+	return print_failure(ctx, error, blx_strerror(error->code), copy.message, met);
 }
 
 int fail_with(const struct ctx *ctx, int code, const char *format, ...)
@@ -519,7 +518,9 @@ int fail_with(const struct ctx *ctx, int code, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
-	return print_failure(ctx, &error, message, NULL);
+	/* The command gives BLX_EIO to any failure of the system, so it need not be a disk's. */
+	return print_failure(
+		ctx, &error, code != BLX_EIO ? blx_strerror(code) : NULL, message, NULL);
 }
 
 static void print_help_at(const struct ctx *ctx)

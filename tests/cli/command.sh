@@ -185,6 +185,7 @@ input=$dir/txn run 2 kv txn && err 'standard input: line 2: unknown word "putt"'
 run 2 kv txn "$dir/txn" && err "$dir/txn: line 2"
 run 4 kv txn "$dir/absent" && err 'No such file'
 run 1 kv txn "$dir" && err 'Is a directory'
+! grep -q 'disk error' "$dir/err" || no "$what: blames the disk"
 printf 'put /x 1\n' >"$dir/txn"
 run 1 kv txn "$dir/txn" && err 'start the member'
 

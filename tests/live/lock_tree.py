@@ -154,6 +154,7 @@ def a_missing_command_is_reported():
     result = subprocess.run([BLIXARD, "--socket", f"{DIR}/a.sock", "lock", "none", "--", "/no/such"],
                             capture_output=True, check=False)
     assert result.returncode == 1 and b"run /no/such: No such file" in result.stderr, result
+    assert b"disk error" not in result.stderr, result
 
 
 CASES = [a_command_exits_and_leaves_processes, the_holder_is_killed, the_group_of_the_elected_is_killed,
