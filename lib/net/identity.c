@@ -84,6 +84,37 @@ static int identity_of_json(json_t *root, struct blx__identity *ret)
 	return crc_fits(root, ret) ? 0 : BLX_ECORRUPT;
 }
 
+static void on_name(const char *name, void *data)
+{
+	bool *has_files = data;
+
+	(void)name;
+	*has_files = true;
+}
+
+static bool has_files_in(const struct blx__files *files, const char *dir, const char *name)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
+	bool has_files = false;
+
+	return path != NULL && files->ops->list(files, path, on_name, &has_files, NULL) == 0 &&
+	       has_files;
+}
+
+/* The remains of an interrupted "cluster init" have a marker, and are no data (offline/cut_off.h).
+ */
+static bool has_data(const struct blx__files *files, const char *dir)
+{
+	BLX__CLEANUP_FREE char *marker = blx__strjoin(dir, "/", "member.json.tmp");
+	struct blx__file *file;
+
+	if (marker != NULL && files->ops->open(files, marker, BLX__OPEN_READ, &file, NULL) == 0) {
+		files->ops->close(file);
+		return false;
+	}
+	return has_files_in(files, dir, "wal") || has_files_in(files, dir, "snapshots");
+}
+
 int blx__identity_read(const struct blx__files *files, const char *dir,
 	struct blx__identity *ret_identity, blx_error *error)
 {
@@ -97,6 +128,11 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", dir);
 	}
 	rv = blx__small_file_read(files, path, BLX__OPEN_READ, text, sizeof text, error);
+	if (rv == BLX_ENOENT && has_data(files, dir)) {
+		return blx__error_set(error, rv,
+			"read %s: missing; restore this file from a copy, or, " BLX__REMEDY_DAMAGE,
+			path);
+	}
 	if (rv == BLX_ENOENT) {
 		return blx__error_set(error, rv,
 			"open %s: no member there; make one with cluster init or cluster join",

@@ -214,6 +214,9 @@ BLIXARD_LOG_LEVEL=loud run 2 node run && err 'BLIXARD_LOG_LEVEL: "loud"'
 run 2 node run now && err 'one argument too many'
 run 4 node run --data-dir "$dir/nothing" --socket none && no_out
 err "error blixard: not found: open $dir/nothing: no member there; make one with cluster init"
+mv "$dir/sole/member.json" "$dir/sole/member.json.tmp" # as after an interrupted "cluster init"
+run 4 node run --data-dir "$dir/sole" --socket none && err 'make one with cluster init'
+run 0 cluster init --data-dir "$dir/sole" n1=127.0.0.1:7401
 
 # ---- files that are no snapshots
 run 4 snapshot verify "$dir/absent" && no_out

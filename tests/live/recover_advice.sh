@@ -68,6 +68,14 @@ for source in a a.db; do
 	has /s/k20
 done
 
+echo "-- a directory has lost its member.json"
+cp -a "$dir/a" "$dir/nameless"
+rm "$dir/nameless/member.json"
+start_nameless() { "$BLIXARD" node run --data-dir "$dir/nameless" --socket none; }
+expect 4 "member.json: missing; restore this file from a copy" start_nameless
+expect 0 "" recover nameless
+has /late
+
 echo "-- a directory has only its snapshots left"
 rm -r "$dir/older/wal"
 echo damaged >"$dir/older/member.json"

@@ -154,6 +154,16 @@ static int files_lock(struct blx__file *file, blx_error *error)
 	return 0;
 }
 
+/* There are no subdirectories. */
+static int files_list(const struct blx__files *files, const char *path,
+	void (*cb)(const char *name, void *data), void *data, blx_error *error)
+{
+	(void)files;
+	(void)cb;
+	(void)data;
+	return blx__error_set(error, BLX_ENOENT, "list %s: none", path);
+}
+
 static const struct blx__files_ops ops = {.open = files_open,
 	.close = files_close,
 	.write = files_write,
@@ -161,6 +171,7 @@ static const struct blx__files_ops ops = {.open = files_open,
 	.sync = files_sync,
 	.sync_dir = files_sync_dir,
 	.remove = files_remove,
+	.list = files_list,
 	.lock = files_lock};
 static const struct blx__files files = {.ops = &ops};
 
