@@ -304,7 +304,9 @@ static int recover_members(struct ctx *ctx, const struct members *members)
 	opts.flags = transport_flags(ctx) |
 		     (opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0);
 	if (blx_cluster_recover(&opts, &plan, &error) != 0) {
-		return fail(ctx, &error);
+		/* A directory in place of a file also gives BLX_EIO, and is no "disk error". */
+		return error.code == BLX_EIO ? fail_with(ctx, BLX_EIO, "%s", error.message)
+					     : fail(ctx, &error);
 	}
 	rv = print_plan(ctx, plan != NULL ? plan : "", opts.confirmed != 0);
 	blx_free(plan);

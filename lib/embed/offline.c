@@ -168,8 +168,9 @@ static int check_losses(const struct recovery *recovery, blx_error *error)
 	first += strspn(first, " ");
 	end = memchr(losses->data, '\n', losses->len);
 	return blx__error_set(error, BLX_ECONFLICT,
-		"recover: data is missing, see the plan; add the directories of other members, or "
-		"accept the loss with --accept-loss; nothing was changed: %.*s",
+		"recover: data is missing (omit --i-understand to see the plan); add other "
+		"members' "
+		"directories, or --accept-loss; nothing was changed: %.*s",
 		(int)(end - first), first);
 }
 

@@ -9,6 +9,8 @@
 #include "snapshot/snapshot.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 struct member {
@@ -158,6 +160,47 @@ static int read_member(
 	return rv;
 }
 
+/* Returns the time at the end of the name of a scheduled backup (embed/backup_dir.h), or "". */
+static const char *backup_time(const char *name)
+{
+	const char *time = strrchr(name, '-');
+
+	if (strncmp(name, "backup-", strlen("backup-")) != 0) {
+		return "";
+	}
+	return strlen(time) == strlen("-00000000T000000Z.db") ? time : "";
+}
+
+static void on_backup(const char *name, void *data)
+{
+	char *newest = data;
+
+	if (backup_time(name)[0] != '\0' && strcmp(backup_time(name), backup_time(newest)) >= 0) {
+		(void)snprintf(newest, NAME_MAX + 1, "%s", name);
+	}
+}
+
+/* The path cannot be read as a file. Replaces the message if it is a directory. Returns code. */
+static int explain_dir(const struct blx__files *files, const char *path, int code, blx_error *error)
+{
+	char newest[NAME_MAX + 1] = "";
+
+	if (files->ops->list(files, path, on_backup, newest, NULL) != 0) {
+		return code;
+	}
+	if (newest[0] != '\0') {
+		return blx__error_set(error, code,
+			"recover from %s: it is a directory of backups; give one file in it, such "
+			"as "
+			"the newest, %s",
+			path, newest);
+	}
+	return blx__error_set(error, code,
+		"recover from %s: the directory has neither member.json nor a log; give a member's "
+		"data directory, or one backup or snapshot file",
+		path);
+}
+
 static int read_file(struct blx__sources *sources, const char *path, blx_error *error)
 {
 	struct blx__snapshot_ctl ctl = {.files = sources->env->files};
@@ -166,7 +209,7 @@ static int read_file(struct blx__sources *sources, const char *path, blx_error *
 	int rv = blx__snapshot_load(path, &ctl, &image, &info, error);
 
 	if (rv != 0) {
-		return rv;
+		return explain_dir(ctl.files, path, rv, error);
 	}
 	sources->consistency = info.consistency;
 	blx__snapshot_info_finish(&info);

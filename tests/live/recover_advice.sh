@@ -68,6 +68,16 @@ for source in a a.db; do
 	has /s/k20
 done
 
+echo "-- a directory of backups is no source, but each of its files is"
+mkdir "$dir/backups"
+expect 1 "recover: recover from $dir/backups: the directory has neither" recover backups
+newest=backup-0123abcd-a-00000001-20260102T000000Z.db
+cp "$dir/a.db" "$dir/backups/$newest"
+touch "$dir"/backups/backup-0123abcd-b-{00000007-20260101T000000Z.db,new}
+expect 1 "such as the newest, $newest" recover backups
+expect 0 "" recover "backups/$newest"
+has /late
+
 echo "-- a directory has lost its member.json"
 cp -a "$dir/a" "$dir/nameless"
 rm "$dir/nameless/member.json"
@@ -91,6 +101,9 @@ dd if=/dev/zero of="$(find "$dir/tail/wal" -name '*.seg' | sort | head -n 1)" bs
 	conv=notrunc status=none
 expect 1 "add --skip-damage for the latest writes alone" recover tail
 expect 5 "--accept-loss" recover tail -- --skip-damage
+expect 5 "omit --i-understand to see the plan" recover tail -- --skip-damage
+expect 1 "missing (add other directories" "$BLIXARD" recover --from "$dir/tail" --skip-damage \
+	--data-dir "$dir/new" --name new --member "new=$address"
 expect 0 "" recover tail -- --skip-damage --accept-loss
 has /late
 
