@@ -132,7 +132,7 @@ echo "-- the doctor's advice for a full quota"
 on new config set quota.keys 1 >/dev/null
 diagnosed 'raise the limit with "blixard config set"' on new
 on new config set quota.keys 1000 >/dev/null
-expect 0 "" on new kv put /more 1
+until_true 20 on new kv put /more 1 # the limit reaches the groups a moment later
 [[ $(on new doctor) != *quota* ]] || fail "the finding stays"
 
 echo "-- a new member needs an empty directory, and bundles are not overwritten"
