@@ -48,9 +48,9 @@ static const struct {
 	[LISTEN] = {"listen", "Correct /etc/hosts or the DNS, or give it an address with listen, "
 			      "such as 0.0.0.0:PORT. Then restart it."},
 	[DATA_DIR] = {"data-dir",
-		"Move the directory back. Or save the values with \"blixard kv "
-		"export /\" before the member stops. That leaves out the records below /:, so also "
-		"export those that you need, such as /:services."},
+		"Move the directory back. Or save the values with \"blixard kv export /\" before "
+		"the member stops. That leaves out the records below /:, so also export those that "
+		"you need, such as /:services."},
 	[DISK_FULL] = {"disk-full",
 		"Free space on the disk of its data directory. The member continues by itself."},
 	[DISK_FILLS] = {"disk-fills",
@@ -59,9 +59,9 @@ static const struct {
 				    "\"blixard check perf --disk-only\" measures it there."},
 	[DISK_HANGS] = {"disk-hangs",
 		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
-	[DISK_WENT_BACK] = {"disk-went-back", "See its log for what is lost, and never restore a "
-					      "data directory. A restart of the "
-					      "member ends this finding."},
+	[DISK_WENT_BACK] = {"disk-went-back",
+		"See its log for what is lost, and never restore a data directory. A restart of "
+		"the member ends this finding."},
 	[DIVERGED] = {"diverged", "On its host: copy its data directory, run \"blixard node "
 				  "rebuild\", and start it."},
 	[DISPUTED] = {"disputed", "Start all voters, and the majority decides. Or stop the wrong "

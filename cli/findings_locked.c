@@ -27,9 +27,8 @@ static void report_known(struct exam *exam, const json_t *locked)
 	json_t *paths = joined(json_object_get(locked, "paths"));
 
 	exam_add(exam, CRITICAL, LOCKED_KEYS,
-		"keys of group %.0f stay locked, because group %.0f has no leader to decide %.0f "
-		"of "
-		"their transactions%s%s",
+		"keys of group %.0f stay locked, because group %.0f has no leader to decide "
+		"%.0f of their transactions%s%s",
 		survey_number(locked, "group"), survey_number(locked, "home"),
 		survey_number(locked, "transactions"), paths != NULL ? ": " : "",
 		paths != NULL ? json_string_value(paths) : "");

@@ -110,8 +110,7 @@ int blx__divergence_check_dir(const struct blx__files *files, const char *dir, b
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
 		"open %.100s: its replica has diverged; copy the directory to keep its data, and "
-		"run "
-		"\"blixard node rebuild\": %s",
+		"run \"blixard node rebuild\": %s",
 		dir, file.reason);
 }
 

@@ -290,7 +290,7 @@ static bool may_propose(const struct blx__proposals *proposals)
 	/* A leader that is transferring leadership proposes nothing: its successor would
 	 * never catch up. */
 	return proposals->queued_count > 0 && !proposals->waits && blx__group_is_leader(group) &&
-	       !blx__raft_transferring(group->raft) && blx__proposals_have_room(proposals);
+	       !blx__raft_transferring(group->raft) && blx__proposals_have_capacity(proposals);
 }
 
 void blx__proposals_pump(struct blx__proposals *proposals)

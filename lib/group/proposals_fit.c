@@ -40,7 +40,7 @@ static uint64_t command_ns(const struct blx__proposals *proposals,
 	return COMMAND_NS + request->effort.ns + reading.ns;
 }
 
-static struct blx__effort effort_under_way(const struct blx__proposals *proposals)
+static struct blx__effort effort_in_flight(const struct blx__proposals *proposals)
 {
 	struct blx__effort effort = {0};
 	struct blx__list *link;
@@ -51,8 +51,8 @@ static struct blx__effort effort_under_way(const struct blx__proposals *proposal
 	return effort;
 }
 
-/* Returns the limit for the time to apply all entries under way. */
-static uint64_t under_way_max_ns(const struct blx__proposals *proposals)
+/* Returns the limit for the time to apply all entries in flight. */
+static uint64_t in_flight_max_ns(const struct blx__proposals *proposals)
 {
 	uint64_t election_ns =
 		(uint64_t)proposals->group->opts.election_timeout_ms * BLX__NS_PER_MS;
@@ -73,7 +73,7 @@ static uint64_t extra_of(
 	return proposals->trip_ns == 0 && ns > plain_ns ? ns - plain_ns : 0;
 }
 
-/* Returns whether an entry with this extra time may join those under way. */
+/* Returns whether an entry with this extra time may join those in flight. */
 static bool has_time_for(const struct blx__proposals *proposals, uint64_t extra_ns)
 {
 	struct blx__list *link;
@@ -90,8 +90,8 @@ static bool has_time_for(const struct blx__proposals *proposals, uint64_t extra_
 unsigned blx__proposals_fit(const struct blx__proposals *proposals, struct blx__effort *ret_effort,
 	uint64_t *ret_extra_ns)
 {
-	struct blx__effort ahead = effort_under_way(proposals);
-	uint64_t under_way_ns = ahead.ns;
+	struct blx__effort ahead = effort_in_flight(proposals);
+	uint64_t in_flight_ns = ahead.ns;
 	struct blx__effort effort = {0};
 	uint64_t extra_ns = 0;
 	struct blx__list *link;
@@ -127,7 +127,7 @@ unsigned blx__proposals_fit(const struct blx__proposals *proposals, struct blx__
 	POST(count > 0 && count <= proposals->queued_count);
 	*ret_effort = effort;
 	*ret_extra_ns = extra_ns;
-	if (under_way_ns > 0 && under_way_ns + effort.ns > under_way_max_ns(proposals)) {
+	if (in_flight_ns > 0 && in_flight_ns + effort.ns > in_flight_max_ns(proposals)) {
 		return 0;
 	}
 	return has_time_for(proposals, extra_ns) ? count : 0;
@@ -149,7 +149,7 @@ static bool has_half(const struct blx__proposals *proposals)
 	return twice >= proposals->writers || twice >= BLX__BATCH_COMMANDS_MAX;
 }
 
-bool blx__proposals_have_room(const struct blx__proposals *proposals)
+bool blx__proposals_have_capacity(const struct blx__proposals *proposals)
 {
 	unsigned count = proposals->batches_count;
 	bool full = proposals->queued_count >= BLX__BATCH_COMMANDS_MAX ||

@@ -12,7 +12,7 @@ struct slot {
 	bool sent_before;
 };
 
-/* An entry under way. Lives from raft_apply() until its callback. raft calls back right after
+/* An entry in flight. Lives from raft_apply() until its callback. raft calls back right after
  * apply, or when leadership is lost. */
 struct batch {
 	struct blx__list link;
@@ -40,12 +40,12 @@ static inline struct batch *batch_of(struct blx__list *link)
 /* ---- proposals_fit.c ---- */
 
 /* Returns how many of the queued writes fit in the next entry: at least one, or 0 if the
- * entries under way must be applied first. *ret_effort is the effort to apply it. */
+ * entries in flight must be applied first. *ret_effort is the effort to apply it. */
 unsigned blx__proposals_fit(const struct blx__proposals *proposals, struct blx__effort *ret_effort,
 	uint64_t *ret_extra_ns);
 
-/* Returns whether another entry may be under way. */
-bool blx__proposals_have_room(const struct blx__proposals *proposals);
+/* Returns whether another entry may be in flight. */
+bool blx__proposals_have_capacity(const struct blx__proposals *proposals);
 
 /* Call this after each new entry. */
 void blx__proposals_count_writers(struct blx__proposals *proposals);

@@ -218,8 +218,8 @@ static int store_part(struct blx__machine *machine, const struct blx__command *w
 
 	PRE(machine->group != BLX__SYSTEM_GROUP); /* its deciders never wait for a lock */
 	PRE(machine->group != command->attempt.home);
-	PRE(trial->ticket ==
-		prepared.ticket); /* the home's decision names the ticket of the vote */
+	/* The home's decision names the ticket of the vote. */
+	PRE(trial->ticket == prepared.ticket);
 
 	report(machine, &command->attempt, machine->meta.revision,
 		(struct blx__machine_mark){.kind = BLX__MARK_PREPARE});

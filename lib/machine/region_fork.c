@@ -146,7 +146,7 @@ static bool choose_kind(struct blx__fork *fork, const struct sides *sides)
 }
 
 /* Returns whether an old primary has had the state that the source has taken over from it. It has
- * not if its disk went back, or if it was founded again under the same id. */
+ * not if its disk went back, or if it was bootstrapped again under the same id. */
 static bool has_had_fork(const struct blx__fork *fork, const struct sides *sides, bool is_cut)
 {
 	const struct blx__region_origin *origin = &sides->region->staging.origin;

@@ -34,6 +34,14 @@ static int fail_nomem(const struct rebuild *rebuild, blx_error *error)
 	return blx__error_set(error, BLX_ENOMEM, "rebuild %s: out of memory", rebuild->dir);
 }
 
+static int fail_sole_voter(const struct rebuild *rebuild, blx_error *error)
+{
+	return blx__error_set(error, BLX_ECONFLICT,
+		"rebuild %.120s: the cluster has no other voter to fetch the data from; see "
+		"\"blixard recover --help\"",
+		rebuild->dir);
+}
+
 static int open_wal(struct rebuild *rebuild, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *path = blx__strjoin(rebuild->dir, "/", "wal");
@@ -135,13 +143,7 @@ static int empty_state(struct rebuild *rebuild, unsigned group, const struct blx
 	if (last.index != 0 && !blx__io_floor_is_above(meta.floor, last.term, last.index)) {
 		read_members(rebuild, state, &meta);
 		if (!has_other_voter(rebuild)) {
-			return group != BLX__SYSTEM_GROUP ? 0
-							  : blx__error_set(error, BLX_ECONFLICT,
-								    "rebuild %.120s: the cluster "
-								    "has no other voter to "
-								    "fetch the data from; see "
-								    "\"blixard recover --help\"",
-								    rebuild->dir);
+			return group == BLX__SYSTEM_GROUP ? fail_sole_voter(rebuild, error) : 0;
 		}
 		meta.floor = last;
 		rv = group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : 0;

@@ -4,8 +4,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "group/group.h"
-#include "request/account.h"
 #include "group/voter_clocks.h"
+#include "request/account.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
 #include "shard/route.h"
@@ -144,8 +144,8 @@ static void finish(struct commit *commit, const struct blx__decision *decision)
 	unsigned i;
 
 	PRE(commit->waiting == 0); /* or a part could be prepared afterwards */
-	PRE(decision->verdict == BLX__VERDICT_ABORT ||
-		commit->is_deciding); /* only the home commits */
+	/* Only the home commits. */
+	PRE(decision->verdict == BLX__VERDICT_ABORT || commit->is_deciding);
 
 	for (i = 0; i < commit->count; i++) {
 		const struct part *part = &commit->parts[i];

@@ -265,8 +265,8 @@ static void check_order(const struct blx__replica *replica, uint8_t verb)
 		INVARIANT(mover->cargo.len == 0); /* the target has confirmed the copy so far */
 	}
 	if (verb == BLX__VERB_ARRIVE) {
-		INVARIANT(
-			mover->session == mover->sessions.count); /* or a retry could apply twice */
+		/* All sessions are sent, or a retry could apply twice. */
+		INVARIANT(mover->session == mover->sessions.count);
 		INVARIANT(holdings->move.id == mover->move.id); /* or two groups would serve them */
 		INVARIANT(blx__tree_count(mover->changed) ==
 			  0); /* or the target would lack a write */

@@ -115,8 +115,8 @@ struct sim_plan {
 	bool has_long_lease;
 	bool loses_group;
 	bool is_recovered_next;
-	const struct blx__image
-		*origin; /* borrowed; the cluster is recovered from it. May be NULL */
+	/* Borrowed; the cluster is recovered from it. May be NULL. */
+	const struct blx__image *origin;
 
 	unsigned election_ms;
 	unsigned heartbeat_ms;

@@ -381,8 +381,7 @@ static void forget_moves(blx_client *writer, uint32_t member)
 	free(large);
 	rig_sleep(6000); /* until the log has been quiet for long enough to cause a snapshot */
 	OK(blx_testcluster_restart(cluster, member, &error));
-	rig_sleep(10 *
-		  RIG_ELECTION_MS); /* until it has opened its replicas and heard their leaders */
+	rig_sleep(10 * RIG_ELECTION_MS); /* until its replicas have heard their leaders */
 }
 
 static uint32_t leader_of(blx_client *client, uint32_t group)
