@@ -36,7 +36,7 @@ struct setting {
 static const struct setting settings[] = {
 	{"data-dir", SETTING_TEXT, AT(data_dir), 0, 0},
 	{"socket", SETTING_SOCKET, AT(socket), 0, 0},
-	{"witness", SETTING_TEXT, AT(witness), 0, 0},
+	{"watermark", SETTING_TEXT, AT(watermark), 0, 0},
 	{"listen", SETTING_TEXT, AT(listen), 0, 0},
 	{"zone", SETTING_TEXT, AT(zone), 0, 0},
 	{"election-timeout-ms", SETTING_NUMBER, AT(election_timeout_ms), 20, 60000},

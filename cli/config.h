@@ -13,9 +13,9 @@
 #define CONFIG_FAULT_SIZE 512
 
 struct config {
-	char *data_dir; /* the text fields are owned; NULL: not set */
-	char *socket;   /* NULL: no socket */
-	char *witness;  /* NULL: beside the socket; "none": no witness */
+	char *data_dir;  /* the text fields are owned; NULL: not set */
+	char *socket;    /* NULL: no socket */
+	char *watermark; /* NULL: beside the socket; "none": no watermark */
 	char *listen;
 	char *zone;
 	char *http;

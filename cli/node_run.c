@@ -48,7 +48,7 @@ struct run {
 	int64_t extended_ms; /* time of the last request for more time */
 	char status[256];    /* last status sent to systemd */
 	char own_path[4096];
-	char witness_path[256]; /* the path of a socket is shorter */
+	char watermark_path[256]; /* the path of a socket is shorter */
 };
 
 static int64_t now_ms(void)
@@ -234,19 +234,20 @@ static const char *own_path(struct run *run)
 	return run->own_path;
 }
 
-/* Returns NULL for no witness. A development member leaves no file behind. */
-static const char *witness_path(struct run *run)
+/* Returns NULL for no watermark. A development member leaves no file behind. */
+static const char *watermark_path(struct run *run)
 {
 	const struct config *config = &run->config;
 
-	if (config->witness != NULL) {
-		return strcmp(config->witness, "none") != 0 ? config->witness : NULL;
+	if (config->watermark != NULL) {
+		return strcmp(config->watermark, "none") != 0 ? config->watermark : NULL;
 	}
 	if (config->socket == NULL || opt_flag(&run->ctx->args, "dev")) {
 		return NULL;
 	}
-	(void)snprintf(run->witness_path, sizeof run->witness_path, "%s.witness", config->socket);
-	return run->witness_path;
+	(void)snprintf(
+		run->watermark_path, sizeof run->watermark_path, "%s.watermark", config->socket);
+	return run->watermark_path;
 }
 
 static int open_node(struct run *run)
@@ -257,7 +258,7 @@ static int open_node(struct run *run)
 
 	opts.data_dir = config->data_dir;
 	opts.socket_path = config->socket;
-	opts.witness_path = witness_path(run);
+	opts.watermark_path = watermark_path(run);
 	opts.listen = config->listen;
 	opts.zone = config->zone;
 	opts.flags = (config->insecure_transport ? (uint32_t)BLX_NODE_INSECURE_TRANSPORT : 0u) |

@@ -412,7 +412,7 @@ const struct opt opts_run[] = {
 	{"config", 0, "FILE", "file of \"key = value\" lines; the keys are these options"},
 	{"data-dir", 0, "DIR", "data directory (/var/lib/blixard)"},
 	{"socket", 0, "PATH", "socket for clients, or none (/run/blixard/blixard.sock)"},
-	{"witness", 0, "PATH", "reveals a restored data directory, or none (SOCKET.witness)"},
+	{"watermark", 0, "PATH", "reveals a restored data directory, or none (SOCKET.watermark)"},
 	{"listen", 0, "HOST:PORT", "address to listen at, if the other members use another one"},
 	{"zone", 0, "ZONE", "where the member runs, such as eu/a; overrides \"node set\""},
 	{"election-timeout-ms", 0, "N", "20 to 60000, the same on all members (1000)"},

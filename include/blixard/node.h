@@ -253,7 +253,7 @@ typedef struct blx_node_opts {
 	/* A small file outside of data_dir, in which the member notes how far its log goes. The
 	 * member logs an error and sets a metric if it is started with an older copy of data_dir.
 	 * NULL: none; only other members can then reveal that. */
-	const char *witness_path;
+	const char *watermark_path;
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET "/run/blixard-agentd/socket"

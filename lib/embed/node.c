@@ -65,7 +65,7 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 		.env = node->env,
 		.data_dir = opts->data_dir,
 		.socket_path = opts->socket_path,
-		.witness_path = opts->witness_path,
+		.watermark_path = opts->watermark_path,
 		.listen = opts->listen,
 		.zone = opts->zone,
 		.tls = node->tls,
@@ -260,7 +260,7 @@ static bool paths_resolve(struct paths *paths, blx_node_opts *opts)
 	       path_resolve(paths, &opts->tls_dir, blx__absolute_path) &&
 	       path_resolve(paths, &opts->unit_dir, blx__absolute_path) &&
 	       path_resolve(paths, &opts->allow_file, blx__absolute_path) &&
-	       path_resolve(paths, &opts->witness_path, blx__absolute_path) &&
+	       path_resolve(paths, &opts->watermark_path, blx__absolute_path) &&
 	       path_resolve(paths, &opts->socket_path, blx__absolute_socket_path) &&
 	       path_resolve(paths, &opts->agentd_socket, blx__absolute_socket_path) &&
 	       path_resolve(paths, &opts->vm_socket, blx__absolute_socket_path) &&

@@ -9,6 +9,6 @@ lib_group = static_library('blx-group',
     'quiet.c', 'read_lease.c', 'reads.c',
     'release.c', 'removed.c', 'rotate_step.c', 'space.c', 'state.c', 'tokens.c', 'trace.c',
     'update.c', 'version.c', 'vet.c', 'voter_clocks.c'),
-  files('compare.c', 'divergence.c', 'emptied.c', 'rollback.c', 'witness.c'),
+  files('compare.c', 'divergence.c', 'emptied.c', 'rollback.c', 'watermark.c'),
   dependencies: [dep_raft, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

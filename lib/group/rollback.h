@@ -4,7 +4,7 @@
  *
  * A committed entry that a member had on its disk never leaves its log, except for a snapshot. A
  * receipt names such an entry, and is kept elsewhere: in the memory of other members, which return
- * it with each new connection, and in the witness file (group/witness.h). A log that lacks the
+ * it with each new connection, and in the watermark file (group/watermark.h). A log that lacks the
  * entry of a receipt has gone back. The exception is a replica that was dropped or rebuilt, whose
  * floor covers the entry (group/io_meta.h).
  *

@@ -238,7 +238,7 @@ static int open_snapshots(struct blx__node *node, blx_error *error)
 
 static int open_integrity(struct blx__node *node, blx_error *error)
 {
-	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.witness_path) != 0) {
+	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.watermark_path) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
 	}
 	return blx__divergence_check_dir(node->env->files, node->data_dir, error);

@@ -28,11 +28,11 @@ struct blx__node;
 struct blx__node_opts {
 	struct blx__env *env; /* borrowed; outlives the node */
 	const char *data_dir;
-	const char *socket_path;  /* NULL: none */
-	const char *witness_path; /* group/witness.h; NULL: none */
-	const char *listen;       /* NULL: the identity's address */
-	const char *zone;         /* borrowed until open returns; NULL: none */
-	uint32_t join_ms;         /* as for the group; 0: the default */
+	const char *socket_path;    /* NULL: none */
+	const char *watermark_path; /* group/watermark.h; NULL: none */
+	const char *listen;         /* NULL: the identity's address */
+	const char *zone;           /* borrowed until open returns; NULL: none */
+	uint32_t join_ms;           /* as for the group; 0: the default */
 	bool insecure_transport;
 	struct blx__tls *tls; /* borrowed; the net of env, if it encrypts; NULL: it does not */
 	const char *tls_dir;  /* borrowed; its files (sys/tls_files.h) */

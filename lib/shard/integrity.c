@@ -15,15 +15,15 @@ static struct blx__group *running_group(const struct blx__integrity *integrity, 
 }
 
 int blx__integrity_open(struct blx__integrity *integrity, const struct blx__shards *shards,
-	const char *witness_path)
+	const char *watermark_path)
 {
 	integrity->shards = shards;
-	return blx__witness_open(&integrity->witness, shards->system, witness_path);
+	return blx__watermark_open(&integrity->watermark, shards->system, watermark_path);
 }
 
 void blx__integrity_finish(struct blx__integrity *integrity)
 {
-	blx__witness_finish(&integrity->witness);
+	blx__watermark_finish(&integrity->watermark);
 }
 
 void blx__integrity_begin(struct blx__integrity *integrity)
@@ -34,7 +34,7 @@ void blx__integrity_begin(struct blx__integrity *integrity)
 		struct blx__group *group = running_group(integrity, i);
 
 		if (group != NULL) {
-			blx__witness_check(&integrity->witness, group);
+			blx__watermark_check(&integrity->watermark, group);
 		}
 	}
 }
@@ -47,14 +47,14 @@ void blx__integrity_stop(struct blx__integrity *integrity)
 		const struct blx__group *group = running_group(integrity, i);
 
 		if (group != NULL) {
-			blx__witness_note(&integrity->witness, group);
+			blx__watermark_note(&integrity->watermark, group);
 		}
 	}
 }
 
 bool blx__integrity_drain(struct blx__integrity *integrity)
 {
-	return blx__witness_flush(&integrity->witness);
+	return blx__watermark_flush(&integrity->watermark);
 }
 
 void blx__integrity_tick(struct blx__integrity *integrity)
@@ -70,11 +70,11 @@ void blx__integrity_tick(struct blx__integrity *integrity)
 		struct blx__group *group = running_group(integrity, i);
 
 		if (group != NULL) {
-			blx__witness_note(&integrity->witness, group);
+			blx__watermark_note(&integrity->watermark, group);
 			blx__compare_tick(group);
 		}
 	}
-	(void)blx__witness_flush(&integrity->witness);
+	(void)blx__watermark_flush(&integrity->watermark);
 }
 
 void blx__integrity_on_link(struct blx__integrity *integrity, uint64_t id)

@@ -4,7 +4,7 @@
 #ifndef BLX_SHARD_INTEGRITY_H
 #define BLX_SHARD_INTEGRITY_H
 
-#include "group/witness.h"
+#include "group/watermark.h"
 
 #include <stdint.h>
 
@@ -15,12 +15,12 @@ struct blx__shards;
 struct blx__integrity {
 	const struct blx__shards *shards; /* borrowed */
 	uint64_t due_ns;
-	struct blx__witness witness;
+	struct blx__watermark watermark;
 };
 
-/* Reads the witness, whose path may be NULL. Blocks. BLX_ENOMEM. */
+/* Reads the watermark, whose path may be NULL. Blocks. BLX_ENOMEM. */
 int blx__integrity_open(struct blx__integrity *integrity, const struct blx__shards *shards,
-	const char *witness_path);
+	const char *watermark_path);
 void blx__integrity_finish(struct blx__integrity *integrity);
 
 /* Call when the replicas have started, before they hear of other members. */

@@ -38,7 +38,7 @@ is_quiet() { ! grep -q 'diverged\|went back\|differs' "$dir/$1.log"; }
 
 echo "== replicas are compared, and nothing is reported"
 found a b c
-for name in a b c; do up "$name" --witness none; done
+for name in a b c; do up "$name" --watermark none; done
 ready a
 settled a
 expect 0 "" on a --timeout 30s shard add s /s --groups 2
@@ -54,7 +54,7 @@ expect 5 "have not diverged" rebuild c
 
 echo "== a follower whose disk went back says so, and catches up without a write"
 keep_image c
-up c --witness none
+up c --watermark none
 put a /early{1..3}
 until_true 20 has c /early3
 matches=$(on c metrics | sed -n 's/^blixard_replica_matches_total //p')
@@ -64,7 +64,7 @@ has_compared() { ! has_metric c "replica_matches_total $matches"; }
 until_true 20 has_compared
 down KILL c
 restore c
-up c --witness none
+up c --watermark none
 diagnosed "the disk of c went back in time" on a
 has_metric c 'disk_went_back 1' || fail "no metric"
 until_true 20 has c /early4
@@ -72,7 +72,7 @@ until_true 20 has c /early4
 echo "== a voter with such a disk elects a leader that lacks writes: their replica stops"
 down TERM c
 keep_image c
-up c --witness none
+up c --watermark none
 ready c
 until_true 20 leads a
 down TERM b
@@ -80,8 +80,8 @@ put a /lost{1..3}
 kill -STOP "${pid_of[a]}"
 down KILL c
 restore c
-up b --witness none
-up c --witness none
+up b --watermark none
+up c --watermark none
 ready b
 put b /second{1..6} /s/7
 kill -CONT "${pid_of[a]}"
@@ -93,7 +93,7 @@ expect 1 "blixard node rebuild" "$BLIXARD" node run --data-dir "$dir/a" --socket
 echo "== one command rebuilds it, in all groups, and it can lead again"
 prints node-rebuild rebuild a -o json
 : >"$dir/a.log"
-up a --witness none
+up a --watermark none
 ready a
 until_true 20 has_metric b 'peer_diverged{peer="a"} 0'
 until_true 20 leads a
@@ -105,7 +105,7 @@ is_quiet a || fail "a false alarm after the rebuild"
 down TERM a
 down TERM b
 
-echo "== a sole voter learns from its witness that its disk went back"
+echo "== a sole voter learns from its watermark that its disk went back"
 found one
 up one
 ready one

@@ -46,7 +46,7 @@ down c
 cp -a "$dir/c" "$dir/c.image"
 up c
 ask c client rm alice
-kill "${pid_of[c]}" # it completes its witness
+kill "${pid_of[c]}" # it completes its watermark
 wait "${pid_of[c]}"
 down a b
 rm -r "$dir/c"

@@ -203,7 +203,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	struct blx__node_opts opts = {.env = &member->env.env,
 		.data_dir = DIR,
 		.socket_path = plan->near > 0 || plan->groups > 0 ? member->socket : NULL,
-		.witness_path = member->has_witness ? "/witness" : NULL,
+		.watermark_path = member->has_watermark ? "/watermark" : NULL,
 		.insecure_transport = !plan->keys_shown,
 		.join_ms = JOIN_MS,
 		.lease_reads = plan->leases,

@@ -42,7 +42,7 @@ struct sim_member {
 	bool outdated;        /* it may be older than the cluster, and stop by itself for that */
 	bool damaged;         /* what its disk holds was damaged: it may refuse to start */
 	bool went_back;       /* its disk has: it may raise that alert */
-	bool has_witness;
+	bool has_watermark;
 	bool changed; /* role, leader or failure changed since last looked at */
 	bool leads;
 	bool told_failed;

@@ -7,10 +7,10 @@
 
 #include <string.h>
 
-/* From its next start on, the member has a witness. */
-static const char *do_witness(struct sim_stage *stage, struct sim_member *member)
+/* From its next start on, the member has a watermark. */
+static const char *do_watermark(struct sim_stage *stage, struct sim_member *member)
 {
-	member->has_witness = true;
+	member->has_watermark = true;
 	return "";
 }
 
@@ -122,7 +122,7 @@ static const char *do_agree(struct sim_stage *stage, struct sim_member *member)
 static const struct {
 	const char *verb;
 	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
-} verbs[] = {{"witness", do_witness}, {"image", do_image}, {"restore", do_restore},
+} verbs[] = {{"watermark", do_watermark}, {"image", do_image}, {"restore", do_restore},
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}};
 

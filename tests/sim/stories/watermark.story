@@ -1,8 +1,8 @@
-# A voter's disk goes back while only the leader has its writes, and the leader is away. Its witness
+# A voter's disk goes back while only the leader has its writes, and the leader is away. Its watermark
 # keeps it from electing a member that lacks them, so nothing is lost.
 
 > members 3
-> disk witness C
+> disk watermark C
 > kill C
 > start C
 > lead A

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The witness: a file outside of the data directory with this member's own receipts
+ * The watermark: a file outside of the data directory with this member's own receipts
  * (group/rollback.h). It shows a restored directory also to a member that no other one remembers,
  * such as a sole member.
  *
  * The file names only entries that are already durable. So it needs no sync, and one that is old,
  * torn, missing or of another member causes no alert. Loop thread only.
  */
-#ifndef BLX_GROUP_WITNESS_H
-#define BLX_GROUP_WITNESS_H
+#ifndef BLX_GROUP_WATERMARK_H
+#define BLX_GROUP_WATERMARK_H
 
 #include "base/groups.h"
 #include "group/io_meta.h"
@@ -21,34 +21,34 @@ struct blx__group;
 
 /* The file: u64 instance of the data directory, u64 term and u64 index for each group, and u32
  * CRC-32C of all that. */
-#define BLX__WITNESS_SIZE (8 + BLX__GROUPS_MAX * 16 + 4)
+#define BLX__WATERMARK_SIZE (8 + BLX__GROUPS_MAX * 16 + 4)
 
 /* Zeroed: there is none. */
-struct blx__witness {
+struct blx__watermark {
 	const struct blx__group *system; /* borrowed */
-	char *path;                      /* owned; NULL: the member has no witness */
+	char *path;                      /* owned; NULL: the member has no watermark */
 	struct blx__io_floor entries[BLX__GROUPS_MAX];
 	bool is_due;    /* the file lacks some of the entries */
 	bool is_warned; /* of a failed write */
 	bool is_busy;   /* a worker has the following */
 	struct blx__work work;
 	struct blx__file *file; /* owned; NULL: not made yet */
-	uint8_t bytes[BLX__WITNESS_SIZE];
+	uint8_t bytes[BLX__WATERMARK_SIZE];
 	blx_error error;
 };
 
 /* Reads the file. Blocks. path may be NULL. BLX_ENOMEM. */
-int blx__witness_open(
-	struct blx__witness *witness, const struct blx__group *system, const char *path);
-void blx__witness_finish(struct blx__witness *witness);
+int blx__watermark_open(
+	struct blx__watermark *watermark, const struct blx__group *system, const char *path);
+void blx__watermark_finish(struct blx__watermark *watermark);
 
 /* Compares the log of a replica that has just started with the file. */
-void blx__witness_check(struct blx__witness *witness, struct blx__group *group);
+void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group);
 
 /* Takes the replica's newest receipt. */
-void blx__witness_note(struct blx__witness *witness, const struct blx__group *group);
+void blx__watermark_note(struct blx__watermark *watermark, const struct blx__group *group);
 
 /* Begins to write the file if it is out of date. Returns whether nothing is left to write. */
-bool blx__witness_flush(struct blx__witness *witness);
+bool blx__watermark_flush(struct blx__watermark *watermark);
 
 #endif
