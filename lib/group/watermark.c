@@ -81,6 +81,23 @@ void blx__watermark_note(struct blx__watermark *watermark, const struct blx__gro
 	}
 }
 
+/* Returns whether the path is free, or has what may be a watermark: the file of a mistyped path
+ * must not be lost. */
+static bool may_replace(const struct blx__files *files, const char *path)
+{
+	uint8_t bytes[BLX__WATERMARK_SIZE + 1];
+	struct blx__file *file;
+	size_t len = 0;
+	int rv = files->ops->open(files, path, BLX__OPEN_READ, &file, NULL);
+
+	if (rv != 0) {
+		return rv == BLX_ENOENT;
+	}
+	rv = files->ops->read(file, bytes, sizeof bytes, 0, &len, NULL);
+	files->ops->close(file);
+	return rv == 0 && (len == 0 || len == BLX__WATERMARK_SIZE);
+}
+
 /* Makes a new file once, so that a link at the path is never followed. Later writes go to the same
  * file: one that is replaced every second would never reach the disk, and be empty after a crash of
  * the host. */
@@ -91,7 +108,11 @@ static void write_run(struct blx__work *work)
 	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
 
 	blx_error_init(&watermark->error);
-	if (watermark->file == NULL) {
+	if (watermark->file == NULL && !may_replace(files, watermark->path)) {
+		(void)blx__error_set(&watermark->error, BLX_EEXIST,
+			"%s is another kind of file, or unreadable; name another path",
+			watermark->path);
+	} else if (watermark->file == NULL) {
 		(void)files->ops->remove(files, watermark->path, NULL);
 		(void)files->ops->open(
 			files, watermark->path, flags, &watermark->file, &watermark->error);

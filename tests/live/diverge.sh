@@ -85,7 +85,8 @@ up c --watermark none
 ready b
 put b /second{1..6} /s/7
 kill -CONT "${pid_of[a]}"
-stops a "the leader's log differs from what is committed here"
+# Any of its groups may notice first.
+stops a "the leader's log differs from what is committed here\|is committed here, but the leader's log ends at"
 diagnosed "a has stopped, because its replica has diverged" on b
 has_metric b 'peer_diverged{peer="a"} 1' || fail "no metric"
 expect 1 "blixard node rebuild" "$BLIXARD" node run --data-dir "$dir/a" --socket none
@@ -107,6 +108,11 @@ down TERM b
 
 echo "== a sole voter learns from its watermark that its disk went back"
 found one
+echo precious >"$dir/notes"
+up one --watermark "$dir/notes"
+until_true 20 grep -q "notes is another kind of file" "$dir/one.log"
+down TERM one
+[ "$(cat "$dir/notes")" = precious ] || fail "the file at a mistyped path was replaced"
 up one
 ready one
 settled one
