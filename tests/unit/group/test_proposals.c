@@ -6,6 +6,7 @@
 #include "machine/command.h"
 #include "group/group.h"
 #include "group/version.h"
+#include "group/voter_clocks.h"
 #include "raft/libraft.h"
 #include "store/txn.h"
 
@@ -120,6 +121,11 @@ bool blx__group_version_is_due(struct blx__group *group)
 {
 	(void)group;
 	return world.is_version_due;
+}
+
+int64_t blx__voter_clocks_time_ms(struct blx__group *group)
+{
+	return blx__wall_ms(group->env);
 }
 
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier)
