@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/opts.h"
+#include "client/cancel.h"
 #include "client/client.h"
 #include "sys/files.h"
 
@@ -25,6 +26,14 @@ struct save {
 	uint64_t size;
 	uint32_t crc;
 };
+
+/* A call that cannot succeed leaves the file system alone. */
+static int save_may_begin(const struct save *save, blx_error *error)
+{
+	return blx__cancel_take()
+		       ? blx__error_set(error, BLX_ECANCELED, "save %s: canceled", save->path)
+		       : blx__client_may_wait(save->client, error);
+}
 
 /* A member of release 0.1 does not confirm the replica of a backup by itself. */
 static int save_confirm(const struct save *save, blx_error *error)
@@ -190,8 +199,9 @@ static int part_publish(const struct save *save, const char *part, blx_error *er
 
 static int save_to(struct save *save, const char *part, blx_error *error)
 {
-	int rv = save_confirm(save, error);
+	int rv = save_may_begin(save, error);
 
+	rv = rv != 0 ? rv : save_confirm(save, error);
 	/* The member keeps only a few files that nobody reads, so the path is tried first. */
 	rv = rv != 0 ? rv : part_open(save, part, error);
 	if (rv != 0) {

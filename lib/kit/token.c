@@ -82,7 +82,7 @@ static int status_confirmed(
 	opts.timeout_ms = timeout_ms;
 	rv = blx_get(client, "/:tokens", &opts, &value, NULL, error);
 	blx_value_free(value);
-	if (!blx_err_is_temporary(rv)) {
+	if (rv != BLX_ECANCELED && !blx_err_is_temporary(rv)) {
 		return status_read(client, timeout_ms, ret_status, error);
 	}
 	if (error != NULL) {
