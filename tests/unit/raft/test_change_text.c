@@ -9,6 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* raft_assign() of libraft 0.22 loses the entry that it has encoded if it then runs out of memory.
+ */
+#if defined(RAFT_VERSION_NUMBER) && defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/lsan_interface.h>
+#define MAY_LEAK(ptr) __lsan_ignore_object(ptr)
+#else
+#define MAY_LEAK(ptr) (void)(ptr)
+#endif
+
 static struct raft_change change;
 static int changed; /* the status that the callback got; 1: none yet */
 
@@ -154,8 +163,16 @@ static unsigned allocations_left;
 
 static void *scarce(void *data, size_t size)
 {
+	void *ptr;
+
 	(void)data;
-	return allocations_left > 0 && allocations_left-- > 0 ? malloc(size) : NULL;
+	if (allocations_left == 0) {
+		return NULL;
+	}
+	allocations_left--;
+	ptr = calloc(1, size);
+	MAY_LEAK(ptr);
+	return ptr;
 }
 
 static void *scarce_calloc(void *data, size_t count, size_t size)

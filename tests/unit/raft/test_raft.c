@@ -31,6 +31,10 @@ static void begin(void)
 
 static void end(void)
 {
+	static const struct raft_configuration none;
+
+	/* raft_close() would free the copy that 0.22 keeps. */
+	cr_assert_eq(blx__inner_conf_commit(inner, UINT32_MAX, &none), 0);
 	raft_configuration_close(&inner->configuration);
 	inner->state = RAFT_UNAVAILABLE;
 	blx__raft_destroy(raft);
