@@ -33,6 +33,10 @@ bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct bl
 /* A service with an odd number is a command, as its unit is a transient one. */
 void sim_service_set_unit(struct blx__service *service, const char *name);
 
+/* A pin may build the catalog's tree, which is the member's memory and must go when it is killed.
+ */
+struct blx__image *sim_catalog_pin(const struct sim_member *member);
+
 /* As the member has it. 0: there is none; the record is zeroed then. */
 uint64_t sim_record_read(const struct sim_member *member, int kind, const char *name, void *record);
 void sim_record_put(

@@ -34,11 +34,20 @@ static size_t key_of(int kind, const char *name, uint8_t *ret_key)
 	return len + 1 + strlen(name);
 }
 
+struct blx__image *sim_catalog_pin(const struct sim_member *member)
+{
+	struct sim_owner *was = sim_memory_enter((struct sim_owner *)(uintptr_t)&member->env.owner);
+	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
+
+	(void)sim_memory_enter(was);
+	return image;
+}
+
 uint64_t sim_record_read(const struct sim_member *member, int kind, const char *name, void *record)
 {
 	uint8_t key[128];
 	size_t key_len = key_of(kind, name, key);
-	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
+	struct blx__image *image = sim_catalog_pin(member);
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key, key_len);
 	uint64_t revision = item != NULL ? item->mod_revision : 0;
 

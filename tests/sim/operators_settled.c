@@ -58,7 +58,7 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 bool sim_dirs_are_empty(
 	const struct sim_member *member, const char *const *dirs, char *ret_why, size_t size)
 {
-	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
+	struct blx__image *image = sim_catalog_pin(member);
 	struct blx__cursor cursor;
 
 	for (; *dirs != NULL; dirs++) {
@@ -117,7 +117,7 @@ static void node_of(const struct blx__item *item, char ret_node[BLX_NAME_SIZE])
 static bool departed_have_nothing(const struct sim_member *leader, char *why, size_t size)
 {
 	static const char *const dirs[] = {":nodes", ":services", ":placement", ":reservations"};
-	struct blx__image *image = blx__catalog_pin(leader->node->group->catalog);
+	struct blx__image *image = sim_catalog_pin(leader);
 	char node[BLX_NAME_SIZE];
 	bool ok = true;
 	size_t i;
