@@ -8,6 +8,7 @@
 #include "watch_judge.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define CONSUMERS 3
 #define OPEN_MS   1000
@@ -83,11 +84,18 @@ static bool may_end_with(const struct consumer *consumer, int code)
 		       (!sim_member_is_up(member) || member->node->group->failed));
 }
 
+/* At a learner the rules bind root, too, and its rule does not cover the time before they came. */
+static bool is_older_than_rules(const struct consumer *consumer, const blx_error *error)
+{
+	return consumer->guest.cluster->plan->rules && error->code == BLX_EPERM &&
+	       strstr(error->message, "the access rules for this client changed") != NULL;
+}
+
 static void take_end(struct consumer *consumer, const blx_error *error)
 {
 	sim_tell(world_of(consumer), NULL, "watch %u ends: %s", consumer->guest.number,
 		error->message);
-	if (!may_end_with(consumer, error->code)) {
+	if (!may_end_with(consumer, error->code) && !is_older_than_rules(consumer, error)) {
 		sim_fail(world_of(consumer), "odd error: watch %u ends with %s: %s",
 			consumer->guest.number, blx_err_name(error->code), error->message);
 	}
@@ -95,6 +103,8 @@ static void take_end(struct consumer *consumer, const blx_error *error)
 	close_watch(consumer);
 	if (error->code == BLX_ECOMPACTED) {
 		consumer->all->groups->counters[SIM_COUNT_COMPACTED]++;
+	}
+	if (error->code == BLX_ECOMPACTED || error->code == BLX_EPERM) {
 		consumer->position[0] = '\0';
 	}
 }
