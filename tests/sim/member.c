@@ -321,6 +321,22 @@ static bool ended_at_start(struct sim_member *member)
 	return true;
 }
 
+/* A turned bit in the last write before a crash looks like a torn write, and the log is cut there.
+ * The library cannot tell, so such a member counts as one that has lost its disk. */
+static bool has_lost_its_end(struct sim_member *member)
+{
+	bool has_lost = member->has_rotted &&
+			blx__raft_last(member->node->group->raft) < member->durable_index;
+
+	member->has_rotted = false;
+	if (has_lost) {
+		sim_tell(member->env.world, member->name, "has lost the end of its log");
+		sim_member_end(member, SIM_END_KILL);
+		member->state = SIM_MEMBER_GONE;
+	}
+	return has_lost;
+}
+
 static void run_init(struct sim_member *member)
 {
 	member->incarnation++;
@@ -353,6 +369,9 @@ bool sim_member_start(struct sim_member *member)
 	}
 	if (rv != 0) {
 		refused(member, rv, &error);
+		return false;
+	}
+	if (has_lost_its_end(member)) {
 		return false;
 	}
 	member->full_starts =
@@ -401,6 +420,9 @@ void sim_member_end(struct sim_member *member, enum sim_end how)
 	sim_tell(
 		member->env.world, member->name, how == SIM_END_KILL ? "is killed" : "loses power");
 	sim_member_note_met(member);
+	if (member->state == SIM_MEMBER_UP && member->node->group->raft != NULL) {
+		member->durable_index = blx__raft_stored(member->node->group->raft);
+	}
 	end_process(member, how);
 	ended(member);
 }

@@ -288,6 +288,7 @@ static void wipe(struct sim_nemesis *nemesis)
 	}
 	if (sim_chance(&nemesis->rng, 400) && sim_disk_rot(&victim->env.disk)) {
 		sim_tell(nemesis->cluster->world, victim->name, "has a bit of its disk turned");
+		victim->has_rotted = true;
 		sim_member_start_after(victim, some_time(nemesis));
 		return;
 	}
