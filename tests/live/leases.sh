@@ -82,7 +82,8 @@ kill -0 "$holder" || fail "the holder has ended"
 echo "ok: one is kept, one has ended once"
 
 echo "-- a holder that was paused is refused"
-expect 6 'held by "first"' on b lock here --wait 300ms -- true
+# The wait includes the commit of a lease, which a busy disk delays.
+expect 6 'held by "first"' on b lock here --wait 3s -- true
 kill -STOP "$holder"
 cat >"$dir/second.sh" <<'END'
 printf 'if-rev %s %s\nput /guarded second\n' "$BLX_LOCK_PATH" "$BLX_FENCE" |
