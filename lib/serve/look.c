@@ -327,6 +327,9 @@ static bool look_now(
 		blx__permit_end(&permit);
 		return true;
 	}
+	if (is_at) {
+		blx__look_skip_earlier(look);
+	}
 	blx__watch_head_begin(&watches->events);
 	rv = is_at ? fill(look, &permit.pass, &count, work) : blx__look_start(look);
 	blx__permit_end(&permit);
