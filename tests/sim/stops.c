@@ -182,6 +182,23 @@ static bool is_ready(const struct sim_member *member)
 	return sim_member_is_up(member);
 }
 
+/* Two members that only reach the one that stops are no majority. */
+static bool reaches_all(const struct sim_member *member)
+{
+	const struct blx__group *group = member->node->group;
+	const struct blx__members *members = blx__group_members(member->node->group);
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id != group->identity->id && !blx__peers_connected(group->peers, id)) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /* Returns mostly the leader of some group. NULL: the last restart is not over. */
 static struct sim_member *victim_pick(struct sim_upkeep *upkeep)
 {
@@ -193,7 +210,7 @@ static struct sim_member *victim_pick(struct sim_upkeep *upkeep)
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
-		if (!is_ready(&cluster->members[i])) {
+		if (!is_ready(&cluster->members[i]) || !reaches_all(&cluster->members[i])) {
 			return NULL;
 		}
 	}
