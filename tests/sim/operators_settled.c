@@ -25,6 +25,24 @@ static bool can_run_anywhere(const struct sim_member *leader, unsigned unit)
 	return false;
 }
 
+/* A shared unit has no gate. If somebody else starts it at its owner, that is the service's copy.
+ */
+static bool is_foreign_at_owner(
+	const struct sim_cluster *cluster, const struct blx__service *service, unsigned unit)
+{
+	unsigned i;
+
+	for (i = 0; service->shared && i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+
+		if (strcmp(host->name, service->owner) == 0) {
+			return host->manager.list[unit].has_process &&
+			       host->manager.list[unit].is_foreign;
+		}
+	}
+	return false;
+}
+
 static bool service_done(struct sim_operators *operators, const struct sim_member *member,
 	const char *name, char *why, size_t size)
 {
@@ -38,6 +56,7 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 	if (wanted && !can_run_anywhere(member, unit)) {
 		done = running == 0;
 	} else if (wanted) {
+		running += is_foreign_at_owner(operators->cluster, service, unit);
 		done = running == 1 && service->state == BLX_SERVICE_RUNNING &&
 		       service->seen == BLX_SERVICE_RUNNING && service->migration[0] == '\0';
 	} else {
