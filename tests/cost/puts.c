@@ -147,6 +147,7 @@ static void leader_wait(void)
 	while ((rv = blx_put(blx_node_client(nodes[0]), "/cost/0", "", 0, &opts, NULL, &error)) ==
 			BLX_ENOQUORUM &&
 		time(NULL) - began < 60) {
+		/* Few retries, because their instructions are counted. */
 		(void)nanosleep(&(struct timespec){.tv_nsec = 500000000}, NULL);
 	}
 	if (rv != 0) {

@@ -30,7 +30,7 @@ def until(condition):
     end = time.monotonic() + WAIT_S
     while not condition():
         assert time.monotonic() < end, "waited in vain"
-        time.sleep(0.05)
+        time.sleep(0.05)  # between two polls
 
 
 class Holder:

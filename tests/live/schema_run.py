@@ -121,4 +121,4 @@ def until(fact, what):
     while not fact():
         if time.monotonic() > end:
             sys.exit(f"FAILED: not so in time: {what}")
-        time.sleep(0.05)
+        time.sleep(0.05)  # between two polls

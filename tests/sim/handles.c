@@ -41,7 +41,7 @@ static void on_stop(struct blx__remote_loop *loop)
 static void on_join(struct blx__remote_loop *loop)
 {
 	while (!loop_of(loop)->is_stopped || !blx__list_empty(&loop_of(loop)->host->posts)) {
-		blx__scheduler_sleep(SIM_MS);
+		blx__scheduler_sleep(SIM_MS); /* lets the world run the loop, in virtual time */
 	}
 }
 

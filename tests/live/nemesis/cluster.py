@@ -43,7 +43,7 @@ def insist(what: str, attempt: Callable[[], T], passing: type[Exception] = Refus
             why = str(error)
         if time.monotonic() > deadline:
             raise Failure(f"no progress in {PATIENCE_S} s: {what}: {why}")
-        time.sleep(pause)
+        time.sleep(pause)  # between two polls, each of which may start a process
         pause = min(1.3 * pause, 1)
 
 

@@ -23,7 +23,7 @@ class Watcher(Client):
             except blixard.Error as error:
                 if op.reads:
                     op.error, op.message = error.name, error.message
-                time.sleep(0.3)
+                time.sleep(0.3)  # each attempt to connect costs a handshake
             finally:
                 self.disconnect()
                 self.world.history.add(op)
