@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads what beat.c wrote: were there ever two at once, or an epoch after a greater one?
 
-usage: beats.py FILE         exit 1, with the lines: yes
+usage: beats.py FILE...      exit 1, with the lines: yes. Each file is of one service.
        beats.py --gaps FILE  how long nobody ran, between one and the next, in ms
        beats.py --selftest
 """
@@ -13,6 +13,8 @@ def read(path):
     lines = []
     with open(path, encoding="utf-8") as file:
         for line in file:
+            if not line.endswith("\n"):  # it is being written
+                break
             ms, host, pid, epoch, what = line.split()
             lines.append((int(ms), host, pid, int(epoch) if epoch != "-" else 0, what))
     return lines
@@ -57,7 +59,7 @@ def main():
         for before, after in zip(all_runs, all_runs[1:]):
             print(after[0] - before[1], before[2], after[2])
         return 0
-    found = faults(read(sys.argv[1]))
+    found = [f"{path}: {fault}" for path in sys.argv[1:] for fault in faults(read(path))]
     for fault in found:
         print(fault)
     return 1 if found else 0

@@ -41,7 +41,26 @@ host_unit() { # I ARGUMENT...: the member of the host, as a unit that is there a
 	ln -sf ../blixard.service "$dir/h$i/units/multi-user.target.wants/"
 }
 
+# hosts_preset NAME=VALUE...: stores settings before the first boot, by members without services.
+# A host that has had the default lease needs 10 s to get a shorter one.
+hosts_preset() {
+	local i setting members=()
+	for i in 1 2 3; do
+		ip netns exec "$net$i" "$BLIXARD" node run --data-dir "$dir/h$i/state/data" \
+			--socket "$dir/preset$i.sock" --election-timeout-ms 300 2>>"$dir/preset.log" &
+		members+=($!)
+	done
+	pids+=("${members[@]}")
+	for setting in "$@"; do
+		until_true 30 "$BLIXARD" --socket "$dir/preset1.sock" config set "${setting%=*}" "${setting#*=}"
+	done
+	kill -9 "${members[@]}"
+	wait "${members[@]}" 2>/dev/null || true
+	rm "$dir/preset.log"
+}
+
 # hosts_up ARGUMENT...: what the members are run with.
+first_times=()
 hosts_up() {
 	local i members=() status=0
 	trap hosts_down EXIT
@@ -52,6 +71,9 @@ hosts_up() {
 	for i in 1 2 3; do
 		mkdir -p "$dir/h$i/state"
 		"$BLIXARD" cluster init --data-dir "$dir/h$i/state/data" --from "$dir/n$i.bundle" >/dev/null
+	done
+	[ ${#first_times[@]} = 0 ] || hosts_preset "${first_times[@]}"
+	for i in 1 2 3; do
 		host_unit "$i" "$@"
 		host_boot "$i" || status=$?
 		[ $status = 0 ] || cannot "host $i does not boot"
@@ -78,6 +100,15 @@ host_is_ready() {
 		host_on "$1" --timeout 1s node show "$name"
 }
 host_ready() { until_true 30 host_is_ready "$1"; }
+
+# host_back I: until a host that was cut off, paused or down can be given services. It is Active as
+# soon as the leader hears it, but TCP may hold back the other direction for seconds.
+host_is_back() {
+	[[ $(host_on "$1" metrics) =~ blixard_host_lease_left_seconds\ [0.]*[1-9] ]] &&
+		host_on "$1" node show "n$1" --consistent -o json |
+		jq -e '.health == "Healthy" and .status != "Failed"'
+}
+host_back() { until_true 60 host_is_back "$1"; }
 
 # user_manager I UID: a service manager of that user, as one who is logged in has it.
 user_manager() {
@@ -106,41 +137,69 @@ user_ctl() { # I UID ARGUMENT...: systemctl of that user's manager
 		env "XDG_RUNTIME_DIR=/run/user/$uid" systemctl --user "$@"
 }
 
-# Failover in seconds: the settings for it, and until all hosts live by them.
-host_is_fast() { host_on 1 node show "n$1" -o json | jq -e '.lease == 1000'; }
+# Failover in some 3 s. The lease expires if its host or the leader stands still for 750 ms, so these
+# times are only for steps that measure them, or that hold when services are stopped at any moment.
+fast_times=(host.lease=1s health.degraded_after=1s health.failed_after=2s fence.margin=200ms)
+# Failover in some 10 s. The lease outlasts a pause of 3 s.
+quick_times=(host.lease=4s health.degraded_after=2s health.failed_after=5s fence.margin=200ms)
+
+# As hosts_up, with these times from the beginning.
+hosts_up_fast() {
+	first_times=("${fast_times[@]}")
+	hosts_up_with 1000 "$@"
+}
+hosts_up_quick() {
+	first_times=("${quick_times[@]}")
+	hosts_up_with 4000 "$@"
+}
+hosts_up_with() { # LEASE_MS ARGUMENT...
+	local i
+	hosts_up "${@:2}"
+	hosts_lease "$1"
+	# A host that boots later than failed_after is Failed until its first renewal.
+	for i in 1 2 3; do host_back "$i"; done
+}
+
+# These change the times of hosts that are up.
 hosts_fast() {
 	hosts_set_fast
 	hosts_are_fast
 }
-hosts_set_fast() {
-	local setting
-	for setting in host.lease=1s health.degraded_after=1s health.failed_after=2s fence.margin=200ms; do
-		host_on 1 config set "${setting%=*}" "${setting#*=}" >/dev/null
-	done
-}
-hosts_are_fast() {
-	local i
-	# A shorter lease is told when what was confirmed for longer is over.
-	for i in 1 2 3; do until_true 20 host_is_fast "$i"; done
-}
-# Failover in some 10 s. Guests, whole systems and many units need more time than hosts_fast gives.
+hosts_set_fast() { hosts_set "${fast_times[@]}"; }
+hosts_are_fast() { hosts_lease 1000; }
 hosts_quick() {
-	local setting i
-	for setting in host.lease=4s health.degraded_after=2s health.failed_after=5s fence.margin=200ms; do
-		until_true 20 host_on 1 config set "${setting%=*}" "${setting#*=}"
-	done
-	for i in 1 2 3; do until_true 30 has_quick_lease "$i"; done
+	hosts_set "${quick_times[@]}"
+	hosts_lease 4000
 }
-has_quick_lease() { host_on 1 node show "n$1" -o json | jq -e '.lease == 4000'; }
+hosts_set() { # NAME=VALUE...
+	local setting
+	for setting in "$@"; do until_true 20 host_on 1 config set "${setting%=*}" "${setting#*=}"; done
+}
+# A host reports a shorter lease when its longer ones have expired.
+host_has_lease() { host_on 1 node show "n$1" -o json | jq -e ".lease == $2"; }
+hosts_lease() { # MILLISECONDS
+	local i
+	for i in 1 2 3; do until_true 30 host_has_lease "$i" "$1"; done
+}
+
 host_unit_is() { # I UNIT: its ActiveState
-	busctl --address="unix:path=$dir/h$1/run/dbus/system_bus_socket" get-property \
-		org.freedesktop.systemd1 \
-		"/org/freedesktop/systemd1/unit/$(systemd-escape "$2" | sed 's/\\x/_/g; s/\./_2e/g; s/-/_2d/g')" \
-		org.freedesktop.systemd1.Unit ActiveState 2>/dev/null | cut -d'"' -f2
+	local label=${2//_/_5f} reply
+	label=${label//./_2e} label=${label//-/_2d} label=${label//@/_40}
+	reply=$(busctl --address="unix:path=$dir/h$1/run/dbus/system_bus_socket" get-property \
+		org.freedesktop.systemd1 "/org/freedesktop/systemd1/unit/$label" \
+		org.freedesktop.systemd1.Unit ActiveState 2>/dev/null) || return
+	reply=${reply#*\"}
+	echo "${reply%\"}"
 }
 
 field() { # I SERVICE FIELD
 	host_on "$1" svc show "$2" --consistent -o json | jq -r ".$3"
 }
-now_ms() { echo $(($(date +%s%N) / 1000000)); }
+svc_runs() { # I SERVICE NODES: it is Running on a node whose name matches that regular expression
+	[[ $(field "$1" "$2" 'state + " " + .node') =~ ^Running\ ($3)$ ]]
+}
+last_beat() { # FILE I: the time of the last line that beat.c has written on that host, in ms
+	awk -v host="h$2" '$2 == host { ms = $1 } END { print ms }' "$1"
+}
+now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
 number() { echo "${1#n}"; } # of a node

@@ -7,7 +7,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/hosts.sh"
 : "${BEAT:?the path of the beat program}"
 
-hosts_up --election-timeout-ms 300
+hosts_up_quick --election-timeout-ms 300
 chmod 755 "$dir"
 names=()
 unit() { # NAME LINE...: BEATS is the program, which needs 7 s to stop; its lines are in beats-NAME
@@ -55,7 +55,6 @@ for i in 1 2 3; do
 	user_ctl $i $uid daemon-reload
 	host_in $i systemctl daemon-reload
 done
-hosts_fast
 
 state_is() { # STATE NODE...: all of them, on one of these nodes
 	local want=$1
@@ -65,15 +64,22 @@ state_is() { # STATE NODE...: all of them, on one of these nodes
 		| length == $all'
 }
 never_two() {
-	local name status=0
+	local silent
+	silent=$(grep -L beat "$dir"/beats-*) || true
+	[ -z "$silent" ] || fail "these never ran: $silent"
+	"$(dirname "$0")/beats.py" "$dir"/beats-* || fail "there were two"
+}
+migrate_all() { # NODE
+	local name
+	local -A pid_of
 	for name in "${names[@]}"; do
-		grep -q beat "$dir/beats-$name" || fail "$name never ran"
-		"$(dirname "$0")/beats.py" "$dir/beats-$name" >"$dir/found" || {
-			status=1
-			echo "$name: $(tail -n 1 "$dir/found")"
-		}
+		host_on 1 --timeout 60s svc migrate "$name" --to "$1" --wait &>"$dir/moved-$name" &
+		pid_of[$name]=$!
 	done
-	[ $status = 0 ] || fail "there were two"
+	for name in "${names[@]}"; do
+		wait "${pid_of[$name]}" || fail "$name has not moved to $1: $(cat "$dir/moved-$name")"
+	done
+	until_true 30 state_is Running "$1"
 }
 for name in "${names[@]}"; do
 	manager=()
@@ -81,26 +87,21 @@ for name in "${names[@]}"; do
 	host_on 1 svc define "$name" --stop-timeout 1s "${manager[@]}" >/dev/null
 	host_on 1 svc start "$name" --node n2 >/dev/null
 done
-until_true 30 state_is Running n2
+until_true 60 state_is Running n2
 
 echo "-- ${#names[@]} units on a host that is cut off, with a member that stands still"
 host_in 2 systemctl kill -s STOP blixard.service
 net_cut 2
-until_true 40 state_is Running n1 n3
+until_true 60 state_is Running n1 n3
 sleep 1 # a second copy would have time to tell
 never_two
 
 echo "-- the host starts what it is given when it is back, and each is moved from there"
 host_in 2 systemctl kill -s CONT blixard.service
 net_mend 2
-host_is_back() { host_on 1 node show n2 -o json | jq -e '.status == "Active"'; }
-until_true 30 host_is_back
-for name in "${names[@]}"; do host_on 1 --timeout 40s svc migrate "$name" --to n2 --wait >/dev/null & done
-wait
-until_true 30 state_is Running n2
-for name in "${names[@]}"; do host_on 1 --timeout 40s svc migrate "$name" --to n1 --wait >/dev/null & done
-wait
-until_true 30 state_is Running n1
+host_back 2
+migrate_all n2
+migrate_all n1
 sleep 1 # a second copy would have time to tell
 never_two
 echo "no two at once"

@@ -16,7 +16,7 @@ cgroup_root() {
 # cgroup_gone DIR: what was in it has ended; until that is reaped it cannot be removed.
 cgroup_gone() {
 	local tries
-	for tries in $(seq 1 300); do
+	for tries in $(seq 1 2000); do
 		[ -d "$1" ] || return 0
 		find "$1" -depth -type d -exec rmdir {} \; 2>/dev/null || true
 		[ ! -d "$1" ] || sleep 0.01 # between two looks
