@@ -27,8 +27,7 @@ host_unit() { # I
 	done
 }
 host_boot() { installed_boot "$1" election-timeout-ms=300; }
-hosts_up
-hosts_fast
+hosts_up_quick
 
 echo "-- the member is not root, and cannot write where the guard reads"
 pid=$(host_in 1 systemctl show -P MainPID blixard.service)
@@ -63,6 +62,7 @@ host_on 1 svc define odd -- /bin/sleep infinity
 expect 1 "does not allow the command /bin/sleep" host_on 1 svc can-run odd --node n2
 host_on 1 svc rm odd
 host_on 1 svc define odd --manager user:65534
+host_on 2 svc show odd --consistent >/dev/null # n2 answers from its own replica
 expect 1 "does not allow units of user 65534" host_on 1 svc can-run odd --node n2
 expect 0 "" host_on 1 svc can-run web --node n2
 
@@ -81,6 +81,7 @@ as_user() { # UID COMMAND...
 }
 host_on 1 acl set app uid:1234 '/app/**' read,write
 host_on 1 config set acl.enabled 1
+host_on 1 kv get --consistent /:config/acl.enabled >/dev/null # n1 has applied it
 expect 0 "" as_user 1234 kv put /app/x 1
 expect 7 "uid:1235 has no right" as_user 1235 kv put /app/x 2
 host_on 1 config unset acl.enabled
@@ -93,40 +94,38 @@ is_connected() { [ "$(grep -c "a member is connected" "$dir/h2-agentd.log")" = "
 until_true 10 is_connected 2
 host_in 2 systemctl kill -s KILL blixard-agentd.service
 until_true 10 is_connected 3
-sleep 2 # longer than a lease: nothing may happen
+sleep 5 # longer than a lease: nothing may happen
 [ "$(pid_of_web)" = "$pid" ] || fail "it was restarted"
 expect 0 "Running" host_on 1 --timeout 20s svc restart web --wait
 
-ends_on() { # I SIGNAL: of the member there; the service ends by the lease, and runs elsewhere
-	local from
-	from=$(now_ms)
-	host_in "$1" systemctl kill -s "$2" blixard.service
-	is_down() { [ "$(host_unit_is "$1" web.service)" != active ]; }
-	until_true 5 is_down "$1"
-	echo "stopped after $(($(now_ms) - from)) ms"
-	[ $(($(now_ms) - from)) -lt 2500 ] || fail "it took too long, with a lease of 1000 ms"
-	is_elsewhere() { [ "$(field 1 web state)" = Running ] && [ "$(field 1 web node)" != "n$1" ]; }
-	until_true 20 is_elsewhere "$1"
-}
-is_healthy() { host_on 1 node show n2 -o json | jq -e '.health == "Healthy"'; }
-back() { # n2 takes services again
-	host_ready 2
-	until_true 10 is_healthy
+is_down() { [ "$(host_unit_is 2 web.service)" != active ]; }
+ends_by() { # SIGNAL: for the member of n2; the service ends with the lease, and runs elsewhere
+	local from took
+	host_in 2 systemctl kill -s "$1" blixard.service
+	from=$(last_beat "$beats" 2)
+	until_true 10 is_down
+	until_true 30 svc_runs 1 web 'n[13]'
+	took=$(($(last_beat "$beats" 2) - from))
+	echo "stopped after $took ms"
+	[ $took -lt 5500 ] || fail "it took $took ms, with a lease of 4000"
 }
 echo "-- the member is killed"
-ends_on 2 KILL
+ends_by KILL
 host_in 2 systemctl start blixard.service
-back
+host_back 2
 echo "-- the member is paused"
 expect 0 "Running on n2" host_on 1 --timeout 20s svc migrate web --to n2 --wait
-ends_on 2 STOP
+ends_by STOP
 host_in 2 systemctl kill -s CONT blixard.service
-back
+host_back 2
 
 echo "-- without blixard-agentd, a member that is not root says so"
 echo agentd=none | host_in 2 tee -a /etc/blixard.conf >/dev/null
 host_in 2 systemctl restart blixard.service
-back
+# It can give no lease to a guard, so host_back does not apply.
+is_active() { host_on 2 node show n2 --consistent -o json | jq -e '.status == "Active" and .health == "Healthy"'; }
+until_true 30 is_active
+until_true 20 host_on 1 debug rpc n2 ping
 expect 1 "needs root: run blixard-agentd" host_on 1 --timeout 10s svc can-run web --node n2
 
 if [ -x /usr/lib/polkit-1/polkitd ]; then
@@ -141,7 +140,5 @@ if [ -x /usr/lib/polkit-1/polkitd ]; then
 	expect 0 "" host_on 1 --timeout 20s svc stop job --wait
 fi
 
-for file in "$beats" "$beats.cmd"; do
-	"$(dirname "$0")/beats.py" "$file" || fail "there were two"
-done
+"$(dirname "$0")/beats.py" "$beats" "$beats.cmd" || fail "there were two"
 echo "no two at once"

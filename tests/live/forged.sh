@@ -8,7 +8,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/hosts.sh"
 : "${BEAT:?the path of the beat program}"
 
-hosts_up --election-timeout-ms 300
+hosts_up_quick --election-timeout-ms 300
 beats=$dir/beats
 touch "$beats"
 for i in 1 2 3; do
@@ -16,9 +16,8 @@ for i in 1 2 3; do
 	printf '[Service]\nType=notify\nExecStart=%s %s slow-stop 1500\n' "$BEAT" "$beats" \
 		>"$dir/h$i/units/web.service"
 done
-hosts_fast
 is_down() { [ "$(host_unit_is "$1" web.service)" = inactive ]; }
-runs_on() { [ "$(field 3 web state)" = Running ] && [ "$(field 3 web node)" = "$1" ]; }
+runs_on() { svc_runs 3 web "$1"; }
 token() { field 3 web epoch; }
 # define_on NODE: it starts there, and its token is greater than the last one.
 define_on() { # NODE [OPTION]
@@ -60,9 +59,9 @@ as_it_was n2
 
 echo "-- nor after a restart of its member"
 host_in 2 systemctl restart blixard.service
-host_ready 2
+host_back 2
 expect 7 "stop it first" host_on 1 kv rm -r /:services
-until_true 5 runs_on n2
+until_true 20 runs_on n2
 as_it_was n2
 
 echo "-- its member down: not before it is known to have ended"
@@ -70,12 +69,12 @@ host_in 2 systemctl stop --no-block blixard.service
 expect 7 "stop it first" host_on 1 kv rm /:services/web
 expect 0 "" host_on 1 svc stop web
 removed() { host_on 1 kv rm -r /:services; }
-until_true 20 removed
+until_true 60 removed
 is_down 2 || fail "its record is gone, and it is $(host_unit_is 2 web.service)"
 define_on n1 --force # the member of n2 confirms no gate
 before=$(lines_of h2)
 host_in 2 systemctl start blixard.service
-host_ready 2
+host_back 2
 as_it_was n1
 [ "$(lines_of h2)" = "$before" ] || fail "it ran on n2 again"
 

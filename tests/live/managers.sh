@@ -11,20 +11,19 @@ uid=65534
 setpriv --reuid $uid --regid $uid --clear-groups "$BLIXARD" --version >/dev/null ||
 	fail "user $uid may not run $BLIXARD: let others into the directories above it"
 # As odd as a path may be, in the quotes of systemd: the gate and the tokens are found all the same.
-hosts_up --election-timeout-ms 300 --run-dir '"/run/50%%n \"a\\b\x27$$HOME*[c]"'
+hosts_up_quick --election-timeout-ms 300 --run-dir '"/run/50%%n \"a\\b\x27$$HOME*[c]"'
 beats=$dir/beats
 touch "$beats"
 chmod 666 "$beats"
 chmod 755 "$dir"
 for i in 1 2 3; do
 	user_manager $i $uid
-	printf '[Service]\nType=notify\nStandardOutput=journal\nExecStartPre=/bin/echo it beats\nExecStart=%s %s\n' "$BEAT" "$beats" \
-		>"$dir/h$i/user-units/mine.service"
+	# The journal finds the unit of a user's process only while that process exists.
+	printf '[Service]\nType=notify\nStandardOutput=journal\nExecStart=/bin/sh -c "echo it beats; exec %s %s"\n' \
+		"$BEAT" "$beats" >"$dir/h$i/user-units/mine.service"
 	user_ctl $i $uid daemon-reload
 	host_in $i systemctl start systemd-journald.service
 done
-hosts_fast
-runs_on() { [ "$(field 1 mine state)" = Running ] && [ "$(field 1 mine node)" = "$1" ]; }
 is_up() { [ "$(user_ctl "$1" $uid is-active "$2")" = active ]; }
 
 echo "-- of a user's manager, started and moved"
@@ -32,7 +31,7 @@ expect 0 "" host_on 1 svc define mine --manager user:$uid --stop-timeout 300ms
 expect 0 "Running on n2" host_on 1 --timeout 20s svc start mine --node n2 --wait
 is_up 2 mine.service || fail "the user's manager does not run it"
 [ "$(stat -c %u "/proc/$(pgrep -nf "^$BEAT $beats")")" = $uid ] || fail "it is not the user's"
-grep -Eq " [0-9]+ beat" "$beats" || fail "it has no epoch: $(tail -n 1 "$beats")"
+soon 10 grep -Eq " [0-9]+ beat" "$beats" || fail "it has no epoch: $(tail -n 1 "$beats")"
 expect 0 "Running on n3" host_on 1 --timeout 20s svc migrate mine --to n3 --wait
 is_up 3 mine.service || fail "it does not run on n3"
 
@@ -42,11 +41,13 @@ user_ctl 1 $uid daemon-reload
 expect 0 "" host_on 1 svc define near --manager user:$uid --on n1 --stop-timeout 300ms
 expect 0 "Running on n1" host_on 1 --timeout 20s svc start near --wait
 is_up 1 blixard-guard.service || fail "no guard is up there: that refuses a start, too"
-expect 1 "dependency job for mine.service failed" user_ctl 1 $uid start mine.service
+# The member cancels a start whose gate needs over 300 ms. That does not show the gate's answer.
+is_kept_out() { (expect 1 "dependency job for mine.service failed" user_ctl 1 $uid start mine.service); }
+until_true 20 is_kept_out
 [ "$(user_ctl 1 $uid is-active mine.service)" = inactive ] || fail "it runs on n1, too"
 is_up 1 blixard-guard.service || fail "the guard did not stay up"
-gate_refused() { host_in 1 journalctl -b --no-pager | grep -q "gate mine.service: permission denied"; }
-until_true 5 gate_refused
+gate_refused() { [[ $(host_in 1 journalctl -b --no-pager) == *"gate mine.service: permission denied"* ]]; }
+until_true 20 gate_refused
 ! grep -q " h1 " "$beats" || fail "it ran on n1: $(grep -m 1 " h1 " "$beats")"
 expect 0 "" host_on 1 --timeout 20s svc stop near --wait
 expect 0 "" host_on 1 svc rm near
@@ -56,7 +57,7 @@ user_ctl 1 $uid show -P EnvironmentFiles mine.service | grep -qF '50%n "a' || fa
 echo "-- stopped behind our back: started again"
 user_ctl 3 $uid stop mine.service
 until_true 10 is_up 3 mine.service
-until_true 10 runs_on n3
+until_true 10 svc_runs 1 mine n3
 
 echo "-- the user's manager executed anew"
 user_ctl 3 $uid daemon-reexec
@@ -66,12 +67,11 @@ echo "-- the member paused: the guard of that manager stops it"
 from=$(now_ms)
 host_in 3 systemctl kill -s STOP blixard.service
 is_down() { ! is_up 3 mine.service; }
-until_true 5 is_down
+until_true 8 is_down
 echo "stopped after $(($(now_ms) - from)) ms"
-is_elsewhere() { [ "$(field 1 mine state)" = Running ] && [ "$(field 1 mine node)" != n3 ]; }
-until_true 20 is_elsewhere
+until_true 30 svc_runs 1 mine 'n[12]'
 host_in 3 systemctl kill -s CONT blixard.service
-host_ready 3
+host_back 3
 
 echo "-- a command line under a user's manager"
 expect 0 "" host_on 1 svc define line --manager user:$uid --stop-timeout 300ms -- "$BEAT" "$beats.line"
@@ -100,7 +100,7 @@ is_written() { [ "$(host_in 1 stat -c '%u %F' $units/fifo.service.d/zz-blixard.c
 until_true 10 is_refused
 until_true 10 is_written
 [ -z "$(ls -A "$dir/target")" ] || fail "root wrote through a link: $(ls -A "$dir/target")"
-expect 0 "" host_on 1 --timeout 1s cluster status
+expect 0 "" host_on 1 cluster status
 for name in linked fifo; do
 	expect 0 "" host_on 1 --timeout 20s svc stop $name --wait
 	expect 0 "" host_on 1 svc rm $name
@@ -116,8 +116,9 @@ expect 5 "stop it first" host_on 1 svc define none --manager user:$uid -- /bin/s
 node=$(field 1 none node)
 asked=$([ "$node" = n1 ] && echo 2 || echo 1)
 expect 0 "" host_on "$asked" failover "$node"
-expect 0 "" host_on "$asked" --timeout 20s svc stop none --wait
+expect 0 "" host_on "$asked" --timeout 40s svc stop none --wait
 expect 0 "" host_on "$asked" node undrain "$node"
+host_back "$(number "$node")"
 expect 0 "" host_on 1 svc rm none
 
 echo "-- a unit that runs already is taken into care, and goes on"
@@ -130,8 +131,7 @@ old=$(pid_of_old)
 expect 4 "nowhere" host_on 1 svc adopt old --node nowhere
 expect 0 "" host_on 1 svc adopt old --node n2 --stop-timeout 300ms
 expect 5 "" host_on 1 svc adopt old --node n2
-old_runs() { [ "$(field 1 old state)" = Running ] && [ "$(field 1 old node)" = n2 ]; }
-until_true 10 old_runs
+until_true 20 svc_runs 1 old n2
 [ "$(pid_of_old)" = "$old" ] || fail "it was restarted"
 old_is_guarded() { host_in 2 systemctl show -P BindsTo old.service | grep -q blixard-guard; }
 until_true 10 old_is_guarded
@@ -140,8 +140,10 @@ until_true 10 old_is_guarded
 echo "-- what they wrote"
 expect 0 "I am old" host_in 2 "$BLIXARD" --socket "$dir/h2/sock" svc logs old --lines 5
 expect 1 "blixard-helper is not available" host_on 1 svc logs old
+for name in mine line; do until_true 30 svc_runs 1 $name n.; done # the failover may have moved them
 node=$(number "$(field 1 mine node)")
-expect 0 "beats" host_in "$node" "$BLIXARD" --socket "$dir/h$node/sock" svc logs mine
+has_logged() { [[ $(host_in "$node" "$BLIXARD" --socket "$dir/h$node/sock" svc logs mine) == *"it beats"* ]]; }
+until_true 20 has_logged
 
 echo "-- the same from any member, by the helper with its real units"
 data=$(dirname "$0")/../../data
@@ -189,9 +191,7 @@ wait "$follower"
 has_none() { ! helpers "$1"; }
 for i in 1 2 3; do until_true 10 has_none $i; done
 
-for file in "$beats" "$beats.line"; do
-	"$(dirname "$0")/beats.py" "$file" || fail "there were two"
-done
+"$(dirname "$0")/beats.py" "$beats" "$beats.line" || fail "there were two"
 echo "no two at once"
 
 echo "-- a member that logs to the journal gives its events fields"

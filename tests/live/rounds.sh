@@ -12,7 +12,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 rounds=${BLX_ROUNDS:-2}
 RANDOM=${BLX_SEED:-$$}
 echo "seed ${BLX_SEED:-$$}"
-hosts_up --election-timeout-ms 300
+hosts_up_fast --election-timeout-ms 300
 beats=$dir/beats
 touch "$beats"
 for i in 1 2 3; do
@@ -20,21 +20,18 @@ for i in 1 2 3; do
 		>"$dir/h$i/units/web.service"
 	ln -sf ../web.service "$dir/h$i/units/multi-user.target.wants/"
 done
-hosts_fast
 host_on 1 svc define web --stop-timeout 400ms
-host_on 1 --timeout 20s svc start web --wait 2>/dev/null
+host_on 1 svc start web
 
 phases=(Preparing Stopping Starting Finalizing RollingBack)
 victims=(source target leader initiator)
 outages=(power network)
 
-leader_of() { number "$(host_on 1 cluster status -o json | jq -r .leader)"; }
-
 settled() { # one copy, where the record says, and no migration
-	local i active=0 node
+	local i active=0 state node
 	[ "$(host_on 1 migrate ls --consistent -o json)" = "{}" ] || return 1
-	[ "$(field 1 web state)" = Running ] || return 1
-	node=$(field 1 web node)
+	read -r state node < <(field 1 web 'state + " " + .node')
+	[ "$state" = Running ] || return 1
 	for i in 1 2 3; do
 		[ "$(host_unit_is "$i" web.service)" != active ] || {
 			active=$((active + 1))
@@ -47,7 +44,8 @@ settled() { # one copy, where the record says, and no migration
 wait_phase() { # ID PHASE: until it is in that phase, or over
 	local state tries=0
 	while [ $tries -lt 150 ]; do
-		state=$(host_on "$from" migrate show "$1" -o json 2>/dev/null | jq -r .state) || state=
+		state=$(host_on "$from" migrate show "$1" -o json 2>/dev/null |
+			jq -r 'select(.ended_at | not) | .state') || state=
 		[ "$state" != "$2" ] || return 0
 		[ -n "$state" ] || return 0
 		tries=$((tries + 1))
@@ -68,22 +66,18 @@ mend() { # HOST HOW
 	esac
 }
 
-has_node() { [ -n "$(field 1 "$1" node)" ]; }
-has_leader() { [ -n "$(leader_of)" ]; }
+find_source() { from=$(field 1 web node) && [[ $from == n? ]] && from=${from#n}; }
+find_leader() { host=$(host_on 1 cluster status -o json | jq -r .leader) && [[ $host == n? ]] && host=${host#n}; }
 
 one_round() {
 	local phase=${phases[$((round % 5))]} victim=${victims[$((round / 5 % 4))]}
 	local how=${outages[$((round / 20 % 2))]} id host pid
-	until_true 60 has_node web
-	from=$(number "$(field 1 web node)")
+	until_true 60 find_source
 	to=$((RANDOM % 2 == 0 ? from % 3 + 1 : (from + 1) % 3 + 1))
 	case $victim in
 	source) host=$from ;;
 	target) host=$to ;;
-	*)
-		until_true 60 has_leader
-		host=$(leader_of)
-		;;
+	*) until_true 60 find_leader ;;
 	esac
 	echo "round $round: n$from to n$to, $victim (n$host) struck in $phase by $how"
 	if [ "$phase" = RollingBack ]; then
@@ -105,9 +99,10 @@ one_round() {
 	strike "$host" "$how"
 	sleep $((RANDOM % 3)).$((RANDOM % 10)) # the outage
 	mend "$host" "$how"
-	host_ready "$host"
+	host_back "$host"
 }
 
+until_true 40 settled
 for round in $(seq 0 $((rounds - 1))); do
 	one_round
 	until_true 40 settled
