@@ -71,6 +71,18 @@ until_true() {
 	soon "$@" || fail "not so within $1 s: ${*:2}"
 }
 
+# expect_soon CODE TEXT COMMAND...: as expect, for a command that tells its cause when a short timeout
+# ends. A member that stands still meanwhile gives a plain timeout, so the command is repeated.
+is_expected() { (expect "$@"); }
+expect_soon() { soon 30 is_expected "$@" || expect "$@"; }
+
+# freeze PID: SIGSTOP. Its threads may run on for a moment, so this waits for them.
+is_frozen() { ! grep -qs '^State:.[^TZ]' "/proc/$1"/task/*/status; }
+freeze() {
+	kill -STOP "$1"
+	until_true 20 is_frozen "$1"
+}
+
 # member NAME ARGUMENT...: runs the member in $dir/NAME; its pid is in $pid.
 member() {
 	local name=$1
@@ -136,7 +148,7 @@ schemas=$(dirname "${BASH_SOURCE[0]}")/../../docs/schema
 schema() {
 	local python
 	for python in python3 /usr/bin/python3; do
-		if "$python" -c 'import jsonschema' 2>/dev/null; then
+		if "$python" -c 'import importlib.util as u; assert u.find_spec("jsonschema")' 2>/dev/null; then
 			"$python" -W ignore "$(dirname "${BASH_SOURCE[0]}")/schema.py" "$@"
 			return
 		fi
