@@ -18,9 +18,14 @@ struct opening {
 	uint32_t timeout_ms; /* for the next request */
 	blx_error *error;
 
-	/* For a wide watch. */
-	struct blx__arrivals arrivals; /* of the answers in this pass */
-	uint64_t confirm;              /* replicas that may lack this move are confirmed; 0: none */
+	/* What all answers so far have told a wide watch. Any request may reach a replica that lags
+	 * behind the previous one, so these and the position only grow. */
+	struct blx__group_set named;
+	struct blx__arrivals arrivals;
+	uint64_t done[BLX__GROUPS_MAX]; /* the last move that has ended before the start */
+	uint64_t sure[BLX__GROUPS_MAX]; /* the start lacks no change from before this move */
+
+	uint64_t confirm; /* for the next request, as move in struct blx__watch_spec */
 
 	/* Of the last answer. */
 	uint64_t next;
@@ -30,8 +35,13 @@ struct opening {
 /* An older member tells only its last move. */
 static bool take_tail(struct opening *opening, struct blx__reader *reader)
 {
+	size_t i;
+
 	if (blx__watch_tail_take(reader, &opening->tail) != 0) {
 		return false;
+	}
+	for (i = 0; i < sizeof opening->named.bits; i++) {
+		opening->named.bits[i] |= opening->tail.founded[i];
 	}
 	blx__arrivals_add(&opening->arrivals, opening->tail.group, opening->tail.move);
 	return blx__arrivals_decode(reader, &opening->arrivals);
@@ -102,25 +112,32 @@ static int ask_group(struct opening *opening, unsigned group, uint8_t start)
 	return rv;
 }
 
-/* Returns whether a group may be the source of a move that another one has forgotten. The next pass
- * then asks for confirmed replicas, which have all changes from before the moves seen so far. */
-static bool needs_confirmed(
-	struct opening *opening, const struct blx__position *position, const uint64_t *done)
+static uint64_t max_of(uint64_t a, uint64_t b)
 {
-	uint64_t lost = opening->arrivals.lost;
-	bool is_unsure = false;
-	uint64_t last = 0;
-	unsigned i;
+	return a > b ? a : b;
+}
 
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		is_unsure = is_unsure || (position->revisions[i] != 0 && done[i] < lost);
-		last = done[i] > last ? done[i] : last;
+/* Returns whether the group may be the source of a move that another one has forgotten, and may
+ * start before it. */
+static bool is_unsure(const struct opening *opening, unsigned group)
+{
+	return opening->sure[group] < opening->arrivals.lost;
+}
+
+/* Moves the start in the group to the end of one of its replicas, unless that is earlier. */
+static int advance(struct opening *opening, unsigned group, struct blx__position *position)
+{
+	int rv;
+
+	opening->confirm = is_unsure(opening, group) ? opening->arrivals.lost : 0;
+	rv = ask_group(opening, group, BLX__WATCH_AT);
+	if (rv == 0) {
+		position->revisions[group] = max_of(position->revisions[group], opening->next);
+		opening->done[group] = max_of(opening->done[group], opening->tail.done);
+		opening->sure[group] =
+			max_of(opening->sure[group], max_of(opening->tail.done, opening->confirm));
 	}
-	if (!is_unsure || lost <= opening->confirm) {
-		return false;
-	}
-	opening->confirm = last > lost ? last : lost;
-	return true;
+	return rv;
 }
 
 /* BLX__GROUPS_MAX: none. */
@@ -136,47 +153,45 @@ static unsigned first_missing(
 	return i;
 }
 
-/* Asks each group that some answer names, once. Sets *ret_is_torn if the start is or may be torn
- * (watch/arrivals.h). */
-static int ask_all(struct opening *opening, struct blx__position *position, bool *ret_is_torn)
+/* Asks each group that some answer has named, once. */
+static int ask_all(struct opening *opening, struct blx__position *position)
 {
-	uint64_t done[BLX__GROUPS_MAX] = {0};
-	struct blx__group_set named = {{0}};
 	struct blx__group_set asked = {{0}};
 	unsigned group = BLX__SYSTEM_GROUP;
+	int rv = 0;
+
+	while (rv == 0 && group < BLX__GROUPS_MAX) {
+		rv = advance(opening, group, position);
+		blx__group_set_add(&asked, group);
+		group = first_missing(&opening->named, &asked);
+	}
+	return rv;
+}
+
+/* See watch/arrivals.h. A group that no answer names is read from its beginning. It is not the
+ * source of a forgotten move, because a system group that is sure names all those. */
+static bool may_be_torn(const struct opening *opening, const struct blx__position *position)
+{
 	unsigned i;
 
-	opening->arrivals = (struct blx__arrivals){.lost = 0};
-	while (group < BLX__GROUPS_MAX) {
-		int rv = ask_group(opening, group, BLX__WATCH_AT);
-
-		if (rv != 0) {
-			return rv;
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (position->revisions[i] != 0 && is_unsure(opening, i)) {
+			return true;
 		}
-		position->revisions[group] = opening->next;
-		done[group] = opening->tail.done;
-		blx__group_set_add(&asked, group);
-		for (i = 0; i < sizeof named.bits; i++) {
-			named.bits[i] |= opening->tail.founded[i];
-		}
-		group = first_missing(&named, &asked);
 	}
-	*ret_is_torn = needs_confirmed(opening, position, done) ||
-		       blx__arrivals_are_torn(&opening->arrivals, done);
-	return 0;
+	return blx__arrivals_are_torn(&opening->arrivals, opening->done);
 }
 
 static int find_wide(struct opening *opening, struct blx__position *position)
 {
-	bool is_torn = false;
-	int rv;
+	int rv = ask_all(opening, position);
 
+	while (rv == 0 && may_be_torn(opening, position)) {
+		rv = go_on(opening, true);
+		rv = rv != 0 ? rv : ask_all(opening, position);
+	}
 	position->kind = BLX__POSITION_WIDE;
 	position->move = 1;
-	do {
-		rv = go_on(opening, is_torn);
-		rv = rv != 0 ? rv : ask_all(opening, position, &is_torn);
-	} while (rv == 0 && is_torn);
 	return rv;
 }
 

@@ -2,8 +2,10 @@
 #include "serve/look.h"
 
 #include "base/assert.h"
+#include "base/mem.h"
 #include "group/group.h"
 #include "machine/access.h"
+#include "machine/ledger.h"
 #include "machine/rights_log.h"
 #include "serve/look_start.h"
 #include "serve/watches.h"
@@ -98,9 +100,20 @@ static uint64_t revision_sure(const struct blx__look *look)
 	return move != NULL && move->other < revision ? move->other : revision;
 }
 
-bool blx__look_starts_now(const struct blx__look *look)
+/* Returns whether a watch over groups asks for the current position of this one. */
+static bool starts_now(const struct blx__look *look)
 {
 	return knows_groups(look) && look->from == 0 && look->start == BLX__WATCH_AT;
+}
+
+bool blx__look_may_start_early(const struct blx__look *look)
+{
+	uint64_t done = look->watches->holdings->done;
+
+	if (look->start == BLX__WATCH_SEEK) {
+		return done + 1 < look->move; /* it needs only the moves before that one */
+	}
+	return starts_now(look) && done < look->move;
 }
 
 static void arrivals_add(const struct blx__watches *watches, struct blx__buf *body)
@@ -111,27 +124,51 @@ static void arrivals_add(const struct blx__watches *watches, struct blx__buf *bo
 	blx__arrivals_encode(body, &arrivals);
 }
 
-static void tail_add(const struct blx__look *look, struct blx__buf *body)
+static void name_groups(const struct blx__shard_map *map, struct blx__watch_tail *tail)
 {
-	const struct blx__shard_map *map = *look->watches->map;
+	unsigned i;
+
+	for (i = 0; map != NULL && i < BLX__GROUPS_MAX; i++) {
+		tail->founded[i / 8] |= (uint8_t)(map->groups[i].is_founded << i % 8);
+	}
+}
+
+/* A start in the system group must name each group that was founded before it. The member renews
+ * its copy of the map only after the replica has answered. Returns false if memory is short. */
+static bool name_stored_groups(const struct blx__look *look, struct blx__watch_tail *tail)
+{
+	BLX__CLEANUP_FREE struct blx__shard_map *map = blx__malloc(sizeof *map);
+
+	if (map == NULL) {
+		return false;
+	}
+	blx__ledger_map(blx__machine_inside(system_of(look)).ledger, map);
+	name_groups(map, tail);
+	return true;
+}
+
+/* Returns false if memory is short. */
+static bool tail_add(const struct blx__look *look, struct blx__buf *body)
+{
 	struct blx__watch_tail tail = look->tail;
 	size_t count;
 	const struct blx__history_move *moves = blx__history_moves(look->watches->history, &count);
-	unsigned i;
 
-	if (blx__look_starts_now(look)) {
+	if (starts_now(look)) {
 		arrivals_add(look->watches, body);
 	}
-	if (blx__look_starts_now(look) && count > 0) {
+	if (starts_now(look) && count > 0) {
 		tail.move = moves[count - 1].move.id;
 		tail.group = moves[count - 1].move.from;
 	}
 	tail.done = look->watches->holdings->done;
 	tail.rules = look->rules;
-	for (i = 0; map != NULL && i < BLX__GROUPS_MAX; i++) {
-		tail.founded[i / 8] |= (uint8_t)(map->groups[i].is_founded << i % 8);
+	name_groups(*look->watches->map, &tail);
+	if (starts_now(look) && is_of_system(look) && !name_stored_groups(look, &tail)) {
+		return false;
 	}
 	blx__watch_tail_put(body, &tail);
+	return true;
 }
 
 /* Answers with the events in the scratch buffer. Returns whether the request has ended. */
@@ -144,10 +181,7 @@ static bool answer_events(
 	struct blx__response response = {.revision = head.revision};
 	struct blx__buf *body = &watches->events;
 
-	if (knows_groups(look)) {
-		tail_add(look, body);
-	}
-	if (!blx__buf_ok(body)) {
+	if ((knows_groups(look) && !tail_add(look, body)) || !blx__buf_ok(body)) {
 		blx__request_fail(request, BLX_ENOMEM, "watch: out of memory");
 		return true;
 	}
@@ -326,9 +360,6 @@ static bool look_now(
 	if (!is_allowed(request, look, &permit.pass, work)) {
 		blx__permit_end(&permit);
 		return true;
-	}
-	if (is_at) {
-		blx__look_skip_earlier(look);
 	}
 	blx__watch_head_begin(&watches->events);
 	rv = is_at ? fill(look, &permit.pass, &count, work) : blx__look_start(look);

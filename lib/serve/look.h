@@ -38,8 +38,9 @@ struct blx__look {
 bool blx__look_get(
 	struct blx__watches *watches, struct blx__request *request, struct blx__look *ret_look);
 
-/* Returns whether a watch over groups asks for the current position of this one. */
-bool blx__look_starts_now(const struct blx__look *look);
+/* Returns whether the request asks where a watch starts in this group, and the replica may lack a
+ * move that must be before that start (watch/arrivals.h). It must be confirmed first. */
+bool blx__look_may_start_early(const struct blx__look *look);
 
 /* Checks the changes from look->at on, and advances look->at. Returns whether the request has
  * ended. An answer ends the request, unless the client takes more answers. Adds to *work like

@@ -119,19 +119,6 @@ static int seek(struct blx__look *look)
 	return 0;
 }
 
-void blx__look_skip_earlier(struct blx__look *look)
-{
-	struct blx__watch_at at = look->at;
-
-	PRE(look->start == BLX__WATCH_AT);
-
-	/* 1 is the move of a watch that has begun in all groups. */
-	if (look->watches->group->system != NULL && look->from != 0 && look->move > 1 &&
-		(seek(look) != 0 || look->at.revision <= at.revision)) {
-		look->at = at;
-	}
-}
-
 int blx__look_start(struct blx__look *look)
 {
 	PRE(look->start != BLX__WATCH_AT);

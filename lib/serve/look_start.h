@@ -18,10 +18,6 @@ bool blx__look_needs_groups(const struct blx__look *look);
  * events. Returns BLX_ECOMPACTED if the history does not have the start. */
 int blx__look_start(struct blx__look *look);
 
-/* Skips what a group did before the move with which the watch's keys left the system group. A
- * replica that lagged has given a position before that, where it may still have had the keys. */
-void blx__look_skip_earlier(struct blx__look *look);
-
 /* Sets look->tail to the move, which is next. */
 void blx__look_turn(struct blx__look *look, const struct blx__history_move *move);
 

@@ -265,8 +265,7 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 	if (!blx__look_get(watches, request, &look)) {
 		return;
 	}
-	if (blx__look_starts_now(&look) && watches->holdings->done < look.move &&
-		request->index == 0) {
+	if (blx__look_may_start_early(&look) && request->index == 0) {
 		blx__reads_add(&watches->group->reads, request); /* it returns with an index */
 		blx__reads_pump(&watches->group->reads);
 	} else if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0 &&

@@ -5,6 +5,11 @@
  * The watch starts in each group at the end of one replica, and replicas lag. If it started after
  * an arrival in the target, and before the release in the source, it would report older changes of
  * a key from the source, and skip the newer ones in the target. Such a start is torn.
+ *
+ * So a start needs evidence for each arrival before it: the replica of the source has ended that
+ * move or a later one, or was confirmed after the arrival. If the source of an arrival is unknown,
+ * that holds for every group. It is unknown if the target has forgotten the move, and for all moves
+ * before the one with which the keys of a running watch first leave the system group.
  */
 #ifndef BLX_WATCH_ARRIVALS_H
 #define BLX_WATCH_ARRIVALS_H

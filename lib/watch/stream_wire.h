@@ -53,8 +53,8 @@ struct blx__watch_spec {
 
 	/* With GROUPS: */
 	uint8_t start; /* enum blx__watch_start */
-	/* For BLX__WATCH_SEEK. For a start now: a replica in which neither this move nor a later
-	 * one has ended is confirmed first. */
+	/* For BLX__WATCH_SEEK, and for a start now. The replica is confirmed first, unless it has
+	 * ended all moves before this one, and for a start now also this one. */
 	uint64_t move;
 	uint64_t least; /* changes before this revision are left out, but moves are not */
 	/* The revision of the system group from which changes of access rules concern the watch. 0:

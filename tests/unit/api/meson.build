@@ -53,6 +53,14 @@ test('unit-api-cut',
     link_with: member_libs,
     dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
+test('unit-api-watch-start',
+  executable('test-api-watch-start', files('test_watch_start.c'),
+    link_whole: fixtures['one'],
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_args: '-Wl,--wrap=blx__client_call,--wrap=blx__watches_add',
+    link_with: member_libs,
+    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 # Every public function in every state: the table is written from the headers.
 states_table = custom_target('states_table.c', output: 'states_table.c',
   input: ['states_table.py', '../../../lib/libblixard.sym'],
