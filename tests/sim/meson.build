@@ -36,7 +36,7 @@ blixard_sim = executable('blixard-sim',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
-    'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c',
+    'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'region_services.c', 'trespassers.c',
     'watchers.c', 'wish.c', 'workload.c'),
@@ -263,7 +263,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', '
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder',
-  'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group']
+  'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group', 'spreading-watch']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

@@ -12,6 +12,7 @@
 #include "group/io_impl.h"
 #include "stage_disk.h"
 #include "stage_groups.h"
+#include "stage_watch.h"
 #include "tenants.h"
 #include "wish.h"
 
@@ -697,7 +698,7 @@ static bool do_disk(struct sim_stage *stage, char **words)
 	return answer(stage, "%s", text != NULL ? text : "not understood") && text != NULL;
 }
 
-/* set MEMBER PATH VALUE: any key, also a shard rule */
+/* set MEMBER PATH VALUE: any key, also a shard rule; unset MEMBER PATH */
 static bool do_set(struct sim_stage *stage, char **words)
 {
 	struct sim_member *member = member_of(stage, words[1]);
@@ -722,6 +723,36 @@ static bool do_replica(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* roomy: members that start from here on have logs that no story fills */
+static bool do_roomy(struct sim_stage *stage, char **words)
+{
+	stage->plan.snapshot_entries = 100000;
+	stage->plan.log_bytes = 256 * 1024 * 1024;
+	return true;
+}
+
+/* watch MEMBER PATTERN: from now */
+static bool do_watch(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	return is_there(stage, member) && sim_stage_watch_open(stage, member, words[2]);
+}
+
+/* seek MEMBER: resumes the watch there */
+static bool do_seek(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	return is_there(stage, member) && sim_stage_watch_seek(stage, member);
+}
+
+/* events: of the watch, since the last time */
+static bool do_events(struct sim_stage *stage, char **words)
+{
+	return sim_stage_watch_tell(stage);
+}
+
 static const struct {
 	const char *verb;
 	unsigned words; /* with the verb */
@@ -738,7 +769,8 @@ static const struct {
 	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
 	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
 	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
-	{"replica", 3, do_replica}};
+	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
+	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy}};
 
 #define WORDS_MAX 5
 
@@ -806,7 +838,9 @@ bool sim_stage_create(struct sim_stage *stage, unsigned members, bool leases)
 void sim_stage_finish(struct sim_stage *stage)
 {
 	sim_admin_finish(&stage->admin);
+	sim_stage_watch_close(stage);
 	sim_cluster_finish(&stage->cluster);
+	sim_stage_watch_finish(stage);
 	if (stage->call != NULL) {
 		call_end(stage);
 	}

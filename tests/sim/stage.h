@@ -18,7 +18,8 @@ struct sim_stage {
 	struct sim_world world;
 	struct sim_cluster cluster;
 	struct sim_admin admin;
-	struct sim_stage_call *call; /* owned; NULL: none under way */
+	struct sim_stage_call *call;   /* owned; NULL: none under way */
+	struct sim_stage_watch *watch; /* owned; NULL: the story has had none */
 	uint64_t session;
 	uint64_t seq;
 	char *answer; /* borrowed while a line is done: where its answer goes */

@@ -12,10 +12,10 @@
 bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body)
 {
 	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
 		.key = key,
 		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
+		.value_len = value != NULL ? strlen(value) : 0};
 	struct blx__txn txn;
 	bool is_valid;
 

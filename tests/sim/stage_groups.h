@@ -5,7 +5,8 @@
 
 #include "stage.h"
 
-/* Appends the command that puts the value at the path. False: the path is invalid. */
+/* Appends the command that puts the value at the path, or with NULL deletes it. False: the path is
+ * invalid. */
 bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body);
 
 /* Describes the member's replica of the group. */
