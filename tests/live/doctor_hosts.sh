@@ -15,7 +15,7 @@ is_well() { jq -en 'input | all(.findings[]; .check == "disk-slow")' <<<"$(host_
 well() { soon 20 is_well || fail "$(host_on 1 doctor)"; }
 reload() { host_in "$1" systemctl daemon-reload; }
 
-echo "-- a migration whose target does not get ready; the doctor waits 20 s, so this is checked last"
+echo "-- a migration whose target does not get ready"
 printf '%s\n' 'ExecStartPre=/bin/sh -c "[ %H != h3 ] || sleep infinity"' TimeoutStartSec=5min |
 	tee -a "$dir"/h?/units/slow.service >/dev/null
 host_on 1 svc define web --cpu 800 --on n2
@@ -24,6 +24,13 @@ host_on 1 --timeout 20s svc start web --wait
 host_on 1 --timeout 20s svc start slow --node n1 --wait
 well
 host_on 1 svc migrate slow --to n3
+# It rolls back after a minute, which the steps below may take. So it is examined beside them.
+{
+	sleep 20 # the doctor reports no younger state
+	diagnosed "of slow from n1 to n3" host_on 1
+} &
+examiner=$!
+pids+=("$examiner")
 
 echo "-- a drop-in that is gone comes back; one that cannot, and the remedy"
 drop_ins=$dir/h2/units/web.service.d
@@ -65,7 +72,7 @@ diagnosed "is masked" host_on 1
 diagnosed "exit status 7" host_on 1
 
 echo "-- the migration"
-soon 20 is_diagnosed "of slow from n1 to n3" host_on 1 || diagnosed "of slow from n1 to n3" host_on 1
+wait "$examiner"
 
 echo "-- a learner behind a link that is too slow"
 until_true 20 host_on 1 cluster transfer n1

@@ -18,11 +18,6 @@ for i in 1 2 3; do
 		>"$dir/h$i/units/slow.service"
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/many.service"
 done
-hosts_fast
-on_node() { # SERVICE NODE
-	[ "$(field 2 "$1" state)" = Running ] && [ "$(field 2 "$1" node)" = "$2" ]
-}
-is_off() { [ "$(field 2 "$1" state)" = Running ] && [ "$(field 2 "$1" node)" != n1 ]; }
 
 host_on 2 config set drain.parallel 1 >/dev/null
 host_on 2 svc define high --priority 9 --stop-timeout 300ms
@@ -37,7 +32,7 @@ done
 echo "-- drained with a deadline of 5 s: what is slow to stop goes on stopping, what fits nowhere stops"
 from=$(now_ms)
 expect 6 "slow (Migrating)" host_on 2 --timeout 7s node drain n1 --deadline 5s --wait
-for name in high low slow many; do until_true 30 is_off $name; done
+for name in high low slow many; do until_true 30 svc_runs 2 $name 'n[23]'; done
 echo "all that could is elsewhere after $(($(now_ms) - from)) ms"
 for name in high low slow many stuck; do
 	[ "$(host_unit_is 1 $name.service)" != active ] || fail "$name runs on n1 still"
@@ -58,7 +53,7 @@ esac
 
 echo "-- taken back"
 expect 0 "" host_on 2 node undrain n1
-until_true 20 on_node stuck n1
+until_true 20 svc_runs 2 stuck n1
 
 echo "-- a host leaves: its services go first, or it stays"
 expect 6 "stuck" host_on 1 --timeout 20s cluster leave --deadline 3s
@@ -68,14 +63,11 @@ expect 0 "" host_on 2 --timeout 20s svc migrate high --to n3 --wait
 from=$(now_ms)
 expect 0 "done" host_on 3 --timeout 20s cluster leave --deadline 20s
 # Nothing waited for the lease of n3: high is elsewhere by now.
-[ "$(field 2 high state)" = Running ] && [ "$(field 2 high node)" != n3 ] ||
-	fail "high is $(field 2 high state) on $(field 2 high node)"
+svc_runs 2 high 'n[12]' || fail "high is $(field 2 high state) on $(field 2 high node)"
 [ "$(host_unit_is 3 high.service)" != active ] || fail "high runs on n3 still"
 echo "n3 has left after $(($(now_ms) - from)) ms"
-is_no_node() { ! host_on 2 node ls -o json | grep -q '"n3"'; }
+is_no_node() { host_on 2 node ls -o json | jq -e 'has("n3") | not'; }
 until_true 10 is_no_node
 
-for name in high low slow stuck; do
-	"$(dirname "$0")/beats.py" "$dir/beats.$name" || fail "there were two of $name"
-done
+"$(dirname "$0")/beats.py" "$dir"/beats.* || fail "there were two"
 echo "no two at once"

@@ -32,7 +32,7 @@ follow() { # HOST SOURCE
 	until_true 10 host_on "$1" region follow "unix:$dir/h$2/sock"
 	until_true 10 is_streaming "$1"
 }
-is_gated() { host_in "$1" systemctl cat web.service | grep -q ExecCondition; }
+is_gated() { [[ $(host_in "$1" systemctl cat web.service) == *ExecCondition* ]]; }
 refuses() { # HOST
 	local before
 	before=$(grep -c " h$1 .* start" "$beats" || true)
@@ -49,7 +49,8 @@ switch() { # FROM TO
 	until_true 12 runs_in "$2" web
 	echo "it runs in cluster $2 after $(($(now_ms) - from)) ms"
 	until_true 10 runs_in "$2" side
-	unit_is "$1" side inactive || fail "the shared service still runs on host $1"
+	# A promotion does not wait for shared services to stop.
+	soon 5 unit_is "$1" side inactive || fail "the shared service still runs on host $1"
 }
 
 echo "-- it runs in the primary, and the follower's gate is closed"

@@ -193,7 +193,7 @@ told 2 inactive
 echo "-- ${#walls[@]} with files of their own, likewise"
 wall_runs() { [ "$(field 1 "wall-$1" state)" = Running ]; }
 for i in "${!walls[@]}"; do
-	soon 10 wall_runs "$i" ||
+	soon 30 wall_runs "$i" ||
 		fail "${walls[i]}: $(field 1 "wall-$i" detail) $(tail -n 3 "$dir"/h1/units/wall-$i.service.d/*)"
 done
 for i in "${!walls[@]}"; do

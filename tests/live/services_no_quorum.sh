@@ -36,4 +36,5 @@ jq -e 'all(.members[]; .services == null)' <<<"$printed" || fail "$printed"
 
 echo "-- a drain that cannot be awaited says that it has begun"
 expect 3 "the drain has begun" b node drain "$via" --wait
+until_true 20 says Draining node show "$via" # its replica may lag
 expect 0 Draining b node show "$via"

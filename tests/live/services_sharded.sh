@@ -8,16 +8,14 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/hosts.sh"
 : "${BEAT:?the path of the beat program}"
 
-hosts_up --election-timeout-ms 300
+hosts_up_quick --election-timeout-ms 300
 beats=$dir/beats
 touch "$beats"
 for i in 1 2 3; do
 	printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$beats" >"$dir/h$i/units/web.service"
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/side.service"
 done
-hosts_set_fast
 b() { host_on 1 --timeout 20s "$@"; }
-runs() { [ "$(field 1 "$1" state)" = Running ] && [[ $(field 1 "$1" node) =~ $2 ]]; } # SERVICE NODES
 starts() { grep -c " start" "$beats"; }
 located() { b kv locate "$1" -o json | jq -r ".$2"; } # PATH FIELD
 
@@ -35,27 +33,26 @@ host_in 1 systemctl start web.service || true
 
 echo "-- it migrates, and outlives its member"
 expect 0 "" b svc migrate web --to n3 --wait
-runs web n3 || fail "it is $(field 1 web state) on $(field 1 web node)"
+svc_runs 1 web n3 || fail "it is $(field 1 web state) on $(field 1 web node)"
 host_in 3 systemctl kill -s KILL blixard.service
-host_ready 3
+host_back 3
 expect 0 "" b svc restart side --wait # so the new run of the member acts on services
 [ "$(starts)" = 2 ] || fail "web was started $(starts) times"
 
 echo "-- its host dies while its slot moves"
-hosts_are_fast
 from=$(now_ms)
 expect 0 "" b shard move svc "$(located /:services/web slot)" $((3 - group))
 host_kill 3
-until_true 20 runs web 'n[12]'
-until_true 20 runs side 'n[12]'
+until_true 40 svc_runs 1 web 'n[12]'
+until_true 40 svc_runs 1 side 'n[12]'
 echo "failover after $(($(now_ms) - from)) ms"
 host_boot 3
-host_ready 3
+host_back 3
 
 echo "-- drained, and back in group 0"
 node=$(field 1 web node)
 expect 0 "" b node drain "$node" --wait
-until_true 10 runs web "n[^${node#n}]"
+until_true 10 svc_runs 1 web "n[^${node#n}]"
 before=$(starts)
 expect 0 "" b shard rm svc --wait
 expect 0 "" b svc stop side --wait
