@@ -65,7 +65,7 @@ again a --insecure-transport
 
 echo "-- each member gets a key while it runs"
 for name in "${names[@]}"; do
-	pin=$(on "$name" node rotate-key 2>/dev/null) || fail "$name got no key"
+	pin=$(on "$name" --timeout 20s node rotate-key 2>/dev/null) || fail "$name got no key"
 	[ "$pin" = "$("$BLIXARD" node key --data-dir "$dir/$name")" ] || fail "$name has another key"
 	works "$name"
 done

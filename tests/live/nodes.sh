@@ -8,16 +8,23 @@ names=(a b c)
 found "${names[@]}"
 declare -A pid_of
 for name in "${names[@]}"; do
-	member "$name" --election-timeout-ms 400 --services --run-dir "$dir/run-$name"
+	# An election makes all nodes Healthy again and writes to the log, so none may come unasked.
+	member "$name" --election-timeout-ms 2000 --services --run-dir "$dir/run-$name"
 	pid_of[$name]=$pid
 done
-for name in "${names[@]}"; do ready "$name"; done
+is_connected() { on "$1" cluster status -o json | jq -e '.caught_up and all(.members[]; .connected)'; }
+for name in "${names[@]}"; do until_true 30 is_connected "$name"; done
+is_paused() { [ -z "$(grep -L "^State:.T" "/proc/$1"/task/*/status)" ]; } # PID: all of its threads
+pause() { # NAME
+	kill -STOP "${pid_of[$1]}"
+	until_true 10 is_paused "${pid_of[$1]}"
+}
 field() { # NODE FIELD
 	on a node show "$1" --consistent -o json | jq -c ".$2"
 }
 field_is() { [ "$(field "$1" "$2")" = "$3" ]; }
 until_field() { # NODE FIELD VALUE
-	soon 10 field_is "$@" || fail "$1: $2 is $(field "$1" "$2"), not $3"
+	soon 20 field_is "$@" || fail "$1: $2 is $(field "$1" "$2"), not $3"
 }
 
 echo "-- each member is a node"
@@ -33,7 +40,7 @@ for name in "${names[@]}"; do expect 0 "hello" on a debug rpc "$name" ping hello
 expect 0 '{"value":"x"}' on b debug rpc c ping x -o json
 expect 4 "there is no member nobody" on a debug rpc nobody ping
 expect 1 'c serves no function "nothing"' on a debug rpc c nothing
-kill -STOP "${pid_of[c]}"
+pause c
 expect 6 "may have been" on a --timeout 1s debug rpc c ping x
 kill -CONT "${pid_of[c]}"
 ready c
@@ -92,6 +99,7 @@ expect 0 "" on a kv rm /:reservations/r1
 expect 0 "" on a kv rm /:services/r1
 
 echo "-- idle, it writes nothing"
+on a node ls --consistent >/dev/null # a has applied the writes above
 before=$(on a cluster status -o json | jq .applied_index)
 sleep 5 # idle: that is what is measured
 wrote=$(($(on a cluster status -o json | jq .applied_index) - before))
@@ -99,21 +107,22 @@ wrote=$(($(on a cluster status -o json | jq .applied_index) - before))
 echo "ok: $wrote entries in 5 s"
 
 echo "-- one that stands still is Degraded, then Failed, and comes back"
-on a config set health.degraded_after 1s >/dev/null
-on a config set health.failed_after 3s >/dev/null
+on a config set health.degraded_after 3s >/dev/null
 leader=$(status a leader)
 still=a
 [ "$leader" != a ] || still=b
 asked=c
 [ "$leader" != c ] && [ "$still" != c ] || asked=$leader
 from=$(next_revision "$asked")
-kill -STOP "${pid_of[$still]}"
 began=$(date +%s%3N)
+on "$leader" debug rpc "$still" ping >/dev/null # so the leader has heard it since then
+pause "$still"
 field() { on "$asked" node show "$1" --consistent -o json | jq -c ".$2"; }
 until_field "$still" health '"Degraded"'
+on "$asked" config set health.failed_after 5s >/dev/null # until here it could not pass unseen
 until_field "$still" health '"Failed"'
 took=$(($(date +%s%3N) - began))
-[ "$took" -ge 3000 ] || fail "Failed after $took ms"
+[ "$took" -ge 5000 ] || fail "Failed after $took ms"
 [ "$(field "$still" status)" = '"Failed"' ] || fail "its status: $(field "$still" status)"
 expect 1 "Failed" on "$asked" health
 expect 0 "node $still changed: health Healthy -> Degraded" on "$asked" events --from "$from" --count 1

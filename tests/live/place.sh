@@ -5,10 +5,13 @@
 
 names=(a b)
 found "${names[@]}"
-for name in "${names[@]}"; do member "$name" --election-timeout-ms 400; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- records"
+# These nodes have no members, so the leader never hears them.
+on a config set health.failed_after 10m >/dev/null
+on a config set health.degraded_after 10m >/dev/null
 for node in n1 n2 n3; do
 	on a kv put "/:nodes/$node" \
 		"{\"status\":\"Active\",\"cpu\":4000,\"memory\":8192,\"lease\":10000,\"labels\":{\"disk\":\"${node/n1/ssd}\"},\"zone\":\"z${node#n}\"}" \
@@ -35,6 +38,7 @@ expect 2 "must be FIELD=VALUE" on a svc cas db Running
 expect 4 "not found" on a svc cas nothing state=Running
 expect 0 "revision" on a svc cas db --expect-node n2 memory=512
 expect 0 "revision" on a kv put /:services/idle '{"state":"Stopped"}'
+expect 0 "Stopped" on a svc show idle --consistent
 expect 4 "it is on no node" on a svc logs idle
 expect 4 "there is no member n2" on a svc logs db
 expect 0 "" on a kv rm /:services/idle
@@ -67,14 +71,14 @@ expect 0 "" on a reservation rm v1
 [ "$(on a place plan --cpu 4000 --strategy first-fit)" = n1 ] || fail "what was let go of is not free"
 
 echo "-- what someone who died had reserved is free again"
-lease=$(on a lease grant --ttl 1s)
-began=$(date +%s%3N)
+asked=$(date +%s%3N)
+lease=$(on a lease grant --ttl 3s) # the next two commands must end in that time
+granted=$(date +%s%3N)
 expect 0 "revision" on a kv put /:reservations/v2 '{"node":"n1","cpu":4000,"state":"Pending"}' --lease "$lease"
 expect 5 "has 0 of cpu left" on b place why-not n1 --cpu 1
-until on b place why-not n1 --cpu 4000 >/dev/null; do
-	[ $(($(date +%s%3N) - began)) -lt 10000 ] || fail "it stays reserved"
-done
-took=$(($(date +%s%3N) - began))
-[ "$took" -ge 1000 ] || fail "free after $took ms, while the lease was on"
-[ "$took" -le 3000 ] || fail "free after $took ms only"
+soon 10 on b place why-not n1 --cpu 4000 || fail "it stays reserved"
+freed=$(date +%s%3N)
+[ $((freed - asked)) -ge 3000 ] || fail "free after $((freed - asked)) ms, while the lease was on"
+took=$((freed - granted))
+[ "$took" -le 5000 ] || fail "free after $took ms only"
 echo "ok: after $took ms"

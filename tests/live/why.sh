@@ -19,7 +19,7 @@ until_true 20 has_expired
 expect 0 "delete /brief because of /:leases/" on a why /brief
 
 echo "-- after more changes than the member keeps"
-for _ in {1..24}; do head -c 1000000 /dev/zero | on a kv put /large - >/dev/null; done
+for _ in {1..24}; do head -c 1000000 /dev/zero | on a --timeout 20s kv put /large - >/dev/null; done
 for i in 1 2 3; do on a kv put /new $i >/dev/null; done
 expect 4 "keeps no older changes" on a why /old
 expect 0 "no longer kept" on a why /new

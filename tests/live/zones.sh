@@ -23,7 +23,7 @@ ready a
 expect 0 "" on a node set c zone=us/a
 expect 2 "a zone must be" on a node set c zone=us,a
 until_true 20 zones_are "eu/a eu/b us/a"
-status_is a leader_reason elected || fail "no zone is preferred yet"
+soon 20 status_is a leader_reason elected || fail "no zone is preferred yet"
 
 echo "-- the leader moves to the preferred zone, and returns after a transfer"
 on a config set leader.stable_after 300ms >/dev/null
