@@ -21,11 +21,11 @@ unit fork.service '[Service]' Type=forking PIDFile=/run/fork.pid \
 unit slow.service '[Service]' Type=notify NotifyAccess=all TimeoutStartSec=1s \
 	'ExecStart=/bin/sh -c "systemd-notify EXTEND_TIMEOUT_USEC=9000000; sleep 3; systemd-notify --ready; exec sleep infinity"'
 unit many@.service '[Service]' "$sleeps"
-unit stuck.service '[Service]' Type=notify TimeoutStartSec=60s "$sleeps"
+unit stuck.service '[Service]' Type=notify TimeoutStartSec=5min "$sleeps"
 unit real.service '[Service]' "$sleeps"
 for h in 1 2 3; do ln -s real.service "$dir/h$h/units/alias.service"; done
 unit echo.service '[Service]' "$sleeps"
-unit echo.socket '[Socket]' ListenStream=/run/echo.sock TriggerLimitBurst=3
+unit echo.socket '[Socket]' ListenStream=/run/echo.sock TriggerLimitBurst=3 TriggerLimitIntervalSec=1min
 unit spool.service '[Service]' "$sleeps"
 unit spool.path '[Path]' "PathExists=$dir/spool"
 unit carrier.service '[Unit]' Wants=job.timer '[Service]' Type=oneshot RemainAfterExit=yes \
@@ -64,14 +64,15 @@ tells() { # SERVICE TEXT
 	case "$(field 1 "$1" detail)" in *"$2"*) ;; *) return 1 ;; esac
 }
 until_tells() {
-	soon 10 tells "$1" "$2" || fail "$1: no \"$2\" in \"$(field 1 "$1" detail)\""
+	soon 30 tells "$1" "$2" || fail "$1: no \"$2\" in \"$(field 1 "$1" detail)\""
 	echo "ok $1: $(field 1 "$1" detail)"
 }
 
 kinds=(rae fork slow real carrier)
 causes=(once exit3 user seg late dog limit waits needs cond pre dir)
 ! host_in 1 grep -q memory /sys/fs/cgroup/cgroup.subtree_control || causes+=(oom)
-for name in "${kinds[@]}" "${causes[@]}" stuck echo spool alias; do define "$name"; done
+for name in "${kinds[@]}" "${causes[@]}" echo spool alias; do define "$name"; done
+host_on 1 svc define stuck >/dev/null # with time to stop, or systemd might kill it and call it failed
 define one --unit many@one.service
 define two --unit many@two.service
 host_on 1 svc define none --stop-timeout 300ms -- /none-such/program >/dev/null
@@ -112,7 +113,7 @@ until_tells dog "watchdog: signal ABRT"
 is_given_up() { # a newer systemd reports the limit as the result
 	{ tells limit "exit-code: exit status 1" || tells limit start-limit-hit; } && ! tells limit "starts it again"
 }
-soon 10 is_given_up || fail "limit: \"$(field 1 limit detail)\" after its start limit"
+soon 30 is_given_up || fail "limit: \"$(field 1 limit detail)\" after its start limit"
 until_tells waits "exit-code: exit status 1; systemd starts it again (Restart=)"
 until_tells needs "dependency"
 until_tells cond "a condition of the unit does not hold: ConditionPathExists=/none-such"

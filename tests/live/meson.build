@@ -28,7 +28,7 @@ test('live-links', find_program('links.sh'), env: live_env, depends: [blixard_ex
 test('live-failover', find_program('failover.sh'), env: live_env, depends: [blixard_exe, live_link],
   suite: 'live', is_parallel: false, timeout: 240)
 live_units = executable('live-units', files('units.c'), dependencies: [dep_blixard, dep_threads])
-test('live-units', find_program('units.sh'), suite: 'live', is_parallel: false, timeout: 120,
+test('live-units', find_program('units.sh'), suite: 'live', timeout: 120,
   env: {'BLIXARD': blixard_exe.full_path(), 'UNITS': live_units.full_path()}, depends: live_units)
 live_bank = executable('live-bank', files('bank.c'), dependencies: [dep_blixard, dep_threads])
 test('live-bank', find_program('bank.sh'), suite: 'live', is_parallel: false, timeout: 240,
@@ -45,16 +45,16 @@ beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
 live_env.set('BEAT', beat.full_path())
 live_env.set('BLIXARD_HELPER', helper_exe.full_path())
-alone = ['services', 'guard', 'kinds'] + (has_browser ? ['page'] : [])
+alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
 foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
-  'rounds', 'services_sharded', 'channels', 'region_services']
+  'rounds', 'services_sharded', 'channels', 'region_services', 'kinds']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
     depends: [blixard_exe, beat, helper_exe], suite: name == 'page' ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
-  depends: [blixard_exe, agentd_exe, beat], suite: 'live', is_parallel: false, timeout: 240)
+  depends: [blixard_exe, agentd_exe, beat], suite: 'live', timeout: 240)
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and

@@ -144,11 +144,14 @@ static void is_told_that_another_was_faster(void)
 	int code = 0;
 	int tries;
 
+	expect("end the earlier start", blx_unit_stop(units, "slower.service", LONG_MS, &error), 0);
 	expect("begin a start",
 		blx_unit_do_async(
 			units, BLX_UNIT_START, "slower.service", LONG_MS, on_called, &code, &error),
 		0);
-	pause_ms(200); /* until systemd has its job, which only this call knows */
+	for (tries = 0; tries < 200 && !status_of("slower.service").job; tries++) {
+		pause_ms(50);
+	}
 	expect("stop meanwhile", blx_unit_stop(units, "slower.service", LONG_MS, &error), 0);
 	for (tries = 0; tries < 200 && __atomic_load_n(&code, __ATOMIC_ACQUIRE) == 0; tries++) {
 		pause_ms(50);
@@ -165,7 +168,7 @@ static void runs_a_command(void)
 	command.unit = "command.service";
 	command.argv = argv;
 	command.env = env;
-	command.stop_timeout_ms = 500;
+	command.stop_timeout_ms = 5000;
 	expect("run", blx_unit_run(units, &command, LONG_MS, &error), 0);
 	pause_ms(200); /* it would have failed by then, had it not what it asks for */
 	expect_active("command.service", "active");
@@ -223,7 +226,7 @@ static void watches(const char *command)
 		0);
 	expect("sees it as it is", is_seen("inactive "), 0);
 	expect("start", blx_unit_start(units, "good.service", LONG_MS, &error), 0);
-	expect("sees it run", is_seen("active "), 0);
+	expect("sees it run", is_seen(" active "), 0);
 	if (system(command) != 0) {
 		failed = 1;
 		printf("FAILED %s\n", command);
