@@ -17,6 +17,7 @@ struct look {
 	struct blx__migration migration;
 	uint64_t service_revision;
 	uint64_t migration_revision;
+	bool is_repeated; /* an earlier poll has read the service */
 };
 
 /* ---- waiting for a service ------------------------------------------------------- */
@@ -134,6 +135,12 @@ static int read_all(blx_client *client, const struct blx__service_wait *wait, st
 	if (name == NULL) {
 		return 0;
 	}
+	/* A follower answers a write before it has applied it. Its record may still tell how an
+	 * earlier attempt ended. */
+	if (id == NULL && !look->is_repeated) {
+		opts.consistency = BLX_READ_OWN_WRITES;
+	}
+	look->is_repeated = true;
 	opts.timeout_ms = blx__left_ms(wait->until_ns);
 	rv = blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, &look->service,
 		&look->service_revision, &why);
