@@ -24,6 +24,9 @@
  * it. */
 #define SETTLE_NS (300 * BLX__NS_PER_MS)
 
+/* A closed gate gets this long to refuse a start, before the start is ended by a stop. */
+#define GATE_NS (5 * BLX__NS_PER_S)
+
 /* A bus may be silent for this long before it is reported. */
 #define SILENT_NS (3 * BLX__NS_PER_S)
 
@@ -394,6 +397,8 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.stands_down = agent->stands_down,
 		.shuts_down = agent->shuts_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
+		.gate_is_due = entry->watch.gated && !entry->watch.is_gate_pending &&
+			       !entry->may_be_held && now - entry->changed_ns < GATE_NS,
 		.ran = entry->ran,
 		.lapsed = entry->lapsed,
 		.proven = now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),

@@ -305,12 +305,14 @@ static bool must_stop(const struct blx__agent_view *view)
 	       (!wish->shared || wish->here || wish->left || view->set_up != 0);
 }
 
-/* The gate refuses a start by hand within a moment. A stop would make that start fail instead. */
+/* The gate refuses a start by hand within a moment, or within seconds on a busy host. A stop would
+ * make that start fail instead. */
 static bool is_at_gate(const struct blx__agent_view *view)
 {
 	const blx_unit_status *status = view->status;
 
-	return view->calling == 0 && !view->settled && !view->wish->shared && !view->wish->here &&
+	return view->calling == 0 && (!view->settled || view->gate_is_due) && !view->wish->shared &&
+	       !view->wish->here &&
 	       (status->active == BLX_UNIT_INACTIVE || strcmp(status->sub, "condition") == 0);
 }
 

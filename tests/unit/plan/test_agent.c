@@ -230,6 +230,22 @@ Test(agent, one_that_waits_to_be_restarted_by_systemd_has_not_stopped)
 	then(BLX_UNIT_STOP, 0);
 }
 
+Test(agent, a_start_by_hand_is_left_to_a_closed_gate_but_not_beyond_it)
+{
+	given(BLX_UNIT_ACTIVATING);
+	wish.owned = false;
+	wish.here = false;
+	(void)strcpy(status.sub, "condition");
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	view.gate_is_due = true;
+	when_decided();
+	then(0, 0);
+	(void)strcpy(status.sub, "start-pre");
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
 Test(agent, a_stop_that_did_not_do_it_becomes_a_kill)
 {
 	given(BLX_UNIT_ACTIVE);
