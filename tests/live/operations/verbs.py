@@ -269,6 +269,16 @@ def run_verb(cell: Cell) -> None:
     check_code(cell, blixard("svc", verb, cell.name, *arguments, check=False))
 
 
+def run_verbs(cells: list[Cell], remove_obstacle: Callable[[], None]) -> None:
+    """A migration waits at the obstacle for a minute at most. A service that has often failed counts
+    as Running only after up to 30 s, so the obstacle does not stay for the verbs that wait for that."""
+    with ThreadPoolExecutor(1) as aside:
+        failed = aside.submit(each, [cell for cell in cells if cell.state == "Failed"], run_verb)
+        each((cell for cell in cells if cell.state != "Failed"), run_verb)
+        remove_obstacle()
+        failed.result()
+
+
 def run_node_verb(verb: str, cells: list[Cell]) -> None:
     for node in ("n1", "n3"):
         done = blixard(*NODE_VERBS[verb], node, check=False)
@@ -300,7 +310,7 @@ def run_round(verb: str, cells: list[Cell], is_last: bool) -> None:
         if verb:
             run_node_verb(verb, cells)
         else:
-            each((cell for cell in cells if not cell.fault), run_verb)
+            run_verbs([cell for cell in cells if not cell.fault], obstacle.close)
     blixard("node", "label", "n2", "spare=yes")
     blixard("node", "label", "n3", "spare=")
     blixard("node", "undrain", "n3")
