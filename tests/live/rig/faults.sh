@@ -21,7 +21,7 @@
 #     chain     as slow, and each is ordered after the one before
 #     deaf      they ignore SIGTERM
 # fault_load_units I COUNT          systemd keeps them loaded, so that a drop-in needs a reload
-# app_copies I                      prints the numbers of those that run, sorted for comm(1)
+# app_copies I                      prints the numbers of those that run, in the order of their names
 # host_pids I                       prints the processes of the host, by their pids outside
 
 # Neither of these two needs anything of the host.
@@ -30,12 +30,18 @@ host_pids() {
 	group=$(cat "$dir/h$1/cgroup" 2>/dev/null) || return 0
 	find "$group" -name cgroup.procs -exec cat {} + 2>/dev/null || true
 }
+# Tests poll this, so it starts no process. Hosts, cgroups and processes end at any time.
 app_copies() {
-	local list
-	list=$(host_pids "$1" | paste -sd,)
-	[ -z "$list" ] || { ps -o args= -p "$list" || true; } |
-		awk '$1 == "/bin/sleep" && $2 ~ /^9....$/ { print $2 - 90000 }' | sort
-}
+	local group file members pid words
+	read -r group <"$dir/h$1/cgroup" || return 0
+	for file in "$group"/system.slice/app*.service/cgroup.procs; do
+		mapfile -t members <"$file" || continue
+		for pid in "${members[@]}"; do
+			mapfile -d '' words <"/proc/$pid/cmdline" || continue
+			[[ ${words[*]} != /bin/sleep\ 9???? ]] || echo $((words[1] - 90000))
+		done
+	done
+} 2>/dev/null
 
 fault_units() {
 	local style=${3:-plain} n start more
