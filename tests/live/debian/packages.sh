@@ -19,7 +19,6 @@ redis_is_only_on() { [ "$(tail -n 1 "$dir/samples" | cut -d' ' -f2)" = "$1" ]; }
 
 printf 'unit %s.service\n' nginx redis-server >"$dir/units.list"
 hosts_up
-hosts_quick
 for i in 1 2 3; do
 	expect 0 enabled host_in "$i" systemctl is-enabled nginx redis-server
 	expect 0 PONG host_in "$i" redis-cli ping

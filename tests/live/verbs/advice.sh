@@ -7,7 +7,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/hosts.sh
 . "$(dirname "$0")/../hosts.sh"
 
-hosts_up --election-timeout-ms 500
+# shellcheck disable=SC2119 # the default settings
+hosts_up
 b() { host_on 1 --timeout 60s "$@"; }
 says() { [[ $(b "${@:2}" 2>&1) == *"$1"* ]]; } # TEXT WORD...
 n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster transfer n1; }
@@ -30,6 +31,7 @@ said=$(b svc stop web --wait 2>&1)
 
 echo "-- a shared service may still run on a host that is cut off"
 expect 0 "" b svc start web --node n3 --wait
+expect 0 "" b config set health.failed_after 6s
 net_cut 3
 until_true 60 says "web may still run on n3" svc status web
 expect 0 "web: Stopped; may still run on n3" b svc stop web --wait

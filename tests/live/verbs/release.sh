@@ -7,7 +7,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/hosts.sh
 . "$(dirname "$0")/../hosts.sh"
 
-hosts_up --election-timeout-ms 500
+# shellcheck disable=SC2119 # the default settings
+hosts_up
 b() { host_on 1 --timeout 60s "$@"; }
 for i in 1 2 3; do
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/u.service"
@@ -61,8 +62,10 @@ echo "-- a silent node is named, and the others release it"
 n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster transfer n1; }
 until_true 30 n1_leads
 net_cut 3
-expect 6 "not released on n3" host_on 1 --timeout 6s svc release u.service
-until_true 20 b svc release u --node n1
+# n1 gets a third of the time, in which it syncs files and may reload systemd.
+expect 6 "not released on n3" host_on 1 --timeout 12s svc release u.service
+! is_gated 1 || fail "n1 has kept its gate"
+expect 0 "" b svc release u --node n1
 is_gated 3 || fail "n3 has lost its gate"
 [ "$(host_unit_is 2 u.service)" = active ] || fail "n2 has stopped the released unit"
 net_mend 3
