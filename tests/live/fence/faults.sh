@@ -14,6 +14,13 @@ recover() {
 	apps_await
 }
 
+# Each failure doubles the wait before the next start. A start on a named node resets their count.
+forget_failures() {
+	local n
+	host_on 1 svc ls -o json | jq -e 'any(.failures > 0)' >/dev/null || return 0
+	for ((n = 1; n <= apps; n++)); do host_on 1 --timeout 20s svc start "app$n" --node n1; done
+}
+
 paused_init() {
 	fault_pause_init 1
 	member_pause
@@ -103,6 +110,7 @@ host_up
 apps_start "$1"
 for fault in "${@:2}"; do
 	echo "-- $fault"
+	forget_failures
 	deaths_watch "${app_pids[@]}"
 	"$fault"
 	recover

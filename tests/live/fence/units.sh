@@ -33,6 +33,9 @@ service_start command -- "${deaf[@]}"
 service_start theirs --manager user:$uid
 service_start shared --shared
 until_true 60 all_run
+# The commands of its shell must not be taken for processes of the service.
+has_moved() { [ "$(ps -o args= -p "$(unit_pids delegates | paste -sd,)")" = "/bin/sleep infinity" ]; }
+until_true 20 has_moved
 service_start late
 until_true 30 unit_runs late
 until_true 20 lease_is_set
