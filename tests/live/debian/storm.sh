@@ -101,18 +101,20 @@ end_faults() {
 }
 
 # Sets old and new. n1 is read last, so what is in both ran on two hosts at once.
-twice=() alive=0 dead=''
+declare -A twice=()
+alive=0 dead=''
 sample() {
-	local at
-	new=$({ app_copies 2 && app_copies 3; } | sort)
+	local at n
+	local -A seen=()
+	new=$(app_copies 2 && app_copies 3)
 	at=$(now_ms)
 	old=$(app_copies 1)
 	[ -z "$old" ] || alive=$((at - cut))
 	[ -n "$old" ] || dead=${dead:-$(($(now_ms) - cut))}
-	mapfile -t twice < <({
-		printf '%s\n' "${twice[@]}"
-		sort <<<"$old"$'\n'"$new" | uniq -d
-	} | sort -u | grep .)
+	for n in $old $new; do
+		[ -z "${seen[$n]:-}" ] || twice[$n]=1
+		seen[$n]=1
+	done
 	sleep 0.2 # between two samples
 }
 has_failed_over() { sample && [ -z "$old" ] && [ "$(grep -c . <<<"$new")" = "$count" ]; }
@@ -120,8 +122,7 @@ is_back() { sample && host_is_ready 1; }
 
 echo 'unit app*.service' >"$dir/units.list"
 for i in 1 2 3; do fault_units "$i" "$count" "$style"; done
-hosts_up
-[ -z "$quick" ] || hosts_quick
+if [ -n "$quick" ]; then hosts_up_quick; else hosts_up; fi
 first_starts
 until_true 30 is_led_by_n2
 ! has bystander || restart_bystander

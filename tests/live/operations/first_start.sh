@@ -29,7 +29,6 @@ install_on() { # I NAME [SECONDS TO STOP]
 		"$dir/copy" "$2" "${3:-}" >"$dir/h$1/units/app-$2.service"
 }
 define() { host_on 1 svc define "$1" --unit "app-$1.service" "${@:2}"; }
-runs_on() { [ "$(field 1 "$1" 'state + "/" + .node')" = "Running/$2" ]; }
 says() { [[ $(field 1 "$1" 'reason + ":" + .detail') == *"$2"* ]]; }
 is() { [ "$(host_unit_is "$1" "app-$2.service")" = "$3" ]; }
 came_up() { until_true 20 grep -qx "h$1" "$dir/$2.up"; } # I NAME
@@ -37,7 +36,6 @@ never_twice() { # I NAME: until the copy on that host has come up
 	came_up "$@"
 	[ ! -e "$dir/$2.twice" ] || fail "$2 ran twice: $(cat "$dir/$2.twice")"
 }
-is_active_node() { host_on 1 node show "$1" --consistent -o json | jq -e '.status == "Active"'; }
 avoids() { [[ $(host_on 1 place explain --name "$1" 2>&1) == *"$2"* ]]; }
 
 # shellcheck disable=SC2119 # the members need no arguments
@@ -122,7 +120,7 @@ until_true 30 host_on 1 svc start cut --node n1
 until_true 30 says cut "GatePending:the first start waits for n3 to gate the unit: the node does not"
 is 1 cut inactive || fail "it has started on n1"
 net_mend 3
-until_true 40 runs_on cut n1
+until_true 40 svc_runs 1 cut n1
 never_twice 1 cut
 
 echo "-- a unit that is enabled on a host that is off"
@@ -138,20 +136,20 @@ host_on 1 svc start forced --node n2
 until_true 30 says forced "waits for n3"
 expect 0 "Running on n2" host_on 1 --timeout 40s svc start forced --force --wait
 host_boot 3
-until_true 60 runs_on boot n1
+until_true 60 svc_runs 1 boot n1
 never_twice 1 boot
 
 echo "-- a failover passes by a host that lacks the unit"
 install_on 2 some
 install_on 3 some
 define some --stop-timeout 500ms
-until_true 30 is_active_node n3
+host_back 3
 expect 0 "Running on n3" host_on 1 --timeout 40s svc start some --node n3 --wait
 came_up 3 some
 until_true 20 avoids some "does not have the unit installed"
 expect 0 "n2" host_on 1 failover n3 --dry-run
 host_kill 3
-until_true 60 runs_on some n2
+until_true 60 svc_runs 1 some n2
 [ "$(field 1 some failures)" = 0 ] || fail "it was tried on n1"
 never_twice 2 some
 

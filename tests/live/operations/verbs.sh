@@ -9,10 +9,8 @@ here=$(dirname "$0")
 . "$here/../hosts.sh"
 
 chmod 755 "$dir"
+first_times=(host.lease=6s health.failed_after=20s fence.margin=200ms drain.parallel=64)
 # shellcheck disable=SC2119 # the default settings
 hosts_up
-for setting in host.lease=6s health.failed_after=20s fence.margin=200ms drain.parallel=64; do
-	host_on 1 config set "${setting%=*}" "${setting#*=}" >/dev/null
-done
 for i in 1 2 3; do user_manager $i 65534; done
 "$here/verbs.py" "$dir" "$here/verbs.table" "$@" || fail "see the cells above"

@@ -24,12 +24,9 @@ sleep 1000 # the work
 SCRIPT
 chmod +x "$dir/every" "$dir/job"
 
+first_times=(host.lease=3s)
 hosts_up --election-timeout-ms 500
 b() { host_on 1 --timeout 60s "$@"; }
-for setting in host.lease=3s health.degraded_after=2s health.failed_after=3s; do
-	b config set "${setting%=*}" "${setting#*=}" >/dev/null
-done
-has_short_lease() { b node show n2 -o json | jq -e '.lease == 3000'; }
 last_run_is() { tail -n 1 "$dir/runs" | grep -x "$1"; }
 
 expect 0 "" b svc define job --stop-timeout 1s -- "$dir/every" 1 "$dir/job"
@@ -41,7 +38,9 @@ expect 0 "" b svc migrate job --to n2 --wait
 until_true 20 last_run_is n2
 
 echo "-- a partition during a run"
-until_true 30 has_short_lease
+hosts_lease 3000
+b config set health.degraded_after 2s >/dev/null
+b config set health.failed_after 3s >/dev/null
 net_cut 2
 until_true 60 last_run_is 'n[13]'
 ! grep overlap "$dir/runs" || fail "runs have overlapped: $(cat "$dir/runs")"
