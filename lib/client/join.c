@@ -212,11 +212,17 @@ static int join_run(struct join *join, const struct blx__host_at *host)
 	return join->code;
 }
 
-/* Returns whether another member may give another answer. */
+/* Returns whether the cluster has decided, which also settles the earlier attempts. */
+static bool is_verdict(int code)
+{
+	return code == 0 || code == BLX_EPERM || code == BLX_EEXIST || code == BLX_EINVAL;
+}
+
+/* Returns false if another member may give another answer. */
 static bool is_definite(int code)
 {
-	return code == 0 || code == BLX_EPERM || code == BLX_EEXIST || code == BLX_EINVAL ||
-	       code == BLX_ENOMEM || code == BLX_ETOOBIG || code == BLX_ECANCELED;
+	return is_verdict(code) || code == BLX_ENOMEM || code == BLX_ETOOBIG ||
+	       code == BLX_ECANCELED;
 }
 
 /* Leaves time for the members that are yet to be asked. */
@@ -226,6 +232,7 @@ static int join_each(const struct blx__join_opts *opts, struct blx__env *env,
 	const struct blx__invite *invite = opts->invite;
 	blx_error why = BLX_ERROR_INIT;
 	uint64_t end_ns = blx__mono_ns(env) + (uint64_t)opts->timeout_ms * BLX__NS_PER_MS;
+	bool may_be_applied = false;
 	int rv = BLX_ECONNECT;
 	unsigned i;
 
@@ -244,6 +251,10 @@ static int join_each(const struct blx__join_opts *opts, struct blx__env *env,
 		blx__wait_begin(&join.wait);
 		rv = join_run(&join, &invite->hosts[i]);
 		blx__wait_end(&join.wait);
+		may_be_applied = may_be_applied || why.outcome == BLX_OUTCOME_UNKNOWN;
+	}
+	if (may_be_applied && !is_verdict(rv)) {
+		why.outcome = BLX_OUTCOME_UNKNOWN;
 	}
 	if (rv != 0) {
 		blx__error_copy(error, &why);

@@ -30,7 +30,8 @@ struct blx__join_opts {
  * token is used only once.
  *
  * BLX_EPERM: the token is not valid. BLX_EEXIST: a member has that name. BLX_ECONNECT: none of the
- * members answers. Also BLX_ETIMEOUT and BLX_ENOQUORUM.
+ * members answers. Also BLX_ETIMEOUT and BLX_ENOQUORUM. The outcome is unknown if any of the asked
+ * members may have used the token.
  */
 int blx__join(const struct blx__join_opts *opts, struct blx__buf *ret_answer, blx_error *error);
 

@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum answer { ANSWER_YES, ANSWER_EXISTS, ANSWER_NOTHING, ANSWER_CLOSE, REFUSE };
+enum answer { ANSWER_YES, ANSWER_EXISTS, ANSWER_NO_QUORUM, ANSWER_NOTHING, ANSWER_CLOSE, REFUSE };
 
 static struct {
 	struct blx__env *env;
@@ -25,6 +25,7 @@ static struct {
 	struct blx__post stop;
 	pthread_t thread;
 	enum answer answer;
+	bool closes_first; /* the first question gets ANSWER_CLOSE instead */
 	char address[64];
 	struct blx__join join; /* that was asked for */
 	unsigned role;
@@ -46,6 +47,9 @@ static void answer_with(struct blx__conn *conn, uint64_t id)
 			.outcome = BLX_OUTCOME_NOT_APPLIED,
 			.message = "d is a member",
 			.message_len = 13};
+	} else if (member.answer == ANSWER_NO_QUORUM) {
+		response.code = BLX_ENOQUORUM;
+		response.outcome = BLX_OUTCOME_NOT_APPLIED;
 	} else {
 		blx__buf_append(&body, "welcome", 7);
 		response.body = body.data;
@@ -71,7 +75,8 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 	cr_assert_eq(
 		blx__join_get(frame->payload + reader.at, blx__reader_left(&reader), &member.join),
 		0);
-	if (member.answer == ANSWER_CLOSE) {
+	if (member.answer == ANSWER_CLOSE || member.closes_first) {
+		member.closes_first = false;
 		blx__conn_close(conn);
 	} else if (member.answer != ANSWER_NOTHING) {
 		answer_with(conn, frame->id);
@@ -216,6 +221,34 @@ Test(join, a_connection_lost_after_the_question_leaves_it_unknown, .init = begin
 {
 	cr_assert_lt(join(ANSWER_CLOSE, 10000), 0);
 	cr_assert_eq(error.outcome, BLX_OUTCOME_UNKNOWN);
+}
+
+/* The member plays both members of the invitation. */
+static int join_after_a_lost_answer(enum answer kind)
+{
+	struct blx__join_opts opts = {.invite = &invite, .address = "", .timeout_ms = 60000};
+	int rv;
+
+	invite_make();
+	invite.hosts[0] = invite.hosts[1];
+	member.answer = kind;
+	member.closes_first = true;
+	blx__buf_init(&answer);
+	rv = blx__join(&opts, &answer, &error);
+	blx__buf_finish(&answer);
+	return rv;
+}
+
+Test(join, a_later_member_without_a_quorum_leaves_it_unknown, .init = begin, .fini = end)
+{
+	cr_assert_eq(join_after_a_lost_answer(ANSWER_NO_QUORUM), BLX_ENOQUORUM);
+	cr_assert_eq(error.outcome, BLX_OUTCOME_UNKNOWN);
+}
+
+Test(join, a_later_refusal_settles_it, .init = begin, .fini = end)
+{
+	cr_assert_eq(join_after_a_lost_answer(ANSWER_EXISTS), BLX_EEXIST);
+	cr_assert_eq(error.outcome, BLX_OUTCOME_NOT_APPLIED);
 }
 
 Test(join, no_answer_ends_at_the_deadline, .init = begin, .fini = end)
