@@ -24,14 +24,18 @@ restart_alone() { # NAME
 reads() { # CLIENT MEMBER
 	"$BLIXARD" --credentials "$dir/$1.cred" --socket "tls://${at[$2]}" --timeout 20s kv get /app/x
 }
-# Waits until the leader has committed the command, and an entry after it.
+find_leader() { leader=$(status a leader) && [ "$leader" != null ]; }
+# Waits until the leader has committed the command and an entry after it, and has both on its own
+# disk. The followers alone are a majority.
 last_write() { # COMMAND...
 	local before
 	for name in "${names[@]}"; do expect 0 "" on "$name" kv put /app/x secret; done
-	leader=$(status a leader)
+	until_true 20 find_leader
 	before=$(status "$leader" commit_index)
 	expect 0 "" on "$leader" "$@"
 	until_true 20 status_above "$leader" commit_index $((before + 1))
+	until_true 20 status_above "$leader" "members[] | select(.name == \"$leader\").match_index" \
+		$((before + 1))
 }
 
 found "${names[@]}"

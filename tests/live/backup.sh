@@ -5,7 +5,7 @@
 
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 300
+	member "$1"
 	pid_of[$1]=$pid
 }
 crash() {

@@ -7,7 +7,7 @@
 export SHIP=$dir/shipped
 # shellcheck disable=SC2016 # the member's shell expands it
 copy='cp "$1" "$SHIP/"'
-run() { member a --election-timeout-ms 300 --backup-dir "$dir/backups" --backup-keep 2 "$@"; }
+run() { member a --backup-dir "$dir/backups" --backup-keep 2 "$@"; }
 stop() {
 	kill "$pid"
 	wait "$pid" || fail "a did not stop well"
@@ -35,6 +35,8 @@ until_true 20 metric_is is_unshipped 0
 
 echo "-- the last two stay, and so do the files of another cluster"
 until_true 20 has_number 5
+has_value() { [ "$(sqlite3 -readonly "$(kept | tail -n 1)" "SELECT value FROM kv WHERE path = '/x'")" = kept ]; }
+until_true 20 has_value
 stop
 [ -e "$other" ] || fail "the backup of another cluster was removed"
 run --backup-every 60m

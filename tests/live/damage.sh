@@ -4,7 +4,7 @@
 # to start, the test follows its advice, and the recovery has all that can be read, or says what not.
 . "$(dirname "$0")/lib.sh"
 
-run() { member "$1" --election-timeout-ms 300 "${@:2}"; }
+run() { member "$1" "${@:2}"; }
 stop() {
 	kill "$pid"
 	wait "$pid"
@@ -19,7 +19,7 @@ flip() { # TEXT: in the log
 	printf '#' | dd of="$file" bs=1 conv=notrunc status=none \
 		seek="$(grep -abo "$1" "$file" | head -n 1 | cut -d: -f1)"
 }
-newest_in() { find "$dir/rot/$1" -name 'snapshot-*.db' | sort | tail -n 1; }
+newest_in() { find "$dir/$1" -name 'snapshot-*.db' | sort | tail -n 1; }
 is_refused() { # REASON
 	local start=(timeout 20 "$BLIXARD" node run --data-dir "$dir/rot" --socket "$dir/rot.sock")
 	expect 1 "$1" "${start[@]}"
@@ -46,9 +46,12 @@ run a --snapshot-entries 16 --segment-bytes 262144 --zone west
 ready a
 enroll a &>/dev/null
 on a --timeout 30s shard add s /s --groups 1 --slots 2 --wait >/dev/null
-for i in $(seq 30); do printf 'kv put %s\n' "/s/early$i s$i." "/early$i e$i."; done | on a shell >/dev/null
-has_snapshots() { ls "$dir"/a/groups/1/*.db "$dir"/a/snapshots/*.db; }
-until_true 20 has_snapshots
+for i in $(seq 30); do printf 'kv put %s\n' "/s/early$i s$i." "/early$i early-value-$i."; done | on a shell >/dev/null
+in_snapshot() { # FOLDER PATH: the newest snapshot there has the path
+	[ "$(sqlite3 -readonly "$(newest_in "$1")" "SELECT count(*) FROM kv WHERE path = '$2'")" = 1 ]
+}
+until_true 20 in_snapshot a/groups/1 /s/early2
+until_true 20 in_snapshot a/snapshots /early2
 stop
 run a --snapshot-entries 100000 --segment-bytes 262144
 ready a
@@ -57,7 +60,7 @@ stop
 
 echo "-- an entry that a snapshot covers"
 copy
-flip 'e2\.'
+flip 'early-value-2\.'
 is_refused "damaged at offset"
 expect 0 "is damaged. Records that cannot be read: 1." recover
 has_all
@@ -92,7 +95,7 @@ has 0 '/late*'
 
 echo "-- the snapshots of a group"
 copy
-printf 'XXXXXXXX' | dd of="$(newest_in groups/1)" bs=1 seek=100 conv=notrunc status=none
+printf 'XXXXXXXX' | dd of="$(newest_in rot/groups/1)" bs=1 seek=100 conv=notrunc status=none
 is_refused "(use another copy): "
 # Long paths push neither the cause nor the remedy out of a message.
 deep=$dir/$(printf '%0200d/%0200d' 1 2)

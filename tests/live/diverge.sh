@@ -6,7 +6,7 @@
 
 declare -A pid_of
 up() { # NAME ARGUMENT...
-	member "$@" --election-timeout-ms 500
+	member "$@"
 	pid_of[$1]=$pid
 }
 down() { # SIGNAL NAME
@@ -25,6 +25,8 @@ has() { on "$1" kv get "$2"; }
 keys() { on "$1" --timeout 30s kv export /; }
 has_metric() { on "$1" metrics | grep -x "blixard_$2" >/dev/null; }
 leads() { on "$1" --timeout 5s cluster transfer "$1" && status_is "$1" leader "$1"; }
+# Until all groups have a leader and a majority. A member without a leader refuses without waiting.
+serves() { until_true 30 on "$1" kv ls --consistent /s; }
 has_ended() { ! kill -0 "${pid_of[$1]}"; }
 stops() { # NAME TEXT
 	local code=0
@@ -77,18 +79,24 @@ ready c
 until_true 20 leads a
 down TERM b
 put a /lost{1..3}
-kill -STOP "${pid_of[a]}"
+freeze "${pid_of[a]}"
 down KILL c
 restore c
 up b --watermark none
 up c --watermark none
 ready b
+serves b
 put b /second{1..6} /s/7
 kill -CONT "${pid_of[a]}"
 # Any of its groups may notice first.
 stops a "the leader's log differs from what is committed here\|is committed here, but the leader's log ends at"
-diagnosed "a has stopped, because its replica has diverged" on b
-has_metric b 'peer_diverged{peer="a"} 1' || fail "no metric"
+# a tells the members to which it has connected again by then.
+find_witness() {
+	for witness in b c; do has_metric "$witness" 'peer_diverged{peer="a"} 1' && return; done
+	return 1
+}
+until_true 20 find_witness
+diagnosed "a has stopped, because its replica has diverged" on "$witness"
 expect 1 "blixard node rebuild" "$BLIXARD" node run --data-dir "$dir/a" --socket none
 
 echo "== one command rebuilds it, in all groups, and it can lead again"
@@ -96,9 +104,11 @@ prints node-rebuild rebuild a -o json
 : >"$dir/a.log"
 up a --watermark none
 ready a
-until_true 20 has_metric b 'peer_diverged{peer="a"} 0'
+until_true 20 has_metric "$witness" 'peer_diverged{peer="a"} 0'
 until_true 20 leads a
 down TERM c # so each group needs a
+serves a
+serves b
 put a /s/{1..8}
 [ "$(keys a)" = "$(keys b)" ] || fail "a and b differ"
 expect 4 "" on a kv get /lost1
@@ -131,6 +141,7 @@ down TERM one
 restore one
 expect 5 "no other voter" rebuild one --force
 up one
+ready one
 diagnosed "the disk of one went back in time" on one
 
 echo "== it uses the term again, so only the hash shows that its learner differs"

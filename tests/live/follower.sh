@@ -3,7 +3,6 @@
 # The chores of an operator at a follower cluster: other members, a backup, and a recovery.
 . "$(dirname "$0")/lib.sh"
 
-up() { member "$1" --election-timeout-ms 300; }
 has() { [ "$(on "$1" kv get "$2")" = "$3" ]; } # MEMBER PATH VALUE
 knows_only() { [ "$(on a region pairs | awk 'NR > 1 { print $3 }')" = "$1" ]; }
 recover() { # FILE
@@ -13,8 +12,8 @@ recover() { # FILE
 
 found a
 found b
-up a
-up b
+member a
+member b
 settled a
 settled b
 on a kv put /x 1
@@ -23,9 +22,11 @@ on a region token | on b --timeout 20s region follow - --wait
 echo "-- its only voter is replaced, and the new one goes on"
 address=127.0.0.1:$(port)
 join "$(invite b c)" c "$address"
-up c
+member c
 ready c
-until_true 20 on b cluster promote c
+promotes() { on b cluster promote c || [ $? = 5 ]; } # an attempt that timed out may have done it
+until_true 20 promotes
+until_true 20 status_is c role voter
 until_true 20 has c /x 1
 is_known() { on a region pairs | grep -F "$address"; }
 until_true 20 is_known
@@ -39,6 +40,7 @@ on a snapshot save "$dir/a.db"
 [[ $(recover a.db 2>&1) != *"not the primary"* ]] || fail "a warning for the primary's backup"
 on c snapshot save "$dir/c.db"
 expect 0 "was not the primary" recover c.db --i-understand
-up r
+member r
+ready r
 until_true 20 has r /x 2
 expect 0 "" on r --timeout 20s kv put /x 3

@@ -6,7 +6,7 @@
 
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 300 "${@:2}"
+	member "$1" "${@:2}"
 	pid_of[$1]=$pid
 	ready "$1"
 }
@@ -29,6 +29,9 @@ has() { # PATH: in the first state of the new cluster
 		fail "$1 is not recovered"
 }
 newest_in() { (cd "$dir" && find "$1" -name 'snapshot-*.db' | sort | tail -n 1 | grep .); }
+in_snapshot() { # FOLDER PATH: the newest snapshot there has the path
+	[ "$(sqlite3 -readonly "$dir/$(newest_in "$1")" "SELECT count(*) FROM kv WHERE path = '$2'")" = 1 ]
+}
 follow() { on "$1" region token 2>/dev/null | on f --timeout 20s region follow - --wait; }
 
 address=127.0.0.1:$(port)
@@ -42,12 +45,12 @@ follow a >/dev/null
 on a --timeout 30s shard add s /s --groups 1 --slots 2 --wait >/dev/null
 for i in $(seq 20); do printf 'kv put %s 1\n' "/s/k$i" "/k$i"; done | on a shell >/dev/null
 until_true 20 newest_in a/groups/1
-until_true 20 newest_in a/snapshots
+until_true 20 in_snapshot a/snapshots /k1
 stop a
 cp -a "$dir/a" "$dir/older"
 run a
 on a kv put /late 1 >/dev/null
-on a snapshot save "$dir/a.db" >/dev/null
+on a --timeout 20s snapshot save "$dir/a.db" >/dev/null
 stop a
 
 echo "-- sources that do not go together"
@@ -133,7 +136,8 @@ on new config set quota.keys 1 >/dev/null
 diagnosed 'raise the limit with "blixard config set"' on new
 on new config set quota.keys 1000 >/dev/null
 until_true 20 on new kv put /more 1 # the limit reaches the groups a moment later
-[[ $(on new doctor) != *quota* ]] || fail "the finding stays"
+lacks_finding() { [[ $(on new doctor) != *quota* ]]; }
+until_true 20 lacks_finding
 
 echo "-- a new member needs an empty directory, and bundles are not overwritten"
 mkdir "$dir/bundles"

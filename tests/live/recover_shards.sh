@@ -8,7 +8,7 @@ names=(a b c d e)
 users=$(seq 12)
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 300 --snapshot-entries 8
+	member "$1" --snapshot-entries 8
 	pid_of[$1]=$pid
 }
 crash() {
@@ -56,9 +56,9 @@ until_true 20 newest_of "$dir/$last/groups/2"
 
 echo "-- group 2 loses its majority, and the system group keeps it"
 crash "${holders[@]:1}"
-expect 0 "revision" on "$last" --timeout 20s kv put /plain kept
+until_true 30 on "$last" kv put /plain kept # the leader may be among the lost
 diagnosed "group 2 has no leader" on "$last"
-expect 3 "recover --help" on "$last" --timeout 500ms cluster remove "${holders[1]}"
+expect_soon 3 "recover --help" on "$last" --timeout 500ms cluster remove "${holders[1]}"
 expect 5 "already in use" recover x --from "$dir/$last"
 crash "$last" "${others[@]}"
 

@@ -8,7 +8,7 @@
 mode=$1
 declare -A pid_of
 up() {
-	member "$1" --election-timeout-ms 300
+	member "$1"
 	pid_of[$1]=$pid
 	ready "$1"
 }
@@ -106,7 +106,7 @@ down r
 
 echo "-- the primary is started from a copy of its disk, and passes its follower"
 pair e f
-kill -STOP "${pid_of[e]}"
+freeze "${pid_of[e]}"
 cp -a "$dir/e" "$dir/copy"
 kill -CONT "${pid_of[e]}"
 run e kv put /s/first 1

@@ -8,7 +8,7 @@ declare -A pid_of
 up() {
 	local name
 	for name in "$@"; do
-		member "$name" --election-timeout-ms 500
+		member "$name"
 		pid_of[$name]=$pid
 	done
 }
@@ -39,7 +39,7 @@ echo "-- both clusters name the group that has not heard of the fence"
 open="group 1 of the demoted cluster may still take writes"
 expect 0 "until it is fenced" on z --timeout 20s region promote --force
 diagnosed "$open" on z
-expect 6 "$open" on z --timeout 1s region status --wait
+expect_soon 6 "$open" on z --timeout 1s region status --wait
 region_has z '.state == "fencing"'
 until_true 20 region_has "${rest[0]}" '.state == "folding" and .unfenced_groups == [1]'
 until_true 20 says "$open" on "${rest[0]}" --timeout 1s region demote
@@ -56,4 +56,5 @@ on z --timeout 60s region status --wait
 until_true 20 region_has a '.state == "read-only" and .unfenced_groups == []'
 expect 0 "" on a --timeout 20s region demote
 expect 0 "0" on a --timeout 20s kv get /s/x --consistent
+ready "${away[0]}"
 expect 7 "is the primary since" on "${away[0]}" --timeout 20s kv put /s/x old
