@@ -7,7 +7,7 @@
 found a b c
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 300
+	member "$1"
 	pid_of[$1]=$pid
 }
 for name in a b c; do run "$name"; done
@@ -46,19 +46,19 @@ done
 [ "$value" != bad ]
 END
 chmod +x "$dir/handler"
-consume() {
-	"$BLIXARD" --socket "$dir/e.sock" watch '/t/**' --ack job --ttl 2s --holder "$1" \
+consume() { # NAME TTL
+	"$BLIXARD" --socket "$dir/e.sock" watch '/t/**' --ack job --ttl "$2" --holder "$1" \
 		--exec "$dir/handler" "$1" "$dir" 2>>"$dir/$1.log" &
 	pid_of[$1]=$!
 	pids+=($!)
 }
 consumer_is() { on e trigger ls -o json | jq -e ".job.consumer == \"$1\""; }
-consume first
+consume first 4s
 until_true 20 consumer_is first
 put /t/1 one
 put /t/2 hang
 until_true 20 grep "first put /t/2" "$dir/handled"
-consume second
+consume second 30s
 expect 1 "a consumer runs" on e trigger rm job
 
 echo "-- the leader and the first consumer die"
@@ -68,11 +68,11 @@ until_true 30 grep "second put /t/2 hang" "$dir/handled"
 ! grep "second put /t/1" "$dir/handled" || fail "an acknowledged event came again"
 
 echo "-- a learner takes the vote, and the dead member is removed"
-set_to demote_after 1s
+set_to demote_after 4s # no live member stands still for so long
 until_true 30 status_is d role voter
 role_is() { on e cluster members -o json | jq -e "[.members[] | select(.name == \"$1\").role] == $2"; }
 until_true 30 role_is "$dead" '["learner"]'
-set_to remove_after 1s
+set_to remove_after 4s
 until_true 30 role_is "$dead" '[]'
 put /s/1 "the group has lost a replica, and works"
 status_is e role learner || fail "the read replica votes"
@@ -82,7 +82,8 @@ echo "-- a signal frees the trigger at once, and a failed handler leaves its eve
 kill "${pid_of[second]}"
 wait "${pid_of[second]}" || fail "the consumer did not stop well"
 put /t/3 bad
-expect 1 "gets the event again" on e watch '/t/**' --ack job --exec "$dir/handler" third "$dir"
+expect 1 "gets the event again" timeout 20 "$BLIXARD" --socket "$dir/e.sock" \
+	watch '/t/**' --ack job --exec "$dir/handler" third "$dir"
 expect 0 "put /t/3 bad" on e watch '/t/**' --ack job --count 1
 expect 0 "job" on e trigger ls
 expect 0 "" on e trigger rm job

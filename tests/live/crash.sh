@@ -42,13 +42,8 @@ load() { # NAME: until it is told to end; failures are as they come
 	done
 }
 
-put() { # until a majority takes it
-	local tries=0
-	until on "$1" --timeout 5s kv put "$2" "$3" >/dev/null 2>&1; do
-		tries=$((tries + 1))
-		[ $tries -lt 20 ] || fail "$1 takes no write"
-	done
-}
+put() { until_true 60 on "$1" kv put "$2" "$3"; } # until a majority takes it
+find_leader() { leader=$(status a leader) && [ "$leader" != null ]; }
 
 found "${names[@]}"
 for name in "${names[@]}"; do up "$name"; done
@@ -62,7 +57,7 @@ done
 put a /x 1
 
 echo "-- stopped in good order, with its peers connected"
-leader=$(status a leader)
+until_true 20 find_leader
 stopped "$leader"
 up "$leader"
 ready "$leader"

@@ -12,7 +12,7 @@ declare -A pid_of
 names=()
 
 run() {
-	member "$1" --snapshot-entries 300 --election-timeout-ms 500
+	member "$1" --snapshot-entries 300
 	pid_of[$1]=$pid
 }
 crash() { # NAME: at a random instant, and back a little later
@@ -35,12 +35,17 @@ write() {
 				break
 			fi
 		done
+		sleep 0.05 # a steady load, not the greatest
 	done
 }
 
-voters() { # as any member tells that has a leader
+# As any member tells that has a leader. That may be outdated, or not committed yet, unless a write
+# through the member comes first.
+is_exact=false
+voters() {
 	local name
 	for name in "${names[@]}"; do
+		! $is_exact || on "$name" kv put /exact 1 &>/dev/null || continue
 		on "$name" --timeout 1s cluster members -o json 2>/dev/null |
 			jq -r 'select(.leader != null) | [.members[] | select(.role == "voter") | .name] | sort | join(" ")' |
 			grep . && return
@@ -50,10 +55,10 @@ voters() { # as any member tells that has a leader
 
 # change VERB NAME VOTERS: asks again until those are the voters.
 change() {
-	local verb=$1 name=$2 wanted=$3 tries=0 via code
+	local verb=$1 name=$2 wanted=$3 tries=0 deadline=$((SECONDS + 60)) via code
 	until [ "$(voters)" = "$wanted" ]; do
 		tries=$((tries + 1))
-		[ $tries -lt 60 ] || fail "$verb $name: the voters are $(voters), not $wanted"
+		[ $SECONDS -lt $deadline ] || fail "$verb $name: the voters are $(voters), not $wanted"
 		via=${names[$((RANDOM % ${#names[@]}))]}
 		code=0
 		on "$via" --timeout 2s cluster "$verb" "$name" >"$dir/said" 2>&1 || code=$?
@@ -77,6 +82,7 @@ amid() {
 	local changer=$!
 	crash "$victim"
 	wait "$changer" || fail "$* did not come to its end with $victim killed"
+	is_exact=true change "$@" # the kill may have undone it
 }
 
 joins() { # MEMBER NAME

@@ -7,11 +7,12 @@
 
 regions_up 2 rtt=80
 regions_found a1 a2 b1
-regions_member a1 --election-timeout-ms 300
-regions_member a2 --election-timeout-ms 300
-ready a1
-regions_member b1 --election-timeout-ms 300
-far_pid=$pid
+members=()
+for name in a1 a2 b1; do
+	[ "$name" != b1 ] || ready a1 # so that a near member leads
+	regions_member "$name" --election-timeout-ms 300
+	members+=("$pid")
+done
 ready b1
 
 trip_us() { status a1 "members[] | select(.name == \"$1\").round_trip_us"; }
@@ -22,16 +23,22 @@ expect 0 "ROUND TRIP" on a1 cluster status
 # Four round trips are more than the election timeout.
 diagnosed "too long for an election timeout of 300 ms" on a1
 until_true 20 grep -q "set election-timeout-ms to" "$dir/a1.log"
-expect 0 "" on a1 --timeout 20s cluster demote b1
+# So short a timeout also causes elections, which leave the outcome of a demotion unknown.
+demotes() { on a1 cluster demote b1 || [ $? = 2 ]; }
+until_true 30 demotes
 is_refused() { [[ $(on a1 cluster promote b1 2>&1) == *"too long for a voter"* ]]; }
 until_true 20 is_refused
 
+# The rest needs no short timeout.
+kill -9 "${members[@]}"
+wait "${members[@]}" 2>/dev/null || true
+offers_bbr() { grep -qw bbr /proc/sys/net/ipv4/tcp_available_congestion_control; }
+! offers_bbr || in_host a2 ip route add "$(ip_of b1)" via "$(ip_of a254)" congctl reno
+for name in a1 a2 b1; do regions_member "$name"; done
+for name in a1 a2 b1; do ready "$name"; done
+
 # A connection gets BBR even if it carries no entries, as before a snapshot is fetched.
-if grep -qw bbr /proc/sys/net/ipv4/tcp_available_congestion_control; then
-	in_host a2 ip route add "$(ip_of b1)" via "$(ip_of a254)" congctl reno
-	kill -9 "$far_pid"
-	wait "$far_pid" 2>/dev/null || true
-	regions_member b1 --election-timeout-ms 300
+if offers_bbr; then
 	has_bbr() { [[ $(in_host a2 ss -Hti state established dst "$(ip_of b1)") == *bbr* ]]; }
 	until_true 20 has_bbr
 fi

@@ -30,26 +30,34 @@ done
 
 invite_loud() { on "$1" --timeout 20s token create --name "$2"; }
 is_voter() { status_is "$1" role voter; }
+# A change is committed by a majority, which need not include the member that is asked next.
+a_lists() { until_true 20 status_is a 'members | map(.name) | sort | join(" ")' "$1"; }
+remove() { # NAME REST
+	expect 0 "done" on b --timeout 20s cluster remove "$1"
+	a_lists "$2"
+}
 
 echo "-- enough writes for snapshots to be taken and the log to be cut"
-for round in $(seq 400); do echo "put /fill/$round value-of-$round-$(printf 'x%.0s' $(seq 100))"; done >"$dir/txn"
+padding=$(printf 'x%.0s' {1..100})
+for round in {1..400}; do echo "put /fill/$round value-of-$round-$padding"; done >"$dir/txn"
 for _ in $(seq 8); do
 	on a kv txn "$dir/txn" >/dev/null
-	for i in $(seq 30); do on b kv put "/more/$i" "$i" >/dev/null; done
+	for i in {1..30}; do echo "kv put /more/$i $i"; done | on b shell >/dev/null
 done
 until_true 10 status_above a snapshot_index 0
 
 echo "-- a learner joins, is fed by a snapshot, and becomes a voter"
 expect 0 "" join "$(invite a d)" d
+a_lists "a b c d"
 expect 5 "d is a member already" invite_loud a d
 run d
 ready d
-until_true 10 same_status d a revision
-[ "$(status d hash)" = "$(status a hash)" ] || fail "the learner is not equal"
+until_true 20 same_status d a revision
+until_true 20 same_status d a hash
 [ "$(status d role)" = learner ] || fail "d is a $(status d role)"
 [ "$(on d kv get /fill/7 | head -c 10)" = value-of-7 ] || fail "the learner does not serve reads"
 expect 0 "done" on b --timeout 20s cluster promote d
-[ "$(status d role)" = voter ] || fail "d is a $(status d role)"
+until_true 20 is_voter d
 
 echo "-- a join that is cut off goes on with the same command, whatever was lost of it"
 for delay in 0 0.001 0.003 0.01 0.03 0.1 0.2 0.4; do
@@ -60,7 +68,7 @@ for delay in 0 0.001 0.003 0.01 0.03 0.1 0.2 0.4; do
 	kill -9 $! 2>/dev/null || true
 	wait $! 2>/dev/null || true
 	expect 0 "" join "$token" e "$own"
-	expect 0 "done" on b --timeout 20s cluster remove e
+	remove e "a b c d"
 	rm -rf "$dir/e"
 done
 token=$(invite a e)
@@ -68,7 +76,7 @@ expect 0 "" join "$token" e "$own"
 expect 7 "this token is not valid" join "$token" other "$own" # it has another key
 run e
 ready e
-expect 0 "done" on b --timeout 20s cluster remove e
+remove e "a b c d"
 
 echo "-- no plain text leaves the loopback unless that is asked for"
 "$BLIXARD" cluster init --insecure-transport --bundle "$dir" "g=127.0.0.1:$(port)" h=192.0.2.1:7400 i=127.0.0.1:1 >/dev/null
@@ -95,7 +103,7 @@ newest=$(find "$dir/d/snapshots" -name 'snapshot-*.db' | sort | tail -n 1)
 rm "$newest"
 expect 1 "is missing; if the others have a majority, remove this member and join again" \
 	timeout 20 "$BLIXARD" node run --data-dir "$dir/d" --socket "$dir/d.sock"
-expect 0 "done" on b --timeout 20s cluster remove d
+remove d "a b c"
 rm -rf "$dir/d"
 expect 0 "" join "$(invite a d voter)" d
 run d
@@ -111,7 +119,7 @@ echo "-- a voter becomes a learner, the leader leaves, one is removed"
 expect 0 "done" on a --timeout 10s cluster demote b
 until_true 10 status_is b role learner # b hears of it with the next message of the leader
 expect 0 "" on d --timeout 20s cluster leave
-[ "$(status a 'members | length')" -eq 3 ] || fail "d is still a member"
+a_lists "a b c"
 expect 0 "revision" on a kv put /after leave
 until_true 10 status_is d state removed
 [ "$(status d role)" = removed ] || fail "its role: $(status d role)"
@@ -122,7 +130,7 @@ expect 1 "d was removed from the cluster" on d health
 expect 0 "value-of-7" on d kv get /fill/7
 expect 0 "done" on a --timeout 10s cluster remove b
 wait "${pid_of[b]}" || fail "b was to end well when it was removed"
-grep -q "uid:$(id -u) asked to remove the member b: done" "$dir/a.log" || fail "a does not tell who asked"
+until_true 10 grep "uid:$(id -u) asked to remove the member b: done" "$dir/a.log"
 grep -q "removed from the cluster" "$dir/b.log" || fail "b does not say why it ended"
 expect 4 "nobody" on a cluster remove nobody
 expect 5 "voter already" on a cluster promote c

@@ -20,13 +20,21 @@ has_next() { [ -s "$dir/a/key.next" ]; }
 is_installed() { [ "$(key_of a)" != "$old" ]; }
 is_over() { ! has_next && [ "$(pins_of a)" = "$(key_of a)" ]; }
 
+# reaches CHECK: begins a rotation. Fails if that has ended before the check has held, as when this
+# script stands still.
+reaches() {
+	old=$(key_of a)
+	on a node rotate-key &
+	pids+=("$!")
+	until "$1"; do # no pause, which could miss it
+		kill -0 "${pids[-1]}" || return 1
+	done
+}
+
 # killed WHAT CHECK: a is killed as soon as the check holds.
 killed() {
-	old=$(key_of a)
-	on a node rotate-key >/dev/null 2>&1 &
-	pids+=("$!")
 	echo "-- killed when $1"
-	until "$2"; do :; done # no pause, which could miss it
+	until_true 60 reaches "$2"
 	kill -9 "${pid_of[a]}"
 	wait "${pid_of[a]}" 2>/dev/null || true
 	case " $(pins_of a) " in
@@ -48,7 +56,7 @@ echo "-- a member that is missing holds the new key up, and the old one stays"
 old=$(key_of a)
 kill "${pid_of[c]}"
 wait "${pid_of[c]}" || fail "c did not stop well"
-expect 6 "waits for c, which is not connected" on a --timeout 2s node rotate-key
+expect_soon 6 "waits for c, which is not connected" on a --timeout 2s node rotate-key
 [ "$(key_of a)" = "$old" ] || fail "a uses a key that c does not know"
 kill -9 "${pid_of[a]}"
 wait "${pid_of[a]}" 2>/dev/null || true
@@ -62,8 +70,9 @@ is_over || fail "a is not done: $(pins_of a)"
 [ "$(key_of a)" != "$old" ] || fail "a has its previous key"
 
 echo "-- the previous key is refused"
-talk() { # KEY
-	timeout 5 openssl s_client -connect "${at[b]}" -ign_eof -alpn blixard-peer/1 -cert "$1" -key "$1" <<<"" 2>&1 || true
+talk() { # KEY: says what is no frame, so that b closes the connection
+	timeout 60 openssl s_client -connect "${at[b]}" -ign_eof -alpn blixard-peer/1 -cert "$1" -key "$1" \
+		<<<"$(printf '%080d' 0)" 2>&1 || true
 }
 talk "$dir/old.pem" | grep -q "alert bad certificate" || fail "b accepts the previous key of a"
 answer=$(talk "$dir/a/key.pem")

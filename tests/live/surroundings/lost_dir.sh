@@ -13,9 +13,11 @@ member a
 member b
 member c
 settled c
+freeze "$pid" # or a file may vanish while it is copied
 cp -a "$dir/c" "$dir/copy"
 mv "$dir/c" "$dir/old"
 mv "$dir/copy" "$dir/c"
+kill -CONT "$pid"
 until_true 30 has_ended "$pid"
 wait "$pid" && fail "c has ended without an error"
 grep -q "was deleted or replaced" "$dir/c.log" || fail "c does not say why it has ended"
@@ -36,7 +38,9 @@ mv "$dir/s" "$dir/away"
 until_true 30 is_lost
 mv "$dir/away" "$dir/s"
 until_true 30 on s kv put /back 1
+freeze "$pid" # or it may make a file in between
 rm -rf "$dir/s"
+kill -CONT "$pid"
 until_true 30 is_lost
 diagnosed "the data directory of s was deleted" on s
 expect 1 "kv export" on s kv put /k 2

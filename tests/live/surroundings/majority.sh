@@ -6,7 +6,7 @@
 
 declare -A pid_of
 up() {
-	member "$1" --election-timeout-ms 500
+	member "$1"
 	pid_of[$1]=$pid
 }
 down() {
@@ -21,6 +21,8 @@ refused() {
 	until_true 30 says "$@"
 	has_voters "a b c" || fail "the voters have changed: ${*:2}"
 }
+# An attempt with an unknown outcome may have removed the member already.
+removes() { on a cluster remove "$@" || [ $? = 4 ]; }
 
 found a b c
 for name in a b c; do up "$name"; done
@@ -28,7 +30,7 @@ settled a
 until_true 30 lead
 
 echo "-- a voter that has just stopped answering does not count"
-kill -STOP "${pid_of[c]}"
+freeze "${pid_of[c]}"
 refused "1 of the 2 remaining voters available: c does not answer" a cluster remove b
 
 echo "-- nor does one that is down, whoever is asked about whom"
@@ -36,7 +38,7 @@ down c
 refused "the cluster would lose its majority" b cluster demote b
 refused "the cluster would lose its majority" a cluster remove a
 refused "b reaches 1 of the 2 remaining voters" b cluster leave
-expect 0 "revision" on a --timeout 20s kv put /k 1
+until_true 30 on a kv put /k 1
 
 echo "-- a forced change is made, and the cluster continues when the voter is back"
 until_true 30 lead
@@ -45,7 +47,7 @@ has_voters "a c" || fail "the forced demotion is not in the log"
 up c
 until_true 30 on a kv put /k 2
 # b has never got the demotion, so it may have won the election and undone it.
-until_true 30 on a cluster remove --force b
+until_true 30 removes --force b
 until_true 30 has_voters "a c"
 
 echo "-- the voter that is down can be removed"
@@ -53,9 +55,10 @@ join "$(invite a d voter)" d >/dev/null
 up d
 until_true 30 has_voters "a c d"
 down c
-until_true 30 on a cluster remove c
-expect 0 "revision" on a --timeout 20s kv put /k 3
+until_true 30 removes c
+until_true 30 has_voters "a d"
+until_true 30 on a kv put /k 3
 
 echo "-- the last voter cannot leave"
-until_true 30 on a cluster remove d
+until_true 30 removes d
 until_true 30 says "no other voter can take over from a" a cluster leave

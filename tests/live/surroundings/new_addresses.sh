@@ -7,7 +7,7 @@
 declare -A pid_of
 up() {
 	for name; do
-		member "$name" --election-timeout-ms 500
+		member "$name"
 		pid_of[$name]=$pid
 	done
 }

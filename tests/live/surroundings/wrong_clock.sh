@@ -5,8 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 
 preload=$(faketime -m now printenv LD_PRELOAD)
-up() { member "$1" --election-timeout-ms 500; }
-up_ahead() { LD_PRELOAD=$preload FAKETIME=+3650d FAKETIME_DONT_FAKE_MONOTONIC=1 up "$1"; }
+up_ahead() { LD_PRELOAD=$preload FAKETIME=+3650d FAKETIME_DONT_FAKE_MONOTONIC=1 member "$1"; }
 halt() {
 	kill -9 "$pid"
 	wait "$pid" 2>/dev/null || true
@@ -17,8 +16,8 @@ has_no_token() { ! on s kv get "/:tokens/$1"; }
 
 echo "-- a voter that starts with such a clock, and leads, does not move the cluster's time"
 found a b c
-up a
-up b
+member a
+member b
 ready a
 up_ahead c
 ready c
@@ -33,7 +32,7 @@ found s
 up_ahead s
 settled s
 halt
-up s
+member s
 ready s
 is_in_time s && fail "the clock was not ahead"
 expect 0 "" join "$(invite s t)" t
