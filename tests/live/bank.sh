@@ -31,6 +31,12 @@ try_cuts() { # NAME
 		if answer=$(sum_at "$1" 700ms 2>/dev/null); then judge "$answer"; fi
 	done
 }
+# Until the member reaches a leader of each group. After a cut, TCP may take seconds to try again.
+takes_cut() { answer=$(sum_at "$1" 30s); }
+await_cut() { # NAME
+	until_true 60 takes_cut "$1"
+	judge "$answer"
+}
 is_settled() { on "$1" --timeout 1s shard status -o json | jq -e '.settled and .warnings == []'; }
 
 found_five
@@ -45,6 +51,7 @@ for round in $(seq "$rounds"); do
 	victims=(n$((first + 1)))
 	[ $((RANDOM % 3)) != 0 ] || victims+=(n$(((first + 1) % 5 + 1)))
 	witness=n$(((first + 2) % 5 + 1))
+	await_cut "$witness"
 	on "$witness" --timeout 30s shard move bank $((RANDOM % slots)) $((RANDOM % 8 + 1)) &>"$dir/move.log" ||
 		fail "the move was refused"
 	sleep "0.$(printf %03d $((RANDOM % 350)))" # so that the fault meets any step of the move
@@ -60,11 +67,12 @@ for round in $(seq "$rounds"); do
 	for name in "${victims[@]}"; do ready "$name"; done
 	try_cuts "${victims[0]}"
 	until_true 60 is_settled "$witness"
-	judge "$(sum_at "$witness" 30s)"
+	await_cut "$witness"
 done
 
 kill "$bank"
 wait "$bank" || fail "the tellers have failed"
+await_cut n1
 total=0
 while read -r teller done unknown; do
 	applied=$(on n1 --timeout 30s kv get --consistent "/bank/t$teller" -o json | jq .version)

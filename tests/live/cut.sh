@@ -6,7 +6,7 @@
 declare -A pid_of
 found a b c
 for name in a b c; do
-	member "$name" --election-timeout-ms 300
+	member "$name"
 	pid_of[$name]=$pid
 done
 ready a
@@ -36,6 +36,7 @@ if [ "$(id -u)" = 0 ]; then # only root can become another user
 	chmod 666 "$dir/a.sock"
 	on a config set acl.enabled 1 >/dev/null
 	on a acl set teller uid:1234 '/acct/7/**' read,list >/dev/null
+	for name in b c; do until_true 20 on "$name" kv get --consistent /:acl/teller; done
 	expect 0 2:300003 setpriv --reuid=1234 --regid=1234 --clear-groups \
 		"$BLIXARD" --socket "$dir/a.sock" --timeout 20s sql "$totals"
 fi
@@ -55,6 +56,6 @@ expect 0 /:shards/acct on a sql "SELECT path FROM kv WHERE path GLOB '/:shards/*
 
 expect 0 made "$BLIXARD" recover --from "$dir/backup.db" --data-dir "$dir/n" --name n \
 	--member "n=127.0.0.1:$(port)" --i-understand
-member n --election-timeout-ms 300
+member n
 until_true 30 grep -q 'slots have moved from group 0' "$dir/n.log"
 expect 0 "$whole" on n --timeout 20s sql "$totals"

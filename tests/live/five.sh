@@ -16,7 +16,7 @@ start() { # NAME...
 	for name in "$@"; do
 		! $has_net || inside=(ip netns exec "$net${name#n}")
 		"${inside[@]}" "$BLIXARD" node run --data-dir "$dir/$name" --socket "$dir/$name.sock" \
-			--election-timeout-ms 400 >>"$dir/$name.log" 2>&1 &
+			>>"$dir/$name.log" 2>&1 &
 		pid_of[$name]=$!
 		pids+=($!)
 	done

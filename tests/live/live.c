@@ -272,7 +272,7 @@ bool live_status(blx_client *client, struct live_status *ret_status)
 	char *text;
 	json_t *root;
 
-	if (blx_status(client, 1000, &text, NULL) != 0) {
+	if (blx_status(client, 5000, &text, NULL) != 0) {
 		return false;
 	}
 	root = json_loads(text, 0, NULL);

@@ -108,6 +108,7 @@ static void wait_for(struct live *live, unsigned i, uint64_t revision)
 	blx_value *value = NULL;
 
 	opts.min_revision = revision;
+	opts.timeout_ms = 30000; /* after a cut, TCP may take seconds to try again */
 	if (client == NULL || blx_get(client, "/before", &opts, &value, NULL, NULL) != 0) {
 		live_fail(
 			live, "%s does not get revision %" PRIu64, live->members[i].name, revision);

@@ -88,20 +88,28 @@ static void cluster_begin(struct live *live)
 	}
 	(void)chmod(live->dir, 0755); /* the user must reach the sockets */
 	for (i = 0; i < MEMBERS; i++) {
+		blx_client_free(live_open(live, i, 20000)); /* a leader needs only two of them */
 		(void)chmod(live->members[i].socket, 0666);
 	}
 }
 
-static void watches_check(struct live *live, struct watcher *watchers)
+/* The watches are compared when all have seen a last write. */
+static void watches_check(struct live *live, blx_client *root, struct watcher *watchers)
 {
 	uint64_t until = live_now_ms() + 20000;
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t last;
 	unsigned i;
 
-	for (i = 1; i <= MEMBERS; i++) {
-		while (live_now_ms() < until && watchers[i].last != watchers[0].last) {
+	if (blx_put(root, "/load/last", "", 0, NULL, &last, &error) != 0) {
+		live_fail(live, "the last write: %s", error.message);
+	}
+	for (i = 0; i <= MEMBERS; i++) {
+		while (live_now_ms() < until && watchers[i].last != last) {
 			live_sleep_ms(20);
 		}
-		if (watchers[i].mark != watchers[0].mark || watchers[i].ended != 0) {
+		if (watchers[i].last != last || watchers[i].mark != watchers[0].mark ||
+			watchers[i].ended != 0) {
 			live_fail(live,
 				"a watch of the user is at %" PRIu64 ", that of root at %" PRIu64,
 				watchers[i].last, watchers[0].last);
@@ -158,7 +166,7 @@ int main(void)
 	if (!live_equal(&live, 20000)) {
 		live_fail(&live, "the replicas do not become equal");
 	}
-	watches_check(&live, watchers);
+	watches_check(&live, clients[0], watchers);
 	for (i = 0; i <= MEMBERS; i++) {
 		blx_watch_free(watchers[i].watch);
 		blx_client_free(clients[i]);

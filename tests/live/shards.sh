@@ -36,7 +36,7 @@ status_is n1 shards null || fail "a cluster without rules has shards"
 expect 0 "" b kv put /acct/brief 1 --ttl 10m
 expect 0 "shard status" b shard add acct /acct --groups 3
 until_true 20 holds '.pending[0].reason == "obstacle"'
-expect 6 "links /acct/brief with" on n2 --timeout 300ms shard status --wait
+expect_soon 6 "links /acct/brief with" on n2 --timeout 300ms shard status --wait
 expect 0 "" b kv rm /acct/brief
 expect 0 "" b shard add acct /acct --groups 3 --wait
 check '[.groups[].slots] | .[0] == 0 and (.[1:] | sort) == [85, 85, 86]'
@@ -140,6 +140,9 @@ if [ "$(id -u)" = 0 ]; then
 	chmod 666 "$dir"/*.sock
 	expect 0 "" b acl set one uid:1234 "$one/**" list,read,write
 	expect 0 "" b config set acl.enabled 1
+	for name in n{1..5}; do # the groups of each member obey the rules once it has applied them
+		until_true 20 on "$name" kv get --consistent /:config/acl.enabled
+	done
 	for via in n5 n4 n3 n2 n1; do
 		until_true 10 user kv put "$one/own" 1
 		expect 7 'no right to "write"' user kv put "$two/own" 1
@@ -195,13 +198,21 @@ until_true 30 b kv put "$in_j/during" 2
 via=n1
 
 echo "-- a member that is lost for good is replaced in all its groups, under load"
+for name in n{1..5}; do # after a cut, TCP may take seconds to try again
+	until_true 30 on "$name" kv ls --consistent /acct --limit 1
+done
 until_true 30 holds '.settled and .warnings == []'
 check 'any(.groups[1:][]; .voters | index("n5"))'
 expect 0 "" b config set groups.repair_after 1s
+# A member refuses at once while a group has had no leader for two election timeouts, as after a
+# split vote. No other failure is repeated.
 write() { # NAME: until the file "stop" exists
-	local i=0
+	local i=0 said
 	until [ -e "$dir/stop" ] || [ $((++i)) -gt 400 ]; do
-		txn "on $1 --timeout 30s" "put /acct/$1a$i $1a$i" "put /acct/$1b$i $1b$i" >/dev/null
+		until said=$(txn "on $1 --timeout 30s" "put /acct/$1a$i $1a$i" "put /acct/$1b$i $1b$i" 2>&1); do
+			[[ $said == *"knows no leader"* ]] || fail "$said"
+			sleep 0.1 # until the next round of the election
+		done
 		printf '%s\n' "$1a$i" "$1b$i" >>"$dir/written.$1"
 		sleep 0.02 # a steady load, not the greatest
 	done
@@ -215,6 +226,7 @@ done
 until_true 10 test -s "$dir/written.n1"
 end n5
 until_true 30 holds '.settled and all(.groups[1:][].voters; length == 3 and (index("n5") | not))'
+for name in n1 n2; do until_true 30 on "$name" kv ls --consistent /acct --limit 1; done
 touch "$dir/stop"
 for pid in "${writers[@]}"; do wait "$pid" || fail "a write has failed"; done
 for name in n1 n2; do has_all $(<"$dir/written.$name"); done
@@ -244,6 +256,7 @@ before=$(shards -c .rules)
 end n1 n2 n3 n4
 start n1 n2 n4
 until_true 30 b shard status --wait
+until_true 30 b kv ls --consistent /acct --limit 1
 check ".rules == $before"
 has_all "${names[@]}"
 has_all $(<"$dir/written.n2")

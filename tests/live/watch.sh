@@ -9,7 +9,7 @@ names=(a b c)
 found "${names[@]}"
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 300 --snapshot-entries 100 --segment-bytes 262144
+	member "$1" --snapshot-entries 100 --segment-bytes 262144
 	pid_of[$1]=$pid
 }
 for name in "${names[@]}"; do
@@ -79,11 +79,11 @@ for name in "${names[@]}"; do
 	writers+=($!)
 	pids+=($!)
 done
+find_leader() { leader=$(status a leader) && [ "$leader" != null ]; }
 has_seen_more() { [ "$(seen "$1")" -gt "$2" ]; }
-until_true 20 has_seen_more a $((first + 50))
+until_true 60 has_seen_more a $((first + 50))
 for round in 1 2; do
-	leader=$(for name in "${names[@]}"; do status "$name" leader 2>/dev/null && break; done)
-	[ -n "$leader" ] || fail "no leader"
+	until_true 20 find_leader
 	until_safe_to_end "$leader"
 	echo "kill -9 of the leader $leader"
 	kill -9 "${pid_of[$leader]}"
@@ -105,6 +105,7 @@ for round in 1 2; do
 done
 touch "$dir/enough"
 wait "${writers[@]}"
+for name in "${names[@]}"; do until_true 20 on "$name" kv get --consistent /w/first; done
 last=$(put b /w/last all)
 for name in "${names[@]}"; do
 	until_seen "$name" "$last"
@@ -127,6 +128,7 @@ head -c 500000 /dev/zero | tr '\0' v >"$dir/large"
 for i in $(seq 45); do last=$(put a "/w/large/$i" - <"$dir/large"); done
 until_seen c "$last"
 in_order "$dir/c.seen" "$first" "$last"
+on b --timeout 20s kv get --min-revision "$last" /w/first >/dev/null
 kill -CONT "${watcher_of[b]}"
 code=0
 wait "${watcher_of[b]}" || code=$?
@@ -152,14 +154,17 @@ echo "-- a watch that waited while changes were discarded goes on after a lost c
 relay() { # Passes connections at its socket on to those of c, until it is killed.
 	rm -f "$dir/relay.sock"
 	python3 -c '
-import socket, sys, threading
+import os, socket, sys, threading
+passed = open(sys.argv[1] + ".passed", "a", buffering=1)
 def pump(source, to):
     while data := source.recv(65536):
         to.sendall(data)
+        print(data.hex(), file=passed)
     to.shutdown(socket.SHUT_WR)
 listener = socket.socket(socket.AF_UNIX)
-listener.bind(sys.argv[1])
+listener.bind(sys.argv[1] + ".new")
 listener.listen()
+os.rename(sys.argv[1] + ".new", sys.argv[1])
 while True:
     guest, _ = listener.accept()
     member = socket.socket(socket.AF_UNIX)
@@ -175,9 +180,11 @@ relay
 "$BLIXARD" --socket "$dir/relay.sock" watch /idle --count 1 >"$dir/idle.seen" 2>"$dir/idle.err" &
 idle=$!
 pids+=("$idle")
-sleep 1 # until the watch waits
-for i in $(seq 45); do put a "/w/large/$i" - <"$dir/large" >/dev/null; done
-sleep 6 # the member says every 5 seconds what the watch has seen
+has_passed() { grep "$1" "$dir/relay.sock.passed"; } # HEX
+until_true 20 has_passed "$(printf idle | od -An -tx1 | tr -d ' ')"
+for i in $(seq 45); do last=$(put a "/w/large/$i" - <"$dir/large"); done
+# The member says every 5 seconds which revision the watch has seen, in 8 bytes with the lowest first.
+until_true 30 has_passed "$(printf '%02x%02x%02x0000000000' $((last & 255)) $((last >> 8 & 255)) $((last >> 16)))"
 { kill -9 "$relay" && wait "$relay"; } 2>/dev/null || true
 relay
 put a /idle 1 >/dev/null
