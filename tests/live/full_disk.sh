@@ -142,6 +142,7 @@ done
 first=$(leader)
 echo "ok: $first leads"
 for name in "${names[@]}"; do # one that cannot catch up answers with what it has
+	until_true 20 on "$name" cluster status
 	expect 0 "" on "$name" kv get /k/7
 done
 expect 0 24 on "$(leader)" kv get /k/7 --consistent
@@ -151,6 +152,7 @@ for name in "${names[@]}"; do
 	empty "$name"
 done
 until_true 20 on a --timeout 2s kv put /after room
+until_true 20 on c kv get --consistent /after
 alive
 for i in $(seq 0 $((count - 1))); do
 	on c kv get "/full/$i" --consistent | cmp -s - "$dir/value" ||

@@ -9,7 +9,7 @@ declare -A pid_of
 up() { # NAME...
 	local name
 	for name in "$@"; do
-		member "$name" --election-timeout-ms 500
+		member "$name" --log-bytes 1073741824 # so that an idle member takes no snapshot
 		pid_of[$name]=$pid
 	done
 	for name in "$@"; do until_true 20 on "$name" cluster status; done
@@ -28,6 +28,7 @@ alice_reads() { "$BLIXARD" --credentials "$dir/alice.cred" --socket "tls://${at[
 echo "== no rebuild while a member might still be downgraded"
 found a b c
 up a b
+ready a
 ask a kv put /x secret
 down b
 expect 1 "needs cluster version 4" rebuild b --force
@@ -54,6 +55,7 @@ mv "$dir/c.image" "$dir/c"
 up c
 alice_reads c 1s && fail "the removed client reads again"
 up a b
+for name in a b c; do ready "$name"; done
 
 echo "== the keys and addresses change, after more entries than one message takes"
 head -c 900000 /dev/urandom >"$dir/large"
@@ -66,6 +68,7 @@ for name in a b c; do
 	expect 0 "" "$BLIXARD" cluster set-addresses --data-dir "$dir/$name" "${addresses[@]}"
 done
 up b c
+ready b
 ask b kv put /last 1
 
 echo "== a rebuilt member gets the whole log, and so does a new one"
@@ -104,7 +107,7 @@ rm -r "$dir/one"
 mv "$dir/one.image" "$dir/one"
 up one
 for i in {1..4}; do ask one svc define "second$i"; done
-member learner --election-timeout-ms 500
+member learner
 pid_of[learner]=$pid
 until_true 30 has_ended learner
 grep -qx "group 1" "$dir/learner/diverged" || fail "$(cat "$dir/learner/diverged")"
