@@ -24,5 +24,5 @@ foreach name, like : {
   test('tidy-walk-' + name, python,
     args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name,
       like],
-    depends: member_libs + [lib_raft_sim], suite: ['walk', 'all'], timeout: 120)
+    depends: member_libs + [lib_raft_sim, fixtures['one']], suite: ['walk', 'all'], timeout: 120)
 endforeach
