@@ -10,6 +10,8 @@
 . "$(dirname "$0")/lib.sh"
 
 : "${BLIXARD_BENCH:?the path of blixard-bench}"
+# Meson points it at this build's library, which the other command would load instead of its own.
+unset LD_LIBRARY_PATH
 other=${BLIXARD_OTHER:-$("$(dirname "$0")/../releases/build.sh" "${1:?the commit of a release}")}
 library_of() { ldd "$1" | sed -n "s/.*$2.* => \(.*\) (.*/\1/p" | head -n 1; } # COMMAND LIBRARY
 ! cmp "$(library_of "$BLIXARD" libblixard)" "$(library_of "$other" libblixard)" >/dev/null ||

@@ -52,6 +52,8 @@ def check(maker):
 
 def main():
     enter_own_network()
+    # Meson points it at this build's library, which the other command would load instead of its own.
+    os.environ.pop("LD_LIBRARY_PATH", None)
     old = os.environ.get("BLIXARD_OTHER") or subprocess.check_output(
         [Path(__file__).parent / "build.sh", "2efc159"], text=True).strip()
     with tempfile.TemporaryDirectory(prefix="blixard-release.", dir="/var/tmp") as home:

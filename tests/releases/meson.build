@@ -46,10 +46,9 @@ endif
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)
 if with_bench
-  # A name, for bench/ comes after tests/.
   test('releases-mixed', find_program('../live/mixed.sh'), args: ['3565d22b'],
-    env: releases_env + {'BLIXARD_BENCH': meson.project_build_root() / 'bench' / 'blixard-bench'},
-    depends: blixard_exe, suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+    env: releases_env + {'BLIXARD_BENCH': blixard_bench.full_path()},
+    depends: [blixard_exe, blixard_bench], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
 endif
 if dep_systemd.found()
   test('releases-services', find_program('services.sh'), args: ['3565d22b'],

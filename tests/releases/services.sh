@@ -9,6 +9,8 @@ live=$(dirname "$0")/../live
 # shellcheck source=tests/live/hosts.sh
 . "$live/hosts.sh"
 : "${BEAT:?the path of the beat program}"
+# Meson points it at this build's library, which the other command would load instead of its own.
+unset LD_LIBRARY_PATH
 other=${BLIXARD_OTHER:-$("$(dirname "$0")/build.sh" "${1:?the commit of a release}")}
 new=$BLIXARD
 
