@@ -94,7 +94,8 @@ static unsigned own_place(const struct recovery *recovery)
 }
 
 /* The replica's configuration may be an old one of a group that works. But the planner takes a
- * removed member out of the map as soon as its group has a leader. */
+ * removed member out of the map as soon as its group has a leader. It keeps one there if the group
+ * is lost, unless no member that knew the group's voters has led since (plan/groups.c). */
 static int check_is_lost(struct recovery *recovery, blx_error *error)
 {
 	const struct blx__voters *voters = &recovery->replica.voters;
@@ -106,13 +107,20 @@ static int check_is_lost(struct recovery *recovery, blx_error *error)
 			REFUSED "%s is its only voter already; start this member",
 			recovery->opts->group, recovery->identity.name);
 	}
-	if (2 * left > voters->count ||
-		count_members(recovery, wanted->ids, wanted->count) == wanted->count) {
+	if (2 * left > voters->count) {
 		return blx__error_set(error, BLX_ECONFLICT,
 			REFUSED
 			"it may still have a majority; start this member, run \"blixard cluster "
 			"remove --force NAME\" at it for each voter that is lost for good, and "
 			"stop it again",
+			recovery->opts->group);
+	}
+	if (count_members(recovery, wanted->ids, wanted->count) == wanted->count) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			REFUSED
+			"other members may have replaced its removed voters; run this member for a "
+			"minute, and retry; if that fails, and \"blixard shard status\" shows no "
+			"leader of the group, stop all members, and run \"blixard recover\"",
 			recovery->opts->group);
 	}
 	if (own_place(recovery) == voters->count && left > 0) {

@@ -207,6 +207,41 @@ static bool repair(
 	return false;
 }
 
+/* Takes back the replacement of a voter if the group has lost its majority before it could follow
+ * the map. Its recovery needs a lost voter there. A frozen voter, for example, seems to be up for
+ * an election timeout, and a removal within that time replaces it. */
+static bool recall_lost_voter(
+	const struct look *look, struct blx__replicas *set, const struct blx__replicas *voters)
+{
+	uint64_t lost = 0;
+	unsigned count = 0;
+	unsigned i;
+
+	for (i = 0; i < voters->count; i++) {
+		const struct blx__holder_facts *member = member_of(look, voters->ids[i]);
+
+		if (member != NULL && (member->may_hold || member->is_up)) {
+			continue;
+		}
+		if (blx__replicas_have(set, voters->ids[i])) {
+			return false;
+		}
+		lost = voters->ids[i];
+		count++;
+	}
+	if (lost == 0 || 2 * count < voters->count) {
+		return false;
+	}
+	for (i = 0; i < set->count; i++) {
+		if (!blx__replicas_have(voters, set->ids[i])) {
+			blx__replicas_remove(set, set->ids[i]);
+			break;
+		}
+	}
+	blx__replicas_add(set, lost);
+	return true;
+}
+
 static bool is_steady(const struct look *look, unsigned number)
 {
 	const struct blx__group_report *report = &look->facts->reports[number];
@@ -261,7 +296,9 @@ static void plan_replicas(struct look *look)
 		const struct blx__group_report *report = &look->facts->reports[i];
 		struct blx__map_group *group = &look->map->groups[i];
 
-		if (!blx__shard_map_has(look->map, i) || report->leader == 0) {
+		if (!blx__shard_map_has(look->map, i) ||
+			recall_lost_voter(look, &group->wanted, &report->voters) ||
+			report->leader == 0) {
 			continue;
 		}
 		group->is_founded = true;

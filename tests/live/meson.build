@@ -100,7 +100,8 @@ test('live-recover_group', find_program('recover_group.sh'), env: live_env, depe
   suite: 'live', timeout: 240)
 test('live-recover_group-4', find_program('recover_group.sh'), depends: blixard_exe,
   env: {'BLIXARD': blixard_exe.full_path(), 'REPLICAS': '4'}, suite: ['live', 'all'], timeout: 240)
-foreach name, suites : {'recover_advice': ['live'], 'recover_group_refused': ['live', 'all']}
+foreach name, suites : {'recover_advice': ['live'], 'recover_group_refused': ['live', 'all'],
+    'recover_group_leaving': ['live', 'all']}
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: suites, timeout: 300)
 endforeach

@@ -383,6 +383,37 @@ Test(groups, one_without_a_majority_keeps_a_voter_that_is_being_removed, .init =
 	cr_assert_not(blx__replicas_have(&map.groups[1].wanted, before.ids[1]));
 }
 
+Test(groups, a_frozen_voter_that_was_replaced_returns_to_the_map, .init = begin, .fini = end)
+{
+	struct blx__holder_facts *dead;
+	struct blx__holder_facts *frozen;
+	const struct blx__replicas *wanted = &map.groups[1].wanted;
+
+	join("aaaaa");
+	want_groups(1);
+	(void)settle();
+	dead = &members[wanted->ids[0] - 1];
+	frozen = &members[wanted->ids[1] - 1];
+
+	dead->is_up = false;
+	dead->may_hold = false;
+	frozen->may_hold = false;
+	while (plan()) { /* the group follows no map */
+	}
+	cr_assert_not(blx__replicas_have(wanted, dead->id));
+	cr_assert_not(blx__replicas_have(wanted, frozen->id));
+
+	frozen->is_up = false;
+	cr_assert(plan());
+	cr_assert_not(plan());
+	cr_assert(blx__replicas_have(wanted, dead->id) || blx__replicas_have(wanted, frozen->id));
+
+	frozen->is_up = true;
+	(void)settle();
+	cr_assert_eq(held_by(dead->id) + held_by(frozen->id), 0);
+	cr_assert_eq(wanted->count, 3);
+}
+
 Test(groups, a_member_that_leaves_gives_up_all_but_the_last_replica, .init = begin, .fini = end)
 {
 	join("aaa");
