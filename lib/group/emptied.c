@@ -9,8 +9,9 @@ struct blx__io_floor blx__emptied_last(const struct blx__wal_state *state)
 		state->count > 0 ? &state->entries[state->count - 1] : NULL;
 
 	return last != NULL && last->index > state->snapshot_index
-		       ? (struct blx__io_floor){last->term, last->index}
-		       : (struct blx__io_floor){state->snapshot_term, state->snapshot_index};
+		       ? (struct blx__io_floor){.term = last->term, .index = last->index}
+		       : (struct blx__io_floor){
+				 .term = state->snapshot_term, .index = state->snapshot_index};
 }
 
 int blx__emptied_write(

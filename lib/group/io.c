@@ -256,12 +256,18 @@ static bool is_late_answer(const struct blx__io *io, const struct raft_message *
 }
 
 /* Below its floor, a replica votes as if it still had the entries, and does not stand. */
-static bool is_barred_by_floor(const struct blx__io *io, const struct raft_message *message)
+static bool is_barred_by_floor(
+	const struct blx__io *io, const struct raft_message *message, uint64_t from)
 {
 	if (message->type == RAFT_IO_REQUEST_VOTE) {
+		uint64_t term = message->request_vote.last_log_term;
+		uint64_t index = message->request_vote.last_log_index;
+
 		return blx__io_is_below_floor(io) &&
-		       is_below_floors(io->group, message->request_vote.last_log_term,
-			       message->request_vote.last_log_index);
+		       (from == io->group->floor.other_voter
+				       ? blx__io_floor_is_above(
+						 io->group->rollback.lost, term, index)
+				       : is_below_floors(io->group, term, index));
 	}
 	return message->type == RAFT_IO_TIMEOUT_NOW && blx__io_is_below_floor(io);
 }
@@ -308,7 +314,7 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		blx__peers_break(io->group->peers, from, why);
 		return;
 	}
-	if (is_barred_by_floor(io, &message) || !blx__io_believes(io, &message, from)) {
+	if (is_barred_by_floor(io, &message, from) || !blx__io_believes(io, &message, from)) {
 		if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 			blx__io_install_decline(io, from, message.install_snapshot.last_index);
 		}

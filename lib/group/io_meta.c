@@ -19,6 +19,7 @@ void blx__io_snapshot_meta_put(struct blx__buf *buf, const struct blx__io_snapsh
 	/* Beyond these, the next start could not read the record. */
 	PRE(meta->conf_len <= CONF_LEN_MAX);
 	PRE(meta->manifest_len <= BLX__MANIFEST_LEN_MAX);
+	PRE(meta->floor.index != 0 || meta->floor.other_voter == 0);
 
 	blx__put_u8(buf, META_VERSION);
 	blx__put_u64(buf, meta->conf_index);
@@ -27,6 +28,9 @@ void blx__io_snapshot_meta_put(struct blx__buf *buf, const struct blx__io_snapsh
 	if (meta->floor.index != 0) {
 		blx__put_u64(buf, meta->floor.term);
 		blx__put_u64(buf, meta->floor.index);
+	}
+	if (meta->floor.other_voter != 0) {
+		blx__put_u64(buf, meta->floor.other_voter);
 	}
 }
 
@@ -45,6 +49,9 @@ int blx__io_snapshot_meta_get(const void *data, size_t len, struct blx__io_snaps
 	if (blx__reader_left(&reader) > 0) {
 		meta.floor.term = blx__get_u64(&reader);
 		meta.floor.index = blx__get_u64(&reader);
+	}
+	if (meta.floor.index != 0 && blx__reader_left(&reader) > 0) {
+		meta.floor.other_voter = blx__get_u64(&reader);
 	}
 	if (!blx__reader_done(&reader) || version != META_VERSION) {
 		return BLX_ECORRUPT;

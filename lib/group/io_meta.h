@@ -17,6 +17,10 @@
 struct blx__io_floor {
 	uint64_t term;
 	uint64_t index;
+	/* A rebuilt voter of two: the other one; otherwise 0. Two voters commit only what both
+	 * have, so that one gets the vote even if its log is below the floor. From cluster
+	 * version 4. */
+	uint64_t other_voter;
 };
 
 /* Returns whether a log that ends with this entry is less up to date. */

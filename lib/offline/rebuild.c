@@ -23,6 +23,7 @@
 struct rebuild {
 	struct blx__env *env; /* borrowed */
 	const char *dir;      /* borrowed */
+	bool is_forced;
 	struct blx__identity identity;
 	struct blx__wal *wal;        /* owned */
 	struct blx__members members; /* of the group that is being emptied */
@@ -42,6 +43,14 @@ static int fail_sole_voter(const struct rebuild *rebuild, blx_error *error)
 		rebuild->dir);
 }
 
+static int fail_changing(const struct rebuild *rebuild, blx_error *error)
+{
+	return blx__error_set(error, BLX_ECONFLICT,
+		"rebuild %.100s: the other voter may lack the last change of members, and could "
+		"not lead then; run both voters, write any key, and stop this member again",
+		rebuild->dir);
+}
+
 static int open_wal(struct rebuild *rebuild, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *path = blx__strjoin(rebuild->dir, "/", "wal");
@@ -56,16 +65,19 @@ static int open_wal(struct rebuild *rebuild, blx_error *error)
 			    : fail_nomem(rebuild, error);
 }
 
-/* Reads the latest configuration of the log. Without a valid one there are no members. */
-static void read_members(struct rebuild *rebuild, const struct blx__wal_state *state,
+/* Reads the latest configuration of the log. Without a valid one there are no members. Returns
+ * whether it is known to be committed. All initial members have the first entry. */
+static bool read_members(struct rebuild *rebuild, const struct blx__wal_state *state,
 	const struct blx__io_snapshot_meta *meta)
 {
 	size_t i = state->count;
 	const void *data = meta->conf;
 	size_t len = meta->conf_len;
+	uint64_t commit = state->snapshot_index > 1 ? state->snapshot_index : 1;
 
 	while (i > 0 && state->entries[i - 1].type != BLX__RAFT_ENTRY_CHANGE) {
 		i--;
+		commit = state->entries[i].commit > commit ? state->entries[i].commit : commit;
 	}
 	if (i > 0) {
 		data = state->entries[i - 1].data;
@@ -74,6 +86,7 @@ static void read_members(struct rebuild *rebuild, const struct blx__wal_state *s
 	if (len == 0 || blx__members_decode(data, len, &rebuild->members) != 0) {
 		rebuild->members.count = 0;
 	}
+	return i == 0 || state->entries[i - 1].index <= commit;
 }
 
 static bool has_other_voter(const struct rebuild *rebuild)
@@ -82,6 +95,24 @@ static bool has_other_voter(const struct rebuild *rebuild)
 	unsigned own = self != NULL && self->role == BLX__VOTER;
 
 	return blx__members_voters(&rebuild->members) > own;
+}
+
+/* Returns the other voter, if this member is one of two. Otherwise 0. */
+static uint64_t other_of_two(const struct rebuild *rebuild)
+{
+	const struct blx__members *members = &rebuild->members;
+	uint64_t other = 0;
+	unsigned others = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER &&
+			members->list[i].id != rebuild->identity.id) {
+			other = members->list[i].id;
+			others++;
+		}
+	}
+	return others == 1 && blx__members_voters(members) == 2 ? other : 0;
 }
 
 /* Without a configuration the member knows the others by this file, like one that has just joined.
@@ -141,11 +172,22 @@ static int empty_state(struct rebuild *rebuild, unsigned group, const struct blx
 	/* Below its floor, a replica has only a part of an earlier rebuild, and an old
 	 * configuration. */
 	if (last.index != 0 && !blx__io_floor_is_above(meta.floor, last.term, last.index)) {
-		read_members(rebuild, state, &meta);
+		bool is_committed = read_members(rebuild, state, &meta);
+		uint64_t other = other_of_two(rebuild);
+		bool may_have_led = state->vote == rebuild->identity.id;
+
 		if (!has_other_voter(rebuild)) {
 			return group == BLX__SYSTEM_GROUP ? fail_sole_voter(rebuild, error) : 0;
 		}
+		/* Until the configuration of two is committed, the other voter may lack entries
+		 * that were committed without it. A member that has diverged cannot follow the
+		 * advice. */
+		if (other != 0 && !is_committed && may_have_led && rebuild->is_forced &&
+			group == BLX__SYSTEM_GROUP) {
+			return fail_changing(rebuild, error);
+		}
 		meta.floor = last;
+		meta.floor.other_voter = is_committed ? other : 0;
 		rv = group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : 0;
 	}
 	if (rv == 0 && last.index != 0) {
@@ -167,11 +209,11 @@ static int empty_group(struct rebuild *rebuild, unsigned group, blx_error *error
 	return rv;
 }
 
-static int rebuild_locked(struct rebuild *rebuild, bool is_forced, blx_error *error)
+static int rebuild_locked(struct rebuild *rebuild, blx_error *error)
 {
 	const struct blx__files *files = rebuild->env->files;
 	struct blx__divergence_file file = {.has_all_groups = true};
-	int rv = is_forced ? 0 : blx__divergence_read(files, rebuild->dir, &file, error);
+	int rv = rebuild->is_forced ? 0 : blx__divergence_read(files, rebuild->dir, &file, error);
 	unsigned i;
 
 	if (rv == BLX_ENOENT) {
@@ -201,13 +243,14 @@ int blx__rebuild(struct blx__env *env, const char *dir, bool is_forced, blx_erro
 	}
 	rebuild->env = env;
 	rebuild->dir = dir;
+	rebuild->is_forced = is_forced;
 	blx__raft_heap_set();
 	rv = blx__identity_read(env->files, dir, &rebuild->identity, error);
 	rv = rv != 0 ? rv : blx__identity_lock(env->files, dir, &lock, error);
 	if (rv != 0) {
 		return rv;
 	}
-	rv = rebuild_locked(rebuild, is_forced, error);
+	rv = rebuild_locked(rebuild, error);
 	env->files->ops->close(lock);
 	return rv;
 }
@@ -216,23 +259,23 @@ int blx__rebuild_check_version(struct blx__env *env, const char *dir, blx_error 
 {
 	struct blx__salvage system = {0};
 	struct blx__salvage_dir opened;
-	struct blx__identity identity;
 	int64_t version = BLX__FORMAT_DIGESTS;
-	int rv = blx__identity_read(env->files, dir, &identity, error);
+	int rv;
 
 	blx__raft_heap_set();
-	rv = rv != 0 ? rv : blx__salvage_open(env, dir, &opened, error);
-	if (rv != 0) {
-		return rv;
+	rv = blx__salvage_open(env, dir, &opened, error);
+	if (rv == 0) {
+		rv = opened.lacks_identity
+			     ? 0
+			     : blx__salvage_group(&opened, BLX__SYSTEM_GROUP, &system, error);
+		blx__salvage_close(&opened);
 	}
-	rv = blx__salvage_group(&opened, BLX__SYSTEM_GROUP, &system, error);
-	blx__salvage_close(&opened);
 	if (system.image != NULL && system.upto_index >= system.reached.index) {
 		version = blx__setting_of(blx__image_tree(system.image), BLX__SETTING_VERSION);
 	}
 	blx__salvage_finish(&system);
 	if (version >= BLX__FORMAT_DIGESTS) {
-		return rv == BLX_ECORRUPT ? blx__error_leave(0, error) : rv;
+		return rv == BLX_ECORRUPT || rv == BLX_ENOENT ? blx__error_leave(0, error) : rv;
 	}
 	return blx__error_set(error, BLX_EVERSION,
 		"rebuild %.100s: this needs cluster version %d, and the member has seen only %d; "

@@ -223,7 +223,8 @@ static int apply_rest(struct reading *reading, struct blx__salvage *salvage, blx
 static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
 	const struct blx__scavenged_group *log = reading->log;
-	struct blx__io_floor last = {log->known.snapshot_term, log->known.snapshot_index};
+	struct blx__io_floor last = {
+		.term = log->known.snapshot_term, .index = log->known.snapshot_index};
 	blx_error why = BLX_ERROR_INIT;
 	int rv = log->known.has_snapshot ? blx__io_snapshot_meta_get(log->known.meta,
 						   log->known.meta_len, &reading->meta)

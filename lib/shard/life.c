@@ -322,8 +322,8 @@ static void note_remains(struct blx__replica *replica)
 
 	blx__io_hard_state(group->io, &remains->term, &remains->vote);
 	if (last != 0 && !blx__io_is_below_floor(group->io)) {
-		remains->floor =
-			(struct blx__io_floor){blx__guard_term_of(group->guard, last), last};
+		remains->floor = (struct blx__io_floor){
+			.term = blx__guard_term_of(group->guard, last), .index = last};
 	}
 }
 

@@ -262,7 +262,7 @@ endif
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
-  'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder',
+  'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group', 'spreading-watch']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
