@@ -28,7 +28,10 @@ struct blx__holdings {
 		uint64_t frozen_revision; /* at the source: of the freeze, or a later change to them
 					   */
 	};
-	uint64_t part; /* the number of parts of that attempt so far */
+	union {
+		uint64_t part;      /* at the target: the number of parts of that attempt so far */
+		uint64_t is_sealed; /* at the source: 1 after a FREEZE with BLX__RUN_SEALED */
+	};
 
 	uint64_t done;          /* the id of the last move that has ended here */
 	uint64_t done_revision; /* the target's revision when its slots arrived */

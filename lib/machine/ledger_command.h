@@ -29,12 +29,17 @@ enum blx__ledger_verb {
 	BLX__VERB_BEGIN = 10,   /* move, run */
 	BLX__VERB_IMPORT = 11,  /* move, run, part, revision, bytes: machine/cargo.h */
 	BLX__VERB_ARRIVE = 12,  /* the same for the last part, floor_ms and time_ms */
-	BLX__VERB_FREEZE = 13,  /* move */
+	BLX__VERB_FREEZE = 13,  /* move, run: BLX__RUN_SEALED, or any other with no meaning */
 	BLX__VERB_RELEASE = 14, /* move, revision: that of the arrival */
 	BLX__VERB_PURGE = 15,
 	BLX__VERB_REGION = 16, /* bytes: a command of machine/region.h */
 	BLX__VERBS = 17
 };
+
+/* After a FREEZE with this run, the source refuses each BEGIN until the release. Only the source's
+ * leader can send it, and does so from cluster version 4. The command has to say so, because the
+ * state of a group with shards does not have the cluster version. */
+#define BLX__RUN_SEALED 0
 
 #define BLX__FINISH_LEN 17
 #define BLX__FORGET_LEN 16

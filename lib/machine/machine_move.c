@@ -218,9 +218,18 @@ static unsigned count_held(const struct blx__holdings *holdings, const struct bl
 	return blx__slots_count(&slice->slots) - blx__slots_count(&others);
 }
 
-static int freeze(struct blx__machine *machine, const struct blx__slot_move *move)
+static bool is_sealed(const struct blx__machine *machine)
+{
+	const struct blx__holdings *holdings = &machine->holdings;
+
+	return holdings->move.id != 0 && holdings->move.from == machine->group &&
+	       holdings->is_sealed != 0;
+}
+
+static int freeze(struct blx__machine *machine, const struct blx__ledger_command *command)
 {
 	struct blx__holdings *holdings = &machine->holdings;
+	const struct blx__slot_move *move = &command->move;
 	unsigned count = blx__slots_count(&move->slice.slots);
 
 	if (holdings->move.id != 0) {
@@ -234,6 +243,7 @@ static int freeze(struct blx__machine *machine, const struct blx__slot_move *mov
 	}
 	holdings->move = *move;
 	holdings->frozen_revision = machine->meta.revision;
+	holdings->is_sealed = command->run == BLX__RUN_SEALED;
 	return 0;
 }
 
@@ -282,7 +292,7 @@ static int begin(struct blx__machine *machine, const struct blx__ledger_command 
 
 	if ((holdings->move.id != 0 &&
 		    (holdings->move.id != command->move.id || command->run < holdings->run)) ||
-		!has_room_for(machine, &command->move.slice)) {
+		is_sealed(machine) || !has_room_for(machine, &command->move.slice)) {
 		return BLX_ECONFLICT;
 	}
 	if (holdings->move.id != 0 && command->run == holdings->run) {
@@ -451,7 +461,7 @@ static int step(struct blx__machine *machine, const struct blx__ledger_command *
 	case BLX__VERB_BEGIN:
 		return begin(machine, command);
 	case BLX__VERB_FREEZE:
-		return freeze(machine, &command->move);
+		return freeze(machine, command);
 	case BLX__VERB_RELEASE:
 		return release(machine, command);
 	default:
@@ -466,14 +476,17 @@ struct progress {
 	uint64_t arrived;
 	unsigned prefixes;
 	unsigned slots;
+	bool is_sealed;
 };
 
-static struct progress progress_of(const struct blx__holdings *holdings)
+static struct progress progress_of(const struct blx__machine *machine)
 {
+	const struct blx__holdings *holdings = &machine->holdings;
 	struct progress progress = {.move = holdings->move.id,
 		.done = holdings->done,
 		.arrived = holdings->arrived,
-		.prefixes = holdings->count};
+		.prefixes = holdings->count,
+		.is_sealed = is_sealed(machine)};
 	unsigned i;
 
 	for (i = 0; i < holdings->count; i++) {
@@ -485,11 +498,13 @@ static struct progress progress_of(const struct blx__holdings *holdings)
 /* These hold for any command, also for a late, repeated or forged one. */
 static void check_progress(const struct blx__machine *machine, struct progress before, uint8_t verb)
 {
-	struct progress after = progress_of(&machine->holdings);
+	struct progress after = progress_of(machine);
 	bool has_ended = after.done != before.done;
 
-	/* A move is never taken back or replaced, so frozen slots do not thaw. */
+	/* A move is never taken back, nor replaced by one with another id. */
 	POST(before.move == 0 || after.move == before.move || has_ended);
+	/* Slots that were frozen at cluster version 4 or later do not thaw. */
+	POST(!before.is_sealed || after.is_sealed || has_ended);
 	POST(!has_ended || (after.done == before.move && after.move == 0));
 	POST(!has_ended || verb == BLX__VERB_ARRIVE || verb == BLX__VERB_RELEASE);
 	POST(after.arrived ==
@@ -504,7 +519,7 @@ static void check_progress(const struct blx__machine *machine, struct progress b
 int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_command *command)
 {
 	const struct blx__holdings *holdings = &machine->holdings;
-	struct progress before = progress_of(holdings);
+	struct progress before = progress_of(machine);
 	int rv = 0;
 
 	if (command->verb == BLX__VERB_MAP) {

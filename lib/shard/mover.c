@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "group/version.h"
 #include "machine/cargo.h"
 #include "shard/errand.h"
 #include "shard/replica.h"
@@ -22,6 +23,9 @@
 
 /* A run is known by the term of its leader, and this many bits that count the leader's runs. */
 #define RUN_BITS 20
+
+/* The first cluster version with BLX__RUN_SEALED. */
+#define SEAL_VERSION 4
 
 static struct blx__machine_inside inside_of(const struct blx__replica *replica)
 {
@@ -296,6 +300,9 @@ static void send(struct blx__replica *replica, uint8_t verb)
 		.time_ms = inside_of(replica).meta->time_ms,
 		.bytes = {mover->cargo.data, mover->cargo.len}};
 
+	if (verb == BLX__VERB_FREEZE && blx__group_version(&replica->group) >= SEAL_VERSION) {
+		command.run = BLX__RUN_SEALED;
+	}
 	check_order(replica, verb);
 	mover->is_waiting = blx__errand_command(&opts, &command);
 }

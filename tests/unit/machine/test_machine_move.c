@@ -227,6 +227,31 @@ Test(machine_move, a_group_gives_only_what_it_holds_and_takes_only_what_it_lacks
 	cr_assert_eq(group_command(2, &other), BLX_EPROTO);
 }
 
+/* Freezes SLOT_E in group 1 with this run. Returns the code of a BEGIN there with the move's id. */
+static int begin_at_source(uint64_t freeze_run)
+{
+	struct blx__ledger_command move = move_of(1, 2, SLOT_E);
+	struct blx__ledger_command forged = move_of(2, 1, SLOT_C);
+
+	move.run = freeze_run;
+	step(&move, BLX__VERB_FREEZE);
+	forged.move.id = move.move.id;
+	forged.run = UINT64_MAX;
+	return move_step(&forged, BLX__VERB_BEGIN);
+}
+
+Test(machine_move, a_forged_begin_does_not_thaw_sealed_slots, SHARDED)
+{
+	cr_assert_eq(begin_at_source(BLX__RUN_SEALED), BLX_ECONFLICT);
+	cr_assert_eq(group_write(1, 0, "e=no"), BLX__EMOVED);
+}
+
+Test(machine_move, a_freeze_of_version_3_is_applied_as_members_of_that_version_do, SHARDED)
+{
+	cr_assert_eq(begin_at_source(1), 0);
+	cr_assert_eq(group_write(1, 0, "e=1"), 0);
+}
+
 Test(machine_move, a_gate_keeps_slots_where_they_are, SHARDED)
 {
 	struct blx__ledger_command move = move_of(0, 2, SLOT_A);
