@@ -6,8 +6,8 @@
 #define PREFIX   "blxtoken-"
 #define ELLIPSIS "..."
 
-/* Base64url, and the dots that replace the middle of a long path in an error of the library. */
-#define ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
+/* Base64url. */
+#define ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 /* Fewer characters do not reach the secret of a token, and are more likely a name. */
 #define LEN_MIN 20

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/error.h"
 
+#include "base/redact.h"
 #include "base/shorten.h"
 #include "base/texts.h"
 
@@ -141,6 +142,7 @@ __attribute__((noinline)) static void set_long(blx_error *error, const char *for
 	char whole[2 * 4096 + BLX_ERROR_MESSAGE_SIZE];
 
 	(void)vsnprintf(whole, sizeof whole, format, args);
+	blx__redact_tokens(whole); /* first, because a shortened path may lose the token's prefix */
 	blx__shorten(whole, error->message, sizeof error->message);
 }
 
@@ -155,6 +157,8 @@ static void error_vset(blx_error *error, int code, int outcome, const char *form
 	if (vsnprintf(error->message, sizeof error->message, format, args) >=
 		BLX_ERROR_MESSAGE_SIZE) {
 		set_long(error, format, again);
+	} else {
+		blx__redact_tokens(error->message);
 	}
 	va_end(again);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/log.h"
 
+#include "base/redact.h"
+
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -53,5 +55,6 @@ void blx__log_write(int level, const char *component, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof text, format, args);
 	va_end(args);
+	blx__redact_tokens(text);
 	sink.cb(level, component, text, sink.data);
 }

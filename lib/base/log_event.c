@@ -2,6 +2,7 @@
 #include "base/log_event.h"
 
 #include "base/assert.h"
+#include "base/redact.h"
 
 #include <blixard/error.h>
 #include <inttypes.h>
@@ -111,6 +112,7 @@ void blx__log_event(const struct blx__log_event *event, const char *format, ...)
 		va_start(args, format);
 		(void)vsnprintf(message, sizeof message, format, args);
 		va_end(args);
+		blx__redact_tokens(message);
 		send_event(event, message);
 	}
 }

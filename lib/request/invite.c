@@ -7,11 +7,11 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "base/redact.h"
 
 #include <string.h>
 
-/* People recognize the text by its beginning, and so do scanners for leaked secrets. */
-#define PREFIX     "blxtoken-"
+#define PREFIX     BLX__TOKEN_PREFIX
 #define PREFIX_LEN (sizeof PREFIX - 1)
 #define FORMAT     1
 

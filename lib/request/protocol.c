@@ -2,6 +2,7 @@
 #include "request/protocol.h"
 
 #include "base/assert.h"
+#include "base/redact.h"
 #include "store/path.h"
 
 #include <blixard/call.h>
@@ -161,6 +162,7 @@ int blx__response_error(const struct blx__response *response, blx_error *error)
 			memcpy(error->message, response->message, len);
 		}
 		error->message[len] = '\0';
+		blx__redact_tokens(error->message);
 	}
 	return response->code;
 }

@@ -152,6 +152,18 @@ Test(enroll, refuses_what_is_no_token_for_a_client, .init = begin, .fini = end)
 	cr_assert_not(exists(file) || exists(next));
 }
 
+Test(enroll, no_error_repeats_a_token_in_the_wrong_place, .init = begin, .fini = end)
+{
+	char *token = token_for("alice", BLX_TOKEN_CLIENT);
+	blx_value *value = NULL;
+
+	cr_assert_lt(open_with(NULL, token), 0);
+	cr_assert_not_null(strstr(one.error.message, "blxtoken-..."), "%s", one.error.message);
+	cr_assert_lt(blx_get(one.client, token, NULL, &value, NULL, &one.error), 0);
+	cr_assert_not_null(strstr(one.error.message, "blxtoken-..."), "%s", one.error.message);
+	blx_free(token);
+}
+
 /* ---- access rules -------------------------------------------------------------------- */
 
 static void rules_enable(const char *value)

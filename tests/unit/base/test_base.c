@@ -7,10 +7,13 @@
 #include "base/error.h"
 #include "base/heap.h"
 #include "base/list.h"
+#include "base/log.h"
+#include "base/log_event.h"
 #include "base/mem.h"
 #include "base/rng.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 Test(codec, what_was_put_is_read_back)
 {
@@ -237,6 +240,42 @@ Test(error, long_paths_give_way_to_the_cause_and_the_remedy)
 			cr_assert_geq(strlen(error.message), sizeof error.message - 2);
 		}
 	}
+}
+
+#define TOKEN "blxtoken-AQ0123456789abcdefghijklmno-_SECRETSECRETSECRETSECRETSECRETSECRETSECRET"
+
+Test(error, a_token_is_hidden_also_where_a_long_path_loses_its_middle)
+{
+	char dir[400] = "";
+	blx_error error = BLX_ERROR_INIT;
+
+	(void)blx__error_set(&error, BLX_EIO, "%s, \"%.50s\": blxtoken-x", TOKEN, TOKEN);
+	cr_assert_str_eq(error.message, "blxtoken-..., \"blxtoken-...\": blxtoken-x");
+	for (size_t len = 0; len < sizeof dir - 1; len++) {
+		dir[len] = 'd';
+		(void)blx__error_set(
+			&error, BLX_EIO, "%s open /%s/%s: gone", dir + len / 2, dir, TOKEN);
+		cr_assert_null(strstr(error.message, "SECRET"), "%s", error.message);
+	}
+}
+
+static void keep_message(int level, const char *component, const char *message, void *data)
+{
+	(void)level;
+	(void)component;
+	(void)snprintf(data, BLX_ERROR_MESSAGE_SIZE, "%s", message);
+}
+
+Test(log, a_token_is_hidden)
+{
+	char message[BLX_ERROR_MESSAGE_SIZE] = "";
+
+	blx__log_set(keep_message, BLX__LOG_INFO, message);
+	blx__log(BLX__LOG_WARN, "node", "dial %s: no", TOKEN);
+	cr_assert_str_eq(message, "dial blxtoken-...: no");
+	blx__log_event(BLX__LOGGED(ROLLBACK, "a", .group = 1), "open %s: no", TOKEN);
+	cr_assert_str_eq(message, "open blxtoken-...: no");
+	blx__log_set(NULL, 0, NULL);
 }
 
 Test(error, a_message_is_never_cut_within_a_character)

@@ -96,6 +96,17 @@ Test(protocol, an_error_keeps_code_outcome_and_as_much_text_as_fits)
 	cr_assert_eq(blx__response_error(&response, NULL), BLX_ETIMEOUT);
 }
 
+Test(protocol, a_token_in_the_message_of_a_member_is_hidden)
+{
+	static const char text[] = "blxtoken-AQ0123456789abcdefghijklmnoSECRET is no member";
+	struct blx__response response = {
+		.code = BLX_ENOENT, .message = text, .message_len = sizeof text - 1};
+	blx_error error = BLX_ERROR_INIT;
+
+	cr_assert_eq(blx__response_error(&response, &error), BLX_ENOENT);
+	cr_assert_str_eq(error.message, "blxtoken-... is no member");
+}
+
 Test(protocol, a_got_value_comes_back_as_it_was)
 {
 	struct blx__got out = {.revision = 9,
