@@ -10,18 +10,25 @@
 
 #define CRC_AT (BLX__WATERMARK_SIZE - 4)
 
-static bool file_read(struct blx__watermark *watermark)
+static int bytes_read(
+	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
 {
 	const struct blx__files *files = watermark->system->env->files;
 	struct blx__file *file;
-	size_t len = 0;
 	int rv = files->ops->open(files, watermark->path, BLX__OPEN_READ, &file, NULL);
 
 	if (rv == 0) {
-		rv = files->ops->read(
-			file, watermark->bytes, sizeof watermark->bytes, 0, &len, NULL);
+		rv = files->ops->read(file, ret_bytes, size, 0, ret_len, NULL);
 		files->ops->close(file);
 	}
+	return rv;
+}
+
+static bool file_read(struct blx__watermark *watermark)
+{
+	size_t len = 0;
+	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &len);
+
 	return rv == 0 && len == sizeof watermark->bytes &&
 	       blx__load_u32(watermark->bytes + CRC_AT) ==
 		       blx__crc32c(0, watermark->bytes, CRC_AT) &&
@@ -83,19 +90,14 @@ void blx__watermark_note(struct blx__watermark *watermark, const struct blx__gro
 
 /* Returns whether the path is free, or has what may be a watermark: the file of a mistyped path
  * must not be lost. */
-static bool may_replace(const struct blx__files *files, const char *path)
+static bool may_replace(struct blx__watermark *watermark)
 {
 	uint8_t bytes[BLX__WATERMARK_SIZE + 1];
-	struct blx__file *file;
 	size_t len = 0;
-	int rv = files->ops->open(files, path, BLX__OPEN_READ, &file, NULL);
+	int rv = bytes_read(watermark, bytes, sizeof bytes, &len);
 
-	if (rv != 0) {
-		return rv == BLX_ENOENT;
-	}
-	rv = files->ops->read(file, bytes, sizeof bytes, 0, &len, NULL);
-	files->ops->close(file);
-	return rv == 0 && (len == 0 || len == BLX__WATERMARK_SIZE);
+	watermark->is_foreign = rv == 0 && len != 0 && len != BLX__WATERMARK_SIZE;
+	return rv == BLX_ENOENT || (rv == 0 && !watermark->is_foreign);
 }
 
 /* Makes a new file once, so that a link at the path is never followed. Later writes go to the same
@@ -108,12 +110,14 @@ static void write_run(struct blx__work *work)
 	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
 
 	blx_error_init(&watermark->error);
-	if (watermark->file == NULL && !may_replace(files, watermark->path)) {
+	if (watermark->file == NULL && !watermark->is_foreign && !may_replace(watermark)) {
 		(void)blx__error_set(&watermark->error, BLX_EEXIST,
 			"%s is another kind of file, or unreadable; name another path",
 			watermark->path);
 	} else if (watermark->file == NULL) {
-		(void)files->ops->remove(files, watermark->path, NULL);
+		if (!watermark->is_foreign) {
+			(void)files->ops->remove(files, watermark->path, NULL);
+		}
 		(void)files->ops->open(
 			files, watermark->path, flags, &watermark->file, &watermark->error);
 	}

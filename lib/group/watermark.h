@@ -33,6 +33,7 @@ struct blx__watermark {
 	bool is_busy;   /* a worker has the following */
 	struct blx__work work;
 	struct blx__file *file; /* owned; NULL: not made yet */
+	bool is_foreign; /* the path had another kind of file, and is used only once it is free */
 	uint8_t bytes[BLX__WATERMARK_SIZE];
 	blx_error error;
 };
