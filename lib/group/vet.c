@@ -108,7 +108,8 @@ static int check_role(
 	const struct blx__group *system, const struct blx__command *command, blx_error *error)
 {
 	const struct blx__region *region = blx__machine_region(system->machine);
-	int rv = blx__region_check_write(region, command->body, command->body_len, error);
+	int rv = blx__region_check_write(
+		region, BLX__FORMAT, command->body, command->body_len, error);
 
 	if (rv != 0) {
 		blx__region_name_voters(region, blx__machine_inside(system->machine).tree, error);

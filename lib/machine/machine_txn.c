@@ -406,9 +406,8 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 	blx_error_init(&machine->refusal);
 	rv = read_code == 0 ? blx__machine_check_custody(machine, &txn, 0) : 0;
 	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
-		rv = (machine->version >= BLX__FORMAT_HOST_REPORTS ? blx__region_check_write
-								   : blx__region_check_write_v3)(
-			&machine->region, command->body, command->body_len, &machine->refusal);
+		rv = blx__region_check_write(&machine->region, machine->version, command->body,
+			command->body_len, &machine->refusal);
 		if (rv != 0) {
 			blx__region_name_voters(&machine->region, machine->tree, &machine->refusal);
 		}

@@ -95,19 +95,13 @@ static int refuse_write(const struct blx__region *region, blx_error *error)
 		primary, region->claim.epoch);
 }
 
-int blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
+int blx__region_check_write(const struct blx__region *region, uint32_t version, const void *txn,
+	size_t len, blx_error *error)
 {
-	return region->role != BLX__REGION_PRIMARY && blx__txn_has_op(txn, len, writes_replicated)
-		       ? refuse_write(region, error)
-		       : 0;
-}
+	bool (*writes)(const struct blx__txn_line *op) =
+		version >= BLX__FORMAT_HOST_REPORTS ? writes_replicated : writes_replicated_v3;
 
-int blx__region_check_write_v3(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
-{
-	return region->role != BLX__REGION_PRIMARY &&
-			       blx__txn_has_op(txn, len, writes_replicated_v3)
+	return region->role != BLX__REGION_PRIMARY && blx__txn_has_op(txn, len, writes)
 		       ? refuse_write(region, error)
 		       : 0;
 }

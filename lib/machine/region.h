@@ -191,14 +191,10 @@ bool blx__region_key_is_local(const uint8_t *key, size_t len);
 /* The same by the rules of a cluster version. Members of version 3 replicate /:units. */
 bool blx__region_key_is_local_at(uint32_t version, const uint8_t *key, size_t len);
 
-/* Returns BLX_EREADONLY if the cluster is no primary, and the transaction writes a replicated key.
- * The transaction must have passed blx__txn_check(). */
-int blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error);
-
-/* The same by the rules of cluster version 3. */
-int blx__region_check_write_v3(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error);
+/* Returns BLX_EREADONLY if the cluster is no primary, and the transaction writes a key that this
+ * cluster version replicates. The transaction must have passed blx__txn_check(). */
+int blx__region_check_write(const struct blx__region *region, uint32_t version, const void *txn,
+	size_t len, blx_error *error);
 
 /* Adds to that refusal where the primary is, if the tree has it as a pair (request/pair.h). */
 struct blx__tree;

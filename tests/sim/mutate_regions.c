@@ -29,18 +29,18 @@ uint64_t __wrap_blx__history_next(const struct blx__history *history, uint64_t r
 	return __real_blx__history_next(history, revision + skips);
 }
 
-int __real_blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error);
-int __wrap_blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error);
+int __real_blx__region_check_write(const struct blx__region *region, uint32_t version,
+	const void *txn, size_t len, blx_error *error);
+int __wrap_blx__region_check_write(const struct blx__region *region, uint32_t version,
+	const void *txn, size_t len, blx_error *error);
 
-int __wrap_blx__region_check_write(
-	const struct blx__region *region, const void *txn, size_t len, blx_error *error)
+int __wrap_blx__region_check_write(const struct blx__region *region, uint32_t version,
+	const void *txn, size_t len, blx_error *error)
 {
 	return sim_mutations.which == SIM_MUTATE_OLD_EPOCH && region->role == BLX__REGION_DEMOTED &&
 			       region->claim.epoch > region->position.epoch
 		       ? 0
-		       : __real_blx__region_check_write(region, txn, len, error);
+		       : __real_blx__region_check_write(region, version, txn, len, error);
 }
 
 bool __real_blx__fence_is_complete(const struct blx__replica *system);
