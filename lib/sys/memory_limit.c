@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/memory_limit.h"
 
-#include "sys/fd.h"
+#include "sys/text_file.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,18 +14,6 @@
 static uint64_t least(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
-}
-
-/* The kernel's files report no size. A file that cannot be read counts as empty. */
-static void text_read(const char *path, char *ret_text, size_t size)
-{
-	int fd = blx__fd_open(path, O_RDONLY | O_CLOEXEC, 0);
-	ssize_t len = fd >= 0 ? read(fd, ret_text, size - 1) : 0;
-
-	ret_text[len > 0 ? len : 0] = '\0';
-	if (fd >= 0) {
-		(void)close(fd);
-	}
 }
 
 /* Shortens cgroup, a path such as "/a/b", to that of each ancestor. A file without a number, such
@@ -43,7 +30,7 @@ static uint64_t limit_upwards(const char *mount, char *cgroup, const char *name)
 		uint64_t bytes;
 
 		if (snprintf(path, sizeof path, "%s%s/%s", mount, cgroup, name) < TEXT_SIZE) {
-			text_read(path, text, sizeof text);
+			blx__kernel_file_read(path, text, sizeof text);
 		}
 		bytes = strtoull(text, &end, 10);
 		limit = end != text ? least(limit, bytes) : limit;
@@ -62,7 +49,7 @@ uint64_t blx__memory_limit_of_cgroups(const char *file, const char *mount)
 	char *rest = text;
 	char *line;
 
-	text_read(file, text, sizeof text);
+	blx__kernel_file_read(file, text, sizeof text);
 	while ((line = strsep(&rest, "\n")) != NULL) {
 		char *v1 = strstr(line, ":memory:/");
 		char mount_v1[TEXT_SIZE / 8];

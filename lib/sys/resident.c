@@ -2,9 +2,8 @@
 #include "sys/resident.h"
 
 #include "base/time.h"
-#include "sys/fd.h"
+#include "sys/text_file.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -14,17 +13,11 @@
 /* Returns the second number of the file, or -1. */
 static long read_resident_pages(void)
 {
-	char text[128] = "";
-	int fd = blx__fd_open("/proc/self/statm", O_RDONLY | O_CLOEXEC, 0);
-	const char *second = NULL;
+	char text[128];
+	const char *second;
 
-	if (fd < 0) {
-		return -1;
-	}
-	if (read(fd, text, sizeof text - 1) > 0) {
-		second = strchr(text, ' ');
-	}
-	(void)close(fd);
+	blx__kernel_file_read("/proc/self/statm", text, sizeof text);
+	second = strchr(text, ' ');
 	return second != NULL ? strtol(second, NULL, 10) : -1;
 }
 

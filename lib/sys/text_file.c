@@ -190,3 +190,14 @@ char *blx__file_read(const char *path, int flags, size_t max)
 	}
 	return text;
 }
+
+void blx__kernel_file_read(const char *path, char *ret_text, size_t size)
+{
+	int fd = blx__fd_open(path, READ_FLAGS, 0);
+	ssize_t len = fd >= 0 ? read(fd, ret_text, size - 1) : 0;
+
+	ret_text[len > 0 ? len : 0] = '\0';
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+}

@@ -19,6 +19,10 @@ int blx__file_replace(const char *path, const char *text, size_t len, blx_error 
  * the file cannot be read, has max bytes or more, is not a regular file, or is not text. */
 char *blx__file_read(const char *path, int flags, size_t max);
 
+/* For the kernel's files, which report no size: reads at most size - 1 bytes, and terminates them
+ * by a 0. A file that cannot be read counts as empty. Allocates nothing. */
+void blx__kernel_file_read(const char *path, char *ret_text, size_t size);
+
 /* ---- in an open directory: these follow no link and are async-signal-safe ---- */
 
 /* Replaces a file. name has no slash and is neither "." nor "..". Returns 0 or a negative

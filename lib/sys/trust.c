@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/trust.h"
 
-#include "sys/fd.h"
+#include "sys/text_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -115,29 +114,14 @@ bool blx__uid_is_shared(unsigned uid, const char *overflow, const char *map)
 	return uid == strtoul(overflow, NULL, 10) && !is_whole;
 }
 
-static void read_text(const char *path, const char *otherwise, char *to, size_t size)
-{
-	int fd = blx__fd_open(path, O_RDONLY | O_CLOEXEC, 0);
-	ssize_t n = fd >= 0 ? read(fd, to, size - 1) : -1;
-
-	if (fd >= 0) {
-		(void)close(fd);
-	}
-	if (n > 0) {
-		to[n] = '\0';
-	} else {
-		(void)snprintf(to, size, "%s", otherwise);
-	}
-}
-
 bool blx__uid_is_shared_here(unsigned uid)
 {
 	char overflow[32];
 	char map[256];
 
-	read_text("/proc/sys/kernel/overflowuid", "65534", overflow, sizeof overflow);
-	read_text("/proc/self/uid_map", "", map, sizeof map);
-	return blx__uid_is_shared(uid, overflow, map);
+	blx__kernel_file_read("/proc/sys/kernel/overflowuid", overflow, sizeof overflow);
+	blx__kernel_file_read("/proc/self/uid_map", map, sizeof map);
+	return blx__uid_is_shared(uid, overflow[0] != '\0' ? overflow : "65534", map);
 }
 
 int blx__uid_check(blx_error *error)
