@@ -89,6 +89,8 @@ for name in a b d; do is_quiet "$name" || fail "a false alarm at $name"; done
 down a b c d
 
 echo "== a replica of another group differs, and is rebuilt"
+# The learner forwards its reads of that group, so only its log shows what it has.
+learner_has() { grep -rqaP ":services\\x00$1" "$dir/learner/wal"; }
 found one
 up one
 settled one
@@ -96,12 +98,12 @@ join "$(invite one learner)" learner >/dev/null
 up learner # it has a replica of each group with services
 ask one shard add svc /:services --groups 1 --wait
 ask one svc define first
-until_true 20 on learner svc status first
+until_true 20 learner_has first
 down one
 cp -a "$dir/one" "$dir/one.image"
 up one
 ask one svc define lost
-until_true 20 on learner svc status lost
+until_true 20 learner_has lost
 down one learner
 rm -r "$dir/one"
 mv "$dir/one.image" "$dir/one"
