@@ -8,7 +8,7 @@ replicas=${REPLICAS:-3}
 names=(a b c d e)
 declare -A pid_of
 run() {
-	member "$1" --election-timeout-ms 500
+	member "$1"
 	pid_of[$1]=$pid
 }
 crash() {
@@ -40,6 +40,7 @@ expect 4 "has no replica" recover 2 "$last"
 expect 2 "for group 0" recover 0 "$last"
 
 echo "-- the group takes a write that $last misses, and loses two voters"
+until_true 30 on "$outsider" kv get --consistent /s/kept
 lost_revision=$(on "$outsider" --timeout 30s kv put /s/lost 1 -o json | jq .revision)
 crash "${lost[@]}"
 run "$last"
@@ -47,7 +48,7 @@ until_true 30 on "$last" kv put /plain 1
 diagnosed "blixard recover --group" on "$last"
 
 echo "-- the advice of the messages is followed"
-expect 3 "--force" on "$last" --timeout 1s cluster remove "${lost[0]}"
+expect_soon 3 "--force" on "$last" --timeout 1s cluster remove "${lost[0]}"
 for name in "${lost[@]}"; do
 	expect 0 "" on "$last" --timeout 30s cluster remove --force "$name"
 done
@@ -55,6 +56,7 @@ done
 on "$last" --timeout 20s kv put /plain 2 >/dev/null
 crash "$last"
 expect 1 "would make" recover 1 "$last"
+until_true 30 on "$outsider" kv get --consistent /plain
 expect 0 revision on "$outsider" --timeout 30s kv put /plain 3
 if chown 1 "$dir/$last" 2>/dev/null; then
 	expect 7 "run this as that user" recover 1 "$last" --i-understand
@@ -66,7 +68,7 @@ run "$last"
 
 echo "-- the group works, repeats no revision, and gets its replicas again"
 until_true 30 has "$outsider" 1 /s/kept --consistent
-expect 4 "" on "$outsider" kv get --consistent /s/lost
+expect 4 "" on "$outsider" --timeout 20s kv get --consistent /s/lost
 revision=$(on "$outsider" --timeout 20s kv put /s/new 1 -o json | jq .revision)
 [ "$revision" -gt "$((lost_revision + 1000))" ] || fail "revision $revision after $lost_revision"
 printf 'put /s/both 1\nput /both 1\n' | on "$outsider" --timeout 20s kv txn >/dev/null

@@ -48,7 +48,7 @@ on a --timeout 20s kv put /s/kept 1 >/dev/null
 echo "-- $lost is to leave, but $spare cannot open a replica yet; then $lost freezes"
 touch "$dir/$spare/groups"
 until_true 30 is_replaced
-kill -STOP "${pid_of[$lost]}" "${pid_of[$last]}" "${pid_of[$spare]}"
+for name in "$lost" "$last" "$spare"; do freeze "${pid_of[$name]}"; done
 for name in "$last" "$spare"; do cp -a "$dir/$name" "$dir/$name.image"; done
 kill -CONT "${pid_of[$last]}" "${pid_of[$spare]}"
 remove_lost

@@ -101,6 +101,7 @@ last=${voters[0]}
 until_true 20 on "$last" kv get /s/kept
 slot=$(shards v ".rules[0].owners | index($group)")
 crash "$last"
+until_true 30 on "${left[0]}" kv put /plain 1
 on "${left[0]}" --timeout 20s shard move s "$slot" "$((3 - group))" >/dev/null
 until_true 60 shards "${left[0]}" ".move == null and .rules[0].owners[$slot] != $group"
 crash "${voters[@]:1}"
