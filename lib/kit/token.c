@@ -65,16 +65,34 @@ static int status_read(
 	return rv;
 }
 
+static bool has_member(const json_t *status, const char *name)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		const char *own = json_string_value(json_object_get(member, "name"));
+
+		if (own != NULL && strcmp(own, name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* A member that has just started reports its own clock as the cluster's time, until it has heard a
- * voter. A linearizable read waits for that, also if it finds nothing. */
-static int status_confirmed(
-	blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+ * voter. A member that lags may still list the name after its removal. A linearizable read waits
+ * for both, also if it finds nothing. */
+static int status_confirmed(blx_client *client, uint32_t timeout_ms, const char *name,
+	json_t **ret_status, blx_error *error)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_value *value = NULL;
 	int rv = status_read(client, timeout_ms, ret_status, error);
 
-	if (rv != 0 || !json_is_false(json_object_get(*ret_status, "caught_up"))) {
+	if (rv != 0 || (!json_is_false(json_object_get(*ret_status, "caught_up")) &&
+			       !has_member(*ret_status, name))) {
 		return rv;
 	}
 	json_decref(*ret_status);
@@ -99,19 +117,17 @@ static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invit
 	const char *id;
 	json_t *status;
 	size_t i;
-	int rv = status_confirmed(client, timeout_ms, &status, error);
+	int rv = status_confirmed(client, timeout_ms, invite->name, &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
+	if (has_member(status, invite->name)) {
+		rv = blx__error_set(
+			error, BLX_EEXIST, "make a token: %s is a member already", invite->name);
+	}
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
-		const char *name = json_string_value(json_object_get(member, "name"));
-
-		if (name != NULL && strcmp(name, invite->name) == 0) {
-			rv = blx__error_set(error, BLX_EEXIST,
-				"make a token: %s is a member already", invite->name);
-		}
 		host_add(invite, member);
 	}
 	id = json_string_value(json_object_get(status, "cluster_id"));

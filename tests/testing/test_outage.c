@@ -105,6 +105,29 @@ Test(outage, a_transaction_right_after_the_loss_of_a_majority_leaves_no_lock)
 	}
 }
 
+Test(outage, a_member_with_a_slow_disk_invites_the_name_that_it_has_just_removed)
+{
+	blx_token_opts opts = {.size = sizeof opts, .role = BLX_TOKEN_LEARNER};
+	blx_client *client;
+	char *token = NULL;
+	uint32_t slow;
+	char name[16];
+
+	rig_begin(5, 1);
+	slow = rig_leader() % 5 + 1;
+	(void)snprintf(name, sizeof name, "n%u", (unsigned)(slow % 5 + 1));
+	opts.name = name;
+	client = rig_open(slow);
+	OK(blx_ready_wait(client, 0, &error));
+	cr_assert_eq(blx_token_create(client, &opts, &token, &error), BLX_EEXIST);
+
+	OK(blx_testcluster_disk_stall(cluster, slow, 1000, &error));
+	OK(blx_member_remove(client, name, 0, &error));
+	OK(blx_token_create(client, &opts, &token, &error));
+	blx_free(token);
+	rig_end();
+}
+
 static uint64_t revision_of(blx_client *client, const char *path)
 {
 	blx_read_info info = BLX_READ_INFO_INIT;
