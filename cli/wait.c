@@ -11,6 +11,9 @@
 /* The time between two attempts. */
 #define STEP_MS 50
 
+/* On a busy host, an attempt with less time may time out although nobody listens. */
+#define ATTEMPT_MS 1000
+
 static void pause_a_step(void)
 {
 	const struct timespec step = {0, STEP_MS * 1000000L};
@@ -21,13 +24,21 @@ static void pause_a_step(void)
 int wait_connected(
 	const struct ctx *ctx, const char *address, blx_client **ret_client, blx_error *error)
 {
+	blx_error before = BLX_ERROR_INIT;
+
 	for (;;) {
 		blx_client_opts opts = ctx_client_opts(ctx);
 		int rv = blx_client_open(address, &opts, ret_client, error);
 
+		if (rv == BLX_ETIMEOUT && before.code != 0 &&
+			opts.connect_timeout_ms < ATTEMPT_MS) {
+			*error = before; /* it has the cause */
+			return before.code;
+		}
 		if (!blx_err_is_temporary(rv) || ctx_left_ms(ctx) <= STEP_MS) {
 			return rv;
 		}
+		before = *error;
 		pause_a_step();
 	}
 }

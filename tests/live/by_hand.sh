@@ -23,5 +23,8 @@ grep -q '^leader ' "$dir/out" || fail "no status: $(cat "$dir/out")"
 echo "ok: $(tail -n 1 "$dir/out")"
 
 echo "-- what is not there is waited for, as long as the timeout says"
-expect 1 "start the member" "$BLIXARD" --socket "$dir/none.sock" --timeout 300ms cluster wait
-(cd "$dir" && expect 0 "world" "$BLIXARD" --socket n1.sock kv get /hello)
+# Each attempt is slow, as on a busy host, so the timeout cuts the last one short.
+slowly=(strace -f -qq -o /dev/null -e inject=connect:delay_enter=300ms)
+"${slowly[@]}" true 2>/dev/null || slowly=() # not every system allows tracing
+expect 1 "start the member" "${slowly[@]}" "$BLIXARD" --socket "$dir/none.sock" --timeout 2s cluster wait
+(cd "$dir" && expect 0 "world" "$BLIXARD" --socket n1.sock kv get /hello --consistent)
