@@ -81,7 +81,11 @@ static int pass(blx_node *from, blx_node *to, const char *text)
 	blx_error error = BLX_ERROR_INIT;
 	blx_value *value = NULL;
 
-	opts.timeout_ms = 20000; /* an election may have to complete first */
+	/* Without this wait, a write fails as soon as an election takes unusually long. */
+	if (blx_ready_wait(blx_node_client(from), 20000, &error) != 0) {
+		return fail("wait for", "a leader", &error);
+	}
+	opts.timeout_ms = 20000;
 	if (blx_put(blx_node_client(from), "/message", text, strlen(text), &opts, NULL, &error) !=
 		0) {
 		return fail("put", "/message", &error);

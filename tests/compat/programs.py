@@ -16,7 +16,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "releases"))
 import release
-from members import enter_own_network
+from members import enter_own_network, run_cluster_example
 
 BUILD = Path(sys.argv[2]).resolve()
 CC = sys.argv[3:]
@@ -69,12 +69,12 @@ def install():
 def examples():
     flags = install()
     for name, first, second in (("hello", "for the 1. time", "for the 2. time"),
-                                ("poll", "started 1 times", "started 2 times"),
-                                ("cluster", "the other two go on", None)):
+                                ("poll", "started 1 times", "started 2 times")):
         program = build(f"examples/{name}.c", *flags)
         os.mkdir(f"{name}.data")
         assert first in run(program, f"{name}.data"), name
-        assert second is None or second in run(program, f"{name}.data"), name
+        assert second in run(program, f"{name}.data"), name
+    assert "the other two go on" in run_cluster_example(build("examples/cluster.c", *flags))
     run(build("tests/consumer/consumer.c", *flags), "consumer.data", "127.0.0.1:7430")
     assert "usage" in run(build("examples/tinyblix.c", *flags), expected=2)
 

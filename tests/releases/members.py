@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -49,6 +50,22 @@ def until(what, look):
         time.sleep(0.05)  # between two looks
 
 
+def run_cluster_example(program):
+    """Returns the output of examples/cluster.c of a release, whose text cannot be changed.
+
+    It gives up unless a leader is elected within a second of its start. So its data is in memory, and it is
+    started again after that one error.
+    """
+    for _ in range(5):
+        with tempfile.TemporaryDirectory(prefix="blx-cluster-", dir="/dev/shm") as data:
+            done = subprocess.run([program, data], capture_output=True, text=True, timeout=LONG_S, check=False)
+        print(done.stdout, done.stderr, sep="", end="", flush=True)
+        if done.stdout or "knows no leader" not in done.stderr:
+            break
+    assert done.returncode == 0, f"{program}: exit {done.returncode}"
+    return done.stdout
+
+
 class Member:
     """The member whose data directory is home/name."""
 
@@ -63,7 +80,7 @@ class Member:
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
                 [self.command, "node", "run", "--data-dir", self.dir, "--socket", self.socket,
-                 "--election-timeout-ms", "500", *map(str, options)], stdout=log, stderr=log)
+                 *map(str, options)], stdout=log, stderr=log)
 
     def stop(self):
         self.process.terminate()
@@ -90,6 +107,10 @@ class Member:
 
     def wait_ready(self):
         until(f"{self.name} catches up", lambda: self.status()["caught_up"])
+
+    def wait_for_quorum(self):
+        """Each shard group has an election of its own, which wait_ready() does not wait for."""
+        until(f"{self.name} reaches all leaders", lambda: self("kv", "ls", "/", "-r", "--consistent"))
 
     def items(self):
         """Returns the revision, and for each path the value, both revisions and the version."""

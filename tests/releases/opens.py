@@ -55,7 +55,7 @@ def compare_items(member, old, is_recovered):
 
 
 def compare(member, old, is_recovered=False):
-    member.wait_ready()
+    member.wait_for_quorum()
     compare_items(member, old, is_recovered)
     for question, was in old["answers"].items():
         if question.startswith("view"):

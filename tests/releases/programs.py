@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from members import enter_own_network
+from members import enter_own_network, run_cluster_example
 
 HERE = Path(__file__).resolve().parent
 PART, RELEASE = sys.argv[1:3]
@@ -50,9 +50,10 @@ def run_loop(name, *packages):
 
 
 def examples():
-    for name, says in (("hello", "hello, world"), ("poll", "started 1 times"), ("cluster", "the other two go on")):
+    for name, says in (("hello", "hello, world"), ("poll", "started 1 times")):
         os.mkdir(f"{name}.data")
         assert says in run(build(name, f"examples/{name}.c"), f"{name}.data"), name
+    assert "the other two go on" in run_cluster_example(build("cluster", "examples/cluster.c"))
     reference = build("reference", "-Iexamples/reference", "tests/docs/examples.c",
                       *Path("examples/reference").glob("*.c"))
     os.mkdir("reference.data")
