@@ -7,6 +7,7 @@ set -u
 blixard=$1
 dir=$(mktemp -d "${TMPDIR:-/tmp}/blx-cli-XXXXXX")
 trap 'rm -rf "$dir"' EXIT
+trap 'echo "FAILED: ended during $(cat "$dir/last")"; exit 1' TERM
 for variable in $(compgen -e BLIXARD_); do
 	unset "$variable"
 done
@@ -20,17 +21,24 @@ no() {
 	failed=$((failed + 1))
 }
 
-# run CODE ARG...: runs the command, and checks its exit code; one that hangs has failed.
+# run CODE ARG...: runs the command, and checks its exit code. $dir/last names one that hangs.
 run() {
 	local want=$1 code=0
 	shift
 	what="blixard $*"
-	timeout 60 "$blixard" "$@" >"$dir/out" 2>"$dir/err" <"${input:-/dev/null}" || code=$?
+	echo "$what" >"$dir/last"
+	"$blixard" "$@" >"$dir/out" 2>"$dir/err" <"${input:-/dev/null}" || code=$?
 	[ "$code" -eq "$want" ] || no "$what: exit code $code, not $want"
 }
 
-out() { grep -qF -- "$1" "$dir/out" || no "$what: no \"$1\" on standard output"; }
-err() { grep -qF -- "$1" "$dir/err" || no "$what: no \"$1\" on standard error"; }
+# has FILE TEXT: without a process, because there are thousands of checks.
+has() {
+	local content
+	IFS= read -r -d '' content <"$dir/$1"
+	[[ $content == *"$2"* ]]
+}
+out() { has out "$1" || no "$what: no \"$1\" on standard output"; }
+err() { has err "$1" || no "$what: no \"$1\" on standard error"; }
 no_out() { [ ! -s "$dir/out" ] || no "$what: something on standard output"; }
 no_err() { [ ! -s "$dir/err" ] || no "$what: something on standard error"; }
 # json FILE FILTER: the file is JSON for which the filter holds.
@@ -130,19 +138,20 @@ usage 'needs --from' recover --name n1 --member n1=h:1
 usage 'cluster promote: needs NAME' cluster promote
 usage 'blixard: lease keep 12: must be a lease id' lease keep 12
 usage 'config get a/b: a setting is a name' config get a/b
-# Of each verb in the table of the command, which it prints as JSON.
+# Of each verb in the table of the command, which it prints as JSON. tests/live/schema.py checks the
+# help and the errors of each in JSON.
+run 0 kv put --help -o json && json out '.verbs | length == 1'
+xs=(x x x x x x x x)
 run 0 --help -o json && json out '.verbs | length > 70'
 jq -r '.verbs[] | [.noun + (if .verb then " " + .verb else "" end), .arguments_min,
 	.arguments_max // "any"] | @tsv' "$dir/out" >"$dir/table"
 while IFS=$'\t' read -r words least most; do
 	# shellcheck disable=SC2086
 	set -- $words
-	run 0 "$@" --help -o json && json out '.verbs | length == 1'
 	usage 'unknown option --nosuch' "$@" --nosuch
-	run 2 "$@" --nosuch -o json && no_out && json err '.error.name == "BLX_EINVAL"'
-	usage '--output "xml"' "$@" $(yes x | head -n "$least") -o xml
+	usage '--output "xml"' "$@" "${xs[@]:0:least}" -o xml
 	[ "$least" -eq 0 ] || usage 'needs ' "$@"
-	[ "$most" = any ] || usage 'one argument too many' "$@" $(yes x | head -n $((most + 1)))
+	[ "$most" = any ] || usage 'one argument too many' "$@" "${xs[@]:0:most+1}"
 done <"$dir/table"
 [ "$(wc -l <"$dir/table")" -ge 70 ] || no "the table has too few verbs"
 run 2 -o json kv && json err '.error.message == "needs a verb"'
@@ -164,7 +173,7 @@ run 1 -o json kv get /x --output=table && err 'blixard: kv get /x: cannot connec
 run 2 kv get /x -o && err '-o needs table|json'
 run 1 --socket "$dir/other.sock" kv put /x 1 && err "$dir/other.sock"
 run 1 --socket "unix:$dir/other.sock" kv put /x 1 && err "connect unix:$dir/other.sock"
-run 1 kv put /x --timeout=100ms -- -5 && err 'start the member'
+run 1 kv put /x --timeout=10s -- -5 && err 'start the member'
 run 1 cluster status -o json && no_out
 json err '.error | .code == -25 and .name == "BLX_ECONNECT" and (.message | contains("none.sock"))'
 for verb in 'kv ls' 'kv rm /x' 'kv cas /x 1 --rev 0' 'cluster members' 'cluster leave' \

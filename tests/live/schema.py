@@ -20,6 +20,7 @@ from schema_run import (BLIXARD, DIR, ONE, PORT, SCHEMAS, SOCKET, TABLE, both, c
 B_SOCKET = f"{DIR}/b.sock"
 ESC = "\x1b[31m"  # what a terminal would obey
 PERCENT = "%1B[31m"  # the same in a path, where control bytes are refused
+PATIENT = ("--timeout", "30s")  # for a command that waits for many writes to the disk
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
     "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
@@ -217,6 +218,7 @@ def of_services():
         put(f"/:services/{name}", {"state": "Running", "wanted": "Running", "node": "a",
             "unit": f"{name}.service", "detail": ESC})
         json_run("svc", "start", name, "--force")  # no service manager confirms a gate
+        until(lambda name=name: run(["svc", "owner", name, "--is", "a"]).returncode == 0, f"a owns {name}")
     both("svc", "can-run", f"none{PERCENT}", "--node", "a", code=4, lines=0)
     both("svc", "migrate", f"none{PERCENT}", "--to", "a", code=4, lines=0)
     both("migrate", "show", f"none{PERCENT}", code=4, lines=0)
@@ -240,7 +242,7 @@ def of_services_that_change():
     both("svc", "set", "web", "--reset", ESC, code=2, lines=0)
     both("svc", "release", "web", code=5, lines=0)
     both("svc", "release", f"w{ESC}", code=2, lines=0)
-    json_run("svc", "reassign", "there", "--from", "a", code=None, lines=None)
+    json_run("svc", "reassign", "there", "--from", "a")
     both("migrate", "abort", "7", code=4, lines=0)
 
 
@@ -252,10 +254,10 @@ def second_member():
     both("token", "ls")
     both("cluster", "join", "--token", f"b{ESC}", "--address", address, "--data-dir", data,
         code=2, lines=0)
-    json_run("cluster", "join", "--token", token, "--address", address, "--data-dir", data)
+    json_run("cluster", "join", "--token", token, "--address", address, "--data-dir", data, *PATIENT)
     with open(f"{DIR}/b.log", "wb") as log:
         return subprocess.Popen([BLIXARD, "node", "run", "--data-dir", data, "--socket", B_SOCKET,
-            "--election-timeout-ms", "200"], stderr=log)
+            "--election-timeout-ms", "3000", "--heartbeat-ms", "50"], stderr=log)
 
 
 def of_vms_that_are_defined():
@@ -307,10 +309,10 @@ def of_the_cluster():
         json_run("cluster", "leave", socket=B_SOCKET)
         token = json_run("token", "create", "--name", "c")[0]["token"]
         json_run("cluster", "join", "--token", token, "--address", "127.0.0.1:1",
-            "--data-dir", f"{DIR}/c")
+            "--data-dir", f"{DIR}/c", *PATIENT)
         both("node", "rebuild", "--force", "--data-dir", f"{DIR}/c")
         token = json_run("token", "create", "--name", "f", "--role", "client")[0]["token"]
-        both("client", "enroll", "--token", token, "--credentials", f"{DIR}/f.cred")
+        both("client", "enroll", "--token", token, "--credentials", f"{DIR}/f.cred", *PATIENT)
         json_run("token", "create", "--name", "d", "--role", "client")
         put("/:clients/e", {"pins": []})
         both("client", "ls")
@@ -434,9 +436,15 @@ def failures():
         done = run([*words, "--nosuch", "-o", "json"])
         if done.returncode != 2 or done.stdout:
             faults.append(f"{words} --nosuch: exit {done.returncode}")
-        check("error", json.loads(done.stderr), words)
+        refusal = json.loads(done.stderr)
+        check("error", refusal, words)
+        if refusal["error"]["name"] != "BLX_EINVAL":
+            faults.append(f"{words} --nosuch: {refusal}")
         text_run(*words, f"--{ESC}", code=2)
-        check("help", json.loads(run([*words, "--help", "-o", "json"]).stdout), words)
+        done = run([*words[:2 if verb["verb"] else 1], "--help", "-o", "json"])
+        check("help", json.loads(done.stdout), words)
+        if done.returncode != 0 or json.loads(done.stdout)["verbs"] != [verb]:
+            faults.append(f"{words} --help: exit {done.returncode}: {done.stdout[:200]!r}")
         if words == ["node", "run"] or "socket" not in [o["name"] for o in verb["options"]]:
             continue
         done = run([*words, "-o", "json"], f"{DIR}/nobody{ESC}.sock")

@@ -5,6 +5,6 @@
 . "$(dirname "$0")/lib.sh"
 
 found a
-member a --election-timeout-ms 200 --services --run-dir "$dir/run-a"
+member a --election-timeout-ms 3000 --heartbeat-ms 50 --services --run-dir "$dir/run-a"
 ready a
 schema "$BLIXARD" "$dir" "$schemas" "$(port)"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the command for schema.py, whose arguments it reads, and collects the faults in its output."""
+import functools
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import jsonschema
 ONE = sys.argv[1] == "--of"
 BLIXARD, DIR, SCHEMAS, PORT = sys.argv[1:5] if not ONE else ("", "", sys.argv[3], "")
 SOCKET = f"{DIR}/a.sock"
+ENV = {k: v for k, v in os.environ.items() if not k.startswith("BLIXARD_")}
 faults = []
 ran = set()
 shown = set()  # verbs of which a document was seen
@@ -25,21 +27,25 @@ def load(name):
 COMMON = load("common")
 
 
-def check(name, document, what):
+@functools.cache
+def validator_of(name):
     schema = load(name)
     jsonschema.Draft7Validator.check_schema(schema)
     resolver = jsonschema.RefResolver(f"{name}.json", schema, store={"common.json": COMMON})
-    for error in jsonschema.Draft7Validator(schema, resolver=resolver).iter_errors(document):
+    return jsonschema.Draft7Validator(schema, resolver=resolver)
+
+
+def check(name, document, what):
+    for error in validator_of(name).iter_errors(document):
         at = "/".join(str(part) for part in error.absolute_path)
         faults.append(f"{what}: {name}.json: at \"{at}\": {error.message[:300]}")
 
 
 def run(words, socket=SOCKET, stdin=b""):
-    env = {k: v for k, v in os.environ.items() if not k.startswith("BLIXARD_")}
-    env["BLIXARD_SOCKET"] = socket
+    env = {**ENV, "BLIXARD_SOCKET": socket}
     try:
         return subprocess.run(
-            [BLIXARD, *words], input=stdin, env=env, capture_output=True, timeout=20)
+            [BLIXARD, *words], input=stdin, env=env, capture_output=True, timeout=60)
     except subprocess.TimeoutExpired as late:
         faults.append(f"{words}: did not end")
         return subprocess.CompletedProcess(words, -1, late.stdout or b"", late.stderr or b"")
