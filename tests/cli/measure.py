@@ -28,6 +28,7 @@ class Measuring(WithMember):
         until = time.monotonic() + PATIENCE
         while not self.has_values():
             self.assertLess(time.monotonic(), until)
+            time.sleep(0.05)  # between two polls
         return load
 
 

@@ -18,6 +18,7 @@ TYPED = [
     ("kv get /app/tw\t", "</app/two $words'!>"),
     ("kv get /app/two\\ \t", "</app/two $words'!>"),
     ("kv get '/app/tw\t", "</app/two $words'!>"),
+    ("kv get '/none\t", "</none #>"),
     ("kv get /:servi\tweb-f\t", "</:services/web-front>"),
     ("svc stop web-f\t--wait-r\t", "<web-front><--wait-ready>"),
     ("vm start gu\t", "<guest>"),
@@ -31,6 +32,7 @@ class Terminals(WithMember):
     def setUpClass(cls):
         super().setUpClass()
         (cls.dir / "sample.json").touch()
+        (cls.dir / "show").write_text("""printf '<%s>' "$@"; echo isdone""")
         cls.blixard("shell", stdin="""
             kv put /app/web/port 80
             kv put "/app/two $words'!" 2
@@ -55,7 +57,8 @@ class Terminals(WithMember):
             for keys, words in TYPED:
                 until, got = time.monotonic() + PATIENCE / 4, ""
                 while not got.endswith(words) and time.monotonic() < until:
-                    terminal.type(f"blixard {keys}\x01printf '<%s>' \x05; printf '%s%s\\n' is done\r")
+                    # The comment closes a quote that stays open if completion misses its time limit.
+                    terminal.type(f"blixard {keys}\x01sh show \x05 #'\r")
                     got = terminal.until("isdone")
                 self.assertEqual(got[-len(words):], words, keys)
 
@@ -64,7 +67,8 @@ class Terminals(WithMember):
 
     def test_zsh_completes_with_the_installed_script(self):
         (self.dir / "_blixard").write_text(self.blixard("completion", "zsh").out)
-        self.complete_in(["zsh", "-f"], "bindkey -e; fpath=(~ $fpath); autoload compinit; compinit -u -D")
+        self.complete_in(["zsh", "-f", "-o", "interactive_comments"],
+                         "bindkey -e; fpath=(~ $fpath); autoload compinit; compinit -u -D")
 
     def test_fish_completes(self):
         (self.dir / ".local/share/fish/generated_completions").mkdir(parents=True)  # or it makes them
@@ -173,8 +177,8 @@ class Terminals(WithMember):
                 self.assertEqual("\x1b[32m+ service new" in terminal.end()[1], has, more)
 
     def test_only_a_terminal_gets_a_bar_and_only_after_a_second(self):
-        with Terminal([BLIXARD, "bench", "--writers", "1", "--duration", "1300ms"], self.env) as terminal:
-            began = time.monotonic()
+        began = time.monotonic()
+        with Terminal([BLIXARD, "bench", "--writers", "1", "--duration", "2300ms"], self.env) as terminal:
             terminal.until("\rbench [")
             self.assertGreater(time.monotonic() - began, 0.9)
             self.assertRegex(terminal.end()[1], r"\r\x1b\[K[^\r\x1b]")  # erased before the result

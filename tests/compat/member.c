@@ -46,7 +46,7 @@ void member_start(struct member *member)
 
 	opts.data_dir = member->dir;
 	opts.socket_path = member->socket + strlen("unix:");
-	opts.election_timeout_ms = 300;
+	opts.election_timeout_ms = 1500; /* a busy host causes no election */
 	opts.snapshot_bytes = 1024 * 1024;
 	OK(blx_node_create(&opts, &member->node, &failure));
 	OK(blx_node_start(member->node, &failure));

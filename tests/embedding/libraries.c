@@ -305,6 +305,7 @@ static void the_heap_of_the_host_stays(void)
 	bootstrap_three("127.0.0.1");
 	first = start("n1");
 	second = start("n2");
+	OK(blx_ready_wait(blx_node_client(first), 60000, &last_error));
 	fill(first);
 	check_filled("n3");
 	blx_node_free(first);

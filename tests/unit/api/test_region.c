@@ -215,6 +215,7 @@ Test(region, a_follower_without_a_quota_stops_before_its_memory_is_full, .init =
 	limit_memory(36);
 	catch_up(&b, &a);
 	put_large(&a, "/stream");
+	catch_up(&b, &a); /* or the history of a may lose what b lacks, and b would need an image */
 	put_large(&a, "/more");
 	wait_for_status(&b, "two thirds of this follower's memory of 36 MiB");
 	cr_assert_neq(revision_of(&b, "/stream/19"), 0);
