@@ -12,8 +12,9 @@ user=1234
 chmod 755 "$dir" # the user must reach the sockets
 
 found a b
-for name in a b; do member "$name" --election-timeout-ms 400 --log-level debug; done
-for name in a b; do ready "$name"; done
+# Of two voters, either causes an election if it is paused for most of this timeout.
+for name in a b; do member "$name" --election-timeout-ms 2000 --log-level debug; done
+for name in a b; do settled "$name"; done
 chmod 666 "$dir/a.sock" "$dir/b.sock" # as membership in a group would do it
 
 as_user() { # NAME COMMAND...
@@ -29,16 +30,20 @@ exec_as_user() { # NAME COMMAND...
 		"$BLIXARD" --socket "$dir/$name.sock" "$@"
 }
 # Root writes, and both members have it then.
-set_rule() {
-	expect 0 "" on a acl set "$@"
-	until_true 10 same_status a b revision
+set_on_both() { # COMMAND...
+	local name
+	expect 0 "" on a "$@"
+	for name in a b; do on "$name" --timeout 20s cluster wait >/dev/null || fail "$name lags"; done
 }
+set_rule() { set_on_both acl set "$@"; }
 
 sees() { # TEXT COMMAND...
-	"${@:2}" | grep -q "$1" || fail "no $1: ${*:2}"
+	local out
+	out=$("${@:2}") && [[ $out == *"$1"* ]] || fail "no $1: ${*:2}: $out"
 }
 sees_not() {
-	if "${@:2}" | grep -q "$1"; then fail "there is $1: ${*:2}"; fi
+	local out
+	out=$("${@:2}") && [[ $out != *"$1"* ]] || fail "it fails, or there is $1: ${*:2}"
 }
 
 echo "-- without rules the socket is for root"
@@ -47,8 +52,7 @@ expect 0 "" on a kv put /app/x 1
 expect 0 "" on a kv put /other 1
 
 echo "-- what no rule allows is denied"
-expect 0 "" on a config set acl.enabled 1
-until_true 10 same_status a b revision
+set_on_both config set acl.enabled 1
 for name in a b; do
 	expect 7 "uid:$user has no right to \"read\"" as_user "$name" kv get /app/x
 	expect 7 "uid:$user has no right to \"write\"" as_user "$name" kv put /app/x 2
@@ -68,7 +72,7 @@ fi
 
 echo "-- the log has no values, neither of writes nor of refusals"
 expect 0 "" on b kv put /other hunter2
-expect 0 "hunter2" on b kv get /other
+expect 0 "hunter2" on b kv get /other --consistent
 expect 7 "" as_user b kv put /logged hunter2
 until_true 10 grep -q /logged "$dir/b.log"
 sees_not hunter2 cat "$dir/a.log" "$dir/b.log"
@@ -90,8 +94,7 @@ for name in a b; do
 done
 
 echo "-- a setting that may not be read is not shown as a default"
-expect 0 "" on a config set quota.keys 100000
-until_true 10 same_status a b revision
+set_on_both config set quota.keys 100000
 for name in a b; do
 	expect 7 "/:config" as_user "$name" config get quota.keys
 	expect 0 "100000" on "$name" config get quota.keys
@@ -101,7 +104,7 @@ echo "-- endless statements of a user do not keep others from theirs"
 endless="WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n+1 FROM t) SELECT count(*) FROM t"
 statements=()
 for _ in 1 2 3 4; do
-	exec_as_user b sql "$endless" >>"$dir/endless" 2>&1 &
+	exec_as_user b --timeout 1m sql "$endless" >>"$dir/endless" 2>&1 &
 	statements+=("$!")
 	pids+=("$!")
 done
@@ -109,7 +112,8 @@ is_stopped() {
 	expect 0 "1" on b sql "select 1" # each time
 	grep -q "kept others waiting" "$dir/endless"
 }
-until_true 10 is_stopped
+until_true 20 is_stopped
+kill "${statements[@]}" 2>/dev/null || true # at least one has ended
 wait "${statements[@]}" || true
 
 echo "-- an audit says who wrote, from where, and who was refused"
@@ -136,10 +140,10 @@ expect 7 "admin" as_user a events --audit --count 1
 echo "-- a watch ends with the right to it, not by other rules, and the lock goes with its lease"
 set_rule lease "uid:$user" '/:leases/*' read,write
 set_rule lock "uid:$user" '/:locks/*' read,write,watch
-exec_as_user b watch '/app/**' >"$dir/events" 2>&1 &
+exec_as_user b watch '/app/**' --from "$(($(status b revision) + 1))" >"$dir/events" 2>&1 &
 watcher=$!
 pids+=("$watcher")
-exec_as_user b lock mine --ttl 1s -- sleep 60 >"$dir/lock" 2>&1 &
+exec_as_user b lock mine --ttl 4s -- sleep 60 >"$dir/lock" 2>&1 &
 pids+=("$!")
 is_locked() { on a kv get /:locks/mine; }
 is_free() { ! is_locked; }
@@ -152,6 +156,7 @@ set_rule other uid:1 '/app/**' read,watch
 expect 0 "" on a kv put /app/x 4
 until_true 10 grep -q "put /app/x 4" "$dir/events"
 set_rule app "uid:$user" '/app/public/**' read,list,write,watch
+is_locked || fail "the lock has ended with its right intact: $(cat "$dir/lock")"
 set_rule lock "uid:$user" '/:locks/other' read,write,watch
 status=0
 wait "$watcher" || status=$?
@@ -160,6 +165,5 @@ grep -q "access rules" "$dir/events" || fail "the watch does not say why: $(cat 
 until_true 20 is_free
 
 echo "-- without the rules the user is out again"
-expect 0 "" on a config set acl.enabled 0
-until_true 10 same_status a b revision
+set_on_both config set acl.enabled 0
 expect 7 "user $user is not admitted" as_user b kv get /app/public/x

@@ -9,7 +9,7 @@ member b
 expect 0 "" on a cluster wait --timeout 30s
 expect 0 "" on a kv put /hello world
 kill "${pids[@]}"
-wait
+for pid in "${pids[@]}"; do wait "$pid" || fail "a member did not stop well"; done
 pids=()
 
 echo "-- alone"

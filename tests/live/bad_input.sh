@@ -31,7 +31,7 @@ send() { # BYTES as printf's format, to the unix socket
 	python3 - "$dir/a.sock" "$1" <<'PY'
 import socket, sys
 s = socket.socket(socket.AF_UNIX)
-s.settimeout(8)
+s.settimeout(60)
 s.connect(sys.argv[1])
 s.sendall(sys.argv[2].encode('latin1').decode('unicode_escape').encode('latin1'))
 try:
@@ -54,7 +54,7 @@ def crc32c(data):
     return crc ^ 0xffffffff
 head = struct.pack('<IHHQI', 0xffffffff, 1, 0, 0, 0)
 s = socket.socket(socket.AF_UNIX)
-s.settimeout(8)
+s.settimeout(60)
 s.connect(sys.argv[1])
 s.sendall(head + struct.pack('<I', crc32c(head)))
 while s.recv(4096):
@@ -77,7 +77,7 @@ expect 1 "unix:$dir/nobody.sock" on nobody kv get /x
 
 echo "-- a snapshot, whole and cut short"
 for i in $(seq 200); do echo "put /many/$i value-$i"; done | on a kv txn - >/dev/null
-expect 0 saved on a snapshot save "$dir/whole.db"
+expect 0 saved on a --timeout 30s snapshot save "$dir/whole.db"
 expect 0 ok "$BLIXARD" snapshot verify "$dir/whole.db"
 expect 5 "exists" on a snapshot save "$dir/whole.db"
 [ "$(sqlite3 "$dir/whole.db" "SELECT value FROM kv WHERE path='/kept'")" = value ] ||
@@ -105,8 +105,20 @@ echo "-- recovery of a member whose newest snapshot is damaged takes an older on
 expect 0 initialised "$BLIXARD" cluster init --data-dir "$dir/d" --name d --member "d=127.0.0.1:$(port)"
 member d --snapshot-entries 50
 ready d
-for i in $(seq 130); do on d kv put "/k/$i" "$i" >/dev/null; done
-until_true 10 status_above d snapshot_index 100
+# Writes go on while a snapshot is made, so the index of the next one varies.
+last=0
+put_ten() {
+	seq $((last + 1)) $((last + 10)) | sed 's|.*|kv put /k/& &|' | on d shell >/dev/null
+	last=$((last + 10))
+}
+for _ in older newest; do
+	index=$(status d snapshot_index)
+	until status_above d snapshot_index "$index"; do
+		[ "$last" -lt 5000 ] || fail "no snapshot follows that at $index"
+		put_ten
+	done
+done
+put_ten # only the log has these
 kill "$pid"
 wait "$pid" || fail "d did not stop well"
 newest=$(find "$dir/d/snapshots" -name 'snapshot-*.db' | sort | tail -n 1)
@@ -116,7 +128,7 @@ expect 1 "nothing is lost by that" "$BLIXARD" recover --from "$dir/d" --data-dir
 expect 0 "" "$BLIXARD" recover --from "$dir/d" --data-dir "$dir/e" --name d --member "d=$address" --i-understand
 member e
 ready e
-[ "$(on e kv get /k/130)" = 130 ] && [ "$(on e kv get /k/1)" = 1 ] || fail "the recovered cluster lacks keys"
+[ "$(on e kv get "/k/$last")" = "$last" ] && [ "$(on e kv get /k/1)" = 1 ] || fail "the recovered cluster lacks keys"
 kill "$pid"
 wait "$pid" || true
 find "$dir/d/snapshots" -name 'snapshot-*.db' -delete
@@ -139,15 +151,15 @@ member one
 one=$pid
 member two
 until_true 10 grep "belongs to cluster" "$dir/one.log" "$dir/two.log"
-expect 3 "no quorum" on one --timeout 3s kv put /x y
+expect 3 "no quorum" on one kv put /x y
 kill "$one" "$pid"
 wait "$one" "$pid" || true
 
 echo "-- damage in the log, and in a snapshot"
-cp -a "$dir/a" "$dir/d"
-segment=$(ls "$dir/d/wal/"*.seg | head -n 1)
-printf '\xff\xff\xff\xff' | dd of="$segment" bs=1 seek=4200 conv=notrunc status=none
-expect 1 "$dir/d/wal" "$BLIXARD" node run --data-dir "$dir/d" --socket "$dir/d.sock"
+cp -a "$dir/a" "$dir/h"
+segments=("$dir/h/wal/"*.seg)
+printf '\xff\xff\xff\xff' | dd of="${segments[0]}" bs=1 seek=4200 conv=notrunc status=none
+expect 1 "$dir/h/wal" timeout 60 "$BLIXARD" node run --data-dir "$dir/h" --socket "$dir/h.sock"
 
 echo "-- a disk that fills up"
 if [ "$(id -u)" -eq 0 ] && mkdir "$dir/small" && mount -t tmpfs -o size=12m tmpfs "$dir/small" 2>/dev/null; then

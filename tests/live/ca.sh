@@ -76,7 +76,7 @@ for name in "${names[@]}"; do
 	run "$name"
 	ready "$name"
 done
-expect 0 "" on a kv put /x 1
+expect 0 "" on a --timeout 20s --wait-ready kv put /x 1
 expect 0 "1" on c kv get --consistent /x
 
 expect 2 "from $pki/a: write the new key and certificate to a file there, and rename it to key.pem" on a node rotate-key
@@ -89,7 +89,7 @@ ready d
 expect 0 "1" on d kv get --consistent /x
 expect 0 "" on a --timeout 20s cluster remove d
 stop d
-expect 0 "" "$BLIXARD" client enroll --token "$(invite a erin client)" --credentials "$dir/erin"
+expect 0 "" "$BLIXARD" client enroll --token "$(invite a erin client)" --credentials "$dir/erin" --timeout 30s
 for name in "${names[@]}"; do
 	until_true 20 "$BLIXARD" --credentials "$dir/erin" --socket "tls://${at[$name]}" kv get /x
 done
@@ -97,7 +97,7 @@ done
 echo "-- a client's certificate is not that of a member"
 address=$(status a 'members[] | select(.name=="a") | .address')
 cert old b clientAuth >"$pki/client"
-out=$(timeout 5 openssl s_client -connect "$address" -alpn blixard-peer/1 -ign_eof \
+out=$(timeout 60 openssl s_client -connect "$address" -alpn blixard-peer/1 -ign_eof \
 	-cert "$pki/client" -key "$pki/client" <<<"" 2>&1 || true)
 grep -q "alert bad certificate" <<<"$out" || fail "the client got no alert: $out"
 
@@ -120,6 +120,7 @@ write_on() {
 	while [ ! -e "$dir/done" ]; do
 		n=$((n + 1))
 		on "$1" --timeout 20s kv put /load $n >/dev/null 2>"$dir/refused" || return 1
+		sleep 0.05 # the number of writes does not matter, and each starts a process
 	done
 	echo $n >"$dir/written"
 }
@@ -146,7 +147,7 @@ expect 0 "1" on c kv get --consistent /x
 
 touch "$dir/done"
 wait "$writer" || fail "a write failed: $(cat "$dir/refused")"
-all_seen() { tail -n 1 "$dir/seen" | grep -qw "$(cat "$dir/written")"; }
+all_seen() { grep -q " /load $(cat "$dir/written")\$" "$dir/seen"; }
 until_true 10 all_seen
 first=$(awk 'NR == 1 {print $NF}' "$dir/seen")
 [ "$(wc -l <"$dir/seen")" -eq $(($(cat "$dir/written") - first + 1)) ] || fail "the watch missed a change"

@@ -16,11 +16,16 @@ stop() {
 }
 found "${names[@]}"
 for name in "${names[@]}"; do run "$name"; done
-for name in "${names[@]}"; do ready "$name"; done
+for name in "${names[@]}"; do settled "$name"; done
+# applied NAME...: waits until these members have applied all that was committed.
+applied() {
+	local name
+	for name in "$@"; do on "$name" --timeout 20s cluster wait >/dev/null || fail "$name lags"; done
+}
 
 umask 077 # some credentials are written by hand
 # enroll TOKEN NAME: makes the credentials $dir/NAME.cred.
-enroll() { "$BLIXARD" client enroll --token "$1" --credentials "$dir/$2.cred"; }
+enroll() { "$BLIXARD" client enroll --token "$1" --credentials "$dir/$2.cred" --timeout 30s; }
 as() { # NAME COMMAND...
 	local name=$1
 	shift
@@ -42,7 +47,7 @@ expect 0 "1" as alice kv get /app/x --consistent
 expect 0 "1" on b kv get /app/x --consistent
 expect 0 "" as alice lock mine -- true
 expect 0 "1" as alice --socket "tls://${at[b]}" kv get /app/x --consistent
-expect 0 "alice" on a client ls
+expect 0 "alice" on a client ls --consistent
 
 echo "-- a line of the shell that gets a process has the credentials of both clusters"
 cp "$dir/alice.cred" "$dir/second.cred"
@@ -57,7 +62,7 @@ as alice shell <<<"kv get /app/x --other-credentials $dir/second.cred" 2>/dev/nu
 echo "-- more clients than a host has places for handshakes all come in"
 stop b
 stop c
-kill -STOP "${pid_of[a]}" # so that they come at once
+freeze "${pid_of[a]}" # so that they come at once
 crowd=()
 for _ in {1..48}; do
 	as alice --timeout 60s kv get /app/x >/dev/null &
@@ -71,7 +76,7 @@ until_true 20 has_retried
 kill -CONT "${pid_of[a]}"
 for pid in "${crowd[@]}"; do wait "$pid" || fail "a client of the crowd has given up"; done
 for name in b c; do run "$name"; done
-for name in b c; do ready "$name"; done
+applied a b c
 
 echo "-- it watches from another process, and is bound by rules as soon as they are enabled"
 watch_as() { # NAME PATTERN: in the background; the pid is in $pid
@@ -90,8 +95,7 @@ watcher=$pid
 until_true 10 is_seen alice /app/y on c
 expect 0 "" on a acl set app client:alice '/app/**' read,list,write,watch
 expect 0 "" on a config set acl.enabled 1
-until_true 10 same_status a b revision
-until_true 10 same_status a c revision
+applied a b c
 until_true 10 is_seen alice /app/z as alice # the watch goes on, because it still may
 expect 7 'client:alice has no right to "write"' as alice kv put /other 1
 expect 7 "no right" as alice token create --name eve --role client
@@ -104,8 +108,7 @@ echo "-- who was enrolled under rules needs them"
 expect 0 "" enroll "$(invite b bob client)" bob
 expect 7 "no right" as bob kv get /app/x
 expect 0 "" on a config set acl.enabled 0
-until_true 10 same_status a b revision
-until_true 10 same_status a c revision
+applied a b c
 expect 7 "only while access rules are enabled" as bob kv get /app/x
 expect 0 "1" as alice kv get /app/x
 
@@ -133,18 +136,20 @@ run e
 ready e
 until_true 20 status_is e role voter
 address=$(status e 'members[] | select(.name=="e") | .address')
+applied a b c e # alice asks one of them
 expect 0 "" as alice kv put /app/x 4
 grep -q "$address" "$dir/alice.cred" || fail "alice does not know e"
 for name in a b; do
 	until_true 20 on "$name" --timeout 20s cluster leave # after the previous change
 done
-ready e
+applied c e
 expect 0 "4" as alice --timeout 20s kv get /app/x --consistent
 expect 0 "4" as alice --socket "tls://${at[a]}" --timeout 20s kv get /app/x --consistent
 
 echo "-- it learns the new keys of members, one after the other"
 for name in c e; do
 	expect 0 "" on "$name" --timeout 20s node rotate-key
+	applied c e
 	expect 0 "4" as alice kv get /app/x --consistent
 done
 
@@ -154,6 +159,7 @@ expect 1 "refused" as alice --socket tls://127.0.0.1:1 cluster leave
 
 echo "-- a client that was removed is disconnected at once"
 expect 0 "" on e client rm alice
+applied c e
 status=0
 wait "$watcher" || status=$?
 [ "$status" = 7 ] || fail "the watch ended with $status: $(cat "$dir/alice.events")"

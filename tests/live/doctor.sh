@@ -23,7 +23,7 @@ if [ "$(id -u)" = 0 ]; then # others may not trace
 	strace -qq -o /dev/null -p "${disk##*/}" -e inject=pwrite64:delay_enter=60s &
 	pids+=($!)
 	until_true 10 grep -q "TracerPid:.$!" "$disk/status"
-	on a --timeout 1s kv put /a 1 || true
+	on a --timeout 3s kv put /a 1 || true # it may time out if c leads
 	diagnosed "the disk of c hangs" on a
 	kill -9 $!
 
@@ -78,5 +78,6 @@ until_true 20 on a config set quota.keys 1
 diagnosed "quota.keys is 1" on a
 
 echo "-- a removed member that still runs"
-until_true 20 on a cluster remove c
+removes_c() { on a cluster remove c || [ $? = 4 ]; } # an attempt may succeed without an answer
+until_true 20 removes_c
 diagnosed "c was removed from the cluster" on c

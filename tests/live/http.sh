@@ -42,6 +42,7 @@ until_true 20 answers 200 "$a/readyz"
 until_true 20 answers 200 --cacert "$dir/cert" "https://$b/readyz"
 expect 35 "" get --cacert "$dir/cert" --tls-max 1.2 "https://$b/livez"
 until_true 20 answers 200 --unix-socket "$dir/c.http" http://c/readyz
+settled a
 expect 0 " 401" get --unix-socket "$dir/c.http" -H "Authorization: Bearer $token" http://c/metrics
 
 echo "-- all but probes need a token"
@@ -58,7 +59,8 @@ expect 0 '"hidden"' as "$token" /api/services
 
 echo "-- a token with credentials shows what that client may read"
 on a config set acl.enabled 1 >/dev/null
-"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" >/dev/null 2>&1
+"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" \
+	--timeout 30s >/dev/null
 eve=$(openssl rand -hex 16)
 echo "$eve $dir/eve.cred" >"$dir/tokens"
 expect 0 "not valid 401" as "$token" /metrics

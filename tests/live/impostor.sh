@@ -21,8 +21,8 @@ pose() {
 	rm "$dir/$copy/$2"
 	run "$copy"
 	until_true 20 grep -q "$3" "$dir/$copy.log"
-	expect 3 "" on "$copy" --timeout 2s kv get --consistent /x
-	expect 3 "" on "$copy" --timeout 2s cluster remove "${1%?}1"
+	expect 3 "" on "$copy" kv get --consistent /x
+	expect 3 "" on "$copy" cluster remove "${1%?}1"
 	stop "$copy"
 }
 knows_all() { # NAME
@@ -53,7 +53,7 @@ rm "$dir/as_n2.log"
 pose n2 secret "asks for the secret of the cluster"
 run n2
 until_true 20 knows_all n1
-expect 0 "1" on n2 kv get --consistent /x
+expect 0 "1" on n2 --timeout 20s --wait-ready kv get --consistent /x
 for name in n1 n2 n3; do stop "$name"; done
 
 echo "-- founders by a list of pins have no secret, so each must show its key"
@@ -70,15 +70,20 @@ ready p1
 expect 0 "" on p1 kv put /x 1
 pose p2 key.pem "shows neither its key nor the secret"
 run p2
+ready p2
 until_true 20 knows_all p1
 
 echo "-- a copy of a member that runs is kept out, and the member goes on"
+stop p2 # or its files would change during the copy
 cp -a "$dir/p2" "$dir/copy"
+run p2
+ready p2
+for name in p1 p3; do until_true 20 knows_all "$name"; done # one without a connection lets any p2 in
 member copy --insecure-transport --listen "127.0.0.1:$(port)"
 pid_of[copy]=$pid
 until_true 20 grep -q "p2 runs already, and this is another process" "$dir/copy.log"
 expect 0 "revision" on p2 kv put /x 2
-expect 3 "" on copy --timeout 2s kv get --consistent /x
+expect 3 "" on copy kv get --consistent /x
 knows_all p1 || fail "p2 was put out"
 stop copy
 for name in p1 p2 p3; do stop "$name"; done

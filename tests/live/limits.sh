@@ -8,33 +8,30 @@ names=(a b c)
 found "${names[@]}"
 declare -A pid_of
 for name in "${names[@]}"; do
-	member "$name" --election-timeout-ms 400 --lease-reads
+	member "$name" --lease-reads
 	pid_of[$name]=$pid
 done
-for name in "${names[@]}"; do ready "$name"; done
-leader=$(status a leader)
-others=()
-for name in "${names[@]}"; do [ "$name" = "$leader" ] || others+=("$name"); done
+for name in "${names[@]}"; do settled "$name"; done
+find_leader() { leader=$(status a leader) && status_is "$leader" state leader; }
 
 echo "-- the leader answers under its lease"
-on "$leader" kv put /x 1 >/dev/null
+on a kv put /x 1 >/dev/null
 leased() { status "$leader" counters.read_lease_reads; }
 for _ in $(seq 50); do
 	for name in "${names[@]}"; do
 		[ "$(on "$name" kv get /x --consistent)" = 1 ] || fail "$name reads something else"
 	done
+	until_true 20 find_leader
 	[ "$(leased)" -gt 20 ] && break
 done
 [ "$(leased)" -gt 20 ] || fail "only $(leased) reads under a lease"
 echo "ok: $(leased) reads under $(status "$leader" counters.read_leases) leases"
 
 echo "-- stopped for longer than an election takes, and continued, it knows better than to answer"
-kill -STOP "${pid_of[$leader]}"
-tries=0
-until on "${others[0]}" --timeout 2s kv put /x 2 >/dev/null 2>&1; do
-	tries=$((tries + 1))
-	[ $tries -lt 20 ] || fail "no other leader"
-done
+until_true 20 find_leader
+freeze "${pid_of[$leader]}"
+[ "$leader" = a ] && other=b || other=a
+until_true 30 on "$other" kv put /x 2
 kill -CONT "${pid_of[$leader]}"
 [ "$(on "$leader" --timeout 10s kv get /x --consistent)" = 2 ] || fail "an old value"
 echo "ok: 2"
@@ -55,7 +52,6 @@ expect 0 "revision" on a --timeout 20s kv rm -r /many
 [ -z "$(on a kv ls /many --consistent)" ] || fail "something is left"
 
 echo "-- a quota"
-settled a
 expect 2 "must be a decimal number" on a config set quota.keys many
 expect 2 "a setting is a name" on a config set quota/keys 1
 expect 0 "0" on a config get quota.keys

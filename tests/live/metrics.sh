@@ -27,7 +27,9 @@ prometheus --config.file "$dir/prometheus.yml" --storage.tsdb.path "$dir/tsdb" \
 	--web.listen-address "$prometheus" >"$dir/prometheus.log" 2>&1 &
 pids+=($!)
 for name in a b c; do settled "$name"; done
-holds() { [ -n "$(promtool query instant "http://$prometheus" "$1")" ]; }
+holds() {
+	[[ $(curl -q --noproxy '*' -sS --data-urlencode "query=$1" "http://$prometheus/api/v1/query") == *'"result":[{'* ]]
+}
 
 echo "-- the alerts fire when they should"
 expect 0 SUCCESS promtool test rules "$root/tests/live/alerts_test.yml"
@@ -37,8 +39,9 @@ for name in a b c; do
 	on "$name" kv put "/$name" 1 >/dev/null
 	expect 5 "" on "$name" kv put "/$name" 2 --if-absent
 done
-expect 0 "" on a --timeout 20s cluster transfer
+until_true 20 on a cluster transfer # a successor with a slow disk may miss its turn
 until_true 30 holds 'sum(up) == 3'
+! holds 'sum(up) == 4' || fail "every query holds"
 until_true 10 holds 'sum(blixard_requests_total{operation="write", subject="user"}) == 6'
 until_true 10 holds 'sum(blixard_elections_won_total) >= 2'
 until_true 10 holds 'sum(blixard_elections_started_total - blixard_elections_lost_total) ==

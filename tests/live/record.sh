@@ -60,11 +60,11 @@ cat "$dir/bench.log"
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- what they were told"
-jq -rs 'group_by([.op, .status]) | .[] | "\(length) \(.[0].op) \(.[0].status)"' "$dir/history"
+jq -rs 'group_by([.op, .status]) | .[] | "\(length) \(.[0].op) \(.[0].status)"' "$dir/history" |
+	tee "$dir/counts"
 for op in get put cas put_if_absent delete; do
-	done_ok=$(jq -s --arg op $op 'map(select(.op == $op and .status == "ok")) | length' \
-		"$dir/history")
-	[ "$done_ok" -ge 10 ] || fail "only $done_ok of $op: the history says too little"
+	done_ok=$(sed -n "s/ $op ok\$//p" "$dir/counts")
+	[ "${done_ok:-0}" -ge 10 ] || fail "only ${done_ok:-0} of $op: the history says too little"
 done
 python3 "$linear" "$dir/history" || fail "the history is not linearizable"
 

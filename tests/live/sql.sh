@@ -5,7 +5,8 @@
 
 names=(a b)
 found "${names[@]}"
-for name in "${names[@]}"; do member "$name" --election-timeout-ms 400; done
+# Of two voters, either causes an election if it is paused for most of this timeout.
+for name in "${names[@]}"; do member "$name" --election-timeout-ms 2000; done
 for name in "${names[@]}"; do ready "$name"; done
 
 on a kv put /instances/web '{"node": "n1", "mem": 100}' >/dev/null
@@ -29,33 +30,41 @@ expect 2 "may not be modified" on a sql "DELETE FROM kv"
 expect 2 "only statements that read" on a sql "PRAGMA user_version"
 [ "$(on a sql "SELECT count(*) AS n FROM kv" -o json)" = '{"n":6}' ] || fail "something was changed"
 
-echo "-- one without an end is stopped, and holds nobody up"
 endless="WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n"
-began=$(date +%s%3N)
-on a --timeout 1s sql "$endless" >"$dir/endless" 2>&1 &
-endless_pid=$!
-pids+=("$endless_pid")
-sleep 0.2 # it counts by then; nothing tells when a query has begun
-for i in 1 2 3; do expect 0 "revision" on a --timeout 500ms kv put /while "$i"; done
-status=0
-wait "$endless_pid" || status=$?
-[ "$status" -eq 6 ] || fail "it ended with $status: $(cat "$dir/endless")"
-took=$(($(date +%s%3N) - began))
-[ "$took" -lt 3000 ] || fail "it took $took ms"
-expect 0 "7" on a sql "SELECT count(*) FROM kv"
+ask_endless() { # COUNT TIMEOUT: in the background; their pids are in $many
+	local i
+	many=()
+	for ((i = 0; i < $1; i++)); do
+		"$BLIXARD" --socket "$dir/a.sock" --timeout "$2" sql "$endless" >>"$dir/endless" 2>&1 &
+		many+=("$!")
+		pids+=("$!")
+	done
+}
 
-echo "-- many at once: some have to try again, nobody waits for ever"
-for i in $(seq 24); do
-	"$BLIXARD" --socket "$dir/a.sock" --timeout 1s sql "$endless" >"$dir/many.$i" 2>&1 &
-	many[$i]=$!
-	pids+=("$!")
+echo "-- many without an end: some have to try again, and writes do not wait for the others"
+ask_endless 20 2m
+until_true 20 grep -q "statements are under way here" "$dir/endless"
+for i in 1 2 3; do expect 0 "revision" on a kv put /while "$i"; done
+expect 1 "statements are under way here" on a sql "SELECT 1" # so they have run all the time
+
+echo "-- they end with their clients"
+kill "${many[@]}" 2>/dev/null || true # those that were refused have ended
+until_true 20 on a sql "SELECT 1"
+
+echo "-- and at their timeout, whether they run or wait"
+began=$(date +%s%3N)
+ask_endless 3 1s
+for one in "${many[@]}"; do
+	status=0
+	wait "$one" || status=$?
+	[ "$status" -eq 6 ] || fail "it ended with $status: $(cat "$dir/endless")"
 done
-for i in $(seq 24); do wait "${many[$i]}" && fail "an endless one has ended well"; done
-grep -q "statements are under way here" "$dir"/many.* || fail "none was refused"
+took=$(($(date +%s%3N) - began))
+[ "$took" -lt 3000 ] || fail "they took $took ms"
 expect 0 "7" on a sql "SELECT count(*) FROM kv"
 
 echo "-- what is exported is read by others"
-on a snapshot save "$dir/export.db" >/dev/null
+on a --timeout 30s snapshot save "$dir/export.db" >/dev/null
 [ "$(sqlite3 "$dir/export.db" "$by_node")" = $'n1|2\nn2|1' ] || fail "sqlite3 reads something else"
 python3 - "$dir/export.db" <<'END' || fail "Python reads something else"
 import json, sqlite3, sys

@@ -10,21 +10,23 @@ for name in a b c; do
 	pid_of[$name]=$pid
 done
 for name in a b c; do settled $name; done
-old=$(status a leader)
-mapfile -t others < <(printf '%s\n' a b c | grep -vx "$old")
-asked=${others[0]}
 has() { jq -e "$1" <<<"$printed" >/dev/null || fail "not $1 in: $printed"; }
 
 echo "-- the right to call functions is not enough"
 on a config set acl.enabled 1 >/dev/null
 on a acl set all client:eve '/:calls/**' write >/dev/null
-"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" >/dev/null 2>&1
+"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" \
+	--timeout 30s >/dev/null
 until_true 10 "$BLIXARD" --credentials "$dir/eve.cred" debug rpc b ping
 expect 7 "admin" "$BLIXARD" --credentials "$dir/eve.cred" debug timeline
 
 echo "-- the others tell how they replaced the leader"
+find_leader() { old=$(status a leader) && status_is "$old" state leader; }
+until_true 20 find_leader
 kill -9 "${pid_of[$old]}"
-until_true 20 on "$asked" svc define web
+mapfile -t others < <(printf '%s\n' a b c | grep -vx "$old")
+asked=${others[0]}
+until_true 30 on "$asked" svc define web
 for name in "${others[@]}"; do until_true 10 grep -q "web is defined" "$dir/$name/blackbox"; done
 new=$(status "$asked" leader) term=$(status "$asked" term)
 voted="[.events[] | select(.event == \"vote\" and .term == $term and .peer == \"$new\")] | length == 2"

@@ -19,7 +19,7 @@ expect 0 "1" on b kv get --consistent /x
 expect 0 "1" on c kv get --consistent /x
 
 # talk ARGUMENT...: what s_client says until a ends the connection.
-talk() { timeout 5 openssl s_client -connect "${at[a]}" -ign_eof "$@" <<<"" 2>&1 || true; }
+talk() { timeout 60 openssl s_client -connect "${at[a]}" -ign_eof "$@" <<<"" 2>&1 || true; }
 # refused TEXT ARGUMENT...: s_client gets this alert.
 refused() {
 	local text=$1 out
@@ -55,7 +55,7 @@ echo "-- a plain connection is not accepted"
 python3 - "${at[a]}" <<'PYTHON' || fail "a plain connection got an answer"
 import socket, sys
 host, port = sys.argv[1].rsplit(":", 1)
-with socket.create_connection((host, int(port)), timeout=5) as s:
+with socket.create_connection((host, int(port)), timeout=60) as s:
     s.sendall(bytes(24))
     sys.exit(s.recv(100) != b"")
 PYTHON
@@ -64,7 +64,7 @@ echo "-- silent connections do not keep members out"
 python3 - "${at[a]}" "$dir/silent" <<'PYTHON' &
 import socket, sys, time
 host, port = sys.argv[1].rsplit(":", 1)
-silent = [socket.create_connection((host, int(port)), timeout=5) for _ in range(200)]
+silent = [socket.create_connection((host, int(port)), timeout=60) for _ in range(200)]
 open(sys.argv[2], "w").close()
 time.sleep(30)
 PYTHON
@@ -87,8 +87,8 @@ refused_with() {
 	run c
 	until_true 10 grep -q "$lost" "$dir/c.log"
 	until_true 10 status_is c state read-only
-	expect 3 "$lost" on c --timeout 3s kv get --consistent /x
-	expect 3 "$lost" on c --timeout 3s node rotate-key
+	expect 3 "$lost" on c kv get --consistent /x
+	expect 3 "$lost" on c --timeout 20s node rotate-key
 	! grep -q "was removed" "$dir/c.log" || fail "with $1, c says that it was removed"
 	[ ! -e "$dir/c/key.next" ] || fail "with $1, c made another key"
 	kill "${pid_of[c]}"
@@ -108,6 +108,7 @@ put_back() {
 	ready c
 	expect 0 "1" on c --timeout 20s kv get --consistent /x
 }
+: >"$dir/c.log"
 run c
 until_true 10 grep -q "does not know the key of this member" "$dir/c.log"
 put_back

@@ -23,6 +23,7 @@ for name in "${names[@]}"; do ready "$name"; done
 echo "-- a voter joins through members that did not make the token"
 token=$(invite a d voter)
 stop a
+for name in b c; do expect 0 "ready" on "$name" --timeout 20s cluster wait; done
 expect 0 "joined" join "$token" d
 run d
 ready d
@@ -54,14 +55,14 @@ expect 2 "for a client" join "$(invite a alice client)" alice
 
 echo "-- the text of a token may come from standard input"
 invite a f >"$dir/token"
-"$BLIXARD" cluster join --data-dir "$dir/f" --token - --address "127.0.0.1:$(port)" <"$dir/token" \
-	>/dev/null 2>&1 || fail "f did not join"
+address=127.0.0.1:$(port)
+"$BLIXARD" cluster join --data-dir "$dir/f" --token - --address "$address" --timeout 30s <"$dir/token" \
+	>/dev/null || fail "f did not join"
 run f
 ready f
 [ "$(status f role)" = learner ] || fail "f is a $(status f role)"
 
 echo "-- a member that has lost its key does not seem to join again"
-address=$(status a 'members[] | select(.name=="f") | .address')
 stop f
 rm "$dir/f/key.pem"
 expect 0 "" on a --timeout 20s cluster remove f

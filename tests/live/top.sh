@@ -7,6 +7,11 @@ terminal() { tmux -f /dev/null -S "$dir/tmux" "$@"; }
 trap 'terminal kill-server 2>/dev/null || true; cleanup' EXIT
 is_shown() { [[ $(terminal capture-pane -p) == *"$1"* ]]; }
 shows() { soon 20 is_shown "$1" || fail "no \"$1\" in: $(terminal capture-pane -p)"; }
+# A screen is drawn in pieces, so both conditions are waited for together.
+is_only_shown() { # TEXT ABSENT_TEXT
+	local screen
+	screen=$(terminal capture-pane -p) && [[ $screen == *"$1"* && $screen != *"$2"* ]]
+}
 
 found a
 member a
@@ -16,16 +21,17 @@ terminal new-session -d -x 80 -y 20 "TERM=screen '$BLIXARD' --socket $dir/a.sock
 shows "Leader a"
 shows "writes/s"
 terminal send-keys 5
-shows "5 Services: None."
-! is_shown Members || fail "the key shows more than its panel"
-for i in {10..39}; do on a svc define "web$i" >/dev/null; done
+soon 20 is_only_shown "5 Services: None." Members || fail "not only that panel: $(terminal capture-pane -p)"
+printf 'svc define web%s\n' {10..39} | on a shell >/dev/null
 shows web10
 on a svc define zebra >/dev/null
 terminal send-keys Tab
 shows "service zebra is defined"
-terminal send-keys 5 NPage NPage
-shows "zebra    Stopped"
-! is_shown web10 || fail "the screen has not scrolled"
+terminal send-keys 5
+shows web10
+# top reads services before events, and scrolls only as far as it has rows.
+scrolls_to_zebra() { terminal send-keys NPage && is_only_shown "zebra    Stopped" web10; }
+soon 20 scrolls_to_zebra || fail "the screen has not scrolled: $(terminal capture-pane -p)"
 terminal send-keys p
 shows PAUSED
 terminal send-keys p

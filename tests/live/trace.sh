@@ -15,7 +15,14 @@ mapfile -t others < <(printf '%s\n' a b c | grep -vx "$leader")
 has() { jq -e "$1" <<<"$printed" >/dev/null || fail "not $1 in: $printed"; }
 
 echo "-- a write at a follower takes five steps, and all members apply it"
-prints debug-trace on "${others[0]}" debug trace put /x 1 -o json
+# The command waits a second for followers, and then names those that are missing. A disk may be slower.
+trace_in_time() {
+	local began_us=${EPOCHREALTIME/[.,]/}
+	printed=$(on "${others[0]}" debug trace put /x 1 -o json 2>&1) || return 0 # checked below
+	[[ $printed == *'"missing":{}'* ]] || ((${EPOCHREALTIME/[.,]/} - began_us < 1000000))
+}
+until_true 20 trace_in_time
+prints debug-trace echo "$printed"
 has '[.steps[].step] as $all | [$all | index("receive", "append", "replicate", "commit", "apply")]
 	| . == sort and all(. != null)'
 has "all(.steps[] | select(.step != \"apply\"); .member == \"$leader\")"
@@ -43,13 +50,14 @@ until_true 10 grep "write $id: applies" "$dir/${others[1]}.log"
 echo "-- the right to write is not enough"
 on a config set acl.enabled 1 >/dev/null
 on a acl set all client:eve '/x' write >/dev/null
-"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" >/dev/null 2>&1
+"$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" \
+	--timeout 30s >/dev/null
 until_true 10 "$BLIXARD" --credentials "$dir/eve.cred" kv put /x 2
 expect 7 "a trace needs the right admin" "$BLIXARD" --credentials "$dir/eve.cred" debug trace put /x 3
 
 echo "-- a write that gets stuck shows where, and its error has the id"
-kill -STOP "${pid_of[${others[0]}]}" "${pid_of[${others[1]}]}"
-printed=$(on "$leader" --timeout 500ms debug trace put /x 4 2>&1) && fail "it was committed"
+for name in "${others[@]}"; do freeze "${pid_of[$name]}"; done
+printed=$(on "$leader" --timeout 2s debug trace put /x 4 2>&1) && fail "it was committed"
 echo "$printed"
 id=$(sed -n 's/^request //p' <<<"$printed")
 [[ $printed == *"sends the entry"* && $printed == *"(request $id)"* ]] || fail "no steps, or no id"

@@ -6,7 +6,8 @@
 
 names=(a b)
 found "${names[@]}"
-for name in "${names[@]}"; do member "$name" --election-timeout-ms 300 --snapshot-entries 10; done
+# Of two voters, either causes an election if it is paused for most of this timeout.
+for name in "${names[@]}"; do member "$name" --election-timeout-ms 2000 --snapshot-entries 10; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- declared, read"
@@ -28,11 +29,12 @@ expect 4 "no such view" on a view get none
 expect 2 "must not be empty or contain" on a view declare a/b /x
 
 echo "-- the same after a restart"
-for i in $(seq 30); do on a kv put "/instances/s$i" "{\"node\": \"n3\", \"mem\": $i}" >/dev/null; done
+for i in {1..30}; do echo "kv put /instances/s$i '{\"node\": \"n3\", \"mem\": $i}'"; done | on a shell >/dev/null
 before=$(on a view get by_node --consistent -o json | jq -c .entries)
+until_true 20 status_above b snapshot_index 0
 kill "$pid"
 wait "$pid" || fail "b did not end well"
-member b --election-timeout-ms 300
+member b --election-timeout-ms 2000
 ready b
 [ "$(on b view get by_node --consistent -o json | jq -c .entries)" = "$before" ] || fail "another one"
 [ "$(jq -c '.[2].sums' <<<"$before")" = '[465]' ] || fail "not the sum: $before"
