@@ -73,6 +73,9 @@ until_true 20 is_crowded
 # After 2 s without an answer a client connects again, and its first connection stays in the queue.
 has_retried() { [ "$(ss -Htln "src ${at[a]}" | awk '{ print $2 }')" -ge 96 ]; }
 until_true 20 has_retried
+# With a few percent of a core, a member drops each handshake for a later one before it is complete.
+threads=("/proc/${pid_of[a]}/task/"*)
+renice -n -10 -p "${threads[@]##*/}" &>/dev/null || true # only root may
 kill -CONT "${pid_of[a]}"
 for pid in "${crowd[@]}"; do wait "$pid" || fail "a client of the crowd has given up"; done
 for name in b c; do run "$name"; done
