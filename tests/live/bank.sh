@@ -13,6 +13,7 @@ seed=${BLX_SEED:-$$}
 RANDOM=$seed
 echo "BLX_SEED=$seed BLX_ROUNDS=$rounds"
 
+election_ms=400 # so that groups elect their leaders while a fault lasts
 accounts=64
 slots=32
 cuts=0
@@ -40,8 +41,10 @@ await_cut() { # NAME
 is_settled() { on "$1" --timeout 1s shard status -o json | jq -e '.settled and .warnings == []'; }
 
 found_five
-seq -f 'put /bank/a%g 1000' 0 $((accounts - 1)) | on n1 kv txn >/dev/null
-on n1 --timeout 60s shard add bank /bank --groups 8 --slots $slots --wait >/dev/null
+# So short a timeout also causes elections without a fault. These commands may be repeated.
+seq -f 'put /bank/a%g 1000' 0 $((accounts - 1)) >"$dir/accounts"
+until_true 30 on n1 kv txn "$dir/accounts"
+until_true 60 on n1 --timeout 60s shard add bank /bank --groups 8 --slots $slots --wait
 "$BANK" $accounts "unix:$dir"/n{1..5}.sock >"$dir/tellers" 2>"$dir/bank.log" &
 bank=$!
 pids+=("$bank")
@@ -51,9 +54,7 @@ for round in $(seq "$rounds"); do
 	victims=(n$((first + 1)))
 	[ $((RANDOM % 3)) != 0 ] || victims+=(n$(((first + 1) % 5 + 1)))
 	witness=n$(((first + 2) % 5 + 1))
-	await_cut "$witness"
-	on "$witness" --timeout 30s shard move bank $((RANDOM % slots)) $((RANDOM % 8 + 1)) &>"$dir/move.log" ||
-		fail "the move was refused"
+	expect_soon 0 "" on "$witness" --timeout 30s shard move bank $((RANDOM % slots)) $((RANDOM % 8 + 1))
 	sleep "0.$(printf %03d $((RANDOM % 350)))" # so that the fault meets any step of the move
 	if [ $((round % 2)) = 1 ]; then
 		end "${victims[@]}"

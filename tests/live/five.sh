@@ -6,6 +6,7 @@ net=bls$$x
 
 declare -A pid_of
 has_net=false
+election_ms=1000
 trap 'cleanup; net_down' EXIT
 if net_up 5; then
 	has_net=true
@@ -16,7 +17,7 @@ start() { # NAME...
 	for name in "$@"; do
 		! $has_net || inside=(ip netns exec "$net${name#n}")
 		"${inside[@]}" "$BLIXARD" node run --data-dir "$dir/$name" --socket "$dir/$name.sock" \
-			>>"$dir/$name.log" 2>&1 &
+			--election-timeout-ms "$election_ms" >>"$dir/$name.log" 2>&1 &
 		pid_of[$name]=$!
 		pids+=($!)
 	done
