@@ -202,9 +202,10 @@ static uint64_t cut_and_heal(struct live *live, bool leader_in_minority)
 	wait_for(live, 0, revision);
 	wait_for(live, 1, revision);
 	printf("cut [n1 n2] | [n3 n4 n5], %s leads\n", wanted);
-	begin = live_now_ms();
-	move(live, 0, "br1");
+	/* The time counts from the cut of the leader, and not from the start of the commands. */
 	move(live, 1, "br1");
+	move(live, 0, "br1");
+	begin = live_now_ms();
 	took = majority_goes_on(live, begin);
 	printf("the majority takes writes again after %" PRIu64 " ms\n", took);
 	live_sleep_ms(2 * ELECTION_MS); /* for so long the minority may wait for a leader */
