@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# debian-root.sh DIR: installs this machine's release of Debian in DIR, with nginx, Redis and
-# PostgreSQL as "apt install" leaves them. The hosts of debian/hosts.sh boot it. Needs root.
+# debian-root.sh DIR SUITE SOURCE: installs that release of Debian in DIR, with nginx, Redis and
+# PostgreSQL as "apt install" leaves them. SOURCE is a line of sources.list. The hosts of
+# debian/hosts.sh boot the system. Needs root.
 set -euo pipefail
 root=$(realpath -m -- "${1:?the directory for the new system}")
-cd "$(dirname "$0")/../../.."
-# shellcheck source=tests/packages/root.sh
-. tests/packages/root.sh
+suite=${2:?the release of Debian, such as bookworm}
+source=${3:?a line of sources.list}
 
 if [ -e "$root" ]; then
 	echo "cannot install Debian in $root: it exists; remove it first" >&2
@@ -15,16 +15,14 @@ fi
 new=$root.new
 rm -rf --one-file-system "${new:?}"
 mkdir -p "$new"
-root_bootstrap "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" "$new" >"$new.log" || {
+# mmdebstrap starts no server. What it mounts or leaves running ends with the namespaces.
+unshare --mount --pid --fork --kill-child --mount-proc \
+	mmdebstrap --mode=root --variant=minbase --dpkgopt=force-unsafe-io \
+	--include=systemd,systemd-sysv,dbus,procps,iproute2,nginx,redis-server,postgresql \
+	"$suite" "$new" "$source" </dev/null &>"$new.log" || {
 	tail "$new.log" >&2
+	echo "cannot install Debian in $root: mmdebstrap has failed; see $new.log" >&2
 	exit 1
 }
-
-# The installation shares the network of this machine, so it must start no server. Nor need it sync.
-printf '#!/bin/sh\nexit 101\n' >"$new/usr/sbin/policy-rc.d"
-chmod 755 "$new/usr/sbin/policy-rc.d"
-echo force-unsafe-io >"$new/etc/dpkg/dpkg.cfg.d/unsafe-io"
-root_install "$new" systemd-sysv procps iproute2 nginx redis-server postgresql
-root_run "$new" apt-get clean
-rm "$new/usr/sbin/policy-rc.d" "$new/etc/dpkg/dpkg.cfg.d/unsafe-io" "$new.log"
+rm "$new/etc/dpkg/dpkg.cfg.d/99mmdebstrap" "$new.log"
 mv "$new" "$root"
