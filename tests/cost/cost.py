@@ -60,10 +60,10 @@ def count(what, *how):
     if what in ('syncs', 'bytes written'):
         return count_at_disk(what, *how)
     if what == 'instructions':
-        text = run(['valgrind', '--tool=callgrind', '--callgrind-out-file=/dev/null'], *how)
-        return int(re.search(r'Collected : (\d+)', text).group(1))
+        text = run(['valgrind', '--tool=cachegrind', '--cache-sim=no', '--cachegrind-out-file=/dev/null'], *how)
+        return int(re.search(r'I\s+refs:\s+([\d,]+)', text).group(1).replace(',', ''))
     if what == 'allocations':
-        text = run(['valgrind', '--leak-check=no', '--undef-value-errors=no'], *how)
+        text = run(['valgrind', '--leak-check=no', '--undef-value-errors=no', '--read-inline-info=no'], *how)
         return int(re.search(r'total heap usage: ([\d,]+) allocs', text).group(1).replace(',', ''))
     text = run(['strace', '-f', '-c', '-U', 'calls,name'], *how)
     calls = {name: int(number) for number, name in re.findall(r'^\s*(\d+)\s+(\w+)$', text, re.M)}
