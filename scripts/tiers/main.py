@@ -27,7 +27,8 @@ AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
 # With -O2 and full debug information, the sanitizers take more than twice as long to compile. Their reports
 # need only the line numbers. They make gcc warn falsely, so the plain build judges the warnings.
 SANITIZED = ["-Ddebug=false", "-Dc_args=-g1 -Wno-error", "-Db_lundef=false", "-Dbench=false"]
-OPTIONS: dict[str, list[str]] = {"plain": [],
+# The plain build keeps the types for abidw. Tracking where the optimizer puts variables takes a tenth of its time.
+OPTIONS: dict[str, list[str]] = {"plain": ["-Dc_args=-fno-var-tracking"],
                                  "asan": ["-Db_sanitize=address,undefined", "-Doptimization=g", *SANITIZED],
                                  "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED]}
 SANITIZER_SLOWDOWN = 3
@@ -147,6 +148,9 @@ class Run:
     def run_lanes(self, build: Build, *lanes: Lane) -> None:
         for lane in lanes:
             if tests := build.tests_of(lane):
+                if lane in (ALONE, WAITING):
+                    # Otherwise the kernel writes gigabytes of the builds during some test, whose syncs then wait.
+                    self.call(f"{build.name}: write the builds to the disk", ["sync", "-f", str(build.folder)])
                 self.meson_test(build, lane, tests, [test.name for test in tests])
 
     def compile_the_rest(self, builds: list[Build]) -> None:

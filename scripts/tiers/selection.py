@@ -29,7 +29,10 @@ IDLE = Lane("idle", CORES, 20)
 OTHER = Lane("other", CORES + 1, 2)
 
 IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
-IDLE_PREFIXES = ("plan-", "header-", "compiles-for-")
+IDLE_PREFIXES = ("plan-", "header-", "compiles-for-",
+                 "unit-store-", "unit-record-", "unit-machine-", "unit-watch-", "unit-plan-")
+# These give Criterion a timeout, which counts real time.
+NOT_IDLE = {"unit-machine-callers", "unit-machine-restore", "unit-plan-failover"}
 
 # Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
 # the quick tier leaves them out.
@@ -52,7 +55,7 @@ class Test:
 
     @property
     def lane(self) -> Lane:
-        if self.suites & IDLE_SUITES or self.name.startswith(IDLE_PREFIXES):
+        if self.suites & IDLE_SUITES or (self.name.startswith(IDLE_PREFIXES) and self.name not in NOT_IDLE):
             return IDLE
         if not self.is_parallel:
             return ALONE
@@ -67,9 +70,9 @@ class Test:
 
 
 def share_out(plain: list[Test], sanitized: list[Test]) -> tuple[list[Test], list[Test]]:
-    """The tests of the two builds in the default tier, which builds and runs each unit test once."""
+    """The tests of the two builds in the default tier, which runs each unit test and fuzz corpus once."""
     sanitized = [test for test in sanitized if test.name not in PLAIN_BY_DEFAULT]
-    taken = {test.name for test in sanitized if "unit" in test.suites}
+    taken = {test.name for test in sanitized if test.suites & {"unit", "fuzz"}}
     return [test for test in plain if test.name not in taken], sanitized
 
 

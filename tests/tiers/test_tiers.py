@@ -10,6 +10,9 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(sys.argv.pop(1)).resolve()
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "scripts/tiers"))
+import selection  # noqa: E402 (its folder is known only here)
 
 # Each test notes its name and its niceness in the file "ran". $STATUS_name is its exit status.
 PROJECT = """project('small')
@@ -74,6 +77,19 @@ class Tiers(unittest.TestCase):
         self.run_tier("2 passed, 0 failed, 0 skipped", "plain", "--", "--suite", "live")
         self.run_tier("1 passed, 0 failed, 0 skipped", "plain", "--", "long")
         self.run_tier("0 passed, 1 failed, 0 skipped", "plain", "--", "absent")
+
+
+class Selection(unittest.TestCase):
+    def test_the_default_tier_replays_a_corpus_only_under_sanitizers(self):
+        tests = [selection.Test(name, frozenset([name]), True, ()) for name in ("fuzz", "sim")]
+        self.assertEqual(selection.share_out(tests, tests), (tests[1:], tests))
+
+    def test_no_unit_test_with_a_timeout_of_criterion_runs_at_idle_priority(self):
+        timed = [path for path in ROOT.glob("tests/unit/*/test_*.c") if ".timeout = " in path.read_text()]
+        self.assertTrue(timed)
+        for path in timed:
+            name = f"unit-{path.parent.name}-{path.stem.removeprefix('test_')}"
+            self.assertNotEqual(selection.Test(name, frozenset(["unit"]), True, ()).lane, selection.IDLE, path)
 
 
 if __name__ == "__main__":
