@@ -39,7 +39,7 @@ if with_examples
     env: {'BLIXARD': blixard_exe.full_path(), 'TINYBLIX': examples['tinyblix'].full_path()},
     depends: [blixard_exe, examples['tinyblix']])
 endif
-test('live-schema', find_program('schema.sh'), suite: 'live', is_parallel: false, timeout: 240,
+test('live-schema', find_program('schema.sh'), suite: 'live', timeout: 240,
   env: live_env, depends: blixard_exe)
 beat = executable('beat', files('beat.c'), dependencies: [dep_systemd])
 has_browser = dep_http.found() and find_program('chromedriver', required: false).found()
@@ -75,11 +75,12 @@ test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: bli
   suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
-alone = ['demo', 'demo_user', 'by_hand', 'watch', 'limits', 'cut', 'trace', 'leases', 'record', 'sql', 'place']
+alone = ['demo', 'demo_user', 'watch', 'cut', 'leases', 'record', 'place']
 foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'autopilot', 'backup', 'backup_schedule', 'damage', 'diverge', 'follower', 'services_no_quorum', 'shards',
-  'timeline', 'why', 'zones'] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
+  'timeline', 'why', 'zones', 'by_hand', 'limits', 'trace', 'sql'
+  ] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
     suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
