@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Three members: leases that are kept and that are not, a leader that stands still for twice the
-# time to live, locks with their fencing tokens, elections.
+# time to live, locks with their fencing tokens, elections. lease_expiry.sh bounds the time.
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
 found "${names[@]}"
 declare -A pid_of
 for name in "${names[@]}"; do
-	member "$name" --election-timeout-ms 400
+	member "$name"
 	pid_of[$name]=$pid
 done
 for name in "${names[@]}"; do ready "$name"; done
@@ -20,20 +20,37 @@ as() { # NAME COMMAND...
 }
 now_ms() { date +%s%3N; }
 next_revision() { echo $(($(status "$1" revision) + 1)); }
-gone() { ! on "$1" kv get --consistent "$2" >/dev/null 2>&1; }
+gone() {
+	on "$1" kv get --consistent "$2" && return 1
+	[ $? = 4 ]
+}
+find_leader() { leader=$(status a leader) && [ "$leader" != null ]; }
+
+# This lease is renewed beside the first case, for longer than its time to live.
+kept=$(on a lease grant --ttl 5s)
+keep() {
+	for _ in $(seq 24); do
+		on b lease keep "$kept"
+		sleep 0.25 # between two renewals
+	done
+	expect 0 "" on c lease revoke "$kept"
+}
+keep &
+keeper=$!
+pids+=("$keeper")
 
 echo "-- a lease that is not kept ends, not early, and takes along what is bound to it"
 as a watch '/app/**' --from "$(next_revision a)" --count 2 -o json >"$dir/events" &
 watcher=$!
 pids+=("$watcher")
 began=$(now_ms)
-lease=$(on a lease grant --ttl 1s --holder me)
+lease=$(on a lease grant --ttl 5s --holder me)
 expect 0 "revision" on b kv put /app/me here --lease "$lease"
+expect 0 "here" on c kv get --consistent /app/me # the list is a local read
 expect 0 "me" on c lease ls
-until_true 10 gone a /app/me
+until_true 30 gone a /app/me
 took=$(($(now_ms) - began))
-[ "$took" -ge 1000 ] || fail "it ended after $took ms"
-[ "$took" -lt 3000 ] || fail "it took $took ms to end"
+[ "$took" -ge 5000 ] || fail "it ended after $took ms"
 wait "$watcher" || fail "the watch failed"
 [ "$(jq -r 'select(.event == "delete") | .cause' "$dir/events")" = "/:leases/$lease" ] ||
 	fail "the watch does not tell why: $(cat "$dir/events")"
@@ -43,23 +60,18 @@ expect 4 "nothing there" on b lease revoke "$lease"
 echo "ok: after $took ms"
 
 echo "-- one that is kept lasts"
-lease=$(on a lease grant --ttl 800ms)
-for _ in $(seq 12); do
-	on b lease keep "$lease"
-	sleep 0.25 # a third of its time to live
-done
-expect 0 "" on c lease revoke "$lease"
+wait "$keeper" || fail "a renewal has failed"
 expect 2 "16 hexadecimal digits" on a lease keep 12
 expect 2 "from 100ms" on a lease grant --ttl 5ms
 expect 2 "a lease has a name" on a kv put /:leases/mine '{"ttl_ms": 5000}'
 expect 2 "a lease has a name" on a kv put "/:leases/$lease" '{"ttl_ms": 5}'
 
 echo "-- the leader stands still for twice the time to live"
-leader=$(status a leader)
+until_true 20 find_leader
 others=()
 for name in "${names[@]}"; do [ "$name" = "$leader" ] || others+=("$name"); done
-loose=$(on "$leader" lease grant --ttl 2s)
-as "${others[0]}" lock here --ttl 2s --holder first -- sleep 100 &
+# A failover on a busy machine fits into this time.
+as "${others[0]}" lock here --ttl 8s --holder first -- sleep 100 &
 holder=$!
 pids+=("$holder")
 until_true 10 on "$leader" kv get --consistent /:locks/here
@@ -67,12 +79,15 @@ lock_revision() { # NAME: of the member
 	on "$1" kv get --consistent /:locks/here --rev-info 2>&1 >/dev/null | grep -o '[0-9]*' | head -n 1
 }
 held=$(lock_revision "$leader")
-as "${others[0]}" watch '/:leases/*' --from "$(next_revision "${others[0]}")" -o json >"$dir/ended" &
+loose=$(on "$leader" lease grant --ttl 8s)
+as "${others[0]}" watch '/:leases/*' --from "$held" -o json >"$dir/ended" &
 pids+=("$!")
 kill -STOP "${pid_of[$leader]}"
-sleep 4 # twice the time to live
+sleep 16 # twice the time to live
 kill -CONT "${pid_of[$leader]}"
-until_true 10 gone "${others[1]}" "/:leases/$loose"
+until_true 30 gone "${others[1]}" "/:leases/$loose"
+until_true 10 grep '"delete"' "$dir/ended"
+until_true 30 on "$leader" kv get --consistent /:locks/here # it has found the next leader
 sleep 1 # the other one must not end
 [ "$(lock_revision "${others[1]}")" = "$held" ] ||
 	fail "the lock that was kept is another one"
@@ -111,7 +126,8 @@ kill -TERM "$holder"
 status=0
 wait "$holder" || status=$?
 [ "$status" -eq 143 ] || fail "ended with $status"
-expect 0 "" on b lock here --wait 1s -- true
+gone b /:locks/here || fail "the lock is still held"
+expect 0 "" on b lock here --wait 5s -- true
 
 echo "-- who is ended while it waits leaves no lease behind"
 as a lock here --holder first -- sleep 100 &
@@ -128,6 +144,7 @@ for process in "$waiter" "$holder"; do
 	wait "$process" || status=$?
 	[ "$status" -eq 143 ] || fail "ended with $status"
 done
+gone a /:locks/here || fail "the lock is still held" # and a has all that is committed
 leases=$(on a lease ls)
 case "$leases" in *first* | *second*) fail "a lease is left: $leases" ;; esac
 echo "ok"
@@ -137,7 +154,8 @@ expect 4 "not found" on a elect boss
 as a elect boss one >"$dir/one" &
 one=$!
 pids+=("$one")
-until_true 10 on b elect boss
+until_true 10 test -s "$dir/one"
+expect 0 one on b elect boss
 as b elect boss two >"$dir/two" &
 two=$!
 pids+=("$two")

@@ -75,11 +75,11 @@ test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: bli
   suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
-alone = ['demo', 'demo_user', 'watch', 'cut', 'leases', 'record', 'place']
+alone = ['demo', 'demo_user', 'watch', 'lease_expiry', 'record', 'place']
 foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'autopilot', 'backup', 'backup_schedule', 'damage', 'diverge', 'follower', 'services_no_quorum', 'shards',
-  'timeline', 'why', 'zones', 'by_hand', 'limits', 'trace', 'sql'
+  'timeline', 'why', 'zones', 'by_hand', 'limits', 'trace', 'sql', 'cut', 'leases'
   ] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
