@@ -93,19 +93,41 @@ static void submit_record(struct blx__reconcile *reconcile, const char *name,
 	blx__txn_finish(&txn);
 }
 
+/* Returns the shortest silence that leads to this health. */
+static int64_t silence_ns_of(const struct blx__health_limits *limits, int health)
+{
+	if (health == BLX_HEALTH_HEALTHY) {
+		return 0;
+	}
+	return health == BLX_HEALTH_DEGRADED ? limits->degraded_ns : limits->failed_ns;
+}
+
 /* Returns what is known of the node's member. Nothing is heard of a member that was removed
- * or never existed. */
+ * or never existed.
+ *
+ * Until this leader hears the member, or renews its lease, the silence that the record shows goes
+ * on. Otherwise each election would make a dead node Active. Only the record's health and status
+ * follow from these ages: fences use kept_ago_ns(), which counts from the election. */
 static struct blx__node_heard heard_of(
 	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
 {
 	uint64_t heard_ns = 0;
 	uint64_t member = reconcile->ops->member(node->name, &heard_ns, reconcile->data);
-
-	return (struct blx__node_heard){
+	int64_t recorded_ns = silence_ns_of(&reconcile->scene.limits, node->facts.health);
+	struct blx__node_heard heard = {
 		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
 		.age_ns = age_at(reconcile, reconcile->looked_ns, heard_ns),
 		.kept_ago_ns = kept_ago_ns(node->name, reconcile)};
+
+	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
+		heard.age_ns = recorded_ns;
+	}
+	if (node->facts.status == BLX_HOST_FAILED &&
+		reconcile->ops->kept_ns(node->name, reconcile->data) < reconcile->since_ns) {
+		heard.kept_ago_ns = INT64_MAX;
+	}
+	return heard;
 }
 
 static void change_node(

@@ -114,6 +114,7 @@ struct world {
 	uint64_t mono_ns;
 	int64_t wall_ns;
 	uint64_t heard_ns; /* of "n" */
+	uint64_t kept_ns;  /* likewise */
 	unsigned pending;  /* submitted and not ended */
 	unsigned submits;
 	bool lose;     /* what is submitted fails */
@@ -176,9 +177,8 @@ static uint64_t member(const char *name, uint64_t *ret_heard_ns, void *data)
 
 static uint64_t kept_ns(const char *name, void *data)
 {
-	(void)name;
 	(void)data;
-	return 0;
+	return strcmp(name, "n") == 0 ? world.kept_ns : 0;
 }
 
 static bool submit(const struct blx__txn *txn, const char *from, void *data)
@@ -253,18 +253,21 @@ static void pass(int64_t ns, uint64_t term)
 	}
 }
 
-static int health_of(const char *key, size_t key_len)
+static struct blx__health_facts facts_of(const char *key, size_t key_len)
 {
 	const struct blx__item *item = blx__tree_get(world.tree, (const uint8_t *)key, key_len);
 	static struct blx__host info;
-	int health;
 
 	cr_assert_eq(blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
 			     item->value_len, &info, NULL),
 		0);
-	health = info.health;
 	blx__free(info.extra);
-	return health;
+	return blx__health_facts_of(&info);
+}
+
+static int health_of(const char *key, size_t key_len)
+{
+	return facts_of(key, key_len).health;
 }
 
 Test(reconcile, a_change_is_one_entry_and_nothing_else_is, .init = begin, .fini = end)
@@ -393,6 +396,51 @@ Test(reconcile, a_new_leader_gives_everyone_the_whole_time, .init = begin, .fini
 	cr_assert_eq(world.submits, 0, "many elections, and nobody is failed by them");
 	pass(50 * S, 0);
 	cr_assert_eq(world.submits, 0, "nor by who does not lead");
+}
+
+Test(reconcile, a_new_leader_keeps_a_node_failed_until_it_hears_it, .init = begin, .fini = end)
+{
+	put(":nodes\0other", 12, "{\"status\":\"Active\",\"cpu\":4}"); /* of no member */
+	pass(32 * S, 1);
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_FAILED);
+	cr_assert_eq(health_of(":nodes\0other", 12), BLX_HEALTH_FAILED);
+	world.submits = 0;
+	pass(10 * S, 2);
+	world.heard_ns = 0;
+	pass(10 * S, 3);
+	cr_assert_eq(world.submits, 0);
+	world.heard_ns = world.mono_ns;
+	pass(1100 * MS, 3);
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_HEALTHY);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
+	cr_assert_eq(health_of(":nodes\0other", 12), BLX_HEALTH_FAILED);
+}
+
+Test(reconcile, a_new_leader_keeps_a_host_failed_until_it_renews, .init = begin, .fini = end)
+{
+	put(":nodes\0n", 8, "{\"status\":\"Failed\",\"member\":1,\"lease\":2000}");
+	blx__reconcile_tick(&world.reconcile, 2);
+	world.heard_ns = world.mono_ns;
+	pass(2 * S, 2);
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_HEALTHY);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_FAILED);
+	world.kept_ns = world.mono_ns;
+	pass(1100 * MS, 2);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
+}
+
+Test(reconcile, a_host_that_joins_an_old_leader_is_failed_until_it_renews, .init = begin,
+	.fini = end)
+{
+	pass(40 * S, 1);
+	put(":nodes\0n", 8, "{\"status\":\"Active\",\"member\":1,\"lease\":2000}");
+	world.heard_ns = world.mono_ns;
+	pass(1100 * MS, 1);
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_HEALTHY);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_FAILED);
+	world.kept_ns = world.mono_ns;
+	pass(1100 * MS, 1);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
 }
 
 Test(reconcile, a_jump_of_the_wall_clock_changes_nothing, .init = begin, .fini = end)
