@@ -41,7 +41,7 @@ user_ctl 1 $uid daemon-reload
 expect 0 "" host_on 1 svc define near --manager user:$uid --on n1 --stop-timeout 300ms
 expect 0 "Running on n1" host_on 1 --timeout 20s svc start near --wait
 is_up 1 blixard-guard.service || fail "no guard is up there: that refuses a start, too"
-# The member cancels a start whose gate needs over 300 ms. That does not show the gate's answer.
+# The member cancels a start whose gate needs over 5 s. That does not show the gate's answer.
 is_kept_out() { (expect 1 "dependency job for mine.service failed" user_ctl 1 $uid start mine.service); }
 until_true 20 is_kept_out
 [ "$(user_ctl 1 $uid is-active mine.service)" = inactive ] || fail "it runs on n1, too"

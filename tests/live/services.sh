@@ -36,7 +36,7 @@ expect 1 "" host_on 3 svc owner web --is n1
 soon 10 grep -Eq " [0-9]+ beat" "$beats" || fail "it has no epoch: $(tail -n 1 "$beats")"
 
 echo "-- nowhere else, whoever starts it"
-# The member stops a unit whose gate needs over 300 ms. Such a start does not show the gate's answer.
+# The member stops a unit whose gate needs over 5 s. Such a start does not show the gate's answer.
 is_skipped() { host_in 1 systemctl start web.service && [ "$(host_unit_is 1 web.service)" = inactive ]; }
 until_true 20 is_skipped
 ! grep -q " h1 " "$beats" || fail "it ran on n1, too"

@@ -249,6 +249,56 @@ Test(agent_acts, what_is_to_run_elsewhere_is_not_held, .init = begin, .fini = en
 	cr_assert_eq(fake.held, 0);
 }
 
+/* Somebody starts the unit here, and systemd runs its conditions for a second. */
+static void start_by_hand(void)
+{
+	static const blx_unit_status status = {.size = sizeof status,
+		.load = BLX_UNIT_LOADED,
+		.active = BLX_UNIT_ACTIVATING,
+		.sub = "condition",
+		.job = 1};
+
+	fake.watch->changed(fake.watch, &status);
+	now += S;
+	look();
+}
+
+Test(agent_acts, a_slow_gate_may_refuse_a_start_but_not_hang, .init = begin, .fini = end)
+{
+	put_web("B");
+	look();
+	start_by_hand();
+	now += 3 * S;
+	look();
+	cr_assert_null(fake.call);
+	now += S;
+	look();
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+}
+
+Test(agent_acts, a_start_that_gets_past_the_gate_is_stopped_at_once, .init = begin, .fini = end)
+{
+	put_web("B");
+	look();
+	start_by_hand();
+	cr_assert_null(fake.call);
+	tell(BLX_UNIT_ACTIVATING);
+	look();
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+}
+
+Test(agent_acts, a_gate_that_is_not_loaded_is_not_waited_for, .init = begin, .fini = end)
+{
+	put_web("B");
+	look();
+	fake.watch->is_gate_pending = true;
+	start_by_hand();
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+}
+
 Test(agent_acts, what_this_host_refuses_to_touch_is_not_held, .init = begin, .fini = end)
 {
 	fake.refuses = true;
