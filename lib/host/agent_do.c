@@ -27,6 +27,10 @@
 /* A closed gate gets this long to refuse a start, before the start is ended by a stop. */
 #define GATE_NS (5 * BLX__NS_PER_S)
 
+/* systemd cancels and refuses starts before the watch of its shutdown tells why. The report of such
+ * a failure waits this long, which is no longer than the pause before the next start. */
+#define DOUBT_NS BLX__NS_PER_S
+
 /* A bus may be silent for this long before it is reported. */
 #define SILENT_NS (3 * BLX__NS_PER_S)
 
@@ -112,6 +116,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
 					  blx__agent_backoff_ns(entry->wish.failures + 1);
 			entry->failed = *error;
+			entry->failed_ns = agent->ops->mono_ns(agent->data);
 			/* The old process may run on. Its uptime must not hide the failure. */
 			entry->up_ns = agent->ops->mono_ns(agent->data);
 		}
@@ -382,6 +387,14 @@ static void view_refused(const struct blx__agent_entry *entry, struct blx__agent
 	view->may_stop = false;
 }
 
+static bool doubts_failure(const struct blx__agent_entry *entry, uint64_t now)
+{
+	int code = entry->failed.code;
+
+	return (code == BLX_ECANCELED || code == BLX_ECONFLICT || code == BLX_EBUSY) &&
+	       now - entry->failed_ns < DOUBT_NS;
+}
+
 static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	const struct blx__agent *agent = entry->agent;
@@ -413,6 +426,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.crash = entry->crashed ? entry->crash : NULL,
 		.said_restarts = entry->said_restarts,
 		.failed = entry->failed.code != 0 ? &entry->failed : NULL,
+		.doubts_failure = doubts_failure(entry, now),
 		.stop_failed = entry->stop_failed,
 		.untidy = !entry->driver->is_tidy(entry),
 		.silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= SILENT_NS};

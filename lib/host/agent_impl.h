@@ -78,6 +78,7 @@ struct blx__agent_entry {
 	int64_t restarted;
 	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */
 	blx_error failed;     /* error of the last start; code 0: nothing to report */
+	uint64_t failed_ns;
 	bool stop_failed;
 	uint64_t report;    /* number of the report under way; 0: none */
 	int reported;       /* the state that it reports */

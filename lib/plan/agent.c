@@ -252,7 +252,7 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 
 	PRE(wish->epoch > 0); /* without a token, this start would look like any other */
 
-	if (view->calling != 0 || view->awaits_leader) {
+	if (view->calling != 0 || view->awaits_leader || view->doubts_failure) {
 		return;
 	}
 	if (view->failed != NULL) {

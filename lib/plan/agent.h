@@ -87,6 +87,7 @@ struct blx__agent_view {
 	const char *crash;
 	bool said_restarts;      /* the last report of this run was one of such a crash */
 	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
+	bool doubts_failure;     /* a shutdown that is not known yet may have caused it */
 	bool stop_failed;        /* the last stop did not stop the unit */
 	bool untidy;             /* units that it needs may run, although it does not */
 	bool awaits_leader;      /* a restart needs a stop timeout that the leader must agree to */

@@ -183,6 +183,23 @@ Test(agent, what_a_start_came_to_is_told)
 	cr_assert_str_eq(step.detail, failure.message);
 }
 
+Test(agent, a_start_that_a_shutdown_has_canceled_is_no_failure)
+{
+	given(BLX_UNIT_INACTIVE);
+	failure.code = BLX_ECANCELED;
+	view.failed = &failure;
+	view.doubts_failure = true;
+	when_decided();
+	then(0, 0);
+	view.doubts_failure = false;
+	view.shuts_down = true;
+	when_decided();
+	then(0, 0);
+	view.shuts_down = false;
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+}
+
 Test(agent, it_is_not_tried_again_too_soon)
 {
 	given(BLX_UNIT_INACTIVE);
