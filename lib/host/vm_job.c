@@ -272,9 +272,6 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 {
 	struct blx__vm_job *job = call->data;
 
-	if (call->setup != NULL) { /* also a start that fails brings up the taps */
-		job->entry->is_tidy = false;
-	}
 	if (error->code != 0 &&
 		*job->stage != UNIT_KILL) { /* the process may have ended meanwhile */
 		finish(job, error);
@@ -286,7 +283,7 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 
 static void call_unit(struct blx__vm_job *job, int verb)
 {
-	const struct blx__agent_entry *entry = job->entry;
+	struct blx__agent_entry *entry = job->entry;
 	struct blx__units *units = entry->agent->units;
 
 	job->state = BLX__VM_JOB_UNIT;
@@ -302,6 +299,11 @@ static void call_unit(struct blx__vm_job *job, int verb)
 		.timeout_ms = job->call != NULL ? job->call->unit.timeout_ms : OPEN_TIMEOUT_MS,
 		.done = on_unit,
 		.data = job};
+	/* systemd may perform a start at any time from here on. Also one that fails brings up the
+	 * taps. */
+	if (job->unit.setup != NULL) {
+		entry->is_tidy = false;
+	}
 	units->ops->call(units, &job->unit);
 }
 

@@ -153,6 +153,7 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 	if (unit->fault == CLUSTER_IS_NOT_INSTALLED) {
 		return BLX_EFAILED; /* a copy that has lost its file runs on */
 	}
+	unit->has_tap = strncmp(unit->name, "microvm@", strlen("microvm@")) == 0;
 	if (unit->fault == CLUSTER_STARTS_NOT) {
 		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
@@ -184,6 +185,7 @@ static void perform(struct unit *unit, struct blx__unit_call *call)
 		error.code = BLX_ETIMEOUT;
 	} else {
 		unit->is_marked = false;
+		unit->has_tap = unit->has_tap && call->verb != BLX_UNIT_STOP;
 		set(unit, BLX_UNIT_INACTIVE);
 	}
 	call->done(call, &error);
@@ -296,10 +298,12 @@ static void units_step(struct host *host)
 	for (i = 0; i < host->count; i++) {
 		struct unit *unit = &host->list[i];
 
-		for (k = 0; k < unit->calls_count; k++) {
-			perform(unit, unit->calls[k]);
+		if (unit->fault != CLUSTER_CALLS_WAIT) {
+			for (k = 0; k < unit->calls_count; k++) {
+				perform(unit, unit->calls[k]);
+			}
+			unit->calls_count = 0;
 		}
-		unit->calls_count = 0;
 		vmm_step(host, unit);
 		if (unit->exclusive && unit->status.active == BLX_UNIT_ACTIVE &&
 			world.now_ns >= host->hold_until_ns) {
@@ -781,6 +785,19 @@ bool cluster_gate_allows(const char *service, const char *host)
 {
 	return unit_of_service(known_host(host), service)->is_held &&
 	       world.now_ns < known_host(host)->hold_until_ns;
+}
+
+bool cluster_has_tap(const char *name)
+{
+	const struct host *host = known_host(name);
+	unsigned i;
+
+	for (i = 0; i < host->count; i++) {
+		if (host->list[i].has_tap) {
+			return true;
+		}
+	}
+	return false;
 }
 
 unsigned cluster_boots(const char *vm)

@@ -25,6 +25,7 @@ enum cluster_fault {
 	CLUSTER_IS_FORBIDDEN,
 	CLUSTER_RELOADS_NOT, /* so its gate does not take effect */
 	CLUSTER_BUS_STALLS,  /* no status arrives */
+	CLUSTER_CALLS_WAIT,  /* systemd performs them when the fault is over */
 	CLUSTER_PREPARE_FAILS,
 	CLUSTER_PREPARE_HANGS
 };
@@ -89,6 +90,8 @@ bool cluster_runs_on(const char *service, const char *host);
 const char *cluster_started_with(const char *service, const char *host);
 /* Returns whether the unit could be started there by hand. */
 bool cluster_gate_allows(const char *service, const char *host);
+/* Returns whether a VM has a tap there, also a VM without a record. */
+bool cluster_has_tap(const char *host);
 /* Counts how often the guest has booted, on all hosts. */
 unsigned cluster_boots(const char *vm);
 /* Returns a service, not a shared one, that has run in two places at once; NULL: none has. */

@@ -38,6 +38,7 @@ struct unit {
 	bool paused;   /* its process has no guest that runs */
 	uint64_t copy; /* the epoch of the copy that it waits for, or has; 0: none */
 	bool has_copy;
+	bool has_tap; /* each start brings it up, also one that fails; only a stop takes it down */
 	unsigned boots;
 	struct blx__vmm_call *asked[CALLS_MAX];
 };

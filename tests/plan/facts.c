@@ -245,6 +245,16 @@ static bool host_has_no_record(char **args)
 	return record == NULL;
 }
 
+static bool host_has_tap(char **args)
+{
+	return cluster_has_tap(args[0]);
+}
+
+static bool host_has_no_tap(char **args)
+{
+	return !host_has_tap(args);
+}
+
 const struct fact facts[] = {
 	{"* runs on *", runs_on},
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
@@ -274,6 +284,8 @@ const struct fact facts[] = {
 	{"the migration of * failed: ...", migration_failed},
 	{"host * is *", host_has_health},
 	{"host * has no record", host_has_no_record},
+	{"host * has a tap", host_has_tap},
+	{"host * has no tap", host_has_no_tap},
 	{"the recovery is over", recovery_is_over},
 };
 

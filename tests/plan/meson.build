@@ -26,8 +26,8 @@ foreach name : [
     'removed-host', 'restart-pending',
     'service', 'shutdown', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
-    'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again', 'vm-start-fails',
-    'vm-start-overtaken', 'vm-stray-claim']
+    'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
+    'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
   # Only a primary has shards.
   if not name.startswith('region-')

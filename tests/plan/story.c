@@ -295,6 +295,11 @@ static void prepare_slowly(char **args)
 	cluster_set_fault(args[0], args[1], CLUSTER_PREPARE_HANGS);
 }
 
+static void delay_calls(char **args)
+{
+	cluster_set_fault(args[0], args[1], CLUSTER_CALLS_WAIT);
+}
+
 static void restart_member(char **args)
 {
 	cluster_restart(args[0]);
@@ -589,6 +594,7 @@ static const struct {
 	{"when an operator forces the start of *", force},
 	{"given * cannot be prepared on *", not_prepare},
 	{"given * is prepared slowly on *", prepare_slowly},
+	{"given the calls for * wait on *", delay_calls},
 	{"when the member of * restarts", restart_member},
 	{"when no status of * arrives on *", stall},
 	{"when * is repaired on *", repair},
