@@ -76,6 +76,10 @@ __attribute__((weak)) int main(void)
 	unsigned failed = 0;
 	struct blx_test *test;
 
+	if (first == NULL) {
+		fprintf(stderr, "no test is registered: include support/test.h, not Criterion\n");
+		return 1;
+	}
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	for (test = first; test != NULL; test = test->next) {
 		int outcome;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sys/stalls.h"
 
-#include <criterion/criterion.h>
+#include "support/test.h"
+
 #include <stdio.h>
 
 static uint64_t now_ns;
