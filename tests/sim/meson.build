@@ -192,8 +192,8 @@ if plain
       # The cures that growing from one voter rests on: the votes of those who do not know that they
       # have one, the lone voter's term, and what the demoted hears.
       'cure:17': ['liveness', '1..3000', '--grow'],
-      'cure:2': ['one log', '1880..4000', '--grow'],
-      'cure:26': ['liveness', '1300..3000', '--grow'],
+      'cure:2': ['one log', '1..3000', '--grow', '--faults=power,stall', '--chaos-ms=10000'],
+      'cure:26': ['liveness', '2440..8000', '--grow'],
       'no-guard': ['runs on', '1..3000', '--services', '--faults=hang'],
       'short-fence': ['runs on', '1..3000', '--services', '--faults=hang,slow-stop'],
       'stale-report': ['runs on', '1..3000', '--services', '--faults=hang,slow-stop'],
@@ -272,4 +272,8 @@ test('sim-finds-any-leader', blixard_sim,
   suite: 'sim', should_fail: true)
 test('sim-finds-silent-fork', blixard_sim,
   args: ['--mutate', 'silent-fork', '--story', files('stories/restored-voter.story')],
+  suite: 'sim', should_fail: true)
+# Only one seed in a thousand shows the lack of this cure.
+test('sim-finds-early-demotion', blixard_sim,
+  args: ['--mutate', 'cure:26', '--story', files('stories/shrink-to-one.story')],
   suite: 'sim', should_fail: true)
