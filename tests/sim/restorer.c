@@ -110,16 +110,21 @@ static struct sim_member *choose(struct sim_restorer *restorer)
 	return &cluster->members[blx__rng_below(&restorer->rng, cluster->count)];
 }
 
+/* One of two voters refuses until its log shows that the change to two is committed. */
 static void rebuild_victim(struct sim_restorer *restorer)
 {
 	struct sim_member *victim = restorer->victim;
+	bool may_refuse = blx__members_voters(blx__group_members(victim->node->group)) == 2;
+	int rv;
 
 	sim_member_end(victim, SIM_END_KILL);
-	if (sim_rebuild(victim, true) != 0) {
+	rv = sim_rebuild(victim, true);
+	if (rv == 0) {
+		restorer->done++;
+	} else if (rv != BLX_ECONFLICT || !may_refuse) {
 		sim_fail(victim->env.world, "%s cannot be rebuilt", victim->name);
 	}
 	sim_member_start_after(victim, sim_spread(&restorer->rng, SIM_MS, 500 * SIM_MS));
-	restorer->done++;
 }
 
 /* A group with shards may have one voter or two, and then loses writes with such a disk. */
