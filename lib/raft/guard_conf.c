@@ -27,6 +27,13 @@
  * Invariant: a member that is not a voter by its own log is not needed. The leader therefore
  * sends the entry to the demoted member only after it is committed, when a majority without
  * that member has it. Until then it sends only the entries before it.
+ *
+ * A learner with the newest log (in every version; found by simulation). Let a leader promote a
+ * learner, with the entry in its own log only. The next leader's first entry reaches that learner
+ * and no voter, and that leader fails. The first one now has the best log of the voters, but needs
+ * the vote of the learner, which has a later term and does not stand. Nobody is elected until the
+ * second leader is back. Invariant: the same. A leader therefore sends members without a vote only
+ * committed entries until a majority of the voters has an entry of its term.
  */
 #include "base/assert.h"
 #include "raft/conf.h"
@@ -180,25 +187,41 @@ static bool is_voter(const struct raft_configuration *conf, raft_id id)
 	return server != NULL && server->role == RAFT_VOTER;
 }
 
+/* Returns the index of the first entry that the member must not get yet. 0: it may get all. */
+static raft_index first_withheld(const struct blx__guard *guard, raft_id id)
+{
+	const struct raft *raft = guard->raft;
+	const struct raft_configuration *committed;
+	uint64_t ignored;
+	uint64_t index;
+
+	if (is_voter(&raft->configuration, id)) {
+		return 0;
+	}
+	if (blx__guard_term_of(guard, raft->commit_index) != raft->current_term) {
+		return raft->commit_index + 1;
+	}
+	if (blx__guard_uncommitted_conf(guard, &index) == NULL) {
+		return 0;
+	}
+	committed = blx__guard_committed_conf(guard, &ignored);
+	return committed != NULL && is_voter(committed, id) ? index : 0;
+}
+
 void blx__guard_conf_withhold(const struct blx__guard *guard, struct raft_message *message)
 {
 	struct raft_append_entries *args = &message->append_entries;
-	const struct raft_configuration *committed;
-	const struct raft_configuration *next;
-	uint64_t ignored;
-	uint64_t index = 0;
+	raft_index first;
 
 	PRE(message->type == RAFT_IO_APPEND_ENTRIES);
 
-	next = blx__guard_uncommitted_conf(guard, &index);
-	committed = blx__guard_committed_conf(guard, &ignored);
-	if (next == NULL || committed == NULL || index <= args->prev_log_index ||
-		index > args->prev_log_index + args->n_entries ||
-		!is_voter(committed, message->server_id) || is_voter(next, message->server_id) ||
+	first = first_withheld(guard, message->server_id);
+	if (first == 0 || first > args->prev_log_index + args->n_entries ||
 		!blx__guard_cures(guard, BLX__CURE_UNVOTE)) {
 		return;
 	}
-	args->n_entries = (unsigned)(index - args->prev_log_index - 1);
+	args->n_entries =
+		first > args->prev_log_index ? (unsigned)(first - args->prev_log_index - 1) : 0;
 }
 
 int blx__guard_conf_install(

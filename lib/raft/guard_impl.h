@@ -268,7 +268,7 @@ void blx__guard_conf_start(struct blx__guard *guard);
 /* Records the configurations among entries that raft has just appended to its log. */
 void blx__guard_conf_append(struct blx__guard *guard, const struct raft_entry *entries, unsigned n);
 void blx__guard_conf_rollback(struct blx__guard *guard, raft_index conflict);
-/* Cuts a demotion from the message until it is committed, if the receiver is the demoted voter. */
+/* Cuts the entries from the message that a receiver without a vote must not have before voters. */
 void blx__guard_conf_withhold(const struct blx__guard *guard, struct raft_message *message);
 /* Returns 0 or a status of raft.h. */
 int blx__guard_conf_install(

@@ -225,6 +225,51 @@ Test(guard_conf, of_four_voters_the_demoted_one_is_needed_until_a_majority_has_i
 	raft_sim_check_cure(demotion_lost_of_four, BLX__CURE_UNVOTE, 0, RAFT_SIM_STUCK);
 }
 
+/* Only the first leader has the promotion of 4, so only it needs that vote. The next leader's own
+ * entry reaches no other voter's disk, and that leader is gone for good. */
+static enum raft_sim_outcome promotion_overtaken(struct raft_sim *sim)
+{
+	raft_id id;
+
+	raft_sim_found(sim, 3, 1);
+	raft_sim_elect(sim, 1);
+	raft_sim_run(sim, 500);
+	raft_sim_cut_off(sim, 1, true);
+	cr_assert_eq(raft_assign(&sim->member[1].raft, &change, 4, RAFT_VOTER, on_changed), 0);
+	raft_sim_run(sim, 50);
+	cr_assert_gt(raft_sim_disk_last(&sim->member[1].disk),
+		raft_sim_disk_last(&sim->member[2].disk), "the promotion is on its disk");
+	raft_sim_crash(sim, 1);
+	raft_sim_heal(sim);
+
+	raft_sim_crash(sim, 3); /* so that it forgets its leader, and votes */
+	sim->member[3].disk.append_ms = 5000;
+	raft_sim_start(sim, 3);
+	raft_sim_expire(sim, 2, 1200, 1200);
+	cr_assert(raft_sim_run_until_leader(sim, 2, 5000));
+	raft_sim_run(sim, 500);
+	raft_sim_crash(sim, 2);
+	raft_sim_crash(sim, 3);
+
+	sim->member[3].disk.append_ms = 1;
+	for (id = 1; id <= 3; id += 2) {
+		sim->member[id].election_ms = 1100 + 400 * (unsigned)id;
+		raft_sim_start(sim, id);
+	}
+	raft_sim_run(sim, 20000);
+	if (raft_sim_leader(sim) == 0) {
+		return RAFT_SIM_STUCK;
+	}
+	raft_sim_propose(sim, raft_sim_leader(sim), 'A');
+	raft_sim_run(sim, 1000);
+	return raft_sim_is_acked(sim, 'A') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+}
+
+Test(guard_conf, a_learner_is_needed_by_a_voter_that_alone_has_its_promotion)
+{
+	raft_sim_check_cure(promotion_overtaken, BLX__CURE_UNVOTE, 0, RAFT_SIM_STUCK);
+}
+
 /* ---- what is known of them ----------------------------------------------- */
 
 Test(guard_conf, it_tells_what_is_committed_and_what_is_not)
