@@ -180,6 +180,18 @@ static bool each_joiner(struct blx__joins *joins,
 	return any;
 }
 
+/* A new leader may have a token in its log, and not have applied it. It would refuse the joiner for
+ * good, so the request waits until an entry of the leader's own term is committed. */
+static void serve(struct blx__joins *joins, struct blx__request *request)
+{
+	bool is_current;
+
+	(void)blx__guard_read_index(joins->group->guard, &is_current);
+	if (is_current) {
+		blx__joiner_serve(joins, request);
+	}
+}
+
 void blx__joins_init(struct blx__joins *joins, struct blx__group *group)
 {
 	*joins = (struct blx__joins){.group = group, .holder = {.forget = forget}};
@@ -191,7 +203,7 @@ void blx__joins_add(struct blx__joins *joins, struct blx__request *request)
 
 	blx__request_hold(
 		request, BLX__REQUEST_WORKING, &joins->group->desk->working, &joins->holder, NULL);
-	blx__joiner_serve(joins, request);
+	serve(joins, request);
 }
 
 bool blx__joins_end(struct blx__joins *joins, const char *name)
@@ -215,7 +227,7 @@ void blx__joins_tick(struct blx__joins *joins)
 		(void)each_joiner(joins, give_back); /* the next leader continues */
 		return;
 	}
-	waited_for = each_joiner(joins, blx__joiner_serve);
+	waited_for = each_joiner(joins, serve);
 	if (!joins->writing &&
 		(waited_for || blx__mono_ns(group->env) - joins->looked_ns >= LOOK_NS)) {
 		look(joins);

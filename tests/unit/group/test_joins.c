@@ -31,7 +31,8 @@ static struct {
 	struct blx__net net;
 	struct entries entries;
 	uint64_t mono_ns;
-	bool has_run; /* the new member has */
+	bool has_run;    /* the new member has */
+	bool is_elected; /* just now: no entry of the leader's term is committed */
 	struct {
 		struct blx__buf body; /* of a command */
 		struct blx__own_write_opts opts;
@@ -162,6 +163,13 @@ uint64_t blx__raft_committed(const struct blx__raft *raft)
 {
 	(void)raft;
 	return 1;
+}
+
+uint64_t blx__guard_read_index(const struct blx__guard *guard, bool *ret_ok)
+{
+	(void)guard;
+	*ret_ok = !world.is_elected;
+	return *ret_ok ? 1 : 0;
 }
 
 uint64_t blx__known_instance(const struct blx__known *known, uint64_t id)
@@ -456,6 +464,21 @@ Test(joins, whichever_leader_looks_the_join_ends, .init = begin, .fini = end)
 		cr_assert_eq(world.group.members.count, 2);
 		cr_assert_not(has_token("n4"), "step %u", step);
 	}
+}
+
+/* The leader before has acknowledged the token. This one has it in its log, but not applied. */
+Test(joins, a_new_leader_judges_a_token_when_it_has_applied_its_log, .init = begin, .fini = end)
+{
+	world.is_elected = true;
+	ask("n4", "n4", 4, false);
+	ticks(3);
+	cr_assert_eq(joiner.done, 0, "answered with %d", joiner.code);
+
+	invite("n4", BLX_TOKEN_LEARNER);
+	world.is_elected = false;
+	ticks(5);
+	cr_assert_eq(joiner.done, 1);
+	cr_assert_eq(joiner.code, 0);
 }
 
 Test(joins, a_joiner_that_disappears_leaves_nothing, .init = begin, .fini = end)
