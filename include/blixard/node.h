@@ -443,7 +443,8 @@ enum blx_rebuild_flags {
  * keys and its role. A group that has no other voter stays as it is. flags: enum blx_rebuild_flags.
  *
  * BLX_EINUSE: it runs. BLX_ENOENT: no member. BLX_EPERM: another user's directory. BLX_EVERSION: a
- * cluster version below 4. BLX_ECONFLICT: no replica has diverged, or there is no other voter.
+ * cluster version below 4. BLX_ECONFLICT: no replica has diverged, there is no other voter, or the
+ * only other one may lack the last change of members.
  */
 BLX_API int blx_node_rebuild(const char *data_dir, uint32_t flags, blx_error *error);
 

@@ -74,7 +74,7 @@ enum blx__guard_cure {
 	BLX__CURE_TRANSFEREE = 1 << 16, /* votes twice in one term */
 	BLX__CURE_NON_VOTER = 1 << 17,  /* refuses to vote until its own log makes it a voter */
 	BLX__CURE_PRE_VOTE = 1 << 22,   /* does not tell a candidate that its term is old */
-	BLX__CURE_UNVOTE = 1 << 26,     /* tells a voter too early that it is demoted */
+	BLX__CURE_UNVOTE = 1 << 26,     /* sends entries too early to those without a vote */
 	/* guard_send.c */
 	BLX__CURE_SEND = 1 << 18,       /* frees memory twice when a send fails */
 	BLX__CURE_TRANSFER = 1 << 19,   /* uses a transfer's memory after its callback */

@@ -190,7 +190,7 @@ if plain
       'long-lease': ['linearizable', '1..2000', '--leases'],
       'old-age': ['too old', '1..2000', '--leases'],
       # The cures that growing from one voter rests on: the votes of those who do not know that they
-      # have one, the lone voter's term, and what the demoted hears.
+      # have one, the lone voter's term, and what those without a vote hear.
       'cure:17': ['liveness', '1..3000', '--grow'],
       'cure:2': ['one log', '1..3000', '--grow', '--faults=power,stall', '--chaos-ms=10000'],
       'cure:26': ['liveness', '2440..8000', '--grow'],
