@@ -22,7 +22,7 @@ refused() {
 	has_voters "a b c" || fail "the voters have changed: ${*:2}"
 }
 # An attempt with an unknown outcome may have removed the member already.
-removes() { on a cluster remove "$@" || [ $? = 4 ]; }
+removes() { on "$@" || [ $? = 4 ]; }
 
 found a b c
 for name in a b c; do up "$name"; done
@@ -47,7 +47,7 @@ has_voters "a c" || fail "the forced demotion is not in the log"
 up c
 until_true 30 on a kv put /k 2
 # b has never got the demotion, so it may have won the election and undone it.
-until_true 30 removes --force b
+until_true 30 removes a cluster remove --force b
 until_true 30 has_voters "a c"
 
 echo "-- the voter that is down can be removed"
@@ -55,10 +55,10 @@ join "$(invite a d voter)" d >/dev/null
 up d
 until_true 30 has_voters "a c d"
 down c
-until_true 30 removes c
+until_true 30 removes a cluster remove c
 until_true 30 has_voters "a d"
 until_true 30 on a kv put /k 3
 
 echo "-- the last voter cannot leave"
-until_true 30 removes d
+until_true 30 removes a cluster remove d
 until_true 30 says "no other voter can take over from a" a cluster leave
