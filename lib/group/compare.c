@@ -62,7 +62,7 @@ static void send_digest(
 
 static bool message_decode(struct blx__reader *reader, struct message *ret_message)
 {
-	ret_message->step = blx__get_u8(reader);
+	*ret_message = (struct message){.step = blx__get_u8(reader)};
 	ret_message->term = blx__get_u64(reader);
 	ret_message->last = blx__get_u64(reader);
 	ret_message->durable.term = blx__get_u64(reader);
