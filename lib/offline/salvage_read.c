@@ -175,6 +175,18 @@ static void skip_covered(struct reading *reading, struct blx__salvage *salvage)
 	}
 }
 
+/* A file ends with its last command. Its record may end later, with barriers and configurations.
+ * Replicas are compared by the index and term of their images, so these must count. */
+static void advance_to_record(const struct reading *reading, const struct blx__salvage *salvage)
+{
+	const struct blx__wal_group *known = &reading->log->known;
+
+	if (blx__machine_inside(reading->machine).meta->index < salvage->snapshot_index) {
+		INVARIANT(salvage->snapshot_index == known->snapshot_index);
+		blx__machine_skip(reading->machine, known->snapshot_index, known->snapshot_term);
+	}
+}
+
 /* Applies the entries up to the first hole. */
 static int apply_prefix(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
@@ -182,6 +194,7 @@ static int apply_prefix(struct reading *reading, struct blx__salvage *salvage, b
 	int rv = 0;
 
 	skip_covered(reading, salvage);
+	advance_to_record(reading, salvage);
 	salvage->upto_index = salvage->snapshot_index;
 	if (salvage->upto_index == 0 && log->count > 0 && log->entries[0].index == 2) {
 		salvage->upto_index = 1; /* the first entry is a configuration, and no write */

@@ -8,6 +8,7 @@
 #include "machine/machine.h"
 #include "offline/found.h"
 #include "offline/salvage.h"
+#include "snapshot/manifest.h"
 #include "store/keep.h"
 #include "store/txn.h"
 #include "wal/wal.h"
@@ -133,6 +134,103 @@ Test(salvage, every_entry_of_the_log_is_applied, .init = begin, .fini = end)
 	cr_assert_eq(blx__image_meta(salvage.image)->index, 7);
 	cr_assert_eq(blx__image_meta(salvage.image)->term, 2);
 	cr_assert_eq(blx__image_meta(salvage.image)->revision, 5);
+	blx__salvage_finish(&salvage);
+}
+
+/* Records the file as the snapshot at that entry. The log is kept. */
+static void snapshot_record(struct blx__wal *wal, const struct blx__snapshot_info *info,
+	const struct blx__wal_entry *conf, const struct blx__wal_entry *last)
+{
+	struct blx__wal_snapshot record = {
+		.index = last->index, .term = last->term, .keep_from = 1};
+	struct blx__manifest manifest;
+	struct blx__buf encoded = {0};
+	struct blx__buf meta = {0};
+
+	blx__manifest_init(&manifest, info);
+	blx__manifest_encode(&manifest, &encoded);
+	blx__io_snapshot_meta_put(&meta, &(struct blx__io_snapshot_meta){.conf_index = conf->index,
+						 .conf = conf->data,
+						 .conf_len = conf->len,
+						 .manifest = encoded.data,
+						 .manifest_len = encoded.len});
+	record.meta = meta.data;
+	record.meta_len = meta.len;
+	cr_assert_eq(blx__wal_snapshot_sync(wal, 0, &record, &error), 0, "%s", error.message);
+	blx__buf_finish(&meta);
+	blx__buf_finish(&encoded);
+}
+
+/* Three puts up to index 5, a new leader's barrier at index 6, and then a snapshot. As at a running
+ * member, its file has the index and term of the last put. */
+static void snapshot_after_election(void)
+{
+	char path[256];
+	struct blx__wal_entry barrier = {
+		.index = 6, .term = 3, .type = RAFT_BARRIER, .data = "\0\0\0\0\0\0\0", .len = 8};
+	struct blx__snapshot_write_opts opts = {
+		.ctl = {.files = dirs.env.files}, .path = path, .product = "test"};
+	char name[BLX__SNAPSHOT_NAME_SIZE];
+	struct blx__snapshot_info info;
+	struct blx__wal_state state;
+	struct blx__salvage salvage;
+	struct blx__wal *wal;
+
+	log_fill(3);
+	read_back(&salvage);
+	blx__snapshot_name(5, 2, name);
+	(void)snprintf(path, sizeof path, "%s/snapshots/%s", dir, name);
+	opts.image = salvage.image;
+	cr_assert_eq(blx__snapshot_write(&opts, &info, &error), 0, "%s", error.message);
+	wal = wal_open();
+	cr_assert_eq(blx__wal_state_take(wal, 0, &state), 0);
+	cr_assert_eq(blx__wal_append_sync(wal, 0, &barrier, 1, &error), 0, "%s", error.message);
+	snapshot_record(wal, &info, &state.entries[0], &barrier);
+	blx__wal_state_finish(&state);
+	blx__wal_close_sync(wal);
+	blx__snapshot_info_finish(&info);
+	blx__salvage_finish(&salvage);
+}
+
+Test(salvage, a_snapshot_after_an_election_ends_at_the_barrier, .init = begin, .fini = end)
+{
+	struct blx__salvage salvage;
+
+	snapshot_after_election();
+	read_back(&salvage);
+	cr_assert_eq(salvage.snapshot_index, 6);
+	cr_assert_eq(salvage.reached.index, 6);
+	cr_assert_eq(salvage.reached.term, 3);
+	cr_assert_eq(blx__image_meta(salvage.image)->index, 6, "or it seems to lack an entry");
+	cr_assert_eq(blx__image_meta(salvage.image)->term, 3, "or a longer log of term 2 wins");
+	cr_assert_eq(blx__image_meta(salvage.image)->revision, 3);
+	cr_assert_eq(blx__image_items(salvage.image), 3);
+	blx__salvage_finish(&salvage);
+}
+
+Test(salvage, an_older_file_does_not_pass_for_a_lost_snapshot, .init = begin, .fini = end)
+{
+	struct blx__snapshot_info lost = {.meta = {.index = 8, .term = 3}, .size = 4096};
+	struct blx__wal_state state;
+	struct blx__salvage salvage;
+	struct blx__io_snapshot_meta meta;
+	struct blx__wal *wal;
+
+	snapshot_after_election();
+	wal = wal_open();
+	cr_assert_eq(blx__wal_state_take(wal, 0, &state), 0);
+	cr_assert_eq(
+		blx__io_snapshot_meta_get(state.snapshot_meta, state.snapshot_meta_len, &meta), 0);
+	cr_assert_eq(blx__found_from_snapshot(wal, 0, &lost, meta.conf, meta.conf_len, &error), 0,
+		"%s", error.message);
+	blx__wal_state_finish(&state);
+	blx__wal_close_sync(wal);
+
+	read_back(&salvage);
+	cr_assert_eq(salvage.damaged_index, 8);
+	cr_assert_eq(salvage.reached.index, 8);
+	cr_assert_eq(blx__image_meta(salvage.image)->index, 5);
+	cr_assert_eq(blx__image_meta(salvage.image)->term, 2);
 	blx__salvage_finish(&salvage);
 }
 
