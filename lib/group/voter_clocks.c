@@ -72,6 +72,16 @@ int64_t blx__voter_clocks_time_ms(struct blx__group *group)
 		       : blx__group_time_ms(group);
 }
 
+int64_t blx__voter_clocks_lead_ms(struct blx__group *system, int64_t time_ms, int64_t max_ms)
+{
+	PRE(system->system == NULL);
+
+	if (time_ms - blx__voter_clocks_time_ms(system) > max_ms) {
+		blx__clock_reach(&system->clock, time_ms, (int64_t)blx__mono_ms(system->env));
+	}
+	return time_ms - blx__voter_clocks_time_ms(system);
+}
+
 void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header)
 {
 	bool own =

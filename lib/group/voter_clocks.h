@@ -24,6 +24,11 @@ bool blx__voter_clocks_are_awaited(struct blx__group *group);
  * from the last entry. */
 int64_t blx__voter_clocks_time_ms(struct blx__group *group);
 
+/* Returns by how much a time that a group has reached is ahead of the time above. Beyond max_ms,
+ * this member's time catches up instead. It is about to jump then, as after a start, and a lead
+ * from before the jump would count twice. */
+int64_t blx__voter_clocks_lead_ms(struct blx__group *system, int64_t time_ms, int64_t max_ms);
+
 /* Keeps the cluster's time running, and asks the others while the wall clock is not believed. */
 void blx__voter_clocks_tick(struct blx__group *group);
 

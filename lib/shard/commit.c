@@ -208,6 +208,11 @@ static bool is_undelivered(const struct blx__response *response)
 	       response->outcome == BLX_OUTCOME_NOT_APPLIED;
 }
 
+static int64_t span_ms(const struct blx__group *system)
+{
+	return DEADLINE_TIMEOUTS * (int64_t)system->opts.election_timeout_ms;
+}
+
 static void on_ruling(const struct blx__response *response, void *data, uint64_t tag)
 {
 	struct commit *commit = data;
@@ -233,7 +238,7 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 		return;
 	}
 	shards->ahead_ms[commit->attempt.home] =
-		ruling.time_ms - blx__voter_clocks_time_ms(shards->system);
+		blx__voter_clocks_lead_ms(shards->system, ruling.time_ms, span_ms(shards->system));
 	finish(commit, &(struct blx__decision){.verdict = ruling.verdict});
 	answer(commit, &ruling.reply, is_final(ruling.reply.code));
 	commit_free(commit);
@@ -545,9 +550,7 @@ static void prepare_all(struct commit *commit)
 
 	commit->digest = blx__command_digest(&commit->write);
 	commit->attempt.id = blx__random_u64(system->env) | 1;
-	commit->attempt.deadline_ms =
-		(uint64_t)(time_ms > 0 ? time_ms : 0) +
-		DEADLINE_TIMEOUTS * (uint64_t)system->opts.election_timeout_ms;
+	commit->attempt.deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
 	if (commit->count == 0) {
 		decide(commit);
 		return;

@@ -121,6 +121,8 @@ static void ask(
 	call->body = *body;
 	call->request.op = op;
 	call->request.timeout_ms = ASK_MS;
+	/* The writes of others wait in a shard until the system group has caught up. */
+	call->request.subject = (struct blx__subject){.kind = BLX__SUBJECT_USER, .is_admin = true};
 	call->request.body = call->body.data;
 	call->request.body_len = call->body.len;
 	call->request.done = on_done;
@@ -215,6 +217,16 @@ static bool do_put(struct sim_stage *stage, char **words)
 
 	wish.key = (unsigned)atoi(words[2]);
 	wish.value = (uint32_t)atoi(words[3]);
+	return ask_and_tell(stage, member_of(stage, words[1]), &wish);
+}
+
+/* both MEMBER KEY KEY: one transaction that puts both, if the first is absent */
+static bool do_both(struct sim_stage *stage, char **words)
+{
+	struct sim_wish wish = {.kind = SIM_WISH_TXN, .value = 1, .other_value = 1, .size_max = 16};
+
+	wish.key = (unsigned)atoi(words[2]);
+	wish.other = (unsigned)atoi(words[3]);
 	return ask_and_tell(stage, member_of(stage, words[1]), &wish);
 }
 
@@ -723,6 +735,14 @@ static bool do_replica(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* decisions MEMBER: how many its replicas keep */
+static bool do_decisions(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	return is_there(stage, member) && answer(stage, "%u", sim_stage_count_decisions(member));
+}
+
 /* roomy: members that start from here on have logs that no story fills */
 static bool do_roomy(struct sim_stage *stage, char **words)
 {
@@ -770,7 +790,8 @@ static const struct {
 	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
 	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
 	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
-	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy}};
+	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
+	{"both", 4, do_both}, {"decisions", 2, do_decisions}};
 
 #define WORDS_MAX 5
 

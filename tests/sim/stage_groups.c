@@ -2,6 +2,7 @@
 #include "stage_groups.h"
 
 #include "machine/command.h"
+#include "machine/ledger.h"
 #include "node/impl.h"
 #include "store/path.h"
 
@@ -48,4 +49,27 @@ void sim_stage_describe_replica(
 		self != NULL && self->role == BLX__VOTER ? "voter" : "learner",
 		blx__io_is_asleep(group->io) ? "asleep" : "awake",
 		blx__raft_last(group->raft) - blx__raft_applied(group->raft));
+}
+
+unsigned sim_stage_count_decisions(const struct sim_member *member)
+{
+	struct blx__ledger_key all = blx__ledger_key(BLX__LEDGER_DECISION);
+	unsigned count = 0;
+	unsigned number;
+
+	for (number = 0; number < BLX__GROUPS_MAX; number++) {
+		struct blx__replica *replica = blx__shards_replica(&member->node->shards, number);
+		struct blx__cursor cursor;
+		const struct blx__item *item;
+
+		if (replica == NULL) {
+			continue;
+		}
+		item = blx__ledger_first(
+			&cursor, blx__machine_inside(replica->group.machine).ledger, all);
+		for (; item != NULL; item = blx__ledger_next(&cursor, all)) {
+			count++;
+		}
+	}
+	return count;
 }

@@ -13,4 +13,7 @@ bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *
 void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size);
 
+/* Counts the decisions on transactions over groups, in all replicas of the member. */
+unsigned sim_stage_count_decisions(const struct sim_member *member);
+
 #endif
