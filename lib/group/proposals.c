@@ -2,6 +2,7 @@
 #include "group/proposals.h"
 
 #include "base/assert.h"
+#include "base/format.h"
 #include "base/mem.h"
 #include "group/batch.h"
 #include "machine/command.h"
@@ -59,13 +60,30 @@ static void queue_drop(struct blx__proposals *proposals, struct blx__request *re
 	}
 }
 
+/* An entry has no subjects at cluster version 1. But entries of earlier leaders that are not
+ * applied yet may raise the version and enable access rules, and those would refuse an unknown
+ * subject. */
+static bool may_lose_subject(struct blx__group *group)
+{
+	uint64_t term;
+
+	if (blx__format_has(BLX__FORMAT_ENTRY, blx__group_version(group), BLX__ENTRY_SUBJECTS)) {
+		return false;
+	}
+	term = blx__guard_term_of(group->guard, blx__raft_applied(group->raft) + 1);
+	return term != 0 && term < blx__raft_term(group->raft);
+}
+
 /* Returns whether the system group here may lack what the checks of the write go by. */
 static bool is_too_early(struct blx__group *group, const struct blx__request *request)
 {
 	const struct blx__subject *subject = &request->subject;
 
+	if (group->system == NULL) {
+		return may_lose_subject(group);
+	}
 	/* Until then the replica may be from before the access rules were enabled. */
-	return group->system != NULL && !group->system->caught_up && !subject->is_admin &&
+	return !group->system->caught_up && !subject->is_admin &&
 	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
 }
 

@@ -37,6 +37,8 @@ static struct {
 	int refusal; /* and of what is not that it is said */
 	uint32_t version;
 	bool is_version_due;
+	uint64_t term;
+	uint64_t next_term; /* of the first entry that is not applied; 0: all are */
 } world;
 
 struct write {
@@ -70,7 +72,7 @@ bool blx__raft_transferring(const struct blx__raft *raft)
 	return world.transferring;
 }
 
-/* Only a traced write asks for these. */
+/* Only a traced write asks for this. */
 uint64_t blx__raft_last(struct blx__raft *raft)
 {
 	(void)raft;
@@ -80,7 +82,20 @@ uint64_t blx__raft_last(struct blx__raft *raft)
 uint64_t blx__raft_term(const struct blx__raft *raft)
 {
 	(void)raft;
+	return world.term;
+}
+
+uint64_t blx__raft_applied(const struct blx__raft *raft)
+{
+	(void)raft;
 	return 1;
+}
+
+uint64_t blx__guard_term_of(const struct blx__guard *guard, uint64_t index)
+{
+	(void)guard;
+	cr_assert_eq(index, 2);
+	return world.next_term;
 }
 
 void *raft_malloc(size_t n)
@@ -204,6 +219,7 @@ static void begin(void)
 	asks = (struct blx__subject){.kind = BLX__SUBJECT_UNKNOWN};
 	world.leader = true;
 	world.version = 1;
+	world.term = 1;
 	world.env.ops = &env_ops;
 	world.group.env = &world.env;
 	world.identity.id = 3;
@@ -859,6 +875,38 @@ Test(proposals, write_that_needs_the_next_version_waits_only_if_that_is_due, .in
 	cr_assert_eq(writes[1].done, 0);
 	cr_assert_eq(world.desk.waiting.next, &writes[1].request.link);
 	cr_assert_eq(world.given_count, 0);
+}
+
+/* The entries of earlier leaders may raise the version and enable access rules. */
+Test(proposals, a_new_leader_logs_no_write_without_its_subject_before_it_knows_the_version,
+	.init = begin, .fini = end)
+{
+	command_make(10);
+	asks = (struct blx__subject){.kind = BLX__SUBJECT_USER, .uid = 1000};
+	world.term = 5;
+	world.next_term = 4;
+
+	add(0, 1);
+
+	cr_assert_eq(world.given_count, 0);
+	cr_assert_eq(writes[0].done, 0);
+	cr_assert_eq(world.desk.waiting.next, &writes[0].request.link);
+
+	world.version = 2; /* it need not apply the others first */
+	add(1, 1);
+
+	cr_assert_str_eq(subject_in_entry(0), "uid:1000@n3");
+}
+
+Test(proposals, a_leader_at_version_1_does_not_wait_for_its_own_entries, .init = begin, .fini = end)
+{
+	command_make(10);
+	world.term = 5;
+	world.next_term = 5;
+
+	add(0, 1);
+
+	cr_assert_eq(world.given_count, 1);
 }
 
 Test(proposals, a_write_to_a_shard_waits_until_the_access_rules_have_caught_up, .init = begin,
