@@ -84,6 +84,16 @@ static struct sim_member *member_of(struct sim_stage *stage, const char *name)
 
 /* ---- questions ---- */
 
+static bool names_leader(struct sim_stage *stage, const struct blx__response *health)
+{
+	const struct sim_member *leader = sim_cluster_leader(&stage->cluster);
+	char text[32];
+
+	(void)snprintf(
+		text, sizeof text, "\"leader\":\"%c\"", leader != NULL ? leader->name[0] : '?');
+	return memmem(health->body, health->body_len, text, strlen(text)) != NULL;
+}
+
 static void on_done(struct blx__request *request, const struct blx__response *response)
 {
 	struct sim_stage_call *call = request->data;
@@ -95,6 +105,9 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	if (response->code == 0 && request->op == BLX__OP_GET &&
 		blx__got_get(response->body, response->body_len, &got) == 0) {
 		call->value = sim_value_parse(got.value, got.value_len);
+	}
+	if (response->code == 0 && request->op == BLX__OP_HEALTH) {
+		call->value = names_leader(call->stage, response);
 	}
 }
 
@@ -140,6 +153,9 @@ static bool tell_result(struct sim_stage *stage)
 
 	if (call->code == 0 && call->request.op == BLX__OP_GET) {
 		return answer(stage, "%u", call->value);
+	}
+	if (call->code == 0 && call->request.op == BLX__OP_HEALTH) {
+		return answer(stage, "as %s sees it", call->value != 0 ? "the leader" : "another");
 	}
 	return answer(stage, "%s%s", call->code == 0 ? "ok" : blx_strerror(call->code),
 		call->outcome == BLX_OUTCOME_UNKNOWN       ? ", may have been done"
@@ -208,6 +224,15 @@ static bool do_keep(struct sim_stage *stage, char **words)
 	blx__buf_init(&body);
 	blx__put_u64(&body, strtoull(words[2], NULL, 10));
 	return ask_and_wait(stage, member, BLX__OP_LEASE_KEEP, &body);
+}
+
+/* health MEMBER: whose view does it tell? */
+static bool do_health(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	return is_there(stage, member) &&
+	       ask_and_wait(stage, member, BLX__OP_HEALTH, &(struct blx__buf){0});
 }
 
 /* put MEMBER KEY VALUE */
@@ -791,7 +816,7 @@ static const struct {
 	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
 	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
 	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
-	{"both", 4, do_both}, {"decisions", 2, do_decisions}};
+	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health}};
 
 #define WORDS_MAX 5
 
