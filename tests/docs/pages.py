@@ -21,7 +21,7 @@ docs = root / "docs"
 api = json.loads(api_json.read_text())
 verbs = json.loads(subprocess.check_output([sys.argv[4], "--help", "-o", "json"]))["verbs"]
 pages = {path.name: path for path in [*docs.glob("man/man?/*"), *made.glob("man?/*")]}
-guides = sorted(docs.glob("*.md"))
+guides = sorted([*docs.glob("*.md"), *docs.glob("design/*.md")])
 
 
 def plain(path):
@@ -93,8 +93,8 @@ def links(path):
 
 def index():
     text = (docs / "README.md").read_text()
-    yield from (f"docs/README.md lacks {path.name}" for path in guides
-                if f"({path.name})" not in text and path.name != "README.md")
+    yield from (f"docs/README.md lacks {path.relative_to(docs)}" for path in guides
+                if f"({path.relative_to(docs)})" not in text and path.name != "README.md")
 
 
 def pictures():
@@ -107,4 +107,5 @@ def pictures():
 
 
 common.finish([*manual(), *warnings(), *index(), *pictures(),
-               *(fault for path in guides for check in (names, links) for fault in check(path))])
+               *(fault for path in [*guides, root / "ARCHITECTURE.md"]
+                 for check in (names, links) for fault in check(path))])
