@@ -326,27 +326,6 @@ static bool waits_for_revision(struct blx__node *node, struct blx__request *requ
 	return true;
 }
 
-/* A read round outlasts the leadership in which it began: the next leader confirms it. Returns
- * whether that has left this member with a request that only the leader can answer. A confirmed
- * index is right at any member. */
-static bool is_for_next_leader(const struct blx__node *node, const struct blx__request *request)
-{
-	return performers[request->op].lead != NULL && request->op != BLX__OP_READ_INDEX &&
-	       !blx__group_is_leader(group_of(node, request));
-}
-
-/* The member that has forwarded a request finds the next leader itself. */
-static void pass_to_next_leader(struct blx__node *node, struct blx__request *request)
-{
-	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
-		blx__request_fail(
-			request, BLX_ENOTLEADER, "%s is no longer the leader", node->identity.name);
-	} else {
-		blx__request_move(
-			request, BLX__REQUEST_WAITING, &group_of(node, request)->desk->waiting);
-	}
-}
-
 void blx__node_answer(struct blx__request *request, void *data)
 {
 	struct blx__node *node = data;
@@ -361,8 +340,8 @@ void blx__node_answer(struct blx__request *request, void *data)
 	 * requests that it performs itself. */
 	if (blx__shards_replica(&node->shards, request->group) == NULL) {
 		blx__request_fail(request, BLX__EMOVED, "the replica was dropped");
-	} else if (is_for_next_leader(node, request)) {
-		pass_to_next_leader(node, request);
+	} else if (blx__forward_is_for_next_leader(group_of(node, request), request)) {
+		blx__forward_to_next_leader(group_of(node, request), request);
 	} else if (performer->lead != NULL || blx__request_permitted(node->group, request)) {
 		performer->answer(node, request);
 	}

@@ -201,3 +201,21 @@ bool blx__forward_to(struct blx__group *group, struct blx__request *request, con
 	}
 	return true;
 }
+
+bool blx__forward_is_for_next_leader(
+	const struct blx__group *group, const struct blx__request *request)
+{
+	/* A confirmed index is right at any member. */
+	return !blx__group_is_leader(group) && request->op != BLX__OP_READ_INDEX &&
+	       blx__op_row(request->op)->performer == BLX__PERFORMER_LEADER;
+}
+
+void blx__forward_to_next_leader(struct blx__group *group, struct blx__request *request)
+{
+	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
+		blx__request_fail(request, BLX_ENOTLEADER, "%s is no longer the leader",
+			group->identity->name);
+	} else {
+		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+	}
+}

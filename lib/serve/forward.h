@@ -29,4 +29,13 @@ void blx__forward_take_back(struct blx__group *group);
  */
 bool blx__forward_to(struct blx__group *group, struct blx__request *request, const char *name);
 
+/* A read round outlasts the leadership in which it began: the next leader confirms it. Returns
+ * whether that has left this member with a request that only the leader can answer. */
+bool blx__forward_is_for_next_leader(
+	const struct blx__group *group, const struct blx__request *request);
+
+/* Lets such a request wait to be dispatched again. Refuses a forwarded one, whose sender finds the
+ * next leader itself. */
+void blx__forward_to_next_leader(struct blx__group *group, struct blx__request *request);
+
 #endif
