@@ -212,6 +212,14 @@ static unsigned choose_for_deciders(struct blx__shards *shards, struct blx__requ
 		request->flags |= BLX__CALL_FORWARDED;
 		return group;
 	}
+	/* A demoted member leads its groups until others have taken over. The home would refuse
+	 * each attempt, and their parts would fill the log that the successor must catch up with.
+	 */
+	if (!is_voter(shards->system)) {
+		blx__request_fail(
+			request, BLX_ENOTLEADER, "only voters coordinate transactions over groups");
+		return NO_GROUP;
+	}
 	blx__commit_begin(shards, request, choice.is_ahead);
 	return NO_GROUP;
 }

@@ -136,6 +136,9 @@ static void ask(
 	call->request.timeout_ms = ASK_MS;
 	/* The writes of others wait in a shard until the system group has caught up. */
 	call->request.subject = (struct blx__subject){.kind = BLX__SUBJECT_USER, .is_admin = true};
+	if (op == BLX__OP_WRITE && blx__command_is_own(body->data, body->len)) {
+		call->request.subject = (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM};
+	}
 	call->request.body = call->body.data;
 	call->request.body_len = call->body.len;
 	call->request.done = on_done;
@@ -747,6 +750,17 @@ static bool do_set(struct sim_stage *stage, char **words)
 	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
 }
 
+/* step MEMBER PATH PATH: its deciders put both in one transaction */
+static bool do_step(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	struct blx__buf body;
+
+	blx__buf_init(&body);
+	return is_there(stage, member) && sim_stage_encode_step(words[2], words[3], &body) &&
+	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
+}
+
 /* replica MEMBER GROUP */
 static bool do_replica(struct sim_stage *stage, char **words)
 {
@@ -816,7 +830,8 @@ static const struct {
 	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
 	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
 	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
-	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health}};
+	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health},
+	{"step", 4, do_step}};
 
 #define WORDS_MAX 5
 

@@ -10,21 +10,41 @@
 #include <stdio.h>
 #include <string.h>
 
-bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body)
+static bool add_put(struct blx__txn *txn, const char *path, const char *value)
 {
 	uint8_t key[BLX__KEY_LEN_MAX];
 	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
 		.key = key,
 		.value = (const uint8_t *)value,
 		.value_len = value != NULL ? strlen(value) : 0};
+
+	return blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0 &&
+	       blx__txn_add(txn, &line) == 0;
+}
+
+bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body)
+{
 	struct blx__txn txn;
 	bool is_valid;
 
 	blx__txn_init(&txn);
-	is_valid = blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0 &&
-		   blx__txn_add(&txn, &line) == 0;
+	is_valid = add_put(&txn, path, value);
 	if (is_valid) {
 		blx__command_of_txn(&txn, body);
+	}
+	blx__txn_finish(&txn);
+	return is_valid;
+}
+
+bool sim_stage_encode_step(const char *path, const char *other, struct blx__buf *body)
+{
+	struct blx__txn txn;
+	bool is_valid;
+
+	blx__txn_init(&txn);
+	is_valid = add_put(&txn, path, "1") && add_put(&txn, other, "1");
+	if (is_valid) {
+		blx__command_of_own(&txn, body);
 	}
 	blx__txn_finish(&txn);
 	return is_valid;

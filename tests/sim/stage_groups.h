@@ -9,6 +9,9 @@
  * invalid. */
 bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body);
 
+/* Appends a command of the deciders that puts both paths. False: a path is invalid. */
+bool sim_stage_encode_step(const char *path, const char *other, struct blx__buf *body);
+
 /* Describes the member's replica of the group. */
 void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size);
