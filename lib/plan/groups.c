@@ -171,6 +171,52 @@ static bool has_majority_up(const struct look *look, const struct blx__replicas 
 	return 2 * up > voters->count;
 }
 
+/* Such a member may lead the group, and others believe it only while the map or a report gives it a
+ * replica (shard/beat.c, group/io_trust.c). A restart forgets the reports. So it stays in the map
+ * until its successor votes. */
+static bool is_demoted_voter(
+	const struct blx__holder_facts *member, const struct blx__group_report *report)
+{
+	return member != NULL && member->is_demoted && member->is_up &&
+	       blx__replicas_have(&report->voters, member->id);
+}
+
+/* Adds the successor of a demoted voter, or else removes that voter. Each step waits until the
+ * group has followed the last one. */
+static bool phase_out(const struct look *look, struct blx__replicas *set, uint64_t id,
+	const struct blx__group_report *report)
+{
+	unsigned cost = 0;
+	struct blx__replicas rest = *set;
+	const struct blx__holder_facts *best;
+
+	if (!blx__replicas_equal(&report->voters, set)) {
+		return false;
+	}
+	blx__replicas_remove(&rest, id);
+	best = best_for(look, &rest, id, &cost);
+	if (best != NULL && rest.count < look->facts->replicas) {
+		blx__replicas_add(set, best->id);
+		return true;
+	}
+	if (rest.count > 0) {
+		*set = rest;
+	}
+	return rest.count > 0;
+}
+
+/* A leader may be demoted when its replica is moving already, or return after it was replaced. */
+static bool recall_demoted_leader(
+	const struct look *look, struct blx__replicas *set, const struct blx__group_report *report)
+{
+	if (!is_demoted_voter(member_of(look, report->leader), report) ||
+		blx__replicas_have(set, report->leader) || are_voters(set, report)) {
+		return false;
+	}
+	blx__replicas_add(set, report->leader);
+	return blx__replicas_have(set, report->leader);
+}
+
 /* Takes a replica from a member that cannot have it, or that has never got it and is down. A lost
  * member keeps it if nobody else can take it.
  *
@@ -186,7 +232,15 @@ static bool repair(
 	for (i = 0; i < set->count; i++) {
 		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
 		bool is_out = member == NULL || !member->may_hold;
+		bool has_successor =
+			member != NULL && member->is_demoted && set->count > look->facts->replicas;
 
+		if (is_demoted_voter(member, report)) {
+			if (phase_out(look, set, member->id, report)) {
+				return true;
+			}
+			continue;
+		}
 		if (is_out && (member == NULL || !member->is_up) &&
 			blx__replicas_have(&report->voters, set->ids[i]) &&
 			!has_majority_up(look, &report->voters)) {
@@ -196,7 +250,7 @@ static bool repair(
 			(member->is_up || blx__replicas_have(&report->voters, member->id))) {
 			continue;
 		}
-		if (replace(look, set, set->ids[i], UINT32_MAX)) {
+		if (!has_successor && replace(look, set, set->ids[i], UINT32_MAX)) {
 			return true;
 		}
 		if (is_out && set->count > 1) {
@@ -303,7 +357,8 @@ static void plan_replicas(struct look *look)
 		}
 		group->is_founded = true;
 		look->group = i;
-		if (repair(look, &group->wanted, report) ||
+		if (recall_demoted_leader(look, &group->wanted, report) ||
+			repair(look, &group->wanted, report) ||
 			(is_steady(look, i) &&
 				improve(look, &group->wanted, changing < BALANCING_MAX))) {
 			changing++;

@@ -13,8 +13,9 @@
 
 struct blx__holder_facts {
 	uint64_t id;
-	uint64_t zone; /* equal for members of one zone; those without one count as a zone */
-	bool may_hold; /* by its role, and because it is not about to be removed */
+	uint64_t zone;   /* equal for members of one zone; those without one count as a zone */
+	bool may_hold;   /* by its role, and because it is not about to be removed */
+	bool is_demoted; /* its role alone forbids replicas */
 	bool is_up;
 	bool is_lost;                   /* for longer than groups.repair_after */
 	uint64_t region;                /* likewise equal for members of one region */

@@ -132,6 +132,7 @@ static struct blx__holder_facts facts_of(
 	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
 	struct blx__holder_facts facts = {.id = member->id,
 		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
+		.is_demoted = !has_role(shards, member),
 		.is_up = is_up(shards, member->id)};
 
 	facts.is_lost = !facts.is_up && shards->settings.repair_after_ns != 0 &&

@@ -264,7 +264,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'stuck-leader', '
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group', 'spreading-watch',
-  'early-coordinator', 'deposed-leader', 'demoted-decider']
+  'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

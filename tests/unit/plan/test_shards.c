@@ -414,6 +414,64 @@ Test(groups, a_frozen_voter_that_was_replaced_returns_to_the_map, .init = begin,
 	cr_assert_eq(wanted->count, 3);
 }
 
+static struct blx__holder_facts *demote(uint64_t id)
+{
+	members[id - 1].may_hold = false;
+	members[id - 1].is_demoted = true;
+	return &members[id - 1];
+}
+
+Test(groups, demoted_voters_stay_in_the_map_until_their_successors_vote, .init = begin, .fini = end)
+{
+	const struct blx__replicas *wanted = &map.groups[1].wanted;
+	struct blx__replicas before;
+
+	join("aaaaa");
+	want_groups(1);
+	(void)settle();
+	before = *wanted;
+	(void)demote(before.ids[0]);
+	(void)demote(before.ids[1]);
+
+	cr_assert(plan());
+	cr_assert_not(plan());
+	cr_assert(wanted->count == 4 && count_new(&before, wanted) == 0);
+
+	follow();
+	cr_assert(plan());
+	cr_assert_not(plan(), "until the first one has left the group");
+	cr_assert(wanted->count == 3 && blx__replicas_have(wanted, before.ids[1]));
+
+	(void)settle();
+	cr_assert(wanted->count == 3 && held_by(before.ids[0]) + held_by(before.ids[1]) == 0);
+}
+
+Test(groups, a_demoted_voter_leaves_the_map_while_it_is_down_and_returns_if_it_leads, .init = begin,
+	.fini = end)
+{
+	const struct blx__replicas *wanted = &map.groups[1].wanted;
+	struct blx__holder_facts *demoted;
+
+	join("aaaaa");
+	want_groups(1);
+	(void)settle();
+	demoted = demote(reports[1].leader);
+	cr_assert(plan());
+
+	demoted->is_up = false;
+	cr_assert(plan());
+	cr_assert_not(plan());
+	cr_assert(wanted->count == 3 && held_by(demoted->id) == 0, "it gets no second successor");
+
+	demoted->is_up = true;
+	cr_assert(plan());
+	cr_assert_not(plan());
+	cr_assert(wanted->count == 4 && held_by(demoted->id) == 1 && led_by(demoted->id) == 0);
+
+	(void)settle();
+	cr_assert(wanted->count == 3 && held_by(demoted->id) == 0);
+}
+
 Test(groups, a_member_that_leaves_gives_up_all_but_the_last_replica, .init = begin, .fini = end)
 {
 	join("aaa");
@@ -519,6 +577,7 @@ static void disturb(struct blx__rng *rng)
 	member->is_up = blx__rng_below(rng, 4) != 0;
 	member->is_lost = !member->is_up && blx__rng_below(rng, 2) != 0;
 	member->may_hold = blx__rng_below(rng, 6) != 0;
+	member->is_demoted = !member->may_hold && member->id % 2 != 0;
 	member->zone = blx__rng_below(rng, 4);
 	reports[1 + blx__rng_below(rng, 10)].load = blx__rng_below(rng, 3000);
 	facts.groups.replicas = blx__rng_below(rng, 8) != 0
