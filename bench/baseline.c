@@ -3,7 +3,7 @@
  * What the members are measured against: the disk's own synchronous write, and
  * bare libraft on raft_uv in three processes on loopback, with an empty state
  * machine, driven from inside the leader's loop with up to 128 operations in
- * an entry. Unsafe as it is (see lib/raft/guard.h), but as fast as libraft goes.
+ * an entry. Unsafe as it is (see lib/cluster/raft/guard.h), but as fast as libraft goes.
  *
  *	baseline DIR MILLISECONDS
  *

@@ -2,13 +2,13 @@
 /*
  * blixard-agentd: starts and stops the units of this host for a member that is not root. It runs
  * as root, has no network, and does only what the host's own list allows. What it serves is in
- * lib/agentd; the list, the drop-ins and the hold file are those of a member that is root.
+ * lib/systemd/agentd; the list, the drop-ins and the hold file are those of a member that is root.
  */
 #include "journal.h"
 
-#include "agentd/server.h"
-#include "sys/drivers.h"
-#include "sys/uv_env.h"
+#include "core/os/uv_env.h"
+#include "systemd/agentd/server.h"
+#include "systemd/units/drivers.h"
 
 #include <blixard/library.h>
 #include <blixard/node.h>

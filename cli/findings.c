@@ -30,7 +30,7 @@
 /* A shorter time shows the log and the first snapshots grow to their usual size. */
 #define TREND_MIN_S 500
 
-/* As in lib/net/trips.h and lib/group/distance.h. */
+/* As in lib/cluster/net/trips.h and lib/cluster/group/distance.h. */
 #define FAR_S              0.005
 #define ELECTION_TRIPS_MIN 4
 

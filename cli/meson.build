@@ -49,7 +49,7 @@ if dep_systemd.found()
   agentd_exe = executable('blixard-agentd', files('agentd.c', 'journal.c', 'utc.c'),
     include_directories: [inc_public, inc_lib],
     c_args: '-DBLIXARD_COMMAND="' + get_option('prefix') / get_option('bindir') / 'blixard"',
-    link_with: [lib_agentd, lib_rpc, lib_sys, lib_record, lib_store, lib_api, lib_base],
+    link_with: [lib_agentd, lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_api, lib_base],
     dependencies: [dep_systemd, dep_uv, dep_jansson, dep_threads],
     install: true, install_dir: get_option('sbindir'))
 endif

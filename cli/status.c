@@ -98,7 +98,7 @@ static json_int_t trip_us(const json_t *member)
 
 static bool has_far_member(const json_t *members)
 {
-	enum { FAR_US = 5000 }; /* as in lib/net/trips.h */
+	enum { FAR_US = 5000 }; /* as in lib/cluster/net/trips.h */
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++) {

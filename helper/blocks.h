@@ -3,7 +3,7 @@
 #ifndef BLX_HELPER_BLOCKS_H
 #define BLX_HELPER_BLOCKS_H
 
-#include "request/disk_copy.h"
+#include "store/request/disk_copy.h"
 
 struct blocks {
 	int fd;

@@ -8,8 +8,8 @@
 #include "files.h"
 #include "verbs.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
 
 #include <fcntl.h>
 #include <stdio.h>

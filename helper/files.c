@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "files.h"
 
-#include "base/error.h"
-#include "base/mem.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include "psk.h"
 #include "verbs.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "logs.h"
 
-#include "base/time.h"
-#include "record/names.h"
-#include "sys/unit_list.h"
+#include "core/base/time.h"
+#include "store/record/names.h"
+#include "systemd/units/unit_list.h"
 
 #include <blixard/unit.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Of the library, the helper has lib/base, and from lib/sys the host's list of units.
+# Of the library, the helper has lib/core/base, and from lib/systemd/units the host's list of units.
 helper_deps = [dep_jansson, dep_openssl, dep_systemd, dep_threads, dep_uv]
 lib_helper = static_library('blx-helper',
   files(
@@ -26,7 +26,7 @@ lib_helper = static_library('blx-helper',
     'targets.c',
     'vm.c',
   ),
-  include_directories: [inc_public, inc_lib], link_with: [lib_sys, lib_record, lib_store, lib_base],
+  include_directories: [inc_public, inc_lib], link_with: [lib_units, lib_os, lib_record, lib_store, lib_base],
   dependencies: helper_deps)
 helper_exe = executable('blixard-helper', files('main.c'),
   include_directories: [inc_public, inc_lib], link_with: lib_helper, dependencies: helper_deps,

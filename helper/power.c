@@ -3,7 +3,7 @@
 #include "mirror.h"
 #include "verbs.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 /* A guest that is still booting misses the button. */
 #define PRESS_AGAIN_MS 2000

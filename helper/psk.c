@@ -3,8 +3,8 @@
 
 #include "files.h"
 
-#include "base/base64.h"
-#include "base/mem.h"
+#include "core/base/base64.h"
+#include "core/base/mem.h"
 
 #include <inttypes.h>
 #include <openssl/hmac.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "qemu.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 #include <errno.h>
 #include <inttypes.h>

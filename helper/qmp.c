@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "qmp.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "request.h"
 
-#include "base/error.h"
+#include "core/base/error.h"
 
 #include <errno.h>
 #include <poll.h>

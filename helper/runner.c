@@ -3,7 +3,7 @@
 
 #include "files.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 
 #include <glob.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "files.h"
 #include "qmp.h"
 
-#include "base/error.h"
+#include "core/base/error.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 
 #include "verbs.h"
 
-#include "base/error.h"
+#include "core/base/error.h"
 
 #include <errno.h>
 #include <fcntl.h>

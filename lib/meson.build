@@ -3,40 +3,48 @@
 # stands above it in this file. tests/tidy holds the includes to it.
 #
 # What a program needs to use a cluster. It makes up libblixard-client.
-subdir('base')
-subdir('store')
-subdir('record')
-subdir('sys')
-subdir('rpc')
-subdir('request')
-subdir('machine')
-subdir('watch')
-subdir('plan')
-subdir('client')
-subdir('api')
-subdir('kit')
-# What a member needs in addition. Only embed knows client, api and kit.
-subdir('wal')
-subdir('snapshot')
-subdir('raft')
-subdir('net')
-subdir('group')
-subdir('serve')
-subdir('shard')
-subdir('region')
-subdir('agentd')
-subdir('host')
-subdir('offline')
-subdir('node')
-subdir('embed')
+subdir('core/base')
+subdir('store/kv')
+subdir('store/record')
+subdir('core/os')
+subdir('systemd/units')
+subdir('core/rpc')
+subdir('store/request')
+subdir('store/machine')
+subdir('store/watch')
+subdir('cluster/plan')
+subdir('placement')
+subdir('migration/scheduler')
+subdir('client/handle')
+subdir('client/api')
+subdir('client/kit')
+subdir('migration/api')
+subdir('service')
+# What a member needs in addition. Only systemd/api and cluster/embed know the layers of client.
+subdir('cluster/wal')
+subdir('cluster/snapshot')
+subdir('cluster/sql')
+subdir('cluster/raft')
+subdir('cluster/net')
+subdir('cluster/group')
+subdir('cluster/serve')
+subdir('cluster/shard')
+subdir('cluster/region')
+subdir('systemd/agentd')
+subdir('migration/host')
+subdir('cluster/offline')
+subdir('cluster/member')
+subdir('systemd/api')
+subdir('cluster/embed')
 # What tests need in addition. Only libblixard-sim has it.
-subdir('sim')
-subdir('testing')
+subdir('sim/world')
+subdir('sim/testing')
 
-client_layers = [lib_base, lib_store, lib_record, lib_sys, lib_rpc, lib_request, lib_machine,
-  lib_watch, lib_plan, lib_client, lib_api, lib_kit]
-blixard_layers = client_layers + [lib_wal, lib_snapshot, lib_raft, lib_net, lib_group, lib_serve,
-  lib_shard, lib_region, lib_agentd, lib_host, lib_offline, lib_node, lib_embed]
+blixard_layers = [lib_base, lib_store, lib_record, lib_os, lib_units, lib_rpc, lib_request,
+  lib_machine, lib_watch, lib_plan, lib_placement, lib_scheduler, lib_client, lib_api, lib_kit,
+  lib_migration_api, lib_service, lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group,
+  lib_serve, lib_shard, lib_region, lib_agentd, lib_host, lib_offline, lib_member, lib_units_api,
+  lib_embed]
 blixard_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
   dep_threads]
 project_numbers = meson.project_version().split('.')
@@ -59,9 +67,9 @@ member_library = {
 # For programs without a member of their own. Layers without public functions are linked as
 # archives, so that only what the others use is in it. A reference to a member fails to link.
 client_library = {
-  'link_whole': [lib_plan, lib_api, lib_kit],
-  'link_with': [lib_client, lib_watch, lib_machine, lib_request, lib_rpc, lib_sys, lib_record,
-    lib_store, lib_base],
+  'link_whole': [lib_placement, lib_api, lib_kit, lib_migration_api, lib_service],
+  'link_with': [lib_client, lib_scheduler, lib_watch, lib_machine, lib_request, lib_rpc, lib_os,
+    lib_record, lib_store, lib_base],
   'dependencies': [dep_uv, dep_jansson, dep_openssl, dep_threads],
   'link_args': stay_loaded +
     ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-client.sym'],

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A model of transactions over groups: lib/shard/commit.h and sweep.h. Two groups have one key
+ * A model of transactions over groups: lib/cluster/shard/commit.h and sweep.h. Two groups have one key
  * each. Two transactions read both keys and add one to each. The first has two attempts, which
  * may overlap, as when a client repeats its write at another member. The second has one attempt,
  * with either group as its home.
@@ -124,7 +124,7 @@ bit may_forget[ATTEMPTS];
 hidden byte verdict;
 hidden byte each;
 
-/* ---- the group of the part: lib/machine/machine_commit.c ---- */
+/* ---- the group of the part: lib/store/machine/shard/machine_commit.c ---- */
 
 inline prepare(a)
 {
@@ -202,7 +202,7 @@ inline ask(a, ticket)
 inline step(a)
 {
 	if
-	/* The coordinator: lib/shard/commit.c. It may get the vote of any copy of PREPARE. */
+	/* The coordinator: lib/cluster/shard/commit.c. It may get the vote of any copy of PREPARE. */
 	:: d_step { phase[a] == PREPARING && tickets[a] >= 1 -> phase[a] = DECIDING; named[a] = 1 }
 	:: d_step { phase[a] == PREPARING && tickets[a] >= 2 -> phase[a] = DECIDING; named[a] = 2 }
 	:: d_step {
@@ -221,7 +221,7 @@ inline step(a)
 	:: d_step { finishes[a] & FINISH(part[a], ABORT) -> finish(a, part[a], ABORT) }
 	:: d_step { finishes[a] & FINISH(part[a], COMMIT) -> finish(a, part[a], COMMIT) }
 
-	/* Questions of a coordinator or of the part's leader, at any time: lib/shard/sweep.c. */
+	/* Questions of a coordinator or of the part's leader, at any time: lib/cluster/shard/sweep.c. */
 	:: d_step { tickets[a] >= 1 -> ask(a, 1); send_finish(a, 1) }
 	:: d_step { tickets[a] >= 2 -> ask(a, 2); send_finish(a, 2) }
 

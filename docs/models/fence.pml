@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A model of one exclusive service whose record is in another group than the host leases
- * (plan/lapse.c, host/agent_shards.c). Spin checks that two copies never run at once. Time, units
+ * (scheduler/lapse.c, host/agent_shards.c). Spin checks that two copies never run at once. Time, units
  * and leases are as in services.pml, which also has the migrations; these only combine the steps
  * here. "tests/models/check.sh fence 8 4" checks all states, and that each mutant fails.
  *
@@ -114,7 +114,7 @@ active proctype group_leader()
 	:: d_step { FREE && IS_CLEAR && seen_node != NONE && !stopped -> wish = RETIRE; }
 	:: d_step { !FREE -> commit_wish(); }
 	:: d_step { !FREE -> wish = NOTHING; }
-	/* plan/heal, maybe at another leader than the pending transaction */
+	/* scheduler/heal, maybe at another leader than the pending transaction */
 	:: d_step { owner != NONE && lapsed ->
 		assert(REACH != 2);
 		lapsed = false; wish = (MUTANT == 7 -> wish : NOTHING); committed(); }

@@ -17,7 +17,7 @@
  *	gate, hold                       a host's hold file: may the unit run, and until when
  *	ask, age                         a host's request to renew its lease (host/hosts)
  *	silent                           time since the leader last heard from the host
- *	wish, from                       the leader's pending transaction (plan/hand)
+ *	wish, from                       the leader's pending transaction (scheduler/hand)
  *	report                           a host's pending transaction (host/agent)
  *
  * A transaction depends on the record as it was read, so each commit invalidates all other
@@ -26,7 +26,7 @@
  * therefore needs no revision numbers, and covers runs of any length.
  *
  * Time passes in ticks, equal for all. Clock drift is arithmetic and part of the fence
- * (plan/fence.c). systemd stops a unit in time only if its job queue does not starve, and that may
+ * (scheduler/fence.c). systemd stops a unit in time only if its job queue does not starve, and that may
  * starve in any tick. So only one thing must happen in time: the guard kills a unit through the
  * kernel before the second tick after its hold has expired, and lets no later process of it run.
  *
@@ -302,13 +302,13 @@ inline tick(h)
 active proctype leader()
 {
 	do
-	/* plan/service */
+	/* scheduler/service */
 	:: d_step { FREE && phase == IDLE && owner != NONE && silent[owner] >= FENCE ->
 		propose(GIVE_0 + OTHER(owner), owner); }
 	:: d_step { FREE && phase == IDLE && owner != NONE -> propose(REVOKE, NONE); }
 	:: d_step { FREE && phase == IDLE && IS_CLEAR && MAY_BEGIN -> propose(GIVE_0, seen_node); }
 	:: d_step { FREE && phase == IDLE && IS_CLEAR && MAY_BEGIN -> propose(GIVE_1, seen_node); }
-	/* plan/migrate */
+	/* scheduler/migrate */
 	:: d_step { FREE && phase == IDLE && owner != NONE && seen == RUNNING ->
 		propose(MIGRATE, NONE); }
 	:: d_step { FREE && phase == STOPPING && IS_CLEAR -> propose(ARRIVE, seen_node); }

@@ -39,13 +39,13 @@ def numbers(file, prefix, form=r"\t{}(\w+) = (\d+)"):
 
 
 def check_tables():
-    kinds = {**numbers("rpc/conn_impl.h", "KIND_", r"#define {}(\w+) +(\d+)"),
-             **numbers("request/protocol.h", "BLX__KIND_")}
+    kinds = {**numbers("core/rpc/conn_impl.h", "KIND_", r"#define {}(\w+) +(\d+)"),
+             **numbers("store/request/protocol.h", "BLX__KIND_")}
     assert table(wire, "| kind | name |") == kinds, "format-wire.md needs each kind of frame"
-    assert table(wire, "| operation |").items() <= numbers("request/op.h", "BLX__OP_").items()
-    assert table(disk, "| type | name |") == numbers("wal/record.h", "BLX__WAL_")
-    assert table(disk, "| kind | name |").items() <= numbers("store/txn.h", "BLX__TXN_").items()
-    newest = numbers("base/format.h", "BLX__", r"#define {}(FORMAT) (\d+)")["FORMAT"]
+    assert table(wire, "| operation |").items() <= numbers("store/request/op.h", "BLX__OP_").items()
+    assert table(disk, "| type | name |") == numbers("cluster/wal/record.h", "BLX__WAL_")
+    assert table(disk, "| kind | name |").items() <= numbers("store/kv/txn.h", "BLX__TXN_").items()
+    newest = numbers("core/base/format.h", "BLX__", r"#define {}(FORMAT) (\d+)")["FORMAT"]
     assert f"the sender supports: {newest} |" in wire
 
 

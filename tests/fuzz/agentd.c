@@ -3,11 +3,11 @@
  * What a member and blixard-agentd send each other: u8 which, then the payload. blixard-agentd runs
  * as root. What can be read must be the same after it is written and read again.
  */
-#include "agentd/message.h"
+#include "systemd/agentd/message.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
-#include "record/names.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "store/record/names.h"
 #include "targets.h"
 
 #include <string.h>

@@ -7,13 +7,13 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
+#include "core/base/codec.h"
 #include "fuzz_txn.h"
-#include "machine/machine.h"
-#include "watch/history.h"
-#include "watch/leases.h"
-#include "watch/stream.h"
-#include "watch/views.h"
+#include "store/machine/machine.h"
+#include "store/watch/history.h"
+#include "store/watch/leases.h"
+#include "store/watch/stream.h"
+#include "store/watch/views.h"
 
 #include <string.h>
 

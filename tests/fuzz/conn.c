@@ -5,11 +5,11 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "base/mem.h"
-#include "rpc/conn.h"
-#include "rpc/proof.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "core/rpc/conn.h"
+#include "core/rpc/proof.h"
 #include "unit/wal/fake.h"
 
 #include <string.h>

@@ -11,7 +11,7 @@
 #ifndef BLX_TESTS_FUZZ_H
 #define BLX_TESTS_FUZZ_H
 
-#include "base/buf.h"
+#include "core/base/buf.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,10 +2,10 @@
 #include "fuzz_pair.h"
 
 #include "fuzz.h"
-#include "machine/cargo.h"
-#include "machine/keeps.h"
-#include "store/slots.h"
-#include "watch/history.h"
+#include "store/kv/slots.h"
+#include "store/machine/keeps.h"
+#include "store/machine/shard/cargo.h"
+#include "store/watch/history.h"
 
 #include <string.h>
 

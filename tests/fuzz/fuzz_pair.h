@@ -3,9 +3,9 @@
 #ifndef BLX_TESTS_FUZZ_PAIR_H
 #define BLX_TESTS_FUZZ_PAIR_H
 
-#include "base/codec.h"
-#include "machine/machine.h"
-#include "store/txn_split.h"
+#include "core/base/codec.h"
+#include "store/kv/txn_split.h"
+#include "store/machine/machine.h"
 
 #define FUZZ_TIME_MS INT64_C(1700000000000)
 

@@ -7,8 +7,8 @@
 #include "fuzz_txn.h"
 
 #include "fuzz.h"
-#include "store/keep.h"
-#include "store/txn.h"
+#include "store/kv/keep.h"
+#include "store/kv/txn.h"
 
 #include <string.h>
 

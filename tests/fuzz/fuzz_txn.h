@@ -3,9 +3,9 @@
 #ifndef BLX_TESTS_FUZZ_TXN_H
 #define BLX_TESTS_FUZZ_TXN_H
 
-#include "base/buf.h"
-#include "base/codec.h"
-#include "machine/machine.h"
+#include "core/base/buf.h"
+#include "core/base/codec.h"
+#include "store/machine/machine.h"
 
 /* Reads lines up to their end, and appends the encoded transaction to body. */
 void fuzz_txn_get(struct blx__reader *reader, struct blx__buf *body);

@@ -5,8 +5,8 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "rpc/hello.h"
+#include "core/base/codec.h"
+#include "core/rpc/hello.h"
 
 #include <string.h>
 

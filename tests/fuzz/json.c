@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fields in the text of a JSON value: a JSON object with the wanted fields, a newline, the text.
- * store/json scans the text without building a tree. Its results are compared with those of a
+ * kv/json scans the text without building a tree. Its results are compared with those of a
  * search in the tree that libjansson builds. A text that is not JSON has no fields.
  */
 #include "targets.h"
 
-#include "base/error.h"
-#include "store/json.h"
+#include "core/base/error.h"
+#include "store/kv/json.h"
 
 #include <string.h>
 
@@ -81,7 +81,7 @@ static void check_pick(const json_t *value, const json_t *wanted, const char *te
 	json_decref(picked);
 }
 
-/* Returns whether the value is within the limits of store/json.h. libjansson has wider ones. */
+/* Returns whether the value is within the limits of kv/json.h. libjansson has wider ones. */
 static bool fits(const json_t *value, unsigned depth)
 {
 	bool all = depth < BLX__JSON_DEPTH_MAX || !(json_is_object(value) || json_is_array(value));

@@ -3,9 +3,9 @@
  * Files with keys: u8 which, then the text of a founder's bundle, or of the keys that a member
  * knows of others. What can be read must be sound.
  */
-#include "base/codec.h"
-#include "net/keyring_file.h"
-#include "offline/bundle.h"
+#include "cluster/net/keyring_file.h"
+#include "cluster/offline/bundle.h"
+#include "core/base/codec.h"
 #include "targets.h"
 
 #include <stdio.h>

@@ -6,14 +6,14 @@
  */
 #include "targets.h"
 
-#include "base/mem.h"
+#include "cluster/plan/report.h"
+#include "cluster/plan/slots.h"
+#include "core/base/mem.h"
 #include "fuzz_pair.h"
 #include "fuzz_txn.h"
-#include "machine/cargo.h"
-#include "machine/ledger_command.h"
-#include "machine/shard_rule.h"
-#include "plan/report.h"
-#include "plan/slots.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger_command.h"
+#include "store/machine/shard/shard_rule.h"
 
 #include <stdio.h>
 #include <string.h>

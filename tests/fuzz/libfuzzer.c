@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 
-#include "base/crc32c.h"
+#include "core/base/crc32c.h"
 
 #include <stdio.h>
 #include <stdlib.h>

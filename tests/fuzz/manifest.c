@@ -2,9 +2,9 @@
 /* The manifest of a snapshot, as raft carries it. Mutations get the right length and checksum. */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "snapshot/manifest.h"
+#include "cluster/snapshot/manifest.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
 
 #include <string.h>
 

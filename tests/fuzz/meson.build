@@ -10,10 +10,11 @@ fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_host, lib_kit, lib_api, lib_client, lib_group,
-  lib_net, lib_raft, lib_snapshot, lib_wal, lib_watch,
-  lib_plan, lib_machine, lib_request,
-  lib_rpc, lib_sys, lib_record, lib_store, lib_base]
+fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_host, lib_service,
+  lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
+  lib_net, lib_raft, lib_sql, lib_snapshot, lib_wal, lib_watch,
+  lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,
+  lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_base]
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../cli')],

@@ -6,15 +6,15 @@
  */
 #include "targets.h"
 
-#include "net/identity.h"
-#include "raft/names.h"
-#include "record/names.h"
-#include "snapshot/db.h"
-#include "snapshot/query_impl.h"
-#include "store/path.h"
-#include "store/pattern.h"
-#include "sys/address.h"
-#include "wal/segment.h"
+#include "cluster/net/identity.h"
+#include "cluster/raft/names.h"
+#include "cluster/snapshot/db.h"
+#include "cluster/sql/query_impl.h"
+#include "cluster/wal/segment.h"
+#include "core/os/address.h"
+#include "store/kv/path.h"
+#include "store/kv/pattern.h"
+#include "store/record/names.h"
 
 #include <string.h>
 #include <strings.h>

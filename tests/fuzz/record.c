@@ -5,16 +5,16 @@
  */
 #include "targets.h"
 
-#include "base/mem.h"
-#include "machine/lease_record.h"
-#include "machine/view_record.h"
-#include "record/acl.h"
-#include "record/check.h"
-#include "record/fields.h"
-#include "record/pool.h"
-#include "record/recover.h"
-#include "record/settings.h"
-#include "record/structs.h"
+#include "core/base/mem.h"
+#include "store/machine/lease_record.h"
+#include "store/machine/view_record.h"
+#include "store/record/acl.h"
+#include "store/record/check.h"
+#include "store/record/fields.h"
+#include "store/record/pool.h"
+#include "store/record/recover.h"
+#include "store/record/settings.h"
+#include "store/record/structs.h"
 
 #include <stdio.h>
 #include <string.h>

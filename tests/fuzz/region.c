@@ -6,13 +6,13 @@
  */
 #include "targets.h"
 
-#include "base/mem.h"
+#include "cluster/region/braid.h"
+#include "cluster/region/wire.h"
+#include "core/base/mem.h"
 #include "fuzz_pair.h"
 #include "fuzz_txn.h"
-#include "machine/ledger_command.h"
-#include "region/braid.h"
-#include "region/wire.h"
-#include "request/pair.h"
+#include "store/machine/shard/ledger_command.h"
+#include "store/request/pair.h"
 
 #include <string.h>
 

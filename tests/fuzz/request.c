@@ -5,23 +5,23 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
-#include "base/subject.h"
-#include "group/io_meta.h"
-#include "host/vmm_wire.h"
-#include "request/channel.h"
-#include "request/list.h"
-#include "request/locate.h"
-#include "request/protocol.h"
-#include "request/query.h"
-#include "request/update.h"
-#include "rpc/hello.h"
-#include "store/txn.h"
-#include "watch/arrivals.h"
-#include "watch/position.h"
-#include "watch/stream_wire.h"
-#include "watch/views_wire.h"
+#include "cluster/group/io/io_meta.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "core/base/subject.h"
+#include "core/rpc/hello.h"
+#include "migration/host/vm/vmm_wire.h"
+#include "store/kv/txn.h"
+#include "store/request/channel.h"
+#include "store/request/list.h"
+#include "store/request/locate.h"
+#include "store/request/protocol.h"
+#include "store/request/query.h"
+#include "store/request/update.h"
+#include "store/watch/arrivals.h"
+#include "store/watch/position.h"
+#include "store/watch/stream_wire.h"
+#include "store/watch/views_wire.h"
 
 #include <blixard/call.h>
 #include <string.h>
@@ -248,7 +248,7 @@ static int pass_listed(const uint8_t *data, size_t len, struct blx__buf *again)
 	return rv;
 }
 
-/* Rows have no function that writes them: snapshot/query.c does it. */
+/* Rows have no function that writes them: sql/query.c does it. */
 static int pass_rows(const uint8_t *data, size_t len, struct blx__buf *again)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
@@ -306,7 +306,7 @@ static int pass_viewed(const uint8_t *data, size_t len, struct blx__buf *again)
 	return rv;
 }
 
-/* Results have no function that writes them: store/txn_apply.c does it. */
+/* Results have no function that writes them: kv/txn_apply.c does it. */
 static int pass_result(const uint8_t *data, size_t len, struct blx__buf *again)
 {
 	struct blx__reader reader = blx__reader_of(data, len);

@@ -7,9 +7,9 @@
  */
 #include "targets.h"
 
-#include "base/mem.h"
-#include "machine/rights.h"
-#include "store/path.h"
+#include "core/base/mem.h"
+#include "store/kv/path.h"
+#include "store/machine/access/rights.h"
 
 #include <jansson.h>
 #include <stdio.h>

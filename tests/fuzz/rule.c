@@ -7,11 +7,11 @@
  */
 #include "targets.h"
 
-#include "base/mem.h"
-#include "record/check.h"
-#include "record/fields.h"
-#include "record/rule.h"
-#include "store/path.h"
+#include "core/base/mem.h"
+#include "store/kv/path.h"
+#include "store/record/check.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /* Runs a target, and finds what it does not free. */
 #include "fuzz.h"
 
-#include "raft/heap.h"
+#include "cluster/raft/heap.h"
 #include "support/scarce.h"
 
 #include <jansson.h>

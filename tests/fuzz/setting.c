@@ -5,8 +5,8 @@
  */
 #include "targets.h"
 
-#include "record/settings.h"
-#include "store/tree.h"
+#include "store/kv/tree.h"
+#include "store/record/settings.h"
 
 #include "config.h"
 

@@ -6,12 +6,12 @@
  */
 #include "targets.h"
 
-#include "machine/cargo.h"
-#include "machine/keeps.h"
-#include "machine/ledger.h"
-#include "machine/merge.h"
-#include "plan/report.h"
-#include "shard/cut_pins.h"
+#include "cluster/plan/report.h"
+#include "cluster/shard/read/cut_pins.h"
+#include "store/machine/keeps.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger.h"
+#include "store/machine/shard/merge.h"
 
 #include <string.h>
 

@@ -10,16 +10,16 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
+#include "cluster/snapshot/db.h"
+#include "cluster/snapshot/meta.h"
+#include "cluster/snapshot/pieces.h"
+#include "cluster/snapshot/snapshot.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
 #include "fuzz_disk.h"
 #include "fuzz_txn.h"
-#include "machine/machine.h"
-#include "snapshot/db.h"
-#include "snapshot/meta.h"
-#include "snapshot/pieces.h"
-#include "snapshot/snapshot.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/machine.h"
 
 #include <stdlib.h>
 #include <string.h>

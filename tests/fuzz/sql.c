@@ -6,10 +6,10 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "machine/image.h"
-#include "snapshot/query.h"
+#include "cluster/sql/query.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "store/machine/image.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,12 +6,12 @@
  */
 #include "targets.h"
 
-#include "base/base64.h"
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "client/hosts.h"
-#include "request/invite.h"
-#include "request/join.h"
+#include "client/handle/hosts.h"
+#include "core/base/base64.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "store/request/invite.h"
+#include "store/request/join.h"
 
 #include <string.h>
 

@@ -10,13 +10,13 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
+#include "cluster/wal/mark.h"
+#include "cluster/wal/record.h"
+#include "cluster/wal/scavenge.h"
+#include "cluster/wal/wal.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
 #include "fuzz_disk.h"
-#include "wal/mark.h"
-#include "wal/record.h"
-#include "wal/scavenge.h"
-#include "wal/wal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

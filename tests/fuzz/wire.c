@@ -5,12 +5,12 @@
  */
 #include "targets.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
-#include "raft/conf.h"
-#include "raft/inner.h"
-#include "raft/members.h"
-#include "raft/wire.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/inner.h"
+#include "cluster/raft/members.h"
+#include "cluster/raft/wire.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster_impl.h"
 
-#include "base/format.h"
+#include "core/base/format.h"
 #include "lag.h"
-#include "machine/command.h"
-#include "machine/region.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
+#include "store/machine/region/region.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #include "cluster.h"
 
 #include "../unit/watch/feed.h"
-#include "host/agent.h"
-#include "host/reconcile.h"
+#include "migration/host/agent.h"
+#include "migration/host/reconcile.h"
 
 #define STEP_NS   (CLUSTER_S / 10)
 #define HOSTS_MAX 8

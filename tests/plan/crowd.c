@@ -2,9 +2,9 @@
 #include "crowd.h"
 
 #include "feed.h"
-#include "host/agent.h"
-#include "host/reconcile.h"
-#include "store/slots.h"
+#include "migration/host/agent.h"
+#include "migration/host/reconcile.h"
+#include "store/kv/slots.h"
 
 #include <stdio.h>
 #include <stdlib.h>

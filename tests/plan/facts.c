@@ -2,8 +2,8 @@
 /* What a story may say after "then". */
 #include "story.h"
 
-#include "record/definition.h"
-#include "record/fields.h"
+#include "store/record/definition.h"
+#include "store/record/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

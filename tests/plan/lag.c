@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "lag.h"
 
-#include "base/assert.h"
-#include "machine/image_impl.h"
+#include "core/base/assert.h"
+#include "store/machine/image_impl.h"
 
 #include <string.h>
 

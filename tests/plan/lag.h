@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_PLAN_LAG_H
 #define BLX_TESTS_PLAN_LAG_H
 
-#include "machine/machine.h"
+#include "store/machine/machine.h"
 
 /* A name is in one of two groups, by its first letter: 1 below "m", else 2. */
 static inline unsigned lag_group_of(const char *name)

@@ -5,9 +5,9 @@
  */
 #include "cluster.h"
 
-#include "base/rng.h"
-#include "record/fields.h"
-#include "record/structs.h"
+#include "core/base/rng.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,11 +2,11 @@
 /* Demotes and promotes the cluster of cluster.h. */
 #include "cluster_impl.h"
 
-#include "machine/cargo.h"
-#include "machine/command.h"
-#include "machine/ledger_command.h"
-#include "machine/region.h"
-#include "plan/halt.h"
+#include "migration/scheduler/halt.h"
+#include "store/machine/command.h"
+#include "store/machine/region/region.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger_command.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  */
 #include "crowd.h"
 
-#include "plan/scene.h"
+#include "migration/scheduler/scene.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -18,7 +18,7 @@
  *
  * Lines that begin with # and empty ones are passed over.
  */
-#include "plan/place.h"
+#include "placement/place.h"
 
 #include <blixard/placement.h>
 #include <stdbool.h>

@@ -8,7 +8,7 @@
  */
 #include "story.h"
 
-#include "record/unit_report.h"
+#include "store/record/unit_report.h"
 
 #include <blixard/error.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "acks.h"
 
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 
 #include <stdlib.h>
 

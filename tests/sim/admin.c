@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin.h"
 
-#include "base/assert.h"
-#include "base/codec.h"
-#include "machine/command.h"
-#include "sim/memory.h"
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "store/machine/command.h"
+#include "sim/world/memory.h"
 #include "meddler.h"
-#include "node/impl.h"
-#include "request/join.h"
-#include "request/target.h"
-#include "request/update.h"
+#include "cluster/member/impl.h"
+#include "store/request/join.h"
+#include "store/request/target.h"
+#include "store/request/update.h"
 #include "strangers.h"
 #include "upkeep.h"
 

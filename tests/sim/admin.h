@@ -6,9 +6,9 @@
 #ifndef SIM_ADMIN_H
 #define SIM_ADMIN_H
 
-#include "base/buf.h"
 #include "cluster.h"
-#include "request/request.h"
+#include "core/base/buf.h"
+#include "store/request/request.h"
 
 struct sim_admin_call;
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "allocator.h"
 
-#include "base/mem.h"
+#include "cluster/raft/heap.h"
+#include "core/base/mem.h"
 #include "pool.h"
-#include "raft/heap.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 
 #include <jansson.h>
 #include <sqlite3.h>

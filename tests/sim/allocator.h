@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The allocator that gives each block to the member that runs (sim/memory.h). */
+/* The allocator that gives each block to the member that runs (world/memory.h). */
 #ifndef SIM_ALLOCATOR_H
 #define SIM_ALLOCATOR_H
 

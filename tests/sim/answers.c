@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "answers.h"
 
-#include "base/codec.h"
+#include "core/base/codec.h"
 #include "lincheck.h"
-#include "sim/memory.h"
-#include "serve/list.h"
-#include "store/txn.h"
+#include "sim/world/memory.h"
+#include "cluster/serve/list.h"
+#include "store/kv/txn.h"
 #include "wish.h"
 
 #include <stdlib.h>

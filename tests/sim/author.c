@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "author.h"
 
-#include "machine/region_timeline.h"
+#include "store/machine/region/region_timeline.h"
 
 struct sim_author sim_author_of(const struct blx__machine *machine)
 {

@@ -6,7 +6,7 @@
 #ifndef SIM_AUTHOR_H
 #define SIM_AUTHOR_H
 
-#include "machine/machine.h"
+#include "store/machine/machine.h"
 
 struct sim_author {
 	const struct blx__machine *machine; /* borrowed */

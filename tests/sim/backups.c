@@ -9,11 +9,11 @@
  */
 #include "upkeep.h"
 
+#include "cluster/offline/sources.h"
+#include "cluster/snapshot/pieces.h"
+#include "cluster/snapshot/snapshot.h"
 #include "groups.h"
-#include "offline/sources.h"
-#include "sim/inode.h"
-#include "snapshot/pieces.h"
-#include "snapshot/snapshot.h"
+#include "sim/world/inode.h"
 
 typedef unsigned long long ull;
 

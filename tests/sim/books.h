@@ -12,7 +12,7 @@
 #define BLX_SIM_BOOKS_H
 
 #include "plan.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 /* What each account has at first, while it has no value. */
 #define SIM_BALANCE 100

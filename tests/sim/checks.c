@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "checks.h"
 
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 
 #include <stdlib.h>
 #include <string.h>

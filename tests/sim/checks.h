@@ -9,9 +9,9 @@
 #ifndef SIM_CHECKS_H
 #define SIM_CHECKS_H
 
-#include "base/groups.h"
+#include "core/base/groups.h"
 #include "feed.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,9 +3,9 @@
 
 #include "mutate.h"
 #include "vms.h"
-#include "node/impl.h"
-#include "record/fields.h"
-#include "record/structs.h"
+#include "cluster/member/impl.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,9 +5,9 @@
 
 #include "checks.h"
 #include "member.h"
-#include "sim/net.h"
+#include "sim/world/net.h"
 #include "plan.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 /* In a run with shards, this place is for the remote handles of clients, and not for a member. */
 #define SIM_CLIENT_HOST (SIM_HOSTS_MAX - 2)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "consumers.h"
 
-#include "base/assert.h"
+#include "cluster/member/impl.h"
+#include "core/base/assert.h"
 #include "groups.h"
 #include "handles.h"
-#include "node/impl.h"
 #include "watch_judge.h"
 
 #include <stdlib.h>

@@ -4,9 +4,9 @@
  * times, which took half the time of a run with VMs. The function is pure, so no run changes.
  * mutate.h says how its calls come here.
  */
-#include "base/crc32c.h"
-#include "sim/memory.h"
-#include "record/fields.h"
+#include "core/base/crc32c.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "feed.h"
 
-#include "base/crc32c.h"
-#include "sim/memory.h"
+#include "core/base/crc32c.h"
+#include "sim/world/memory.h"
 
 #include <stdlib.h>
 #include <string.h>

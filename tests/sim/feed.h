@@ -6,7 +6,7 @@
 #ifndef SIM_FEED_H
 #define SIM_FEED_H
 
-#include "watch/stream.h"
+#include "store/watch/stream.h"
 
 #include <stddef.h>
 #include <stdint.h>

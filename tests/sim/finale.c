@@ -3,9 +3,9 @@
 
 #include "meddler.h"
 #include "operators.h"
-#include "record/fields.h"
 #include "shutdown.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

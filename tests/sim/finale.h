@@ -8,7 +8,7 @@
 #define SIM_FINALE_H
 
 #include "member.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
 
 enum sim_finale_stage { SIM_FINALE_DUE, SIM_FINALE_DRAIN, SIM_FINALE_SHUTDOWN, SIM_FINALE_OVER };
 

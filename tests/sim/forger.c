@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "forger.h"
 
-#include "group/io_impl.h"
+#include "cluster/group/io/io_impl.h"
+#include "cluster/member/impl.h"
+#include "cluster/raft/wire.h"
 #include "mutate.h"
-#include "node/impl.h"
-#include "raft/wire.h"
 
 #include <string.h>
 

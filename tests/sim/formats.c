@@ -2,9 +2,9 @@
 #include "formats.h"
 
 #include "cluster.h"
-#include "group/version.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
 #include "mutate.h"
-#include "node/impl.h"
 
 #include <stddef.h>
 

@@ -8,7 +8,7 @@
 #ifndef SIM_FORMATS_H
 #define SIM_FORMATS_H
 
-#include "base/ext.h"
+#include "core/base/ext.h"
 #include "member.h"
 
 #include <stdbool.h>

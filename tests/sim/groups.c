@@ -2,12 +2,12 @@
 /* What must hold in the groups at all times, and where faults are aimed. */
 #include "groups.h"
 
-#include "base/assert.h"
-#include "machine/machine_impl.h"
-#include "sim/memory.h"
-#include "node/impl.h"
+#include "core/base/assert.h"
+#include "store/machine/machine_impl.h"
+#include "sim/world/memory.h"
+#include "cluster/member/impl.h"
 #include "origin.h"
-#include "shard/replica.h"
+#include "cluster/shard/replica.h"
 
 #include <stdlib.h>
 

@@ -10,9 +10,9 @@
 #include "books.h"
 #include "consumers.h"
 #include "guest.h"
-#include "machine/machine.h"
 #include "nemesis.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
+#include "store/machine/machine.h"
 #include "trespassers.h"
 
 struct blx__replica;

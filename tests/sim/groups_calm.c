@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What must come true in the groups when the faults have ended. */
-#include "base/mem.h"
-#include "group/version.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
+#include "cluster/shard/planner.h"
+#include "cluster/shard/replica.h"
+#include "core/base/mem.h"
 #include "groups.h"
-#include "node/impl.h"
-#include "shard/planner.h"
-#include "shard/replica.h"
 
 #include <stdarg.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "grower.h"
 
-#include "node/impl.h"
-#include "raft/libraft.h"
-#include "request/protocol.h"
+#include "cluster/member/impl.h"
+#include "cluster/raft/libraft.h"
+#include "store/request/protocol.h"
 
 #include <stddef.h>
 

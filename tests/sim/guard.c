@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The hold of a simulated host, and the gate and the guard that obey it, as in sys/hold.c and
+ * The hold of a simulated host, and the gate and the guard that obey it, as in units/hold.c and
  * sys/guard/. When the lease ends, PID 1 stops the bound units as soon as it can. The guard's
  * countdown does not wait for that: it kills each gated unit twice its stop timeout after the
  * lease. No later hold ends a countdown, and exclusive units start only after it.
@@ -10,14 +10,14 @@
  */
 #include "manager.h"
 
-#include "base/assert.h"
-#include "base/error.h"
+#include "core/base/assert.h"
+#include "core/base/error.h"
 #include "mutate.h"
 
 /* Clocks change their rate, so no event is planned further ahead. */
 #define POLL_NS (20 * SIM_MS)
 
-/* As in sys/hold.c. */
+/* As in units/hold.c. */
 #define STALE_LEASES_MAX 3
 
 typedef unsigned long long ull;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "guest.h"
 
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 #include "strangers.h"
 #include "upkeep.h"
 

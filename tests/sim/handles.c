@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "handles.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "client/remote.h"
-#include "embed/local.h"
+#include "client/handle/remote.h"
+#include "cluster/embed/local.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <unistd.h>
 

@@ -8,7 +8,7 @@
 #define BLX_SIM_HANDLES_H
 
 #include "cluster.h"
-#include "testing/scheduler.h"
+#include "sim/testing/scheduler.h"
 
 #include <blixard/client.h>
 

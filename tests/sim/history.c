@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "history.h"
 
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "impostor.h"
 
-#include "node/impl.h"
+#include "cluster/member/impl.h"
 
 #include <stddef.h>
 

@@ -9,9 +9,9 @@
  * statements. All rows still go through the library and SQLite, and all pages go to the member's
  * disk, in order. mutate.h says how the calls come here.
  */
-#include "base/assert.h"
-#include "sim/memory.h"
-#include "snapshot/db.h"
+#include "cluster/snapshot/db.h"
+#include "core/base/assert.h"
+#include "sim/world/memory.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * but the dangers to services and watches come from one that is recent beside one that is not.
  */
 #include "groups.h"
-#include "machine/ledger_command.h"
+#include "store/machine/shard/ledger_command.h"
 
 static void deafen(struct sim_groups *groups, unsigned host, unsigned bits, uint64_t low_ms)
 {

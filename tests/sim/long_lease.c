@@ -6,8 +6,8 @@
  */
 #include "upkeep.h"
 
-#include "group/version.h"
-#include "node/impl.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
 
 /* Each leader writes one checkpoint, so the third one ends the lease. A renewal may still be in
  * flight when the first one begins. */

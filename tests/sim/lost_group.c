@@ -6,10 +6,10 @@
  */
 #include "upkeep.h"
 
+#include "cluster/member/impl.h"
+#include "cluster/offline/group_recovery.h"
+#include "cluster/shard/replica.h"
 #include "groups.h"
-#include "node/impl.h"
-#include "offline/group_recovery.h"
-#include "shard/replica.h"
 
 #define TRIES_MAX 10
 

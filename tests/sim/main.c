@@ -10,7 +10,7 @@
  */
 #include "allocator.h"
 #include "operators.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 #include "mutate.h"
 #include "piloted.h"
 #include "restorer.h"

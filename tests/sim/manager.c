@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "manager.h"
 
-#include "base/assert.h"
-#include "base/error.h"
-#include "sim/memory.h"
+#include "core/base/assert.h"
+#include "core/base/error.h"
+#include "sim/world/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The service manager of a simulated host, behind the table of sys/unit.h: units take
+ * The service manager of a simulated host, behind the table of units/unit.h: units take
  * their time to start and to stop, fail, hang, crash soon after they are up or late, are
  * stopped by hand; every other one is unloaded when it ends; the bus is lost at times; and
  * the guard stops what is exclusive when the lease is over by the clock of the host,
@@ -18,10 +18,10 @@
 #ifndef SIM_MANAGER_H
 #define SIM_MANAGER_H
 
-#include "sim/env.h"
-#include "sim/net.h"
-#include "sys/unit.h"
-#include "sim/world.h"
+#include "sim/world/env.h"
+#include "sim/world/net.h"
+#include "systemd/units/unit.h"
+#include "sim/world/world.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -171,7 +171,7 @@ struct sim_guard {
 	uint64_t ended_ns; /* the end of the lease that the countdown counts from; 0: none runs */
 	struct sim_event poll;
 	struct sim_event notice; /* PID 1 sees that the guard has ended */
-	/* As in struct head of sys/hold.c. */
+	/* As in struct head of units/hold.c. */
 	uint64_t asked_ns;
 	uint64_t trusted_ns;
 	uint64_t seen_ns;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "meddler.h"
 
-#include "record/fields.h"
-#include "record/rule.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 
 #include "manager.h"
 #include "member.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
 
 #include <stdbool.h>
 #include <stdint.h>

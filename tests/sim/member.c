@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "member.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "cluster.h"
 #include "mutate.h"
-#include "net/keyring_file.h"
-#include "offline/found.h"
-#include "node/impl.h"
+#include "cluster/net/keyring_file.h"
+#include "cluster/offline/found.h"
+#include "cluster/member/impl.h"
 #include "origin.h"
-#include "sim/inode.h"
+#include "sim/world/inode.h"
 #include "vms.h"
 
 #include <stddef.h>

@@ -6,9 +6,9 @@
 #ifndef SIM_MEMBER_H
 #define SIM_MEMBER_H
 
-#include "sim/env.h"
+#include "sim/world/env.h"
 #include "manager.h"
-#include "node/node.h"
+#include "cluster/member/node.h"
 #include "plan.h"
 
 struct sim_cluster;

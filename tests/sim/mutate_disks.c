@@ -2,8 +2,8 @@
 /* The planted faults of disks that go back; see mutate.h. */
 #include "mutate.h"
 
-#include "group/group.h"
-#include "raft/guard_impl.h"
+#include "cluster/group/group.h"
+#include "cluster/raft/guard_impl.h"
 
 void __real_blx__guard_diverge(struct blx__guard *guard, const char *what);
 void __wrap_blx__guard_diverge(struct blx__guard *guard, const char *what);

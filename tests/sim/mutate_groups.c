@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The taps and the planted faults of runs with shards; mutate.h says how they get in. */
+#include "cluster/raft/libraft.h"
+#include "cluster/shard/beat.h"
+#include "cluster/shard/errand.h"
+#include "cluster/shard/replica.h"
 #include "groups.h"
-#include "host/agent_impl.h"
-#include "machine/callers.h"
-#include "machine/catalog.h"
+#include "migration/host/agent_impl.h"
+#include "migration/scheduler/scene.h"
 #include "mutate.h"
-#include "plan/scene.h"
-#include "raft/libraft.h"
-#include "record/use.h"
-#include "shard/beat.h"
-#include "shard/errand.h"
-#include "shard/replica.h"
-#include "watch/arrivals.h"
+#include "store/machine/session/callers.h"
+#include "store/machine/shard/catalog.h"
+#include "store/record/use.h"
+#include "store/watch/arrivals.h"
 
 /* ---- taps ---- */
 

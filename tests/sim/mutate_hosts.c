@@ -2,7 +2,7 @@
 /* The planted fault of first starts; see mutate.h. Those of the guard are in guard.c. */
 #include "mutate.h"
 
-#include "plan/gates.h"
+#include "migration/scheduler/gates.h"
 
 bool __real_blx__gates_are_confirmed(
 	struct blx__scene *scene, const struct blx__scene_service *service);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The taps and the planted faults of runs with two clusters; mutate.h says how they get in. */
-#include "machine/cargo.h"
-#include "machine/region_fork.h"
+#include "cluster/region/fence.h"
+#include "cluster/shard/replica.h"
 #include "mutate.h"
-#include "region/fence.h"
 #include "regions.h"
-#include "shard/replica.h"
-#include "watch/history.h"
+#include "store/machine/region/region_fork.h"
+#include "store/machine/shard/cargo.h"
+#include "store/watch/history.h"
 
 int __real_blx__history_create(size_t bytes_max, struct blx__history **ret_history);
 int __wrap_blx__history_create(size_t bytes_max, struct blx__history **ret_history);

@@ -2,14 +2,14 @@
 /* The planted faults of upkeep.h, trespassers.h and region_services.c; see mutate.h. */
 #include "mutate.h"
 
-#include "base/fresh.h"
-#include "machine/clock.h"
-#include "node/saves.h"
-#include "offline/fold.h"
-#include "plan/halt.h"
-#include "plan/scene.h"
-#include "request/request.h"
-#include "serve/checkpoints.h"
+#include "cluster/member/saves.h"
+#include "cluster/offline/fold.h"
+#include "cluster/serve/checkpoints.h"
+#include "core/base/fresh.h"
+#include "migration/scheduler/halt.h"
+#include "migration/scheduler/scene.h"
+#include "store/machine/clock.h"
+#include "store/request/request.h"
 
 /* ---- clocks and leases ---- */
 

@@ -2,8 +2,8 @@
 /* The planted faults of VMs; see mutate.h. */
 #include "mutate.h"
 
-#include "host/vm_job.h"
-#include "plan/deciders.h"
+#include "migration/host/vm/vm_job.h"
+#include "migration/scheduler/deciders.h"
 #include "vms.h"
 
 #include <stdio.h>

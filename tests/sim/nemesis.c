@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "nemesis.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "request/protocol.h"
+#include "store/request/protocol.h"
 
 #include <stddef.h>
 

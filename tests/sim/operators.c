@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operators.h"
 
-#include "base/mem.h"
-#include "machine/catalog.h"
-#include "machine/command.h"
+#include "cluster/member/impl.h"
+#include "core/base/mem.h"
 #include "meddler.h"
-#include "node/impl.h"
-#include "record/fields.h"
-#include "record/replace.h"
-#include "record/unit_report.h"
-#include "store/slots.h"
+#include "store/kv/slots.h"
+#include "store/machine/command.h"
+#include "store/machine/shard/catalog.h"
+#include "store/record/fields.h"
+#include "store/record/replace.h"
+#include "store/record/unit_report.h"
 
 #include <stdio.h>
 #include <stdlib.h>

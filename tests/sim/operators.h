@@ -12,7 +12,7 @@
 #include "guest.h"
 #include "manager.h"
 #include "packages.h"
-#include "watch/history.h"
+#include "store/watch/history.h"
 
 #include <stdbool.h>
 

@@ -2,10 +2,10 @@
 /* Checks at the end of a run that the services are as their operators want them. */
 #include "operators.h"
 
-#include "machine/catalog.h"
+#include "cluster/member/impl.h"
 #include "meddler.h"
-#include "node/impl.h"
-#include "record/fields.h"
+#include "store/machine/shard/catalog.h"
+#include "store/record/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

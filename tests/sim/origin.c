@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "origin.h"
 
-#include "offline/salvage.h"
+#include "cluster/offline/salvage.h"
 
 void sim_plan_origin(struct sim_plan *plan, const struct blx__image *image)
 {

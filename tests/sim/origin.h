@@ -7,8 +7,8 @@
 #ifndef BLX_SIM_ORIGIN_H
 #define BLX_SIM_ORIGIN_H
 
+#include "cluster/offline/found.h"
 #include "groups.h"
-#include "offline/found.h"
 
 /* Turns the plan of the earlier run into that of this one. The image is borrowed. */
 void sim_plan_origin(struct sim_plan *plan, const struct blx__image *image);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "packages.h"
 
-#include "base/format.h"
-#include "group/version.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
+#include "core/base/format.h"
 #include "meddler.h"
-#include "node/impl.h"
-#include "record/fields.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
 
 #include <stdlib.h>
 #include <string.h>

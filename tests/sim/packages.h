@@ -12,7 +12,7 @@
 #define SIM_PACKAGES_H
 
 #include "cluster.h"
-#include "watch/history.h"
+#include "store/watch/history.h"
 
 struct sim_packages {
 	struct sim_cluster *cluster; /* borrowed */

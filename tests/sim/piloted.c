@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "piloted.h"
 
-#include "group/own_write.h"
+#include "cluster/group/own_write.h"
+#include "cluster/member/impl.h"
+#include "cluster/plan/pilot.h"
 #include "mutate.h"
-#include "node/impl.h"
-#include "plan/pilot.h"
-#include "record/settings.h"
+#include "store/record/settings.h"
 
 #include <stdio.h>
 #include <string.h>

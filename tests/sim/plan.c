@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "plan.h"
 
-#include "machine/cargo.h"
-#include "machine/ledger_command.h"
-#include "machine/region.h"
+#include "store/machine/region/region.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger_command.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #ifndef SIM_PLAN_H
 #define SIM_PLAN_H
 
-#include "base/rng.h"
-#include "sim/env.h"
+#include "core/base/rng.h"
+#include "sim/world/env.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -83,7 +83,7 @@ struct sim_plan {
 	unsigned accounts;
 	unsigned ballast;  /* keys in the slot of account 1, so that it moves in several parts */
 	unsigned replicas; /* of each group, at first */
-	unsigned aims;     /* bits: faults follow these verbs of machine/ledger_command.h */
+	unsigned aims;     /* bits: faults follow these verbs of machine/shard/ledger_command.h */
 	uint64_t rule_ns;  /* mean time between two changes of the rules */
 	int64_t node_cpu;  /* the capacity of each member's node */
 	unsigned keys;
@@ -150,8 +150,8 @@ uint64_t sim_plan_latency_ns(const struct sim_plan *plan, unsigned from, unsigne
 /* Makes it a run with shards. has_services: these are sharded, too. */
 void sim_plan_groups(struct sim_plan *plan, bool has_services);
 
-/* Makes it a run with two clusters. Its aims are verbs of machine/region.h, and its ballast is the
- * size of three values. */
+/* Makes it a run with two clusters. Its aims are verbs of machine/region/region.h, and its ballast
+ * is the size of three values. */
 void sim_plan_regions(struct sim_plan *plan);
 
 /* Returns whether the hosts have a service manager. */

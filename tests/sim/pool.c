@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "pool.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 #include <stdint.h>
 #include <stdlib.h>

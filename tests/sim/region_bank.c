@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who writes in a run with two clusters: tellers, the holder of leases, and who changes shards. */
-#include "base/assert.h"
-#include "machine/command.h"
-#include "sim/memory.h"
-#include "node/impl.h"
+#include "core/base/assert.h"
+#include "store/machine/command.h"
+#include "sim/world/memory.h"
+#include "cluster/member/impl.h"
 #include "regions.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
 #include "tenants.h"
 
 #include <stdlib.h>

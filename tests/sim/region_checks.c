@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What must hold in two clusters after each command. */
-#include "base/assert.h"
-#include "machine/lease_record.h"
-#include "machine/machine_impl.h"
-#include "sim/memory.h"
-#include "node/impl.h"
+#include "core/base/assert.h"
+#include "store/machine/lease_record.h"
+#include "store/machine/machine_impl.h"
+#include "sim/world/memory.h"
+#include "cluster/member/impl.h"
 #include "regions.h"
 
 typedef unsigned long long ull;

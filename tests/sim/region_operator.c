@@ -4,15 +4,15 @@
  * foolish. Afterwards it gives only those that the clusters need, and waits for all that they do by
  * themselves.
  */
-#include "base/fresh.h"
+#include "core/base/fresh.h"
 #include "regions.h"
-#include "request/op.h"
+#include "store/request/op.h"
 
 #include <jansson.h>
 
 #define TIMEOUT_MS 1500
 
-/* An order is a verb of machine/region.h, or one of these. */
+/* An order is a verb of machine/region/region.h, or one of these. */
 enum { WAIT = 0, STATUS = 32, DIFF = 33, FORCED = 64 };
 
 static struct sim_region_operator *admin_of(struct sim_guest *guest)

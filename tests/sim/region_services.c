@@ -8,12 +8,12 @@
  */
 #include "regions.h"
 
-#include "machine/command.h"
+#include "cluster/member/impl.h"
 #include "meddler.h"
-#include "node/impl.h"
 #include "operators.h"
-#include "record/structs.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
+#include "store/machine/command.h"
+#include "store/record/structs.h"
 
 #include <stdlib.h>
 

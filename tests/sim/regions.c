@@ -2,9 +2,9 @@
 /* The two clusters as a whole: where faults are aimed, and how a run must end. */
 #include "regions.h"
 
-#include "machine/machine_impl.h"
-#include "sim/memory.h"
-#include "node/impl.h"
+#include "store/machine/machine_impl.h"
+#include "sim/world/memory.h"
+#include "cluster/member/impl.h"
 
 #include <stdlib.h>
 

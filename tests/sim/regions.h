@@ -11,10 +11,10 @@
 #ifndef BLX_SIM_REGIONS_H
 #define BLX_SIM_REGIONS_H
 #include "guest.h"
-#include "machine/machine.h"
-#include "machine/region.h"
 #include "nemesis.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/machine.h"
+#include "store/machine/region/region.h"
 
 #define SIM_REGION_BALANCE 100
 #define SIM_REGION_LEASES  3
@@ -150,7 +150,7 @@ struct sim_side *sim_regions_here(struct sim_regions *regions);
 struct sim_member *sim_regions_any(struct sim_regions *regions, unsigned side);
 struct sim_member *sim_regions_leader(struct sim_regions *regions, unsigned side);
 
-/* The running member has applied this verb of machine/region.h. A fault may follow. */
+/* The running member has applied this verb of machine/region/region.h. A fault may follow. */
 void sim_regions_aim(struct sim_regions *regions, uint8_t verb);
 
 /* Runs without faults until one cluster is the primary, and the other one has the same data. */

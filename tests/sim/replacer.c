@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replacer.h"
 
-#include "request/protocol.h"
+#include "store/request/protocol.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "restorer.h"
 
-#include "base/assert.h"
-#include "node/impl.h"
-#include "offline/rebuild.h"
-#include "sim/inode.h"
+#include "cluster/member/impl.h"
+#include "cluster/offline/rebuild.h"
+#include "core/base/assert.h"
+#include "sim/world/inode.h"
 
 #define DIR_NAME "blixard"
 

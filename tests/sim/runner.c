@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "runner.h"
 
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 #include "mutate.h"
 
 #include <errno.h>

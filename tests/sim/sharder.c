@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An operator who adds, changes, pins and removes shard rules, and changes how groups are placed.
  */
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "machine/command.h"
 #include "operators.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
 
 #include "cluster.h"
 #include "meddler.h"
-#include "record/fields.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage_disk.h"
 
-#include "machine/machine_impl.h"
-#include "node/impl.h"
+#include "cluster/member/impl.h"
 #include "restorer.h"
+#include "store/machine/machine_impl.h"
 
 #include <string.h>
 

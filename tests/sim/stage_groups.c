@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage_groups.h"
 
-#include "machine/command.h"
-#include "machine/ledger.h"
-#include "node/impl.h"
-#include "store/path.h"
+#include "cluster/member/impl.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
+#include "store/machine/shard/ledger.h"
 
 #include <inttypes.h>
 #include <stdio.h>

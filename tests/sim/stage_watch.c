@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage_watch.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "handles.h"
-#include "watch/position.h"
+#include "store/watch/position.h"
 
 #include <stdio.h>
 #include <stdlib.h>

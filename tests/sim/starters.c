@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "starters.h"
 
-#include "base/mem.h"
-#include "machine/command.h"
-#include "node/impl.h"
-#include "plan/reserve.h"
-#include "record/fields.h"
+#include "cluster/member/impl.h"
+#include "core/base/mem.h"
+#include "placement/reserve.h"
+#include "store/machine/command.h"
+#include "store/record/fields.h"
 #include "tenants.h"
 
 #include <stdio.h>

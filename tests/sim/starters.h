@@ -9,7 +9,7 @@
 #define SIM_STARTERS_H
 
 #include "guest.h"
-#include "watch/history.h"
+#include "store/watch/history.h"
 
 #include <stdbool.h>
 

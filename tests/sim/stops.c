@@ -6,13 +6,13 @@
  */
 #include "upkeep.h"
 
-#include "base/assert.h"
+#include "cluster/member/impl.h"
+#include "cluster/shard/replica.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "machine/command.h"
-#include "node/impl.h"
-#include "request/list.h"
-#include "request/query.h"
-#include "shard/replica.h"
+#include "store/machine/command.h"
+#include "store/request/list.h"
+#include "store/request/query.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "strangers.h"
 
-#include "machine/command.h"
-#include "record/acl.h"
-#include "request/protocol.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
+#include "store/machine/command.h"
+#include "store/record/acl.h"
+#include "store/request/protocol.h"
 
 #include <stddef.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #define SIM_STRANGERS_H
 
 #include "guest.h"
-#include "watch/history.h"
+#include "store/watch/history.h"
 
 #include <stdbool.h>
 

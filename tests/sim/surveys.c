@@ -3,11 +3,11 @@
  * Reads of many accounts that are no transactions: lists, named keys, and SQL over a cut. Each
  * account must be there once, with a value that it had during the call. Only a cut is atomic.
  */
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "request/list.h"
-#include "request/query.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/request/list.h"
+#include "store/request/query.h"
 
 #include <string.h>
 

@@ -3,10 +3,10 @@
  * Clients who read accounts, transfer money, and overwrite accounts that have none. Each retries a
  * deal through any member with the same session and number, while earlier copies are under way.
  */
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "machine/command.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
 
 #include <string.h>
 

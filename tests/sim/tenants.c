@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tenants.h"
 
-#include "machine/command.h"
-#include "machine/lease_record.h"
-#include "request/protocol.h"
-#include "store/keep.h"
-#include "store/txn.h"
-#include "watch/leases.h"
+#include "store/kv/keep.h"
+#include "store/kv/txn.h"
+#include "store/machine/command.h"
+#include "store/machine/lease_record.h"
+#include "store/request/protocol.h"
+#include "store/watch/leases.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checker of "exactly once" counts each command that changes something, and no other. */
 #include "author.h"
-#include "machine/region_timeline.h"
-#include "record/settings.h"
+#include "store/machine/region/region_timeline.h"
+#include "store/record/settings.h"
 #include "support/test.h"
 #include "unit/machine/groups.h"
 

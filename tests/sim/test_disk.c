@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sim/disk.h"
+#include "sim/world/disk.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "lincheck.h"
 #include "support/test.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 #include <stdlib.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "trespassers.h"
 
-#include "base/assert.h"
+#include "cluster/member/impl.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "machine/command.h"
-#include "machine/machine_impl.h"
-#include "node/impl.h"
-#include "request/list.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
+#include "store/machine/command.h"
+#include "store/machine/machine_impl.h"
+#include "store/request/list.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,7 @@
 #define BLX_SIM_TRESPASSERS_H
 
 #include "guest.h"
-#include "machine/machine.h"
+#include "store/machine/machine.h"
 
 #define SIM_TRESPASSERS 3
 

@@ -5,12 +5,12 @@
  */
 #include "groups.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "machine/machine_impl.h"
-#include "record/use.h"
-#include "sim/memory.h"
-#include "store/path.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "sim/world/memory.h"
+#include "store/kv/path.h"
+#include "store/machine/machine_impl.h"
+#include "store/record/use.h"
 
 #include <stdlib.h>
 #include <string.h>

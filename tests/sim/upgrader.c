@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "upgrader.h"
 
-#include "base/format.h"
+#include "core/base/format.h"
 #include "formats.h"
-#include "record/settings.h"
-#include "record/unit_report.h"
+#include "store/record/settings.h"
+#include "store/record/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #define SIM_UPGRADER_H
 
 #include "cluster.h"
-#include "watch/history.h"
+#include "store/watch/history.h"
 
 #include <stdbool.h>
 #include <stddef.h>

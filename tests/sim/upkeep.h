@@ -14,7 +14,7 @@
 
 #include "admin.h"
 #include "guest.h"
-#include "machine/image.h"
+#include "store/machine/image.h"
 #include "tenants.h"
 
 enum sim_upkeep_counter {

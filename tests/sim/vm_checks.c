@@ -3,12 +3,12 @@
  */
 #include "vms.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "cluster.h"
-#include "sim/memory.h"
-#include "record/fields.h"
-#include "record/vm.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
+#include "store/record/vm.h"
 
 #include <stdio.h>
 #include <stdlib.h>

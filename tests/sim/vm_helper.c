@@ -5,8 +5,8 @@
  */
 #include "vms.h"
 
-#include "base/assert.h"
-#include "sim/memory.h"
+#include "core/base/assert.h"
+#include "sim/world/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>

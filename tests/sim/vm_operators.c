@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm_operators.h"
 
-#include "kit/vm.h"
-#include "machine/command.h"
-#include "store/slots.h"
+#include "service/vm.h"
+#include "store/machine/command.h"
+#include "store/kv/slots.h"
 #include "meddler.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 #include "operators.h"
-#include "record/vm.h"
+#include "store/record/vm.h"
 
 #include <stdio.h>
 #include <stdlib.h>

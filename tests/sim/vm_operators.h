@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The operators of VMs. They write records as lib/kit does, each after reading a replica that may
- * be old. When the faults have ended they repair the hosts and wait until the VMs have settled.
- * Then they stop and remove them all, and nothing may be left.
+ * The operators of VMs. They write records as lib/client/kit does, each after reading a replica
+ * that may be old. When the faults have ended they repair the hosts and wait until the VMs have
+ * settled. Then they stop and remove them all, and nothing may be left.
  *
  * In a crowd, each operator starts a VM of its own, all at the same moment.
  */

@@ -6,7 +6,7 @@
  */
 #include "vms.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 static struct sim_vms *vms_of(const struct sim_site *site)
 {

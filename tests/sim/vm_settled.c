@@ -3,7 +3,7 @@
 #include "vms.h"
 
 #include "cluster.h"
-#include "node/impl.h"
+#include "cluster/member/impl.h"
 #include "operators.h"
 
 #include <stdio.h>

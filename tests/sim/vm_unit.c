@@ -6,7 +6,7 @@
  */
 #include "vms.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 #include "vms.h"
 
 #include "cluster.h"
-#include "sim/memory.h"
+#include "sim/world/memory.h"
 #include "nemesis.h"
-#include "record/pool.h"
+#include "store/record/pool.h"
 
 #include <stdio.h>
 #include <stdlib.h>

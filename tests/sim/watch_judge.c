@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "watch_judge.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "groups.h"
-#include "store/pattern.h"
+#include "store/kv/pattern.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #define BLX_SIM_WATCH_JUDGE_H
 
 #include "plan.h"
-#include "store/path.h"
+#include "store/kv/path.h"
 
 #include <blixard/watch.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "wish.h"
 
-#include "base/assert.h"
-#include "base/codec.h"
-#include "machine/command.h"
-#include "sim/memory.h"
-#include "serve/list.h"
-#include "store/path.h"
-#include "store/txn.h"
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "store/machine/command.h"
+#include "sim/world/memory.h"
+#include "cluster/serve/list.h"
+#include "store/kv/path.h"
+#include "store/kv/txn.h"
 
 #include <stdio.h>
 #include <stdlib.h>

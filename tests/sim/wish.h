@@ -5,9 +5,9 @@
 #ifndef SIM_WISH_H
 #define SIM_WISH_H
 
-#include "base/buf.h"
+#include "core/base/buf.h"
 #include "history.h"
-#include "request/protocol.h"
+#include "store/request/protocol.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,10 +2,10 @@
 #include "workload.h"
 
 #include "answers.h"
-#include "base/assert.h"
+#include "core/base/assert.h"
 #include "formats.h"
-#include "sim/memory.h"
-#include "request/request.h"
+#include "sim/world/memory.h"
+#include "store/request/request.h"
 #include "strangers.h"
 #include "upkeep.h"
 #include "wish.h"

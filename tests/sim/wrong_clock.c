@@ -6,9 +6,9 @@
  */
 #include "upkeep.h"
 
+#include "cluster/member/impl.h"
+#include "cluster/shard/replica.h"
 #include "groups.h"
-#include "node/impl.h"
-#include "shard/replica.h"
 
 #define YEAR_MS (INT64_C(365) * 24 * 3600 * 1000)
 #define POLL_NS (20 * SIM_MS)

@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_DESK_H
 #define BLX_TESTS_DESK_H
 
-#include "request/request.h"
+#include "store/request/request.h"
 
 extern const struct blx__desk_ops idle_desk_ops;
 

@@ -3,7 +3,7 @@
 
 #include "support/test.h"
 
-#include "sys/files.h"
+#include "core/os/files.h"
 
 #include <errno.h>
 #include <ftw.h>

@@ -4,7 +4,7 @@
 #ifndef BLX_TESTS_NODE_DIRS_H
 #define BLX_TESTS_NODE_DIRS_H
 
-#include "sys/env.h"
+#include "core/os/env.h"
 
 struct dirs {
 	char root[64];

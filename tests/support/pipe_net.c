@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/pipe_net.h"
 
-#include "base/assert.h"
-#include "base/error.h"
-#include "base/mem.h"
+#include "core/base/assert.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
 #include "support/test.h"
 
 #include <stddef.h>

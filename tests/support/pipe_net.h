@@ -8,11 +8,11 @@
 #ifndef BLX_TESTS_PIPE_NET_H
 #define BLX_TESTS_PIPE_NET_H
 
-#include "base/heap.h"
-#include "base/list.h"
-#include "base/rng.h"
-#include "sys/env.h"
-#include "sys/stream.h"
+#include "core/base/heap.h"
+#include "core/base/list.h"
+#include "core/base/rng.h"
+#include "core/os/env.h"
+#include "core/os/stream.h"
 
 #include <stdbool.h>
 #include <stdint.h>

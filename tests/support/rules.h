@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_SUPPORT_RULES_H
 #define BLX_TESTS_SUPPORT_RULES_H
 
-#include "machine/rights.h"
+#include "store/machine/access/rights.h"
 
 /* Compiles rules and returns what they allow her. Each rule is "RIGHTS PATTERN", with the rights as
  * in JSON, and "-" before them for a denial; NULL ends them. Valid until the next call. */

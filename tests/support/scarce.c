@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/scarce.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -7,6 +7,7 @@ has no function of a folder that only a member needs, and does not need its libr
 usage: links.py ROOT BUILD [LIBBLIXARD_CLIENT]
 """
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -14,69 +15,87 @@ import sys
 # The files of a circle, and why it is one. A build has one of guard_015 and guard_022, the files for
 # the versions of libraft; both are guard_0xx here.
 CIRCLES = {
-    frozenset("store/cursor store/tnode store/tree".split()):
+    frozenset("store/kv/cursor store/kv/tnode store/kv/tree".split()):
         "a cursor walks the tree's nodes, and the tree lists by cursors",
-    frozenset("store/effort store/keep store/txn store/txn_guard".split()):
+    frozenset("store/kv/effort store/kv/keep store/kv/txn store/kv/txn_guard".split()):
         "a put carries conditions, which are guards, which are lines of a transaction",
-    frozenset("api/watch api/watch_fetch api/watch_lanes api/watch_read api/watch_start".split()):
+    frozenset("client/api/watch client/api/watch_fetch client/api/watch_lanes client/api/watch_read "
+              "client/api/watch_start".split()):
         "one watch: its life, its start, its lanes, fetching its events, and reading them",
-    frozenset("machine/keeps machine/keeps_settle".split()):
+    frozenset("store/machine/keeps store/machine/keeps_settle".split()):
         "one state in two files: what follows from a change, and its portions",
-    frozenset("raft/guard raft/guard_0xx raft/guard_append raft/guard_check raft/guard_conf raft/guard_install "
-              "raft/guard_lead raft/guard_load raft/guard_recv raft/guard_send "
-              "raft/guard_snapshot raft/guard_turn raft/guard_vote".split()):
+    frozenset("cluster/raft/guard cluster/raft/guard_0xx cluster/raft/guard_append "
+              "cluster/raft/guard_check cluster/raft/guard_conf cluster/raft/guard_install "
+              "cluster/raft/guard_lead cluster/raft/guard_load cluster/raft/guard_recv "
+              "cluster/raft/guard_send cluster/raft/guard_snapshot cluster/raft/guard_turn "
+              "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
-    frozenset("plan/hand plan/uses".split()):
+    frozenset("migration/scheduler/hand migration/scheduler/uses".split()):
         "one step: it ends by writing its use, and a use that differs begins a step",
-    frozenset("wal/open wal/space wal/wal".split()):
+    frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):
         "one log: opening it, its space, and writing to it",
-    frozenset("group/batch group/changes group/disk group/disk_leader group/io group/io_install "
-              "group/io_log group/io_reread group/io_send group/io_snapshot group/io_trust "
-              "group/compare group/divergence group/joiner group/joins group/rollback "
-              "group/proposals group/read_lease group/reads group/state group/version group/vet".split()):
+    frozenset("cluster/group/batch cluster/group/membership/changes cluster/group/io/disk "
+              "cluster/group/io/disk_leader cluster/group/io/io cluster/group/io/io_install "
+              "cluster/group/io/io_log cluster/group/io/io_reread cluster/group/io/io_send "
+              "cluster/group/io/io_snapshot cluster/group/io/io_trust cluster/group/compare "
+              "cluster/group/divergence cluster/group/membership/joiner "
+              "cluster/group/membership/joins cluster/group/rollback cluster/group/proposals "
+              "cluster/group/read_lease cluster/group/reads cluster/group/state cluster/group/version "
+              "cluster/group/vet".split()):
         "one state machine: each part asks state.c who leads, and state.c tells each what changed",
-    frozenset("rpc/conn rpc/conn_hello rpc/conn_proof".split()):
+    frozenset("core/rpc/conn core/rpc/conn_hello core/rpc/conn_proof".split()):
         "one connection: its frames, its handshake, and the proof of the secret",
-    frozenset("sys/uv_env sys/uv_work".split()):
+    frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
-    frozenset("host/agent host/agent_do host/agent_hold host/agent_report host/agent_room host/agent_units "
-              "host/agent_watch".split()):
+    frozenset("migration/host/agent migration/host/agent_do migration/host/agent_hold "
+              "migration/host/agent_report migration/host/agent_room migration/host/agent_units "
+              "migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
-    frozenset("record/rule record/rule_item".split()):
+    frozenset("store/record/rule store/record/rule_item".split()):
         "one set of rules: about a change, and about one item",
-    frozenset("snapshot/query snapshot/query_func snapshot/query_table".split()):
+    frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
-    frozenset("shard/beat shard/calm".split()):
+    frozenset("cluster/shard/beat cluster/shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
-    frozenset("client/near client/remote_conn client/remote_reply".split()):
+    frozenset("client/handle/near client/handle/remote_conn client/handle/remote_reply".split()):
         "one handle: its connection asks for the next address, and a probe or a reply ends that connection",
-    frozenset("shard/commit shard/route".split()):
+    frozenset("cluster/shard/commit cluster/shard/route".split()):
         "one request: its route begins a commit over groups, which fails it if a group has no quorum",
-    frozenset("node/dispatch node/expire node/node".split()):
+    frozenset("cluster/member/dispatch cluster/member/expire cluster/member/node".split()):
         "one member: its events lead to requests, which lead to events",
-    frozenset("sys/unit_allow sys/unit_bus sys/unit_call sys/unit_gate sys/unit_gater sys/unit_manager "
-              "sys/unit_notice sys/unit_outcome sys/unit_release sys/unit_remake sys/unit_setup sys/unit_steps "
-              "sys/unit_watch".split()):
+    frozenset("systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
+              "systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
+              "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
+              "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_steps "
+              "systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, and what is allowed",
 }
 
 
 # The last layer that a client needs, and the libraries that only a member needs.
-CLIENT_LAST = "kit"
+CLIENT_LAST = "service"
 OF_MEMBER = ("libraft", "libsqlite3", "libsystemd")
 
 
 def layers_of(root):
     with open(os.path.join(root, "lib/meson.build"), encoding="utf-8") as file:
-        return re.findall(r"^subdir\('(\w+)'\)", file.read(), flags=re.M)
+        return re.findall(r"^subdir\('([\w/]+)'\)", file.read(), flags=re.M)
 
 
-def objects_of(build, layers):
+def layer_of(name, layers):
+    return next(i for i, layer in enumerate(layers) if name.startswith(layer + "/"))
+
+
+def objects_of(root, build, layers):
     for layer in layers:
+        # Meson names the object of io/io_log.c io_io_log.c.o.
+        folder = pathlib.Path(root, "lib", layer)
+        nested = [str(path.relative_to(folder))[:-2] for path in folder.glob("*/*.c")]
+        sources = {name.replace("/", "_"): name for name in nested}
         for where, _, names in os.walk(os.path.join(build, "lib", layer)):
             for name in sorted(names):
                 if name.endswith(".c.o"):
-                    file = re.sub(r"_0\d\d$", "_0xx", name[:-4])
+                    file = re.sub(r"_0\d\d$", "_0xx", sources.get(name[:-4], name[:-4]))
                     yield f"{layer}/{file}", os.path.join(where, name)
 
 
@@ -123,13 +142,13 @@ def circles_of(graph):
 
 def check(root, build):
     layers = layers_of(root)
-    defined, wanted = read_symbols(objects_of(build, layers))
+    defined, wanted = read_symbols(objects_of(root, build, layers))
     graph = {name: set() for name in wanted}
     faults = []
     for name, symbols in sorted(wanted.items()):
         for symbol in sorted(symbols):
             other = defined.get(symbol, name)
-            if layers.index(other.split("/")[0]) > layers.index(name.split("/")[0]):
+            if layer_of(other, layers) > layer_of(name, layers):
                 faults.append(f"lib/{name}: calls {symbol}() of lib/{other}, which stands above it")
             elif other != name:
                 graph[name].add(other)
@@ -150,13 +169,13 @@ def check_client(root, build, library):
     """The library has its debugging symbols here, and so the names of all its functions."""
     layers = layers_of(root)
     first = layers.index(CLIENT_LAST) + 1
-    defined, _ = read_symbols(objects_of(build, layers))
+    defined, _ = read_symbols(objects_of(root, build, layers))
     lines = subprocess.run(["nm", library], capture_output=True, text=True,
                            check=True).stdout.splitlines()
     has = {line.split()[-1] for line in lines}
     faults = [f"{library}: has {name}() of lib/{where}, which is for members"
               for name, where in sorted(defined.items())
-              if name in has and layers.index(where.split("/")[0]) >= first]
+              if name in has and layer_of(where, layers) >= first]
     if "blx__client_init" not in has:
         faults.append(f"{library}: no symbols")
     dynamic = subprocess.run(["readelf", "-d", library], capture_output=True, text=True,

@@ -21,12 +21,12 @@ NAMES = {
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
-LISTS = (("debian/control", "scripts/deps", "README.md"), ("rpm/libblixard.spec",),
-         ("nix/package.nix",), ("alpine/APKBUILD",))
+LISTS = (("debian/control", "scripts/deps", "README.md"), ("packaging/rpm/libblixard.spec",),
+         ("nix/package.nix",), ("packaging/alpine/APKBUILD",))
 VERSIONS = {
     "debian/changelog": "libblixard ({})",
-    "rpm/libblixard.spec": "libblixard-{}.tar.gz",
-    "alpine/APKBUILD": "pkgver={}\n",
+    "packaging/rpm/libblixard.spec": "libblixard-{}.tar.gz",
+    "packaging/alpine/APKBUILD": "pkgver={}\n",
     "data/libblixard.wrap": "libblixard-{}.tar.xz",
     "docs/man/man1/blixard.1": "libblixard {}",
     "docs/man/man8/blixard-agentd.8": "libblixard {}",

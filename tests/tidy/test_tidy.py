@@ -11,63 +11,64 @@ import tempfile
 
 LICENCE = "/* SPDX-License-Identifier: Apache-2.0 */\n"
 CLEAN = {
-    "lib/meson.build": "# SPDX-License-Identifier: Apache-2.0\nsubdir('base')\n"
-                       "subdir('store')\nsubdir('sys')\nsubdir('client')\nsubdir('raft')\nsubdir('group')\n"
-                       "subdir('node')\nsubdir('embed')\n",
+    "lib/meson.build": "# SPDX-License-Identifier: Apache-2.0\nsubdir('core/base')\n"
+                       "subdir('store/kv')\nsubdir('core/os')\nsubdir('client/handle')\n"
+                       "subdir('cluster/raft')\nsubdir('cluster/group')\n"
+                       "subdir('cluster/member')\nsubdir('cluster/embed')\n",
     "lib/libblixard.sym": "BLX_0.1 {\nglobal:\n\tblx_put;\nlocal:\n\t*;\n};\n",
     "lib/libblixard-client.sym": "BLX_CLIENT_0.1 {\nglobal:\n\tblx_put;\nlocal:\n\t*;\n};\n",
     "include/blixard/blixard-client.h": LICENCE + "#include <blixard/store.h>\n",
     "include/blixard/store.h": LICENCE + "#include <stdint.h>\n#define BLX_API\n"
                                "/* blx_old(); */\nBLX_API int blx_put(const char *path,\n"
                                "\tint len);\n",
-    "lib/store/path.c": LICENCE + '#include "base/mem.h"\n#include <string.h>\n'
+    "lib/store/kv/path.c": LICENCE + '#include "core/base/mem.h"\n#include <string.h>\n'
                         '/* printf() */\nstatic const char *s = "exit(1)";\n',
     "docs/a.md": "A new page, and a renewal.\n",
     "include/blixard/words.h": LICENCE + "#define anew 1\n",
-    "lib/raft/libraft.h": LICENCE + "#include <raft.h>\n",
-    "lib/group/group.c": LICENCE + '#include "sys/env.h"\n#include "raft/libraft.h"\n',
-    "lib/embed/local.c": LICENCE + '#include "client/client.h"\n',
-    "lib/base/texts.h": LICENCE + '#define BLX__TEXT_A "is gone"\n',
-    "lib/sys/text.c": LICENCE + 'const char *a = BLX__TEXT_A;\n',
+    "lib/cluster/raft/libraft.h": LICENCE + "#include <raft.h>\n",
+    "lib/cluster/group/group.c": LICENCE + '#include "core/os/env.h"\n#include "cluster/raft/libraft.h"\n',
+    "lib/cluster/embed/local.c": LICENCE + '#include "client/handle/client.h"\n',
+    "lib/core/base/texts.h": LICENCE + '#define BLX__TEXT_A "is gone"\n',
+    "lib/core/os/text.c": LICENCE + 'const char *a = BLX__TEXT_A;\n',
     "tests/meson.build": "# SPDX-License-Identifier: Apache-2.0\nsubdir('live')\n",
     "tests/live/meson.build": "# SPDX-License-Identifier: Apache-2.0\n",
     "tests/live/a.sh": "# SPDX-License-Identifier: Apache-2.0\nsleep 2 # nothing may happen\n"
                        "f -- sleep 100 &\n",
-    "lib/base/assert.c": LICENCE + "void f(void);\nvoid f(void)\n{\n\tabort();\n}\n",
+    "lib/core/base/assert.c": LICENCE + "void f(void);\nvoid f(void)\n{\n\tabort();\n}\n",
 }
 
 LONG = "void f(void)\n{\n" + "\tf();\n" * 69 + "}\n"
 FAULTS = {
     "a text of the interface written out": (
-        "lib/sys/a.c", LICENCE + 'const char *b = "is gone: x";\n'),
+        "lib/core/os/a.c", LICENCE + 'const char *b = "is gone: x";\n'),
     "a text of the interface that nothing uses": (
-        "lib/base/texts.h", LICENCE + '#define BLX__TEXT_A "is gone"\n'
+        "lib/core/base/texts.h", LICENCE + '#define BLX__TEXT_A "is gone"\n'
         '#define BLX__TEXT_B "is lost"\n'),
-    "includes from above": ("lib/store/path.c", LICENCE + '#include "node/node.h"\n'),
-    "a member that uses a client": ("lib/group/a.c", LICENCE + '#include "client/client.h"\n'),
-    "unknown layer": ("lib/store/path.c", LICENCE + '#include "else/where.h"\n'),
-    "impure layer": ("lib/machine/a.c", LICENCE + '#include "base/mem.h"\n'),
-    "pure includes the system": ("lib/store/path.c", LICENCE + "#include <unistd.h>\n"),
-    "raft elsewhere": ("lib/node/node.c", LICENCE + '#include "raft/libraft.h"\n'),
-    "raft directly": ("lib/raft/a.c", LICENCE + "#include <raft.h>\n"),
-    "sqlite elsewhere": ("lib/node/node.c", LICENCE + "#include <sqlite3.h>\n"),
-    "uv elsewhere": ("lib/node/node.c", LICENCE + "#include <uv.h>\n"),
-    "libc's assert": ("lib/sys/a.c", LICENCE + "#include <assert.h>\n"),
-    "printing": ("lib/sys/a.c", LICENCE + "void f(void)\n{\n\tprintf(\"x\");\n}\n"),
-    "deciding by a message": ("lib/sys/a.c", LICENCE + "int f(const struct e *e)\n{\n"
+    "includes from above": ("lib/store/kv/path.c", LICENCE + '#include "cluster/member/node.h"\n'),
+    "a member that uses a client": ("lib/cluster/group/a.c", LICENCE + '#include "client/handle/client.h"\n'),
+    "unknown layer": ("lib/store/kv/path.c", LICENCE + '#include "else/where.h"\n'),
+    "impure layer": ("lib/store/machine/a.c", LICENCE + '#include "core/base/mem.h"\n'),
+    "pure includes the system": ("lib/store/kv/path.c", LICENCE + "#include <unistd.h>\n"),
+    "raft elsewhere": ("lib/cluster/member/node.c", LICENCE + '#include "cluster/raft/libraft.h"\n'),
+    "raft directly": ("lib/cluster/raft/a.c", LICENCE + "#include <raft.h>\n"),
+    "sqlite elsewhere": ("lib/cluster/member/node.c", LICENCE + "#include <sqlite3.h>\n"),
+    "uv elsewhere": ("lib/cluster/member/node.c", LICENCE + "#include <uv.h>\n"),
+    "libc's assert": ("lib/core/os/a.c", LICENCE + "#include <assert.h>\n"),
+    "printing": ("lib/core/os/a.c", LICENCE + "void f(void)\n{\n\tprintf(\"x\");\n}\n"),
+    "deciding by a message": ("lib/core/os/a.c", LICENCE + "int f(const struct e *e)\n{\n"
                               "\treturn strncmp(e->message, \"x\", 1);\n}\n"),
     "deciding by a detail": ("cli/a.c", LICENCE + "int f(const struct e *e)\n{\n"
                              "\treturn strcmp(g(e), e->detail);\n}\n"),
     "deciding by a text of the interface": (
         "cli/a.c", LICENCE + "int f(const char *s)\n{\n\treturn strstr(s,\n"
         "\t\tBLX__TEXT_A) != 0;\n}\n"),
-    "ending": ("lib/sys/a.c", LICENCE + "void f(void)\n{\n\texit(1);\n}\n"),
-    "a clock": ("lib/store/path.c", LICENCE + "int f(void)\n{\n\treturn time(0);\n}\n"),
-    "no licence": ("lib/sys/a.c", "int x;\n"),
-    "a long line": ("lib/sys/a.c", LICENCE + "\t" * 12 + "int x;\n"),
-    "a long function": ("lib/sys/a.c", LICENCE + LONG),
-    "a long file": ("lib/sys/a.c", LICENCE + "\n" * 1000),
-    "blanks": ("lib/sys/a.c", LICENCE + "int x; \n"),
+    "ending": ("lib/core/os/a.c", LICENCE + "void f(void)\n{\n\texit(1);\n}\n"),
+    "a clock": ("lib/store/kv/path.c", LICENCE + "int f(void)\n{\n\treturn time(0);\n}\n"),
+    "no licence": ("lib/core/os/a.c", "int x;\n"),
+    "a long line": ("lib/core/os/a.c", LICENCE + "\t" * 12 + "int x;\n"),
+    "a long function": ("lib/core/os/a.c", LICENCE + LONG),
+    "a long file": ("lib/core/os/a.c", LICENCE + "\n" * 1000),
+    "blanks": ("lib/core/os/a.c", LICENCE + "int x; \n"),
     "not listed": ("include/blixard/b.h", LICENCE + "BLX_API void blx_new(void);\n"),
     "not declared": ("lib/libblixard.sym", "BLX_0.1 {\nglobal:\n\tblx_put;\n\tblx_gone;\n};\n"),
     "not listed for clients": (

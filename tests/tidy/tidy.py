@@ -10,12 +10,15 @@ import re
 import subprocess
 import sys
 
-PURE = {"store", "record", "machine", "watch", "plan"}
+PURE = {"store/kv", "store/record", "store/machine", "store/watch", "cluster/plan", "placement",
+        "migration/scheduler"}
 # These reach a member by requests only, and a member's own layers do not use them.
-CLIENT = {"client", "api", "kit"}
-ONLY_IN = {"raft.h": ("raft",), "raft/libraft.h": ("raft", "group"), "raft/uv.h": (), "sqlite3.h": ("snapshot",),
-           "uv.h": ("sys",), "systemd/sd-bus.h": ("sys",)}
-LIBRAFT = "lib/raft/libraft.h"  # The only file that includes <raft.h>
+CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service"}
+WITH_CLIENT = {"systemd/api", "cluster/embed", "sim/testing"}
+ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
+           "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql"),
+           "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}
+LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
 PURE_LIBC = {"arpa/inet.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "pthread.h", "stdarg.h",
              "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h",
              "string.h"}
@@ -33,8 +36,8 @@ OUTSIDE = re.compile(
     r"drand48|getrandom|getentropy|getenv|setlocale)\s*\(")
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
 FOR_PEOPLE = re.compile(r"\b(message|detail|BLX__TEXT_\w+)\b")
-MAY_ABORT = {"lib/base/assert.c"}
-MAY_PRINT = {"lib/sim/world.c"}  # to the stream that its caller passes
+MAY_ABORT = {"lib/core/base/assert.c"}
+MAY_PRINT = {"lib/sim/world/world.c"}  # to the stream that its caller passes
 
 # Words that make a reader look twice. Name the subject and the action instead.
 # PLAIN_IN lists the folders and files in which they are refused.
@@ -131,18 +134,23 @@ def check_functions(path, text):
 
 
 def layers_of(root):
-    return re.findall(r"^subdir\('(\w+)'\)", read(root, "lib/meson.build"), flags=re.M)
+    return re.findall(r"^subdir\('([\w/]+)'\)", read(root, "lib/meson.build"), flags=re.M)
+
+
+def layer_of(name, layers):
+    """The layer of a path below lib/, or None."""
+    return next((layer for layer in layers if name.startswith(layer + "/")), None)
 
 
 def check_own_include(path, line, layer, name, layers):
-    other = name.split("/")[0]
+    other = layer_of(name, layers)
     if other not in layers:
         fault(path, line, f'"{name}" is of no layer')
     elif layers.index(other) > layers.index(layer):
         fault(path, line, f'{layer}/ includes "{name}", which stands above it')
-    elif other in CLIENT and layer not in CLIENT | {"embed", "testing"}:
+    elif other in CLIENT and layer not in CLIENT | WITH_CLIENT:
         fault(path, line, f'{layer}/ is of the member and includes "{name}", which is for clients')
-    elif layer in PURE and other not in PURE | {"base"}:
+    elif layer in PURE and other not in PURE | {"core/base"}:
         fault(path, line, f'{layer}/ is pure and includes "{name}"')
     elif name in ONLY_IN and layer not in ONLY_IN[name]:
         fault(path, line, f'"{name}" is for {" and ".join(ONLY_IN[name])} only')
@@ -152,18 +160,18 @@ def check_outer_include(path, line, layer, name):
     if name in ONLY_IN and layer not in ONLY_IN[name]:
         fault(path, line, f"<{name}> is for {' and '.join(ONLY_IN[name])} only")
     elif name == "raft.h" and path != LIBRAFT:
-        fault(path, line, "<raft.h>: include raft/libraft.h")
+        fault(path, line, "<raft.h>: include cluster/raft/libraft.h")
     elif name == "assert.h":
-        fault(path, line, "<assert.h>: use base/assert.h")
+        fault(path, line, "<assert.h>: use core/base/assert.h")
     elif layer in PURE and name not in PURE_LIBC and name != "jansson.h" and \
             not name.startswith("blixard/"):
         fault(path, line, f"{layer}/ is pure and includes <{name}>")
 
 
 def check_includes(path, text, layers):
-    layer = path.split("/")[1]
-    if layer not in layers:
-        fault(path, 1, f"{layer}/ is not in lib/meson.build")
+    layer = layer_of(path[len("lib/"):], layers)
+    if layer is None:
+        fault(path, 1, f"{os.path.dirname(path)}/ is not in lib/meson.build")
         return
     for match in re.finditer(r'^\s*#\s*include\s+(["<])([^">]+)[">]', text, flags=re.M):
         line = line_of(text, match.start())
@@ -180,9 +188,9 @@ def check_public_includes(path, text):
             fault(path, line_of(text, match.start()), f"a public header includes {name}")
 
 
-def check_calls(path, text):
+def check_calls(path, text, layers):
     code = bare(text)
-    layer = path.split("/")[1]
+    layer = layer_of(path[len("lib/"):], layers)
     if path not in MAY_ABORT | MAY_PRINT:
         for match in FORBIDDEN.finditer(code):
             fault(path, line_of(code, match.start()),
@@ -276,7 +284,7 @@ def check_libraries(root, library, client_library):
                 client_library)
 
 
-TEXTS = "lib/base/texts.h"
+TEXTS = "lib/core/base/texts.h"
 
 
 def check_texts(root):
@@ -339,7 +347,7 @@ def check_file(root, path, layers):
         check_prose(path, text)
     if path.startswith("lib/"):
         check_includes(path, text, layers)
-        check_calls(path, text)
+        check_calls(path, text, layers)
     elif path.startswith("include/"):
         check_public_includes(path, text)
 

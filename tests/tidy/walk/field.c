@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mem.h"
-#include "record/fields.h"
-#include "record/structs.h"
+#include "core/base/mem.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
 #include "support/test.h"
 
 #include <blixard/record.h>

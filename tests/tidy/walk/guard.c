@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/command.h"
 #include "one.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
+#include "store/machine/command.h"
 #include "support/test.h"
 
 /* Puts /b if /a is shorter than that. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/client.h"
+#include "client/handle/client.h"
 #include "one.h"
 #include "support/test.h"
 

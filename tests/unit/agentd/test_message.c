@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What comes from the other end: as it was written, or not at all. */
-#include "agentd/message.h"
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
+#include "systemd/agentd/message.h"
 
 #include <string.h>
 

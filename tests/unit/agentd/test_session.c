@@ -3,11 +3,11 @@
  * Both ends in one process, over a net in memory: the table of units that a member has, and
  * blixard-agentd with a table that only notes what it is asked.
  */
-#include "agentd/message.h"
-#include "agentd/server.h"
-#include "agentd/units.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
+#include "systemd/agentd/message.h"
+#include "systemd/agentd/server.h"
+#include "systemd/agentd/units.h"
 
 #include <stdio.h>
 #include <string.h>

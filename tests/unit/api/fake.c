@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fake.h"
 
+#include "store/watch/position.h"
 #include "support/test.h"
-#include "watch/position.h"
 
-#include "base/rng.h"
-#include "machine/command.h"
+#include "core/base/rng.h"
+#include "store/machine/command.h"
 
 #include <blixard/blixard.h>
 #include <stdarg.h>

@@ -8,8 +8,8 @@
 #ifndef BLX_TESTS_API_FAKE_H
 #define BLX_TESTS_API_FAKE_H
 
-#include "client/client.h"
-#include "node/impl.h"
+#include "client/handle/client.h"
+#include "cluster/member/impl.h"
 
 struct fake {
 	blx_client client;

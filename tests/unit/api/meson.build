@@ -2,14 +2,14 @@
 # The public calls against a machine in the same process: no cluster, no loop. Of node/ only
 # the lists take part; the rest of a member is what fake.c plays.
 api_fake = static_library('blx-test-fake',
-  files('fake.c', '../../../lib/request/list.c', '../../../lib/serve/list.c',
-    '../../../lib/api/bind.c', '../../../lib/api/store.c',
-    '../../../lib/api/read.c', '../../../lib/api/write.c', '../../../lib/api/txn.c',
-    '../../../lib/api/txn_result.c', '../../../lib/api/list.c', '../../../lib/api/list_read.c', '../../../lib/client/client.c',
-    '../../../lib/client/op.c', '../../../lib/client/cancel.c', '../../../lib/client/task.c',
-    '../../../lib/client/process.c', '../../../lib/client/root.c',
-    '../../../lib/client/session.c', '../../../lib/client/waiter.c', '../../../lib/sys/fd.c', '../../../lib/sys/thread.c',
-    '../../../lib/request/protocol.c', '../../../lib/request/op.c'),
+  files('fake.c', '../../../lib/store/request/list.c', '../../../lib/cluster/serve/list.c',
+    '../../../lib/client/api/bind.c', '../../../lib/client/api/store.c',
+    '../../../lib/client/api/read.c', '../../../lib/client/api/write.c', '../../../lib/client/api/txn.c',
+    '../../../lib/client/api/txn_result.c', '../../../lib/client/api/list.c', '../../../lib/client/api/list_read.c', '../../../lib/client/handle/client.c',
+    '../../../lib/client/handle/op.c', '../../../lib/client/handle/cancel.c', '../../../lib/client/handle/task.c',
+    '../../../lib/client/handle/process.c', '../../../lib/client/handle/root.c',
+    '../../../lib/client/handle/session.c', '../../../lib/client/handle/waiter.c', '../../../lib/core/os/fd.c', '../../../lib/core/os/thread.c',
+    '../../../lib/store/request/protocol.c', '../../../lib/store/request/op.c'),
   include_directories: [inc_public, inc_lib, inc_tests],
   dependencies: [dep_criterion, dep_raft, dep_threads])
 foreach name : ['write', 'read', 'txn', 'list']

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "one.h"
 
-#include "base/format.h"
-#include "client/client.h"
-#include "embed/node.h"
-#include "machine/command.h"
-#include "plan/slots.h"
-#include "shard/shards.h"
-#include "store/path.h"
+#include "client/handle/client.h"
+#include "cluster/embed/node.h"
+#include "cluster/plan/slots.h"
+#include "cluster/shard/shards.h"
+#include "core/base/format.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
 #include "support/port.h"
 #include "support/test.h"
 

@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_API_ONE_H
 #define BLX_TESTS_API_ONE_H
 
-#include "store/txn.h"
+#include "store/kv/txn.h"
 #include "support/dirs.h"
 
 #include <blixard/blixard.h>

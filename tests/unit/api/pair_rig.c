@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "pair_rig.h"
 
-#include "base/cluster_id.h"
+#include "core/base/cluster_id.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #define TESTS_UNIT_API_PAIR_RIG_H
 
 #include "one.h"
-#include "request/pair.h"
+#include "store/request/pair.h"
 #include "support/test.h"
 
 #define OK(one, call) cr_assert_eq(call, 0, "%s", (one)->error.message)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Functions of the program on threads of the library: blx_async(). */
-#include "client/task.h"
+#include "client/handle/task.h"
 #include "one.h"
 #include "support/test.h"
 

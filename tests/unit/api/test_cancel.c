@@ -6,7 +6,7 @@
  */
 #include "states.h"
 
-#include "client/task.h"
+#include "client/handle/task.h"
 #include "one.h"
 #include "support/test.h"
 

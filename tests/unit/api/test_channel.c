@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Channels from a client to a member, whose helper is a thread of the test. */
-#include "client/client.h"
+#include "client/handle/client.h"
 #include "one.h"
 #include "support/test.h"
 

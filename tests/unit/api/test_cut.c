@@ -2,12 +2,12 @@
 /* SQL and backups over shards, by the public calls. */
 #include "one.h"
 
-#include "embed/node.h"
-#include "shard/cut_pins.h"
-#include "shard/errand.h"
-#include "shard/replica.h"
-#include "shard/route.h"
-#include "snapshot/snapshot.h"
+#include "cluster/embed/node.h"
+#include "cluster/shard/errand.h"
+#include "cluster/shard/read/cut_pins.h"
+#include "cluster/shard/replica.h"
+#include "cluster/shard/route.h"
+#include "cluster/snapshot/snapshot.h"
 #include "support/port.h"
 #include "support/test.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client of another host, from its token to its removal, against a member in this process. */
-#include "client/enrolled.h"
+#include "client/handle/enrolled.h"
 #include "one.h"
 #include "support/test.h"
 

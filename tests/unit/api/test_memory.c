@@ -3,7 +3,7 @@
 #include "support/scarce.h"
 #include "support/test.h"
 
-#include "client/client.h"
+#include "client/handle/client.h"
 
 #include <blixard/blixard.h>
 #include <string.h>

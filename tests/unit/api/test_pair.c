@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Paired clusters, and who may ask them what. */
-#include "base/mem.h"
-#include "client/client.h"
-#include "client/enrolled.h"
-#include "client/join.h"
-#include "machine/region.h"
+#include "client/handle/client.h"
+#include "client/handle/enrolled.h"
+#include "client/handle/join.h"
+#include "cluster/region/wire.h"
+#include "core/base/mem.h"
+#include "core/os/private_file.h"
 #include "pair_rig.h"
-#include "region/wire.h"
-#include "request/pair.h"
+#include "store/machine/region/region.h"
+#include "store/request/pair.h"
 #include "support/test.h"
-#include "sys/private_file.h"
 
 #include <netinet/in.h>
 #include <poll.h>

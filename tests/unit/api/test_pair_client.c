@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client with the credentials of two paired clusters. */
-#include "client/client.h"
+#include "client/handle/client.h"
 #include "pair_rig.h"
 
 #include <pthread.h>

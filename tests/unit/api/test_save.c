@@ -2,9 +2,9 @@
 /* The files that a member makes for clients that save snapshots. */
 #include "support/test.h"
 
-#include "client/client.h"
+#include "client/handle/client.h"
+#include "cluster/serve/images.h"
 #include "one.h"
-#include "serve/images.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,11 +2,11 @@
 /* What a learner, or a client with few rights, can do to shards. */
 #include "one.h"
 
-#include "embed/node.h"
-#include "raft/wire.h"
-#include "shard/errand.h"
-#include "shard/replica.h"
-#include "store/path.h"
+#include "cluster/embed/node.h"
+#include "cluster/raft/wire.h"
+#include "cluster/shard/errand.h"
+#include "cluster/shard/replica.h"
+#include "store/kv/path.h"
 #include "support/port.h"
 #include "support/test.h"
 

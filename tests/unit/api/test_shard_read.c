@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads of keys that are in several groups: in this process, and by the socket. */
-#include "client/client.h"
+#include "client/handle/client.h"
 #include "one.h"
-#include "request/list.h"
+#include "store/request/list.h"
 #include "support/test.h"
 
 #include <inttypes.h>

@@ -2,10 +2,10 @@
 /* Sharded services at one member: what its leaders check, and what clients and deciders do. */
 #include "one.h"
 
-#include "embed/node.h"
-#include "group/own_write.h"
-#include "shard/errand.h"
-#include "shard/replica.h"
+#include "cluster/embed/node.h"
+#include "cluster/group/own_write.h"
+#include "cluster/shard/errand.h"
+#include "cluster/shard/replica.h"
 #include "support/test.h"
 
 #include <semaphore.h>

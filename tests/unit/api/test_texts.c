@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The texts that are part of the interface: their exact words, and that calls give them, once. */
-#include "base/texts.h"
+#include "core/base/texts.h"
 
 #include "one.h"
 #include "support/test.h"

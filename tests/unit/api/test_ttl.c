@@ -2,7 +2,7 @@
 /* Values with a time to live, in a cluster of one member that counts the time. */
 #include "support/test.h"
 
-#include "client/client.h"
+#include "client/handle/client.h"
 #include "one.h"
 
 #include <semaphore.h>

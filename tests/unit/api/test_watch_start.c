@@ -6,12 +6,12 @@
 #include "one.h"
 #include "support/test.h"
 
-#include "base/error.h"
-#include "client/client.h"
-#include "serve/watches.h"
-#include "watch/arrivals.h"
-#include "watch/position.h"
-#include "watch/stream_wire.h"
+#include "client/handle/client.h"
+#include "cluster/serve/watches.h"
+#include "core/base/error.h"
+#include "store/watch/arrivals.h"
+#include "store/watch/position.h"
+#include "store/watch/stream_wire.h"
 
 #include <stdatomic.h>
 #include <string.h>

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/buf.h"
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "base/error.h"
-#include "base/heap.h"
-#include "base/list.h"
-#include "base/log.h"
-#include "base/log_event.h"
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/buf.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/error.h"
+#include "core/base/heap.h"
+#include "core/base/list.h"
+#include "core/base/log.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 
 #include <errno.h>
 #include <stdio.h>

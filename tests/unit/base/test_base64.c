@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/base64.h"
+#include "core/base/base64.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/cluster_id.h"
+#include "core/base/cluster_id.h"
 #include "support/test.h"
 
 Test(cluster_id, is_32_digits)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/ext.h"
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/ext.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <blixard/error.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/metric.h"
+#include "core/base/metric.h"
 
 #include "support/test.h"
 

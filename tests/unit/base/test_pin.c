@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/pin.h"
+#include "core/base/pin.h"
 #include "support/test.h"
 
 #include <string.h>

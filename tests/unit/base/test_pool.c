@@ -2,9 +2,9 @@
 /* The pool of small objects. It also runs under the thread sanitizer. */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "base/pool.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/pool.h"
+#include "core/base/rng.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/rwlock.h"
+#include "core/base/rwlock.h"
 
 #include "support/test.h"
 

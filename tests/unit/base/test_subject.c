@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mem.h"
-#include "base/subject.h"
+#include "core/base/mem.h"
+#include "core/base/subject.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/table.h"
+#include "core/base/table.h"
 
-#include "base/list.h"
-#include "base/rng.h"
+#include "core/base/list.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <string.h>

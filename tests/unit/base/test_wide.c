@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/wide.h"
+#include "core/base/wide.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 static const uint64_t edges[] = {0, 1, 2, UINT32_MAX, (uint64_t)UINT32_MAX + 1, INT64_MAX,

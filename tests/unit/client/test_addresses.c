@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a handle connects to, and what it says if it cannot. */
-#include "client/addresses.h"
-#include "client/reasons.h"
+#include "client/handle/addresses.h"
+#include "client/handle/reasons.h"
 #include "support/test.h"
 
 #include <stdio.h>

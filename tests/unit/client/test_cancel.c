@@ -2,7 +2,7 @@
 /* What a cancel ends, and when it is used up. */
 #include "support/test.h"
 
-#include "client/cancel.h"
+#include "client/handle/cancel.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The credentials of a client as a file, and the members in it. */
-#include "base/buf.h"
-#include "client/enrolled.h"
+#include "client/handle/enrolled.h"
+#include "core/base/buf.h"
 #include "support/dirs.h"
 #include "support/test.h"
 

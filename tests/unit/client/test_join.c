@@ -2,14 +2,14 @@
 /* Joining, against a member that the test plays on a thread of its own. */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "client/cancel.h"
-#include "client/join.h"
-#include "request/join.h"
-#include "request/protocol.h"
-#include "rpc/conn.h"
-#include "sys/stream.h"
-#include "sys/uv_env.h"
+#include "client/handle/cancel.h"
+#include "client/handle/join.h"
+#include "core/base/codec.h"
+#include "core/os/stream.h"
+#include "core/os/uv_env.h"
+#include "core/rpc/conn.h"
+#include "store/request/join.h"
+#include "store/request/protocol.h"
 
 #include <pthread.h>
 #include <semaphore.h>

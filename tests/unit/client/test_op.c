@@ -2,8 +2,8 @@
 /* Canceling asynchronous calls, with a desk and a loop that the test plays. */
 #include "support/test.h"
 
-#include "client/client.h"
-#include "client/op.h"
+#include "client/handle/client.h"
+#include "client/handle/op.h"
 
 #include <string.h>
 

@@ -3,13 +3,13 @@
  * own. */
 #include "support/test.h"
 
-#include "client/cancel.h"
-#include "client/client.h"
-#include "client/remote.h"
-#include "machine/command.h"
-#include "rpc/conn.h"
-#include "sys/uv_env.h"
-#include "watch/stream_wire.h"
+#include "client/handle/cancel.h"
+#include "client/handle/client.h"
+#include "client/handle/remote.h"
+#include "core/os/uv_env.h"
+#include "core/rpc/conn.h"
+#include "store/machine/command.h"
+#include "store/watch/stream_wire.h"
 
 #include <semaphore.h>
 #include <stdatomic.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a handle does with the answers about the members. The test answers, and time is virtual. */
-#include "client/secure.h"
+#include "client/handle/secure.h"
 #include "support/dirs.h"
 #include "support/pipe_net.h"
 #include "support/test.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "client/session.h"
+#include "client/handle/session.h"
 
 static struct blx__session session;
 

@@ -9,8 +9,8 @@ foreach name : ['agentd', 'backup', 'founding', 'life', 'offline', 'rotation', '
 endforeach
 test('unit-embed-unit-wait',
   executable('test-embed-unit-wait',
-    files('test_unit_wait.c', '../../../lib/embed/unit_wait.c', '../../../lib/client/cancel.c',
-      '../../../lib/client/process.c'),
+    files('test_unit_wait.c', '../../../lib/systemd/api/unit_wait.c', '../../../lib/client/handle/cancel.c',
+      '../../../lib/client/handle/process.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_base, lib_test_support],
     dependencies: [dep_criterion, dep_raft, dep_threads]),

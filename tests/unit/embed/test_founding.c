@@ -2,9 +2,9 @@
 /* How the founders of a cluster get their keys and their directories. */
 #include "support/test.h"
 
-#include "net/identity.h"
+#include "cluster/net/identity.h"
+#include "core/os/tls/keys.h"
 #include "support/dirs.h"
-#include "sys/keys.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>

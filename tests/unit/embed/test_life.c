@@ -3,7 +3,7 @@
  * The life of a member: whenever a call is made, it returns; whatever stands still, a stop ends.
  * That every function bears every state is in test_states.c.
  */
-#include "embed/node.h"
+#include "cluster/embed/node.h"
 #include "one.h"
 #include "support/test.h"
 

@@ -2,12 +2,12 @@
 #include "support/test.h"
 
 #include "support/dirs.h"
-#include "base/mem.h"
-#include "net/identity.h"
-#include "offline/salvage.h"
-#include "request/invite.h"
-#include "snapshot/dir.h"
-#include "snapshot/snapshot.h"
+#include "core/base/mem.h"
+#include "cluster/net/identity.h"
+#include "cluster/offline/salvage.h"
+#include "store/request/invite.h"
+#include "cluster/snapshot/dir.h"
+#include "cluster/snapshot/snapshot.h"
 
 #include <blixard/blixard.h>
 #include <jansson.h>

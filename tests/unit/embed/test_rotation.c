@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A member that runs gets a new key, or finishes what an earlier run has begun. */
-#include "node/rotation.h"
+#include "cluster/member/rotation.h"
 
+#include "core/os/private_file.h"
+#include "core/os/tls/next_key.h"
 #include "one.h"
 #include "support/test.h"
-#include "sys/next_key.h"
-#include "sys/private_file.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Signals belong to the host program: no thread of the library receives one. */
-#include "client/task.h"
+#include "client/handle/task.h"
 #include "one.h"
 #include "support/test.h"
 

@@ -2,8 +2,8 @@
 /* Operations on units that wait, over a table of units that the test plays. */
 #include "support/test.h"
 
-#include "client/cancel.h"
-#include "embed/unit.h"
+#include "client/handle/cancel.h"
+#include "systemd/api/unit.h"
 
 #include <string.h>
 

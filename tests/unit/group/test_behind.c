@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "group/behind.h"
+#include "cluster/group/behind.h"
 
 #include "support/test.h"
 

@@ -4,11 +4,11 @@
 #include "support/desk.h"
 #include "support/test.h"
 
-#include "group/distance.h"
-#include "group/group.h"
-#include "raft/libraft.h"
-#include "request/update.h"
-#include "raft/guard_member.h"
+#include "cluster/group/distance.h"
+#include "cluster/group/group.h"
+#include "cluster/raft/libraft.h"
+#include "store/request/update.h"
+#include "cluster/raft/guard_member.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 /* Which entries go to a far follower. */
 #include "support/test.h"
 
-#include "group/flow.h"
-#include "raft/shed.h"
+#include "cluster/group/flow.h"
+#include "cluster/raft/shed.h"
 
 static struct raft_append_entries message(raft_term term, raft_index prev, unsigned count)
 {

@@ -2,11 +2,11 @@
 /* Requests of a leader at a follower. The test plays raft, which answers each request at once. */
 #include "support/test.h"
 
-#include "base/format.h"
-#include "base/mem.h"
-#include "group/group.h"
-#include "group/io_impl.h"
-#include "raft/wire.h"
+#include "cluster/group/group.h"
+#include "cluster/group/io/io_impl.h"
+#include "cluster/raft/wire.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
 
 #define LEADER 2
 

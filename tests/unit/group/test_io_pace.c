@@ -2,8 +2,8 @@
 /* A follower that is far behind. The test plays raft, whose entries are all of term 1. */
 #include "support/test.h"
 
-#include "group/group.h"
-#include "group/io_impl.h"
+#include "cluster/group/group.h"
+#include "cluster/group/io/io_impl.h"
 
 #define LEADER 2
 

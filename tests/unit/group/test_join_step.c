@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "group/join_step.h"
+#include "cluster/group/membership/join_step.h"
 
 static struct blx__token token;
 static struct blx__member member;

@@ -7,14 +7,14 @@
 #include "support/test.h"
 
 #include "../machine/entries.h"
-#include "group/group.h"
-#include "group/join_step.h"
-#include "group/own_write.h"
-#include "group/tokens.h"
-#include "record/fields.h"
-#include "record/replace.h"
-#include "request/invite.h"
-#include "request/join.h"
+#include "cluster/group/group.h"
+#include "cluster/group/membership/join_step.h"
+#include "cluster/group/membership/tokens.h"
+#include "cluster/group/own_write.h"
+#include "store/record/fields.h"
+#include "store/record/replace.h"
+#include "store/request/invite.h"
+#include "store/request/join.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "group/lost_key.h"
+#include "cluster/group/membership/lost_key.h"
 
 #include "support/test.h"
 

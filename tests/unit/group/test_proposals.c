@@ -3,12 +3,12 @@
 #include "support/desk.h"
 #include "support/test.h"
 
-#include "machine/command.h"
-#include "group/group.h"
-#include "group/version.h"
-#include "group/voter_clocks.h"
-#include "raft/libraft.h"
-#include "store/txn.h"
+#include "store/machine/command.h"
+#include "cluster/group/group.h"
+#include "cluster/group/version.h"
+#include "cluster/group/voter_clocks.h"
+#include "cluster/raft/libraft.h"
+#include "store/kv/txn.h"
 
 #include <stdarg.h>
 #include <stdio.h>

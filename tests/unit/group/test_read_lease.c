@@ -3,8 +3,8 @@
 #include "support/test.h"
 
 #include "support/dirs.h"
-#include "group/read_lease.h"
-#include "sys/files.h"
+#include "cluster/group/read_lease.h"
+#include "core/os/files.h"
 
 Test(read_lease, it_ends_before_any_promise_does_with_clocks_within_their_bound)
 {

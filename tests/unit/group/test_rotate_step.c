@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "group/rotate_step.h"
+#include "cluster/group/membership/rotate_step.h"
 
 #include "support/test.h"
 

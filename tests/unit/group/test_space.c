@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "group/space.h"
+#include "cluster/group/io/space.h"
 #include "support/dirs.h"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "group/update.h"
+#include "cluster/group/membership/update.h"
 
 #include <blixard/error.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The agent over a store of its own and a table of units that only notes what it is told. */
-#include "host/agent.h"
+#include "migration/host/agent.h"
 #include "feed.h"
-#include "record/fields.h"
+#include "store/record/fields.h"
 #include "support/test.h"
 
 #include <stdio.h>

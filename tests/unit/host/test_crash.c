@@ -3,10 +3,10 @@
  * A service whose program crashes, for hours of a clock of its own: three hosts with their
  * agents, what the leader decides, and units that end some time after each start.
  */
-#include "host/agent.h"
+#include "migration/host/agent.h"
 #include "feed.h"
-#include "plan/deciders.h"
-#include "record/fields.h"
+#include "migration/scheduler/deciders.h"
+#include "store/record/fields.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The leases of hosts, with a node of which only what they look at is there. */
-#include "host/hosts.h"
+#include "migration/host/hosts.h"
 
-#include "base/buf.h"
+#include "core/base/buf.h"
 #include "feed.h"
-#include "machine/ledger_command.h"
-#include "machine/machine.h"
-#include "machine/region.h"
-#include "group/group.h"
+#include "store/machine/shard/ledger_command.h"
+#include "store/machine/machine.h"
+#include "store/machine/region/region.h"
+#include "cluster/group/group.h"
 #include "support/test.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leases by id and held, locks, elections: by the handle in this process and by its socket. */
-#include "base/mem.h"
+#include "core/base/mem.h"
 #include "one.h"
 #include "support/test.h"
 

@@ -2,7 +2,7 @@
 /* Updates of a model by the public calls. */
 #include "churn.h"
 #include "one.h"
-#include "plan/model.h"
+#include "placement/model.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services by the client's calls: what they write, and what they say when they cannot. */
-#include "base/mem.h"
-#include "client/client.h"
-#include "kit/load.h"
+#include "client/handle/client.h"
+#include "client/kit/load.h"
+#include "core/base/mem.h"
 #include "one.h"
 #include "support/test.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "drive.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "base/mem.h"
-#include "store/txn.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "store/kv/txn.h"
 #include "support/test.h"
 
 #include <stdatomic.h>

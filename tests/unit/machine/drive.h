@@ -3,9 +3,9 @@
 #ifndef BLX_TESTS_MACHINE_DRIVE_H
 #define BLX_TESTS_MACHINE_DRIVE_H
 
-#include "base/buf.h"
-#include "base/rng.h"
-#include "machine/machine.h"
+#include "core/base/buf.h"
+#include "core/base/rng.h"
+#include "store/machine/machine.h"
 
 #include <stdbool.h>
 #include <stddef.h>

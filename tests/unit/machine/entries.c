@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "entries.h"
 
-#include "base/crc32c.h"
+#include "core/base/crc32c.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #ifndef BLX_TESTS_MACHINE_ENTRIES_H
 #define BLX_TESTS_MACHINE_ENTRIES_H
 
-#include "machine/machine.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
+#include "store/machine/machine.h"
 
 /* The cluster's time when a test begins. */
 #define ENTRIES_TIME_MS     INT64_C(1700000000000)

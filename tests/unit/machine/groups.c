@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "groups.h"
 
-#include "base/mem.h"
-#include "machine/cargo.h"
-#include "store/keep.h"
+#include "core/base/mem.h"
+#include "store/kv/keep.h"
+#include "store/machine/shard/cargo.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -13,7 +13,7 @@
 #define BLX_UNIT_MACHINE_GROUPS_H
 
 #include "entries.h"
-#include "machine/ledger_command.h"
+#include "store/machine/shard/ledger_command.h"
 
 #define GROUPS 3
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What subjects may do by the access rules, when their commands are applied. */
-#include "machine/access.h"
+#include "store/machine/access/access.h"
 
 #include "entries.h"
-#include "machine/openings.h"
-#include "store/keep.h"
-#include "store/path.h"
+#include "store/kv/keep.h"
+#include "store/kv/path.h"
+#include "store/machine/session/openings.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/access_change.h"
+#include "store/machine/access/access_change.h"
 
-#include "machine/command.h"
-#include "machine/ledger_command.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
+#include "store/machine/shard/ledger_command.h"
 #include "support/test.h"
 
 #include <string.h>

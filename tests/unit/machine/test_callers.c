@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/callers.h"
+#include "store/machine/session/callers.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
 #include "drive.h"
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A member's catalog, whose replicas follow the logs of groups.h at their own pace. */
 #include "groups.h"
-#include "machine/catalog.h"
+#include "store/machine/shard/catalog.h"
 #include "support/test.h"
 
 #include <stdio.h>

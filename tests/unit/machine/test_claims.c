@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Groups that answer a read at different steps of a move. */
 #include "groups.h"
-#include "machine/claims.h"
+#include "store/machine/shard/claims.h"
 #include "support/test.h"
 
 #define KEY_B   (const uint8_t *)"s\0b", 3

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* No clock stops the cluster's time for years. */
-#include "machine/clock.h"
+#include "store/machine/clock.h"
 
-#include "base/time.h"
+#include "core/base/time.h"
 #include "entries.h"
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/command.h"
+#include "store/machine/command.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "entries.h"
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/image.h"
+#include "store/machine/image.h"
 
-#include "base/codec.h"
+#include "core/base/codec.h"
 #include "entries.h"
 #include "support/test.h"
 

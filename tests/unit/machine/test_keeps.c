@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "entries.h"
-#include "machine/keeps.h"
-#include "machine/machine.h"
-#include "store/keep.h"
+#include "store/kv/keep.h"
+#include "store/machine/keeps.h"
+#include "store/machine/machine.h"
 #include "support/test.h"
 
 #include <stdio.h>

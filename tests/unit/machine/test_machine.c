@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/machine.h"
+#include "store/machine/machine.h"
 
-#include "base/assert.h"
-#include "base/codec.h"
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "entries.h"
 #include "support/test.h"
 

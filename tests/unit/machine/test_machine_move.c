@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves of slots, step by step. See groups.h for the texts of transactions. */
 #include "groups.h"
-#include "machine/cargo.h"
+#include "store/machine/shard/cargo.h"
 #include "support/test.h"
 
 #define SHARDED .init = groups_init_sharded, .fini = groups_finish

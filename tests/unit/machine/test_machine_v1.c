@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Entries of format 1, with what the fixtures of tests/releases/ cannot have: retries. */
-#include "base/codec.h"
+#include "core/base/codec.h"
 #include "entries.h"
-#include "machine/caller_v1.h"
+#include "store/machine/session/caller_v1.h"
 #include "support/test.h"
 
 #include <string.h>

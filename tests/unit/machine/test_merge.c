@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The images of a cut, at each step of transactions and moves. See groups.h for the texts. */
 #include "groups.h"
-#include "machine/image_piece.h"
-#include "machine/merge.h"
+#include "store/machine/image_piece.h"
+#include "store/machine/shard/merge.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/openings.h"
+#include "store/machine/session/openings.h"
 
 #include "support/test.h"
 

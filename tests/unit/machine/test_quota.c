@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/quota.h"
+#include "store/machine/quota.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "entries.h"
-#include "record/settings.h"
+#include "store/record/settings.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A follower's machine, with the commands that its leader would propose. */
 #include "entries.h"
-#include "machine/cargo.h"
-#include "machine/ledger_command.h"
-#include "machine/region.h"
-#include "store/txn.h"
+#include "store/kv/txn.h"
+#include "store/machine/region/region.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger_command.h"
 #include "support/test.h"
 
 #include <stdio.h>

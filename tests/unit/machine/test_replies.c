@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept of replies has a bound, and is given to who sent the command only. */
 #include "entries.h"
-#include "machine/caller.h"
-#include "machine/callers.h"
+#include "store/machine/session/caller.h"
+#include "store/machine/session/callers.h"
 #include "support/test.h"
 
 #include <stdlib.h>

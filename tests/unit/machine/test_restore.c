@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/image.h"
+#include "store/machine/image.h"
 
-#include "base/codec.h"
-#include "base/mem.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
 #include "drive.h"
-#include "machine/callers.h"
+#include "store/machine/session/callers.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/rights.h"
+#include "store/machine/access/rights.h"
 
-#include "machine/rights_log.h"
+#include "store/machine/access/rights_log.h"
 #include "support/test.h"
 
 #include <stdio.h>

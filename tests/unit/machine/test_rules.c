@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What clients may do to records that members act by, whichever way it comes. */
-#include "machine/rules.h"
+#include "store/machine/rules.h"
 
-#include "record/fields.h"
-#include "record/rule.h"
-#include "store/keep.h"
-#include "store/path.h"
-#include "store/txn.h"
+#include "store/kv/keep.h"
+#include "store/kv/path.h"
+#include "store/kv/txn.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

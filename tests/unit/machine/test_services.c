@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the machines of groups check when services are sharded. */
 #include "groups.h"
-#include "machine/region.h"
+#include "store/machine/region/region.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "machine/callers.h"
+#include "store/machine/session/callers.h"
 
-#include "base/codec.h"
-#include "base/rng.h"
+#include "core/base/codec.h"
+#include "core/base/rng.h"
 #include "entries.h"
-#include "machine/caller.h"
+#include "store/machine/session/caller.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The map, the rules that ask for it, and the commands and answers of the ledger as bytes. */
-#include "machine/shard_map.h"
+#include "store/machine/shard/shard_map.h"
 
-#include "machine/ledger_command.h"
-#include "machine/shard_rule.h"
+#include "store/machine/shard/ledger_command.h"
+#include "store/machine/shard/shard_rule.h"
 #include "support/test.h"
 
 #include <string.h>

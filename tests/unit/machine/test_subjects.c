@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "entries.h"
-#include "machine/subjects.h"
+#include "store/machine/access/subjects.h"
 #include "support/test.h"
 
 #include <string.h>

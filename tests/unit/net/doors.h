@@ -8,10 +8,10 @@
 
 #include "support/test.h"
 
-#include "net/server.h"
+#include "cluster/net/server.h"
+#include "core/os/tls/keys.h"
+#include "core/os/tls/tls.h"
 #include "support/pipe_net.h"
-#include "sys/keys.h"
-#include "sys/tls.h"
 
 #define LOCAL  "unix:/m.sock"
 #define REMOTE "127.0.0.1:7"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The index of clients follows the records that a machine applies. */
+#include "cluster/net/clients.h"
 #include "feed.h"
-#include "net/clients.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "net/identity.h"
+#include "cluster/net/identity.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <string.h>

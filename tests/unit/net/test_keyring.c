@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/keyring.h"
+#include "cluster/net/keyring.h"
 
-#include "net/keyring_file.h"
+#include "cluster/net/keyring_file.h"
+#include "core/os/private_file.h"
 #include "support/dirs.h"
 #include "support/test.h"
-#include "sys/private_file.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/on_behalf.h"
-#include "request/protocol.h"
+#include "cluster/net/on_behalf.h"
+#include "store/request/protocol.h"
 #include "support/test.h"
 
 static const struct blx__member voter = {.id = 1, .role = BLX__VOTER, .name = "n1"};

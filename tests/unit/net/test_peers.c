@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/peers.h"
+#include "cluster/net/peers.h"
 
 #include "support/test.h"
 #include "trio.h"

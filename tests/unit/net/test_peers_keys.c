@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Members that encrypt, and know each other by their keys. */
-#include "net/peers.h"
+#include "cluster/net/peers.h"
 
 #include "support/test.h"
 #include "trio.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/refusals.h"
+#include "cluster/net/refusals.h"
 
-#include "base/log.h"
+#include "core/base/log.h"
 #include "support/test.h"
 
 #include <blixard/blixard.h>

@@ -2,7 +2,7 @@
 /* The calls of those who are connected. */
 #include "doors.h"
 
-#include "request/account.h"
+#include "store/request/account.h"
 
 #include <stdio.h>
 #include <string.h>

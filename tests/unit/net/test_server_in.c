@@ -2,8 +2,8 @@
 /* Who is let in, and what joiners may do. */
 #include "doors.h"
 
-#include "request/account.h"
-#include "request/join.h"
+#include "store/request/account.h"
+#include "store/request/join.h"
 
 #include <stdio.h>
 #include <stdlib.h>

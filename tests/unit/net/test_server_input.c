@@ -3,8 +3,8 @@
  */
 #include "doors.h"
 
-#include "request/account.h"
-#include "rpc/conn_impl.h"
+#include "core/rpc/conn_impl.h"
+#include "store/request/account.h"
 
 #include <unistd.h>
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Three members' peers over one net in memory. With keys, each member encrypts (sys/tls.h), and
+ * Three members' peers over one net in memory. With keys, each member encrypts (os/tls/tls.h), and
  * the configuration has the pins of all.
  */
 #ifndef BLX_TESTS_NET_TRIO_H
 #define BLX_TESTS_NET_TRIO_H
 
-#include "net/peers.h"
+#include "cluster/net/peers.h"
+#include "core/os/tls/keys.h"
+#include "core/os/tls/tls.h"
 #include "support/pipe_net.h"
-#include "sys/keys.h"
-#include "sys/tls.h"
 
 #define MEMBERS 3
 

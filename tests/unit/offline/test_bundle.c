@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "offline/bundle.h"
+#include "cluster/offline/bundle.h"
+#include "core/os/private_file.h"
 #include "support/dirs.h"
-#include "sys/private_file.h"
 
 #include <stdio.h>
 #include <string.h>

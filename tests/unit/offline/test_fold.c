@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "machine/keeps.h"
-#include "machine/ledger.h"
-#include "offline/fold.h"
+#include "cluster/offline/fold.h"
+#include "core/base/mem.h"
+#include "store/machine/keeps.h"
+#include "store/machine/shard/ledger.h"
 
 #include <string.h>
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/libraft.h"
+#include "cluster/raft/libraft.h"
 #include "support/dirs.h"
-#include "raft/conf.h"
-#include "raft/raft.h"
-#include "offline/found.h"
-#include "group/io_meta.h"
-#include "offline/salvage.h"
-#include "snapshot/manifest.h"
-#include "snapshot/snapshot.h"
-#include "wal/wal.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/raft.h"
+#include "cluster/offline/found.h"
+#include "cluster/group/io/io_meta.h"
+#include "cluster/offline/salvage.h"
+#include "cluster/snapshot/manifest.h"
+#include "cluster/snapshot/snapshot.h"
+#include "cluster/wal/wal.h"
 
 #include <stdio.h>
 #include <string.h>

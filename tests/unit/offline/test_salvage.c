@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "raft/libraft.h"
+#include "core/base/mem.h"
+#include "cluster/raft/libraft.h"
 #include "support/dirs.h"
-#include "machine/command.h"
-#include "machine/machine.h"
-#include "offline/found.h"
-#include "offline/salvage.h"
-#include "snapshot/manifest.h"
-#include "store/keep.h"
-#include "store/txn.h"
-#include "wal/wal.h"
+#include "store/machine/command.h"
+#include "store/machine/machine.h"
+#include "cluster/offline/found.h"
+#include "cluster/offline/salvage.h"
+#include "cluster/snapshot/manifest.h"
+#include "store/kv/keep.h"
+#include "store/kv/txn.h"
+#include "cluster/wal/wal.h"
 
 #include <stdio.h>
 #include <string.h>

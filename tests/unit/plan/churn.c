@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "churn.h"
 
-#include "base/rng.h"
-#include "plan/model_impl.h"
-#include "plan/place.h"
+#include "core/base/rng.h"
+#include "placement/model_impl.h"
+#include "placement/place.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -2,7 +2,8 @@
 test('unit-plan-place',
   executable('test-plan-place', files('test_place.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base,
+      lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit')
 test('unit-plan-health',
@@ -14,20 +15,23 @@ test('unit-plan-health',
 test('unit-plan-scene',
   executable('test-plan-scene', files('test_scene.c', 'churn.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base,
+      lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
 test('unit-plan-shards',
   executable('test-plan-shards', files('test_pilot.c', 'test_prefer.c', 'test_shards.c', 'test_slots.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base,
+      lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
 foreach name : ['agent', 'failover', 'moves', 'told']
   test('unit-plan-' + name,
     executable('test-plan-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: [lib_plan, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+      link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base,
+        lib_test_support],
       dependencies: [dep_criterion, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "plan/agent.h"
+#include "migration/scheduler/agent.h"
 #include "support/test.h"
 
 #include <string.h>

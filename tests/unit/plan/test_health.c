@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/reconcile.h"
-#include "base/mem.h"
-#include "plan/health.h"
-#include "record/fields.h"
-#include "store/path.h"
+#include "migration/host/reconcile.h"
+#include "core/base/mem.h"
+#include "migration/scheduler/health.h"
+#include "store/record/fields.h"
+#include "store/kv/path.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The leader's deciders over a store: what each look makes of it is applied, look by look. */
-#include "base/crc32c.h"
-#include "plan/deciders.h"
-#include "record/fields.h"
-#include "record/recover.h"
+#include "core/base/crc32c.h"
+#include "migration/scheduler/deciders.h"
+#include "store/record/fields.h"
+#include "store/record/recover.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The decider of autopilot. */
-#include "base/time.h"
-#include "plan/pilot.h"
+#include "cluster/plan/pilot.h"
+#include "core/base/time.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Five voters, each with its own memory, in virtual time. An election takes a second. */
-#include "plan/prefer.h"
+#include "cluster/plan/prefer.h"
 
-#include "base/rng.h"
-#include "base/time.h"
+#include "core/base/rng.h"
+#include "core/base/time.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scene and a model that follow the changes of a tree equal those that read it from the start. */
 #include "churn.h"
-#include "plan/deciders.h"
+#include "migration/scheduler/deciders.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

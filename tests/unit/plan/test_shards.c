@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The deciders of the map, in a cluster whose groups do at once what the map says. */
-#include "plan/shards.h"
+#include "cluster/plan/shards.h"
 
-#include "base/rng.h"
-#include "plan/pending.h"
-#include "store/keep.h"
+#include "cluster/plan/pending.h"
+#include "core/base/rng.h"
+#include "store/kv/keep.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "plan/slots.h"
+#include "cluster/plan/slots.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <string.h>

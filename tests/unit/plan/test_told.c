@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the log says of a change: the line, whole. */
-#include "plan/told.h"
+#include "migration/scheduler/told.h"
 
 #include "support/test.h"
 

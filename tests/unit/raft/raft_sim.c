@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "raft_sim.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -15,11 +15,11 @@
 #ifndef BLX_TESTS_NODE_RAFT_SIM_H
 #define BLX_TESTS_NODE_RAFT_SIM_H
 
-#include "base/heap.h"
-#include "base/list.h"
-#include "base/rng.h"
-#include "raft/guard.h"
-#include "raft/inner.h"
+#include "cluster/raft/guard.h"
+#include "cluster/raft/inner.h"
+#include "core/base/heap.h"
+#include "core/base/list.h"
+#include "core/base/rng.h"
 
 #include <stdbool.h>
 #include <stddef.h>

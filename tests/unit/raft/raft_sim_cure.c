@@ -3,7 +3,7 @@
 
 #include "support/test.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 #include <fcntl.h>
 #include <stdio.h>

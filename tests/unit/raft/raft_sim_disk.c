@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "raft_sim.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "raft/conf.h"
+#include "cluster/raft/conf.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <string.h>
 

@@ -2,11 +2,11 @@
 /* The raft_io under the guards: a disk and a network that exist in memory only. */
 #include "raft_sim.h"
 
-#include "base/assert.h"
-#include "base/buf.h"
-#include "base/mem.h"
-#include "raft/conf.h"
-#include "raft/wire.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/wire.h"
+#include "core/base/assert.h"
+#include "core/base/buf.h"
+#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <string.h>

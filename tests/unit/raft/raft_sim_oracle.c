@@ -10,9 +10,9 @@
  */
 #include "raft_sim.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "raft/inner.h"
+#include "cluster/raft/inner.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <stdarg.h>
 #include <stdio.h>

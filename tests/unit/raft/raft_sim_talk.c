@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "raft_sim_talk.h"
 
-#include "base/assert.h"
+#include "core/base/assert.h"
 
 #include <string.h>
 

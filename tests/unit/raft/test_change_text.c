@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/change_text.h"
-#include "raft/conf.h"
+#include "cluster/raft/change_text.h"
+#include "cluster/raft/conf.h"
 #include "raft_sim.h"
 #include "raft_sim_cure.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/error.h"
-#include "base/mem.h"
-#include "base/rng.h"
-#include "raft/conf.h"
+#include "cluster/raft/conf.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,11 +9,11 @@
  */
 #include "support/test.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "raft/change_text.h"
-#include "raft/conf.h"
-#include "raft/guard_member.h"
+#include "cluster/raft/change_text.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/guard_member.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "raft_sim.h"
 
 #include <stdio.h>

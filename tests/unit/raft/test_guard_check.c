@@ -2,7 +2,7 @@
 /* Faults are put where libraft would have asserted, and the member must end. */
 #include "support/test.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 #include "raft_sim.h"
 #include "raft_sim_cure.h"
 #include "raft_sim_talk.h"

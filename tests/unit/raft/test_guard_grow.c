@@ -6,9 +6,9 @@
  */
 #include "support/test.h"
 
-#include "base/assert.h"
-#include "raft/conf.h"
-#include "raft/guard_member.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/guard_member.h"
+#include "core/base/assert.h"
 #include "raft_sim.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/conf.h"
+#include "cluster/raft/conf.h"
 #include "raft_sim.h"
 #include "raft_sim_cure.h"
 #include "raft_sim_talk.h"

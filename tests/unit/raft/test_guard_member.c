@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/conf.h"
-#include "raft/guard_member.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/guard_member.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "raft/heap.h"
-#include "raft/libraft.h"
+#include "cluster/raft/heap.h"
+#include "cluster/raft/libraft.h"
+#include "core/base/mem.h"
 
 #include <stdint.h>
 #include <stdlib.h>

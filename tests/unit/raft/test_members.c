@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "raft/conf.h"
-#include "raft/heap.h"
-#include "raft/members.h"
+#include "cluster/raft/conf.h"
+#include "cluster/raft/heap.h"
+#include "cluster/raft/members.h"
+#include "core/base/mem.h"
 
 #include <blixard/error.h>
 #include <string.h>

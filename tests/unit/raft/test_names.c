@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/names.h"
+#include "cluster/raft/names.h"
 
 #include <blixard/error.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 /* An instance whose fields the test sets, as libraft would. The simulator runs real ones. */
 #include "support/test.h"
 
-#include "raft/heap.h"
-#include "raft/inner.h"
-#include "raft/raft.h"
+#include "cluster/raft/heap.h"
+#include "cluster/raft/inner.h"
+#include "cluster/raft/raft.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "raft/suspect.h"
+#include "cluster/raft/suspect.h"
 
-#include "machine/command.h"
-#include "snapshot/manifest.h"
+#include "cluster/snapshot/manifest.h"
+#include "store/machine/command.h"
 #include "support/test.h"
 
 #include <string.h>

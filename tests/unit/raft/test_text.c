@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "raft/libraft.h"
-#include "raft/text.h"
+#include "cluster/raft/libraft.h"
+#include "cluster/raft/text.h"
 
 #include <string.h>
 

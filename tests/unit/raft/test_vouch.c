@@ -2,7 +2,7 @@
 /* Whom member 1 believes. By its own log the voters are 1, 2 and 3. */
 #include "support/test.h"
 
-#include "raft/vouch.h"
+#include "cluster/raft/vouch.h"
 
 #define ROUND 100
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "base/error.h"
-#include "base/mem.h"
-#include "base/rng.h"
-#include "raft/wire.h"
+#include "cluster/raft/wire.h"
+#include "core/base/codec.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/acl.h"
+#include "store/record/acl.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records that members of different versions must read alike. */
-#include "base/mem.h"
-#include "record/added.h"
-#include "record/check.h"
-#include "record/fields.h"
-#include "record/rule.h"
-#include "record/structs.h"
-#include "store/path.h"
+#include "core/base/mem.h"
+#include "store/kv/path.h"
+#include "store/record/added.h"
+#include "store/record/check.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
+#include "store/record/structs.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may run services on a node, and who may write its record. */
-#include "record/on_node.h"
-#include "record/unit_of.h"
-#include "store/path.h"
-#include "store/txn.h"
+#include "store/kv/path.h"
+#include "store/kv/txn.h"
+#include "store/record/on_node.h"
+#include "store/record/unit_of.h"
 #include "support/test.h"
 
 #include <stdio.h>

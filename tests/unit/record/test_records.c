@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mem.h"
-#include "base/rng.h"
-#include "record/check.h"
-#include "record/fields.h"
-#include "record/structs.h"
-#include "store/path.h"
-#include "store/txn.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
+#include "store/kv/path.h"
+#include "store/kv/txn.h"
+#include "store/record/check.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
 #include "support/test.h"
 
 #include <stdio.h>

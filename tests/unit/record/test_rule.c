@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may write the reports of hosts on their units. */
-#include "record/by_agent.h"
-#include "record/rule.h"
-#include "store/path.h"
+#include "store/kv/path.h"
+#include "store/record/by_agent.h"
+#include "store/record/rule.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "record/settings.h"
-#include "store/txn.h"
-#include "record/zone.h"
+#include "store/record/settings.h"
+#include "store/kv/txn.h"
+#include "store/record/zone.h"
 #include "support/test.h"
 
 #include <string.h>

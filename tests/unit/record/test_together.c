@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is put against what is there: a tree that transactions make, and one that is checked. */
-#include "record/together.h"
-#include "store/path.h"
-#include "store/txn.h"
+#include "store/kv/path.h"
+#include "store/kv/txn.h"
+#include "store/record/together.h"
 #include "support/test.h"
 
 #include <stdio.h>

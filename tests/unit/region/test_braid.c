@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Groups with real histories take random steps, while a follower reads their lanes at random times.
  */
-#include "region/braid.h"
+#include "cluster/region/braid.h"
 
-#include "machine/cargo.h"
-#include "machine/ledger.h"
+#include "store/machine/shard/cargo.h"
+#include "store/machine/shard/ledger.h"
+#include "store/watch/marks.h"
 #include "support/test.h"
-#include "watch/marks.h"
 
 #include <stdlib.h>
 

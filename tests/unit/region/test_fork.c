@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The comparison of a cluster with a staged image, at forks that are rare between real clusters. */
-#include "machine/region_fork.h"
-#include "machine/region_loss.h"
-#include "machine/region_timeline.h"
+#include "store/machine/region/region_fork.h"
+#include "store/machine/region/region_loss.h"
+#include "store/machine/region/region_timeline.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "request/account.h"
+#include "store/request/account.h"
 
-#include "request/request.h"
+#include "store/request/request.h"
 #include "support/test.h"
 
 #include <string.h>

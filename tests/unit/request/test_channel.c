@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "request/channel.h"
+#include "store/request/channel.h"
 
 #include "support/test.h"
 

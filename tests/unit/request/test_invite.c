@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "request/invite.h"
+#include "store/request/invite.h"
 
 #include <blixard/error.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "request/join.h"
+#include "store/request/join.h"
 
 #include <blixard/error.h>
 #include <string.h>

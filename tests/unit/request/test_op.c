@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "request/op.h"
-#include "rpc/hello.h"
+#include "core/rpc/hello.h"
+#include "store/request/op.h"
 
 #include <string.h>
 

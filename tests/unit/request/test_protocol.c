@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "base/rng.h"
-#include "request/protocol.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
+#include "store/request/protocol.h"
 
 #include <stdlib.h>
 

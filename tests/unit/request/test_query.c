@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "request/query.h"
+#include "store/request/query.h"
 
 #include "support/test.h"
 

@@ -2,7 +2,7 @@
 /* The desk, with an owner and a clock that the test plays. */
 #include "support/test.h"
 
-#include "request/request.h"
+#include "store/request/request.h"
 
 #include <string.h>
 

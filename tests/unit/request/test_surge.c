@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "request/surge.h"
+#include "store/request/surge.h"
 
 #include "support/test.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "request/update.h"
+#include "core/base/codec.h"
+#include "store/request/update.h"
 
 #include <blixard/error.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #ifndef BLX_TESTS_RPC_TALK_H
 #define BLX_TESTS_RPC_TALK_H
 
-#include "base/buf.h"
-#include "rpc/conn.h"
+#include "core/base/buf.h"
+#include "core/rpc/conn.h"
 #include "support/pipe_net.h"
 
 #define TALK_ADDRESS "unix:/m"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "base/mem.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
 #include "talk.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Members that prove to each other on a plain stream that they know the cluster's secret. */
-#include "rpc/conn.h"
+#include "core/rpc/conn.h"
 
-#include "rpc/proof.h"
+#include "core/rpc/proof.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "rpc/frame.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/rpc/frame.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/codec.h"
-#include "rpc/hello.h"
+#include "core/base/codec.h"
+#include "core/rpc/hello.h"
 
-#include "base/time.h"
+#include "core/base/time.h"
 
 #include <stdio.h>
 #include <stdlib.h>

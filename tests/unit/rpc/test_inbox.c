@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/crc32c.h"
-#include "rpc/inbox.h"
+#include "core/base/crc32c.h"
+#include "core/rpc/inbox.h"
 
 #include <stdlib.h>
 #include <string.h>

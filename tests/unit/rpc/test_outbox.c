@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "rpc/outbox.h"
+#include "core/rpc/outbox.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 static struct blx__payload *payload_of(struct blx__rng *rng, size_t len)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store.h"
 
-#include "machine/command.h"
-#include "store/keep.h"
-#include "store/path.h"
+#include "store/kv/keep.h"
+#include "store/kv/path.h"
+#include "store/machine/command.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_SERVE_STORE_H
 #define BLX_TESTS_SERVE_STORE_H
 
-#include "machine/machine.h"
+#include "store/machine/machine.h"
 
 /* Puts the value as the system does. keep_path: the path whose value it depends on; NULL: none. */
 void store_put(

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The channels of a member, with a helper in memory. The public calls are tested in
  * tests/unit/api/test_channel.c. */
-#include "serve/channels.h"
+#include "cluster/serve/channels.h"
 
-#include "base/log.h"
-#include "group/group.h"
-#include "machine/catalog.h"
-#include "request/channel.h"
-#include "serve/forward.h"
+#include "cluster/group/group.h"
+#include "cluster/serve/forward.h"
+#include "core/base/log.h"
 #include "store.h"
+#include "store/machine/shard/catalog.h"
+#include "store/request/channel.h"
 #include "support/desk.h"
 #include "support/pipe_net.h"
 #include "support/test.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who gets which answer. The public functions are tested in tests/unit/api/test_call.c. */
-#include "serve/functions.h"
+#include "cluster/serve/functions.h"
 
-#include "group/group.h"
-#include "serve/forward.h"
+#include "cluster/group/group.h"
+#include "cluster/serve/forward.h"
 #include "support/desk.h"
 #include "support/test.h"
 

@@ -3,10 +3,10 @@
 #include "support/rules.h"
 #include "support/test.h"
 
-#include "base/rng.h"
-#include "group/group.h"
-#include "serve/list.h"
-#include "store/path.h"
+#include "cluster/group/group.h"
+#include "cluster/serve/list.h"
+#include "core/base/rng.h"
+#include "store/kv/path.h"
 
 #include <stdarg.h>
 #include <stdio.h>

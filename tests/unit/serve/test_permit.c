@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What each operation needs, on a member whose machine has access rules. */
-#include "serve/permit.h"
+#include "cluster/serve/permit.h"
 
-#include "base/mem.h"
-#include "group/group.h"
-#include "machine/lease_record.h"
-#include "request/op.h"
-#include "request/update.h"
-#include "store/path.h"
+#include "core/base/mem.h"
+#include "cluster/group/group.h"
+#include "store/machine/lease_record.h"
+#include "store/request/op.h"
+#include "store/request/update.h"
+#include "store/kv/path.h"
 #include "store.h"
 #include "support/desk.h"
 #include "support/test.h"
-#include "watch/views_wire.h"
+#include "store/watch/views_wire.h"
 
 #include <stdio.h>
 #include <string.h>

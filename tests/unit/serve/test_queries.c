@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* In which order statements run, and for how long. The test plays the thread that runs them. */
-#include "serve/queries.h"
+#include "cluster/serve/queries.h"
 
-#include "group/group.h"
-#include "request/account.h"
-#include "request/query.h"
+#include "cluster/group/group.h"
 #include "store.h"
+#include "store/request/account.h"
+#include "store/request/query.h"
 #include "support/desk.h"
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "serve/turns.h"
+#include "cluster/serve/turns.h"
 
-#include "request/account.h"
+#include "store/request/account.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
 

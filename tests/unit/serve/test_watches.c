@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Watches that wait at a member, and what wakes them. */
-#include "serve/watches.h"
+#include "cluster/serve/watches.h"
 
-#include "group/group.h"
-#include "machine/rights_log.h"
-#include "request/op.h"
+#include "cluster/group/group.h"
 #include "store.h"
+#include "store/machine/access/rights_log.h"
+#include "store/request/op.h"
+#include "store/watch/stream_wire.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
-#include "watch/stream_wire.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -3,10 +3,10 @@
 
 #include "support/test.h"
 
-#include "base/buf.h"
-#include "base/codec.h"
-#include "base/mem.h"
-#include "store/path.h"
+#include "core/base/buf.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "store/kv/path.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -53,7 +53,7 @@ static struct blx__image *end(struct blx__image_builder *builder)
 	return image;
 }
 
-/* That /bin exists, as store/keep.h has it: a count, the kind, the key. */
+/* That /bin exists, as kv/keep.h has it: a count, the kind, the key. */
 static const uint8_t while_bin[] = {1, 2, 3, 'b', 'i', 'n'};
 
 static void add_kept(struct blx__image_builder *builder, const char *path, const void *value,

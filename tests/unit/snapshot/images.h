@@ -3,8 +3,8 @@
 #ifndef BLX_TESTS_SNAPSHOT_IMAGES_H
 #define BLX_TESTS_SNAPSHOT_IMAGES_H
 
-#include "base/rng.h"
-#include "machine/image.h"
+#include "core/base/rng.h"
+#include "store/machine/image.h"
 
 #include <stdbool.h>
 #include <stddef.h>

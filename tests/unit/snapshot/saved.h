@@ -3,8 +3,8 @@
 #ifndef BLX_TESTS_SNAPSHOT_SAVED_H
 #define BLX_TESTS_SNAPSHOT_SAVED_H
 
+#include "cluster/snapshot/snapshot.h"
 #include "scratch.h"
-#include "snapshot/snapshot.h"
 
 struct saved {
 	struct scratch scratch;

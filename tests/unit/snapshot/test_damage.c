@@ -5,8 +5,8 @@
 #include "images.h"
 #include "saved.h"
 #include "scratch.h"
-#include "base/crc32c.h"
-#include "base/rng.h"
+#include "core/base/crc32c.h"
+#include "core/base/rng.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "snapshot/db.h"
+#include "cluster/snapshot/db.h"
 
 #include "support/test.h"
 

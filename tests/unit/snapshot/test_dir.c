@@ -2,8 +2,8 @@
 #include "support/test.h"
 
 #include "scratch.h"
-#include "base/mem.h"
-#include "snapshot/dir.h"
+#include "core/base/mem.h"
+#include "cluster/snapshot/dir.h"
 
 Test(snapshot_dir, a_name_is_parsed_to_the_numbers_it_was_made_of)
 {

@@ -5,7 +5,7 @@
 #include "images.h"
 #include "saved.h"
 #include "scratch.h"
-#include "base/mem.h"
+#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <signal.h>

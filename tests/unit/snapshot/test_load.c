@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Loading on two threads. */
+#include "cluster/snapshot/pieces.h"
+#include "core/os/thread.h"
 #include "images.h"
 #include "saved.h"
-#include "snapshot/pieces.h"
 #include "support/test.h"
-#include "sys/thread.h"
 
 #include <sqlite3.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "base/mem.h"
-#include "snapshot/manifest.h"
+#include "cluster/snapshot/manifest.h"
+#include "core/base/mem.h"
 
 static struct blx__snapshot_info sample_info(void)
 {

@@ -2,10 +2,10 @@
 #include "support/test.h"
 
 #include "scratch.h"
-#include "base/crc32c.h"
-#include "base/mem.h"
-#include "base/rng.h"
-#include "snapshot/pieces.h"
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
+#include "cluster/snapshot/pieces.h"
 
 /* Two full pieces and a bit. */
 #define SOURCE_LEN (2 * BLX__SNAPSHOT_PIECE_SIZE + 12345)

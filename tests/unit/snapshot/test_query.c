@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "snapshot/query.h"
+#include "cluster/sql/query.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "images.h"
 #include "saved.h"
-#include "store/path.h"
+#include "store/kv/path.h"
 #include "support/rules.h"
 #include "support/test.h"
 

@@ -4,10 +4,10 @@
 #include "images.h"
 #include "saved.h"
 #include "scratch.h"
-#include "base/mem.h"
-#include "base/rng.h"
-#include "snapshot/manifest.h"
-#include "snapshot/pieces.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
+#include "cluster/snapshot/manifest.h"
+#include "cluster/snapshot/pieces.h"
 
 #include <stdio.h>
 #include <sqlite3.h>

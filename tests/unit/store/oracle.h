@@ -3,7 +3,7 @@
 #ifndef BLX_TESTS_STORE_ORACLE_H
 #define BLX_TESTS_STORE_ORACLE_H
 
-#include "store/tree.h"
+#include "store/kv/tree.h"
 
 struct oracle {
 	struct blx__item **items; /* owned, each with a reference */

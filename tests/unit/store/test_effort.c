@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/effort.h"
+#include "store/kv/effort.h"
 
-#include "store/txn.h"
+#include "store/kv/txn.h"
 #include "support/test.h"
 
 #include <string.h>

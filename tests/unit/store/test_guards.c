@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Guards on versions, on fields of JSON values, and on how many children there are. */
-#include "store/txn.h"
+#include "store/kv/txn.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Fields of JSON texts, against what jansson makes of the whole text. */
-#include "store/json.h"
+#include "store/kv/json.h"
 
-#include "base/error.h"
-#include "base/rng.h"
+#include "core/base/error.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <stdio.h>

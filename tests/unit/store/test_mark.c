@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/rng.h"
-#include "store/mark.h"
+#include "core/base/rng.h"
+#include "store/kv/mark.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/path.h"
+#include "store/kv/path.h"
 
-#include "base/rng.h"
-#include "store/pattern.h"
+#include "core/base/rng.h"
+#include "store/kv/pattern.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a pattern says of a whole subtree, against matching each path of a small world. */
-#include "store/pattern.h"
+#include "store/kv/pattern.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/slots.h"
+#include "store/kv/slots.h"
 
 #include "support/test.h"
 

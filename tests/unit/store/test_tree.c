@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/tree.h"
+#include "store/kv/tree.h"
 
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "oracle.h"
-#include "store/preload.h"
+#include "store/kv/preload.h"
 #include "support/test.h"
 
 #include <stdio.h>

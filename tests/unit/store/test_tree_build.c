@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/tree.h"
+#include "store/kv/tree.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "oracle.h"
 #include "support/scarce.h"
 #include "support/test.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Random transactions, done by the library and by a plain model of what they mean. */
-#include "store/txn.h"
+#include "store/kv/txn.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "oracle.h"
 #include "support/test.h"
 

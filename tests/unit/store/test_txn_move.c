@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/txn_move.h"
+#include "store/kv/txn_move.h"
 
-#include "store/keep.h"
+#include "store/kv/keep.h"
 #include "support/test.h"
 
 #include <string.h>

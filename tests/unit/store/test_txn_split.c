@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Random transactions, applied to one tree, and divided among the trees of three groups. */
-#include "store/txn_split.h"
+#include "store/kv/txn_split.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <inttypes.h>

@@ -15,7 +15,7 @@ foreach name : sys_tests
     executable('test-sys-' + name, files('test_' + name + '.c'),
       link_whole: fixtures['scratch'],
       include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: [lib_sys, lib_record, lib_base, lib_test_support],
+      link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
@@ -31,6 +31,6 @@ test('unit-sys-files-faults',
     files('test_files_faults.c', 'system.c'),
     link_whole: fixtures['scratch'],
     include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: [lib_sys, lib_record, lib_base, lib_test_support], link_args: sys_wraps,
+    link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support], link_args: sys_wraps,
     dependencies: [dep_criterion, dep_uv, dep_openssl, dep_threads]),
   suite: 'unit', timeout: 120)

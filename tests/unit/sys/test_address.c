@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/address.h"
+#include "core/os/address.h"
 
 #include "support/test.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* As root it is another user that is become; as anybody else it is this one. */
-#include "base/mem.h"
+#include "core/base/mem.h"
+#include "core/os/as_user.h"
+#include "core/os/text_file.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/as_user.h"
-#include "sys/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/crypto.h"
+#include "core/os/tls/crypto.h"
 
 #include "support/test.h"
 

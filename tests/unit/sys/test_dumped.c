@@ -2,11 +2,11 @@
 /* A core dump of a program that keeps its keys in OpenSSL's secure heap has no private key. */
 #include "support/test.h"
 
+#include "core/os/tls/crypto.h"
+#include "core/os/tls/keys.h"
+#include "core/os/tls/tls.h"
+#include "core/os/tls/tls_files.h"
 #include "scratch.h"
-#include "sys/crypto.h"
-#include "sys/keys.h"
-#include "sys/tls.h"
-#include "sys/tls_files.h"
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/stalls.h"
-#include "sys/thread.h"
-#include "sys/uv_env.h"
+#include "core/os/stalls.h"
+#include "core/os/thread.h"
+#include "core/os/uv_env.h"
 
 #include "support/test.h"
 

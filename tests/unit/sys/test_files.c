@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/files.h"
+#include "core/os/files.h"
 
 #include "scratch.h"
 #include "support/test.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the host's files do when the system, the disk or the memory does not do its part.
  */
-#include "sys/files.h"
+#include "core/os/files.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 #include "scratch.h"
 #include "support/test.h"
 #include "system.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/keys.h"
+#include "core/os/tls/keys.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
 #include "scratch.h"
 #include "support/test.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/os/memory_limit.h"
+#include "core/os/text_file.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/memory_limit.h"
-#include "sys/text_file.h"
 
 #include <stdio.h>
 #include <string.h>

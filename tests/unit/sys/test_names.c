@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Streams to hosts that are given by name. */
-#include "sys/stream.h"
+#include "core/os/stream.h"
 
+#include "core/os/address.h"
+#include "core/os/uv_env.h"
 #include "support/test.h"
-#include "sys/address.h"
-#include "sys/uv_env.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

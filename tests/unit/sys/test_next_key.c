@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/next_key.h"
+#include "core/os/tls/next_key.h"
 
+#include "core/os/private_file.h"
+#include "core/os/tls/keys.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/keys.h"
-#include "sys/private_file.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files of a member in a process that has no free descriptor. */
-#include "sys/spare_fds.h"
+#include "core/os/spare_fds.h"
 
-#include "base/log.h"
+#include "core/base/log.h"
 #include "support/test.h"
 
 #include <sys/resource.h>

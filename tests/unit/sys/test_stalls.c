@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/stalls.h"
+#include "core/os/stalls.h"
 
 #include "support/test.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/stream.h"
+#include "core/os/stream.h"
 
-#include "base/crc32c.h"
-#include "base/mem.h"
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "core/os/address.h"
+#include "core/os/uv_env.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/address.h"
-#include "sys/uv_env.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/mem.h"
+#include "core/base/mem.h"
+#include "core/os/text_file.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Threads of the library: named, and without the signals of the host program. */
-#include "sys/thread.h"
+#include "core/os/thread.h"
 
 #include "support/test.h"
 

@@ -3,13 +3,13 @@
  * Two ends with a key each, over one net of streams in memory. The net hands over all bytes in
  * odd pieces, and a tap sees them.
  */
-#include "sys/tls.h"
+#include "core/os/tls/tls.h"
 
-#include "base/buf.h"
+#include "core/base/buf.h"
+#include "core/os/tls/keys.h"
+#include "core/os/tls/tls_impl.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
-#include "sys/keys.h"
-#include "sys/tls_impl.h"
 
 #include <openssl/ssl.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Two ends that know each other by names that a CA has signed. */
-#include "sys/tls_codec.h"
+#include "core/os/tls/tls_codec.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
+#include "core/os/tls/openssl.h"
+#include "core/os/tls/tls_context.h"
 #include "support/test.h"
-#include "sys/openssl.h"
-#include "sys/tls_context.h"
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sys/tls_files.h"
+#include "core/os/tls/tls_files.h"
 
-#include "base/mem.h"
+#include "core/base/mem.h"
+#include "core/os/private_file.h"
+#include "core/os/stream.h"
+#include "core/os/tls/keys.h"
+#include "core/os/uv_env.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/keys.h"
-#include "sys/private_file.h"
-#include "sys/stream.h"
-#include "sys/uv_env.h"
 
 #include <poll.h>
 #include <stdio.h>

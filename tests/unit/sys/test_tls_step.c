@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The step in which the dialing side gets the certificate of the other, with real threads. */
-#include "sys/tls_step.h"
+#include "core/os/tls/tls_step.h"
 
+#include "core/os/tls/keys.h"
+#include "core/os/uv_env.h"
 #include "support/test.h"
-#include "sys/keys.h"
-#include "sys/uv_env.h"
 
 #include <openssl/ssl.h>
 #include <poll.h>

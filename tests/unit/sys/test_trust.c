@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/os/text_file.h"
+#include "core/os/trust.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/text_file.h"
-#include "sys/trust.h"
 
 #include <stdio.h>
 #include <string.h>

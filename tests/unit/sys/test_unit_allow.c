@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The list of a host, and what is never touched; no bus is there, and none is needed. */
+#include "core/os/text_file.h"
+#include "core/os/uv_env.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/text_file.h"
-#include "sys/unit_impl.h"
-#include "sys/uv_env.h"
+#include "systemd/units/unit_impl.h"
 
 #include <stdio.h>
 #include <string.h>

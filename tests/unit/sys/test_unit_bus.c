@@ -3,12 +3,12 @@
  * Units over a peer that plays systemd, on a socket without a bus between: it answers as
  * it is told to, or not at all, or with what makes no sense.
  */
+#include "core/os/text_file.h"
+#include "core/os/uv_env.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/hold.h"
-#include "sys/text_file.h"
-#include "sys/unit_impl.h"
-#include "sys/uv_env.h"
+#include "systemd/units/hold.h"
+#include "systemd/units/unit_impl.h"
 
 #include <errno.h>
 #include <fcntl.h>

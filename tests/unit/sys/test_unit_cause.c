@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
-#include "sys/unit_cause.h"
+#include "systemd/units/unit_cause.h"
 
 #include <signal.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a gate needs for each state that systemd may report, with real files and no manager. */
+#include "core/os/uv_env.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/unit_gater.h"
-#include "sys/uv_env.h"
+#include "systemd/units/unit_gater.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -9,9 +9,9 @@
 #ifndef BLX_TESTS_WAL_FAKE_H
 #define BLX_TESTS_WAL_FAKE_H
 
-#include "base/rng.h"
-#include "sys/env.h"
-#include "sys/files.h"
+#include "core/base/rng.h"
+#include "core/os/env.h"
+#include "core/os/files.h"
 
 struct fake_node;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Entries that are read from the disk again. */
+#include "cluster/wal/read.h"
 #include "unit/wal/world.h"
-#include "wal/read.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The bytes of headers, batches and records, and the account kept of a group. */
 #include "support/test.h"
-#include "base/error.h"
-#include "wal/group.h"
-#include "wal/record.h"
-#include "wal/segment.h"
+#include "core/base/error.h"
+#include "cluster/wal/group.h"
+#include "cluster/wal/record.h"
+#include "cluster/wal/segment.h"
 
 #include <string.h>
 

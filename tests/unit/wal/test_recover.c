@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What recovery makes of each kind of damage. */
-#include "base/crc32c.h"
-#include "base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/codec.h"
 #include "unit/wal/world.h"
 
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 /* Reading a damaged log for a recovery. */
 #include "unit/wal/world.h"
 
-#include "wal/record.h"
-#include "wal/scavenge.h"
+#include "cluster/wal/record.h"
+#include "cluster/wal/scavenge.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests, batches, segments, and what happens when the disk does not go along. */
-#include "base/mem.h"
+#include "core/base/mem.h"
 #include "unit/wal/world.h"
 
 #include <stdio.h>

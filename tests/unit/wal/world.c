@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "unit/wal/world.h"
 
-#include "wal/read.h"
+#include "cluster/wal/read.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,9 +7,9 @@
 #ifndef BLX_TESTS_WAL_WORLD_H
 #define BLX_TESTS_WAL_WORLD_H
 
+#include "cluster/wal/wal.h"
 #include "support/test.h"
 #include "unit/wal/fake.h"
-#include "wal/wal.h"
 
 #define GROUPS     3
 #define DIR        "/data/wal"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "feed.h"
 
-#include "machine/subjects.h"
+#include "store/machine/access/subjects.h"
 #include "support/test.h"
 
 #include <stdio.h>

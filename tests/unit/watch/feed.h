@@ -3,9 +3,9 @@
 #ifndef BLX_TESTS_WATCH_FEED_H
 #define BLX_TESTS_WATCH_FEED_H
 
-#include "machine/machine.h"
-#include "store/txn.h"
-#include "watch/history.h"
+#include "store/kv/txn.h"
+#include "store/machine/machine.h"
+#include "store/watch/history.h"
 
 struct feed {
 	struct blx__machine *machine; /* owned */

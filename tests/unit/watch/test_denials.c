@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/denials.h"
+#include "store/watch/denials.h"
 
 #include "support/test.h"
 

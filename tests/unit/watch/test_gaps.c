@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves of slots use revisions that are no transactions. All readers of a history must pass them.
  */
+#include "store/watch/leases.h"
+#include "store/watch/stream.h"
 #include "support/test.h"
 #include "unit/machine/groups.h"
-#include "watch/leases.h"
-#include "watch/stream.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What watches know of groups: the reach of patterns, moves in the history, and positions. */
+#include "store/watch/custody.h"
+#include "store/watch/position.h"
+#include "store/watch/stream_wire.h"
 #include "support/test.h"
-#include "watch/custody.h"
-#include "watch/position.h"
-#include "watch/stream_wire.h"
 
 #include <string.h>
 

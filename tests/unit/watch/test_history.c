@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/history.h"
+#include "store/watch/history.h"
 
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "feed.h"
 #include "support/test.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/index.h"
+#include "store/watch/index.h"
 
-#include "base/rng.h"
-#include "store/path.h"
+#include "core/base/rng.h"
+#include "store/kv/path.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/leases.h"
+#include "store/watch/leases.h"
 
-#include "base/mem.h"
-#include "base/rng.h"
+#include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "feed.h"
-#include "machine/lease_record.h"
+#include "store/machine/lease_record.h"
 #include "support/test.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/shape.h"
+#include "store/watch/shape.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "support/test.h"
 
 #include <string.h>

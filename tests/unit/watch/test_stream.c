@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/stream.h"
+#include "store/watch/stream.h"
 
 #include "feed.h"
 #include "support/rules.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watch/views.h"
+#include "store/watch/views.h"
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 #include "feed.h"
 #include "support/scarce.h"
 #include "support/scarce.h"

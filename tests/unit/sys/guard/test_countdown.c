@@ -3,12 +3,12 @@
  * The countdown, the fence list and the walk of control groups, on plain directories that play
  * control groups. A group without cgroup.kill is one of an older kernel.
  */
+#include "core/os/text_file.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/guard/cgroup.h"
-#include "sys/guard/countdown.h"
-#include "sys/guard/list.h"
-#include "sys/text_file.h"
+#include "systemd/units/guard/cgroup.h"
+#include "systemd/units/guard/countdown.h"
+#include "systemd/units/guard/list.h"
 
 #include <fcntl.h>
 #include <signal.h>

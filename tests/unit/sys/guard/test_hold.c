@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/os/text_file.h"
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/hold.h"
-#include "sys/text_file.h"
+#include "systemd/units/hold.h"
 
 #include <inttypes.h>
 #include <pthread.h>

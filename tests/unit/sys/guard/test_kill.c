@@ -2,7 +2,7 @@
 /* The last command of the guard, over a peer that plays systemd with two units. */
 #include "scratch.h"
 #include "support/test.h"
-#include "sys/hold.h"
+#include "systemd/units/hold.h"
 
 #include <pthread.h>
 #include <signal.h>

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Waits that a cancel ends. A thread that runs a function of blx_async() has a struct
+ * blx__cancel, which this file finds by itself. Each wait of the library on such a thread is
+ * announced here, so that blx_op_cancel() can end it. On other threads nothing is canceled, and
+ * blx__pause() only waits.
+ */
+#ifndef BLX_CLIENT_CANCEL_H
+#define BLX_CLIENT_CANCEL_H
+
+#include "core/base/error.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A wait of one thread. Its memory must be valid until blx__wait_end(). */
+struct blx__wait {
+	/* Ends the wait, also if it has not begun yet. May be called more than once. Must not
+	 * use the functions below. ANY THREAD. */
+	void (*wake)(struct blx__wait *wait);
+};
+
+enum blx__cancel_state {
+	BLX__CANCEL_NONE = 0,
+	BLX__CANCEL_ONCE,  /* ends the present wait, or the next one */
+	BLX__CANCEL_ALWAYS /* ends all waits: the client is being closed */
+};
+
+struct blx__cancel {
+	unsigned forks; /* as in struct blx_client */
+	pthread_mutex_t lock;
+	pthread_cond_t changed;       /* uses the monotonic clock */
+	enum blx__cancel_state state; /* under lock, like the next two */
+	unsigned held;
+	struct blx__wait *wait; /* borrowed; NULL: the thread does not wait */
+};
+
+void blx__cancel_init(struct blx__cancel *cancel);
+void blx__cancel_finish(struct blx__cancel *cancel);
+
+/* Lets cancels end the waits of this thread, until it is called with NULL. */
+void blx__cancel_use(struct blx__cancel *cancel);
+
+/* ANY THREAD. */
+void blx__cancel_request(struct blx__cancel *cancel, enum blx__cancel_state state);
+
+/* ---- for waits of the calling thread ---- */
+
+/* Announces a wait. Call without the locks that wake() takes. */
+void blx__wait_begin(struct blx__wait *wait);
+void blx__wait_end(struct blx__wait *wait);
+
+/* Returns whether the call that this thread is in is canceled, and uses up the cancel. The
+ * caller must then return BLX_ECANCELED. */
+bool blx__cancel_take(void);
+
+/* Returns the same without using it up. */
+bool blx__cancel_is_due(void);
+
+/* Waits for a while. BLX_ECANCELED: the call was canceled. */
+int blx__pause(uint32_t ms, blx_error *error);
+
+/* Holds cancels back until blx__cancel_release(), for cleanup that must be complete. Calls can
+ * be nested. */
+void blx__cancel_hold(void);
+void blx__cancel_release(void);
+
+#endif

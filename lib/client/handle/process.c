@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/handle/process.h"
+
+#include "core/base/time.h"
+
+#include <stdatomic.h>
+
+/* Number of forks since the library was loaded. getpid() would detect a fork too, but it is a
+ * system call and too slow for a local read. */
+static atomic_uint forks;
+static pthread_once_t forks_once = PTHREAD_ONCE_INIT;
+
+static void on_fork_child(void)
+{
+	(void)atomic_fetch_add(&forks, 1);
+}
+
+static void forks_watch(void)
+{
+	(void)pthread_atfork(NULL, NULL, on_fork_child);
+}
+
+unsigned blx__forks(void)
+{
+	(void)pthread_once(&forks_once, forks_watch);
+	return atomic_load_explicit(&forks, memory_order_relaxed);
+}
+
+uint64_t blx__client_now_ns(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
+}
+
+struct timespec blx__deadline(uint64_t at_ns)
+{
+	return (struct timespec){.tv_sec = (time_t)(at_ns / BLX__NS_PER_S),
+		.tv_nsec = (long)(at_ns % BLX__NS_PER_S)};
+}
+
+struct timespec blx__deadline_in(uint64_t ms)
+{
+	return blx__deadline(blx__client_now_ns() + ms * BLX__NS_PER_MS);
+}
+
+void blx__cond_init(pthread_cond_t *cond)
+{
+	pthread_condattr_t attr;
+
+	(void)pthread_condattr_init(&attr);
+	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+	(void)pthread_cond_init(cond, &attr);
+	(void)pthread_condattr_destroy(&attr);
+}

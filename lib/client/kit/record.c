@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A record in memory: a JSON object with every field of its kind. The tables of record/ check
+ * each change: the changed object is read into the kind's struct and written again.
+ */
+#include "client/kit/record.h"
+
+#include "client/kit/load.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+#include "store/record/fields.h"
+
+#include <string.h>
+
+static int no_memory(int kind, blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", blx__record_of(kind)->what);
+}
+
+/* ---- from and to structs --------------------------------------------------------------- */
+
+int blx__record_wrap(
+	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	blx_record *record = blx__calloc(1, sizeof *record);
+
+	if (record == NULL) {
+		return no_memory(kind, error);
+	}
+	record->kind = kind;
+	record->revision = revision;
+	record->root = blx__record_write_whole(blx__record_of(kind), from, &why);
+	if (record->root == NULL) {
+		blx__free(record);
+		blx__error_copy(error, &why);
+		return why.code;
+	}
+	*ret_record = record;
+	return 0;
+}
+
+int blx__record_unwrap(const blx_record *record, int kind, void *to, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(kind);
+
+	if (record == NULL || record->kind != kind) {
+		return blx__error_set(error, BLX_EINVAL, "the record must be %s, not %s",
+			table->what, record != NULL ? blx__record_of(record->kind)->what : "NULL");
+	}
+	return blx__record_read(table, record->root, to, error);
+}
+
+/* ---- making and freeing ----------------------------------------------------------------- */
+
+int blx_record_create(
+	int kind, const void *json, size_t len, blx_record **ret_record, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	const struct blx__record *table = blx__record_of(kind);
+	BLX__CLEANUP_FREE void *record = NULL;
+	int rv = 0;
+
+	if (table == NULL || ret_record == NULL || (json == NULL && len > 0)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"record: kind %d must be one of enum blx_record_kind, and json and "
+			"ret_record must not be NULL",
+			kind);
+	}
+	record = blx__calloc(1, table->size);
+	if (record == NULL) {
+		return no_memory(kind, error);
+	}
+	if (json != NULL) {
+		rv = blx__record_parse(kind, json, len, record, error);
+	}
+	if (rv == 0) {
+		rv = blx__record_wrap(kind, record, 0, ret_record, error);
+		blx__record_clear(kind, record);
+	}
+	return rv;
+}
+
+void blx_record_free(blx_record *record)
+{
+	if (record != NULL) {
+		json_decref(record->root);
+		blx__free(record);
+	}
+}
+
+int blx_record_kind_of(const blx_record *record)
+{
+	return record != NULL ? record->kind : -1;
+}
+
+uint64_t blx_record_revision(const blx_record *record)
+{
+	return record != NULL ? record->revision : 0;
+}
+
+int blx_record_kind_at(const char *path, const char **ret_name)
+{
+	int kind;
+
+	for (kind = 0; path != NULL && path[0] == '/' && kind < BLX_RECORD_KINDS; kind++) {
+		const char *dir = blx__record_of(kind)->dir;
+		size_t len = strlen(dir);
+
+		if (strncmp(path + 1, dir, len) == 0 && path[1 + len] == '/' &&
+			path[2 + len] != '\0' && strchr(path + 2 + len, '/') == NULL) {
+			if (ret_name != NULL) {
+				*ret_name = path + 2 + len;
+			}
+			return kind;
+		}
+	}
+	return -1;
+}
+
+/* ---- reading fields --------------------------------------------------------------------- */
+
+/* Returns NULL if the record has no such field. */
+static const json_t *value_of(const blx_record *record, const char *field)
+{
+	return record != NULL && field != NULL ? json_object_get(record->root, field) : NULL;
+}
+
+const char *blx_record_text(const blx_record *record, const char *field)
+{
+	return json_string_value(value_of(record, field));
+}
+
+static int64_t enum_value(const struct blx__field *field, const char *text)
+{
+	int i = 0;
+
+	while (strcmp(field->names[i], text) != 0) {
+		i++; /* the value was checked, so it is one of the names */
+	}
+	return i;
+}
+
+int64_t blx_record_integer(const blx_record *record, const char *name)
+{
+	const json_t *value = value_of(record, name);
+	const struct blx__field *field =
+		value != NULL ? blx__field_find(blx__record_of(record->kind), name) : NULL;
+	int64_t ns;
+
+	if (json_is_integer(value)) {
+		return json_integer_value(value);
+	}
+	if (json_is_boolean(value)) {
+		return json_is_true(value);
+	}
+	if (field != NULL && field->type == BLX__FIELD_ENUM) {
+		return enum_value(field, json_string_value(value));
+	}
+	if (field != NULL && field->type == BLX__FIELD_TIME &&
+		blx__time_parse(json_string_value(value), &ns)) {
+		return ns;
+	}
+	return INT64_MIN;
+}
+
+size_t blx_record_count(const blx_record *record, const char *field)
+{
+	return json_array_size(value_of(record, field));
+}
+
+const char *blx_record_item(const blx_record *record, const char *field, size_t i)
+{
+	return json_string_value(json_array_get(value_of(record, field), i));
+}
+
+int blx_record_json(const blx_record *record, const char *field, char **ret_json, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	const json_t *value;
+	char *text;
+
+	if (record == NULL || ret_json == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "record: record and ret_json must not be NULL");
+	}
+	value = field != NULL ? value_of(record, field) : record->root;
+	if (value == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "%s: there is no field \"%.80s\"",
+			blx__record_of(record->kind)->what, field);
+	}
+	text = blx__json_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
+	if (text == NULL) {
+		return no_memory(record->kind, error);
+	}
+	*ret_json = text;
+	return 0;
+}
+
+/* ---- changing fields -------------------------------------------------------------------- */
+
+/* Sets all fields of changes, if the result is a valid record. Steals changes, which is NULL if
+ * memory ran out. */
+static int apply(blx_record *record, json_t *changes, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(record->kind);
+	BLX__CLEANUP_FREE void *checked = blx__calloc(1, table->size);
+	json_t *root = changes != NULL ? json_copy(record->root) : NULL;
+	blx_record *changed = NULL;
+	int rv;
+
+	if (checked == NULL || root == NULL || json_object_update(root, changes) != 0) {
+		rv = no_memory(record->kind, error);
+	} else {
+		rv = blx__record_read(table, root, checked, error);
+	}
+	json_decref(changes);
+	json_decref(root);
+	if (rv == 0) {
+		rv = blx__record_wrap(record->kind, checked, record->revision, &changed, error);
+		blx__record_clear(record->kind, checked);
+	}
+	if (rv == 0) {
+		json_decref(record->root);
+		record->root = changed->root;
+		blx__free(changed);
+	}
+	return rv;
+}
+
+static int check_field(const blx_record *record, const char *field, blx_error *error)
+{
+	if (record == NULL || field == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "record: record and field must not be NULL");
+	}
+	if (blx__field_find(blx__record_of(record->kind), field) == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "%s: there is no field \"%.80s\"",
+			blx__record_of(record->kind)->what, field);
+	}
+	return 0;
+}
+
+/* Sets one field. Steals value, which is NULL if it could not be made. */
+static int set(blx_record *record, const char *field, json_t *value, blx_error *error)
+{
+	return apply(record, value != NULL ? json_pack("{s:o}", field, value) : NULL, error);
+}
+
+/* jansson refuses invalid UTF-8 and a lack of memory alike. */
+static int check_text(const char *field, const char *text, blx_error *error)
+{
+	json_t *made = text != NULL ? json_string(text) : NULL;
+
+	json_decref(made);
+	return made != NULL ? 0
+			    : blx__error_set(error, BLX_EINVAL,
+				      "record: \"%s\" must be a text in UTF-8", field);
+}
+
+int blx_record_set_text(blx_record *record, const char *field, const char *text, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = check_field(record, field, error);
+
+	if (rv == 0) {
+		rv = check_text(field, text, error);
+	}
+	return rv == 0 ? set(record, field, json_string(text), error) : rv;
+}
+
+/* Returns an integer in the form that the field has in JSON. If it has none, returns the integer
+ * itself, which the table of the record then refuses by name. */
+static json_t *integer_json(const struct blx__field *field, int64_t value)
+{
+	char time[BLX__TIME_SIZE];
+	int64_t i = 0;
+
+	if (field->type == BLX__FIELD_BOOL && (value == 0 || value == 1)) {
+		return json_boolean(value);
+	}
+	if (field->type == BLX__FIELD_TIME && value >= 0) {
+		blx__time_format(value, time);
+		return json_string(time);
+	}
+	while (field->type == BLX__FIELD_ENUM && field->names[i] != NULL) {
+		if (i == value) {
+			return json_string(field->names[i]);
+		}
+		i++;
+	}
+	return json_integer(value);
+}
+
+int blx_record_set_integer(blx_record *record, const char *field, int64_t value, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = check_field(record, field, error);
+
+	return rv == 0 ? set(record, field,
+				 integer_json(blx__field_find(blx__record_of(record->kind), field),
+					 value),
+				 error)
+		       : rv;
+}
+
+int blx_record_set_items(blx_record *record, const char *field, const char *const *items,
+	size_t count, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	json_t *list;
+	size_t i;
+	int rv = check_field(record, field, error);
+
+	if (rv == 0 && items == NULL && count > 0) {
+		rv = blx__error_set(error, BLX_EINVAL, "record: items must not be NULL");
+	}
+	for (i = 0; rv == 0 && i < count; i++) {
+		rv = check_text(field, items[i], error);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	list = json_array();
+	for (i = 0; list != NULL && i < count; i++) {
+		if (json_array_append_new(list, json_string(items[i])) != 0) {
+			json_decref(list);
+			list = NULL;
+		}
+	}
+	return set(record, field, list, error);
+}
+
+int blx_record_set_json(blx_record *record, const char *field, const char *json, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	json_t *value;
+	int rv = field != NULL ? check_field(record, field, error) : 0;
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (record == NULL || json == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "record: record and json must not be NULL");
+	}
+	value = blx__json_loads(json, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY);
+	if (value == NULL || (field == NULL && !json_is_object(value))) {
+		const char *what = blx__record_of(record->kind)->what;
+
+		json_decref(value);
+		return field != NULL ? blx__error_set(error, BLX_EINVAL,
+					       "%s: \"%s\" must be valid JSON", what, field)
+				     : blx__error_set(error, BLX_EINVAL,
+					       "%s: json must be a JSON object", what);
+	}
+	return field != NULL ? set(record, field, value, error) : apply(record, value, error);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between a program's blx_record and the library's structs. */
+#ifndef BLX_KIT_RECORD_H
+#define BLX_KIT_RECORD_H
+
+#include "core/base/error.h"
+#include "store/record/structs.h"
+
+#include <jansson.h>
+
+struct blx_record {
+	int kind;
+	uint64_t revision; /* last read or written; 0: none */
+	json_t *root;      /* owned; every field of the kind, then the unknown ones */
+};
+
+/* Creates a record from a struct. */
+int blx__record_wrap(
+	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error);
+
+/* Reads a record into a struct of its kind. Free the struct's memory with blx__record_clear().
+ * BLX_EINVAL: record is NULL or of another kind. */
+int blx__record_unwrap(const blx_record *record, int kind, void *to, blx_error *error);
+
+#endif

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The status of a member, and what it says about the age of the member's replica. */
+#include "client/kit/status.h"
+
+#include "client/api/read.h"
+#include "client/kit/change.h"
+#include "core/base/error.h"
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+
+#include <blixard/blixard.h>
+#include <string.h>
+
+/* A follower notices the loss of its leader within two election timeouts, and a split vote takes
+ * two more. */
+#define ELECTION_TIMEOUTS_MAX 4
+
+/* For a member whose status does not name its election timeout. */
+#define ELECTION_TIMEOUT_MS 1000
+
+int blx__status_load(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_status(client, timeout_ms, &text, error);
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
+
+	blx_free(text);
+	if (rv == 0 && status == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "read the status: out of memory");
+	}
+	if (rv == 0) {
+		*ret_status = status;
+	}
+	return rv;
+}
+
+void blx_staleness_init(blx_staleness *staleness)
+{
+	if (staleness != NULL) {
+		*staleness = (blx_staleness)BLX_STALENESS_INIT;
+	}
+}
+
+/* Returns the age beyond which no ordinary election explains the silence. */
+static uint64_t read_status(const json_t *status, blx_staleness *staleness)
+{
+	const json_t *age = json_object_get(status, "replica_age_ms");
+	json_int_t election_ms = json_integer_value(json_object_get(status, "election_timeout_ms"));
+
+	staleness->age_ms = json_is_integer(age) ? (uint64_t)json_integer_value(age) : UINT64_MAX;
+	staleness->has_leader = json_is_string(json_object_get(status, "leader"));
+	staleness->host_lease_expired = json_is_true(json_object_get(status, "host_lease_expired"));
+	return ELECTION_TIMEOUTS_MAX *
+	       (uint64_t)(election_ms > 0 ? election_ms : ELECTION_TIMEOUT_MS);
+}
+
+/* Reads the path for the sake of its group. Without a path, group 0 counts. */
+static int probe(blx_client *client, const char *path, const blx_read_opts *opts,
+	blx_read_info *info, blx_error *error)
+{
+	blx_value *value = NULL;
+	int rv = path != NULL ? blx_get(client, path, opts, &value, info, error)
+			      : blx_barrier(client, opts, error);
+
+	blx_value_free(value);
+	return rv;
+}
+
+/* The replica is old, but a leader may be about to confirm it. */
+static int confirm(blx_client *client, const char *path, uint64_t until_ns,
+	blx_staleness *staleness, blx_error *error)
+{
+	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
+	blx_error why = BLX_ERROR_INIT;
+	int rv = probe(client, path, &opts, NULL, &why);
+
+	if (rv == 0 || rv == BLX_ENOENT) {
+		staleness->age_ms = 0;
+		staleness->has_leader = 1;
+	} else if (rv == BLX_ENOQUORUM || rv == BLX_ETIMEOUT || rv == BLX_ENOTMEMBER ||
+		   rv == BLX_EUNAVAILABLE) {
+		staleness->is_stale = 1;
+		staleness->has_leader = staleness->has_leader && rv != BLX_ENOQUORUM;
+	} else {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	return 0;
+}
+
+int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
+	blx_staleness *ret_staleness, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	uint64_t until_ns = blx__until_ns(timeout_ms);
+	blx_staleness found = BLX_STALENESS_INIT;
+	blx_read_info info = BLX_READ_INFO_INIT;
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	json_t *status = NULL;
+	uint64_t limit_ms;
+	int rv;
+
+	if (client == NULL || ret_staleness == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "staleness: client and ret_staleness must not be NULL");
+	}
+	rv = BLX__OUT_CHECK(ret_staleness, BLX_STALENESS_INIT, error);
+	rv = rv != 0 ? rv : blx__status_load(client, timeout_ms, &status, error);
+	if (rv != 0) {
+		return rv;
+	}
+	limit_ms = read_status(status, &found);
+	if (path != NULL && json_object_get(status, "shards") != NULL) {
+		opts.timeout_ms = blx__left_ms(until_ns);
+		opts.consistency = BLX_READ_LOCAL;
+		(void)probe(client, path, &opts, &info, NULL);
+		found.age_ms = info.age_ms > found.age_ms ? info.age_ms : found.age_ms;
+	}
+	json_decref(status);
+	if (found.age_ms > limit_ms || found.host_lease_expired) {
+		rv = confirm(client, path, until_ns, &found, error);
+	}
+	if (rv == 0) {
+		BLX__OUT(ret_staleness, &found);
+	}
+	return rv;
+}

@@ -1,0 +1,406 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The consumer of a trigger: a watch under a lock, which saves its position after each event. */
+#include "client/handle/cancel.h"
+#include "client/handle/client.h"
+#include "client/kit/trigger_mark.h"
+#include "core/base/assert.h"
+#include "core/base/error.h"
+#include "core/base/opts.h"
+#include "core/base/time.h"
+#include "store/kv/pattern.h"
+#include "store/watch/position.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The pause before a retry, and the longest wait before the consumer checks its lock. */
+#define PAUSE_MS 100
+#define CHECK_MS 1000
+
+/* Without events the position is saved, too, or the history would pass it. That takes this many
+ * revisions, so that the writes of idle triggers do not keep each other going. */
+#define PROGRESS_MS    10000
+#define IDLE_REVISIONS 256
+
+/* Values in one read of the present state. */
+#define PAGE 64
+
+struct run {
+	blx_client *client; /* borrowed */
+	blx_trigger_opts opts;
+	blx_trigger_cb cb;
+	void *data;
+	struct blx__pattern pattern;
+	struct blx__trigger_mark mark;
+	blx_lock *lock;                /* owned */
+	blx_watch *watch;              /* owned */
+	struct blx__trigger_part skip; /* the watch will repeat these acknowledged events */
+	uint64_t event_ns;             /* when the last event was handled */
+	bool is_done;
+	blx_error error;
+};
+
+void blx_trigger_opts_init(blx_trigger_opts *opts)
+{
+	if (opts != NULL) {
+		*opts = (blx_trigger_opts)BLX_TRIGGER_OPTS_INIT;
+	}
+}
+
+/* A member in this process does not return. */
+static bool may_pass(const struct run *run, int code)
+{
+	return blx_err_is_temporary(code) &&
+	       (code != BLX_EUNAVAILABLE || run->client->replica == NULL);
+}
+
+static int fail_lost(struct run *run)
+{
+	return blx__error_set(&run->error, BLX_ECONFLICT,
+		"%s: this consumer has lost its lock; another one may run now", run->mark.path);
+}
+
+/* ---- acknowledging ------------------------------------------------------------------ */
+
+/* Outlasts an election. A cancel waits for one attempt, so that a consumer that is stopped does not
+ * get its last event again. */
+static int save(struct run *run)
+{
+	int rv;
+
+	(void)blx_watch_position(run->watch, run->mark.position, sizeof run->mark.position, NULL);
+	for (;;) {
+		blx__cancel_hold();
+		rv = blx__trigger_mark_save(&run->mark, run->client, run->lock, &run->error);
+		blx__cancel_release();
+		if (!may_pass(run, rv) || blx_lock_left_ms(run->lock) == 0) {
+			return rv == BLX_ECONFLICT ? fail_lost(run) : rv;
+		}
+		rv = blx__pause(PAUSE_MS, &run->error);
+		if (rv != 0) {
+			return rv;
+		}
+	}
+}
+
+/* Returns the sum of the revisions of a position. Sets *ret_is_wide if they are of all groups. */
+static uint64_t revisions_of(const char *text, bool *ret_is_wide)
+{
+	struct blx__position position;
+	uint64_t sum = 0;
+	unsigned i;
+
+	*ret_is_wide = true;
+	if (!blx__position_parse(text, &position)) {
+		return 0;
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		sum += position.revisions[i];
+	}
+	*ret_is_wide = position.kind == BLX__POSITION_WIDE;
+	return sum;
+}
+
+static int save_if_old(struct run *run)
+{
+	char text[BLX_WATCH_POSITION_SIZE];
+	bool is_wide;
+
+	(void)blx_watch_position(run->watch, text, sizeof text, NULL);
+	return revisions_of(text, &is_wide) >=
+			       revisions_of(run->mark.position, &is_wide) + IDLE_REVISIONS
+		       ? save(run)
+		       : 0;
+}
+
+/* ---- delivering --------------------------------------------------------------------- */
+
+static bool is_of_trigger(const char *path)
+{
+	return strncmp(path, BLX__TRIGGERS_DIR, strlen(BLX__TRIGGERS_DIR)) == 0;
+}
+
+static int deliver(struct run *run, const blx_event *event)
+{
+	int verdict;
+
+	if (blx__cancel_take()) {
+		return blx__error_set(&run->error, BLX_ECANCELED, "%s: canceled", run->mark.path);
+	}
+	if (blx_lock_left_ms(run->lock) == 0) {
+		return fail_lost(run);
+	}
+	verdict = run->cb(event, run->data);
+	if (verdict != BLX_TRIGGER_ACK && verdict != BLX_TRIGGER_LAST) {
+		return blx__error_set(&run->error, BLX_ECANCELED,
+			"%s: the handler failed; the next consumer gets the event again",
+			run->mark.path);
+	}
+	run->is_done = run->is_done || verdict == BLX_TRIGGER_LAST;
+	run->event_ns = blx__client_now_ns();
+	run->mark.acked++;
+	return 0;
+}
+
+static bool is_in(const struct blx__trigger_part *part, const blx_event *event)
+{
+	return part->group == event->group && part->revision == event->revision;
+}
+
+static int on_change(struct run *run, const blx_event *event)
+{
+	struct blx__trigger_part *part = &run->mark.part;
+	int rv;
+
+	if (is_of_trigger(event->path)) {
+		return 0;
+	}
+	if (run->skip.count > 0 && is_in(&run->skip, event)) {
+		run->skip.count--;
+		return 0;
+	}
+	rv = deliver(run, event);
+	if (rv == 0 && event->more) {
+		*part = (struct blx__trigger_part){.group = event->group,
+			.revision = event->revision,
+			.count = is_in(part, event) ? part->count + 1 : 1};
+	}
+	return rv != 0 ? rv : save(run);
+}
+
+/* ---- the present state, instead of discarded changes -------------------------------- */
+
+static bool matches(const struct run *run, const char *path)
+{
+	struct blx__key key;
+
+	return !is_of_trigger(path) &&
+	       blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL) == 0 &&
+	       blx__pattern_matches(&run->pattern, key.bytes, key.len);
+}
+
+/* Delivers the matching values from the revision on. Their paths are the prefix and their names. */
+static int deliver_list(struct run *run, const blx_list *list, const char *prefix, uint64_t from)
+{
+	bool has_values = (run->opts.flags & BLX_WATCH_NO_VALUES) == 0;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	char path[2 * BLX__PATH_TEXT_SIZE];
+	int rv = 0;
+	size_t i;
+
+	for (i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
+		blx_event event = {.size = sizeof event,
+			.kind = BLX_EVENT_PUT,
+			.path = path,
+			.value = has_values ? entry.value : NULL,
+			.value_len = has_values ? entry.value_len : 0,
+			.revision = entry.revision,
+			.create_revision = entry.create_revision,
+			.version = entry.version};
+
+		(void)snprintf(path, sizeof path, "%s%s", prefix, entry.name);
+		if (entry.has_value && entry.revision >= from && matches(run, path)) {
+			rv = deliver(run, &event);
+		}
+	}
+	return rv;
+}
+
+static int deliver_value(struct run *run, const char *path, uint64_t from)
+{
+	blx_read_opts opts = {.size = sizeof opts, .consistency = BLX_READ_LINEARIZABLE};
+	blx_list *list = NULL;
+	int rv = blx_get_many(run->client, &path, 1, &opts, &list, &run->error);
+
+	rv = rv != 0 ? rv : deliver_list(run, list, "", from);
+	blx_list_free(list);
+	return rv;
+}
+
+/* dir ends in "/". */
+static int deliver_tree(struct run *run, const char *dir, uint64_t from)
+{
+	blx_list_opts opts = {.size = sizeof opts,
+		.consistency = BLX_READ_LINEARIZABLE,
+		.flags = BLX_LIST_TREE,
+		.limit = PAGE};
+	blx_list_entry last = BLX_LIST_ENTRY_INIT;
+	char after[BLX__PATH_TEXT_SIZE];
+	int rv;
+
+	do {
+		blx_list *list = NULL;
+
+		rv = blx_list_children(run->client, dir, &opts, &list, &run->error);
+		rv = rv != 0 ? rv : deliver_list(run, list, dir, from);
+		opts.after = NULL;
+		if (rv == 0 && blx_list_more(list) &&
+			blx_list_at(list, blx_list_count(list) - 1, &last) == 0) {
+			(void)snprintf(after, sizeof after, "%s", last.name);
+			opts.after = after;
+		}
+		blx_list_free(list);
+	} while (opts.after != NULL);
+	return rv;
+}
+
+static int deliver_state(struct run *run, uint64_t from)
+{
+	char dir[BLX__PATH_TEXT_SIZE + 1];
+	size_t key_len;
+	bool is_tree = blx__pattern_dir(&run->pattern, &key_len);
+	size_t len = blx__path_format(run->pattern.key, key_len, dir);
+	int rv = 0;
+
+	if (key_len > 0) {
+		rv = matches(run, dir) ? deliver_value(run, dir, from) : 0;
+		memcpy(dir + len, "/", 2);
+	}
+	return rv == 0 && is_tree ? deliver_tree(run, dir, from) : rv;
+}
+
+/* position NULL: from now on. */
+static int watch_open(struct run *run, const char *position)
+{
+	blx_watch_opts opts = {.size = sizeof opts,
+		.flags = run->opts.flags,
+		.progress_ms = PROGRESS_MS,
+		.from_position = position};
+
+	blx_watch_free(run->watch);
+	run->watch = NULL;
+	run->skip = run->mark.part;
+	return blx_watch_open(run->client, run->mark.pattern, &opts, &run->watch, &run->error);
+}
+
+/* The new watch opens before the state is read, so nothing falls between them. The old position
+ * stays in the store until the end, so a consumer that dies here is followed by one that repeats it
+ * all. Revisions of several groups do not tell what is newer, so all values are delivered then. */
+static int bridge_gap(struct run *run)
+{
+	bool is_wide;
+	uint64_t from = revisions_of(run->mark.position, &is_wide);
+	blx_event event = {
+		.size = sizeof event, .kind = BLX_EVENT_COMPACTED, .revision = is_wide ? 0 : from};
+	int rv;
+
+	run->mark.part.count = 0;
+	run->mark.gaps++;
+	rv = watch_open(run, NULL);
+	rv = rv != 0 ? rv : deliver(run, &event);
+	rv = rv != 0 ? rv : deliver_state(run, event.revision);
+	return rv != 0 ? rv : save(run);
+}
+
+/* ---- the run ------------------------------------------------------------------------ */
+
+static int step(struct run *run)
+{
+	uint32_t idle_ms = run->opts.idle_ms;
+	blx_event event = BLX_EVENT_INIT;
+	int rv = blx_watch_next(run->watch, idle_ms != 0 && idle_ms < CHECK_MS ? idle_ms : CHECK_MS,
+		&event, &run->error);
+
+	if (rv == BLX_ETIMEOUT) {
+		run->is_done = idle_ms != 0 &&
+			       blx__client_now_ns() - run->event_ns >= idle_ms * BLX__NS_PER_MS;
+		return blx_lock_left_ms(run->lock) == 0 ? fail_lost(run) : 0;
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	if (event.kind == BLX_EVENT_COMPACTED) {
+		return bridge_gap(run);
+	}
+	return event.kind == BLX_EVENT_PROGRESS ? save_if_old(run) : on_change(run, &event);
+}
+
+static int consume(struct run *run)
+{
+	int rv = blx__trigger_mark_load(&run->mark, run->client, &run->error);
+	bool is_new = run->mark.position[0] == '\0';
+
+	PRE(run->lock != NULL);
+
+	rv = rv != 0 ? rv : watch_open(run, is_new ? NULL : run->mark.position);
+	if (rv == 0 && is_new) {
+		rv = save(run);
+	}
+	run->event_ns = blx__client_now_ns();
+	while (rv == 0 && !run->is_done) {
+		rv = step(run);
+	}
+	return rv;
+}
+
+static int run_once(struct run *run)
+{
+	blx_lease_opts opts = {.size = sizeof opts,
+		.ttl_ms = run->opts.ttl_ms,
+		.timeout_ms = run->opts.wait_ms != 0 ? run->opts.wait_ms : BLX_FOREVER,
+		.holder = run->opts.holder};
+	int rv = blx_lock_acquire(run->client, run->mark.lock, &opts, &run->lock, &run->error);
+
+	rv = rv != 0 ? rv : consume(run);
+	blx_watch_free(run->watch);
+	run->watch = NULL;
+	blx_lock_free(run->lock);
+	run->lock = NULL;
+	return rv;
+}
+
+/* BLX_ENOENT: the lease of a waiting consumer has ended. A handler that has asked for the end is
+ * not called again, even if its acknowledgement has failed. */
+static int run_all(struct run *run)
+{
+	int rv = run_once(run);
+
+	while (run->opts.wait_ms == 0 && !run->is_done &&
+		(may_pass(run, rv) || rv == BLX_ECONFLICT || rv == BLX_ENOENT)) {
+		rv = blx__pause(PAUSE_MS, &run->error);
+		rv = rv != 0 ? rv : run_once(run);
+	}
+	return rv;
+}
+
+static int check(struct run *run, const char *pattern, blx_error *error)
+{
+	json_t *text;
+
+	if (run->client == NULL || pattern == NULL || run->cb == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "trigger: client, pattern and cb must not be NULL");
+	}
+	if ((run->opts.flags & ~(uint32_t)(BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES)) != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"trigger: flags may be BLX_WATCH_PREV_VALUE and BLX_WATCH_NO_VALUES only");
+	}
+	text = json_string(pattern);
+	json_decref(text);
+	if (text == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"trigger: the pattern must be UTF-8; write other bytes as %%XX");
+	}
+	return blx__pattern_parse(pattern, strlen(pattern), &run->pattern, error);
+}
+
+int blx_trigger_run(blx_client *client, const char *name, const char *pattern,
+	const blx_trigger_opts *opts, blx_trigger_cb cb, void *data, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct run run = {.client = client, .cb = cb, .data = data, .error = BLX_ERROR_INIT};
+	int rv = BLX__OPTS(&run.opts, opts, BLX_TRIGGER_OPTS_INIT, error);
+
+	rv = rv != 0 ? rv : check(&run, pattern, error);
+	rv = rv != 0 ? rv : blx__trigger_mark_init(&run.mark, name, pattern, error);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = run_all(&run);
+	if (rv != 0) {
+		blx__error_copy(error, &run.error);
+	}
+	return rv;
+}

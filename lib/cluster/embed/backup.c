@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The schedule of a member's backups. It runs on a thread of blx_async(), which a stop cancels. */
+#include <blixard/backup.h>
+
+#include "client/handle/cancel.h"
+#include "cluster/embed/backup_dir.h"
+#include "cluster/embed/node.h"
+#include "cluster/member/backup_stats.h"
+#include "cluster/snapshot/snapshot.h"
+#include "core/base/log.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "core/base/time.h"
+#include "core/os/shell.h"
+#include "core/os/thread.h"
+
+#include <string.h>
+
+#define EVERY_MS     (3600 * 1000)
+#define EVERY_MIN_MS 100
+#define KEEP         24
+#define LIMIT_MS     (600 * 1000)
+
+/* The pause after a failure doubles from the first to the second. */
+#define RETRY_MIN_MS 1000
+#define RETRY_MAX_MS (60 * 1000)
+
+/* A member that has just started gets this long to find a leader, before backups count as failed.
+ */
+#define START_MS      (30 * 1000)
+#define START_POLL_MS 100
+
+/* A step that is repeated after a failure. */
+struct attempt {
+	int64_t due_ms;
+	uint32_t pause_ms; /* after the last failure; 0: it has succeeded */
+};
+
+struct schedule {
+	blx_node *node;                  /* borrowed */
+	struct blx__backup_stats *stats; /* borrowed */
+	const char *name;                /* borrowed; of the member */
+	blx_backup_opts opts;            /* without its texts */
+	char *command;                   /* owned; NULL: none */
+	struct blx__backup_dir dir;
+	struct blx__backup_file newest;
+	bool is_to_ship;
+	struct attempt take;
+	struct attempt ship;
+
+	/* Passes a cancel on to steps that are no waits of a client. */
+	struct blx__wait wait;
+	atomic_bool cancel;
+};
+
+void blx_backup_opts_init(blx_backup_opts *opts)
+{
+	if (opts != NULL) {
+		*opts = (blx_backup_opts)BLX_BACKUP_OPTS_INIT;
+	}
+}
+
+static int64_t now_ms(const struct schedule *schedule)
+{
+	return (int64_t)(blx__mono_ns(schedule->node->env) / BLX__NS_PER_MS);
+}
+
+static void note_newest(struct schedule *schedule, int64_t began_ms)
+{
+	atomic_store(&schedule->stats->newest_ms, began_ms != 0 ? began_ms : -1);
+	schedule->take = (struct attempt){.due_ms = began_ms + schedule->opts.every_ms};
+}
+
+static void note_failure(
+	struct schedule *schedule, struct attempt *attempt, const char *what, const blx_error *why)
+{
+	uint32_t most_ms =
+		schedule->opts.every_ms < RETRY_MAX_MS ? schedule->opts.every_ms : RETRY_MAX_MS;
+
+	attempt->pause_ms = attempt->pause_ms != 0 ? 2 * attempt->pause_ms : RETRY_MIN_MS;
+	attempt->pause_ms = attempt->pause_ms < most_ms ? attempt->pause_ms : most_ms;
+	attempt->due_ms = now_ms(schedule) + attempt->pause_ms;
+	atomic_fetch_add(&schedule->stats->failures, 1);
+	blx__log(BLX__LOG_WARN, "backup", "%s: cannot %s a backup, and tries again in %u ms: %s",
+		schedule->name, what, attempt->pause_ms, why->message);
+}
+
+static void on_cancel(struct blx__wait *wait)
+{
+	atomic_store(&blx__container_of(wait, struct schedule, wait)->cancel, true);
+}
+
+/* ---- one backup -------------------------------------------------------------------- */
+
+static int verify(struct schedule *schedule, const char *path, blx_error *error)
+{
+	struct blx__snapshot_ctl ctl = {.files = schedule->dir.files, .cancel = &schedule->cancel};
+	int rv;
+
+	blx__wait_begin(&schedule->wait);
+	rv = blx__snapshot_verify(path, &ctl, NULL, error);
+	blx__wait_end(&schedule->wait);
+	return rv;
+}
+
+/* An old backup is removed only after the new one is verified and durable. */
+static int make_file(struct schedule *schedule, blx_error *error)
+{
+	const struct blx__backup_dir *dir = &schedule->dir;
+	int64_t time_s = blx__wall_ms(schedule->node->env) / 1000;
+	char path[PATH_MAX];
+	int rv = blx__backup_dir_begin(dir, path, error);
+
+	rv = rv != 0 ? rv
+		     : blx_snapshot_save(
+			       schedule->node->client, path, schedule->opts.limit_ms, error);
+	rv = rv != 0 ? rv : verify(schedule, path, error);
+	if (rv == 0 && schedule->command != NULL) {
+		rv = blx__backup_dir_set_unshipped(dir, true, error);
+	}
+	return rv != 0 ? rv : blx__backup_dir_publish(dir, time_s, &schedule->newest, error);
+}
+
+static void take(struct schedule *schedule)
+{
+	blx_error why = BLX_ERROR_INIT;
+	int64_t began_ms = now_ms(schedule);
+	int rv = make_file(schedule, &why);
+
+	if (blx__cancel_is_due()) {
+		return;
+	}
+	atomic_store(&schedule->stats->is_failing, rv != 0);
+	if (rv != 0) {
+		note_failure(schedule, &schedule->take, "make", &why);
+		return;
+	}
+	note_newest(schedule, began_ms);
+	schedule->is_to_ship = schedule->command != NULL;
+	schedule->ship.due_ms = began_ms;
+	blx__log(BLX__LOG_INFO, "backup", "%s: saved and verified %s/%s", schedule->name,
+		schedule->dir.path, schedule->newest.name);
+	if (blx__backup_dir_prune(&schedule->dir, schedule->opts.keep, &why) != 0) {
+		blx__log(BLX__LOG_WARN, "backup", "%s: cannot remove an old backup: %s",
+			schedule->name, why.message);
+	}
+}
+
+static void ship(struct schedule *schedule)
+{
+	blx_error why = BLX_ERROR_INIT;
+	char path[PATH_MAX];
+	struct blx__shell_opts shell = {.command = schedule->command,
+		.argument = path,
+		.limit_ms = schedule->opts.limit_ms,
+		.cancel = &schedule->cancel};
+	int rv;
+
+	blx__backup_dir_path(&schedule->dir, &schedule->newest, path);
+	blx__wait_begin(&schedule->wait);
+	rv = blx__shell_run(&shell, &why);
+	blx__wait_end(&schedule->wait);
+	if (rv == BLX_ECANCELED) {
+		return;
+	}
+	atomic_store(&schedule->stats->is_unshipped, rv != 0);
+	if (rv != 0) {
+		note_failure(schedule, &schedule->ship, "ship", &why);
+		return;
+	}
+	schedule->is_to_ship = false;
+	schedule->ship.pause_ms = 0;
+	(void)blx__backup_dir_set_unshipped(
+		&schedule->dir, false, NULL); /* or it is shipped again */
+	blx__log(BLX__LOG_INFO, "backup", "%s: shipped %s", schedule->name, path);
+}
+
+/* ---- the thread -------------------------------------------------------------------- */
+
+static int await_leader(const struct schedule *schedule, blx_error *error)
+{
+	int64_t until_ms = now_ms(schedule) + START_MS;
+	struct blx__node_view view;
+	int rv = 0;
+
+	blx__node_view(schedule->node->node, &view);
+	while (rv == 0 && !view.is_caught_up && now_ms(schedule) < until_ms) {
+		rv = blx__pause(START_POLL_MS, error);
+		blx__node_view(schedule->node->node, &view);
+	}
+	return rv;
+}
+
+/* Backups that take longer than their interval still leave the member a pause. */
+static uint32_t pause_ms_of(const struct schedule *schedule)
+{
+	int64_t due_ms = schedule->is_to_ship && schedule->ship.due_ms < schedule->take.due_ms
+				 ? schedule->ship.due_ms
+				 : schedule->take.due_ms;
+	int64_t left_ms = due_ms - now_ms(schedule);
+
+	return left_ms > EVERY_MIN_MS ? (uint32_t)left_ms : EVERY_MIN_MS;
+}
+
+static int run(blx_client *client, void *data, blx_error *error)
+{
+	struct schedule *schedule = data;
+	int rv = await_leader(schedule, error);
+
+	(void)client;
+	blx__thread_lower_priority();
+	while (rv == 0) {
+		if (now_ms(schedule) >= schedule->take.due_ms) {
+			take(schedule);
+		}
+		if (schedule->is_to_ship && now_ms(schedule) >= schedule->ship.due_ms &&
+			!blx__cancel_is_due()) {
+			ship(schedule);
+		}
+		rv = blx__pause(pause_ms_of(schedule), error);
+	}
+	return rv;
+}
+
+static void schedule_free(struct schedule *schedule)
+{
+	blx__free(schedule->command);
+	blx__free(schedule);
+}
+
+static void on_ended(int code, const blx_error *error, void *data)
+{
+	(void)code; /* only the stop of the member ends it */
+	(void)error;
+	schedule_free(data);
+}
+
+/* ---- the start --------------------------------------------------------------------- */
+
+/* Continues after the newest file. One with a time in the future has no known age. */
+static void resume(struct schedule *schedule)
+{
+	int64_t age_ms = blx__wall_ms(schedule->node->env) - schedule->newest.time_s * 1000;
+
+	schedule->take.due_ms = now_ms(schedule);
+	if (schedule->newest.number == 0) {
+		return;
+	}
+	if (age_ms >= 0 && schedule->newest.time_s > 0) {
+		note_newest(schedule, now_ms(schedule) - age_ms);
+	}
+	schedule->is_to_ship =
+		schedule->command != NULL && blx__backup_dir_is_unshipped(&schedule->dir);
+}
+
+static int start(struct schedule *schedule, const blx_backup_opts *opts, blx_error *error)
+{
+	const struct blx__identity *identity = blx__node_identity(schedule->node->node);
+	uint32_t none = 0;
+	int rv;
+
+	schedule->name = identity->name;
+	schedule->opts.every_ms = opts->every_ms != 0 ? opts->every_ms : EVERY_MS;
+	schedule->opts.keep = opts->keep != 0 ? opts->keep : KEEP;
+	schedule->opts.limit_ms = opts->limit_ms != 0 ? opts->limit_ms : LIMIT_MS;
+	if (opts->command != NULL && (schedule->command = blx__strdup(opts->command)) == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "schedule backups: out of memory");
+	}
+	if (!atomic_compare_exchange_strong(
+		    &schedule->stats->every_ms, &none, schedule->opts.every_ms)) {
+		return blx__error_set(error, BLX_EEXIST,
+			"schedule backups: %s has a schedule already", identity->name);
+	}
+	rv = blx__backup_dir_init(&schedule->dir, opts->dir, identity, error);
+	rv = rv != 0 ? rv : blx__backup_dir_newest(&schedule->dir, &schedule->newest, error);
+	if (rv == 0) {
+		resume(schedule);
+		rv = blx_async(schedule->node->client, run, on_ended, schedule, NULL, error);
+	}
+	if (rv != 0) {
+		atomic_store(&schedule->stats->newest_ms, 0);
+		atomic_store(&schedule->stats->every_ms, 0);
+	}
+	return rv;
+}
+
+int blx_node_schedule_backups(blx_node *node, const blx_backup_opts *user_opts, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct schedule *schedule;
+	blx_backup_opts opts;
+	int rv = BLX__OPTS(&opts, user_opts, BLX_BACKUP_OPTS_INIT, error);
+
+	rv = rv != 0 ? rv : blx__api_node_usable(node, "schedule backups", error);
+	if (rv != 0) {
+		return rv;
+	}
+	if (opts.dir == NULL || (opts.every_ms != 0 && opts.every_ms < EVERY_MIN_MS)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"schedule backups: needs a directory, and an interval of at least %d ms",
+			EVERY_MIN_MS);
+	}
+	schedule = blx__calloc(1, sizeof *schedule);
+	if (schedule == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "schedule backups: out of memory");
+	}
+	schedule->node = node;
+	schedule->stats = blx__node_backup_stats(node->node);
+	schedule->wait.wake = on_cancel;
+	rv = start(schedule, &opts, error);
+	if (rv != 0) {
+		schedule_free(schedule);
+	}
+	return rv;
+}

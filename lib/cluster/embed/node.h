@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Internals of blx_node, shared by node.c and node_life.c.
+ *
+ * The phases are created, running, stopping, and stopped or left. A member that failed to
+ * start is broken and can only be stopped. A member is left if it did not stop in time. Its
+ * blocked parts may resume at any time, so its memory is never freed.
+ */
+#ifndef BLX_EMBED_NODE_H
+#define BLX_EMBED_NODE_H
+
+#include "client/handle/client.h"
+#include "cluster/member/node.h"
+#include "core/os/tls/tls.h"
+#include "systemd/units/unit.h"
+
+#include <blixard/node.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum blx__phase {
+	BLX__PHASE_CREATED = 0,
+	BLX__PHASE_BROKEN, /* starting it failed */
+	BLX__PHASE_RUNNING,
+	BLX__PHASE_STOPPING,
+	BLX__PHASE_STOPPED,
+	BLX__PHASE_LEFT
+};
+
+struct blx_node {
+	struct blx__env *env;     /* owned */
+	struct blx__tls *tls;     /* owned */
+	char *tls_dir;            /* owned; its files */
+	struct blx__node *node;   /* owned */
+	blx_client *client;       /* owned */
+	struct blx__units *units; /* owned; NULL: not a host */
+	bool host_loop;
+	/* value of blx__forks() at creation; if it has changed, the node is unusable */
+	unsigned forks;
+
+	pthread_mutex_t lock; /* for the fields below; never held while the loop runs */
+	pthread_cond_t moved; /* signaled when one of them has changed; uses the monotonic clock */
+	enum blx__phase phase;
+	bool looping;    /* a thread is running the host's loop */
+	bool has_thread; /* the node has its own thread, which must be joined */
+	bool shut;       /* the member has finished its shutdown, or abandoned it */
+	bool told;       /* a blx_node_stop() has returned the result */
+	blx_error left_why;
+	pthread_t thread;
+
+	_Atomic uintptr_t loop_thread; /* the thread that runs the loop, or will run it; 0: none */
+	struct blx__post stop_post;
+	uint32_t stop_timeout_ms; /* set before stop_post is posted */
+	blx_async_cb stop_cb;     /* likewise; may be NULL */
+	void *stop_data;
+	struct blx__timer tasks_timer; /* after the shutdown: polls the functions of blx_async() */
+	uint64_t tasks_until_ns;
+	blx_error stop_result; /* written by the loop before shut is set */
+	blx_node *left_next;   /* list in node_life.c */
+	void (*on_change)(blx_node *node, void *data);
+	void *data;
+};
+
+void blx__api_node_init(blx_node *node);
+
+/* Frees a node that has nothing running. */
+void blx__api_node_release(blx_node *node);
+
+bool blx__api_node_forked(const blx_node *node);
+
+/* Returns 0, BLX_EINVAL if node is NULL, or BLX_EFORK. what starts the error message. */
+int blx__api_node_usable(const blx_node *node, const char *what, blx_error *error);
+
+/* Returns whether this thread runs the loop and must not block. data is the blx_node. */
+bool blx__api_node_on_loop(void *data);
+
+#endif

@@ -1,0 +1,534 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/io/disk.h"
+
+#include "cluster/group/group.h"
+#include "cluster/group/io/space.h"
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A snapshot is due when the log has grown by 1/GROWN_PART of its limit. 1/TRAILING_PART of
+ * the limit may be kept behind it for followers that lag. */
+#define GROWN_PART    2
+#define QUIET_PART    32 /* instead, while nothing is written */
+#define GROWN_MIN     (UINT64_C(32) << 10)
+#define TRAILING_PART 8
+
+/* Applied commands stay in memory up to 1/MEMORY_PART of the limit for a small state. */
+#define MEMORY_PART 4
+
+/* Keep at least as many entries as may be in flight to a follower, however large they are. */
+#define TRAILING_MIN  16
+#define TRAILING_FULL 4
+#define TRAILING_MAX  8192
+
+/* A member that has no space for an entry of this size is full. */
+#define SMALL_ENTRY 1024
+
+/* While a snapshot is being written the log may take this many times its limit. */
+#define LATE_TIMES 2
+
+/* The log keeps more than its limit only while this many times the limit is free. */
+#define SLACK_FREE_TIMES 16
+
+/* A member that has just installed a snapshot may not know the others yet when it has space again.
+ * A leader that was not told would refuse writes for good, so this is repeated. */
+#define TELL_TIMES 5
+
+/* How long a failed install of the leader's snapshot counts as a full disk. */
+#define INSTALL_MS 5000
+
+#define LOOK_MS    1000
+#define RETRY_MS   2000
+
+_Static_assert(TRAILING_FULL < TRAILING_MIN && TRAILING_MIN < TRAILING_MAX, "in this order");
+
+void blx__disk_init(struct blx__disk *disk, struct blx__group *group)
+{
+	*disk = (struct blx__disk){.group = group};
+	blx_error_init(&disk->why);
+}
+
+/* ---- the log's limit ------------------------------------------------------------- */
+
+int blx__disk_plan(struct blx__disk *disk, blx_error *error)
+{
+	struct blx__group *group = disk->group;
+	struct blx__group_opts *opts = &group->opts;
+	struct blx__space_plan plan;
+	int rv = blx__space_plan(group->env->files, group->data_dir, opts->log_bytes, &plan, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	disk->base = plan.log_bytes;
+	disk->cap = plan.log_max;
+	disk->free_bytes = plan.free_bytes;
+	POST(disk->base <= disk->cap);
+	if (opts->segment_bytes == 0) {
+		opts->segment_bytes = plan.segment_bytes;
+	}
+	return 0;
+}
+
+static struct blx__disk *shared(const struct blx__disk *disk)
+{
+	return &blx__group_system(disk->group)->disk;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static uint64_t limit_of(const struct blx__disk *own, uint64_t state_bytes)
+{
+	const struct blx__disk *disk = shared(own);
+	uint64_t limit = larger(2 * larger(state_bytes, disk->shared_bytes), disk->base);
+
+	INVARIANT(disk->base <= disk->cap);
+
+	return limit < disk->cap ? limit : disk->cap;
+}
+
+static uint64_t state_bytes(const struct blx__disk *disk)
+{
+	struct blx__machine_stats stats;
+
+	blx__machine_stats_get(disk->group->machine, &stats);
+	return stats.bytes;
+}
+
+uint64_t blx__disk_memory(const struct blx__disk *disk)
+{
+	return shared(disk)->base / MEMORY_PART;
+}
+
+/* ---- snapshots -------------------------------------------------------------- */
+
+static struct blx__wal_stats log_stats(const struct blx__disk *disk)
+{
+	struct blx__wal_stats stats;
+
+	blx__wal_stats_get(disk->group->wal, &stats);
+	return stats;
+}
+
+/* After a start, the whole log counts as written since the last snapshot. */
+static uint64_t grown(const struct blx__disk *disk, const struct blx__wal_stats *log)
+{
+	uint64_t written = log->bytes_written - disk->written_then;
+
+	INVARIANT(log->bytes_written >= disk->written_then); /* it only grows */
+
+	return disk->written_then == 0 || written > log->live_bytes ? log->live_bytes : written;
+}
+
+bool blx__disk_snapshot_waits(const struct blx__disk *disk)
+{
+	return disk->retry_ns != 0 && blx__mono_ns(disk->group->env) < disk->retry_ns;
+}
+
+bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
+{
+	struct blx__wal_stats log = log_stats(disk);
+	uint64_t part = disk->group->quiet.is ? QUIET_PART : GROWN_PART;
+
+	/* With a single segment a snapshot would free nothing, because that segment is in
+	 * use. */
+	if (log.segments > 1 && blx__wal_space(disk->group->wal, NULL) != 0) {
+		return true;
+	}
+	return grown(disk, &log) >= GROWN_MIN && grown(disk, &log) >= limit_of(disk, state) / part;
+}
+
+void blx__disk_snapshot_begun(struct blx__disk *disk)
+{
+	disk->written_before = disk->written_then;
+	disk->written_then = log_stats(disk).bytes_written;
+	disk->retry_ns = 0;
+	if (blx__wal_space(disk->group->wal, NULL) != 0) {
+		disk->retry_ns =
+			blx__mono_ns(disk->group->env) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
+	}
+}
+
+void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
+{
+	disk->written_then = disk->written_before;
+	disk->retry_ns = blx__mono_ns(disk->group->env) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
+	if (why->code == BLX_ENOMEM) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: no memory for a snapshot: %s; raise the limit of the process or of "
+			"SQLite; the member then tries again",
+			disk->group->identity->name, why->message);
+		return;
+	}
+	blx__log(BLX__LOG_WARN, "node",
+		"%s: no space for a snapshot: %s; %llu bytes were free; free some space; the "
+		"member then tries again",
+		disk->group->identity->name, why->message, (unsigned long long)disk->free_bytes);
+}
+
+unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
+{
+	struct blx__wal_stats log = log_stats(disk);
+	uint64_t mean = entries > 0 ? grown(disk, &log) / entries + 64 : 64;
+	uint64_t part = disk->group->quiet.is ? QUIET_PART : TRAILING_PART;
+	uint64_t count = limit_of(disk, state_bytes(disk)) / part / mean;
+
+	/* In a shared log, the last entries of an idle group may be in any old segment. */
+	if (shared(disk)->shared_bytes != 0 && count < TRAILING_MIN) {
+		return count > 0 ? (unsigned)count : 1;
+	}
+	if (blx__wal_space(disk->group->wal, NULL) != 0) {
+		return TRAILING_FULL;
+	}
+	if (count < TRAILING_MIN) {
+		count = TRAILING_MIN;
+	}
+	return count > TRAILING_MAX ? TRAILING_MAX : (unsigned)count;
+}
+
+/* ---- checking the disk ----------------------------------------------------------- */
+
+static void look_run(struct blx__work *work)
+{
+	struct blx__disk *disk = work->data;
+	const struct blx__files *files = disk->group->env->files;
+
+	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, disk->group->data_dir);
+	if (disk->found_lost) {
+		return;
+	}
+	(void)files->ops->free_space(files, disk->group->data_dir, &disk->found_free, NULL);
+	blx__space_reserve_make(
+		files, disk->group->data_dir, disk->reserve_want, &disk->found_reserve);
+}
+
+/* Warns when the free space is less than log and snapshot may still need. */
+static void low_check(struct blx__disk *disk)
+{
+	struct blx__wal_stats log = log_stats(disk);
+	uint64_t limit = limit_of(disk, state_bytes(disk));
+	uint64_t more = limit > log.disk_bytes ? limit - log.disk_bytes : log.segment_size;
+	bool low;
+
+	disk->low_below =
+		more + blx__space_reserve_size(larger(state_bytes(disk), disk->largest_bytes), 0);
+	low = disk->free_bytes < (disk->low ? disk->low_below / 4 * 5 : disk->low_below);
+	if (low == disk->low) {
+		return;
+	}
+	disk->low = low;
+	if (low) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: the disk of %s gets full: %llu bytes are free, the log and "
+			"the next "
+			"snapshot may need %llu; free some space",
+			disk->group->identity->name, disk->group->data_dir,
+			(unsigned long long)disk->free_bytes, (unsigned long long)disk->low_below);
+	} else {
+		blx__log(BLX__LOG_INFO, "node", "%s: the disk of %s has %llu bytes free",
+			disk->group->identity->name, disk->group->data_dir,
+			(unsigned long long)disk->free_bytes);
+	}
+}
+
+int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
+{
+	if (!shared(disk)->is_lost) {
+		return 0;
+	}
+	return blx__error_set(why, BLX_EIO,
+		"the data directory %.200s was deleted or replaced; move it back, or save the "
+		"values "
+		"with \"blixard kv export\" before the member stops",
+		disk->group->data_dir);
+}
+
+/* A sole voter may have the only copy of the data in its memory, so it keeps serving reads. */
+static void lost_check(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	const struct blx__members *members = blx__group_members(group);
+	const struct blx__member *self = blx__members_find(members, group->identity->id);
+	bool is_news = disk->found_lost && !disk->is_lost;
+	blx_error why = BLX_ERROR_INIT;
+
+	disk->is_lost = disk->found_lost;
+	if (is_news && self != NULL && self->role == BLX__VOTER &&
+		blx__members_voters(members) == 1) {
+		(void)blx__disk_lost(disk, &why);
+		blx__log(BLX__LOG_ERROR, "node", "%s refuses writes: %s", self->name, why.message);
+	} else if (is_news) {
+		(void)blx__error_set(&why, BLX_EIO,
+			"the data directory %.200s was deleted or replaced; move the original back "
+			"and "
+			"start %s again, or remove it from the cluster and join again",
+			group->data_dir, group->identity->name);
+		blx__group_fail(group, &why);
+	}
+}
+
+static void on_looked(struct blx__work *work)
+{
+	struct blx__disk *disk = work->data;
+	struct blx__group *group = disk->group;
+
+	INVARIANT(disk->looking);
+	disk->looking = false;
+	disk->free_bytes = disk->found_free;
+	disk->reserve_bytes = disk->found_reserve;
+	if (group->failed || group->closing) {
+		return;
+	}
+	blx__wal_set_free(group->wal, disk->free_bytes);
+	low_check(disk);
+	lost_check(disk);
+}
+
+bool blx__disk_idle(const struct blx__disk *disk)
+{
+	return !disk->looking;
+}
+
+/* Under load the log exceeds its limit during each snapshot. It keeps those segments for the next
+ * time, as long as writes continue and the disk has much space. */
+static uint64_t slack_of(const struct blx__disk *disk, uint64_t limit)
+{
+	bool has_space = !disk->low && !disk->full && disk->free_bytes / SLACK_FREE_TIMES >= limit;
+
+	return has_space && !disk->group->quiet.is ? (LATE_TIMES - 1) * limit : 0;
+}
+
+static void look(struct blx__disk *disk, uint64_t now)
+{
+	uint64_t state = state_bytes(disk);
+
+	blx__wal_set_limit(disk->group->wal, limit_of(disk, state));
+	blx__wal_set_slack(disk->group->wal, slack_of(disk, limit_of(disk, state)));
+	if (disk->looking || (disk->looked_ns != 0 &&
+				     now - disk->looked_ns < (uint64_t)LOOK_MS * BLX__NS_PER_MS)) {
+		return;
+	}
+	INVARIANT(!disk->looking); /* the worker writes what is set below */
+	disk->looked_ns = now;
+	disk->looking = true;
+	disk->found_free = disk->free_bytes;
+	disk->found_reserve = disk->reserve_bytes;
+	/* While a snapshot is being written it uses the space of the reserve. */
+	disk->reserve_want = blx__io_idle(disk->group->io)
+				     ? blx__space_reserve_size(larger(state, disk->largest_bytes),
+					       disk->snapshot_bytes)
+				     : 0;
+	disk->recorded = disk->reserve_want > 0 ? blx__io_recorded_file(disk->group->io) : 0;
+	disk->work = (struct blx__work){.run = look_run, .done = on_looked, .data = disk};
+	blx__list_init(&disk->work.link);
+	blx__env_submit(disk->group->env, BLX__QUEUE_WORK, &disk->work);
+}
+
+void blx__disk_reserve_free(const struct blx__group *group)
+{
+	blx__space_reserve_free(group->env->files, group->data_dir);
+}
+
+/* ---- reports between members ----------------------------------------------------- */
+
+static bool *told_of(struct blx__disk *disk, uint64_t id)
+{
+	size_t i;
+
+	PRE(id != 0); /* marks a free place */
+
+	for (i = 0; i < BLX__DISK_FULL_MAX; i++) {
+		if (disk->members[i].id == id || disk->members[i].id == 0) {
+			disk->members[i].id = id;
+			return &disk->members[i].full;
+		}
+	}
+	return NULL;
+}
+
+bool blx__disk_is_full(struct blx__disk *disk, uint64_t id)
+{
+	bool *told = told_of(shared(disk), id);
+
+	return id == disk->group->identity->id ? disk->full : told != NULL && *told;
+}
+
+void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader)
+{
+	bool *told = told_of(disk, id);
+	bool full = blx__get_bool(reader);
+
+	if (blx__reader_done(reader) && told != NULL) {
+		*told = full;
+	}
+}
+
+static void tell(struct blx__disk *disk, uint64_t id)
+{
+	uint8_t full = disk->full;
+
+	PRE(id != disk->group->identity->id);
+
+	(void)blx__peers_send(disk->group->peers, id, BLX__KIND_DISK, &full, sizeof full);
+}
+
+void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected)
+{
+	bool *told = told_of(disk, id);
+
+	if (!connected && told != NULL) {
+		*told = false;
+	} else if (connected && disk->full) {
+		tell(disk, id);
+	}
+}
+
+static void tell_all(struct blx__disk *disk)
+{
+	const struct blx__members *members = blx__group_members(disk->group);
+	unsigned i;
+
+	disk->told_ns = blx__mono_ns(disk->group->env);
+	for (i = 0; i < members->count; i++) {
+		if (members->list[i].id != disk->group->identity->id) {
+			tell(disk, members->list[i].id);
+		}
+	}
+}
+
+/* ---- is this member full? -------------------------------------------------------- */
+
+/* The log can only be late while a snapshot is being written. Otherwise the next applied
+ * entry starts one. */
+static bool snapshot_is_late(struct blx__disk *disk)
+{
+	struct blx__wal_stats log = log_stats(disk);
+	/* Of a small log, what a snapshot cannot let go may exceed twice the limit by itself. */
+	bool late = log.live_bytes >= LATE_TIMES * log.limit &&
+		    grown(disk, &log) >= log.limit / 2 && !blx__io_idle(disk->group->io);
+
+	if (late && !disk->late) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: the log has %" PRIu64 " bytes; writes wait for the snapshot",
+			disk->group->identity->name, log.live_bytes);
+	}
+	disk->late = late;
+	return late;
+}
+
+int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier)
+{
+	unsigned queued_n = 0;
+	size_t queued = blx__guard_queued(disk->group->guard, &queued_n);
+	int rv = blx__wal_admit(disk->group->wal, n + queued_n, bytes + queued, tier);
+
+	if (rv == BLX_ENOSPC && tier == BLX__WAL_TIER_ALL) {
+		disk->denied = bytes;
+		disk->denied_ns = blx__mono_ns(disk->group->env);
+	}
+	return rv == 0 && tier != BLX__WAL_TIER_RAFT && snapshot_is_late(disk) ? BLX_EBUSY : rv;
+}
+
+/* The rest of the last segment is reserved for entries that leaders have already sent. If
+ * followers have no space for a put, it stays uncommitted, and so does every delete after it. */
+static size_t margin(const struct blx__disk *disk)
+{
+	bool last = blx__wal_space(disk->group->wal, NULL) != 0;
+
+	return last ? (size_t)blx__wal_reserve(disk->group->wal) : SMALL_ENTRY;
+}
+
+/* Checks again with the size of the entry that was last refused. That entry may be unusually
+ * large, so it is forgotten after LOOK_MS; smaller entries must not wait for it. */
+static bool has_place(struct blx__disk *disk)
+{
+	if (disk->install_ns != 0 && blx__mono_ns(disk->group->env) - disk->install_ns <
+					     (uint64_t)INSTALL_MS * BLX__NS_PER_MS) {
+		return false;
+	}
+	if (disk->denied != 0 && blx__mono_ns(disk->group->env) - disk->denied_ns >
+					 (uint64_t)LOOK_MS * BLX__NS_PER_MS) {
+		disk->denied = 0;
+	}
+	return blx__wal_admit(disk->group->wal, 1, disk->denied + margin(disk),
+		       BLX__WAL_TIER_ALL) != BLX_ENOSPC;
+}
+
+void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why)
+{
+	disk->install_ns = why != NULL ? blx__mono_ns(disk->group->env) : 0;
+	if (why != NULL) {
+		(void)blx__error_set(&disk->why, BLX_ENOSPC,
+			"the disk is full: no space for the leader's snapshot: %.400s; %llu bytes "
+			"are free; free some space, and the member will install it",
+			why->message, (unsigned long long)disk->free_bytes);
+	}
+	blx__disk_poll(disk);
+}
+
+static void why_of_log(struct blx__disk *disk)
+{
+	blx_error why = BLX_ERROR_INIT;
+
+	if (blx__wal_space(disk->group->wal, &why) == 0) {
+		(void)blx__error_set(&why, BLX_ENOSPC,
+			"%s: the disk is nearly full; free some space", disk->group->data_dir);
+	}
+	(void)blx__error_set(
+		&disk->why, BLX_ENOSPC, "%.500s; writes then continue by themselves", why.message);
+}
+
+void blx__disk_poll(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	bool full = !has_place(disk);
+
+	if (full == disk->full) {
+		return;
+	}
+	disk->full = full;
+	if (full && disk->install_ns == 0) {
+		why_of_log(disk);
+	}
+	if (group->system != NULL) {
+		return;
+	}
+	if (full) {
+		blx__log_event(BLX__LOGGED(DISK_FULL, group->identity->name, .code = BLX_ENOSPC),
+			"%s refuses writes: %s", group->identity->name, disk->why.message);
+	} else {
+		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again", group->identity->name);
+	}
+	disk->tell_again = TELL_TIMES;
+	tell_all(disk);
+}
+
+void blx__disk_tick(struct blx__disk *disk)
+{
+	uint64_t now = blx__mono_ns(disk->group->env);
+
+	blx__disk_poll(disk);
+	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {
+		(void)blx__disk_hands_over(disk);
+	}
+	if (disk->group->system != NULL) {
+		blx__disk_give_way(disk, now);
+		return;
+	}
+	if ((disk->full || disk->tell_again > 0) &&
+		now - disk->told_ns >= (uint64_t)LOOK_MS * BLX__NS_PER_MS) {
+		disk->tell_again -= !disk->full;
+		tell_all(disk);
+	}
+	blx__disk_give_way(disk, now);
+	look(disk, now);
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a leader does about full disks: it refuses writes, or lets another member lead. */
+#include "cluster/group/io/disk.h"
+
+#include "cluster/group/group.h"
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "core/base/time.h"
+#include "store/machine/command.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* In election timeouts: how long the leader commits nothing before it gives way; for how long
+ * it gives way; the minimum pause before it does so again. */
+#define STUCK_TIMEOUTS 2
+#define MUTE_TIMEOUTS  3
+#define MUTE_PAUSES    8
+
+/* Returns the connected voter that is not full and has most of the log. 0: none. */
+static uint64_t successor(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	const struct blx__members *members = blx__group_members(group);
+	uint64_t match = 0;
+	uint64_t id = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+		uint64_t has = blx__raft_match(group->raft, member->id);
+
+		if (member->id != group->identity->id && member->role == BLX__VOTER &&
+			blx__peers_connected(group->peers, member->id) &&
+			!blx__disk_is_full(disk, member->id) && has > match) {
+			match = has;
+			id = member->id;
+		}
+	}
+	POST(id != group->identity->id);
+	return id;
+}
+
+bool blx__disk_hands_over(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	uint64_t now = blx__mono_ns(group->env);
+	uint64_t pause = (uint64_t)group->opts.election_timeout_ms * 4 * BLX__NS_PER_MS;
+	uint64_t id;
+
+	if (blx__raft_transferring(group->raft)) {
+		return true;
+	}
+	if (disk->transfer_ns != 0 && now - disk->transfer_ns < pause) {
+		return false; /* the last transfer failed */
+	}
+	id = successor(disk);
+	if (id == 0 || !blx__guard_may_change(group->guard) ||
+		blx__changes_transfer_begin(group, id) != 0) {
+		return false;
+	}
+	disk->transfer_ns = now;
+	blx__log(BLX__LOG_WARN, "node", "%s hands leadership over, as its disk is %s",
+		group->identity->name, disk->full ? "full" : "slow");
+	return true;
+}
+
+static bool has_space(const struct blx__member *member, void *data)
+{
+	return !blx__disk_is_full(data, member->id);
+}
+
+bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size)
+{
+	const struct blx__members *members = blx__group_members(disk->group);
+	char name[BLX__NAME_LEN_MAX + 32];
+	size_t len = 0;
+	unsigned i;
+
+	PRE(size > 0);
+
+	names[0] = '\0';
+	if (blx__members_majority(members, has_space, disk)) {
+		return false;
+	}
+	for (i = 0; i < members->count && len < size; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && blx__disk_is_full(disk, member->id)) {
+			len += (size_t)snprintf(names + len, size - len, "%s%s",
+				len > 0 ? ", " : "",
+				blx__group_member_name(disk->group, member->id, name, sizeof name));
+		}
+	}
+	return true;
+}
+
+static bool is_connected(const struct blx__member *member, void *data)
+{
+	const struct blx__group *group = data;
+
+	return member->id != group->identity->id && blx__peers_connected(group->peers, member->id);
+}
+
+/* A member that has more of the log than the others does not vote for them. The others must
+ * therefore be a majority without it. */
+static bool others_may_lead(const struct blx__disk *disk)
+{
+	return blx__members_majority(blx__group_members(disk->group), is_connected, disk->group);
+}
+
+/* Gives way to another leader if this one is stuck. Entries that a majority has no space for
+ * are never committed, and neither is a delete after them that would free space. The logs of
+ * the majority do not contain those entries, so another member can lead and accept deletes.
+ * If no other member can lead, this one leads again and gives way less often. */
+void blx__disk_give_way(struct blx__disk *disk, uint64_t now)
+{
+	struct blx__group *group = disk->group;
+	uint64_t committed = blx__raft_committed(group->raft);
+	uint64_t timeout = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	char names[256];
+
+	if (committed != disk->stuck_at) {
+		disk->mute_ns = 0;
+	}
+	if (blx__raft_state(group->raft) != BLX__RAFT_LEADER || committed != disk->stuck_at ||
+		blx__raft_last(group->raft) == committed) {
+		disk->stuck_at = committed;
+		disk->stuck_ns = now;
+		return;
+	}
+	if (now - disk->stuck_ns < STUCK_TIMEOUTS * timeout ||
+		(disk->mute_ns != 0 && now - disk->mute_ns < disk->mute_pause_ns) ||
+		!others_may_lead(disk) || !blx__disk_majority_is_full(disk, names, sizeof names)) {
+		return;
+	}
+	disk->mute_pause_ns = disk->mute_ns == 0 ? MUTE_PAUSES * timeout : disk->mute_pause_ns * 2;
+	disk->mute_ns = now;
+	blx__log(BLX__LOG_WARN, "node",
+		"%s lets another member lead: the disks of %s are full, and have no space for the "
+		"entries after index %" PRIu64,
+		group->identity->name, names, committed);
+	blx__guard_mute(group->guard, MUTE_TIMEOUTS * group->opts.election_timeout_ms);
+}
+
+int blx__disk_refusal(struct blx__disk *disk, const struct blx__request *request, blx_error *why)
+{
+	char names[256];
+
+	if (blx__disk_majority_is_full(disk, names, sizeof names)) {
+		if (blx__command_frees(request->body, request->body_len)) {
+			return 0;
+		}
+		return blx__error_set(why, BLX_ENOSPC,
+			"the disks of %s are full, so no majority can write%s%s; deletes "
+			"and reads "
+			"work",
+			names, disk->full ? ": " : "; free some space there",
+			disk->full ? disk->why.message : "");
+	}
+	if (!disk->full) {
+		return 0;
+	}
+	if (blx__disk_hands_over(disk)) {
+		return BLX_EBUSY;
+	}
+	return blx__command_frees(request->body, request->body_len)
+		       ? 0
+		       : blx__error_set(
+				 why, BLX_ENOSPC, "%s; deletes and reads work", disk->why.message);
+}

@@ -1,0 +1,550 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Snapshots for raft. raft carries a manifest of some hundred bytes; the image is in a file.
+ *
+ * Taking a snapshot: fsm->snapshot() pins the image, a worker writes the file, and a record
+ * in the log makes it the current snapshot. Only then may older entries be removed.
+ * Installing a snapshot: io_install.c has already fetched the file, so only the record is
+ * missing.
+ */
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "core/base/mem.h"
+#include "core/base/remedy.h"
+#include "cluster/raft/conf.h"
+#include "cluster/group/group.h"
+#include "cluster/group/io/io_impl.h"
+#include "cluster/snapshot/dir.h"
+#include "cluster/snapshot/snapshot.h"
+
+#include <blixard/blixard.h>
+#include <stddef.h>
+#include <string.h>
+
+/* Snapshots kept besides that of the current log. A lagging member may be fetching the older
+ * one. */
+#define OLDER_KEPT 1
+
+struct put {
+	struct blx__work work;
+	struct blx__wal_req req;
+	struct blx__io *io;
+	struct raft_io_snapshot_put *outer;
+	struct blx__image *image; /* owned; NULL when installing */
+	char *path;               /* owned */
+	char *dir;                /* owned */
+	unsigned trailing;
+	/* index of the file that the log continued from when this began; 0: none */
+	raft_index recorded;
+	struct blx__io_snapshot snapshot;  /* owned until moved to the io */
+	struct blx__members *members;      /* owned; apart, because it is too large to clear */
+	struct blx__snapshot_member *rows; /* owned; one for each member, with its texts */
+	struct blx__snapshot_info info;
+	int code;
+	blx_error error;
+};
+
+void blx__io_snapshot_finish(struct blx__io_snapshot *snapshot)
+{
+	blx__free(snapshot->conf);
+	blx__free(snapshot->manifest);
+	*snapshot = (struct blx__io_snapshot){0};
+}
+
+char *blx__io_snapshot_file(const struct blx__io *io, const char *name)
+{
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(io->group);
+
+	if (dir == NULL || name == NULL) {
+		return NULL;
+	}
+	return blx__strjoin(dir, "/", name);
+}
+
+static void put_free(struct put *put)
+{
+	blx__free(put->rows);
+	blx__free(put->members);
+	blx__io_snapshot_finish(&put->snapshot);
+	blx__image_unref(put->image);
+	blx__free(put->path);
+	blx__free(put->dir);
+	blx__free(put);
+}
+
+static void put_end(struct put *put, int status)
+{
+	struct blx__io *io = put->io;
+	struct raft_io_snapshot_put *outer = put->outer;
+	bool installed = put->trailing == 0;
+
+	INVARIANT(io->works > 0);
+	io->works--;
+	io->writing = installed ? io->writing : 0;
+	put_free(put);
+	outer->cb(outer, status); /* raft restores an installed snapshot here */
+	if (installed) {
+		INVARIANT(io->installing);
+		io->installing = false;
+	}
+	blx__group_changed(io->group);
+}
+
+/* The record is durable, so this is the current snapshot now. */
+static void on_recorded(struct blx__wal_req *req, int status)
+{
+	struct put *put = req->data;
+	struct blx__io *io = put->io;
+
+	if (status == 0) {
+		INVARIANT(put->snapshot.index >= io->snapshot.index);
+		blx__io_snapshot_finish(&io->snapshot);
+		io->snapshot = put->snapshot;
+		put->snapshot = (struct blx__io_snapshot){0};
+	}
+	put_end(put, status == 0 ? 0 : RAFT_IOERR);
+}
+
+static void put_record(struct put *put)
+{
+	struct blx__io *io = put->io;
+	struct blx__wal_snapshot record = {
+		.index = put->snapshot.index, .term = put->snapshot.term};
+	struct blx__buf meta;
+
+	PRE(put->snapshot.manifest != NULL);
+	PRE(put->snapshot.conf != NULL);
+
+	blx__buf_init(&meta);
+	blx__io_snapshot_meta_put(&meta, &(struct blx__io_snapshot_meta){.floor = io->group->floor,
+						 .conf_index = put->snapshot.conf_index,
+						 .conf = put->snapshot.conf,
+						 .conf_len = put->snapshot.conf_len,
+						 .manifest = put->snapshot.manifest,
+						 .manifest_len = put->snapshot.manifest_len});
+	if (!blx__buf_ok(&meta)) {
+		blx__buf_finish(&meta);
+		put_end(put, RAFT_NOMEM);
+		return;
+	}
+	record.meta = meta.data;
+	record.meta_len = meta.len;
+	if (put->trailing == 0) {
+		record.keep_from = put->snapshot.index + 1;
+		io->next_index = put->snapshot.index + 1;
+	} else {
+		record.keep_from = put->snapshot.index > put->trailing
+					   ? put->snapshot.index - put->trailing + 1
+					   : 1;
+	}
+	put->req.cb = on_recorded;
+	put->req.data = put;
+	blx__wal_snapshot(io->group->wal, &put->req, io->group->number, &record);
+	blx__buf_finish(&meta);
+}
+
+/* Age is relative to the snapshot recorded in the log, not to the newest file. If a crash
+ * lost the record of a file, the file still exists. With two such files, the snapshot that is
+ * needed would be the third. A file that cannot be removed does no harm; the next call tries
+ * again. */
+void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned kept)
+{
+	const struct blx__files *files = io->group->env->files;
+	BLX__CLEANUP_FREE char *path = blx__group_snapshots(io->group);
+	struct blx__snapshot_dir dir;
+	unsigned older = 0;
+	size_t i;
+
+	if (recorded == 0 || path == NULL || blx__snapshot_dir_list(files, path, &dir, NULL) != 0) {
+		return;
+	}
+	for (i = 0; i < dir.count; i++) {
+		BLX__CLEANUP_FREE char *file = NULL;
+
+		if (dir.entries[i].index >= recorded || older++ < kept) {
+			continue;
+		}
+		file = blx__strjoin(path, "/", dir.entries[i].name);
+		if (file != NULL) {
+			(void)files->ops->remove(files, file, NULL);
+		}
+	}
+	blx__snapshot_dir_finish(&dir);
+}
+
+static void put_run(struct blx__work *work)
+{
+	struct put *put = work->data;
+	struct blx__snapshot_write_opts opts = {
+		.ctl = {.files = put->io->group->env->files, .cancel = &put->io->cancel},
+		.path = put->path,
+		.image = put->image,
+		.members = put->rows,
+		.members_count = put->members->count,
+		.product = "libblixard " BLX_VERSION_STRING,
+	};
+
+	put->code = blx__snapshot_write(&opts, &put->info, &put->error);
+	if (put->code == BLX_ENOSPC) {
+		/* Free the space that is reserved for this case, and try again. */
+		blx__disk_reserve_free(put->io->group);
+		blx__io_remove_older(put->io, put->recorded, 0);
+		put->code = blx__snapshot_write(&opts, &put->info, &put->error);
+	}
+	if (put->code == 0) {
+		blx__io_remove_older(put->io, put->recorded, OLDER_KEPT);
+	}
+	blx__image_unref(put->image); /* may take long, so not on the loop */
+	put->image = NULL;
+}
+
+static void on_written(struct blx__work *work)
+{
+	struct put *put = work->data;
+	struct blx__io *io = put->io;
+	struct blx__manifest manifest;
+	struct blx__buf bytes;
+
+	(void)blx__env_does(io->group->env, "snapshot");
+	if (put->code == BLX_ENOSPC || put->code == BLX_ENOMEM) {
+		blx__disk_snapshot_failed(&io->group->disk, &put->error);
+		put_end(put, RAFT_BUSY);
+		return;
+	}
+	if (put->code != 0) {
+		if (put->code != BLX_ECANCELED) {
+			blx__group_fail(io->group, &put->error);
+		}
+		put_end(put, put->code == BLX_ECANCELED ? RAFT_CANCELED : RAFT_IOERR);
+		return;
+	}
+	io->group->disk.snapshot_bytes = put->info.size;
+	blx__manifest_init(&manifest, &put->info);
+	blx__buf_init(&bytes);
+	blx__manifest_encode(&manifest, &bytes);
+	if (!blx__buf_ok(&bytes)) {
+		put_end(put, RAFT_NOMEM);
+		return;
+	}
+	INVARIANT(put->snapshot.manifest == NULL);
+	put->snapshot.manifest = blx__buf_take(&bytes, &put->snapshot.manifest_len);
+	io->group->counters.snapshots_taken++;
+	blx__log(BLX__LOG_INFO, "node", "%s: snapshot at index %llu: %llu keys, %llu bytes",
+		io->group->identity->name, (unsigned long long)put->snapshot.index,
+		(unsigned long long)put->info.items, (unsigned long long)put->info.size);
+	put_record(put);
+}
+
+static const char *role_text(enum blx__member_role role)
+{
+	return role == BLX__VOTER ? "voter" : role == BLX__LEARNER ? "standby" : "spare";
+}
+
+static int members_copy(struct put *put, const struct raft_configuration *conf)
+{
+	unsigned i;
+
+	put->members = blx__malloc(sizeof *put->members);
+	if (put->members == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__members_of_conf(conf, put->members);
+	put->rows = blx__calloc(put->members->count, sizeof *put->rows);
+	if (put->rows == NULL) {
+		return BLX_ENOMEM;
+	}
+	for (i = 0; i < put->members->count; i++) {
+		const struct blx__member *member = &put->members->list[i];
+
+		put->rows[i] = (struct blx__snapshot_member){.id = member->id,
+			.name = member->name,
+			.address = member->address,
+			.role = role_text(member->role)};
+	}
+	return 0;
+}
+
+static int put_fill(struct put *put, const struct raft_snapshot *snapshot)
+{
+	struct raft_buffer conf;
+
+	put->snapshot.index = snapshot->index;
+	put->snapshot.term = snapshot->term;
+	put->snapshot.conf_index = snapshot->configuration_index;
+	if (raft_configuration_encode(&snapshot->configuration, &conf) != 0) {
+		return BLX_ENOMEM;
+	}
+	blx__conf_clear_padding(&conf);
+	put->snapshot.conf = blx__memdup(conf.base, conf.len);
+	put->snapshot.conf_len = conf.len;
+	raft_free(conf.base);
+	put->dir = blx__group_snapshots(put->io->group);
+	return put->snapshot.conf == NULL || put->dir == NULL ? BLX_ENOMEM : 0;
+}
+
+/* Returns the index in the name of the newest durable snapshot's file. It is that of the last
+ * entry applied by the machine. The snapshot's own index may be higher, because raft has
+ * entries of its own. */
+uint64_t blx__io_recorded_file(const struct blx__io *io)
+{
+	struct blx__manifest manifest;
+
+	return io->snapshot.index != 0 && blx__manifest_decode(io->snapshot.manifest,
+						  io->snapshot.manifest_len, &manifest, NULL) == 0
+		       ? manifest.index
+		       : 0;
+}
+
+static int put_own(struct put *put, const struct raft_snapshot *snapshot)
+{
+	struct blx__io *io = put->io;
+	const struct blx__image_meta *meta;
+	char name[BLX__SNAPSHOT_NAME_SIZE];
+
+	INVARIANT(io->given != NULL);
+
+	put->recorded = blx__io_recorded_file(io);
+	put->image = io->given;
+	io->given = NULL;
+	meta = blx__image_meta(put->image);
+	INVARIANT(meta->index <= snapshot->index); /* raft has entries of its own */
+	blx__snapshot_name(meta->index, meta->term, name);
+	put->path = blx__io_snapshot_file(io, name);
+	if (put->path == NULL || members_copy(put, &snapshot->configuration) != 0) {
+		return BLX_ENOMEM;
+	}
+	put->work = (struct blx__work){.run = put_run, .done = on_written, .data = put};
+	blx__list_init(&put->work.link);
+	io->writing = meta->index;
+	io->works++;
+	blx__env_submit(io->group->env, BLX__QUEUE_WORK, &put->work);
+	return 0;
+}
+
+static int put_installed(struct put *put, const struct raft_snapshot *snapshot)
+{
+	struct blx__io *io = put->io;
+
+	INVARIANT(snapshot->n_bufs == 1);
+	PRE(!io->installing);
+
+	put->snapshot.manifest = blx__memdup(snapshot->bufs[0].base, snapshot->bufs[0].len);
+	put->snapshot.manifest_len = snapshot->bufs[0].len;
+	if (put->snapshot.manifest == NULL) {
+		return BLX_ENOMEM;
+	}
+	io->works++;
+	io->installing = true;
+	put_record(put);
+	return 0;
+}
+
+int blx__io_snapshot_put(struct raft_io *raft_io, unsigned trailing,
+	struct raft_io_snapshot_put *req, const struct raft_snapshot *snapshot,
+	raft_io_snapshot_put_cb cb)
+{
+	struct blx__io *io = raft_io->impl;
+	struct put *put = blx__calloc(1, sizeof *put);
+	int rv;
+
+	if (put == NULL) {
+		return RAFT_NOMEM;
+	}
+	put->io = io;
+	put->outer = req;
+	put->trailing = trailing;
+	blx_error_init(&put->error);
+	req->cb = cb;
+	rv = put_fill(put, snapshot);
+	if (rv == 0) {
+		rv = trailing > 0 ? put_own(put, snapshot) : put_installed(put, snapshot);
+	}
+	if (rv != 0) {
+		put_free(put);
+		return RAFT_NOMEM;
+	}
+	return 0;
+}
+
+/* ---- reading the snapshot for raft ----------------------------------------------- */
+
+int blx__io_snapshot_restore_meta(struct blx__io *io, const struct blx__wal_state *state)
+{
+	struct blx__io_snapshot *snapshot = &io->snapshot;
+	struct blx__io_snapshot_meta meta;
+	int rv = blx__io_snapshot_meta_get(state->snapshot_meta, state->snapshot_meta_len, &meta);
+
+	if (rv == BLX_EVERSION) {
+		(void)blx__io_snapshot_meta_newer(io->group->data_dir, &io->load_error);
+		return RAFT_CORRUPT;
+	}
+	if (rv != 0) {
+		(void)blx__error_set(&io->load_error, BLX_ECORRUPT,
+			"open %s: the log's record of the snapshot at index %llu is "
+			"malformed; " BLX__REMEDY_DAMAGE,
+			io->group->data_dir, (unsigned long long)state->snapshot_index);
+		return RAFT_CORRUPT;
+	}
+	snapshot->index = state->snapshot_index;
+	snapshot->term = state->snapshot_term;
+	snapshot->conf_index = meta.conf_index;
+	snapshot->conf = blx__memdup(meta.conf, meta.conf_len);
+	snapshot->conf_len = meta.conf_len;
+	snapshot->manifest = blx__memdup(meta.manifest, meta.manifest_len);
+	snapshot->manifest_len = meta.manifest_len;
+	return snapshot->conf == NULL || snapshot->manifest == NULL ? RAFT_NOMEM : 0;
+}
+
+int blx__io_snapshot_to_raft(const struct blx__io *io, struct raft_snapshot **ret_snapshot)
+{
+	const struct blx__io_snapshot *from = &io->snapshot;
+	struct raft_snapshot *snapshot = raft_calloc(1, sizeof *snapshot);
+
+	if (snapshot == NULL) {
+		return RAFT_NOMEM;
+	}
+	if (blx__conf_decode(from->conf, from->conf_len, &snapshot->configuration) != 0) {
+		raft_free(snapshot);
+		return RAFT_CORRUPT;
+	}
+	snapshot->index = from->index;
+	snapshot->term = from->term;
+	snapshot->configuration_index = from->conf_index;
+	snapshot->bufs = raft_malloc(sizeof *snapshot->bufs);
+	if (snapshot->bufs != NULL) {
+		snapshot->n_bufs = 1;
+		snapshot->bufs[0].len = from->manifest_len;
+		snapshot->bufs[0].base = raft_malloc(from->manifest_len);
+	}
+	if (snapshot->bufs == NULL || snapshot->bufs[0].base == NULL) {
+		raft_free(snapshot->bufs);
+		raft_configuration_close(&snapshot->configuration);
+		raft_free(snapshot);
+		return RAFT_NOMEM;
+	}
+	memcpy(snapshot->bufs[0].base, from->manifest, from->manifest_len);
+	*ret_snapshot = snapshot;
+	return 0;
+}
+
+struct get {
+	struct blx__list link;
+	struct raft_io_snapshot_get *req;
+};
+
+void blx__io_gets_run(struct blx__post *post)
+{
+	struct blx__io *io = post->data;
+	struct blx__list due;
+	struct blx__list *link;
+
+	blx__list_init(&due);
+	blx__list_splice(&due, &io->gets);
+	while ((link = blx__list_pop_front(&due)) != NULL) {
+		struct get *get = blx__container_of(link, struct get, link);
+		struct raft_io_snapshot_get *req = get->req;
+		struct raft_snapshot *snapshot = NULL;
+		int rv = io->snapshot.index == 0 ? RAFT_NOTFOUND
+						 : blx__io_snapshot_to_raft(io, &snapshot);
+
+		blx__free(get);
+		req->cb(req, snapshot, rv);
+	}
+}
+
+int blx__io_snapshot_get(
+	struct raft_io *raft_io, struct raft_io_snapshot_get *req, raft_io_snapshot_get_cb cb)
+{
+	struct blx__io *io = raft_io->impl;
+	struct get *get = blx__malloc(sizeof *get);
+
+	if (get == NULL) {
+		return RAFT_NOMEM;
+	}
+	req->cb = cb;
+	get->req = req;
+	blx__list_push_back(&io->gets, &get->link);
+	blx__env_post(io->group->env, &io->gets_post);
+	return 0;
+}
+
+/* ---- the image behind a manifest ----------------------------------------- */
+
+void blx__io_image_give(struct blx__io *io, struct blx__image *image)
+{
+	PRE(image != NULL); /* put_own() would miss it later */
+
+	blx__image_unref(io->given);
+	io->given = image;
+}
+
+/* The member cannot continue from the log before the snapshot, and must not vote without the
+ * snapshot. A message has no room for the path, the reason and the remedy, so the log gets the
+ * first two. */
+static int damaged(
+	const struct blx__io *io, const struct blx__manifest *manifest, int code, blx_error *error)
+{
+	if (code != BLX_ECORRUPT && code != BLX_ENOENT) {
+		return code;
+	}
+	if (error != NULL) {
+		blx__log(BLX__LOG_ERROR, "node", "%s: %s", io->group->identity->name,
+			error->message);
+	}
+	return blx__error_set(error, BLX_ECORRUPT,
+		"open %s: the snapshot of group %u at index %llu is %s; " BLX__REMEDY_DAMAGE,
+		io->group->data_dir, io->group->number, (unsigned long long)manifest->index,
+		code == BLX_ENOENT ? "missing" : "damaged");
+}
+
+static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
+	struct blx__image **ret_image, blx_error *error)
+{
+	/* This member wrote the file, or has checked it when it was installed. */
+	struct blx__snapshot_ctl ctl = {.files = io->group->env->files,
+		.written_crc = &manifest->crc,
+		.run_two = io->group->env->ops->run_two};
+	BLX__CLEANUP_FREE char *path = blx__io_snapshot_file(io, manifest->name);
+	struct blx__snapshot_info info = {0};
+	struct blx__image *image;
+	int rv;
+
+	if (path == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "open %s: out of memory", io->group->data_dir);
+	}
+	rv = blx__snapshot_load(path, &ctl, &image, &info, error);
+	if (rv != 0) {
+		return damaged(io, manifest, rv, error);
+	}
+	rv = blx__manifest_check(manifest, &info, error);
+	blx__snapshot_info_finish(&info);
+	if (rv != 0) {
+		blx__image_unref(image);
+		return damaged(io, manifest, rv, error);
+	}
+	*ret_image = image;
+	return 0;
+}
+
+int blx__io_image_take(struct blx__io *io, const struct raft_buffer *data,
+	struct blx__image **ret_image, blx_error *error)
+{
+	struct blx__manifest manifest;
+	int rv = blx__manifest_decode(data->base, data->len, &manifest, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (io->fetched != NULL && blx__image_meta(io->fetched)->revision == manifest.revision &&
+		blx__image_meta(io->fetched)->index == manifest.index) {
+		*ret_image = io->fetched;
+		io->fetched = NULL;
+		return 0;
+	}
+	rv = image_load(io, &manifest, ret_image, error);
+	if (rv != 0) {
+		blx__error_copy(&io->load_error, error);
+	}
+	return rv;
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/membership/majority.h"
+
+#include "cluster/group/group.h"
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "store/request/target.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The voters get this many election timeouts to answer, or half of the request's timeout. */
+#define PATIENCE_TIMEOUTS 3
+
+struct remaining {
+	unsigned voters;
+	unsigned available;
+	char missing[200]; /* the others, each with its cause */
+};
+
+static uint64_t timeout_ns(const struct blx__group *group)
+{
+	return (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+}
+
+/* Returns why the voter could not help to commit the change. NULL: it could. Only an answer after
+ * the request's arrival counts, because the voter may have died a moment before. */
+static const char *why_missing(
+	struct blx__group *group, const struct blx__request *request, uint64_t id)
+{
+	uint64_t heard_ns = blx__peers_heard_ns(group->peers, id);
+
+	if (id == group->identity->id) {
+		return NULL;
+	}
+	if (!blx__peers_connected(group->peers, id) || heard_ns <= request->since_ns ||
+		heard_ns + timeout_ns(group) < blx__mono_ns(group->env)) {
+		return "does not answer";
+	}
+	if (blx__disk_is_full(&group->disk, id)) {
+		return "has a full disk";
+	}
+	return blx__raft_match(group->raft, id) < group->changes.asked_index ? "lags behind" : NULL;
+}
+
+static struct remaining remaining_without(
+	struct blx__group *group, const struct blx__request *request, uint64_t id)
+{
+	const struct blx__members *members = blx__group_members(group);
+	struct remaining remaining = {0};
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+		size_t len = strlen(remaining.missing);
+		const char *why;
+
+		if (member->role != BLX__VOTER || member->id == id) {
+			continue;
+		}
+		why = why_missing(group, request, member->id);
+		remaining.voters++;
+		if (why == NULL) {
+			remaining.available++;
+		} else {
+			(void)snprintf(remaining.missing + len, sizeof remaining.missing - len,
+				"%s%s %s", len > 0 ? ", " : "", member->name, why);
+		}
+	}
+	return remaining;
+}
+
+static bool may_wait(const struct blx__group *group, const struct blx__request *request)
+{
+	uint64_t waited_ns = blx__mono_ns(group->env) - request->since_ns;
+
+	return waited_ns < PATIENCE_TIMEOUTS * timeout_ns(group) &&
+	       blx__request_left_ms(request) > request->timeout_ms / 2;
+}
+
+bool blx__majority_admits(struct blx__group *group, struct blx__request *request)
+{
+	const struct blx__member *member;
+	struct remaining remaining;
+	struct blx__target target;
+
+	PRE(blx__group_is_leader(group));
+
+	if ((request->op != BLX__OP_DEMOTE && request->op != BLX__OP_REMOVE) ||
+		blx__target_decode(request->body, request->body_len, &target) != 0 ||
+		target.is_forced) {
+		return true;
+	}
+	member = blx__members_find_name(blx__group_members(group), target.name);
+	if (member == NULL || member->role != BLX__VOTER) {
+		return true;
+	}
+	if (request->since_ns > group->changes.asked_ns) {
+		group->changes.asked_ns = request->since_ns;
+		group->changes.asked_index = blx__raft_committed(group->raft);
+	}
+	remaining = remaining_without(group, request, member->id);
+	/* The last voter gets its own refusal in changes.c. */
+	if (remaining.voters == 0 || 2 * remaining.available > remaining.voters) {
+		return true;
+	}
+	if (may_wait(group, request)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		return false;
+	}
+	blx__request_fail(request, BLX_ENOQUORUM,
+		"%s %s: the cluster would lose its majority, with %u of the %u remaining voters "
+		"available: %s; bring the missing voters back or remove them first, or use --force",
+		blx__op_row(request->op)->name, target.name, remaining.available, remaining.voters,
+		remaining.missing);
+	return false;
+}

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+lib_group = static_library('blx-group',
+  files(
+    'batch.c', 'behind.c', 'clock.c', 'compare.c', 'distance.c', 'divergence.c', 'emptied.c',
+    'flow.c', 'fsm.c', 'group.c', 'measures.c', 'own_write.c', 'proposals.c', 'proposals_fit.c',
+    'quiet.c', 'read_lease.c', 'reads.c', 'release.c', 'rollback.c', 'state.c', 'trace.c',
+    'version.c', 'vet.c', 'voter_clocks.c', 'watermark.c', 'io/disk.c', 'io/disk_leader.c',
+    'io/io.c', 'io/io_install.c', 'io/io_log.c', 'io/io_meta.c', 'io/io_pace.c', 'io/io_reread.c',
+    'io/io_send.c', 'io/io_snapshot.c', 'io/io_trust.c', 'io/space.c', 'membership/changes.c',
+    'membership/join_step.c', 'membership/joiner.c', 'membership/joins.c', 'membership/lost_key.c',
+    'membership/majority.c', 'membership/members.c', 'membership/pairing.c', 'membership/pairs.c',
+    'membership/removed.c', 'membership/rotate_step.c', 'membership/tokens.c',
+    'membership/update.c'),
+  dependencies: [dep_raft, dep_threads],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/quiet.h"
+
+#include "cluster/group/group.h"
+#include "core/base/time.h"
+
+/* The log is quiet after this time. The leader waits longer before it makes all members take their
+ * snapshots, so that they know by then that one is due. */
+#define QUIET_MS 3000
+#define NUDGE_MS 5000
+
+/* A snapshot that failed for lack of space is not tried again before the next write: each attempt
+ * takes a block of the log. A second snapshot of the same index would have the same name, and would
+ * replace the file before the log has its record. */
+static bool is_due(struct blx__group *group)
+{
+	struct blx__machine_stats stats;
+
+	blx__machine_stats_get(group->machine, &stats);
+	return group->disk.retry_ns == 0 && stats.index > blx__io_recorded_file(group->io) &&
+	       blx__disk_snapshot_due(&group->disk, stats.bytes);
+}
+
+void blx__quiet_tick(struct blx__group *group)
+{
+	struct blx__quiet *quiet = &group->quiet;
+	uint64_t now = blx__mono_ns(group->env);
+	struct blx__wal_stats log;
+	uint64_t passed_ms;
+
+	blx__wal_stats_get(group->wal, &log);
+	if (quiet->since_ns == 0 || log.bytes_written != quiet->written) {
+		*quiet = (struct blx__quiet){.written = log.bytes_written, .since_ns = now};
+		return;
+	}
+	passed_ms = (now - quiet->since_ns) / BLX__NS_PER_MS;
+	quiet->is = passed_ms >= QUIET_MS;
+	if (!quiet->is || !is_due(group)) {
+		return;
+	}
+	/* libraft looks only after it has applied an entry. */
+	blx__raft_set_snapshot_due(group->raft, true);
+	if (passed_ms >= NUDGE_MS) {
+		blx__guard_nudge(group->guard);
+	}
+}

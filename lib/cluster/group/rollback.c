@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The bytes of BLX__KIND_RECEIPT: u64 term, u64 index. A later version may append more. */
+#include "cluster/group/rollback.h"
+
+#include "cluster/group/group.h"
+#include "cluster/group/version.h"
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/log_event.h"
+
+#include <inttypes.h>
+
+/* Returns the newest committed entry up to the index. */
+static struct blx__io_floor committed_upto(const struct blx__group *group, uint64_t index)
+{
+	uint64_t commit = blx__raft_committed(group->raft);
+
+	index = index < commit ? index : commit;
+	return (struct blx__io_floor){
+		.term = index != 0 ? blx__guard_term_of(group->guard, index) : 0, .index = index};
+}
+
+struct blx__io_floor blx__rollback_durable(const struct blx__group *group)
+{
+	return committed_upto(group, blx__raft_stored(group->raft));
+}
+
+/* ---- receipts of other members ----------------------------------------------------- */
+
+/* Returns the member's slot, or a free one, or that of a former member. NULL: all are in use. */
+static struct blx__receipt *receipt_of(struct blx__group *group, uint64_t id)
+{
+	struct blx__receipt *receipts = group->rollback.receipts;
+	size_t i;
+
+	PRE(id != 0);
+
+	for (i = 0; i < BLX__MEMBERS_MAX; i++) {
+		if (receipts[i].id == id || receipts[i].id == 0) {
+			return &receipts[i];
+		}
+	}
+	for (i = 0; i < BLX__MEMBERS_MAX; i++) {
+		if (blx__members_find(blx__group_members(group), receipts[i].id) == NULL) {
+			return &receipts[i];
+		}
+	}
+	return NULL;
+}
+
+void blx__rollback_note(struct blx__group *group, uint64_t id, struct blx__io_floor entry)
+{
+	struct blx__receipt *receipt = receipt_of(group, id);
+
+	if (receipt != NULL && entry.index != 0) {
+		*receipt = (struct blx__receipt){.id = id, .entry = entry};
+	}
+}
+
+void blx__rollback_on_link(struct blx__group *group, uint64_t id)
+{
+	const struct blx__receipt *receipt = receipt_of(group, id);
+	struct blx__io_floor entry = committed_upto(group, blx__raft_match(group->raft, id));
+	uint8_t bytes[16];
+
+	if (receipt != NULL && receipt->id == id && receipt->entry.index >= entry.index) {
+		entry = receipt->entry;
+	}
+	if (entry.index != 0 && blx__group_version(group) >= BLX__FORMAT_DIGESTS) {
+		blx__store_u64(bytes, entry.term);
+		blx__store_u64(bytes + 8, entry.index);
+		(void)blx__group_send(group, id, BLX__KIND_RECEIPT, bytes, sizeof bytes);
+	}
+}
+
+/* ---- this member's receipts -------------------------------------------------------- */
+
+static bool log_lacks(const struct blx__group *group, struct blx__io_floor entry)
+{
+	uint64_t term;
+
+	if (entry.index <= group->floor.index) {
+		return false;
+	}
+	if (entry.index > blx__raft_last(group->raft)) {
+		return true;
+	}
+	term = blx__guard_term_of(group->guard, entry.index);
+	return term != 0 && entry.term != 0 && term != entry.term;
+}
+
+static bool is_sole_voter(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	const struct blx__member *self = blx__members_find(members, group->identity->id);
+
+	return self != NULL && self->role == BLX__VOTER && blx__members_voters(members) == 1;
+}
+
+static void report(struct blx__group *group, uint64_t index, const char *source)
+{
+	struct blx__rollback *member = &blx__group_system(group)->rollback;
+	const char *own = group->identity->name;
+
+	if (member->is_detected) {
+		return; /* one line for the disk is enough: there may be many groups */
+	}
+	member->is_detected = true;
+	blx__log_event(BLX__LOGGED(ROLLBACK, own, .group = group->number,
+			       .term = blx__raft_term(group->raft)),
+		"%s: its disk went back in time: it had entry %" PRIu64 " of group %u according "
+		"to %.120s, and %.120s lacks it; %s",
+		own, index, group->number, source, group->data_dir,
+		is_sole_voter(group)
+			? "acknowledged writes are lost, and their revisions will be used again: "
+			  "put the newer directory back, or run \"blixard recover\""
+			: "it waits for a leader that has the entry; if no member has it, restart "
+			  "all members to accept the loss");
+}
+
+bool blx__rollback_check(
+	struct blx__group *group, struct blx__io_floor entry, const char *source, bool is_trusted)
+{
+	struct blx__io_floor *lost = &group->rollback.lost;
+
+	if (!log_lacks(group, entry)) {
+		return false;
+	}
+	report(group, entry.index, source);
+	if (group->system == NULL) {
+		group->lacks_access = true; /* the lost entries may have removed a client */
+	}
+	/* A leader and a sole voter would wait for entries that nobody sends. */
+	if (is_trusted && !blx__group_is_leader(group) && !is_sole_voter(group) &&
+		blx__io_floor_is_above(entry, lost->term, lost->index)) {
+		*lost = entry;
+	}
+	return true;
+}
+
+void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx__reader *reader)
+{
+	struct blx__io_floor entry = {.term = blx__get_u64(reader)};
+	char name[BLX__NAME_LEN_MAX + 32];
+
+	entry.index = blx__get_u64(reader);
+	if (blx__reader_ok(reader)) {
+		(void)blx__rollback_check(group, entry,
+			blx__group_member_name(group, from, name, sizeof name),
+			blx__io_knows_voter(group->io, from));
+	}
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/version.h"
+
+#include "cluster/group/group.h"
+#include "cluster/group/own_write.h"
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/log.h"
+#include "store/record/settings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const uint8_t *const key = (const uint8_t *)BLX__SETTING_VERSION_KEY;
+
+struct found {
+	uint32_t version;
+	uint64_t revision; /* of the last change of the setting; 0: absent */
+};
+
+static void look(void *data, const struct blx__tree *tree)
+{
+	struct found *found = data;
+	const struct blx__item *item = blx__tree_get(tree, key, BLX__SETTING_VERSION_KEY_LEN);
+
+	found->version = (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION);
+	found->revision = item != NULL ? item->mod_revision : 0;
+}
+
+static struct found find(struct blx__group *group)
+{
+	struct found found;
+
+	blx__machine_look(group->machine, look, &found);
+	return found;
+}
+
+uint32_t blx__group_version(struct blx__group *group)
+{
+	return blx__machine_version(blx__group_system(group)->machine);
+}
+
+/* Returns the least version of all members; 0: unknown, because one is not connected or a
+ * change of the configuration is not committed. */
+static uint32_t least_of_members(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	uint32_t least = blx__format();
+	unsigned i;
+
+	if (blx__raft_conf_index(group->raft) > blx__raft_committed(group->raft)) {
+		return 0;
+	}
+	for (i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+		uint32_t format = id == group->identity->id ? blx__format()
+							    : blx__peers_format(group->peers, id);
+
+		least = format < least ? format : least;
+	}
+	return least;
+}
+
+bool blx__group_version_is_due(struct blx__group *group)
+{
+	bool is_current;
+
+	/* A new leader may have the write of the version in its log, and not have applied it. */
+	(void)blx__guard_read_index(group->guard, &is_current);
+	return group->system == NULL &&
+	       (!is_current || least_of_members(group) > blx__group_version(group));
+}
+
+static void on_written(int code, void *data, uint64_t number)
+{
+	struct blx__group *group = data;
+
+	INVARIANT(group->version_writing);
+	group->version_writing = false;
+	if (code == 0) {
+		blx__log(BLX__LOG_INFO, "group", "%s: the cluster is at version %" PRIu64 " now",
+			group->identity->name, number);
+	}
+}
+
+/* The guard on the revision keeps a leader with an old replica from lowering the version. */
+static void version_write(struct blx__group *group, const struct found *found, uint32_t version)
+{
+	struct blx__own_write_opts opts = {
+		.here_only = true, .cb = on_written, .data = group, .number = version};
+	struct blx__txn_line guard = {.kind = BLX__TXN_IF_REVISION,
+		.key = key,
+		.key_len = BLX__SETTING_VERSION_KEY_LEN,
+		.revision = found->revision};
+	struct blx__txn_line put = {
+		.kind = BLX__TXN_PUT, .key = key, .key_len = BLX__SETTING_VERSION_KEY_LEN};
+	struct blx__txn txn;
+	char text[16];
+
+	PRE(version > found->version); /* the cluster version never decreases */
+	PRE(!group->version_writing);
+
+	put.value = (const uint8_t *)text;
+	put.value_len = (size_t)snprintf(text, sizeof text, "%" PRIu32, version);
+	blx__txn_init(&txn);
+	group->version_writing = blx__txn_add(&txn, &guard) == 0 && blx__txn_add(&txn, &put) == 0 &&
+				 blx__own_write(group, &txn, &opts) == 0;
+	blx__txn_finish(&txn);
+}
+
+int blx__group_version_check(struct blx__group *group, blx_error *error)
+{
+	uint32_t version = blx__machine_version(group->machine);
+
+	if (version <= blx__format()) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"the cluster is at version %" PRIu32 ", and this member supports version "
+		"%" PRIu32 " only: upgrade it",
+		version, blx__format());
+}
+
+void blx__group_version_tick(struct blx__group *group)
+{
+	struct found found = find(group);
+	blx_error error;
+	uint32_t least;
+
+	blx_error_init(&error);
+	if (blx__group_version_check(group, &error) != 0) {
+		blx__group_fail(group, &error);
+		return;
+	}
+	if (group->version_writing || !blx__group_is_leader(group) || !group->caught_up) {
+		return;
+	}
+	least = least_of_members(group);
+	if (least > found.version) {
+		version_write(group, &found, least);
+	}
+}

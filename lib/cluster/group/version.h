@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The cluster version: the newest version of the formats (base/format.h) that all members read
+ * and write. It is the setting /:config/version, and it never decreases.
+ *
+ * The leader raises it when every member of the committed configuration supports more, according
+ * to the hellos of the connected members. Until then a cluster can be downgraded, because nobody
+ * has written anything newer. Afterwards members refuse an older one. Loop thread only.
+ */
+#ifndef BLX_GROUP_VERSION_H
+#define BLX_GROUP_VERSION_H
+
+#include "core/base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__group;
+
+uint32_t blx__group_version(struct blx__group *group);
+
+/* Returns whether the leader is about to raise it, or to apply what may raise it. */
+bool blx__group_version_is_due(struct blx__group *group);
+
+/* BLX_EVERSION: the replica of the system group says that this member is too old. */
+int blx__group_version_check(struct blx__group *group, blx_error *error);
+
+/* Raises the cluster version if this member leads and the others allow it. Stops this member if
+ * it is older than the cluster version. Call it at each tick. */
+void blx__group_version_tick(struct blx__group *group);
+
+#endif

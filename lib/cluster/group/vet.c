@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/vet.h"
+
+#include "cluster/group/group.h"
+#include "cluster/group/version.h"
+#include "core/base/format.h"
+#include "core/base/time.h"
+#include "store/machine/command.h"
+#include "store/machine/region/region.h"
+#include "store/machine/rules.h"
+#include "store/machine/shard/catalog.h"
+#include "store/machine/shard/ledger_command.h"
+#include "store/record/added.h"
+#include "store/record/rule.h"
+#include "store/record/settings.h"
+#include "store/record/together.h"
+#include "store/request/account.h"
+
+#include <string.h>
+
+/* The first version in which settings may have the unit h. */
+#define SETTING_HOURS_VERSION 4
+
+/* Refuses a command that some members of the cluster could not apply. */
+static int check_version(struct blx__group *group, const struct blx__ext *ext, blx_error *error)
+{
+	uint64_t known = 0;
+
+	if (ext->len > 0) {
+		known = blx__format_items(BLX__FORMAT_COMMAND, blx__group_version(group));
+	}
+	if (blx__ext_check(ext, known) == 0) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"some members are too old for this write; upgrade all members (see \"blixard "
+		"cluster status\")");
+}
+
+/* Without a map nobody opens a gate that was left closed, and that gate would refuse the first map.
+ */
+static bool has_map(const struct blx__group *group)
+{
+	return group->system != NULL || blx__ledger_get(blx__machine_inside(group->machine).ledger,
+						blx__ledger_key(BLX__LEDGER_MAP)) != NULL;
+}
+
+/* Refuses a command of the ledger that its sender may not give. A part of a transaction has the
+ * subject of its write, whose rights are checked like those of any write. The server has checked
+ * that a voter sent it. */
+static int check_verb(struct blx__group *group, const struct blx__subject *subject, uint8_t verb,
+	blx_error *error)
+{
+	struct blx__group *system = blx__group_system(group);
+	enum blx__sender sender = blx__ledger_verb_sender(verb);
+	bool may = subject->kind == BLX__SUBJECT_SYSTEM || sender == BLX__SENDER_MEMBER ||
+		   (sender == BLX__SENDER_HOLDER && subject->kind == BLX__SUBJECT_MEMBER &&
+			   system->may_hold(system, subject->name));
+
+	if (group->system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for shards and regions; upgrade all members");
+	}
+	if (verb == BLX__VERB_CLOSE && !has_map(group)) {
+		return blx__error_set(error, BLX__ELOCKED, "the cluster has no shards yet");
+	}
+	return may ? 0
+		   : blx__error_set(error, BLX_EPERM,
+			     "this member may neither move slots nor end transactions");
+}
+
+/* The rules for agents bind only the subject of a member. A member that named a client instead
+ * would be bound by no rule. Only voters can name an administrator. */
+static int check_own(struct blx__group *group, struct blx__subject *subject, blx_error *error)
+{
+	bool is_unnamed = subject->kind == BLX__SUBJECT_UNKNOWN && group->system == NULL;
+
+	if (is_unnamed &&
+		!blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
+		return 0;
+	}
+	/* The sender has not yet applied the version that lets it name a subject. */
+	if (is_unnamed && subject->member[0] != '\0') {
+		subject->kind = BLX__SUBJECT_MEMBER;
+		memcpy(subject->name, subject->member, sizeof subject->name);
+	}
+	return subject->is_admin || subject->kind == BLX__SUBJECT_SYSTEM ||
+			       subject->kind == BLX__SUBJECT_MEMBER
+		       ? 0
+		       : blx__error_set(error, BLX_EPERM, "a member writes only in its own name");
+}
+
+/* A pair may have fenced the cluster while this member was down. The write is repeated while the
+ * member catches up, and fails if the system group stays without a leader. */
+static int refuse_unknown_role(const struct blx__group *system, blx_error *error)
+{
+	uint64_t election_ns = 2 * BLX__NS_PER_MS * (uint64_t)system->opts.election_timeout_ms;
+	bool is_leaderless = system->leader == 0 && system->leaderless_since_ns != 0 &&
+			     blx__mono_ns(system->env) - system->leaderless_since_ns > election_ns;
+
+	return blx__error_set(error, is_leaderless ? BLX_ENOQUORUM : BLX__ELOCKED,
+		"%s has heard no leader of group 0 since its start, and a paired cluster may have "
+		"become the primary meanwhile; start a majority of the voters",
+		system->identity->name);
+}
+
+static int check_role(
+	const struct blx__group *system, const struct blx__command *command, blx_error *error)
+{
+	const struct blx__region *region = blx__machine_region(system->machine);
+	int rv = blx__region_check_write(
+		region, BLX__FORMAT, command->body, command->body_len, error);
+
+	if (rv != 0) {
+		blx__region_name_voters(region, blx__machine_inside(system->machine).tree, error);
+	} else if (!system->caught_up && blx__machine_has_pairs(system->machine)) {
+		rv = refuse_unknown_role(system, error);
+	}
+	return rv;
+}
+
+/* A member that forwards a step cannot speak for the system. But only voters send steps, and only
+ * for the deciders do these lack a session. */
+static void correct_subject(struct blx__subject *subject, const struct blx__command_first *first)
+{
+	subject->lacks_svc = false;
+	subject->lacks_vm = false;
+	if (first->verb >= 0 && first->command.kind == BLX__COMMAND_OWN) {
+		*subject = (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM};
+	}
+}
+
+/* Checks what a group with only some services cannot check when it applies a client's write. */
+static int check_services(struct blx__group *group, struct blx__subject *subject,
+	const struct blx__command *command, const struct blx__tree *tree, blx_error *error)
+{
+	struct blx__rules_txn txn = {.tree = (struct blx__tree *)(uintptr_t)tree,
+		.revision = BLX__REVISION_PENDING,
+		.data = command->body,
+		.len = command->body_len,
+		.units = &group->catalog->units};
+	struct blx__permit permit;
+	int rv = 0;
+
+	if (group->system != NULL && !group->system->caught_up) {
+		return blx__error_set(
+			error, BLX__ELOCKED, "the member does not know the nodes yet");
+	}
+	if (group->system != NULL) {
+		blx__permit_begin(group->system->machine, subject, &permit);
+		rv = blx__rules_note_rights(txn.data, txn.len, &permit.pass, subject);
+		blx__permit_end(&permit);
+	}
+	rv = rv != 0 ? rv : blx__rules_admit_across(&txn, error);
+	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "write: out of memory") : rv;
+}
+
+static int check_records(struct blx__group *group, struct blx__request *request,
+	const struct blx__command_first *first, blx_error *error)
+{
+	uint64_t lease_min_ns =
+		BLX__LEASE_ELECTIONS * BLX__NS_PER_MS * (uint64_t)group->opts.election_timeout_ms;
+	const struct blx__command *command = &first->command;
+	bool is_sharded = group->catalog != NULL &&
+			  (blx__catalog_is_sharded(group->catalog) || group->system != NULL);
+	bool has_services = is_sharded && command->kind == BLX__COMMAND_TXN &&
+			    blx__txn_has_op(command->body, command->body_len, blx__rule_concerns);
+	struct blx__image *image;
+	int rv = 0;
+
+	if (!has_services && first->together == NULL) {
+		return 0;
+	}
+	image = is_sharded ? blx__catalog_pin(group->catalog) : blx__machine_pin(group->machine);
+	if (image == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "write: out of memory");
+	}
+	if (has_services) {
+		rv = check_services(
+			group, &request->subject, command, blx__image_tree(image), error);
+	}
+	if (rv == 0 && first->together != NULL) {
+		rv = blx__together_check(first->together, first->together_len,
+			blx__image_tree(image), lease_min_ns, error);
+	}
+	blx__image_unref(image);
+	return rv;
+}
+
+struct added {
+	uint32_t version;
+	blx_error *error;
+};
+
+static int check_added_line(void *data, const struct blx__txn_line *line)
+{
+	const struct added *added = data;
+
+	return blx__added_check_put(line, added->version, added->error);
+}
+
+/* Refuses a record that some members of the cluster could not read. */
+static int check_added(
+	struct blx__group *group, const struct blx__command *command, blx_error *error)
+{
+	struct added added = {.version = blx__group_version(group), .error = error};
+
+	return added.version < BLX__FORMAT ? blx__txn_each_line(command->body, command->body_len,
+						     check_added_line, &added)
+					   : 0;
+}
+
+int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
+{
+	struct blx__command_first first;
+	int rv = blx__command_check_first(request->body, request->body_len, &first, error);
+
+	if (rv != 0) {
+		/* A member of a later version may have applied an earlier copy. */
+		request->is_at_fault = rv != BLX_ENOMEM && rv != BLX_EVERSION;
+		return rv;
+	}
+	correct_subject(&request->subject, &first);
+	rv = check_version(group, &first.command.ext, error);
+	if (rv == 0 && first.verb >= 0) {
+		rv = check_verb(group, &request->subject, (uint8_t)first.verb, error);
+	} else if (rv == 0 && first.command.kind == BLX__COMMAND_OWN) {
+		rv = check_own(group, &request->subject, error);
+	}
+	/* The system group refuses when it applies. The slots of the others move back to it. */
+	if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {
+		rv = check_role(group->system, &first.command, error);
+	}
+	if (rv == 0) {
+		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,
+			&request->subject, &first.command, &first.effort, error);
+	}
+	if (rv == 0 && blx__trace_is_wanted(&first.command)) {
+		rv = blx__trace_receive(group, request, &first.command, error);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	request->effort = first.effort;
+	rv = blx__account_charge(request, first.effort.ns, error);
+	/* The deciders change no setting, and claim each address that they give to a VM. */
+	if (rv != 0 || !first.is_system || request->subject.kind == BLX__SUBJECT_SYSTEM) {
+		return rv;
+	}
+	if (first.command.kind == BLX__COMMAND_TXN &&
+		blx__group_version(group) < SETTING_HOURS_VERSION) {
+		rv = blx__txn_check_puts(
+			first.command.body, first.command.body_len, blx__setting_v3_check, error);
+	}
+	if (rv == 0) {
+		rv = check_added(group, &first.command, error);
+	}
+	return rv != 0 ? rv : check_records(group, request, &first, error);
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/watermark.h"
+
+#include "cluster/group/group.h"
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+#include "core/base/log.h"
+#include "core/base/mem.h"
+
+#define CRC_AT (BLX__WATERMARK_SIZE - 4)
+
+static int bytes_read(
+	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
+{
+	const struct blx__files *files = watermark->system->env->files;
+	struct blx__file *file;
+	int rv = files->ops->open(files, watermark->path, BLX__OPEN_READ, &file, NULL);
+
+	if (rv == 0) {
+		rv = files->ops->read(file, ret_bytes, size, 0, ret_len, NULL);
+		files->ops->close(file);
+	}
+	return rv;
+}
+
+static bool file_read(struct blx__watermark *watermark)
+{
+	size_t len = 0;
+	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &len);
+
+	return rv == 0 && len == sizeof watermark->bytes &&
+	       blx__load_u32(watermark->bytes + CRC_AT) ==
+		       blx__crc32c(0, watermark->bytes, CRC_AT) &&
+	       blx__load_u64(watermark->bytes) == watermark->system->identity->instance;
+}
+
+int blx__watermark_open(
+	struct blx__watermark *watermark, const struct blx__group *system, const char *path)
+{
+	size_t i;
+
+	if (path == NULL) {
+		return 0;
+	}
+	watermark->system = system;
+	watermark->path = blx__strdup(path);
+	if (watermark->path == NULL) {
+		return BLX_ENOMEM;
+	}
+	if (file_read(watermark)) {
+		for (i = 0; i < BLX__GROUPS_MAX; i++) {
+			watermark->entries[i].term = blx__load_u64(watermark->bytes + 8 + 16 * i);
+			watermark->entries[i].index = blx__load_u64(watermark->bytes + 16 + 16 * i);
+		}
+	}
+	return 0;
+}
+
+void blx__watermark_finish(struct blx__watermark *watermark)
+{
+	PRE(!watermark->is_busy);
+
+	if (watermark->file != NULL) {
+		watermark->system->env->files->ops->close(watermark->file);
+	}
+	blx__free(watermark->path);
+}
+
+/* The lost entry leaves the file, so that a restart accepts the loss. */
+void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group)
+{
+	struct blx__io_floor *entry = &watermark->entries[group->number];
+
+	if (entry->index != 0 && blx__rollback_check(group, *entry, watermark->path, true)) {
+		*entry = (struct blx__io_floor){0};
+		watermark->is_due = true;
+	}
+}
+
+void blx__watermark_note(struct blx__watermark *watermark, const struct blx__group *group)
+{
+	struct blx__io_floor durable = blx__rollback_durable(group);
+
+	if (watermark->path != NULL && durable.index > watermark->entries[group->number].index) {
+		watermark->entries[group->number] = durable;
+		watermark->is_due = true;
+	}
+}
+
+/* Returns whether the path is free, or has what may be a watermark: the file of a mistyped path
+ * must not be lost. */
+static bool may_replace(struct blx__watermark *watermark)
+{
+	uint8_t bytes[BLX__WATERMARK_SIZE + 1];
+	size_t len = 0;
+	int rv = bytes_read(watermark, bytes, sizeof bytes, &len);
+
+	watermark->is_foreign = rv == 0 && len != 0 && len != BLX__WATERMARK_SIZE;
+	return rv == BLX_ENOENT || (rv == 0 && !watermark->is_foreign);
+}
+
+/* Makes a new file once, so that a link at the path is never followed. Later writes go to the same
+ * file: one that is replaced every second would never reach the disk, and be empty after a crash of
+ * the host. */
+static void write_run(struct blx__work *work)
+{
+	struct blx__watermark *watermark = work->data;
+	const struct blx__files *files = watermark->system->env->files;
+	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
+
+	blx_error_init(&watermark->error);
+	if (watermark->file == NULL && !watermark->is_foreign && !may_replace(watermark)) {
+		(void)blx__error_set(&watermark->error, BLX_EEXIST,
+			"%s is another kind of file, or unreadable; name another path",
+			watermark->path);
+	} else if (watermark->file == NULL) {
+		if (!watermark->is_foreign) {
+			(void)files->ops->remove(files, watermark->path, NULL);
+		}
+		(void)files->ops->open(
+			files, watermark->path, flags, &watermark->file, &watermark->error);
+	}
+	if (watermark->file != NULL) {
+		(void)files->ops->write(watermark->file, watermark->bytes, sizeof watermark->bytes,
+			0, &watermark->error);
+	}
+}
+
+static void on_written(struct blx__work *work)
+{
+	struct blx__watermark *watermark = work->data;
+
+	watermark->is_busy = false;
+	if (watermark->error.code != 0 && !watermark->is_warned) {
+		watermark->is_warned = true;
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: cannot write its watermark, and may not notice a restored data "
+			"directory: %s",
+			watermark->system->identity->name, watermark->error.message);
+	}
+}
+
+bool blx__watermark_flush(struct blx__watermark *watermark)
+{
+	size_t i;
+
+	if (watermark->is_busy || !watermark->is_due) {
+		return !watermark->is_busy;
+	}
+	blx__store_u64(watermark->bytes, watermark->system->identity->instance);
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		blx__store_u64(watermark->bytes + 8 + 16 * i, watermark->entries[i].term);
+		blx__store_u64(watermark->bytes + 16 + 16 * i, watermark->entries[i].index);
+	}
+	blx__store_u32(watermark->bytes + CRC_AT, blx__crc32c(0, watermark->bytes, CRC_AT));
+	watermark->is_due = false;
+	watermark->is_busy = true;
+	watermark->work =
+		(struct blx__work){.run = write_run, .done = on_written, .data = watermark};
+	blx__list_init(&watermark->work.link);
+	blx__env_submit(watermark->system->env, BLX__QUEUE_WORK, &watermark->work);
+	return false;
+}

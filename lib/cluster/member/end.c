@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a member stops: after a fatal failure, or step by step when requested. */
+#include "cluster/member/impl.h"
+#include "cluster/shard/life.h"
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/time.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Interval between checks whether a shutdown step is done. */
+#define SHUT_STEP_MS 5
+
+/* Time for the sockets to close after the deadline. */
+#define SHUT_LEAVE_MS 20
+
+/* ---- failure --------------------------------------------------------------------- */
+
+void blx__node_fail(struct blx__node *node, const blx_error *why)
+{
+	(void)pthread_mutex_lock(&node->view_lock);
+	if (node->failure.code == 0) {
+		blx__error_copy(&node->failure, why);
+	}
+	(void)pthread_mutex_unlock(&node->view_lock);
+	blx__read_lease_end(&node->group->read_lease);
+	node->group->failed = true; /* from here on, raft and other members get nothing more */
+	atomic_store(&node->group->is_leader, false);
+	blx__shards_on_failure(&node->shards);
+	blx__env_post(node->env, &node->fail_post);
+}
+
+static void on_fail_post(struct blx__post *post)
+{
+	struct blx__node *node = post->data;
+
+	INVARIANT(node->group->failed); /* a failed member never recovers */
+	blx__log_event(BLX__LOGGED(FAILURE, node->identity.name, .code = node->failure.code),
+		"%s has stopped: %s", node->identity.name, node->failure.message);
+	(void)pthread_mutex_lock(&node->view_lock);
+	node->view.is_failed = true;
+	node->view.is_leader = false;
+	(void)pthread_mutex_unlock(&node->view_lock);
+	(void)blx__channels_stop(&node->channels); /* the shutdown waits for them */
+	blx__regions_stop(&node->regions);
+	blx__shards_fail_requests(&node->shards, BLX_EUNAVAILABLE, node->failure.message);
+	if (node->opts.on_change != NULL) {
+		node->opts.on_change(node->opts.data);
+	}
+}
+
+/* ---- shutdown -------------------------------------------------------------------- */
+
+/*
+ * Steps of the shutdown. Each one is polled until it is done: transfer leadership; close the
+ * doors and end the requests; detach from the units; let the disk finish; close raft; close
+ * the connections and the log; call back.
+ *
+ * One deadline covers all steps. After it the member is abandoned as it is. A disk that does
+ * not answer, or a statement that cannot be interrupted, must not block the host program.
+ */
+enum shut_step {
+	SHUT_TRANSFER = 0,
+	SHUT_DOORS,
+	SHUT_UNITS,
+	SHUT_DRAIN,
+	SHUT_RAFT,
+	SHUT_PEERS,
+	SHUT_LOG,
+	SHUT_DONE
+};
+
+static void shut_next(struct blx__node *node)
+{
+	if (node->left) {
+		return;
+	}
+	INVARIANT(node->shut_step < SHUT_DONE);
+	node->shut_step++;
+	(void)blx__timer_start_ms(node->env, &node->shut_timer, 0);
+}
+
+static void on_part_closed(void *data)
+{
+	shut_next(data);
+}
+
+static void on_raft_closed(void *data)
+{
+	struct blx__node *node = data;
+
+	INVARIANT(node->shut_step == SHUT_RAFT);
+	node->group->raft_closed = true;
+	node->group->raft_started = false;
+	shut_next(node);
+}
+
+static bool has_other_voter(const struct blx__node *node)
+{
+	const struct blx__members *members = blx__group_members(node->group);
+	const struct blx__member *self = blx__members_find(members, node->identity.id);
+	unsigned own = self != NULL && self->role == BLX__VOTER;
+
+	return blx__members_voters(members) > own;
+}
+
+static void shut_transfer(struct blx__node *node)
+{
+	bool leads = blx__group_is_leader(node->group) && has_other_voter(node) &&
+		     blx__group_has_contact(node->group);
+
+	if (blx__mono_ns(node->env) > node->transfer_deadline_ns ||
+		(!blx__shards_hand_over(&node->shards) && !leads)) {
+		shut_next(node);
+		return;
+	}
+	if (leads && !blx__raft_transferring(node->group->raft)) {
+		(void)blx__changes_transfer_begin(node->group, 0);
+	}
+	(void)blx__timer_start_ms(node->env, &node->shut_timer, SHUT_STEP_MS);
+}
+
+static void shut_doors(struct blx__node *node)
+{
+	PRE(!node->group->closing);
+
+	blx__integrity_stop(&node->integrity);
+	node->group->closing = true;
+	blx__read_lease_end(&node->group->read_lease);
+	blx__timer_stop(node->env, &node->tick);
+	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
+	blx__cuts_stop(&node->cuts);
+	blx__regions_stop(&node->regions);
+	blx__life_stop(&node->shards);
+	blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
+	blx__turns_finish(&node->turns);
+	blx__replica_stop(&node->system);
+	blx__queries_finish(&node->queries);
+	if (node->server == NULL) {
+		shut_next(node);
+		return;
+	}
+	blx__server_close(node->server, on_part_closed, node);
+}
+
+/* Running services continue as long as the host lease is valid. */
+static void shut_units(struct blx__node *node)
+{
+	if (node->steward.units == NULL) {
+		shut_next(node);
+		return;
+	}
+	blx__steward_end(&node->steward, on_part_closed, node);
+}
+
+static void shut_drain(struct blx__node *node)
+{
+	blx__io_cancel(node->group->io);
+	/* Also after a failure, because raft frees entries that the disk thread may still be
+	 * reading. */
+	if (blx__channels_stop(&node->channels) && blx__life_close(&node->shards) &&
+		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
+		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
+		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
+		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts) &&
+		!node->readdress.is_removing && blx__regions_idle(&node->regions) &&
+		blx__integrity_drain(&node->integrity)) {
+		shut_next(node);
+		return;
+	}
+	(void)blx__timer_start_ms(node->env, &node->shut_timer, SHUT_STEP_MS);
+}
+
+static void shut_raft(struct blx__node *node)
+{
+	if (!node->group->raft_inited) {
+		shut_next(node);
+		return;
+	}
+	blx__raft_close(node->group->raft, on_raft_closed, node);
+}
+
+/* Closes the connections to the members, only once. */
+static void peers_close(struct blx__node *node, void (*cb)(void *data))
+{
+	if (node->group->peers != NULL && !node->peers_closed) {
+		node->peers_closed = true;
+		blx__peers_close(node->group->peers, cb, node);
+	}
+}
+
+/* No call can arrive any more, and none is pending. */
+static void shut_end(struct blx__node *node)
+{
+	blx__timer_stop(node->env, &node->left_timer);
+	blx__desk_close(&node->system.desk);
+	node->shut_cb(node->shut_data);
+}
+
+static void on_shut_step(struct blx__timer *timer)
+{
+	struct blx__node *node = timer->data;
+
+	switch ((enum shut_step)node->shut_step) {
+	case SHUT_TRANSFER:
+		shut_transfer(node);
+		break;
+	case SHUT_DOORS:
+		shut_doors(node);
+		break;
+	case SHUT_UNITS:
+		shut_units(node);
+		break;
+	case SHUT_DRAIN:
+		shut_drain(node);
+		break;
+	case SHUT_RAFT:
+		shut_raft(node);
+		break;
+	case SHUT_PEERS:
+		if (node->group->peers == NULL) {
+			shut_next(node);
+		} else {
+			peers_close(node, on_part_closed);
+		}
+		break;
+	case SHUT_LOG:
+		INVARIANT(!node->group->raft_inited ||
+			  node->group->raft_closed); /* it writes to the log */
+		blx__wal_close(node->group->wal, on_part_closed, node);
+		break;
+	case SHUT_DONE:
+		blx__timer_stop(node->env, &node->shut_timer);
+		node->group->wal = NULL;
+		shut_end(node);
+		break;
+	}
+}
+
+/* ---- after the deadline ---------------------------------------------------------- */
+
+/* Appends a part to the list of unfinished work. */
+static void left_add(char text[BLX__LEFT_SIZE], bool is_left, const char *what)
+{
+	size_t len = strlen(text);
+
+	if (is_left) {
+		(void)snprintf(text + len, BLX__LEFT_SIZE - len, "%s%s", len > 0 ? ", " : "", what);
+	}
+}
+
+static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
+{
+	text[0] = '\0';
+	switch ((enum shut_step)node->shut_step) {
+	case SHUT_TRANSFER:
+		left_add(text, true, "the transfer of leadership");
+		break;
+	case SHUT_DOORS:
+		left_add(text, true, "connections of clients");
+		break;
+	case SHUT_UNITS:
+		left_add(text, true, "calls to the service manager");
+		break;
+	case SHUT_DRAIN:
+		left_add(text, !blx__queries_idle(&node->queries), "a SQL statement");
+		left_add(text, !blx__cuts_idle(&node->cuts), "a cut of the shards");
+		left_add(text, !blx__images_idle(&node->system.images), "work on a snapshot file");
+		left_add(text,
+			!blx__tls_watch_idle(&node->tls_watch) ||
+				!blx__rotation_idle(&node->rotation),
+			"the files of its key");
+		left_add(text,
+			!blx__guard_drained(node->group->guard) || !blx__io_idle(node->group->io) ||
+				!blx__known_idle(node->group->known),
+			"writes to the disk");
+		left_add(text, !blx__life_close(&node->shards), "replicas of other groups");
+		left_add(text, node->group->releases != 0, "memory of old states");
+		left_add(text, node->group->own_writes != 0, "its own writes");
+		break;
+	case SHUT_RAFT:
+	case SHUT_LOG:
+	case SHUT_DONE:
+		left_add(text, true, "writes to the disk");
+		break;
+	case SHUT_PEERS:
+		left_add(text, true, "connections of members");
+		break;
+	}
+}
+
+static void on_left_closed(void *data)
+{
+	(void)data;
+}
+
+/* Abandons the shutdown. Jobs on other threads continue; everything else stops here. */
+static void shut_leave(struct blx__node *node)
+{
+	char text[BLX__LEFT_SIZE];
+
+	PRE(!node->left);
+
+	left_describe(node, text);
+	node->left = true;
+	(void)blx__error_set(&node->left_why, BLX_ETIMEOUT,
+		"stop %s: not finished after %u ms, still waiting for: %s; its memory and the lock "
+		"of %.80s are kept until this process ends",
+		node->identity.name, (unsigned)node->shut_timeout_ms, text, node->data_dir);
+	blx__log(BLX__LOG_ERROR, "node", "%s", node->left_why.message);
+	blx__timer_stop(node->env, &node->shut_timer);
+	blx__timer_stop(node->env, &node->tick);
+	if (!node->group->closing) {
+		node->group->closing = true;
+		blx__read_lease_end(&node->group->read_lease);
+		atomic_store(&node->group->is_leader, false);
+		blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
+		blx__life_stop(&node->shards);
+		blx__mover_stop(&node->system);
+		blx__regions_stop(&node->regions);
+		blx__guard_stop(node->group->guard);
+		if (node->server != NULL) {
+			blx__server_close(node->server, on_left_closed, node);
+			blx__server_cut(node->server);
+		}
+	}
+	peers_close(node, on_left_closed);
+}
+
+static void on_shut_deadline(struct blx__timer *timer)
+{
+	struct blx__node *node = timer->data;
+
+	uint64_t now = blx__mono_ns(node->env);
+
+	if (node->left) {
+		shut_end(node);
+	} else if (node->shut_step == SHUT_DONE) {
+		on_shut_step(&node->shut_timer); /* late, but done */
+	} else if (now < node->shut_deadline_ns) {
+		if (node->shut_step == SHUT_DOORS && node->group->closing && node->server != NULL) {
+			blx__server_cut(node->server);
+		}
+		(void)blx__timer_start_ms(node->env, &node->left_timer,
+			(node->shut_deadline_ns - now + BLX__NS_PER_MS - 1) / BLX__NS_PER_MS);
+	} else {
+		shut_leave(node);
+		(void)blx__timer_start_ms(node->env, &node->left_timer, SHUT_LEAVE_MS);
+	}
+}
+
+int blx__node_left(const struct blx__node *node, blx_error *error)
+{
+	blx__error_copy(error, node->left ? &node->left_why : NULL);
+	return node->left ? BLX_ETIMEOUT : 0;
+}
+
+bool blx__node_hands_over(struct blx__node *node)
+{
+	return blx__shutdown_delays_stop(&node->steward.shutdown, blx__mono_ns(node->env));
+}
+
+void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void *data), void *data)
+{
+	PRE(!node->group->stopping);
+	PRE(cb != NULL);
+
+	node->group->stopping = true;
+	node->shut_cb = cb;
+	node->shut_data = data;
+	node->shut_timeout_ms = timeout_ms;
+	node->shut_deadline_ns = blx__mono_ns(node->env) + (uint64_t)timeout_ms * BLX__NS_PER_MS;
+	/* Leadership may be transferred during the first half of the time. At three quarters,
+	 * clients that do not read their answers are cut off. */
+	node->transfer_deadline_ns =
+		node->shut_deadline_ns - (uint64_t)timeout_ms * (BLX__NS_PER_MS / 2);
+	node->shut_step = SHUT_TRANSFER;
+	(void)blx__timer_start_ms(node->env, &node->shut_timer, 0);
+	(void)blx__timer_start_ms(node->env, &node->left_timer, timeout_ms - timeout_ms / 4);
+}
+
+void blx__node_end_init(struct blx__node *node)
+{
+	blx__post_init(&node->fail_post, on_fail_post, node);
+	blx__timer_init(&node->shut_timer, on_shut_step, node);
+	blx__timer_init(&node->left_timer, on_shut_deadline, node);
+	blx_error_init(&node->left_why);
+}

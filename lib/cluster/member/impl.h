@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Internals of a member, shared only by the files of node/. Loop thread only, except for
+ * fields marked otherwise.
+ */
+#ifndef BLX_NODE_IMPL_H
+#define BLX_NODE_IMPL_H
+
+#include "cluster/group/group.h"
+#include "migration/host/chronicle.h"
+#include "migration/host/heard.h"
+#include "migration/host/hosts.h"
+#include "migration/host/overseer.h"
+#include "migration/host/steward.h"
+#include "cluster/net/server.h"
+#include "core/os/tls/keys.h"
+#include "core/os/tls/tls_files.h"
+#include "cluster/member/access_commit.h"
+#include "cluster/member/backup_stats.h"
+#include "cluster/member/node.h"
+#include "cluster/member/own_zone.h"
+#include "cluster/member/readdress.h"
+#include "cluster/member/recent.h"
+#include "cluster/member/rotation.h"
+#include "cluster/region/regions.h"
+#include "store/request/tally.h"
+#include "cluster/serve/answer.h"
+#include "cluster/serve/channels.h"
+#include "cluster/serve/functions.h"
+#include "cluster/serve/keeper.h"
+#include "cluster/serve/queries.h"
+#include "cluster/serve/turns.h"
+#include "cluster/shard/read/cut.h"
+#include "cluster/shard/integrity.h"
+#include "cluster/shard/run.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+
+/* Size of the text that lists what was unfinished at the shutdown deadline. */
+#define BLX__LEFT_SIZE 96
+
+struct blx__node {
+	struct blx__env *env; /* borrowed */
+	struct blx__node_opts opts;
+	char *data_dir;    /* owned */
+	char *socket_path; /* owned, may be NULL */
+	char *listen;      /* owned */
+	struct blx__identity identity;
+	uint8_t *secret; /* owned; the cluster's secret for plain connections; NULL: none */
+	struct blx__tls_watch tls_watch;
+	struct blx__rotation rotation;
+	struct blx__own_zone own_zone;
+	struct blx__access_commit access_commit;
+	struct blx__readdress readdress;
+	struct blx__pilot *pilot; /* owned; NULL: autopilot does not run here */
+	struct blx__file *lock;
+	uint64_t tick_due_ns;
+	struct blx__timer tick;
+
+	/* The replica of the system group, which holds the membership and the system's records. Its
+	 * desk accepts the requests. */
+	struct blx__replica system;
+	struct blx__group *group;  /* that of system */
+	struct blx__shards shards; /* the other groups */
+	struct blx__integrity integrity;
+
+	struct blx__server *server;
+	struct blx__clients clients; /* of other hosts */
+
+	/* Parts that answer requests. */
+	struct blx__keeper keeper;
+	struct blx__queries queries;
+	struct blx__cuts cuts;
+	struct blx__regions regions;
+	struct blx__turns turns;
+	struct blx__functions functions;
+	struct blx__channels channels;
+
+	/* Parts that manage nodes and services. */
+	struct blx__hosts hosts;
+	struct blx__heard heard;
+	struct blx__steward steward;
+	struct blx__overseer overseer;
+	struct blx__chronicle chronicle;
+
+	/* The latest status for subjects that are not administrators. NULL: not requested yet. */
+	char *status; /* owned */
+	uint64_t status_ns;
+
+	struct blx__tally tally;
+	struct blx__recent recent;
+	struct blx__backup_stats backups; /* ANY THREAD */
+
+	bool settling; /* a transaction for due conditions is under way (machine/keeps.h) */
+
+	/* Shutdown. */
+	bool peers_closed; /* closed, or closing */
+	blx_error failure; /* under view_lock */
+	struct blx__post fail_post;
+	struct blx__timer shut_timer;
+	int shut_step; /* enum shut_step in end.c */
+	uint32_t shut_timeout_ms;
+	uint64_t shut_deadline_ns;
+	uint64_t transfer_deadline_ns; /* deadline for the leadership transfer */
+	struct blx__timer left_timer;  /* checks the deadline */
+	/* the deadline has passed; nothing of the node may be freed */
+	bool left;
+	blx_error left_why;
+	void (*shut_cb)(void *data);
+	void *shut_data;
+
+	pthread_mutex_t view_lock;
+	struct blx__node_view view; /* ANY THREAD, under view_lock */
+};
+
+/* Checks raft after anything may have changed it, and acts on the changes. */
+void blx__node_poll(struct blx__node *node);
+
+/* Prepares failure and shutdown, which may happen from here on. */
+void blx__node_end_init(struct blx__node *node);
+
+/* Stops the member after a fatal failure. The stop is deferred; only the first reason counts. */
+void blx__node_fail(struct blx__node *node, const blx_error *why);
+
+/* In network.c: creates the peers and the server, and listens. */
+int blx__node_begin_network(struct blx__node *node, blx_error *error);
+
+/* In expire.c: ends a request whose deadline has passed. */
+void blx__node_expire(struct blx__desk *desk, struct blx__request *request);
+
+/* In dispatch.c. */
+extern const struct blx__desk_ops blx__node_desk_ops;
+
+/* Returns whether the request changes the members. */
+bool blx__node_is_change(const struct blx__request *request);
+
+/* Prepares the cuts, and the requests that need them. */
+void blx__node_cuts_init(struct blx__node *node);
+
+/* Answers a request now, if its subject may ask for it. data is the node. */
+void blx__node_answer(struct blx__request *request, void *data);
+
+/* Answers a request from the replica, which is current enough for it. */
+void blx__node_answer_local(struct blx__node *node, struct blx__request *request);
+
+/* Dispatches the requests again that wait at the replica. Fails its reads that wait for a leader,
+ * if there has been none for long. */
+void blx__node_wake_waiting(struct blx__replica *replica);
+
+/* In metrics.c. */
+void blx__node_answer_metrics(struct blx__node *node, struct blx__request *request);
+void blx__node_metrics_tick(struct blx__node *node);
+
+/* In status.c: answers BLX__OP_STATUS. */
+void blx__node_answer_status(struct blx__node *node, struct blx__request *request);
+
+#endif

@@ -1,0 +1,476 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a member is opened, started, run and freed. end.c stops it. */
+#include "cluster/group/version.h"
+#include "cluster/group/voter_clocks.h"
+#include "cluster/member/impl.h"
+#include "cluster/member/pilot.h"
+#include "cluster/raft/heap.h"
+#include "cluster/shard/life.h"
+#include "cluster/shard/planner.h"
+#include "cluster/snapshot/dir.h"
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "core/os/tls/crypto.h"
+
+#include <blixard/library.h>
+#include <string.h>
+
+#define ELECTION_TIMEOUT_MS 1000
+#define SNAPSHOT_ENTRIES    100000
+#define JOIN_MS             600000
+
+static void opts_default(struct blx__node_opts *opts)
+{
+	if (opts->election_timeout_ms == 0) {
+		opts->election_timeout_ms = ELECTION_TIMEOUT_MS;
+	}
+	if (opts->heartbeat_ms == 0) {
+		opts->heartbeat_ms = opts->election_timeout_ms / 10;
+	}
+	if (opts->snapshot_entries == 0) {
+		opts->snapshot_entries = SNAPSHOT_ENTRIES;
+	}
+}
+
+static int opts_check(const struct blx__node_opts *opts, blx_error *error)
+{
+	if (opts->election_timeout_ms < 20 || opts->election_timeout_ms > 60000) {
+		return blx__error_set(error, BLX_EINVAL,
+			"election timeout %u ms: must be from 20 to 60000",
+			(unsigned)opts->election_timeout_ms);
+	}
+	if (opts->heartbeat_ms == 0 || opts->heartbeat_ms * 2 > opts->election_timeout_ms) {
+		return blx__error_set(error, BLX_EINVAL,
+			"heartbeat %u ms: must be at least 1 and at most half the election timeout",
+			(unsigned)opts->heartbeat_ms);
+	}
+	if ((opts->segment_bytes != 0 && opts->segment_bytes < 65536) ||
+		opts->segment_bytes > (UINT64_C(1) << 30)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"segment size %llu: must be from 64 KiB to 1 GiB",
+			(unsigned long long)opts->segment_bytes);
+	}
+	return opts->zone != NULL ? blx__zone_check(opts->zone, strlen(opts->zone), error) : 0;
+}
+
+static void on_tick(struct blx__timer *timer);
+
+static void on_group_fail(struct blx__group *group, const blx_error *why)
+{
+	blx__node_fail(group->member, why);
+}
+
+static void on_group_changed(struct blx__group *group)
+{
+	if (group->system == NULL) {
+		blx__node_poll(group->member);
+	} else {
+		blx__replica_poll(blx__replica_of(group));
+	}
+}
+
+static void on_group_answer(struct blx__group *group, struct blx__request *request)
+{
+	blx__node_answer_local(group->member, request);
+}
+
+static bool may_hold(struct blx__group *group, const char *name)
+{
+	return blx__planner_may_hold(blx__replica_of(group)->shards, name);
+}
+
+static void on_services(struct blx__shards *shards)
+{
+	struct blx__node *node = shards->system->member;
+
+	if (node->group->raft_started && !node->group->failed && !node->group->closing) {
+		blx__channels_check(&node->channels);
+		blx__chronicle_poll(&node->chronicle);
+		blx__steward_poll(&node->steward);
+		blx__overseer_poll(&node->overseer);
+	}
+}
+
+static const struct blx__group_ops group_ops = {
+	.fail = on_group_fail, .changed = on_group_changed, .answer = on_group_answer};
+
+static void group_init(struct blx__node *node)
+{
+	const struct blx__node_opts *opts = &node->opts;
+
+	node->group = &node->system.group;
+	*node->group = (struct blx__group){.ops = &group_ops,
+		.member = node,
+		.may_hold = may_hold,
+		.env = node->env,
+		.desk = &node->system.desk,
+		.identity = &node->identity,
+		.incarnation = blx__random_u64(node->env),
+		.opts = {.election_timeout_ms = opts->election_timeout_ms,
+			.heartbeat_ms = opts->heartbeat_ms,
+			.log_bytes = opts->log_bytes,
+			.snapshot_entries = opts->snapshot_entries,
+			.segment_bytes = opts->segment_bytes,
+			.lease_reads = opts->lease_reads,
+			.join_ms = opts->join_ms != 0 ? opts->join_ms : JOIN_MS,
+			.insecure_transport = opts->insecure_transport}};
+	blx__replica_init(&node->system, &node->shards);
+	node->shards.system = node->group;
+	node->shards.group_ops = &group_ops;
+	node->shards.wake_waiting = blx__node_wake_waiting;
+	node->shards.on_services = on_services;
+	blx__shards_init(&node->shards);
+}
+
+static bool hosts_are_halted(void *hosts)
+{
+	return blx__hosts_are_halted(hosts);
+}
+
+static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
+{
+	struct blx__group *group;
+
+	PRE(opts->env != NULL);
+
+	*node = (struct blx__node){.env = opts->env, .opts = *opts};
+	opts_default(&node->opts);
+	(void)pthread_mutex_init(&node->view_lock, NULL);
+	blx_error_init(&node->failure);
+	blx__desk_init(&node->system.desk, &blx__node_desk_ops, opts->env, node->identity.name);
+	node->system.desk.tally = &node->tally;
+	blx__timer_init(&node->tick, on_tick, node);
+	blx__node_end_init(node);
+	group_init(node);
+	group = node->group;
+	blx__turns_init(&node->turns, opts->env, blx__node_answer, node);
+	blx__keeper_init(&node->keeper, group, &node->system.watches);
+	blx__queries_init(&node->queries, group);
+	blx__node_cuts_init(node);
+	blx__regions_init(&node->regions, &node->system, &node->cuts);
+	blx__channels_init(&node->channels, group);
+	blx__hosts_init(&node->hosts, group);
+	node->regions.orders.is_halted = hosts_are_halted;
+	node->regions.orders.data = &node->hosts;
+	blx__heard_init(&node->heard, group);
+	blx__steward_init(&node->steward, group);
+	blx__overseer_init(&node->overseer, group, &node->hosts, &node->steward);
+	blx__chronicle_init(&node->chronicle, group);
+	blx__tls_watch_init(&node->tls_watch, opts->env, opts->tls, opts->tls_dir);
+	blx__own_zone_init(&node->own_zone, group, opts->zone);
+	blx__rotation_init(&node->rotation, group, &node->tls_watch);
+}
+
+static int node_strings(struct blx__node *node)
+{
+	const struct blx__node_opts *opts = &node->opts;
+
+	node->data_dir = blx__strdup(opts->data_dir);
+	node->group->data_dir = node->data_dir;
+	if (opts->socket_path != NULL) {
+		node->socket_path = blx__strdup(opts->socket_path);
+	}
+	if (opts->listen != NULL) {
+		node->listen = blx__strdup(opts->listen);
+	}
+	return node->data_dir == NULL || (opts->socket_path != NULL && node->socket_path == NULL) ||
+			       (opts->listen != NULL && node->listen == NULL) ||
+			       blx__channels_sockets(
+				       &node->channels, opts->vm_socket, opts->logs_socket) != 0
+		       ? BLX_ENOMEM
+		       : 0;
+}
+
+static void on_wal_fatal(void *data, const blx_error *error)
+{
+	blx__node_fail(data, error);
+}
+
+/* The disk has no space for the log, or has space again. */
+static void on_wal_space(void *data, const blx_error *error)
+{
+	struct blx__node *node = data;
+
+	(void)error;
+	if (!node->group->failed && !node->group->closing && node->group->raft_started) {
+		blx__disk_poll(&node->group->disk);
+		blx__proposals_pump(&node->group->proposals);
+	}
+}
+
+static int open_wal(struct blx__node *node, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *dir = blx__strjoin(node->data_dir, "/", "wal");
+	struct blx__wal_opts opts = {
+		.env = node->env,
+		.dir = dir,
+		.segment_size = (size_t)node->group->opts.segment_bytes,
+		.member_id = node->identity.id,
+		.groups_max = BLX__GROUPS_MAX,
+		.loaded_max = blx__disk_memory(&node->group->disk),
+		.lazy_type = BLX__RAFT_ENTRY_COMMAND,
+		.on_fatal = on_wal_fatal,
+		.on_space = on_wal_space,
+		.data = node,
+	};
+
+	PRE(node->lock != NULL); /* opening the log may truncate it */
+
+	if (dir == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
+	}
+	memcpy(opts.cluster_id, node->identity.cluster_id, sizeof opts.cluster_id);
+	return blx__wal_open(&opts, &node->group->wal, error);
+}
+
+static int open_snapshots(struct blx__node *node, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(node->group);
+	int rv;
+
+	if (dir == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
+	}
+	rv = node->env->files->ops->make_dir(node->env->files, dir, error);
+	return rv != 0 ? rv : blx__snapshot_dir_clean(node->env->files, dir, error);
+}
+
+static int open_integrity(struct blx__node *node, blx_error *error)
+{
+	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.watermark_path) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
+	}
+	return blx__divergence_check_dir(node->env->files, node->data_dir, error);
+}
+
+static int node_open(struct blx__node *node, blx_error *error)
+{
+	const struct blx__files *files = node->env->files;
+	int rv = opts_check(&node->opts, error);
+
+	if (rv == 0 && (node_strings(node) != 0 ||
+			       blx__functions_init(&node->functions, node->group) != 0)) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "open %s: out of memory", node->opts.data_dir);
+	}
+	if (rv == 0 && node->opts.host != NULL &&
+		blx__overseer_host(&node->overseer, node->opts.host) != 0) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "open %s: out of memory", node->opts.data_dir);
+	}
+	if (rv == 0) {
+		rv = blx__identity_read(files, node->data_dir, &node->identity, error);
+	}
+	if (rv == 0) {
+		rv = blx__identity_lock(files, node->data_dir, &node->lock, error);
+	}
+	if (rv == 0) {
+		rv = open_integrity(node, error);
+	}
+	if (rv == 0) {
+		rv = blx__known_load(node->env, node->data_dir, &node->group->known, error);
+	}
+	if (rv == 0) {
+		rv = blx__read_lease_open(files, node->data_dir, node->opts.lease_reads,
+			&node->group->quiet_start, error);
+	}
+	if (rv == 0) {
+		blx__images_clean(node->group); /* safe, because the directory is locked by now */
+		rv = blx__disk_plan(&node->group->disk, error);
+	}
+	if (rv == 0) {
+		rv = open_wal(node, error);
+	}
+	if (rv == 0) {
+		rv = open_snapshots(node, error);
+	}
+	if (rv == 0) {
+		rv = blx__replica_begin_machine(&node->system);
+		if (rv == 0) {
+			blx__steward_begin(&node->steward);
+			blx__chronicle_begin(&node->chronicle);
+			blx__clients_begin(
+				&node->clients, &node->env->hash_key, node->group->machine);
+		}
+		if (rv != 0) {
+			(void)blx__error_set(error, rv, "open %s: out of memory", node->data_dir);
+		}
+	}
+	if (rv == 0) {
+		rv = blx__life_open(&node->shards, error);
+	}
+	return rv != 0 ? rv : blx__group_open(node->group, error);
+}
+
+int blx__node_open(const struct blx__node_opts *opts, struct blx__node **ret_node, blx_error *error)
+{
+	struct blx__node *node;
+	int rv;
+
+	if (opts->data_dir == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "open a member: no data directory given");
+	}
+	node = blx__malloc(sizeof *node);
+	if (node == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", opts->data_dir);
+	}
+	blx__raft_heap_set();
+	node_init(node, opts);
+	rv = node_open(node, error);
+	if (rv != 0) {
+		blx__node_free(node);
+		return rv;
+	}
+	*ret_node = node;
+	return 0;
+}
+
+void blx__node_units(struct blx__node *node, struct blx__units *units)
+{
+	PRE(!node->group->raft_started);
+
+	blx__steward_units(&node->steward, units,
+		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
+}
+
+void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm)
+{
+	PRE(!node->group->raft_started);
+	PRE(node->steward.agent.vmm != NULL);
+
+	node->steward.agent.vmm = vmm;
+}
+
+/* ---- starting -------------------------------------------------------------------- */
+
+/* A tick that came early does not bring the next one forward, so that their number stays. */
+static void tick_next(struct blx__node *node)
+{
+	uint64_t period_ns = (uint64_t)node->opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t now = blx__mono_ns(node->env);
+
+	node->tick_due_ns = (node->tick_due_ns > now ? node->tick_due_ns : now) + period_ns;
+	node->tick.slack_ns = period_ns / BLX__TICK_SLACK_PART;
+	(void)node->env->ops->timer_start(node->env, &node->tick, node->tick_due_ns - now);
+}
+
+int blx__node_begin(struct blx__node *node, blx_error *error)
+{
+	int rv;
+
+	PRE(node->group->peers == NULL); /* begun once */
+
+	blx__log_event(BLX__LOGGED(START, node->identity.name), "%s: member starts, version %s",
+		node->identity.name, BLX_VERSION_STRING);
+	rv = blx__node_begin_network(node, error);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx__group_begin(node->group, error);
+	if (rv == 0) {
+		rv = blx__life_begin(&node->shards, error);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	blx__integrity_begin(&node->integrity);
+	blx__wal_begin(node->group->wal);
+	tick_next(node);
+	blx__node_poll(node);
+	blx__desk_open(&node->system.desk);
+	return 0;
+}
+
+/* ---- running ---------------------------------------------------------- */
+
+static void on_tick(struct blx__timer *timer)
+{
+	struct blx__node *node = timer->data;
+	uint64_t seen;
+
+	if (node->group->closing) {
+		return;
+	}
+	tick_next(node);
+	if (node->group->failed) {
+		return;
+	}
+	if (blx__group_is_leader(node->group) && blx__group_has_contact(node->group)) {
+		/* If this leader is deposed, its replica counts as current up to now. */
+		atomic_store(&node->group->heard_ns, blx__mono_ns(node->env));
+	}
+	blx__disk_tick(&node->group->disk);
+	blx__quiet_tick(node->group);
+	blx__voter_clocks_tick(node->group);
+	blx__group_version_tick(node->group);
+	blx__node_poll(node);
+	blx__changes_poll(&node->group->changes);
+	blx__joins_tick(&node->group->joins);
+	blx__reads_tick(&node->group->reads);
+	if (blx__watches_have_seen(&node->system.watches, &seen)) {
+		blx__server_tell_seen(node->server, seen);
+	}
+	blx__lists_tick(&node->system.lists);
+	blx__images_tick(&node->system.images);
+	blx__cut_pins_tick(&node->cuts.pins);
+	blx__channels_tick(&node->channels);
+	blx__keeper_tick(&node->keeper);
+	blx__heard_tick(&node->heard);
+	blx__overseer_tick(&node->overseer);
+	blx__steward_tick(&node->steward);
+	if (node->group->lost_key) {
+		blx__tls_watch_due(&node->tls_watch); /* an operator may put the file back */
+	}
+	blx__tls_watch_tick(&node->tls_watch);
+	blx__node_metrics_tick(node);
+	if (!blx__greeter_is_behind(&node->regions.greeter)) {
+		blx__rotation_tick(&node->rotation);
+	}
+	blx__own_zone_tick(&node->own_zone);
+	blx__readdress_tick(&node->readdress);
+	blx__shards_tick(&node->shards);
+	blx__pilot_tick(node);
+	blx__regions_tick(&node->regions);
+	blx__node_wake_waiting(&node->system);
+	blx__proposals_pump(&node->group->proposals);
+	blx__integrity_tick(&node->integrity);
+}
+
+/* ---- freeing --------------------------------------------------------------------- */
+
+void blx__node_free(struct blx__node *node)
+{
+	if (node == NULL) {
+		return;
+	}
+	PRE(!node->left); /* jobs on other threads still use it */
+
+	blx__server_destroy(node->server);
+	blx__peers_destroy(node->group->peers);
+	blx__known_destroy(node->group->known);
+	blx__shards_finish(&node->shards);
+	blx__replica_finish(&node->system);
+	blx__regions_finish(&node->regions);
+	blx__keeper_finish(&node->keeper);
+	blx__overseer_finish(&node->overseer);
+	blx__steward_finish(&node->steward);
+	blx__chronicle_finish(&node->chronicle);
+	blx__rotation_finish(&node->rotation);
+	blx__readdress_finish(&node->readdress);
+	blx__integrity_finish(&node->integrity);
+	blx__clients_finish(&node->clients);
+	blx__functions_finish(&node->functions);
+	blx__channels_finish(&node->channels);
+	if (node->lock != NULL) {
+		node->lock->files->ops->close(node->lock);
+	}
+	blx__secret_free(node->secret, BLX__SECRET_LEN);
+	blx__free(node->pilot);
+	blx__free(node->status);
+	blx__free(node->data_dir);
+	blx__free(node->socket_path);
+	blx__free(node->listen);
+	(void)pthread_mutex_destroy(&node->view_lock);
+	blx__free(node);
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the member does after each event. dispatch.c routes the requests, life.c opens the
+ * member, network.c connects it, end.c stops it.
+ */
+#include "cluster/member/node.h"
+
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "cluster/member/impl.h"
+#include "cluster/group/own_write.h"
+#include "cluster/serve/forward.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+struct blx__machine *blx__node_machine(struct blx__node *node)
+{
+	return node->group->machine;
+}
+
+const struct blx__identity *blx__node_identity(const struct blx__node *node)
+{
+	return &node->identity;
+}
+
+bool blx__node_current_within(struct blx__node *node, uint64_t max_age_ms)
+{
+	return blx__reads_current_within(&node->group->reads, max_age_ms);
+}
+
+struct blx__views *blx__node_views(struct blx__node *node)
+{
+	return node->system.refresh.views;
+}
+
+bool blx__node_lease_holds(struct blx__node *node)
+{
+	return blx__read_lease_holds(&node->group->read_lease);
+}
+
+struct blx__shards *blx__node_shards(struct blx__node *node)
+{
+	return &node->shards;
+}
+
+struct blx__functions *blx__node_functions(struct blx__node *node)
+{
+	return &node->functions;
+}
+
+struct blx__backup_stats *blx__node_backup_stats(struct blx__node *node)
+{
+	return &node->backups;
+}
+
+struct blx__desk *blx__node_desk(struct blx__node *node)
+{
+	return &node->system.desk;
+}
+
+uint64_t blx__node_age_ms(struct blx__node *node)
+{
+	return blx__group_age_ms(node->group);
+}
+
+int64_t blx__node_time_ms(struct blx__node *node)
+{
+	return blx__group_time_ms(node->group);
+}
+
+int blx__node_failed(struct blx__node *node, blx_error *error)
+{
+	int code;
+
+	(void)pthread_mutex_lock(&node->view_lock);
+	code = node->failure.code;
+	blx__error_copy(error, &node->failure);
+	(void)pthread_mutex_unlock(&node->view_lock);
+	return code;
+}
+
+void blx__node_view(struct blx__node *node, struct blx__node_view *ret_view)
+{
+	(void)pthread_mutex_lock(&node->view_lock);
+	*ret_view = node->view;
+	(void)pthread_mutex_unlock(&node->view_lock);
+}
+
+/* ---- after each event ------------------------------------------------------------ */
+
+static void view_update(struct blx__node *node)
+{
+	struct blx__node_view view = {
+		.term = blx__raft_term(node->group->raft),
+		.commit_index = blx__raft_committed(node->group->raft),
+		.applied_index = blx__raft_applied(node->group->raft),
+		.leader_id = node->group->leader,
+		.is_leader = blx__group_is_leader(node->group),
+		.is_caught_up = node->group->caught_up,
+		.is_failed = node->group->failed,
+		.is_removed = node->group->removed,
+	};
+
+	if (node->group->leader != 0) {
+		(void)blx__group_member_name(
+			node->group, node->group->leader, view.leader, sizeof view.leader);
+	}
+	(void)pthread_mutex_lock(&node->view_lock);
+	node->view = view;
+	(void)pthread_mutex_unlock(&node->view_lock);
+	atomic_store(&node->group->is_leader, view.is_leader);
+}
+
+static void on_settled(int code, void *data, uint64_t number)
+{
+	struct blx__node *node = data;
+
+	(void)code;
+	(void)number;
+	INVARIANT(node->settling);
+	node->settling = false;
+}
+
+/* A transaction checks only a limited number of conditions; the next one continues. If there
+ * are no writes, the leader submits an empty transaction. */
+static void settle_poll(struct blx__node *node)
+{
+	struct blx__own_write_opts opts = {.here_only = true, .cb = on_settled, .data = node};
+	struct blx__txn txn;
+
+	if (node->settling || !blx__group_is_leader(node->group) ||
+		!blx__machine_behind(node->group->machine)) {
+		return;
+	}
+	blx__txn_init(&txn);
+	node->settling = true;
+	if (blx__own_write(node->group, &txn, &opts) != 0) {
+		node->settling = false;
+	}
+	blx__txn_finish(&txn);
+}
+
+void blx__node_poll(struct blx__node *node)
+{
+	struct blx__group *group = node->group;
+	bool changed;
+
+	if (!group->raft_started || group->failed || group->closing) {
+		return;
+	}
+	changed = blx__group_poll(group);
+	blx__refresh_poll(&node->system.refresh);
+	blx__watches_poll(&node->system.watches);
+	blx__channels_poll(&node->channels);
+	blx__keeper_poll(&node->keeper);
+	settle_poll(node);
+	blx__shards_poll(&node->shards);
+	blx__regions_poll(&node->regions);
+	if (blx__group_catch_up(group)) {
+		blx__node_wake_waiting(&node->system);
+	}
+	blx__access_commit_poll(&node->access_commit, group, &node->clients);
+	if (node->clients.changed || changed) {
+		node->clients.changed = false;
+		blx__server_check_clients(node->server);
+	}
+	blx__chronicle_poll(&node->chronicle);
+	blx__steward_poll(&node->steward);
+	blx__overseer_poll(&node->overseer);
+	blx__reads_on_change(&group->reads);
+	view_update(node);
+	blx__changes_poll(&group->changes);
+	if (changed) {
+		blx__forward_take_back(group);
+		blx__node_wake_waiting(&node->system);
+		if (node->opts.on_change != NULL) {
+			node->opts.on_change(node->opts.data);
+		}
+	}
+	blx__reads_pump(&group->reads);
+	blx__proposals_pump(&group->proposals);
+}

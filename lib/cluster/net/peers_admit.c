@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which members may connect to this one. */
+#include "cluster/net/peers_impl.h"
+#include "core/base/assert.h"
+#include "core/base/time.h"
+
+#include <string.h>
+
+/* How long the connected run has to answer a ping before it counts as ended. */
+#define ANSWER_NS (1000 * BLX__NS_PER_MS)
+
+/* How long the result of a ping is used. Later attempts send another ping. */
+#define ASKED_NS (10 * BLX__NS_PER_S)
+
+/* Without an instance, a wiped data directory could not be recognized later. */
+static int instance_check(const struct blx__hello *hello, blx_error *error)
+{
+	return hello->instance != 0
+		       ? 0
+		       : blx__error_set(error, BLX_EPROTO,
+				 "%s does not identify its data directory", hello->name);
+}
+
+int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, blx_error *error)
+{
+	PRE(hello->id == peer->id);
+
+	if (peer->is_member && peer->name[0] != '\0' && strcmp(peer->name, hello->name) != 0) {
+		return blx__error_set(error, BLX_EPERM, "%s claims id %llu, which belongs to %s",
+			hello->name, (unsigned long long)peer->id, peer->name);
+	}
+	if (instance_check(hello, error) != 0) {
+		return BLX_EPROTO;
+	}
+	if (peer->instance != 0 && peer->instance != hello->instance) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s has another data directory than before: a member that lost "
+			"its disk must be removed and join again, with an empty directory",
+			hello->name);
+	}
+	return 0;
+}
+
+int blx__peers_check_format(
+	const struct blx__peers *peers, const struct blx__hello *hello, blx_error *refusal)
+{
+	const struct blx__peers_opts *opts = &peers->opts;
+	uint32_t version = opts->cbs->version != NULL ? opts->cbs->version(opts->data) : 0;
+
+	if (hello->format >= version) {
+		return 0;
+	}
+	return blx__error_set(refusal, BLX_EVERSION,
+		"the cluster is at version %u, and %s supports version %u only: upgrade %s",
+		(unsigned)version, hello->name, (unsigned)hello->format, hello->name);
+}
+
+/* Returns whether an unknown member may be the leader. A member that has just joined knows no
+ * others and trusts any that knows the cluster's id. A member that lags and has no leader
+ * likewise admits a newer member, which may lead by now (dissertation 4.1: a server accepts
+ * entries from a leader that is not in its configuration). Ids grow, so any other unknown
+ * member was removed. */
+static bool may_be_leader(const struct blx__peers *peers, const struct blx__hello *hello)
+{
+	return hello->id > peers->id_max && peers->opts.cbs->is_lost != NULL &&
+	       peers->opts.cbs->is_lost(peers->opts.data);
+}
+
+/* Decides about a second connection of a member. Usually the member has restarted, and the
+ * connection of its previous run was not closed. A ping over that connection then gets no answer,
+ * or the host resets the connection. If the ping is answered, two processes run with copies of one
+ * data directory, and so with the same key and votes. The connected process stays, and the other
+ * one is refused. */
+static int second_check(struct peer *peer, const struct blx__hello *hello, blx_error *refusal)
+{
+	uint64_t now = blx__mono_ns(peer->peers->opts.env);
+	bool is_asked = peer->asked_ns != 0 && now - peer->asked_ns < ASKED_NS;
+	bool has_answered = is_asked && blx__conn_heard_ns(peer->conn) > peer->asked_ns;
+
+	if (peer->incarnation == hello->incarnation && peer->id > peer->peers->opts.identity->id) {
+		return 0;
+	}
+	if (peer->incarnation == hello->incarnation) {
+		/* Both have dialed at once, or the member has given up the connection during a
+		 * partition. A follower would send nothing on it, and never find out. */
+		blx__conn_ping(peer->conn);
+		return blx__error_set(refusal, BLX_EBUSY, "%s is connected already", hello->name);
+	}
+	if (is_asked && !has_answered && now - peer->asked_ns >= ANSWER_NS) {
+		return 0;
+	}
+	if (!is_asked || has_answered) {
+		peer->asked_ns = now;
+		blx__conn_ping(peer->conn);
+	}
+	if (has_answered) {
+		return blx__error_set(refusal, BLX_EINUSE,
+			"%s runs already, and this is another process with a copy of its data "
+			"directory: stop it, and let it join as a new member",
+			hello->name);
+	}
+	return blx__error_set(
+		refusal, BLX_EBUSY, "%s may still be connected by its previous run", hello->name);
+}
+
+int blx__peers_admit(struct blx__peers *peers, const struct blx__hello *hello,
+	const struct blx__far_end *far_end, blx_error *refusal)
+{
+	const struct blx__identity *own = peers->opts.identity;
+	char theirs[BLX__CLUSTER_ID_TEXT];
+	struct peer *peer;
+
+	if (memcmp(hello->cluster_id, own->cluster_id, sizeof own->cluster_id) != 0) {
+		blx__cluster_id_text(hello->cluster_id, theirs);
+		/* Do not reveal the own cluster's id. The other side must know it to be
+		 * admitted. */
+		return blx__error_set(refusal, BLX_ECLUSTER,
+			"%s belongs to cluster %s, and %s to another one", hello->name, theirs,
+			own->name);
+	}
+	if (peers->closing) {
+		return blx__error_set(refusal, BLX_EUNAVAILABLE, "%s is stopping", own->name);
+	}
+	if (hello->id == own->id) {
+		return blx__error_set(
+			refusal, BLX_EPERM, "%s has the id of %s", hello->name, own->name);
+	}
+	if (!blx__peer_is_proved(peers, hello->id, hello->name, far_end)) {
+		return blx__error_set(refusal, BLX_EPERM,
+			"%s claims to be member %llu, but shows %s", hello->name,
+			(unsigned long long)hello->id,
+			far_end->kind == BLX__FAR_KEY ? "the key of another"
+						      : "neither its key nor the secret");
+	}
+	peer = blx__peer_find(peers, hello->id);
+	if (peers->configured && (peer == NULL || !peer->is_member) &&
+		!may_be_leader(peers, hello)) {
+		return blx__error_set(refusal, BLX_ENOTMEMBER,
+			"%s does not know %s as a member of the cluster", own->name, hello->name);
+	}
+	if (blx__peers_check_format(peers, hello, refusal) != 0) {
+		return BLX_EVERSION;
+	}
+	if (peer == NULL) {
+		return instance_check(hello, refusal);
+	}
+	if (blx__peer_check_identity(peer, hello, refusal) != 0) {
+		return refusal->code;
+	}
+	return peer->conn != NULL ? second_check(peer, hello, refusal) : 0;
+}

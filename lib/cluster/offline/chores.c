@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/offline/chores.h"
+
+#include "cluster/offline/say.h"
+#include "store/record/pair_names.h"
+#include "store/record/zone.h"
+
+#include <string.h>
+
+#define NAMES_SHOWN 8
+
+static const struct chore {
+	const char *dir;
+	bool is_of_members; /* the records of the new members need nothing */
+	const char *what;
+	const char *advice;
+} chores[] = {
+	{":clients", false,
+		"Clients of other hosts must enroll again, because the members have new keys",
+		"For each, delete its credentials file, and run \"blixard client rm NAME\",\n"
+		"    \"blixard token create --role client --name NAME\" and \"blixard client "
+		"enroll\"."},
+	{BLX__PAIRS_DIR, false, "Paired clusters do not know the new one",
+		"For each, run \"blixard region unpair ID\", and let it follow with a new "
+		"\"blixard region "
+		"token\"."},
+	{BLX__ZONES_DIR, true,
+		"The zones of former members stay, for new members of the same names",
+		"\"blixard kv rm /:zones/NAME\" removes one."},
+};
+
+static bool is_member(const struct blx__found_opts *found, const char *name, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < found->count; i++) {
+		if (strlen(found->founders[i].name) == len &&
+			memcmp(found->founders[i].name, name, len) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void say_chore(const struct chore *chore, const struct blx__tree *tree,
+	const struct blx__found_opts *found, struct blx__buf *buf)
+{
+	size_t dir_len = strlen(chore->dir) + 1; /* a NUL ends each component of a key */
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, tree, (const uint8_t *)chore->dir, dir_len);
+	size_t count = 0;
+
+	for (; blx__item_begins(item, chore->dir, dir_len); item = blx__cursor_next(&cursor)) {
+		const char *name = (const char *)blx__item_key(item) + dir_len;
+		size_t len = item->key_len - dir_len;
+
+		if (chore->is_of_members && is_member(found, name, len)) {
+			continue;
+		}
+		if (count == 0) {
+			blx__say(buf, "  %s:", chore->what);
+		}
+		if (count++ < NAMES_SHOWN) {
+			blx__say(buf, " %.*s", (int)len, name);
+		}
+	}
+	if (count > NAMES_SHOWN) {
+		blx__say(buf, " and %zu more", count - NAMES_SHOWN);
+	}
+	if (count > 0) {
+		blx__say(buf, ".\n    %s\n", chore->advice);
+	}
+}
+
+void blx__chores_say(
+	const struct blx__image *image, const struct blx__found_opts *found, struct blx__buf *buf)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof chores / sizeof chores[0]; i++) {
+		say_chore(&chores[i], blx__image_tree(image), found, buf);
+	}
+}

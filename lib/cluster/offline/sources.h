@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The sources of a recovery: the data directories of stopped members, and at most one snapshot
+ * file. Each group is taken from the directory with its newest log, as an election would choose it.
+ * A file alone is the system group. Beside directories it is a backup, for slots that they lack.
+ * The order of the sources does not change the result. Offline and blocking.
+ */
+#ifndef BLX_OFFLINE_SOURCES_H
+#define BLX_OFFLINE_SOURCES_H
+
+#include "cluster/offline/salvage.h"
+
+struct blx__buf;
+struct blx__sources;
+
+/* Reads and folds them (offline/fold.h). The paths are borrowed until the end. BLX_ECLUSTER: they
+ * are of different clusters. BLX_EINVAL: a member is given twice, or there are two files.
+ * BLX_ENOENT: they lack the system group. The codes of blx__salvage_open().
+ * skips_damage: a group that no directory has whole also gets the entries after its lost ones. */
+int blx__sources_read(struct blx__env *env, const char *const *paths, size_t count,
+	bool skips_damage, struct blx__sources **ret_sources, blx_error *error);
+void blx__sources_destroy(struct blx__sources *sources); /* NULL is allowed */
+
+/* Returns the content of all groups, borrowed. */
+struct blx__image *blx__sources_image(const struct blx__sources *sources);
+
+bool blx__sources_are_a_file(const struct blx__sources *sources);
+
+/* Returns false if the cluster was demoted or a follower. */
+bool blx__sources_are_of_a_primary(const struct blx__sources *sources);
+
+/* Returns a line for each loss that the sources show, borrowed and without a NUL.  */
+const struct blx__buf *blx__sources_losses(const struct blx__sources *sources);
+
+/* Appends what was read, and from where. */
+void blx__sources_describe(const struct blx__sources *sources, struct blx__buf *buf);
+
+#endif

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/serve/channel_kinds.h"
+
+#include "cluster/group/group.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "store/kv/json.h"
+#include "store/kv/path.h"
+#include "store/machine/access/access.h"
+#include "store/machine/shard/catalog.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
+#include "store/record/unit_of.h"
+#include "store/request/disk_copy.h"
+
+#include <string.h>
+
+/* What a request is composed of. */
+struct source {
+	const struct blx__channel_spec *spec;
+	const char *node;   /* this member */
+	const void *record; /* zeroed, if the kind needs none and there is none */
+};
+
+/* Each of these functions adds the fields of its verb to the request. */
+
+/* Takes the fields, which may be NULL. */
+static int add(json_t *request, json_t *fields)
+{
+	int rv = json_object_update(request, fields);
+
+	json_decref(fields);
+	return rv == 0 ? 0 : BLX_ENOMEM;
+}
+
+static int add_logs(
+	json_t *request, const struct blx__channel_spec *spec, json_t *unit, const char *manager)
+{
+	return add(request,
+		json_pack("{s:o, s:s, s:I, s:I, s:b, s:b}", "unit", unit, "manager", manager,
+			"lines", (json_int_t)spec->number, "age_ms", (json_int_t)spec->amount,
+			"follow", (spec->flags & BLX__CHANNEL_FOLLOW) != 0, "json",
+			(spec->flags & BLX__CHANNEL_JSON) != 0));
+}
+
+static int add_service_logs(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__service *service = source->record;
+
+	if (service->unit[0] == '\0') {
+		return blx__error_set(error, BLX_ECONFLICT, "the service has no unit");
+	}
+	return add_logs(request, source->spec, json_string(service->unit), service->manager);
+}
+
+static int add_vm_logs(const struct source *source, json_t *request, blx_error *error)
+{
+	(void)error;
+	return add_logs(
+		request, source->spec, json_sprintf(BLX__VM_UNIT_FORMAT, source->spec->name), "");
+}
+
+static int add_inspect(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__vm *vm = source->record;
+	json_t *disks = json_array();
+	size_t i;
+
+	(void)error;
+	for (i = 0; i < vm->disks_count; i++) {
+		if (json_array_append_new(disks, json_pack("{s:s, s:b}", "path", vm->disks[i].path,
+							 "shared", vm->disks[i].shared)) != 0) {
+			json_decref(disks);
+			return BLX_ENOMEM;
+		}
+	}
+	return add(request, json_pack("{s:o}", "disks", disks));
+}
+
+static int add_balloon(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__vm *vm = source->record;
+
+	/* Placement has reserved no more than this. */
+	if (vm->memory > 0 && source->spec->amount > (uint64_t)vm->memory) {
+		return blx__error_set(error, BLX_EINVAL,
+			"the size exceeds the VM's memory of %lld MiB", (long long)vm->memory);
+	}
+	return add(request, json_pack("{s:I}", "size", (json_int_t)source->spec->amount));
+}
+
+/* Only the image at the home is read, and that image is never written. */
+static int add_disk(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__channel_spec *spec = source->spec;
+	const struct blx__vm *vm = source->record;
+	bool is_home = strcmp(vm->home, source->node) == 0;
+
+	if (!blx__copy_is_allowed(vm)) {
+		return blx__error_set(error, BLX_ECONFLICT, "the VM is not stopped; stop it first");
+	}
+	if (spec->number >= vm->disks_count || vm->disks[spec->number].shared) {
+		return blx__error_set(error, BLX_ECONFLICT, "the VM has no such local disk");
+	}
+	if (vm->home[0] == '\0' || is_home != (spec->kind == BLX__CHANNEL_DISK_READ)) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "the home of the VM is \"%s\"", vm->home);
+	}
+	return add(request, json_pack("{s:[{s:s}], s:I, s:b}", "disks", "path",
+				    vm->disks[spec->number].path, "size", (json_int_t)spec->amount,
+				    "replace", (spec->flags & BLX__CHANNEL_REPLACE) != 0));
+}
+
+static const struct kind {
+	struct blx__channel_row row;
+	int record; /* enum blx_record_kind */
+	int (*add)(const struct source *source, json_t *request, blx_error *error); /* or NULL */
+} kinds[] = {
+	[BLX__CHANNEL_SERVICE_LOGS] = {{"read the logs of", "logs", BLX__RIGHT_SVC,
+					       .is_of_logs = true},
+		BLX_RECORD_SERVICE, add_service_logs},
+	[BLX__CHANNEL_VM_LOGS] = {{"read the logs of", "logs", BLX__RIGHT_VM, .is_of_logs = true},
+		BLX_RECORD_VM, add_vm_logs},
+	[BLX__CHANNEL_INSPECT] = {{"inspect", "inspect", BLX__RIGHT_READ}, BLX_RECORD_VM,
+		add_inspect},
+	[BLX__CHANNEL_CONSOLE] = {{"open the console of", "console", BLX__RIGHT_VM,
+					  .is_logged = true, .is_two_way = true},
+		BLX_RECORD_VM, NULL},
+	[BLX__CHANNEL_BALLOON] = {{"set the balloon of", "balloon", BLX__RIGHT_VM,
+					  .is_logged = true},
+		BLX_RECORD_VM, add_balloon},
+	[BLX__CHANNEL_DISK_READ] = {{"read a disk of", "disk-read", BLX__RIGHT_VM,
+					    .is_logged = true, .is_two_way = true,
+					    .needs_rest = true},
+		BLX_RECORD_VM, add_disk},
+	[BLX__CHANNEL_DISK_WRITE] = {{"write a disk of", "disk-write", BLX__RIGHT_VM,
+					     .is_logged = true, .is_two_way = true,
+					     .needs_rest = true},
+		BLX_RECORD_VM, add_disk},
+};
+
+const struct blx__channel_row *blx__channel_row(uint8_t kind)
+{
+	return kind < sizeof kinds / sizeof kinds[0] && kinds[kind].row.verb != NULL
+		       ? &kinds[kind].row
+		       : NULL;
+}
+
+static int key_of(const struct blx__channel_spec *spec, struct blx__key *ret_key, blx_error *error)
+{
+	const struct blx__record *of = blx__record_of(kinds[spec->kind].record);
+
+	return blx__key_child(of->what, of->dir, spec->name, ret_key, error);
+}
+
+int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec *spec,
+	const struct blx__subject *subject, blx_error *error)
+{
+	const struct blx__channel_row *row = blx__channel_row(spec->kind);
+	struct blx__permit permit;
+	struct blx__key key;
+	int rv;
+
+	PRE(row != NULL);
+
+	rv = key_of(spec, &key, error);
+	if (rv != 0) {
+		return rv;
+	}
+	blx__permit_begin(group->machine, subject, &permit);
+	if (permit.pass.is_bound &&
+		!blx__pass_allows(&permit.pass, row->right, key.bytes, key.len)) {
+		rv = blx__access_refuse(subject, row->right, key.bytes, key.len, error);
+	}
+	blx__permit_end(&permit);
+	return rv;
+}
+
+/* A member that has just started may not have applied the definition yet. */
+static int fail_undefined(struct blx__group *group, const char *name, blx_error *error)
+{
+	if (!group->caught_up || !blx__catalog_slot(group->catalog, name).is_confirmed) {
+		return blx__error_set(
+			error, BLX_EUNAVAILABLE, "the member has not caught up yet; try again");
+	}
+	return blx__error_set(error, BLX_ENOENT, "it is not defined");
+}
+
+/* Leaves the record as it is if it does not exist. */
+static int load(struct blx__group *group, const struct blx__channel_spec *spec, void *record,
+	blx_error *error)
+{
+	const struct blx__record *of = blx__record_of(kinds[spec->kind].record);
+	const struct blx__item *item;
+	struct blx__key key;
+	int rv = key_of(spec, &key, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	item = blx__catalog_get(group->catalog, &key);
+	if (item == NULL) {
+		return spec->kind == BLX__CHANNEL_INSPECT
+			       ? 0
+			       : fail_undefined(group, spec->name, error);
+	}
+	rv = blx__record_decode(of, blx__item_value(item), item->value_len, record, error);
+	if (rv == 0) {
+		blx__free(*(char **)(void *)((char *)record + of->extra_at));
+	}
+	return rv;
+}
+
+static int write_line(const struct source *source, struct blx__buf *line, blx_error *error)
+{
+	const struct kind *kind = &kinds[source->spec->kind];
+	json_t *request =
+		json_pack("{s:s, s:s}", "verb", kind->row.verb, "name", source->spec->name);
+	BLX__CLEANUP_FREE char *text = NULL;
+	int rv;
+
+	if (request == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "the name must be UTF-8");
+	}
+	rv = kind->add != NULL ? kind->add(source, request, error) : 0;
+	text = rv == 0 ? blx__json_text(request, JSON_COMPACT) : NULL;
+	json_decref(request);
+	if (text == NULL) {
+		return rv != 0 ? rv : BLX_ENOMEM;
+	}
+	blx__buf_append(line, text, strlen(text));
+	blx__buf_append(line, "\n", 1);
+	return blx__buf_ok(line) ? 0 : BLX_ENOMEM;
+}
+
+int blx__channel_compose(struct blx__group *group, const struct blx__channel_spec *spec,
+	struct blx__buf *line, blx_error *error)
+{
+	BLX__CLEANUP_FREE void *record =
+		blx__calloc(1, blx__record_of(kinds[spec->kind].record)->size);
+	struct source source = {.spec = spec, .node = group->identity->name, .record = record};
+	int rv = record != NULL ? load(group, spec, record, error) : BLX_ENOMEM;
+
+	if (rv == 0) {
+		rv = write_line(&source, line, error);
+	}
+	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "out of memory") : rv;
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/serve/keeper.h"
+
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "core/base/time.h"
+#include "store/machine/lease_record.h"
+#include "store/machine/region/region.h"
+#include "cluster/group/group.h"
+#include "cluster/group/own_write.h"
+
+#include <inttypes.h>
+
+/* With more changes than this, leases are noted before the next tick. */
+#define FOLLOW_AT 256
+
+static void on_ended_all(struct blx__post *post);
+
+void blx__keeper_init(
+	struct blx__keeper *keeper, struct blx__group *group, struct blx__watches *watches)
+{
+	*keeper = (struct blx__keeper){
+		.group = group, .watches = watches, .leases = {.hash_key = group->env->hash_key}};
+	keeper->checkpoints = (struct blx__checkpoints){.group = group, .leases = &keeper->leases};
+	blx__post_init(&keeper->post, on_ended_all, keeper);
+}
+
+void blx__keeper_finish(struct blx__keeper *keeper)
+{
+	PRE(keeper->ending == 0);
+
+	blx__leases_finish(&keeper->leases);
+}
+
+/* ---- following the leases -------------------------------------------------------- */
+
+static int begin(struct blx__keeper *keeper)
+{
+	struct blx__image *image = blx__machine_pin(keeper->group->machine);
+	int rv = BLX_ENOMEM;
+
+	keeper->leases.era = blx__checkpoints_era(keeper->group);
+	blx__checkpoints_on_reload(&keeper->checkpoints);
+	if (image != NULL) {
+		rv = blx__leases_begin(
+			&keeper->leases, blx__image_tree(image), blx__image_meta(image)->revision);
+		blx__image_unref(image);
+	}
+	return rv;
+}
+
+/* Counts the time since the last call, as far as it counts for leases. */
+static void advance(struct blx__keeper *keeper)
+{
+	struct blx__group *group = keeper->group;
+	uint64_t now = blx__mono_ns(group->env);
+	uint64_t step = now - keeper->ticked_ns;
+	uint64_t step_max = 2 * (uint64_t)group->opts.heartbeat_ms * BLX__NS_PER_MS;
+
+	keeper->ticked_ns = now;
+	if (blx__group_has_contact(group)) {
+		blx__leases_pass(&keeper->leases, step < step_max ? step : step_max);
+	}
+}
+
+/* Brings the leases up to date with the applied changes and the time. Returns false if this
+ * member does not lead a primary, or is not ready yet. */
+static bool follow(struct blx__keeper *keeper)
+{
+	struct blx__group *group = keeper->group;
+	int rv = 0;
+
+	if (!blx__group_is_leader(group) || !blx__machine_is_primary(group->machine)) {
+		if (keeper->term != 0) {
+			blx__leases_finish(&keeper->leases);
+			keeper->term = 0;
+		}
+		return false;
+	}
+	if (keeper->term == blx__raft_term(group->raft)) {
+		advance(keeper);
+		rv = blx__leases_follow(&keeper->leases, keeper->watches->history);
+	}
+	if (keeper->term != blx__raft_term(group->raft) || rv != 0) {
+		rv = begin(keeper);
+		keeper->term = rv == 0 ? blx__raft_term(group->raft) : 0;
+		keeper->ticked_ns = blx__mono_ns(group->env);
+	}
+	return rv == 0;
+}
+
+/* ---- revoking expired leases ----------------------------------------------------- */
+
+static void on_ended(int code, void *data, uint64_t id)
+{
+	struct blx__keeper *keeper = data;
+
+	INVARIANT(keeper->ending > 0);
+	keeper->ending--;
+	if (code == 0) {
+		keeper->ended++;
+		blx__log(BLX__LOG_INFO, "lease", "%s: lease %016" PRIx64 " has ended",
+			keeper->group->identity->name, id);
+		if (keeper->ending == 0) {
+			blx__env_post(keeper->group->env, &keeper->post);
+		}
+	} else {
+		blx__leases_again(&keeper->leases, id);
+	}
+}
+
+/* Revokes the lease if it is unchanged. */
+static void end_one(struct blx__keeper *keeper, const struct blx__lease_due *due)
+{
+	struct blx__own_write_opts opts = {
+		.here_only = true, .cb = on_ended, .data = keeper, .number = due->id};
+	uint8_t key[BLX__LEASE_KEY_LEN];
+	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
+		.key = key,
+		.key_len = sizeof key,
+		.revision = due->revision};
+	struct blx__txn txn;
+	int rv;
+
+	PRE(due->revision != 0); /* which would mean: if there is no such lease */
+	PRE(keeper->ending < BLX__KEEPER_ENDING_MAX);
+
+	blx__lease_key(due->id, key);
+	blx__txn_init(&txn);
+	rv = blx__txn_add(&txn, &line);
+	line.kind = BLX__TXN_DELETE;
+	if (rv == 0) {
+		rv = blx__txn_add(&txn, &line);
+	}
+	if (rv == 0) {
+		rv = blx__own_write(keeper->group, &txn, &opts);
+	}
+	if (rv == 0) {
+		keeper->ending++;
+	} else {
+		blx__leases_again(&keeper->leases, due->id);
+	}
+	blx__txn_finish(&txn);
+}
+
+/* get: blx__leases_due() or blx__leases_more() */
+static void end_some(struct blx__keeper *keeper,
+	size_t (*get)(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max))
+{
+	struct blx__lease_due due[BLX__KEEPER_ENDING_MAX];
+	const char *before;
+	size_t count;
+	size_t i;
+
+	if (keeper->group->stopping || !follow(keeper) || !blx__group_has_contact(keeper->group)) {
+		return;
+	}
+	INVARIANT(keeper->ending <= BLX__KEEPER_ENDING_MAX);
+	before = blx__env_does(keeper->group->env, "lease");
+	count = get(&keeper->leases, due, BLX__KEEPER_ENDING_MAX - keeper->ending);
+	for (i = 0; i < count; i++) {
+		end_one(keeper, &due[i]);
+	}
+	blx__checkpoints_tick(&keeper->checkpoints);
+	(void)blx__env_does(keeper->group->env, before);
+}
+
+/* Thousands of leases may expire together, and the next tick is far away. */
+static void on_ended_all(struct blx__post *post)
+{
+	end_some(post->data, blx__leases_more);
+}
+
+void blx__keeper_poll(struct blx__keeper *keeper)
+{
+	if (keeper->term != 0 &&
+		blx__history_last(keeper->watches->history) - keeper->leases.seen >= FOLLOW_AT) {
+		(void)follow(keeper);
+	}
+}
+
+void blx__keeper_tick(struct blx__keeper *keeper)
+{
+	end_some(keeper, blx__leases_due);
+}
+
+/* ---- renewals -------------------------------------------------------------------- */
+
+static bool id_of(const struct blx__request *request, uint64_t *ret_id)
+{
+	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
+
+	*ret_id = blx__get_u64(&reader);
+	return blx__reader_done(&reader);
+}
+
+void blx__keeper_hear(struct blx__keeper *keeper, struct blx__request *request)
+{
+	uint64_t id;
+
+	if (!id_of(request, &id)) {
+		blx__request_fail(request, BLX_EPROTO, "renew a lease: the request is malformed");
+		return;
+	}
+	if (follow(keeper)) {
+		(void)blx__leases_keep(&keeper->leases, id);
+	}
+	blx__reads_add(&keeper->group->reads, request);
+}
+
+void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request)
+{
+	struct blx__response response = {.revision = blx__machine_revision(keeper->group->machine)};
+	uint64_t id;
+
+	PRE(blx__group_is_leader(keeper->group));
+
+	if (!blx__machine_is_primary(keeper->group->machine)) {
+		blx__request_fail(request, BLX_EREADONLY,
+			"renew a lease: this cluster is not the primary; renew it there");
+	} else if (!id_of(request, &id) || !follow(keeper)) {
+		blx__request_fail(request, BLX_ENOMEM, "renew a lease: out of memory");
+	} else if (!blx__leases_keep(&keeper->leases, id)) {
+		blx__request_fail(request, BLX_ENOENT, "lease %016" PRIx64 " has ended", id);
+	} else if (!blx__checkpoints_clear(&keeper->checkpoints, id)) {
+		blx__request_move(request, BLX__REQUEST_WAITING, &keeper->group->desk->waiting);
+	} else {
+		keeper->kept++;
+		blx__request_finish(request, &response);
+	}
+}

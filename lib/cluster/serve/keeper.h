@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Expires and renews leases on the leader. watch/leases.h does the counting.
+ *
+ * Why a renewal can be relied on: it is answered only after a round of reads.h that began
+ * after it arrived is confirmed and applied. So no other leader was elected before the
+ * renewal arrived, and a later leader gives every lease its full time to live from its
+ * election on. If a previous leader's entry revoked the lease, that entry has been applied by
+ * then, and the answer is that the lease is gone. The renewal resets the time counted before
+ * it arrived. A later leader deducts the time of a checkpoint, so the lease must have none then
+ * (checkpoints.h).
+ *
+ * Why a lease never expires early: time counts only while this member leads and is in contact
+ * with a majority. Between two ticks, at most the length of two ticks counts. A process that
+ * was stopped, with all renewals waiting in its sockets, therefore counts almost none of that
+ * time. An expired lease is revoked one tick later at the earliest, by a transaction that
+ * requires it to be unchanged. Loop thread only.
+ */
+#ifndef BLX_SERVE_KEEPER_H
+#define BLX_SERVE_KEEPER_H
+
+#include "cluster/serve/checkpoints.h"
+#include "cluster/serve/watches.h"
+#include "store/request/request.h"
+#include "store/watch/leases.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Maximum number of revocations under way. Other expired leases wait until these have ended. They
+ * are applied in one turn of the loop, and each takes 10 us with one value that is bound to it. */
+#define BLX__KEEPER_ENDING_MAX 64
+
+struct blx__keeper {
+	struct blx__group *group;     /* borrowed */
+	struct blx__watches *watches; /* borrowed; own the history that the keeper follows */
+	struct blx__leases leases;
+	struct blx__checkpoints checkpoints;
+	uint64_t term;         /* the term in which this member counts time; 0: it does not count */
+	uint64_t ticked_ns;    /* when time was last counted */
+	unsigned ending;       /* revocations under way */
+	struct blx__post post; /* revokes more */
+	uint64_t kept;         /* counters: leases renewed, leases revoked */
+	uint64_t ended;
+};
+
+void blx__keeper_init(
+	struct blx__keeper *keeper, struct blx__group *group, struct blx__watches *watches);
+void blx__keeper_finish(struct blx__keeper *keeper);
+
+/* Call after changes were applied: notes leases granted and revoked, if there are many changes. */
+void blx__keeper_poll(struct blx__keeper *keeper);
+
+/* Call on each tick of the node. */
+void blx__keeper_tick(struct blx__keeper *keeper);
+
+/* Leader only: notes a BLX__OP_LEASE_KEEP request, which then continues as a read. */
+void blx__keeper_hear(struct blx__keeper *keeper, struct blx__request *request);
+
+/* Answers the renewal. Call when this leader has been confirmed since the request arrived. */
+void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request);
+
+#endif

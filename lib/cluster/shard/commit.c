@@ -1,0 +1,597 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/shard/commit.h"
+
+#include "cluster/group/group.h"
+#include "cluster/group/voter_clocks.h"
+#include "cluster/shard/errand.h"
+#include "cluster/shard/replica.h"
+#include "cluster/shard/route.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "store/request/account.h"
+
+#include <string.h>
+
+/* The deadline of an attempt, in election timeouts. Its parts are resolved before that. */
+#define DEADLINE_TIMEOUTS 3
+
+/* A group other than the home. */
+struct part {
+	uint8_t group;
+	bool may_be_prepared;
+	uint64_t ticket;
+	uint8_t *vote; /* owned; the findings point into it */
+};
+
+/* An attempt. It outlives its request if that ends first. */
+struct commit {
+	struct blx__shards *shards;
+	struct blx__request *request; /* borrowed; NULL: it has ended */
+	struct blx__command write;    /* its body is that of the request */
+	struct blx__txn_reader txn;
+	struct blx__attempt attempt;
+	uint64_t version; /* of the map */
+	uint64_t digest;
+	bool was_sent; /* an earlier attempt may have committed */
+
+	unsigned waiting;  /* for votes, and for the confirmation of the home */
+	bool is_confirmed; /* the home has had a majority since the attempt began */
+	bool is_deciding;  /* DECIDE may be applied, so only the home can abort */
+	unsigned count;
+	struct part *parts;                /* owned */
+	struct blx__findings *findings;    /* owned; by the number of the group */
+	struct blx__write_reply vetoes[2]; /* borrowed from the votes */
+
+	bool is_ahead;
+	struct blx__span anchor; /* a key of the home, in the request */
+	uint8_t anchor_group;
+	unsigned lines;
+	uint8_t groups[BLX_TXN_OPS_MAX]; /* of each line */
+};
+
+static void forget(const struct blx__holder *holder, struct blx__request *request)
+{
+	struct commit *commit = request->place;
+
+	(void)holder;
+	commit->request = NULL;
+}
+
+static const struct blx__holder holder = {.forget = forget};
+
+static void commit_free(struct commit *commit)
+{
+	unsigned i;
+
+	PRE(commit->request == NULL);
+	PRE(commit->waiting == 0); /* a vote that is in flight refers to it */
+
+	for (i = 0; i < commit->count; i++) {
+		blx__free(commit->parts[i].vote);
+	}
+	blx__free(commit->parts);
+	blx__free(commit->findings);
+	blx__free(commit);
+}
+
+static struct blx__errand_opts errand_of(struct commit *commit, unsigned group, blx__errand_cb cb)
+{
+	struct blx__errand_opts opts = {
+		.owner = commit->shards->system, .group = group, .cb = cb, .data = commit};
+
+	if (commit->request != NULL) {
+		opts.timeout_ms = blx__request_left_ms(commit->request) + 1;
+		opts.subject = &commit->request->subject;
+		opts.write = &commit->write;
+	}
+	return opts;
+}
+
+/* ---- the answer ------------------------------------------------------------------- */
+
+/* Ends the request with the reply to its write. */
+static void answer(struct commit *commit, const struct blx__write_reply *reply, bool is_final)
+{
+	struct blx__response response = {.code = reply->code,
+		.revision = reply->revision,
+		.message = (const char *)reply->why.data,
+		.message_len = reply->why.len,
+		.body = reply->body.data,
+		.body_len = reply->body.len};
+
+	if (commit->request == NULL) {
+		return;
+	}
+	if (reply->code != 0) {
+		response.for_all_copies = is_final;
+		response.outcome = !is_final && commit->request->maybe_applied
+					   ? BLX_OUTCOME_UNKNOWN
+					   : BLX_OUTCOME_NOT_APPLIED;
+	}
+	if (reply->code != 0 && reply->why.len == 0) {
+		response.message = blx_strerror(reply->code);
+		response.message_len = strlen(response.message);
+	}
+	blx__request_finish(commit->request, &response);
+}
+
+static bool is_final(int code)
+{
+	return code != BLX_ESESSION && code != BLX_EBUSY && !blx__code_is_again(code);
+}
+
+/* Ends the request with the error of a step. */
+static void refuse(struct commit *commit, const struct blx__response *response)
+{
+	struct blx__write_reply reply = {.code = response->code != 0 ? response->code : BLX_EPROTO,
+		.revision = response->revision,
+		.why = {(const uint8_t *)response->message, response->message_len}};
+
+	answer(commit, &reply, false);
+}
+
+static void refuse_with(struct commit *commit, int code, const char *text)
+{
+	refuse(commit, &(struct blx__response){
+			       .code = code, .message = text, .message_len = strlen(text)});
+}
+
+/* ---- 3. finish -------------------------------------------------------------------- */
+
+/* Nobody waits for these. The leader of a group resolves a part whose command is lost. */
+static void finish(struct commit *commit, const struct blx__decision *decision)
+{
+	unsigned i;
+
+	PRE(commit->waiting == 0); /* or a part could be prepared afterwards */
+	/* Only the home commits. */
+	PRE(decision->verdict == BLX__VERDICT_ABORT || commit->is_deciding);
+
+	for (i = 0; i < commit->count; i++) {
+		const struct part *part = &commit->parts[i];
+		struct blx__errand_opts opts = {
+			.owner = commit->shards->system, .group = part->group};
+		uint8_t entry[BLX__FINISH_LEN];
+		struct blx__ledger_command command = {
+			.verb = BLX__VERB_FINISH, .bytes = {entry, sizeof entry}};
+
+		blx__store_u64(entry, commit->attempt.id);
+		blx__store_u64(entry + 8, part->ticket);
+		entry[16] = decision->verdict;
+		if (part->may_be_prepared) {
+			(void)blx__errand_command(&opts, &command);
+		}
+	}
+	commit->shards->counters.commits += decision->verdict != BLX__VERDICT_ABORT;
+	commit->shards->counters.aborts += decision->verdict == BLX__VERDICT_ABORT;
+}
+
+static void abort_parts(struct commit *commit)
+{
+	PRE(!commit->is_deciding);
+
+	finish(commit, &(struct blx__decision){.verdict = BLX__VERDICT_ABORT});
+	commit_free(commit);
+}
+
+/* ---- 2. decide -------------------------------------------------------------------- */
+
+static void on_asked(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct blx__reader reader = blx__reader_of(response->body, response->body_len);
+	struct blx__decision decision = blx__decision_get(&reader);
+
+	(void)tag;
+	if (response->code == 0 && blx__reader_done(&reader)) {
+		finish(data, &decision);
+	}
+	commit_free(data);
+}
+
+/* The command may still be applied, so only the home can abort it now. */
+static void ask_home(struct commit *commit)
+{
+	struct blx__errand_opts opts = errand_of(commit, commit->attempt.home, on_asked);
+	struct blx__ledger_command ask = {.verb = BLX__VERB_ASK, .attempt = commit->attempt};
+
+	PRE(commit->is_deciding);
+
+	if (!blx__errand_command(&opts, &ask)) {
+		commit_free(commit);
+	}
+}
+
+/* Returns whether no copy of the command has reached a log, because the home has no leader. */
+static bool is_undelivered(const struct blx__response *response)
+{
+	return (response->code == BLX_ENOQUORUM || response->code == BLX_ETIMEOUT) &&
+	       response->outcome == BLX_OUTCOME_NOT_APPLIED;
+}
+
+static int64_t span_ms(const struct blx__group *system)
+{
+	return DEADLINE_TIMEOUTS * (int64_t)system->opts.election_timeout_ms;
+}
+
+static void on_ruling(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct commit *commit = data;
+	struct blx__shards *shards = commit->shards;
+	struct blx__ruling ruling;
+	bool is_ruled =
+		response->code == 0 && blx__ruling_get(response->body, response->body_len, &ruling);
+
+	(void)tag;
+	INVARIANT(commit->is_deciding);
+	if (commit->request != NULL && (is_ruled ? ruling.verdict == BLX__VERDICT_ABORT
+						 : response->outcome == BLX_OUTCOME_NOT_APPLIED)) {
+		/* After its deadline, the home may have forgotten a verdict. Then a part was
+		 * resolved. */
+		commit->request->maybe_applied =
+			commit->was_sent ||
+			(is_ruled && (uint64_t)ruling.time_ms > commit->attempt.deadline_ms);
+	}
+	if (!is_ruled) {
+		refuse(commit, response);
+		commit->is_deciding = !is_undelivered(response);
+		(commit->is_deciding ? ask_home : abort_parts)(commit);
+		return;
+	}
+	shards->ahead_ms[commit->attempt.home] =
+		blx__voter_clocks_lead_ms(shards->system, ruling.time_ms, span_ms(shards->system));
+	finish(commit, &(struct blx__decision){.verdict = ruling.verdict});
+	answer(commit, &ruling.reply, is_final(ruling.reply.code));
+	commit_free(commit);
+}
+
+static struct blx__ledger_command command_of(
+	const struct commit *commit, uint8_t verb, const struct blx__buf *txn)
+{
+	return (struct blx__ledger_command){.verb = verb,
+		.attempt = commit->attempt,
+		.digest = commit->digest,
+		.version = commit->version,
+		.txn = {txn->data, txn->len}};
+}
+
+static struct blx__txn_split split_of(const struct commit *commit)
+{
+	return (struct blx__txn_split){
+		.txn = &commit->txn, .groups = commit->groups, .home = commit->attempt.home};
+}
+
+/* bytes: for the foreign results of both branches, the rest, the tickets, and the home's keys. */
+static int send_rest(struct commit *commit, struct blx__buf bytes[5])
+{
+	struct blx__errand_opts opts = errand_of(commit, commit->attempt.home, on_ruling);
+	struct blx__txn_split split = split_of(commit);
+	struct blx__ledger_command command;
+	int rv = blx__txn_rest(&split, commit->findings, &bytes[2], bytes);
+	unsigned i;
+
+	if (rv != 0 || bytes[BLX__THEN].len + bytes[BLX__ELSE].len > BLX__FOREIGN_MAX) {
+		return rv != 0 ? rv : BLX_ETOOBIG;
+	}
+	for (i = 0; i < commit->count; i++) {
+		INVARIANT(commit->parts[i].ticket != 0); /* each part has voted, and is locked */
+		blx__put_u8(&bytes[3], commit->parts[i].group);
+		blx__put_u64(&bytes[3], commit->parts[i].ticket);
+	}
+	command = command_of(commit, BLX__VERB_DECIDE, &bytes[2]);
+	blx__txn_home_keys(&split, &bytes[4]);
+	command.bytes = (struct blx__span){bytes[4].data, bytes[4].len};
+	command.tickets = (struct blx__span){bytes[3].data, bytes[3].len};
+	for (i = BLX__THEN; i <= BLX__ELSE; i++) {
+		command.foreign[i] = (struct blx__span){bytes[i].data, bytes[i].len};
+		command.vetoes[i] = commit->vetoes[i];
+	}
+	return blx__buf_ok(&bytes[3]) && blx__buf_ok(&bytes[4]) &&
+			       blx__errand_command(&opts, &command)
+		       ? 0
+		       : BLX_ENOMEM;
+}
+
+static void decide(struct commit *commit)
+{
+	struct blx__buf bytes[5] = {{0}};
+	unsigned i;
+	int rv;
+
+	PRE(commit->waiting == 0 && !commit->is_deciding);
+	PRE(commit->is_confirmed || commit->count == 0);
+
+	rv = send_rest(commit, bytes);
+	for (i = 0; i < 5; i++) {
+		blx__buf_finish(&bytes[i]);
+	}
+	if (rv == 0) {
+		commit->is_deciding = true;
+		commit->request->maybe_applied = true;
+		commit->request->group = commit->attempt.home;
+		return;
+	}
+	refuse_with(commit, rv,
+		rv == BLX_ETOOBIG
+			? "its paths are in several groups, so its gets may return at most 2 MiB"
+			: blx_strerror(rv));
+	abort_parts(commit);
+}
+
+/* ---- 1. prepare ------------------------------------------------------------------- */
+
+static void take_vote(
+	struct commit *commit, struct part *part, const struct blx__response *response)
+{
+	struct blx__vote vote;
+	int i;
+
+	if (response->code != 0) {
+		part->may_be_prepared = response->outcome != BLX_OUTCOME_NOT_APPLIED;
+		refuse(commit, response);
+		return;
+	}
+	part->vote = blx__memdup(response->body, response->body_len);
+	if (part->vote == NULL) {
+		refuse_with(commit, BLX_ENOMEM, "out of memory");
+	} else if (!blx__vote_get(part->vote, response->body_len, &vote)) {
+		refuse_with(commit, BLX_EPROTO, "the answer of a group is malformed");
+	} else if (vote.ticket == 0) {
+		answer(commit, &vote.reply, true);
+	} else {
+		part->ticket = vote.ticket;
+		commit->findings[part->group] = vote.findings;
+		for (i = BLX__THEN; i <= BLX__ELSE; i++) {
+			commit->vetoes[i] =
+				vote.vetoes[i].code != 0 ? vote.vetoes[i] : commit->vetoes[i];
+		}
+	}
+}
+
+/* Names a group that has not answered, for the message if the request times out. */
+static void note_awaited(struct commit *commit)
+{
+	unsigned i = 0;
+
+	while (i < commit->count && commit->parts[i].ticket != 0) {
+		i++;
+	}
+	commit->request->group = i < commit->count ? commit->parts[i].group : commit->attempt.home;
+}
+
+/* Call after each vote, and after the confirmation. One that fails has ended the request. */
+static void count_answer(struct commit *commit)
+{
+	PRE(commit->waiting > 0);
+	PRE(!commit->is_deciding); /* all keys are locked before the decision */
+
+	if (--commit->waiting > 0) {
+		if (commit->request != NULL) {
+			note_awaited(commit);
+		}
+	} else if (commit->request != NULL) {
+		decide(commit);
+	} else {
+		abort_parts(commit);
+	}
+}
+
+static void on_vote(const struct blx__response *response, void *data, uint64_t i)
+{
+	struct commit *commit = data;
+
+	take_vote(commit, &commit->parts[i], response);
+	count_answer(commit);
+}
+
+/* If the home is only slow or elects a leader, the write is repeated without its locks. */
+static void on_confirmed(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct commit *commit = data;
+
+	(void)tag;
+	commit->is_confirmed = response->code == 0;
+	if (!commit->is_confirmed && commit->request != NULL) {
+		commit->request->group = commit->attempt.home;
+		if (blx_err_is_temporary(response->code)) {
+			refuse_with(commit, BLX__ELOCKED, "the home group has not answered");
+		} else {
+			refuse(commit, response);
+		}
+	}
+	count_answer(commit);
+}
+
+/* Asks for a read index, which proves that a majority of the home is there. */
+static bool confirm_home(struct commit *commit)
+{
+	struct blx__group *system = commit->shards->system;
+	struct blx__errand_opts opts = {.owner = system,
+		.group = commit->attempt.home,
+		.timeout_ms = system->opts.election_timeout_ms,
+		.cb = on_confirmed,
+		.data = commit};
+	struct blx__buf body = {0};
+	bool is_sent = blx__errand_start(&opts, BLX__OP_READ_INDEX, &body);
+
+	commit->waiting += is_sent;
+	return is_sent;
+}
+
+static bool prepare(struct commit *commit, unsigned i)
+{
+	struct blx__errand_opts opts = errand_of(commit, commit->parts[i].group, on_vote);
+	struct blx__txn_split split = split_of(commit);
+	struct blx__ledger_command command;
+	struct blx__buf txn;
+	bool is_sent = false;
+
+	PRE(opts.group != commit->attempt.home && opts.group != BLX__SYSTEM_GROUP);
+	PRE(!commit->parts[i].may_be_prepared); /* one vote for each part */
+
+	blx__buf_init(&txn);
+	opts.tag = i;
+	if (blx__txn_part(&split, opts.group, &txn) == 0) {
+		command = command_of(commit, BLX__VERB_PREPARE, &txn);
+		is_sent = blx__errand_command(&opts, &command);
+	}
+	blx__buf_finish(&txn);
+	commit->parts[i].may_be_prepared = is_sent;
+	commit->waiting += is_sent;
+	return is_sent;
+}
+
+/* ---- the beginning ---------------------------------------------------------------- */
+
+static int note_line(void *data, const struct blx__txn_line *line)
+{
+	struct commit *commit = data;
+	unsigned group = blx__shard_map_group(
+		commit->shards->map, line->key, line->key_len, commit->is_ahead);
+	bool is_first = commit->lines == 0;
+
+	commit->groups[commit->lines++] = (uint8_t)group;
+	if (is_first || (commit->anchor_group != BLX__SYSTEM_GROUP &&
+				(group == BLX__SYSTEM_GROUP ||
+					blx__key_compare(line->key, line->key_len,
+						commit->anchor.data, commit->anchor.len) < 0))) {
+		commit->anchor = (struct blx__span){line->key, line->key_len};
+		commit->anchor_group = (uint8_t)group;
+	}
+	return 0;
+}
+
+/* Finds the home and the other groups. BLX_ENOMEM. */
+static int divide(struct commit *commit)
+{
+	bool has_part[BLX__GROUPS_MAX] = {false};
+	unsigned greatest = 0;
+	unsigned count = 0;
+	unsigned i;
+
+	(void)blx__txn_visit(&commit->txn, note_line, commit);
+	commit->attempt.home = commit->anchor_group;
+	for (i = 0; i < commit->lines; i++) {
+		unsigned group = commit->groups[i];
+
+		count += group != commit->attempt.home && !has_part[group];
+		has_part[group] = group != commit->attempt.home;
+		greatest = group > greatest ? group : greatest;
+	}
+	INVARIANT((count > 0 || blx__commit_is_of_deciders(commit->request)) &&
+		  !has_part[BLX__SYSTEM_GROUP]);
+	commit->parts = blx__calloc(count + 1, sizeof *commit->parts);
+	commit->findings = blx__calloc(greatest + 1, sizeof *commit->findings);
+	if (commit->parts == NULL || commit->findings == NULL) {
+		return BLX_ENOMEM;
+	}
+	for (i = 1; i <= greatest; i++) {
+		if (has_part[i]) {
+			commit->parts[commit->count++].group = (uint8_t)i;
+		}
+	}
+	return 0;
+}
+
+/* Refuses what would take locks in vain. Each group checks its part again. */
+static int check(struct commit *commit, blx_error *error)
+{
+	struct blx__request *request = commit->request;
+	struct blx__machine *system = commit->shards->system->machine;
+	struct blx__command_first first;
+	int rv = blx__command_check_first(request->body, request->body_len, &first, error);
+
+	if (rv != 0) {
+		request->is_at_fault = rv != BLX_ENOMEM && rv != BLX_EVERSION;
+		return rv;
+	}
+	commit->write = first.command;
+	if (commit->write.session == 0 && !blx__commit_is_of_deciders(request)) {
+		return blx__error_set(
+			error, BLX_EINVAL, "a transaction over several groups needs a session");
+	}
+	rv = blx__machine_may(
+		system, system, &request->subject, &commit->write, &first.effort, error);
+	/* The steps have no account at this member. */
+	rv = rv != 0 ? rv : blx__account_charge(request, first.effort.ns, error);
+	return rv != 0 ? rv
+		       : blx__txn_read(commit->write.body, commit->write.body_len, false,
+				 &commit->txn, error);
+}
+
+static bool has_no_quorum(const struct blx__shards *shards, unsigned group)
+{
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
+
+	return (replica == NULL || replica->group.leader == 0) &&
+	       blx__shards_is_leaderless(shards, group);
+}
+
+/* Ends the request if one of its groups is known to have no quorum. Returns whether it has. */
+static bool ends_without_quorum(struct commit *commit)
+{
+	unsigned i;
+
+	for (i = 0; i < commit->lines; i++) {
+		if (has_no_quorum(commit->shards, commit->groups[i])) {
+			commit->request->group = commit->groups[i];
+			blx__route_fail_without_quorum(commit->shards, commit->request);
+			return true;
+		}
+	}
+	return false;
+}
+
+static void prepare_all(struct commit *commit)
+{
+	struct blx__group *system = commit->shards->system;
+	int64_t time_ms =
+		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[commit->attempt.home];
+	unsigned i = 0;
+
+	commit->digest = blx__command_digest(&commit->write);
+	commit->attempt.id = blx__random_u64(system->env) | 1;
+	commit->attempt.deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
+	if (commit->count == 0) {
+		decide(commit);
+		return;
+	}
+	note_awaited(commit);
+	while (i < commit->count && prepare(commit, i)) {
+		i++;
+	}
+	if (i < commit->count || !confirm_home(commit)) {
+		refuse_with(commit, BLX_ENOMEM, "out of memory");
+	}
+	if (commit->waiting == 0) {
+		commit_free(commit);
+	}
+}
+
+void blx__commit_begin(struct blx__shards *shards, struct blx__request *request, bool is_ahead)
+{
+	struct commit *commit = blx__calloc(1, sizeof *commit);
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	if (commit == NULL) {
+		blx__request_fail(request, BLX_ENOMEM, "out of memory");
+		return;
+	}
+	commit->shards = shards;
+	commit->request = request;
+	commit->version = shards->map->version;
+	commit->was_sent = request->maybe_applied;
+	commit->is_ahead = is_ahead;
+	blx__request_hold(request, BLX__REQUEST_WORKING, &request->desk->working, &holder, commit);
+	rv = check(commit, &why);
+	if (rv == 0 && divide(commit) != 0) {
+		rv = blx__error_set(&why, BLX_ENOMEM, "out of memory");
+	}
+	if (rv != 0) {
+		blx__request_fail(request, rv, "%s", why.message);
+	} else if (!ends_without_quorum(commit)) {
+		prepare_all(commit);
+		return;
+	}
+	commit_free(commit);
+}

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/shard/tend.h"
+
+#include "cluster/shard/replica.h"
+#include "core/base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A learner is promoted when it lacks no more entries than this. libraft sees to the rest. */
+#define LAG_MAX 64
+
+/* In election timeouts: how long a learner may make no progress, and the pause between two attempts
+ * to hand over. */
+#define STUCK_TIMEOUTS    10
+#define TRANSFER_TIMEOUTS 3
+
+struct blx__member blx__tend_member(uint64_t id)
+{
+	struct blx__member member = {.id = id, .role = BLX__VOTER};
+
+	(void)snprintf(member.name, sizeof member.name, "m%" PRIu64, id);
+	(void)snprintf(member.address, sizeof member.address, "m%" PRIu64 ":1", id);
+	return member;
+}
+
+static bool change(struct blx__replica *replica, enum blx__own_change what, uint64_t id)
+{
+	static const char *const texts[] = {[BLX__CHANGE_ADD_KNOWN] = "gets a replica on",
+		[BLX__CHANGE_PROMOTE] = "promotes",
+		[BLX__CHANGE_DEMOTE] = "demotes",
+		[BLX__CHANGE_REMOVE] = "gives up the replica on"};
+	struct blx__group *group = &replica->group;
+	struct blx__member member = blx__tend_member(id);
+	char name[BLX__NAME_LEN_MAX + 32];
+
+	if (texts[what] != NULL) {
+		blx__log(BLX__LOG_INFO, "group", "%s: group %u %s %s", group->identity->name,
+			group->number, texts[what],
+			blx__group_member_name(group, id, name, sizeof name));
+	}
+	blx__io_wake(group->io);
+	blx__changes_make(&group->changes, what, &member);
+	return true;
+}
+
+static bool is_there(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__group *group = &replica->group;
+
+	return id == group->identity->id ||
+	       (blx__peers_connected(group->peers, id) &&
+		       blx__shards_is_open_at(replica->shards, id, group->number));
+}
+
+static bool has_caught_up(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__raft *raft = replica->group.raft;
+	uint64_t match = blx__raft_match(raft, id);
+
+	return is_there(replica, id) && match >= blx__raft_conf_index(raft) &&
+	       match + LAG_MAX >= blx__raft_committed(raft);
+}
+
+/* A far member is always some entries behind a busy leader. */
+static bool keeps_up(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__raft *raft = replica->group.raft;
+
+	return has_caught_up(replica, id) ||
+	       (is_there(replica, id) && blx__raft_match(raft, id) >= blx__raft_conf_index(raft) &&
+		       blx__commit_marks_reached(&replica->tend.marks, &replica->group, id));
+}
+
+/* A learner may have dropped its replica and begun another. libraft does not believe that a log has
+ * become shorter. */
+static bool is_stuck(struct blx__replica *replica, struct blx__laggard *laggard, uint64_t id)
+{
+	const struct blx__group *group = &replica->group;
+	uint64_t match = blx__raft_match(group->raft, id);
+	uint64_t now = blx__mono_ns(group->env);
+
+	if (laggard->id != id || laggard->match != match ||
+		blx__raft_offered(group->raft, id) != 0 || !is_there(replica, id)) {
+		*laggard = (struct blx__laggard){.id = id, .match = match, .match_ns = now};
+	}
+	return now - laggard->match_ns > STUCK_TIMEOUTS * blx__shards_timeout_ns(replica->shards);
+}
+
+/* Takes a step towards a vote for the member. Returns whether it has begun a change. */
+static bool bring_in(struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__member *member =
+		blx__members_find(blx__group_members(&replica->group), id);
+
+	if (member == NULL) {
+		replica->tend.learner.id = 0;
+		return is_there(replica, id) && change(replica, BLX__CHANGE_ADD_KNOWN, id);
+	}
+	if (member->role == BLX__SPARE) {
+		return change(replica, BLX__CHANGE_LEARN, id);
+	}
+	if (member->role == BLX__VOTER) {
+		return false;
+	}
+	if (keeps_up(replica, id)) {
+		return change(replica, BLX__CHANGE_PROMOTE, id);
+	}
+	return is_stuck(replica, &replica->tend.learner, id) &&
+	       change(replica, BLX__CHANGE_REMOVE, id);
+}
+
+static bool is_listener(const struct blx__replica *replica, uint64_t id)
+{
+	return blx__shards_is_listener(replica->shards, id, replica->group.number);
+}
+
+/* Takes a step towards a replica on each member. Only one that lags is watched at a time. */
+static void bring_in_listeners(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__members *all = blx__group_members(group->system);
+	uint64_t lagging = 0;
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		uint64_t id = all->list[i].id;
+		const struct blx__member *member = blx__members_find(blx__group_members(group), id);
+
+		if (!is_listener(replica, id) || !is_there(replica, id)) {
+			continue;
+		}
+		if (member == NULL || member->role == BLX__SPARE) {
+			(void)change(replica,
+				member == NULL ? BLX__CHANGE_ADD_KNOWN : BLX__CHANGE_LEARN, id);
+			return;
+		}
+		if (member->role == BLX__LEARNER &&
+			blx__raft_match(group->raft, id) < blx__raft_committed(group->raft) &&
+			(lagging == 0 || id == replica->tend.listener.id)) {
+			lagging = id;
+		}
+	}
+	if (lagging == 0) {
+		replica->tend.listener.id = 0;
+	} else if (is_stuck(replica, &replica->tend.listener, lagging)) {
+		replica->tend.listener.id = 0;
+		(void)change(replica, BLX__CHANGE_REMOVE, lagging);
+	}
+}
+
+static bool transfer(struct blx__replica *replica, uint64_t id)
+{
+	struct blx__group *group = &replica->group;
+	uint64_t now = blx__mono_ns(group->env);
+
+	if (replica->tend.transfer_ns != 0 &&
+		now - replica->tend.transfer_ns <
+			TRANSFER_TIMEOUTS * blx__shards_timeout_ns(replica->shards)) {
+		return false;
+	}
+	replica->tend.transfer_ns = now;
+	blx__io_wake(group->io);
+	return blx__changes_transfer_begin(group, id) == 0;
+}
+
+/* Returns a wanted voter that could lead at once. 0: none. */
+static uint64_t successor(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__members *members = blx__group_members(group);
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && member->id != group->identity->id &&
+			(wanted == NULL || blx__replicas_have(wanted, member->id)) &&
+			has_caught_up(replica, member->id)) {
+			return member->id;
+		}
+	}
+	return 0;
+}
+
+/* Returns whether the wanted members all vote, and a majority of them is there. */
+static bool can_do_with(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	const struct blx__members *members = blx__group_members(&replica->group);
+	unsigned there = 0;
+	unsigned i;
+
+	for (i = 0; i < wanted->count; i++) {
+		const struct blx__member *member = blx__members_find(members, wanted->ids[i]);
+
+		if (member == NULL || member->role != BLX__VOTER) {
+			return false;
+		}
+		there += is_there(replica, member->id);
+	}
+	return 2 * there > wanted->count;
+}
+
+/* Removes a member that is not wanted: first those that are away, and this one last. */
+static bool take_out(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	const struct blx__members *members = blx__group_members(&replica->group);
+	uint64_t own = replica->group.identity->id;
+	uint64_t voter = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id == own || blx__replicas_have(wanted, id) ||
+			(members->list[i].role != BLX__VOTER && is_listener(replica, id))) {
+			continue;
+		}
+		if (members->list[i].role != BLX__VOTER) {
+			return change(replica, BLX__CHANGE_REMOVE, id);
+		}
+		voter = voter == 0 || !is_there(replica, id) ? id : voter;
+	}
+	if (!can_do_with(replica, wanted)) {
+		return false;
+	}
+	if (voter != 0) {
+		return change(replica,
+			is_listener(replica, voter) ? BLX__CHANGE_DEMOTE : BLX__CHANGE_REMOVE,
+			voter);
+	}
+	voter = blx__replicas_have(wanted, own) ? 0 : successor(replica, wanted);
+	return voter != 0 && transfer(replica, voter);
+}
+
+void blx__tend_tick(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	const struct blx__map_group *planned;
+	const struct blx__member *leader;
+	unsigned i;
+
+	blx__commit_marks_tick(&replica->tend.marks, group);
+	if (!blx__replica_leads(replica) || !blx__guard_may_change(group->guard) ||
+		group->changes.running || !blx__shards_map_is_current(replica->shards) ||
+		!blx__shard_map_has(replica->shards->map, group->number)) {
+		return;
+	}
+	planned = &replica->shards->map->groups[group->number];
+	if (take_out(replica, &planned->wanted)) {
+		return;
+	}
+	for (i = 0; i < planned->wanted.count; i++) {
+		if (bring_in(replica, planned->wanted.ids[i])) {
+			return;
+		}
+	}
+	leader = blx__members_find(blx__group_members(group), planned->leader);
+	if (leader != NULL && leader->id != group->identity->id && leader->role == BLX__VOTER &&
+		keeps_up(replica, leader->id) && !blx__disk_is_full(&group->disk, leader->id) &&
+		transfer(replica, leader->id)) {
+		return;
+	}
+	if (blx__shard_map_has_services(replica->shards->map, group->number)) {
+		bring_in_listeners(replica);
+	}
+}
+
+bool blx__tend_hand_over(struct blx__replica *replica)
+{
+	struct blx__group *group = &replica->group;
+	uint64_t id;
+
+	if (!blx__group_is_leader(group) || !blx__group_has_contact(group)) {
+		return false;
+	}
+	if (blx__raft_transferring(group->raft)) {
+		return true;
+	}
+	id = successor(replica, NULL);
+	blx__io_wake(group->io);
+	return id != 0 && blx__changes_transfer_begin(group, id) == 0;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Versions of the formats in which members store and exchange data, and the items that each
+ * version adds to their extensions (base/ext.h). All formats share one version.
+ *
+ * A member reads every version up to its own. The cluster version is the least of its
+ * members' (group/version.h). No member writes an item of a newer version than that.
+ */
+#ifndef BLX_BASE_FORMAT_H
+#define BLX_BASE_FORMAT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Increase this together with a new row of items in format.c. */
+#define BLX__FORMAT 4
+
+/* The first version with several groups: machine/shard/ledger.h. */
+#define BLX__FORMAT_GROUPS 3
+
+/* The first version in which the log tells which entries are committed: wal/record.h. */
+#define BLX__FORMAT_COMMIT 3
+
+/* The first version in which hosts report their gates, and announce their shutdown. */
+#define BLX__FORMAT_HOST_REPORTS 4
+
+/* The first version in which members compare their replicas: group/compare.h. */
+#define BLX__FORMAT_DIGESTS 4
+
+/* The formats that have an extension. */
+enum blx__format_place {
+	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */
+	BLX__FORMAT_COMMAND = 1,  /* machine/command.h */
+	BLX__FORMAT_CALL = 2,     /* request/protocol.h */
+	BLX__FORMAT_HELLO = 3,    /* rpc/hello.h */
+	BLX__FORMAT_SESSION = 4,  /* machine/session/caller.h */
+	BLX__FORMAT_SNAPSHOT = 5, /* snapshot/meta.h */
+	BLX__FORMAT_PLACES = 6
+};
+
+/* Returns the newest version that this member reads and writes. */
+uint32_t blx__format(void);
+
+/* Returns the items that may be in the extension up to this version, as a set of bits. */
+uint64_t blx__format_items(enum blx__format_place place, uint32_t version);
+
+/* Returns whether this item may be in the extension. */
+bool blx__format_has(enum blx__format_place place, uint32_t version, unsigned item);
+
+#endif

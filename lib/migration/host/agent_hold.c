@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the guard and the gate which units may run here, and until when. */
+#include "migration/host/agent_impl.h"
+
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "core/base/mem.h"
+
+/* The gate must not allow a unit that this host refuses to touch. */
+static bool is_to_be_held(const struct blx__agent_entry *entry)
+{
+	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
+	       entry->revision != 0 && !entry->is_doubted && !blx__agent_is_fenced(entry) &&
+	       (entry->wish.receiving ||
+		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
+			       entry->driver->is_prepared(entry)));
+}
+
+void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
+{
+	agent->held = error->code == 0;
+	if (!agent->held) {
+		agent->hold_due = true;
+	} else {
+		blx__agent_note_gates_closed(agent);
+	}
+	if (error->code != agent->hold_code && !agent->held) {
+		blx__log(BLX__LOG_ERROR, "agent", "%s: starts no services: %s", agent->node,
+			error->message);
+	}
+	agent->hold_code = error->code;
+}
+
+void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error))
+{
+	struct blx__hold hold = {.until_ns = agent->lease_until_ns, .done = done, .data = agent};
+	struct blx__hold_unit *units = blx__calloc(agent->count + 1, sizeof *units);
+	blx_error error = BLX_ERROR_INIT;
+	struct blx__list *at;
+
+	PRE(!agent->holding);
+	PRE(agent->lease_until_ns != 0 || agent->stands_down); /* without a lease nothing may run */
+
+	if (hold.until_ns == 0) {
+		hold.until_ns = agent->ops->mono_ns(agent->data); /* ends that of a previous run */
+	}
+	if (units == NULL) {
+		return;
+	}
+	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		struct blx__agent_entry *entry =
+			blx__container_of(at, struct blx__agent_entry, link);
+
+		entry->is_held = is_to_be_held(entry);
+		if (entry->is_held) {
+			entry->may_be_held = true;
+			INVARIANT(hold.count < agent->count);
+			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,
+				.unit = entry->unit,
+				.epoch = (uint64_t)(entry->wish.receiving
+							    ? entry->wish.receiver_epoch
+							    : entry->wish.epoch),
+				.incoming = entry->wish.receiving};
+		}
+	}
+	hold.units = units;
+	agent->hold_due = false;
+	agent->holding = agent->units->ops->hold(agent->units, &hold, &error) == BLX__HOLD_LATER;
+	if (!agent->holding) {
+		blx__agent_note_held(agent, &error);
+	}
+	blx__free(units);
+}

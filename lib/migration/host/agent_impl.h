@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Internals of the agent. agent.c decides which units to manage, agent_watch.c watches them,
+ * agent_do.c acts on them, through a driver. */
+#ifndef BLX_HOST_AGENT_IMPL_H
+#define BLX_HOST_AGENT_IMPL_H
+
+#include "migration/host/agent.h"
+#include "migration/host/driver.h"
+#include "store/record/structs.h"
+
+struct blx__vm_job;
+
+struct blx__agent_call {
+	struct blx__agent_entry *entry; /* borrowed; it outlives the call */
+	struct blx__unit_call unit;
+	struct blx__unit_setup setup;
+	struct blx__service *service; /* owned; setup borrows from it */
+	const char *argv[BLX__WORDS_MAX + 1];
+	int64_t epoch;
+	int64_t restart;
+	uint64_t began_ns;
+	bool busy;
+	bool was_up;    /* the unit, when a start began */
+	bool is_racing; /* a stop that began during a start; systemd may get them in either order */
+	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
+};
+
+/* A service and its unit. */
+struct blx__agent_entry {
+	struct blx__list link;
+	struct blx__agent *agent; /* borrowed */
+	char service[BLX_NAME_SIZE];
+	size_t key_len;
+	uint8_t key[BLX_NAME_SIZE]; /* the name, encoded as in keys */
+	uint64_t revision;          /* revision of the record behind wish; 0: no record */
+	uint64_t created;           /* create revision of that record */
+	bool stray;                 /* has no record; stop the unit if it runs */
+	bool inherited;  /* has a record, but its unit may be left from a removed service */
+	bool loser;      /* its unit belongs to an older service */
+	bool is_doubted; /* its record is not confirmed: leave the unit as it is */
+	struct blx__agent_wish wish;
+	const struct blx__driver *driver;
+	char manager[BLX__MANAGER_SIZE];
+	char unit[BLX_UNIT_NAME_SIZE];
+	char program[BLX__DETAIL_MAX]; /* from its command line; empty: an installed unit */
+	bool relevant;                 /* the record concerns this node */
+	bool was_given;                /* this host has owned the service in this run */
+	bool watches_former; /* the record names another unit or program, but this one runs */
+	int64_t gate_token;  /* to report for the first start; 0: none */
+	bool asked;          /* a migration or a client asks about it */
+	uint64_t asked_ns;
+
+	bool is_held; /* by the last hold, which may not have taken effect yet */
+	/* No hold without the unit has taken effect since the last one with it, or in this run. */
+	bool may_be_held;
+
+	struct blx__unit_watch watch;
+	bool watching;
+	blx_error refused;   /* why this host does not touch the unit */
+	uint64_t refused_ns; /* when that became known, if it was after the watch began */
+	blx_unit_status status;
+	bool known;          /* status is valid */
+	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
+	uint64_t changed_ns;
+	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
+	bool ran;         /* the unit was up, and its end has not been reported */
+	bool lapsed;      /* it went down without a host lease, and was not started since */
+	int64_t restarts; /* restarts by systemd, including a pending one; -1: unknown */
+	bool crashed;     /* restarts has grown and that is not reported yet */
+	char crash[sizeof(((blx_unit_status *)0)->cause)]; /* the cause; empty: unknown */
+	uint64_t silent_ns;                                /* since when the status is unknown */
+
+	struct blx__agent_call start; /* or restart */
+	struct blx__agent_call stop;  /* or kill */
+	uint64_t retry_ns;            /* earliest time of the next start; below, of the next stop */
+	uint64_t stop_again_ns;
+	int64_t set_up;
+	int64_t restarted;
+	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */
+	blx_error failed;     /* error of the last start; code 0: nothing to report */
+	uint64_t failed_ns;
+	bool stop_failed;
+	uint64_t report;    /* number of the report under way; 0: none */
+	int reported;       /* the state that it reports */
+	bool says_restarts; /* it says that systemd starts the unit again */
+	bool said_restarts; /* the last report that was applied says so */
+
+	/* Of a VM. */
+	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
+	int64_t prepared;             /* the epoch whose addresses the runner has; 0: unknown */
+	struct blx__vm_job *question; /* owned, like the next; NULL: none */
+	struct blx__vm_job *move;
+	uint64_t progress_ns; /* when the progress of a copy was last written */
+};
+
+/* ---- agent.c ---- */
+
+/* Decodes the record of the entry's service from the tree. NULL: its revision is not that of
+ * the wish, or out of memory. The caller frees the record and its extra. */
+struct blx__service *blx__agent_read(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree);
+
+/* Returns whether this host's lease is valid, and the guard and the gate know its units. */
+static inline bool blx__agent_is_licensed(const struct blx__agent *agent)
+{
+	return agent->held && !agent->stands_down &&
+	       agent->lease_until_ns > agent->ops->mono_ns(agent->data);
+}
+
+/* Returns whether this host was fenced after it got the service. Another one may then have the
+ * service, whatever the record here says (scheduler/lapse.c). */
+static inline bool blx__agent_is_fenced(const struct blx__agent_entry *entry)
+{
+	return entry->wish.owned && !entry->wish.shared &&
+	       entry->wish.lease_epoch < entry->agent->lease_epoch;
+}
+
+/* Returns whether the host lease is valid, and counts for this service. */
+static inline bool blx__agent_covers(const struct blx__agent_entry *entry)
+{
+	return blx__agent_is_licensed(entry->agent) && !entry->is_doubted &&
+	       !blx__agent_is_fenced(entry);
+}
+
+/* Returns whether the state of the unit is known. */
+static inline bool blx__agent_is_answered(const struct blx__agent_entry *entry)
+{
+	return entry->known && entry->status.active != BLX_UNIT_LOST;
+}
+
+static inline bool blx__agent_is_up(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
+}
+
+static inline bool blx__agent_is_down(const struct blx__agent_entry *entry)
+{
+	return entry->known && !entry->status.job &&
+	       (entry->status.active == BLX_UNIT_INACTIVE ||
+		       entry->status.active == BLX_UNIT_HAS_FAILED);
+}
+
+/* Returns whether a call, a report or a part of a migration is under way. */
+static inline bool blx__agent_is_busy(const struct blx__agent_entry *entry)
+{
+	return entry->start.busy || entry->stop.busy || entry->report != 0 || entry->move != NULL;
+}
+
+/* Returns whether the service is exclusive, and the cluster has ever run it or is about to. */
+static inline bool blx__agent_is_exclusive(const struct blx__agent_wish *wish)
+{
+	return !wish->shared && (wish->epoch > 0 || wish->wants_gates);
+}
+
+struct blx__agent_entry *blx__agent_entry_create(
+	struct blx__agent *agent, const uint8_t *key, size_t key_len, struct blx__list *before);
+
+/* A removed service may have left the unit that this service names. If the cluster has never run
+ * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so.
+ * The same holds for a shared service whose record has forgotten this host. */
+void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
+
+/* ---- agent_hold.c ---- */
+
+/* Updates the guard and the gate. They must know the wishes before any action or report that
+ * depends on them. If that takes effect later, done gets the agent and the result. */
+void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error));
+
+/* Takes the result of a hold. */
+void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
+
+/* ---- agent_room.c: more services than entries ---- */
+
+/* Returns whether the record names this host. */
+static inline bool blx__agent_is_own(const struct blx__agent_wish *wish)
+{
+	return wish->owned || wish->here || wish->left || wish->receiving;
+}
+
+/* Returns false if the service will get no entry. That saves decoding its record. */
+bool blx__agent_may_admit(const struct blx__agent *agent, const struct blx__item *item);
+
+/* Returns whether such a service may get an entry. If not, notes and logs that. */
+bool blx__agent_admit(struct blx__agent *agent, const struct blx__agent_wish *wish);
+
+/* Returns whether there is room to watch a unit only for this host's report. */
+static inline bool blx__agent_may_observe(const struct blx__agent *agent)
+{
+	return agent->count < BLX__AGENT_OBSERVED_MAX;
+}
+
+/* Returns whether an entry whose record does not concern this host stays for its report. */
+bool blx__agent_keeps_observing(const struct blx__agent_entry *entry);
+
+/* Returns whether the entry is of another host's service, and must make room. Notes that. */
+bool blx__agent_evict(const struct blx__agent_entry *entry);
+
+/* Returns whether services that were left out have room now. The caller must then offer all
+ * services again. */
+bool blx__agent_reopen(struct blx__agent *agent);
+
+/* ---- agent_shards.c: records from several groups ---- */
+
+/* Takes what is known about the image. Returns whether its records may have changed without its
+ * revision. */
+bool blx__agent_follow_shards(struct blx__agent *agent);
+
+/* Returns whether the agent must not act on the record of that key below :services. */
+bool blx__agent_doubts(const struct blx__agent *agent, const uint8_t *key, size_t key_len);
+
+/* Takes the epoch from the record of this node. False: it cannot be read. */
+bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* ---- agent_watch.c ---- */
+
+void blx__agent_watch_init(struct blx__agent_entry *entry);
+
+/* Starts to watch the unit named in the entry. */
+void blx__agent_watch(struct blx__agent_entry *entry);
+
+/* Watches the unit that the record names. If the previous unit still runs, it stays watched
+ * until it has stopped. */
+void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service);
+
+/* Renews each watch once the host's list allows its unit again. Changes to the unit that the record
+ * names, once the previous one has stopped. */
+void blx__agent_watch_next(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* Discards the unit's status and watches the unit again to get a new one. */
+void blx__agent_forget(struct blx__agent_entry *entry);
+
+/* Call when a hold has taken effect. Discards the status of each unit that it has dropped.
+ */
+void blx__agent_note_gates_closed(struct blx__agent *agent);
+
+/* ---- agent_units.c: units without a record, or with several ---- */
+
+/* The record is gone: if the unit runs, it becomes a stray and is stopped. */
+void blx__agent_entry_lost(struct blx__agent_entry *entry);
+
+/* Finds units that this or a previous run has held here and that have no record. Call when
+ * the replica is confirmed, until it returns true. */
+bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* Returns the entry that has the unit of a loser; NULL: that is not settled. */
+const struct blx__agent_entry *blx__agent_winner_of(const struct blx__agent_entry *loser);
+
+/* Resolves whose unit is whose. A stray is dropped if its unit has stopped or belongs to a
+ * record after all. If several services name the same unit, the oldest service gets it. */
+void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* ---- agent_report.c ---- */
+
+/* Returns why this host cannot run the entry's unit: enum blx__unit_fault. */
+int blx__agent_unit_fault(const struct blx__agent_entry *entry);
+
+/* Writes this host's report on its units, if it has changed. */
+void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* ---- agent_do.c ---- */
+
+/* Returns false during the pause after a failed write. */
+bool blx__agent_may_write(const struct blx__agent *agent);
+
+/* Takes the next step for an entry. */
+void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);
+
+/* Does the part of this node in each migration from or to it. */
+void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* Returns the entry of a service for a question, creating it if necessary. NULL: no such
+ * service, too many entries, or out of memory. */
+struct blx__agent_entry *blx__agent_ask(
+	struct blx__agent *agent, const struct blx__tree *tree, const char *service);
+
+#endif

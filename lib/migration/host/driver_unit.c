@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The driver of services that are only a unit. */
+#include "migration/host/driver.h"
+
+#include "core/base/assert.h"
+#include "migration/host/agent_impl.h"
+#include "store/record/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void call_unit(struct blx__agent_call *call)
+{
+	struct blx__units *units = call->entry->agent->units;
+
+	units->ops->call(units, &call->unit);
+}
+
+static void start(struct blx__agent_call *call, const struct blx__tree *tree)
+{
+	call_unit(call);
+}
+
+static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
+{
+}
+
+static int can_run(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
+{
+	const char *why = NULL;
+
+	if (entry->refused.code != 0 || !entry->watching) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", entry->refused.message);
+		return BLX_ENOPLACE;
+	}
+	if (!blx__agent_is_answered(entry)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, BLX__AGENT_SILENT);
+		return BLX_EBUSY;
+	}
+	if (entry->status.load == BLX_UNIT_MASKED) {
+		why = "is masked there";
+	} else if (entry->status.load == BLX_UNIT_BAD) {
+		why = "cannot be loaded there: its file is wrong";
+	} else if (entry->status.load == BLX_UNIT_NOT_FOUND && !entry->wish.transient) {
+		why = "is not installed there";
+	}
+	if (why != NULL) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", entry->unit, why);
+		return BLX_ENOPLACE;
+	}
+	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes");
+	return 0;
+}
+
+bool blx__driver_answer(struct blx__migration *migration, int rv, const char *why)
+{
+	PRE(migration->answer_reason == BLX_REASON_NONE); /* an answer is final */
+
+	if (rv != 0 && rv != BLX_ENOPLACE) {
+		return false;
+	}
+	migration->answer_reason = rv == 0 ? BLX_REASON_ACCEPTED : BLX_REASON_REFUSED;
+	(void)snprintf(migration->answer, sizeof migration->answer, "%s", why);
+	blx__text_cut_whole(migration->answer);
+	return true;
+}
+
+static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree, const char *id,
+	struct blx__migration *migration)
+{
+	char why[BLX__DETAIL_MAX];
+
+	return migration->state == BLX_MIGRATION_PREPARING &&
+	       migration->answer_reason == BLX_REASON_NONE &&
+	       strcmp(migration->to, entry->agent->node) == 0 &&
+	       blx__driver_answer(migration, can_run(entry, tree, why), why);
+}
+
+static bool always(const struct blx__agent_entry *entry)
+{
+	return true;
+}
+
+static void do_nothing(struct blx__agent_entry *entry)
+{
+}
+
+const struct blx__driver blx__driver_unit = {.start = start,
+	.stop = call_unit,
+	.kill = call_unit,
+	.observe = observe,
+	.can_run = can_run,
+	.migrate = migrate,
+	.is_prepared = always,
+	.is_tidy = always,
+	.resume = do_nothing,
+	.end = do_nothing};

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/host/measures.h"
+
+#include "cluster/group/group.h"
+#include "migration/host/steward.h"
+
+static void add_units(const struct blx__agent_measures *measures, struct blx__metrics *out)
+{
+	blx__metric_counter(out, "service_starts_total", measures->started,
+		"Starts and restarts of services on this host.");
+	blx__metric_counter(out, "service_migration_starts_total", measures->migrated,
+		"Those of them that were part of a migration.");
+	blx__metric_counter(out, "service_starts_denied_total", measures->denied,
+		"Starts by the cluster that the gate or a condition of the unit refused.");
+	blx__metric_counter(out, "service_failures_total", measures->failures,
+		"Failures of services that this host reported.");
+	blx__metric_counter(out, "service_kills_total", measures->kills,
+		"Times that this member killed a unit which did not stop.");
+	blx__metric_begin(out, BLX__HISTOGRAM, "unit_job_duration_seconds",
+		"Time that the service manager took, by verb: start or stop.");
+	blx__metric_buckets(out, BLX__LABELS("verb", "start"), &measures->starts);
+	blx__metric_buckets(out, BLX__LABELS("verb", "stop"), &measures->stops);
+}
+
+void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
+{
+	const struct blx__agent *agent = &overseer->steward->agent;
+	uint64_t now = blx__mono_ns(overseer->group->env);
+
+	blx__metric_begin(out, BLX__GAUGE, "host_lease_left_seconds",
+		"Time until the guard stops the exclusive services here. Only on hosts of "
+		"services.");
+	if (overseer->steward->units != NULL) {
+		blx__metric_value(out, NULL,
+			agent->hold_code == 0 && agent->lease_until_ns > now
+				? (int64_t)(agent->lease_until_ns - now)
+				: 0);
+	}
+	blx__metric_counter(out, "guard_stops_total",
+		overseer->steward->lapses + blx__steward_has_lapsed(overseer->steward),
+		"Times that the host lease expired here, so that the guard stopped all exclusive "
+		"services.");
+	blx__metric_counter(out, "fenced_moves_total", overseer->takings,
+		"Moves that this member made as the leader because a host lease had expired, as in "
+		"a failover.");
+	blx__metric_begin(out, BLX__GAUGE, "host_services_left_out",
+		"1: this host has no room to gate all exclusive services of other hosts. 2: nor to "
+		"run all of its own. Only on hosts of services.");
+	if (overseer->steward->units != NULL) {
+		blx__metric_value(out, NULL, agent->lacks_own ? 2 : agent->lacks_foreign);
+	}
+	add_units(&agent->measures, out);
+}

@@ -1,0 +1,493 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/host/overseer.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "cluster/group/group.h"
+#include "store/machine/shard/catalog.h"
+#include "store/machine/region/region.h"
+#include "cluster/group/own_write.h"
+#include "migration/host/hosts.h"
+#include "migration/host/steward.h"
+#include "migration/scheduler/health.h"
+#include "store/record/fields.h"
+#include "store/record/on_node.h"
+#include "store/record/replace.h"
+#include "cluster/shard/replica.h"
+#include "store/kv/json.h"
+#include "store/kv/path.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Interval between checks of the own record. */
+#define LOOK_NS BLX__NS_PER_S
+/* The same while the host shuts down. */
+#define SHUTDOWN_LOOK_NS (10 * BLX__NS_PER_MS)
+
+/* ---- functions for reconcile ----------------------------------------------------- */
+
+static uint64_t op_mono_ns(void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__mono_ns(overseer->group->env);
+}
+
+static int64_t op_wall_ns(void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__group_time_ms(overseer->group) * BLX__NS_PER_MS;
+}
+
+static struct blx__image *op_pin(void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__catalog_pin(overseer->group->catalog);
+}
+
+static uint64_t member_heard_ns(struct blx__group *group, uint64_t id)
+{
+	return id == group->identity->id ? blx__mono_ns(group->env)
+					 : blx__peers_heard_ns(group->peers, id);
+}
+
+static uint64_t op_member(const char *name, uint64_t *ret_heard_ns, void *data)
+{
+	struct blx__overseer *overseer = data;
+	uint64_t id = blx__group_member_id(overseer->group, name);
+
+	*ret_heard_ns = id != 0 ? member_heard_ns(overseer->group, id) : 0;
+	return id;
+}
+
+static uint64_t op_kept_ns(const char *name, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__hosts_kept_ns(overseer->hosts, name);
+}
+
+static void on_reconciled(int code, void *data, uint64_t number)
+{
+	struct blx__overseer *overseer = data;
+
+	(void)number;
+	blx__reconcile_ended(&overseer->reconcile, code);
+}
+
+/* A transaction under way that takes something from a host. */
+struct taking {
+	struct blx__overseer *overseer;
+	char from[BLX_NAME_SIZE];
+};
+
+static void on_taken(int code, void *data, uint64_t number)
+{
+	struct taking *taking = data;
+	struct blx__overseer *overseer = taking->overseer;
+
+	(void)number;
+	overseer->takings += code == 0;
+	blx__hosts_taken(overseer->hosts, taking->from, code);
+	blx__free(taking);
+	blx__reconcile_ended(&overseer->reconcile, code);
+}
+
+static bool submit_taking(
+	struct blx__overseer *overseer, const struct blx__txn *txn, const char *from)
+{
+	struct blx__own_write_opts opts = {.here_only = true, .cb = on_taken};
+	struct taking *taking = blx__calloc(1, sizeof *taking);
+
+	PRE(strlen(from) < sizeof taking->from); /* or another host would be waited for */
+
+	if (taking == NULL || !blx__hosts_take(overseer->hosts, from)) {
+		blx__free(taking);
+		return false;
+	}
+	taking->overseer = overseer;
+	(void)snprintf(taking->from, sizeof taking->from, "%s", from);
+	opts.data = taking;
+	if (blx__own_write(overseer->group, txn, &opts) != 0) {
+		blx__hosts_taken(overseer->hosts, from, 0);
+		blx__free(taking);
+		return false;
+	}
+	return true;
+}
+
+static bool op_submit(const struct blx__txn *txn, const char *from, void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__own_write_opts opts = {
+		.here_only = true, .cb = on_reconciled, .data = overseer};
+
+	return from[0] != '\0' ? submit_taking(overseer, txn, from)
+			       : blx__own_write(overseer->group, txn, &opts) == 0;
+}
+
+/* ---- sharded services ------------------------------------------------------------ */
+
+static bool leads_group(const struct blx__overseer *overseer, unsigned number)
+{
+	const struct blx__replica *replica =
+		blx__shards_replica(blx__replica_of(overseer->group)->shards, number);
+
+	return replica != NULL && blx__replica_leads(replica);
+}
+
+static bool leads_services(const struct blx__overseer *overseer)
+{
+	struct blx__catalog *catalog = overseer->group->catalog;
+	unsigned i;
+
+	if (!blx__catalog_is_sharded(catalog)) {
+		return false;
+	}
+	for (i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (leads_group(overseer, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool holds(const char *name, uint64_t *ret_revision, void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__catalog_slot slot = blx__catalog_slot(overseer->group->catalog, name);
+
+	*ret_revision = slot.revision;
+	return overseer->leads[slot.group];
+}
+
+static struct blx__scene_share op_share(void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__catalog *catalog = overseer->group->catalog;
+	bool has_shifted = overseer->share_version == 0;
+	unsigned i;
+
+	if (!blx__catalog_is_sharded(catalog)) {
+		return (struct blx__scene_share){.is_sharded = false};
+	}
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		bool leads = i == BLX__SYSTEM_GROUP
+				     ? overseer->reconcile.term != BLX__RECONCILE_REMOTE
+				     : leads_group(overseer, i);
+
+		has_shifted = has_shifted || leads != overseer->leads[i];
+		overseer->leads[i] = leads;
+	}
+	if (has_shifted || overseer->shifts != overseer->steward->shifts) {
+		overseer->shifts = overseer->steward->shifts;
+		overseer->share_version = overseer->share_version % UINT32_MAX + 1;
+	}
+	return (struct blx__scene_share){.is_sharded = true,
+		.has_gaps = !blx__catalog_is_whole(catalog),
+		.version = overseer->share_version,
+		.holds = holds,
+		.data = overseer};
+}
+
+static bool op_route(const struct blx__txn *txn, void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__own_write_opts opts = {
+		.over_groups = true, .cb = on_reconciled, .data = overseer};
+
+	return blx__own_write(overseer->group, txn, &opts) == 0;
+}
+
+static const struct blx__reconcile_ops ops = {
+	.mono_ns = op_mono_ns,
+	.wall_ns = op_wall_ns,
+	.pin = op_pin,
+	.member = op_member,
+	.kept_ns = op_kept_ns,
+	.submit = op_submit,
+	.share = op_share,
+	.route = op_route,
+};
+
+/* ---- the own record ------------------------------------------------------------- */
+
+static bool same_capabilities(const struct blx__host *a, const struct blx__host *b)
+{
+	return a->capabilities_count == b->capabilities_count &&
+	       memcmp(a->capabilities, b->capabilities, sizeof a->capabilities) == 0;
+}
+
+static bool is_fixed(const struct blx__host *record, const char *field)
+{
+	size_t i;
+
+	for (i = 0; i < record->fixed_count; i++) {
+		if (strcmp(record->fixed[i], field) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Copies to the record what the host can detect itself, except for fields that an operator
+ * fixed. All other fields belong to the operator. Returns true if the record changed. */
+static bool merge(const struct blx__host *host, struct blx__host *record)
+{
+	bool cpu = record->cpu != host->cpu && !is_fixed(record, "cpu");
+	bool memory = record->memory != host->memory && !is_fixed(record, "memory");
+	bool capabilities = !same_capabilities(record, host) && !is_fixed(record, "capabilities");
+	bool address = strcmp(record->address, host->address) != 0;
+	bool zone = host->zone[0] != '\0' && strcmp(record->zone, host->zone) != 0;
+	bool lease = record->lease != host->lease;
+	bool member = record->member != host->member;
+	bool shutdown = record->shutting_down != host->shutting_down;
+
+	if (cpu) {
+		record->cpu = host->cpu;
+	}
+	if (memory) {
+		record->memory = host->memory;
+	}
+	if (capabilities) {
+		record->capabilities_count = host->capabilities_count;
+		memcpy(record->capabilities, host->capabilities, sizeof record->capabilities);
+	}
+	if (address) {
+		memcpy(record->address, host->address, sizeof record->address);
+	}
+	if (zone) {
+		memcpy(record->zone, host->zone, sizeof record->zone);
+	}
+	record->lease = host->lease;
+	record->member = host->member;
+	record->shutting_down = host->shutting_down;
+	return cpu || memory || capabilities || address || zone || lease || member || shutdown;
+}
+
+static void on_written(int code, void *data, uint64_t number)
+{
+	struct blx__overseer *overseer = data;
+
+	(void)code;
+	(void)number;
+	INVARIANT(overseer->writing);
+	overseer->writing = false; /* on failure, the next check writes it again */
+}
+
+static void write_record(
+	struct blx__overseer *overseer, const struct blx__host *record, uint64_t revision)
+{
+	struct blx__own_write_opts opts = {.cb = on_written, .data = overseer};
+	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	struct blx__key key;
+	struct blx__txn txn;
+
+	PRE(!overseer->writing);
+	PRE(record->member == (int64_t)overseer->group->identity->id);
+
+	if (blx__key_child(of->what, of->dir, overseer->group->identity->name, &key, NULL) != 0) {
+		return;
+	}
+	blx__txn_init(&txn);
+	overseer->writing =
+		blx__record_replace(&txn, of, record, key.bytes, key.len, revision) == 0 &&
+		blx__own_write(overseer->group, &txn, &opts) == 0;
+	blx__txn_finish(&txn);
+}
+
+static bool may_claim(struct blx__group *group, const struct blx__host *record)
+{
+	struct blx__image *image = blx__catalog_pin(group->catalog);
+	bool may = false; /* without memory, the next look decides */
+
+	if (blx__machine_region(group->machine)->role == BLX__REGION_FOLLOWER) {
+		/* The services name nodes of the source, which may have the same names. */
+		may = !blx__node_is_of_another(record, group->identity->id);
+	} else if (image != NULL) {
+		(void)blx__node_may_claim(blx__image_tree(image), group->identity->name, record,
+			group->identity->id, &may);
+	}
+	blx__image_unref(image);
+	return may;
+}
+
+static void look_at_own(struct blx__overseer *overseer)
+{
+	struct blx__group *group = overseer->group;
+	BLX__CLEANUP_FREE struct blx__host *record = blx__malloc(sizeof *record);
+	uint64_t revision;
+
+	if (record == NULL) {
+		return;
+	}
+	(void)blx__hosts_record(group, group->identity->name, record, &revision);
+	/* Without a lease in the record, all services decide what this member may write there. */
+	if ((record->lease == 0 || record->member == 0) &&
+		blx__catalog_is_sharded(group->catalog) && !blx__catalog_is_whole(group->catalog)) {
+		blx__free(record->extra);
+		return;
+	}
+	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
+	overseer->host->member = (int64_t)group->identity->id;
+	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
+	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
+		write_record(overseer, record, revision);
+	}
+	blx__free(record->extra);
+}
+
+/* ---- health --------------------------------------------------------------------- */
+
+static const char *health_text(int health)
+{
+	static const char *const texts[] = {"Healthy", "Degraded", "Failed"};
+
+	PRE((size_t)health < sizeof texts / sizeof texts[0]);
+
+	return texts[health];
+}
+
+/* The health of a member, as this leader sees it. */
+static json_t *member_json(struct blx__overseer *overseer, const struct blx__member *member,
+	const struct blx__health_limits *limits, int *ret_health)
+{
+	struct blx__group *group = overseer->group;
+	char name[BLX__NAME_LEN_MAX + 32];
+	int64_t age_ns =
+		blx__reconcile_age_ns(&overseer->reconcile, member_heard_ns(group, member->id));
+
+	(void)blx__group_member_name(group, member->id, name, sizeof name);
+	*ret_health = blx__health_of(limits, age_ns);
+	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(*ret_health),
+		"voter", member->role == BLX__VOTER, "heard_ms_ago",
+		(json_int_t)(age_ns / BLX__NS_PER_MS));
+}
+
+/* The members, the worst health among the voters, and how many more voters may fail. */
+static json_t *health_json(struct blx__overseer *overseer, const struct blx__health_limits *limits)
+{
+	const struct blx__members *members = blx__group_members(overseer->group);
+	json_t *list = json_array();
+	int worst = BLX_HEALTH_HEALTHY;
+	int voters = 0;
+	int heard = 0;
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		int health;
+
+		(void)json_array_append_new(
+			list, member_json(overseer, &members->list[i], limits, &health));
+		if (members->list[i].role == BLX__VOTER) {
+			voters++;
+			heard += health == BLX_HEALTH_HEALTHY;
+			worst = health > worst ? health : worst;
+		}
+	}
+	return json_pack("{s:s, s:s, s:i, s:o}", "leader", overseer->group->identity->name,
+		"health", health_text(worst), "quorum_margin", heard - (voters / 2 + 1), "members",
+		list);
+}
+
+void blx__overseer_answer(struct blx__overseer *overseer, struct blx__request *request)
+{
+	struct blx__image *image = blx__machine_pin(overseer->group->machine);
+	struct blx__response response = {.code = 0};
+	struct blx__health_limits limits;
+	json_t *root = NULL;
+	char *text;
+
+	if (image != NULL) {
+		limits = blx__health_limits_of(blx__image_tree(image));
+		blx__image_unref(image);
+		root = health_json(overseer, &limits);
+	}
+	text = blx__json_text(root, JSON_COMPACT);
+	json_decref(root);
+	if (text == NULL) {
+		blx__request_fail(request, BLX_ENOMEM, "out of memory");
+		return;
+	}
+	response.body = (const uint8_t *)text;
+	response.body_len = strlen(text);
+	blx__request_finish(request, &response);
+	blx__free(text);
+}
+
+/* ---- creation and regular run ---------------------------------------------------- */
+
+void blx__overseer_init(struct blx__overseer *overseer, struct blx__group *group,
+	struct blx__hosts *hosts, struct blx__steward *steward)
+{
+	*overseer = (struct blx__overseer){.group = group, .hosts = hosts, .steward = steward};
+	blx__reconcile_init(&overseer->reconcile, &ops, overseer);
+}
+
+int blx__overseer_host(struct blx__overseer *overseer, const struct blx__host *host)
+{
+	PRE(overseer->host == NULL);
+
+	overseer->host = blx__memdup(host, sizeof *host);
+	return overseer->host != NULL ? 0 : BLX_ENOMEM;
+}
+
+void blx__overseer_finish(struct blx__overseer *overseer)
+{
+	PRE(overseer->reconcile.under_way == 0 && !overseer->writing);
+
+	blx__reconcile_finish(&overseer->reconcile);
+	blx__free(overseer->host);
+}
+
+static void reconcile(struct blx__overseer *overseer)
+{
+	struct blx__group *group = overseer->group;
+	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
+		     blx__machine_is_primary(group->machine);
+	/* A promotion counts like an election: all waits begin again. */
+	uint64_t term =
+		blx__raft_term(group->raft) + blx__machine_region(group->machine)->claim.epoch;
+	const char *before = blx__env_does(group->env, "placement");
+
+	if (blx__steward_leader_take(overseer->steward)) {
+		blx__reconcile_stir(&overseer->reconcile);
+	}
+	if (!leads) {
+		term = blx__machine_is_primary(group->machine) && leads_services(overseer)
+			       ? BLX__RECONCILE_REMOTE
+			       : 0;
+	}
+	blx__reconcile_tick(&overseer->reconcile, term);
+	(void)blx__env_does(group->env, before);
+}
+
+void blx__overseer_poll(struct blx__overseer *overseer)
+{
+	if (overseer->steward->leader_due && !overseer->group->stopping) {
+		reconcile(overseer);
+	}
+}
+
+void blx__overseer_tick(struct blx__overseer *overseer)
+{
+	struct blx__group *group = overseer->group;
+	uint64_t now = blx__mono_ns(group->env);
+	uint64_t interval_ns = overseer->steward->agent.shuts_down ? SHUTDOWN_LOOK_NS : LOOK_NS;
+
+	if (group->stopping) {
+		return;
+	}
+	reconcile(overseer);
+	if (overseer->host != NULL && group->caught_up && group->leader != 0 &&
+		!overseer->writing && now - overseer->looked_ns >= interval_ns) {
+		overseer->looked_ns = now;
+		look_at_own(overseer);
+	}
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A member's role as a host: it renews its host lease with the leader (host/hosts.h), runs
+ * host/agent under the lease, and answers questions about its units. Loop thread only.
+ *
+ * The leader must know how long to wait for a lease to expire, so the record of the node
+ * contains the length. A longer lease is written there before it is used. A shorter one is
+ * used first, and written when all longer leases have expired.
+ *
+ * Unless the cluster is the primary, the host gets no lease. It stops its units, and then tells
+ * the leader so again and again, because a leader keeps that only in memory (scheduler/halt.h).
+ */
+#ifndef BLX_HOST_STEWARD_H
+#define BLX_HOST_STEWARD_H
+
+#include "migration/host/agent.h"
+#include "migration/host/shutdown.h"
+#include "migration/host/vm/vmm_socket.h"
+#include "core/base/buf.h"
+#include "store/machine/machine.h"
+#include "store/request/request.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__group;
+
+struct blx__steward {
+	struct blx__group *group; /* borrowed */
+	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
+	struct blx__agent agent;
+	struct blx__shutdown shutdown;
+	struct blx__vmm_socket helper;
+	struct blx__post wake;
+
+	/* The host lease. */
+	uint64_t set_ns; /* configured length */
+	/* length in the node's record, which other members rely on; 0: none yet */
+	uint64_t told_ns;
+	struct blx__request keep;
+	struct blx__buf body; /* of keep */
+	bool keeping;         /* a renewal is under way */
+	bool is_reporting;    /* that request only says that this host is halted */
+	uint64_t reported_ns;
+	uint64_t sent_ns;
+	uint64_t sent_lease_ns;
+	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
+	uint64_t confirmed_revision;
+	uint64_t granted_ns; /* length of the last lease; below, when it expires */
+	uint64_t granted_until_ns;
+	uint64_t lapses; /* leases that had expired when the next one came */
+	/* length of the longest lease that exceeds the configured length */
+	uint64_t longer_ns;
+	uint64_t longer_until_ns; /* when the last of those expires */
+	/* the lease that the record named when this run began has expired */
+	bool lowered;
+
+	/* Services, nodes or migrations have changed since the agent, or the leader, last
+	 * checked. */
+	bool agent_due;
+	bool leader_due;
+	bool lease_due; /* set_ns and told_ns must be read again */
+	/* Of the catalog, as in struct blx__agent_shards. */
+	uint64_t changes;
+	uint64_t shifts;
+};
+
+void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
+/* Starts to observe the machine. Call before any entry is applied. */
+void blx__steward_begin(struct blx__steward *steward);
+/* Makes this member a host. Takes ownership of units. Borrows vm_socket, the path at which
+ * blixard-helper serves VMs. */
+void blx__steward_units(
+	struct blx__steward *steward, struct blx__units *units, const char *vm_socket);
+
+/* Call on each tick. */
+void blx__steward_tick(struct blx__steward *steward);
+/* Call after entries were applied. */
+void blx__steward_poll(struct blx__steward *steward);
+
+/* Returns whether something relevant to the leader has changed since the last call. */
+bool blx__steward_leader_take(struct blx__steward *steward);
+
+/* Returns the length of the host lease for the node's record, in ms. 0: this member is not a
+ * host. */
+int64_t blx__steward_lease_ms(struct blx__steward *steward);
+
+/* Returns whether this host has had a lease, and the last one has expired. */
+bool blx__steward_has_lapsed(const struct blx__steward *steward);
+
+/* Returns the value of shutting_down for the node's record. */
+bool blx__steward_shuts_down(const struct blx__steward *steward);
+
+/* Answers BLX__OP_CAN_RUN, or forwards it to the member that it names. */
+void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);
+
+/* Starts no further work and closes the table of units, then calls cb. Running services
+ * continue. */
+void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void *data);
+void blx__steward_finish(struct blx__steward *steward);
+
+#endif

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/host/vm/vm_job.h"
+
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "migration/scheduler/migrate.h"
+#include "store/kv/path.h"
+#include "store/record/fields.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* For calls that only read and write small files. */
+#define FILES_TIMEOUT_MS 10000
+/* For a hypervisor to open its socket, and for systemd to start it as incoming. */
+#define OPEN_TIMEOUT_MS 60000
+
+enum stage {
+	INSPECT,
+	CHECK, /* INSPECT, and the runner must be the right one */
+	PREPARE,
+	CATCH_UP, /* PREPARE, unless that is done for this epoch */
+	GATE,     /* waits until the gate allows what is prepared */
+	WAKE,
+	SHUTDOWN,
+	RECEIVE,
+	AWAIT,
+	SEND,
+	UNIT_START,
+	UNIT_RESTART,
+	UNIT_STOP,
+	UNIT_KILL, /* only if the guest has not shut down */
+	END
+};
+
+static const uint8_t tasks[][8] = {
+	[BLX__VM_BOOT] = {CHECK, PREPARE, GATE, UNIT_START, WAKE, END},
+	/* The start binds a unit that runs to the guard. */
+	[BLX__VM_WAKE] = {CATCH_UP, GATE, UNIT_START, WAKE, END},
+	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, GATE, UNIT_RESTART, WAKE, END},
+	/* The stop also ends the units of its taps, and keeps systemd from a restart. */
+	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
+	[BLX__VM_INSPECT] = {INSPECT, END},
+	[BLX__VM_LISTEN] = {PREPARE, UNIT_START, RECEIVE, END},
+	[BLX__VM_AWAIT] = {AWAIT, END},
+	[BLX__VM_SEND] = {SEND, END},
+};
+
+static void next(struct blx__vm_job *job);
+
+static int read_vm(const struct blx__tree *tree, const char *name, struct blx__vm *ret_vm)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
+	const struct blx__item *item = NULL;
+	struct blx__key key;
+	int rv;
+
+	if (blx__key_child(of->what, of->dir, name, &key, NULL) == 0) {
+		item = blx__tree_get(tree, key.bytes, key.len);
+	}
+	if (item == NULL) {
+		return BLX_ENOENT;
+	}
+	rv = blx__record_decode(of, blx__item_value(item), item->value_len, ret_vm, NULL);
+	blx__free(ret_vm->extra);
+	ret_vm->extra = NULL;
+	return rv;
+}
+
+struct blx__vm_job *blx__vm_job_create(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__vm_task task)
+{
+	struct blx__vm_job *job = blx__calloc(1, sizeof *job);
+
+	PRE(tree != NULL || task == BLX__VM_STOP);
+
+	if (job == NULL || (tree != NULL && read_vm(tree, entry->service, &job->vm) != 0)) {
+		blx__free(job);
+		return NULL;
+	}
+	job->task = task;
+	job->entry = entry;
+	job->epoch =
+		(uint64_t)(task >= BLX__VM_LISTEN ? entry->wish.receiver_epoch : entry->wish.epoch);
+	job->stage = tasks[task];
+	job->error = (blx_error)BLX_ERROR_INIT;
+	return job;
+}
+
+int blx__vm_job_check(
+	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX])
+{
+	const struct blx__vmm_result *found = &job->helper.result;
+	bool is_forced = job->vm.forced && job->vm.wanted == BLX_SERVICE_RUNNING;
+	const char *hash = is_forced ? "" : job->vm.config_hash;
+
+	if (job->error.code != 0) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", job->error.message);
+	} else if (hash[0] != '\0' && strcmp(hash, found->hash) != 0) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its runner there is %.80s, not %.80s: install that one, or import this "
+			"one "
+			"(vm import)",
+			found->hash, hash);
+	} else if (found->undeclared[0] != '\0') { /* the node may have an outdated image */
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its definition lacks the disk %.180s: add it (--disk)", found->undeclared);
+	} else if (found->missing[0] != '\0' && !copies_disks) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "its disk %.200s does not exist there",
+			found->missing);
+	} else {
+		return 0;
+	}
+	return BLX_ENOPLACE;
+}
+
+/* ---- the end -------------------------------------------------------------------- */
+
+static void finish(struct blx__vm_job *job, const blx_error *error)
+{
+	struct blx__agent *agent = job->entry->agent;
+	struct blx__agent_call *call = job->call;
+	blx_error result = *error;
+
+	INVARIANT(job->state != BLX__VM_JOB_ENDED);
+
+	if (call != NULL) {
+		call->job = NULL;
+		blx__free(job);
+		call->unit.done(&call->unit, &result);
+		return;
+	}
+	INVARIANT(agent->under_way > 0);
+	agent->under_way--;
+	job->state = BLX__VM_JOB_ENDED;
+	job->error = result;
+	job->ended_ns = agent->ops->mono_ns(agent->data);
+	if (!job->entry->wish.vm) { /* the VM is gone, and maybe its driver, too */
+		(void)blx__vm_job_drop(&job->entry->move);
+	}
+	agent->ops->wake(agent->data);
+}
+
+static void fail(struct blx__vm_job *job, int code, const char *why)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	(void)blx__error_set(&error, code, "%s", why);
+	finish(job, &error);
+}
+
+void blx__vm_job_cancel(struct blx__vm_job *job)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+
+	PRE(job->state != BLX__VM_JOB_NEW && job->state != BLX__VM_JOB_ENDED);
+
+	job->is_canceled = true;
+	if (job->state == BLX__VM_JOB_HELPER) {
+		vmm->ops->cancel(vmm, &job->helper);
+	}
+	if (job->state != BLX__VM_JOB_UNIT) {
+		fail(job, BLX_ECANCELED, "canceled");
+	}
+}
+
+bool blx__vm_job_drop(struct blx__vm_job **slot)
+{
+	if (*slot != NULL && (*slot)->state != BLX__VM_JOB_ENDED) {
+		PRE((*slot)->call == NULL); /* that would free itself */
+		blx__vm_job_cancel(*slot);
+	}
+	if (*slot != NULL && (*slot)->state == BLX__VM_JOB_ENDED) {
+		blx__free(*slot);
+		*slot = NULL;
+	}
+	return *slot == NULL;
+}
+
+/* ---- the hypervisor ------------------------------------------------------------- */
+
+static void log_job(const struct blx__vm_job *job, const char *what)
+{
+	const struct blx__agent_entry *entry = job->entry;
+
+	blx__log_event(BLX__LOGGED(UNIT_JOB, entry->agent->node, .service = entry->service),
+		"%s: %s %s", entry->agent->node, entry->service, what);
+}
+
+static void note_prepared(const struct blx__vm_job *job)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	if (entry->prepared != (int64_t)job->epoch) {
+		entry->prepared = (int64_t)job->epoch;
+		entry->agent->hold_due = true;
+		entry->agent->ops->wake(entry->agent->data);
+	}
+}
+
+static void on_woken(struct blx__vm_job *job)
+{
+	const struct blx__vmm_result *result = &job->helper.result;
+
+	if (result->discarded && job->has_discarded) {
+		fail(job, BLX_EFAILED, "its runner waits for a migration, although it is to boot");
+		return;
+	}
+	if (result->discarded) {
+		log_job(job, "had an outdated copy of its guest here, and boots instead");
+		job->has_discarded = true;
+		job->stage = tasks[BLX__VM_RESTART];
+	} else {
+		if (result->resumed) {
+			log_job(job, "continues here");
+		}
+		job->stage++;
+	}
+	next(job);
+}
+
+static void on_helper(struct blx__vmm_call *call, const blx_error *error)
+{
+	struct blx__vm_job *job = call->data;
+	char why[BLX__DETAIL_MAX];
+
+	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
+		job->is_late = error->code == BLX_ETIMEOUT;
+	} else if (error->code == BLX_ECONNECT && job->task != BLX__VM_WAKE) {
+		fail(job, BLX_EFAILED, error->message); /* the agent would retry without a word */
+		return;
+	} else if (error->code != 0) {
+		finish(job, error);
+		return;
+	}
+	if (*job->stage == PREPARE || *job->stage == CATCH_UP) {
+		note_prepared(job);
+	}
+	if (*job->stage == CHECK && blx__vm_job_check(job, false, why) != 0) {
+		fail(job, BLX_EFAILED, why);
+	} else if (*job->stage == WAKE) {
+		on_woken(job);
+	} else {
+		job->stage++;
+		next(job);
+	}
+}
+
+static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_t timeout_ms)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+	blx_error error = BLX_ERROR_INIT;
+
+	job->state = BLX__VM_JOB_HELPER;
+	job->helper = (struct blx__vmm_call){.verb = verb,
+		.name = job->entry->service,
+		.vm = verb != BLX__VMM_WAKE && verb != BLX__VMM_SHUTDOWN ? &job->vm : NULL,
+		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
+		.epoch = job->epoch,
+		.timeout_ms = (uint32_t)timeout_ms,
+		.done = on_helper,
+		.data = job};
+	if (vmm->ops->call(vmm, &job->helper, &error) != 0) {
+		on_helper(&job->helper, &error);
+	}
+}
+
+/* ---- systemd -------------------------------------------------------------------- */
+
+static void on_unit(struct blx__unit_call *call, const blx_error *error)
+{
+	struct blx__vm_job *job = call->data;
+
+	if (error->code != 0 &&
+		*job->stage != UNIT_KILL) { /* the process may have ended meanwhile */
+		finish(job, error);
+		return;
+	}
+	job->stage++;
+	next(job);
+}
+
+static void call_unit(struct blx__vm_job *job, int verb)
+{
+	struct blx__agent_entry *entry = job->entry;
+	struct blx__units *units = entry->agent->units;
+
+	job->state = BLX__VM_JOB_UNIT;
+	job->setup = (struct blx__unit_setup){.service = entry->service,
+		.node = entry->agent->node,
+		.epoch = job->epoch,
+		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
+		.exclusive = true};
+	job->unit = (struct blx__unit_call){.verb = verb,
+		.manager = entry->manager,
+		.unit = entry->unit,
+		.setup = verb == BLX_UNIT_START || verb == BLX_UNIT_RESTART ? &job->setup : NULL,
+		.timeout_ms = job->call != NULL ? job->call->unit.timeout_ms : OPEN_TIMEOUT_MS,
+		.done = on_unit,
+		.data = job};
+	/* systemd may perform a start at any time from here on. Also one that fails brings up the
+	 * taps. */
+	if (job->unit.setup != NULL) {
+		entry->is_tidy = false;
+	}
+	units->ops->call(units, &job->unit);
+}
+
+/* ---- the stages ----------------------------------------------------------------- */
+
+/* The record and the lease may change between two stages. */
+static bool may_continue(const struct blx__vm_job *job)
+{
+	const struct blx__agent_wish *wish = &job->entry->wish;
+
+	if (job->is_canceled || job->entry->agent->ending || job->entry->refused.code != 0) {
+		return false;
+	}
+	if (job->task == BLX__VM_STOP || job->task == BLX__VM_INSPECT) {
+		return true;
+	}
+	if (!blx__agent_covers(job->entry)) {
+		return false;
+	}
+	if (job->task >= BLX__VM_LISTEN) {
+		return job->epoch == (uint64_t)wish->receiver_epoch;
+	}
+	return blx__agent_wish_is_to_run(wish) && !wish->sending &&
+	       job->epoch == (uint64_t)wish->epoch;
+}
+
+static void perform(struct blx__vm_job *job)
+{
+	switch ((enum stage) * job->stage) {
+	case INSPECT:
+	case CHECK:
+		call_helper(job, BLX__VMM_INSPECT, FILES_TIMEOUT_MS);
+		break;
+	case PREPARE:
+	case CATCH_UP:
+		call_helper(job, BLX__VMM_PREPARE, FILES_TIMEOUT_MS);
+		break;
+	case GATE:
+		job->state = BLX__VM_JOB_GATE;
+		job->entry->agent->ops->wake(job->entry->agent->data);
+		break;
+	case WAKE:
+		call_helper(job, BLX__VMM_WAKE, OPEN_TIMEOUT_MS);
+		break;
+	case SHUTDOWN:
+		call_helper(job, BLX__VMM_SHUTDOWN, job->entry->wish.stop_ms);
+		break;
+	case RECEIVE:
+		call_helper(job, BLX__VMM_RECEIVE, OPEN_TIMEOUT_MS);
+		break;
+	case AWAIT:
+		call_helper(job, BLX__VMM_AWAIT, blx__migration_copy_ms(&job->migration));
+		break;
+	case SEND:
+		call_helper(job, BLX__VMM_SEND, blx__migration_copy_ms(&job->migration));
+		break;
+	case UNIT_START:
+		call_unit(job, BLX_UNIT_START);
+		break;
+	case UNIT_RESTART:
+		call_unit(job, BLX_UNIT_RESTART);
+		break;
+	case UNIT_STOP:
+		call_unit(job, BLX_UNIT_STOP);
+		break;
+	case UNIT_KILL:
+		log_job(job, "has not shut down in time, and is killed");
+		job->entry->agent->measures.kills++;
+		call_unit(job, BLX_UNIT_KILL);
+		break;
+	case END:
+		IMPOSSIBLE("a stage after the last one");
+	}
+}
+
+static void next(struct blx__vm_job *job)
+{
+	job->stage += *job->stage == UNIT_KILL && !job->is_late;
+	job->stage += *job->stage == CATCH_UP && job->entry->prepared == (int64_t)job->epoch;
+	if (*job->stage == END) {
+		finish(job, &job->error);
+	} else if (!may_continue(job)) {
+		fail(job, BLX_ECANCELED, "canceled");
+	} else {
+		perform(job);
+	}
+}
+
+void blx__vm_job_resume(struct blx__vm_job *job)
+{
+	PRE(job->state == BLX__VM_JOB_GATE);
+
+	if (!job->entry->agent->hold_due || !may_continue(job)) {
+		job->stage++;
+		next(job);
+	}
+}
+
+void blx__vm_job_begin(struct blx__vm_job *job)
+{
+	PRE(job->state == BLX__VM_JOB_NEW);
+
+	job->entry->agent->under_way += job->call == NULL; /* a call is counted already */
+	next(job);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A job of the driver for VMs: a short series of calls to the hypervisor and to systemd. It ends at
+ * the first error. Jobs keep nothing that matters: after a restart the agent begins them again.
+ * Loop thread only.
+ */
+#ifndef BLX_HOST_VM_JOB_H
+#define BLX_HOST_VM_JOB_H
+
+#include "migration/host/agent_impl.h"
+#include "migration/host/vm/vmm.h"
+
+enum blx__vm_task {
+	BLX__VM_BOOT,    /* the unit is down */
+	BLX__VM_WAKE,    /* the unit is up; its guest may be paused */
+	BLX__VM_RESTART, /* these three are for the owner only */
+	BLX__VM_STOP,
+	BLX__VM_INSPECT,
+	BLX__VM_LISTEN, /* starts the unit as incoming */
+	BLX__VM_AWAIT,
+	BLX__VM_SEND
+};
+
+struct blx__vm_job {
+	enum blx__vm_task task;
+	struct blx__agent_entry *entry;  /* borrowed; it outlives the job */
+	struct blx__agent_call *call;    /* that the job performs; NULL: none */
+	char id[BLX_NAME_SIZE];          /* of its migration; empty: none */
+	struct blx__vm vm;               /* extra is NULL, also below */
+	struct blx__migration migration; /* for the tasks from LISTEN on */
+	uint64_t epoch;
+
+	const uint8_t *stage;
+	struct blx__vmm_call helper; /* has the result of the last such call */
+	struct blx__unit_call unit;
+	struct blx__unit_setup setup;
+	enum {
+		BLX__VM_JOB_NEW,
+		BLX__VM_JOB_HELPER,
+		BLX__VM_JOB_GATE,
+		BLX__VM_JOB_UNIT,
+		BLX__VM_JOB_ENDED
+	} state;
+	bool is_canceled;
+	bool is_late;       /* the guest has not shut down in time */
+	bool has_discarded; /* a copy that was outdated */
+	blx_error error;    /* once it has ended */
+	uint64_t ended_ns;
+};
+
+/* Returns a job that has not begun. tree NULL: the task needs no record. NULL: out of memory, or
+ * there is no record of the VM. Free it with blx__free() unless it is under way. */
+struct blx__vm_job *blx__vm_job_create(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__vm_task task);
+
+/* The job may end inside this function. A job with a call then ends that call, and frees itself.
+ * Any other one wakes the agent, and keeps its result. */
+void blx__vm_job_begin(struct blx__vm_job *job);
+
+/* Continues a job in the state GATE, if the gate knows its unit by now. The job may end. */
+void blx__vm_job_resume(struct blx__vm_job *job);
+
+/* Ends the job with BLX_ECANCELED: at once, or when systemd has answered. */
+void blx__vm_job_cancel(struct blx__vm_job *job);
+
+/* Checks the result of an inspection against the VM's record. copies_disks: the disks need not be
+ * there yet. Returns 0, or BLX_ENOPLACE and the reason. */
+int blx__vm_job_check(
+	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX]);
+
+/* Frees the job in a slot of an entry, or cancels it. Returns whether the slot is empty now. */
+bool blx__vm_job_drop(struct blx__vm_job **slot);
+
+/* ---- vm_move.c ---- */
+
+/* The function migrate() of the driver. */
+bool blx__vm_move(struct blx__agent_entry *entry, const struct blx__tree *tree, const char *id,
+	struct blx__migration *migration);
+
+#endif

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/host/vm/vmm_wire.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "store/kv/json.h"
+#include "store/record/fields.h"
+
+#include <string.h>
+
+/* Records refuse greater numbers. */
+#define BYTES_MAX (INT64_C(1) << 53)
+
+const char *blx__vmm_verb_name(enum blx__vmm_verb verb)
+{
+	static const char *const names[] = {
+		"inspect", "prepare", "wake", "shutdown", "receive", "await", "send"};
+
+	PRE(verb < sizeof names / sizeof names[0]);
+
+	return names[verb];
+}
+
+/* ---- requests ------------------------------------------------------------------- */
+
+static int add_vm(json_t *root, const struct blx__vm *vm)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
+
+	return json_object_update_new(
+		root, json_pack("{s:o, s:o, s:I}", "disks",
+			      blx__field_write(blx__field_find(of, "disks"), vm), "networks",
+			      blx__field_write(blx__field_find(of, "networks"), vm), "vsock_cid",
+			      (json_int_t)vm->vsock_cid));
+}
+
+static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address)
+{
+	const struct blx__migration *migration = call->migration;
+	const char *port = strrchr(address, ':');
+	size_t brackets = address[0] == '[';
+
+	PRE(port != NULL && (size_t)(port - address) >= 2 * brackets);
+
+	return json_object_update_new(root,
+		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%}", "mirror",
+			migration->copy_disks, "replace", migration->replace_disks, "sizes",
+			migration->sizes, "address", migration->address, "key",
+			call->verb == BLX__VMM_SEND ? migration->target_key : migration->source_key,
+			"bandwidth", (json_int_t)migration->bandwidth, "downtime",
+			(json_int_t)migration->downtime, "host", address + brackets,
+			(size_t)(port - address) - 2 * brackets));
+}
+
+int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address)
+{
+	json_t *root = json_pack("{s:s, s:s, s:I, s:I}", "verb", blx__vmm_verb_name(call->verb),
+		"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
+		(json_int_t)call->timeout_ms);
+	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call->vm) == 0) &&
+			(call->migration == NULL || add_migration(root, call, address) == 0);
+	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
+
+	json_decref(root);
+	if (text == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__buf_append(buf, text, strlen(text));
+	blx__buf_append(buf, "\n", 1);
+	return blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
+}
+
+/* ---- answers -------------------------------------------------------------------- */
+
+/* Texts go into records and logs. All but printable ASCII is replaced, so that a text stays valid
+ * UTF-8 wherever it is cut. */
+static void get_text(const json_t *root, const char *field, char *ret_text, size_t size)
+{
+	const char *text = json_string_value(json_object_get(root, field));
+	size_t i;
+
+	memset(ret_text, 0, size);
+	for (i = 0; text != NULL && text[i] != '\0' && i + 1 < size; i++) {
+		ret_text[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
+	}
+}
+
+static int64_t get_bytes(const json_t *root, const char *field)
+{
+	int64_t bytes = json_integer_value(json_object_get(root, field));
+
+	return bytes >= 0 && bytes <= BYTES_MAX ? bytes : 0;
+}
+
+/* The driver tells only these codes apart. */
+static int code_of(const char *name)
+{
+	static const int codes[] = {BLX_OK, BLX_ENOENT, BLX_ETIMEOUT};
+	size_t i;
+
+	for (i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+		if (strcmp(name, blx_err_name(codes[i])) == 0) {
+			return codes[i];
+		}
+	}
+	return BLX_EFAILED;
+}
+
+static void get_answer(const json_t *root, struct blx__vmm_result *result)
+{
+	get_text(root, "hash", result->hash, sizeof result->hash);
+	get_text(root, "booted", result->booted, sizeof result->booted);
+	get_text(root, "missing", result->missing, sizeof result->missing);
+	get_text(root, "undeclared", result->undeclared, sizeof result->undeclared);
+	get_text(root, "cold", result->cold, sizeof result->cold);
+	get_text(root, "key", result->key, sizeof result->key);
+	get_text(root, "sizes", result->sizes, sizeof result->sizes);
+	get_text(root, "address", result->address, sizeof result->address);
+	result->shutdown = json_is_true(json_object_get(root, "shutdown"));
+	result->resumed = json_is_true(json_object_get(root, "resumed"));
+	result->discarded = json_is_true(json_object_get(root, "discarded"));
+}
+
+bool blx__vmm_get_line(
+	const void *line, size_t len, struct blx__vmm_result *result, blx_error *error)
+{
+	bool nomem;
+	json_t *root = blx__json_parse(line, len, 0, &nomem);
+	const json_t *progress = json_object_get(root, "progress");
+	const char *code = json_string_value(json_object_get(root, "code"));
+	bool is_last = code != NULL || !json_is_object(progress);
+	char text[BLX__DETAIL_MAX];
+
+	if (!is_last) {
+		result->copied = get_bytes(progress, "copied");
+		result->total = get_bytes(progress, "total");
+	} else if (code == NULL) {
+		(void)blx__error_set(error, nomem ? BLX_ENOMEM : BLX_EPROTO, "%s",
+			nomem ? "out of memory"
+			      : "blixard-helper has sent a line that is not valid");
+	} else if (code_of(code) != BLX_OK) {
+		get_text(root, "message", text, sizeof text);
+		(void)blx__error_set(error, code_of(code), "%s", text);
+	} else {
+		get_answer(root, result);
+	}
+	json_decref(root);
+	return is_last;
+}

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/agent.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "migration/scheduler/hand.h"
+#include "store/record/on_node.h"
+#include "store/record/rule.h"
+#include "store/record/unit_report.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BACKOFF_SHIFT_MAX 7
+#define BACKOFF_MAX_NS    (120 * BLX__NS_PER_S)
+#define PROOF_MAX_NS      (30 * BLX__NS_PER_S)
+#define FAILURES_MAX      1000000
+
+/* Failures after which a copy without a usable unit file is stopped. An upgrade of its package may
+ * take the file away for a moment. */
+#define UNLOADABLE_FAILURES 3
+
+/* Until its first owner, a service has the timeout that this owner will get. Gates with another
+ * one would have to be written and loaded again. */
+static int64_t stop_ms_of(const struct blx__service *service)
+{
+	bool is_new = service->stop_agreed == 0 && service->epoch == 0 && service->owner[0] == '\0';
+
+	return is_new && service->stop_timeout > 0 ? service->stop_timeout
+						   : blx__stop_agreed_ms(service);
+}
+
+void blx__agent_wish_of(
+	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
+{
+	*ret_wish = (struct blx__agent_wish){.owned = strcmp(service->owner, node) == 0,
+		.here = strcmp(service->seen_node, node) == 0,
+		.left = blx__service_has_left(service, node),
+		.shared = service->shared != 0,
+		.wants_gates = service->wanted == BLX_SERVICE_RUNNING && service->epoch == 0 &&
+			       service->owner[0] == '\0' && blx__service_needs_gates(service),
+		.transient = service->command_count > 0,
+		.wanted = service->wanted,
+		.seen = service->seen,
+		.epoch = service->epoch,
+		.lease_epoch = service->lease_epoch,
+		.has_ended = blx__service_has_ended(service),
+		.restart = service->restart,
+		.restarted = service->restarted,
+		.command = blx__service_command_digest(service),
+		.started_with = service->started_with,
+		.has_new_stop_timeout = blx__service_has_new_stop_timeout(service),
+		.failures = service->failures,
+		.failed_at = service->failed_at,
+		.migrating = service->migration[0] != '\0',
+		.vm = service->vm != 0,
+		.receiver_epoch = service->receiver_epoch,
+		.stop_ms = stop_ms_of(service),
+		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
+	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
+	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
+	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
+	POST(ret_wish->stop_ms > 0);
+}
+
+void blx__agent_wish_stand_down(struct blx__agent_wish *wish)
+{
+	if (wish->owned && wish->epoch == 0) {
+		wish->epoch = 1; /* it was adopted, so it runs without a token */
+	}
+	wish->left = wish->left || wish->owned || wish->here || wish->receiving;
+	wish->owned = false;
+	wish->here = false;
+	wish->sending = false;
+	wish->receiving = false;
+	wish->migrating = false;
+	memset(wish->migration, 0, sizeof wish->migration);
+}
+
+bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish)
+{
+	return wish->owned && wish->epoch > 0 && wish->wanted == BLX_SERVICE_RUNNING;
+}
+
+/* ---- the state of the unit ------------------------------------------------------ */
+
+static bool is_known(const blx_unit_status *status)
+{
+	return status != NULL && status->active != BLX_UNIT_LOST;
+}
+
+static bool is_up(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
+}
+
+static bool is_down(const blx_unit_status *status)
+{
+	return !status->job &&
+	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
+}
+
+/* ---- a service that should run -------------------------------------------------- */
+
+static void tell(struct blx__agent_step *step, int seen, int reason, const char *detail)
+{
+	PRE(seen != BLX_SERVICE_UNKNOWN); /* that would report nothing */
+
+	step->seen = seen;
+	step->reason = reason;
+	(void)snprintf(step->detail, sizeof step->detail, "%s", detail);
+}
+
+static const char *cause_of(const blx_unit_status *status)
+{
+	return status->cause[0] != '\0' ? status->cause : status->result;
+}
+
+/* Reports that the unit ran and has ended, although nobody here wanted that. */
+static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const blx_unit_status *status = view->status;
+	char text[BLX__DETAIL_MAX];
+
+	PRE(is_down(view->status));
+
+	/* Neither is a failure of the unit. A failed unit would stay so until a reboot. */
+	if (view->lapsed || (!view->ran && status->active != BLX_UNIT_HAS_FAILED)) {
+		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED,
+			view->lapsed ? "was stopped because the lease of its host had expired"
+				     : "ended while its host or its member was down");
+		return;
+	}
+	if (status->active == BLX_UNIT_HAS_FAILED) {
+		(void)snprintf(text, sizeof text, "failed: %s", cause_of(status));
+		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
+	} else if (status->load == BLX_UNIT_NOT_FOUND) {
+		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED,
+			"ended, and systemd has unloaded it: no cause is known");
+	} else if (status->ended) {
+		(void)snprintf(text, sizeof text, "ended: %s", status->cause);
+		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
+	} else {
+		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED,
+			"was stopped, but not by the cluster");
+	}
+	step->is_failure = true;
+}
+
+/* Reports a failed start or restart. */
+static void tell_failed(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	tell(step, BLX_SERVICE_FAILED, BLX_REASON_START_FAILED, view->failed->message);
+	step->is_failure = true;
+	step->was_restarted = true;
+}
+
+/* Reports a crash of a unit with Restart=. systemd restarts such a unit without any notice, and
+ * that may go on for ever. */
+static void tell_crash(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	char text[BLX__DETAIL_MAX];
+
+	(void)snprintf(text, sizeof text, "failed: %s%ssystemd starts it again (Restart=)",
+		view->crash, view->crash[0] != '\0' ? "; " : "");
+	tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
+	step->is_failure = true;
+	step->says_restarts = true;
+}
+
+/* Corrects the report of a crash after systemd has given the unit up, mostly at its start limit.
+ * That failure is counted already. Its cause may be known only now, because each restart clears
+ * it. */
+static void note_given_up(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const blx_unit_status *status = view->status;
+
+	PRE(status->active == BLX_UNIT_HAS_FAILED);
+
+	step->is_note = true;
+	step->reason = BLX_REASON_UNIT_FAILED;
+	(void)snprintf(step->detail, sizeof step->detail,
+		"failed: %.200s; systemd has given up restarting it", cause_of(status));
+}
+
+static int64_t larger(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+static bool is_set_up(const struct blx__agent_view *view)
+{
+	return view->set_up == view->wish->epoch;
+}
+
+/* A unit that already runs is started, too, because the start binds it to the guard. */
+static bool is_to_be_started(const struct blx__agent_view *view)
+{
+	return !is_set_up(view) ||
+	       view->wish->restart > larger(view->wish->restarted, view->restarted);
+}
+
+/* Limits the reports of crashes to the rate at which the host itself would restart the unit.
+ * Leaves them out if the unit has run long enough since. */
+static bool is_crash_to_be_told(const struct blx__agent_view *view)
+{
+	bool is_well = is_up(view->status) && view->wish->failures > 0 && view->proven;
+
+	return view->crash != NULL && view->may_try && !is_well && !is_to_be_started(view) &&
+	       !is_down(view->status);
+}
+
+/* A unit runs on when its file is removed, masked or broken, but systemd refuses the start that
+ * binds it to the guard. Such a copy must not run for ever while its record says Failed. */
+static bool is_to_be_given_up(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	int load = view->status->load;
+	bool is_unloadable =
+		load == BLX_UNIT_NOT_FOUND || load == BLX_UNIT_MASKED || load == BLX_UNIT_BAD;
+
+	return is_unloadable && !wish->transient && !wish->vm && !is_set_up(view) &&
+	       wish->seen == BLX_SERVICE_FAILED && wish->failures >= UNLOADABLE_FAILURES &&
+	       view->may_try && view->may_stop;
+}
+
+static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	PRE(view->calling == 0);
+	PRE(is_up(view->status));
+
+	if (is_to_be_given_up(view)) {
+		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+	} else if (is_to_be_started(view)) {
+		step->verb = !view->may_try    ? 0
+			     : is_set_up(view) ? BLX_UNIT_RESTART
+					       : BLX_UNIT_START;
+	} else if (wish->restart > wish->restarted ||
+		   (wish->seen != BLX_SERVICE_RUNNING && view->proven)) {
+		tell(step, BLX_SERVICE_RUNNING, BLX_REASON_NONE, "");
+		step->was_restarted = true;
+	} else if (wish->seen == BLX_SERVICE_RUNNING && wish->failures > 0 && view->calm) {
+		step->is_calm = true;
+	}
+}
+
+static void run(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	PRE(wish->epoch > 0); /* without a token, this start would look like any other */
+
+	if (view->calling != 0 || view->awaits_leader || view->doubts_failure) {
+		return;
+	}
+	if (view->failed != NULL) {
+		tell_failed(view, step);
+	} else if (is_crash_to_be_told(view)) {
+		tell_crash(view, step);
+	} else if (is_up(view->status)) {
+		keep_up(view, step);
+	} else if (is_down(view->status)) {
+		if (wish->seen == BLX_SERVICE_RUNNING || view->ran) {
+			if (view->settled) {
+				tell_lost(view, step);
+			}
+		} else if (view->may_try) {
+			step->verb = BLX_UNIT_START;
+		} else if (view->said_restarts && view->settled &&
+			   view->status->active == BLX_UNIT_HAS_FAILED) {
+			note_given_up(view, step);
+		}
+	}
+}
+
+/* Starts nothing: the guest may be paused for good, and its disks must stay as they are. */
+static void send_guest(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	if (view->calling == 0 && is_down(view->status) && view->settled &&
+		view->wish->seen == BLX_SERVICE_RUNNING) {
+		tell_lost(view, step);
+	}
+}
+
+/* ---- a service that should not run ---------------------------------------------- */
+
+static bool must_stop(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool sure = view->confirmed || view->alone || view->stands_down;
+
+	if (wish->owned) {
+		/* An operator stopped the service, or the host lease has expired. */
+		return wish->wanted == BLX_SERVICE_STOPPED ||
+		       (wish->wanted == BLX_SERVICE_RUNNING && sure);
+	}
+	if (view->inherited) {
+		return sure;
+	}
+	/* What this run has started is stopped also if the record no longer names this host. That
+	 * happens to a new member, which starts what an old snapshot says. */
+	return sure && (wish->epoch > 0 || wish->wants_gates) &&
+	       (!wish->shared || wish->here || wish->left || view->set_up != 0);
+}
+
+/* The gate refuses a start by hand within a moment, or within seconds on a busy host. A stop would
+ * make that start fail instead. */
+static bool is_at_gate(const struct blx__agent_view *view)
+{
+	const blx_unit_status *status = view->status;
+
+	return view->calling == 0 && (!view->settled || view->gate_is_due) && !view->wish->shared &&
+	       !view->wish->here &&
+	       (status->active == BLX_UNIT_INACTIVE || strcmp(status->sub, "condition") == 0);
+}
+
+static void rest(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool told = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+	bool waits = view->calling == 0 || view->calling == BLX_UNIT_START ||
+		     view->calling == BLX_UNIT_RESTART;
+
+	PRE(is_known(view->status));
+
+	if (!is_down(view->status)) {
+		if (waits && view->may_stop && must_stop(view) && !is_at_gate(view)) {
+			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+		}
+	} else if (view->calling == 0 && view->licensed && wish->here && !told &&
+		   !blx__agent_wish_is_to_run(wish)) {
+		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_NONE, "");
+	} else if (view->calling == 0 && view->confirmed && wish->left && !wish->owned &&
+		   !view->stands_down) {
+		step->has_left = true;
+	} else if (view->calling == 0 && view->untidy && view->may_stop && must_stop(view)) {
+		step->verb = BLX_UNIT_STOP;
+	}
+}
+
+/* ---- a unit in an unknown state ------------------------------------------------- */
+
+/* Reports that the service manager does not answer, so that a waiting operator can read why. */
+static void note_silence(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool known = is_known(view->status);
+	bool told = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+	bool waits;
+
+	/* The record is already right, or another host reports this service. */
+	if (wish->said_silent != known || !(wish->owned || wish->here)) {
+		return;
+	}
+	waits = blx__agent_wish_is_to_run(wish) || (wish->here && !told);
+	step->is_note = known || (view->silent && waits);
+	step->reason = known ? BLX_REASON_NONE : BLX_REASON_MANAGER_SILENT;
+	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
+}
+
+void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	if (view->stands_down) { /* so it neither starts nor reports anything below */
+		PRE(!wish->owned && !wish->here && !wish->receiving);
+	}
+
+	*ret_step = (struct blx__agent_step){.verb = 0};
+	if (wish->owned && wish->epoch == 0) {
+		return; /* the service was adopted and gets its token in a moment */
+	}
+	if (view->shuts_down && blx__agent_wish_is_to_run(wish)) {
+		return; /* the leader takes the service in a moment */
+	}
+	if (!is_known(view->status)) {
+		note_silence(view, ret_step);
+		return;
+	}
+	if (wish->receiving && view->licensed) {
+		return; /* the driver starts the unit, whose guest stays paused */
+	}
+	if (!blx__agent_wish_is_to_run(wish) || !(wish->shared || view->licensed)) {
+		rest(view, ret_step);
+	} else if (wish->sending) {
+		send_guest(view, ret_step);
+	} else {
+		run(view, ret_step);
+	}
+	if (ret_step->verb == BLX_UNIT_START || ret_step->verb == BLX_UNIT_RESTART) {
+		POST(blx__agent_wish_is_to_run(wish));
+		POST(wish->shared || view->licensed); /* never two copies */
+	}
+	if (ret_step->verb != 0) { /* one step at a time */
+		POST(ret_step->seen == BLX_SERVICE_UNKNOWN);
+	}
+	if (ret_step->seen == BLX_SERVICE_UNKNOWN && !ret_step->is_calm) {
+		note_silence(view, ret_step);
+	}
+}
+
+/* ---- reports -------------------------------------------------------------------- */
+
+static void count_failure(int64_t time_ns, struct blx__service *service)
+{
+	if (service->failures < FAILURES_MAX) {
+		service->failures++;
+	}
+	service->failed_at = time_ns;
+}
+
+void blx__agent_report(
+	const struct blx__agent_step *step, int64_t time_ns, struct blx__service *service)
+{
+	char node[BLX_NAME_SIZE];
+
+	if (step->is_calm) {
+		PRE(!step->is_note);
+	}
+
+	if (step->is_note) {
+		(void)blx__service_explain(service, step->reason, step->detail);
+		return;
+	}
+	if (step->is_calm) {
+		service->failures /= 2;
+		service->failures_before = 0;
+		return;
+	}
+	PRE(step->seen != BLX_SERVICE_UNKNOWN);
+	memcpy(node, service->node, sizeof node);
+	service->seen = step->seen;
+	service->seen_at = time_ns;
+	if (step->is_failure) {
+		count_failure(time_ns, service);
+	}
+	if (step->was_restarted) {
+		service->restarted = service->restart;
+	}
+	/* The reason why the service was taken from a node stays until another node has the
+	 * service. */
+	if (step->reason != BLX_REASON_NONE || service->owner[0] != '\0') {
+		(void)blx__service_explain(service, step->reason, step->detail);
+	}
+	if (service->state != BLX_SERVICE_MIGRATING) {
+		blx__service_set(service, step->seen, node, time_ns);
+	}
+}
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+uint64_t blx__agent_backoff_ns(int64_t failures)
+{
+	int64_t shift = failures < 1 ? 0 : smaller(failures - 1, BACKOFF_SHIFT_MAX);
+
+	return (uint64_t)smaller(BLX__NS_PER_S << shift, BACKOFF_MAX_NS);
+}
+
+uint64_t blx__agent_proof_ns(const struct blx__agent_wish *wish)
+{
+	if (wish->failures == 0 || wish->migrating) {
+		return 0;
+	}
+	return (uint64_t)smaller((int64_t)blx__agent_backoff_ns(wish->failures), PROOF_MAX_NS);
+}
+
+uint64_t blx__agent_left_ns(const struct blx__agent_wish *wish, int64_t time_ns)
+{
+	int64_t wait_ns = (int64_t)blx__agent_backoff_ns(wish->failures);
+	int64_t gone_ns = time_ns - wish->failed_at;
+
+	if (wish->seen != BLX_SERVICE_FAILED && wish->seen != BLX_SERVICE_STOPPED) {
+		return 0;
+	}
+	if (wish->failures == 0 || gone_ns < 0) {
+		return 0;
+	}
+	return gone_ns < wait_ns ? (uint64_t)(wait_ns - gone_ns) : 0;
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides what a host does about one service, from what the cluster wants and what the unit
+ * does. Each call returns at most one step. A state is reported only if it differs from the
+ * last report. Pure.
+ */
+#ifndef BLX_PLAN_AGENT_H
+#define BLX_PLAN_AGENT_H
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "store/record/structs.h"
+
+#include <blixard/unit.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The text beside BLX_REASON_MANAGER_SILENT. */
+#define BLX__AGENT_SILENT "its service manager does not answer"
+
+/* The parts of a service's record that the host decides by. */
+struct blx__agent_wish {
+	bool owned; /* this host owns the service and may run it */
+	bool here;  /* this host had the service last, and reports its state */
+	bool left;  /* the service was here before and is not known to have stopped */
+	bool shared;
+	bool wants_gates; /* it is to start for the first time, so no other copy may run */
+	bool transient;   /* the service defines its unit by a command line */
+	int wanted;
+	int seen;
+	int64_t epoch;
+	int64_t lease_epoch;
+	bool has_ended; /* on whichever node had it */
+	int64_t restart;
+	int64_t restarted;
+	int64_t command;      /* its digest */
+	int64_t started_with; /* the same for the command that runs; 0: unknown */
+	bool has_new_stop_timeout;
+	int64_t failures;
+	int64_t failed_at;
+	bool migrating;
+	char migration[BLX_NAME_SIZE]; /* its id */
+	bool vm;
+	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
+	bool receiving; /* this host may hold that copy, which is paused */
+	int64_t receiver_epoch;
+	int64_t stop_ms;
+	bool said_silent; /* the record says that the service manager does not answer */
+};
+
+void blx__agent_wish_of(
+	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish);
+
+/* Turns it into the wish of a cluster that is not the primary: the unit must not run here. */
+void blx__agent_wish_stand_down(struct blx__agent_wish *wish);
+
+/* True if the service should run here, provided that the host lease is valid. */
+bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish);
+
+/* The state of the host and of the unit. */
+struct blx__agent_view {
+	const struct blx__agent_wish *wish;
+	const blx_unit_status *status; /* NULL: not known yet */
+	bool inherited;                /* a removed service may have left the unit here */
+	bool licensed;                 /* the host lease is valid */
+	/* The host lease was confirmed in this run. The record is therefore current, and whatever
+	 * starts units here knows which ones may run. */
+	bool confirmed;
+	/* No host lease was valid for a whole lease time, so that of a previous run has expired,
+	 * too. */
+	bool alone;
+	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
+	bool shuts_down;  /* the host does, so systemd stops the unit and refuses starts */
+	bool settled;     /* the unit's state has been stable for a moment */
+	bool gate_is_due; /* the gate is loaded and closed, and may still answer a start */
+	bool ran;      /* the unit was started here or seen running, and its end was not reported */
+	bool lapsed;   /* the unit was stopped because the host lease had expired */
+	bool proven;   /* the unit has run long enough to report it as running */
+	bool calm;     /* the unit has run long enough to forget failures */
+	bool may_try;  /* the wait after the last failure is over */
+	bool may_stop; /* likewise, before another stop */
+	int calling;   /* enum blx_unit_verb in progress; 0: none */
+	int64_t set_up;    /* the epoch for which this run has set up the unit; 0: none */
+	int64_t restarted; /* the latest restart request that this run has carried out */
+	/* The cause of a crash since the last report, after which systemd restarts the unit by
+	 * itself (Restart=). NULL: none. */
+	const char *crash;
+	bool said_restarts;      /* the last report of this run was one of such a crash */
+	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
+	bool doubts_failure;     /* a shutdown that is not known yet may have caused it */
+	bool stop_failed;        /* the last stop did not stop the unit */
+	bool untidy;             /* units that it needs may run, although it does not */
+	bool awaits_leader;      /* a restart needs a stop timeout that the leader must agree to */
+	bool silent;             /* nothing was heard of the unit for some seconds */
+};
+
+struct blx__agent_step {
+	int verb;           /* enum blx_unit_verb to call; 0: none */
+	int seen;           /* enum blx_service_state to report; BLX_SERVICE_UNKNOWN: none */
+	bool is_note;       /* report the reason and detail, and nothing else */
+	bool is_calm;       /* report that half of the failures are forgotten, and nothing else */
+	bool is_failure;    /* count one more failure */
+	bool has_left;      /* report that the service no longer runs here, where it was before */
+	bool says_restarts; /* the detail says that systemd starts the unit again */
+	bool was_restarted;
+	int reason; /* enum blx_reason; detail says the same for people */
+	char detail[BLX__DETAIL_MAX];
+};
+
+void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step);
+
+/* Writes the report into the service's record. */
+void blx__agent_report(
+	const struct blx__agent_step *step, int64_t time_ns, struct blx__service *service);
+
+/* Returns how long to wait before the next try. The wait doubles with each failure, up to two
+ * minutes. */
+uint64_t blx__agent_backoff_ns(int64_t failures);
+/* Returns how long the service must run before that is reported: as long as the last wait, up
+ * to half a minute. A service that always fails is therefore written to the store at most once
+ * a minute. */
+uint64_t blx__agent_proof_ns(const struct blx__agent_wish *wish);
+/* Returns the rest of the wait before the next try, for a run that knows of the failures only
+ * from the record. */
+uint64_t blx__agent_left_ns(const struct blx__agent_wish *wish, int64_t time_ns);
+/* After the service has run this long, half of its failures are forgotten. */
+#define BLX__AGENT_CALM_NS (300 * BLX__NS_PER_S)
+
+#endif

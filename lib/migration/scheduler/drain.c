@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plans migrations that nobody requested individually: off drained nodes, and to nodes where
+ * the constraints hold. */
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "migration/scheduler/deciders.h"
+#include "migration/scheduler/service.h"
+#include "placement/place.h"
+#include "store/kv/slots.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The number of services whose constraints one look checks, in turn. */
+#define CHECKED_MAX 16
+
+/* The wait after a failed migration. */
+#define AGAIN_AFTER_NS INT64_C(30000000000)
+
+static bool can_migrate(const struct blx__scene_service *service)
+{
+	return service->wanted == BLX_SERVICE_RUNNING && service->state == BLX_SERVICE_RUNNING &&
+	       service->owner[0] != '\0' && service->migration[0] == '\0';
+}
+
+/* True if a planned migration of the service failed a moment ago. Another one would probably fail,
+ * too. That of an operator says nothing about the node that the leader would choose. */
+static bool went_wrong(const struct blx__scene *scene, const char *service)
+{
+	size_t i;
+
+	for (i = 0; i < scene->migrated_count; i++) {
+		struct blx__scene_migrated *migrated = &scene->migrated[i];
+
+		if (!migrated->failed || strcmp(migrated->service, service) != 0 ||
+			scene->time_ns - migrated->ended_at >= AGAIN_AFTER_NS) {
+			continue;
+		}
+		if (migrated->noticed_ns == 0) {
+			migrated->noticed_ns = scene->mono_ns;
+		}
+		if (scene->mono_ns - migrated->noticed_ns < AGAIN_AFTER_NS) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_migrating(const struct blx__scene *scene, const char *service)
+{
+	size_t i;
+
+	for (i = 0; i < scene->migrations_count; i++) {
+		if (strcmp(scene->migrations[i].record.service, service) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* An id starts with the time. The revision of the look and the index among its moves put those of
+ * one moment in order. */
+static void make_id(const struct blx__scene *scene, const struct blx__moves *moves,
+	const char *service, char ret_id[BLX_NAME_SIZE])
+{
+	PRE(!blx__moves_full(moves));
+
+	(void)snprintf(ret_id, BLX_NAME_SIZE, "%012" PRIx64 "%010" PRIx64 "%02zx00000000",
+		(uint64_t)(scene->time_ns / BLX__NS_PER_MS) & UINT64_C(0xffffffffffff),
+		scene->revision & UINT64_C(0xffffffffff), moves->count);
+	blx__migration_id_mark(ret_id, service);
+}
+
+static void fill(const struct blx__scene *scene, const struct blx__scene_service *service,
+	const char *to, const char *reason, struct blx__migration *migration)
+{
+	PRE(strcmp(to, service->owner) != 0); /* it would wait for its own end */
+
+	*migration = (struct blx__migration){.state = BLX_MIGRATION_PREPARING,
+		.started_at = scene->time_ns,
+		.state_at = scene->time_ns};
+	(void)snprintf(migration->service, BLX_NAME_SIZE, "%s", service->name);
+	(void)snprintf(migration->from, BLX_NAME_SIZE, "%s", service->owner);
+	(void)snprintf(migration->to, BLX_NAME_SIZE, "%s", to);
+	(void)snprintf(migration->reason, BLX_NAME_SIZE, "%s", reason);
+}
+
+bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
+	const struct blx__scene_service *service, const char *reason)
+{
+	BLX__CLEANUP_FREE struct blx__migration *migration = blx__malloc(sizeof *migration);
+	char id[BLX_NAME_SIZE];
+	char node[BLX_NAME_SIZE];
+	struct blx__why why;
+	struct blx__hand hand;
+	bool found;
+
+	PRE(service->owner[0] != '\0');
+	PRE(service->migration[0] == '\0'); /* one at a time */
+
+	if (migration == NULL || blx__moves_full(moves) ||
+		!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	found = blx__hand_choose(&hand, service->owner, node, &why);
+	if (!found) {
+		blx__hand_drop(&hand);
+		return false;
+	}
+	make_id(scene, moves, service->name, id);
+	fill(scene, service, node, reason, migration);
+	blx__hand_put(&hand, BLX_RECORD_MIGRATION, id, migration, 0);
+	blx__hand_end(&hand, moves, NULL);
+	return true;
+}
+
+/* ---- drained nodes -------------------------------------------------------------- */
+
+static size_t leaving(const struct blx__scene *scene, const char *node)
+{
+	size_t count = 0;
+	size_t i;
+
+	for (i = 0; i < scene->migrations_count; i++) {
+		count += strcmp(scene->migrations[i].record.from, node) == 0;
+	}
+	return count;
+}
+
+/* Returns the service after last, ordered by priority (highest first) and then by name. */
+static const struct blx__scene_service *next_to_leave(
+	const struct blx__scene *scene, const char *node, const struct blx__scene_service *last)
+{
+	const struct blx__scene_service *next = NULL;
+	size_t i;
+
+	for (i = 0; i < scene->services_count; i++) {
+		const struct blx__scene_service *service = &scene->services[i];
+		bool behind = last == NULL || service->priority < last->priority ||
+			      (service->priority == last->priority && service > last);
+
+		if (behind && can_migrate(service) && strcmp(service->owner, node) == 0 &&
+			!is_migrating(scene, service->name) && !went_wrong(scene, service->name) &&
+			(next == NULL || service->priority > next->priority)) {
+			next = service;
+		}
+	}
+	return next;
+}
+
+void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
+{
+	const struct blx__scene_service *service = NULL;
+	size_t i;
+
+	for (i = 0; scene->has_leavers && i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = &scene->nodes[i];
+		size_t count;
+
+		if (!node->draining || node->health == BLX_HEALTH_FAILED) {
+			continue;
+		}
+		count = leaving(scene, node->name);
+		service = NULL;
+		while (count < scene->drain_parallel &&
+			(service = next_to_leave(scene, node->name, service)) != NULL) {
+			count += blx__plan_migration(scene, moves, service, "drain");
+		}
+	}
+}
+
+/* ---- violated constraints ------------------------------------------------------- */
+
+/* True if the service's own constraints do not hold on its node. Ignores room and health, which
+ * other code handles. */
+static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const uint64_t others =
+		UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1) << BLX__REASON_HEALTH |
+		UINT64_C(1) << BLX__REASON_UNMANNED | UINT64_C(1) << BLX__REASON_UNIT |
+		UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+	uint64_t reasons = 0;
+	struct blx__hand hand;
+
+	PRE(service->owner[0] != '\0');
+
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	reasons = blx__hand_reasons(&hand, service->owner);
+	blx__hand_drop(&hand);
+	return (reasons & ~others) != 0;
+}
+
+/* True if the leader may move the service off its node now. */
+static bool is_movable(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
+	       service->migration[0] == '\0' && (!service->moved || service->is_foreign) &&
+	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
+	       !(can_migrate(service) && went_wrong(scene, service->name));
+}
+
+/* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
+ * like any other. Its failures may be those of the wrong node. False: no other node fits. */
+static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
+	const struct blx__scene_service *service)
+{
+	char node[BLX_NAME_SIZE];
+	struct blx__why why;
+	struct blx__hand hand;
+
+	if (can_migrate(service)) {
+		return blx__plan_migration(scene, moves, service, "rebalance");
+	}
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	if (!blx__hand_choose(&hand, service->owner, node, &why)) {
+		blx__hand_drop(&hand);
+		return false;
+	}
+	blx__service_revoke(hand.service);
+	blx__service_forgive(hand.service);
+	(void)blx__service_explain(hand.service, BLX_REASON_NONE,
+		"its constraints do not hold on its node: moving to another node");
+	blx__hand_end(&hand, moves, NULL);
+	return true;
+}
+
+void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t left = CHECKED_MAX;
+	size_t i;
+
+	for (i = 0; i < scene->services_count && left > 0 && !blx__moves_full(moves); i++) {
+		const struct blx__scene_service *service = &scene->services[i];
+		const struct blx__scene_service *partner =
+			service->partner[0] != '\0' ? blx__scene_service_of(scene, service->partner)
+						    : NULL;
+
+		if (partner != NULL && partner->owner[0] != '\0' && partner->migration[0] == '\0' &&
+			strcmp(partner->owner, service->owner) != 0 && is_movable(scene, service)) {
+			left -= !relocate(scene, moves, service);
+		}
+	}
+}
+
+void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t left = scene->services_count < CHECKED_MAX ? scene->services_count : CHECKED_MAX;
+
+	if (scene->migrations_count > 0) {
+		return;
+	}
+	for (; left > 0; left--) {
+		const struct blx__scene_service *service =
+			&scene->services[scene->next_checked++ % scene->services_count];
+
+		if (service->seen != BLX_SERVICE_UNKNOWN && is_movable(scene, service) &&
+			is_out_of_place(scene, service) && relocate(scene, moves, service)) {
+			return;
+		}
+	}
+}

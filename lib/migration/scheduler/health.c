@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/health.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "store/record/settings.h"
+
+#include <string.h>
+
+struct blx__health_limits blx__health_limits_of(const struct blx__tree *tree)
+{
+	struct blx__health_limits limits = {
+		.degraded_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_DEGRADED_AFTER),
+		.failed_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_FAILED_AFTER)};
+
+	if (limits.degraded_ns <= 0 || limits.failed_ns < limits.degraded_ns) {
+		limits.degraded_ns = (int64_t)blx__setting_default(BLX__SETTING_DEGRADED_AFTER);
+		limits.failed_ns = (int64_t)blx__setting_default(BLX__SETTING_FAILED_AFTER);
+	}
+	POST(limits.degraded_ns > 0);
+	POST(limits.degraded_ns <= limits.failed_ns);
+	return limits;
+}
+
+int blx__health_of(const struct blx__health_limits *limits, int64_t age_ns)
+{
+	PRE(limits->degraded_ns <= limits->failed_ns);
+
+	if (age_ns < limits->degraded_ns) {
+		return BLX_HEALTH_HEALTHY;
+	}
+	return age_ns < limits->failed_ns ? BLX_HEALTH_DEGRADED : BLX_HEALTH_FAILED;
+}
+
+bool blx__health_unkept(
+	const struct blx__health_limits *limits, int64_t lease_ms, int64_t kept_ago_ns)
+{
+	int64_t lease_ns = lease_ms * BLX__NS_PER_MS;
+
+	return lease_ms > 0 && kept_ago_ns >= limits->failed_ns && kept_ago_ns >= lease_ns;
+}
+
+/* A node that an operator has evicted is Failed whatever its health. A drained node is Draining
+ * as long as it lives. */
+static int status_of(const struct blx__health_facts *info, bool unkept)
+{
+	if (info->health == BLX_HEALTH_FAILED || info->gone || info->evicted || unkept) {
+		return BLX_HOST_FAILED;
+	}
+	return info->draining ? BLX_HOST_DRAINING : BLX_HOST_ACTIVE;
+}
+
+struct blx__health_facts blx__health_facts_of(const struct blx__host *info)
+{
+	return (struct blx__health_facts){.member = info->member,
+		.lease = info->lease,
+		.status = info->status,
+		.health = info->health,
+		.gone = info->gone != 0,
+		.evicted = info->evicted != 0,
+		.draining = info->draining != 0};
+}
+
+/* False: nothing changed. */
+static bool change_facts(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, struct blx__health_facts *facts)
+{
+	bool unkept = blx__health_unkept(limits, facts->lease, heard->kept_ago_ns);
+	struct blx__health_facts old = *facts;
+
+	facts->gone = heard->gone;
+	facts->health = heard->gone ? BLX_HEALTH_FAILED : blx__health_of(limits, heard->age_ns);
+	facts->status = status_of(facts, unkept);
+	if (facts->gone) { /* nothing is placed there */
+		POST(facts->status == BLX_HOST_FAILED);
+	}
+	return old.health != facts->health || old.status != facts->status ||
+	       old.gone != facts->gone;
+}
+
+bool blx__health_is_due(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, const struct blx__health_facts *facts)
+{
+	struct blx__health_facts copy = *facts;
+
+	return change_facts(limits, heard, &copy);
+}
+
+bool blx__health_change(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, int64_t time_ns, struct blx__host *info)
+{
+	struct blx__health_facts facts = blx__health_facts_of(info);
+	int64_t heard_s = (time_ns - heard->age_ns) / BLX__NS_PER_S;
+
+	if (!change_facts(limits, heard, &facts)) {
+		return false;
+	}
+	info->gone = facts.gone;
+	info->health = facts.health;
+	info->status = facts.status;
+	info->timestamp = time_ns;
+	if (!heard->never && heard_s > info->last_heartbeat) {
+		info->last_heartbeat = heard_s;
+	}
+	return true;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Computes the health of nodes from the time since the leader last heard them, by its monotonic
+ * clock: Healthy below degraded_after, Degraded below failed_after, else Failed. Only changes
+ * are written to the store. Pure.
+ */
+#ifndef BLX_PLAN_HEALTH_H
+#define BLX_PLAN_HEALTH_H
+
+#include "core/base/error.h"
+#include "store/kv/tree.h"
+#include "store/record/structs.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__health_limits {
+	int64_t degraded_ns;
+	int64_t failed_ns;
+};
+
+/* Reads /:config/health.degraded_after and health.failed_after ("5s", "500ms", or a number of
+ * ms). If one is invalid, or degraded_after is the larger one, the defaults apply. */
+struct blx__health_limits blx__health_limits_of(const struct blx__tree *tree);
+
+int blx__health_of(const struct blx__health_limits *limits, int64_t age_ns);
+
+/* True if a host has not renewed its lease for so long that the leader treats it as lost. A
+ * host renews several times while a lease runs, so this is never true before the lease has
+ * expired. lease_ms 0: the host takes no lease, and the result is false. */
+bool blx__health_unkept(
+	const struct blx__health_limits *limits, int64_t lease_ms, int64_t kept_ago_ns);
+
+/* What the leader knows of a node now. */
+struct blx__node_heard {
+	bool gone;  /* its member is no longer in the cluster */
+	bool never; /* never heard; the ages count from when it could have been */
+	int64_t age_ns;
+	int64_t kept_ago_ns;
+};
+
+/* The fields of a node's record that decide whether the leader must change it. */
+struct blx__health_facts {
+	int64_t member;
+	int64_t lease;
+	int status;
+	int health;
+	bool gone;
+	bool evicted;
+	bool draining;
+};
+
+struct blx__health_facts blx__health_facts_of(const struct blx__host *info);
+
+/* True if blx__health_change() would change the record. */
+bool blx__health_is_due(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, const struct blx__health_facts *facts);
+
+/* Updates the node's record. False: nothing changed. time_ns is the current time, for the
+ * timestamp. */
+bool blx__health_change(const struct blx__health_limits *limits,
+	const struct blx__node_heard *heard, int64_t time_ns, struct blx__host *info);
+
+#endif

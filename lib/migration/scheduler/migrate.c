@@ -1,0 +1,603 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Migrations advance one step each look. Each step is one transaction that requires the records
+ * of the service and of the migration to be as they were read. A new leader therefore continues
+ * where the last one stopped, and no step happens twice.
+ *
+ *	                   it accepts, there is room         it does not run any more
+ *	Preparing ---------------------------------> Stopping -----------------------> Starting
+ *	    | no, or the service is not what it was     | too long, undone       |         |
+ *	    v                                           v                        |  runs   |
+ *	(ended, with the error)                    RollingBack <-----------------+         v
+ *	    ^                                           |            fails, lost   Finalizing
+ *	    +-------------------------------------------+                                  |
+ *	      runs at the source, or is free for any node                (ended) <---------+
+ *
+ * In Preparing, the service runs at the source as before. In Stopping, no node may run it. In
+ * Starting, only the target may. In RollingBack, the target may no longer run it, and then the
+ * source may again.
+ *
+ * A VM that moves live has the state Copying between Preparing and Stopping. The source still owns
+ * the VM then, and the target holds a copy that is paused. The state ends when both report that the
+ * guest is paused at the source and complete at the target. The rest is as in any migration: the
+ * target gets the VM only when the source's process is gone, and then lets its copy continue.
+ */
+#include "migration/scheduler/migrate.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/texts.h"
+#include "core/base/time.h"
+#include "migration/scheduler/deciders.h"
+#include "store/record/names.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* One step of a migration, with its service. */
+struct step {
+	struct blx__scene *scene;
+	const struct blx__scene_migration *seen;
+	const struct blx__scene_service *service; /* as the scene has it */
+	struct blx__moves *moves;
+	struct blx__hand hand;
+	struct blx__migration *record; /* owned; the record to change */
+	uint64_t revision;
+};
+
+/* ---- a step --------------------------------------------------------------------- */
+
+/* False: out of memory, or a record is gone. */
+static bool begin(struct step *step)
+{
+	step->record = blx__malloc(sizeof *step->record);
+	if (step->record == NULL) {
+		return false;
+	}
+	if (blx__scene_read(step->scene, BLX_RECORD_MIGRATION, step->seen->id, step->record,
+		    &step->revision) != 0 ||
+		step->revision == 0) {
+		blx__free(step->record);
+		return false;
+	}
+	if (step->service == NULL) {
+		blx__hand_begin_for(&step->hand, step->scene, step->record->service);
+	} else if (!blx__hand_begin(&step->hand, step->scene, step->service->name)) {
+		blx__free(step->record->extra);
+		blx__free(step->record);
+		return false;
+	}
+	return true;
+}
+
+static void drop(struct step *step)
+{
+	blx__hand_drop(&step->hand);
+	blx__free(step->record->extra);
+	blx__free(step->record);
+}
+
+static void finish(struct step *step, const char *from)
+{
+	blx__hand_end(&step->hand, step->moves, from);
+	blx__free(step->record->extra);
+	blx__free(step->record);
+}
+
+#define TO(state) (1u << BLX_MIGRATION_##state)
+
+static void enter(struct step *step, int state)
+{
+	static const unsigned follows[] = {[BLX_MIGRATION_PREPARING] = TO(COPYING) | TO(STOPPING),
+		[BLX_MIGRATION_COPYING] = TO(STOPPING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STOPPING] = TO(STARTING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STARTING] = TO(FINALIZING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_ROLLING_BACK] = TO(ROLLING_BACK)};
+
+	PRE((follows[step->record->state] >> state & 1) != 0);
+
+	step->record->state = state;
+	step->record->state_at = step->scene->time_ns;
+	blx__hand_put(
+		&step->hand, BLX_RECORD_MIGRATION, step->seen->id, step->record, step->revision);
+}
+
+/* Moves the record to the migrations that have ended. */
+static void end(struct step *step)
+{
+	step->record->ended_at = step->scene->time_ns;
+	blx__hand_delete(&step->hand, BLX_RECORD_MIGRATION, step->seen->id);
+	blx__hand_remember(&step->hand, step->seen->id, step->record);
+}
+
+__attribute__((format(printf, 3, 4))) static void set_error(
+	struct step *step, int reason, const char *format, ...)
+{
+	va_list args;
+
+	if (step->record->error_reason == BLX_REASON_NONE) { /* the first error is the cause */
+		step->record->error_reason = reason;
+		va_start(args, format);
+		(void)vsnprintf(step->record->error, sizeof step->record->error, format, args);
+		va_end(args);
+		blx__text_cut_whole(step->record->error);
+	}
+}
+
+static void set_migration(struct step *step, const char *id)
+{
+	char *to = step->hand.service->migration;
+
+	PRE(strlen(id) < BLX_NAME_SIZE);
+
+	memset(to, 0, BLX_NAME_SIZE);
+	memcpy(to, id, strlen(id));
+}
+
+/* ---- the current state ----------------------------------------------------------- */
+
+static bool is_late(const struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
+
+	if (record->state == BLX_MIGRATION_COPYING) {
+		timeout_ms = blx__migration_copy_ms(record);
+	}
+	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
+}
+
+static bool is(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0;
+}
+
+/* True if the service's record names this migration. */
+static bool is_ours(const struct step *step)
+{
+	return is(step->service->migration, step->seen->id);
+}
+
+static bool runs_at(const struct step *step, const char *node)
+{
+	return is(step->service->owner, node) && is(step->service->seen_node, node) &&
+	       step->service->seen == BLX_SERVICE_RUNNING;
+}
+
+static bool failed_at(const struct step *step, const char *node)
+{
+	return is(step->service->owner, node) && is(step->service->seen_node, node) &&
+	       step->service->seen == BLX_SERVICE_FAILED;
+}
+
+/* True if both hosts have agreed to copy the running guest. */
+static bool is_live(const struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	return step->service->vm && record->mode != BLX_MIGRATION_COLD && record->cold[0] == '\0' &&
+	       record->target_key[0] != '\0';
+}
+
+/* ---- the disks of a VM ---------------------------------------------------------- */
+
+/* Returns the node that has the service's own disks; empty: it has none. */
+static const char *home_of(const struct step *step)
+{
+	const struct blx__scene_vm *vm = blx__scene_vm_of(step->scene, step->service->name);
+
+	return step->service->vm && vm != NULL ? vm->home : "";
+}
+
+static bool takes_disks_along(const struct step *step)
+{
+	return is_live(step) && step->seen->record.copy_disks && home_of(step)[0] != '\0';
+}
+
+/* ---- Preparing ------------------------------------------------------------------ */
+
+/* Reserves room on the target for the service, under the service's name. */
+static bool reserve(struct step *step)
+{
+	const struct blx__service *service = step->hand.service;
+	struct blx__reservation reservation;
+	uint64_t revision;
+	int rv = blx__scene_read(
+		step->scene, BLX_RECORD_RESERVATION, step->hand.name, &reservation, &revision);
+
+	blx__free(reservation.extra);
+	if (rv != 0 || revision != 0) {
+		/* The scene may have the reservation of an earlier migration, from another group.
+		 */
+		blx__hand_rely_on_record(
+			&step->hand, BLX_RECORD_RESERVATION, step->hand.name, revision);
+		return false;
+	}
+	reservation = (struct blx__reservation){.cpu = service->cpu,
+		.memory = service->memory,
+		.state = BLX_RESERVATION_BOUND,
+		.timestamp = step->scene->time_ns};
+	memcpy(reservation.node, step->record->to, sizeof reservation.node);
+	memcpy(reservation.group, service->group, sizeof reservation.group);
+	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, 0);
+	return true;
+}
+
+static bool fits_on_target(struct step *step, struct blx__why *ret_why)
+{
+	bool fits;
+
+	if (!takes_disks_along(step)) {
+		return blx__hand_fits(&step->hand, step->record->to, ret_why);
+	}
+	blx__hand_pin(&step->hand, step->record->to);
+	fits = blx__hand_fits(&step->hand, step->record->to, ret_why);
+	blx__hand_pin(&step->hand, home_of(step));
+	return fits;
+}
+
+/* The target has accepted. Checks that the service fits there, and takes it from the source or
+ * lets both copy it. */
+static void leave_source(struct step *step)
+{
+	struct blx__scene_node *to;
+	struct blx__why why;
+
+	if (!begin(step)) {
+		return;
+	}
+	to = blx__scene_node_of(step->scene, step->record->to);
+	if (to != NULL && to->taken) {
+		/* A move of this look already places something there; the next look retries. */
+		drop(step);
+		return;
+	}
+	if (!fits_on_target(step, &why)) {
+		set_error(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
+		end(step);
+	} else if (!reserve(step)) {
+		set_error(step, BLX_REASON_RESERVED,
+			BLX__TEXT_MIGRATION_FAILED
+			": " BLX__TEXT_RESERVATION_FAILED
+			": a reservation with the name of the service exists already");
+		end(step);
+	} else {
+		blx__hand_occupy(&step->hand, step->record->to);
+		set_migration(step, step->seen->id);
+		if (is_live(step)) {
+			blx__service_allow_copy(step->hand.service, step->record->to,
+				blx__hand_revision(&step->hand));
+		} else {
+			blx__service_revoke(step->hand.service);
+		}
+		blx__service_set(step->hand.service, BLX_SERVICE_MIGRATING,
+			step->hand.service->node, step->scene->time_ns);
+		blx__hand_place(&step->hand);
+		enter(step, is_live(step) ? BLX_MIGRATION_COPYING : BLX_MIGRATION_STOPPING);
+	}
+	finish(step, NULL);
+}
+
+/* True if the service still runs at the source, as when the migration was requested, and no
+ * other migration has it. */
+static bool is_unchanged(const struct step *step)
+{
+	return step->service->migration[0] == '\0' && step->service->state == BLX_SERVICE_RUNNING &&
+	       step->service->wanted == BLX_SERVICE_RUNNING &&
+	       runs_at(step, step->seen->record.from);
+}
+
+/* Ends the migration and leaves the service as it is. */
+static void give_up(struct step *step, int reason, const char *why, const char *detail)
+{
+	if (begin(step)) {
+		set_error(step, reason, "%s%s", why, detail);
+		end(step);
+		finish(step, NULL);
+	}
+}
+
+static void look_at_preparing(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
+
+	if (record->abort) {
+		give_up(step, BLX_REASON_ABORTED,
+			BLX__TEXT_MIGRATION_FAILED ": aborted by an operator", "");
+	} else if (is(record->from, record->to)) {
+		give_up(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
+			"it is also the source");
+	} else if (!is_unchanged(step)) {
+		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
+		give_up(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);
+	} else if (record->mode == BLX_MIGRATION_LIVE &&
+		   (record->cold[0] != '\0' || (is_accepted && !is_live(step)))) {
+		give_up(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
+			record->cold[0] != '\0' ? record->cold : "it is not a VM");
+	} else if (is_accepted) {
+		leave_source(step);
+	} else if (is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
+		give_up(step, BLX_REASON_NODE_SILENT,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
+			"it does not answer");
+	}
+}
+
+/* ---- Copying and Stopping ------------------------------------------------------------------- */
+
+static void roll_back(struct step *step, int reason, const char *why, const char *detail)
+{
+	if (begin(step)) {
+		set_error(step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
+		if (is(step->hand.service->owner, step->record->to)) {
+			blx__service_revoke(step->hand.service);
+		}
+		blx__service_drop_copy(step->hand.service);
+		enter(step, BLX_MIGRATION_ROLLING_BACK);
+		finish(step, NULL);
+	}
+}
+
+static void roll_back_start(struct step *step, const char *detail)
+{
+	roll_back(step, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, detail);
+}
+
+static void roll_back_copy(struct step *step, const char *detail)
+{
+	roll_back(step, BLX_REASON_COPY_FAILED, "the running guest could not be copied: ", detail);
+}
+
+/* Both reports are needed. Without that of the source, the guest may have continued there, and the
+ * copy is outdated. Without that of the target, the source has the only good one. */
+static void look_at_copying(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
+		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (record->copy_error[0] != '\0') {
+		roll_back_copy(step, record->copy_error);
+	} else if (!runs_at(step, record->from) ||
+		   blx__scene_is_leaving(step->scene, record->from)) {
+		roll_back_copy(step, "the source is lost, or no longer runs it");
+	} else if (blx__scene_is_leaving(step->scene, record->to)) {
+		roll_back_copy(step, "the target is lost");
+	} else if (record->sent && record->received) {
+		if (begin(step)) {
+			blx__service_revoke(step->hand.service);
+			enter(step, BLX_MIGRATION_STOPPING);
+			finish(step, NULL);
+		}
+	} else if (is_late(step)) {
+		roll_back_copy(step, "it took too long; allow more time, bandwidth or downtime");
+	}
+}
+
+static void hand_over(struct step *step)
+{
+	const char *to = step->seen->record.to;
+
+	if (!begin(step)) {
+		return;
+	}
+	/* After a recovery, the copy of the disks no longer counts. */
+	if (home_of(step)[0] != '\0' && !is(home_of(step), to) &&
+		!(takes_disks_along(step) && is(step->hand.service->receiver, to))) {
+		drop(step);
+		roll_back_start(step, "it does not have the disks");
+		return;
+	}
+	if (takes_disks_along(step)) {
+		blx__hand_move_home(&step->hand, to);
+	}
+	blx__service_forgive(step->hand.service);
+	blx__service_hand_over(step->hand.service, to, blx__hand_revision(&step->hand));
+	blx__hand_stamp(&step->hand);
+	blx__hand_rely_on(&step->hand, to);
+	blx__hand_place(&step->hand);
+	enter(step, BLX_MIGRATION_STARTING);
+	finish(step, step->service->seen_node);
+}
+
+static void look_at_stopping(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
+		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (blx__scene_is_clear(step->scene, step->service)) {
+		if (!blx__scene_can_get(step->scene, record->to)) {
+			roll_back_start(step, "it is lost");
+		} else {
+			hand_over(step);
+		}
+	} else if (is_late(step)) {
+		roll_back(step, BLX_REASON_STOP_FAILED, BLX__TEXT_STOP_FAILED,
+			"it did not stop in time");
+	}
+}
+
+/* ---- Starting ------------------------------------------------------------------- */
+
+static void arrive(struct step *step)
+{
+	if (begin(step)) {
+		blx__service_set(step->hand.service, BLX_SERVICE_RUNNING, step->record->to,
+			step->scene->time_ns);
+		blx__hand_place(&step->hand);
+		blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
+		if (step->service->vm) {
+			blx__hand_arrive(&step->hand);
+		}
+		enter(step, BLX_MIGRATION_FINALIZING);
+		finish(step, NULL);
+	}
+}
+
+static void look_at_starting(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	uint64_t revision;
+
+	if (runs_at(step, record->to)) {
+		arrive(step);
+	} else if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
+		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (failed_at(step, record->to)) {
+		service = blx__malloc(sizeof *service);
+		if (service != NULL && blx__scene_read(step->scene, BLX_RECORD_SERVICE,
+					       record->service, service, &revision) == 0) {
+			roll_back_start(step, service->detail);
+			blx__free(service->extra);
+		}
+	} else if (blx__scene_is_leaving(step->scene, record->to)) {
+		roll_back_start(step, "it is lost");
+	} else if (is_late(step)) {
+		roll_back_start(step, "it did not run in time");
+	}
+}
+
+/* ---- Finalizing ----------------------------------------------------------------- */
+
+static void look_at_finalizing(struct step *step)
+{
+	if (begin(step)) {
+		set_migration(step, "");
+		blx__hand_place(&step->hand);
+		end(step);
+		finish(step, NULL);
+	}
+}
+
+/* ---- RollingBack ---------------------------------------------------------------- */
+
+/* Ends the rollback. The service is at the source again, or on no node; it then gets a place
+ * like any other service. */
+static void end_back(struct step *step, bool at_source)
+{
+	struct blx__service *service;
+
+	if (!begin(step)) {
+		return;
+	}
+	service = step->hand.service;
+	set_migration(step, "");
+	if (at_source) {
+		int state = step->service->seen == BLX_SERVICE_RUNNING ? BLX_SERVICE_RUNNING
+								       : BLX_SERVICE_FAILED;
+
+		blx__service_set(service, state, step->record->from, step->scene->time_ns);
+	} else {
+		blx__service_set(service, BLX_SERVICE_UNKNOWN, "", step->scene->time_ns);
+	}
+	blx__hand_place(&step->hand);
+	blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
+	end(step);
+	finish(step, NULL);
+}
+
+static void give_back(struct step *step)
+{
+	if (!begin(step)) {
+		return;
+	}
+	if (blx__scene_is_clear(step->scene, step->service)) {
+		blx__service_forgive(step->hand.service);
+		blx__service_give(
+			step->hand.service, step->record->from, blx__hand_revision(&step->hand));
+		blx__hand_stamp(&step->hand);
+		blx__hand_place(&step->hand);
+	} else {
+		blx__service_return(step->hand.service);
+	}
+	blx__hand_rely_on(&step->hand, step->record->from);
+	enter(step, BLX_MIGRATION_ROLLING_BACK);
+	finish(step, step->service->seen_node);
+}
+
+static void look_at_rolling_back(struct step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	bool wanted = step->service->wanted == BLX_SERVICE_RUNNING;
+	/* Once the target has had the disks, those of the source are outdated. */
+	bool lost = !blx__scene_can_get(step->scene, record->from) ||
+		    (home_of(step)[0] != '\0' && !is(home_of(step), record->from));
+
+	if (is(step->service->owner, record->from)) {
+		/* From here on the migration is not responsible for the service at the source. */
+		if (runs_at(step, record->from) || failed_at(step, record->from) || lost ||
+			!wanted || is_late(step)) {
+			end_back(step, true);
+		}
+	} else if (step->service->owner[0] == '\0' && (lost || !wanted)) {
+		end_back(step, false);
+	} else if (step->service->owner[0] == '\0' &&
+		   (blx__scene_is_clear(step->scene, step->service) ||
+			   is(step->service->seen_node, record->from))) {
+		give_back(step); /* the service may never have stopped at the source */
+	}
+}
+
+/* ---- all states ------------------------------------------------------------------ */
+
+static void look_at(struct step *step)
+{
+	int state = step->seen->record.state;
+
+	if (step->service == NULL) {
+		give_up(step, BLX_REASON_SERVICE_GONE, BLX__TEXT_SERVICE_NOT_FOUND, "");
+		return;
+	}
+	if (state != BLX_MIGRATION_PREPARING && !is_ours(step)) {
+		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+		return;
+	}
+	switch (state) {
+	case BLX_MIGRATION_PREPARING:
+		look_at_preparing(step);
+		break;
+	case BLX_MIGRATION_COPYING:
+		look_at_copying(step);
+		break;
+	case BLX_MIGRATION_STOPPING:
+		look_at_stopping(step);
+		break;
+	case BLX_MIGRATION_STARTING:
+		look_at_starting(step);
+		break;
+	case BLX_MIGRATION_FINALIZING:
+		look_at_finalizing(step);
+		break;
+	case BLX_MIGRATION_ROLLING_BACK:
+		look_at_rolling_back(step);
+		break;
+	default:
+		IMPOSSIBLE("a migration in no known state"); /* its record was checked */
+	}
+}
+
+void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t i;
+
+	for (i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
+		struct step step = {.scene = scene,
+			.seen = &scene->migrations[i],
+			.service =
+				blx__scene_service_of(scene, scene->migrations[i].record.service),
+			.moves = moves};
+
+		if (blx__scene_holds(scene, step.seen->record.service)) {
+			look_at(&step);
+		}
+	}
+}

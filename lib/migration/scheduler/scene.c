@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/scene.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "migration/scheduler/health.h"
+#include "migration/scheduler/scene_entries.h"
+#include "store/kv/path.h"
+#include "store/record/fields.h"
+#include "store/record/recover.h"
+#include "store/record/settings.h"
+
+#include <string.h>
+
+void blx__scene_init(struct blx__scene *scene)
+{
+	*scene = (struct blx__scene){.tree = NULL};
+}
+
+void blx__scene_finish(struct blx__scene *scene)
+{
+	size_t i;
+
+	blx_place_model_free(scene->model);
+	blx__free(scene->units);
+	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
+		blx__roll_finish(&scene->rolls[i]);
+	}
+	blx__scene_init(scene);
+}
+
+/* ---- a look --------------------------------------------------------------------- */
+
+/* Forgets the moves of the last look. They may have failed. */
+static void forget(struct blx__scene *scene)
+{
+	size_t i;
+
+	scene->has_model = false;
+	blx__free(scene->units);
+	scene->units = NULL;
+	for (i = 0; i < scene->services_count; i++) {
+		struct blx__scene_service *service = &scene->services[i];
+
+		if (service->share_version != scene->share.version) {
+			service->share_version = scene->share.version;
+			service->is_foreign = !blx__scene_holds(scene, service->name);
+		}
+		service->moved = service->is_foreign;
+	}
+	scene->has_fences = false;
+	scene->has_leavers = false;
+	if (!scene->has_taken && scene->rolls[NODES].counted == 0) {
+		return; /* a pass over 10,000 nodes takes half a millisecond */
+	}
+	scene->has_taken = false;
+	for (i = 0; i < scene->nodes_count; i++) {
+		struct blx__scene_node *node = &scene->nodes[i];
+
+		node->taken = false;
+		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
+		scene->has_leavers = scene->has_leavers || node->draining || node->gone;
+	}
+}
+
+static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, uint64_t more)
+{
+	struct blx__roll *rolls = scene->rolls;
+	size_t i;
+	int rv = 0;
+
+	for (i = 0; rv == 0 && i < BLX__SCENE_ROLLS; i++) {
+		rv = blx__roll_grow(&rolls[i], &blx__scene_kinds[i], tree, more);
+	}
+	scene->services = rolls[SERVICES].list;
+	scene->services_count = rolls[SERVICES].count;
+	scene->placements = rolls[PLACEMENTS].list;
+	scene->placements_count = rolls[PLACEMENTS].count;
+	scene->nodes = rolls[NODES].list;
+	scene->nodes_count = rolls[NODES].count;
+	scene->migrations = rolls[MIGRATIONS].list;
+	scene->migrations_count = rolls[MIGRATIONS].count;
+	scene->migrated = rolls[MIGRATED].list;
+	scene->migrated_count = rolls[MIGRATED].count;
+	scene->vms = rolls[VMS].list;
+	scene->vms_count = rolls[VMS].count;
+	scene->uses = rolls[USES].list;
+	scene->uses_count = rolls[USES].count;
+	scene->claims = rolls[CLAIMS].list;
+	scene->claims_count = rolls[CLAIMS].count;
+	return rv;
+}
+
+int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision,
+	int64_t time_ns, blx__kept_ago kept_ago, void *data)
+{
+	int rv;
+
+	PRE(kept_ago != NULL);
+	PRE(scene->share.is_sharded == (scene->share.version != 0));
+
+	scene->tree = tree;
+	scene->kept_ago = kept_ago;
+	scene->data = data;
+	scene->revision = revision;
+	scene->time_ns = time_ns;
+	scene->migrated_gone = 0;
+	scene->migrated_new = 0;
+	scene->margin_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN);
+	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
+				   BLX__RECOVER_FENCE_LEN) != NULL;
+	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
+	scene->limits = blx__health_limits_of(tree);
+	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
+	rv = take_changes(scene, tree, BLX__MARK_ALL);
+	forget(scene);
+	return rv;
+}
+
+/* Discards what the scene has of services, if most of it may be outdated. */
+static void drop_outdated(struct blx__scene *scene, uint64_t revision)
+{
+	blx__has_member has_member = scene->has_member;
+
+	if (scene->revision != 0 && revision - scene->revision > BLX__SCENE_PORTION) {
+		blx__scene_finish(scene);
+		scene->has_member = has_member;
+	}
+}
+
+bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision)
+{
+	const char *dir = blx__scene_kinds[SERVICES].dir;
+
+	if (blx__tree_count_at(tree, (const uint8_t *)dir, strlen(dir)) <= BLX__SCENE_PORTION) {
+		return true;
+	}
+	drop_outdated(scene, revision);
+	scene->has_model = false;
+	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+		return true; /* the look does without */
+	}
+	scene->model->gives_services = true;
+	scene->revision = 0; /* of no look */
+	return take_changes(scene, tree, BLX__SCENE_PORTION) != 0 ||
+	       blx__model_grow(scene->model, tree, revision, BLX__SCENE_PORTION) != 0 ||
+	       !scene->rolls[SERVICES].mark.is_partial;
+}
+
+/* ---- lookups -------------------------------------------------------------------- */
+
+const struct blx__scene_service *blx__scene_service_of(
+	const struct blx__scene *scene, const char *name)
+{
+	return blx__roll_find(
+		scene->services, scene->services_count, sizeof *scene->services, name);
+}
+
+void blx__scene_moved(struct blx__scene *scene, const char *name)
+{
+	struct blx__scene_service *service = blx__roll_find(
+		scene->services, scene->services_count, sizeof *scene->services, name);
+
+	if (service != NULL) {
+		service->moved = true;
+	}
+}
+
+struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name)
+{
+	return blx__roll_find(scene->nodes, scene->nodes_count, sizeof *scene->nodes, name);
+}
+
+const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_vm *vm =
+		blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, name);
+
+	return vm != NULL && vm->is_managed ? vm : NULL;
+}
+
+/* Tries the index *hint before it searches, and corrects the hint. */
+static const void *find_again(
+	const struct blx__scene *scene, int kind, const char *name, size_t *hint)
+{
+	const struct blx__roll *roll = &scene->rolls[kind];
+	size_t size = blx__scene_kinds[kind].size;
+	char *list = roll->list;
+	char *found;
+
+	if (*hint < roll->count && strcmp(list + *hint * size, name) == 0) {
+		return list + *hint * size;
+	}
+	found = blx__roll_find(list, roll->count, size, name);
+	*hint = found != NULL ? (size_t)(found - list) / size : 0;
+	return found;
+}
+
+const struct blx__scene_node *blx__scene_owner_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, NODES, entry->owner, &entry->owner_hint);
+}
+
+const struct blx__scene_node *blx__scene_last_node_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, NODES, entry->seen_node, &entry->last_hint);
+}
+
+const struct blx__scene_placement *blx__scene_placement_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = &scene->services[service - scene->services];
+
+	return find_again(scene, PLACEMENTS, entry->name, &entry->placement_hint);
+}
+
+bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)
+{
+	return blx__roll_find(scene->migrations, scene->migrations_count, sizeof *scene->migrations,
+		       id) != NULL;
+}
+
+int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, void *ret_record,
+	uint64_t *ret_revision)
+{
+	return blx__scene_read_as(scene, blx__record_of(kind), name, ret_record, ret_revision);
+}
+
+int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
+	const char *name, void *ret_record, uint64_t *ret_revision)
+{
+	const struct blx__item *item;
+	struct blx__key key;
+
+	memset(ret_record, 0, of->size);
+	*ret_revision = 0;
+	if (blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
+		return BLX_EINVAL;
+	}
+	item = blx__tree_get(scene->tree, key.bytes, key.len);
+	if (item == NULL) {
+		return 0;
+	}
+	*ret_revision = item->mod_revision;
+	return blx__record_decode(of, blx__item_value(item), item->value_len, ret_record, NULL);
+}
+
+bool blx__scene_holds(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision;
+
+	return !scene->share.is_sharded || scene->share.holds(name, &revision, scene->share.data);
+}
+
+uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision = scene->revision;
+
+	if (scene->share.is_sharded) {
+		(void)scene->share.holds(name, &revision, scene->share.data);
+	}
+	return revision;
+}
+
+/* ---- when a service can be given away ------------------------------------------- */
+
+bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
+{
+	return !scene->recovered ||
+	       scene->kept_ago("", scene->data) >=
+		       blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
+}
+
+bool blx__scene_is_fenced(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+	/* No lease is confirmed for a node without a record, but an earlier lease may still run. */
+	int64_t lease_ms = node != NULL && node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
+
+	PRE(service->stop_agreed > 0);
+
+	if (service->shared) {
+		/* The record has room to remember the node. */
+		return service->left_count < BLX__VALUES_MAX;
+	}
+	if (scene->share.is_sharded && node != NULL) {
+		return blx__scene_has_outlived(scene, service->stop_agreed) &&
+		       blx__scene_has_lapsed(service, node);
+	}
+	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
+		scene->kept_ago(name, scene->data) >=
+			blx__fence_ns(lease_ms, service->stop_agreed, scene->margin_ns));
+}
+
+bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	if (service->owner[0] != '\0' ||
+		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
+		return false;
+	}
+	return service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
+	       service->seen == BLX_SERVICE_FAILED ||
+	       blx__scene_is_fenced(scene, service, service->seen_node);
+}
+
+bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	if (node == NULL || node->evicted || node->gone || node->health == BLX_HEALTH_FAILED) {
+		return true;
+	}
+	return scene->share.is_remote ? node->facts.status == BLX_HOST_FAILED
+				      : blx__health_unkept(&scene->limits, node->lease_ms,
+						scene->kept_ago(node->name, scene->data));
+}
+
+static bool awaits_member(
+	const struct blx__scene *scene, const struct blx__scene_node *node, const char *name)
+{
+	return (node == NULL || !node->claimed) && scene->has_member != NULL &&
+	       scene->has_member(name, scene->data);
+}
+
+static bool can_get(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return !blx__scene_node_is_lost(scene, node) && !node->shutting_down &&
+	       !awaits_member(scene, node, node->name);
+}
+
+bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
+{
+	return blx__scene_node_is_lost(scene, blx__scene_node_of(scene, name));
+}
+
+bool blx__scene_is_leaving(struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return blx__scene_node_is_lost(scene, node) || node->shutting_down;
+}
+
+bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
+{
+	return awaits_member(scene, blx__scene_node_of(scene, name), name);
+}
+
+bool blx__scene_can_get(struct blx__scene *scene, const char *name)
+{
+	return can_get(scene, blx__scene_node_of(scene, name));
+}
+
+/* ---- the model ------------------------------------------------------------------ */
+
+/* Time alone makes a node lost, so each look asks again. */
+static void note_lost(struct blx__scene *scene, blx_place_model *model)
+{
+	size_t i;
+
+	for (i = 0; i < model->nodes_count; i++) {
+		const char *name = blx__word_text(&model->words, model->nodes[i].name);
+		/* Both lists are read from one tree, and sorted by name. But jansson can report a
+		 * lack of memory as invalid text, and one list then lacks a node. */
+		bool is_same = i < scene->nodes_count && strcmp(scene->nodes[i].name, name) == 0;
+
+		model->nodes[i].lost = is_same ? !can_get(scene, &scene->nodes[i])
+					       : !blx__scene_can_get(scene, name);
+	}
+}
+
+blx_place_model *blx__scene_model(struct blx__scene *scene)
+{
+	if (scene->has_model) {
+		return scene->model;
+	}
+	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+		return NULL;
+	}
+	scene->model->gives_services = true;
+	if (blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
+		return NULL;
+	}
+	note_lost(scene, scene->model);
+	scene->has_model = true;
+	return scene->model;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How each kind of record becomes an entry of the scene. Only the files of the scene include this.
+ */
+#ifndef BLX_PLAN_SCENE_ENTRIES_H
+#define BLX_PLAN_SCENE_ENTRIES_H
+
+#include "migration/scheduler/scene.h"
+
+enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS, USES, CLAIMS };
+
+extern const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS];
+
+#endif

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps what each record uses, and merges that into the uses of the nodes. */
+#include "placement/model_impl.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+
+#include <string.h>
+
+blx__word blx__model_name(blx_place_model *model, const char *text)
+{
+	blx__word word = blx__word_of(&model->words, text);
+	size_t count = model->words.room + 1;
+	struct blx__model_name *grown;
+
+	if (word < model->names_count) {
+		return word;
+	}
+	grown = blx__realloc(model->names, count * sizeof *grown);
+	if (grown == NULL) {
+		return 0;
+	}
+	memset(&grown[model->names_count], 0, (count - model->names_count) * sizeof *grown);
+	model->names = grown;
+	model->names_count = count;
+	POST(word < model->names_count);
+	return word;
+}
+
+/* ---- one use -------------------------------------------------------------------- */
+
+/* Stands for a missing source. */
+static const struct blx__source none;
+
+static const struct blx__source *source_on(
+	const blx_place_model *model, const struct blx__plan_node *node, blx__word name, int kind)
+{
+	const struct blx__source *source =
+		name < model->names_count ? model->names[name].sources[kind] : NULL;
+
+	return source != NULL && source->node == node->name ? source : &none;
+}
+
+/* The record of a sharded service may be older or newer than its use. */
+static const struct blx__source *service_on(
+	const blx_place_model *model, const struct blx__plan_node *node, blx__word name)
+{
+	const struct blx__source *service = source_on(model, node, name, BLX__SOURCE_SERVICE);
+
+	return service != &none ? service : source_on(model, node, name, BLX__SOURCE_USE);
+}
+
+static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx__source *service,
+	const struct blx__source *vm)
+{
+	const struct blx__source *from = vm->constraints_count > 0 ? vm : service;
+	size_t count = from->constraints_count;
+	struct blx__plan_ask *ask;
+
+	if (count == 0 && !service->moves) {
+		return 0;
+	}
+	ask = blx__plan_ask_make(node, name);
+	if (ask == NULL) {
+		return BLX_ENOMEM;
+	}
+	ask->moves = service->moves;
+	ask->rank = service->rank;
+	ask->cpu = service->use.cpu;
+	ask->memory = service->use.memory;
+	if (count == 0) {
+		return 0;
+	}
+	ask->constraints = blx__memdup(from->constraints, count * sizeof from->constraints[0]);
+	ask->constraints_count = count;
+	return ask->constraints != NULL ? 0 : BLX_ENOMEM;
+}
+
+/* A service and a VM of one name add up. A reservation of that name is meant for them, and counts
+ * only if it is larger. */
+static int64_t merge(int64_t reserved, int64_t service, int64_t vm)
+{
+	return larger(reserved, service + vm);
+}
+
+static int add_use(const blx_place_model *model, struct blx__plan_node *node, blx__word name)
+{
+	const struct blx__source *reserved = source_on(model, node, name, BLX__SOURCE_RESERVATION);
+	const struct blx__source *service = service_on(model, node, name);
+	const struct blx__source *vm = source_on(model, node, name, BLX__SOURCE_VM);
+	const struct blx__source *noted = source_on(model, node, name, BLX__SOURCE_USE);
+	blx__word group = vm->use.group != 0 ? vm->use.group : service->use.group;
+	struct blx__plan_use *use;
+
+	if (reserved == &none && service == &none && vm == &none) {
+		return 0;
+	}
+	use = blx__plan_use_append(node, name);
+	if (use == NULL) {
+		return BLX_ENOMEM;
+	}
+	use->group = group != 0 ? group : reserved->use.group;
+	use->cpu = merge(reserved->use.cpu, larger(service->use.cpu, noted->use.cpu), vm->use.cpu);
+	use->memory = merge(reserved->use.memory, larger(service->use.memory, noted->use.memory),
+		vm->use.memory);
+	node->cpu_used += use->cpu;
+	node->memory_used += use->memory;
+	return add_ask(node, name, service, vm);
+}
+
+/* No answer depends on the order of the uses. */
+static void remove_use(struct blx__plan_node *node, blx__word name)
+{
+	struct blx__plan_use *use = blx__plan_use_of(node, name);
+	struct blx__plan_ask *ask = use != NULL ? blx__plan_ask_of(node, name) : NULL;
+
+	if (use != NULL) {
+		node->cpu_used -= use->cpu;
+		node->memory_used -= use->memory;
+		*use = node->uses[--node->uses_count];
+	}
+	if (ask != NULL) {
+		blx__free(ask->constraints);
+		*ask = node->asks[--node->asks_count];
+	}
+}
+
+int blx__sources_recount(blx_place_model *model, blx__word node_name, blx__word name)
+{
+	struct blx__plan_node *node =
+		blx__model_node(model, blx__word_text(&model->words, node_name));
+
+	if (node == NULL) {
+		return 0;
+	}
+	remove_use(node, name);
+	return add_use(model, node, name);
+}
+
+/* ---- changes -------------------------------------------------------------------- */
+
+int blx__sources_fill(const blx_place_model *model, struct blx__plan_node *node)
+{
+	const struct blx__source *source = model->names[node->name].on_node;
+	int rv = 0;
+
+	PRE(node->uses_count == 0);
+
+	for (; rv == 0 && source != NULL; source = source->next) {
+		if (blx__plan_use_of(node, source->use.name) == NULL) {
+			rv = add_use(model, node, source->use.name);
+		}
+	}
+	return rv;
+}
+
+static void link_source(blx_place_model *model, struct blx__source *source)
+{
+	source->next = model->names[source->node].on_node;
+	model->names[source->node].on_node = source;
+	if (source->next != NULL) {
+		source->next->prev = source;
+	}
+}
+
+static void unlink_source(blx_place_model *model, const struct blx__source *source)
+{
+	struct blx__source **at =
+		source->prev != NULL ? &source->prev->next : &model->names[source->node].on_node;
+
+	INVARIANT(*at == source);
+	*at = source->next;
+	if (source->next != NULL) {
+		source->next->prev = source->prev;
+	}
+}
+
+int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct blx__source *source)
+{
+	struct blx__source *old = model->names[name].sources[kind];
+	int rv = 0;
+
+	PRE(source == NULL || source->use.name == name);
+
+	model->names[name].sources[kind] = source;
+	if (source != NULL) {
+		link_source(model, source);
+		rv = blx__sources_recount(model, source->node, name);
+	}
+	if (old != NULL) {
+		unlink_source(model, old);
+		rv = rv != 0 ? rv : blx__sources_recount(model, old->node, name);
+		blx__free(old);
+	}
+	return rv;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The internals of a plan, shared by the code that makes plans and the code that explains them.
+ * Pure. */
+#ifndef BLX_PLAN_PLACE_H
+#define BLX_PLAN_PLACE_H
+
+#include "placement/model.h"
+#include "store/record/structs.h"
+
+/* Reasons against a node, as bit numbers. Each constraint of the request has a bit of its own,
+ * from BLX__REASON_CONSTRAINT on. */
+enum blx__plan_reason {
+	BLX__REASON_STATUS = 0,
+	BLX__REASON_HEALTH = 1,
+	BLX__REASON_CPU = 2,
+	BLX__REASON_MEMORY = 3,
+	BLX__REASON_TAINT = 4,
+	BLX__REASON_UNMANNED = 5,
+	BLX__REASON_UNIT = 6,
+	BLX__REASON_CONSTRAINT = 7 /* of the first constraint */
+};
+
+/* A constraint of the request, whose texts are words. */
+struct blx__plan_asked {
+	int kind;
+	blx__word key;
+	size_t values_count;
+	blx__word values[BLX__VALUES_MAX];
+	int64_t limit;
+	uint32_t *counts; /* owned; SPREAD: uses of the group for each value of the label */
+	size_t counts_count;
+	int64_t emptiest; /* the smallest of counts */
+};
+
+/* A request for a place, as blx_place_request. */
+struct blx__place_request {
+	const char *name;  /* NULL: none */
+	const char *group; /* NULL: none */
+	int64_t cpu;
+	int64_t memory;
+	int strategy;
+	const struct blx__constraint *constraints;
+	size_t constraints_count;
+	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
+	 * that asks the host itself sets this. */
+	bool ignores_units;
+};
+
+struct blx_place_plan {
+	const blx_place_model *model;      /* borrowed */
+	struct blx__place_request request; /* its pointers point to the plan's own copies */
+	blx__word name;
+	blx__word group;
+	char service[BLX_NAME_SIZE];         /* to look up in the hosts' reports; empty: none */
+	struct blx__plan_asked *asked;       /* owned */
+	struct blx__constraint *constraints; /* owned */
+	blx__word chosen;                    /* the name of a node; 0: none */
+	int64_t nearest;                     /* as blx_place_plan_nearest() */
+};
+
+/* Chooses a node, as blx_place(). */
+int blx__place(const blx_place_model *model, const struct blx__place_request *request,
+	blx_place_plan **ret_plan, blx_error *error);
+
+/* Returns the reasons against one node. All bits are set if there is no such node, the request is
+ * invalid, or memory runs out. */
+uint64_t blx__place_reasons(
+	const blx_place_model *model, const struct blx__place_request *request, const char *name);
+
+/* Returns the request for a place for the service. It borrows from name and service. */
+struct blx__place_request blx__place_request_of(
+	const char *name, const struct blx__service *service);
+
+/* Returns the reasons against a node of the plan's model, as it is now. */
+uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns why the node cannot run the unit of the request: enum blx__unit_fault. */
+int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns the value of the label, or 0 if the node does not have it. */
+blx__word blx__plan_label_of(const struct blx__plan_node *node, blx__word key);
+/* True if a constraint of the request tolerates the taint. */
+bool blx__plan_is_tolerated(const blx_place_plan *plan, blx__word taint);
+/* Returns what the node has left for the request. What the requested use already takes there
+ * counts as free. */
+void blx__plan_left_for(const blx_place_plan *plan, const struct blx__plan_node *node,
+	int64_t *ret_cpu, int64_t *ret_memory);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Definitions of services and VMs as JSON: their difference, and edits of single fields. */
+#ifndef BLX_KIT_DEFINITION_H
+#define BLX_KIT_DEFINITION_H
+
+#include "store/record/structs.h"
+
+#include <blixard/error.h>
+#include <jansson.h>
+
+/* Replaces *diff by the fields in which two structs of that kind differ, in the form of
+ * blx_service_replace(). Does nothing if diff is NULL. Free *diff with blx__free(). */
+int blx__definition_diff(
+	int kind, const void *before, const void *after, char **diff, blx_error *error);
+
+/* Parses and checks the changes of blx_service_set(). The caller owns *ret_changes. */
+int blx__definition_changes_parse(
+	const char *name, const char *text, json_t **ret_changes, blx_error *error);
+
+/* Sets *ret_edited to the service with these changes. It owns no memory. */
+int blx__definition_edit(const struct blx__service *service, json_t *changes,
+	struct blx__service *ret_edited, blx_error *error);
+
+#endif

@@ -1,0 +1,427 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The records of services: made by a definition or an adoption, changed, and removed. */
+#include <blixard/service.h>
+
+#include "client/handle/process.h"
+#include "client/kit/change.h"
+#include "client/kit/load.h"
+#include "client/kit/record.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "migration/api/service.h"
+#include "placement/order.h"
+#include "service/definition.h"
+#include "store/kv/path.h"
+#include "store/record/definition.h"
+#include "store/record/names.h"
+#include "store/record/rule.h"
+
+#include <blixard/txn.h>
+#include <blixard/unit.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Maximum number of attempts to remove a record while members still write to it. */
+#define REMOVE_TRIES_MAX 64
+
+/* ---- defining and adopting ------------------------------------------------------- */
+
+struct definition {
+	const char *name;
+	const char *verb;          /* for messages */
+	struct blx__service *from; /* owned */
+	json_t *changes;           /* owned; of blx_service_set(), which makes from out of them */
+	bool wants_diff;
+	char *diff; /* owned */
+};
+
+static void take_definition(const struct definition *definition, struct blx__service *to)
+{
+	const struct blx__service *from = definition->from;
+
+	memcpy(to->unit, from->unit, sizeof to->unit);
+	if (to->unit[0] == '\0') {
+		(void)snprintf(to->unit, sizeof to->unit, "%s.service", definition->name);
+	}
+	memcpy(to->manager, from->manager, sizeof to->manager);
+	memcpy(to->command, from->command, sizeof to->command);
+	to->command_count = from->command_count;
+	memcpy(to->group, from->group, sizeof to->group);
+	memcpy(to->constraints, from->constraints, sizeof to->constraints);
+	to->constraints_count = from->constraints_count;
+	to->shared = from->shared;
+	to->cpu = from->cpu;
+	to->memory = from->memory;
+	to->priority = from->priority;
+	to->stop_timeout = from->stop_timeout;
+	to->failures_max = from->failures_max;
+}
+
+/* Returns whether both definitions name the same unit. A node looks for a running copy by
+ * these fields. */
+static bool is_same_unit(const struct blx__service *a, const struct blx__service *b)
+{
+	return strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
+	       a->shared == b->shared;
+}
+
+/* Reports that the service has stopped on its last node, but possibly not on an earlier one. */
+static int say_left(
+	const char *what, const char *name, const struct blx__service *service, blx_error *error)
+{
+	return blx__error_set(error, BLX_ECONFLICT,
+		"%s %s: a copy may still run on %s, which has not confirmed its stop; start that "
+		"node, or remove it from the cluster once it is off",
+		what, name, service->left[0]);
+}
+
+static int change_define(void *record, int exists, void *data, blx_error *error)
+{
+	struct definition *definition = data;
+	struct blx__service *service = record;
+	BLX__CLEANUP_FREE struct blx__service *before = blx__malloc(sizeof *before);
+
+	if (before == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "%s %s: out of memory", definition->verb,
+			definition->name);
+	}
+	*before = *service;
+	take_definition(definition, service);
+	if (exists && !is_same_unit(before, service) && !blx__service_is_at_rest(before)) {
+		/* Changing the unit now would lose track of a copy that may still run, and
+		 * start another. */
+		return blx__service_has_ended(before)
+			       ? say_left(definition->verb, definition->name, before, error)
+			       : blx__error_set(error, BLX_ECONFLICT,
+					 "%s %s: unit, manager and shared can only be changed "
+					 "while the service is stopped: stop it first",
+					 definition->verb, definition->name);
+	}
+	if (!exists) {
+		service->state = BLX_SERVICE_STOPPED;
+		service->wanted = BLX_SERVICE_STOPPED;
+		service->timestamp = blx__wall_ns();
+	}
+	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
+		definition->wants_diff ? &definition->diff : NULL, error);
+}
+
+/* Checks the unit and the manager. Without a unit, the unit is named after the service. */
+static int check_unit(const char *name, const struct blx__service *service, blx_error *error)
+{
+	char unit[BLX_NAME_SIZE + sizeof ".service"];
+
+	(void)snprintf(unit, sizeof unit, "%s.service", name);
+	if (!blx__unit_name_ok(service->unit[0] != '\0' ? service->unit : unit)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"service %s: \"%.80s\" is not a valid unit name (example: web.service)",
+			name, service->unit[0] != '\0' ? service->unit : unit);
+	}
+	if (service->manager[0] != '\0' && !blx__manager_name_ok(service->manager)) {
+		return blx__error_set(error, BLX_EINVAL, "service %s: manager \"%.40s\" must be %s",
+			name, service->manager, blx__rule_manager.must_be);
+	}
+	return 0;
+}
+
+static int check_definition(const char *name, const struct blx__service *service, blx_error *error)
+{
+	if (service->command_count > 0 && service->command[0][0] != '/') {
+		return blx__error_set(error, BLX_EINVAL,
+			"service %s: \"%.80s\": the program must be an absolute path", name,
+			service->command[0]);
+	}
+	if (check_unit(name, service, error) != 0) {
+		return BLX_EINVAL;
+	}
+	return blx__constraints_check(
+		"service", name, service->constraints, service->constraints_count, error);
+}
+
+/* Reads and checks the definition in a program's record. Free definition->from with
+ * blx__free(). */
+static int take_record(
+	struct definition *definition, const char *name, const blx_record *record, blx_error *error)
+{
+	struct blx__service *from;
+	int rv;
+
+	if (name == NULL || name[0] == '\0' || strchr(name, '/') != NULL ||
+		strlen(name) >= BLX_NAME_SIZE) {
+		return blx__error_set(error, BLX_EINVAL,
+			"service \"%.80s\": the name must have 1 to %d bytes and no \"/\"",
+			name != NULL ? name : "", BLX_NAME_SIZE - 1);
+	}
+	from = blx__calloc(1, sizeof *from);
+	if (from == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "service %s: out of memory", name);
+	}
+	definition->name = name;
+	definition->from = from;
+	rv = blx__record_unwrap(record, BLX_RECORD_SERVICE, from, error);
+	if (rv == 0) {
+		blx__free(from->extra); /* no part of a definition */
+		from->extra = NULL;
+		rv = check_definition(name, from, error);
+	}
+	return rv;
+}
+
+/* Runs the change unless rv is an error, and frees the definition. */
+static int write_definition(blx_client *client, struct definition *definition, int rv,
+	blx__change_fn *change, uint32_t timeout_ms, char **ret_diff, blx_error *error)
+{
+	definition->wants_diff = ret_diff != NULL;
+	if (rv == 0) {
+		rv = blx__record_change(client, BLX_RECORD_SERVICE, definition->name,
+			blx__until_ns(timeout_ms), change, definition, error);
+		rv = blx__consensus_failed(rv, error);
+	}
+	if (rv == 0 && ret_diff != NULL) {
+		*ret_diff = definition->diff;
+	} else {
+		blx__free(definition->diff);
+	}
+	blx__free(definition->from);
+	json_decref(definition->changes);
+	return rv;
+}
+
+int blx_service_replace(blx_client *client, const char *name, const blx_record *service,
+	uint32_t timeout_ms, char **ret_diff, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct definition definition = {.verb = "define"};
+	int rv = take_record(&definition, name, service, error);
+
+	return write_definition(
+		client, &definition, rv, change_define, timeout_ms, ret_diff, error);
+}
+
+int blx_service_define(blx_client *client, const char *name, const blx_record *service,
+	uint32_t timeout_ms, blx_error *error)
+{
+	return blx_service_replace(client, name, service, timeout_ms, NULL, error);
+}
+
+/* Each attempt edits the record that it has read, so concurrent changes are kept. */
+static int change_set(void *record, int exists, void *data, blx_error *error)
+{
+	struct definition *definition = data;
+	const struct blx__service *service = record;
+	int rv;
+
+	if (!exists) {
+		return blx__service_absent(error, definition->name);
+	}
+	if (service->vm) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"set %s: it is the service of a VM; define the VM instead",
+			definition->name);
+	}
+	rv = blx__definition_edit(service, definition->changes, definition->from, error);
+	rv = rv != 0 ? rv : check_definition(definition->name, definition->from, error);
+	return rv != 0 ? rv : change_define(record, exists, data, error);
+}
+
+int blx_service_set(blx_client *client, const char *name, const char *changes, uint32_t timeout_ms,
+	char **ret_diff, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct definition definition = {.name = name, .verb = "set"};
+	int rv;
+
+	if (client == NULL || name == NULL || changes == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"set fields of a service: client, name and changes must not be NULL");
+	}
+	definition.from = blx__calloc(1, sizeof *definition.from);
+	rv = definition.from != NULL
+		     ? blx__definition_changes_parse(name, changes, &definition.changes, error)
+		     : blx__error_set(error, BLX_ENOMEM, "set %.64s: out of memory", name);
+	return write_definition(client, &definition, rv, change_set, timeout_ms, ret_diff, error);
+}
+
+/* Writes the service and its placement in one transaction. */
+static int commit_adopted(blx_client *client, const char *name, const char *node,
+	const struct blx__service *service, uint32_t timeout_ms, blx_error *error)
+{
+	struct blx__placement placement = {.timestamp = service->timestamp};
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char service_path[BLX__PATH_TEXT_SIZE];
+	char placement_path[BLX__PATH_TEXT_SIZE];
+	char node_path[BLX__PATH_TEXT_SIZE];
+	char *service_text = NULL;
+	char *placement_text = NULL;
+	blx_txn *txn;
+	int rv = blx_txn_create(&txn);
+
+	if (rv != 0) {
+		return blx__error_set(error, rv, "adopt %s: out of memory", name);
+	}
+	(void)snprintf(placement.node, sizeof placement.node, "%s", node);
+	(void)snprintf(service_path, sizeof service_path, "/:services/%s", name);
+	(void)snprintf(placement_path, sizeof placement_path, "/:placement/%s", name);
+	(void)snprintf(node_path, sizeof node_path, "/:nodes/%s", node);
+	rv = blx__record_dump(BLX_RECORD_SERVICE, service, &service_text, error);
+	if (rv == 0) {
+		rv = blx__record_dump(BLX_RECORD_PLACEMENT, &placement, &placement_text, error);
+	}
+	if (rv == 0) {
+		(void)blx_txn_if_absent(txn, service_path);
+		(void)blx_txn_if_exists(txn, node_path);
+		(void)blx_txn_put(txn, service_path, service_text, strlen(service_text));
+		(void)blx_txn_put(txn, placement_path, placement_text, strlen(placement_text));
+		opts.timeout_ms = timeout_ms;
+		rv = blx_txn_commit(client, txn, &opts, NULL, error);
+	}
+	blx__free(service_text);
+	blx__free(placement_text);
+	blx_txn_free(txn);
+	return rv;
+}
+
+/* Finds out which guard of the adoption failed. Returns BLX_ECONFLICT if neither did. */
+static int say_why_not(
+	blx_client *client, const char *name, const char *node, uint64_t until_ns, blx_error *error)
+{
+	if (blx__record_check(client, BLX_RECORD_HOST, node, blx__left_ms(until_ns)) ==
+		BLX_ENOENT) {
+		return blx__error_set(
+			error, BLX_ENOENT, "adopt %s: there is no node %s", name, node);
+	}
+	if (blx__record_check(client, BLX_RECORD_SERVICE, name, blx__left_ms(until_ns)) !=
+		BLX_ENOENT) {
+		return blx__error_set(error, BLX_EEXIST,
+			"adopt %s: there is a service of that name already", name);
+	}
+	return BLX_ECONFLICT;
+}
+
+/* Returns the record of a service that already runs on the node; free it with blx__free(). */
+static struct blx__service *adopted(const struct definition *definition, const char *node)
+{
+	struct blx__service *record = blx__calloc(1, sizeof *record);
+
+	if (record != NULL) {
+		take_definition(definition, record);
+		record->wanted = BLX_SERVICE_RUNNING;
+		record->stop_agreed =
+			record->stop_timeout > 0 ? record->stop_timeout : BLX__STOP_TIMEOUT_MS;
+		record->timestamp = blx__wall_ns();
+		(void)snprintf(record->node, sizeof record->node, "%s", node);
+		(void)snprintf(record->owner, sizeof record->owner, "%s", node);
+		(void)snprintf(record->seen_node, sizeof record->seen_node, "%s", node);
+	}
+	return record;
+}
+
+int blx_service_adopt(blx_client *client, const char *name, const blx_record *service,
+	const char *node, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	BLX__CLEANUP_FREE struct blx__service *record = NULL;
+	struct definition definition = {.from = NULL};
+	int rv = take_record(&definition, name, service, error);
+
+	if (rv == 0 && (client == NULL || node == NULL || node[0] == '\0' ||
+			       strlen(node) >= BLX_NAME_SIZE)) {
+		rv = blx__error_set(
+			error, BLX_EINVAL, "adopt %s: client and node are required", name);
+	}
+	if (rv == 0) {
+		record = adopted(&definition, node);
+		rv = record != NULL
+			     ? commit_adopted(client, name, node, record, timeout_ms, error)
+			     : blx__error_set(error, BLX_ENOMEM, "adopt %s: out of memory", name);
+		rv = rv == BLX_ECONFLICT
+			     ? say_why_not(client, name, node, blx__until_ns(timeout_ms), error)
+			     : blx__consensus_failed(rv, error);
+	}
+	blx__free(definition.from);
+	return rv;
+}
+
+/* ---- removing ------------------------------------------------------------------- */
+
+static int remove_at(blx_client *client, const char *name, uint64_t revision, uint32_t timeout_ms,
+	blx_error *error)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char path[BLX__PATH_TEXT_SIZE];
+	blx_txn *txn;
+	int rv = blx_txn_create(&txn);
+
+	if (rv != 0) {
+		return blx__error_set(error, rv, "remove %s: out of memory", name);
+	}
+	(void)snprintf(path, sizeof path, "/:services/%s", name);
+	(void)blx_txn_if_revision(txn, path, revision);
+	(void)blx_txn_delete(txn, path);
+	(void)snprintf(path, sizeof path, "/:placement/%s", name);
+	(void)blx_txn_delete(txn, path);
+	opts.timeout_ms = timeout_ms;
+	rv = blx_txn_commit(client, txn, &opts, NULL, error);
+	blx_txn_free(txn);
+	return rv;
+}
+
+/* Makes one attempt. BLX_ECONFLICT with *ret_again: the record was changed meanwhile. */
+static int remove_once(blx_client *client, const char *name, uint64_t until_ns,
+	struct blx__service *service, bool *ret_again, blx_error *error)
+{
+	uint64_t revision;
+	int rv = blx__record_load_consistent(client, BLX_RECORD_SERVICE, name,
+		blx__left_ms(until_ns), service, &revision, error);
+
+	*ret_again = false;
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? blx__service_absent(error, name) : rv;
+	}
+	rv = blx__service_is_at_rest(service) ? 0 : BLX_ECONFLICT;
+	if (rv != 0 && blx__service_has_ended(service)) {
+		rv = say_left("remove", name, service, error);
+		blx__record_clear(BLX_RECORD_SERVICE, service);
+		return rv;
+	}
+	blx__record_clear(BLX_RECORD_SERVICE, service);
+	if (rv != 0) {
+		return blx__error_set(error, rv,
+			"remove %s: it is running, or its stop is not confirmed yet; stop it first",
+			name);
+	}
+	rv = remove_at(client, name, revision, blx__left_ms(until_ns), error);
+	*ret_again = rv == BLX_ECONFLICT;
+	return rv;
+}
+
+int blx_service_remove(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	uint64_t until_ns = blx__until_ns(timeout_ms);
+	bool again = true;
+	int tries;
+	int rv = 0;
+
+	if (client == NULL || name == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "remove a service: client and name must not be NULL");
+	}
+	if (service == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "remove a service: out of memory");
+	}
+	for (tries = 0; again && tries < REMOVE_TRIES_MAX; tries++) {
+		if (error != NULL) {
+			blx_error_init(error);
+		}
+		rv = remove_once(client, name, until_ns, service, &again, error);
+		again = again && blx__client_now_ns() < until_ns;
+	}
+	return blx__consensus_failed(rv, error);
+}

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The records of VMs: made by a definition, and removed. */
+#include "service/vm.h"
+
+#include "client/kit/change.h"
+#include "client/kit/load.h"
+#include "client/kit/record.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "service/definition.h"
+#include "store/record/definition.h"
+#include "store/record/vm.h"
+
+#include <string.h>
+
+int blx__vm_absent(blx_error *error, const char *name)
+{
+	return blx__error_set(
+		error, BLX_ENOENT, "there is no VM %.64s: define it first (vm define)", name);
+}
+
+int blx__vm_definition_read(const blx_record *record, struct blx__vm **ret_vm, blx_error *error)
+{
+	struct blx__vm *vm = blx__calloc(1, sizeof *vm);
+	int rv;
+
+	if (vm == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "define a VM: out of memory");
+	}
+	rv = blx__record_unwrap(record, BLX_RECORD_VM, vm, error);
+	if (rv != 0) {
+		blx__free(vm);
+		return rv;
+	}
+	blx__free(vm->extra); /* no part of a definition */
+	vm->extra = NULL;
+	*ret_vm = vm;
+	return 0;
+}
+
+static bool is_same_pool(const char *pool, const char *before)
+{
+	return pool[0] != '\0' && strcmp(pool, before) == 0;
+}
+
+/* A guest keeps its addresses, unless the definition sets others or names other pools. */
+static void keep_values(struct blx__network *network, const struct blx__network *before)
+{
+	if (network->address[0] == '\0' &&
+		is_same_pool(network->address_pool, before->address_pool)) {
+		memcpy(network->address, before->address, sizeof network->address);
+	}
+	if (network->mac[0] == '\0' && is_same_pool(network->mac_pool, before->mac_pool)) {
+		memcpy(network->mac, before->mac, sizeof network->mac);
+	}
+	if (network->vlan == 0 && is_same_pool(network->vlan_pool, before->vlan_pool)) {
+		network->vlan = before->vlan;
+	}
+}
+
+static void take_networks(const struct blx__vm *from, struct blx__vm *vm)
+{
+	size_t i;
+
+	for (i = 0; i < BLX__NETWORKS_MAX; i++) {
+		struct blx__network before = vm->networks[i];
+
+		memcpy(&vm->networks[i], &from->networks[i], sizeof before);
+		keep_values(&vm->networks[i], &before);
+	}
+	vm->networks_count = from->networks_count;
+	if (from->vsock_cid != 0 || !is_same_pool(from->cid_pool, vm->cid_pool)) {
+		vm->vsock_cid = from->vsock_cid;
+	}
+	memcpy(vm->cid_pool, from->cid_pool, sizeof vm->cid_pool);
+}
+
+int blx__vm_definition_take(
+	const char *name, const struct blx__vm *from, struct blx__vm *vm, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__vm *before = blx__memdup(vm, sizeof *vm);
+	const char *why;
+	int rv;
+
+	if (before == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "define %s: out of memory", name);
+	}
+	rv = blx__constraints_check("VM", name, from->constraints, from->constraints_count, error);
+	if (rv != 0) {
+		return rv;
+	}
+	if (!blx__vm_is_managed(vm)) {
+		*vm = (struct blx__vm){.wanted = BLX_SERVICE_STOPPED,
+			.timestamp = blx__wall_ns(),
+			.extra = vm->extra};
+	}
+	memcpy(vm->config_hash, from->config_hash, sizeof vm->config_hash);
+	memcpy(vm->group, from->group, sizeof vm->group);
+	memcpy(vm->constraints, from->constraints, sizeof vm->constraints);
+	vm->constraints_count = from->constraints_count;
+	memcpy(vm->disks, from->disks, sizeof vm->disks);
+	vm->disks_count = from->disks_count;
+	memcpy(vm->home, from->home, sizeof vm->home);
+	vm->cpu = from->cpu;
+	vm->memory = from->memory;
+	vm->priority = from->priority;
+	vm->stop_timeout = from->stop_timeout;
+	vm->failures_max = from->failures_max;
+	take_networks(from, vm);
+	rv = blx__vm_check(name, before, vm, &why);
+	return rv == 0 ? 0 : blx__error_set(error, rv, "define %.64s: %s", name, why);
+}
+
+struct definition {
+	const char *name;
+	const struct blx__vm *from;
+	char **diff; /* NULL: not wanted */
+};
+
+static int change_define(void *record, int exists, void *data, blx_error *error)
+{
+	const struct definition *definition = data;
+	BLX__CLEANUP_FREE struct blx__vm *before = blx__memdup(record, sizeof *before);
+	int rv;
+
+	if (before == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "define %s: out of memory", definition->name);
+	}
+	rv = blx__vm_definition_take(definition->name, definition->from, record, error);
+	return rv != 0 ? rv
+		       : blx__definition_diff(BLX_RECORD_VM, exists ? before : record, record,
+				 definition->diff, error);
+}
+
+int blx_vm_replace(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
+	char **ret_diff, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	BLX__CLEANUP_FREE struct blx__vm *from = NULL;
+	int rv = blx__vm_definition_read(vm, &from, error);
+	char *diff = NULL;
+	struct definition definition = {
+		.name = name, .from = from, .diff = ret_diff != NULL ? &diff : NULL};
+
+	if (rv == 0) {
+		rv = blx__record_change(client, BLX_RECORD_VM, name, blx__until_ns(timeout_ms),
+			change_define, &definition, error);
+	}
+	if (rv == 0 && ret_diff != NULL) {
+		*ret_diff = diff;
+	} else {
+		blx__free(diff);
+	}
+	return blx__consensus_failed(rv, error);
+}
+
+int blx_vm_define(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
+	blx_error *error)
+{
+	return blx_vm_replace(client, name, vm, timeout_ms, NULL, error);
+}
+
+/* The store refuses to remove a VM that is not at rest. */
+int blx_vm_remove(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char path[BLX__PATH_TEXT_SIZE];
+	int rv;
+
+	if (client == NULL || name == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "remove a VM: client and name must not be NULL");
+	}
+	opts.timeout_ms = timeout_ms;
+	rv = blx__record_path(BLX_RECORD_VM, name, path, error);
+	if (rv == 0) {
+		rv = blx_delete(client, path, &opts, NULL, error);
+	}
+	return blx__consensus_failed(rv, error);
+}

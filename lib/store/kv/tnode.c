@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/kv/tnode.h"
+
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/pool.h"
+#include "core/base/prefetch.h"
+
+#include <string.h>
+
+struct blx__tree *blx__tnode_create(bool leaf)
+{
+	size_t children = leaf ? 0 : BLX__TREE_FANOUT * sizeof(struct blx__tree *);
+	bool is_pooled;
+	struct blx__tree *node = blx__pool_alloc(sizeof *node + children, &is_pooled);
+
+	if (node != NULL) {
+		node->refs = 1;
+		node->count = 0;
+		node->skip = 0;
+		node->latest = 0;
+		node->leaf = leaf;
+		node->is_pooled = is_pooled;
+		node->items = 0;
+		node->bytes = 0;
+		node->hash = 0;
+		memset(node->tags, 0, sizeof node->tags); /* a search reads unused ones, too */
+	}
+	return node;
+}
+
+void blx__tnode_free(struct blx__tree *node)
+{
+	if (node != NULL) {
+		blx__pool_free(node, node->is_pooled);
+	}
+}
+
+static struct blx__tree *node_copy(const struct blx__tree *from)
+{
+	struct blx__tree *node = blx__tnode_create(from->leaf);
+	unsigned i;
+
+	INVARIANT(from->count <= BLX__TREE_FANOUT);
+
+	if (node == NULL) {
+		return NULL;
+	}
+	node->count = from->count;
+	node->skip = from->skip;
+	node->latest = from->latest;
+	node->items = from->items;
+	node->bytes = from->bytes;
+	node->hash = from->hash;
+	memcpy(node->tags, from->tags, from->count * sizeof from->tags[0]);
+	memcpy(node->keys, from->keys, from->count * sizeof from->keys[0]);
+	for (i = 0; i < from->count; i++) {
+		if (from->leaf) {
+			blx__item_ref(node->keys[i]);
+		} else {
+			node->children[i] = blx__tree_ref(from->children[i]);
+		}
+	}
+	return node;
+}
+
+int blx__tnode_own(struct blx__tree **slot)
+{
+	struct blx__tree *copy;
+
+	/* Acquire: the thread that dropped the last other reference has finished reading the
+	 * node. */
+	if (atomic_load_explicit(&(*slot)->refs, memory_order_acquire) == 1) {
+		return 0;
+	}
+	copy = node_copy(*slot);
+	if (copy == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__tree_unref(*slot);
+	*slot = copy;
+	return 0;
+}
+
+/* Returns the 8 bytes of the key from skip on as a number, with zeros behind the end of the key.
+ * Loads a whole word if the key has one, because a copy of any length takes as long as the search
+ * of a node. */
+static inline uint64_t tag_of(const uint8_t *key, size_t key_len, size_t skip)
+{
+	uint64_t tag = 0;
+	size_t at;
+
+	if (skip < key_len && key_len >= sizeof tag) {
+		at = skip < key_len - sizeof tag ? skip : key_len - sizeof tag;
+		return __builtin_bswap64(blx__load_u64(key + at)) << 8 * (skip - at);
+	}
+	for (at = skip; at < key_len; at++) {
+		tag |= (uint64_t)key[at] << (56 - 8 * (at - skip));
+	}
+	return tag;
+}
+
+static size_t common_len(const struct blx__item *a, const struct blx__item *b)
+{
+	size_t len = a->key_len < b->key_len ? a->key_len : b->key_len;
+	size_t i = 0;
+
+	while (i < len && a->bytes[i] == b->bytes[i]) {
+		i++;
+	}
+	return i;
+}
+
+void blx__tnode_retag(struct blx__tree *node)
+{
+	unsigned i;
+
+	if (node->count == 0) {
+		node->skip = 0;
+		return;
+	}
+	/* The keys are sorted, so the prefix shared by the first and the last is shared by all. */
+	node->skip = (uint16_t)common_len(node->keys[0], node->keys[node->count - 1]);
+	if (node->count > 1) { /* equal keys would share all bytes of the last one */
+		INVARIANT(node->skip < node->keys[node->count - 1]->key_len);
+	}
+	for (i = 0; i < node->count; i++) {
+		node->tags[i] = tag_of(node->keys[i]->bytes, node->keys[i]->key_len, node->skip);
+	}
+}
+
+void blx__tnode_retag_ends(struct blx__tree *node)
+{
+	PRE(node->count > 0);
+
+	if (common_len(node->keys[0], node->keys[node->count - 1]) != node->skip) {
+		blx__tnode_retag(node);
+	}
+}
+
+void blx__tnode_retag_one(struct blx__tree *node, unsigned i)
+{
+	const struct blx__item *key = node->keys[i];
+
+	PRE(i < node->count);
+
+	node->tags[i] = tag_of(key->bytes, key->key_len, node->skip);
+	if (i == 0 || i + 1u == node->count) {
+		blx__tnode_retag_ends(node);
+	}
+}
+
+void blx__tnode_resum(struct blx__tree *node)
+{
+	unsigned i;
+
+	node->items = node->leaf ? node->count : 0;
+	node->bytes = 0;
+	node->hash = 0;
+	for (i = 0; i < node->count; i++) {
+		if (node->leaf) {
+			node->bytes += blx__item_bytes(node->keys[i]);
+			node->hash += node->keys[i]->hash;
+		} else {
+			node->items += node->children[i]->items;
+			node->bytes += node->children[i]->bytes;
+			node->hash += node->children[i]->hash;
+		}
+	}
+	POST(node->items >= node->count); /* no child is empty */
+}
+
+void blx__tnode_open(struct blx__tree *node, unsigned i)
+{
+	unsigned behind = node->count - i;
+
+	PRE(node->count < BLX__TREE_FANOUT && i <= node->count);
+
+	memmove(&node->tags[i + 1], &node->tags[i], behind * sizeof node->tags[0]);
+	memmove(&node->keys[i + 1], &node->keys[i], behind * sizeof node->keys[0]);
+	if (!node->leaf) {
+		memmove(&node->children[i + 1], &node->children[i],
+			behind * sizeof node->children[0]);
+	}
+	node->count++;
+}
+
+void blx__tnode_shut(struct blx__tree *node, unsigned i)
+{
+	unsigned behind = node->count - i - 1;
+
+	PRE(i < node->count);
+
+	memmove(&node->tags[i], &node->tags[i + 1], behind * sizeof node->tags[0]);
+	memmove(&node->keys[i], &node->keys[i + 1], behind * sizeof node->keys[0]);
+	if (!node->leaf) {
+		memmove(&node->children[i], &node->children[i + 1],
+			behind * sizeof node->children[0]);
+	}
+	node->count--;
+}
+
+void blx__tnode_prefetch(const struct blx__tree *leaf)
+{
+	unsigned i;
+
+	PRE(leaf->leaf);
+	INVARIANT(leaf->count <= BLX__TREE_FANOUT);
+
+	for (i = 0; i < leaf->count; i++) {
+		__builtin_prefetch(leaf->keys[i]);
+		__builtin_prefetch(leaf->keys[i]->bytes);
+	}
+}
+
+/* ---- searching ------------------------------------------------------------------ */
+
+/* Returns how many tags are lower. Finds the right eighth of the node, and then the place in it.
+ * The comparisons of each step do not wait for each other, and no branch depends on them: the
+ * processor would guess half of them wrong. */
+static inline unsigned tags_below(const struct blx__tree *node, uint64_t tag)
+{
+	enum { PART = 4 };
+	unsigned count = node->count;
+	unsigned first = 0;
+	unsigned below = 0;
+	unsigned i;
+
+#pragma GCC unroll 8
+	for (i = PART - 1; i < BLX__TREE_FANOUT - 1; i += PART) {
+		first += (i < count) & (node->tags[i] < tag);
+	}
+	first *= PART;
+#pragma GCC unroll 8
+	for (i = 0; i < PART; i++) {
+		below += (first + i < count) & (node->tags[first + i] < tag);
+	}
+	return first + below;
+}
+
+unsigned blx__tnode_find_alike(
+	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found)
+{
+	uint64_t tag = tag_of(key, key_len, node->skip);
+	unsigned low = tags_below(node, tag);
+	unsigned high = low;
+
+	*ret_found = false;
+	while (high < node->count && node->tags[high] == tag) {
+		high++;
+	}
+	while (low < high) { /* keys with equal tags may differ */
+		unsigned mid = (low + high) / 2;
+		const struct blx__item *item = node->keys[mid];
+		int order;
+
+		blx__prefetch(item, 2 * BLX__CACHE_LINE); /* the key need not wait for its length */
+		order = blx__key_compare(item->bytes, item->key_len, key, key_len);
+		if (order == 0) {
+			*ret_found = true;
+			return mid;
+		}
+		if (order < 0) {
+			low = mid + 1;
+		} else {
+			high = mid;
+		}
+	}
+	return low;
+}
+
+const struct blx__item *blx__tnode_guess(
+	const struct blx__tree *leaf, const struct blx__tree_search *search)
+{
+	unsigned i = tags_below(leaf, tag_of(search->key, search->key_len, leaf->skip));
+
+	PRE(leaf->count > 0);
+
+	return leaf->keys[i - (i == leaf->count)];
+}
+
+/* Returns whether the key has the prefix of the node's keys (0), or sorts before (-1) or after
+ * all of them (1). */
+static int prefix_order(const struct blx__tree *node, const struct blx__tree_search *search)
+{
+	size_t known = search->shared;
+	size_t len = node->skip < search->key_len ? node->skip : search->key_len;
+	int order = 0;
+
+	if (known < len) {
+		order = memcmp(search->key + known, node->keys[0]->bytes + known, len - known);
+	}
+	if (order == 0) {
+		return search->key_len < node->skip ? -1 : 0;
+	}
+	return order < 0 ? -1 : 1;
+}
+
+unsigned blx__tnode_find(
+	const struct blx__tree *node, const struct blx__tree_search *search, bool *ret_found)
+{
+	int order = node->count > 0 ? prefix_order(node, search) : -1;
+
+	if (order != 0) {
+		*ret_found = false;
+		return order < 0 ? 0 : node->count;
+	}
+	return blx__tnode_find_alike(node, search->key, search->key_len, ret_found);
+}
+
+unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search *search)
+{
+	int order = prefix_order(node, search);
+	uint64_t differing;
+	bool equal;
+	unsigned i;
+
+	PRE(node->count > 0);
+
+	if (order != 0) {
+		search->shared = 0;
+		return order < 0 ? 0 : node->count - 1u;
+	}
+	i = blx__tnode_find_alike(node, search->key, search->key_len, &equal);
+	i -= !equal && i > 0;
+	differing = node->tags[i] ^ tag_of(search->key, search->key_len, node->skip);
+	search->shared = node->skip + (differing != 0 ? (size_t)__builtin_clzll(differing) / 8 : 8);
+	return i;
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The inside of a tree: B+ nodes (tnode.c), shared by tree.c, tree_delete.c and cursor.c.
+ *
+ * A leaf holds items in order of their keys. An inner node holds children, and for each
+ * child a borrowed pointer to the first item below it. A node with a single reference
+ * belongs to its parent or tree and may be changed. Any other node is frozen.
+ *
+ * Neighbouring keys share long prefixes, and comparing two keys costs a cache miss. Each
+ * node therefore stores the length of the prefix that all its keys share (skip), and the
+ * next 8 bytes of each key (tags). Most searches read only one full key in addition to the
+ * tags.
+ */
+#ifndef BLX_STORE_TNODE_H
+#define BLX_STORE_TNODE_H
+
+#include "store/kv/tree.h"
+
+#define BLX__TREE_FANOUT 32
+
+/* A node with fewer entries is joined with a neighbour if both together have at most
+ * BLX__TREE_JOINED. */
+#define BLX__TREE_SPARSE (BLX__TREE_FANOUT / 4)
+#define BLX__TREE_JOINED (BLX__TREE_FANOUT * 3 / 4)
+
+struct blx__tree {
+	_Atomic uint32_t refs;
+	uint16_t count;
+	uint16_t skip;
+	uint16_t latest; /* place of the latest new entry; only a hint where to split */
+	bool leaf;
+	bool is_pooled; /* base/pool.h */
+	uint64_t items; /* sums over everything below the node */
+	uint64_t bytes;
+	uint64_t hash;
+	uint64_t tags[BLX__TREE_FANOUT];
+	struct blx__item *keys[BLX__TREE_FANOUT]; /* leaf: owned; inner: borrowed from children */
+	struct blx__tree *children[];             /* inner: owned; none in a leaf */
+};
+
+struct blx__tree *blx__tnode_create(bool leaf);
+
+/* Frees the node alone, whatever it refers to. NULL is allowed. */
+void blx__tnode_free(struct blx__tree *node);
+
+/* Makes *slot a node that may be changed. Copies it if it is shared. BLX_ENOMEM. */
+int blx__tnode_own(struct blx__tree **slot);
+
+/* Begins to load the items of a leaf into the cache. They lie all over memory, and loading them at
+ * once takes little longer than loading one. Call it before a visit to each of them. */
+void blx__tnode_prefetch(const struct blx__tree *leaf);
+
+/* A search on its way down from the root. The first shared bytes of the key are known to be
+ * those of the next node's first key, as far as both have them. A search begins with 0. Each
+ * node passes what its tags tell to its child, which so needs to read none of its keys. */
+struct blx__tree_search {
+	const uint8_t *key;
+	size_t key_len;
+	size_t shared;
+};
+
+/* Returns the first place in a leaf whose key is not less than the one searched for.
+ * *ret_found: the key there is equal. */
+unsigned blx__tnode_find(
+	const struct blx__tree *node, const struct blx__tree_search *search, bool *ret_found);
+
+/* Like blx__tnode_find() for a key that has the prefix of the node's keys. Any other key is
+ * not found either, but the place is then meaningless. */
+unsigned blx__tnode_find_alike(
+	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found);
+
+/* Returns the item that a search will probably read, and reads no item. The leaf is not empty. */
+const struct blx__item *blx__tnode_guess(
+	const struct blx__tree *leaf, const struct blx__tree_search *search);
+
+/* Returns the place of the last key that is not greater, or 0 if all are. In an inner node this
+ * is the child in which the key belongs, and the search is prepared for it. */
+unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search *search);
+
+/* Recomputes skip and all tags. Call it after keys were changed. */
+void blx__tnode_retag(struct blx__tree *node);
+
+/* Recomputes skip and all tags if the first and the last key, which alone decide the prefix, now
+ * share more or less of it. This mostly saves reading the keys between them. */
+void blx__tnode_retag_ends(struct blx__tree *node);
+
+/* Updates skip and tags after only the key at place i was changed or inserted. */
+void blx__tnode_retag_one(struct blx__tree *node, unsigned i);
+
+/* Recomputes items, bytes and hash. Call it after any change in the node. */
+void blx__tnode_resum(struct blx__tree *node);
+
+/* Opens a gap at place i, or closes it. The caller handles the reference at that place. */
+void blx__tnode_open(struct blx__tree *node, unsigned i);
+void blx__tnode_shut(struct blx__tree *node, unsigned i);
+
+/* An item that is in another tree has its hash already, and other threads may be reading it. */
+static inline void blx__item_set_hash(struct blx__item *item)
+{
+	uint64_t hash = blx__item_hash(item);
+
+	if (item->hash != hash) {
+		item->hash = hash;
+	}
+}
+
+#endif

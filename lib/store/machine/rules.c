@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/machine/rules.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "store/kv/txn_split.h"
+#include "store/machine/access/access.h"
+#include "store/machine/shard/shard_rule.h"
+#include "store/record/by_agent.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
+#include "store/record/together.h"
+
+struct trial {
+	const struct blx__rules_txn *txn;
+	/* Returns the code for a change. */
+	int (*check)(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item);
+	struct blx__tree *after; /* owned */
+	blx_error *error;
+	int code; /* of the first refused change */
+};
+
+static bool on_change(void *data, struct blx__item *old_item, struct blx__item *new_item)
+{
+	struct trial *trial = data;
+
+	trial->code = trial->check(trial, old_item, new_item);
+	return trial->code == 0;
+}
+
+/* Applies the transaction to a root of its own. */
+static int try_it(struct trial *trial)
+{
+	const struct blx__rules_txn *txn = trial->txn;
+	struct blx__txn_changes changes = {.cb = on_change, .data = trial};
+	struct blx__txn_target target = {
+		.tree = &trial->after, .revision = txn->revision, .changes = &changes};
+	uint64_t hash = blx__tree_hash(txn->tree);
+	struct blx__txn_outcome outcome;
+	struct blx__buf result;
+	int rv;
+
+	trial->after = blx__tree_ref(txn->tree);
+	blx__buf_init(&result);
+	rv = blx__txn_apply_to(&target, txn->data, txn->len, &outcome, &result);
+	blx__buf_finish(&result);
+	blx__tree_unref(trial->after);
+	POST(blx__tree_hash(txn->tree) == hash); /* the trial changes only its own root */
+	return rv != 0 ? rv : trial->code;
+}
+
+/* ---- clients ----------------------------------------------------------------------- */
+
+static bool lacks(const struct trial *trial, enum blx__right right, const struct blx__item *item)
+{
+	const struct blx__subject *subject = trial->txn->subject;
+	const struct blx__pass *pass = trial->txn->pass;
+
+	if (pass == NULL) {
+		return right == BLX__RIGHT_SVC ? subject->lacks_svc : subject->lacks_vm;
+	}
+	return pass->is_bound && !blx__pass_allows(pass, right, blx__item_key(item), item->key_len);
+}
+
+static int check_svc(const struct trial *trial, const struct blx__item *old_item,
+	const struct blx__item *new_item)
+{
+	const struct blx__item *item = new_item != NULL ? new_item : old_item;
+	bool decides = false;
+	int rv = lacks(trial, BLX__RIGHT_SVC, item)
+			 ? blx__rule_decides_run(old_item, new_item, &decides)
+			 : 0;
+
+	if (rv != 0 || !decides) {
+		return rv;
+	}
+	return blx__access_refuse(trial->txn->subject, BLX__RIGHT_SVC, blx__item_key(item),
+		item->key_len, trial->error);
+}
+
+/* A migration may shut a guest down or overwrite its disks, so it takes the right to its VM. */
+static int check_created(const struct trial *trial, const struct blx__item *item)
+{
+	const struct blx__pass *pass = trial->txn->pass;
+	const struct blx__item *vm = NULL;
+	int rv = pass == NULL || pass->is_bound ? blx__rule_moved_vm(trial->after, item, &vm) : 0;
+
+	if (rv == 0 && vm != NULL && lacks(trial, BLX__RIGHT_VM, vm)) {
+		rv = blx__access_refuse(trial->txn->subject, BLX__RIGHT_VM, blx__item_key(vm),
+			vm->key_len, trial->error);
+	}
+	return rv != 0 ? rv : blx__rule_check_created(trial->txn->tree, item, trial->error);
+}
+
+static int check_client(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	int rv = check_svc(trial, old_item, new_item);
+
+	if (rv == 0 && old_item == NULL) {
+		rv = check_created(trial, new_item);
+	}
+	if (rv == 0 && trial->txn->is_sharded) {
+		return blx__rule_check_within(trial->after, old_item, new_item, trial->error);
+	}
+	return rv != 0 ? rv
+		       : blx__rule_check(
+				 trial->after, trial->txn->units, old_item, new_item, trial->error);
+}
+
+int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
+{
+	struct trial trial = {.txn = txn, .check = check_client, .error = error};
+	int rv;
+
+	if (!blx__txn_has_op(txn->data, txn->len, blx__rule_concerns)) {
+		return 0;
+	}
+	if (txn->units != NULL) {
+		blx__unit_filter_begin(txn->units, txn->tree);
+	}
+	rv = try_it(&trial);
+	return rv != 0 || txn->is_sharded
+		       ? rv
+		       : blx__together_check_addresses(txn->data, txn->len, txn->tree, error);
+}
+
+/* ---- sharded services -------------------------------------------------------------- */
+
+static int check_across(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	return blx__rule_check_across(
+		trial->after, trial->txn->units, old_item, new_item, trial->error);
+}
+
+/* The guards are left out: they may decide otherwise when the transaction is applied. */
+int blx__rules_admit_across(const struct blx__rules_txn *txn, blx_error *error)
+{
+	struct blx__txn_reader reader;
+	int rv = blx__txn_read(txn->data, txn->len, false, &reader, error);
+	int i;
+
+	for (i = BLX__THEN; rv == 0 && i <= BLX__ELSE; i++) {
+		struct blx__rules_txn branch = *txn;
+		struct trial trial = {.txn = &branch, .check = check_across, .error = error};
+		struct blx__buf bytes = {0};
+
+		rv = blx__txn_branch(&reader, i, &bytes);
+		branch.data = bytes.data;
+		branch.len = bytes.len;
+		blx__unit_filter_begin(txn->units, txn->tree);
+		rv = rv != 0 ? rv : try_it(&trial);
+		blx__buf_finish(&bytes);
+	}
+	return rv;
+}
+
+struct noting {
+	const struct blx__pass *pass;
+	struct blx__subject *subject;
+};
+
+static int note_migration(const struct noting *noting, const struct blx__txn_line *put)
+{
+	BLX__CLEANUP_FREE struct blx__migration *record = blx__malloc(sizeof *record);
+	int rv = record != NULL ? blx__record_decode(blx__record_of(BLX_RECORD_MIGRATION),
+					  put->value, put->value_len, record, NULL)
+				: BLX_ENOMEM;
+	struct blx__key vm;
+
+	if (rv != 0 || blx__key_child("a vm", ":vms", record->service, &vm, NULL) != 0 ||
+		!blx__pass_allows(noting->pass, BLX__RIGHT_VM, vm.bytes, vm.len)) {
+		noting->subject->lacks_vm = true;
+	}
+	if (rv == 0) {
+		blx__free(record->extra);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
+static int note_line(void *data, const struct blx__txn_line *line)
+{
+	const struct noting *noting = data;
+	const uint8_t *name;
+	size_t len;
+	int kind = line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE
+			   ? blx__record_kind_of_key(line->key, line->key_len, &name, &len)
+			   : -1;
+
+	if (kind == BLX_RECORD_SERVICE &&
+		!blx__pass_allows(noting->pass, BLX__RIGHT_SVC, line->key, line->key_len)) {
+		noting->subject->lacks_svc = true;
+	}
+	return kind == BLX_RECORD_MIGRATION ? note_migration(noting, line) : 0;
+}
+
+int blx__rules_note_rights(
+	const void *txn, size_t len, const struct blx__pass *pass, struct blx__subject *subject)
+{
+	struct noting noting = {.pass = pass, .subject = subject};
+
+	return pass->is_bound ? blx__txn_each_line(txn, len, note_line, &noting) : 0;
+}
+
+/* ---- shards ------------------------------------------------------------------------ */
+
+static bool is_of_shard_rule(const struct blx__txn_line *op)
+{
+	return blx__shard_rule_key_is(op->key, op->key_len);
+}
+
+static int check_shards(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	return blx__shard_rule_check_change(trial->after, old_item, new_item, trial->error);
+}
+
+int blx__rules_admit_shards(const struct blx__rules_txn *txn, blx_error *error)
+{
+	struct trial trial = {.txn = txn, .check = check_shards, .error = error};
+
+	return blx__txn_has_op(txn->data, txn->len, is_of_shard_rule) ? try_it(&trial) : 0;
+}
+
+/* ---- agents ------------------------------------------------------------------------ */
+
+static int check_agent(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	return blx__by_agent_check(trial->txn->subject->name, old_item, new_item, trial->error);
+}
+
+int blx__rules_admit_agent(const struct blx__rules_txn *txn, blx_error *error)
+{
+	struct trial trial = {.txn = txn, .check = check_agent, .error = error};
+
+	PRE(txn->subject->kind == BLX__SUBJECT_MEMBER);
+
+	return try_it(&trial);
+}

@@ -1,0 +1,575 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/machine/session/callers.h"
+
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "store/machine/session/caller_v1.h"
+#include "store/machine/session/caller.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NONE BLX__CALLERS_NONE
+
+/* ---- the index by id -------------------------------------------------------------- */
+
+/* Callers choose their ids, so the hash needs a random key. */
+static size_t bucket_of(const struct blx__callers *callers, uint64_t id)
+{
+	return (size_t)blx__hash(&callers->hash_key, &id, sizeof id) & (callers->buckets_count - 1);
+}
+
+static uint32_t index_find(const struct blx__callers *callers, uint64_t id)
+{
+	uint32_t newest = callers->used.newest;
+	size_t i;
+
+	if (newest == NONE || blx__callers_set_at(&callers->set, newest)->id == id) {
+		return newest; /* commands of one session often follow each other */
+	}
+	for (i = bucket_of(callers, id); callers->buckets[i] != 0;
+		i = (i + 1) & (callers->buckets_count - 1)) {
+		uint32_t slot = callers->buckets[i] - 1;
+
+		if (blx__callers_set_at(&callers->set, slot)->id == id) {
+			return slot;
+		}
+	}
+	return NONE;
+}
+
+static void index_add(struct blx__callers *callers, uint64_t id, uint32_t slot)
+{
+	size_t i = bucket_of(callers, id);
+
+	PRE(2 * callers->set.count <= callers->buckets_count); /* a search needs a free bucket */
+
+	while (callers->buckets[i] != 0) {
+		i = (i + 1) & (callers->buckets_count - 1);
+	}
+	callers->buckets[i] = slot + 1;
+}
+
+/* Must be called while the slot still holds the session. Moves later buckets of the same run
+ * into the hole where their hash allows it. */
+static void index_remove(struct blx__callers *callers, uint32_t slot)
+{
+	size_t mask = callers->buckets_count - 1;
+	size_t hole = bucket_of(callers, blx__callers_set_at(&callers->set, slot)->id);
+	size_t i;
+
+	PRE(callers->buckets_count > 0);
+
+	while (callers->buckets[hole] != slot + 1) {
+		INVARIANT(callers->buckets[hole] != 0); /* each session is in the index */
+		hole = (hole + 1) & mask;
+	}
+	for (i = (hole + 1) & mask; callers->buckets[i] != 0; i = (i + 1) & mask) {
+		size_t home = bucket_of(
+			callers, blx__callers_set_at(&callers->set, callers->buckets[i] - 1)->id);
+
+		if (((i - home) & mask) >= ((i - hole) & mask)) {
+			callers->buckets[hole] = callers->buckets[i];
+			hole = i;
+		}
+	}
+	callers->buckets[hole] = 0;
+}
+
+/* ---- sums and orders ---------------------------------------------------------------- */
+
+/* Call count_out() before a session is changed and count_in() afterwards. count_in() makes
+ * the session the newest in both orders, so the two orders agree. */
+static void count_out(struct blx__callers *callers, uint32_t slot)
+{
+	const struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
+
+	INVARIANT(blx__caller_bytes(caller) <= callers->bytes);
+	callers->set.hash -= blx__caller_hash(caller);
+	callers->bytes -= blx__caller_bytes(caller);
+	blx__callers_order_remove(&callers->used, slot);
+	if (blx__caller_bytes(caller) > 0) {
+		blx__callers_order_remove(&callers->replies, slot);
+	}
+}
+
+static void count_in(struct blx__callers *callers, uint32_t slot)
+{
+	const struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
+
+	callers->set.hash += blx__caller_hash(caller);
+	callers->bytes += blx__caller_bytes(caller);
+	blx__callers_order_add(&callers->used, slot);
+	if (blx__caller_bytes(caller) > 0) {
+		blx__callers_order_add(&callers->replies, slot);
+	}
+}
+
+/* ---- slots -------------------------------------------------------------------------- */
+
+static void slot_free(struct blx__callers *callers, uint32_t slot)
+{
+	PRE(slot < callers->set.pages_count * BLX__CALLERS_PAGE);
+
+	callers->used.links[slot].next = callers->free;
+	callers->free = slot;
+}
+
+/* Makes room in the index and the links for one more page. */
+static int index_grow(struct blx__callers *callers)
+{
+	size_t slots = (callers->set.pages_count + 1) * BLX__CALLERS_PAGE;
+	size_t buckets_count = callers->buckets_count > 0 ? callers->buckets_count : 64;
+	uint32_t *buckets;
+	uint32_t slot;
+
+	if (blx__callers_order_grow(&callers->used, slots) != 0 ||
+		blx__callers_order_grow(&callers->replies, slots) != 0) {
+		return BLX_ENOMEM;
+	}
+	while (buckets_count < 2 * slots) {
+		buckets_count *= 2;
+	}
+	INVARIANT((buckets_count & (buckets_count - 1)) == 0); /* bucket_of() masks with it */
+	if (buckets_count == callers->buckets_count) {
+		return 0;
+	}
+	buckets = blx__calloc(buckets_count, sizeof *buckets);
+	if (buckets == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__free(callers->buckets);
+	callers->buckets = buckets;
+	callers->buckets_count = buckets_count;
+	for (slot = callers->used.oldest; slot != NONE; slot = callers->used.links[slot].next) {
+		index_add(callers, blx__callers_set_at(&callers->set, slot)->id, slot);
+	}
+	return 0;
+}
+
+static int slots_grow(struct blx__callers *callers)
+{
+	uint32_t first = (uint32_t)(callers->set.pages_count * BLX__CALLERS_PAGE);
+	uint32_t i;
+	int rv;
+
+	PRE(callers->free == NONE);
+
+	rv = index_grow(callers);
+
+	if (rv == 0) {
+		rv = blx__callers_set_grow(&callers->set);
+	}
+	for (i = 0; rv == 0 && i < BLX__CALLERS_PAGE; i++) {
+		slot_free(callers, first + BLX__CALLERS_PAGE - 1 - i);
+	}
+	return rv;
+}
+
+static int forget(struct blx__callers *callers, uint32_t slot)
+{
+	struct blx__caller **place;
+	struct blx__caller *caller;
+	int rv = blx__callers_set_place(&callers->set, slot, &place);
+
+	if (rv != 0) {
+		return rv;
+	}
+	caller = *place;
+	INVARIANT(caller != NULL);
+	count_out(callers, slot);
+	index_remove(callers, slot);
+	INVARIANT(callers->set.count > 0);
+	callers->set.count--;
+	*place = NULL;
+	blx__caller_unref(caller);
+	slot_free(callers, slot);
+	if (callers->set.count == 0) {
+		POST(callers->set.hash == 0);
+		POST(callers->bytes == 0);
+	}
+	return 0;
+}
+
+/* ---- the whole ----------------------------------------------------------------------- */
+
+void blx__callers_init(struct blx__callers *callers)
+{
+	*callers = (struct blx__callers){
+		.free = NONE, .max = BLX__SESSIONS_MAX, .bytes_max = BLX__REPLIES_BYTES_MAX};
+	blx__callers_order_init(&callers->used);
+	blx__callers_order_init(&callers->replies);
+}
+
+void blx__callers_finish(struct blx__callers *callers)
+{
+	blx__callers_set_finish(&callers->set);
+	blx__callers_order_finish(&callers->used);
+	blx__callers_order_finish(&callers->replies);
+	blx__free(callers->buckets);
+	blx__callers_init(callers);
+}
+
+static bool is_forgotten_at(const struct blx__caller *caller, int64_t time_ms)
+{
+	int64_t last = caller->used_ms > caller->born_ms ? caller->used_ms : caller->born_ms;
+
+	return time_ms - last > BLX__SESSION_TTL_MS;
+}
+
+/* Starts with the least recently used session. A session whose caller's clock is ahead
+ * delays the expiry of those after it, equally on all members. */
+int blx__callers_expire(struct blx__callers *callers, int64_t time_ms)
+{
+	int rv = 0;
+
+	while (rv == 0 && callers->used.oldest != NONE &&
+		is_forgotten_at(
+			blx__callers_set_at(&callers->set, callers->used.oldest), time_ms)) {
+		rv = forget(callers, callers->used.oldest);
+	}
+	return rv;
+}
+
+static enum blx__callers_verdict refuse(struct blx__reply *ret_reply, int code)
+{
+	*ret_reply = (struct blx__reply){.code = code};
+	return BLX__CALLERS_REFUSED;
+}
+
+/* Returns whether a new session with this birth time may start. Refuses it if the session
+ * may have existed before and been evicted. A birth time equal to the floor is refused,
+ * because the floor is the birth time of an evicted session. The floor starts at 0, so a
+ * session born at time 0 is always refused. */
+static bool may_begin(
+	const struct blx__callers *callers, const struct blx__command *command, int64_t time_ms)
+{
+	int64_t born = (int64_t)command->session_born_ms;
+
+	return born >= time_ms - BLX__SESSION_TTL_MS && born > callers->set.floor_ms &&
+	       born - BLX__SESSION_TTL_MS <= time_ms;
+}
+
+/* Limits the floor to the cluster's time. A caller may claim a birth time ahead of it, and
+ * with such a floor no later session could start. */
+static int evict_oldest(struct blx__callers *callers, int64_t time_ms)
+{
+	int64_t born;
+	int64_t floor;
+	int rv;
+
+	PRE(callers->used.oldest != NONE);
+
+	born = blx__callers_set_at(&callers->set, callers->used.oldest)->born_ms;
+	floor = born < time_ms ? born : time_ms;
+	rv = forget(callers, callers->used.oldest);
+	if (rv == 0 && floor > callers->set.floor_ms) {
+		callers->set.floor_ms = floor;
+	}
+	return rv;
+}
+
+static int begin_new(struct blx__callers *callers, const struct blx__command *command,
+	int64_t time_ms, uint32_t *ret_slot)
+{
+	struct blx__caller **place;
+	struct blx__caller *caller;
+	uint32_t slot;
+	int rv = 0;
+
+	if (callers->set.count >= callers->max) {
+		rv = evict_oldest(callers, time_ms);
+	}
+	if (rv == 0 && callers->free == NONE) {
+		rv = slots_grow(callers);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	slot = callers->free;
+	caller = blx__caller_create(command->session, (int64_t)command->session_born_ms);
+	if (caller == NULL || blx__callers_set_place(&callers->set, slot, &place) != 0) {
+		if (caller != NULL) {
+			blx__caller_unref(caller);
+		}
+		return BLX_ENOMEM;
+	}
+	INVARIANT(*place == NULL);
+	callers->free = callers->used.links[slot].next;
+	*place = caller;
+	callers->set.count++;
+	index_add(callers, caller->id, slot);
+	count_in(callers, slot);
+	*ret_slot = slot;
+	return 0;
+}
+
+bool blx__callers_have(const struct blx__callers *callers, uint64_t session)
+{
+	return index_find(callers, session) != NONE;
+}
+
+static enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
+	const struct blx__command *command, struct blx__reply *ret_reply)
+{
+	const struct blx__kept_reply *kept;
+	uint64_t seq = command->seq;
+
+	if (seq < caller->acked) {
+		return refuse(ret_reply, BLX_ESESSION);
+	}
+	if (seq - caller->acked >= BLX__SESSION_REPLIES_MAX) {
+		return refuse(ret_reply, BLX_EBUSY);
+	}
+	kept = blx__caller_find(caller, seq);
+	if (kept == NULL) {
+		return BLX__CALLERS_APPLY;
+	}
+	/* A caller that has only seen the session and number of a command does not get its reply.
+	 */
+	if (kept->command != blx__command_digest(command)) {
+		return refuse(ret_reply, BLX_ESESSION);
+	}
+	*ret_reply = (struct blx__reply){.code = kept->code,
+		.revision = kept->revision,
+		.body = blx__kept_reply_body(kept),
+		.body_len = kept->len};
+	return BLX__CALLERS_KNOWN;
+}
+
+/* Returns whether the session belongs to another subject. The id of a session is no secret, and
+ * must not allow others to write under it. */
+static bool is_foreign(const struct blx__caller *caller, uint64_t subject)
+{
+	return subject != 0 && caller->subject != 0 && subject != caller->subject;
+}
+
+int blx__callers_begin(struct blx__callers *callers, const struct blx__command *command,
+	const struct blx__callers_now *now, enum blx__callers_verdict *ret_verdict,
+	struct blx__reply *ret_reply, uint32_t *ret_slot)
+{
+	uint32_t slot = index_find(callers, command->session);
+	struct blx__caller *caller;
+	int rv = 0;
+
+	if (slot == NONE) {
+		if (!may_begin(callers, command, now->time_ms)) {
+			*ret_verdict = refuse(ret_reply, BLX_ESESSION);
+			return 0;
+		}
+		/* The first release did not limit the floor. */
+		rv = begin_new(callers, command,
+			now->subject == BLX__CALLER_V1_SUBJECT ? INT64_MAX : now->time_ms, &slot);
+		blx__openings_add(&callers->openings, now->subject, now->time_ms);
+	}
+	if (rv == 0) {
+		rv = blx__callers_set_own(&callers->set, slot, &caller);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	INVARIANT(caller->id == command->session);
+	if (is_foreign(caller, now->subject)) {
+		*ret_verdict = refuse(ret_reply, BLX_ESESSION);
+		return 0;
+	}
+	count_out(callers, slot);
+	if (caller->subject == 0) {
+		caller->subject = now->subject;
+	}
+	caller->used_ms = now->time_ms;
+	caller->used_index = now->index;
+	caller->used_position = now->position;
+	blx__caller_ack(caller, command->acked);
+	count_in(callers, slot);
+	*ret_verdict = look_up_reply(caller, command, ret_reply);
+	*ret_slot = slot;
+	return 0;
+}
+
+enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
+	const struct blx__command *command, const struct blx__callers_now *now,
+	struct blx__reply *ret_reply)
+{
+	uint32_t slot = index_find(callers, command->session);
+	const struct blx__caller *caller;
+
+	if (slot == NONE) {
+		return may_begin(callers, command, now->time_ms) ? BLX__CALLERS_APPLY
+								 : refuse(ret_reply, BLX_ESESSION);
+	}
+	caller = blx__callers_set_at(&callers->set, slot);
+	if (is_foreign(caller, now->subject)) {
+		return refuse(ret_reply, BLX_ESESSION);
+	}
+	/* The session may have gone on in other groups, far beyond the numbers that it has here. */
+	return command->seq >= caller->acked && blx__caller_find(caller, command->seq) == NULL
+		       ? BLX__CALLERS_APPLY
+		       : look_up_reply(caller, command, ret_reply);
+}
+
+/* Evicts the replies of the least recently used sessions until the rest is within the limit. */
+static int forget_replies(struct blx__callers *callers)
+{
+	int rv = 0;
+
+	while (rv == 0 && callers->bytes > callers->bytes_max) {
+		uint32_t slot = callers->replies.oldest;
+		struct blx__caller *caller;
+
+		INVARIANT(slot != NONE);
+		rv = blx__callers_set_own(&callers->set, slot, &caller);
+		if (rv == 0) {
+			callers->set.hash -= blx__caller_hash(caller);
+			callers->bytes -= blx__caller_bytes(caller);
+			blx__callers_order_remove(&callers->replies, slot);
+			blx__caller_forget(caller);
+			INVARIANT(blx__caller_bytes(caller) == 0); /* it has no replies now */
+			callers->set.hash += blx__caller_hash(caller);
+		}
+	}
+	return rv;
+}
+
+int blx__callers_record(struct blx__callers *callers, uint32_t slot,
+	const struct blx__command *command, const struct blx__reply *reply)
+{
+	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
+	int rv;
+
+	PRE(caller->id == command->session);
+	/* blx__callers_begin() has copied the session if an image shared it. */
+	PRE(atomic_load_explicit(&caller->refs, memory_order_relaxed) == 1);
+
+	count_out(callers, slot);
+	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
+	count_in(callers, slot);
+	return rv != 0 ? rv : forget_replies(callers);
+}
+
+int blx__callers_limit(struct blx__callers *callers, uint64_t bytes_max)
+{
+	callers->bytes_max = bytes_max;
+	return forget_replies(callers);
+}
+
+/* ---- sessions from another group -------------------------------------------------------- */
+
+/* A session that may have been evicted here stays unknown. Otherwise a retry of what it wrote here
+ * would find it, without that reply. */
+int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
+	const struct blx__callers_now *now)
+{
+	struct blx__command first = {
+		.session = from->id, .session_born_ms = (uint64_t)from->born_ms};
+	uint32_t slot = index_find(callers, from->id);
+	struct blx__caller *caller;
+	int rv = 0;
+
+	if (slot == NONE && from->born_ms <= callers->set.floor_ms) {
+		return 0;
+	}
+	if (slot == NONE) {
+		rv = begin_new(callers, &first, now->time_ms, &slot);
+	}
+	rv = rv != 0 ? rv : blx__callers_set_own(&callers->set, slot, &caller);
+	if (rv != 0 || is_foreign(caller, from->subject)) {
+		return rv;
+	}
+	count_out(callers, slot);
+	caller->subject = caller->subject != 0 ? caller->subject : from->subject;
+	caller->used_ms = caller->used_ms > from->used_ms ? caller->used_ms : from->used_ms;
+	caller->used_index = now->index;
+	caller->used_position = now->position;
+	rv = blx__caller_merge(caller, from);
+	count_in(callers, slot);
+	return rv != 0 ? rv : forget_replies(callers);
+}
+
+int blx__callers_raise_floor(struct blx__callers *callers, int64_t floor_ms)
+{
+	uint32_t slot = floor_ms > 0 ? callers->used.oldest : NONE;
+	int rv = 0;
+
+	while (rv == 0 && slot != NONE) {
+		uint32_t next = callers->used.links[slot].next;
+
+		if (blx__callers_set_at(&callers->set, slot)->born_ms <= floor_ms) {
+			rv = forget(callers, slot);
+		}
+		slot = next;
+	}
+	if (floor_ms > callers->set.floor_ms) {
+		callers->set.floor_ms = floor_ms;
+	}
+	return rv;
+}
+
+/* ---- restoring ------------------------------------------------------------------------ */
+
+static int compare_use(const void *a, const void *b)
+{
+	const struct blx__caller *x = *(struct blx__caller *const *)a;
+	const struct blx__caller *y = *(struct blx__caller *const *)b;
+
+	if (x->used_index != y->used_index) {
+		return x->used_index < y->used_index ? -1 : 1;
+	}
+	if (x->used_position != y->used_position) {
+		return x->used_position < y->used_position ? -1 : 1;
+	}
+	return (x->id > y->id) - (x->id < y->id);
+}
+
+/* Adds a session to the table as the newest. The table takes its own reference. */
+static int restore_one(struct blx__callers *callers, struct blx__caller *caller)
+{
+	struct blx__caller **place;
+	uint32_t slot;
+
+	if (callers->free == NONE && slots_grow(callers) != 0) {
+		return BLX_ENOMEM;
+	}
+	slot = callers->free;
+	if (blx__callers_set_place(&callers->set, slot, &place) != 0) {
+		return BLX_ENOMEM;
+	}
+	INVARIANT(*place == NULL);
+	callers->free = callers->used.links[slot].next;
+	blx__caller_ref(caller);
+	*place = caller;
+	callers->set.count++;
+	index_add(callers, caller->id, slot);
+	count_in(callers, slot);
+	return 0;
+}
+
+int blx__callers_restore(struct blx__callers *callers, const struct blx__callers_set *set)
+{
+	struct blx__caller **all = blx__callers_set_sorted(set, compare_use);
+	struct blx__callers fresh;
+	size_t i;
+	int rv = all == NULL ? BLX_ENOMEM : 0;
+
+	blx__callers_init(&fresh);
+	fresh.max = callers->max;
+	fresh.bytes_max = callers->bytes_max;
+	fresh.hash_key = callers->hash_key;
+	fresh.openings = callers->openings;
+	for (i = 0; rv == 0 && i < set->count; i++) {
+		rv = restore_one(&fresh, all[i]);
+	}
+	blx__free(all);
+	if (rv != 0) {
+		blx__callers_finish(&fresh);
+		return rv;
+	}
+	INVARIANT(fresh.set.hash == set->hash);
+	INVARIANT(fresh.set.count == set->count);
+	fresh.set.floor_ms = set->floor_ms;
+	blx__callers_finish(callers);
+	*callers = fresh;
+	return 0;
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/added.h"
+
+#include "core/base/mem.h"
+#include "store/kv/json.h"
+#include "store/kv/path.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
+
+#include <string.h>
+
+/* Returns the field's value if it is one that the version lacks, else NULL. */
+static const char *later_name(const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const char *text = json_string_value(json_object_get(root, field->name));
+	size_t i;
+
+	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
+		return NULL;
+	}
+	for (i = field->first_added; field->names[i] != NULL; i++) {
+		if (strcmp(field->names[i], text) == 0) {
+			return field->names[i];
+		}
+	}
+	return NULL;
+}
+
+int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error)
+{
+	const uint8_t *own;
+	size_t own_len;
+	int kind = blx__record_kind_of_key(put->key, put->key_len, &own, &own_len);
+	const struct blx__record *record;
+	char path[BLX__PATH_TEXT_SIZE];
+	bool nomem = false;
+	json_t *root;
+	size_t i;
+	int rv = 0;
+
+	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
+		return 0;
+	}
+	record = blx__record_of(kind);
+	root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	for (i = 0; rv == 0 && i < record->count; i++) {
+		const char *name = later_name(&record->fields[i], root, version);
+
+		if (name != NULL) {
+			(void)blx__path_format(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
+				"upgrade all members",
+				path, name, record->fields[i].name);
+		}
+	}
+	json_decref(root);
+	return nomem ? blx__error_set(error, BLX_ENOMEM, "a record: out of memory") : rv;
+}
+
+/* Returns 0, or -1 if out of memory. */
+static int copy_added(const struct blx__record *record, const json_t *from, json_t *to)
+{
+	size_t i;
+	int rv = 0;
+
+	for (i = 0; rv == 0 && i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+		json_t *value = field->is_added ? json_object_get(from, field->name) : NULL;
+
+		rv = value != NULL ? json_object_set(to, field->name, value) : 0;
+	}
+	return rv;
+}
+
+int blx__added_keep(const struct blx__record *record, const struct blx__item *item, void *decoded)
+{
+	char **extra = (char **)((char *)decoded + record->extra_at);
+	json_t *root = blx__json_loadb(blx__item_value(item), item->value_len, 0);
+	json_t *unknown = *extra != NULL ? blx__json_loads(*extra, 0) : json_object();
+	char *text = NULL;
+
+	if (root != NULL && unknown != NULL && copy_added(record, root, unknown) == 0) {
+		text = blx__json_text(unknown, JSON_COMPACT | JSON_SORT_KEYS);
+	}
+	json_decref(root);
+	json_decref(unknown);
+	if (text == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__free(*extra);
+	*extra = text;
+	return 0;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Adapts records for a cluster that was recovered from what was left of an old one. The old
+ * cluster may have moved services and changed host leases in the meantime. Its hosts run
+ * their services until their leases expire. Recovered services therefore have no owner, and
+ * no host lease is known. Pure.
+ */
+#ifndef BLX_RECORD_RECOVER_H
+#define BLX_RECORD_RECOVER_H
+
+#include "store/kv/tree.h"
+
+/* While this key exists, a host of the old cluster may still run any service that is not
+ * shared. The leader removes the key when that is over (scheduler/recovered). */
+#define BLX__RECOVER_FENCE_KEY  ":config\0recovered.fence"
+#define BLX__RECOVER_FENCE_LEN  (sizeof BLX__RECOVER_FENCE_KEY - 1)
+#define BLX__RECOVER_FENCE_TEXT "services start when no host of the old cluster can run them"
+
+/* Sets *ret_text to the new value of the item, to be freed with blx__free(). NULL: the item
+ * does not change. BLX_ENOMEM. */
+int blx__record_recover(const struct blx__item *item, char **ret_text);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What rule.c and rule_item.c share. */
+#ifndef BLX_RECORD_RULE_IMPL_H
+#define BLX_RECORD_RULE_IMPL_H
+
+#include "store/kv/path.h"
+#include "store/record/rule.h"
+
+/* Which rules are checked: all, those about the records of one name, or the others. */
+enum scope { ALL = 0, WITHIN, ACROSS };
+
+/* A change of one record. */
+struct change {
+	const struct blx__tree *tree;
+	struct blx__unit_filter *units; /* NULL: none */
+	const struct blx__item *item;   /* the new item, or the removed one */
+	char name[BLX__PATH_TEXT_SIZE];
+	enum scope scope;
+	blx_error *error;
+};
+
+int blx__rule_refuse(const struct change *change, int code, const char *why);
+
+/* Decodes the item's record. The result is zeroed if there is no item, or no valid record.
+ * Free it with blx__rule_free(). */
+int blx__rule_decode(int kind, const struct blx__item *item, void **ret);
+
+void blx__rule_free(int kind, void *record);
+
+/* Returns NULL if there is no such record. */
+const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name);
+
+#endif

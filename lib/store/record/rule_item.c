@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The questions of record/rule.h that rights and shards ask about one item. */
+#include "store/record/rule_impl.h"
+
+#include "store/kv/slots.h"
+#include "store/record/fields.h"
+#include "store/record/same.h"
+
+int blx__rule_decides_run(
+	const struct blx__item *old_item, const struct blx__item *new_item, bool *ret_decides)
+{
+	static const char *const fields[] = {"unit", "command", "manager", "user", NULL};
+	const struct blx__item *item = new_item != NULL ? new_item : old_item;
+	const uint8_t *own;
+	size_t own_len;
+	bool is_service = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own,
+				  &own_len) == BLX_RECORD_SERVICE;
+	void *before = NULL;
+	void *after = NULL;
+	int rv = 0;
+
+	*ret_decides = is_service && old_item == NULL;
+	if (is_service && old_item != NULL && new_item != NULL) {
+		rv = blx__rule_decode(BLX_RECORD_SERVICE, old_item, &before);
+		if (rv == 0) {
+			rv = blx__rule_decode(BLX_RECORD_SERVICE, new_item, &after);
+		}
+		*ret_decides = rv == 0 && !blx__record_same_in(blx__record_of(BLX_RECORD_SERVICE),
+						  before, after, fields);
+	}
+	blx__rule_free(BLX_RECORD_SERVICE, before);
+	blx__rule_free(BLX_RECORD_SERVICE, after);
+	return rv;
+}
+
+static bool is_kind(const struct blx__item *item, int kind)
+{
+	const uint8_t *name;
+	size_t len;
+
+	return blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) == kind;
+}
+
+int blx__rule_check_created(
+	const struct blx__tree *before, const struct blx__item *item, blx_error *error)
+{
+	struct change change = {.item = item, .error = error};
+
+	return is_kind(item, BLX_RECORD_VM) &&
+			       blx__tree_get(before, blx__item_key(item), item->key_len) != NULL
+		       ? blx__rule_refuse(&change, BLX_EINVAL,
+				 "one transaction cannot remove a VM and create it: use two")
+		       : 0;
+}
+
+int blx__rule_check_id(const struct blx__item *item, blx_error *error)
+{
+	static const struct blx__prefix services = {.slots = 1, .len = 9, .key = ":services"};
+	struct change change = {.item = item, .error = error};
+	void *migration = NULL;
+	int rv = is_kind(item, BLX_RECORD_MIGRATION)
+			 ? blx__rule_decode(BLX_RECORD_MIGRATION, item, &migration)
+			 : 0;
+
+	if (migration != NULL &&
+		blx__prefix_lock(&services, blx__item_key(item), item->key_len) !=
+			blx__service_hash(((const struct blx__migration *)migration)->service)) {
+		rv = blx__rule_refuse(&change, BLX_EINVAL,
+			"services are sharded, so its id must end in the hash of its service: use "
+			"\"blixard svc migrate\"");
+	}
+	blx__rule_free(BLX_RECORD_MIGRATION, migration);
+	return rv;
+}
+
+int blx__rule_moved_vm(
+	const struct blx__tree *tree, const struct blx__item *item, const struct blx__item **ret_vm)
+{
+	struct change change = {.tree = tree};
+	void *migration = NULL;
+	int rv = is_kind(item, BLX_RECORD_MIGRATION)
+			 ? blx__rule_decode(BLX_RECORD_MIGRATION, item, &migration)
+			 : 0;
+
+	*ret_vm = migration != NULL ? blx__rule_item_of(&change, BLX_RECORD_VM,
+					      ((const struct blx__migration *)migration)->service)
+				    : NULL;
+	blx__rule_free(BLX_RECORD_MIGRATION, migration);
+	return rv;
+}

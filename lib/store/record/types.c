@@ -1,0 +1,410 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables, one per record. A new field needs a line here and a place in the struct. */
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "store/kv/path.h"
+#include "store/record/fields.h"
+#include "store/record/structs.h"
+#include "store/record/unit_report.h"
+#include "store/record/use.h"
+
+#include <string.h>
+
+/* A day in milliseconds. Longer times are mistakes. */
+#define STOP_TIMEOUT_MAX INT64_C(86400000)
+#define LEASE_MAX        INT64_C(86400000)
+#define DOWNTIME_MAX     INT64_C(2000000) /* QEMU accepts no more */
+/* All JSON readers represent integers up to this exactly. Adding one cannot overflow. */
+#define COUNTER_MAX (INT64_C(1) << 53)
+#define AMOUNT_MAX  (INT64_C(1) << 40) /* sums of millions of amounts fit into 64 bits */
+
+#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
+
+#define TEXT(of_, field)                                                                           \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_TEXT, .at = offsetof(of_, field),               \
+		.size = sizeof(((of_ *)0)->field)                                                  \
+	}
+#define TEXT_ALWAYS(of_, field)                                                                    \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_TEXT, .at = offsetof(of_, field),               \
+		.size = sizeof(((of_ *)0)->field), .always = true                                  \
+	}
+#define RULED(of_, field, rule_)                                                                   \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_TEXT, .at = offsetof(of_, field),               \
+		.size = sizeof(((of_ *)0)->field), .rule = (rule_)                                 \
+	}
+#define UNIT(of_, field)    RULED(of_, field, &blx__rule_unit)
+#define MANAGER(of_, field) RULED(of_, field, &blx__rule_manager)
+#define PIN(of_, field)     RULED(of_, field, &blx__rule_pin)
+#define ENUM(of_, field, list, shown)                                                              \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_ENUM, .at = offsetof(of_, field),               \
+		.names = (list), .always = (shown)                                                 \
+	}
+#define BOOL(of_, field)                                                                           \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_BOOL, .at = offsetof(of_, field)                \
+	}
+#define INTEGER(of_, field, low, high)                                                             \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_INTEGER, .at = offsetof(of_, field),            \
+		.min = (low), .max = (high)                                                        \
+	}
+#define ADDED(of_, field, type_, high, version)                                                    \
+	{                                                                                          \
+		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = (high),        \
+		.is_added = true, .since = (version)                                               \
+	}
+#define REASON(of_, field)                                                                         \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_ENUM, .at = offsetof(of_, field),               \
+		.names = reasons, .since = BLX__FORMAT_HOST_REPORTS,                               \
+		.first_added = BLX_REASON_GATE_PENDING                                             \
+	}
+#define TIME(of_, field)                                                                           \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_TIME, .at = offsetof(of_, field)                \
+	}
+#define TEXTS(of_, field)                                                                          \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_TEXTS, .at = offsetof(of_, field),              \
+		.size = sizeof(((of_ *)0)->field[0]), .count_at = offsetof(of_, field##_count),    \
+		.max = COUNT(((of_ *)0)->field)                                                    \
+	}
+#define MAP(of_, field)                                                                            \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_MAP, .at = offsetof(of_, field),                \
+		.size = sizeof(struct blx__label), .count_at = offsetof(of_, field##_count),       \
+		.max = COUNT(((of_ *)0)->field)                                                    \
+	}
+#define OBJECTS(of_, field, record_)                                                               \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_OBJECTS, .at = offsetof(of_, field),            \
+		.size = sizeof(((of_ *)0)->field[0]), .count_at = offsetof(of_, field##_count),    \
+		.max = COUNT(((of_ *)0)->field), .of = (record_)                                   \
+	}
+#define RECORD(what_, directory, of_, table)                                                       \
+	{                                                                                          \
+		.what = (what_), .dir = (directory), .size = sizeof(of_),                          \
+		.extra_at = offsetof(of_, extra), .fields = (table), .count = COUNT(table)         \
+	}
+
+/* ---- parts ---------------------------------------------------------------------- */
+
+static const char *const constraint_kinds[] = {"", "node", "not-node", "capability", "label-in",
+	"label-not-in", "apart-from", "together-with", "max-per-node", "spread", "tolerate", NULL};
+
+static const struct blx__field constraint_fields[] = {
+	ENUM(struct blx__constraint, kind, constraint_kinds, true),
+	TEXT(struct blx__constraint, key),
+	TEXTS(struct blx__constraint, values),
+	INTEGER(struct blx__constraint, limit, 0, AMOUNT_MAX),
+};
+
+static const struct blx__record constraint_record = {.what = "a constraint",
+	.size = sizeof(struct blx__constraint),
+	.fields = constraint_fields,
+	.count = COUNT(constraint_fields)};
+
+static const struct blx__field network_fields[] = {
+	RULED(struct blx__network, address, &blx__rule_address),
+	INTEGER(struct blx__network, vlan, 0, 4094),
+	RULED(struct blx__network, mac, &blx__rule_mac),
+	RULED(struct blx__network, tap, &blx__rule_interface),
+	TEXT(struct blx__network, address_pool),
+	TEXT(struct blx__network, vlan_pool),
+	TEXT(struct blx__network, mac_pool),
+};
+
+static const struct blx__record network_record = {.what = "a network",
+	.size = sizeof(struct blx__network),
+	.fields = network_fields,
+	.count = COUNT(network_fields)};
+
+static const struct blx__field disk_fields[] = {
+	TEXT_ALWAYS(struct blx__vm_disk, path),
+	BOOL(struct blx__vm_disk, shared),
+};
+
+static const struct blx__record disk_record = {.what = "a disk",
+	.size = sizeof(struct blx__vm_disk),
+	.fields = disk_fields,
+	.count = COUNT(disk_fields)};
+
+/* ---- records -------------------------------------------------------------------- */
+
+static const char *const service_states[] = {
+	"Unknown", "Running", "Stopped", "Failed", "Migrating", "Starting", "Stopping", NULL};
+static const char *const node_statuses[] = {"Active", "Draining", "Failed", NULL};
+static const char *const health_statuses[] = {"Healthy", "Degraded", "Failed", NULL};
+static const char *const reservation_states[] = {"Pending", "Bound", NULL};
+static const char *const vm_states[] = {
+	"Stopped", "Starting", "Running", "Stopping", "Creating", "Failed", NULL};
+static const char *const migration_states[] = {
+	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", "Copying", NULL};
+static const char *const migration_modes[] = {"Auto", "Cold", "Live", NULL};
+static const char *const vm_phases[] = {"Idle", "Starting", "Started", NULL};
+static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
+static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
+	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
+	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
+	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", NULL};
+
+static const struct blx__field service_fields[] = {
+	ENUM(struct blx__service, state, service_states, true),
+	TEXT_ALWAYS(struct blx__service, node),
+	TIME(struct blx__service, timestamp),
+	ENUM(struct blx__service, wanted, service_states, false),
+	UNIT(struct blx__service, unit),
+	BOOL(struct blx__service, shared),
+	INTEGER(struct blx__service, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__service, memory, 0, AMOUNT_MAX),
+	INTEGER(struct blx__service, priority, -1000000, 1000000),
+	TEXT(struct blx__service, group),
+	INTEGER(struct blx__service, epoch, 0, COUNTER_MAX),
+	OBJECTS(struct blx__service, constraints, &constraint_record),
+	MANAGER(struct blx__service, manager),
+	TEXTS(struct blx__service, command),
+	INTEGER(struct blx__service, stop_timeout, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__service, failures_max, 0, 1000000),
+	TEXT(struct blx__service, prefer),
+	INTEGER(struct blx__service, restart, 0, COUNTER_MAX),
+	TEXT(struct blx__service, owner),
+	TEXT(struct blx__service, migration),
+	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
+	ADDED(struct blx__service, lease_epoch, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_GROUPS),
+	ADDED(struct blx__service, gate_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_HOST_REPORTS),
+	TEXTS(struct blx__service, left),
+	BOOL(struct blx__service, vm),
+	TEXT(struct blx__service, receiver),
+	INTEGER(struct blx__service, receiver_epoch, 0, COUNTER_MAX),
+	TEXT(struct blx__service, seen_node),
+	ENUM(struct blx__service, seen, service_states, false),
+	TIME(struct blx__service, seen_at),
+	INTEGER(struct blx__service, restarted, 0, COUNTER_MAX),
+	ADDED(struct blx__service, started_with, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_HOST_REPORTS),
+	INTEGER(struct blx__service, failures, 0, COUNTER_MAX),
+	TIME(struct blx__service, failed_at),
+	INTEGER(struct blx__service, failures_before, 0, COUNTER_MAX),
+	REASON(struct blx__service, reason),
+	TEXT(struct blx__service, detail),
+};
+
+static const struct blx__field node_fields[] = {
+	ENUM(struct blx__host, status, node_statuses, true),
+	TEXTS(struct blx__host, capabilities),
+	INTEGER(struct blx__host, last_heartbeat, 0, COUNTER_MAX),
+	ENUM(struct blx__host, health, health_statuses, true),
+	BOOL(struct blx__host, draining),
+	TIME(struct blx__host, timestamp),
+	INTEGER(struct blx__host, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__host, memory, 0, AMOUNT_MAX),
+	TEXT(struct blx__host, zone),
+	TEXT(struct blx__host, address),
+	MAP(struct blx__host, labels),
+	TEXTS(struct blx__host, taints),
+	TEXTS(struct blx__host, fixed),
+	INTEGER(struct blx__host, lease, 0, LEASE_MAX),
+	BOOL(struct blx__host, evicted),
+	INTEGER(struct blx__host, member, 0, COUNTER_MAX),
+	BOOL(struct blx__host, gone),
+	TIME(struct blx__host, drain_deadline),
+	ADDED(struct blx__host, lease_epoch, BLX__FIELD_INTEGER, COUNTER_MAX, BLX__FORMAT_GROUPS),
+	ADDED(struct blx__host, fenced_stop, BLX__FIELD_INTEGER, STOP_TIMEOUT_MAX,
+		BLX__FORMAT_GROUPS),
+	ADDED(struct blx__host, shutting_down, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
+};
+
+static const struct blx__field use_fields[] = {
+	TEXT(struct blx__service_use, node),
+	INTEGER(struct blx__service_use, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__service_use, memory, 0, AMOUNT_MAX),
+	TEXT(struct blx__service_use, group),
+	TEXT(struct blx__service_use, host),
+	TEXT(struct blx__service_use, unit),
+	TEXT(struct blx__service_use, manager),
+};
+
+const struct blx__record blx__use_record =
+	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
+
+static const char *const unit_faults[] = {
+	"None", "NotInstalled", "Masked", "Invalid", "Forbidden", NULL};
+
+static const struct blx__field unit_row_fields[] = {
+	TEXT_ALWAYS(struct blx__unit_row, service),
+	INTEGER(struct blx__unit_row, gate, 0, COUNTER_MAX),
+	ENUM(struct blx__unit_row, fault, unit_faults, false),
+	BOOL(struct blx__unit_row, active),
+};
+
+static const struct blx__record unit_row_record = {.what = "a unit",
+	.size = sizeof(struct blx__unit_row),
+	.fields = unit_row_fields,
+	.count = COUNT(unit_row_fields)};
+
+static const struct blx__field unit_report_fields[] = {
+	BOOL(struct blx__unit_report, full),
+	OBJECTS(struct blx__unit_report, units, &unit_row_record),
+};
+
+const struct blx__record blx__unit_report_record =
+	RECORD("a report on units", BLX__UNITS_DIR, struct blx__unit_report, unit_report_fields);
+
+static const struct blx__field placement_fields[] = {
+	TEXT_ALWAYS(struct blx__placement, node),
+	TIME(struct blx__placement, timestamp),
+	INTEGER(struct blx__placement, epoch, 0, COUNTER_MAX),
+	TEXT(struct blx__placement, migration),
+};
+
+static const struct blx__field reservation_fields[] = {
+	TEXT_ALWAYS(struct blx__reservation, node),
+	INTEGER(struct blx__reservation, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__reservation, memory, 0, AMOUNT_MAX),
+	ENUM(struct blx__reservation, state, reservation_states, true),
+	TEXT(struct blx__reservation, holder),
+	TEXT(struct blx__reservation, group),
+	TIME(struct blx__reservation, timestamp),
+};
+
+static const struct blx__field vm_fields[] = {
+	ENUM(struct blx__vm, state, vm_states, true),
+	TEXT(struct blx__vm, host_node),
+	TEXT(struct blx__vm, config_hash),
+	INTEGER(struct blx__vm, cpu, 0, AMOUNT_MAX),
+	INTEGER(struct blx__vm, memory, 0, AMOUNT_MAX),
+	TIME(struct blx__vm, timestamp),
+	TEXT(struct blx__vm, group),
+	OBJECTS(struct blx__vm, networks, &network_record),
+	OBJECTS(struct blx__vm, constraints, &constraint_record),
+	ENUM(struct blx__vm, wanted, service_states, false),
+	INTEGER(struct blx__vm, vsock_cid, 0, UINT32_MAX - 1),
+	TEXT(struct blx__vm, cid_pool),
+	OBJECTS(struct blx__vm, disks, &disk_record),
+	TEXT(struct blx__vm, home),
+	INTEGER(struct blx__vm, priority, -1000000, 1000000),
+	INTEGER(struct blx__vm, stop_timeout, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__vm, failures_max, 0, 1000000),
+	TEXT(struct blx__vm, prefer),
+	INTEGER(struct blx__vm, restart, 0, COUNTER_MAX),
+	TEXT(struct blx__vm, started_by),
+	BOOL(struct blx__vm, forced),
+	ENUM(struct blx__vm, phase, vm_phases, false),
+	INTEGER(struct blx__vm, epoch, 0, COUNTER_MAX),
+	INTEGER(struct blx__vm, restarted, 0, COUNTER_MAX),
+	REASON(struct blx__vm, reason),
+	TEXT(struct blx__vm, detail),
+	TEXTS(struct blx__vm, claims),
+	INTEGER(struct blx__vm, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1),
+};
+
+static const struct blx__field pool_fields[] = {
+	ENUM(struct blx__pool, kind, pool_kinds, true),
+	TEXT_ALWAYS(struct blx__pool, first),
+	TEXT_ALWAYS(struct blx__pool, last),
+};
+
+static const struct blx__field migration_fields[] = {
+	TEXT_ALWAYS(struct blx__migration, service),
+	TEXT_ALWAYS(struct blx__migration, from),
+	TEXT_ALWAYS(struct blx__migration, to),
+	ENUM(struct blx__migration, state, migration_states, true),
+	TIME(struct blx__migration, started_at),
+	TIME(struct blx__migration, state_at),
+	INTEGER(struct blx__migration, timeout, 0, STOP_TIMEOUT_MAX),
+	TEXT(struct blx__migration, reason),
+	BOOL(struct blx__migration, abort),
+	REASON(struct blx__migration, answer_reason),
+	TEXT(struct blx__migration, answer),
+	REASON(struct blx__migration, error_reason),
+	TEXT(struct blx__migration, error),
+	TIME(struct blx__migration, ended_at),
+	ENUM(struct blx__migration, mode, migration_modes, false),
+	BOOL(struct blx__migration, copy_disks),
+	BOOL(struct blx__migration, replace_disks),
+	INTEGER(struct blx__migration, bandwidth, 0, AMOUNT_MAX),
+	INTEGER(struct blx__migration, downtime, 0, DOWNTIME_MAX),
+	INTEGER(struct blx__migration, copy_timeout, 0, STOP_TIMEOUT_MAX),
+	TEXT(struct blx__migration, source_key),
+	TEXT(struct blx__migration, booted),
+	TEXT(struct blx__migration, sizes),
+	INTEGER(struct blx__migration, copied, 0, COUNTER_MAX),
+	INTEGER(struct blx__migration, total, 0, COUNTER_MAX),
+	BOOL(struct blx__migration, sent),
+	TEXT(struct blx__migration, target_key),
+	TEXT(struct blx__migration, address),
+	BOOL(struct blx__migration, received),
+	TEXT(struct blx__migration, cold),
+	TEXT(struct blx__migration, copy_error),
+};
+
+static const char *const token_roles[] = {"voter", "learner", "client", "region", NULL};
+static const char *const token_states[] = {"Open", "Joining", "Joined", NULL};
+
+static const struct blx__field token_fields[] = {
+	ENUM(struct blx__token, role, token_roles, true),
+	ENUM(struct blx__token, state, token_states, true),
+	PIN(struct blx__token, key),
+	TEXT(struct blx__token, address),
+	PIN(struct blx__token, pin),
+	TIME(struct blx__token, expires_at),
+	BOOL(struct blx__token, trusted),
+};
+
+static const struct blx__field client_fields[] = {
+	TEXTS(struct blx__client_record, pins),
+	TIME(struct blx__client_record, timestamp),
+	BOOL(struct blx__client_record, trusted),
+};
+
+static const struct blx__record records[BLX_RECORD_KINDS] = {
+	[BLX_RECORD_SERVICE] =
+		RECORD("a service", ":services", struct blx__service, service_fields),
+	[BLX_RECORD_HOST] = RECORD("a node", ":nodes", struct blx__host, node_fields),
+	[BLX_RECORD_PLACEMENT] =
+		RECORD("a placement", ":placement", struct blx__placement, placement_fields),
+	[BLX_RECORD_RESERVATION] = RECORD(
+		"a reservation", ":reservations", struct blx__reservation, reservation_fields),
+	[BLX_RECORD_VM] = RECORD("a vm", ":vms", struct blx__vm, vm_fields),
+	[BLX_RECORD_MIGRATION] =
+		RECORD("a migration", ":migrations", struct blx__migration, migration_fields),
+	[BLX_RECORD_MIGRATED] =
+		RECORD("a migration", ":migrated", struct blx__migration, migration_fields),
+	[BLX_RECORD_TOKEN] = RECORD("a token", ":tokens", struct blx__token, token_fields),
+	[BLX_RECORD_CLIENT] =
+		RECORD("a client", ":clients", struct blx__client_record, client_fields),
+	[BLX_RECORD_POOL] = RECORD("a pool", ":pools", struct blx__pool, pool_fields),
+};
+
+const struct blx__record *blx__record_of(int kind)
+{
+	return kind >= 0 && kind < BLX_RECORD_KINDS ? &records[kind] : NULL;
+}
+
+int blx__record_kind_of_key(
+	const uint8_t *key, size_t key_len, const uint8_t **ret_name, size_t *ret_len)
+{
+	int kind;
+
+	if (!blx__key_is_system(key, key_len)) { /* asked for each change of each key */
+		return -1;
+	}
+	for (kind = 0; kind < BLX_RECORD_KINDS; kind++) {
+		size_t dir = strlen(records[kind].dir);
+
+		if (key_len > dir + 1 && memcmp(key, records[kind].dir, dir) == 0 &&
+			key[dir] == BLX__KEY_SEPARATOR &&
+			memchr(key + dir + 1, BLX__KEY_SEPARATOR, key_len - dir - 1) == NULL) {
+			*ret_name = key + dir + 1;
+			*ret_len = key_len - dir - 1;
+			return kind;
+		}
+	}
+	return -1;
+}

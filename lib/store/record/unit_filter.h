@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells that no service has a unit, without a walk over all services. It is a Bloom filter of the
+ * names of units, and never forgets a name while it is in use. So "maybe" can be wrong, and "no"
+ * cannot. The caller searches after a "maybe", and its result does not depend on the filter. Pure.
+ */
+#ifndef BLX_RECORD_UNIT_FILTER_H
+#define BLX_RECORD_UNIT_FILTER_H
+#include "store/kv/mark.h"
+
+/* A zeroed filter is empty. */
+struct blx__unit_filter {
+	const struct blx__tree *due; /* borrowed; the tree to follow before the next answer */
+	struct blx__mark mark;
+	uint8_t *bits;  /* owned; NULL: each answer is "maybe" */
+	uint64_t names; /* that have set a bit */
+};
+
+void blx__unit_filter_finish(struct blx__unit_filter *filter);
+
+/* Call before the questions of a transaction, with the tree before it. The tree must outlive
+ * them. Costs nothing unless a question follows. */
+static inline void blx__unit_filter_begin(
+	struct blx__unit_filter *filter, const struct blx__tree *tree)
+{
+	filter->due = tree;
+}
+
+/* Notes that the transaction gives the unit to a service. Returns false if no service of the tree
+ * has it, and no earlier call has named it. */
+bool blx__unit_filter_claim(struct blx__unit_filter *filter, const char *unit);
+
+#endif

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/watch/leases.h"
+
+#include "core/base/assert.h"
+#include "core/base/list.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "store/machine/lease_record.h"
+
+#include <string.h>
+
+enum lease_state {
+	LEASE_RUNS,
+	LEASE_OVER, /* its revocation has failed */
+	LEASE_TOLD  /* returned by blx__leases_due(); it is being revoked */
+};
+
+struct lease {
+	struct blx__table_link link;
+	struct blx__list over;      /* OVER: in the list of that name */
+	struct blx__heap_item item; /* its key is the time, by clock_ns, to look at the lease */
+	uint64_t id;
+	uint64_t revision;
+	uint64_t period_ns;
+	enum lease_state state;
+	struct blx__heap_item checkpoint; /* its key is when the next one is due */
+	uint64_t step_ns;                 /* 2/5 of its time to live; 0: it gets no checkpoints */
+	bool has_checkpoint;              /* in its record */
+	bool is_writing;
+};
+
+static struct lease *lease_of(struct blx__table_link *link)
+{
+	return blx__container_of(link, struct lease, link);
+}
+
+static uint64_t hash_of(const struct blx__leases *leases, uint64_t id)
+{
+	return blx__hash(&leases->hash_key, &id, sizeof id);
+}
+
+static struct lease *find(const struct blx__leases *leases, uint64_t id)
+{
+	struct blx__table_link *link = blx__table_find(&leases->table, hash_of(leases, id));
+
+	while (link != NULL && lease_of(link)->id != id) {
+		link = blx__table_find_next(link);
+	}
+	return link != NULL ? lease_of(link) : NULL;
+}
+
+static void drop(struct blx__leases *leases, struct lease *lease)
+{
+	blx__list_remove(&lease->over);
+	blx__heap_remove(&leases->order, &lease->item);
+	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
+	blx__table_remove(&leases->table, &lease->link);
+	blx__free(lease);
+}
+
+void blx__leases_finish(struct blx__leases *leases)
+{
+	struct blx__table_link *link;
+	size_t at = 0;
+
+	while ((link = blx__table_first(&leases->table, &at)) != NULL) {
+		drop(leases, lease_of(link));
+	}
+	blx__table_finish(&leases->table);
+	blx__heap_finish(&leases->order);
+	blx__heap_finish(&leases->checkpoints);
+	*leases = (struct blx__leases){.hash_key = leases->hash_key, .era = leases->era};
+}
+
+/* ---- which leases exist --------------------------------------------------------- */
+
+static void look_at(struct blx__leases *leases, struct lease *lease, uint64_t when_ns)
+{
+	bool is_in;
+
+	blx__heap_remove(&leases->order, &lease->item);
+	is_in = blx__heap_insert(&leases->order, &lease->item, when_ns);
+	INVARIANT(is_in); /* it has just left room for itself */
+}
+
+static void checkpoint_in(struct blx__leases *leases, struct lease *lease, uint64_t delay_ns)
+{
+	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
+	if (lease->step_ns != 0) { /* without memory the lease only lives longer */
+		(void)blx__heap_insert(
+			&leases->checkpoints, &lease->checkpoint, leases->clock_ns + delay_ns);
+	}
+}
+
+static void checkpoint_next(struct blx__leases *leases, struct lease *lease)
+{
+	uint64_t max_ns = (uint64_t)BLX__LEASE_CHECKPOINT_MAX_MS * BLX__NS_PER_MS;
+
+	checkpoint_in(leases, lease, lease->step_ns < max_ns ? lease->step_ns : max_ns);
+}
+
+static void run(struct blx__leases *leases, struct lease *lease, uint64_t spent_ns)
+{
+	PRE(spent_ns < lease->period_ns);
+
+	blx__list_remove(&lease->over);
+	lease->state = LEASE_RUNS;
+	look_at(leases, lease, leases->clock_ns + lease->period_ns - spent_ns);
+}
+
+static struct lease *add(struct blx__leases *leases, uint64_t id)
+{
+	struct lease *lease = blx__calloc(1, sizeof *lease);
+
+	if (lease == NULL || !blx__heap_insert(&leases->order, &lease->item, 0)) {
+		blx__free(lease);
+		return NULL;
+	}
+	if (blx__table_add(&leases->table, &lease->link, hash_of(leases, id)) != 0) {
+		blx__heap_remove(&leases->order, &lease->item);
+		blx__free(lease);
+		return NULL;
+	}
+	lease->id = id;
+	blx__list_init(&lease->over);
+	if (leases->over.next == NULL) {
+		blx__list_init(&leases->over); /* a zeroed struct is empty */
+	}
+	return lease;
+}
+
+/* Adds or updates a lease. A lease that is written again has its full time again, less its
+ * checkpoint. */
+static int take_in(struct blx__leases *leases, const struct blx__item *item, uint64_t id)
+{
+	struct lease *lease = find(leases, id);
+	struct blx__lease_checkpoint checkpoint;
+	uint64_t ttl_ms;
+	int rv = blx__lease_decode(blx__item_value(item), item->value_len, &ttl_ms, &checkpoint);
+
+	if (rv != 0) {
+		/* Invalid leases are refused before they reach the log. If one exists, it never
+		 * expires. */
+		return rv == BLX_EINVAL ? 0 : rv;
+	}
+	lease = lease != NULL ? lease : add(leases, id);
+	if (lease == NULL) {
+		return BLX_ENOMEM;
+	}
+	INVARIANT(item->mod_revision >= lease->revision);
+	lease->revision = item->mod_revision;
+	lease->period_ns = (ttl_ms + ttl_ms / BLX__LEASE_DRIFT_PART) * BLX__NS_PER_MS;
+	lease->step_ns = ttl_ms > BLX__LEASE_LONG_MS ? ttl_ms * BLX__NS_PER_MS / 5 * 2 : 0;
+	lease->has_checkpoint = checkpoint.spent_ms != 0;
+	if (checkpoint.era != leases->era ||
+		checkpoint.spent_ms >= lease->period_ns / BLX__NS_PER_MS) {
+		checkpoint.spent_ms = 0;
+	}
+	run(leases, lease, checkpoint.spent_ms * BLX__NS_PER_MS);
+	checkpoint_next(leases, lease);
+	return 0;
+}
+
+int blx__leases_begin(struct blx__leases *leases, const struct blx__tree *tree, uint64_t revision)
+{
+	struct blx__cursor cursor;
+	struct blx__item *item = blx__cursor_seek(
+		&cursor, tree, (const uint8_t *)BLX__LEASES_DIR, BLX__LEASES_DIR_LEN);
+	int rv = 0;
+
+	blx__leases_finish(leases);
+	leases->seen = revision;
+	for (; rv == 0 && blx__item_begins(item, BLX__LEASES_DIR, BLX__LEASES_DIR_LEN);
+		item = blx__cursor_next(&cursor)) {
+		uint64_t id;
+
+		if (blx__lease_key_is(blx__item_key(item), item->key_len, &id)) {
+			rv = take_in(leases, item, id);
+		}
+	}
+	if (rv != 0) {
+		blx__leases_finish(leases);
+	}
+	return rv;
+}
+
+static int take_change(struct blx__leases *leases, const struct blx__change *change)
+{
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+	struct lease *lease;
+	uint64_t id;
+
+	if (!blx__lease_key_is(blx__item_key(item), item->key_len, &id)) {
+		return 0;
+	}
+	if (change->new_item != NULL) {
+		return take_in(leases, change->new_item, id);
+	}
+	lease = find(leases, id);
+	if (lease != NULL) {
+		drop(leases, lease);
+	}
+	return 0;
+}
+
+static int take_changes(
+	struct blx__leases *leases, const struct blx__history *history, uint64_t revision)
+{
+	size_t count;
+	const struct blx__change *changes = blx__history_at(history, revision, &count);
+	size_t i;
+	int rv = 0;
+
+	for (i = 0; rv == 0 && i < count; i++) {
+		rv = take_change(leases, &changes[i]);
+	}
+	return rv;
+}
+
+int blx__leases_follow(struct blx__leases *leases, const struct blx__history *history)
+{
+	int rv = 0;
+
+	PRE(leases->seen <= blx__history_last(history));
+
+	if (leases->seen < blx__history_floor(history)) {
+		return BLX_ECOMPACTED;
+	}
+	while (rv == 0 && leases->seen < blx__history_last(history)) {
+		uint64_t next = blx__history_next(history, leases->seen + 1);
+
+		if (next > blx__history_last(history)) {
+			leases->seen = blx__history_last(history);
+			break;
+		}
+		if (blx__history_by(history, next).system) {
+			rv = take_changes(leases, history, next);
+		}
+		leases->seen = next;
+	}
+	return rv;
+}
+
+/* ---- when each lease expires ---------------------------------------------------- */
+
+void blx__leases_pass(struct blx__leases *leases, uint64_t ns)
+{
+	leases->clock_ns += ns;
+}
+
+bool blx__leases_keep(struct blx__leases *leases, uint64_t id)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease == NULL || lease->state == LEASE_TOLD) {
+		return false;
+	}
+	run(leases, lease, 0);
+	checkpoint_in(leases, lease, lease->step_ns);
+	return true;
+}
+
+bool blx__leases_has(const struct blx__leases *leases, uint64_t id)
+{
+	return find(leases, id) != NULL;
+}
+
+/* Returns a lease to revoke, or NULL. */
+static struct lease *first_of(const struct blx__leases *leases)
+{
+	struct blx__heap_item *item = blx__heap_min(&leases->order);
+
+	if (item == NULL) {
+		return NULL;
+	}
+	if (!blx__list_empty(&leases->over)) {
+		return blx__container_of(leases->over.next, struct lease, over);
+	}
+	return item->key <= leases->over_ns ? blx__container_of(item, struct lease, item) : NULL;
+}
+
+size_t blx__leases_more(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max)
+{
+	struct lease *lease;
+	size_t count = 0;
+
+	while (count < max && (lease = first_of(leases)) != NULL) {
+		INVARIANT(lease->state != LEASE_TOLD); /* it is not returned twice */
+		blx__list_remove(&lease->over);
+		lease->state = LEASE_TOLD;
+		/* It stays in the heap, which thus has room for it if it is written again. */
+		look_at(leases, lease, UINT64_MAX);
+		ret_due[count++] =
+			(struct blx__lease_due){.id = lease->id, .revision = lease->revision};
+	}
+	return count;
+}
+
+size_t blx__leases_due(struct blx__leases *leases, struct blx__lease_due *ret_due, size_t max)
+{
+	leases->over_ns = leases->looked_ns;
+	leases->looked_ns = leases->clock_ns;
+	return blx__leases_more(leases, ret_due, max);
+}
+
+void blx__leases_again(struct blx__leases *leases, uint64_t id)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease != NULL && lease->state == LEASE_TOLD) {
+		lease->state = LEASE_OVER;
+		blx__list_push_front(&leases->over, &lease->over);
+	}
+}
+
+/* ---- checkpoints ---------------------------------------------------------------- */
+
+bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_spent *ret_spent)
+{
+	struct blx__heap_item *item;
+
+	while ((item = blx__heap_min(&leases->checkpoints)) != NULL &&
+		item->key <= leases->clock_ns) {
+		struct lease *lease = blx__container_of(item, struct lease, checkpoint);
+		uint64_t end_ns = lease->item.key;
+
+		checkpoint_next(leases, lease);
+		if (lease->state == LEASE_RUNS && !lease->is_writing && end_ns > leases->clock_ns) {
+			lease->is_writing = true;
+			*ret_spent = (struct blx__lease_spent){.id = lease->id,
+				.revision = lease->revision,
+				.spent_ms = (leases->clock_ns + lease->period_ns - end_ns) /
+					    BLX__NS_PER_MS};
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__leases_checkpoint_stale(
+	struct blx__leases *leases, uint64_t id, struct blx__lease_spent *ret_spent)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease == NULL || !lease->has_checkpoint || lease->is_writing ||
+		lease->state == LEASE_TOLD) {
+		return false;
+	}
+	lease->is_writing = true;
+	*ret_spent = (struct blx__lease_spent){.id = id, .revision = lease->revision};
+	return true;
+}
+
+void blx__leases_written(struct blx__leases *leases, uint64_t id)
+{
+	struct lease *lease = find(leases, id);
+
+	if (lease != NULL) {
+		lease->is_writing = false;
+	}
+}
+
+bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id)
+{
+	const struct lease *lease = find(leases, id);
+
+	return lease == NULL || (!lease->has_checkpoint && !lease->is_writing);
+}

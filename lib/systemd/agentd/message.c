@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/agentd/message.h"
+
+#include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/mem.h"
+#include "store/record/names.h"
+
+#include <string.h>
+
+/* The least length of a unit in a hold: two empty texts, a token and a flag. */
+#define UNIT_LEN_MIN 13
+
+#define CODE_MAX     1000
+
+/* ---- texts ---------------------------------------------------------------------- */
+
+/* Writes the NUL, too, so that the reader can use the text where it is. */
+static void put_text(struct blx__buf *buf, const char *text)
+{
+	blx__put_bytes(buf, text, strlen(text) + 1);
+}
+
+/* Returns a text of less than size bytes; NULL if there is none. */
+static const char *get_text(struct blx__reader *reader, size_t size)
+{
+	size_t len;
+	const uint8_t *text = blx__get_bytes(reader, size, &len);
+
+	if (text == NULL || len == 0 || memchr(text, '\0', len) != text + len - 1) {
+		reader->failed = true;
+		return NULL;
+	}
+	return (const char *)text;
+}
+
+static void copy_text(struct blx__reader *reader, char *to, size_t size)
+{
+	const char *text = get_text(reader, size);
+
+	if (text != NULL) {
+		memcpy(to, text, strlen(text) + 1);
+	}
+}
+
+/* Each manager has one name here: "user" would be the manager of another user at each end. */
+static const char *get_manager(struct blx__reader *reader)
+{
+	const char *manager = get_text(reader, BLX__MANAGER_SIZE);
+
+	if (manager != NULL && manager[0] != '\0' &&
+		(!blx__manager_name_ok(manager) || strcmp(manager, "user") == 0)) {
+		reader->failed = true;
+	}
+	return manager;
+}
+
+static const char *get_unit(struct blx__reader *reader)
+{
+	const char *unit = get_text(reader, BLX_UNIT_NAME_SIZE);
+
+	if (unit != NULL && !blx__unit_name_ok(unit)) {
+		reader->failed = true;
+	}
+	return unit;
+}
+
+static int result_of(const struct blx__reader *reader)
+{
+	return blx__reader_done(reader) ? 0 : BLX_EPROTO;
+}
+
+/* ---- watches -------------------------------------------------------------------- */
+
+enum watch_flags { WATCH_GATED = 1, WATCH_PROBE = 2, WATCH_PROGRAM = 4, WATCH_FLAGS = 7 };
+
+void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch)
+{
+	PRE(!watch->gated || !watch->is_probe); /* the reader refuses both */
+
+	put_text(buf, watch->manager);
+	put_text(buf, watch->unit);
+	blx__put_u8(buf,
+		(uint8_t)((watch->gated ? WATCH_GATED : 0) | (watch->is_probe ? WATCH_PROBE : 0) |
+			  (watch->program != NULL ? WATCH_PROGRAM : 0)));
+	blx__put_u32(buf, watch->stop_timeout_ms);
+	if (watch->program != NULL) {
+		put_text(buf, watch->program);
+	}
+}
+
+int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *ret_watch)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__unit_watch watch = {.manager = get_manager(&reader)};
+	uint8_t flags;
+
+	watch.unit = get_unit(&reader);
+	flags = blx__get_flags(&reader, WATCH_FLAGS);
+	watch.gated = (flags & WATCH_GATED) != 0;
+	watch.is_probe = (flags & WATCH_PROBE) != 0;
+	watch.stop_timeout_ms = blx__get_u32(&reader);
+	if ((flags & WATCH_PROGRAM) != 0) {
+		watch.program = get_text(&reader, BLX__DETAIL_MAX);
+	}
+	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {
+		return BLX_EPROTO;
+	}
+	*ret_watch = watch;
+	return 0;
+}
+
+/* ---- calls ---------------------------------------------------------------------- */
+
+enum call_flags { CALL_SETUP = 1, CALL_EXCLUSIVE = 2, CALL_FLAGS = 3 };
+
+static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
+{
+	size_t count = 0;
+	size_t i;
+
+	PRE(setup->node != NULL);
+	PRE(setup->env == NULL);
+
+	while (setup->argv != NULL && setup->argv[count] != NULL) {
+		count++;
+	}
+	put_text(buf, setup->service);
+	put_text(buf, setup->node);
+	blx__put_u64(buf, setup->epoch);
+	blx__put_u32(buf, setup->stop_timeout_ms);
+	blx__put_u8(buf, (uint8_t)count);
+	for (i = 0; i < count; i++) {
+		put_text(buf, setup->argv[i]);
+	}
+}
+
+void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *call)
+{
+	const struct blx__unit_setup *setup = call->setup;
+
+	put_text(buf, call->manager);
+	put_text(buf, call->unit);
+	blx__put_u8(buf, (uint8_t)call->verb);
+	blx__put_u32(buf, call->timeout_ms);
+	blx__put_u8(buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
+				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0)));
+	if (setup != NULL) {
+		put_setup(buf, setup);
+	}
+}
+
+static void get_setup(struct blx__reader *reader, struct blx__agentd_call *call)
+{
+	struct blx__unit_setup *setup = &call->setup;
+	size_t count;
+	size_t i;
+
+	setup->service = get_text(reader, BLX_NAME_SIZE);
+	setup->node = get_text(reader, BLX_NAME_SIZE);
+	setup->epoch = blx__get_u64(reader);
+	setup->stop_timeout_ms = blx__get_u32(reader);
+	count = blx__get_u8(reader);
+	if (count > BLX__WORDS_MAX) {
+		reader->failed = true;
+		return;
+	}
+	for (i = 0; i < count; i++) {
+		call->argv[i] = get_text(reader, BLX__DETAIL_MAX);
+	}
+	setup->argv = count > 0 ? call->argv : NULL;
+	call->unit.setup = setup;
+}
+
+int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *ret_call)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__unit_call *unit = &ret_call->unit;
+	uint8_t flags;
+
+	*ret_call = (struct blx__agentd_call){.unit = {.manager = get_manager(&reader)}};
+	unit->unit = get_unit(&reader);
+	unit->verb = blx__get_u8(&reader);
+	unit->timeout_ms = blx__get_u32(&reader);
+	flags = blx__get_flags(&reader, CALL_FLAGS);
+	if ((flags & CALL_SETUP) != 0) {
+		get_setup(&reader, ret_call);
+	}
+	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
+	if (flags == CALL_EXCLUSIVE || unit->verb < BLX_UNIT_START ||
+		(unit->verb > BLX_UNIT_KILL && (unit->verb != BLX__UNIT_RELEASE || flags != 0))) {
+		return BLX_EPROTO;
+	}
+	return result_of(&reader);
+}
+
+/* ---- holds and lists of units --------------------------------------------------- */
+
+void blx__agentd_put_unit(struct blx__buf *buf, const struct blx__hold_unit *unit)
+{
+	put_text(buf, unit->manager);
+	put_text(buf, unit->unit);
+	blx__put_u64(buf, unit->epoch);
+	blx__put_u8(buf, unit->incoming);
+}
+
+void blx__agentd_put_hold(struct blx__buf *buf, const struct blx__hold *hold)
+{
+	size_t i;
+
+	blx__put_u64(buf, hold->until_ns);
+	for (i = 0; i < hold->count; i++) {
+		blx__agentd_put_unit(buf, &hold->units[i]);
+	}
+}
+
+int blx__agentd_get_hold(
+	const void *data, size_t len, struct blx__hold *ret_hold, struct blx__hold_unit **ret_units)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__hold hold = {.until_ns = blx__get_u64(&reader)};
+	size_t max = blx__reader_left(&reader) / UNIT_LEN_MIN;
+	struct blx__hold_unit *units = blx__calloc(max + 1, sizeof *units);
+
+	if (units == NULL) {
+		return BLX_ENOMEM;
+	}
+	while (blx__reader_ok(&reader) && blx__reader_left(&reader) > 0 && hold.count < max) {
+		struct blx__hold_unit *unit = &units[hold.count++];
+
+		unit->manager = get_manager(&reader);
+		unit->unit = get_unit(&reader);
+		unit->epoch = blx__get_u64(&reader);
+		unit->incoming = blx__get_bool(&reader);
+	}
+	if (!blx__reader_done(&reader)) {
+		blx__free(units);
+		return BLX_EPROTO;
+	}
+	hold.units = units;
+	*ret_hold = hold;
+	*ret_units = units;
+	return 0;
+}
+
+/* ---- answers -------------------------------------------------------------------- */
+
+enum status_flags { GATE_PENDING = 1, GATE_VOLATILE = 2, UNIT_ALLOWED = 4, STATUS_FLAGS = 7 };
+
+void blx__agentd_put_status(
+	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch)
+{
+	blx__put_u8(buf, (uint8_t)status->load);
+	blx__put_u8(buf, (uint8_t)status->active);
+	blx__put_u8(buf, status->job != 0);
+	blx__put_u8(buf, status->ended != 0);
+	blx__put_u32(buf, status->main_pid);
+	blx__put_u32(buf, status->restarts);
+	put_text(buf, status->sub);
+	put_text(buf, status->result);
+	put_text(buf, status->text);
+	put_text(buf, status->cause);
+	put_text(buf, status->id);
+	if (watch != NULL) {
+		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
+					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
+					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
+	}
+}
+
+int blx__agentd_get_status(
+	const void *data, size_t len, blx_unit_status *ret_status, struct blx__unit_watch *watch)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	blx_unit_status status;
+	uint8_t flags;
+
+	memset(&status, 0, sizeof status);
+	status.size = sizeof status;
+	status.load = blx__get_u8(&reader);
+	status.active = blx__get_u8(&reader);
+	status.job = blx__get_bool(&reader);
+	status.ended = blx__get_bool(&reader);
+	status.main_pid = blx__get_u32(&reader);
+	status.restarts = blx__get_u32(&reader);
+	copy_text(&reader, status.sub, sizeof status.sub);
+	copy_text(&reader, status.result, sizeof status.result);
+	copy_text(&reader, status.text, sizeof status.text);
+	copy_text(&reader, status.cause, sizeof status.cause);
+	copy_text(&reader, status.id, sizeof status.id);
+	flags = watch != NULL ? blx__get_flags(&reader, STATUS_FLAGS) : 0;
+	if (!blx__reader_done(&reader) || status.load > BLX_UNIT_BAD ||
+		status.active > BLX_UNIT_MAINTENANCE) {
+		return BLX_EPROTO;
+	}
+	*ret_status = status;
+	if (watch != NULL) {
+		watch->is_gate_pending = (flags & GATE_PENDING) != 0;
+		watch->is_gate_volatile = (flags & GATE_VOLATILE) != 0;
+		watch->is_allowed = (flags & UNIT_ALLOWED) != 0;
+	}
+	return 0;
+}
+
+void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error)
+{
+	PRE(error->code <= 0);
+
+	blx__put_u32(buf, (uint32_t)-error->code);
+	put_text(buf, error->message);
+}
+
+int blx__agentd_get_error(const void *data, size_t len, blx_error *ret_error)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	uint32_t code = blx__get_u32(&reader);
+	blx_error error = BLX_ERROR_INIT;
+
+	copy_text(&reader, error.message, sizeof error.message);
+	if (!blx__reader_done(&reader) || code > CODE_MAX) {
+		return BLX_EPROTO;
+	}
+	error.code = -(int)code;
+	*ret_error = error;
+	return 0;
+}

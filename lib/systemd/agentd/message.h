@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a member and blixard-agentd say to each other, as payloads of frames (rpc/frame.h). The
+ * member runs as an ordinary user. blixard-agentd runs as root and has the units of this host.
+ * It trusts nothing that a member sends: each decoder checks lengths, names and numbers, and
+ * returns BLX_EPROTO for anything else. Pure.
+ *
+ * The messages are the calls and callbacks of units/unit.h, and decode into its structs. Decoded
+ * texts are borrowed from the payload.
+ */
+#ifndef BLX_AGENTD_MESSAGE_H
+#define BLX_AGENTD_MESSAGE_H
+
+#include "core/base/buf.h"
+#include "core/base/error.h"
+#include "store/record/structs.h"
+#include "systemd/units/unit.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Version of the messages, as major version of the hello of both ends. */
+#define BLX__AGENTD_VERSION 2
+
+/* A bit of the features of both hellos. The sender knows BLX__UNIT_RELEASE, and the results of a
+ * watch that follow its status. */
+#define BLX__AGENTD_GATES (UINT64_C(1) << 32)
+
+/* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
+ * Each side sends only its own kinds. */
+enum blx__agentd_kind {
+	/* of the member */
+	BLX__AGENTD_WATCH = 16,
+	BLX__AGENTD_UNWATCH = 17, /* no payload */
+	BLX__AGENTD_CALL = 18,
+	BLX__AGENTD_HOLD = 19,
+	/* of blixard-agentd */
+	BLX__AGENTD_FOUND = 32,   /* the units that were held here; the first message */
+	BLX__AGENTD_STATUS = 33,  /* of a watched unit */
+	BLX__AGENTD_REFUSED = 34, /* an error: this host does not allow the watched unit */
+	BLX__AGENTD_DONE = 35,    /* an error, or none: the call has ended */
+	BLX__AGENTD_HELD = 36     /* an error, or none: the hold has taken effect */
+};
+
+void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch);
+/* Sets only the fields that describe the unit. */
+int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *ret_watch);
+
+/* A decoded call, with the memory for what it points to. */
+struct blx__agentd_call {
+	struct blx__unit_call unit;
+	struct blx__unit_setup setup;
+	const char *argv[BLX__WORDS_MAX + 1];
+};
+
+/* The setup must be that of a service, which has no environment of its own. */
+void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *call);
+/* unit.setup points into *ret_call. */
+int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *ret_call);
+
+/* A hold is its time and then the units. BLX__AGENTD_FOUND has the same form, but neither the time
+ * nor the tokens mean anything there. */
+void blx__agentd_put_unit(struct blx__buf *buf, const struct blx__hold_unit *unit);
+void blx__agentd_put_hold(struct blx__buf *buf, const struct blx__hold *hold);
+/* Free *ret_units with blx__free() after use. hold->units points to it. */
+int blx__agentd_get_hold(const void *data, size_t len, struct blx__hold *ret_hold,
+	struct blx__hold_unit **ret_units);
+
+/* watch has the results that the table sets before changed(). NULL at both ends: one of them lacks
+ * BLX__AGENTD_GATES. */
+void blx__agentd_put_status(
+	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch);
+int blx__agentd_get_status(
+	const void *data, size_t len, blx_unit_status *ret_status, struct blx__unit_watch *watch);
+
+void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error);
+int blx__agentd_get_error(const void *data, size_t len, blx_error *ret_error);
+
+#endif

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+units_files += files(
+  'cgroup.c', 'countdown.c', 'kill.c', 'killer.c', 'list.c', 'run.c', 'watchdog.c')

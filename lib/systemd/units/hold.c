@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The file has these lines. Readers of release 0.1 skip the second one, and writers of that
+ * release omit it.
+ *
+ *	until NS				by CLOCK_MONOTONIC
+ *	clock ASKED TRUSTED SEEN DOUBTS SINCE	struct head
+ *	EPOCH MANAGER UNIT			for each unit
+ */
+#include "systemd/units/hold.h"
+
+#include "core/base/buf.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "core/os/fd.h"
+#include "core/os/text_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define HOLD "hold"
+
+/* Large enough for a file of BLX__AGENT_UNITS_MAX lines. */
+#define FILE_MAX (8 * 1024 * 1024)
+
+/* Large enough for the first two lines. */
+#define HEAD_SIZE 192
+
+/* The distance of the two clocks is measured this exactly, unless the thread is preempted in
+ * each attempt. A change of SUSPEND_MIN_NS is a suspension. */
+#define OFFSET_ERROR_NS 100000
+#define OFFSET_ATTEMPTS 100
+#define SUSPEND_MIN_NS  BLX__NS_PER_MS
+
+/* How many leases from before a suspension can reach the file after it: that of a hold on its way
+ * here, that of the member, and that of the one renewal in flight. */
+#define STALE_LEASES_MAX 3
+
+/* An offset is CLOCK_BOOTTIME minus CLOCK_MONOTONIC. It grows while the host is suspended. */
+struct head {
+	uint64_t asked_ns;  /* the end of the lease as the member counts, by CLOCK_MONOTONIC */
+	int64_t trusted_ns; /* an offset from before the member requested that lease */
+	int64_t seen_ns;    /* the offset at the last write */
+	int64_t doubts;     /* the number of further leases until trusted_ns is seen_ns */
+	int64_t since_ns;   /* as in struct blx__hold_term */
+};
+
+/* ---- clocks --------------------------------------------------------------------- */
+
+static uint64_t clock_ns(clockid_t clock)
+{
+	struct timespec now;
+
+	(void)clock_gettime(clock, &now);
+	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
+}
+
+uint64_t blx__hold_now_ns(void)
+{
+	return clock_ns(CLOCK_MONOTONIC);
+}
+
+uint64_t blx__hold_boot_ns(void)
+{
+	return clock_ns(CLOCK_BOOTTIME);
+}
+
+static int64_t offset_ns(void)
+{
+	int attempts = OFFSET_ATTEMPTS;
+	uint64_t mono;
+	uint64_t boot;
+
+	do {
+		mono = blx__hold_now_ns();
+		boot = blx__hold_boot_ns();
+	} while (blx__hold_now_ns() - mono > OFFSET_ERROR_NS && --attempts > 0);
+	return (int64_t)(boot - mono);
+}
+
+static bool is_other_offset(int64_t a, int64_t b)
+{
+	return a < b - SUSPEND_MIN_NS || a > b + SUSPEND_MIN_NS;
+}
+
+/* Adds without wrapping. 0 means that nothing is held, and stays 0. */
+static uint64_t shift(uint64_t time_ns, int64_t by_ns)
+{
+	uint64_t sum = time_ns + (uint64_t)by_ns;
+
+	if (time_ns == 0) {
+		return 0;
+	}
+	if (by_ns < 0) {
+		return sum < time_ns && sum != 0 ? sum : 1;
+	}
+	return sum >= time_ns ? sum : UINT64_MAX;
+}
+
+static uint64_t head_boot_until(const struct head *head)
+{
+	return shift(head->asked_ns, head->trusted_ns);
+}
+
+static uint64_t head_mono_until(const struct head *head)
+{
+	int64_t offset = offset_ns();
+
+	return is_other_offset(head->trusted_ns, offset) ? shift(head_boot_until(head), -offset)
+							 : head->asked_ns;
+}
+
+/* ---- reading -------------------------------------------------------------------- */
+
+static bool path_of(const char *run_dir, char *ret_path, size_t size)
+{
+	return (size_t)snprintf(ret_path, size, "%s/" HOLD, run_dir) < size;
+}
+
+static bool is_digit(char c)
+{
+	return c >= '0' && c <= '9';
+}
+
+/* Both parse a number that ends with the character last, and move *at behind that. */
+static bool parse_unsigned(const char **at, char last, uint64_t *ret_number)
+{
+	const char *begin = *at;
+	char *end;
+
+	errno = 0;
+	*ret_number = strtoull(begin, &end, 10);
+	*at = end + 1;
+	return is_digit(begin[0]) && errno == 0 && *end == last;
+}
+
+static bool parse_signed(const char **at, char last, int64_t *ret_number)
+{
+	bool is_negative = **at == '-';
+	uint64_t number;
+
+	*at += is_negative;
+	if (!parse_unsigned(at, last, &number) || number > INT64_MAX) {
+		return false;
+	}
+	*ret_number = is_negative ? -(int64_t)number : (int64_t)number;
+	return true;
+}
+
+/* *ret_rest is the line of the first unit. */
+static bool head_parse(const char *text, struct head *head, const char **ret_rest)
+{
+	const char *at;
+
+	*head = (struct head){0};
+	if (strncmp(text, "until ", 6) != 0) {
+		return false;
+	}
+	at = text + 6;
+	if (!parse_unsigned(&at, '\n', &head->asked_ns)) {
+		return false;
+	}
+	if (strncmp(at, "clock ", 6) != 0) {
+		head->trusted_ns = head->seen_ns = offset_ns();
+		*ret_rest = at;
+		return true;
+	}
+	*ret_rest = at + 6;
+	return parse_unsigned(ret_rest, ' ', &head->asked_ns) &&
+	       parse_signed(ret_rest, ' ', &head->trusted_ns) &&
+	       parse_signed(ret_rest, ' ', &head->seen_ns) &&
+	       parse_signed(ret_rest, ' ', &head->doubts) &&
+	       parse_signed(ret_rest, '\n', &head->since_ns);
+}
+
+/* Returns 0 or a negative errno. Allocates nothing. */
+static int head_read(const char *run_dir, struct head *head)
+{
+	char text[HEAD_SIZE];
+	char path[4096];
+	const char *rest;
+	ssize_t len;
+	int errnum;
+	int fd;
+
+	if (!path_of(run_dir, path, sizeof path)) {
+		return -ENAMETOOLONG;
+	}
+	fd = blx__fd_open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0);
+	if (fd < 0) {
+		return -errno;
+	}
+	len = pread(fd, text, sizeof text - 1, 0);
+	errnum = errno;
+	(void)close(fd);
+	if (len < 0) {
+		return -errnum;
+	}
+	text[len] = '\0';
+	return head_parse(text, head, &rest) ? 0 : -EINVAL;
+}
+
+uint64_t blx__hold_until(const char *run_dir)
+{
+	struct head head;
+
+	return head_read(run_dir, &head) == 0 ? head_mono_until(&head) : 0;
+}
+
+bool blx__hold_follow(const char *run_dir, struct blx__hold_term *term)
+{
+	uint64_t now = blx__hold_boot_ns();
+	struct head head = {0};
+	int rv = head_read(run_dir, &head);
+
+	if (rv == -ENOMEM || rv == -ENFILE || rv == -EMFILE) {
+		return term->until_ns > now;
+	}
+	if (rv != 0 || head.asked_ns == 0 ||
+		(term->since_ns != 0 && head.since_ns != 0 && head.since_ns != term->since_ns)) {
+		term->until_ns = term->until_ns != 0 && term->until_ns < now ? term->until_ns : now;
+		return false;
+	}
+	term->until_ns = head_boot_until(&head);
+	term->since_ns = head.since_ns;
+	return term->until_ns > now;
+}
+
+static bool line_is(
+	const char *line, size_t len, const char *manager, const char *unit, uint64_t *ret_epoch)
+{
+	char rest[BLX_UNIT_NAME_SIZE + BLX__MANAGER_SIZE + 8];
+	char *end;
+
+	errno = 0;
+	*ret_epoch = strtoull(line, &end, 10);
+	(void)snprintf(rest, sizeof rest, " %s %s", manager[0] != '\0' ? manager : "-", unit);
+	return errno == 0 && end > line && (size_t)(end - line) + strlen(rest) == len &&
+	       memcmp(end, rest, strlen(rest)) == 0;
+}
+
+bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch)
+{
+	BLX__CLEANUP_FREE char *text = NULL;
+	struct head head;
+	const char *line;
+	char path[4096];
+
+	if (!path_of(run_dir, path, sizeof path)) {
+		return false;
+	}
+	text = blx__file_read(path, O_NOFOLLOW, FILE_MAX);
+	if (text == NULL || !head_parse(text, &head, &line) ||
+		head_boot_until(&head) <= blx__hold_boot_ns()) {
+		return false;
+	}
+	for (; *line != '\0'; line += strcspn(line, "\n") + 1) {
+		size_t len = strcspn(line, "\n");
+
+		if (line[len] != '\n') {
+			return false;
+		}
+		if (line_is(line, len, manager, unit, ret_epoch)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- writing -------------------------------------------------------------------- */
+
+/* Makes the head of the previous file that of the next one. The member's clock is paused during a
+ * suspension, so every lease that the member may have requested earlier keeps the earlier offset.
+ */
+static void head_advance(struct head *head, uint64_t asked_ns)
+{
+	uint64_t now = blx__hold_boot_ns();
+	int64_t offset = offset_ns();
+
+	if (head_boot_until(head) <= now || head->since_ns == 0) {
+		head->since_ns = (int64_t)now;
+	}
+	if (is_other_offset(head->seen_ns, offset)) {
+		head->seen_ns = offset;
+		head->doubts = STALE_LEASES_MAX + 1;
+	}
+	if (head->doubts > 0 && asked_ns != head->asked_ns && asked_ns > blx__hold_now_ns()) {
+		head->doubts--;
+	}
+	if (head->doubts <= 0) {
+		head->trusted_ns = head->seen_ns;
+	}
+	head->asked_ns = asked_ns;
+}
+
+static int write_file(
+	const char *path, const struct head *head, const struct blx__hold *hold, blx_error *error)
+{
+	char line[BLX_UNIT_NAME_SIZE + 64];
+	struct blx__buf text;
+	size_t i;
+	int rv;
+
+	blx__buf_init(&text);
+	(void)snprintf(line, sizeof line,
+		"until %" PRIu64 "\nclock %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+		"\n",
+		head_mono_until(head), head->asked_ns, head->trusted_ns, head->seen_ns,
+		head->doubts, head->since_ns);
+	blx__buf_append(&text, line, strlen(line));
+	for (i = 0; i < hold->count; i++) {
+		const struct blx__hold_unit *unit = &hold->units[i];
+
+		(void)snprintf(line, sizeof line, "%" PRIu64 " %s %s\n", unit->epoch,
+			unit->manager[0] != '\0' ? unit->manager : "-", unit->unit);
+		blx__buf_append(&text, line, strlen(line));
+	}
+	rv = blx__buf_ok(&text)
+		     ? blx__file_replace(path, (const char *)text.data, text.len, error)
+		     : blx__error_set(error, BLX_ENOMEM, "write %s: out of memory", path);
+	blx__buf_finish(&text);
+	return rv;
+}
+
+int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error *error)
+{
+	struct head head = {0};
+	char path[4096];
+	int rv;
+
+	if (!path_of(run_dir, path, sizeof path)) {
+		return blx__error_set(error, BLX_EINVAL, "%.200s: too long", run_dir);
+	}
+	rv = head_read(run_dir, &head);
+	if (rv == -ENOMEM || rv == -ENFILE || rv == -EMFILE) {
+		return blx__error_set(
+			error, blx__code_of_errno(-rv), "read %s: %s", path, strerror(-rv));
+	}
+	if (rv != 0) {
+		head = (struct head){0};
+		head.trusted_ns = head.seen_ns = offset_ns();
+	}
+	head_advance(&head, hold->until_ns);
+	rv = write_file(path, &head, hold, error);
+	if (rv == 0 && head.doubts > 0 && head.asked_ns > blx__hold_now_ns() &&
+		head_boot_until(&head) <= blx__hold_boot_ns()) {
+		return blx__error_set(error, BLX_EPERM,
+			"hold: the host was suspended, and its lease may have expired meanwhile; "
+			"wait for the next renewals");
+	}
+	return rv;
+}
+
+int blx__hold_prepare(const char *run_dir, blx_error *error)
+{
+	struct blx__hold none = {.until_ns = 0};
+	struct head head;
+
+	return head_read(run_dir, &head) == -ENOENT ? blx__hold_write(run_dir, &none, error) : 0;
+}

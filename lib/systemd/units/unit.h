@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Units of service managers, as a table. The drivers of units/drivers.h implement
+ * it in production, and a fake in the simulator. A manager is named by text: "" is the
+ * system's, "user" is that of the user this process runs as, "user:UID" is another user's.
+ *
+ * When this process restarts, only the manager itself and the guard remember anything. Loop
+ * thread only. Callbacks never run inside the call that asked for them.
+ */
+#ifndef BLX_SYS_UNIT_H
+#define BLX_SYS_UNIT_H
+
+#include "core/base/error.h"
+#include "core/base/list.h"
+
+#include <blixard/unit.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define BLX__MANAGER_SIZE 24
+
+struct blx__units;
+
+/* How a unit runs when the cluster starts it. Everything is borrowed until done(). */
+struct blx__unit_setup {
+	const char *service;      /* name of the service, for the unit's environment */
+	const char *node;         /* of this host; NULL: no cluster is involved */
+	const char *const *env;   /* additional environment, if transient; may be NULL */
+	uint64_t epoch;           /* the fencing token, as in struct blx__hold_unit */
+	const char *const *argv;  /* the command of a transient unit, ends with NULL; NULL: the
+				   * unit is installed */
+	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
+	bool exclusive;           /* bound to the guard, and gated at each start */
+};
+
+/* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
+ * the manager has forgotten it. The unit keeps its state. Without a gate it succeeds, even for a
+ * unit that the host's list does not allow. BLX_EBUSY: a gated watch of the unit exists. */
+#define BLX__UNIT_RELEASE 64
+
+/* An operation on a unit. The asker owns its memory until done(). Each unit has one
+ * operation at a time, but a stop cancels a start that is under way. */
+struct blx__unit_call {
+	int verb; /* enum blx_unit_verb */
+	const char *manager;
+	const char *unit;
+	const struct blx__unit_setup *setup; /* for START and RESTART; NULL: the unit as
+					      * installed, neither gated nor bound */
+	uint32_t timeout_ms;
+	/* A start that was canceled by a stop ends with BLX_ECANCELED. error->code 0: the
+	 * job is done, which does not mean that the unit is active. Other codes are those of
+	 * blx_unit_start(). After BLX_ECONNECT and BLX_ETIMEOUT the operation may have been
+	 * done, or may still be done. */
+	void (*done)(struct blx__unit_call *call, const blx_error *error);
+	void *data;
+	struct blx__list link; /* private to the table */
+	void *impl;            /* private to the table */
+};
+
+/* A watch on the state of a unit. The watcher owns the memory. */
+struct blx__unit_watch {
+	const char *manager;
+	const char *unit;
+	const char *program; /* program of the command that the unit would run; NULL: the unit is
+			      * installed */
+	bool gated;          /* the unit is exclusive: from the watch on, and for good, it starts
+			      * here only if the gate allows it, no matter who starts it */
+	bool exclusive;      /* the service is, so its start needs the guard and the gate */
+	bool is_probe;       /* only asks whether the manager answers; no allow list forbids that */
+	uint32_t stop_timeout_ms; /* if gated: a stop takes at most twice this time */
+	/* Set by the table before each changed(), which is also called when only this changes.
+	 * True: the watch is gated, but the manager had not loaded the gate when the status was
+	 * read. So false and an inactive unit prove that the unit cannot run without the gate. */
+	bool is_gate_pending;
+	bool is_gate_volatile; /* likewise: the gate will be missing when this host boots again */
+	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
+	 * it refused can be tried again. */
+	bool is_allowed;
+	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
+	 * while the manager cannot be reached. status is borrowed until return. */
+	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);
+	/* Called if this host does not allow the unit, and watch() could not know that. Replace
+	 * the watch by a probe; this one reports nothing more. It may be ended in here. */
+	void (*refused)(struct blx__unit_watch *watch, const blx_error *error);
+	void *data;
+	struct blx__list link; /* private to the table */
+	void *impl;
+};
+
+/* What the guard and the gate obey: which units may run here, with which fencing token, and
+ * until when by the monotonic clock of this host. It replaces the previous hold. A unit that
+ * starts after that has the token in its environment. */
+struct blx__hold_unit {
+	const char *manager;
+	const char *unit;
+	uint64_t epoch;
+	/* The unit gets BLIXARD_INCOMING=1, and must then only wait for the copy of a VM. It keeps
+	 * that until a later hold has the unit without it. */
+	bool incoming;
+};
+
+struct blx__hold {
+	uint64_t until_ns;
+	const struct blx__hold_unit *units;
+	size_t count;
+	/* Reports the result of a hold that takes effect later. It is not called after close(). */
+	void (*done)(void *data, const blx_error *error);
+	void *data;
+};
+
+/* Returned by hold(): the hold takes effect later, and done() follows. */
+#define BLX__HOLD_LATER 1
+
+/* Receives a unit that was held on this host since the host started. Both names are borrowed
+ * until return. */
+typedef void (*blx__units_found)(void *data, const char *manager, const char *unit);
+
+struct blx__units_ops {
+	void (*call)(struct blx__units *units, struct blx__unit_call *call);
+	/* BLX_ENOMEM. BLX_EPERM: this host's own list does not allow the unit. BLX_EINVAL:
+	 * not a name of a unit, or no such manager. After a failure changed() is never
+	 * called. */
+	int (*watch)(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error);
+	void (*unwatch)(struct blx__units *units, struct blx__unit_watch *watch);
+	/* Returns 0 if the hold has taken effect, or BLX__HOLD_LATER. Then the next hold must
+	 * wait for done(). Exclusive units run only while the guard runs. If the time is over
+	 * and no later hold has come, the guard ends and the units are stopped, whatever has
+	 * become of this process. */
+	int (*hold)(struct blx__units *units, const struct blx__hold *hold, blx_error *error);
+	/* Calls cb for each unit that this process, or one before it, has held, and returns 0
+	 * after that. BLX_EBUSY: they are not known yet, ask again. */
+	int (*found)(struct blx__units *units, blx__units_found cb, void *data);
+	/* Closes the table. Calls under way end with BLX_ECANCELED. Watches get no more
+	 * callbacks. Running units go on. cb is called when nothing of the table is left on
+	 * the loop. */
+	void (*close)(struct blx__units *units, void (*cb)(void *data), void *data);
+	/* Frees the table. Call after the cb of close(). NULL: its owner has the memory. */
+	void (*destroy)(struct blx__units *units);
+};
+
+struct blx__units {
+	const struct blx__units_ops *ops;
+};
+
+#endif

@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides which units this host lets the cluster touch. Each line of the host's list is one
+ * of:
+ *
+ *	unit PATTERN, or PATTERN alone
+ *	command PATTERN [user=NAME]
+ *	user UID
+ *
+ * A command line comes from the store. It runs only if a line of the list names its program,
+ * and if the unit that it runs as is allowed too. Units of another user's service manager are
+ * allowed only if a line names that user.
+ */
+#include "core/base/c_locale.h"
+#include "core/base/mem.h"
+#include "core/os/text_file.h"
+#include "core/os/trust.h"
+#include "store/record/names.h"
+#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_list.h"
+
+#include <ctype.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <systemd/sd-login.h>
+#include <unistd.h>
+
+#define ALLOW_MAX   (1024 * 1024)
+#define PATTERN_MAX 1024
+
+/* ---- lines ---------------------------------------------------------------------- */
+
+enum rule_kind { RULE_NONE, RULE_UNIT, RULE_COMMAND, RULE_USER };
+
+struct rule {
+	enum rule_kind kind;
+	char pattern[PATTERN_MAX];
+	char user[BLX__USER_NAME_SIZE]; /* empty: as the manager runs it */
+};
+
+/* In other locales, a range such as [a-z] may include capitals. */
+static bool matches(const char *pattern, const char *text, int flags)
+{
+	BLX__C_LOCALE;
+
+	return fnmatch(pattern, text, flags) == 0;
+}
+
+/* Reads the next word before end. Returns false if there is none or if it is too long. If it
+ * is too long, *ret_end is NULL, so that it is not mistaken for a missing word. */
+static bool word(const char *at, const char *end, char *to, size_t size, const char **ret_end)
+{
+	size_t len = 0;
+
+	while (at < end && (*at == ' ' || *at == '\t' || *at == '\r')) {
+		at++;
+	}
+	while (at + len < end && strchr(" \t\r", at[len]) == NULL) {
+		len++;
+	}
+	*ret_end = len < size ? at + len : NULL;
+	if (len > 0 && len < size) {
+		memcpy(to, at, len);
+		to[len] = '\0';
+	}
+	return len > 0 && len < size;
+}
+
+static bool user_ok(const char *name)
+{
+	size_t i;
+
+	for (i = 0; name[i] != '\0'; i++) {
+		if ((unsigned char)name[i] >= 0x80 ||
+			(!isalnum((unsigned char)name[i]) && strchr("_.-", name[i]) == NULL)) {
+			return false;
+		}
+	}
+	return i > 0 && name[0] != '-';
+}
+
+static enum rule_kind kind_of(const char *word)
+{
+	return strcmp(word, "command") == 0 ? RULE_COMMAND
+	       : strcmp(word, "user") == 0  ? RULE_USER
+					    : RULE_UNIT;
+}
+
+/* Returns whether the pattern is one that this kind of line may have. */
+static bool pattern_ok(const struct rule *rule)
+{
+	return rule->kind == RULE_COMMAND ? rule->pattern[0] == '/'
+	       : rule->kind == RULE_USER
+		       ? strspn(rule->pattern, "0123456789") == strlen(rule->pattern)
+		       : true;
+}
+
+/* Returns false if the line is not valid. */
+static bool rule_parse(const char *line, size_t len, struct rule *rule)
+{
+	const char *end = line + len;
+	char option[BLX__USER_NAME_SIZE + 5];
+	char first[PATTERN_MAX];
+	const char *at;
+
+	*rule = (struct rule){.kind = RULE_NONE};
+	if (!word(line, end, first, sizeof first, &at)) {
+		return at != NULL;
+	}
+	if (first[0] == '#') {
+		return true;
+	}
+	rule->kind = kind_of(first);
+	if (rule->kind == RULE_UNIT && strcmp(first, "unit") != 0) {
+		memcpy(rule->pattern, first, sizeof first);
+	} else if (!word(at, end, rule->pattern, sizeof rule->pattern, &at)) {
+		return false;
+	}
+	if (rule->kind == RULE_COMMAND && word(at, end, option, sizeof option, &at)) {
+		if (strncmp(option, "user=", 5) != 0 || !user_ok(option + 5)) {
+			return false;
+		}
+		memcpy(rule->user, option + 5, strlen(option + 5) + 1);
+	}
+	return pattern_ok(rule) && at != NULL && !word(at, end, first, sizeof first, &at) &&
+	       at != NULL;
+}
+
+/* ---- the file ------------------------------------------------------------------- */
+
+static int check_lines(const struct blx__unit_bus *bus, blx_error *error)
+{
+	const char *line = bus->allow;
+	struct rule rule;
+	unsigned number;
+
+	for (number = 1; *line != '\0'; number++) {
+		size_t len = strcspn(line, "\n");
+
+		if (!rule_parse(line, len, &rule)) {
+			return blx__error_set(error, BLX_EPERM,
+				"%.200s:%u: a line must be \"unit PATTERN\", \"command /PATTERN "
+				"[user=NAME]\" or \"user UID\"; nothing is allowed",
+				bus->allow_file, number);
+		}
+		line += len + (line[len] == '\n');
+	}
+	return 0;
+}
+
+bool blx__unit_is_same_file(const struct stat *a, const struct stat *b)
+{
+	return a->st_ino == b->st_ino && a->st_dev == b->st_dev && a->st_size == b->st_size &&
+	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	struct stat now;
+	int rv;
+
+	if (bus->allow_file == NULL) {
+		return 0;
+	}
+	if (bus->allow != NULL && stat(bus->allow_file, &now) == 0 &&
+		blx__unit_is_same_file(&now, &bus->allow_at)) {
+		return 0;
+	}
+	blx__free(bus->allow);
+	bus->allow = NULL;
+	rv = blx__path_trust(bus->allow_file, &why);
+	if (rv == 0 && stat(bus->allow_file, &bus->allow_at) == 0) {
+		bus->allow = blx__file_read(bus->allow_file, 0, ALLOW_MAX);
+	}
+	if (bus->allow == NULL) {
+		return blx__error_set(error, BLX_EPERM,
+			"%.200s: the list of allowed units %s%s; nothing is allowed",
+			bus->allow_file, rv != 0 ? "is not used: " : "cannot be read",
+			rv != 0 ? why.message : "");
+	}
+	rv = check_lines(bus, error);
+	if (rv != 0) {
+		blx__free(bus->allow);
+		bus->allow = NULL;
+	}
+	return rv;
+}
+
+/* ---- units that are never touched ----------------------------------------------- */
+
+/* Without these units there is no host, or no manager to ask. */
+static bool is_protected(const char *unit)
+{
+	static const char *const patterns[] = {BLX__GUARD_UNIT, "blixard.service",
+		"blixard@*.service", "blixard-agentd.*", "dbus.*", "dbus-broker.*",
+		"dbus-org.freedesktop.*", "systemd-*", "init.scope", "session-*.scope",
+		"session.slice", "-.slice", "-.mount", "system.slice", "user.slice", "user-*.slice",
+		"machine.slice", "user@*.service", "user-runtime-dir@*.service", "basic.target",
+		"sysinit.target", "default.target", "multi-user.target", "graphical.target",
+		"local-fs*.target", "sockets.target", "timers.target", "paths.target",
+		"slices.target", "network*.target", "shutdown.target", "umount.target",
+		"final.target", "reboot.target", "soft-reboot.target", "poweroff.target",
+		"halt.target", "kexec.target", "exit.target", "rescue.*", "emergency.*",
+		"runlevel[0-6].target", "suspend*.target", "hibernate.target",
+		"hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target", "initrd*",
+		"factory-reset.target"};
+	size_t i;
+
+	for (i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
+		if (matches(patterns[i], unit, 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__unit_is_above(const char *unit, const char *slice)
+{
+	size_t len = strlen(unit);
+	size_t end = strlen(".slice");
+
+	if (len <= end || strcmp(unit + len - end, ".slice") != 0) {
+		return false;
+	}
+	len -= end;
+	return strncmp(unit, slice, len) == 0 && (slice[len] == '-' || slice[len] == '.');
+}
+
+/* Returns whether unit is the unit of this process or a slice that contains it. Stopping
+ * that would stop the member. */
+static bool is_own(const char *unit)
+{
+	static int (*const gets[])(pid_t pid, char **ret) = {
+		sd_pid_get_unit, sd_pid_get_user_unit, sd_pid_get_slice, sd_pid_get_user_slice};
+	bool is = false;
+	size_t i;
+
+	for (i = 0; !is && i < sizeof gets / sizeof gets[0]; i++) {
+		char *own = NULL;
+
+		if (gets[i](0, &own) >= 0) {
+			is = strcmp(unit, own) == 0 || blx__unit_is_above(unit, own);
+		}
+		free(own);
+	}
+	return is;
+}
+
+/* ---- queries -------------------------------------------------------------------- */
+
+/* Finds the first line of this kind whose pattern matches. */
+static bool find(const struct blx__unit_bus *bus, enum rule_kind kind, const char *text, int flags,
+	struct rule *ret_rule)
+{
+	const char *line;
+
+	for (line = bus->allow; *line != '\0'; line += strspn(line, "\n")) {
+		size_t len = strcspn(line, "\n");
+
+		if (rule_parse(line, len, ret_rule) && ret_rule->kind == kind &&
+			matches(ret_rule->pattern, text, flags)) {
+			return true;
+		}
+		line += len;
+	}
+	return false;
+}
+
+/* A manager that is not the default one belongs to a user, or is the system's. */
+static int check_manager(
+	const struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error)
+{
+	const char *name = blx__unit_manager_name(bus, manager);
+	long uid = strcmp(name, "user") == 0 ? (long)geteuid() : blx__manager_uid(name);
+	struct rule rule;
+	char text[32];
+
+	(void)snprintf(text, sizeof text, "%ld", uid);
+	if (uid < 0 || find(bus, RULE_USER, text, 0, &rule)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EPERM,
+		"%s: this host does not allow units of user %ld; allow them by a line \"user\" in "
+		"%s",
+		unit, uid, bus->allow_file);
+}
+
+int blx__unit_allowed(
+	struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error)
+{
+	struct rule rule;
+	int rv = blx__unit_name_check(unit, error);
+
+	if (rv == 0) {
+		rv = blx__unit_allow_read(bus, error);
+	}
+	if (rv != 0) {
+		return rv;
+	}
+	if (strcmp(unit, BLX__GUARD_UNIT) == 0 ||
+		(bus->is_strict && (is_protected(unit) || is_own(unit)))) {
+		return blx__error_set(error, BLX_EINVAL,
+			"%s belongs to the host itself and cannot be a service, whatever the list "
+			"allows",
+			unit);
+	}
+	if (bus->allow_file == NULL) {
+		return 0;
+	}
+	if (find(bus, RULE_UNIT, unit, 0, &rule)) {
+		return check_manager(bus, manager, unit, error);
+	}
+	return blx__error_set(error, BLX_EPERM,
+		"%s: this host does not allow it; the allowed units are in %s", unit,
+		bus->allow_file);
+}
+
+/* Accepts only normalized paths, so that a pattern means what it says. */
+static bool is_normal(const char *path)
+{
+	size_t len = strlen(path);
+
+	return path[0] == '/' && strstr(path, "//") == NULL && strstr(path, "/./") == NULL &&
+	       strstr(path, "/../") == NULL && path[len - 1] != '/' &&
+	       (len < 2 || strcmp(path + len - 2, "/.") != 0) &&
+	       (len < 3 || strcmp(path + len - 3, "/..") != 0);
+}
+
+/* Returns whether the manager can run a command as user. A user's manager runs it as its own
+ * user, whom a line can only name by number. */
+static bool may_be(const struct blx__unit_bus *bus, const char *manager, const char *user)
+{
+	const char *name = manager[0] == '\0' && bus->manager != NULL ? bus->manager : manager;
+	long uid = blx__manager_uid(name);
+
+	return user[0] == '\0' || name[0] == '\0' || strcmp(name, "system") == 0 ||
+	       (uid >= 0 && strtol(user, NULL, 10) == uid && isdigit((unsigned char)user[0]));
+}
+
+int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
+	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
+{
+	struct rule rule;
+	int rv = blx__unit_allowed(bus, manager, unit, error);
+
+	ret_user[0] = '\0';
+	if (rv != 0 || bus->allow_file == NULL) {
+		return rv;
+	}
+	manager = blx__unit_manager_name(bus, manager);
+	if (!is_normal(program) || !find(bus, RULE_COMMAND, program, FNM_PATHNAME, &rule) ||
+		!may_be(bus, manager, rule.user)) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s: this host does not allow the command %.80s; allow it by a line "
+			"\"command\" in %s",
+			unit, program, bus->allow_file);
+	}
+	if (blx__manager_uid(manager) < 0 && strcmp(manager, "user") != 0 &&
+		(bus->manager == NULL || strcmp(bus->manager, "system") == 0)) {
+		memcpy(ret_user, rule.user, sizeof rule.user);
+	}
+	return 0;
+}
+
+int blx__unit_list_allows(const char *file, const char *manager, const char *unit, blx_error *error)
+{
+	struct blx__unit_bus bus = {.allow_file = blx__strdup(file), .is_strict = true};
+	int rv = bus.allow_file != NULL
+			 ? blx__unit_allowed(&bus, manager, unit, error)
+			 : blx__error_set(error, BLX_ENOMEM, "read %.200s: out of memory", file);
+
+	blx__free(bus.allow_file);
+	blx__free(bus.allow);
+	return rv;
+}

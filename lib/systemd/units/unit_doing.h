@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An operation on a unit while it is under way. It runs in steps, of which each is a query and its
+ * answer:
+ *
+ *	guard   for exclusive units: the guard's unit must run
+ *	stop    for a restart: stops a transient unit, which cannot be changed
+ *	clear   clears what earlier starts have left
+ *	forget  waits until the manager has unloaded a transient unit that is down
+ *	files   brings the gate into effect, or removes that of a shared unit
+ *	ask     asks for a job, and waits for it if there is one
+ *	look    after a start: checks whether the unit runs
+ *
+ * A release has one step, which is that of "files" for a shared unit.
+ */
+#ifndef BLX_SYS_UNIT_DOING_H
+#define BLX_SYS_UNIT_DOING_H
+
+#include "systemd/units/unit_gater.h"
+
+enum step {
+	STEP_GUARD,
+	STEP_STOP,
+	STEP_CLEAR,
+	STEP_FORGET,
+	STEP_FILES,
+	STEP_ASK,
+	STEP_LOOK,
+	STEP_END
+};
+
+struct blx__doing {
+	struct blx__list link;
+	struct blx__unit_manager *manager;
+	struct blx__unit_call *call; /* borrowed */
+	enum step step;
+	char user[BLX__USER_NAME_SIZE];
+	sd_bus_slot *slot;
+	char *job;    /* owned; path of the job that is waited for */
+	bool skipped; /* systemd skipped the job */
+	struct blx__unit_read read;
+	bool reading;
+	struct blx__unit_clear clear;
+	bool clearing;
+	bool is_parked; /* waits for its turn, or for the connection */
+	struct blx__unit_gater gater;
+	struct blx__unit_gating *gating; /* set while files are being removed */
+	struct blx__unit_reload reload;  /* follows a removal */
+	bool is_removed;                 /* the files of the gate are gone */
+	int removal;                     /* the result of that */
+	unsigned polls;                  /* reads that have found the transient unit loaded */
+	struct blx__timer poll;          /* takes the step again */
+	struct blx__timer timer;
+	blx_error error;
+};
+
+/* ---- unit_call.c ---- */
+
+/* Ends the operation. Its done() is called later. */
+void blx__doing_finish(struct blx__doing *doing);
+__attribute__((format(printf, 3, 4))) void blx__doing_fail(
+	struct blx__doing *doing, int code, const char *format, ...);
+/* Ends it with an error of the bus. from may be NULL. */
+void blx__doing_fail_by(struct blx__doing *doing, const sd_bus_error *from, int errnum);
+
+/* Reads the unit, and calls cb. The data of the read is doing. */
+void blx__doing_read(struct blx__doing *doing,
+	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status));
+/* Returns whether the operation may send queries. Otherwise blx__doing_step() is called later. */
+bool blx__doing_has_turn(struct blx__doing *doing);
+/* The operation has no query in flight for a while, so another one may go on. */
+void blx__doing_yield(struct blx__doing *doing);
+
+/* ---- unit_release.c ---- */
+
+/* The step "files" of a release, and of the start of a shared unit. */
+void blx__doing_release(struct blx__doing *doing);
+/* Takes the next step after a reload. */
+void blx__doing_reload(struct blx__doing *doing);
+
+/* ---- unit_remake.c ---- */
+
+/* The steps "stop" and "forget". */
+void blx__doing_stop(struct blx__doing *doing);
+void blx__doing_forget(struct blx__doing *doing);
+/* The manager has refused to make the transient unit, because one of that name exists. */
+void blx__doing_exists(struct blx__doing *doing);
+
+/* ---- unit_steps.c ---- */
+
+/* Asks for a job on the unit. The next step follows when it is done. */
+void blx__doing_job(struct blx__doing *doing, const char *method);
+/* Takes the step that is due. */
+void blx__doing_step(struct blx__doing *doing);
+/* The step is done: takes the next one. */
+void blx__doing_next(struct blx__doing *doing);
+
+/* ---- unit_outcome.c ---- */
+
+/* The job that the operation waits for has ended, with this result of systemd's. */
+void blx__doing_job_ended(struct blx__doing *doing, const char *result);
+/* The last step: after a start, checks whether the unit runs. */
+void blx__doing_look(struct blx__doing *doing);
+
+#endif

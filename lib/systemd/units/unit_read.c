@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "systemd/units/unit_impl.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void blx__unit_read_drop(struct blx__unit_read *read)
+{
+	read->slot = sd_bus_slot_unref(read->slot);
+	blx__free(read->path);
+	read->path = NULL;
+	blx__bus_texts_free(read->triggers);
+	read->triggers = NULL;
+}
+
+/* Copies the results first, because cb may free or reuse read. */
+static void end(struct blx__unit_read *read, bool ok)
+{
+	blx_unit_status status = read->status;
+	char **triggers = read->triggers;
+
+	read->slot = sd_bus_slot_unref(read->slot);
+	blx__free(read->path);
+	read->path = NULL;
+	if (ok && status.active != BLX_UNIT_ACTIVE && status.active != BLX_UNIT_RELOADING) {
+		blx__unit_cause(&read->facts, status.cause, sizeof status.cause);
+		status.ended =
+			status.active == BLX_UNIT_INACTIVE && blx__unit_ended_itself(&read->facts);
+	}
+	read->status = ok ? status : (blx_unit_status){.size = sizeof status};
+	read->cb(read, ok ? &status : NULL);
+	blx__bus_texts_free(triggers);
+}
+
+/* ---- properties ----------------------------------------------------------------- */
+
+static int index_of(const char *const *texts, const char *text)
+{
+	int i;
+
+	for (i = 0; texts[i] != NULL; i++) {
+		if (strcmp(texts[i], text) == 0) {
+			return i;
+		}
+	}
+	return -1;
+}
+
+int blx__unit_load_of(const char *state)
+{
+	static const char *const loads[] = {
+		"", "loaded", "not-found", "masked", "bad-setting", "error", NULL};
+	int i = index_of(loads, state);
+
+	return i > BLX_UNIT_BAD ? BLX_UNIT_BAD : i > 0 ? i : 0;
+}
+
+/* A state of a later systemd may have processes, so it never counts as down. "refreshing" is a
+ * running unit whose mounts are being changed. */
+static int active_of(const char *state)
+{
+	static const char *const actives[] = {"", "inactive", "activating", "active", "reloading",
+		"deactivating", "failed", "maintenance", NULL};
+	int i = index_of(actives, state);
+
+	return i >= 0                             ? i
+	       : strcmp(state, "refreshing") == 0 ? BLX_UNIT_RELOADING
+						  : BLX_UNIT_MAINTENANCE;
+}
+
+static void set_text(struct blx__unit_read *read, const char *key, const char *value)
+{
+	blx_unit_status *status = &read->status;
+	struct blx__unit_facts *facts = &read->facts;
+
+	if (strcmp(key, "LoadState") == 0) {
+		status->load = blx__unit_load_of(value);
+	} else if (strcmp(key, "ActiveState") == 0) {
+		status->active = active_of(value);
+	} else if (strcmp(key, "SubState") == 0) {
+		(void)snprintf(status->sub, sizeof status->sub, "%s", value);
+	} else if (strcmp(key, "Id") == 0) {
+		(void)snprintf(status->id, sizeof status->id, "%s", value);
+	} else if (strcmp(key, "Type") == 0) {
+		(void)snprintf(facts->type, sizeof facts->type, "%s", value);
+	} else if (strcmp(key, "RootDirectory") == 0) {
+		facts->walled = facts->walled || (value[0] != '\0' && strcmp(value, "/") != 0);
+	} else if (strcmp(key, "RootImage") == 0 || strcmp(key, "WorkingDirectory") == 0 ||
+		   strcmp(key, "User") == 0 || strcmp(key, "Group") == 0) {
+		facts->walled = facts->walled || value[0] != '\0';
+	} else if (strcmp(key, "KillMode") == 0) {
+		facts->leaves = strcmp(value, "process") == 0 || strcmp(value, "none") == 0;
+	} else if (strcmp(key, "ControlGroup") == 0) {
+		facts->has_cgroup = value[0] != '\0';
+	} else if (strcmp(key, "DevicePolicy") == 0) {
+		facts->walled = facts->walled || strcmp(value, "strict") == 0;
+	} else if (strcmp(key, "Result") == 0) {
+		(void)snprintf(status->result, sizeof status->result, "%s", value);
+		(void)snprintf(facts->result, sizeof facts->result, "%s", value);
+	} else if (strcmp(key, "StatusText") == 0) {
+		(void)snprintf(status->text, sizeof status->text, "%s", value);
+	}
+}
+
+static int take_text(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	const char *text;
+	int rv = sd_bus_message_read(m, "v", "s", &text);
+
+	if (rv >= 0) {
+		set_text(read, key, text);
+	}
+	return rv;
+}
+
+static int take_number(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	uint32_t number;
+	int rv = sd_bus_message_read(m, "v", "u", &number);
+
+	if (rv >= 0 && strcmp(key, "MainPID") == 0) {
+		read->status.main_pid = number;
+	} else if (rv >= 0 && strcmp(key, "NRestarts") == 0) {
+		read->status.restarts = number;
+	}
+	return rv;
+}
+
+static int take_int(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	int number;
+	int rv = sd_bus_message_read(m, "v", "i", &number);
+
+	if (rv >= 0 && strcmp(key, "ExecMainCode") == 0) {
+		read->facts.main.code = number;
+	} else if (rv >= 0 && strcmp(key, "ExecMainStatus") == 0) {
+		read->facts.main.status = number;
+	}
+	return rv;
+}
+
+static int take_time(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	uint64_t time;
+	int rv = sd_bus_message_read(m, "v", "t", &time);
+
+	if (rv >= 0 && strcmp(key, "ConditionTimestampMonotonic") == 0) {
+		read->facts.was_tried = time != 0;
+	} else if (rv >= 0 && strcmp(key, "ExecMainExitTimestampMonotonic") == 0) {
+		read->facts.main_exited = time;
+	} else if (rv >= 0 && strcmp(key, "ActiveEnterTimestampMonotonic") == 0) {
+		read->facts.up_from = time;
+	} else if (rv >= 0 && strcmp(key, "ActiveExitTimestampMonotonic") == 0) {
+		read->facts.up_to = time;
+	} else if (rv >= 0 && strcmp(key, "TimeoutStopUSec") == 0) {
+		read->facts.loaded.stop_us = time;
+	}
+	return rv;
+}
+
+static int take_flag(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	int flag;
+	int rv = sd_bus_message_read(m, "v", "b", &flag);
+
+	if (rv >= 0 && strcmp(key, "ConditionResult") == 0) {
+		read->facts.unmet = !flag;
+	} else if (rv >= 0 && strcmp(key, "Transient") == 0) {
+		read->facts.loaded.is_transient = flag;
+	} else if (rv >= 0 && strcmp(key, "NeedDaemonReload") == 0) {
+		read->facts.loaded.needs_reload = flag;
+	}
+	return rv;
+}
+
+static int take_job(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	const char *path;
+	uint32_t id;
+	int rv = sd_bus_message_read(m, "v", "(uo)", &id, &path);
+
+	if (rv >= 0 && strcmp(key, "Job") == 0) {
+		read->status.job = id != 0;
+	}
+	return rv;
+}
+
+static void set_entry(struct blx__unit_loaded *loaded, const char *key, const char *entry)
+{
+	const char *name = strrchr(entry, '/');
+
+	if (strcmp(key, "BindsTo") == 0) {
+		loaded->is_bound |= strcmp(entry, BLX__GUARD_UNIT) == 0;
+	} else if (strcmp(key, "Requires") == 0) {
+		loaded->requires_gate |=
+			strncmp(entry, BLX__GATE_UNITS, strlen(BLX__GATE_UNITS)) == 0;
+	} else if (name != NULL) {
+		loaded->has_drop_in |= strcmp(name + 1, BLX__DROP_IN) == 0;
+		loaded->has_kill_drop_in |= strcmp(name + 1, BLX__KILL_DROP_IN) == 0;
+	}
+}
+
+/* Reads a list that may show a part of the gate. */
+static int take_entries(struct blx__unit_loaded *loaded, sd_bus_message *m, const char *key)
+{
+	const char *entry;
+	int rv = sd_bus_message_enter_container(m, 'v', "as");
+
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "s");
+	while (rv > 0 && (rv = sd_bus_message_read(m, "s", &entry)) > 0) {
+		set_entry(loaded, key, entry);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	static const char *const keys[] = {"BindsTo", "Requires", "DropInPaths", NULL};
+	int rv;
+
+	if (index_of(keys, key) >= 0) {
+		return take_entries(&read->facts.loaded, m, key);
+	}
+	if (strcmp(key, "TriggeredBy") != 0 || read->triggers != NULL) {
+		return sd_bus_message_skip(m, "v");
+	}
+	rv = sd_bus_message_enter_container(m, 'v', "as");
+	rv = rv < 0 ? rv : sd_bus_message_read_strv(m, &read->triggers);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+/* Reads one entry of "Conditions": its type, whether it is one of several, whether it is
+ * negated, its parameter and its result. */
+static int take_condition(struct blx__unit_facts *facts, sd_bus_message *m)
+{
+	const char *what;
+	const char *of;
+	char text[sizeof facts->condition];
+	int trigger;
+	int negated;
+	int came_to;
+	int rv = sd_bus_message_read(m, "(sbbsi)", &what, &trigger, &negated, &of, &came_to);
+
+	if (rv <= 0) {
+		return rv;
+	}
+	(void)snprintf(
+		text, sizeof text, "%s=%s%s%s", what, trigger ? "|" : "", negated ? "!" : "", of);
+	if (facts->has_condition[0] == '\0') {
+		memcpy(facts->has_condition, text, sizeof text);
+	}
+	if (came_to < 0 && facts->condition[0] == '\0') {
+		memcpy(facts->condition, text, sizeof text);
+	}
+	return rv;
+}
+
+/* Keeps the first command that failed. There is one at most. */
+static void set_helper(struct blx__unit_facts *facts, const char *key, const char *path,
+	bool is_gate, const struct blx__unit_exit *ended)
+{
+	if (facts->helper[0] == '\0' && !blx__unit_exit_is_clean(ended)) {
+		(void)snprintf(facts->helper, sizeof facts->helper, "%s", key);
+		(void)snprintf(facts->helper_path, sizeof facts->helper_path, "%s", path);
+		facts->helper_is_gate = is_gate;
+		facts->helper_exit = *ended;
+	}
+}
+
+/* Reads one entry of "ExecStartPre" and the like. The second word of the command tells
+ * whether it is the gate, and the fourth is then the run directory. */
+static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const char *key)
+{
+	struct blx__unit_exit ended;
+	const char *path = "";
+	const char *word;
+	bool is_gate = false;
+	uint32_t pid;
+	int i;
+	int rv = sd_bus_message_enter_container(m, 'r', "sasbttttuii");
+
+	if (rv <= 0) {
+		return rv;
+	}
+	rv = sd_bus_message_read(m, "s", &path);
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "s");
+	for (i = 0; rv > 0 && (rv = sd_bus_message_read(m, "s", &word)) > 0; i++) {
+		is_gate = is_gate || (i == 1 && strcmp(word, "gate") == 0 &&
+					     strcmp(key, "ExecCondition") == 0);
+		if (is_gate && i == 3) {
+			facts->loaded.gate_sum = blx__unit_gate_sum(path, word);
+		}
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	rv = rv < 0 ? rv : sd_bus_message_skip(m, "btttt");
+	rv = rv < 0 ? rv : sd_bus_message_read(m, "uii", &pid, &ended.code, &ended.status);
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	if (rv < 0) {
+		return rv;
+	}
+	set_helper(facts, key, path, is_gate, &ended);
+	return 1;
+}
+
+static int take_conditions(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	int rv = sd_bus_message_enter_container(m, 'v', "a(sbbsi)");
+
+	(void)key;
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "(sbbsi)");
+	while (rv > 0) {
+		rv = take_condition(&read->facts, m);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+static int take_commands(struct blx__unit_read *read, sd_bus_message *m, const char *key)
+{
+	static const char *const keys[] = {
+		"ExecCondition", "ExecStartPre", "ExecStartPost", "ExecStop", "ExecStopPost", NULL};
+	int rv;
+
+	if (index_of(keys, key) < 0) {
+		return sd_bus_message_skip(m, "v");
+	}
+	rv = sd_bus_message_enter_container(m, 'v', "a(sasbttttuii)");
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "(sasbttttuii)");
+	while (rv > 0) {
+		rv = take_command(&read->facts, m, key);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+/* Reads a list of mounts that replace the host's own files. The unit is walled if the list
+ * is not empty. */
+static int take_mounts(struct blx__unit_read *read, sd_bus_message *m, const char *type)
+{
+	int rv = sd_bus_message_enter_container(m, 'v', type);
+
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', type + 1);
+	while (rv >= 0 && sd_bus_message_at_end(m, 0) == 0) {
+		read->facts.walled = true;
+		rv = sd_bus_message_skip(m, type + 1);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+static int take_value(
+	struct blx__unit_read *read, sd_bus_message *m, const char *key, const char *type)
+{
+	static const struct {
+		const char *type;
+		int (*take)(struct blx__unit_read *read, sd_bus_message *m, const char *key);
+	} takes[] = {
+		{"s", take_text},
+		{"u", take_number},
+		{"i", take_int},
+		{"t", take_time},
+		{"b", take_flag},
+		{"(uo)", take_job},
+		{"as", take_list},
+		{"a(sbbsi)", take_conditions},
+		{"a(sasbttttuii)", take_commands},
+	};
+	static const char *const mounts[] = {"TemporaryFileSystem", "BindPaths",
+		"BindReadOnlyPaths", "MountImages", "ExtensionImages", "ExtensionDirectories",
+		NULL};
+	size_t i;
+
+	if (type[0] == 'a' && index_of(mounts, key) >= 0) {
+		return take_mounts(read, m, type);
+	}
+	for (i = 0; i < sizeof takes / sizeof takes[0]; i++) {
+		if (strcmp(takes[i].type, type) == 0) {
+			return takes[i].take(read, m, key);
+		}
+	}
+	return sd_bus_message_skip(m, "v");
+}
+
+static bool take_all(struct blx__unit_read *read, sd_bus_message *m)
+{
+	const char *key;
+	const char *type;
+	int rv = sd_bus_message_enter_container(m, 'a', "{sv}");
+
+	while (rv >= 0 && (rv = sd_bus_message_enter_container(m, 'e', "sv")) > 0) {
+		rv = sd_bus_message_read(m, "s", &key);
+		if (rv >= 0) {
+			rv = sd_bus_message_peek_type(m, NULL, &type);
+		}
+		if (rv >= 0) {
+			rv = take_value(read, m, key, type);
+		}
+		if (rv >= 0) {
+			rv = sd_bus_message_exit_container(m);
+		}
+	}
+	return rv >= 0;
+}
+
+/* ---- the three queries ---------------------------------------------------------- */
+
+static bool ask(struct blx__unit_read *read, const char *interface, sd_bus_message_handler_t cb)
+{
+	read->slot = sd_bus_slot_unref(read->slot);
+	return sd_bus_call_method_async(read->bus, &read->slot, BLX__SD_DEST, read->path,
+		       "org.freedesktop.DBus.Properties", "GetAll", cb, read, "s", interface) >= 0;
+}
+
+static int on_service(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__unit_read *read = data;
+
+	(void)error;
+	/* Units that are not services do not have these properties. For a service, the form of its
+	 * gate depends on them. */
+	if (sd_bus_message_is_method_error(m, NULL)) {
+		const char *type = strrchr(read->status.id, '.');
+
+		end(read, type == NULL || strcmp(type, ".service") != 0);
+		return 0;
+	}
+	(void)take_all(read, m);
+	end(read, true);
+	return 0;
+}
+
+static int on_unit(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__unit_read *read = data;
+
+	(void)error;
+	if (sd_bus_message_is_method_error(m, NULL) || !take_all(read, m) ||
+		read->status.active == BLX_UNIT_LOST || !ask(read, BLX__SD_SERVICE, on_service)) {
+		end(read, false);
+	}
+	return 0;
+}
+
+static int on_loaded(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__unit_read *read = data;
+	const char *path;
+
+	(void)error;
+	if (sd_bus_message_is_method_error(m, NULL) || sd_bus_message_read(m, "o", &path) < 0 ||
+		(read->path = blx__strdup(path)) == NULL || !ask(read, BLX__SD_UNIT, on_unit)) {
+		end(read, false);
+	}
+	return 0;
+}
+
+void blx__unit_read_begin(struct blx__unit_read *read, sd_bus *bus, const char *unit)
+{
+	PRE(read->slot == NULL);
+	PRE(read->path == NULL);
+	PRE(read->cb != NULL); /* it is called much later */
+
+	read->bus = bus;
+	read->status = (blx_unit_status){.size = sizeof read->status};
+	read->facts = (struct blx__unit_facts){.type = ""};
+	read->triggers = NULL;
+	if (sd_bus_call_method_async(bus, &read->slot, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
+		    "LoadUnit", on_loaded, read, "s", unit) < 0) {
+		read->slot = NULL; /* the connection is being lost, which ends the operation */
+	}
+}

@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/buf.h"
+#include "core/base/assert.h"
+#include "core/os/fd.h"
+#include "systemd/units/guard/list.h"
+#include "core/os/text_file.h"
+#include "systemd/units/unit_impl.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TEXT_SIZE 4096
+
+/* Interval between the attempts to start a guard that no unit needs. */
+#define GUARD_OFFER_MS 5000
+
+/* ---- the token ------------------------------------------------------------------ */
+
+/* Units of other managers have a directory for each manager, because two units may have the
+ * same name. */
+static int env_write(int env_fd, const struct blx__hold_unit *unit)
+{
+	char text[64];
+	int len = snprintf(text, sizeof text, "BLIXARD_EPOCH=%" PRIu64 "\n%s", unit->epoch,
+		unit->incoming ? "BLIXARD_INCOMING=1\n" : "");
+	int fd = env_fd;
+	int rv = 0;
+
+	if (unit->manager[0] != '\0') {
+		fd = blx__dir_open_at(env_fd, unit->manager, true);
+	}
+	if (fd < 0) {
+		return fd;
+	}
+	if (!blx__file_is_at(fd, unit->unit, text, (size_t)len)) {
+		rv = blx__file_put_at(fd, unit->unit, text, (size_t)len);
+	}
+	if (fd != env_fd) {
+		(void)close(fd);
+	}
+	return rv;
+}
+
+int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_error *error)
+{
+	char path[TEXT_SIZE];
+	size_t i;
+	int rv = 0;
+	int fd;
+
+	(void)snprintf(path, sizeof path, "%s/env", run_dir);
+	fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
+	if (fd < 0) {
+		return blx__error_set(
+			error, blx__code_of_errno(errno), "open %s: %s", path, strerror(errno));
+	}
+	for (i = 0; rv == 0 && i < hold->count; i++) {
+		rv = env_write(fd, &hold->units[i]);
+		if (rv != 0) {
+			rv = blx__error_set(error, blx__code_of_errno(-rv), "write %s/%s: %s", path,
+				hold->units[i].unit, strerror(-rv));
+		}
+	}
+	(void)close(fd);
+	return rv;
+}
+
+/* ---- the fence list ------------------------------------------------------------- */
+
+static const char *manager_name(const struct blx__unit_manager *manager)
+{
+	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
+
+	return name != NULL ? name : "system";
+}
+
+int blx__unit_fence_set(const struct blx__unit_manager *manager, const char *unit,
+	uint32_t stop_timeout_ms, blx_error *error)
+{
+	const char *run_dir = manager->owner->run_dir;
+	char dir[TEXT_SIZE];
+
+	return blx__fence_list_dir(run_dir, manager_name(manager), dir, sizeof dir)
+		       ? blx__fence_list_set(dir, unit, stop_timeout_ms, error)
+		       : blx__error_set(error, BLX_EINVAL, "%.200s: too long", run_dir);
+}
+
+void blx__unit_fence_clear(const struct blx__unit_manager *manager, const char *unit)
+{
+	char dir[TEXT_SIZE];
+
+	if (blx__fence_list_dir(manager->owner->run_dir, manager_name(manager), dir, sizeof dir)) {
+		blx__fence_list_clear(dir, unit);
+	}
+}
+
+/* ---- messages ------------------------------------------------------------------- */
+
+/* Adds a word literally. systemd would replace "$NAME" by a variable. */
+static int add_word(sd_bus_message *m, const char *word)
+{
+	struct blx__buf text;
+	int rv = -ENOMEM;
+
+	blx__buf_init(&text);
+	for (; *word != '\0'; word++) {
+		blx__buf_append(&text, "$$", *word == '$' ? 2 : 0);
+		blx__buf_append(&text, word, *word == '$' ? 0 : 1);
+	}
+	blx__buf_append(&text, "", 1);
+	if (blx__buf_ok(&text)) {
+		rv = sd_bus_message_append(m, "s", (const char *)text.data);
+	}
+	blx__buf_finish(&text);
+	return rv;
+}
+
+static int add_words(sd_bus_message *m, const char *const *argv)
+{
+	int rv = sd_bus_message_append(m, "s", argv[0]);
+	size_t i;
+
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'a', "s");
+	for (i = 0; rv >= 0 && argv[i] != NULL; i++) {
+		rv = add_word(m, argv[i]);
+	}
+	return rv < 0 ? rv : sd_bus_message_close_container(m);
+}
+
+/* Adds one command line as "Exec…". */
+static int add_exec(sd_bus_message *m, const char *name, const char *const *argv)
+{
+	int rv = sd_bus_message_open_container(m, 'r', "sv");
+	size_t i;
+
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "s", name);
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'v', "a(sasb)");
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'a', "(sasb)");
+	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'r', "sasb");
+	rv = rv < 0 ? rv : add_words(m, argv);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "b", 0);
+	for (i = 0; rv >= 0 && i < 4; i++) {
+		rv = sd_bus_message_close_container(m);
+	}
+	return rv;
+}
+
+/* Replaces control characters, because systemd stores the description in a file of lines. */
+static int add_description(sd_bus_message *m, const char *description)
+{
+	char text[BLX_UNIT_NAME_SIZE];
+	size_t i;
+
+	(void)snprintf(text, sizeof text, "%s", description);
+	for (i = 0; text[i] != '\0'; i++) {
+		text[i] = (unsigned char)text[i] < ' ' || text[i] == 0x7f ? ' ' : text[i];
+	}
+	return sd_bus_message_append(m, "(sv)", "Description", "s", text);
+}
+
+static int begin(sd_bus *bus, const char *unit, const char *description, const char *collect,
+	sd_bus_message **m)
+{
+	int rv = sd_bus_message_new_method_call(
+		bus, m, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER, "StartTransientUnit");
+
+	rv = rv < 0 ? rv : sd_bus_message_append(*m, "ss", unit, "replace");
+	rv = rv < 0 ? rv : sd_bus_message_open_container(*m, 'a', "(sv)");
+	rv = rv < 0 ? rv : add_description(*m, description);
+	return rv < 0 ? rv : sd_bus_message_append(*m, "(sv)", "CollectMode", "s", collect);
+}
+
+static sd_bus_message *end(sd_bus_message *m, int rv)
+{
+	rv = rv < 0 ? rv : sd_bus_message_close_container(m);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "a(sa(sv))", 0);
+	return rv < 0 ? sd_bus_message_unref(m) : m;
+}
+
+sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bus *bus)
+{
+	const struct blx__unit_bus *owner = manager->owner;
+	const char *argv[] = {owner->guard_command, "guard", "--run-dir", owner->run_dir, NULL};
+	const char *last[] = {owner->guard_command, "guard", "--kill", "--run-dir", owner->run_dir,
+		"--manager", manager_name(manager), NULL};
+	sd_bus_message *m = NULL;
+	int rv = begin(bus, BLX__GUARD_UNIT, "Ends when the lease of this host does",
+		"inactive-or-failed", &m);
+
+	PRE(manager->owner->guard_command != NULL);
+
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStopPost", last);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "notify");
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NotifyAccess", "s", "main");
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)", "WatchdogUSec", "t", (uint64_t)60000000);
+	/* The killer must survive this signal. systemd sends SIGCONT after it. */
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WatchdogSignal", "i", SIGTERM);
+	/* A restart, as by needrestart, would restart every bound unit. */
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "RefuseManualStop", "b", 1);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "LimitMEMLOCK", "t", UINT64_MAX);
+	/* The killer and the last command end by themselves when all bound units are down. */
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "TimeoutStopUSec", "t", UINT64_MAX);
+	return end(m, rv);
+}
+
+void blx__unit_guard_offer(struct blx__unit_manager *manager)
+{
+	uint64_t now_ms = blx__mono_ms(manager->owner->env);
+	sd_bus *bus = blx__bus_get(manager->bus);
+	sd_bus_message *m;
+
+	if (bus == NULL || now_ms < manager->guard_due_ms ||
+		manager->owner->guard_command == NULL || !blx__unit_watches_have_gate(manager)) {
+		return;
+	}
+	manager->guard_due_ms = now_ms + GUARD_OFFER_MS;
+	m = blx__unit_guard_message(manager, bus);
+	if (m != NULL) {
+		(void)sd_bus_send(bus, m, NULL); /* systemd refuses it if the guard exists */
+	}
+	(void)sd_bus_message_unref(m);
+}
+
+static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
+	const struct blx__unit_setup *setup)
+{
+	const struct blx__unit_bus *owner = manager->owner;
+	const char *gate[] = {owner->guard_command, "gate", "--run-dir", owner->run_dir,
+		"--manager", manager->name, unit, NULL};
+	char epoch[64];
+	char node[TEXT_SIZE];
+	char service[TEXT_SIZE];
+	int rv;
+
+	(void)snprintf(epoch, sizeof epoch, "BLIXARD_EPOCH=%" PRIu64, setup->epoch);
+	(void)snprintf(node, sizeof node, "BLIXARD_NODE=%s", setup->node);
+	(void)snprintf(service, sizeof service, "BLIXARD_SERVICE=%s", setup->service);
+	rv = sd_bus_message_append(m, "(sv)", "Environment", "as", 3, epoch, node, service);
+	if (rv < 0 || !setup->exclusive) {
+		return rv;
+	}
+	INVARIANT(owner->guard_command != NULL); /* without a gate it could run twice */
+	/* The gate runs without the unit's confinement, and not as its user. systemd 252 forgets
+	 * ExecConditionEx, which has a flag for that, at each reload. */
+	rv = add_exec(m, "ExecCondition", gate);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "PermissionsStartOnly", "b", 1);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "BindsTo", "as", 1, BLX__GUARD_UNIT);
+	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
+}
+
+sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const char *unit, const struct blx__unit_setup *setup, const char *user)
+{
+	sd_bus_message *m = NULL;
+	/* The unit of a service that failed is kept until the next start, so that its cause
+	 * can be read. */
+	int rv = begin(bus, unit, setup->service,
+		setup->node != NULL ? "inactive" : "inactive-or-failed", &m);
+
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "exec");
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
+	if (rv >= 0 && user[0] != '\0') {
+		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
+	}
+	if (rv >= 0 && setup->stop_timeout_ms > 0) {
+		rv = sd_bus_message_append(
+			m, "(sv)", "TimeoutStopUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000);
+	}
+	if (rv >= 0 && setup->env != NULL) {
+		rv = sd_bus_message_open_container(m, 'r', "sv");
+		rv = rv < 0 ? rv : sd_bus_message_append(m, "s", "Environment");
+		rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'v', "as");
+		rv = rv < 0 ? rv : sd_bus_message_append_strv(m, (char **)(uintptr_t)setup->env);
+		rv = rv < 0 ? rv : sd_bus_message_close_container(m);
+		rv = rv < 0 ? rv : sd_bus_message_close_container(m);
+	}
+	if (rv >= 0 && setup->node != NULL) {
+		rv = add_setup(manager, m, unit, setup);
+	}
+	return end(m, rv);
+}

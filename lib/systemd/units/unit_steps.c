@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The steps of an operation on a unit. Each one is a query and its answer. */
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "systemd/units/guard/list.h"
+#include "systemd/units/unit_doing.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+
+/* ---- queries -------------------------------------------------------------------- */
+
+static int on_job(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+	const char *path;
+
+	(void)error;
+	if (sd_bus_message_is_method_error(m, NULL)) {
+		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
+	} else if (sd_bus_message_read(m, "o", &path) < 0) {
+		blx__doing_fail(doing, BLX_EPROTO, "systemd did not return a job");
+	} else if ((doing->job = blx__strdup(path)) == NULL) {
+		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");
+	} else {
+		blx__doing_yield(doing);
+	}
+	return 0;
+}
+
+static int on_nothing(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+
+	(void)error;
+	if (sd_bus_message_is_method_error(m, NULL)) {
+		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
+	} else {
+		blx__doing_next(doing);
+	}
+	return 0;
+}
+
+static void sent(struct blx__doing *doing, int rv)
+{
+	if (rv < 0) {
+		blx__doing_fail_by(doing, NULL, -rv);
+	}
+}
+
+static void send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_handler_t cb)
+{
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	if (m == NULL) {
+		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");
+		return;
+	}
+	sent(doing, sd_bus_call_async(bus, &doing->slot, m, cb, doing, 0));
+	(void)sd_bus_message_unref(m);
+}
+
+void blx__doing_job(struct blx__doing *doing, const char *method)
+{
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, sd_bus_call_method_async(blx__bus_get(doing->manager->bus), &doing->slot,
+			    BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER, method, on_job, doing,
+			    "ss", doing->call->unit, "replace"));
+}
+
+/* ---- the steps ------------------------------------------------------------------ */
+
+/* The guard that existed has ended since, so the step is repeated to make another one. */
+static int on_guard_again(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit")) {
+		blx__doing_step(data);
+		return 0;
+	}
+	return on_job(m, data, error);
+}
+
+/* A guard that is ending is started again, which happens after its end. One that runs gets no job,
+ * because that job would wait for each bound unit that is stopping. */
+static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+	const char *state = "";
+
+	(void)error;
+	if (!sd_bus_message_is_method_error(m, NULL) &&
+		sd_bus_message_read(m, "v", "s", &state) > 0 && strcmp(state, "active") == 0) {
+		blx__doing_next(doing);
+		return 0;
+	}
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, bus == NULL ? -ENOTCONN
+				: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
+					  BLX__SD_PATH, BLX__SD_MANAGER, "StartUnit",
+					  on_guard_again, doing, "ss", BLX__GUARD_UNIT, "replace"));
+	return 0;
+}
+
+/* Usually the guard runs already. */
+static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+
+	if (!sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
+		return on_job(m, data, error);
+	}
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, bus == NULL ? -ENOTCONN
+				: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
+					  BLX__SD_PATH "/unit/blixard_2dguard_2eservice",
+					  "org.freedesktop.DBus.Properties", "Get", on_guard_state,
+					  doing, "ss", BLX__SD_UNIT, "ActiveState"));
+	return 0;
+}
+
+/* Refuses a unit that is only another name of this one, because two services must not share
+ * a unit. */
+static void on_cleared(struct blx__unit_clear *clear, const blx_unit_status *status)
+{
+	struct blx__doing *doing = clear->data;
+
+	doing->clearing = false;
+	if (status != NULL && status->id[0] != '\0' && strcmp(status->id, doing->call->unit) != 0) {
+		blx__doing_fail(doing, BLX_EINVAL, "is another name of %.120s here: use that one",
+			status->id);
+		return;
+	}
+	blx__doing_next(doing);
+}
+
+static void step_clear(struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+
+	PRE(!doing->clearing);
+
+	if (call->setup == NULL || call->setup->node == NULL) {
+		blx__doing_next(doing);
+		return;
+	}
+	doing->clear = (struct blx__unit_clear){.cb = on_cleared, .data = doing};
+	doing->clearing = true;
+	blx__unit_clear_begin(&doing->clear, blx__bus_get(doing->manager->bus), call->unit);
+}
+
+static bool is_transient(const struct blx__unit_call *call)
+{
+	return call->setup != NULL && call->setup->argv != NULL;
+}
+
+static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
+{
+	if (error->code != 0) {
+		blx__doing_fail(gater->data, error->code, "%s", error->message);
+	} else {
+		blx__doing_step(gater->data);
+	}
+}
+
+/* A start needs the binding to the guard. No later drop-in can undo that. */
+static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+
+	doing->reading = false;
+	if (status == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+		return;
+	}
+	switch (blx__unit_gater_step(&doing->gater, status, &read->facts, &doing->error)) {
+	case BLX__GATER_READ:
+		blx__doing_step(doing);
+		break;
+	case BLX__GATER_WRITES:
+	case BLX__GATER_RELOADS:
+		blx__doing_yield(doing);
+		break;
+	case BLX__GATER_FAILED:
+		blx__doing_finish(doing);
+		break;
+	case BLX__GATER_DONE:
+		if (doing->gater.is_pending && !read->facts.loaded.is_bound) {
+			blx__doing_fail(doing, BLX_EINVAL, BLX__GATE_IGNORED);
+		} else {
+			blx__doing_next(doing);
+		}
+		break;
+	}
+}
+
+static void step_files(struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+
+	if (call->setup != NULL && call->setup->node != NULL && !call->setup->exclusive) {
+		blx__doing_release(doing);
+		return;
+	}
+	if (call->setup == NULL || !call->setup->exclusive) {
+		blx__doing_next(doing);
+		return;
+	}
+	if (blx__unit_fence_set(
+		    doing->manager, call->unit, call->setup->stop_timeout_ms, &doing->error) != 0) {
+		blx__doing_finish(doing);
+		return;
+	}
+	if (doing->gater.manager == NULL) {
+		doing->gater = (struct blx__unit_gater){.manager = doing->manager,
+			.unit = call->unit,
+			.stop_timeout_ms = call->setup->stop_timeout_ms,
+			.is_command = is_transient(call),
+			.cb = on_gater,
+			.data = doing};
+		blx__unit_watches_retime(doing->manager, call->unit, call->setup->stop_timeout_ms);
+	}
+	blx__doing_read(doing, on_gate_read);
+}
+
+static int on_transient(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+
+	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists") &&
+		doing->call->setup->node != NULL) {
+		blx__doing_exists(doing);
+		return 0;
+	}
+	return on_job(m, data, error);
+}
+
+static void step_ask(struct blx__doing *doing)
+{
+	static const char *const methods[] = {[BLX_UNIT_START] = "StartUnit",
+		[BLX_UNIT_STOP] = "StopUnit",
+		[BLX_UNIT_RESTART] = "RestartUnit",
+		[BLX_UNIT_RELOAD] = "ReloadUnit"};
+	struct blx__unit_call *call = doing->call;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+
+	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
+		is_transient(call)) {
+		send(doing,
+			blx__unit_transient_message(
+				doing->manager, bus, call->unit, call->setup, doing->user),
+			on_transient);
+		return;
+	}
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	if (call->verb == BLX_UNIT_RESET_FAILED) {
+		sent(doing, sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, BLX__SD_PATH,
+				    BLX__SD_MANAGER, "ResetFailedUnit", on_nothing, doing, "s",
+				    call->unit));
+	} else if (call->verb == BLX_UNIT_KILL) {
+		sent(doing, sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, BLX__SD_PATH,
+				    BLX__SD_MANAGER, "KillUnit", on_nothing, doing, "ssi",
+				    call->unit, "all", SIGKILL));
+	} else {
+		blx__doing_job(doing, methods[call->verb]);
+	}
+}
+
+void blx__doing_step(struct blx__doing *doing)
+{
+	const struct blx__unit_setup *setup = doing->call->setup;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+
+	PRE(doing->job == NULL); /* the step before is over */
+
+	if (doing->call->verb == BLX__UNIT_RELEASE) {
+		blx__doing_release(doing);
+		return;
+	}
+	if (bus == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the service manager cannot be reached");
+		return;
+	}
+	if (!blx__doing_has_turn(doing)) {
+		return;
+	}
+	switch (doing->step) {
+	case STEP_GUARD:
+		if (setup == NULL || !setup->exclusive) {
+			blx__doing_next(doing);
+		} else if (doing->manager->owner->guard_command == NULL) {
+			blx__doing_fail(doing, BLX_EINVAL,
+				"exclusive, and cannot run without a guard; give the member the "
+				"path of the blixard command");
+		} else {
+			send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+		}
+		break;
+	case STEP_STOP:
+		blx__doing_stop(doing);
+		break;
+	case STEP_CLEAR:
+		step_clear(doing);
+		break;
+	case STEP_FORGET:
+		blx__doing_forget(doing);
+		break;
+	case STEP_FILES:
+		step_files(doing);
+		break;
+	case STEP_ASK:
+		step_ask(doing);
+		break;
+	case STEP_LOOK:
+		blx__doing_look(doing);
+		break;
+	case STEP_END:
+		blx__doing_finish(doing);
+		break;
+	}
+}
+
+void blx__doing_next(struct blx__doing *doing)
+{
+	PRE(doing->step < STEP_END);
+
+	doing->step++;
+	blx__doing_step(doing);
+}
