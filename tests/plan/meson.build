@@ -24,7 +24,7 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'service', 'shutdown', 'stale-status',
+    'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']
