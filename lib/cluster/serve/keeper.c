@@ -213,11 +213,12 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 	struct blx__response response = {.revision = blx__machine_revision(keeper->group->machine)};
 	uint64_t id;
 
-	PRE(blx__group_is_leader(keeper->group));
-
 	if (!blx__machine_is_primary(keeper->group->machine)) {
 		blx__request_fail(request, BLX_EREADONLY,
 			"renew a lease: this cluster is not the primary; renew it there");
+	} else if (!blx__group_is_leader(keeper->group)) {
+		blx__request_fail(request, BLX_ENOTLEADER,
+			"renew a lease: %s is no longer the leader", keeper->group->identity->name);
 	} else if (!id_of(request, &id) || !follow(keeper)) {
 		blx__request_fail(request, BLX_ENOMEM, "renew a lease: out of memory");
 	} else if (!blx__leases_keep(&keeper->leases, id)) {

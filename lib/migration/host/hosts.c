@@ -220,8 +220,12 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__response response = {.revision = blx__machine_revision(hosts->group->machine)};
 
-	PRE(blx__group_is_leader(hosts->group));
-
+	if (!blx__group_is_leader(hosts->group)) {
+		blx__request_fail(request, BLX_ENOTLEADER,
+			"renew a host lease: %s is no longer the leader",
+			hosts->group->identity->name);
+		return;
+	}
 	if (!refuse_unless_primary(hosts, request)) {
 		blx__request_finish(request, &response);
 	}
