@@ -4,13 +4,13 @@
 inc_tests = include_directories('.')
 
 # The code of unit tests runs once, so optimizing it takes longer than it saves. The library that they
-# test keeps its optimization. mold links their 250 programs several times as fast as the default.
-# With some layouts, mold 1.10 puts unmapped memory into the RELRO segment, and the program cannot start.
+# test keeps its optimization. gold links their 250 programs faster than the default.
+# mold 1.10 is faster still, but with some layouts it never ends.
 # scripts/test compiles most of them only under sanitizers, where it passes -Wno-error for the rest.
 dep_criterion = declare_dependency(dependencies: dependency('criterion'),
   compile_args: (get_option('optimization') == '0' ? [] : ['-O0', '-U_FORTIFY_SOURCE']) +
     (get_option('werror') ? ['-Werror'] : []),
-  link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=mold', '-Wl,-z,norelro'))
+  link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=gold'))
 
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/pipe_net.c',
     'support/port.c', 'support/rules.c', 'support/scarce.c', 'support/test.c'),
