@@ -11,7 +11,8 @@ soversion = '0'
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments([
   '-D_GNU_SOURCE',
-  '-fvisibility=hidden',
+  # The modules call each other's functions, so the version scripts of lib/ decide what is exported.
+  '-fno-semantic-interposition',
   '-fno-strict-aliasing',
   '-Wmissing-prototypes',
   '-Wstrict-prototypes',
