@@ -66,10 +66,12 @@ if with_cli
   dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
   dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))
   dep_edit = dependency('libedit', version: '>= 3.1', required: get_option('editline'))
-  subdir('cli')
   if dep_systemd.found()
+    subdir('daemons/agentd')
+    subdir('daemons/helper')
     subdir('helper')
   endif
+  subdir('cli')
   subdir('data')
 endif
 if is_alone

@@ -4,7 +4,7 @@ foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near',
   'scrape', 'timeline', 'trim', 'txn_file', 'utc', 'import_file', 'plan', 'words']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
-      include_directories: [inc_tests, include_directories('../../cli')],
+      include_directories: [inc_tests, inc_cli],
       dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_criterion, dep_threads],
       link_with: [lib_cli_core, lib_test_support]),
     suite: 'cli')

@@ -65,7 +65,7 @@ def entries(ref):
 def tests(ref):
     tested = names_in("tests/**/*.c", "examples/reference/*.c")
     tested |= {struct["init"] for struct in ref.api["structs"]}  # by inits()
-    command = names_in("cli/*.c")
+    command = names_in("cli/**/*.c")
     for name, (script, verb) in BY_COMMAND.items():
         if name not in command or verb not in (root / script).read_text():
             yield f"{script} does not reach {name}"

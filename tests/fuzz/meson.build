@@ -5,8 +5,8 @@ fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', '
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
   'token', 'txnfile', 'wal', 'wire']
 fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/wal/fake.c',
-  '../../cli/config.c', '../../cli/near.c', '../../cli/opt.c', '../../cli/txn_file.c',
-  '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/words.c')
+  '../../cli/node/config.c', '../../cli/frame/near.c', '../../cli/frame/opt.c', '../../cli/txn_file.c',
+  '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/shell/words.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
@@ -17,7 +17,8 @@ fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_ho
   lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_base]
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../cli')],
+  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../cli',
+    '../../cli/frame', '../../cli/node', '../../cli/shell')],
   dependencies: fuzz_deps)
 
 fuzz_replay = executable('fuzz-replay', files('replay.c'),

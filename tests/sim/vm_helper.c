@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blixard-helper. As in helper/, each verb is a step that looks at the process and is repeated
+ * blixard-helper. As in the real one, each verb is a step that looks at the process and is repeated
  * until it has a result. The helper may die before or after any step.
  */
 #include "vms.h"

@@ -44,7 +44,7 @@ enum sim_process_state {
 	SIM_PROCESS_SENT
 };
 
-/* As in helper/qemu.h. */
+/* As in daemons/helper/qemu.h. */
 enum sim_role { SIM_ROLE_NONE, SIM_ROLE_RECEIVING, SIM_ROLE_ARRIVED, SIM_ROLE_SENDING };
 
 struct sim_process {

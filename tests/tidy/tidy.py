@@ -46,9 +46,9 @@ UNPLAIN = ("anew", "begins so", "in silence", "is to be had", "is told", "it goe
            "so many", "somebody", "the one that", "the one who", "there was", "whoever",
            "yet to come")
 PLAIN_IN = ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs/", "include/",
-            "lib/", "compat/", "cli/", "helper/")
+            "lib/", "compat/", "cli/", "daemons/")
 
-C_DIRS = ("include", "lib", "compat", "cli", "helper", "examples", "tests", "bench")
+C_DIRS = ("include", "lib", "compat", "cli", "daemons", "examples", "tests", "bench")
 SKIPPED_DIRS = {".git", "subprojects", "__pycache__"}
 
 faults = []
@@ -343,7 +343,7 @@ def check_file(root, path, layers):
         return
     check_sizes(path, text)
     check_functions(path, text)
-    if path.startswith(("lib/", "cli/", "helper/")):
+    if path.startswith(("lib/", "cli/", "daemons/")):
         check_prose(path, text)
     if path.startswith("lib/"):
         check_includes(path, text, layers)
