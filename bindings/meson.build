@@ -4,8 +4,9 @@ python3 = find_program('python3')
 # The public interface for programs: see api/README.md.
 api_json = custom_target('api.json', output: 'api.json',
   command: [python3, files('api/api_json.py'), meson.project_source_root(), '@OUTPUT@'],
-  depend_files: [public_headers, sim_headers, files('api/headers.py', 'api/rules.py', '../lib/libblixard.sym',
-    '../lib/libblixard-client.sym', '../lib/libblixard-sim.sym', '../docs/symbols-in-versions')],
+  depend_files: [public_headers, ops_headers, sim_headers, files('api/headers.py', 'api/rules.py', '../lib/libblixard.sym',
+    '../lib/libblixard-client.sym', '../lib/libblixard-ops.sym', '../lib/libblixard-sim.sym',
+    '../docs/symbols-in-versions')],
   install: true, install_dir: get_option('datadir') / 'blixard', install_tag: 'devel')
 
 # The package for Python, which pip installs: see python/README.md.

@@ -52,7 +52,7 @@ cli_verbs += files('apply.c', 'constraints.c', 'definition.c', 'diff.c', 'kv_exp
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_http, cli_runner,
   files(dep_curses.found() ? 'screen.c' : 'screen_none.c'),
   include_directories: inc_cli,
-  dependencies: [dep_blixard, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
+  dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
   install: true)
 
 if dep_systemd.found()

@@ -27,11 +27,14 @@ public_headers = files(
   'blixard/vm.h',
   'blixard/watch.h',
 )
+ops_headers = files(
+  'blixard/blixard-ops.h',
+)
 sim_headers = files('blixard/sim.h', 'blixard/testcluster.h')
 if is_alone and with_sim
   install_headers(sim_headers, subdir: 'blixard')
 endif
 if is_alone
-  install_headers(public_headers, subdir: 'blixard')
+  install_headers(public_headers, ops_headers, subdir: 'blixard')
   install_headers('blixard/deprecated/names.h', subdir: 'blixard/deprecated')
 endif

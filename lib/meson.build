@@ -134,3 +134,29 @@ if with_sim and is_alone
     description: 'libblixard with simulated clusters, for the tests of programs',
     libraries: ['-L${libdir}', '-lblixard-sim'])
 endif
+
+# The tools of an operator, on the public calls alone. The static form names no library, so that it
+# also serves a program that links libblixard-client.
+subdir('ops')
+ops_library = {'link_whole': lib_ops, 'dependencies': ops_deps}
+if is_alone or not is_shared
+  link_blixard_ops = static_library('blixard-ops', link_with: lib_base, kwargs: ops_library,
+    install: is_alone)
+endif
+if is_alone or is_shared
+  link_blixard_ops = shared_library('blixard-ops', kwargs: ops_library,
+    link_with: [link_blixard, lib_base],
+    link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-ops.sym',
+    link_depends: files('libblixard-ops.sym'),
+    soversion: soversion, version: library_version, install: true)
+endif
+dep_blixard_ops = declare_dependency(link_with: link_blixard_ops, dependencies: dep_blixard)
+meson.override_dependency('libblixard-ops', dep_blixard_ops)
+if is_alone
+  pkgconfig.generate(
+    name: 'libblixard-ops',
+    filebase: 'libblixard-ops',
+    description: 'The tools of an operator of blixard clusters, as calls for daemons',
+    libraries: ['-L${libdir}', '-lblixard-ops'],
+    requires: ['libblixard'])
+endif

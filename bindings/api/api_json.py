@@ -34,7 +34,7 @@ class Api:
         self.found = Headers(root / "include")
         self.since = releases(root)
         self.libraries = {name: exported(root, name)
-                          for name in ("libblixard", "libblixard-client")}
+                          for name in ("libblixard", "libblixard-client", "libblixard-ops")}
         self.libraries["libblixard-sim"] = \
             self.libraries["libblixard"] | exported(root, "libblixard-sim")
         self.names = {function["name"] for function in self.found.functions}

@@ -84,8 +84,7 @@ def summary_of(comment, otherwise=""):
 
 
 def header_page(header):
-    return {"blixard.h": "libblixard", "blixard-client.h": "libblixard-client"}.get(
-        header, f"blx_{header}")
+    return "lib" + header[:-2] if header.startswith("blixard") else f"blx_{header}"
 
 
 def see_also(pages):

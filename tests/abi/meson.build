@@ -14,5 +14,5 @@ if cc.sizeof('void *') == 8 and meson.can_run_host_binaries()
     suite: 'headers')
 endif
 test('abi-api', find_program('api.py'),
-  args: [meson.project_source_root(), api_json, link_blixard, link_blixard_client,
+  args: [meson.project_source_root(), api_json, link_blixard, link_blixard_client, link_blixard_ops,
     with_sim ? lib_blixard_sim : []], suite: 'headers')

@@ -18,8 +18,9 @@ def exported(root):
     """The same, from the library."""
     headers = "".join(path.read_text() for path in root.glob("include/blixard/*.h"))
     deprecated = re.findall(r'BLX_DEPRECATED\("[^"]*"\)[^;(]*\b(blx_\w+)\(', headers)
-    scripts = "".join((root / f"lib/{name}.sym").read_text() for name in ("libblixard", "libblixard-sim"))
-    nodes = re.findall(r"BLX_(?:SIM_)?([\d.]+) \{(.*?)\}", scripts, re.S)
+    scripts = "".join((root / f"lib/{name}.sym").read_text()
+                      for name in ("libblixard", "libblixard-ops", "libblixard-sim"))
+    nodes = re.findall(r"BLX_(?:OPS_|SIM_)?([\d.]+) \{(.*?)\}", scripts, re.S)
     return {name: (release, name in deprecated)
             for release, body in nodes for name in re.findall(r"\bblx_\w+", body)}
 

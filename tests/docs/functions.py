@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""functions.py SOURCE_ROOT API_JSON [EXAMPLES [SHARED_LIBRARY]]: each function has a complete entry
-and a test, and the examples print what examples.txt has.
+"""functions.py SOURCE_ROOT API_JSON [EXAMPLES [SHARED_LIBRARY...]]: each function has a complete
+entry and a test, and the examples print what examples.txt has.
 
 tests/abi/api.py checks that ownership, errors and thread safety are known for each function.
 """
@@ -105,4 +105,4 @@ def examples(program):
 
 made = reference.Reference(root, sys.argv[2])
 common.finish([*entries(made), *tests(made), *(examples(sys.argv[3]) if sys.argv[3:] else []),
-               *(inits(made, sys.argv[4]) if sys.argv[4:] else [])])
+               *(fault for path in sys.argv[4:] for fault in inits(made, path))])

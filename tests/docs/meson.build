@@ -2,12 +2,12 @@
 docs_root = meson.project_source_root()
 docs_examples = executable('docs-examples', files('examples.c'), reference_examples,
   include_directories: include_directories('../../examples/reference'),
-  dependencies: [dep_blixard, dep_threads])
+  dependencies: [dep_blixard_ops, dep_threads])
 
 test('docs-verbs', python3, args: [files('verbs.py'), docs_root, blixard_exe], suite: 'docs')
 test('docs-functions', python3,
   args: [files('functions.py'), docs_root, api_json, docs_examples,
-    with_sim ? lib_blixard_sim : link_blixard],
+    with_sim ? lib_blixard_sim : link_blixard, link_blixard_ops],
   suite: 'docs', timeout: 120)
 test('docs-pages', python3,
   args: [files('pages.py'), docs_root, api_json, meson.project_build_root() / 'docs', blixard_exe],

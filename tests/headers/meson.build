@@ -15,7 +15,7 @@ if clang.found()
   header_compilers += { 'clang-c99': [clang.full_path(), '-std=c99'] }
 endif
 
-foreach file : public_headers + sim_headers
+foreach file : public_headers + ops_headers + sim_headers
   header = import('fs').stem(file)
   foreach dialect, command : header_compilers
     language = dialect.startswith('cpp') ? 'c++' : 'c'

@@ -18,6 +18,9 @@ WITH_CLIENT = {"systemd/api", "cluster/embed", "sim/testing"}
 ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
            "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql"),
            "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}
+# libblixard-ops has its own copy of these.
+STATELESS = {f"core/base/{name}.h" for name in (
+    "base64", "c_locale", "error", "list", "opts", "redact", "shorten", "time")}
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
 PURE_LIBC = {"arpa/inet.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "pthread.h", "stdarg.h",
              "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h",
@@ -148,6 +151,8 @@ def check_own_include(path, line, layer, name, layers):
         fault(path, line, f'"{name}" is of no layer')
     elif layers.index(other) > layers.index(layer):
         fault(path, line, f'{layer}/ includes "{name}", which stands above it')
+    elif layer == "ops" and other != "ops" and name not in STATELESS:
+        fault(path, line, f'ops/ has only public calls and helpers without state, not "{name}"')
     elif other in CLIENT and layer not in CLIENT | WITH_CLIENT:
         fault(path, line, f'{layer}/ is of the member and includes "{name}", which is for clients')
     elif layer in PURE and other not in PURE | {"core/base"}:
@@ -271,11 +276,16 @@ def check_names(root, sym, headers, where, library):
 
 
 CLIENT_HEADER = "blixard/blixard-client.h"
+OPS_HEADER = "blixard/blixard-ops.h"
 SIM_HEADERS = {"blixard/sim.h", "blixard/testcluster.h"}
 
 
 def check_libraries(root, library, client_library):
     headers = set(files_of(os.path.join(root, "include")))
+    if OPS_HEADER in headers:
+        ops = included(root, OPS_HEADER) - included(root, "blixard/blixard.h")
+        check_names(root, "lib/libblixard-ops.sym", ops, OPS_HEADER, None)
+        headers -= ops
     check_names(root, "lib/libblixard.sym", headers - SIM_HEADERS, "include/blixard", library)
     if headers & SIM_HEADERS:
         check_names(root, "lib/libblixard-sim.sym", headers & SIM_HEADERS,

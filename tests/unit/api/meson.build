@@ -64,7 +64,7 @@ test('unit-api-watch-start',
 # Every public function in every state: the table is written from the headers.
 states_table = custom_target('states_table.c', output: 'states_table.c',
   input: ['states_table.py', '../../../lib/libblixard.sym'],
-  depend_files: public_headers,
+  depend_files: public_headers + ops_headers,
   command: [find_program('python3'), '@INPUT0@', meson.project_source_root() / 'include',
     '@INPUT1@', '@OUTPUT@'])
 foreach name : ['states', 'cancel']

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * libblixard-ops has the tools of an operator as calls, so that a daemon can offer what the command
+ * offers. This header declares everything that the library has. The rules of blixard.h hold here.
+ *
+ * The library is built on the public calls of libblixard, and its shared form needs libblixard. Do
+ * not give it a handle of the shared libblixard-client.
+ *
+ * The library allocates with malloc(), also after blx_allocator_set(). Each result has its own
+ * function that frees it.
+ */
+#ifndef BLIXARD_BLIXARD_OPS_H
+#define BLIXARD_BLIXARD_OPS_H
+
+#include <blixard/blixard.h>
+
+#endif
