@@ -20,7 +20,6 @@ lib_test_support = static_library('blx-test-support', files('support/desk.c', 's
 member_libs = blixard_layers + [lib_test_support]
 member_deps = [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_threads]
 
-# Each layer's tests are programs of their own: tests/unit/<layer>/test_<file>.c.
 subdir('unit')
 subdir('compat')
 if with_sim

@@ -30,7 +30,7 @@
  *	may_forget          a FORGET is under way
  *	commits             not in the library: the number of commits so far
  *
- * The model leaves out shared locks, gates and moves of slots. tests/unit/machine covers them.
+ * The model leaves out shared locks, gates and moves of slots. tests/unit/store/machine covers them.
  *
  * Why it holds for any number of groups and transactions:
  *

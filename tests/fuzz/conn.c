@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "core/rpc/conn.h"
 #include "core/rpc/proof.h"
-#include "unit/wal/fake.h"
+#include "unit/cluster/wal/fake.h"
 
 #include <string.h>
 

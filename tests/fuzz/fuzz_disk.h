@@ -4,7 +4,7 @@
 #ifndef BLX_TESTS_FUZZ_DISK_H
 #define BLX_TESTS_FUZZ_DISK_H
 
-#include "unit/wal/fake.h"
+#include "unit/cluster/wal/fake.h"
 
 /* Makes the k-th call to the disk from now on fail with BLX_EIO, from 1. 0: none fails. Calls that
  * read count, too. */

@@ -4,7 +4,7 @@
 fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
   'token', 'txnfile', 'wal', 'wire']
-fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/wal/fake.c',
+fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/cluster/wal/fake.c',
   '../../cli/node/config.c', '../../cli/frame/near.c', '../../cli/frame/opt.c', '../../cli/txn_file.c',
   '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/shell/words.c')
 foreach name : fuzz_names

@@ -5,7 +5,7 @@
 
 #include "cluster.h"
 
-#include "../unit/watch/feed.h"
+#include "../unit/store/watch/feed.h"
 #include "migration/host/agent.h"
 #include "migration/host/reconcile.h"
 

@@ -11,8 +11,8 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
 endforeach
 
 plan_story = executable('plan-story', files('cluster.c', 'facts.c', 'lag.c', 'regions.c', 'story.c',
-    '../unit/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
+    '../unit/store/watch/feed.c'),
+  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
   link_with: member_libs, dependencies: member_deps)
 foreach name : [
     'adoption', 'beside', 'companion',
@@ -40,14 +40,14 @@ foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'ro
 endforeach
 
 plan_operator = executable('plan-operator', files('cluster.c', 'lag.c', 'operator.c', 'regions.c',
-    '../unit/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
+    '../unit/store/watch/feed.c'),
+  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-operator', plan_operator, suite: 'unit')
 
 # With no arguments it is small. CONTRIBUTING.md has the full size.
-plan_scale = executable('plan-scale', files('crowd.c', 'scale.c', '../unit/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/watch')],
+plan_scale = executable('plan-scale', files('crowd.c', 'scale.c', '../unit/store/watch/feed.c'),
+  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
   link_with: member_libs, dependencies: member_deps)
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
 test('plan-scale-sharded', plan_scale, args: ['300', '6', '3'], suite: 'unit', timeout: 120)

@@ -60,7 +60,7 @@ endforeach
 
 test('sim-author',
   executable('test-sim-author',
-    files('author.c', 'test_author.c', '../unit/machine/entries.c', '../unit/machine/groups.c'),
+    files('author.c', 'test_author.c', '../unit/store/machine/entries.c', '../unit/store/machine/groups.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_machine, lib_record, lib_store, lib_base, lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),

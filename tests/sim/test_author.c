@@ -4,7 +4,7 @@
 #include "store/machine/region/region_timeline.h"
 #include "store/record/settings.h"
 #include "support/test.h"
-#include "unit/machine/groups.h"
+#include "unit/store/machine/groups.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "unit/snapshot/images.h"
-#include "unit/snapshot/saved.h"
+#include "unit/cluster/snapshot/images.h"
+#include "unit/cluster/snapshot/saved.h"
 
 /* A load without a known CRC includes SQLite's check of the pages. */
 static void check(struct blx__image *image)

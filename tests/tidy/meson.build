@@ -14,13 +14,13 @@ test('tidy-links-itself', python, args: [files('test_links.py'), files('links.py
 test('tidy-format', find_program('../../scripts/format'), args: '--check', suite: 'tidy', timeout: 120)
 # Adds one thing of each kind to a copy of the tree; the second name is a program to link it like.
 foreach name, like : {
-    'counter': 'unit/embed/test-embed-life',
-    'cure': 'unit/raft/test-raft-guard_recv',
-    'decider': 'unit/embed/test-embed-life',
-    'driver': 'unit/embed/test-embed-life',
-    'guard': 'unit/embed/test-embed-life',
-    'field': 'unit/record/test-record-records',
-    'operation': 'unit/embed/test-embed-life'}
+    'counter': 'unit/cluster/embed/test-embed-life',
+    'cure': 'unit/cluster/raft/test-raft-guard_recv',
+    'decider': 'unit/cluster/embed/test-embed-life',
+    'driver': 'unit/cluster/embed/test-embed-life',
+    'guard': 'unit/cluster/embed/test-embed-life',
+    'field': 'unit/store/record/test-record-records',
+    'operation': 'unit/cluster/embed/test-embed-life'}
   test('tidy-walk-' + name, python,
     args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name,
       like],

@@ -85,10 +85,11 @@ class Selection(unittest.TestCase):
         self.assertEqual(selection.share_out(tests, tests), (tests[1:], tests))
 
     def test_no_unit_test_with_a_timeout_of_criterion_runs_at_idle_priority(self):
-        timed = [path for path in ROOT.glob("tests/unit/*/test_*.c") if ".timeout = " in path.read_text()]
+        timed = [path for path in ROOT.glob("tests/unit/**/test_*.c") if ".timeout = " in path.read_text()]
         self.assertTrue(timed)
+        prefixes = {"kv": "store", "placement": "plan", "scheduler": "plan"}
         for path in timed:
-            name = f"unit-{path.parent.name}-{path.stem.removeprefix('test_')}"
+            name = f"unit-{prefixes.get(path.parent.name, path.parent.name)}-{path.stem.removeprefix('test_')}"
             self.assertNotEqual(selection.Test(name, frozenset(["unit"]), True, ()).lane, selection.IDLE, path)
 
 

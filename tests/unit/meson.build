@@ -1,27 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
-layers = ['base', 'store', 'record', 'rpc', 'request', 'sys', 'wal', 'machine', 'watch', 'plan',
-  'snapshot', 'raft', 'net', 'group', 'serve', 'region', 'agentd', 'host', 'offline', 'embed', 'client', 'api', 'kit']
-if get_option('b_sanitize') == 'thread'
-  # The tests of all other layers run in one thread.
-  layers = ['base', 'sys', 'machine', 'embed', 'client', 'api', 'kit']
+# Each folder tests the folder of lib/ with the same path.
+folders = ['core/base', 'core/os', 'store/machine', 'cluster/embed', 'client/handle', 'client/api',
+  'client/kit', 'migration/api', 'systemd/api', 'service']
+if dep_systemd.found()
+  folders += 'systemd/units'
+endif
+# These tests run in one thread.
+if get_option('b_sanitize') != 'thread'
+  folders += ['core/rpc', 'store/kv', 'store/record', 'store/request', 'store/watch', 'cluster/wal',
+    'cluster/snapshot', 'cluster/sql', 'cluster/raft', 'cluster/net', 'cluster/group', 'cluster/plan',
+    'cluster/serve', 'cluster/region', 'cluster/offline', 'placement', 'migration/scheduler',
+    'migration/host', 'systemd/agentd']
 endif
 
 # What several test programs share is compiled once. A program takes it by "link_whole: fixtures[NAME]".
 fixtures = {}
 foreach name, sources : {
-    'entries': files('machine/entries.c'),
-    'feed': files('watch/feed.c'),
-    'one': files('api/one.c'),
-    'scratch': files('sys/scratch.c'),
-    'serve': files('serve/store.c'),
-    'wal': files('wal/fake.c', 'wal/world.c'),
+    'entries': files('store/machine/entries.c'),
+    'feed': files('store/watch/feed.c'),
+    'one': files('client/api/one.c'),
+    'scratch': files('core/os/scratch.c'),
+    'serve': files('cluster/serve/store.c'),
+    'wal': files('cluster/wal/fake.c', 'cluster/wal/world.c'),
   }
   fixtures += {name: static_library('blx-fixture-' + name, sources,
     include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)}
 endforeach
 
-foreach layer : layers
-  subdir(layer)
+foreach folder : folders
+  subdir(folder)
 endforeach
 if with_bench
   subdir('bench')

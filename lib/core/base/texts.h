@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Texts that people and programs search for in messages. They are part of the interface.
- * Each is defined only here. tests/unit/api/test_texts.c checks the exact words and that
+ * Each is defined only here. tests/unit/client/api/test_texts.c checks the exact words and that
  * each is used.
  */
 #ifndef BLX_BASE_TEXTS_H

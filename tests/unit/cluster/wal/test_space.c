@@ -1,0 +1,367 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the log takes on disk, and what it does when the disk is full. */
+#include "unit/cluster/wal/world.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct world *world;
+
+static void begin(void)
+{
+	world = malloc(sizeof *world);
+	world_init(world, 1);
+	world_create(world);
+}
+
+static void end(void)
+{
+	world_finish(world);
+	free(world);
+}
+
+static int admit(size_t len)
+{
+	return blx__wal_admit(world->wal, 1, len, BLX__WAL_TIER_ALL);
+}
+
+/* Another program takes all that the disk has. */
+static void fill_disk(void)
+{
+	world->fake.capacity = fake_used(&world->fake);
+	blx__wal_set_free(world->wal, 0);
+}
+
+/* Appends what is admitted until nothing is; then that the disk is full was told. */
+static void append_until_full(void)
+{
+	unsigned i;
+
+	for (i = 0; i < 2000; i++) {
+		int rv = admit(5000);
+
+		if (rv == 0) {
+			world_append(world, 0, 1, 5000);
+		} else if (rv == BLX_ENOSPC) {
+			break;
+		}
+		fake_step(&world->fake);
+	}
+	fake_run(&world->fake);
+	cr_assert_eq(admit(5000), BLX_ENOSPC);
+	cr_assert(world->full);
+	cr_assert_eq(world->acked, world->count, "what was admitted is on disk");
+	cr_assert_eq(world->fatals, 0);
+}
+
+/* ---- a disk that is full ---------------------------------------------------- */
+
+Test(space, what_was_admitted_is_written_on_a_full_disk, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	fill_disk();
+	append_until_full();
+	cr_assert_eq(blx__wal_space(world->wal, &error), BLX_ENOSPC);
+	cr_assert_not_null(strstr(error.message, "are free"), "%s", error.message);
+	cr_assert_not_null(strstr(error.message, DIR), "%s", error.message);
+	cr_assert_leq(fake_used(&world->fake), world->fake.capacity);
+	world_reopen(world);
+	world_close(world);
+}
+
+/* "free some space, it goes on by itself then" */
+Test(space, it_goes_on_by_itself_when_there_is_room, .init = begin, .fini = end)
+{
+	fill_disk();
+	append_until_full();
+	fake_advance_ms(&world->fake, 10 * BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_eq(admit(5000), BLX_ENOSPC);
+
+	world->fake.capacity += 4 * world->segment_size;
+	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_not(world->full);
+	cr_assert_eq(world->fulls, 1);
+	cr_assert_eq(admit(5000), 0);
+	world_append(world, 0, 1, 5000);
+	world_reopen(world);
+	world_close(world);
+}
+
+Test(space, terms_votes_and_a_snapshot_have_a_place_on_a_full_disk, .init = begin, .fini = end)
+{
+	uint64_t next;
+
+	fill_disk();
+	append_until_full();
+	cr_assert_eq(blx__wal_admit(world->wal, 1, 100, BLX__WAL_TIER_FREES), 0);
+	world_hard_state(world, 0, 1, 1);
+	fake_run(&world->fake);
+	cr_assert_eq(blx__wal_admit(world->wal, 1, 100, BLX__WAL_TIER_RAFT), 0);
+	world_hard_state(world, 0, 2, 2);
+	fake_run(&world->fake);
+	next = world->state[0].next;
+	world_snapshot(world, 0, next - 1, next - 1);
+	fake_run(&world->fake);
+	cr_assert_eq(world->acked, world->count);
+
+	/* What the snapshot is for is free now, with no more space of the disk. */
+	cr_assert_not(world->full);
+	cr_assert_eq(admit(5000), 0);
+	world_reopen(world);
+	world_close(world);
+}
+
+/* Its own log is all there is on the disk: it goes on for ever, if only it is compacted.
+ */
+Test(space, a_log_that_is_compacted_lives_on_a_full_disk, .init = begin, .fini = end)
+{
+	unsigned round;
+
+	fill_disk();
+	for (round = 0; round < 100; round++) {
+		uint64_t next;
+		unsigned i;
+
+		for (i = 0; i < 4; i++) {
+			cr_assert_eq(admit(5000), 0, "round %u", round);
+			world_append(world, 0, 1, 5000);
+			fake_run(&world->fake);
+		}
+		next = world->state[0].next;
+		world_snapshot(world, 0, next - 1, next - 1);
+		fake_run(&world->fake);
+	}
+	cr_assert_eq(world->acked, world->count);
+	cr_assert_leq(fake_used(&world->fake), world->fake.capacity);
+	world_reopen(world);
+	world_close(world);
+}
+
+Test(space, a_log_on_a_full_disk_is_opened, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+	unsigned i;
+
+	fill_disk();
+	append_until_full();
+	for (i = 0; i < 3; i++) {
+		world_close(world);
+		cr_assert_eq(world_open(world, false, &error), 0, "%s", error.message);
+		world_check(world);
+		cr_assert_eq(blx__wal_space(world->wal, &error), BLX_ENOSPC);
+		world_hard_state(world, 0, i + 1, 1);
+		fake_run(&world->fake);
+		cr_assert_eq(world->acked, 1);
+	}
+	world->fake.capacity = 0;
+	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_eq(admit(5000), 0);
+	world_close(world);
+}
+
+/* What asks for none has nowhere to go: it waits, and closing does not wait for it. */
+Test(space, what_has_no_place_waits_for_one_and_fails_at_close, .init = begin, .fini = end)
+{
+	size_t taken;
+
+	fill_disk();
+	append_until_full();
+	taken = world->count;
+	world_append(world, 0, 1, 60000);
+	fake_advance_ms(&world->fake, 2 * BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_eq(world->ended, taken);
+	world_close(world);
+	cr_assert_eq(world->ended, taken + 1);
+	cr_assert_eq(world->acked, taken);
+}
+
+/* One entry that is too large for the disk is refused; the others go on. */
+Test(space, a_large_entry_that_has_no_place_stops_no_other, .init = begin, .fini = end)
+{
+	unsigned i;
+
+	world_append(world, 0, 1, 100);
+	fake_run(&world->fake);
+	fill_disk();
+	cr_assert_eq(admit(200000), BLX_EBUSY);
+	fake_run(&world->fake);
+	cr_assert_eq(admit(200000), BLX_ENOSPC);
+	cr_assert_not(world->full);
+	for (i = 0; i < 5; i++) {
+		cr_assert_eq(admit(5000), 0);
+		world_append(world, 0, 1, 5000);
+		fake_run(&world->fake);
+	}
+	cr_assert_eq(world->acked, world->count);
+
+	world->fake.capacity += 400000;
+	blx__wal_set_free(world->wal, 400000);
+	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_neq(admit(200000), BLX_ENOSPC);
+	fake_run(&world->fake);
+	cr_assert_eq(admit(200000), 0);
+	world_append(world, 0, 1, 200000);
+	world_reopen(world);
+	world_close(world);
+}
+
+/* ---- what it takes ---------------------------------------------------------- */
+
+Test(space, it_takes_no_more_than_its_limit_while_it_is_compacted, .init = begin, .fini = end)
+{
+	uint64_t limit = 8 * world->segment_size;
+	uint64_t most = 0;
+	unsigned round;
+
+	blx__wal_set_limit(world->wal, limit);
+	for (round = 0; round < 300; round++) {
+		struct blx__wal_stats stats;
+
+		world_append(world, 0, 1, 3000);
+		fake_run(&world->fake);
+		stats = world_stats(world);
+		cr_assert_eq(stats.disk_bytes + 8192, fake_used(&world->fake), "and the mark");
+		most = stats.disk_bytes > most ? stats.disk_bytes : most;
+		if (stats.live_bytes >= limit / 2) {
+			uint64_t next = world->state[0].next;
+
+			world_snapshot(world, 0, next - 1, next - 1);
+			fake_run(&world->fake);
+		}
+	}
+	cr_assert_leq(most, limit);
+	cr_assert_gt(world_stats(world).segments_recycled, 5);
+	blx__wal_set_limit(world->wal, 3 * world->segment_size);
+	for (round = 0; round < 30; round++) {
+		world_append(world, 0, 1, 3000);
+		fake_run(&world->fake);
+	}
+	world_snapshot(world, 0, world->state[0].next - 1, world->state[0].next - 1);
+	fake_run(&world->fake);
+	cr_assert_leq(world_stats(world).disk_bytes, 3 * world->segment_size);
+	world_reopen(world);
+	cr_assert_eq(world_stats(world).disk_bytes + 8192, fake_used(&world->fake));
+	world_close(world);
+}
+
+Test(space, it_keeps_segments_within_its_slack_and_no_longer, .init = begin, .fini = end)
+{
+	uint64_t limit = 3 * world->segment_size;
+
+	blx__wal_set_limit(world->wal, limit);
+	blx__wal_set_slack(world->wal, limit);
+	while (world_stats(world).disk_bytes <= 2 * limit) {
+		world_append(world, 0, 1, 3000);
+		fake_run(&world->fake);
+	}
+
+	world_snapshot(world, 0, world->state[0].next - 1, world->state[0].next - 1);
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).disk_bytes, 2 * limit);
+
+	blx__wal_set_slack(world->wal, 0);
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).disk_bytes, limit);
+	world_reopen(world);
+	world_close(world);
+}
+
+/* One writer that waits for each write takes a block for each. */
+Test(space, small_batches_count_with_the_blocks_they_take, .init = begin, .fini = end)
+{
+	uint64_t before = world_stats(world).live_bytes;
+	unsigned i;
+
+	for (i = 0; i < 100; i++) {
+		world_append(world, 0, 1, 10);
+		fake_run(&world->fake);
+	}
+	cr_assert_geq(world_stats(world).live_bytes, before + UINT64_C(100) * 4096);
+	world_close(world);
+}
+
+/* ---- and all of it with crashes ---------------------------------------------- */
+
+static void work(struct blx__rng *rng, unsigned requests)
+{
+	unsigned i;
+
+	for (i = 0; i < requests && !world->fake.crashed; i++) {
+		uint64_t steps = blx__rng_below(rng, 4);
+
+		world_random(world, rng);
+		while (steps-- > 0 && fake_step(&world->fake)) {
+		}
+		if (blx__rng_below(rng, 10) == 0) {
+			fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+		}
+		if (blx__rng_below(rng, 20) == 0) {
+			uint64_t room = blx__rng_below(rng, 8) * world->segment_size / 2;
+
+			world->fake.capacity = fake_used(&world->fake) + room;
+		}
+	}
+}
+
+static void recover(struct blx__rng *rng, uint64_t seed)
+{
+	for (;;) {
+		blx_error error = BLX_ERROR_INIT;
+
+		fake_crash(&world->fake, rng);
+		if (blx__rng_below(rng, 4) == 0) {
+			world->fake.crash_at = world->fake.ops + 1 + blx__rng_below(rng, 6);
+		}
+		if (world_open(world, false, &error) == 0) {
+			break;
+		}
+		cr_assert(world->fake.crashed, "seed %llu: %s", (unsigned long long)seed,
+			error.message);
+	}
+	world_check(world);
+}
+
+Test(space, a_crash_at_any_call_on_a_disk_that_fills_and_empties_loses_nothing)
+{
+	uint64_t first = world_seed() != 0 ? world_seed() : 1;
+	uint64_t seed;
+	unsigned fulls = 0;
+
+	printf("seeds %llu to %llu\n", (unsigned long long)first, (unsigned long long)first + 299);
+	for (seed = first; seed < first + 300; seed++) {
+		struct blx__rng rng;
+		unsigned i;
+
+		begin();
+		blx__rng_init(&rng, seed);
+		world->asks = true;
+		for (i = 0; i < 6; i++) {
+			world->fake.crash_at = world->fake.ops + 20 + blx__rng_below(&rng, 120);
+			work(&rng, 80);
+			cr_assert(world->fatals == 0 || world->fake.crashed, "seed %llu: %s",
+				(unsigned long long)seed, world->fatal);
+			world->fake.crashed = true;
+			world_close(world);
+			recover(&rng, seed);
+			world->fatals = 0;
+		}
+		fulls += world->fulls;
+		world->fake.crash_at = 0;
+		world->fake.capacity = 0;
+		fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+		fake_run(&world->fake);
+		cr_assert_eq(admit(5000), 0, "seed %llu", (unsigned long long)seed);
+		world_append(world, 0, 1, 5000);
+		world_reopen(world);
+		world_close(world);
+		end();
+	}
+	cr_assert_gt(fulls, 100);
+}

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : ['agent', 'crash', 'hosts', 'vmm_socket']
+  test('unit-host-' + name,
+    executable('test-host-' + name, files('test_' + name + '.c'),
+      link_whole: fixtures['feed'],
+      include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../store/watch')],
+      link_with: member_libs, dependencies: member_deps),
+    suite: 'unit', timeout: 120)
+endforeach
