@@ -4,6 +4,12 @@ foreach name : ['hello', 'cluster', 'poll', 'tinyblix']
   examples += { name: executable('example-' + name, files(name + '.c'),
     dependencies: [dep_blixard], install: false) }
 endforeach
+# Each of these needs one module only.
+foreach name, module : {'config_store': dep_blixard, 'bin_packer': dep_blixard,
+    'unit_supervisor': dep_blixard}
+  examples += { name: executable('example-' + name, files(name + '.c'),
+    dependencies: [module], install: false) }
+endforeach
 subdir('loops')
 foreach name : with_sim ? ['fencing', 'testcluster'] : []
   examples += { name: executable('example-' + name, files(name + '.c'),

@@ -113,3 +113,6 @@ subdir('debian')
 subdir('verbs')
 subdir('surroundings')
 subdir('nemesis')
+if with_examples
+  subdir('examples')
+endif
