@@ -19,7 +19,7 @@ subdir('client/handle')
 subdir('client/api')
 subdir('client/kit')
 subdir('migration/api')
-subdir('service')
+subdir('service/api')
 # What a member needs in addition. Only systemd/api and cluster/embed know the layers of client.
 subdir('cluster/wal')
 subdir('cluster/snapshot')
@@ -32,6 +32,7 @@ subdir('cluster/shard')
 subdir('cluster/region')
 subdir('systemd/agentd')
 subdir('migration/host')
+subdir('service/host')
 subdir('cluster/offline')
 subdir('cluster/member')
 subdir('systemd/api')
@@ -43,8 +44,8 @@ subdir('sim/testing')
 blixard_layers = [lib_base, lib_store, lib_record, lib_os, lib_units, lib_rpc, lib_request,
   lib_machine, lib_watch, lib_plan, lib_placement, lib_scheduler, lib_client, lib_api, lib_kit,
   lib_migration_api, lib_service, lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group,
-  lib_serve, lib_shard, lib_region, lib_agentd, lib_host, lib_offline, lib_member, lib_units_api,
-  lib_embed]
+  lib_serve, lib_shard, lib_region, lib_agentd, lib_host, lib_service_host, lib_offline,
+  lib_member, lib_units_api, lib_embed]
 blixard_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
   dep_threads]
 project_numbers = meson.project_version().split('.')

@@ -564,6 +564,7 @@ void host_finish(struct host *host)
 static void host_begin(struct host *host)
 {
 	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
+	host->agent.vm_driver = &blx__driver_vm;
 	host->agent.vmm = &host->vmm;
 }
 

@@ -7,6 +7,7 @@
 
 #include "../unit/store/watch/feed.h"
 #include "migration/host/agent.h"
+#include "service/host/vm/vmm.h"
 #include "migration/host/reconcile.h"
 
 #define STEP_NS   (CLUSTER_S / 10)

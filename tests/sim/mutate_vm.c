@@ -2,7 +2,7 @@
 /* The planted faults of VMs; see mutate.h. */
 #include "mutate.h"
 
-#include "migration/host/vm/vm_job.h"
+#include "service/host/vm/vm_job.h"
 #include "migration/scheduler/deciders.h"
 #include "vms.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm_operators.h"
 
-#include "service/vm.h"
+#include "service/api/vm.h"
 #include "store/machine/command.h"
 #include "store/kv/slots.h"
 #include "meddler.h"

@@ -17,7 +17,7 @@
 #define SIM_VMS_H
 
 #include "manager.h"
-#include "migration/host/vm/vmm.h"
+#include "service/host/vm/vmm.h"
 #include "store/watch/history.h"
 
 #define SIM_HASHES      3    /* number 0 is no runner, or in a definition any runner */

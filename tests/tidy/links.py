@@ -73,7 +73,7 @@ CIRCLES = {
 
 
 # The last layer that a client needs, and the libraries that only a member needs.
-CLIENT_LAST = "service"
+CLIENT_LAST = "service/api"
 OF_MEMBER = ("libraft", "libsqlite3", "libsystemd")
 
 

@@ -13,7 +13,7 @@ import sys
 PURE = {"store/kv", "store/record", "store/machine", "store/watch", "cluster/plan", "placement",
         "migration/scheduler"}
 # These reach a member by requests only, and a member's own layers do not use them.
-CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service"}
+CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service/api"}
 WITH_CLIENT = {"systemd/api", "cluster/embed", "sim/testing"}
 ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
            "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql"),

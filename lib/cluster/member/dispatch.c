@@ -17,7 +17,7 @@
 #include "core/base/assert.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
-#include "migration/host/release.h"
+#include "service/host/release.h"
 
 #include <stddef.h>
 

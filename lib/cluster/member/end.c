@@ -163,7 +163,7 @@ static void shut_drain(struct blx__node *node)
 		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__vmm_socket_idle(&node->steward.helper) && blx__cuts_idle(&node->cuts) &&
+		blx__vmm_socket_idle(&node->helper) && blx__cuts_idle(&node->cuts) &&
 		!node->readdress.is_removing && blx__regions_idle(&node->regions) &&
 		blx__integrity_drain(&node->integrity)) {
 		shut_next(node);

@@ -12,6 +12,7 @@
 #include "migration/host/hosts.h"
 #include "migration/host/overseer.h"
 #include "migration/host/steward.h"
+#include "service/host/vm/vmm_socket.h"
 #include "cluster/net/server.h"
 #include "core/os/tls/keys.h"
 #include "core/os/tls/tls_files.h"
@@ -81,6 +82,7 @@ struct blx__node {
 	struct blx__hosts hosts;
 	struct blx__heard heard;
 	struct blx__steward steward;
+	struct blx__vmm_socket helper;
 	struct blx__overseer overseer;
 	struct blx__chronicle chronicle;
 

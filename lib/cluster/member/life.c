@@ -330,8 +330,12 @@ void blx__node_units(struct blx__node *node, struct blx__units *units)
 {
 	PRE(!node->group->raft_started);
 
-	blx__steward_units(&node->steward, units,
-		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET);
+	blx__steward_units(&node->steward, units);
+	blx__vmm_socket_init(&node->helper, node->group->env,
+		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET,
+		node->group->identity->address);
+	node->steward.agent.vm_driver = &blx__driver_vm;
+	node->steward.agent.vmm = &node->helper.vmm;
 }
 
 void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm)

@@ -170,8 +170,8 @@ static bool concerns(const struct blx__agent_wish *wish)
 /* The name of a removed VM may become that of a service. */
 static void choose_driver(struct blx__agent_entry *entry)
 {
-	if (entry->wish.vm) {
-		entry->driver = &blx__driver_vm;
+	if (entry->wish.vm && entry->agent->vm_driver != NULL) {
+		entry->driver = entry->agent->vm_driver;
 	} else if (entry->driver != &blx__driver_unit) {
 		entry->driver->end(entry);
 		entry->driver = &blx__driver_unit;

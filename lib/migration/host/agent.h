@@ -13,7 +13,6 @@
 
 #include "core/base/list.h"
 #include "core/base/metric.h"
-#include "migration/host/vm/vmm.h"
 #include "migration/scheduler/agent.h"
 #include "store/kv/mark.h"
 #include "store/kv/txn.h"
@@ -22,6 +21,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+struct blx__driver;
+struct blx__vmm;
 
 /* Maximum number of units that the agent manages. */
 #define BLX__AGENT_UNITS_MAX 16384
@@ -70,7 +72,9 @@ struct blx__agent {
 	const struct blx__agent_ops *ops;
 	void *data;
 	struct blx__units *units; /* borrowed */
-	struct blx__vmm *vmm;     /* borrowed; set it before the first look */
+	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
+	const struct blx__driver *vm_driver;
+	struct blx__vmm *vmm;
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;

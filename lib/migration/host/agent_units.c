@@ -106,8 +106,8 @@ static void on_found(void *data, const char *manager, const char *unit)
 	if (entry == NULL) {
 		return;
 	}
-	if (blx__vm_of_unit(unit, entry->service)) {
-		entry->driver = &blx__driver_vm;
+	if (agent->vm_driver != NULL && blx__vm_of_unit(unit, entry->service)) {
+		entry->driver = agent->vm_driver;
 	} else {
 		(void)snprintf(entry->service, sizeof entry->service, "%.*s",
 			(int)sizeof entry->service - 1, unit);

@@ -557,17 +557,13 @@ void blx__steward_begin(struct blx__steward *steward)
 	blx__catalog_observe(steward->group->catalog, &observer);
 }
 
-void blx__steward_units(
-	struct blx__steward *steward, struct blx__units *units, const char *vm_socket)
+void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 {
 	PRE(steward->units == NULL && units != NULL);
 
 	steward->units = units;
 	blx__agent_init(&steward->agent, &ops, steward, units, steward->group->identity->name);
 	blx__shutdown_init(&steward->shutdown, &steward->agent);
-	blx__vmm_socket_init(&steward->helper, steward->group->env, vm_socket,
-		steward->group->identity->address);
-	steward->agent.vmm = &steward->helper.vmm;
 }
 
 void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void *data)

@@ -15,7 +15,6 @@
 
 #include "migration/host/agent.h"
 #include "migration/host/shutdown.h"
-#include "migration/host/vm/vmm_socket.h"
 #include "core/base/buf.h"
 #include "store/machine/machine.h"
 #include "store/request/request.h"
@@ -30,7 +29,6 @@ struct blx__steward {
 	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
 	struct blx__agent agent;
 	struct blx__shutdown shutdown;
-	struct blx__vmm_socket helper;
 	struct blx__post wake;
 
 	/* The host lease. */
@@ -68,10 +66,8 @@ struct blx__steward {
 void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
 /* Starts to observe the machine. Call before any entry is applied. */
 void blx__steward_begin(struct blx__steward *steward);
-/* Makes this member a host. Takes ownership of units. Borrows vm_socket, the path at which
- * blixard-helper serves VMs. */
-void blx__steward_units(
-	struct blx__steward *steward, struct blx__units *units, const char *vm_socket);
+/* Makes this member a host. Takes ownership of units. */
+void blx__steward_units(struct blx__steward *steward, struct blx__units *units);
 
 /* Call on each tick. */
 void blx__steward_tick(struct blx__steward *steward);

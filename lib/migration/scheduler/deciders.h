@@ -48,7 +48,7 @@ void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves);
 /* Corrects the uses of record/use.h, after hosts or clients have changed their services. */
 void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Frees the addresses of removed VMs that no condition frees (scheduler/claims.h). */
+/* Frees the addresses of removed VMs that no condition frees (scheduler/vm/claims.h). */
 void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves);
 
 /* Says in the records of services which node a first start waits for, and where the unit of a

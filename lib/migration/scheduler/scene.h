@@ -130,7 +130,7 @@ struct blx__scene_use {
 	char host[BLX_NAME_SIZE];
 };
 
-/* scheduler/claims.h */
+/* scheduler/vm/claims.h */
 struct blx__scene_claim {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;

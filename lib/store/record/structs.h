@@ -250,7 +250,7 @@ struct blx__vm {
 	int64_t restarted;
 	int reason;
 	char detail[BLX__DETAIL_MAX];
-	size_t claims_count; /* names below /:claims (scheduler/claims.h) */
+	size_t claims_count; /* names below /:claims (scheduler/vm/claims.h) */
 	char claims[BLX__CLAIMS_MAX][BLX_NAME_SIZE];
 	int64_t allocated; /* a bit for each value that the start under way took from a pool */
 	char *extra;

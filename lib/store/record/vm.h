@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The rules for the record of a VM that the cluster runs. Clients write its definition and what
- * they want. The leader writes the rest, and derives a service of the same name (scheduler/vm.c).
- * Pure.
+ * they want. The leader writes the rest, and derives a service of the same name
+ * (scheduler/vm/vm.c). Pure.
  */
 #ifndef BLX_RECORD_VM_H
 #define BLX_RECORD_VM_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The calls to blixard-helper, against a helper of any manners. */
-#include "migration/host/vm/vmm_socket.h"
-#include "migration/host/vm/vmm_wire.h"
+#include "service/host/vm/vmm_socket.h"
+#include "service/host/vm/vmm_wire.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
 

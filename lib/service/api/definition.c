@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "service/definition.h"
+#include "service/api/definition.h"
 
 #include "client/kit/load.h"
 #include "client/kit/record.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/host/vm/vmm_socket.h"
+#include "service/host/vm/vmm_socket.h"
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/os/address.h"
 #include "core/os/stream.h"
-#include "migration/host/vm/vmm_wire.h"
+#include "service/host/vm/vmm_wire.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -12,7 +12,7 @@
  * The gate of the source is closed in Copying, so systemd cannot boot the guest again after a crash
  * and change the disks behind the copy. The gate of the target allows the unit only as incoming.
  */
-#include "migration/host/vm/vm_job.h"
+#include "service/host/vm/vm_job.h"
 
 #include "core/base/assert.h"
 #include "core/base/time.h"

@@ -8,7 +8,7 @@
 #define BLX_HOST_VMM_WIRE_H
 
 #include "core/base/buf.h"
-#include "migration/host/vm/vmm.h"
+#include "service/host/vm/vmm.h"
 
 #define BLX__VMM_LINE_MAX 16384
 

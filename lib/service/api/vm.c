@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Starts, stops and restarts VMs. */
-#include "service/vm.h"
+#include "service/api/vm.h"
 
 #include "client/handle/cancel.h"
 #include "client/handle/client.h"

@@ -5,7 +5,7 @@
 #include "client/kit/load.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "service/channel.h"
+#include "service/api/channel.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #define BLX_HOST_VM_JOB_H
 
 #include "migration/host/agent_impl.h"
-#include "migration/host/vm/vmm.h"
+#include "service/host/vm/vmm.h"
 
 enum blx__vm_task {
 	BLX__VM_BOOT,    /* the unit is down */

@@ -16,6 +16,9 @@
 
 struct blx__vmm;
 
+/* The agent's driver for VMs, which uses this table. */
+extern const struct blx__driver blx__driver_vm;
+
 enum blx__vmm_verb {
 	/* Reads the files of the runner. BLX_ENOENT: this host has none. */
 	BLX__VMM_INSPECT,

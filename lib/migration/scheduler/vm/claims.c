@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/scheduler/claims.h"
+#include "migration/scheduler/vm/claims.h"
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"

@@ -17,7 +17,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
-#include "migration/scheduler/claims.h"
+#include "migration/scheduler/vm/claims.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
 #include "store/record/fields.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/host/release.h"
+#include "service/host/release.h"
 
 #include "cluster/group/group.h"
 #include "cluster/group/version.h"

@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
-#include "migration/host/vm/vm_job.h"
+#include "service/host/vm/vm_job.h"
 
 #include <stdio.h>
 

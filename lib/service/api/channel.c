@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "service/channel.h"
+#include "service/api/channel.h"
 
 #include "client/handle/cancel.h"
 #include "client/handle/client.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/host/vm/vmm_wire.h"
+#include "service/host/vm/vmm_wire.h"
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/host/vm/vm_job.h"
+#include "service/host/vm/vm_job.h"
 
 #include "core/base/assert.h"
 #include "core/base/log_event.h"

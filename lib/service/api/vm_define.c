@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The records of VMs: made by a definition, and removed. */
-#include "service/vm.h"
+#include "service/api/vm.h"
 
 #include "client/kit/change.h"
 #include "client/kit/load.h"
@@ -8,7 +8,7 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "service/definition.h"
+#include "service/api/definition.h"
 #include "store/record/definition.h"
 #include "store/record/vm.h"
 

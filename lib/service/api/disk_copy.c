@@ -7,7 +7,7 @@
 #include "core/base/codec.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "service/channel.h"
+#include "service/api/channel.h"
 
 #include <string.h>
 

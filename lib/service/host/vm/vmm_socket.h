@@ -7,7 +7,7 @@
 #define BLX_HOST_VMM_SOCKET_H
 
 #include "core/os/env.h"
-#include "migration/host/vm/vmm.h"
+#include "service/host/vm/vmm.h"
 
 struct blx__vmm_socket {
 	struct blx__vmm vmm; /* first */
