@@ -357,11 +357,26 @@ static size_t reasons_count(uint64_t reasons)
 	return (size_t)__builtin_popcountll(reasons);
 }
 
+/* Orders the nodes that do not fit. With equally many reasons, a node to which the request is
+ * pinned is nearer: the operator knows already what is against the others. */
+static size_t distance_of(const blx_place_plan *plan, uint64_t reasons)
+{
+	bool is_excluded = false;
+	size_t i;
+
+	for (i = 0; i < plan->request.constraints_count; i++) {
+		is_excluded =
+			is_excluded || (plan->asked[i].kind == BLX__CONSTRAINT_ON_NODE &&
+					       (reasons >> (BLX__REASON_CONSTRAINT + i) & 1) != 0);
+	}
+	return 2 * reasons_count(reasons) + is_excluded;
+}
+
 /* Among equal nodes, the first one wins. */
 static void decide(blx_place_plan *plan)
 {
 	const blx_place_model *model = plan->model;
-	size_t fewest = SIZE_MAX;
+	size_t least = SIZE_MAX;
 	int64_t best = 0;
 	size_t i;
 
@@ -369,19 +384,19 @@ static void decide(blx_place_plan *plan)
 		const struct blx__plan_node *node =
 			plan->chosen == 0 ? visit(model, i) : &model->nodes[i];
 		int64_t score = score_of(plan, node);
-		size_t count;
+		size_t distance;
 
 		if (plan->chosen != 0 && score <= best) {
 			continue;
 		}
-		count = reasons_count(blx__plan_reasons(plan, node));
-		if (count == 0) {
+		distance = distance_of(plan, blx__plan_reasons(plan, node));
+		if (distance == 0) {
 			plan->chosen = node->name;
 			best = score;
 		}
-		if (count < fewest) {
-			plan->nearest = count > 0 ? (int64_t)i : -1;
-			fewest = count;
+		if (distance < least) {
+			plan->nearest = distance > 0 ? (int64_t)i : -1;
+			least = distance;
 		}
 	}
 	POST(plan->chosen == 0 || plan->nearest < 0);

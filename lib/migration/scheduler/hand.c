@@ -450,39 +450,10 @@ static void reasons_of(const blx_place_plan *plan, size_t i, size_t count, char 
 	}
 }
 
-/* Among the nearest nodes, prefers one to which the service is pinned: the operator knows already
- * what is against the others. */
-static int64_t nearest_pinned_node(const blx_place_plan *plan)
-{
-	const struct blx__plan_node *nodes = plan->model->nodes;
-	int64_t nearest = blx_place_plan_nearest(plan);
-	uint64_t pins = 0;
-	int fewest;
-	size_t i;
-
-	for (i = 0; i < plan->request.constraints_count; i++) {
-		if (plan->constraints[i].kind == BLX__CONSTRAINT_ON_NODE) {
-			pins |= UINT64_C(1) << (BLX__REASON_CONSTRAINT + i);
-		}
-	}
-	if (nearest < 0 || pins == 0) {
-		return nearest;
-	}
-	fewest = __builtin_popcountll(blx__plan_reasons(plan, &nodes[nearest]));
-	for (i = 0; i < plan->model->nodes_count; i++) {
-		uint64_t reasons = blx__plan_reasons(plan, &nodes[i]);
-
-		if ((reasons & pins) == 0 && __builtin_popcountll(reasons) == fewest) {
-			return (int64_t)i;
-		}
-	}
-	return nearest;
-}
-
 static void why_nowhere(const blx_place_plan *plan, char ret_why[BLX__DETAIL_MAX])
 {
 	blx_place_verdict verdict = {.size = sizeof verdict};
-	int64_t nearest = nearest_pinned_node(plan);
+	int64_t nearest = blx_place_plan_nearest(plan);
 	size_t at = (size_t)snprintf(ret_why, BLX__DETAIL_MAX, BLX__TEXT_NO_SUITABLE_NODES);
 
 	if (blx_place_plan_node(plan) != NULL) {
