@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/keep.h"
 #include "store/kv/path.h"
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 #include "store/record/fields.h"
 
 #include <inttypes.h>

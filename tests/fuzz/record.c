@@ -6,7 +6,7 @@
 #include "targets.h"
 
 #include "core/base/mem.h"
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 #include "store/machine/view_record.h"
 #include "store/record/acl.h"
 #include "store/record/check.h"

@@ -63,11 +63,6 @@ void blx_client_free(blx_client *client)
 	}
 }
 
-void blx_free(void *data)
-{
-	blx__free(data);
-}
-
 /* Sends a request whose answer is text. */
 static int text_of(blx_client *client, const struct blx__ask *ask, const char *what,
 	char **ret_text, blx_error *error)

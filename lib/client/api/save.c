@@ -3,7 +3,7 @@
 #include <blixard/client.h>
 
 #include "client/api/read.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "core/base/crc32c.h"
 #include "core/base/error.h"

@@ -3,7 +3,7 @@
 #include <blixard/sql.h>
 
 #include "client/api/read.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "core/base/buf.h"
 #include "core/base/codec.h"
 #include "core/base/error.h"

@@ -2,7 +2,7 @@
 /* Hands out the events of a watch, one by one: to blx_watch_next(), or by callback. */
 #include "client/api/watch_impl.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/root.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"

@@ -7,7 +7,7 @@
 #ifndef BLX_CLIENT_CLIENT_H
 #define BLX_CLIENT_CLIENT_H
 
-#include "client/handle/process.h"
+#include "core/os/process.h"
 #include "client/handle/session.h"
 #include "client/handle/task.h"
 #include "core/base/buf.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/handle/join.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/list.h"

@@ -6,7 +6,7 @@
 #ifndef BLX_CLIENT_OPENING_H
 #define BLX_CLIENT_OPENING_H
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "core/base/error.h"
 
 #include <pthread.h>

@@ -6,7 +6,7 @@
  */
 #include <blixard/cache.h>
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "core/base/error.h"
 #include "core/base/list.h"

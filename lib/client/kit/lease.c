@@ -15,7 +15,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/time.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "store/kv/json.h"
 #include "core/os/thread.h"

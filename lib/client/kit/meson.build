@@ -2,6 +2,6 @@
 lib_kit = static_library('blx-kit',
   files(
     'acl.c', 'cache.c', 'change.c', 'config.c', 'lease.c', 'load.c', 'lock.c', 'ready.c',
-    'record.c', 'record_store.c', 'shard.c', 'status.c', 'token.c', 'trigger.c', 'trigger_mark.c'),
+    'record_store.c', 'shard.c', 'status.c', 'token.c', 'trigger.c', 'trigger_mark.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

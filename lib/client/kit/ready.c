@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waits until a starting member can serve. */
 #include "client/api/read.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/kit/change.h"
 #include "core/base/error.h"
 #include "core/base/opts.h"

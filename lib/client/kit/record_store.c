@@ -5,7 +5,7 @@
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/record.h"
+#include "store/record/public.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"

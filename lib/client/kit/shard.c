@@ -3,7 +3,7 @@
 #include <blixard/shard.h>
 
 #include "client/api/read.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The consumer of a trigger: a watch under a lock, which saves its position after each event. */
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "client/kit/trigger_mark.h"
 #include "core/base/assert.h"

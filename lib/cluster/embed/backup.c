@@ -2,7 +2,7 @@
 /* The schedule of a member's backups. It runs on a thread of blx_async(), which a stop cancels. */
 #include <blixard/backup.h>
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "cluster/embed/backup_dir.h"
 #include "cluster/embed/node.h"
 #include "cluster/member/backup_stats.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/embed/local.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "cluster/serve/list.h"
 #include "cluster/shard/read/position.h"
 #include "cluster/shard/read/route_read.h"

@@ -8,7 +8,7 @@
 
 #include "cluster/group/group.h"
 #include "migration/host/chronicle.h"
-#include "migration/host/heard.h"
+#include "cluster/member/heard.h"
 #include "migration/host/hosts.h"
 #include "migration/host/overseer.h"
 #include "migration/host/steward.h"

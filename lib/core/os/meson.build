@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_os = static_library('blx-os',
   files(
-    'absolute_path.c', 'address.c', 'as_user.c', 'fd.c', 'fiber.c', 'files_posix.c', 'host.c',
-    'memory_limit.c', 'private_file.c', 'resident.c', 'shell.c', 'small_file.c', 'spare_fds.c',
-    'stack.c', 'stalls.c', 'tcp_far.c', 'text_file.c', 'thread.c', 'trust.c', 'uv_env.c',
-    'uv_listen.c', 'uv_lookup.c', 'uv_loop.c', 'uv_stream.c', 'uv_timer.c', 'uv_work.c',
+    'absolute_path.c', 'address.c', 'as_user.c', 'cancel.c', 'fd.c', 'fiber.c', 'files_posix.c',
+    'host.c', 'memory_limit.c', 'private_file.c', 'process.c', 'resident.c', 'shell.c',
+    'small_file.c', 'spare_fds.c', 'stack.c', 'stalls.c', 'tcp_far.c', 'text_file.c', 'thread.c',
     'tls/crypto.c', 'tls/keys.c', 'tls/next_key.c', 'tls/openssl.c', 'tls/openssl_gate.c',
     'tls/tls.c', 'tls/tls_codec.c', 'tls/tls_context.c', 'tls/tls_files.c', 'tls/tls_step.c',
-    'tls/tls_stream.c'),
+    'tls/tls_stream.c', 'trust.c', 'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c',
+    'uv_stream.c', 'uv_timer.c', 'uv_work.c'),
   dependencies: [dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

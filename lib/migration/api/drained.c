@@ -5,7 +5,7 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 
 #include <blixard/blixard.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_migration_api = static_library('blx-migration-api',
   files(
-    'drain.c', 'drained.c', 'migration.c', 'place.c', 'place_model.c', 'placement.c', 'reassign.c',
+    'drain.c', 'drained.c', 'migration.c', 'place_model.c', 'placement.c', 'reassign.c',
     'service.c', 'service_ask.c', 'service_wait.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -4,7 +4,7 @@
 
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "migration/api/place.h"
+#include "placement/api.h"
 #include "client/api/read.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"

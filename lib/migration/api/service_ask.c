@@ -3,7 +3,7 @@
 #include <blixard/service.h>
 
 #include "client/api/read.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"

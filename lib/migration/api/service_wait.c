@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/record.h"
+#include "store/record/public.h"
 #include "migration/api/service.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "store/record/rule.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "service/api/channel.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "core/base/assert.h"

@@ -2,10 +2,10 @@
 /* The records of services: made by a definition or an adoption, changed, and removed. */
 #include <blixard/service.h>
 
-#include "client/handle/process.h"
+#include "core/os/process.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/record.h"
+#include "store/record/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"

@@ -2,11 +2,11 @@
 /* Starts, stops and restarts VMs. */
 #include "service/api/vm.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/record.h"
+#include "store/record/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"

@@ -4,7 +4,7 @@
 
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/record.h"
+#include "store/record/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"

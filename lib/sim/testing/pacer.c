@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sim/testing/pacer.h"
 
-#include "client/handle/process.h"
+#include "core/os/process.h"
 #include "core/base/assert.h"
 #include "core/os/thread.h"
 #include "core/os/tls/crypto.h"

@@ -2,8 +2,8 @@
 /* The public functions of a test cluster. They check their arguments, and act on the lab. */
 #include <blixard/testcluster.h>
 
-#include "client/handle/cancel.h"
-#include "client/handle/process.h"
+#include "core/os/cancel.h"
+#include "core/os/process.h"
 #include "core/base/log.h"
 #include "core/base/opts.h"
 #include "sim/testing/cluster.h"

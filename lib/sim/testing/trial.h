@@ -3,7 +3,7 @@
 #ifndef BLX_TESTING_TRIAL_H
 #define BLX_TESTING_TRIAL_H
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "sim/testing/cluster.h"
 #include "sim/testing/faults.h"
 

@@ -14,7 +14,7 @@
 #include "core/base/codec.h"
 #include "core/base/time.h"
 #include "core/base/table.h"
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/shard/shard_rule.h"
 #include "store/machine/view_record.h"

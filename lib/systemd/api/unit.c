@@ -5,9 +5,9 @@
  */
 #include <blixard/unit.h>
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
-#include "client/handle/process.h"
+#include "core/os/process.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Operations on units that wait until systemd has finished the job. */
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "core/base/error.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"

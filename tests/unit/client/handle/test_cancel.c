@@ -2,7 +2,7 @@
 /* What a cancel ends, and when it is used up. */
 #include "support/test.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 
 #include <pthread.h>
 #include <string.h>

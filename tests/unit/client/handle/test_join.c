@@ -2,7 +2,7 @@
 /* Joining, against a member that the test plays on a thread of its own. */
 #include "support/test.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/join.h"
 #include "core/base/codec.h"
 #include "core/os/stream.h"

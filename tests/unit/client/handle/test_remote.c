@@ -3,7 +3,7 @@
  * own. */
 #include "support/test.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "client/handle/client.h"
 #include "client/handle/remote.h"
 #include "core/os/uv_env.h"

@@ -4,7 +4,7 @@
 
 #include "core/base/mem.h"
 #include "cluster/group/group.h"
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 #include "store/request/op.h"
 #include "store/request/update.h"
 #include "store/kv/path.h"

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "feed.h"
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 #include "support/test.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 /* Operations on units that wait, over a table of units that the test plays. */
 #include "support/test.h"
 
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 #include "systemd/api/unit.h"
 
 #include <string.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public functions of placement that take records or JSON. plan/ does the work. */
-#include "migration/api/place.h"
+#include "placement/api.h"
 
-#include "client/kit/load.h"
-#include "client/kit/record.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/fields.h"
+#include "store/record/public.h"
+#include "store/record/value.h"
 
 #include <string.h>
 

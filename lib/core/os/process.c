@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/handle/process.h"
+#include "core/os/process.h"
 
 #include "core/base/time.h"
 

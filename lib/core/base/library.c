@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <blixard/client.h>
 #include <blixard/library.h>
 
 #include "core/base/log.h"
@@ -9,6 +10,11 @@
 const char *blx_version(void)
 {
 	return BLX_VERSION_STRING;
+}
+
+void blx_free(void *data)
+{
+	blx__free(data);
 }
 
 void blx_log_set(int level_max, blx_log_cb cb, void *data)

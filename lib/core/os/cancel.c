@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "client/handle/cancel.h"
+#include "core/os/cancel.h"
 
-#include "client/handle/process.h"
+#include "core/os/process.h"
 #include "core/base/assert.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/machine/lease_record.h"
+#include "store/record/lease_record.h"
 
 #include "core/base/hash.h"
 #include "core/base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/host/heard.h"
+#include "cluster/member/heard.h"
 
 #include "cluster/group/group.h"
 #include "core/base/assert.h"

@@ -3,13 +3,13 @@
  * A record in memory: a JSON object with every field of its kind. The tables of record/ check
  * each change: the changed object is read into the kind's struct and written again.
  */
-#include "client/kit/record.h"
+#include "store/record/public.h"
 
-#include "client/kit/load.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/fields.h"
+#include "store/record/value.h"
 
 #include <string.h>
 
