@@ -249,7 +249,7 @@ static int attempt(struct ctx *ctx, json_t *desired, char id[PLAN_ID_SIZE])
 	return rv;
 }
 
-int apply_run(struct ctx *ctx)
+static int apply_run(struct ctx *ctx)
 {
 	const char *name = opt_text(&ctx->args, "file");
 	const char *given = opt_text(&ctx->args, "plan");
@@ -279,3 +279,21 @@ int apply_run(struct ctx *ctx)
 					 "the records keep changing, or access rules hide some of "
 					 "them; try again");
 }
+
+static const struct opt opts_apply[] = {
+	{"file", 'f', "FILE|-", "the desired state"},
+	{"dry-run", 0, NULL, "change nothing; print the difference and the id of this plan"},
+	{"plan", 0, "ID", "apply only if the difference is still that of this --dry-run"},
+	{"prune", 0, NULL, "in each section of the file, remove what it does not name"},
+	{0},
+};
+
+const struct verb verb_apply = {"apply", NULL, "", 0, 0, VERB_MEMBER,
+	.summary = "make services, VMs and settings those of a file",
+	.notes = "The file is JSON: {\"services\": {NAME: {FIELD: VALUE}}, \"vms\": ..., "
+		 "\"settings\":\n"
+		 "{NAME: VALUE}}. Prints the difference, and writes it in one transaction. Exit "
+		 "5:\n"
+		 "the difference is no longer that of the plan, or something must be stopped "
+		 "first. A field that the file lacks returns to its default.\n",
+	.opts = opts_apply, .run = apply_run};

@@ -57,7 +57,7 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	}
 }
 
-int doctor(struct ctx *ctx)
+static int doctor(struct ctx *ctx)
 {
 	json_t *overview = NULL;
 	json_t *findings;
@@ -77,6 +77,12 @@ int doctor(struct ctx *ctx)
 	json_decref(overview);
 	return is_well ? rv : EXIT_FAILED;
 }
+
+const struct verb verb_doctor = {"doctor", NULL, "", 0, 0, VERB_MEMBER,
+	.summary = "find what is wrong, and say what to do",
+	.notes = "Examines all members that the asked one reaches, also without a quorum.\n"
+		 "Exit 1: it has found something.\n",
+	.run = doctor};
 
 /* ---- status ---- */
 
@@ -110,7 +116,7 @@ static void print_totals(const json_t *overview)
 	printf("\n\n");
 }
 
-int status_show(struct ctx *ctx)
+static int status_show(struct ctx *ctx)
 {
 	json_t *overview = NULL;
 	int rv = overview_get(ctx, &overview);
@@ -130,3 +136,7 @@ int status_show(struct ctx *ctx)
 	json_decref(overview);
 	return rv;
 }
+
+const struct verb verb_status = {"status", NULL, "", 0, 0, VERB_MEMBER,
+	.summary = "show what is wrong, and the state of all members",
+	.notes = "Works without a quorum.\n", .run = status_show};

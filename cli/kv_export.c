@@ -234,7 +234,7 @@ static int export_all(struct dump *dump)
 	return rv == IS_SHARDED || rv == HAS_MOVED ? export_cut(dump) : rv;
 }
 
-int kv_export(struct ctx *ctx)
+static int kv_export(struct ctx *ctx)
 {
 	const char *path = ctx->args.words_count > 0 ? ctx->args.words[0] : "/";
 	struct dump dump = {.ctx = ctx};
@@ -268,3 +268,12 @@ int kv_export(struct ctx *ctx)
 	}
 	return EXIT_OK;
 }
+
+const struct verb verb_kv_export = {"kv", "export", "[PATH]", 0, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "print all values at and below a path, as JSON lines",
+	.notes = "The values are of one revision, or of one consistent cut of the shards. The "
+		 "whole\n"
+		 "store leaves out the system's paths below /: unless PATH names them. Takes up "
+		 "to\n"
+		 "1m unless --timeout says otherwise.\n",
+	.run = kv_export};

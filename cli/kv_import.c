@@ -151,7 +151,7 @@ static int read_file(const struct ctx *ctx, const char *prefix, struct import_fi
 	return EXIT_OK;
 }
 
-int kv_import(struct ctx *ctx)
+static int kv_import(struct ctx *ctx)
 {
 	const char *given = opt_text(&ctx->args, "prefix");
 	char prefix[BLX_PATH_LEN_MAX] = "";
@@ -180,3 +180,19 @@ int kv_import(struct ctx *ctx)
 	import_file_finish(&file);
 	return rv;
 }
+
+static const struct opt opts_import[] = {
+	{"prefix", 0, "PREFIX", "put the values below this path"},
+	{"dry-run", 0, NULL, "only check the input"},
+	{0},
+};
+
+const struct verb verb_kv_import = {"kv", "import", "[FILE|-]", 0, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "write the values of an export, also of etcd or Consul",
+	.notes = "Reads the output of \"kv export\", \"etcdctl get --prefix -w json\" or \"consul "
+		 "kv\n"
+		 "export\". Checks all of it first. Then writes it in batches, and overwrites "
+		 "existing\n"
+		 "values. If a batch fails, it prints what was written. --timeout limits each "
+		 "batch.\n",
+	.opts = opts_import, .run = kv_import};

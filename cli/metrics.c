@@ -4,7 +4,7 @@
 #include "out.h"
 #include "scrape.h"
 
-int metrics_show(struct ctx *ctx)
+static int metrics_show(struct ctx *ctx)
 {
 	const char *member = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
 	blx_error error = BLX_ERROR_INIT;
@@ -25,3 +25,6 @@ int metrics_show(struct ctx *ctx)
 	blx_free(text);
 	return rv;
 }
+
+const struct verb verb_metrics = {"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,
+	.summary = "print the metrics of a member, for Prometheus", .run = metrics_show};

@@ -342,61 +342,12 @@ int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 	return rv;
 }
 
-/* ---- the verbs ------------------------------------------------------------------ */
-
-int svc_ls(struct ctx *ctx)
+int record_verb_ls(struct ctx *ctx)
 {
-	return record_ls(ctx, BLX_RECORD_SERVICE, NULL);
+	return record_ls(ctx, ctx->verb->record, NULL);
 }
 
-int svc_show(struct ctx *ctx)
+int record_verb_show(struct ctx *ctx)
 {
-	return record_show(ctx, BLX_RECORD_SERVICE, NULL);
-}
-
-int place_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_PLACEMENT, NULL);
-}
-
-int place_show(struct ctx *ctx)
-{
-	return record_show(ctx, BLX_RECORD_PLACEMENT, NULL);
-}
-
-int reservation_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_RESERVATION, NULL);
-}
-
-int reservation_show(struct ctx *ctx)
-{
-	return record_show(ctx, BLX_RECORD_RESERVATION, NULL);
-}
-
-int reservation_rm(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
-
-	if (rv == 0 && blx_reservation_release(
-			       ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
-}
-
-int vm_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_VM, NULL);
-}
-
-int migrate_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_MIGRATION, NULL);
-}
-
-int migrate_show(struct ctx *ctx)
-{
-	return record_show(ctx, BLX_RECORD_MIGRATION, NULL);
+	return record_show(ctx, ctx->verb->record, NULL);
 }

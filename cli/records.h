@@ -40,6 +40,9 @@ struct record_more {
 /* List all records of a kind, or show the record named by the first argument. more may be NULL. */
 int record_ls(struct ctx *ctx, int kind, const struct record_more *more);
 int record_show(struct ctx *ctx, int kind, const struct record_more *more);
+/* The same as functions of verbs, for the kind in their field "record". */
+int record_verb_ls(struct ctx *ctx);
+int record_verb_show(struct ctx *ctx);
 
 /* Returns whether the cluster is not the primary, so that its records of services do not say what
  * runs here. Then also prints that. Needs a connection. */

@@ -80,7 +80,7 @@ static int turn_page(struct ctx *ctx, json_t **page)
 	return rv;
 }
 
-int region_diff(struct ctx *ctx)
+static int region_diff(struct ctx *ctx)
 {
 	static const char *const heads[] = {"FATE", "PATH", "REVISION", "VALUE"};
 	struct out_table table;
@@ -111,6 +111,13 @@ int region_diff(struct ctx *ctx)
 	written = ctx->json ? 0 : out_table_finish(ctx, &table);
 	return rv != 0 ? rv : written;
 }
+
+const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_MEMBER,
+	.summary = "list the writes that the new primary lacks",
+	.notes = "For a follower in the state \"diverged\". -o json prints whole values, as the "
+		 "input\n"
+		 "of \"region replay\". Exit 5: the state is another.\n",
+	.run = region_diff};
 
 /* ---- replay ----------------------------------------------------------------------- */
 
@@ -253,7 +260,7 @@ static int walk(struct ctx *ctx, const struct input *input, unsigned *conflicts)
 	return rv;
 }
 
-int region_replay(struct ctx *ctx)
+static int region_replay(struct ctx *ctx)
 {
 	unsigned conflicts = 0;
 	struct input input;
@@ -275,3 +282,17 @@ int region_replay(struct ctx *ctx)
 	}
 	return rv;
 }
+
+static const struct opt opts_region_replay[] = {
+	{"force", 0, NULL, "also overwrite what this cluster has changed"},
+	{0},
+};
+
+const struct verb verb_region_replay = {"region", "replay", "FILE|-", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "apply lost writes at the new primary",
+	.notes = "FILE is from \"region diff -o json\". Each line is one write. Records below /: "
+		 "and\n"
+		 "values with conditions are skipped. Exit 5: this cluster has changed some of "
+		 "the\n"
+		 "paths since its promotion; these keep their values.\n",
+	.opts = opts_region_replay, .run = region_replay};

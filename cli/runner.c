@@ -241,7 +241,7 @@ static const char *name_of(const char *runner)
 	return at != NULL ? at + 1 : NULL;
 }
 
-int vm_import_runner(struct ctx *ctx)
+static int vm_import_runner(struct ctx *ctx)
 {
 	const char *name = opt_text(&ctx->args, "name");
 	struct runner_home home;
@@ -265,3 +265,14 @@ int vm_import_runner(struct ctx *ctx)
 	code = runner_home_make(ctx, name, true, &home);
 	return code != 0 ? code : runner_install(ctx, &home, runner);
 }
+
+static const struct opt opts_runner_import[] = {
+	{"name", 0, "NAME", "name of the machine (from the name of a runner of microvm.nix)"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
+const struct verb verb_vm_import_runner = {"vm", "import-runner", "DIR", 1, 1, 0,
+	.summary = "use a runner of microvm.nix on this host",
+	.notes = "Needs no cluster. Checks the runner, links to it, and prints its hash.\n",
+	.opts = opts_runner_import, .run = vm_import_runner};

@@ -358,7 +358,7 @@ static int write_runner(
 	return draft.code;
 }
 
-int vm_create(struct ctx *ctx)
+static int vm_create(struct ctx *ctx)
 {
 	struct machine machine = {.images_count = 0};
 	struct runner_home home;
@@ -369,3 +369,23 @@ int vm_create(struct ctx *ctx)
 	}
 	return code != 0 ? code : write_runner(ctx, &home, &machine);
 }
+
+static const struct opt opts_runner_create[] = {
+	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
+	{"initrd", 0, "FILE", "its initial RAM disk"},
+	{"append", 0, "TEXT", "more words for the kernel's command line"},
+	{"memory", 0, "N", "MiB (512)"},
+	{"cpu", 0, "N", "thousandths of a processor; the guest gets whole ones (1000)"},
+	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
+	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
+	{"notify", 0, NULL, "the guest reports when it is ready"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
+const struct verb verb_vm_create = {"vm", "create", "NAME", 1, 1, 0,
+	.summary = "make a runner for a VM on this host, for QEMU",
+	.notes = "Needs no cluster. Prints the hash of the runner. The same command gives the "
+		 "same\n"
+		 "hash on every host. A running VM uses the new runner from its next start.\n",
+	.opts = opts_runner_create, .run = vm_create};

@@ -145,7 +145,7 @@ static int changes_of(const struct ctx *ctx, const blx_record *service, char **r
 	return rv;
 }
 
-int svc_set(struct ctx *ctx)
+static int svc_set(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_record *service = NULL;
@@ -169,3 +169,22 @@ int svc_set(struct ctx *ctx)
 	blx_record_free(service);
 	return rv;
 }
+
+static const struct opt opts_set[] = {
+	OPTS_DEFINE,
+	{"add", 0, NULL, "add the values of the constraints to those that it has"},
+	{"remove", 0, NULL, "remove the values of the constraints from those that it has"},
+	{"reset", 0, "FIELD[,FIELD ...]",
+		"command, constraints, or an option: back to its default"},
+	{0},
+};
+
+const struct verb verb_svc_set = {"svc", "set", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
+	VERB_WORDS_ANY, VERB_MEMBER,
+	.summary = "change single fields of a definition, and keep the others",
+	.notes = "A constraint replaces those of its option and key, unless --add or --remove is\n"
+		 "given: \"svc set web --add --not-on n2\". A command or stop timeout applies "
+		 "from\n"
+		 "the next start or \"svc restart\"; until then \"svc status\" says \"restart\n"
+		 "pending\". Resources and constraints count from the next placement.\n",
+	.opts = opts_set, .run = svc_set};

@@ -200,7 +200,7 @@ void settings_hint_unknown(const struct ctx *ctx, const char *name)
 }
 
 /* Prints the effective value, also of a setting that is not set. */
-int config_get(struct ctx *ctx)
+static int config_get(struct ctx *ctx)
 {
 	blx_config config = BLX_CONFIG_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -234,7 +234,10 @@ int config_get(struct ctx *ctx)
 	return rv;
 }
 
-int config_set(struct ctx *ctx)
+const struct verb verb_config_get = {"config", "get", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "print a setting of the cluster", .opts = opts_get, .run = config_get};
+
+static int config_set(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	int rv = with_path(ctx, kv_put);
@@ -245,10 +248,18 @@ int config_set(struct ctx *ctx)
 	return rv;
 }
 
-int config_unset(struct ctx *ctx)
+const struct verb verb_config_set = {"config", "set", "NAME VALUE", 2, 2, VERB_MEMBER,
+	.summary = "change a setting of the cluster",
+	.notes = "Each member uses the new value as soon as it has applied the change.\n",
+	.run = config_set};
+
+static int config_unset(struct ctx *ctx)
 {
 	return with_path(ctx, kv_rm);
 }
+
+const struct verb verb_config_unset = {"config", "unset", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "return a setting to its default", .run = config_unset};
 
 /* ---- ls ---------------------------------------------------------------------- */
 
@@ -348,7 +359,7 @@ static int print_settings(const struct ctx *ctx, const blx_list *list, const blx
 	return out_table_finish(ctx, &table);
 }
 
-int config_ls(struct ctx *ctx)
+static int config_ls(struct ctx *ctx)
 {
 	blx_config config = BLX_CONFIG_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -368,3 +379,6 @@ int config_ls(struct ctx *ctx)
 	blx_list_free(list);
 	return rv;
 }
+
+const struct verb verb_config_ls = {"config", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the settings and their meaning", .run = config_ls};

@@ -99,7 +99,7 @@ static int print(const struct ctx *ctx, json_t *timeline)
 	return EXIT_OK;
 }
 
-int debug_timeline(struct ctx *ctx)
+static int debug_timeline(struct ctx *ctx)
 {
 	const char *since = opt_text(&ctx->args, "since");
 	const char *from = opt_text(&ctx->args, "from");
@@ -125,3 +125,15 @@ int debug_timeline(struct ctx *ctx)
 	json_decref(timeline);
 	return rv;
 }
+
+static const struct opt opts_timeline[] = {
+	{"from", 0, "DIR,...", "read these data directories, and ask no member"},
+	{"since", 0, "DURATION", "only events that are at most this old"},
+	{0},
+};
+
+const struct verb verb_debug_timeline = {"debug", "timeline", "", 0, 0, VERB_MEMBER | VERB_DRAWS,
+	.summary = "show what happened on all members, in order",
+	.notes = "Merges the black boxes of the members, by their clocks. Needs no quorum.\n"
+		 "-o svg and -o html draw who led, voted, and lost a connection.\n",
+	.opts = opts_timeline, .run = debug_timeline};

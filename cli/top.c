@@ -24,7 +24,7 @@ static int show(const struct ctx *ctx, struct board_counts *counts, json_t **boa
 		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
 }
 
-int top_show(struct ctx *ctx)
+static int top_show(struct ctx *ctx)
 {
 	struct board_counts counts = {0};
 	blx_error error = BLX_ERROR_INIT;
@@ -41,3 +41,8 @@ int top_show(struct ctx *ctx)
 	json_decref(board);
 	return rv;
 }
+
+const struct verb verb_top = {"top", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+	.summary = "follow members, nodes, services and events",
+	.notes = "Updates the terminal every second; q quits. To a pipe it prints once.\n",
+	.run = top_show};

@@ -210,7 +210,7 @@ static int create(const struct ctx *ctx, blx_record **ret_vm)
 		       : fail(ctx, &error);
 }
 
-int vm_define(struct ctx *ctx)
+static int vm_define(struct ctx *ctx)
 {
 	blx_record *vm = NULL;
 	int rv = ctx_connect(ctx);
@@ -220,6 +220,16 @@ int vm_define(struct ctx *ctx)
 	blx_record_free(vm);
 	return rv;
 }
+
+static const struct opt opts_vm_define[] = {OPTS_VM, {0}};
+
+const struct verb verb_vm_define = {"vm", "define", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "define a VM, or replace its definition",
+	.notes =
+		"A new VM is stopped. Each node that may run it needs its runner. The keys of an\n"
+		"interface are address, mac, vlan, tap, address-pool, mac-pool and vlan-pool.\n"
+		"Every option that is not given returns to its default; what changes is printed.\n",
+	.opts = opts_vm_define, .run = vm_define};
 
 /* ---- import --------------------------------------------------------------------- */
 
@@ -266,7 +276,7 @@ static int take_runner(const struct ctx *ctx, const json_t *runner, blx_record *
 }
 
 /* Keeps what the runner does not say of a VM that is defined already. */
-int vm_import(struct ctx *ctx)
+static int vm_import(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
 	char asked[BLX_NAME_SIZE];
@@ -293,3 +303,15 @@ int vm_import(struct ctx *ctx)
 	blx_record_free(vm);
 	return rv;
 }
+
+static const struct opt opts_vm_import[] = {
+	{"node", 0, "NODE", "the node that has the runner (that of the asked member)"},
+	OPTS_VM,
+	{0},
+};
+
+const struct verb verb_vm_import = {"vm", "import", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "define a VM by the runner that a node has",
+	.notes = "Takes the hash of the runner, and what it says of processors, memory and disks.\n"
+		 "Options come before that. The rest of an existing definition stays.\n",
+	.opts = opts_vm_import, .run = vm_import};

@@ -59,7 +59,7 @@ static char *rule_text(const struct ctx *ctx)
 	return text;
 }
 
-int acl_set(struct ctx *ctx)
+static int acl_set(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -84,7 +84,20 @@ int acl_set(struct ctx *ctx)
 	return rv == 0 ? out_revision(ctx, path, revision) : fail(ctx, &error);
 }
 
-int acl_rm(struct ctx *ctx)
+static const struct opt opts_acl_set[] = {
+	{"deny", 0, NULL, "forbid the rights, whatever other rules allow"},
+	{0},
+};
+
+const struct verb verb_acl_set = {"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...]", 4, 4,
+	VERB_MEMBER, .summary = "create or replace an access rule",
+	.notes = "SUBJECT is uid:NUMBER, client:NAME or member:NAME, one of these with * for all,\n"
+		 "or just *. The rights are read, list, write, watch, svc, vm, node and admin.\n"
+		 "Rules apply after \"blixard config set acl.enabled 1\". What no rule allows is\n"
+		 "denied then. Root and the user of the member are never bound.\n",
+	.opts = opts_acl_set, .run = acl_set};
+
+static int acl_rm(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -103,6 +116,9 @@ int acl_rm(struct ctx *ctx)
 		       ? out_revision(ctx, path, revision)
 		       : fail(ctx, &error);
 }
+
+const struct verb verb_acl_rm = {
+	"acl", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove an access rule", .run = acl_rm};
 
 /* ---- ls ----------------------------------------------------------------------------- */
 
@@ -158,7 +174,7 @@ static int print_rules(const struct ctx *ctx, const json_t *rules)
 	return out_table_finish(ctx, &table);
 }
 
-int acl_ls(struct ctx *ctx)
+static int acl_ls(struct ctx *ctx)
 {
 	json_t *rules = json_array();
 	blx_list *list = NULL;
@@ -184,6 +200,9 @@ int acl_ls(struct ctx *ctx)
 	return rv;
 }
 
+const struct verb verb_acl_ls = {"acl", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the access rules", .opts = opts_consistent, .run = acl_ls};
+
 /* ---- test --------------------------------------------------------------------------- */
 
 static int print_verdict(const struct ctx *ctx, const blx_acl_verdict *verdict)
@@ -208,17 +227,14 @@ static int print_verdict(const struct ctx *ctx, const blx_acl_verdict *verdict)
 	return out_finish(ctx, EXIT_OK);
 }
 
-int acl_test(struct ctx *ctx)
+static int acl_test(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
 	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	opts = ctx_read_opts(ctx);
 	if (blx_acl_test(ctx->client, words[0], words[1], words[2], &opts, &verdict, &error) != 0) {
 		return fail(ctx, &error);
@@ -226,3 +242,8 @@ int acl_test(struct ctx *ctx)
 	rv = print_verdict(ctx, &verdict);
 	return rv == EXIT_OK && !verdict.allowed ? EXIT_FAILED : rv;
 }
+
+const struct verb verb_acl_test = {"acl", "test", "SUBJECT RIGHT PATH", 3, 3, VERB_CONNECTED,
+	.summary = "say whether the rules allow it, and which one decides",
+	.notes = "Exit 1: it is denied. Also works before the rules are enabled.\n",
+	.opts = opts_consistent, .run = acl_test};

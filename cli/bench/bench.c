@@ -54,7 +54,7 @@ static int options(struct ctx *ctx, struct load *load)
 	return load_duration(ctx, load);
 }
 
-int bench(struct ctx *ctx)
+static int bench(struct ctx *ctx)
 {
 	struct load load = {
 		.size = 256, .duration_ms = 5000, .reads = opt_flag(&ctx->args, "reads")};
@@ -66,3 +66,17 @@ int bench(struct ctx *ctx)
 	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &result);
 	return rv != EXIT_OK ? rv : tell(ctx, &load, &member, &result);
 }
+
+static const struct opt opts_bench[] = {
+	{"writers", 0, "N", "how many writes are under way at a time (64; fewer of large values)"},
+	{"size", 0, "BYTES", "length of each value (256)"},
+	{"duration", 0, "TIME", "how long (5s)"},
+	{"reads", 0, NULL, "measure linearizable reads instead of writes"},
+	{0},
+};
+
+const struct verb verb_bench = {"bench", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+	.summary = "measure how fast the cluster writes or reads",
+	.notes = "Loads the cluster, so \"doctor\" may then report a surge. --timeout limits each\n"
+		 "operation. The values are below /blixard-bench, and are removed at the end.\n",
+	.opts = opts_bench, .run = bench};

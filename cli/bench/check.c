@@ -222,7 +222,7 @@ static int measure_cluster(struct ctx *ctx, struct load *load, struct load_resul
 	return rv != EXIT_OK ? rv : load_run(ctx, load, ret_writes);
 }
 
-int check_perf(struct ctx *ctx)
+static int check_perf(struct ctx *ctx)
 {
 	struct check checks[] = {
 		{"disk", "see what else writes to the disk of this host", DISK_LIMIT_US, {0}},
@@ -253,3 +253,17 @@ int check_perf(struct ctx *ctx)
 	}
 	return dir != NULL ? tell(ctx, checks, 3) : tell(ctx, checks + 1, 2);
 }
+
+static const struct opt opts_check[] = {
+	{"duration", 0, "TIME", "how long each part takes (3s)"},
+	{"data-dir", 0, "DIR", "also check the disk of this directory"},
+	{"disk-only", 0, NULL, "check only the disk, which needs no member"},
+	{0},
+};
+
+const struct verb verb_check_perf = {"check", "perf", "", 0, 0, VERB_MEMBER | VERB_LONG,
+	.summary = "check that disks and network are fast enough",
+	.notes = "Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
+		 "hundred may take longer than the limit. Exit 1: more of them do.\n"
+		 "--timeout limits each operation.\n",
+	.opts = opts_check, .run = check_perf};

@@ -57,7 +57,7 @@ static void print_autopilot(const json_t *status)
 	}
 }
 
-int cluster_status(struct ctx *ctx)
+static int cluster_status(struct ctx *ctx)
 {
 	json_t *status;
 	int rv = connect_and_ask(ctx, &status);
@@ -83,7 +83,11 @@ int cluster_status(struct ctx *ctx)
 	return rv;
 }
 
-int cluster_members(struct ctx *ctx)
+const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_MEMBER,
+	.summary = "show the state of the member and its cluster",
+	.notes = "Works without a quorum.\n", .run = cluster_status};
+
+static int cluster_members(struct ctx *ctx)
 {
 	json_t *status;
 	int rv = connect_and_ask(ctx, &status);
@@ -101,6 +105,9 @@ int cluster_members(struct ctx *ctx)
 	json_decref(status);
 	return rv;
 }
+
+const struct verb verb_cluster_members = {"cluster", "members", "", 0, 0, VERB_MEMBER,
+	.summary = "list the members", .run = cluster_members};
 
 /* ---- changes -------------------------------------------------------------------- */
 
@@ -144,15 +151,25 @@ static change_fn removal_of(const struct ctx *ctx)
 	return is_forced(ctx) ? blx_member_force_remove : blx_member_remove;
 }
 
-int cluster_transfer(struct ctx *ctx)
+static int cluster_transfer(struct ctx *ctx)
 {
 	return change(ctx, blx_leader_transfer);
 }
 
-int cluster_promote(struct ctx *ctx)
+const struct verb verb_cluster_transfer = {"cluster", "transfer", "[NAME]", 0, 1, VERB_MEMBER,
+	.summary = "transfer leadership to a voter, or to the best one",
+	.notes = "If leader.prefer puts another zone first, leadership returns there after\n"
+		 "leader.stable_after.\n",
+	.run = cluster_transfer};
+
+static int cluster_promote(struct ctx *ctx)
 {
 	return change(ctx, blx_member_promote);
 }
+
+const struct verb verb_cluster_promote = {"cluster", "promote", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "make a learner a voter", .notes = "Waits until the learner has caught up.\n",
+	.run = cluster_promote};
 
 /* The groups of shards follow the change afterwards. */
 static void hint_replicas(struct ctx *ctx)
@@ -170,7 +187,7 @@ static void hint_replicas(struct ctx *ctx)
 	json_decref(status);
 }
 
-int cluster_demote(struct ctx *ctx)
+static int cluster_demote(struct ctx *ctx)
 {
 	int rv = change(ctx, is_forced(ctx) ? blx_member_force_demote : blx_member_demote);
 
@@ -180,20 +197,33 @@ int cluster_demote(struct ctx *ctx)
 	return rv;
 }
 
-int cluster_remove(struct ctx *ctx)
+static const struct opt opts_unvote[] = {
+	{"force", 0, NULL, "even if no majority of the remaining voters is available"},
+	{0},
+};
+
+const struct verb verb_cluster_demote = {"cluster", "demote", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "make a voter a learner",
+	.notes =
+		"Its replicas of shards then move to other members, unless groups.learners is 1.\n",
+	.opts = opts_unvote, .run = cluster_demote};
+
+static int cluster_remove(struct ctx *ctx)
 {
 	return change(ctx, removal_of(ctx));
 }
 
-int node_set_address(struct ctx *ctx)
+const struct verb verb_cluster_remove = {"cluster", "remove", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a member permanently",
+	.notes = "If the member still runs, use \"cluster leave\" instead. Its replicas of shards\n"
+		 "move away first. Exit 5: that takes longer than --timeout; repeat the command.\n",
+	.opts = opts_unvote, .run = cluster_remove};
+
+static int node_set_address(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (blx_member_set_address(
 		    ctx->client, name, ctx->args.words[1], ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
@@ -201,7 +231,13 @@ int node_set_address(struct ctx *ctx)
 	return print_done(ctx, ctx->verb->name, name);
 }
 
-int node_rotate_key(struct ctx *ctx)
+const struct verb verb_node_set_address = {"node", "set-address", "NAME HOST:PORT", 2, 2,
+	VERB_CONNECTED, .summary = "change the address at which the others reach a member",
+	.notes =
+		"The member itself listens where its own options say: see \"node run --listen\".\n",
+	.run = node_set_address};
+
+static int node_rotate_key(struct ctx *ctx)
 {
 	uint32_t timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : 0;
 	blx_error error = BLX_ERROR_INIT;
@@ -221,6 +257,13 @@ int node_rotate_key(struct ctx *ctx)
 	hint(ctx, "the member uses this key now, and the previous one is refused");
 	return EXIT_OK;
 }
+
+const struct verb verb_node_rotate_key = {"node", "rotate-key", "", 0, 0, VERB_MEMBER | VERB_HERE,
+	.summary = "replace the key of this member while it runs",
+	.notes = "Prints the pin of the new key when the previous one is no longer accepted. All\n"
+		 "members must be connected. Waits up to 30s unless --timeout says otherwise; the\n"
+		 "rotation continues after that, and the same command waits for its end.\n",
+	.run = node_rotate_key};
 
 /* ---- leaving -------------------------------------------------------------------- */
 
@@ -349,7 +392,7 @@ static int check_majority(struct ctx *ctx, const json_t *status, const char *nam
 		name, connected, voters);
 }
 
-int cluster_leave(struct ctx *ctx)
+static int cluster_leave(struct ctx *ctx)
 {
 	const char *name;
 	json_t *status;
@@ -369,3 +412,15 @@ int cluster_leave(struct ctx *ctx)
 	json_decref(status);
 	return rv;
 }
+
+static const struct opt opts_leave[] = {
+	{"deadline", 0, "DURATION", "time for its services to move (1m)"},
+	{"force", 0, NULL, "leave without a drain, and even if the majority is lost"},
+	{0},
+};
+
+const struct verb verb_cluster_leave = {"cluster", "leave", "", 0, 0, VERB_MEMBER | VERB_HERE,
+	.summary = "remove the member at --socket permanently",
+	.notes = "Its services first move to other nodes. If some cannot, the member stays in the\n"
+		 "cluster.\n",
+	.opts = opts_leave, .run = cluster_leave};

@@ -8,18 +8,15 @@
 #include <string.h>
 #include <unistd.h>
 
-int debug_rpc(struct ctx *ctx)
+static int debug_rpc(struct ctx *ctx)
 {
 	const char *text = ctx->args.words_count > 2 ? ctx->args.words[2] : "";
 	blx_call_opts opts = BLX_CALL_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	void *answer = NULL;
 	size_t len = 0;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.id = opt_text(&ctx->args, "id");
 	if (blx_call(ctx->client, ctx->args.words[0], ctx->args.words[1], text, strlen(text), &opts,
@@ -43,3 +40,13 @@ int debug_rpc(struct ctx *ctx)
 	blx_free(answer);
 	return rv;
 }
+
+static const struct opt opts_rpc[] = {
+	{"id", 0, "ID", "id of the call; a repeated call does not run twice"},
+	{0},
+};
+
+const struct verb verb_debug_rpc = {"debug", "rpc", "MEMBER FUNCTION [TEXT]", 2, 3, VERB_CONNECTED,
+	.summary = "call a function that a program serves at its member",
+	.notes = "Prints the answer. Every member serves \"ping\".\n", .opts = opts_rpc,
+	.run = debug_rpc};

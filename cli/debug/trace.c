@@ -187,7 +187,7 @@ static int trace_put(const struct ctx *ctx, const char *path, const struct input
 	return fail(ctx, &error);
 }
 
-int debug_trace(struct ctx *ctx)
+static int debug_trace(struct ctx *ctx)
 {
 	bool has_value = ctx->args.words_count > 2;
 	struct input value = {0};
@@ -208,3 +208,8 @@ int debug_trace(struct ctx *ctx)
 	input_finish(&value);
 	return rv;
 }
+
+const struct verb verb_debug_trace = {"debug", "trace", "put PATH [VALUE|-]", 2, 3, VERB_MEMBER,
+	.summary = "write a value, and show each step of the write with its time",
+	.notes = "Without VALUE, it writes the present value again, or an empty one.\n",
+	.run = debug_trace};

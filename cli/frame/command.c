@@ -148,6 +148,18 @@ static bool wants_json(int argc, char **argv)
 	return false;
 }
 
+static int run_verb(struct ctx *ctx)
+{
+	const struct verb *verb = ctx->verb;
+	int rv = (verb->flags & VERB_CONNECTED) == VERB_CONNECTED ? ctx_connect(ctx) : 0;
+
+	if (rv != 0 || verb->call == NULL) {
+		return rv != 0 ? rv : verb->run(ctx);
+	}
+	rv = ctx_call(ctx, verb->call);
+	return rv != 0 ? rv : out_done(ctx);
+}
+
 static int run(struct ctx *ctx, int argc, char **argv)
 {
 	struct line line = {.ctx = ctx, .at = 1};
@@ -176,10 +188,10 @@ static int run(struct ctx *ctx, int argc, char **argv)
 	if (rv == 0) {
 		rv = ctx_settle(ctx);
 	}
-	return rv != 0 ? rv : ctx->verb->run(ctx);
+	return rv != 0 ? rv : run_verb(ctx);
 }
 
-int version(struct ctx *ctx)
+static int version(struct ctx *ctx)
 {
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s}", "version", blx_version()));
@@ -187,6 +199,9 @@ int version(struct ctx *ctx)
 	printf("blixard %s\n", blx_version());
 	return EXIT_OK;
 }
+
+const struct verb verb_version = {
+	"version", NULL, "", 0, 0, 0, .summary = "print the version", .run = version};
 
 int command_run(int argc, char **argv, blx_client *shared)
 {

@@ -193,7 +193,7 @@ int ctx_connect(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	char text[ADDRESS_SIZE];
 	const char *address = ctx->socket != ctx->credentials ? text : NULL;
-	bool waits = opt_flag(&ctx->args, "wait-ready") || ctx->verb->run == cluster_wait;
+	bool waits = opt_flag(&ctx->args, "wait-ready") || (ctx->verb->flags & VERB_READY) != 0;
 	int rv = address != NULL ? address_of(ctx, text) : 0;
 
 	if (rv == 0 && address == NULL && (ctx->verb->flags & VERB_HERE) != 0) {
@@ -258,6 +258,17 @@ blx_read_opts ctx_read_opts(const struct ctx *ctx)
 	opts.consistency =
 		opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
 	return opts;
+}
+
+int ctx_call(struct ctx *ctx, verb_call call)
+{
+	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx->client != NULL ? 0 : ctx_connect(ctx);
+
+	return rv != 0 || call(ctx->client, name, ctx_left_ms(ctx), &error) == 0
+		       ? rv
+		       : fail(ctx, &error);
 }
 
 int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list)

@@ -52,6 +52,8 @@ int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd);
 /* Returns the options for a read: with the time left, and linearizable with --consistent. */
 blx_read_opts ctx_read_opts(const struct ctx *ctx);
 
+/* Connects, and makes the call with the first argument, or NULL. Returns 0 or the exit code. */
+int ctx_call(struct ctx *ctx, verb_call call);
 /* Connects and lists the children of a path; with --consistent by a linearizable read. Returns 0
  * and a list, or the exit code after printing the error. */
 int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list);

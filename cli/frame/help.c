@@ -52,7 +52,7 @@ void help_all(FILE *to)
 	fprintf(to,
 		"usage: blixard NOUN VERB [ARGUMENT ...] [OPTION ...]\n"
 		"Run a member of a cluster that agrees on paths and values, and talk to one.\n\n");
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		print_verb(to, verb);
 	}
 	fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
@@ -67,7 +67,7 @@ void help_noun(FILE *to, const char *noun)
 	const struct verb *verb;
 
 	fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		if (strcmp(verb->noun, noun) == 0) {
 			print_verb(to, verb);
 		}
@@ -139,7 +139,7 @@ json_t *help_json(const char *noun, const struct verb *only)
 	json_t *list = json_array();
 	const struct verb *verb;
 
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		if ((only == NULL || verb == only) &&
 			(noun == NULL || strcmp(verb->noun, noun) == 0)) {
 			(void)json_array_append_new(list, verb_json(verb));

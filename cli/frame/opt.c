@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,21 +62,6 @@ static const struct opt *find_long(const struct opt *const *tables, const char *
 	return opt;
 }
 
-static const struct opt *find_short(const struct opt *const *tables, char letter)
-{
-	const struct opt *opt = NULL;
-
-	for (; opt == NULL && *tables != NULL; tables++) {
-		opt = opt_find_letter(*tables, letter);
-	}
-	return opt;
-}
-
-static void keep(struct opt_args *args, const struct opt *opt, const char *value)
-{
-	args->given[args->given_count++] = (struct opt_given){opt, value};
-}
-
 static void unknown_long(
 	const struct opt *const *tables, const char *name, size_t len, char fault[OPT_FAULT_SIZE])
 {
@@ -95,78 +81,105 @@ static void unknown_long(
 		meant != NULL ? meant : "", meant != NULL ? "?" : "");
 }
 
-static int take_long(struct opt_args *args, int argc, char **argv, int *i,
-	const struct opt *const *tables, char fault[OPT_FAULT_SIZE])
-{
-	const char *name = argv[*i] + 2;
-	const char *equals = strchr(name, '=');
-	size_t len = equals != NULL ? (size_t)(equals - name) : strlen(name);
-	const struct opt *opt = find_long(tables, name, len);
-	const char *value = equals != NULL ? equals + 1 : NULL;
+/* getopt_long() returns this plus the index of a long option. It is above all characters. */
+#define LONG_BASE 0x200000
+#define OPTS_MAX  64
 
-	if (opt == NULL) {
-		unknown_long(tables, name, len, fault);
-		return -1;
-	}
-	if (opt->arg == NULL && value != NULL) {
-		(void)snprintf(fault, OPT_FAULT_SIZE, "--%s takes no value", opt->name);
-		return -1;
-	}
-	if (opt->arg != NULL && value == NULL) {
-		if (*i + 1 >= argc) {
-			(void)snprintf(fault, OPT_FAULT_SIZE, "--%s needs %s", opt->name, opt->arg);
-			return -1;
+/* The tables in the forms that getopt_long() takes. */
+struct syntax {
+	const struct opt *opts[OPTS_MAX];
+	struct option longs[OPTS_MAX + 1];
+	char letters[2 * OPTS_MAX + sizeof "+:"];
+	int count;
+};
+
+static void syntax_init(struct syntax *syntax, const struct opt *const *tables)
+{
+	char *letter = syntax->letters + strlen("+:");
+
+	*syntax = (struct syntax){.letters = "+:"};
+	for (; *tables != NULL; tables++) {
+		for (const struct opt *opt = *tables; opt->name != NULL; opt++) {
+			int at = syntax->count++;
+
+			assert(at < OPTS_MAX);
+			syntax->opts[at] = opt;
+			syntax->longs[at] = (struct option){opt->name,
+				opt->arg != NULL ? required_argument : no_argument, NULL,
+				LONG_BASE + at};
+			if (opt->letter != 0) {
+				*letter++ = opt->letter;
+				letter = stpcpy(letter, opt->arg != NULL ? ":" : "");
+			}
 		}
-		value = argv[++*i];
 	}
-	keep(args, opt, value);
-	(*i)++;
-	return 0;
 }
 
-/* Takes an option of one letter. Its value is in the same word (-ojson) or in the next. Flags
- * cannot be combined. */
-static int take_short(struct opt_args *args, int argc, char **argv, int *i,
-	const struct opt *const *tables, char fault[OPT_FAULT_SIZE])
+/* key is a result of getopt_long(). NULL: it names no option. */
+static const struct opt *syntax_find(const struct syntax *syntax, int key)
 {
-	const char *word = argv[*i];
-	const struct opt *opt = find_short(tables, word[1]);
-	const char *value = NULL;
+	for (int at = 0; key != 0 && at < syntax->count; at++) {
+		if (key == LONG_BASE + at || key == syntax->opts[at]->letter) {
+			return syntax->opts[at];
+		}
+	}
+	return NULL;
+}
 
-	if (word[2] != '\0' && find_long(tables, word + 1, strcspn(word + 1, "=")) != NULL) {
+/* Refuses what getopt_long() accepts beyond the documented forms: an abbreviation, which a later
+ * option could make ambiguous; several letters in one word; and a long name after one dash. */
+static int check_spelling(const struct opt *const *tables, const char *word, const struct opt *opt,
+	char fault[OPT_FAULT_SIZE])
+{
+	size_t len = strcspn(word + 1, "=");
+
+	if (word[1] == '-') {
+		if (opt != NULL && strlen(opt->name) == len - 1) {
+			return 0;
+		}
+		unknown_long(tables, word + 2, len - 1, fault);
+	} else if (word[2] != '\0' && find_long(tables, word + 1, len) != NULL) {
 		(void)snprintf(fault, OPT_FAULT_SIZE,
 			"unknown option %.100s; did you mean -%.100s?", word, word);
-		return -1;
-	}
-	if (opt == NULL || (opt->arg == NULL && word[2] != '\0')) {
+	} else if (opt == NULL || (opt->arg == NULL && word[2] != '\0')) {
 		(void)snprintf(fault, OPT_FAULT_SIZE,
 			"unknown option %s (write -- before an argument that begins with -)", word);
-		return -1;
+	} else {
+		return 0;
 	}
-	if (opt->arg != NULL) {
-		value = word[2] != '\0' ? word + 2 : NULL;
-		if (value == NULL && *i + 1 >= argc) {
-			(void)snprintf(
-				fault, OPT_FAULT_SIZE, "-%c needs %s", opt->letter, opt->arg);
-			return -1;
-		}
-		if (value == NULL) {
-			value = argv[++*i];
-		}
-	}
-	keep(args, opt, value);
-	(*i)++;
-	return 0;
+	return -1;
 }
 
+/* Each option gets a scan of its own, because the tables change when the verb has been read. */
 int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct opt *const *tables,
 	char fault[OPT_FAULT_SIZE])
 {
-	assert(argv[*i][0] == '-' && argv[*i][1] != '\0');
-	if (argv[*i][1] == '-') {
-		return take_long(args, argc, argv, i, tables, fault);
+	char *word = argv[*i];
+	char *line[] = {word, word, *i + 1 < argc ? argv[*i + 1] : NULL, NULL};
+	const struct opt *opt;
+	struct syntax syntax;
+	int key;
+
+	assert(word[0] == '-' && word[1] != '\0');
+	syntax_init(&syntax, tables);
+	optind = 0; /* both glibc and musl then forget the previous scan */
+	key = getopt_long(line[2] != NULL ? 3 : 2, line, syntax.letters, syntax.longs, NULL);
+	opt = syntax_find(&syntax, key == '?' || key == ':' ? optopt : key);
+	if (check_spelling(tables, word, opt, fault) != 0) {
+		return -1;
 	}
-	return take_short(args, argc, argv, i, tables, fault);
+	if (key == '?') {
+		(void)snprintf(fault, OPT_FAULT_SIZE, "--%s takes no value", opt->name);
+		return -1;
+	}
+	if (key == ':') {
+		(void)snprintf(fault, OPT_FAULT_SIZE, "%s needs %s", word, opt->arg);
+		return -1;
+	}
+	args->given[args->given_count++] =
+		(struct opt_given){opt, opt->arg != NULL ? optarg : NULL};
+	*i += optind - 1;
+	return 0;
 }
 
 static const struct opt_given *find_given(const struct opt_args *args, const char *name)

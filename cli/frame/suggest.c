@@ -37,7 +37,7 @@ static const char *nearest_to(const char *noun, const char *word)
 	struct near near;
 
 	near_begin(&near, word, strlen(word));
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		if (noun == NULL) {
 			near_try(&near, verb->noun);
 		} else if (strcmp(verb->noun, noun) == 0) {
@@ -54,7 +54,7 @@ static const char *noun_of(const char *name)
 	const char *noun = NULL;
 	size_t count = 0;
 
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		if (verb->name != NULL && strcmp(verb->name, name) == 0) {
 			noun = verb->noun;
 			count++;

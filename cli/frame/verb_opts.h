@@ -1,79 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options of the verbs, for the table in verb.c. Several verbs may share a list. */
+/* The options that verbs in different files share. */
 #ifndef BLX_CLI_VERB_OPTS_H
 #define BLX_CLI_VERB_OPTS_H
 
 #include "opt.h"
 
-extern const struct opt opts_acl[];
-extern const struct opt opts_acl_set[];
-extern const struct opt opts_adopt[];
-extern const struct opt opts_set[];
-extern const struct opt opts_svc_rm[];
-extern const struct opt opts_release[];
-extern const struct opt opts_can_run[];
-extern const struct opt opts_cas[];
-extern const struct opt opts_declare[];
-extern const struct opt opts_define[];
-extern const struct opt opts_drain[];
-extern const struct opt opts_enroll[];
-extern const struct opt opts_events[];
-extern const struct opt opts_failover[];
-extern const struct opt opts_gate[];
+/* clang-format off */
+#define OPT_CONSISTENT {"consistent", 0, NULL, "linearizable read, confirmed by a majority"}
+#define OPT_TTL {"ttl", 0, "TIME", "time to live without renewal, 100ms to 24h (10s)"}
+#define OPT_HOLDER {"holder", 0, "TEXT", "the holder's name in lists (the host and the process)"}
+#define OPT_SETTLE {"wait", 0, NULL, "wait until nothing is pending (10m without --timeout)"}
+#define OPT_RUN_DIR \
+	{"run-dir", 0, "DIR", "the member's directory for guard and gate (/run/blixard)"}
+#define OPT_FROM \
+	{"from", 0, "N|POSITION", \
+		"begin at revision N, or at a position (with the next change)"}
+#define OPT_DATA_DIR {"data-dir", 0, "DIR", "data directory (BLIXARD_DATA_DIR, /var/lib/blixard)"}
+#define OPTS_CONSTRAINTS \
+	{"on", 0, "NODE[,NODE ...]", "only on these nodes"}, \
+	{"not-on", 0, "NODE[,NODE ...]", "not on these nodes"}, \
+	{"needs", 0, "CAPABILITY[,...]", "only on nodes with all these capabilities"}, \
+	{"label", 0, "KEY=VALUE[,VALUE ...]", "the node's label has one of these values"}, \
+	{"not-label", 0, "KEY=VALUE[,VALUE ...]", "the node's label has none of these values"}, \
+	{"apart-from", 0, "NAME[,NAME ...]", "not with any of these services or machines"}, \
+	{"together-with", 0, "NAME[,NAME ...]", "with all these services or machines"}, \
+	{"max-per-node", 0, "GROUP=N", "at most N of the group on one node"}, \
+	{"spread", 0, "LABEL=N", "spread --group over the label's values, skew at most N"}, \
+	{"tolerate", 0, "TAINT[,TAINT ...]", "also on nodes with these taints"}
+#define OPTS_DEFINE \
+	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \
+	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
+	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
+	{"cpu", 0, "N", "thousandths of a processor"}, \
+	{"memory", 0, "N", "MiB"}, \
+	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
+	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
+	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
+	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
+	OPTS_CONSTRAINTS
+#define OPT_WAIT {"wait", 0, NULL, "show progress and wait until this is done or has failed"}
+#define OPTS_VM \
+	{"cpu", 0, "N", "thousandths of a processor to reserve"}, \
+	{"memory", 0, "N", "MiB to reserve"}, \
+	{"config-hash", 0, "HASH", "only this runner may start (any)"}, \
+	{"disk", 0, "PATH[,shared|local]", "an image of the runner; once for each (local)"}, \
+	{"home", 0, "NODE", "the node that has the local disks"}, \
+	{"interface", 0, "KEY=VALUE[,...]", "addresses of a network interface; once for each"}, \
+	{"vsock-cid", 0, "N", "its address for vsock"}, \
+	{"cid-pool", 0, "POOL", "take that address from a pool"}, \
+	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
+	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
+	{"stop-timeout", 0, "DURATION", "time to shut down before it is killed (15s)"}, \
+	{"failures-max", 0, "N", "failures after which it moves to another node (3)"}, \
+	OPTS_CONSTRAINTS
+/* clang-format on */
+
+extern const struct opt opts_consistent[];
 extern const struct opt opts_get[];
-extern const struct opt opts_grant[];
-extern const struct opt opts_guard[];
-extern const struct opt opts_held[];
-extern const struct opt opts_init[];
-extern const struct opt opts_join[];
-extern const struct opt opts_bench[];
-extern const struct opt opts_check[];
-extern const struct opt opts_key[];
-extern const struct opt opts_rebuild[];
-extern const struct opt opts_leave[];
-extern const struct opt opts_unvote[];
-extern const struct opt opts_locate[];
-extern const struct opt opts_logs[];
-extern const struct opt opts_copy_disks[];
 extern const struct opt opts_ls[];
-extern const struct opt opts_migrate[];
-extern const struct opt opts_owner[];
-extern const struct opt opts_place[];
-extern const struct opt opts_put[];
-extern const struct opt opts_reassign[];
-extern const struct opt opts_record[];
-extern const struct opt opts_recover[];
-extern const struct opt opts_rm[];
-extern const struct opt opts_rpc[];
-extern const struct opt opts_run[];
-extern const struct opt opts_save[];
-extern const struct opt opts_region_follow[];
-extern const struct opt opts_region_promote[];
-extern const struct opt opts_region_replay[];
-extern const struct opt opts_region_token[];
-extern const struct opt opts_region_wait[];
-extern const struct opt opts_runner_create[];
-extern const struct opt opts_runner_import[];
-extern const struct opt opts_shard_add[];
-extern const struct opt opts_shard_rebalance[];
-extern const struct opt opts_shard_status[];
-extern const struct opt opts_shard_wait[];
-extern const struct opt opts_apply[];
-extern const struct opt opts_import[];
-extern const struct opt opts_shell[];
-extern const struct opt opts_sql[];
-extern const struct opt opts_start[];
-extern const struct opt opts_svc_cas[];
-extern const struct opt opts_timeline[];
-extern const struct opt opts_token[];
-extern const struct opt opts_view[];
-extern const struct opt opts_vm_define[];
-extern const struct opt opts_vm_import[];
-extern const struct opt opts_vm_start[];
-extern const struct opt opts_vm_migrate[];
 extern const struct opt opts_wait[];
-extern const struct opt opts_watch[];
-extern const struct opt opts_why[];
-extern const struct opt opts_what_if[];
 
 #endif

@@ -48,16 +48,18 @@ int wait_ready(const struct ctx *ctx, blx_client *client, blx_error *error)
 	return blx_ready_wait(client, ctx_left_ms(ctx), error);
 }
 
-int cluster_wait(struct ctx *ctx)
+static int cluster_wait(struct ctx *ctx)
 {
-	int rv = ctx_connect(ctx); /* connecting waits, because this verb implies --wait-ready */
-
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:b}", "ready", 1));
 	}
 	printf("ready\n");
 	return EXIT_OK;
 }
+
+const struct verb verb_cluster_wait = {"cluster", "wait", "", 0, 0,
+	VERB_CONNECTED | VERB_LONG | VERB_READY,
+	.summary = "wait until the member can read and write",
+	.notes = "Waits, for at most --timeout, for the member's socket and for a leader that a\n"
+		 "majority confirms.\n",
+	.run = cluster_wait};

@@ -291,6 +291,13 @@ int kv_get(struct ctx *ctx)
 	return rv;
 }
 
+const struct verb verb_kv_get = {"kv", "get", "PATH ...", 1, VERB_WORDS_ANY,
+	VERB_MEMBER | VERB_SAME, .summary = "write a value to standard output",
+	.notes = "With several paths: a table of their values, all at one revision. Paths without "
+		 "a\n"
+		 "value have the revision \"-\".\n",
+	.opts = opts_get, .run = kv_get};
+
 /* ---- ls ---------------------------------------------------------------------- */
 
 static int print_list(const struct ctx *ctx, const char *path, const blx_list *list)
@@ -356,3 +363,6 @@ int kv_ls(struct ctx *ctx)
 	blx_list_free(list);
 	return rv;
 }
+
+const struct verb verb_kv_ls = {"kv", "ls", "[PATH]", 0, 1, VERB_MEMBER,
+	.summary = "list the children of a path", .opts = opts_ls, .run = kv_ls};

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of "kv get" that "config get" shares. */
+/* What the verbs of "kv" share with other verbs. */
 #ifndef BLX_CLI_KV_READ_H
 #define BLX_CLI_KV_READ_H
 
 #include "ctx.h"
+
+int kv_get(struct ctx *ctx);
+int kv_ls(struct ctx *ctx);
+int kv_put(struct ctx *ctx);
+int kv_rm(struct ctx *ctx);
 
 /* Reads the options of "kv get" and connects. Returns 0, or the exit code after printing the
  * error. */

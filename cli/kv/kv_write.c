@@ -2,11 +2,17 @@
 /* kv put, kv cas, kv rm. */
 #include "ctx.h"
 #include "input.h"
+#include "kv_read.h"
 #include "leases.h"
 #include "out.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* clang-format off */
+#define OPT_LEASE {"lease", 0, "ID", "remove the value when this lease ends"}
+#define OPT_VALUE_TTL {"ttl", 0, "TIME", "remove the value after this time, 100ms to 24h"}
+/* clang-format on */
 
 /* Reads --lease and --ttl. Returns 0 or the exit code. */
 static int binding_options(const struct ctx *ctx, blx_write_opts *ret_opts)
@@ -68,6 +74,18 @@ int kv_put(struct ctx *ctx)
 	return rv;
 }
 
+static const struct opt opts_put[] = {
+	{"if-absent", 0, NULL, "exit 5 if the path has a value"},
+	OPT_LEASE,
+	OPT_VALUE_TTL,
+	{0},
+};
+
+const struct verb verb_kv_put = {"kv", "put", "PATH [VALUE|-]", 1, 2, VERB_MEMBER,
+	.summary = "set a value",
+	.notes = "Without VALUE, or with -, the value is read from standard input.\n",
+	.opts = opts_put, .run = kv_put};
+
 static int cas(struct ctx *ctx, const char *expect, uint64_t expect_revision,
 	const struct input *value, blx_write_opts *opts)
 {
@@ -91,7 +109,7 @@ static int cas(struct ctx *ctx, const char *expect, uint64_t expect_revision,
 	return rv;
 }
 
-int kv_cas(struct ctx *ctx)
+static int kv_cas(struct ctx *ctx)
 {
 	const char *expect = opt_text(&ctx->args, "expect");
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
@@ -121,6 +139,19 @@ int kv_cas(struct ctx *ctx)
 	input_finish(&value);
 	return rv;
 }
+
+static const struct opt opts_cas[] = {
+	{"expect", 0, "VALUE", "the expected value"},
+	{"rev", 0, "N", "the expected revision of the last change; 0: no value"},
+	OPT_LEASE,
+	OPT_VALUE_TTL,
+	{0},
+};
+
+const struct verb verb_kv_cas = {"kv", "cas", "PATH NEW|-", 2, 2, VERB_MEMBER,
+	.summary = "set a value if the current one is as expected",
+	.notes = "Needs one of --expect and --rev. Exit 5: another value or revision.\n",
+	.opts = opts_cas, .run = kv_cas};
 
 /* The number of keys per transaction when a subtree is too large for one transaction. */
 #define RM_PART 1000
@@ -234,3 +265,11 @@ int kv_rm(struct ctx *ctx)
 	}
 	return rv == 0 ? out_revision(ctx, ctx->args.words[0], revision) : fail(ctx, &error);
 }
+
+static const struct opt opts_rm[] = {
+	{"recursive", 'r', NULL, "also remove everything below the path"},
+	{0},
+};
+
+const struct verb verb_kv_rm = {"kv", "rm", "PATH", 1, 1, VERB_MEMBER, .summary = "remove a value",
+	.opts = opts_rm, .run = kv_rm};

@@ -61,7 +61,7 @@ static int print_id(const struct ctx *ctx, uint64_t id)
 	return EXIT_OK;
 }
 
-int lease_grant(struct ctx *ctx)
+static int lease_grant(struct ctx *ctx)
 {
 	struct lease_options options;
 	blx_error error = BLX_ERROR_INIT;
@@ -80,6 +80,13 @@ int lease_grant(struct ctx *ctx)
 	}
 	return print_id(ctx, id);
 }
+
+static const struct opt opts_grant[] = {OPT_TTL, OPT_HOLDER, {0}};
+
+const struct verb verb_lease_grant = {"lease", "grant", "", 0, 0, VERB_MEMBER,
+	.summary = "create a lease and print its id",
+	.notes = "The lease expires after --ttl unless \"lease keep\" renews it.\n",
+	.opts = opts_grant, .run = lease_grant};
 
 static int with_id(struct ctx *ctx,
 	int (*call)(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error))
@@ -102,15 +109,21 @@ static int with_id(struct ctx *ctx,
 	return out_done(ctx);
 }
 
-int lease_keep(struct ctx *ctx)
+static int lease_keep(struct ctx *ctx)
 {
 	return with_id(ctx, blx_lease_renew);
 }
 
-int lease_revoke(struct ctx *ctx)
+const struct verb verb_lease_keep = {"lease", "keep", "ID", 1, 1, VERB_MEMBER,
+	.summary = "renew a lease once", .run = lease_keep};
+
+static int lease_revoke(struct ctx *ctx)
 {
 	return with_id(ctx, blx_lease_revoke);
 }
+
+const struct verb verb_lease_revoke = {"lease", "revoke", "ID", 1, 1, VERB_MEMBER,
+	.summary = "end a lease and remove the values bound to it", .run = lease_revoke};
 
 /* ---- all of them ---------------------------------------------------------------- */
 
@@ -178,7 +191,7 @@ static int print_leases(const struct ctx *ctx, const blx_list *list)
 	return out_table_finish(ctx, &table);
 }
 
-int lease_ls(struct ctx *ctx)
+static int lease_ls(struct ctx *ctx)
 {
 	blx_list *list = NULL;
 	int rv = ctx_list(ctx, DIRECTORY, &list);
@@ -189,3 +202,6 @@ int lease_ls(struct ctx *ctx)
 	}
 	return rv;
 }
+
+const struct verb verb_lease_ls = {
+	"lease", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the leases", .run = lease_ls};

@@ -285,7 +285,7 @@ static int take_signals(const struct held *held)
 				 strerror(-rv));
 }
 
-int lock(struct ctx *ctx)
+static int lock(struct ctx *ctx)
 {
 	struct held held = {.ctx = ctx, .stop_fd = -1, .lost_fd = -1};
 	int rv = held_begin(&held);
@@ -302,6 +302,24 @@ int lock(struct ctx *ctx)
 	held_end(&held);
 	return rv;
 }
+
+static const struct opt opts_held[] = {
+	OPT_TTL,
+	OPT_HOLDER,
+	{"wait", 0, "TIME", "wait at most this long, then exit 6 (no limit)"},
+	{0},
+};
+
+const struct verb verb_lock = {"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, VERB_WORDS_ANY,
+	VERB_MEMBER | VERB_LONG, .summary = "run a command while holding a lock",
+	.notes = "Write -- before a command with options of its own. The command finds the "
+		 "fencing\n"
+		 "token in BLX_FENCE and the path of the lock in BLX_LOCK_PATH. In a transaction,\n"
+		 "\"if-rev $BLX_LOCK_PATH $BLX_FENCE\" refuses writes that come too late. If the\n"
+		 "lease is lost, the command receives SIGTERM, and SIGKILL 5 s later. The exit "
+		 "code\n"
+		 "is that of the command. --timeout applies to the connection only.\n",
+	.opts = opts_held, .run = lock};
 
 /* ---- elections ------------------------------------------------------------------ */
 
@@ -365,7 +383,7 @@ static int be_elected(struct held *held)
 	return args->words_count > 2 ? run(held, args->words + 2) : stay(held);
 }
 
-int elect(struct ctx *ctx)
+static int elect(struct ctx *ctx)
 {
 	struct held held = {.ctx = ctx, .stop_fd = -1, .lost_fd = -1};
 	int rv = held_begin(&held);
@@ -377,3 +395,11 @@ int elect(struct ctx *ctx)
 	held_end(&held);
 	return rv;
 }
+
+const struct verb verb_elect = {"elect", NULL, "NAME [VALUE [COMMAND [ARGUMENT ...]]]", 1,
+	VERB_WORDS_ANY, VERB_MEMBER | VERB_LONG,
+	.summary = "take part in an election, or print the winner",
+	.notes = "With VALUE it waits until it is elected, then runs the command like \"lock\".\n"
+		 "Without a command it prints the fencing token and stays elected until SIGTERM.\n"
+		 "Without VALUE it prints the value of the current winner. Exit 4: no winner.\n",
+	.opts = opts_held, .run = elect};

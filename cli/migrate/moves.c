@@ -34,12 +34,24 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 	return EXIT_OK;
 }
 
-int svc_migrate(struct ctx *ctx)
+static int svc_migrate(struct ctx *ctx)
 {
 	return migrate_by(ctx, NULL);
 }
 
-int svc_reassign(struct ctx *ctx)
+static const struct opt opts_migrate[] = {
+	{"to", 0, "NODE", "the target node"},
+	OPT_WAIT,
+	{0},
+};
+
+const struct verb verb_svc_migrate = {"svc", "migrate", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "move a service to another node",
+	.notes = "Stops it on its current node and starts it on the target. If that fails, the\n"
+		 "service returns to its old node.\n",
+	.opts = opts_migrate, .run = svc_migrate};
+
+static int svc_reassign(struct ctx *ctx)
 {
 	blx_service_opts opts;
 	const char *from = opt_text(&ctx->args, "from");
@@ -56,22 +68,17 @@ int svc_reassign(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-int migrate_abort(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+static const struct opt opts_reassign[] = {
+	{"from", 0, "NODE", "the node that has failed"},
+	OPT_WAIT,
+	{0},
+};
 
-	if (rv == EXIT_OK && blx_migration_abort(ctx->client, ctx->args.words[0], ctx_left_ms(ctx),
-				     &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
-}
-
-int migrate_history(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_MIGRATED, NULL);
-}
+const struct verb verb_svc_reassign = {"svc", "reassign", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "move a service away from a failed node",
+	.notes = "Another node is chosen at once. It starts the service as soon as the old node\n"
+		 "cannot be running it any more.\n",
+	.opts = opts_reassign, .run = svc_reassign};
 
 /* ---- failover ------------------------------------------------------------------- */
 
@@ -97,7 +104,7 @@ static int dry_run(struct ctx *ctx, const char *node)
 	return rv;
 }
 
-int failover(struct ctx *ctx)
+static int failover(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	int rv = ctx_connect(ctx);
@@ -111,6 +118,17 @@ int failover(struct ctx *ctx)
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
+
+static const struct opt opts_failover[] = {
+	{"dry-run", 0, NULL, "change nothing; print where each service would go"},
+	{0},
+};
+
+const struct verb verb_failover = {"failover", NULL, "NODE", 1, 1, VERB_MEMBER,
+	.summary = "declare a node dead and move its services",
+	.notes = "The services move as soon as the node cannot be running them any more. \"node\n"
+		 "undrain\" reverts this.\n",
+	.opts = opts_failover, .run = failover};
 
 /* ---- drain ---------------------------------------------------------------------- */
 
@@ -137,7 +155,7 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 	return rv;
 }
 
-int node_drain(struct ctx *ctx)
+static int node_drain(struct ctx *ctx)
 {
 	const char *deadline = opt_text(&ctx->args, "deadline");
 	blx_error error = BLX_ERROR_INIT;
@@ -158,14 +176,33 @@ int node_drain(struct ctx *ctx)
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
-int node_undrain(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+static const struct opt opts_drain[] = {
+	{"deadline", 0, "DURATION", "stop the services that are still there then (none)"},
+	{"wait", 0, NULL, "wait until the node is empty"},
+	{0},
+};
 
-	if (rv == EXIT_OK &&
-		blx_host_undrain(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
-}
+const struct verb verb_node_drain = {"node", "drain", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "migrate all services away from a node",
+	.notes = "The node accepts no new services. The highest priority moves first, then by\n"
+		 "name; /:config/drain.parallel limits simultaneous migrations. Services that fit\n"
+		 "on no other node stay.\n",
+	.opts = opts_drain, .run = node_drain};
+
+const struct verb verb_node_undrain = {"node", "undrain", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "accept services again, after a drain or a failover", .call = blx_host_undrain};
+
+const struct verb verb_migrate_ls = {"migrate", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the migrations in progress", .opts = opts_consistent,
+	.run = record_verb_ls, .record = BLX_RECORD_MIGRATION};
+
+const struct verb verb_migrate_show = {"migrate", "show", "ID", 1, 1, VERB_MEMBER,
+	.summary = "show the progress of a migration", .opts = opts_consistent,
+	.run = record_verb_show, .record = BLX_RECORD_MIGRATION};
+
+const struct verb verb_migrate_abort = {"migrate", "abort", "ID", 1, 1, VERB_MEMBER,
+	.summary = "roll a migration back", .call = blx_migration_abort};
+
+const struct verb verb_migrate_history = {"migrate", "history", "", 0, 0, VERB_MEMBER,
+	.summary = "list the latest completed migrations", .opts = opts_consistent,
+	.run = record_verb_ls, .record = BLX_RECORD_MIGRATED};

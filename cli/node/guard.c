@@ -10,7 +10,7 @@
 
 /* Ends when the host lease expires, or on SIGTERM; systemd then stops the bound units. With
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
-int guard(struct ctx *ctx)
+static int guard(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	sigset_t stop;
@@ -35,8 +35,20 @@ int guard(struct ctx *ctx)
 	return rv != 0 ? fail(ctx, &error) : EXIT_OK;
 }
 
+static const struct opt opts_guard[] = {
+	OPT_RUN_DIR,
+	{"kill", 0, NULL, "kill bound units that outlive their time to stop"},
+	{"manager", 0, "user|user:UID", "service manager of the units (the system's)"},
+	{0},
+};
+
+const struct verb verb_guard = {"guard", NULL, "", 0, 0, 0,
+	.summary = "end when the host lease expires",
+	.notes = "Run by systemd, not by hand. Exclusive units are bound to it.\n",
+	.opts = opts_guard, .run = guard};
+
 /* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. */
-int gate(struct ctx *ctx)
+static int gate(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 
@@ -47,3 +59,14 @@ int gate(struct ctx *ctx)
 	}
 	return EXIT_OK;
 }
+
+static const struct opt opts_gate[] = {
+	OPT_RUN_DIR,
+	{"manager", 0, "user|user:UID", "service manager of the unit (the system's)"},
+	{0},
+};
+
+const struct verb verb_gate = {"gate", NULL, "UNIT", 1, 1, 0,
+	.summary = "check whether an exclusive unit may start on this host",
+	.notes = "Run by systemd at each start of the unit. Exit 1: no.\n", .opts = opts_gate,
+	.run = gate};

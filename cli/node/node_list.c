@@ -83,12 +83,18 @@ static int list_with(struct ctx *ctx, int (*show)(struct ctx *, int, const struc
 	return rv;
 }
 
-int node_ls(struct ctx *ctx)
+static int node_ls(struct ctx *ctx)
 {
 	return list_with(ctx, record_ls);
 }
 
-int node_show(struct ctx *ctx)
+const struct verb verb_node_ls = {"node", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the nodes",
+	.opts = opts_consistent, .run = node_ls};
+
+static int node_show(struct ctx *ctx)
 {
 	return list_with(ctx, record_show);
 }
+
+const struct verb verb_node_show = {"node", "show", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the record of a node", .opts = opts_consistent, .run = node_show};

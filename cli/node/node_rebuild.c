@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-int node_rebuild(struct ctx *ctx)
+static int node_rebuild(struct ctx *ctx)
 {
 	const char *dir = ctx_data_dir(ctx);
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REBUILD_FORCE : 0;
@@ -21,3 +21,15 @@ int node_rebuild(struct ctx *ctx)
 	printf("emptied: start the member, and it fetches its data from the others\n");
 	return EXIT_OK;
 }
+
+static const struct opt opts_rebuild[] = {
+	OPT_DATA_DIR,
+	{"force", 0, NULL, "empty all its replicas, also if none has diverged"},
+	{0},
+};
+
+const struct verb verb_node_rebuild = {"node", "rebuild", "", 0, 0, 0,
+	.summary = "empty the diverged replica of a stopped member",
+	.notes = "At its next start, the member fetches the data from the others. It keeps its\n"
+		 "name and its keys. Copy its data directory first if you want the old data.\n",
+	.opts = opts_rebuild, .run = node_rebuild};

@@ -367,7 +367,7 @@ static int run_dev(struct run *run)
 	return rv;
 }
 
-int node_run(struct ctx *ctx)
+static int node_run(struct ctx *ctx)
 {
 	char fault[CONFIG_FAULT_SIZE];
 	struct run run = {.ctx = ctx};
@@ -383,3 +383,52 @@ int node_run(struct ctx *ctx)
 	config_finish(&run.config);
 	return rv;
 }
+
+static const struct opt opts_run[] = {
+	{"dev", 0, NULL, "run a temporary cluster of one, which needs no setup"},
+	{"config", 0, "FILE", "file of \"key = value\" lines; the keys are these options"},
+	{"data-dir", 0, "DIR", "data directory (/var/lib/blixard)"},
+	{"socket", 0, "PATH", "socket for clients, or none (/run/blixard/blixard.sock)"},
+	{"watermark", 0, "PATH", "reveals a restored data directory, or none (SOCKET.watermark)"},
+	{"listen", 0, "HOST:PORT", "address to listen at, if the other members use another one"},
+	{"zone", 0, "ZONE", "where the member runs, such as eu/a; overrides \"node set\""},
+	{"election-timeout-ms", 0, "N", "20 to 60000, the same on all members (1000)"},
+	{"heartbeat-ms", 0, "N", "interval of heartbeats (a tenth of the election timeout)"},
+	{"log-bytes", 0, "N", "limit of the log's disk space (64 MiB, less on a small disk)"},
+	{"snapshot-bytes", 0, "N", "without --log-bytes: sets it to twice N"},
+	{"snapshot-entries", 0, "N", "log entries that trigger a snapshot (100000)"},
+	{"segment-bytes", 0, "N", "size of one log file (an eighth of the limit, at most 8 MiB)"},
+	{"backup-dir", 0, "DIR", "take backups on a schedule, into this directory"},
+	{"backup-every", 0, "TIME", "interval of these backups (60m)"},
+	{"backup-keep", 0, "N", "how many of them stay (24)"},
+	{"backup-command", 0, "COMMAND", "shell command that ships each; $1 is the file"},
+	{"tls-dir", 0, "DIR", "directory of key.pem, ca.pem and crl.pem (the data directory)"},
+	{"insecure-transport", 0, NULL,
+		"allow connections without encryption, in trusted networks"},
+	{"exit-when-removed", 0, NULL, "exit when removed from the cluster (the member idles)"},
+	{"lease-reads", 0, NULL, "let a leader with a read lease answer consistent reads alone"},
+	{"services", 0, NULL, "run services on this host: the member is a node"},
+	OPT_RUN_DIR,
+	{"unit-dir", 0, "DIR", "directory for drop-ins (/etc/systemd/system, or that of /run)"},
+	{"allow-units", 0, "FILE", "the host's list of allowed units and commands"},
+	{"manager", 0, "system|user", "the service manager (system)"},
+	{"bus", 0, "ADDRESS", "bus address of the service manager, unix:path=..."},
+	{"guard", 0, "PATH", "the command that acts as guard and gate (this one)"},
+	{"agentd", 0, "PATH|none",
+		"socket of blixard-agentd (if there, and the member is not root)"},
+	{"vm-socket", 0, "PATH", "socket of blixard-helper vm (" BLX_VM_SOCKET ")"},
+	{"logs-socket", 0, "PATH", "socket of blixard-helper logs (" BLX_LOGS_SOCKET ")"},
+	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
+	{"http-tokens", 0, "FILE", "tokens for more than probes: lines of TOKEN [CREDENTIALS]"},
+	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},
+	{"log-level", 0, "error|warn|info|debug", "most detailed level to log (info)"},
+	{0},
+};
+
+const struct verb verb_node_run = {"node", "run", "", 0, 0, 0,
+	.summary = "run a member until SIGTERM",
+	.notes = "Options override the environment (BLIXARD_DATA_DIR and so on), which overrides\n"
+		 "the file. Supports the notify and watchdog protocols of systemd.\n"
+		 "To try things out, run \"blixard node run --dev\", and give --dev to other "
+		 "verbs.\n",
+	.opts = opts_run, .run = node_run};

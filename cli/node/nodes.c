@@ -125,10 +125,14 @@ static int set_labels(const struct ctx *ctx, blx_record *node)
 	return set_json(ctx, node, "labels", labels);
 }
 
-int node_label(struct ctx *ctx)
+static int node_label(struct ctx *ctx)
 {
 	return change_node(ctx, set_labels);
 }
+
+const struct verb verb_node_label = {"node", "label", "NAME KEY=VALUE [...]", 2, VERB_WORDS_ANY,
+	VERB_MEMBER,
+	.summary = "set labels of a node, or remove them with KEY=", .run = node_label};
 
 /* ---- set ------------------------------------------------------------------------ */
 
@@ -286,7 +290,7 @@ static bool lacks_node(const struct ctx *ctx)
 }
 
 /* A member's zone goes to /:zones and to the record of its node, if it has one. */
-int node_set(struct ctx *ctx)
+static int node_set(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	const char *zone = zone_given(ctx);
@@ -306,6 +310,15 @@ int node_set(struct ctx *ctx)
 	}
 	return is_zone_only ? out_done(ctx) : change_node(ctx, set_fields);
 }
+
+const struct verb verb_node_set = {"node", "set", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY,
+	VERB_MEMBER, .summary = "set cpu, memory, capabilities, taints or zone of a node",
+	.notes = "cpu, memory and capabilities override the values of the host until they are set\n"
+		 "to nothing (cpu=). Lists are comma-separated: taints=gpu,old.\n"
+		 "Any member can have a zone, also one that is no node: zone=REGION/ZONE. A "
+		 "member\n"
+		 "that runs with --zone restores that one.\n",
+	.run = node_set};
 
 /* ---- health --------------------------------------------------------------------- */
 
@@ -332,17 +345,14 @@ static int print_health(const struct ctx *ctx, const json_t *root)
 	return out_table_finish(ctx, &table);
 }
 
-int health(struct ctx *ctx)
+static int health(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
 	json_t *root;
 	bool healthy;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (blx_health_get(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
 		return fail(ctx, &error);
 	}
@@ -363,3 +373,7 @@ int health(struct ctx *ctx)
 	}
 	return rv == EXIT_OK && !healthy ? EXIT_FAILED : rv;
 }
+
+const struct verb verb_health = {"health", NULL, "", 0, 0, VERB_CONNECTED,
+	.summary = "show the health of the members",
+	.notes = "Exit 1: the worst voter is not Healthy.\n", .run = health};

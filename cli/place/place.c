@@ -5,6 +5,7 @@
 #include "constraints.h"
 #include "ctx.h"
 #include "out.h"
+#include "records.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -258,20 +259,46 @@ static int plan(struct ctx *ctx, plan_show show)
 	return rv;
 }
 
-int place_plan(struct ctx *ctx)
+static int place_plan(struct ctx *ctx)
 {
 	return plan(ctx, show_node);
 }
 
-int place_explain(struct ctx *ctx)
+static const struct opt opts_place[] = {
+	{"cpu", 0, "N", "thousandths of a processor"},
+	{"memory", 0, "N", "MiB"},
+	{"name", 0, "NAME", "service or machine to place; its current use does not count"},
+	{"group", 0, "NAME", "group, for --spread and --max-per-node"},
+	{"strategy", 0, "least-allocated|bin-pack|first-fit",
+		"how to choose among nodes that fit (least-allocated)"},
+	OPTS_CONSTRAINTS,
+	{"without", 0, "NODE", "plan as if this node did not exist; may be repeated"},
+	{0},
+};
+
+const struct verb verb_place_plan = {"place", "plan", "", 0, 0, VERB_MEMBER,
+	.summary = "show which node would be chosen",
+	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place, .run = place_plan};
+
+static int place_explain(struct ctx *ctx)
 {
 	return plan(ctx, show_all);
 }
 
-int place_why_not(struct ctx *ctx)
+const struct verb verb_place_explain = {"place", "explain", "", 0, 0, VERB_MEMBER,
+	.summary = "show which node would be chosen, and why not the others",
+	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place,
+	.run = place_explain};
+
+static int place_why_not(struct ctx *ctx)
 {
 	return plan(ctx, show_why_not);
 }
+
+const struct verb verb_place_why_not = {"place", "why-not", "NODE", 1, 1, VERB_MEMBER,
+	.summary = "show every reason against one node",
+	.notes = "Changes nothing. Exit 5: the node does not fit.\n", .opts = opts_place,
+	.run = place_why_not};
 
 /* ---- what if -------------------------------------------------------------------- */
 
@@ -339,7 +366,7 @@ int place_moves_show(const struct ctx *ctx, const blx_place_moves *moves, bool a
 	return rv == EXIT_OK && homeless ? EXIT_CONFLICT : rv;
 }
 
-int place_what_if(struct ctx *ctx)
+static int place_what_if(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_place_model *model = NULL;
@@ -362,3 +389,23 @@ int place_what_if(struct ctx *ctx)
 	blx_place_model_free(model);
 	return rv;
 }
+
+static const struct opt opts_what_if[] = {
+	{"strategy", 0, "least-allocated|bin-pack|first-fit",
+		"how to choose among nodes that fit (least-allocated)"},
+	{0},
+};
+
+const struct verb verb_place_what_if = {"place", "what-if", "NODE ...", 1, VERB_WORDS_ANY,
+	VERB_MEMBER | VERB_SAME,
+	.summary = "show where everything on these nodes would go without them",
+	.notes = "Changes nothing. Exit 5: something fits on no node.\n", .opts = opts_what_if,
+	.run = place_what_if};
+
+const struct verb verb_place_ls = {"place", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the placements", .opts = opts_consistent, .run = record_verb_ls,
+	.record = BLX_RECORD_PLACEMENT};
+
+const struct verb verb_place_show = {"place", "show", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the placement of a service", .opts = opts_consistent,
+	.run = record_verb_show, .record = BLX_RECORD_PLACEMENT};

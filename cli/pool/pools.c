@@ -4,7 +4,7 @@
 #include "out.h"
 #include "records.h"
 
-int pool_set(struct ctx *ctx)
+static int pool_set(struct ctx *ctx)
 {
 	static const char *const fields[] = {"kind", "first", "last"};
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
@@ -27,12 +27,11 @@ int pool_set(struct ctx *ctx)
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
-int pool_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_POOL, NULL);
-}
+const struct verb verb_pool_set = {"pool", "set", "NAME ip|mac|vlan|cid FIRST LAST", 4, 4,
+	VERB_MEMBER, .summary = "define a range of addresses for VMs",
+	.notes = "For example: pool set lan ip 10.0.0.10/24 10.0.0.200\n", .run = pool_set};
 
-int pool_rm(struct ctx *ctx)
+static int pool_rm(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	char path[BLX_PATH_LEN_MAX + 1];
@@ -46,3 +45,9 @@ int pool_rm(struct ctx *ctx)
 	}
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
+
+const struct verb verb_pool_rm = {"pool", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a pool; VMs keep their addresses", .run = pool_rm};
+
+const struct verb verb_pool_ls = {"pool", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the pools",
+	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_POOL};

@@ -13,7 +13,7 @@
 
 #define DIR "/:pairs"
 
-int region_token(struct ctx *ctx)
+static int region_token(struct ctx *ctx)
 {
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
 	unsigned number;
@@ -27,6 +27,16 @@ int region_token(struct ctx *ctx)
 	opts.role = BLX_TOKEN_REGION;
 	return token_make(ctx, &opts);
 }
+
+static const struct opt opts_region_token[] = {
+	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
+	{0},
+};
+
+const struct verb verb_region_token = {"region", "token", "", 0, 0, VERB_MEMBER,
+	.summary = "print a token that pairs another cluster",
+	.notes = "It works once. That cluster can then read all data, and demote this one.\n",
+	.opts = opts_region_token, .run = region_token};
 
 int regions_follow_source(struct ctx *ctx, uint32_t flags)
 {
@@ -47,12 +57,15 @@ int regions_follow_source(struct ctx *ctx, uint32_t flags)
 	return rv;
 }
 
-int region_pair(struct ctx *ctx)
+static int region_pair(struct ctx *ctx)
 {
 	int rv = regions_follow_source(ctx, BLX_REGION_ONLY_PAIR);
 
 	return rv != 0 ? rv : out_done(ctx);
 }
+
+const struct verb verb_region_pair = {"region", "pair", "TOKEN|-", 1, 1, VERB_MEMBER,
+	.summary = "pair with a cluster, without following it", .run = region_pair};
 
 /* Leaves out values that are no JSON, as members do. NULL: out of memory. */
 static json_t *pairs_of(const blx_list *list)
@@ -96,7 +109,7 @@ static int print_pairs(const struct ctx *ctx, json_t *pairs)
 	return out_table_finish(ctx, &table);
 }
 
-int region_pairs(struct ctx *ctx)
+static int region_pairs(struct ctx *ctx)
 {
 	blx_list *list = NULL;
 	json_t *pairs;
@@ -114,7 +127,13 @@ int region_pairs(struct ctx *ctx)
 			 : print_pairs(ctx, pairs);
 }
 
-int region_unpair(struct ctx *ctx)
+const struct verb verb_region_pairs = {"region", "pairs", "", 0, 0, VERB_MEMBER,
+	.summary = "list the paired clusters", .run = region_pairs};
+
+static int region_unpair(struct ctx *ctx)
 {
 	return tokens_remove_below(ctx, DIR);
 }
+
+const struct verb verb_region_unpair = {"region", "unpair", "ID", 1, 1, VERB_MEMBER,
+	.summary = "refuse a paired cluster from now on", .run = region_unpair};

@@ -10,6 +10,11 @@
 #include <poll.h>
 #include <string.h>
 
+/* clang-format off */
+#define OPT_REGION_WAIT \
+	{"wait", 0, NULL, "wait until the region is settled, and a follower is current"}
+/* clang-format on */
+
 /* How long --wait waits without --timeout, and how often it asks. */
 #define WAIT_MS      600000
 #define WAIT_POLL_MS 20
@@ -119,15 +124,24 @@ static int order(struct ctx *ctx, int (*give)(blx_client *, uint32_t, blx_error 
 	return rv != 0 ? rv : finish(ctx, give(ctx->client, ctx_left_ms(ctx), &error), &error);
 }
 
-int region_pause(struct ctx *ctx)
+static int region_pause(struct ctx *ctx)
 {
 	return order(ctx, blx_region_pause);
 }
 
-int region_resume(struct ctx *ctx)
+const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_MEMBER,
+	.summary = "stop applying the changes of the source", .run = region_pause};
+
+static int region_resume(struct ctx *ctx)
 {
 	return order(ctx, blx_region_resume);
 }
+
+static const struct opt opts_region_wait[] = {OPT_REGION_WAIT, {0}};
+
+const struct verb verb_region_resume = {"region", "resume", "", 0, 0, VERB_MEMBER,
+	.summary = "apply the changes of the source again", .opts = opts_region_wait,
+	.run = region_resume};
 
 static bool has_state(struct ctx *ctx, const char *state)
 {
@@ -140,7 +154,7 @@ static bool has_state(struct ctx *ctx, const char *state)
 }
 
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
-int region_demote(struct ctx *ctx)
+static int region_demote(struct ctx *ctx)
 {
 	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
 	blx_error error = BLX_ERROR_INIT;
@@ -159,12 +173,20 @@ int region_demote(struct ctx *ctx)
 	return finish(ctx, rv, &error);
 }
 
-int region_accept(struct ctx *ctx)
+const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_MEMBER,
+	.summary = "make this cluster refuse writes", .opts = opts_region_wait,
+	.run = region_demote};
+
+static int region_accept(struct ctx *ctx)
 {
 	return order(ctx, blx_region_accept);
 }
 
-int region_follow(struct ctx *ctx)
+const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_MEMBER,
+	.summary = "drop the writes of \"region diff\", and follow", .opts = opts_region_wait,
+	.run = region_accept};
+
+static int region_follow(struct ctx *ctx)
 {
 	uint32_t flags = opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0;
 	int rv = regions_follow_source(ctx, flags);
@@ -172,15 +194,27 @@ int region_follow(struct ctx *ctx)
 	return rv != 0 ? rv : finish(ctx, 0, NULL);
 }
 
-int region_promote(struct ctx *ctx)
+static const struct opt opts_region_follow[] = {
+	{"discard", 0, NULL, "drop the writes that the source lacks, without showing them"},
+	OPT_REGION_WAIT,
+	{0},
+};
+
+const struct verb verb_region_follow = {"region", "follow", "SOURCE|-", 1, 1, VERB_MEMBER,
+	.summary = "make this cluster a read-only copy of another one",
+	.notes = "SOURCE is a token of \"region token\", which - reads from standard input. For a\n"
+		 "paired cluster it is cluster:ID, or a list of tls://HOST:PORT. A cluster\n"
+		 "with data must be demoted first. If it has writes that the source lacks, it "
+		 "stops\n"
+		 "in the state \"diverged\", and drops nothing.\n",
+	.opts = opts_region_follow, .run = region_follow};
+
+static int region_promote(struct ctx *ctx)
 {
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	progress_begin(ctx);
 	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), &error);
 	progress_end();
@@ -190,6 +224,18 @@ int region_promote(struct ctx *ctx)
 	}
 	return finish(ctx, rv, &error);
 }
+
+static const struct opt opts_region_promote[] = {
+	{"force", 0, NULL, "do not wait for the source; its last writes stay there"},
+	OPT_REGION_WAIT,
+	{0},
+};
+
+const struct verb verb_region_promote = {"region", "promote", "", 0, 0, VERB_CONNECTED,
+	.summary = "make this cluster the primary",
+	.notes = "Demotes the source and takes its last changes, so no write is lost. Exit 6: the\n"
+		 "switchover goes on. --force is for a source that is lost.\n",
+	.opts = opts_region_promote, .run = region_promote};
 
 /* ---- status ----------------------------------------------------------------------- */
 
@@ -228,7 +274,7 @@ static int print_status(const struct ctx *ctx, json_t *status)
 	return out_table_finish(ctx, &table);
 }
 
-int region_status(struct ctx *ctx)
+static int region_status(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	json_t *status;
@@ -244,6 +290,11 @@ int region_status(struct ctx *ctx)
 	}
 	return ctx->json ? out_json(ctx, status) : print_status(ctx, status);
 }
+
+const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_MEMBER,
+	.summary = "show the role of this cluster, and its lag",
+	.notes = "With --wait, exit 5: the state is diverged, paused or conflict.\n",
+	.opts = opts_region_wait, .run = region_status};
 
 void regions_print_summary(const struct ctx *ctx, const json_t *status)
 {

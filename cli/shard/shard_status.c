@@ -173,7 +173,7 @@ static void print_state(const json_t *status)
 	print_findings("warning", json_object_get(status, "warnings"));
 }
 
-int shard_status(struct ctx *ctx)
+static int shard_status(struct ctx *ctx)
 {
 	const json_t *rules;
 	json_t *status;
@@ -198,6 +198,12 @@ int shard_status(struct ctx *ctx)
 	json_decref(status);
 	return rv;
 }
+
+static const struct opt opts_shard_status[] = {OPT_SETTLE, OPT_CONSISTENT, {0}};
+
+const struct verb verb_shard_status = {"shard", "status", "", 0, 0, VERB_MEMBER,
+	.summary = "show the groups, and what is pending and why",
+	.notes = "Works without a quorum.\n", .opts = opts_shard_status, .run = shard_status};
 
 void shards_print_summary(const json_t *status)
 {
@@ -255,7 +261,7 @@ static int print_map(const struct ctx *ctx, const json_t *rules)
 	return out_table_finish(ctx, &table);
 }
 
-int shard_map(struct ctx *ctx)
+static int shard_map(struct ctx *ctx)
 {
 	json_t *status;
 	int rv = ask(ctx, &status);
@@ -274,3 +280,7 @@ int shard_map(struct ctx *ctx)
 	json_decref(status);
 	return rv;
 }
+
+const struct verb verb_shard_map = {"shard", "map", "", 0, 0, VERB_MEMBER,
+	.summary = "show which group has each slot", .notes = "Works without a quorum.\n",
+	.opts = opts_shard_status, .run = shard_map};

@@ -8,6 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* clang-format off */
+#define OPT_GROUPS {"groups", 0, "N", "how many groups hold the slots"}
+#define OPT_NUMBERS {"numbers", 0, "LIST", "which groups hold them, such as 1,4-6"}
+/* clang-format on */
+
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
 
@@ -110,7 +115,7 @@ static int begin(struct ctx *ctx, struct groups *ret_groups)
 
 /* ---- rules ---------------------------------------------------------------------- */
 
-int shard_add(struct ctx *ctx)
+static int shard_add(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
 	blx_error error = BLX_ERROR_INIT;
@@ -133,7 +138,24 @@ int shard_add(struct ctx *ctx)
 	return finish(ctx, rv, &error);
 }
 
-int shard_rebalance(struct ctx *ctx)
+static const struct opt opts_shard_add[] = {
+	OPT_GROUPS,
+	OPT_NUMBERS,
+	{"slots", 0, "N", "how many slots there are; cannot be changed later (256)"},
+	OPT_SETTLE,
+	{0},
+};
+
+const struct verb verb_shard_add = {"shard", "add", "NAME PREFIX", 2, 2, VERB_MEMBER,
+	.summary = "spread the keys below a prefix over several groups",
+	.notes = "Needs --groups or --numbers. The component below PREFIX chooses the slot, so "
+		 "all\n"
+		 "at and below PREFIX/x is in one group. Existing keys move while they are in "
+		 "use.\n"
+		 "Exit 5: another rule has this name.\n",
+	.opts = opts_shard_add, .run = shard_add};
+
+static int shard_rebalance(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	struct groups groups;
@@ -146,7 +168,14 @@ int shard_rebalance(struct ctx *ctx)
 	return finish(ctx, rv, &error);
 }
 
-int shard_move(struct ctx *ctx)
+static const struct opt opts_shard_rebalance[] = {OPT_GROUPS, OPT_NUMBERS, OPT_SETTLE, {0}};
+
+const struct verb verb_shard_rebalance = {"shard", "rebalance", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "change the groups of a rule, and spread its slots evenly",
+	.notes = "As few slots move as possible. Ends the pins of \"shard move\".\n",
+	.opts = opts_shard_rebalance, .run = shard_rebalance};
+
+static int shard_move(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
 	blx_error error = BLX_ERROR_INIT;
@@ -167,17 +196,25 @@ int shard_move(struct ctx *ctx)
 	return finish(ctx, rv, &error);
 }
 
-int shard_rm(struct ctx *ctx)
+static const struct opt opts_shard_wait[] = {OPT_SETTLE, {0}};
+
+const struct verb verb_shard_move = {"shard", "move", "NAME SLOT GROUP", 3, 3, VERB_MEMBER,
+	.summary = "pin a slot to a group of its rule",
+	.notes = "Another slot may leave that group in exchange.\n", .opts = opts_shard_wait,
+	.run = shard_move};
+
+static int shard_rm(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	rv = blx_shard_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error);
 	return finish(ctx, rv, &error);
 }
+
+const struct verb verb_shard_rm = {"shard", "rm", "NAME", 1, 1, VERB_CONNECTED,
+	.summary = "remove a rule; its keys move back to group 0", .opts = opts_shard_wait,
+	.run = shard_rm};
 
 /* ---- paths ---------------------------------------------------------------------- */
 
@@ -191,17 +228,13 @@ static json_t *location_json(const char *path, const blx_shard_location *at)
 		(json_int_t)at->map_version);
 }
 
-int kv_locate(struct ctx *ctx)
+static int kv_locate(struct ctx *ctx)
 {
 	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
 	const char *path = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts;
-	int rv = ctx_connect(ctx);
 
-	if (rv != 0) {
-		return rv;
-	}
 	opts = ctx_read_opts(ctx);
 	if (blx_shard_locate(ctx->client, path, &opts, &at, &error) != 0) {
 		return fail(ctx, &error);
@@ -220,3 +253,7 @@ int kv_locate(struct ctx *ctx)
 	printf("\n");
 	return EXIT_OK;
 }
+
+const struct verb verb_kv_locate = {"kv", "locate", "PATH", 1, 1, VERB_CONNECTED,
+	.summary = "print the slot, group and leader of a path", .opts = opts_consistent,
+	.run = kv_locate};

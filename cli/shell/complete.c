@@ -16,7 +16,7 @@ static void offer_nouns(struct offer *offer)
 {
 	const struct verb *verb;
 
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		offer_word(offer, verb->noun, verb->name == NULL ? verb->summary : "");
 	}
 }
@@ -25,7 +25,7 @@ static void offer_verbs(struct offer *offer, const char *noun)
 {
 	const struct verb *verb;
 
-	for (verb = verbs; verb->noun != NULL; verb++) {
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
 		if (strcmp(verb->noun, noun) == 0) {
 			offer_word(offer, verb->name, verb->summary);
 		}

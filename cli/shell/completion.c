@@ -23,20 +23,29 @@ static int print_script(const struct ctx *ctx, const unsigned char *script)
 	return EXIT_OK;
 }
 
-int completion_bash(struct ctx *ctx)
+static int completion_bash(struct ctx *ctx)
 {
 	return print_script(ctx, file_blixard_bash);
 }
 
-int completion_zsh(struct ctx *ctx)
+const struct verb verb_completion_bash = {"completion", "bash", "", 0, 0, 0,
+	.summary = "print the completion script for bash", .run = completion_bash};
+
+static int completion_zsh(struct ctx *ctx)
 {
 	return print_script(ctx, file_blixard_zsh);
 }
 
-int completion_fish(struct ctx *ctx)
+const struct verb verb_completion_zsh = {"completion", "zsh", "", 0, 0, 0,
+	.summary = "print the completion script for zsh", .run = completion_zsh};
+
+static int completion_fish(struct ctx *ctx)
 {
 	return print_script(ctx, file_blixard_fish);
 }
+
+const struct verb verb_completion_fish = {"completion", "fish", "", 0, 0, 0,
+	.summary = "print the completion script for fish", .run = completion_fish};
 
 /* Timeouts do not cover everything: the lookup of a host's name may block. */
 static void on_late(int number)
@@ -66,7 +75,7 @@ static void print_answer(const json_t *answer)
 	}
 }
 
-int completion_line(struct ctx *ctx)
+static int completion_line(struct ctx *ctx)
 {
 	json_t *answer;
 
@@ -81,3 +90,12 @@ int completion_line(struct ctx *ctx)
 	json_decref(answer);
 	return EXIT_OK;
 }
+
+const struct verb verb_completion_line = {"completion", "line", "LINE", 1, 1, 0,
+	.summary = "print the words that complete a command line",
+	.notes = "Run by the completion scripts. The first line is \"files\" if the name of a "
+		 "file\n"
+		 "fits, else \"words\". Each other line has a word, its quoted rest and a "
+		 "summary,\n"
+		 "with tabs between them. Exit 6: no answer came within 160 ms.\n",
+	.run = completion_line};

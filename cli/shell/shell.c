@@ -222,15 +222,12 @@ static int run_script(struct shell *shell, FILE *script)
 	return first;
 }
 
-int shell_run(struct ctx *ctx)
+static int shell_run(struct ctx *ctx)
 {
 	struct shell state = {.ctx = ctx};
 	FILE *script;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	if (isatty(STDIN_FILENO)) {
 		return run_terminal(&state);
 	}
@@ -242,3 +239,16 @@ int shell_run(struct ctx *ctx)
 	(void)fclose(script);
 	return rv;
 }
+
+static const struct opt opts_shell[] = {
+	{"keep-going", 0, NULL, "from a pipe: also run the lines after one that fails"},
+	{0},
+};
+
+const struct verb verb_shell = {"shell", NULL, "", 0, 0, VERB_CONNECTED,
+	.summary = "run many commands over one connection",
+	.notes = "Each line is a command without \"blixard\", quoted as in sh; nothing is "
+		 "expanded.\n"
+		 "The options of the shell are the defaults of each line. From a pipe it stops at\n"
+		 "the first line that fails, with the exit code of that line.\n",
+	.opts = opts_shell, .run = shell_run};

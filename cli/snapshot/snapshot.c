@@ -26,16 +26,13 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 	blx_free(text);
 }
 
-int snapshot_save(struct ctx *ctx)
+static int snapshot_save(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
 	bool is_stale = opt_flag(&ctx->args, "stale");
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	progress_begin(ctx);
 	rv = (is_stale ? blx_snapshot_save_stale : blx_snapshot_save)(
 		ctx->client, path, ctx_left_ms(ctx), &error);
@@ -58,7 +55,16 @@ int snapshot_save(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-int snapshot_verify(struct ctx *ctx)
+static const struct opt opts_save[] = {
+	{"stale", 0, NULL, "need no quorum: save what this member has, however old it is"},
+	{0},
+};
+
+const struct verb verb_snapshot_save = {"snapshot", "save", "FILE", 1, 1,
+	VERB_CONNECTED | VERB_LONG, .summary = "save a backup that a majority has confirmed",
+	.opts = opts_save, .run = snapshot_save};
+
+static int snapshot_verify(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
@@ -78,7 +84,10 @@ int snapshot_verify(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-int snapshot_inspect(struct ctx *ctx)
+const struct verb verb_snapshot_verify = {"snapshot", "verify", "FILE", 1, 1, 0,
+	.summary = "verify a snapshot file completely", .run = snapshot_verify};
+
+static int snapshot_inspect(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
@@ -104,3 +113,6 @@ int snapshot_inspect(struct ctx *ctx)
 	json_decref(info);
 	return rv;
 }
+
+const struct verb verb_snapshot_inspect = {"snapshot", "inspect", "FILE", 1, 1, 0,
+	.summary = "print the metadata of a snapshot file", .run = snapshot_inspect};

@@ -127,7 +127,7 @@ static int query(struct ctx *ctx, const char *text)
 	return rv;
 }
 
-int sql(struct ctx *ctx)
+static int sql(struct ctx *ctx)
 {
 	const char *text = ctx->args.words[0];
 	struct input input;
@@ -148,3 +148,10 @@ int sql(struct ctx *ctx)
 	input_finish(&input);
 	return rv;
 }
+
+const struct verb verb_sql = {"sql", NULL, "STATEMENT|- [PARAMETER ...]", 1, VERB_WORDS_ANY,
+	VERB_MEMBER, .summary = "read the store with SQL",
+	.notes = "One SELECT over kv(path, value, create_revision, revision, version), at one\n"
+		 "revision. The PARAMETERs are the texts for ?1, ?2 and so on. With -o json each\n"
+		 "row is one line.\n",
+	.opts = opts_consistent, .run = sql};

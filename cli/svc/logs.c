@@ -291,12 +291,26 @@ static int print_logs(struct ctx *ctx, int kind)
 	return rv != 0 ? fail(ctx, &logs.error) : EXIT_OK;
 }
 
-int svc_logs(struct ctx *ctx)
+static int svc_logs(struct ctx *ctx)
 {
 	return print_logs(ctx, BLX_RECORD_SERVICE);
 }
 
-int vm_logs(struct ctx *ctx)
+static const struct opt opts_logs[] = {
+	{"follow", 'f', NULL, "keep printing new entries, also from the next node"},
+	{"lines", 'n', "N", "print the last N entries first (100)"},
+	{"node", 0, "NODE", "read the journal of this node only"},
+	{0},
+};
+
+const struct verb verb_svc_logs = {"svc", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "print the journal of a service, from its node", .opts = opts_logs,
+	.run = svc_logs};
+
+static int vm_logs(struct ctx *ctx)
 {
 	return print_logs(ctx, BLX_RECORD_VM);
 }
+
+const struct verb verb_vm_logs = {"vm", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "print the journal of a VM, from its node", .opts = opts_logs, .run = vm_logs};

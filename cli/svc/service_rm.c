@@ -68,13 +68,27 @@ static int release(struct ctx *ctx, const char *name, const char *manager)
 	return EXIT_OK;
 }
 
-int svc_release(struct ctx *ctx)
+static int svc_release(struct ctx *ctx)
 {
 	int rv = ctx_connect(ctx);
 
 	rv = rv != EXIT_OK ? rv : release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
+
+static const struct opt opts_release[] = {
+	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"},
+	{"node", 0, "NODE", "release it on this node only"},
+	{0},
+};
+
+const struct verb verb_svc_release = {"svc", "release", "NAME|UNIT", 1, 1, VERB_MEMBER,
+	.summary = "give the unit of a removed service back to the hosts",
+	.notes = "The opposite of \"svc adopt\": each node removes the unit's gate. NAME stands "
+		 "for\n"
+		 "NAME.service. Exit 5: a service has the unit. Exit 6: the named nodes have not\n"
+		 "answered; repeat the command when they are back.\n",
+	.opts = opts_release, .run = svc_release};
 
 /* Follows a removal. */
 static int release_or_hint(struct ctx *ctx, const struct gated *gated)
@@ -132,7 +146,7 @@ static void take_gated(const struct ctx *ctx, const blx_record *service, struct 
 		gated->manager, sizeof gated->manager, "%s", blx_record_text(service, "manager"));
 }
 
-int svc_rm(struct ctx *ctx)
+static int svc_rm(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
@@ -157,18 +171,29 @@ int svc_rm(struct ctx *ctx)
 		       : fail_removal(ctx, &error);
 }
 
-int vm_rm(struct ctx *ctx)
+static const struct opt opts_svc_rm[] = {
+	{"release", 0, NULL, "also give its unit back to the hosts, as \"svc release\" does"},
+	{0},
+};
+
+const struct verb verb_svc_rm = {"svc", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a stopped service",
+	.notes = "Its unit stays gated, and starts on no host until it is released.\n",
+	.opts = opts_svc_rm, .run = svc_rm};
+
+static int vm_rm(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
 	struct gated gated = {.manager = ""};
-	int rv = ctx_connect(ctx);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	(void)snprintf(gated.unit, sizeof gated.unit, "microvm@%s.service", name);
 	return blx_vm_remove(ctx->client, name, ctx_left_ms(ctx), &error) == 0
 		       ? release_or_hint(ctx, &gated)
 		       : fail_removal(ctx, &error);
 }
+
+const struct verb verb_vm_rm = {"vm", "rm", "NAME", 1, 1, VERB_CONNECTED,
+	.summary = "remove a stopped VM, and free its addresses",
+	.notes = "Its runner and its disks stay on the nodes, and its unit stays gated.\n",
+	.opts = opts_svc_rm, .run = vm_rm};

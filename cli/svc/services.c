@@ -33,7 +33,7 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 	unknown_warn(ctx, service);
 }
 
-int svc_define(struct ctx *ctx)
+static int svc_define(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_record *service = NULL;
@@ -58,7 +58,18 @@ int svc_define(struct ctx *ctx)
 	return rv;
 }
 
-int svc_adopt(struct ctx *ctx)
+static const struct opt opts_define[] = {OPTS_DEFINE, {0}};
+
+const struct verb verb_svc_define = {"svc", "define", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
+	VERB_WORDS_ANY, VERB_MEMBER, .summary = "define a service, or replace its whole definition",
+	.notes = "A new service is stopped. It runs a unit that is installed on the nodes, or a\n"
+		 "PROGRAM with an absolute path. Every option that is not given returns to its\n"
+		 "default; what changes is printed. \"svc set\" changes single fields. A command "
+		 "or\n"
+		 "stop timeout applies from the next start or \"svc restart\".\n",
+	.opts = opts_define, .run = svc_define};
+
+static int svc_adopt(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
 	blx_error error = BLX_ERROR_INIT;
@@ -77,6 +88,16 @@ int svc_adopt(struct ctx *ctx)
 	blx_record_free(service);
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
+
+static const struct opt opts_adopt[] = {
+	{"node", 0, "NODE", "the node on which the unit runs"},
+	OPTS_DEFINE,
+	{0},
+};
+
+const struct verb verb_svc_adopt = {"svc", "adopt", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "control a unit that already runs, without restarting it", .opts = opts_adopt,
+	.run = svc_adopt};
 
 /* ---- start, stop, restart ------------------------------------------------------- */
 
@@ -164,20 +185,37 @@ static int perform(struct ctx *ctx, service_call call, const char *node)
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
-int svc_start(struct ctx *ctx)
+static int svc_start(struct ctx *ctx)
 {
 	return perform(ctx, blx_service_start, opt_text(&ctx->args, "node"));
 }
 
-int svc_stop(struct ctx *ctx)
+static const struct opt opts_start[] = {
+	{"node", 0, "NODE", "start it on this node only"},
+	{"force", 0, NULL, "do not wait until all nodes have gated the unit; it may run twice"},
+	OPT_WAIT,
+	{0},
+};
+
+const struct verb verb_svc_start = {"svc", "start", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "start a service", .opts = opts_start, .run = svc_start};
+
+static int svc_stop(struct ctx *ctx)
 {
 	return perform(ctx, blx_service_stop, NULL);
 }
 
-int svc_restart(struct ctx *ctx)
+const struct verb verb_svc_stop = {"svc", "stop", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "stop a service", .opts = opts_wait, .run = svc_stop};
+
+static int svc_restart(struct ctx *ctx)
 {
 	return perform(ctx, blx_service_restart, NULL);
 }
+
+const struct verb verb_svc_restart = {"svc", "restart", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "restart a service on the same node",
+	.notes = "It starts with its current definition.\n", .opts = opts_wait, .run = svc_restart};
 
 /* ---- questions ------------------------------------------------------------------ */
 
@@ -271,7 +309,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 
 /* Returns exit code 1 if the service is not in the wanted state in this cluster, and 3 if the
  * member cannot know its state. */
-int svc_status(struct ctx *ctx)
+static int svc_status(struct ctx *ctx)
 {
 	blx_record *service = NULL;
 	char left[LEFT_SIZE];
@@ -299,6 +337,13 @@ int svc_status(struct ctx *ctx)
 	return rv == EXIT_OK && !well ? EXIT_FAILED : rv;
 }
 
+const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the state of a service and its reason",
+	.notes = "Exit 1: the service is not in the wanted state. Exit 3: the member has no "
+		 "leader,\n"
+		 "so the state is stale.\n",
+	.opts = opts_consistent, .run = svc_status};
+
 static int print_is(const struct ctx *ctx, const char *node, bool is)
 {
 	int rv = ctx->json ? out_json(ctx,
@@ -325,7 +370,7 @@ static int owner_is(struct ctx *ctx, const char *node)
 	return print_is(ctx, node, is != 0);
 }
 
-int svc_owner(struct ctx *ctx)
+static int svc_owner(struct ctx *ctx)
 {
 	const char *is = opt_text(&ctx->args, "is");
 	blx_record *service = NULL;
@@ -356,7 +401,16 @@ int svc_owner(struct ctx *ctx)
 	return rv;
 }
 
-int svc_can_run(struct ctx *ctx)
+static const struct opt opts_owner[] = {
+	{"is", 0, "NODE", "exit 0 if the service is on NODE, 1 if not, else unknown"},
+	OPT_CONSISTENT,
+	{0},
+};
+
+const struct verb verb_svc_owner = {"svc", "owner", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "print the node of a service", .opts = opts_owner, .run = svc_owner};
+
+static int svc_can_run(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
 	blx_error error = BLX_ERROR_INIT;
@@ -381,3 +435,25 @@ int svc_can_run(struct ctx *ctx)
 	blx_free(text);
 	return rv == EXIT_OK && code != 0 ? EXIT_FAILED : rv;
 }
+
+static const struct opt opts_can_run[] = {
+	{"node", 0, "NODE", "the node to check"},
+	{0},
+};
+
+const struct verb verb_svc_can_run = {"svc", "can-run", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "check whether a node could run a service",
+	.notes = "Exit 1: no; each reason is on its own line.\n", .opts = opts_can_run,
+	.run = svc_can_run};
+
+const struct verb verb_svc_ls = {"svc", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the services",
+	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_SERVICE};
+
+const struct verb verb_svc_show = {"svc", "show", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the record of a service", .opts = opts_consistent, .run = record_verb_show,
+	.record = BLX_RECORD_SERVICE};
+
+const struct verb verb_vm_can_run = {"vm", "can-run", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "check whether a node could run a VM",
+	.notes = "Exit 1: no; each reason is on its own line.\n", .opts = opts_can_run,
+	.run = svc_can_run};

@@ -124,7 +124,7 @@ static int cas_once(struct ctx *ctx, const char *path, int *ret_code, uint64_t *
 	return rv;
 }
 
-int svc_cas(struct ctx *ctx)
+static int svc_cas(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	char path[BLX_PATH_LEN_MAX + 1];
@@ -147,3 +147,15 @@ int svc_cas(struct ctx *ctx)
 	}
 	return rv == EXIT_OK ? out_revision(ctx, path, revision) : rv;
 }
+
+static const struct opt opts_svc_cas[] = {
+	{"expect-state", 0, "STATE", "the expected state: Running, Stopped, Failed and so on"},
+	{"expect-node", 0, "NODE", "the expected node; empty: on no node"},
+	{0},
+};
+
+const struct verb verb_svc_cas = {"svc", "cas", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY,
+	VERB_MEMBER, .summary = "set fields of a service's record if it is as expected",
+	.notes = "All other fields keep their values. VALUE is JSON or text. Exit 5: the state or\n"
+		 "the node is not the expected one.\n",
+	.opts = opts_svc_cas, .run = svc_cas};

@@ -97,7 +97,7 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 	return rv;
 }
 
-int token_create(struct ctx *ctx)
+static int token_create(struct ctx *ctx)
 {
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
 	int rv;
@@ -110,12 +110,19 @@ int token_create(struct ctx *ctx)
 	return rv != 0 ? rv : token_make(ctx, &opts);
 }
 
-int token_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_TOKEN, NULL);
-}
+static const struct opt opts_token[] = {
+	{"name", 0, "NAME", "name of the new member or client"},
+	{"role", 0, "voter|learner|client", "what it becomes (voter)"},
+	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
+	{0},
+};
 
-int client_enroll(struct ctx *ctx)
+const struct verb verb_token_create = {"token", "create", "", 0, 0, VERB_MEMBER,
+	.summary = "make a token, by which one member can join",
+	.notes = "Prints one word. Keep it secret until it is used. It works once.\n",
+	.opts = opts_token, .run = token_create};
+
+static int client_enroll(struct ctx *ctx)
 {
 	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -143,10 +150,17 @@ int client_enroll(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-int client_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, BLX_RECORD_CLIENT, NULL);
-}
+static const struct opt opts_enroll[] = {
+	{"token", 0, "TOKEN|-", "a token by \"token create\"; -: read it from standard input"},
+	{"credentials", 0, "FILE", "the private file to make"},
+	{0},
+};
+
+const struct verb verb_client_enroll = {"client", "enroll", "", 0, 0, VERB_TIMEOUT,
+	.summary = "make this host a client of a cluster on other hosts",
+	.notes = "The token is for the role client. Then use --credentials FILE with other verbs.\n"
+		 "If this command fails, repeat it with the same file.\n",
+	.opts = opts_enroll, .run = client_enroll};
 
 int tokens_remove_below(struct ctx *ctx, const char *dir)
 {
@@ -166,12 +180,26 @@ int tokens_remove_below(struct ctx *ctx, const char *dir)
 	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
 }
 
-int token_rm(struct ctx *ctx)
+static int token_rm(struct ctx *ctx)
 {
 	return tokens_remove_below(ctx, "/:tokens");
 }
 
-int client_rm(struct ctx *ctx)
+const struct verb verb_token_rm = {
+	"token", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove a token", .run = token_rm};
+
+static int client_rm(struct ctx *ctx)
 {
 	return tokens_remove_below(ctx, "/:clients");
 }
+
+const struct verb verb_client_rm = {"client", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "lock a client of another host out", .run = client_rm};
+
+const struct verb verb_token_ls = {"token", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the tokens that are not used up", .opts = opts_consistent,
+	.run = record_verb_ls, .record = BLX_RECORD_TOKEN};
+
+const struct verb verb_client_ls = {"client", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the clients of other hosts", .opts = opts_consistent,
+	.run = record_verb_ls, .record = BLX_RECORD_CLIENT};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view declare, get, ls, rm. */
 #include "ctx.h"
+#include "kv_read.h"
 #include "out.h"
 
 #include <inttypes.h>
@@ -9,7 +10,7 @@
 
 #define DIRECTORY "/:views"
 
-int view_declare(struct ctx *ctx)
+static int view_declare(struct ctx *ctx)
 {
 	blx_view_declare_opts opts = BLX_VIEW_DECLARE_OPTS_INIT;
 	const char *sums[BLX_VIEW_SUMS_MAX];
@@ -39,32 +40,26 @@ int view_declare(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-int view_rm(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+static const struct opt opts_declare[] = {
+	{"by", 0, "FIELD", "group by this field; a.b: the field b of the object a"},
+	{"sum", 0, "FIELD", "sum this field in each group; may be repeated"},
+	{0},
+};
 
-	if (rv == 0 &&
-		blx_view_drop(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+const struct verb verb_view_declare = {"view", "declare", "NAME PATTERN", 2, 2, VERB_MEMBER,
+	.summary = "create an index of the values that match",
+	.notes = "Groups the values by a field, with counts and sums. Every member updates the\n"
+		 "index as it applies writes.\n",
+	.opts = opts_declare, .run = view_declare};
+
+static int view_ls(struct ctx *ctx)
+{
+	ctx->args.words[ctx->args.words_count++] = DIRECTORY; /* noun and verb have left space */
+	return kv_ls(ctx);
 }
 
-int view_ls(struct ctx *ctx)
-{
-	const char *words[] = {DIRECTORY};
-	const char **before = ctx->args.words;
-	size_t count = ctx->args.words_count;
-	int rv;
-
-	ctx->args.words = words;
-	ctx->args.words_count = 1;
-	rv = kv_ls(ctx);
-	ctx->args.words = before;
-	ctx->args.words_count = count;
-	return rv;
-}
+const struct verb verb_view_ls = {"view", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the views",
+	.opts = opts_ls, .run = view_ls};
 
 /* ---- get ------------------------------------------------------------------------ */
 
@@ -179,7 +174,7 @@ static int get_opts(const struct ctx *ctx, blx_list_opts *opts)
 	return 0;
 }
 
-int view_get(struct ctx *ctx)
+static int view_get(struct ctx *ctx)
 {
 	bool group = ctx->args.words_count > 1;
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
@@ -205,3 +200,17 @@ int view_get(struct ctx *ctx)
 	blx_list_free(list);
 	return rv;
 }
+
+static const struct opt opts_view[] = {
+	{"limit", 0, "N", "list at most N"},
+	{"after", 0, "NAME", "begin after this group or path"},
+	OPT_CONSISTENT,
+	{0},
+};
+
+const struct verb verb_view_get = {"view", "get", "NAME [GROUP]", 1, 2, VERB_MEMBER,
+	.summary = "print the groups of a view, or the values of one group", .opts = opts_view,
+	.run = view_get};
+
+const struct verb verb_view_rm = {
+	"view", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove a view", .call = blx_view_drop};

@@ -138,7 +138,7 @@ static int exchange_raw(struct console *console, const struct termios *before, b
 	return rv;
 }
 
-int vm_console(struct ctx *ctx)
+static int vm_console(struct ctx *ctx)
 {
 	struct console console = {.ctx = ctx, .input_error = BLX_ERROR_INIT};
 	blx_error error = BLX_ERROR_INIT;
@@ -161,3 +161,9 @@ int vm_console(struct ctx *ctx)
 	}
 	return rv < 0 ? fail(ctx, &error) : EXIT_OK;
 }
+
+const struct verb verb_vm_console = {"vm", "console", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "connect to the serial console of a VM",
+	.notes = "Ctrl-] leaves. With input from a pipe, it leaves when the input has ended and\n"
+		 "the guest has been silent for a second. A newer console ends this one.\n",
+	.run = vm_console};

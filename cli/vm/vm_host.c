@@ -11,7 +11,7 @@
 /* Interval between two lines of progress. */
 #define PROGRESS_MS 2000
 
-int vm_balloon(struct ctx *ctx)
+static int vm_balloon(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	uint64_t size;
@@ -28,6 +28,10 @@ int vm_balloon(struct ctx *ctx)
 		ctx->client, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx), &error);
 	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
 }
+
+const struct verb verb_vm_balloon = {"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER,
+	.summary = "set the memory balloon of a VM",
+	.notes = "SIZE is the memory that the guest is to have, in MiB.\n", .run = vm_balloon};
 
 struct progress {
 	const struct ctx *ctx; /* borrowed */
@@ -51,7 +55,7 @@ static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t
 	}
 }
 
-int vm_copy_disks(struct ctx *ctx)
+static int vm_copy_disks(struct ctx *ctx)
 {
 	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
 	blx_copy_disks_opts opts = BLX_COPY_DISKS_OPTS_INIT;
@@ -70,3 +74,15 @@ int vm_copy_disks(struct ctx *ctx)
 	rv = blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, &error);
 	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
 }
+
+static const struct opt opts_copy_disks[] = {
+	{"to", 0, "NODE", "the new home"},
+	{"replace", 0, NULL, "replace different images that the node has"},
+	{0},
+};
+
+const struct verb verb_vm_copy_disks = {"vm", "copy-disks", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "copy the local disks of a stopped VM to a new home",
+	.notes = "Repeat the command to resume a copy. The images at the old home stay. --timeout\n"
+		 "limits each step, not the whole copy (1m).\n",
+	.opts = opts_copy_disks, .run = vm_copy_disks};

@@ -81,20 +81,39 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
-int vm_start(struct ctx *ctx)
+static int vm_start(struct ctx *ctx)
 {
 	return perform(ctx, blx_vm_start);
 }
 
-int vm_stop(struct ctx *ctx)
+static const struct opt opts_vm_start[] = {
+	{"node", 0, "NODE", "start it on this node only"},
+	{"force", 0, NULL, "ignore the runner's hash, and nodes that have not gated the unit"},
+	OPT_WAIT,
+	{0},
+};
+
+const struct verb verb_vm_start = {"vm", "start", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "start a VM", .notes = "Exit 5: it is started already, or no node has room.\n",
+	.opts = opts_vm_start, .run = vm_start};
+
+static int vm_stop(struct ctx *ctx)
 {
 	return perform(ctx, blx_vm_stop);
 }
 
-int vm_restart(struct ctx *ctx)
+const struct verb verb_vm_stop = {"vm", "stop", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "shut a VM down, or kill it after its stop timeout", .opts = opts_wait,
+	.run = vm_stop};
+
+static int vm_restart(struct ctx *ctx)
 {
 	return perform(ctx, blx_vm_restart);
 }
+
+const struct verb verb_vm_restart = {"vm", "restart", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "shut a VM down, and boot its current runner", .opts = opts_wait,
+	.run = vm_restart};
 
 /* ---- migrate -------------------------------------------------------------------- */
 
@@ -131,13 +150,32 @@ static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
 	return rv == EXIT_OK ? take_time(ctx, "copy-timeout", &how->copy_timeout_ms) : rv;
 }
 
-int vm_migrate(struct ctx *ctx)
+static int vm_migrate(struct ctx *ctx)
 {
 	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
 	int rv = take_how(ctx, &how);
 
 	return rv == EXIT_OK ? migrate_by(ctx, &how) : rv;
 }
+
+static const struct opt opts_vm_migrate[] = {
+	{"to", 0, "NODE", "the target node"},
+	{"live", 0, NULL, "fail unless the guest can keep running"},
+	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
+	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
+	{"replace", 0, NULL, "that copy may overwrite images that the target has"},
+	{"bandwidth", 0, "N", "copy at most N MiB a second (no limit)"},
+	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
+	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},
+	OPT_WAIT,
+	{0},
+};
+
+const struct verb verb_vm_migrate = {"vm", "migrate", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "move a VM to another node",
+	.notes = "The guest keeps running if both nodes can copy it. Otherwise it shuts down, and\n"
+		 "boots on the target. If the move fails, the VM stays on its node.\n",
+	.opts = opts_vm_migrate, .run = vm_migrate};
 
 /* ---- status and show ------------------------------------------------------------ */
 
@@ -183,12 +221,16 @@ static void add_runner(const char *name, json_t *vm, void *data)
 	(void)json_object_set_new(vm, "runner", runner);
 }
 
-int vm_show(struct ctx *ctx)
+static int vm_show(struct ctx *ctx)
 {
 	struct record_more more = {.fill = add_runner, .data = ctx};
 
 	return record_show(ctx, BLX_RECORD_VM, &more);
 }
+
+const struct verb verb_vm_show = {"vm", "show", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the record of a VM, and its runner", .opts = opts_consistent,
+	.run = vm_show};
 
 static void add_line(struct out_table *table, const char *what, const char *text)
 {
@@ -252,7 +294,7 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 }
 
 /* Returns exit code 1 if the VM is not in the wanted state, and 3 if the member cannot know. */
-int vm_status(struct ctx *ctx)
+static int vm_status(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_record *record = NULL;
@@ -289,3 +331,12 @@ int vm_status(struct ctx *ctx)
 	}
 	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;
 }
+
+const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "show the state of a VM and its reason",
+	.notes = "Exit 1: the VM is not in the wanted state. Exit 3: the member has no leader, so\n"
+		 "the state is stale.\n",
+	.opts = opts_consistent, .run = vm_status};
+
+const struct verb verb_vm_ls = {"vm", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the VMs",
+	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_VM};

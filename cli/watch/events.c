@@ -144,7 +144,7 @@ static int show_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 	return rv;
 }
 
-int events(struct ctx *ctx)
+static int events(struct ctx *ctx)
 {
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
@@ -171,3 +171,19 @@ int events(struct ctx *ctx)
 	blx_watch_free(watch);
 	return rv;
 }
+
+static const struct opt opts_events[] = {
+	OPT_FROM,
+	{"count", 0, "N", "end after N changes"},
+	{"audit", 0, NULL, "print who changed what, of all paths, and refused requests"},
+	{"position", 0, NULL, "add the position after each event, for --from"},
+	{0},
+};
+
+const struct verb verb_events = {"events", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+	.summary = "print changes to the records of nodes, services and so on",
+	.notes = "Prints them field by field, until it is stopped. Exit 1: changes that it needs\n"
+		 "were discarded. --audit takes the right \"admin\" to everything, and also "
+		 "prints\n"
+		 "the latest requests that this member refused.\n",
+	.opts = opts_events, .run = events};

@@ -156,7 +156,7 @@ static int print_triggers(const struct ctx *ctx, json_t *root)
 	return out_table_finish(ctx, &table);
 }
 
-int trigger_ls(struct ctx *ctx)
+static int trigger_ls(struct ctx *ctx)
 {
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	blx_list *list = NULL;
@@ -175,15 +175,10 @@ int trigger_ls(struct ctx *ctx)
 	return rv;
 }
 
-int trigger_rm(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+const struct verb verb_trigger_ls = {"trigger", "ls", "", 0, 0, VERB_MEMBER,
+	.summary = "list the triggers that \"watch --ack\" has made", .opts = opts_consistent,
+	.run = trigger_ls};
 
-	if (rv != 0) {
-		return rv;
-	}
-	return blx_trigger_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0
-		       ? fail(ctx, &error)
-		       : out_done(ctx);
-}
+const struct verb verb_trigger_rm = {"trigger", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a trigger", .notes = "It is refused while a consumer runs.\n",
+	.call = blx_trigger_remove};

@@ -198,7 +198,7 @@ static int print(const struct ctx *ctx, const struct search *search)
 	return EXIT_OK;
 }
 
-int why_show(struct ctx *ctx)
+static int why_show(struct ctx *ctx)
 {
 	const char *what = ctx->args.words[0];
 	struct search search = {.service = what[0] == '/' ? NULL : what,
@@ -220,3 +220,14 @@ int why_show(struct ctx *ctx)
 	json_decref(search.found);
 	return rv;
 }
+
+static const struct opt opts_why[] = {
+	{"count", 0, "N", "show the last N changes (default 20)"},
+	{0},
+};
+
+const struct verb verb_why = {"why", NULL, "PATH|SERVICE", 1, 1, VERB_MEMBER,
+	.summary = "show who has changed a path or a service, and when",
+	.notes = "Reads the changes that the member keeps for watches. Needs the right \"admin\".\n"
+		 "Exit 4: it keeps none of this path or service.\n",
+	.opts = opts_why, .run = why_show};
