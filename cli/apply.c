@@ -7,7 +7,6 @@
 #include "out.h"
 #include "plan.h"
 #include "settings.h"
-#include "utc.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -143,7 +142,6 @@ static int read_plan(struct ctx *ctx, json_t *desired, struct plan *ret_plan)
 		.stored = json_object(),
 		.prunes = opt_flag(&ctx->args, "prune")};
 	char fault[DESIRED_FAULT_SIZE];
-	char now[UTC_SIZE];
 	int rv = EXIT_OK;
 	size_t i;
 
@@ -153,7 +151,6 @@ static int read_plan(struct ctx *ctx, json_t *desired, struct plan *ret_plan)
 		}
 	}
 	input.is_sharded = input.prunes && rv == EXIT_OK && are_services_sharded(ctx);
-	input.now = utc_text(utc_now_ms(), now);
 	if (rv == EXIT_OK) {
 		int code = plan_make(&input, ret_plan, fault);
 

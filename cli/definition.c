@@ -2,56 +2,64 @@
 #include "definition.h"
 
 #include "constraints.h"
+#include "desired.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-int definition_text(
-	const struct ctx *ctx, blx_record *record, const char *option, const char *field)
+const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE])
 {
-	const char *text = opt_text(&ctx->args, option);
-	blx_error error = BLX_ERROR_INIT;
-
-	return text == NULL || blx_record_set_text(record, field, text, &error) == 0
-		       ? EXIT_OK
-		       : fail(ctx, &error);
+	(void)snprintf(ret_option, DEFINITION_OPTION_SIZE, "%s", field);
+	for (char *at = strchr(ret_option, '_'); at != NULL; at = strchr(at, '_')) {
+		*at = '-';
+	}
+	return ret_option;
 }
 
-int definition_number(
-	const struct ctx *ctx, blx_record *record, const char *option, const char *field)
+static int parse_integer(const struct ctx *ctx, const char *option, int64_t *ret_value)
 {
 	const char *text = opt_text(&ctx->args, option);
-	blx_error error = BLX_ERROR_INIT;
+	const char *last = strrchr(option, '-');
 	char *end = NULL;
-	long long value;
+	uint32_t ms;
 
-	if (text == NULL) {
+	if (last != NULL && strcmp(last, "-timeout") == 0) {
+		if (!ctx_parse_duration(ctx, option, &ms)) {
+			return fail_usage(
+				ctx, "--%s \"%.40s\": must be a time like 5s", option, text);
+		}
+		*ret_value = ms;
 		return EXIT_OK;
 	}
 	errno = 0;
-	value = strtoll(text, &end, 10);
-	if (end == text || *end != '\0' || errno != 0) {
-		return fail_usage(ctx, "--%s \"%.40s\": must be a number", option, text);
-	}
-	return blx_record_set_integer(record, field, value, &error) == 0 ? EXIT_OK
-									 : fail(ctx, &error);
+	*ret_value = strtoll(text, &end, 10);
+	return end == text || *end != '\0' || errno != 0
+		       ? fail_usage(ctx, "--%s \"%.40s\": must be a number", option, text)
+		       : EXIT_OK;
 }
 
-static int set_stop_timeout(const struct ctx *ctx, blx_record *record)
+/* The type of the field is that of its default. */
+static int set_field(
+	const struct ctx *ctx, blx_record *record, const char *field, const json_t *usual)
 {
-	const char *text = opt_text(&ctx->args, "stop-timeout");
+	char option[DEFINITION_OPTION_SIZE];
 	blx_error error = BLX_ERROR_INIT;
-	uint32_t ms;
+	int64_t value = 1; /* of a flag */
+	int rv;
 
-	if (text == NULL) {
+	if (json_is_array(usual) || !opt_flag(&ctx->args, definition_option(field, option))) {
 		return EXIT_OK;
 	}
-	if (!ctx_parse_duration(ctx, "stop-timeout", &ms)) {
-		return fail_usage(ctx, "--stop-timeout \"%.40s\": must be a time like 5s", text);
+	rv = json_is_integer(usual) ? parse_integer(ctx, option, &value) : EXIT_OK;
+	if (rv != EXIT_OK) {
+		return rv;
 	}
-	return blx_record_set_integer(record, "stop_timeout", ms, &error) == 0 ? EXIT_OK
-									       : fail(ctx, &error);
+	rv = json_is_string(usual)
+		     ? blx_record_set_text(record, field, opt_text(&ctx->args, option), &error)
+		     : blx_record_set_integer(record, field, value, &error);
+	return rv == 0 ? EXIT_OK : fail(ctx, &error);
 }
 
 static int set_constraints(const struct ctx *ctx, blx_record *record)
@@ -68,39 +76,40 @@ static int set_constraints(const struct ctx *ctx, blx_record *record)
 	return rv;
 }
 
-int definition_common(const struct ctx *ctx, blx_record *record)
+int definition_options(const struct ctx *ctx, blx_record *record)
 {
-	static const char *const numbers[][2] = {{"cpu", "cpu"}, {"memory", "memory"},
-		{"priority", "priority"}, {"failures-max", "failures_max"}};
-	int rv = definition_text(ctx, record, "group", "group");
-	size_t i;
+	json_t *defaults = desired_defaults(blx_record_kind_of(record), NULL);
+	int rv = defaults != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the options");
+	const char *field;
+	json_t *usual;
 
-	for (i = 0; rv == EXIT_OK && i < sizeof numbers / sizeof numbers[0]; i++) {
-		rv = definition_number(ctx, record, numbers[i][0], numbers[i][1]);
+	json_object_foreach(defaults, field, usual)
+	{
+		rv = rv != EXIT_OK ? rv : set_field(ctx, record, field, usual);
 	}
-	if (rv == EXIT_OK) {
-		rv = set_stop_timeout(ctx, record);
-	}
+	json_decref(defaults);
 	return rv == EXIT_OK ? set_constraints(ctx, record) : rv;
+}
+
+int definition_create(const struct ctx *ctx, int kind, blx_record **ret_record)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *defaults = NULL;
+	int rv = blx_definition_defaults(kind, NULL, &defaults, &error);
+
+	rv = rv != 0 ? rv : blx_record_create(kind, defaults, strlen(defaults), ret_record, &error);
+	blx_free(defaults);
+	return rv == 0 ? EXIT_OK : fail(ctx, &error);
 }
 
 int definition_of_service(const struct ctx *ctx, blx_record **ret_service)
 {
 	blx_error error = BLX_ERROR_INIT;
-	blx_record *service;
-	int rv;
+	int rv = definition_create(ctx, BLX_RECORD_SERVICE, ret_service);
 
-	if (blx_record_create(BLX_RECORD_SERVICE, NULL, 0, ret_service, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	service = *ret_service;
-	rv = definition_text(ctx, service, "unit", "unit");
-	rv = rv != EXIT_OK ? rv : definition_text(ctx, service, "manager", "manager");
-	rv = rv != EXIT_OK ? rv : definition_common(ctx, service);
-	if (rv == EXIT_OK && (blx_record_set_integer(service, "shared",
-				      opt_flag(&ctx->args, "shared"), &error) != 0 ||
-				     blx_record_set_items(service, "command", ctx->args.words + 1,
-					     ctx->args.words_count - 1, &error) != 0)) {
+	rv = rv != EXIT_OK ? rv : definition_options(ctx, *ret_service);
+	if (rv == EXIT_OK && blx_record_set_items(*ret_service, "command", ctx->args.words + 1,
+				     ctx->args.words_count - 1, &error) != 0) {
 		rv = fail(ctx, &error);
 	}
 	return rv;

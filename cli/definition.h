@@ -6,13 +6,17 @@
 
 #include "ctx.h"
 
-int definition_text(
-	const struct ctx *ctx, blx_record *record, const char *option, const char *field);
-int definition_number(
-	const struct ctx *ctx, blx_record *record, const char *option, const char *field);
+#define DEFINITION_OPTION_SIZE 64
 
-/* The fields that both have: resources, priority, group, constraints and limits. */
-int definition_common(const struct ctx *ctx, blx_record *record);
+/* Returns the name of a field's option: "stop-timeout" for "stop_timeout". */
+const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE]);
+
+/* Reads the constraints, and each option that has the name of a number, a string or a boolean of
+ * the definition. A field whose name ends with "_timeout" takes a duration. */
+int definition_options(const struct ctx *ctx, blx_record *record);
+
+/* Creates the record of a service or a VM with the defaults of a definition. */
+int definition_create(const struct ctx *ctx, int kind, blx_record **ret_record);
 
 /* Creates the record of a service from the options and the command. The caller frees *ret_service,
  * also after an error. */

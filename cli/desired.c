@@ -11,16 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const service_fields[] = {"wanted", "unit", "command", "manager", "shared",
-	"cpu", "memory", "priority", "group", "constraints", "stop_timeout", "failures_max", NULL};
-static const char *const vm_fields[] = {"wanted", "config_hash", "cpu", "memory", "priority",
-	"group", "constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool",
-	"disks", "home", NULL};
-
 const struct section sections[SECTIONS] = {
-	{"settings", "setting", "/:config", -1, NULL},
-	{"services", "service", "/:services", BLX_RECORD_SERVICE, service_fields},
-	{"vms", "vm", "/:vms", BLX_RECORD_VM, vm_fields},
+	{"settings", "setting", "/:config", -1},
+	{"services", "service", "/:services", BLX_RECORD_SERVICE},
+	{"vms", "vm", "/:vms", BLX_RECORD_VM},
 };
 
 int desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...)
@@ -35,24 +29,15 @@ int desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format,
 	return code;
 }
 
-int desired_whole(
-	int kind, const json_t *record, json_t **ret_whole, char fault[DESIRED_FAULT_SIZE])
+json_t *desired_defaults(int kind, const char *field)
 {
-	char *text = record != NULL ? json_dumps(record, JSON_COMPACT) : strdup("{}");
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *parsed = NULL;
-	char *whole = NULL;
-	int rv = text != NULL ? blx_record_create(kind, text, strlen(text), &parsed, &error)
-			      : BLX_ENOMEM;
+	char *text = NULL;
+	json_t *defaults = blx_definition_defaults(kind, field, &text, NULL) == 0
+				   ? json_loads(text, 0, NULL)
+				   : NULL;
 
-	rv = rv != 0 ? rv : blx_record_json(parsed, NULL, &whole, &error);
-	*ret_whole = rv == 0 ? json_loads(whole, 0, NULL) : NULL;
-	free(text);
-	blx_free(whole);
-	blx_record_free(parsed);
-	return *ret_whole != NULL
-		       ? 0
-		       : desired_refuse(fault, rv != 0 ? rv : BLX_ENOMEM, "%s", error.message);
+	blx_free(text);
+	return defaults;
 }
 
 void desired_drop_empty(json_t *list)
@@ -75,12 +60,15 @@ void desired_drop_empty(json_t *list)
 	}
 }
 
-/* The store keeps fields that it does not know, so a typing error would go unnoticed. */
-static int check_names(json_t *object, const char *const *known, char fault[DESIRED_FAULT_SIZE])
+/* Suggests the field of known that a typing error means. */
+static int check_names(json_t *object, json_t *known, char fault[DESIRED_FAULT_SIZE])
 {
 	const char *name;
 	json_t *value;
 
+	if (known == NULL) {
+		return desired_refuse(fault, BLX_ENOMEM, "out of memory");
+	}
 	if (!json_is_object(object)) {
 		return desired_refuse(fault, BLX_EINVAL, "must be a JSON object");
 	}
@@ -88,83 +76,51 @@ static int check_names(json_t *object, const char *const *known, char fault[DESI
 	{
 		const char *meant;
 		struct near near;
-		size_t i;
 
+		if (json_object_get(known, name) != NULL) {
+			continue;
+		}
 		near_begin(&near, name, strlen(name));
-		for (i = 0; known[i] != NULL && strcmp(known[i], name) != 0; i++) {
-			near_try(&near, known[i]);
+		json_object_foreach(known, meant, value)
+		{
+			near_try(&near, meant);
 		}
 		meant = near_best(&near);
-		if (known[i] == NULL) {
-			return desired_refuse(fault, BLX_EINVAL, "unknown field \"%.40s\"%s%s%s",
-				name, meant != NULL ? "; did you mean \"" : "",
-				meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
-		}
+		return desired_refuse(fault, BLX_EINVAL, "unknown field \"%.40s\"%s%s%s", name,
+			meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
+			meant != NULL ? "\"?" : "");
 	}
 	return 0;
 }
 
-static int check_items(const json_t *record, char fault[DESIRED_FAULT_SIZE])
+static int check_items(
+	int kind, const char *field, const json_t *list, char fault[DESIRED_FAULT_SIZE])
 {
-	static const struct {
-		const char *list;
-		const char *fields[8];
-	} lists[] = {{"constraints", {"kind", "key", "values", "limit"}},
-		{"disks", {"path", "shared"}},
-		{"networks", {"address", "vlan", "mac", "tap", "address_pool", "vlan_pool",
-				     "mac_pool"}}};
-	json_t *item;
-	size_t i;
-	size_t k;
+	json_t *known = json_array_size(list) > 0 ? desired_defaults(kind, field) : NULL;
+	int rv = 0;
 
-	for (k = 0; k < sizeof lists / sizeof lists[0]; k++) {
-		json_array_foreach(json_object_get(record, lists[k].list), i, item)
-		{
-			if (check_names(item, lists[k].fields, fault) != 0) {
-				return desired_refuse(
-					fault, BLX_EINVAL, "%s: %s", lists[k].list, fault);
-			}
-		}
+	/* The library refuses all that passes here. */
+	for (size_t i = 0; rv == 0 && known != NULL && i < json_array_size(list); i++) {
+		rv = check_names(json_array_get(list, i), known, fault);
 	}
-	return 0;
-}
-
-/* What blx_service_define() and blx_vm_define() check, and the store does not. */
-static int check_values(const json_t *record, char fault[DESIRED_FAULT_SIZE])
-{
-	const char *program =
-		json_string_value(json_array_get(json_object_get(record, "command"), 0));
-	const json_t *wanted = json_object_get(record, "wanted");
-	const char *state = json_is_string(wanted) ? json_string_value(wanted) : "";
-
-	if (wanted != NULL && strcmp(state, "Running") != 0 && strcmp(state, "Stopped") != 0) {
-		return desired_refuse(fault, BLX_EINVAL, "\"wanted\" must be Running or Stopped");
-	}
-	if (program != NULL && program[0] != '/') {
-		return desired_refuse(fault, BLX_EINVAL,
-			"\"%.80s\": the program must be an absolute path", program);
-	}
-	return 0;
+	json_decref(known);
+	return rv == 0 ? 0 : desired_refuse(fault, rv, "%s: %s", field, fault);
 }
 
 static int take_record(
 	const struct section *section, json_t *record, char fault[DESIRED_FAULT_SIZE])
 {
-	json_t *whole = NULL;
+	json_t *known = desired_defaults(section->record, NULL);
+	int rv = check_names(record,
+		json_object_set_new(known, "wanted", json_null()) == 0 ? known : NULL, fault);
 	const char *name;
 	json_t *value;
-	int rv = check_names(record, section->fields, fault);
 
-	rv = rv != 0 ? rv : check_items(record, fault);
-	rv = rv != 0 ? rv : check_values(record, fault);
-	rv = rv != 0 ? rv : desired_whole(section->record, record, &whole, fault);
+	json_decref(known);
 	json_object_foreach(record, name, value)
 	{
-		if (rv == 0 && json_object_set(record, name, json_object_get(whole, name)) != 0) {
-			rv = desired_refuse(fault, BLX_ENOMEM, "out of memory");
-		}
+		rv = rv != 0 ? rv : check_items(section->record, name, value, fault);
 	}
-	json_decref(whole);
 	return rv;
 }
 
@@ -238,10 +194,10 @@ static int sort(json_t *desired, json_t **ret_sorted, char fault[DESIRED_FAULT_S
 int desired_parse(
 	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE])
 {
-	const char *names[SECTIONS + 1] = {sections[0].name, sections[1].name, sections[2].name};
 	const char *why = json_text_begin(&text, &len);
 	json_error_t error;
 	json_t *desired;
+	json_t *names;
 	size_t i;
 	int rv;
 
@@ -253,9 +209,11 @@ int desired_parse(
 		return desired_refuse(
 			fault, BLX_EINVAL, "line %d: invalid JSON: %s", error.line, error.text);
 	}
+	names = json_pack("{s:n, s:n, s:n}", sections[0].name, sections[1].name, sections[2].name);
 	rv = check_names(desired, names, fault);
+	json_decref(names);
 	for (i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = take_section(&sections[i], json_object_get(desired, names[i]), fault);
+		rv = take_section(&sections[i], json_object_get(desired, sections[i].name), fault);
 	}
 	if (rv != 0) {
 		json_decref(desired);

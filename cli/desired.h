@@ -11,10 +11,9 @@
 /* A part of the file. */
 struct section {
 	const char *name;
-	const char *kind;          /* one of its things, in a plan */
-	const char *directory;     /* where the store has them */
-	int record;                /* enum blx_record_kind; -1: plain values */
-	const char *const *fields; /* that define a record; ends with NULL */
+	const char *kind;      /* one of its things, in a plan */
+	const char *directory; /* where the store has them */
+	int record;            /* enum blx_record_kind; -1: plain values */
 };
 
 #define SECTIONS 3
@@ -22,16 +21,15 @@ extern const struct section sections[SECTIONS];
 
 /*
  * Reads and checks the file. *ret_desired has the same form, and the caller owns it. A setting is a
- * text or null. A record has the fields of the file, written as the library writes them.
+ * text or null. Of a record only the names of the fields are checked.
  *
  * Returns 0, or BLX_EINVAL or BLX_ENOMEM and a fault that names the line or the thing.
  */
 int desired_parse(
 	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE]);
 
-/* Sets *ret_whole to the record with every field of its kind. Returns a code and a fault. */
-int desired_whole(
-	int kind, const json_t *record, json_t **ret_whole, char fault[DESIRED_FAULT_SIZE]);
+/* Returns blx_definition_defaults() as an object, which the caller owns. NULL: out of memory. */
+json_t *desired_defaults(int kind, const char *field);
 
 /* Removes the empty fields from the items of a list, such as "networks". Leaves other values. */
 void desired_drop_empty(json_t *list);

@@ -9,7 +9,7 @@ cli_core += files('blackbox.c', 'blackbox_line.c', 'exam.c', 'findings.c', 'find
   'findings_host.c', 'findings_locked.c', 'findings_pending.c', 'findings_units.c', 'http_tokens.c',
   'panels.c', 'scrape.c', 'status_read.c', 'timeline.c', 'timeline_draw.c')
 
-cli_core += files('definition_next.c', 'desired.c', 'import_file.c', 'json_text.c', 'plan.c',
+cli_core += files('desired.c', 'import_file.c', 'json_text.c', 'plan.c',
   'txn_file.c')
 
 cli_http = files('http_none.c')

@@ -19,7 +19,6 @@ struct plan_input {
 	json_t *stored;
 	bool prunes;
 	bool is_sharded; /* services and VMs are, so no transaction can count them */
-	const char *now; /* the time of a new record, as utc_text() writes it */
 };
 
 struct plan {

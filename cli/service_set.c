@@ -2,19 +2,14 @@
 /* svc set: turns its options into the changes of blx_service_set(). */
 #include "constraints.h"
 #include "definition.h"
+#include "desired.h"
 #include "diff.h"
 #include "records.h"
 #include "unknown.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* The fields of a definition, by the name that their option and --reset have. */
-static const char *const fields[][2] = {{"unit", "unit"}, {"manager", "manager"},
-	{"shared", "shared"}, {"cpu", "cpu"}, {"memory", "memory"}, {"priority", "priority"},
-	{"group", "group"}, {"stop-timeout", "stop_timeout"}, {"failures-max", "failures_max"},
-	{"command", "command"}, {"constraints", "constraints"}};
-#define FIELDS (sizeof fields / sizeof fields[0])
 
 static int added(const struct ctx *ctx, int rv)
 {
@@ -24,15 +19,19 @@ static int added(const struct ctx *ctx, int rv)
 /* given has the options, as "svc define" reads them. */
 static int take_fields(const struct ctx *ctx, json_t *given, json_t *changes)
 {
-	size_t i;
-	int rv = 0;
+	json_t *fields = desired_defaults(BLX_RECORD_SERVICE, NULL);
+	char option[DEFINITION_OPTION_SIZE];
+	int rv = fields == NULL;
+	const char *field;
+	json_t *usual;
 
-	for (i = 0; i < FIELDS; i++) {
-		if (opt_flag(&ctx->args, fields[i][0])) {
-			rv |= json_object_set(
-				changes, fields[i][1], json_object_get(given, fields[i][1]));
+	json_object_foreach(fields, field, usual)
+	{
+		if (opt_flag(&ctx->args, definition_option(field, option))) {
+			rv |= json_object_set(changes, field, json_object_get(given, field));
 		}
 	}
+	json_decref(fields);
 	if (ctx->args.words_count > 1) {
 		rv |= json_object_set(changes, "command", json_object_get(given, "command"));
 	}
@@ -70,20 +69,26 @@ static int take_constraints(const struct ctx *ctx, json_t *given, json_t *add, j
 static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, json_t *remove)
 {
 	const char *kind = constraints_kind_of(name);
-	size_t i;
+	char field[DEFINITION_OPTION_SIZE];
+	json_t *fields;
+	bool is_field;
 
 	if (kind != NULL) {
 		return added(ctx, json_array_append_new(remove, json_pack("{s:s}", "kind", kind)));
 	}
-	for (i = 0; i < FIELDS; i++) {
-		if (strcmp(name, fields[i][0]) != 0 && strcmp(name, fields[i][1]) != 0) {
-			continue;
-		}
-		if (json_object_get(changes, fields[i][1]) != NULL &&
-			!json_is_null(json_object_get(changes, fields[i][1]))) {
-			return fail_usage(ctx, "--reset %s: that field also gets a value", name);
-		}
-		return added(ctx, json_object_set_new(changes, fields[i][1], json_null()));
+	(void)snprintf(field, sizeof field, "%s", name);
+	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
+		*at = '_';
+	}
+	fields = desired_defaults(BLX_RECORD_SERVICE, NULL);
+	is_field = json_object_get(fields, field) != NULL;
+	json_decref(fields);
+	if (json_object_get(changes, field) != NULL && is_field &&
+		!json_is_null(json_object_get(changes, field))) {
+		return fail_usage(ctx, "--reset %s: that field also gets a value", name);
+	}
+	if (is_field) {
+		return added(ctx, json_object_set_new(changes, field, json_null()));
 	}
 	return fail_usage(ctx,
 		"--reset \"%.40s\": must be command, constraints, or an option of \"svc define\" "

@@ -14,86 +14,44 @@
 
 #define DIRECTORY "/:config"
 
-/* The settings that members act on, with their offsets in blx_config. */
-static const struct {
-	const char *name;
-	size_t at;
-	bool is_time; /* milliseconds */
-	const char *what;
-} known[] = {
-	{"health.degraded_after", offsetof(blx_config, health_degraded_after_ms), true,
-		"a member without contact for this long is Degraded"},
-	{"health.failed_after", offsetof(blx_config, health_failed_after_ms), true,
-		"a member without contact for this long is Failed"},
-	{"quota.bytes", offsetof(blx_config, quota_bytes), false,
-		"limit of the bytes of keys and values in the store; 0: no limit"},
-	{"quota.keys", offsetof(blx_config, quota_keys), false,
-		"limit of the number of keys in the store; 0: no limit"},
-	{"host.lease", offsetof(blx_config, host_lease_ms), true,
-		"a host that hears nothing from the leader for this long stops its exclusive "
-		"services"},
-	{"fence.margin", offsetof(blx_config, fence_margin_ms), true,
-		"extra wait, after host.lease and the stop timeout, before another host starts "
-		"them"},
-	{"drain.parallel", offsetof(blx_config, drain_parallel), false,
-		"limit of simultaneous migrations away from a drained node"},
-	{"version", offsetof(blx_config, version), false,
-		"the newest format version that all members support; only members write it"},
-	{"acl.enabled", offsetof(blx_config, acl_enabled), false,
-		"1: the access rules apply (\"blixard acl\"), also to those that no rule names"},
-	{"groups.replicas", offsetof(blx_config, groups_replicas), false,
-		"the number of voters of each group that holds shards"},
-	{"groups.repair_after", offsetof(blx_config, groups_repair_after_ms), true,
-		"a member without contact for this long is replaced in its groups; 0: never"},
-	{"groups.learners", offsetof(blx_config, groups_learners), false,
-		"1: learners of the cluster may be voters of groups, too"},
-	{"groups.quota_bytes", offsetof(blx_config, groups_quota_bytes), false,
-		"limit of the bytes of keys and values in each group; 0: no limit"},
-	{"groups.quota_keys", offsetof(blx_config, groups_quota_keys), false,
-		"limit of the number of keys in each group; 0: no limit"},
-	{"leader.stable_after", offsetof(blx_config, leader_stable_after_ms), true,
-		"a zone of leader.prefer that has lost leadership must be healthy for this long"},
-	{"snapshot.install_rate", offsetof(blx_config, snapshot_install_rate), false,
-		"limit of the bytes a second that a member sends of snapshots to learners; 0: "
-		"none"},
-	{"history.bytes", offsetof(blx_config, history_bytes), false,
-		"memory of a member for the latest changes; 0: 16 MiB, or 256 MiB while paired"},
-	{"autopilot.voters", offsetof(blx_config, autopilot_voters), false,
-		"the leader promotes learners until there are this many voters; 0: autopilot is "
-		"off"},
-	{"autopilot.min_voters", offsetof(blx_config, autopilot_min_voters), false,
-		"autopilot never leaves fewer voters"},
-	{"autopilot.stable_after", offsetof(blx_config, autopilot_stable_after_ms), true,
-		"autopilot relies on a member that has kept up for this long"},
-	{"autopilot.demote_after", offsetof(blx_config, autopilot_demote_after_ms), true,
-		"autopilot demotes a voter without contact for this long; 0: never"},
-	{"autopilot.remove_after", offsetof(blx_config, autopilot_remove_after_ms), true,
-		"autopilot removes a learner without contact for this long; 0: never"},
-};
-
-/* A list of zones, and not a number. A group may have its own, with its number at the end. */
+/* A group may have its own list, with its number at the end of this name. */
 #define PREFER "leader.prefer"
 
-/* Likewise a list of names. */
-#define EXEMPT "autopilot.exempt"
+/* Returns a setting without a name after the last one. config may be NULL. */
+static blx_setting setting_at(const blx_config *config, size_t i)
+{
+	blx_setting setting = BLX_SETTING_INIT;
 
-#define KNOWN  (sizeof known / sizeof known[0])
+	(void)blx_setting_at(config, i, &setting, NULL);
+	return setting;
+}
+
+const char *settings_name(size_t i)
+{
+	return setting_at(NULL, i).name;
+}
+
+static size_t index_of(const char *name)
+{
+	size_t i = 0;
+
+	while (settings_name(i) != NULL && strcmp(settings_name(i), name) != 0) {
+		i++;
+	}
+	return i;
+}
+
+/* The lists of names follow the numbers, and have no default to show. */
+static bool is_number(size_t i)
+{
+	return settings_name(i) != NULL && setting_at(NULL, i).kind != BLX_SETTING_NAMES;
+}
 
 static const char *what_is(const char *name)
 {
-	size_t i;
-
-	for (i = 0; i < KNOWN; i++) {
-		if (strcmp(known[i].name, name) == 0) {
-			return known[i].what;
-		}
-	}
-	if (strcmp(name, EXEMPT) == 0) {
-		return "the members, zones or regions that autopilot leaves alone";
-	}
-	return strncmp(name, PREFER, strlen(PREFER)) == 0
-		       ? "the zones or regions that are to have the leader, the best one first"
-		       : NULL;
+	return setting_at(
+		NULL, index_of(strncmp(name, PREFER, strlen(PREFER)) == 0 ? PREFER : name))
+		.description;
 }
 
 /* Runs a kv verb on the path of the setting. */
@@ -116,10 +74,10 @@ static int with_path(struct ctx *ctx, int (*verb)(struct ctx *ctx))
 /* Formats the value as "config set" accepts it: 30s, 1500ms, 2. */
 static void effective_text(const blx_config *config, size_t i, char text[32])
 {
-	uint64_t value;
+	blx_setting setting = setting_at(config, i);
+	uint64_t value = setting.value;
 
-	memcpy(&value, (const char *)config + known[i].at, sizeof value);
-	if (known[i].is_time) {
+	if (setting.kind == BLX_SETTING_DURATION) {
 		bool whole = value % 1000 == 0;
 
 		(void)snprintf(text, 32, "%" PRIu64 "%s", whole ? value / 1000 : value,
@@ -127,16 +85,6 @@ static void effective_text(const blx_config *config, size_t i, char text[32])
 	} else {
 		(void)snprintf(text, 32, "%" PRIu64, value);
 	}
-}
-
-static size_t index_of(const char *name)
-{
-	size_t i = 0;
-
-	while (i < KNOWN && strcmp(known[i].name, name) != 0) {
-		i++;
-	}
-	return i;
 }
 
 /* The effective value, with the path and the revisions of the stored one. NULL: out of memory. */
@@ -168,16 +116,6 @@ static int print_setting(const struct ctx *ctx, const char *path, const char *ef
 		kv_print_rev_info(stored, info);
 	}
 	return EXIT_OK;
-}
-
-const char *settings_name(size_t i)
-{
-	static const char *const lists[] = {PREFER, EXEMPT};
-
-	if (i < KNOWN) {
-		return known[i].name;
-	}
-	return i - KNOWN < sizeof lists / sizeof lists[0] ? lists[i - KNOWN] : NULL;
 }
 
 void settings_hint_unknown(const struct ctx *ctx, const char *name)
@@ -212,7 +150,7 @@ static int config_get(struct ctx *ctx)
 	char text[32];
 	int rv;
 
-	if (i == KNOWN) {
+	if (!is_number(i)) {
 		rv = with_path(ctx, kv_get);
 		if (rv == EXIT_NOTFOUND) {
 			settings_hint_unknown(ctx, ctx->args.words[0]);
@@ -226,7 +164,7 @@ static int config_get(struct ctx *ctx)
 	if (blx_config_get(ctx->client, &opts, &config, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	(void)snprintf(path, sizeof path, DIRECTORY "/%s", known[i].name);
+	(void)snprintf(path, sizeof path, DIRECTORY "/%s", settings_name(i));
 	(void)blx_get(ctx->client, path, NULL, &value, &info, NULL); /* no value: not set */
 	effective_text(&config, i, text);
 	rv = print_setting(ctx, path, text, value, &info);
@@ -304,10 +242,10 @@ static json_t *settings_json(const blx_list *list, const blx_config *config)
 			     ? json_add(root, entry.name, entry.value, entry.value_len, true)
 			     : 0;
 	}
-	for (i = 0; rv == 0 && i < KNOWN; i++) {
+	for (i = 0; rv == 0 && is_number(i); i++) {
 		effective_text(config, i, text);
-		if (!is_listed(list, known[i].name, &entry)) {
-			rv = json_add(root, known[i].name, text, strlen(text), false);
+		if (!is_listed(list, settings_name(i), &entry)) {
+			rv = json_add(root, settings_name(i), text, strlen(text), false);
 		}
 	}
 	if (rv != 0) {
@@ -350,10 +288,10 @@ static int print_settings(const struct ctx *ctx, const blx_list *list, const blx
 		(void)blx_list_at(list, i, &entry);
 		row(&table, entry.name, &entry, "");
 	}
-	for (i = 0; i < KNOWN; i++) {
+	for (i = 0; is_number(i); i++) {
 		effective_text(config, i, text);
-		if (!is_listed(list, known[i].name, &entry)) {
-			row(&table, known[i].name, NULL, text);
+		if (!is_listed(list, settings_name(i), &entry)) {
+			row(&table, settings_name(i), NULL, text);
 		}
 	}
 	return out_table_finish(ctx, &table);

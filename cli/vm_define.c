@@ -10,9 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A VM that has failed over may find no runner, or no disk, on its new node. */
-#define DEFAULTS "{\"failures_max\": 3}"
-
 /* ---- lists ---------------------------------------------------------------------- */
 
 /* Adds "KEY=VALUE" of that length. The record checks the keys and values. */
@@ -174,15 +171,13 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 	static const struct list_option disks = {"disk", "disks", disk_of, "PATH[,shared|local]"};
 	blx_error error = BLX_ERROR_INIT;
 	char *diff = NULL;
-	int rv = definition_common(ctx, vm);
+	int rv;
 
 	/* An imported CID may belong to another VM. */
 	if (opt_text(&ctx->args, "cid-pool") != NULL) {
 		(void)blx_record_set_integer(vm, "vsock_cid", 0, NULL);
 	}
-	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "config-hash", "config_hash");
-	rv = rv != EXIT_OK ? rv : definition_text(ctx, vm, "cid-pool", "cid_pool");
-	rv = rv != EXIT_OK ? rv : definition_number(ctx, vm, "vsock-cid", "vsock_cid");
+	rv = definition_options(ctx, vm);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
 	rv = rv != EXIT_OK ? rv : set_home(ctx, vm, node);
@@ -201,21 +196,12 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 	return rv;
 }
 
-static int create(const struct ctx *ctx, blx_record **ret_vm)
-{
-	blx_error error = BLX_ERROR_INIT;
-
-	return blx_record_create(BLX_RECORD_VM, DEFAULTS, strlen(DEFAULTS), ret_vm, &error) == 0
-		       ? EXIT_OK
-		       : fail(ctx, &error);
-}
-
 static int vm_define(struct ctx *ctx)
 {
 	blx_record *vm = NULL;
 	int rv = ctx_connect(ctx);
 
-	rv = rv != EXIT_OK ? rv : create(ctx, &vm);
+	rv = rv != EXIT_OK ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
 	rv = rv != EXIT_OK ? rv : define(ctx, vm, NULL);
 	blx_record_free(vm);
 	return rv;
@@ -296,7 +282,7 @@ static int vm_import(struct ctx *ctx)
 	if (rv == EXIT_OK) {
 		vm = stored_vm(ctx, &rv);
 	}
-	rv = rv != EXIT_OK || vm != NULL ? rv : create(ctx, &vm);
+	rv = rv != EXIT_OK || vm != NULL ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
 	rv = rv != EXIT_OK ? rv : take_runner(ctx, runner, vm);
 	rv = rv != EXIT_OK ? rv : define(ctx, vm, node);
 	json_decref(runner);

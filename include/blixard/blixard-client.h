@@ -15,6 +15,7 @@
 #include <blixard/call.h>
 #include <blixard/channel.h>
 #include <blixard/client.h>
+#include <blixard/definition.h>
 #include <blixard/error.h>
 #include <blixard/lease.h>
 #include <blixard/library.h>
@@ -22,6 +23,7 @@
 #include <blixard/record.h>
 #include <blixard/region.h>
 #include <blixard/service.h>
+#include <blixard/setting.h>
 #include <blixard/shard.h>
 #include <blixard/sql.h>
 #include <blixard/store.h>

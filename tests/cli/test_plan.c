@@ -3,6 +3,7 @@
 
 #include "support/test.h"
 
+#include <blixard/blixard.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,7 @@ static void swap_quotes(char *text, char from, char to)
 /* Checks that the changes, or the fault, have the expected text. JSON has single quotes here. */
 static void expect(const char *file, const char *stored, bool prunes, int code, const char *part)
 {
-	struct plan_input input = {.prunes = prunes, .now = "2026-01-31T12:00:00.000Z"};
+	struct plan_input input = {.prunes = prunes};
 	struct plan plan = {0};
 	char got[1024];
 	char text[1024];
@@ -113,4 +114,43 @@ Test(plan, records_of_the_leader_and_of_programs_are_not_pruned)
 
 	expect("{'services':{},'vms':{}}", stored, true, 0, "[]");
 	expect("{'services':{'db':{}}}", stored, false, BLX_ECONFLICT, "a VM has this name");
+}
+
+Test(plan, a_new_vm_has_the_defaults_of_the_library)
+{
+	blx_txn *txn = NULL;
+	char *text = NULL;
+
+	cr_assert_eq(blx_definition_defaults(BLX_RECORD_VM, NULL, &text, NULL), 0);
+	cr_assert_not_null(strstr(text, "\"failures_max\":3"));
+	blx_free(text);
+	cr_assert_eq(blx_definition_defaults(BLX_RECORD_VM, "cpu", &text, NULL), BLX_ENOENT);
+	expect("{'vms':{'a':{}}}", "{}", false, 0, "'failures_max':{'from':null,'to':3}");
+	expect("{'vms':{'a':{'failures_max':0}}}", "{}", false, 0, "'to':'Stopped'}}}]");
+
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	cr_assert_eq(blx_txn_define(txn, BLX_RECORD_VM, "a", "{\"epoch\":1}", NULL, NULL, NULL),
+		BLX_EINVAL);
+	cr_assert_eq(blx_txn_define(txn, BLX_RECORD_VM, "a", "{", NULL, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_txn_define(txn, BLX_RECORD_POOL, "a", "{}", NULL, NULL, NULL), BLX_EINVAL);
+	blx_txn_free(txn);
+}
+
+Test(plan, each_listed_setting_has_its_default_within_its_range)
+{
+	blx_config config = {.size = sizeof config, .host_lease_ms = 77};
+	blx_setting one = BLX_SETTING_INIT;
+	size_t i;
+
+	for (i = 0; blx_setting_at(&config, i, &one, NULL) == 0; i++) {
+		bool is_lease = strcmp(one.name, "host.lease") == 0;
+
+		cr_assert(one.min <= one.default_value && one.default_value <= one.max, "%s",
+			one.name);
+		cr_assert_eq(one.value, is_lease ? 77U : 0U, "%s", one.name);
+		cr_assert(!is_lease ||
+			  (one.kind == BLX_SETTING_DURATION && one.default_value == 10000));
+	}
+	cr_assert_str_eq(one.name, "autopilot.exempt");
+	cr_assert_eq(blx_setting_at(NULL, i, &one, NULL), BLX_ENOENT);
 }

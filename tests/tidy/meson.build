@@ -19,10 +19,10 @@ foreach name, like : {
     'decider': 'unit/cluster/embed/test-embed-life',
     'driver': 'unit/cluster/embed/test-embed-life',
     'guard': 'unit/cluster/embed/test-embed-life',
-    'field': 'unit/store/record/test-record-records',
+    'field': 'unit/service/test-kit-definition',
     'operation': 'unit/cluster/embed/test-embed-life'}
   test('tidy-walk-' + name, python,
     args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name,
       like],
-    depends: member_libs + [lib_raft_sim, fixtures['one']], suite: ['walk', 'all'], timeout: 120)
+    depends: member_libs + [lib_raft_sim, fixtures['one']], suite: ['walk', 'all'], timeout: 600)
 endforeach

@@ -7,10 +7,10 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/exempt.h"
-#include "store/record/settings.h"
+#include "store/record/setting_row.h"
 #include "store/record/zone.h"
 
-#include <blixard/record.h>
+#include <blixard/setting.h>
 #include <blixard/store.h>
 #include <stdio.h>
 #include <string.h>
@@ -52,19 +52,79 @@ static int read_all(
 				 "which are at " DIRECTORY "/*");
 }
 
+/* Programs get durations in milliseconds. */
+static uint64_t public_number(const struct blx__setting_row *row, uint64_t number)
+{
+	return row->duration ? number / BLX__NS_PER_MS : number;
+}
+
 /* Takes the values from the list, which has an entry for each setting. */
-static void take(const blx_list *list, uint64_t values[BLX__SETTINGS])
+static void take(const blx_list *list, blx_config *config)
 {
 	blx_list_entry entry = {.size = sizeof entry};
-	int k;
 
-	for (k = 0; k < BLX__SETTINGS; k++) {
-		values[k] = blx__setting_default((enum blx__setting)k);
+	for (enum blx__setting k = 0; k < BLX__SETTINGS; k++) {
+		const struct blx__setting_row *row = blx__setting_row(k);
+		uint64_t value = row->otherwise;
+
 		if (blx_list_at(list, (size_t)k, &entry) == 0 && entry.has_value) {
-			(void)blx__setting_parse(
-				(enum blx__setting)k, entry.value, entry.value_len, &values[k]);
+			(void)blx__setting_parse(k, entry.value, entry.value_len, &value);
 		}
+		value = public_number(row, value);
+		memcpy((char *)config + row->config_at, &value, sizeof value);
 	}
+}
+
+void blx_setting_init(blx_setting *setting)
+{
+	if (setting != NULL) {
+		*setting = (blx_setting)BLX_SETTING_INIT;
+	}
+}
+
+static blx_setting describe_row(const struct blx__setting_row *row, const blx_config *config)
+{
+	blx_setting setting = {.name = row->name,
+		.description = row->description,
+		.kind = row->duration ? BLX_SETTING_DURATION : BLX_SETTING_NUMBER,
+		.min = public_number(row, row->min),
+		.max = public_number(row, row->max),
+		.default_value = public_number(row, row->otherwise),
+		.value = public_number(row, row->otherwise)};
+
+	/* The struct of an older program lacks the later settings. */
+	if (config != NULL && row->config_at + sizeof setting.value <= config->size) {
+		memcpy(&setting.value, (const char *)config + row->config_at, sizeof setting.value);
+	}
+	return setting;
+}
+
+int blx_setting_at(const blx_config *config, size_t i, blx_setting *ret_setting, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	static const blx_setting lists[] = {
+		{0, "leader.prefer",
+			"the zones or regions that are to have the leader, the best one first",
+			BLX_SETTING_NAMES, 0, 0, 0, 0},
+		{0, BLX__EXEMPT_NAME, "the members, zones or regions that autopilot leaves alone",
+			BLX_SETTING_NAMES, 0, 0, 0, 0}};
+	blx_setting setting;
+
+	if (ret_setting == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "setting: ret_setting must not be NULL");
+	}
+	if (BLX__OUT_CHECK(ret_setting, BLX_SETTING_INIT, error) != 0 ||
+		(config != NULL && BLX__OUT_CHECK(config, BLX_CONFIG_INIT, error) != 0)) {
+		return BLX_EINVAL;
+	}
+	if (i >= BLX__SETTINGS + sizeof lists / sizeof lists[0]) {
+		return blx__error_set(error, BLX_ENOENT, "there is no setting number %zu", i);
+	}
+	setting = i < BLX__SETTINGS ? describe_row(blx__setting_row((enum blx__setting)i), config)
+				    : lists[i - BLX__SETTINGS];
+	BLX__OUT(ret_setting, &setting);
+	return 0;
 }
 
 int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_config *ret_config,
@@ -73,8 +133,7 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 	BLX__ENTER(error);
 
 	blx_read_opts opts;
-	uint64_t values[BLX__SETTINGS];
-	blx_config config;
+	blx_config config = BLX_CONFIG_INIT;
 	blx_list *list = NULL;
 	int rv;
 
@@ -91,31 +150,8 @@ int blx_config_get(blx_client *client, const blx_read_opts *user_opts, blx_confi
 	if (rv != 0) {
 		return rv;
 	}
-	take(list, values);
+	take(list, &config);
 	blx_list_free(list);
-	config = (blx_config){.size = sizeof config,
-		.health_degraded_after_ms = values[BLX__SETTING_DEGRADED_AFTER] / BLX__NS_PER_MS,
-		.health_failed_after_ms = values[BLX__SETTING_FAILED_AFTER] / BLX__NS_PER_MS,
-		.quota_bytes = values[BLX__SETTING_QUOTA_BYTES],
-		.quota_keys = values[BLX__SETTING_QUOTA_KEYS],
-		.host_lease_ms = values[BLX__SETTING_HOST_LEASE] / BLX__NS_PER_MS,
-		.fence_margin_ms = values[BLX__SETTING_FENCE_MARGIN] / BLX__NS_PER_MS,
-		.drain_parallel = values[BLX__SETTING_DRAIN_PARALLEL],
-		.version = values[BLX__SETTING_VERSION],
-		.acl_enabled = values[BLX__SETTING_ACL_ENABLED],
-		.groups_replicas = values[BLX__SETTING_REPLICAS],
-		.groups_repair_after_ms = values[BLX__SETTING_REPAIR_AFTER] / BLX__NS_PER_MS,
-		.groups_learners = values[BLX__SETTING_GROUP_LEARNERS],
-		.groups_quota_bytes = values[BLX__SETTING_GROUP_BYTES],
-		.groups_quota_keys = values[BLX__SETTING_GROUP_KEYS],
-		.leader_stable_after_ms = values[BLX__SETTING_STABLE_AFTER] / BLX__NS_PER_MS,
-		.snapshot_install_rate = values[BLX__SETTING_INSTALL_RATE],
-		.history_bytes = values[BLX__SETTING_HISTORY_BYTES],
-		.autopilot_voters = values[BLX__SETTING_PILOT_VOTERS],
-		.autopilot_min_voters = values[BLX__SETTING_PILOT_FLOOR],
-		.autopilot_stable_after_ms = values[BLX__SETTING_PILOT_STABLE] / BLX__NS_PER_MS,
-		.autopilot_demote_after_ms = values[BLX__SETTING_PILOT_DEMOTE] / BLX__NS_PER_MS,
-		.autopilot_remove_after_ms = values[BLX__SETTING_PILOT_REMOVE] / BLX__NS_PER_MS};
 	BLX__OUT(ret_config, &config);
 	return blx__error_leave(0, error);
 }

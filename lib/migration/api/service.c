@@ -35,6 +35,21 @@ struct wish {
 	int64_t restart; /* number of the restart, set by the change */
 };
 
+void blx__service_set_wanted(struct blx__service *service, int wanted)
+{
+	service->wanted = wanted;
+	if (wanted == BLX_SERVICE_STOPPED) {
+		memset(service->prefer, 0,
+			sizeof service->prefer); /* of a start that never happened */
+		return;
+	}
+	blx__service_forgive(service);
+	if (service->owner[0] == '\0') {
+		/* The old reason concerns an earlier attempt. */
+		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+	}
+}
+
 static int change_start(void *record, int exists, void *data, blx_error *error)
 {
 	struct blx__service *service = record;
@@ -63,12 +78,7 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 	if (wish->is_forced) {
 		service->gate_digest = blx__gate_digest(wish->name, service);
 	}
-	service->wanted = BLX_SERVICE_RUNNING;
-	blx__service_forgive(service);
-	if (service->owner[0] == '\0') {
-		/* The old reason concerns an earlier attempt. */
-		(void)blx__service_explain(service, BLX_REASON_NONE, "");
-	}
+	blx__service_set_wanted(service, BLX_SERVICE_RUNNING);
 	if (wish->node != NULL && service->owner[0] == '\0') {
 		(void)snprintf(service->prefer, sizeof service->prefer, "%s", wish->node);
 	}
@@ -86,8 +96,7 @@ static int change_stop(void *record, int exists, void *data, blx_error *error)
 	if (service->wanted == BLX_SERVICE_STOPPED) {
 		return 1;
 	}
-	service->wanted = BLX_SERVICE_STOPPED;
-	memset(service->prefer, 0, sizeof service->prefer); /* of a start that never happened */
+	blx__service_set_wanted(service, BLX_SERVICE_STOPPED);
 	return 0;
 }
 

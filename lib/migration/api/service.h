@@ -29,6 +29,11 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
 int blx__service_wait_after(
 	blx_client *client, const struct blx__service_wait *wait, blx_error *error);
 
+struct blx__service;
+
+/* Asks for a start or a stop in the record. wanted is Running or Stopped. */
+void blx__service_set_wanted(struct blx__service *service, int wanted);
+
 int blx__service_absent(blx_error *error, const char *name);
 
 #endif

@@ -17,12 +17,6 @@
 #define ADD    "add_constraints"
 #define REMOVE "remove_constraints"
 
-static const char *const service_fields[] = {"unit", "command", "manager", "shared", "cpu",
-	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", NULL};
-static const char *const vm_fields[] = {"config_hash", "cpu", "memory", "priority", "group",
-	"constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool", "disks",
-	"home", NULL};
-
 static int no_memory(blx_error *error)
 {
 	return blx__error_set(error, BLX_ENOMEM, "a definition: out of memory");
@@ -30,7 +24,8 @@ static int no_memory(blx_error *error)
 
 /* ---- questions about a record ---------------------------------------------------- */
 
-static int check_constraints(int kind, const char *name, const void *record, blx_error *error)
+int blx__definition_constraints_check(
+	int kind, const char *name, const void *record, blx_error *error)
 {
 	const struct blx__service *service = record;
 	const struct blx__vm *vm = record;
@@ -55,7 +50,7 @@ int blx_definition_check(const blx_record *record, const char *name, blx_error *
 	}
 	rv = blx__record_unwrap(record, kind, parsed, error);
 	if (rv == 0) {
-		rv = check_constraints(kind, name, parsed, error);
+		rv = blx__definition_constraints_check(kind, name, parsed, error);
 		blx__record_clear(kind, parsed);
 	}
 	return rv;
@@ -115,7 +110,7 @@ int blx__definition_diff(
 	from = blx__record_write_whole(blx__record_of(kind), before, &why);
 	to = from != NULL ? blx__record_write_whole(blx__record_of(kind), after, &why) : NULL;
 	if (to != NULL) {
-		fields = difference(kind == BLX_RECORD_VM ? vm_fields : service_fields, from, to);
+		fields = difference(blx__definition_fields(kind), from, to);
 	}
 	blx__free(*diff);
 	*diff = blx__json_text(fields, JSON_COMPACT);
@@ -243,7 +238,7 @@ static int add_constraint(json_t *list, const json_t *added)
 
 static bool is_field(const char *name)
 {
-	const char *const *field = service_fields;
+	const char *const *field = blx__definition_fields(BLX_RECORD_SERVICE);
 
 	while (*field != NULL && strcmp(*field, name) != 0) {
 		field++;

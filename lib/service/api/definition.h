@@ -7,6 +7,7 @@
 
 #include <blixard/error.h>
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Replaces *diff by the fields in which two structs of that kind differ, in the form of
  * blx_service_replace(). Does nothing if diff is NULL. Free *diff with blx__free(). */
@@ -20,5 +21,17 @@ int blx__definition_changes_parse(
 /* Sets *ret_edited to the service with these changes. It owns no memory. */
 int blx__definition_edit(const struct blx__service *service, json_t *changes,
 	struct blx__service *ret_edited, blx_error *error);
+
+/* Writes the definition into the record of a service, which is zeroed unless it exists. Returns
+ * false if the service must come to rest before this change. */
+bool blx__service_definition_take(const char *name, const struct blx__service *from, bool exists,
+	struct blx__service *service);
+
+/* Checks the program and the unit of a definition. BLX_EINVAL. */
+int blx__service_unit_check(const char *name, const struct blx__service *service, blx_error *error);
+
+/* Checks the constraints of a service or VM. name may be NULL. BLX_EINVAL. */
+int blx__definition_constraints_check(
+	int kind, const char *name, const void *record, blx_error *error);
 
 #endif

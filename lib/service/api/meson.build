@@ -2,6 +2,6 @@
 lib_service = static_library('blx-service',
   files(
     'channel.c', 'channel_open.c', 'definition.c', 'disk_copy.c', 'service_define.c',
-    'service_release.c', 'vm.c', 'vm_define.c'),
+    'service_release.c', 'txn_define.c', 'vm.c', 'vm_define.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

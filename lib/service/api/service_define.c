@@ -16,6 +16,7 @@
 #include "store/record/definition.h"
 #include "store/record/names.h"
 #include "store/record/rule.h"
+#include "store/record/same.h"
 
 #include <blixard/txn.h>
 #include <blixard/unit.h>
@@ -36,34 +37,28 @@ struct definition {
 	char *diff; /* owned */
 };
 
-static void take_definition(const struct definition *definition, struct blx__service *to)
+bool blx__service_definition_take(const char *name, const struct blx__service *from, bool exists,
+	struct blx__service *service)
 {
-	const struct blx__service *from = definition->from;
+	char unit[sizeof from->unit];
+	bool is_same_unit;
 
-	memcpy(to->unit, from->unit, sizeof to->unit);
-	if (to->unit[0] == '\0') {
-		(void)snprintf(to->unit, sizeof to->unit, "%s.service", definition->name);
+	(void)snprintf(unit, sizeof unit, from->unit[0] != '\0' ? "%s" : "%s.service",
+		from->unit[0] != '\0' ? from->unit : name);
+	/* A node looks for a running copy by these fields. A change of them would lose track of a
+	 * copy that may still run, and start another. */
+	is_same_unit = strcmp(unit, service->unit) == 0 &&
+		       strcmp(from->manager, service->manager) == 0 &&
+		       from->shared == service->shared;
+	blx__record_copy_in(blx__record_of(BLX_RECORD_SERVICE), service, from,
+		blx__definition_fields(BLX_RECORD_SERVICE));
+	memcpy(service->unit, unit, strlen(unit) + 1);
+	if (!exists) {
+		service->state = BLX_SERVICE_STOPPED;
+		service->wanted = BLX_SERVICE_STOPPED;
+		service->timestamp = blx__wall_ns();
 	}
-	memcpy(to->manager, from->manager, sizeof to->manager);
-	memcpy(to->command, from->command, sizeof to->command);
-	to->command_count = from->command_count;
-	memcpy(to->group, from->group, sizeof to->group);
-	memcpy(to->constraints, from->constraints, sizeof to->constraints);
-	to->constraints_count = from->constraints_count;
-	to->shared = from->shared;
-	to->cpu = from->cpu;
-	to->memory = from->memory;
-	to->priority = from->priority;
-	to->stop_timeout = from->stop_timeout;
-	to->failures_max = from->failures_max;
-}
-
-/* Returns whether both definitions name the same unit. A node looks for a running copy by
- * these fields. */
-static bool is_same_unit(const struct blx__service *a, const struct blx__service *b)
-{
-	return strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
-	       a->shared == b->shared;
+	return is_same_unit || blx__service_is_at_rest(service);
 }
 
 /* Reports that the service has stopped on its last node, but possibly not on an earlier one. */
@@ -87,10 +82,7 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 			definition->name);
 	}
 	*before = *service;
-	take_definition(definition, service);
-	if (exists && !is_same_unit(before, service) && !blx__service_is_at_rest(before)) {
-		/* Changing the unit now would lose track of a copy that may still run, and
-		 * start another. */
+	if (!blx__service_definition_take(definition->name, definition->from, exists, service)) {
 		return blx__service_has_ended(before)
 			       ? say_left(definition->verb, definition->name, before, error)
 			       : blx__error_set(error, BLX_ECONFLICT,
@@ -98,20 +90,20 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 					 "while the service is stopped: stop it first",
 					 definition->verb, definition->name);
 	}
-	if (!exists) {
-		service->state = BLX_SERVICE_STOPPED;
-		service->wanted = BLX_SERVICE_STOPPED;
-		service->timestamp = blx__wall_ns();
-	}
 	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
 		definition->wants_diff ? &definition->diff : NULL, error);
 }
 
-/* Checks the unit and the manager. Without a unit, the unit is named after the service. */
-static int check_unit(const char *name, const struct blx__service *service, blx_error *error)
+/* Without a unit, the unit is named after the service. */
+int blx__service_unit_check(const char *name, const struct blx__service *service, blx_error *error)
 {
 	char unit[BLX_NAME_SIZE + sizeof ".service"];
 
+	if (service->command_count > 0 && service->command[0][0] != '/') {
+		return blx__error_set(error, BLX_EINVAL,
+			"service %s: \"%.80s\": the program must be an absolute path", name,
+			service->command[0]);
+	}
 	(void)snprintf(unit, sizeof unit, "%s.service", name);
 	if (!blx__unit_name_ok(service->unit[0] != '\0' ? service->unit : unit)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -127,12 +119,7 @@ static int check_unit(const char *name, const struct blx__service *service, blx_
 
 static int check_definition(const char *name, const struct blx__service *service, blx_error *error)
 {
-	if (service->command_count > 0 && service->command[0][0] != '/') {
-		return blx__error_set(error, BLX_EINVAL,
-			"service %s: \"%.80s\": the program must be an absolute path", name,
-			service->command[0]);
-	}
-	if (check_unit(name, service, error) != 0) {
+	if (blx__service_unit_check(name, service, error) != 0) {
 		return BLX_EINVAL;
 	}
 	return blx__constraints_check(
@@ -307,7 +294,8 @@ static struct blx__service *adopted(const struct definition *definition, const c
 	struct blx__service *record = blx__calloc(1, sizeof *record);
 
 	if (record != NULL) {
-		take_definition(definition, record);
+		(void)blx__service_definition_take(
+			definition->name, definition->from, true, record);
 		record->wanted = BLX_SERVICE_RUNNING;
 		record->stop_agreed =
 			record->stop_timeout > 0 ? record->stop_timeout : BLX__STOP_TIMEOUT_MS;

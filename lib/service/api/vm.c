@@ -38,12 +38,15 @@ void blx_vm_opts_init(blx_vm_opts *opts)
 
 /* ---- changes -------------------------------------------------------------------- */
 
-static void sign(const struct wish *wish, struct blx__vm *vm)
+void blx__vm_set_running(struct blx__vm *vm, const blx_vm_opts *opts)
 {
 	char host[BLX_NAME_SIZE] = "";
 
-	if (wish->opts.by != NULL) {
-		(void)snprintf(vm->started_by, sizeof vm->started_by, "%s", wish->opts.by);
+	vm->wanted = BLX_SERVICE_RUNNING;
+	(void)snprintf(vm->prefer, sizeof vm->prefer, "%s", opts->node != NULL ? opts->node : "");
+	vm->forced = opts->force != 0;
+	if (opts->by != NULL) {
+		(void)snprintf(vm->started_by, sizeof vm->started_by, "%s", opts->by);
 		return;
 	}
 	(void)gethostname(host, sizeof host - 1);
@@ -77,11 +80,7 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 	} else if (!blx__vm_is_managed(vm)) {
 		rv = blx__vm_absent(error, wish->name);
 	}
-	vm->wanted = BLX_SERVICE_RUNNING;
-	(void)snprintf(vm->prefer, sizeof vm->prefer, "%s",
-		wish->opts.node != NULL ? wish->opts.node : "");
-	vm->forced = wish->opts.force != 0;
-	sign(wish, vm);
+	blx__vm_set_running(vm, &wish->opts);
 	return rv;
 }
 

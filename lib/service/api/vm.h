@@ -15,6 +15,13 @@ int blx__vm_definition_read(const blx_record *record, struct blx__vm **ret_vm, b
 int blx__vm_definition_take(
 	const char *name, const struct blx__vm *from, struct blx__vm *vm, blx_error *error);
 
+/* The same without the checks. vm is a copy of before. */
+void blx__vm_definition_merge(
+	const struct blx__vm *from, const struct blx__vm *before, struct blx__vm *vm);
+
+/* Asks for a start in the record, with the node, force and by of opts. */
+void blx__vm_set_running(struct blx__vm *vm, const blx_vm_opts *opts);
+
 int blx__vm_absent(blx_error *error, const char *name);
 
 #endif

@@ -10,6 +10,7 @@
 #include "core/base/opts.h"
 #include "service/api/definition.h"
 #include "store/record/definition.h"
+#include "store/record/same.h"
 #include "store/record/vm.h"
 
 #include <string.h>
@@ -59,21 +60,25 @@ static void keep_values(struct blx__network *network, const struct blx__network 
 	}
 }
 
-static void take_networks(const struct blx__vm *from, struct blx__vm *vm)
+void blx__vm_definition_merge(
+	const struct blx__vm *from, const struct blx__vm *before, struct blx__vm *vm)
 {
-	size_t i;
-
-	for (i = 0; i < BLX__NETWORKS_MAX; i++) {
-		struct blx__network before = vm->networks[i];
-
-		memcpy(&vm->networks[i], &from->networks[i], sizeof before);
-		keep_values(&vm->networks[i], &before);
+	if (!blx__vm_is_managed(before)) {
+		*vm = (struct blx__vm){.wanted = BLX_SERVICE_STOPPED,
+			.timestamp = blx__wall_ns(),
+			.extra = vm->extra};
 	}
-	vm->networks_count = from->networks_count;
-	if (from->vsock_cid != 0 || !is_same_pool(from->cid_pool, vm->cid_pool)) {
-		vm->vsock_cid = from->vsock_cid;
+	blx__record_copy_in(
+		blx__record_of(BLX_RECORD_VM), vm, from, blx__definition_fields(BLX_RECORD_VM));
+	if (!blx__vm_is_managed(before)) {
+		return;
 	}
-	memcpy(vm->cid_pool, from->cid_pool, sizeof vm->cid_pool);
+	for (size_t i = 0; i < BLX__NETWORKS_MAX; i++) {
+		keep_values(&vm->networks[i], &before->networks[i]);
+	}
+	if (vm->vsock_cid == 0 && is_same_pool(vm->cid_pool, before->cid_pool)) {
+		vm->vsock_cid = before->vsock_cid;
+	}
 }
 
 int blx__vm_definition_take(
@@ -90,24 +95,7 @@ int blx__vm_definition_take(
 	if (rv != 0) {
 		return rv;
 	}
-	if (!blx__vm_is_managed(vm)) {
-		*vm = (struct blx__vm){.wanted = BLX_SERVICE_STOPPED,
-			.timestamp = blx__wall_ns(),
-			.extra = vm->extra};
-	}
-	memcpy(vm->config_hash, from->config_hash, sizeof vm->config_hash);
-	memcpy(vm->group, from->group, sizeof vm->group);
-	memcpy(vm->constraints, from->constraints, sizeof vm->constraints);
-	vm->constraints_count = from->constraints_count;
-	memcpy(vm->disks, from->disks, sizeof vm->disks);
-	vm->disks_count = from->disks_count;
-	memcpy(vm->home, from->home, sizeof vm->home);
-	vm->cpu = from->cpu;
-	vm->memory = from->memory;
-	vm->priority = from->priority;
-	vm->stop_timeout = from->stop_timeout;
-	vm->failures_max = from->failures_max;
-	take_networks(from, vm);
+	blx__vm_definition_merge(from, before, vm);
 	rv = blx__vm_check(name, before, vm, &why);
 	return rv == 0 ? 0 : blx__error_set(error, rv, "define %.64s: %s", name, why);
 }

@@ -17,4 +17,8 @@ bool blx__record_same(
 bool blx__record_same_in(
 	const struct blx__record *record, const void *a, const void *b, const char *const *fields);
 
+/* Copies these fields, which the record must have. */
+void blx__record_copy_in(
+	const struct blx__record *record, void *to, const void *from, const char *const *fields);
+
 #endif

@@ -6,8 +6,10 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/exempt.h"
+#include "store/record/setting_row.h"
 #include "store/record/zone.h"
 
+#include <blixard/record.h>
 #include <string.h>
 
 #define CONFIG     ":config"
@@ -39,60 +41,88 @@
 /* More voters only make commits slower. */
 #define VOTERS_MAX 9
 
-static const struct {
-	const char *name;
-	bool duration;
-	uint64_t min;
-	uint64_t max;
-	uint64_t otherwise;
-	const char *must_be;
-} settings[BLX__SETTINGS] = {
+#define AT(field)  offsetof(blx_config, field)
+
+static const struct blx__setting_row settings[BLX__SETTINGS] = {
 	[BLX__SETTING_DEGRADED_AFTER] = {"health.degraded_after", true, HEALTH_MIN_NS,
 		DURATION_MAX_NS, 5 * BLX__NS_PER_S,
-		"a duration from 10ms to a day, like 5s, 500ms or 2m"},
+		"a duration from 10ms to a day, like 5s, 500ms or 2m", AT(health_degraded_after_ms),
+		"a member without contact for this long is Degraded"},
 	[BLX__SETTING_FAILED_AFTER] = {"health.failed_after", true, HEALTH_MIN_NS, DURATION_MAX_NS,
-		30 * BLX__NS_PER_S, "a duration from 10ms to a day, like 5s, 500ms or 2m"},
+		30 * BLX__NS_PER_S, "a duration from 10ms to a day, like 5s, 500ms or 2m",
+		AT(health_failed_after_ms), "a member without contact for this long is Failed"},
 	[BLX__SETTING_QUOTA_BYTES] = {"quota.bytes", false, 0, NUMBER_MAX, 0,
-		"a decimal number; 0: no limit"},
+		"a decimal number; 0: no limit", AT(quota_bytes),
+		"limit of the bytes of keys and values in the store; 0: no limit"},
 	[BLX__SETTING_QUOTA_KEYS] = {"quota.keys", false, 0, NUMBER_MAX, 0,
-		"a decimal number; 0: no limit"},
+		"a decimal number; 0: no limit", AT(quota_keys),
+		"limit of the number of keys in the store; 0: no limit"},
 	[BLX__SETTING_HOST_LEASE] = {"host.lease", true, LEASE_MIN_NS,
 		BLX__SETTING_LEASE_MAX_MS *BLX__NS_PER_MS, 10 * BLX__NS_PER_S,
-		"a duration from 40ms to 60s, like 5s, 500ms or 1m"},
+		"a duration from 40ms to 60s, like 5s, 500ms or 1m", AT(host_lease_ms),
+		"a host that hears nothing from the leader for this long stops its exclusive "
+		"services"},
 	[BLX__SETTING_FENCE_MARGIN] = {"fence.margin", true, 0, DURATION_MAX_NS, BLX__NS_PER_S,
-		"a duration of at most a day, like 5s, 500ms or 2m"},
+		"a duration of at most a day, like 5s, 500ms or 2m", AT(fence_margin_ms),
+		"extra wait, after host.lease and the stop timeout, before another host starts "
+		"them"},
 	[BLX__SETTING_DRAIN_PARALLEL] = {"drain.parallel", false, 1, PARALLEL_MAX, 2,
-		"a decimal number from 1 to 1000"},
-	[BLX__SETTING_VERSION] = {"version", false, 1, UINT32_MAX, 1, "a decimal number from 1"},
+		"a decimal number from 1 to 1000", AT(drain_parallel),
+		"limit of simultaneous migrations away from a drained node"},
+	[BLX__SETTING_VERSION] = {"version", false, 1, UINT32_MAX, 1, "a decimal number from 1",
+		AT(version),
+		"the newest format version that all members support; only members write it"},
 	[BLX__SETTING_ACL_ENABLED] = {"acl.enabled", false, 0, 1, 0,
-		"1, so that the rules below /:acl apply, or 0"},
+		"1, so that the rules below /:acl apply, or 0", AT(acl_enabled),
+		"1: the access rules apply (\"blixard acl\"), also to those that no rule names"},
 	[BLX__SETTING_REPLICAS] = {"groups.replicas", false, 1, BLX__REPLICAS_MAX, 3,
-		"a decimal number from 1 to 7"},
+		"a decimal number from 1 to 7", AT(groups_replicas),
+		"the number of voters of each group that holds shards"},
 	[BLX__SETTING_REPAIR_AFTER] = {"groups.repair_after", true, 0, DURATION_MAX_NS, 0,
-		"a duration of at most a day, like 30s or 10m; 0: never"},
+		"a duration of at most a day, like 30s or 10m; 0: never",
+		AT(groups_repair_after_ms),
+		"a member without contact for this long is replaced in its groups; 0: never"},
 	[BLX__SETTING_GROUP_LEARNERS] = {"groups.learners", false, 0, 1, 0,
-		"1, so that learners hold replicas of groups, or 0"},
+		"1, so that learners hold replicas of groups, or 0", AT(groups_learners),
+		"1: learners of the cluster may be voters of groups, too"},
 	[BLX__SETTING_GROUP_BYTES] = {"groups.quota_bytes", false, 0, NUMBER_MAX, 0,
-		"a decimal number; 0: no limit"},
+		"a decimal number; 0: no limit", AT(groups_quota_bytes),
+		"limit of the bytes of keys and values in each group; 0: no limit"},
 	[BLX__SETTING_GROUP_KEYS] = {"groups.quota_keys", false, 0, NUMBER_MAX, 0,
-		"a decimal number; 0: no limit"},
+		"a decimal number; 0: no limit", AT(groups_quota_keys),
+		"limit of the number of keys in each group; 0: no limit"},
 	[BLX__SETTING_STABLE_AFTER] = {"leader.stable_after", true, STABLE_MIN_NS, DURATION_MAX_NS,
-		30 * BLX__NS_PER_S, "a duration from 100ms to a day, like 30s or 2m"},
+		30 * BLX__NS_PER_S, "a duration from 100ms to a day, like 30s or 2m",
+		AT(leader_stable_after_ms),
+		"a zone of leader.prefer that has lost leadership must be healthy for this long"},
 	[BLX__SETTING_INSTALL_RATE] = {"snapshot.install_rate", false, 0, RATE_MAX, 0,
-		"a decimal number of bytes a second, up to 10^12; 0: no limit"},
+		"a decimal number of bytes a second, up to 10^12; 0: no limit",
+		AT(snapshot_install_rate),
+		"limit of the bytes a second that a member sends of snapshots to learners; 0: "
+		"none"},
 	[BLX__SETTING_HISTORY_BYTES] = {"history.bytes", false, 0, HISTORY_MAX, 0,
-		"a decimal number of bytes, up to 68719476736 (64 GiB); 0: automatic"},
+		"a decimal number of bytes, up to 68719476736 (64 GiB); 0: automatic",
+		AT(history_bytes),
+		"memory of a member for the latest changes; 0: 16 MiB, or 256 MiB while paired"},
 	[BLX__SETTING_PILOT_VOTERS] = {"autopilot.voters", false, 0, VOTERS_MAX, 0,
-		"a decimal number from 1 to 9, or 0, which turns autopilot off"},
+		"a decimal number from 1 to 9, or 0, which turns autopilot off",
+		AT(autopilot_voters),
+		"the leader promotes learners until there are this many voters; 0: autopilot is "
+		"off"},
 	[BLX__SETTING_PILOT_FLOOR] = {"autopilot.min_voters", false, 2, VOTERS_MAX, 3,
-		"a decimal number from 2 to 9"},
+		"a decimal number from 2 to 9", AT(autopilot_min_voters),
+		"autopilot never leaves fewer voters"},
 	[BLX__SETTING_PILOT_STABLE] = {"autopilot.stable_after", true, STABLE_MIN_NS,
 		DURATION_MAX_NS, 30 * BLX__NS_PER_S,
-		"a duration from 100ms to a day, like 30s or 2m"},
+		"a duration from 100ms to a day, like 30s or 2m", AT(autopilot_stable_after_ms),
+		"autopilot relies on a member that has kept up for this long"},
 	[BLX__SETTING_PILOT_DEMOTE] = {"autopilot.demote_after", true, 0, DURATION_MAX_NS,
-		600 * BLX__NS_PER_S, "a duration of at most a day, like 30s or 10m; 0: never"},
+		600 * BLX__NS_PER_S, "a duration of at most a day, like 30s or 10m; 0: never",
+		AT(autopilot_demote_after_ms),
+		"autopilot demotes a voter without contact for this long; 0: never"},
 	[BLX__SETTING_PILOT_REMOVE] = {"autopilot.remove_after", true, 0, DURATION_MAX_NS, 0,
-		"a duration of at most a day, like 60m; 0: never"},
+		"a duration of at most a day, like 60m; 0: never", AT(autopilot_remove_after_ms),
+		"autopilot removes a learner without contact for this long; 0: never"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */
@@ -102,6 +132,13 @@ static const char *const families[] = {"health.", "quota.", "host.", "fence.", "
 const char *blx__setting_name(int setting)
 {
 	return setting >= 0 && setting < BLX__SETTINGS ? settings[setting].name : NULL;
+}
+
+const struct blx__setting_row *blx__setting_row(enum blx__setting setting)
+{
+	PRE((unsigned)setting < BLX__SETTINGS);
+
+	return &settings[setting];
 }
 
 uint64_t blx__setting_default(enum blx__setting setting)

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "store/kv/path.h"
+#include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
 #include "store/record/unit_report.h"
@@ -195,6 +196,9 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, detail),
 };
 
+static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
+	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", NULL};
+
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),
 	TEXTS(struct blx__host, capabilities),
@@ -303,6 +307,21 @@ static const struct blx__field vm_fields[] = {
 	TEXTS(struct blx__vm, claims),
 	INTEGER(struct blx__vm, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1),
 };
+
+static const char *const vm_definition[] = {"config_hash", "cpu", "memory", "priority", "group",
+	"constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool", "disks",
+	"home", NULL};
+
+const char *const *blx__definition_fields(int kind)
+{
+	return kind == BLX_RECORD_VM ? vm_definition : service_definition;
+}
+
+/* A VM that has failed over may find no runner, or no disk, on its new node. */
+const char *blx__definition_defaults(int kind)
+{
+	return kind == BLX_RECORD_VM ? "{\"failures_max\": 3}" : "{}";
+}
 
 static const struct blx__field pool_fields[] = {
 	ENUM(struct blx__pool, kind, pool_kinds, true),

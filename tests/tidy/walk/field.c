@@ -1,34 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "core/base/mem.h"
-#include "store/record/fields.h"
-#include "store/record/structs.h"
 #include "support/test.h"
 
-#include <blixard/record.h>
-#include <stdlib.h>
+#include <blixard/blixard.h>
 #include <string.h>
 
-static int decode(const char *text, struct blx__reservation *ret_record, blx_error *error)
+/* apply and the verbs of the command take their fields from these two functions. */
+Test(walk, the_new_field_is_listed_defined_compared_and_checked)
 {
-	return blx__record_decode(
-		blx__record_of(BLX_RECORD_RESERVATION), text, strlen(text), ret_record, error);
-}
+	blx_define_opts opts = {sizeof opts, "{\"unit\":\"a.service\",\"team\":\"x\"}", 5, NULL};
+	blx_txn *txn = NULL;
+	char *text = NULL;
 
-Test(walk, the_new_field_is_stored_and_checked)
-{
-	blx_error error = BLX_ERROR_INIT;
-	struct blx__reservation record;
-	char *text;
+	cr_assert_eq(blx_definition_defaults(BLX_RECORD_SERVICE, NULL, &text, NULL), 0);
+	cr_assert_not_null(strstr(text, "\"team\":\"\""));
+	blx_free(text);
 
-	cr_assert_eq(decode("{\"node\":\"a\",\"state\":\"Pending\",\"purpose\":\"tests\"}", &record,
-			     &error),
-		0, "%s", error.message);
-	cr_assert_str_eq(record.purpose, "tests");
-	cr_assert_null(record.extra, "the field is known");
-	text = blx__record_encode(blx__record_of(BLX_RECORD_RESERVATION), &record, &error);
-	cr_assert_not_null(strstr(text, "\"purpose\":\"tests\""));
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	cr_assert_eq(blx_txn_define(
+			     txn, BLX_RECORD_SERVICE, "a", "{\"team\":\"y\"}", &opts, &text, NULL),
+		0);
+	cr_assert_not_null(strstr(text, "\"fields\":{\"team\":{\"from\":\"x\",\"to\":\"y\"}}"));
+	blx_free(text);
 	cr_assert_eq(
-		decode("{\"node\":\"a\",\"state\":\"Pending\",\"purpose\":7}", &record, &error),
+		blx_txn_define(txn, BLX_RECORD_SERVICE, "a", "{\"team\":7}", &opts, NULL, NULL),
 		BLX_EINVAL);
-	blx__free(text);
+	blx_txn_free(txn);
 }

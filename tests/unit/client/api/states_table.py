@@ -120,6 +120,7 @@ TEXTS_OF = {
     ("blx_host_failover", "node"): "nobody", ("blx_record_set_text", "text"): "Running",
     ("blx_record_set_json", "json"): r"\"Running\"",
     ("blx_service_set", "changes"): r"{\"cpu\":1}", ("blx_service_release", "manager"): "system",
+    ("blx_txn_define", "definition"): "{}", ("blx_definition_defaults", "field"): "constraints",
     ("blx_record_cas", "expect"): r"{\"state\":\"Unknown\"}",
 }
 CALLBACKS = {

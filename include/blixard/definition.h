@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Definitions of services and VMs as JSON, for programs that change several of them in one
+ * transaction, or that show their fields without knowing each one. A definition is the part of a
+ * record (record.h) that an operator chooses. kind is BLX_RECORD_SERVICE or BLX_RECORD_VM.
+ */
+#ifndef BLIXARD_DEFINITION_H
+#define BLIXARD_DEFINITION_H
+
+#include <blixard/error.h>
+#include <blixard/record.h>
+#include <blixard/txn.h>
+
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/*
+ * Lists the fields of a definition as a JSON object, each with its default. With field, such as
+ * "disks", it lists those of an item of that list instead; field may be NULL. Free *ret_json with
+ * blx_free(). BLX_ENOENT: field is not a list of objects.
+ *
+ * Pass the result to blx_record_create() to begin a definition as the command does. The default of
+ * a VM's failures_max is 3 here, but a record that lacks the field has 0, and never moves.
+ */
+BLX_API int blx_definition_defaults(int kind, const char *field, char **ret_json, blx_error *error);
+
+typedef struct blx_define_opts {
+	size_t size;
+	const char *stored; /* the JSON of the record as it was read; NULL: there is none */
+	uint64_t revision;  /* of that record */
+	const char *by;     /* who starts a VM, for people; NULL: this host and process */
+} blx_define_opts;
+
+#define BLX_DEFINE_OPTS_INIT                                                                       \
+	{                                                                                          \
+		sizeof(blx_define_opts), NULL, 0, NULL                                             \
+	}
+BLX_API void blx_define_opts_init(blx_define_opts *opts);
+
+/*
+ * Adds a definition to a transaction: a guard that the record is still opts->stored, and the write
+ * if there is a change. The rules are those of blx_service_define() and blx_vm_define(). opts may
+ * be NULL for a new service or VM.
+ *
+ * definition is a JSON object with any of the fields of blx_definition_defaults(). A missing field
+ * gets that default, except that local disks keep their home. "wanted": "Running" or "Stopped" also
+ * starts or stops the service or VM. definition NULL removes the record, unless it is the service
+ * of a VM, or a VM that the cluster does not run.
+ *
+ * *ret_change is NULL if nothing changes, and otherwise JSON such as {"action": "change", "kind":
+ * "service", "name": "web", "fields": {"cpu": {"from": 0, "to": 5}}, "bytes": 120}. Other actions
+ * are "add" and "remove". bytes counts against BLX_TXN_RECORDS_MAX. Free it with blx_free().
+ * ret_change may be NULL.
+ *
+ * BLX_ECONFLICT: the service or VM must be stopped first, or a VM has the service's name. Such
+ * errors, and BLX_EINVAL, leave txn as it was. If txn is full, its commit reports that.
+ */
+BLX_API int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definition,
+	const blx_define_opts *opts, char **ret_change, blx_error *error);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
