@@ -40,6 +40,7 @@ dep_sqlite = dependency('sqlite3', version: '>= 3.34')
 dep_jansson = dependency('jansson', version: '>= 2.13')
 dep_openssl = dependency('openssl', version: '>= 3.0')
 dep_systemd = dependency('libsystemd', version: '>= 246', required: get_option('sdbus'))
+dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
 dep_threads = dependency('threads')
 
 inc_public = include_directories('include')
@@ -63,7 +64,6 @@ if is_alone
   subdir('compat')
 endif
 if with_cli
-  dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
   dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))
   dep_edit = dependency('libedit', version: '>= 3.1', required: get_option('editline'))
   if dep_systemd.found()

@@ -1,32 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only.
 inc_cli = include_directories('.', 'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
-  'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status',
-  '../lib/ops/blackbox', '../lib/ops/dashboard', '../lib/ops/doctor', '../lib/ops/http')
+  'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status')
 cli_core = files('frame/exit.c', 'frame/journal.c', 'frame/near.c', 'frame/opt.c', 'frame/utc.c',
   'node/config.c', 'node/notify.c', 'node/trim.c', 'shell/words.c')
-
-cli_core += files('../lib/ops/blackbox/blackbox.c', '../lib/ops/blackbox/blackbox_line.c', '../lib/ops/doctor/exam.c', '../lib/ops/doctor/findings.c', '../lib/ops/doctor/findings_backup.c',
-  '../lib/ops/doctor/findings_host.c', '../lib/ops/doctor/findings_locked.c', '../lib/ops/doctor/findings_pending.c', '../lib/ops/doctor/findings_units.c', '../lib/ops/http/http_tokens.c',
-  '../lib/ops/dashboard/panels.c', '../lib/ops/doctor/scrape.c', 'cluster/status_read.c', '../lib/ops/blackbox/timeline.c', '../lib/ops/blackbox/timeline_draw.c')
 
 cli_core += files('desired.c', 'import_file.c', 'json_text.c', 'plan.c',
   'txn_file.c')
 
-cli_http = files('../lib/ops/http/http_none.c')
-if dep_http.found()
-  cli_http = [files('../lib/ops/http/http.c', '../lib/ops/http/http_listen.c', '../lib/ops/http/http_routes.c', '../lib/ops/http/http_stream.c'),
-    custom_target('page', input: files('../lib/ops/http/page/index.html', '../lib/ops/http/page/page.css', '../lib/ops/http/page/page.js'),
-      output: 'page.inc', command: [find_program('../lib/ops/http/page/embed'), '@INPUT@'], capture: true)]
-endif
 cli_runner = [files('runner.c', 'runner_create.c'),
   custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh', 'runner/run.sh',
       'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
-    output: 'runner.inc', command: [find_program('../lib/ops/http/page/embed'), '@INPUT@'], capture: true)]
+    output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)]
 completion_scripts = files('shell/blixard.bash', 'shell/blixard.zsh', 'shell/blixard.fish')
 cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
   custom_target('completion', input: completion_scripts,
-    output: 'completion.inc', command: [find_program('../lib/ops/http/page/embed'), '@INPUT@'], capture: true)]
+    output: 'completion.inc', command: [embed, '@INPUT@'], capture: true)]
 
 cli_verbs = files('acl/acl.c', 'bench/bench.c', 'bench/check.c', 'bench/load.c',
   'cluster/cluster.c', 'cluster/cluster_make.c', 'cluster/members.c', 'cluster/status.c',
@@ -42,17 +31,17 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c', 'bench/check.c', 'bench/load.c',
   'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c', 'watch/audit.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 
-cli_verbs += files('../lib/ops/dashboard/board.c', 'status/doctor.c', '../lib/ops/doctor/examiner.c', 'status/metrics.c', '../lib/ops/doctor/overview.c', '../lib/ops/blackbox/recorder.c',
-  '../lib/ops/doctor/survey.c', 'debug/timeline_show.c', 'status/top.c')
+cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c', 'node/recorder.c',
+  'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
 
 cli_verbs += files('apply.c', 'constraints.c', 'definition.c', 'diff.c', 'kv_export.c',
   'kv_import.c', 'records.c', 'region_diff.c', 'service_set.c', 'settings.c', 'unknown.c',
   'vm_define.c')
 
-blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_http, cli_runner,
+blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_runner,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
   include_directories: inc_cli,
-  dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_http, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
+  dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
   install: true)
 
 if dep_systemd.found()

@@ -11,7 +11,4 @@
 /* Warns of each unknown name in the constraints of a service or VM. Needs a connection. */
 void unknown_warn(const struct ctx *ctx, const blx_record *record);
 
-/* Sets "unmet" in each service of the survey whose constraints no node can meet. */
-void unknown_mark_unmet(blx_client *client, const blx_read_opts *opts, json_t *survey);
-
 #endif

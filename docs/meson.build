@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 reference_examples = files('../examples/reference/async.c', '../examples/reference/lease.c',
-  '../examples/reference/member.c', '../examples/reference/query.c',
+  '../examples/reference/member.c', '../examples/reference/ops.c', '../examples/reference/query.c',
   '../examples/reference/service.c', '../examples/reference/store.c')
 reference_sources = [reference_examples, files('tools/blocks.py', 'tools/reference.py')]
 

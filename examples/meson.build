@@ -10,6 +10,8 @@ foreach name, module : {'config_store': dep_blixard, 'bin_packer': dep_blixard,
   examples += { name: executable('example-' + name, files(name + '.c'),
     dependencies: [module], install: false) }
 endforeach
+examples += { 'observed': executable('example-observed', files('observed.c'),
+  dependencies: [dep_blixard_ops], install: false) }
 subdir('loops')
 foreach name : with_sim ? ['fencing', 'testcluster'] : []
   examples += { name: executable('example-' + name, files(name + '.c'),

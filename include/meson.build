@@ -30,7 +30,11 @@ public_headers = files(
   'blixard/watch.h',
 )
 ops_headers = files(
+  'blixard/blackbox.h',
   'blixard/blixard-ops.h',
+  'blixard/dashboard.h',
+  'blixard/doctor.h',
+  'blixard/http.h',
 )
 sim_headers = files('blixard/sim.h', 'blixard/testcluster.h')
 if is_alone and with_sim

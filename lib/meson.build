@@ -159,5 +159,6 @@ if is_alone
     filebase: 'libblixard-ops',
     description: 'The tools of an operator of blixard clusters, as calls for daemons',
     libraries: ['-L${libdir}', '-lblixard-ops'],
-    requires: ['libblixard'])
+    requires: ['libblixard'],
+    requires_private: dep_http.found() ? ['libmicrohttpd'] : [])
 endif

@@ -51,6 +51,10 @@ if with_cli and dep_http.found()
   test('live-http', find_program('live/http.sh'), env: {'BLIXARD': blixard_exe.full_path()},
     depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 180)
 endif
+if with_cli and with_examples and dep_http.found()
+  test('live-observed', find_program('live/observed.sh'), args: examples['observed'],
+    env: {'BLIXARD': blixard_exe.full_path()}, depends: blixard_exe, suite: 'live', timeout: 60)
+endif
 if with_cli and dep_systemd.found() and get_option('b_sanitize') == 'none'
   subdir('live')
 endif

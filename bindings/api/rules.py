@@ -13,12 +13,15 @@ THREADS_OF_HANDLE = {
         blx_batch blx_channel blx_place_model blx_place_moves blx_place_plan blx_record blx_sim blx_sql
         blx_txn blx_txn_result blx_watch
     """.split(), "one"),
+    **dict.fromkeys(("blx_blackbox", "blx_doctor_agent", "blx_http", "blx_report"), "any"),
+    **dict.fromkeys(("blx_dashboard", "blx_timeline"), "one"),
 }
 
 # Functions with another rule than their handles.
 THREADS = {
     **dict.fromkeys(("blx_allocator_set", "blx_log_set", "blx_log_fields_set"), "setup"),
     **dict.fromkeys(("blx_node_fd", "blx_node_timeout_ms", "blx_node_process"), "loop"),
+    **dict.fromkeys(("blx_blackbox_start", "blx_blackbox_stop"), "one"),
     "blx_value_free": "any",  # it drops one reference
 }
 
@@ -59,6 +62,11 @@ PARAMS = {
         blx_cache_open blx_elect blx_lease_hold blx_lock_acquire blx_service_logs_open
         blx_vm_console_open blx_vm_logs_open blx_watch_open
     """.split()},
+    ("blx_blackbox_start", "node"): {"ownership": "kept"},
+    ("blx_doctor_agent_create", "node"): {"ownership": "kept"},
+    ("blx_http_start", "client"): {"ownership": "kept"},
+    ("blx_metrics_json", "ret_json"): {"free": "blx_metrics_json_free"},
+    ("blx_metrics_json_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_list_cb", "list"): {"ownership": "taken", "free": "blx_list_free"},
     ("blx_sql_cb", "sql"): {"ownership": "taken", "free": "blx_sql_free"},
     ("blx_txn_cb", "result"): {"ownership": "taken", "free": "blx_txn_result_free"},

@@ -19,6 +19,12 @@ int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json);
 /* Returns a text field, or "" if it is null or absent. Borrowed from the status. */
 const char *status_text(const json_t *status, const char *key);
 
+/* Returns a number field, or 0 if it is null or absent. */
+static inline double status_number(const json_t *status, const char *key)
+{
+	return json_number_value(json_object_get(status, key));
+}
+
 /* Adds a text, a number or a truth value to the table, and "-" for anything else. */
 void status_add_cell(struct out_table *table, const json_t *value);
 

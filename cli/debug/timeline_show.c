@@ -2,56 +2,28 @@
 /* debug timeline. */
 #include "ctx.h"
 #include "out.h"
-#include "recorder.h"
-#include "survey.h"
-#include "timeline.h"
-#include "timeline_draw.h"
+#include "status.h"
 #include "utc.h"
 
-#include <errno.h>
-#include <stdlib.h>
+#include <blixard/blackbox.h>
 #include <string.h>
 
-static int add_dir(const struct ctx *ctx, json_t *timeline, const char *dir, int64_t since_us)
-{
-	int errnum;
-	struct blackbox *box = blackbox_read(dir, &errnum);
-	char *lines = errnum == 0 ? blackbox_lines(box, BLACKBOX_SLOTS) : NULL;
-
-	blackbox_free(box);
-	if (lines == NULL) {
-		return fail_with(ctx, errnum == ENOENT ? BLX_ENOENT : BLX_EIO,
-			"read %s/" BLACKBOX_FILE
-			": %s; --from takes the data directory of a member that has run",
-			dir, strerror(errnum != 0 ? errnum : ENOMEM));
-	}
-	timeline_add(timeline, dir, lines, since_us);
-	free(lines);
-	return EXIT_OK;
-}
-
-static int add_dirs(const struct ctx *ctx, json_t *timeline, const char *from, int64_t since_us)
+static int add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *from)
 {
 	json_t *dirs = opt_parse_names(from);
 	int rv = dirs != NULL ? EXIT_OK : fail_usage(ctx, "--from: must be like DIR,DIR");
+	blx_error error = BLX_ERROR_INIT;
 	size_t i;
 
 	for (i = 0; rv == EXIT_OK && i < json_array_size(dirs); i++) {
-		rv = add_dir(ctx, timeline, json_string_value(json_array_get(dirs, i)), since_us);
+		if (blx_timeline_add_dir(
+			    timeline, json_string_value(json_array_get(dirs, i)), &error) != 0) {
+			rv = fail_with(ctx, error.code,
+				"%s; --from takes the data directory of a member that has run",
+				error.message);
+		}
 	}
 	json_decref(dirs);
-	return rv;
-}
-
-static int add_members(struct ctx *ctx, json_t *timeline, int64_t since_us)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
-
-	if (rv == EXIT_OK && timeline_ask_all(timeline, ctx->client, RECORDER_EVENTS_MAX, since_us,
-				     ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
 	return rv;
 }
 
@@ -66,63 +38,80 @@ static int print_table(const struct ctx *ctx, const json_t *events)
 	for (i = 0; i < json_array_size(events); i++) {
 		const json_t *event = json_array_get(events, i);
 
-		out_table_add(&table, utc_text(timeline_time_us(event) / 1000, time));
-		out_table_add(&table, survey_text(event, "member"));
-		out_table_add(&table, survey_text(event, "level"));
-		out_table_add(&table, survey_text(event, "text"));
+		out_table_add(
+			&table, utc_text((int64_t)status_number(event, "time_us") / 1000, time));
+		out_table_add(&table, status_text(event, "member"));
+		out_table_add(&table, status_text(event, "level"));
+		out_table_add(&table, status_text(event, "text"));
 	}
 	return out_table_finish(ctx, &table);
 }
 
-static int print(const struct ctx *ctx, json_t *timeline)
+static int print(const struct ctx *ctx, blx_timeline *timeline)
 {
 	const char *output = opt_text(&ctx->args, "output");
-	json_t *missing = json_object_get(timeline, "missing");
-	void *at;
+	blx_error error = BLX_ERROR_INIT;
+	const char *text = NULL;
+	json_t *root = NULL;
+	const char *member;
+	json_t *why;
+	int rv =
+		blx_timeline_render(timeline,
+			ctx->json ? BLX_TIMELINE_JSON : BLX_TIMELINE_JSON_BRIEF, &text, &error) == 0
+			? status_parse(ctx, text, &root)
+			: fail(ctx, &error);
 
-	for (at = json_object_iter(missing); at != NULL; at = json_object_iter_next(missing, at)) {
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	json_object_foreach(json_object_get(root, "missing"), member, why)
+	{
 		hint(ctx, "the events of %s are missing: %s; --from reads them from its directory",
-			json_object_iter_key(at), json_string_value(json_object_iter_value(at)));
+			member, json_string_value(why));
 	}
 	if (ctx->json) {
-		return out_json(ctx, json_incref(timeline));
-	}
-	timeline_drop_echoes(timeline);
-	if (output == NULL || strcmp(output, "table") == 0) {
-		return print_table(ctx, json_object_get(timeline, "events"));
-	}
-	if (strcmp(output, "svg") == 0) {
-		timeline_draw_svg(stdout, timeline);
+		puts(text);
+	} else if (output == NULL || strcmp(output, "table") == 0) {
+		rv = print_table(ctx, json_object_get(root, "events"));
+	} else if (blx_timeline_render(timeline,
+			   strcmp(output, "svg") == 0 ? BLX_TIMELINE_SVG : BLX_TIMELINE_HTML, &text,
+			   &error) == 0) {
+		fputs(text, stdout);
 	} else {
-		timeline_draw_html(stdout, timeline);
+		rv = fail(ctx, &error);
 	}
-	return EXIT_OK;
+	json_decref(root);
+	return rv;
 }
 
 static int debug_timeline(struct ctx *ctx)
 {
 	const char *since = opt_text(&ctx->args, "since");
 	const char *from = opt_text(&ctx->args, "from");
+	blx_timeline_opts opts = BLX_TIMELINE_OPTS_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	blx_timeline *timeline = NULL;
 	uint32_t ago_ms = 0;
-	int64_t since_us;
-	json_t *timeline;
 	int rv;
 
 	if (since != NULL && !opt_parse_duration(since, &ago_ms)) {
 		return fail_usage(
 			ctx, "--since \"%s\": must be like 90s or 10m, at most a day", since);
 	}
-	since_us = since != NULL ? (utc_now_ms() - ago_ms) * 1000 : 0;
-	timeline = timeline_create();
-	if (timeline == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "create a timeline");
+	opts.since_us = since != NULL ? (utc_now_ms() - ago_ms) * 1000 : 0;
+	rv = from == NULL ? ctx_connect(ctx) : EXIT_OK;
+	if (rv != EXIT_OK) {
+		return rv;
 	}
-	rv = from != NULL ? add_dirs(ctx, timeline, from, since_us)
-			  : add_members(ctx, timeline, since_us);
-	if (rv == EXIT_OK) {
-		rv = print(ctx, timeline);
+	opts.timeout_ms = from == NULL ? ctx_left_ms(ctx) : 0;
+	if (blx_timeline_create(&opts, &timeline, &error) != 0 ||
+		(from == NULL && blx_timeline_add_cluster(timeline, ctx->client, &error) != 0)) {
+		rv = fail(ctx, &error);
+	} else if (from != NULL) {
+		rv = add_dirs(ctx, timeline, from);
 	}
-	json_decref(timeline);
+	rv = rv != EXIT_OK ? rv : print(ctx, timeline);
+	blx_timeline_free(timeline);
 	return rv;
 }
 

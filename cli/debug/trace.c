@@ -3,10 +3,10 @@
 #include "ctx.h"
 #include "input.h"
 #include "out.h"
-#include "survey.h"
-#include "timeline.h"
+#include "status.h"
 #include "utc.h"
 
+#include <blixard/blackbox.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -49,18 +49,19 @@ static json_t *steps_of(const json_t *events, const char *id)
 
 	for (i = 0; i < json_array_size(events); i++) {
 		const json_t *event = json_array_get(events, i);
-		const char *text = strstr(survey_text(event, "text"), ": "); /* after the id */
+		int64_t time_us = json_integer_value(json_object_get(event, "time_us"));
+		const char *text = strstr(status_text(event, "text"), ": "); /* after the id */
 
-		if (strcmp(survey_text(event, "request"), id) != 0 ||
-			strcmp(survey_text(event, "event"), "trace") != 0 || text == NULL) {
+		if (strcmp(status_text(event, "request"), id) != 0 ||
+			strcmp(status_text(event, "event"), "trace") != 0 || text == NULL) {
 			continue;
 		}
-		first_us = first_us != 0 ? first_us : timeline_time_us(event);
+		first_us = first_us != 0 ? first_us : time_us;
 		(void)json_array_append_new(
 			steps, json_pack("{s:I, s:s, s:s, s:s}", "after_us",
-				       (json_int_t)(timeline_time_us(event) - first_us), "member",
-				       survey_text(event, "member"), "step",
-				       survey_text(event, "step"), "text", text + 2));
+				       (json_int_t)(time_us - first_us), "member",
+				       status_text(event, "member"), "step",
+				       status_text(event, "step"), "text", text + 2));
 	}
 	return steps;
 }
@@ -78,9 +79,9 @@ static bool add_late(const json_t *members, const json_t *steps, json_t *missing
 
 		for (k = 0; k < json_array_size(steps) && !is_known; k++) {
 			is_known =
-				strcmp(survey_text(json_array_get(steps, k), "member"), name) ==
+				strcmp(status_text(json_array_get(steps, k), "member"), name) ==
 					0 &&
-				strcmp(survey_text(json_array_get(steps, k), "step"), "apply") == 0;
+				strcmp(status_text(json_array_get(steps, k), "step"), "apply") == 0;
 		}
 		if (!is_known) {
 			(void)json_object_set_new(
@@ -90,14 +91,29 @@ static bool add_late(const json_t *members, const json_t *steps, json_t *missing
 	return json_object_size(missing) > silent;
 }
 
+static int events_get(blx_client *client, json_t **ret_events, blx_error *error)
+{
+	blx_timeline_opts opts = {
+		.size = sizeof opts, .events_max = EVENTS_MAX, .timeout_ms = STATUS_MS};
+	blx_timeline *timeline = NULL;
+	const char *json = NULL;
+	int rv = blx_timeline_create(&opts, &timeline, error);
+
+	rv = rv != 0 ? rv : blx_timeline_add_cluster(timeline, client, error);
+	rv = rv != 0 ? rv : blx_timeline_render(timeline, BLX_TIMELINE_JSON, &json, error);
+	*ret_events = rv == 0 ? json_loads(json, 0, NULL) : NULL;
+	blx_timeline_free(timeline);
+	return rv;
+}
+
 /* Sets *ret_trace to the output: docs/schema/debug-trace.json. */
 static int collect(blx_client *client, const char *id, json_t **ret_trace, blx_error *error)
 {
 	int64_t until_ms = utc_now_ms() + APPLY_MS;
 
 	for (;;) {
-		json_t *timeline = timeline_create();
-		int rv = timeline_ask_all(timeline, client, EVENTS_MAX, 0, STATUS_MS, error);
+		json_t *timeline = NULL;
+		int rv = events_get(client, &timeline, error);
 		json_t *steps = steps_of(json_object_get(timeline, "events"), id);
 		json_t *missing = json_object_get(timeline, "missing");
 		bool is_last = !add_late(json_object_get(timeline, "members"), steps, missing) ||
@@ -130,17 +146,17 @@ static int print(const struct ctx *ctx, const json_t *trace)
 		hint(ctx, "steps of %s are missing: %s", json_object_iter_key(at),
 			json_string_value(json_object_iter_value(at)));
 	}
-	printf("request %s\n", survey_text(trace, "request"));
+	printf("request %s\n", status_text(trace, "request"));
 	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
 	for (i = 0; i < json_array_size(steps); i++) {
 		const json_t *step = json_array_get(steps, i);
 
 		(void)snprintf(
-			after, sizeof after, "%.3f ms", survey_number(step, "after_us") / 1000);
+			after, sizeof after, "%.3f ms", status_number(step, "after_us") / 1000);
 		out_table_add(&table, after);
-		out_table_add(&table, survey_text(step, "member"));
-		out_table_add(&table, survey_text(step, "step"));
-		out_table_add(&table, survey_text(step, "text"));
+		out_table_add(&table, status_text(step, "member"));
+		out_table_add(&table, status_text(step, "step"));
+		out_table_add(&table, status_text(step, "text"));
 	}
 	return out_table_finish(ctx, &table);
 }

@@ -3,8 +3,6 @@
 #include "config.h"
 #include "ctx.h"
 #include "dev.h"
-#include "examiner.h"
-#include "http.h"
 #include "journal.h"
 #include "notify.h"
 #include "out.h"
@@ -13,6 +11,7 @@
 #include "trim.h"
 #include "watchdog.h"
 
+#include <blixard/http.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -298,13 +297,22 @@ static int open_node(struct run *run)
 /* HTTP begins first, so that a wrong option ends the command before the member takes part. */
 static int serve(struct run *run)
 {
-	struct http *http = NULL;
-	int rv = run->config.http != NULL ? http_start(&run->config, run->node, &http) : EXIT_OK;
+	blx_http_opts opts = {.size = sizeof opts,
+		.address = run->config.http,
+		.tokens_file = run->config.http_tokens,
+		.key_file = run->config.http_key};
+	blx_error error = BLX_ERROR_INIT;
+	blx_http *http = NULL;
+	int rv;
 
-	if (rv == EXIT_OK) {
-		rv = start_and_look_after(run);
+	if (opts.address != NULL &&
+		blx_http_start(blx_node_client(run->node), &opts, &http, &error) != 0) {
+		journal(BLX_LOG_ERROR, "%s", error.message);
+		return error.code == BLX_EINVAL || error.code == BLX_ENOSYS ? EXIT_USAGE
+									    : EXIT_FAILED;
 	}
-	http_stop(http);
+	rv = start_and_look_after(run);
+	blx_http_free(http);
 	return rv;
 }
 
@@ -318,8 +326,7 @@ static int run_member(struct run *run)
 	}
 	rv = open_node(run);
 	if (rv == EXIT_OK) {
-		recorder_attach(run->node, run->config.data_dir);
-		examiner_attach(run->node, &run->config);
+		recorder_attach(run->node, &run->config);
 		rv = serve(run);
 		blx_node_free(run->node);
 	}

@@ -4,31 +4,32 @@
 #include "colour.h"
 #include "ctx.h"
 #include "out.h"
-#include "overview.h"
-#include "panels.h"
 #include "status.h"
-#include "survey.h"
 
 /* "status" shows this many findings, so that it fits on a screen. */
 #define SHOWN_MAX 8
 
-/* Returns 0, or the exit code after printing the error. */
-static int overview_get(struct ctx *ctx, json_t **ret_overview)
+/* Returns 0, or the exit code after printing the error. ret_members may be NULL. */
+static int overview_get(struct ctx *ctx, json_t **ret_overview, json_t **ret_members)
 {
+	blx_doctor_opts opts = {.size = sizeof opts, .flags = BLX_DOCTOR_UNIT_FILES};
 	blx_error error = BLX_ERROR_INIT;
-	json_t *survey;
+	blx_report *report = NULL;
 	int rv = ctx_connect(ctx);
 
 	if (rv != EXIT_OK) {
 		return rv;
 	}
-	if (survey_take(ctx->client, ctx_left_ms(ctx), &survey, &error) != 0) {
+	opts.timeout_ms = ctx_left_ms(ctx);
+	if (blx_doctor_run(ctx->client, &opts, &report, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	survey_add_units(ctx->client, survey);
-	*ret_overview = overview_of(survey);
-	json_decref(survey);
-	return *ret_overview != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "examine the cluster");
+	rv = status_parse(ctx, blx_report_json(report), ret_overview);
+	if (rv == EXIT_OK && ret_members != NULL) {
+		*ret_members = json_loads(blx_report_members_json(report), 0, NULL);
+	}
+	blx_report_free(report);
+	return rv;
 }
 
 static void print_findings(const json_t *findings, size_t max, bool with_remedies)
@@ -39,13 +40,13 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	for (i = 0; i < count && i < max; i++) {
 		const json_t *finding = json_array_get(findings, i);
 
-		colour_set(stdout, colour_of_state(survey_text(finding, "severity")));
-		printf("%-8s  ", survey_text(finding, "severity"));
+		colour_set(stdout, colour_of_state(status_text(finding, "severity")));
+		printf("%-8s  ", status_text(finding, "severity"));
 		colour_set(stdout, COLOUR_NONE);
-		out_text(stdout, survey_text(finding, "text"));
+		out_text(stdout, status_text(finding, "text"));
 		printf("\n");
 		if (with_remedies) {
-			printf("%-8s  %s\n", "", survey_text(finding, "remedy"));
+			printf("%-8s  %s\n", "", status_text(finding, "remedy"));
 		}
 	}
 	if (count == 0) {
@@ -62,7 +63,7 @@ static int doctor(struct ctx *ctx)
 	json_t *overview = NULL;
 	json_t *findings;
 	bool is_well;
-	int rv = overview_get(ctx, &overview);
+	int rv = overview_get(ctx, &overview, NULL);
 
 	if (rv != EXIT_OK) {
 		return rv;
@@ -86,32 +87,23 @@ const struct verb verb_doctor = {"doctor", NULL, "", 0, 0, VERB_MEMBER,
 
 /* ---- status ---- */
 
-static int print_members(const struct ctx *ctx, const json_t *overview)
-{
-	json_t *panel = panel_members(overview);
-	bool is_printed = board_print_rows(stdout, panel);
-
-	json_decref(panel);
-	return is_printed ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "create the output table");
-}
-
 static void print_totals(const json_t *overview)
 {
 	const json_t *services = json_object_get(overview, "services");
 
 	printf("\ncluster   ");
-	out_text(stdout, survey_text(overview, "cluster"));
-	printf(", term %.0f, as seen by ", survey_number(overview, "term"));
-	out_text(stdout, survey_text(overview, "name"));
-	printf("\nstore     revision %.0f", survey_number(overview, "revision"));
+	out_text(stdout, status_text(overview, "cluster"));
+	printf(", term %.0f, as seen by ", status_number(overview, "term"));
+	out_text(stdout, status_text(overview, "name"));
+	printf("\nstore     revision %.0f", status_number(overview, "revision"));
 	if (json_is_number(json_object_get(overview, "keys"))) {
-		printf(", keys %.0f, bytes %.0f", survey_number(overview, "keys"),
-			survey_number(overview, "bytes"));
+		printf(", keys %.0f, bytes %.0f", status_number(overview, "keys"),
+			status_number(overview, "bytes"));
 	}
-	if (survey_number(services, "defined") > 0) {
+	if (status_number(services, "defined") > 0) {
 		printf("\nservices  %.0f defined, %.0f wanted, %.0f running, %.0f migrating",
-			survey_number(services, "defined"), survey_number(services, "wanted"),
-			survey_number(services, "running"), survey_number(services, "migrating"));
+			status_number(services, "defined"), status_number(services, "wanted"),
+			status_number(services, "running"), status_number(services, "migrating"));
 	}
 	printf("\n\n");
 }
@@ -119,7 +111,8 @@ static void print_totals(const json_t *overview)
 static int status_show(struct ctx *ctx)
 {
 	json_t *overview = NULL;
-	int rv = overview_get(ctx, &overview);
+	json_t *members = NULL;
+	int rv = overview_get(ctx, &overview, ctx->json ? NULL : &members);
 
 	if (rv != EXIT_OK) {
 		return rv;
@@ -129,10 +122,10 @@ static int status_show(struct ctx *ctx)
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
 	print_totals(overview);
-	rv = print_members(ctx, overview);
-	if (rv == EXIT_OK) {
-		rv = status_print_stalls(ctx, overview);
-	}
+	rv = board_print_rows(stdout, members)
+		     ? status_print_stalls(ctx, overview)
+		     : fail_with(ctx, BLX_ENOMEM, "create the output table");
+	json_decref(members);
 	json_decref(overview);
 	return rv;
 }

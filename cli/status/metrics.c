@@ -2,7 +2,8 @@
 /* metrics. */
 #include "ctx.h"
 #include "out.h"
-#include "scrape.h"
+
+#include <blixard/dashboard.h>
 
 static int metrics_show(struct ctx *ctx)
 {
@@ -14,16 +15,18 @@ static int metrics_show(struct ctx *ctx)
 	if (rv != EXIT_OK) {
 		return rv;
 	}
-	if (blx_metrics_text(ctx->client, member, ctx_left_ms(ctx), &text, &error) != 0) {
+	if ((ctx->json ? blx_metrics_json : blx_metrics_text)(
+		    ctx->client, member, ctx_left_ms(ctx), &text, &error) != 0) {
 		return fail(ctx, &error);
 	}
 	if (ctx->json) {
-		rv = out_json(ctx, scrape_parse(text));
+		puts(text);
+		blx_metrics_json_free(text);
 	} else {
 		out_lines(stdout, text);
+		blx_free(text);
 	}
-	blx_free(text);
-	return rv;
+	return EXIT_OK;
 }
 
 const struct verb verb_metrics = {"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,

@@ -103,7 +103,7 @@ static bool terminal_is_gone(void)
 	return poll(&fd, 1, 0) > 0;
 }
 
-static void show_boards(blx_client *client, struct board_counts *counts, json_t **board)
+static void show_boards(blx_client *client, blx_dashboard *dashboard, json_t **board)
 {
 	int64_t taken_ms = utc_now_ms();
 	struct view view = {0};
@@ -116,7 +116,7 @@ static void show_boards(blx_client *client, struct board_counts *counts, json_t 
 
 		take_key(&view, key, json_array_size(json_object_get(*board, "panels")));
 		if (is_due && !view.is_paused) {
-			view.code = board_take(client, BOARD_PAUSE_MS, counts, &next, &error);
+			view.code = board_take(dashboard, client, BOARD_PAUSE_MS, &next, &error);
 			taken_ms = utc_now_ms();
 		}
 		if (next != NULL) {
@@ -127,7 +127,7 @@ static void show_boards(blx_client *client, struct board_counts *counts, json_t 
 	}
 }
 
-const char *screen_run(blx_client *client, struct board_counts *counts, json_t **board)
+const char *screen_run(blx_client *client, blx_dashboard *dashboard, json_t **board)
 {
 	SCREEN *screen;
 
@@ -141,7 +141,7 @@ const char *screen_run(blx_client *client, struct board_counts *counts, json_t *
 	(void)curs_set(0);
 	(void)keypad(stdscr, true);
 	timeout(BOARD_PAUSE_MS);
-	show_boards(client, counts, board);
+	show_boards(client, dashboard, board);
 	(void)endwin();
 	delscreen(screen);
 	return NULL;

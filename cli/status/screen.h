@@ -7,6 +7,6 @@
 
 /* Begins with *board, and replaces it with new ones until the user quits. Returns NULL, or why it
  * cannot use the terminal. */
-const char *screen_run(blx_client *client, struct board_counts *counts, json_t **board);
+const char *screen_run(blx_client *client, blx_dashboard *dashboard, json_t **board);
 
 #endif

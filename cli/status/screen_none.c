@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "screen.h"
 
-const char *screen_run(blx_client *client, struct board_counts *counts, json_t **board)
+const char *screen_run(blx_client *client, blx_dashboard *dashboard, json_t **board)
 {
 	return "this command was built without ncurses";
 }

@@ -6,13 +6,13 @@
 
 #include <unistd.h>
 
-static int show(const struct ctx *ctx, struct board_counts *counts, json_t **board)
+static int show(const struct ctx *ctx, blx_dashboard *dashboard, json_t **board)
 {
 	if (ctx->json) {
 		return out_json(ctx, json_incref(*board));
 	}
 	if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
-		const char *why = screen_run(ctx->client, counts, board);
+		const char *why = screen_run(ctx->client, dashboard, board);
 
 		if (why == NULL) {
 			return EXIT_OK;
@@ -26,19 +26,21 @@ static int show(const struct ctx *ctx, struct board_counts *counts, json_t **boa
 
 static int top_show(struct ctx *ctx)
 {
-	struct board_counts counts = {0};
 	blx_error error = BLX_ERROR_INIT;
-	json_t *board;
+	blx_dashboard *dashboard = NULL;
+	json_t *board = NULL;
 	int rv = ctx_connect(ctx);
 
 	if (rv != EXIT_OK) {
 		return rv;
 	}
-	if (board_take(ctx->client, ctx_left_ms(ctx), &counts, &board, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = show(ctx, &counts, &board);
+	rv = blx_dashboard_create(&dashboard, &error) == 0 &&
+			     board_take(dashboard, ctx->client, ctx_left_ms(ctx), &board, &error) ==
+				     0
+		     ? show(ctx, dashboard, &board)
+		     : fail(ctx, &error);
 	json_decref(board);
+	blx_dashboard_free(dashboard);
 	return rv;
 }
 

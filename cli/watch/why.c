@@ -6,7 +6,6 @@
 #include "out.h"
 #include "records.h"
 #include "status.h"
-#include "survey.h"
 #include "watch.h"
 
 #include <inttypes.h>
@@ -27,7 +26,7 @@ struct search {
 static bool concerns(const char *service, int kind, const char *name, const json_t *record)
 {
 	if (kind == BLX_RECORD_MIGRATION || kind == BLX_RECORD_MIGRATED) {
-		return strcmp(survey_text(record, "service"), service) == 0;
+		return strcmp(status_text(record, "service"), service) == 0;
 	}
 	return kind == BLX_RECORD_SERVICE && strcmp(name, service) == 0;
 }
@@ -40,8 +39,8 @@ static size_t place_of(const json_t *found, const json_t *change)
 	for (; at > 0; at--) {
 		const json_t *before = json_array_get(found, at - 1);
 
-		if (strcmp(survey_text(before, "time"), survey_text(change, "time")) <= 0 ||
-			strcmp(survey_text(before, "path"), survey_text(change, "path")) == 0) {
+		if (strcmp(status_text(before, "time"), status_text(change, "time")) <= 0 ||
+			strcmp(status_text(before, "path"), status_text(change, "path")) == 0) {
 			break;
 		}
 	}
@@ -151,9 +150,9 @@ static int search_history(const struct ctx *ctx, struct search *search, blx_erro
 
 static void print_field(const char *before, const json_t *change, const char *field)
 {
-	if (survey_text(change, field)[0] != '\0') {
+	if (status_text(change, field)[0] != '\0') {
 		printf("%s", before);
-		out_text(stdout, survey_text(change, field));
+		out_text(stdout, status_text(change, field));
 	}
 }
 
@@ -164,7 +163,7 @@ static void print_changes(const struct search *search)
 	for (i = 0; i < json_array_size(search->found); i++) {
 		const json_t *change = json_array_get(search->found, i);
 
-		printf("revision %.0f", survey_number(change, "revision"));
+		printf("revision %.0f", status_number(change, "revision"));
 		print_field(", ", change, "time");
 		print_field(", by ", change, "subject");
 		print_field(" at ", change, "origin");

@@ -9,8 +9,9 @@
 #ifndef BLX_EXAMPLES_REFERENCE_REFERENCE_H
 #define BLX_EXAMPLES_REFERENCE_REFERENCE_H
 
-#include <blixard/blixard.h>
+#include <blixard/blixard-ops.h>
 #include <semaphore.h>
+#include <stdio.h>
 
 int put_later(blx_client *client, sem_t *done, blx_error *error);
 int tell_when_ready(blx_client *client, sem_t *done, blx_op **ret_op, blx_error *error);
@@ -28,6 +29,12 @@ int run_alone(const char *dir, const char *address, const char *socket_path, blx
 int connect_ready(const char *address, blx_client **ret_client, blx_error *error);
 int add_learner(blx_client *client, const char *dir, const char *address, blx_error *error);
 void log_to_stderr(void);
+
+int print_findings(blx_client *client, blx_error *error);
+int serve_doctor(blx_node *node, blx_doctor_agent **ret_agent, blx_error *error);
+int write_dashboard(blx_client *client, FILE *to, blx_error *error);
+int record_note(blx_node *node, const char *data_dir, blx_blackbox **ret_box, blx_error *error);
+int write_timeline(blx_client *client, FILE *to, blx_error *error);
 
 int print_orders(blx_client *client, const char *user, blx_error *error);
 int declare_totals(blx_client *client, blx_error *error);

@@ -12,6 +12,10 @@
 #ifndef BLIXARD_BLIXARD_OPS_H
 #define BLIXARD_BLIXARD_OPS_H
 
+#include <blixard/blackbox.h>
 #include <blixard/blixard.h>
+#include <blixard/dashboard.h>
+#include <blixard/doctor.h>
+#include <blixard/http.h>
 
 #endif

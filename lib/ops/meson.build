@@ -1,6 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
-ops_sources = files('base/json.c')
+ops_sources = files('base/json.c', 'base/status.c', 'base/utc.c')
+ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
+  'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
+ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
+ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
+  'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_pending.c',
+  'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
+  'doctor/unmet.c')
+ops_sources += files('http/http_opts.c', 'http/http_tokens.c')
+embed = find_program('http/page/embed')
+if dep_http.found()
+  ops_sources += [files('http/http.c', 'http/http_listen.c', 'http/http_routes.c', 'http/http_stream.c'),
+    custom_target('page', input: files('http/page/index.html', 'http/page/page.css', 'http/page/page.js'),
+      output: 'page.inc', command: [embed, '@INPUT@'], capture: true)]
+else
+  ops_sources += files('http/http_none.c')
+endif
 
-ops_deps = [dep_jansson, dep_threads]
+ops_deps = [dep_http, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

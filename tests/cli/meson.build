@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_cli_core = static_library('cli-core', objects: blixard_exe.extract_objects(cli_core))
-foreach name : ['blackbox', 'config', 'exit', 'findings', 'http_tokens', 'near', 'notify', 'opt', 'panels',
-  'scrape', 'timeline', 'trim', 'txn_file', 'utc', 'import_file', 'plan', 'words']
+foreach name : ['config', 'exit', 'near', 'notify', 'opt', 'trim', 'txn_file', 'utc', 'import_file',
+  'plan', 'words']
   test('cli-' + name.replace('_', '-'),
-    executable('test-cli-' + name.replace('_', '-'), files((name in ['blackbox', 'findings', 'http_tokens', 'panels', 'scrape', 'timeline'] ?
-      '../unit/ops/test_' : 'test_') + name + '.c'),
+    executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, inc_cli],
       dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_criterion, dep_threads],
       link_with: [lib_cli_core, lib_test_support]),

@@ -168,10 +168,68 @@ static void run_others(blx_node *node, blx_client *client)
 	printf("the allocator was used: %d\n", allocations > 0);
 }
 
+static void has(const char *text, const char *part)
+{
+	printf("has %s: %d\n", part, text != NULL && strstr(text, part) != NULL);
+}
+
+static void run_blackbox(
+	blx_node *node, blx_client *client, const char *dir, blx_blackbox **ret_box)
+{
+	blx_timeline *timeline = NULL;
+	const char *json = NULL;
+	char *text = NULL;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
+
+	RUN(write_timeline, client, to);
+	RUN(record_note, node, dir, ret_box);
+	RUN(write_timeline, client, to);
+	RUN(write_dashboard, client, to);
+	(void)fclose(to);
+	has(text, ">the import begins<");
+	has(text, "{\"text\":\"the import begins\"");
+	free(text);
+	blx_blackbox_stop(*ret_box);
+	RUN(blx_timeline_create, NULL, &timeline);
+	RUN(blx_timeline_add_dir, timeline, "/nonexistent");
+	RUN(blx_timeline_add_dir, timeline, dir);
+	RUN(blx_timeline_render, timeline, 9, &json);
+	RUN(blx_timeline_render, timeline, BLX_TIMELINE_JSON, &json);
+	has(json, "the import begins");
+	blx_timeline_free(timeline);
+}
+
+static void run_doctor(blx_client *client)
+{
+	blx_doctor_opts opts = {.size = sizeof opts, .flags = 2};
+	blx_report *report = NULL;
+	blx_http *http = NULL;
+	char *json = NULL;
+
+	put(client, "/:services/lost",
+		"{\"constraints\": [{\"kind\": \"node\", \"values\": [\"x\"]}]}");
+	RUN(print_findings, client);
+	RUN(blx_doctor_run, client, &opts, &report);
+	opts.flags = BLX_DOCTOR_UNIT_FILES;
+	RUN(blx_doctor_run, client, &opts, &report);
+	printf("has findings: %d\n", blx_report_count(report) > 0);
+	has(blx_report_json(report), "\"check\":\"constraint\"");
+	has(blx_report_members_json(report), "{\"text\":\"leader\"");
+	blx_report_free(report);
+	RUN(blx_metrics_json, client, NULL, 0, &json);
+	has(json, "\"blixard_has_leader\":[{\"labels\":{},\"value\":1.0}]");
+	blx_metrics_json_free(json);
+	printf("HTTP needs an address: %d\n", blx_http_start(client, NULL, &http, &error) != 0);
+	blx_http_free(http);
+}
+
 int main(int argc, char **argv)
 {
 	blx_allocator allocator = {sizeof allocator, count_malloc, plain_realloc, plain_free, NULL};
 	blx_client *client = NULL;
+	blx_doctor_agent *agent = NULL;
+	blx_blackbox *box = NULL;
 	blx_node *node = NULL;
 	char dirs[2][512];
 	char address[512];
@@ -192,8 +250,13 @@ int main(int argc, char **argv)
 	run_queries(client);
 	run_services(client, &done);
 	run_others(node, client);
+	run_doctor(client);
+	RUN(serve_doctor, node, &agent);
+	run_blackbox(node, client, dirs[0], &box);
 	RUN(add_learner, client, dirs[1], argv[3]);
 	blx_client_free(client);
 	blx_node_free(node);
+	blx_blackbox_free(box);
+	blx_doctor_agent_free(agent);
 	return 0;
 }

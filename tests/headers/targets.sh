@@ -29,6 +29,6 @@ others=(! -name "$other" ! -name glib.c) # the headers of GLib fit one target on
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
-	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -I"$3/cli" -Wall -Wextra \
+	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -I"$3/cli" -I"$3/lib" -Wall -Wextra \
 	-Wundef -Wshadow -Wno-psabi -Wno-unused-parameter -Wno-missing-field-initializers \
 	-Wno-format-truncation -Werror

@@ -40,7 +40,8 @@ OUTSIDE = re.compile(
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
 FOR_PEOPLE = re.compile(r"\b(message|detail|BLX__TEXT_\w+)\b")
 MAY_ABORT = {"lib/core/base/assert.c"}
-MAY_PRINT = {"lib/sim/world/world.c"}  # to the stream that its caller passes
+# To the stream that their caller passes.
+MAY_PRINT = {"lib/ops/blackbox/timeline_draw.c", "lib/sim/world/world.c"}
 
 # Words that make a reader look twice. Name the subject and the action instead.
 # PLAIN_IN lists the folders and files in which they are refused.

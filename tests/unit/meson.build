@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder tests the folder of lib/ with the same path.
 folders = ['core/base', 'core/os', 'store/machine', 'cluster/embed', 'client/handle', 'client/api',
-  'client/kit', 'migration/api', 'systemd/api', 'service']
+  'client/kit', 'migration/api', 'systemd/api', 'service', 'ops']
 if dep_systemd.found()
   folders += 'systemd/units'
 endif

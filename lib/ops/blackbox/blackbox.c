@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "blackbox.h"
+#include "ops/blackbox/blackbox.h"
 
-#include "blackbox_line.h"
+#include "ops/blackbox/blackbox_line.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,10 +19,11 @@
 /* O_NONBLOCK: the name may be that of a pipe. */
 #define OPEN_FLAGS (O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
 
-struct blackbox {
+struct blx_blackbox {
 	char path[PATH_MAX];
 	int fd; /* -1: there is no thread */
 	pthread_t thread;
+	bool is_stopped;
 
 	pthread_mutex_t lock; /* for the rest; never held while the disk is used */
 	pthread_cond_t changed;
@@ -37,9 +38,9 @@ static size_t place_of(uint64_t number)
 	return (size_t)((number - 1) % BLACKBOX_SLOTS);
 }
 
-struct blackbox *blackbox_read(const char *data_dir, int *ret_errno)
+blx_blackbox *blx__blackbox_read(const char *data_dir, int *ret_errno)
 {
-	struct blackbox *box = calloc(1, sizeof *box);
+	blx_blackbox *box = calloc(1, sizeof *box);
 	ssize_t len;
 	size_t i;
 	int fd;
@@ -59,7 +60,7 @@ struct blackbox *blackbox_read(const char *data_dir, int *ret_errno)
 		(void)close(fd);
 	}
 	for (i = 0; len > 0 && i < (size_t)len / BLACKBOX_SLOT_SIZE; i++) {
-		uint64_t number = blackbox_line_number(box->slots[i]);
+		uint64_t number = blx__blackbox_line_number(box->slots[i]);
 
 		if (number > box->last && place_of(number) == i) {
 			box->last = number;
@@ -69,19 +70,19 @@ struct blackbox *blackbox_read(const char *data_dir, int *ret_errno)
 	return box;
 }
 
-void blackbox_add(struct blackbox *box, int level, const char *message, const blx_log_field *fields,
-	size_t count)
+void blx__blackbox_add(blx_blackbox *box, int level, const char *message,
+	const blx_log_field *fields, size_t count)
 {
 	(void)pthread_mutex_lock(&box->lock);
-	if (blackbox_line_put(box->slots[place_of(box->last + 1)], box->last + 1, level, message,
-		    fields, count)) {
+	if (blx__blackbox_line_put(box->slots[place_of(box->last + 1)], box->last + 1, level,
+		    message, fields, count)) {
 		box->last++;
 		(void)pthread_cond_signal(&box->changed);
 	}
 	(void)pthread_mutex_unlock(&box->lock);
 }
 
-char *blackbox_lines(struct blackbox *box, size_t count)
+char *blx__blackbox_lines(blx_blackbox *box, size_t count)
 {
 	size_t most = count < BLACKBOX_SLOTS ? count : BLACKBOX_SLOTS;
 	char *lines = malloc(most * BLACKBOX_SLOT_SIZE + 1);
@@ -93,7 +94,7 @@ char *blackbox_lines(struct blackbox *box, size_t count)
 	}
 	(void)pthread_mutex_lock(&box->lock);
 	for (number = box->last > most ? box->last - most + 1 : 1; number <= box->last; number++) {
-		if (blackbox_line_number(box->slots[place_of(number)]) == number) {
+		if (blx__blackbox_line_number(box->slots[place_of(number)]) == number) {
 			end = mempcpy(end, box->slots[place_of(number)], BLACKBOX_SLOT_SIZE);
 		}
 	}
@@ -104,8 +105,13 @@ char *blackbox_lines(struct blackbox *box, size_t count)
 
 /* ---- the file ---- */
 
+const char *blx__blackbox_path(const blx_blackbox *box)
+{
+	return box->path;
+}
+
 /* Waits for an event. False: the box is closing, and all is written. */
-static bool take_next(struct blackbox *box, char ret_slot[BLACKBOX_SLOT_SIZE], size_t *ret_place)
+static bool take_next(blx_blackbox *box, char ret_slot[BLACKBOX_SLOT_SIZE], size_t *ret_place)
 {
 	bool has_next;
 
@@ -126,7 +132,7 @@ static bool take_next(struct blackbox *box, char ret_slot[BLACKBOX_SLOT_SIZE], s
  * stays in memory only. */
 static void *write_all(void *data)
 {
-	struct blackbox *box = data;
+	blx_blackbox *box = data;
 	char slot[BLACKBOX_SLOT_SIZE];
 	size_t place = 0;
 
@@ -141,10 +147,13 @@ static void *write_all(void *data)
 	return NULL;
 }
 
-int blackbox_keep(struct blackbox *box)
+int blx__blackbox_keep(blx_blackbox *box)
 {
 	int rv;
 
+	if (box->fd >= 0 || box->is_stopped) {
+		return EALREADY;
+	}
 	box->fd = open(box->path, O_WRONLY | O_CREAT | OPEN_FLAGS, 0600);
 	if (box->fd < 0) {
 		return errno;
@@ -157,10 +166,14 @@ int blackbox_keep(struct blackbox *box)
 	return rv;
 }
 
-static bool writer_has_ended(struct blackbox *box)
+void blx_blackbox_stop(blx_blackbox *box)
 {
 	struct timespec until;
 
+	if (box == NULL || box->fd < 0 || box->is_stopped) {
+		return;
+	}
+	box->is_stopped = true;
 	(void)pthread_mutex_lock(&box->lock);
 	box->is_closing = true;
 	(void)pthread_cond_signal(&box->changed);
@@ -169,15 +182,16 @@ static bool writer_has_ended(struct blackbox *box)
 	until.tv_sec++;
 	if (pthread_timedjoin_np(box->thread, NULL, &until) != 0) {
 		(void)pthread_detach(box->thread);
-		return false;
+		return;
 	}
 	(void)close(box->fd);
-	return true;
+	box->fd = -1;
 }
 
-void blackbox_free(struct blackbox *box)
+void blx_blackbox_free(blx_blackbox *box)
 {
-	if (box == NULL || (box->fd >= 0 && !writer_has_ended(box))) {
+	blx_blackbox_stop(box);
+	if (box == NULL || box->fd >= 0) {
 		return; /* a thread that hangs still uses the box */
 	}
 	(void)pthread_cond_destroy(&box->changed);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "blackbox_line.h"
+#include "ops/blackbox/blackbox_line.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -66,7 +66,7 @@ static size_t dump(json_t *event, const char *message, char slot[BLACKBOX_SLOT_S
 	return 0;
 }
 
-bool blackbox_line_put(char slot[BLACKBOX_SLOT_SIZE], uint64_t number, int level,
+bool blx__blackbox_line_put(char slot[BLACKBOX_SLOT_SIZE], uint64_t number, int level,
 	const char *message, const blx_log_field *fields, size_t count)
 {
 	json_t *event = json_pack("{s:I, s:I, s:I, s:s}", "number", (json_int_t)number, "time_us",
@@ -87,7 +87,7 @@ bool blackbox_line_put(char slot[BLACKBOX_SLOT_SIZE], uint64_t number, int level
 	return len > 0;
 }
 
-uint64_t blackbox_line_number(const char slot[BLACKBOX_SLOT_SIZE])
+uint64_t blx__blackbox_line_number(const char slot[BLACKBOX_SLOT_SIZE])
 {
 	char digits[24] = "";
 	uint64_t number;

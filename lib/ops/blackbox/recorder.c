@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "recorder.h"
+#include "ops/blackbox/recorder.h"
 
-#include "journal.h"
-#include "opt.h"
+#include "core/base/opts.h"
 
-#include <pthread.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* A member that has not stopped in time may still log after recorder_stop(). */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct blackbox *box; /* owned; only the main thread sets it */
 
 /* Any client can cause these in numbers, and so push all other events out. */
 static bool is_noise(const char *component, const blx_log_field *fields, size_t count)
@@ -25,14 +20,26 @@ static bool is_noise(const char *component, const blx_log_field *fields, size_t 
 	return strcmp(component, "lease") == 0;
 }
 
-static void on_log(int level, const char *component, const char *message,
-	const blx_log_field *fields, size_t count, void *data)
+int blx_blackbox_open(const char *data_dir, blx_blackbox **ret_box, blx_error *error)
 {
-	(void)pthread_mutex_lock(&lock);
-	if (box != NULL && level <= BLX_LOG_INFO && !is_noise(component, fields, count)) {
-		blackbox_add(box, level, message, fields, count);
+	int errnum; /* a new member has no file, and blx_blackbox_start() reports other faults */
+
+	BLX__ENTER(error);
+	if (data_dir == NULL || ret_box == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "open a black box: data_dir or ret_box is NULL");
 	}
-	(void)pthread_mutex_unlock(&lock);
+	*ret_box = blx__blackbox_read(data_dir, &errnum);
+	return *ret_box != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "open a black box");
+}
+
+void blx_blackbox_add(blx_blackbox *box, int level, const char *component, const char *message,
+	const blx_log_field *fields, size_t count)
+{
+	if (box != NULL && component != NULL && message != NULL && level <= BLX_LOG_INFO &&
+		!is_noise(component, fields, count)) {
+		blx__blackbox_add(box, level, message, fields, count);
+	}
 }
 
 static void on_call(blx_incoming *request, void *data)
@@ -40,19 +47,18 @@ static void on_call(blx_incoming *request, void *data)
 	size_t len;
 	const void *args = blx_incoming_args(request, &len);
 	char text[8] = "";
-	uint64_t count;
+	unsigned long count;
 	char *lines;
 
 	if (len > 0 && len < sizeof text) {
 		memcpy(text, args, len);
 	}
-	if (!opt_parse_number(text, 1, RECORDER_EVENTS_MAX, &count)) {
+	count = text[strspn(text, "0123456789")] == '\0' ? strtoul(text, NULL, 10) : 0;
+	if (count == 0 || count > RECORDER_EVENTS_MAX) {
 		blx_incoming_refuse(request, BLX_EINVAL, "the argument is a number of events");
 		return;
 	}
-	(void)pthread_mutex_lock(&lock);
-	lines = box != NULL ? blackbox_lines(box, (size_t)count) : NULL;
-	(void)pthread_mutex_unlock(&lock);
+	lines = blx__blackbox_lines(data, count);
 	if (lines == NULL) {
 		blx_incoming_refuse(request, BLX_ENOMEM, "read the black box");
 		return;
@@ -61,36 +67,21 @@ static void on_call(blx_incoming *request, void *data)
 	free(lines);
 }
 
-void recorder_start(const char *data_dir)
+int blx_blackbox_start(blx_blackbox *box, blx_node *node, blx_error *error)
 {
-	int errnum; /* a new member has no file, and recorder_attach() reports other faults */
+	int rv;
 
-	box = blackbox_read(data_dir, &errnum);
-	journal_copy_to(on_log);
-}
-
-void recorder_attach(blx_node *node, const char *data_dir)
-{
-	int errnum;
-
-	if (box == NULL || blx_node_serve(node, RECORDER_FUNCTION, on_call, NULL, NULL) != 0) {
-		journal(BLX_LOG_WARN, "there is no black box: out of memory");
-		return;
+	BLX__ENTER(error);
+	if (box == NULL || node == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "start a black box: box or node is NULL");
 	}
-	errnum = blackbox_keep(box);
-	if (errnum != 0) {
-		journal(BLX_LOG_WARN,
-			"write %s/" BLACKBOX_FILE ": %s; events are kept in memory only", data_dir,
-			strerror(errnum));
+	rv = blx_node_serve(node, RECORDER_FUNCTION, on_call, box, error);
+	if (rv != 0) {
+		return rv;
 	}
-}
-
-void recorder_stop(void)
-{
-	struct blackbox *last = box;
-
-	(void)pthread_mutex_lock(&lock);
-	box = NULL;
-	(void)pthread_mutex_unlock(&lock);
-	blackbox_free(last);
+	rv = blx__blackbox_keep(box);
+	return rv == 0 ? 0
+		       : blx__error_set(error, BLX_EIO,
+				 "write %s: %s; events are kept in memory only",
+				 blx__blackbox_path(box), strerror(rv));
 }

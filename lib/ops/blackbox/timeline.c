@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "timeline.h"
+#include "ops/blackbox/timeline.h"
 
-#include "recorder.h"
-#include "status.h"
-#include "survey.h"
+#include "ops/blackbox/recorder.h"
+#include "ops/base/status.h"
+#include "ops/doctor/survey.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 /* The end of the year 9999. */
 #define TIME_MAX_US INT64_C(253402300800000000)
 
-json_t *timeline_create(void)
+json_t *blx__timeline_create(void)
 {
 	return json_pack("{s:[], s:{}, s:[]}", "members", "missing", "events");
 }
@@ -43,7 +43,7 @@ static json_t *name_of(const json_t *events, const char *otherwise)
 	size_t i;
 
 	for (i = json_array_size(events); i > 0; i--) {
-		const char *name = survey_text(json_array_get(events, i - 1), "member");
+		const char *name = blx__field_string(json_array_get(events, i - 1), "member");
 
 		if (name[0] != '\0') {
 			return json_string(name);
@@ -55,7 +55,7 @@ static json_t *name_of(const json_t *events, const char *otherwise)
 /* Most texts begin with "NAME: ". The name has a field of its own. */
 static void set_member(json_t *event, json_t *name)
 {
-	const char *text = survey_text(event, "text");
+	const char *text = blx__field_string(event, "text");
 	size_t len = json_string_length(name);
 
 	if (len > 0 && strncmp(text, json_string_value(name), len) == 0 &&
@@ -65,7 +65,7 @@ static void set_member(json_t *event, json_t *name)
 	(void)json_object_set(event, "member", name);
 }
 
-void timeline_add(json_t *timeline, const char *name, const char *lines, int64_t since_us)
+void blx__timeline_add(json_t *timeline, const char *name, const char *lines, int64_t since_us)
 {
 	json_t *all = json_object_get(timeline, "events");
 	json_t *events = events_of(lines);
@@ -89,7 +89,7 @@ void timeline_add(json_t *timeline, const char *name, const char *lines, int64_t
 	json_decref(events);
 }
 
-int timeline_ask(json_t *timeline, blx_client *client, const char *member, unsigned count,
+int blx__timeline_ask(json_t *timeline, blx_client *client, const char *member, unsigned count,
 	int64_t since_us, blx_error *error)
 {
 	blx_call_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -98,7 +98,7 @@ int timeline_ask(json_t *timeline, blx_client *client, const char *member, unsig
 	size_t len = (size_t)snprintf(text, sizeof text, "%u", count);
 	int rv = blx_call(client, member, RECORDER_FUNCTION, text, len, &opts, &lines, &len, error);
 
-	timeline_add(timeline, member, rv == 0 ? lines : "", since_us);
+	blx__timeline_add(timeline, member, rv == 0 ? lines : "", since_us);
 	blx_free(lines);
 	if (rv != 0) {
 		(void)json_object_set_new(json_object_get(timeline, "missing"), member,
@@ -107,22 +107,23 @@ int timeline_ask(json_t *timeline, blx_client *client, const char *member, unsig
 	return rv;
 }
 
-int timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64_t since_us,
+int blx__timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64_t since_us,
 	uint32_t timeout_ms, blx_error *error)
 {
 	const json_t *members;
 	size_t answered = 0;
 	json_t *status;
 	size_t i;
-	int rv = status_read(client, timeout_ms, &status, error);
+	int rv = blx__status_read(client, timeout_ms, &status, error);
 
 	if (rv != 0) {
 		return rv;
 	}
 	members = json_object_get(status, "members");
 	for (i = 0; i < json_array_size(members); i++) {
-		rv = timeline_ask(timeline, client, survey_text(json_array_get(members, i), "name"),
-			count, since_us, error);
+		rv = blx__timeline_ask(timeline, client,
+			blx__field_string(json_array_get(members, i), "name"), count, since_us,
+			error);
 		answered += rv == 0;
 	}
 	json_decref(status);
@@ -131,12 +132,12 @@ int timeline_ask_all(json_t *timeline, blx_client *client, unsigned count, int64
 
 static bool is_of_cluster(const json_t *event)
 {
-	const char *kind = survey_text(event, "event");
+	const char *kind = blx__field_string(event, "event");
 
 	return strcmp(kind, "node") == 0 || strcmp(kind, "service") == 0;
 }
 
-void timeline_drop_echoes(json_t *timeline)
+void blx__timeline_drop_echoes(json_t *timeline)
 {
 	const json_t *events = json_object_get(timeline, "events");
 	json_t *latest = json_object(); /* of the kept events, by text */
@@ -145,14 +146,15 @@ void timeline_drop_echoes(json_t *timeline)
 
 	for (i = 0; i < json_array_size(events); i++) {
 		json_t *event = json_array_get(events, i);
-		const json_t *same = json_object_get(latest, survey_text(event, "text"));
+		const json_t *same = json_object_get(latest, blx__field_string(event, "text"));
 
 		if (same != NULL && is_of_cluster(event) &&
 			timeline_time_us(event) - timeline_time_us(same) < ECHO_US &&
-			strcmp(survey_text(event, "member"), survey_text(same, "member")) != 0) {
+			strcmp(blx__field_string(event, "member"),
+				blx__field_string(same, "member")) != 0) {
 			continue;
 		}
-		(void)json_object_set(latest, survey_text(event, "text"), event);
+		(void)json_object_set(latest, blx__field_string(event, "text"), event);
 		(void)json_array_append(kept, event);
 	}
 	(void)json_object_set_new(timeline, "events", kept);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "timeline_draw.h"
+#include "ops/blackbox/timeline_draw.h"
 
-#include "survey.h"
-#include "timeline.h"
-#include "utc.h"
+#include "ops/doctor/survey.h"
+#include "ops/blackbox/timeline.h"
+#include "ops/base/utc.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -59,12 +59,12 @@ static long lane_x(const struct picture *picture, const json_t *name)
 
 static bool is_of_kind(const json_t *event, const char *kind)
 {
-	return strcmp(survey_text(event, "event"), kind) == 0;
+	return strcmp(blx__field_string(event, "event"), kind) == 0;
 }
 
 static void follow_leader(struct picture *picture, const json_t *event, long x, long peer_x)
 {
-	double term = survey_number(event, "term");
+	double term = blx__field_number(event, "term");
 
 	if (term > picture->term) {
 		picture->term = term;
@@ -98,10 +98,10 @@ static void draw_event(struct picture *picture, const json_t *event, long y)
 		fprintf(to, "<path class='lost' d='M%ld %ldH%ld'/>", x, y, peer_x);
 	}
 	fprintf(to, "<circle cx='%ld' cy='%ld' r='3'/>", x, y);
-	draw_text(to, LETTER, y, "", utc_text(timeline_time_us(event) / 1000, time));
+	draw_text(to, LETTER, y, "", blx__utc_text(timeline_time_us(event) / 1000, time));
 	draw_text(to, picture->text_x, y,
-		strcmp(survey_text(event, "level"), "info") != 0 ? " class='bad'" : "",
-		survey_text(event, "text"));
+		strcmp(blx__field_string(event, "level"), "info") != 0 ? " class='bad'" : "",
+		blx__field_string(event, "text"));
 	fprintf(to, "\n");
 }
 
@@ -120,7 +120,7 @@ static long widest(const json_t *list, const char *field, size_t letters)
 	return (long)(letters + 2) * LETTER;
 }
 
-void timeline_draw_svg(FILE *to, const json_t *timeline)
+void blx__timeline_draw_svg(FILE *to, const json_t *timeline)
 {
 	struct picture picture = {.to = to, .members = json_object_get(timeline, "members")};
 	const json_t *events = json_object_get(timeline, "events");
@@ -148,10 +148,10 @@ void timeline_draw_svg(FILE *to, const json_t *timeline)
 	fprintf(to, "</svg>\n");
 }
 
-void timeline_draw_html(FILE *to, const json_t *timeline)
+void blx__timeline_draw_html(FILE *to, const json_t *timeline)
 {
 	fprintf(to, "<!DOCTYPE html>\n<html lang='en'>\n<meta charset='utf-8'>\n"
 		    "<title>blixard: timeline</title>\n");
-	timeline_draw_svg(to, timeline);
+	blx__timeline_draw_svg(to, timeline);
 	fprintf(to, "</html>\n");
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All that "top" and the page show at one moment: docs/schema/top.json. They only lay it out. */
-#ifndef BLX_CLI_BOARD_H
-#define BLX_CLI_BOARD_H
+#ifndef BLX_OPS_BOARD_H
+#define BLX_OPS_BOARD_H
 
 #include <blixard/blixard.h>
 #include <jansson.h>
@@ -19,13 +19,7 @@ struct board_counts {
 };
 
 /* Fails only if the member does not answer. Updates counts. */
-int board_take(blx_client *client, uint32_t timeout_ms, struct board_counts *counts,
+int blx__board_take(blx_client *client, uint32_t timeout_ms, struct board_counts *counts,
 	json_t **ret_board, blx_error *error);
-
-/* Prints the table of a panel (panels.h). False: out of memory. */
-bool board_print_rows(FILE *to, const json_t *panel);
-
-/* Prints the summary, and the panel with this number, from 1; 0: all. False: out of memory. */
-bool board_print(FILE *to, const json_t *board, size_t only);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "panels.h"
+#include "ops/dashboard/panels.h"
 
-#include "survey.h"
-#include "timeline.h"
-#include "utc.h"
+#include "ops/doctor/survey.h"
+#include "ops/blackbox/timeline.h"
+#include "ops/base/utc.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -50,7 +50,7 @@ static void add_row(json_t *panel, json_t *row)
 
 static bool field_is(const json_t *object, const char *field, const char *text)
 {
-	return strcmp(survey_text(object, field), text) == 0;
+	return strcmp(blx__field_string(object, field), text) == 0;
 }
 
 static json_t *cell(const char *text)
@@ -60,18 +60,18 @@ static json_t *cell(const char *text)
 
 static json_t *field_cell(const json_t *object, const char *field)
 {
-	return cell(survey_text(object, field));
+	return cell(blx__field_string(object, field));
 }
 
 static json_t *judged_cell(const json_t *object, const char *field, bool is_bad)
 {
-	return json_pack("{s:s, s:b}", "text", survey_text(object, field), "bad", is_bad);
+	return json_pack("{s:s, s:b}", "text", blx__field_string(object, field), "bad", is_bad);
 }
 
 static json_t *amount_cell(
 	const json_t *object, const char *field, double per_unit, const char *unit)
 {
-	double amount = survey_number(object, field) / per_unit;
+	double amount = blx__field_number(object, field) / per_unit;
 	char text[48];
 
 	(void)snprintf(text, sizeof text, amount < 100 ? "%.3g%s" : "%.0f%s", amount, unit);
@@ -80,7 +80,7 @@ static json_t *amount_cell(
 
 static json_t *age_cell(const json_t *record)
 {
-	double s = survey_number(record, "state_ms") / 1000;
+	double s = blx__field_number(record, "state_ms") / 1000;
 	char text[48];
 
 	(void)snprintf(text, sizeof text, "%.0f %s",
@@ -109,7 +109,7 @@ static json_t *bar_cell(int64_t all, int64_t unused, double per_unit, const char
 
 /* ---- panels ---- */
 
-json_t *panel_problems(const json_t *overview)
+json_t *blx__panel_problems(const json_t *overview)
 {
 	json_t *panel =
 		panel_create("Problems", json_pack("[sss]", "SEVERITY", "PROBLEM", "WHAT TO DO"));
@@ -138,7 +138,7 @@ static json_t *member_row(const json_t *member)
 		amount_cell(member, "services", 1, ""));
 }
 
-json_t *panel_members(const json_t *overview)
+json_t *blx__panel_members(const json_t *overview)
 {
 	json_t *panel =
 		panel_create("Members", json_pack("[ssssssss]", "MEMBER", "ROLE", "STATE", "LAG",
@@ -171,7 +171,7 @@ static json_t *node_row(const char *name, const json_t *record, const blx_place_
 		bar_cell(use.memory, use.memory_free, 1024, " GiB"));
 }
 
-json_t *panel_nodes(const json_t *survey, const blx_place_model *model)
+json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model)
 {
 	json_t *nodes = json_object_get(survey, "nodes");
 	json_t *panel = panel_of_records(nodes, "Nodes",
@@ -188,7 +188,7 @@ json_t *panel_nodes(const json_t *survey, const blx_place_model *model)
 
 static bool is_as_wanted(const json_t *service)
 {
-	return field_is(service, "state", survey_text(service, "wanted"));
+	return field_is(service, "state", blx__field_string(service, "wanted"));
 }
 
 /* Compares iterators. What is not as wanted comes first, so that it is never cut off. */
@@ -201,7 +201,7 @@ static int compare_services(const void *a, const void *b)
 	int order = is_as_wanted(one) - is_as_wanted(other);
 
 	if (order == 0) {
-		order = strcmp(survey_text(one, "owner"), survey_text(other, "owner"));
+		order = strcmp(blx__field_string(one, "owner"), blx__field_string(other, "owner"));
 	}
 	return order != 0 ? order
 			  : strcmp(json_object_iter_key(first), json_object_iter_key(second));
@@ -214,7 +214,7 @@ static json_t *service_row(const char *name, const json_t *service)
 		field_cell(service, "wanted"), age_cell(service), field_cell(service, "detail"));
 }
 
-json_t *panel_services(const json_t *survey)
+json_t *blx__panel_services(const json_t *survey)
 {
 	json_t *services = json_object_get(survey, "services");
 	void **sorted = calloc(json_object_size(services) + 1, sizeof *sorted);
@@ -251,7 +251,7 @@ static json_t *migration_row(const json_t *migration)
 		field_cell(migration, has_failed ? "error" : "reason"));
 }
 
-json_t *panel_migrations(const json_t *survey)
+json_t *blx__panel_migrations(const json_t *survey)
 {
 	json_t *all = json_object_get(survey, "migrations");
 	json_t *panel = panel_of_records(all, "Migrations",
@@ -264,7 +264,7 @@ json_t *panel_migrations(const json_t *survey)
 	return panel;
 }
 
-json_t *panel_events(const json_t *timeline)
+json_t *blx__panel_events(const json_t *timeline)
 {
 	json_t *panel = panel_create("Events", json_pack("[sss]", "TIME", "MEMBER", "EVENT"));
 	const json_t *events = json_object_get(timeline, "events");
@@ -276,7 +276,8 @@ json_t *panel_events(const json_t *timeline)
 		const json_t *event = json_array_get(events, count - 1 - i);
 
 		add_row(panel,
-			json_pack("[ooo]", cell(utc_text(timeline_time_us(event) / 1000, time)),
+			json_pack("[ooo]",
+				cell(blx__utc_text(timeline_time_us(event) / 1000, time)),
 				field_cell(event, "member"),
 				judged_cell(event, "text", !field_is(event, "level", "info"))));
 	}

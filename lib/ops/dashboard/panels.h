@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables that "top" and the page show, as JSON: docs/schema/top.json. Pure. Each function
  * returns NULL if out of memory. */
-#ifndef BLX_CLI_PANELS_H
-#define BLX_CLI_PANELS_H
+#ifndef BLX_OPS_PANELS_H
+#define BLX_OPS_PANELS_H
 
 #include <blixard/blixard.h>
 #include <jansson.h>
@@ -11,15 +11,15 @@
 #define PANEL_EVENTS_MAX 40
 
 /* Of an overview (overview.h). */
-json_t *panel_problems(const json_t *overview);
-json_t *panel_members(const json_t *overview);
+json_t *blx__panel_problems(const json_t *overview);
+json_t *blx__panel_members(const json_t *overview);
 
 /* Of a survey (survey.h). Without a model, the use of the nodes is unknown. */
-json_t *panel_nodes(const json_t *survey, const blx_place_model *model);
-json_t *panel_services(const json_t *survey);
-json_t *panel_migrations(const json_t *survey);
+json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model);
+json_t *blx__panel_services(const json_t *survey);
+json_t *blx__panel_migrations(const json_t *survey);
 
 /* Of a timeline (timeline.h), newest first. NULL: the user may not see it. */
-json_t *panel_events(const json_t *timeline);
+json_t *blx__panel_events(const json_t *timeline);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "exam.h"
+#include "ops/doctor/exam.h"
 
 #include <stdarg.h>
 
@@ -122,7 +122,8 @@ static const struct {
 		"that has caught up."},
 };
 
-void exam_add(struct exam *exam, enum severity severity, enum check check, const char *format, ...)
+void blx__exam_add(
+	struct exam *exam, enum severity severity, enum check check, const char *format, ...)
 {
 	size_t at = severity == CRITICAL ? exam->criticals++ : json_array_size(exam->list);
 	va_list args;

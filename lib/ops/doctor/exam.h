@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of the doctor, and the list of their findings. */
-#ifndef BLX_EXAM_H
-#define BLX_EXAM_H
+#ifndef BLX_OPS_EXAM_H
+#define BLX_OPS_EXAM_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -75,7 +75,7 @@ struct exam {
 };
 
 /* Adds a finding with the name and the remedy of its check. The critical ones come first. */
-__attribute__((format(printf, 4, 5))) void exam_add(
+__attribute__((format(printf, 4, 5))) void blx__exam_add(
 	struct exam *exam, enum severity severity, enum check check, const char *format, ...);
 
 #endif

@@ -1,24 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "examiner.h"
+#include "core/base/opts.h"
+#include "ops/doctor/survey.h"
 
-#include "journal.h"
-#include "survey.h"
-
+#include <blixard/doctor.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Both are borrowed, and set before the member starts. */
-static const struct config *own_config;
-static blx_client *own_client;
+struct blx_doctor_agent {
+	blx_client *client; /* borrowed */
+	char *manager;      /* owned, like the next; NULL: the default */
+	char *bus;
+};
 
-static int add_unit(json_t *units, const char *name, const json_t *service, blx_error *error)
+struct call {
+	const blx_doctor_agent *agent;
+	blx_incoming *request;
+};
+
+static int add_unit(const blx_doctor_agent *agent, json_t *units, const char *name,
+	const json_t *service, blx_error *error)
 {
-	const char *manager = survey_text(service, "manager");
-	const char *given = survey_text(service, "unit");
+	const char *manager = blx__field_string(service, "manager");
+	const char *given = blx__field_string(service, "unit");
 	blx_units_opts opts = {.size = sizeof opts,
-		.manager = manager[0] != '\0' ? manager : own_config->manager,
-		.bus_address = manager[0] != '\0' ? NULL : own_config->bus};
+		.manager = manager[0] != '\0' ? manager : agent->manager,
+		.bus_address = manager[0] != '\0' ? NULL : agent->bus};
 	blx_unit_files files = BLX_UNIT_FILES_INIT;
 	char unit[BLX_UNIT_NAME_SIZE];
 	int rv;
@@ -43,15 +50,17 @@ static int add_unit(json_t *units, const char *name, const json_t *service, blx_
 /* Runs on a thread of its own, and answers unless it fails. */
 static int examine(blx_client *client, void *data, blx_error *error)
 {
+	const struct call *call = data;
 	json_t *services = json_object();
 	json_t *units = json_object();
-	int rv = survey_records(client, BLX_RECORD_SERVICE, "/:services", services, error);
+	int rv = blx__survey_records(client, BLX_RECORD_SERVICE, "/:services", services, error);
 	char *text;
 	void *at;
 
 	for (at = json_object_iter(services); rv == 0 && at != NULL;
 		at = json_object_iter_next(services, at)) {
-		rv = add_unit(units, json_object_iter_key(at), json_object_iter_value(at), error);
+		rv = add_unit(call->agent, units, json_object_iter_key(at),
+			json_object_iter_value(at), error);
 	}
 	text = rv == 0 ? json_dumps(units, JSON_COMPACT) : NULL;
 	json_decref(services);
@@ -59,35 +68,73 @@ static int examine(blx_client *client, void *data, blx_error *error)
 	if (text == NULL) {
 		return rv != 0 ? rv : BLX_ENOMEM;
 	}
-	blx_incoming_answer(data, text, strlen(text));
+	blx_incoming_answer(call->request, text, strlen(text));
 	free(text);
 	return 0;
 }
 
 static void on_examined(int code, const blx_error *error, void *data)
 {
+	struct call *call = data;
+
 	if (code != 0) {
-		blx_incoming_refuse(data, code, error->message);
+		blx_incoming_refuse(call->request, code, error->message);
 	}
+	free(call);
 }
 
 static void on_call(blx_incoming *request, void *data)
 {
+	struct call *call = malloc(sizeof *call);
 	blx_error error = BLX_ERROR_INIT;
 
-	on_examined(blx_async(own_client, examine, on_examined, request, NULL, &error), &error,
-		request);
+	if (call == NULL) {
+		blx_incoming_refuse(request, BLX_ENOMEM, "check the unit files");
+		return;
+	}
+	*call = (struct call){.agent = data, .request = request};
+	if (blx_async(call->agent->client, examine, on_examined, call, NULL, &error) != 0) {
+		on_examined(error.code, &error, call);
+	}
 }
 
-void examiner_attach(blx_node *node, const struct config *config)
+int blx_doctor_agent_create(
+	blx_node *node, const blx_units_opts *opts, blx_doctor_agent **ret_agent, blx_error *error)
 {
-	blx_error error = BLX_ERROR_INIT;
+	blx_doctor_agent *agent;
+	blx_units_opts how;
+	int rv;
 
-	own_config = config;
-	own_client = blx_node_client(node);
-	if (config->services &&
-		blx_node_serve(node, EXAMINER_FUNCTION, on_call, NULL, &error) != 0) {
-		journal(BLX_LOG_WARN, "the doctor cannot check the unit files here: %s",
-			error.message);
+	BLX__ENTER(error);
+	if (node == NULL || ret_agent == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "serve the doctor: node or ret_agent is NULL");
+	}
+	if (BLX__OPTS(&how, opts, BLX_UNITS_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	agent = calloc(1, sizeof *agent);
+	if (agent == NULL ||
+		(how.manager != NULL && (agent->manager = strdup(how.manager)) == NULL) ||
+		(how.bus_address != NULL && (agent->bus = strdup(how.bus_address)) == NULL)) {
+		blx_doctor_agent_free(agent);
+		return blx__error_set(error, BLX_ENOMEM, "serve the doctor");
+	}
+	agent->client = blx_node_client(node);
+	rv = blx_node_serve(node, EXAMINER_FUNCTION, on_call, agent, error);
+	if (rv != 0) {
+		blx_doctor_agent_free(agent);
+		return rv;
+	}
+	*ret_agent = agent;
+	return 0;
+}
+
+void blx_doctor_agent_free(blx_doctor_agent *agent)
+{
+	if (agent != NULL) {
+		free(agent->manager);
+		free(agent->bus);
+		free(agent);
 	}
 }

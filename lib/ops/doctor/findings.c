@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings.h"
+#include "ops/doctor/findings.h"
 
-#include "exam.h"
-#include "findings_backup.h"
-#include "findings_host.h"
-#include "findings_locked.h"
-#include "findings_pending.h"
-#include "findings_units.h"
-#include "scrape.h"
-#include "survey.h"
+#include "ops/doctor/exam.h"
+#include "ops/doctor/findings_backup.h"
+#include "ops/doctor/findings_host.h"
+#include "ops/doctor/findings_locked.h"
+#include "ops/doctor/findings_pending.h"
+#include "ops/doctor/findings_units.h"
+#include "ops/doctor/scrape.h"
+#include "ops/doctor/survey.h"
+#include "core/base/c_locale.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -38,7 +39,7 @@
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
-	return strcmp(survey_text(object, key), text) == 0;
+	return strcmp(blx__field_string(object, key), text) == 0;
 }
 
 /* ---- the cluster ---- */
@@ -46,11 +47,11 @@ static bool is(const json_t *object, const char *key, const char *text)
 /* Returns why the member cannot be reached; NULL: it can. */
 static const char *absence_of(const struct exam *exam, const json_t *member)
 {
-	const char *why =
-		survey_text(json_object_get(exam->survey, "silent"), survey_text(member, "name"));
+	const char *why = blx__field_string(
+		json_object_get(exam->survey, "silent"), blx__field_string(member, "name"));
 
 	if (!json_is_true(json_object_get(member, "connected"))) {
-		why = survey_text(member, "dial_error");
+		why = blx__field_string(member, "dial_error");
 		return why[0] != '\0' ? why : "there is no connection";
 	}
 	return why[0] != '\0' ? why : NULL;
@@ -59,18 +60,20 @@ static const char *absence_of(const struct exam *exam, const json_t *member)
 static bool hears(const struct exam *exam, const char *member, const char *peer)
 {
 	return json_object_get(json_object_get(exam->survey, "silent"), member) == NULL &&
-	       scrape_of_peer(json_object_get(exam->metrics, member), "peer_silence_seconds",
+	       blx__scrape_of_peer(json_object_get(exam->metrics, member), "peer_silence_seconds",
 		       peer) * 1000 <
-		       survey_number(json_object_get(exam->survey, "listened_ms"), member);
+		       blx__field_number(json_object_get(exam->survey, "listened_ms"), member);
 }
 
 static void check_lag(struct exam *exam, const char *name)
 {
-	const json_t *leader = json_object_get(exam->metrics, survey_text(exam->status, "leader"));
-	double lag = scrape_of_peer(leader, "peer_lag_entries", name);
+	const json_t *leader =
+		json_object_get(exam->metrics, blx__field_string(exam->status, "leader"));
+	double lag = blx__scrape_of_peer(leader, "peer_lag_entries", name);
 
 	if (lag > LAG_MAX) {
-		exam_add(exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
+		blx__exam_add(
+			exam, WARNING, LAG, "%s is %.0f entries behind the leader", name, lag);
 	}
 }
 
@@ -80,7 +83,7 @@ static bool has_diverged(const struct exam *exam, const char *name)
 	void *at = json_object_iter(others);
 
 	while (at != NULL &&
-		!(scrape_of_peer(json_object_iter_value(at), "peer_diverged", name) > 0)) {
+		!(blx__scrape_of_peer(json_object_iter_value(at), "peer_diverged", name) > 0)) {
 		at = json_object_iter_next(others, at);
 	}
 	return at != NULL;
@@ -89,8 +92,8 @@ static bool has_diverged(const struct exam *exam, const char *name)
 /* Tells a member that is down from one behind a slow link, or behind a link that is cut. */
 static void check_absent(struct exam *exam, const json_t *member, const char *why)
 {
-	const char *name = survey_text(member, "name");
-	const char *role = survey_text(member, "role");
+	const char *name = blx__field_string(member, "name");
+	const char *role = blx__field_string(member, "role");
 	json_t *others = json_object_get(exam->survey, "metrics");
 	void *at = json_object_iter(others);
 
@@ -98,20 +101,20 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 		at = json_object_iter_next(others, at);
 	}
 	if (hears(exam, exam->own, name)) {
-		exam_add(exam, WARNING, LINK,
+		blx__exam_add(exam, WARNING, LINK,
 			"the %s %s runs, but does not answer %s in time: the link is slow or full",
 			role, name, exam->own);
 	} else if (at != NULL) {
-		exam_add(exam, WARNING, LINK,
+		blx__exam_add(exam, WARNING, LINK,
 			"%s does not reach the %s %s, but %s does: the link is cut in one "
 			"direction or both (%s)",
 			exam->own, role, name, json_object_iter_key(at), why);
-	} else if (strstr(why, survey_text(member, "address")) != NULL) {
-		exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s: %s", exam->own,
-			role, name, why);
+	} else if (strstr(why, blx__field_string(member, "address")) != NULL) {
+		blx__exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s: %s",
+			exam->own, role, name, why);
 	} else {
-		exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s",
-			exam->own, role, name, survey_text(member, "address"), why);
+		blx__exam_add(exam, WARNING, UNREACHABLE, "%s does not reach the %s %s at %s: %s",
+			exam->own, role, name, blx__field_string(member, "address"), why);
 	}
 }
 
@@ -128,25 +131,25 @@ static void check_quorum(struct exam *exam)
 
 		voters += is(member, "role", "voter");
 		reached += is(member, "role", "voter") && why == NULL;
-		if (has_diverged(exam, survey_text(member, "name"))) {
-			exam_add(exam, CRITICAL, DIVERGED,
+		if (has_diverged(exam, blx__field_string(member, "name"))) {
+			blx__exam_add(exam, CRITICAL, DIVERGED,
 				"%s has stopped, because its replica has diverged",
-				survey_text(member, "name"));
+				blx__field_string(member, "name"));
 		} else if (why != NULL) {
 			check_absent(exam, member, why);
 		}
-		check_lag(exam, survey_text(member, "name"));
+		check_lag(exam, blx__field_string(member, "name"));
 	}
 	if (is(exam->status, "leader", "")) {
-		exam_add(exam, CRITICAL, NO_LEADER,
+		blx__exam_add(exam, CRITICAL, NO_LEADER,
 			"%s knows no leader, and reaches %u of %u voters: it only serves local "
 			"reads",
 			exam->own, reached, voters);
 	} else if (reached <= voters / 2) {
-		exam_add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters", exam->own,
-			reached, voters);
+		blx__exam_add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters",
+			exam->own, reached, voters);
 	} else if (voters > 1 && reached <= voters / 2 + 1) {
-		exam_add(exam, WARNING, QUORUM,
+		blx__exam_add(exam, WARNING, QUORUM,
 			"%u of %u voters answer: the cluster cannot lose another one", reached,
 			voters);
 	}
@@ -183,13 +186,14 @@ static void check_groups(struct exam *exam, const json_t *groups)
 		const json_t *voters = json_object_get(group, "voters");
 		size_t absent = count_absent(exam, voters);
 
-		if (survey_number(group, "group") > 0 && !is(group, "leader", "") && absent > 0 &&
+		if (blx__field_number(group, "group") > 0 && !is(group, "leader", "") &&
+			absent > 0 &&
 			json_array_size(voters) - absent <= json_array_size(voters) / 2 + 1) {
-			first = count++ == 0 ? survey_number(group, "group") : first;
+			first = count++ == 0 ? blx__field_number(group, "group") : first;
 		}
 	}
 	if (count > 0) {
-		exam_add(exam, WARNING, GROUP_QUORUM,
+		blx__exam_add(exam, WARNING, GROUP_QUORUM,
 			"%u of the groups with shards cannot lose another voter, such as group "
 			"%.0f",
 			count, first);
@@ -205,43 +209,46 @@ static void check_shards(struct exam *exam, const json_t *shards)
 	for (i = 0; i < json_array_size(pending); i++) {
 		const json_t *one = json_array_get(pending, i);
 
-		if (is(one, "reason", "no-quorum") && survey_number(one, "group") > 0) {
-			exam_add(exam, CRITICAL, GROUP_LEADER, "%s", survey_text(one, "text"));
+		if (is(one, "reason", "no-quorum") && blx__field_number(one, "group") > 0) {
+			blx__exam_add(
+				exam, CRITICAL, GROUP_LEADER, "%s", blx__field_string(one, "text"));
 		} else if (is(one, "reason", "old-members") || is(one, "reason", "few-members") ||
 			   is(one, "reason", "overlap") || is(one, "reason", "map-full") ||
 			   is(one, "reason", "obstacle")) {
-			exam_add(exam, WARNING, SHARDS, "%s", survey_text(one, "text"));
+			blx__exam_add(exam, WARNING, SHARDS, "%s", blx__field_string(one, "text"));
 		}
 	}
-	findings_check_locked(exam, shards);
+	blx__findings_check_locked(exam, shards);
 	check_groups(exam, json_object_get(shards, "groups"));
 }
 
 static void check_region(struct exam *exam, const json_t *region)
 {
-	const char *why = survey_text(region, "error");
+	const char *why = blx__field_string(region, "error");
 
 	if (is(region, "state", "diverged")) {
-		exam_add(exam, CRITICAL, REGION_DIVERGED,
+		blx__exam_add(exam, CRITICAL, REGION_DIVERGED,
 			"this follower has writes that its source lacks, and has stopped");
 	} else if (is(region, "state", "conflict")) {
-		exam_add(exam, CRITICAL, REGION_CONFLICT, "two clusters take writes: %s", why);
+		blx__exam_add(exam, CRITICAL, REGION_CONFLICT, "two clusters take writes: %s", why);
 	} else if (is(region, "state", "folding")) {
-		exam_add(exam, WARNING, REGION_LAG, "this cluster is not fenced yet: %s",
+		blx__exam_add(exam, WARNING, REGION_LAG, "this cluster is not fenced yet: %s",
 			why[0] != '\0' ? why : "its shards are moving back to group 0");
 	} else if (is(region, "role", "demoted")) {
-		exam_add(exam, WARNING, REGION_DEMOTED,
+		blx__exam_add(exam, WARNING, REGION_DEMOTED,
 			"this cluster is demoted: it takes no writes, and follows no other");
 	} else if (is(region, "state", "fencing")) {
-		exam_add(exam, WARNING, REGION_LAG, "the old primary may still take writes: %s",
+		blx__exam_add(exam, WARNING, REGION_LAG,
+			"the old primary may still take writes: %s",
 			why[0] != '\0' ? why : "it has not answered yet");
 	} else if (is(region, "state", "paused")) {
-		exam_add(exam, WARNING, REGION_LAG, "this follower is paused");
+		blx__exam_add(exam, WARNING, REGION_LAG, "this follower is paused");
 	} else if (why[0] != '\0') {
-		exam_add(exam, WARNING, REGION_LAG, "this follower gets no changes: %s", why);
-	} else if (survey_number(region, "lag_ms") > REGION_LAG_MAX_MS) {
-		exam_add(exam, WARNING, REGION_LAG, "this follower is %.0f s behind its source",
-			survey_number(region, "lag_ms") / 1000);
+		blx__exam_add(exam, WARNING, REGION_LAG, "this follower gets no changes: %s", why);
+	} else if (blx__field_number(region, "lag_ms") > REGION_LAG_MAX_MS) {
+		blx__exam_add(exam, WARNING, REGION_LAG,
+			"this follower is %.0f s behind its source",
+			blx__field_number(region, "lag_ms") / 1000);
 	}
 }
 
@@ -250,14 +257,14 @@ static void check_quota(struct exam *exam, const char *unit, double own, double 
 	double used = own + survey_sharded(exam->survey, unit);
 
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
-		exam_add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
+		blx__exam_add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
 			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);
 	}
 }
 
 static double minutes_of(const json_t *scrape)
 {
-	return scrape_value(scrape, "recent_window_seconds") / 60 +
+	return blx__scrape_value(scrape, "recent_window_seconds") / 60 +
 	       0.5; /* rounds up when printed */
 }
 
@@ -265,30 +272,31 @@ static void check_cluster(struct exam *exam)
 {
 	const json_t *own = json_object_get(exam->metrics, exam->own);
 	const json_t *unseen = json_object_get(exam->survey, "unseen");
-	double changes = scrape_value(own, "recent_leader_changes");
-	double lease_s = survey_number(exam->survey, "host_lease_ms") / 1000;
-	double election_s = scrape_value(own, "election_timeout_seconds");
+	double changes = blx__scrape_value(own, "recent_leader_changes");
+	double lease_s = blx__field_number(exam->survey, "host_lease_ms") / 1000;
+	double election_s = blx__scrape_value(own, "election_timeout_seconds");
 	size_t i;
 
 	check_quorum(exam);
 	check_shards(exam, json_object_get(exam->survey, "shards"));
 	check_region(exam, json_object_get(exam->survey, "region"));
-	check_quota(
-		exam, "bytes", scrape_value(own, "store_bytes"), scrape_value(own, "quota_bytes"));
-	check_quota(exam, "keys", scrape_value(own, "store_keys"), scrape_value(own, "quota_keys"));
+	check_quota(exam, "bytes", blx__scrape_value(own, "store_bytes"),
+		blx__scrape_value(own, "quota_bytes"));
+	check_quota(exam, "keys", blx__scrape_value(own, "store_keys"),
+		blx__scrape_value(own, "quota_keys"));
 	if (changes > LEADER_CHANGES_MAX) {
-		exam_add(exam, WARNING, LEADER_CHANGES,
+		blx__exam_add(exam, WARNING, LEADER_CHANGES,
 			"the leader has changed %.0f times in %.0f min", changes, minutes_of(own));
 	}
 	if (json_object_size(json_object_get(exam->survey, "nodes")) > 0 && lease_s > 0 &&
 		lease_s < 2 * election_s) {
-		exam_add(exam, WARNING, TIMEOUTS,
+		blx__exam_add(exam, WARNING, TIMEOUTS,
 			"an election may take %g s, but host.lease stops all exclusive services "
 			"after %g s",
 			2 * election_s, lease_s);
 	}
 	for (i = 0; i < json_array_size(unseen); i++) {
-		exam_add(exam, WARNING, UNSEEN, "not checked: %s",
+		blx__exam_add(exam, WARNING, UNSEEN, "not checked: %s",
 			json_string_value(json_array_get(unseen, i)));
 	}
 }
@@ -297,28 +305,28 @@ static void check_cluster(struct exam *exam)
 
 static void check_disk(struct exam *exam, const char *name, const json_t *scrape)
 {
-	double free_bytes = scrape_value(scrape, "disk_free_bytes");
-	double window_s = scrape_value(scrape, "recent_window_seconds");
-	double used = scrape_value(scrape, "recent_disk_used_bytes");
-	double waiting_s = scrape_value(scrape, "log_waiting_seconds");
-	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
+	double free_bytes = blx__scrape_value(scrape, "disk_free_bytes");
+	double window_s = blx__scrape_value(scrape, "recent_window_seconds");
+	double used = blx__scrape_value(scrape, "recent_disk_used_bytes");
+	double waiting_s = blx__scrape_value(scrape, "log_waiting_seconds");
+	double sync_s = blx__scrape_value(scrape, "recent_log_sync_p99_seconds");
 
-	if (scrape_value(scrape, "disk_is_full") > 0) {
-		exam_add(exam, CRITICAL, DISK_FULL,
+	if (blx__scrape_value(scrape, "disk_is_full") > 0) {
+		blx__exam_add(exam, CRITICAL, DISK_FULL,
 			"the disk of %s is full: it stores no more writes", name);
-	} else if (scrape_value(scrape, "disk_is_low") > 0) {
-		exam_add(exam, WARNING, DISK_FULL, "the disk of %s has only %.0f MiB left", name,
-			free_bytes / MIB);
+	} else if (blx__scrape_value(scrape, "disk_is_low") > 0) {
+		blx__exam_add(exam, WARNING, DISK_FULL, "the disk of %s has only %.0f MiB left",
+			name, free_bytes / MIB);
 	} else if (window_s >= TREND_MIN_S && used * FULL_WITHIN_S > free_bytes * window_s) {
-		exam_add(exam, WARNING, DISK_FILLS,
+		blx__exam_add(exam, WARNING, DISK_FILLS,
 			"the disk of %s will be full in %.1f h, at the rate of the last %.0f min",
 			name, free_bytes * window_s / used / 3600, minutes_of(scrape));
 	}
 	if (waiting_s > WAITING_MAX_S) {
-		exam_add(exam, CRITICAL, DISK_HANGS,
+		blx__exam_add(exam, CRITICAL, DISK_HANGS,
 			"the disk of %s hangs: a write has not ended for %.0f s", name, waiting_s);
 	} else if (sync_s > SYNC_MAX_S) {
-		exam_add(exam, WARNING, DISK_SLOW,
+		blx__exam_add(exam, WARNING, DISK_SLOW,
 			"the disk of %s is slow: the 99th percentile of its syncs is up to %.0f "
 			"ms, and should be below %.0f",
 			name, sync_s * 1000, SYNC_MAX_S * 1000);
@@ -327,13 +335,13 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 
 static void check_replicas(struct exam *exam, const char *name, const json_t *scrape)
 {
-	if (scrape_value(scrape, "disk_went_back") > 0) {
-		exam_add(exam, CRITICAL, DISK_WENT_BACK,
+	if (blx__scrape_value(scrape, "disk_went_back") > 0) {
+		blx__exam_add(exam, CRITICAL, DISK_WENT_BACK,
 			"the disk of %s went back in time: it has lost writes that it had stored",
 			name);
 	}
-	if (scrape_value(scrape, "groups_disputed") > 0) {
-		exam_add(exam, CRITICAL, DISPUTED,
+	if (blx__scrape_value(scrape, "groups_disputed") > 0) {
+		blx__exam_add(exam, CRITICAL, DISPUTED,
 			"voters have different replicas in a group that %s leads, and no majority "
 			"says which is right",
 			name);
@@ -342,26 +350,27 @@ static void check_replicas(struct exam *exam, const char *name, const json_t *sc
 
 static void check_security(struct exam *exam, const char *name, const json_t *scrape)
 {
-	double left_s = scrape_value(scrape, "certificate_left_seconds");
-	double limited = scrape_value(scrape, "recent_requests_limited");
+	double left_s = blx__scrape_value(scrape, "certificate_left_seconds");
+	double limited = blx__scrape_value(scrape, "recent_requests_limited");
 
 	if (left_s <= 0) {
-		exam_add(exam, CRITICAL, CERTIFICATE,
+		blx__exam_add(exam, CRITICAL, CERTIFICATE,
 			"the certificate of %s has expired: new connections fail", name);
 	} else if (left_s < CERTIFICATE_MIN_S) {
-		exam_add(exam, WARNING, CERTIFICATE, "the certificate of %s expires in %.0f h",
+		blx__exam_add(exam, WARNING, CERTIFICATE, "the certificate of %s expires in %.0f h",
 			name, left_s / 3600);
 	}
-	if (scrape_value(scrape, "insecure_transport") > 0) {
-		exam_add(exam, WARNING, INSECURE, "%s allows connections without encryption", name);
+	if (blx__scrape_value(scrape, "insecure_transport") > 0) {
+		blx__exam_add(
+			exam, WARNING, INSECURE, "%s allows connections without encryption", name);
 	}
-	if (scrape_value(scrape, "surge_requests") > 0) {
-		exam_add(exam, WARNING, SURGE,
+	if (blx__scrape_value(scrape, "surge_requests") > 0) {
+		blx__exam_add(exam, WARNING, SURGE,
 			"%s gets %.0f requests a second, far more than usual", name,
-			scrape_value(scrape, "surge_requests"));
+			blx__scrape_value(scrape, "surge_requests"));
 	}
 	if (limited > 0) {
-		exam_add(exam, WARNING, LIMITED,
+		blx__exam_add(exam, WARNING, LIMITED,
 			"%s has refused %.0f requests in %.0f min, because they exceeded a limit",
 			name, limited, minutes_of(scrape));
 	}
@@ -369,15 +378,16 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 
 static void check_progress(struct exam *exam, const char *name, const json_t *scrape)
 {
-	const char *leader = survey_text(exam->status, "leader");
+	const char *leader = blx__field_string(exam->status, "leader");
 
-	if (leader[0] != '\0' && scrape_value(scrape, "has_leader") < 1) {
-		exam_add(exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
-	} else if (leader[0] != '\0' && scrape_value(scrape, "is_caught_up") < 1) {
-		exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
+	if (leader[0] != '\0' && blx__scrape_value(scrape, "has_leader") < 1) {
+		blx__exam_add(
+			exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
+	} else if (leader[0] != '\0' && blx__scrape_value(scrape, "is_caught_up") < 1) {
+		blx__exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	}
-	if (scrape_value(scrape, "host_lease_left_seconds") <= 0) {
-		exam_add(exam, CRITICAL, HOST_LEASE,
+	if (blx__scrape_value(scrape, "host_lease_left_seconds") <= 0) {
+		blx__exam_add(exam, CRITICAL, HOST_LEASE,
 			"%s has no host lease: it cannot run exclusive services", name);
 	}
 }
@@ -385,18 +395,18 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 /* Reports each pair once, and only if both answer. */
 static void check_links(struct exam *exam, const char *name, const json_t *scrape)
 {
-	const json_t *links = scrape_samples(scrape, "peer_connected");
+	const json_t *links = blx__scrape_samples(scrape, "peer_connected");
 	size_t i;
 
 	for (i = 0; i < json_array_size(links); i++) {
-		const char *peer = scrape_label(json_array_get(links, i), "peer");
-		double back = scrape_of_peer(
+		const char *peer = blx__scrape_label(json_array_get(links, i), "peer");
+		double back = blx__scrape_of_peer(
 			json_object_get(exam->metrics, peer), "peer_connected", name);
 
 		if (strcmp(name, peer) < 0 &&
-			survey_number(json_array_get(links, i), "value") + back < 2) {
-			exam_add(exam, WARNING, LINK, "%s and %s run, but have no connection", name,
-				peer);
+			blx__field_number(json_array_get(links, i), "value") + back < 2) {
+			blx__exam_add(exam, WARNING, LINK, "%s and %s run, but have no connection",
+				name, peer);
 		}
 	}
 }
@@ -417,23 +427,23 @@ static bool is_voter(const struct exam *exam, const char *name)
 /* Reports only the farthest voter of each voter. */
 static void check_distance(struct exam *exam, const char *name, const json_t *scrape)
 {
-	const json_t *trips = scrape_samples(scrape, "peer_distance_seconds");
-	double election_s = scrape_value(scrape, "election_timeout_seconds");
+	const json_t *trips = blx__scrape_samples(scrape, "peer_distance_seconds");
+	double election_s = blx__scrape_value(scrape, "election_timeout_seconds");
 	double longest_s = FAR_S;
 	const char *farthest = NULL;
 	size_t i;
 
 	for (i = 0; is_voter(exam, name) && i < json_array_size(trips); i++) {
 		const json_t *trip = json_array_get(trips, i);
-		const char *peer = scrape_label(trip, "peer");
+		const char *peer = blx__scrape_label(trip, "peer");
 
-		if (is_voter(exam, peer) && survey_number(trip, "value") > longest_s) {
-			longest_s = survey_number(trip, "value");
+		if (is_voter(exam, peer) && blx__field_number(trip, "value") > longest_s) {
+			longest_s = blx__field_number(trip, "value");
 			farthest = peer;
 		}
 	}
 	if (farthest != NULL && longest_s * ELECTION_TRIPS_MIN > election_s) {
-		exam_add(exam, WARNING, DISTANCE,
+		blx__exam_add(exam, WARNING, DISTANCE,
 			"the round trip from %s to the voter %s takes %.0f ms, too long for an "
 			"election timeout of %.0f ms",
 			name, farthest, longest_s * 1000, election_s * 1000);
@@ -442,28 +452,30 @@ static void check_distance(struct exam *exam, const char *name, const json_t *sc
 
 static const char *version_of(const json_t *scrape)
 {
-	return scrape_label(json_array_get(scrape_samples(scrape, "member_info"), 0), "version");
+	return blx__scrape_label(
+		json_array_get(blx__scrape_samples(scrape, "member_info"), 0), "version");
 }
 
 /* Compares the member with the member that was asked. */
 static void check_differences(struct exam *exam, const char *name, const json_t *scrape)
 {
 	const json_t *own = json_object_get(exam->metrics, exam->own);
-	double offset_s = scrape_of_peer(own, "peer_clock_offset_seconds", name);
+	double offset_s = blx__scrape_of_peer(own, "peer_clock_offset_seconds", name);
 	double apart_s = offset_s < 0 ? -offset_s : offset_s;
-	double election_s = scrape_value(scrape, "election_timeout_seconds");
-	double own_election_s = scrape_value(own, "election_timeout_seconds");
+	double election_s = blx__scrape_value(scrape, "election_timeout_seconds");
+	double own_election_s = blx__scrape_value(own, "election_timeout_seconds");
 
-	if (apart_s - scrape_of_peer(own, "peer_clock_error_seconds", name) > CLOCK_OFFSET_MAX_S) {
-		exam_add(exam, WARNING, CLOCK, "the clock of %s is %.1f s %s that of %s", name,
+	if (apart_s - blx__scrape_of_peer(own, "peer_clock_error_seconds", name) >
+		CLOCK_OFFSET_MAX_S) {
+		blx__exam_add(exam, WARNING, CLOCK, "the clock of %s is %.1f s %s that of %s", name,
 			apart_s, offset_s < 0 ? "behind" : "ahead of", exam->own);
 	}
 	if (own != NULL && strcmp(version_of(scrape), version_of(own)) != 0) {
-		exam_add(exam, WARNING, VERSIONS, "%s has version %s, and %s has %s", name,
+		blx__exam_add(exam, WARNING, VERSIONS, "%s has version %s, and %s has %s", name,
 			version_of(scrape), exam->own, version_of(own));
 	}
 	if (election_s < own_election_s || election_s > own_election_s) {
-		exam_add(exam, WARNING, TIMEOUTS,
+		blx__exam_add(exam, WARNING, TIMEOUTS,
 			"the election timeout of %s is %g s, and that of %s is %g s", name,
 			election_s, exam->own, own_election_s);
 	}
@@ -474,7 +486,7 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 	check_disk(exam, name, scrape);
 	check_replicas(exam, name, scrape);
 	check_security(exam, name, scrape);
-	findings_check_backup(exam, name, scrape);
+	blx__findings_check_backup(exam, name, scrape);
 	check_progress(exam, name, scrape);
 	check_links(exam, name, scrape);
 	check_distance(exam, name, scrape);
@@ -486,55 +498,56 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 static void check_node(struct exam *exam, const char *name, const json_t *node)
 {
 	if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
-		exam_add(exam, WARNING, NODE,
+		blx__exam_add(exam, WARNING, NODE,
 			"the node %s is %s since %s: the leader does not hear it", name,
-			survey_text(node, "health"), survey_text(node, "timestamp"));
+			blx__field_string(node, "health"), blx__field_string(node, "timestamp"));
 	}
 }
 
 /* A service without a detail is usually on its way to the wanted state. */
 static void check_service(struct exam *exam, const char *name, const json_t *service)
 {
-	const char *node = survey_text(service, "node");
-	const char *detail = survey_text(service, "detail");
+	const char *node = blx__field_string(service, "node");
+	const char *detail = blx__field_string(service, "detail");
 	bool is_wanted = is(service, "wanted", "Running");
-	double state_ms = survey_number(service, "state_ms");
-	double failures = survey_number(service, "failures");
+	double state_ms = blx__field_number(service, "state_ms");
+	double failures = blx__field_number(service, "failures");
 
 	if (is(service, "reason", "NoPlace") && json_object_get(service, "unmet") != NULL) {
-		return; /* findings_check_definition() names the cause */
+		return; /* blx__findings_check_definition() names the cause */
 	}
 	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
-		exam_add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
+		blx__exam_add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
 			"the service %s does not run%s%s: %s", name, node[0] != '\0' ? " on " : "",
 			node, detail);
 	} else if (is(service, "reason", "StopFailed") || is(service, "reason", "ManagerSilent")) {
-		exam_add(exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
+		blx__exam_add(
+			exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
 	} else if (is_wanted && !is(service, "state", "Running") &&
 		   state_ms > SERVICE_STATE_MAX_MS) {
-		exam_add(exam, WARNING, SERVICE,
+		blx__exam_add(exam, WARNING, SERVICE,
 			"the service %s should run, but has been %s for %.0f s", name,
-			survey_text(service, "state"), state_ms / 1000);
+			blx__field_string(service, "state"), state_ms / 1000);
 	} else if (is_wanted && failures > FAILURES_MAX) {
-		exam_add(exam, WARNING, SERVICE,
+		blx__exam_add(exam, WARNING, SERVICE,
 			"the service %s on %s has lately failed %.0f times, last at %s", name, node,
-			failures, survey_text(service, "failed_at"));
+			failures, blx__field_string(service, "failed_at"));
 	}
 }
 
 static void check_migration(struct exam *exam, const char *id, const json_t *migration)
 {
-	double state_ms = survey_number(migration, "state_ms");
+	double state_ms = blx__field_number(migration, "state_ms");
 
 	/* The copy of a VM has a limit of its own. It is stuck if it has not even begun. */
 	if (state_ms > MIGRATION_STATE_MAX_MS &&
-		(strcmp(survey_text(migration, "state"), "Copying") != 0 ||
-			survey_number(migration, "copied") == 0)) {
-		exam_add(exam, WARNING, MIGRATION,
+		(strcmp(blx__field_string(migration, "state"), "Copying") != 0 ||
+			blx__field_number(migration, "copied") == 0)) {
+		blx__exam_add(exam, WARNING, MIGRATION,
 			"the migration %s of %s from %s to %s has been %s for %.0f s", id,
-			survey_text(migration, "service"), survey_text(migration, "from"),
-			survey_text(migration, "to"), survey_text(migration, "state"),
-			state_ms / 1000);
+			blx__field_string(migration, "service"),
+			blx__field_string(migration, "from"), blx__field_string(migration, "to"),
+			blx__field_string(migration, "state"), state_ms / 1000);
 	}
 }
 
@@ -559,31 +572,32 @@ static void check_services(struct exam *exam)
 
 	if (runs_them) {
 		check_each(exam, "services", check_service);
-		check_each(exam, "services", findings_check_definition);
-		check_each(exam, "services", findings_check_left);
-		check_each(exam, "nodes", findings_check_drain);
+		check_each(exam, "services", blx__findings_check_definition);
+		check_each(exam, "services", blx__findings_check_left);
+		check_each(exam, "nodes", blx__findings_check_drain);
 	}
-	check_each(exam, "services", findings_check_units);
+	check_each(exam, "services", blx__findings_check_units);
 	if (runs_them) {
 		check_each(exam, "migrations", check_migration);
 	}
 }
 
-json_t *findings_of(const json_t *survey)
+json_t *blx__findings_of(const json_t *survey)
 {
+	BLX__C_LOCALE;
 	struct exam exam = {.survey = survey,
 		.status = json_object_get(survey, "status"),
 		.metrics = json_object_get(survey, "metrics"),
 		.list = json_array()};
 
-	exam.own = survey_text(exam.status, "name");
+	exam.own = blx__field_string(exam.status, "name");
 	if (is(exam.status, "state", "removed")) { /* all that it knows is out of date */
-		exam_add(&exam, CRITICAL, REMOVED,
+		blx__exam_add(&exam, CRITICAL, REMOVED,
 			"%s was removed from the cluster, but still runs", exam.own);
 	} else {
 		check_cluster(&exam);
 		check_each(&exam, "metrics", check_member);
-		findings_check_hosts(&exam);
+		blx__findings_check_hosts(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
 	}

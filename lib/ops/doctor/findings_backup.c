@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings_backup.h"
+#include "ops/doctor/findings_backup.h"
 
-#include "scrape.h"
+#include "ops/doctor/scrape.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -20,19 +20,20 @@ static void say_age(double age_s, char *ret_text, size_t size)
 	}
 }
 
-void findings_check_backup(struct exam *exam, const char *name, const json_t *scrape)
+void blx__findings_check_backup(struct exam *exam, const char *name, const json_t *scrape)
 {
-	double age_s = scrape_value(scrape, "backup_age_seconds");
+	double age_s = blx__scrape_value(scrape, "backup_age_seconds");
 	char age[64];
 
 	say_age(age_s, age, sizeof age);
-	if (scrape_value(scrape, "backup_is_failing") > 0) {
-		exam_add(exam, WARNING, BACKUP, "the backups of %s fail; %s", name, age);
-	} else if (age_s > 2 * scrape_value(scrape, "backup_interval_seconds") + SLACK_S) {
-		exam_add(exam, WARNING, BACKUP, "the backups of %s are overdue; %s", name, age);
+	if (blx__scrape_value(scrape, "backup_is_failing") > 0) {
+		blx__exam_add(exam, WARNING, BACKUP, "the backups of %s fail; %s", name, age);
+	} else if (age_s > 2 * blx__scrape_value(scrape, "backup_interval_seconds") + SLACK_S) {
+		blx__exam_add(
+			exam, WARNING, BACKUP, "the backups of %s are overdue; %s", name, age);
 	}
-	if (scrape_value(scrape, "backup_is_unshipped") > 0) {
-		exam_add(exam, WARNING, BACKUP, "the command that ships the backups of %s fails",
-			name);
+	if (blx__scrape_value(scrape, "backup_is_unshipped") > 0) {
+		blx__exam_add(exam, WARNING, BACKUP,
+			"the command that ships the backups of %s fails", name);
 	}
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings_host.h"
+#include "ops/doctor/findings_host.h"
 
-#include "scrape.h"
-#include "survey.h"
+#include "ops/doctor/scrape.h"
+#include "ops/doctor/survey.h"
 
 #include <string.h>
 
@@ -20,20 +20,20 @@ static void check_expiry(struct exam *exam, enum check check, const char *name, 
 	const char *what = check == REVOCATION_LIST ? "a revocation list" : "a CA certificate";
 
 	if (left_s <= 0) {
-		exam_add(exam, CRITICAL, check,
+		blx__exam_add(exam, CRITICAL, check,
 			"%s of %s has expired: it refuses the certificates of that CA", what, name);
 	} else if (left_s < (check == REVOCATION_LIST ? CRL_MIN_S : CA_MIN_S)) {
-		exam_add(exam, WARNING, check, "%s of %s expires in %.0f h", what, name,
+		blx__exam_add(exam, WARNING, check, "%s of %s expires in %.0f h", what, name,
 			left_s / HOUR_S);
 	}
 }
 
 static void check_files(struct exam *exam, const char *name, const json_t *scrape)
 {
-	check_expiry(exam, REVOCATION_LIST, name, scrape_value(scrape, "crl_left_seconds"));
-	check_expiry(exam, CA, name, scrape_value(scrape, "ca_left_seconds"));
-	if (scrape_value(scrape, "data_dir_is_lost") > 0) {
-		exam_add(exam, CRITICAL, DATA_DIR,
+	check_expiry(exam, REVOCATION_LIST, name, blx__scrape_value(scrape, "crl_left_seconds"));
+	check_expiry(exam, CA, name, blx__scrape_value(scrape, "ca_left_seconds"));
+	if (blx__scrape_value(scrape, "data_dir_is_lost") > 0) {
+		blx__exam_add(exam, CRITICAL, DATA_DIR,
 			"the data directory of %s was deleted or replaced: it refuses writes",
 			name);
 	}
@@ -57,8 +57,8 @@ static void check_listen(struct exam *exam)
 	for (i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (strcmp(survey_text(member, "name"), exam->own) == 0) {
-			address = survey_text(member, "address");
+		if (strcmp(blx__field_string(member, "name"), exam->own) == 0) {
+			address = blx__field_string(member, "address");
 		}
 		is_one_missing =
 			is_one_missing || json_is_false(json_object_get(member, "connected"));
@@ -67,17 +67,17 @@ static void check_listen(struct exam *exam)
 		return;
 	}
 	if (listen[0] == '\0') {
-		exam_add(exam, WARNING, LISTEN,
+		blx__exam_add(exam, WARNING, LISTEN,
 			"%s does not listen yet: its name does not resolve to this host",
 			exam->own);
 	} else if (is_one_missing && is_loopback(listen) && !is_loopback(address)) {
-		exam_add(exam, WARNING, LISTEN,
+		blx__exam_add(exam, WARNING, LISTEN,
 			"%s listens at %s, so other hosts cannot reach it at %s", exam->own, listen,
 			address);
 	}
 }
 
-void findings_check_hosts(struct exam *exam)
+void blx__findings_check_hosts(struct exam *exam)
 {
 	json_t *metrics = json_object_get(exam->survey, "metrics");
 	double least_s = 0;
@@ -86,10 +86,10 @@ void findings_check_hosts(struct exam *exam)
 
 	for (at = json_object_iter(metrics); at != NULL; at = json_object_iter_next(metrics, at)) {
 		const json_t *scrape = json_object_iter_value(at);
-		double ahead_s = scrape_value(scrape, "cluster_time_offset_seconds");
+		double ahead_s = blx__scrape_value(scrape, "cluster_time_offset_seconds");
 
 		check_files(exam, json_object_iter_key(at), scrape);
-		if (scrape_samples(scrape, "cluster_time_offset_seconds") != NULL &&
+		if (blx__scrape_samples(scrape, "cluster_time_offset_seconds") != NULL &&
 			(!is_known || ahead_s < least_s)) {
 			least_s = ahead_s;
 			is_known = true;
@@ -97,7 +97,7 @@ void findings_check_hosts(struct exam *exam)
 	}
 	/* If one clock agrees with the cluster's time, the check of clocks reports the others. */
 	if (least_s > AHEAD_MAX_S) {
-		exam_add(exam, WARNING, CLUSTER_TIME,
+		blx__exam_add(exam, WARNING, CLUSTER_TIME,
 			"the cluster's time is %.1f h ahead of the clocks of all members",
 			least_s / HOUR_S);
 	}

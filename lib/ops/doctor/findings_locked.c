@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings_locked.h"
+#include "ops/doctor/findings_locked.h"
 
-#include "survey.h"
+#include "ops/doctor/survey.h"
 
 /* Returns a string of the list's strings with commas between them. NULL: none, or out of memory. */
 static json_t *joined(const json_t *list)
@@ -26,11 +26,11 @@ static void report_known(struct exam *exam, const json_t *locked)
 {
 	json_t *paths = joined(json_object_get(locked, "paths"));
 
-	exam_add(exam, CRITICAL, LOCKED_KEYS,
+	blx__exam_add(exam, CRITICAL, LOCKED_KEYS,
 		"keys of group %.0f stay locked, because group %.0f has no leader to decide "
 		"%.0f of their transactions%s%s",
-		survey_number(locked, "group"), survey_number(locked, "home"),
-		survey_number(locked, "transactions"), paths != NULL ? ": " : "",
+		blx__field_number(locked, "group"), blx__field_number(locked, "home"),
+		blx__field_number(locked, "transactions"), paths != NULL ? ": " : "",
 		paths != NULL ? json_string_value(paths) : "");
 	json_decref(paths);
 }
@@ -57,18 +57,18 @@ static void report_unknown(struct exam *exam, const json_t *shards, const json_t
 {
 	const json_t *member = json_object_get(shards, "member");
 
-	if (survey_number(group, "locks") > 0 && !lacks_leader(group) &&
+	if (blx__field_number(group, "locks") > 0 && !lacks_leader(group) &&
 		!has_name(json_object_get(group, "voters"), member) &&
 		!has_name(json_object_get(group, "learners"), member)) {
-		exam_add(exam, WARNING, LOCKED_KEYS,
+		blx__exam_add(exam, WARNING, LOCKED_KEYS,
 			"%.0f keys of group %.0f are locked, and may wait for a group without a "
 			"leader; \"blixard doctor\" at %s names them if they do",
-			survey_number(group, "locks"), survey_number(group, "group"),
-			survey_text(group, "leader"));
+			blx__field_number(group, "locks"), blx__field_number(group, "group"),
+			blx__field_string(group, "leader"));
 	}
 }
 
-void findings_check_locked(struct exam *exam, const json_t *shards)
+void blx__findings_check_locked(struct exam *exam, const json_t *shards)
 {
 	const json_t *groups = json_object_get(shards, "groups");
 	bool has_outage = false;

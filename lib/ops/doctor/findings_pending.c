@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings_pending.h"
+#include "ops/doctor/findings_pending.h"
 
-#include "survey.h"
+#include "ops/doctor/survey.h"
 
 #include <string.h>
 
@@ -10,34 +10,34 @@
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
-	return strcmp(survey_text(object, key), text) == 0;
+	return strcmp(blx__field_string(object, key), text) == 0;
 }
 
 /* Returns the time since the drain began, or since it last moved a service. A migration that is
  * rolled back and begins again is no progress, but the copy of a VM is. */
 static double idle_ms_of(const struct exam *exam, const char *name, const json_t *node)
 {
-	double idle_ms = survey_number(node, "state_ms");
+	double idle_ms = blx__field_number(node, "state_ms");
 	json_t *migration;
 	const char *id;
 
 	json_object_foreach(json_object_get(exam->survey, "migrated"), id, migration)
 	{
 		if (is(migration, "from", name) && is(migration, "error_reason", "None") &&
-			survey_number(migration, "state_ms") < idle_ms) {
-			idle_ms = survey_number(migration, "state_ms");
+			blx__field_number(migration, "state_ms") < idle_ms) {
+			idle_ms = blx__field_number(migration, "state_ms");
 		}
 	}
 	json_object_foreach(json_object_get(exam->survey, "migrations"), id, migration)
 	{
-		if (is(migration, "from", name) && survey_number(migration, "copied") > 0) {
+		if (is(migration, "from", name) && blx__field_number(migration, "copied") > 0) {
 			idle_ms = 0;
 		}
 	}
 	return idle_ms;
 }
 
-void findings_check_drain(struct exam *exam, const char *name, const json_t *node)
+void blx__findings_check_drain(struct exam *exam, const char *name, const json_t *node)
 {
 	const char *first = NULL;
 	const char *service_name;
@@ -57,39 +57,40 @@ void findings_check_drain(struct exam *exam, const char *name, const json_t *nod
 	}
 	idle_ms = idle_ms_of(exam, name, node);
 	if (count > 0 && idle_ms > DRAIN_IDLE_MAX_MS) {
-		exam_add(exam, WARNING, DRAIN,
+		blx__exam_add(exam, WARNING, DRAIN,
 			"the drain of %s has moved nothing for %.0f s; %zu left, such as %s", name,
 			idle_ms / 1000, count, first);
 	}
 }
 
-void findings_check_definition(struct exam *exam, const char *name, const json_t *service)
+void blx__findings_check_definition(struct exam *exam, const char *name, const json_t *service)
 {
 	if (json_is_true(json_object_get(service, "restart_pending"))) {
-		exam_add(exam, WARNING, RESTART_PENDING,
+		blx__exam_add(exam, WARNING, RESTART_PENDING,
 			"restart pending: the service %s runs with an older definition", name);
 	}
 	if (is(service, "reason", "UnitActive") && !is(service, "wanted", "Running")) {
-		exam_add(exam, WARNING, SERVICE, "the service %s is stopped, but %s", name,
-			survey_text(service, "detail"));
+		blx__exam_add(exam, WARNING, SERVICE, "the service %s is stopped, but %s", name,
+			blx__field_string(service, "detail"));
 	}
 	if (json_object_get(service, "definition_error") != NULL) {
-		exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s", name,
-			survey_text(service, "definition_error"));
+		blx__exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s",
+			name, blx__field_string(service, "definition_error"));
 	}
 	if (json_object_get(service, "unmet") != NULL) {
 		bool is_stuck = is(service, "wanted", "Running") &&
 				!is(service, "state", "Running") &&
 				is(service, "reason", "NoPlace");
 
-		exam_add(exam, is_stuck ? CRITICAL : WARNING, CONSTRAINT, "the service %s %s: %s",
-			name, is_stuck ? "does not run" : "cannot be placed or fail over",
-			survey_text(service, "unmet"));
+		blx__exam_add(exam, is_stuck ? CRITICAL : WARNING, CONSTRAINT,
+			"the service %s %s: %s", name,
+			is_stuck ? "does not run" : "cannot be placed or fail over",
+			blx__field_string(service, "unmet"));
 	}
 }
 
 /* A healthy node confirms the stop by itself. */
-void findings_check_left(struct exam *exam, const char *name, const json_t *service)
+void blx__findings_check_left(struct exam *exam, const char *name, const json_t *service)
 {
 	const json_t *nodes = json_object_get(exam->survey, "nodes");
 	const json_t *left;
@@ -100,7 +101,7 @@ void findings_check_left(struct exam *exam, const char *name, const json_t *serv
 		const json_t *node = json_object_get(nodes, json_string_value(left));
 
 		if (node != NULL && !is(node, "health", "Healthy")) {
-			exam_add(exam, WARNING, LEFT,
+			blx__exam_add(exam, WARNING, LEFT,
 				"the service %s may still run on %s, which has not confirmed its "
 				"stop",
 				name, json_string_value(left));

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "findings_units.h"
+#include "ops/doctor/findings_units.h"
 
-#include "survey.h"
+#include "ops/doctor/survey.h"
 
 #include <string.h>
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
-	return strcmp(survey_text(object, key), text) == 0;
+	return strcmp(blx__field_string(object, key), text) == 0;
 }
 
 static bool is_forbidden(const struct exam *exam, const char *node, const char *name)
@@ -30,33 +30,33 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 	const json_t *files)
 {
 	bool is_gated = json_is_true(json_object_get(files, "is_gated"));
-	const char *unit = survey_text(files, "unit");
-	double agreed_ms = survey_number(service, "stop_agreed");
+	const char *unit = blx__field_string(files, "unit");
+	double agreed_ms = blx__field_number(service, "stop_agreed");
 
 	if (json_is_true(json_object_get(service, "shared")) ||
-		survey_number(service, "epoch") < 1) {
+		blx__field_number(service, "epoch") < 1) {
 		return;
 	}
 	if (!is_gated && is_forbidden(exam, node, name)) {
-		exam_add(exam, WARNING, FORBIDDEN,
+		blx__exam_add(exam, WARNING, FORBIDDEN,
 			"the allow list of %s forbids %s, so it has no drop-in: the unit can run "
 			"there and elsewhere at once",
 			node, unit);
 	} else if (!is_gated) {
-		exam_add(exam, WARNING, DROP_IN,
+		blx__exam_add(exam, WARNING, DROP_IN,
 			"the drop-in of %s on %s is missing or changed: the unit can run there and "
 			"elsewhere at once",
 			unit, node);
 	} else if (is(service, "owner", node) && is(service, "state", "Running") && agreed_ms > 0 &&
-		   survey_number(files, "stop_timeout_ms") > agreed_ms) {
-		exam_add(exam, WARNING, STOP_TIMEOUT,
+		   blx__field_number(files, "stop_timeout_ms") > agreed_ms) {
+		blx__exam_add(exam, WARNING, STOP_TIMEOUT,
 			"%s on %s may take longer to stop than the %g s that a failover allows for",
 			unit, node, agreed_ms / 1000);
 	}
 }
 
 /* A node need not have the unit: the service then goes to others. */
-void findings_check_units(struct exam *exam, const char *name, const json_t *service)
+void blx__findings_check_units(struct exam *exam, const char *name, const json_t *service)
 {
 	json_t *nodes = json_object_get(exam->survey, "units");
 	const char *first = NULL;
@@ -66,24 +66,24 @@ void findings_check_units(struct exam *exam, const char *name, const json_t *ser
 	for (at = json_object_iter(nodes); at != NULL; at = json_object_iter_next(nodes, at)) {
 		const char *node = json_object_iter_key(at);
 		const json_t *files = json_object_get(json_object_iter_value(at), name);
-		double sum = survey_number(files, "checksum");
+		double sum = blx__field_number(files, "checksum");
 
 		if (!is(files, "load", "loaded")) {
 			continue;
 		}
 		check_gate(exam, node, name, service, files);
 		if (json_is_true(json_object_get(files, "is_stale"))) {
-			exam_add(exam, WARNING, UNIT_FILES,
+			blx__exam_add(exam, WARNING, UNIT_FILES,
 				"a file of %s on %s has changed or is gone, and systemd has not "
 				"noticed yet",
-				survey_text(files, "unit"), node);
+				blx__field_string(files, "unit"), node);
 		} else if (sum > 0 && first == NULL) {
 			first = node;
 			first_sum = sum;
 		} else if (sum > 0 && (sum < first_sum || sum > first_sum)) {
-			exam_add(exam, WARNING, UNIT_FILES,
+			blx__exam_add(exam, WARNING, UNIT_FILES,
 				"the files of %s differ between %s and %s",
-				survey_text(files, "unit"), first, node);
+				blx__field_string(files, "unit"), first, node);
 		}
 	}
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "overview.h"
+#include "ops/doctor/overview.h"
 
-#include "findings.h"
-#include "scrape.h"
-#include "survey.h"
+#include "ops/doctor/findings.h"
+#include "ops/doctor/scrape.h"
+#include "ops/doctor/survey.h"
 
 #include <string.h>
 
@@ -15,8 +15,8 @@ static json_t *amount(double value)
 
 static const char *state_of(const json_t *survey, const json_t *member)
 {
-	const char *name = survey_text(member, "name");
-	const char *leader = survey_text(json_object_get(survey, "status"), "leader");
+	const char *name = blx__field_string(member, "name");
+	const char *leader = blx__field_string(json_object_get(survey, "status"), "leader");
 	const json_t *scrape = json_object_get(json_object_get(survey, "metrics"), name);
 
 	if (!json_is_true(json_object_get(member, "connected")) ||
@@ -29,7 +29,7 @@ static const char *state_of(const json_t *survey, const json_t *member)
 	if (scrape == NULL) {
 		return "connected";
 	}
-	return scrape_value(scrape, "has_leader") > 0 ? "follower" : "no-leader";
+	return blx__scrape_value(scrape, "has_leader") > 0 ? "follower" : "no-leader";
 }
 
 /* Counts the services that have this text in a field. */
@@ -41,27 +41,27 @@ static json_int_t services_with(const json_t *survey, const char *field, const c
 
 	for (at = json_object_iter(services); at != NULL;
 		at = json_object_iter_next(services, at)) {
-		count += strcmp(survey_text(json_object_iter_value(at), field), text) == 0;
+		count += strcmp(blx__field_string(json_object_iter_value(at), field), text) == 0;
 	}
 	return count;
 }
 
 static json_t *member_of(const json_t *survey, const json_t *member)
 {
-	const char *name = survey_text(member, "name");
+	const char *name = blx__field_string(member, "name");
 	const json_t *metrics = json_object_get(survey, "metrics");
 	const json_t *scrape = json_object_get(metrics, name);
-	const json_t *leader =
-		json_object_get(metrics, survey_text(json_object_get(survey, "status"), "leader"));
-	double sync_s = scrape_value(scrape, "recent_log_sync_p99_seconds");
+	const json_t *leader = json_object_get(
+		metrics, blx__field_string(json_object_get(survey, "status"), "leader"));
+	double sync_s = blx__scrape_value(scrape, "recent_log_sync_p99_seconds");
 
 	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "name", name, "address",
-		survey_text(member, "address"), "role", survey_text(member, "role"), "state",
-		state_of(survey, member), "lag",
-		amount(scrape_of_peer(leader, "peer_lag_entries", name)), "sync_p99_us",
+		blx__field_string(member, "address"), "role", blx__field_string(member, "role"),
+		"state", state_of(survey, member), "lag",
+		amount(blx__scrape_of_peer(leader, "peer_lag_entries", name)), "sync_p99_us",
 		sync_s > 0 ? amount(sync_s * 1e6) : json_null(), "disk_free_bytes",
-		amount(scrape_value(scrape, "disk_free_bytes")), "memory_bytes",
-		amount(scrape_value(scrape, "resident_memory_bytes")), "services",
+		amount(blx__scrape_value(scrape, "disk_free_bytes")), "memory_bytes",
+		amount(blx__scrape_value(scrape, "resident_memory_bytes")), "services",
 		json_is_null(json_object_get(survey, "services"))
 			? json_null()
 			: json_integer(services_with(survey, "owner", name)));
@@ -85,20 +85,20 @@ static json_t *members_of(const json_t *survey)
 
 static void add_sharded(json_t *root, const json_t *survey, const char *unit)
 {
-	double sum = survey_number(root, unit) + survey_sharded(survey, unit);
+	double sum = blx__field_number(root, unit) + survey_sharded(survey, unit);
 
 	if (json_is_number(json_object_get(root, unit))) {
 		(void)json_object_set_new(root, unit, json_integer((json_int_t)sum));
 	}
 }
 
-json_t *overview_of(const json_t *survey)
+json_t *blx__overview_of(const json_t *survey)
 {
 	static const char *const copied[] = {
 		"name", "cluster", "leader", "term", "revision", "keys", "bytes", "loop_stalls"};
 	const json_t *status = json_object_get(survey, "status");
 	json_t *root = json_pack("{s:o, s:o, s:{s:I, s:I, s:I, s:I}}", "findings",
-		findings_of(survey), "members", members_of(survey), "services", "defined",
+		blx__findings_of(survey), "members", members_of(survey), "services", "defined",
 		(json_int_t)json_object_size(json_object_get(survey, "services")), "wanted",
 		services_with(survey, "wanted", "Running"), "running",
 		services_with(survey, "state", "Running"), "migrating",

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "scrape.h"
+#include "ops/doctor/scrape.h"
+
+#include "core/base/c_locale.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -49,8 +51,9 @@ static bool parse_line(char *line, json_t *scrape)
 		       json_pack("{s:o, s:f}", "labels", labels, "value", value)) == 0;
 }
 
-json_t *scrape_parse(const char *text)
+json_t *blx__scrape_parse(const char *text)
 {
+	BLX__C_LOCALE;
 	char *copy = strdup(text);
 	json_t *scrape = copy != NULL ? json_object() : NULL;
 	char *rest = copy;
@@ -66,7 +69,7 @@ json_t *scrape_parse(const char *text)
 	return scrape;
 }
 
-const json_t *scrape_samples(const json_t *scrape, const char *name)
+const json_t *blx__scrape_samples(const json_t *scrape, const char *name)
 {
 	char full[96];
 
@@ -74,7 +77,7 @@ const json_t *scrape_samples(const json_t *scrape, const char *name)
 	return json_object_get(scrape, full);
 }
 
-const char *scrape_label(const json_t *sample, const char *label)
+const char *blx__scrape_label(const json_t *sample, const char *label)
 {
 	const char *text =
 		json_string_value(json_object_get(json_object_get(sample, "labels"), label));
@@ -82,22 +85,22 @@ const char *scrape_label(const json_t *sample, const char *label)
 	return text != NULL ? text : "";
 }
 
-double scrape_of_peer(const json_t *scrape, const char *name, const char *peer)
+double blx__scrape_of_peer(const json_t *scrape, const char *name, const char *peer)
 {
-	const json_t *samples = scrape_samples(scrape, name);
+	const json_t *samples = blx__scrape_samples(scrape, name);
 	size_t i;
 
 	for (i = 0; i < json_array_size(samples); i++) {
 		const json_t *sample = json_array_get(samples, i);
 
-		if (peer == NULL || strcmp(scrape_label(sample, "peer"), peer) == 0) {
+		if (peer == NULL || strcmp(blx__scrape_label(sample, "peer"), peer) == 0) {
 			return json_number_value(json_object_get(sample, "value"));
 		}
 	}
 	return NAN;
 }
 
-double scrape_value(const json_t *scrape, const char *name)
+double blx__scrape_value(const json_t *scrape, const char *name)
 {
-	return scrape_of_peer(scrape, name, NULL);
+	return blx__scrape_of_peer(scrape, name, NULL);
 }

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "survey.h"
+#include "ops/doctor/survey.h"
 
-#include "examiner.h"
-#include "out.h"
-#include "scrape.h"
-#include "status.h"
-#include "unknown.h"
-#include "utc.h"
+#include "core/base/error.h"
+#include "ops/doctor/scrape.h"
+#include "ops/base/status.h"
+#include "ops/doctor/unmet.h"
+#include "ops/base/utc.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +22,7 @@ static void add_unseen(json_t *survey, const char *what, const char *name, const
 	char text[2 * BLX_ERROR_MESSAGE_SIZE];
 
 	(void)snprintf(text, sizeof text, "%s%s: %s", what, name, why);
-	(void)json_array_append_new(json_object_get(survey, "unseen"), out_json_text(text));
+	(void)json_array_append_new(json_object_get(survey, "unseen"), blx__json_escaped(text));
 }
 
 static void add_metrics(blx_client *client, const char *name, json_t *survey)
@@ -31,7 +30,7 @@ static void add_metrics(blx_client *client, const char *name, json_t *survey)
 	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
 	int rv = blx_metrics_text(client, name, ASK_MS, &text, &error);
-	json_t *scrape = rv == 0 ? scrape_parse(text) : NULL;
+	json_t *scrape = rv == 0 ? blx__scrape_parse(text) : NULL;
 
 	blx_free(text);
 	if (scrape != NULL) {
@@ -39,9 +38,9 @@ static void add_metrics(blx_client *client, const char *name, json_t *survey)
 	} else if (rv == BLX_ECONNECT || rv == BLX_ETIMEOUT || rv == BLX_ENOQUORUM ||
 		   rv == BLX_EUNAVAILABLE) {
 		(void)json_object_set_new(json_object_get(survey, "silent"), name,
-			out_json_text(rv == BLX_ECONNECT || rv == BLX_EUNAVAILABLE
-					      ? error.message
-					      : "it is connected, but silent"));
+			blx__json_escaped(rv == BLX_ECONNECT || rv == BLX_EUNAVAILABLE
+						  ? error.message
+						  : "it is connected, but silent"));
 	} else {
 		add_unseen(survey, "the metrics of ", name,
 			rv != 0 ? error.message : "they are malformed");
@@ -54,26 +53,26 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 {
 	const json_t *members = json_object_get(status, "members");
 	const json_t *silent = json_object_get(survey, "silent");
-	const char *own = survey_text(status, "name");
-	int64_t began_ms = utc_now_ms();
+	const char *own = blx__field_string(status, "name");
+	int64_t began_ms = blx__utc_now_ms();
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++) {
-		add_metrics(client, survey_text(json_array_get(members, i), "name"), survey);
+		add_metrics(client, blx__field_string(json_array_get(members, i), "name"), survey);
 	}
 	if (json_array_size(members) < 2) {
 		return;
 	}
 	(void)usleep(ECHO_US);
 	for (i = 0; i < json_array_size(members); i++) {
-		const char *name = survey_text(json_array_get(members, i), "name");
+		const char *name = blx__field_string(json_array_get(members, i), "name");
 
 		if (json_object_get(json_object_get(survey, "metrics"), name) != NULL &&
 			(strcmp(name, own) == 0 || json_object_size(silent) > 0)) {
 			add_metrics(client, name, survey);
 			/* After the answer and rounded up, or an echo may seem too old. */
 			(void)json_object_set_new(json_object_get(survey, "listened_ms"), name,
-				json_integer(utc_now_ms() - began_ms + 1));
+				json_integer(blx__utc_now_ms() - began_ms + 1));
 		}
 	}
 }
@@ -88,7 +87,8 @@ static void add_definition(const char *name, const blx_record *service, json_t *
 	}
 	if (blx_record_count(service, "constraints") > 0 &&
 		blx_definition_check(service, name, &error) == BLX_EINVAL) {
-		(void)json_object_set_new(root, "definition_error", out_json_text(error.message));
+		(void)json_object_set_new(
+			root, "definition_error", blx__json_escaped(error.message));
 	}
 }
 
@@ -116,13 +116,14 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 									    : "timestamp");
 	if (since_ns != 0) {
 		(void)json_object_set_new(
-			root, "state_ms", json_integer(utc_now_ms() - since_ns / 1000000));
+			root, "state_ms", json_integer(blx__utc_now_ms() - since_ns / 1000000));
 	}
 	blx_record_free(record);
 	return root;
 }
 
-int survey_records(blx_client *client, int kind, const char *dir, json_t *records, blx_error *error)
+int blx__survey_records(
+	blx_client *client, int kind, const char *dir, json_t *records, blx_error *error)
 {
 	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
@@ -134,7 +135,7 @@ int survey_records(blx_client *client, int kind, const char *dir, json_t *record
 		return rv;
 	}
 	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		(void)out_json_set(records, entry.name, record_json(kind, &entry));
+		(void)blx__field_set(records, entry.name, record_json(kind, &entry));
 	}
 	blx_list_free(list);
 	return 0;
@@ -145,7 +146,7 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 {
 	blx_error error = BLX_ERROR_INIT;
 
-	if (survey_records(client, kind, dir, json_object_get(survey, dir + 2), &error) != 0) {
+	if (blx__survey_records(client, kind, dir, json_object_get(survey, dir + 2), &error) != 0) {
 		add_unseen(survey, "", dir, error.message);
 		(void)json_object_set_new(survey, dir + 2, json_null());
 	}
@@ -198,7 +199,7 @@ static void add_region(blx_client *client, json_t *survey)
 	blx_free(text);
 }
 
-/* Only "node run --services" has the function, and only administrators may call it. */
+/* Only a member with an agent has the function, and only administrators may call it. */
 static void add_units(blx_client *client, const char *name, json_t *survey)
 {
 	blx_call_opts opts = {.size = sizeof opts, .timeout_ms = UNITS_MS};
@@ -231,7 +232,7 @@ static void add_reports(blx_client *client, json_t *survey)
 	reports = json_object();
 	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
 		if (entry.value != NULL) {
-			(void)out_json_set(reports, entry.name,
+			(void)blx__field_set(reports, entry.name,
 				json_loadb(entry.value, entry.value_len, 0, NULL));
 		}
 	}
@@ -239,7 +240,7 @@ static void add_reports(blx_client *client, json_t *survey)
 	(void)json_object_set_new(survey, "reports", reports);
 }
 
-void survey_add_units(blx_client *client, json_t *survey)
+void blx__survey_add_units(blx_client *client, json_t *survey)
 {
 	json_t *answered = json_object_get(survey, "metrics");
 	void *at;
@@ -271,12 +272,12 @@ static void add_migrated(blx_client *client, json_t *survey)
 	}
 }
 
-int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
+int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	json_t *survey;
 	json_t *status;
-	int rv = status_read(client, timeout_ms, &status, error);
+	int rv = blx__status_read(client, timeout_ms, &status, error);
 
 	if (rv != 0) {
 		return rv;
@@ -284,16 +285,13 @@ int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, bl
 	survey = json_pack("{s:o, s:{}, s:{}, s:{}, s:[], s:{}, s:{}, s:{}}", "status", status,
 		"metrics", "silent", "listened_ms", "unseen", "nodes", "services", "migrations");
 	if (survey == NULL) {
-		*error = (blx_error){.size = sizeof *error,
-			.code = BLX_ENOMEM,
-			.message = "survey the cluster: out of memory"};
-		return error->code;
+		return blx__error_set(error, BLX_ENOMEM, "survey the cluster: out of memory");
 	}
 	add_members(client, json_object_get(survey, "status"), survey);
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
 	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
-	unknown_mark_unmet(client, &opts, survey);
+	blx__survey_mark_unmet(client, &opts, survey);
 	add_migrated(client, survey);
 	add_settings(client, survey);
 	add_shards(client, survey);

@@ -15,38 +15,32 @@
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting
- *	units          after survey_add_units(); by node, then by service: examiner.h
+ *	units          after blx__survey_add_units(); by node, then by service: EXAMINER_FUNCTION
  *	reports        likewise; by node: its report at /:units
  */
-#ifndef BLX_CLI_SURVEY_H
-#define BLX_CLI_SURVEY_H
+#ifndef BLX_OPS_SURVEY_H
+#define BLX_OPS_SURVEY_H
+
+#include "ops/base/json.h"
 
 #include <blixard/blixard.h>
 #include <jansson.h>
 
+/* Served by a blx_doctor_agent, without an argument. Answers with a JSON object: for each service
+ * with an installed unit, the fields of blx_unit_files and the name of the unit. */
+#define EXAMINER_FUNCTION "blixard.units"
+
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
  */
-int survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
+int blx__survey_take(
+	blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
 
 /* Has each host examine its unit files. That is too much work to repeat every second. */
-void survey_add_units(blx_client *client, json_t *survey);
+void blx__survey_add_units(blx_client *client, json_t *survey);
 
 /* Adds the records of one directory to an object. */
-int survey_records(
+int blx__survey_records(
 	blx_client *client, int kind, const char *dir, json_t *records, blx_error *error);
-
-/* Returns a field of an object; "" or 0 if it has none of that type. */
-static inline const char *survey_text(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text != NULL ? text : "";
-}
-
-static inline double survey_number(const json_t *object, const char *key)
-{
-	return json_number_value(json_object_get(object, key));
-}
 
 /* Returns the "keys" or "bytes" of the groups besides group 0, which a member's own figures lack.
  */
@@ -59,7 +53,7 @@ static inline double survey_sharded(const json_t *survey, const char *unit)
 	for (i = 0; i < json_array_size(groups); i++) {
 		const json_t *group = json_array_get(groups, i);
 
-		sum += survey_number(group, "group") != 0 ? survey_number(group, unit) : 0;
+		sum += blx__field_number(group, "group") != 0 ? blx__field_number(group, unit) : 0;
 	}
 	return sum;
 }

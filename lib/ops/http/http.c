@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http.h"
+#include "core/base/opts.h"
+#include "ops/http/http_listen.h"
+#include "ops/http/http_routes.h"
+#include "ops/http/http_stream.h"
+#include "ops/http/http_tokens.h"
 
-#include "http_listen.h"
-#include "http_routes.h"
-#include "http_stream.h"
-#include "http_tokens.h"
-#include "journal.h"
-
+#include <blixard/http.h>
 #include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,23 +15,25 @@
 #define CONNECTIONS_OF_HOST_MAX 32u
 #define SILENCE_MAX_S           10u
 
-struct http {
+struct blx_http {
 	struct http_routes routes;
-	const char *address; /* borrowed; NULL: it does not listen */
-	char *key;           /* owned; NULL: no encryption */
+	char *address; /* owned */
+	char *tokens;  /* owned; NULL: none */
+	bool is_listening;
+	char *key; /* owned; NULL: no encryption */
 	struct MHD_Daemon *daemon;
 };
 
 static enum MHD_Result send_answer(
 	struct MHD_Connection *connection, struct http_routes *routes, struct http_request *request)
 {
-	struct http_answer answer = http_route(routes, request);
+	struct http_answer answer = blx__http_route(routes, request);
 	struct MHD_Response *response = NULL;
 	enum MHD_Result result;
 
 	if (answer.body != NULL && answer.status == MHD_HTTP_OK &&
 		strcmp(request->path, HTTP_STREAM_PATH) == 0) {
-		response = http_stream_create(routes, request, answer.body);
+		response = blx__http_stream_create(routes, request, answer.body);
 	} else if (answer.body != NULL) {
 		response = MHD_create_response_from_buffer(
 			strlen(answer.body), answer.body, MHD_RESPMEM_MUST_FREE);
@@ -66,41 +67,30 @@ static enum MHD_Result on_request(void *data, struct MHD_Connection *connection,
 	return send_answer(connection, data, &request);
 }
 
-/* Returns NULL after logging why. */
-static char *secret_of(const char *option, const char *path)
+static int check_tokens(const char *path, blx_error *error)
 {
-	const char *why;
-	char *text = http_secret_read(path, &why);
-
-	if (text == NULL) {
-		journal(BLX_LOG_ERROR, "%s %s: %s", option, path, why);
-	}
-	return text;
-}
-
-static bool tokens_are_valid(const char *path)
-{
-	char *text = secret_of("http-tokens", path);
 	struct http_visitor nobody;
+	const char *why;
+	char *text = blx__http_secret_read(path, &why);
 	unsigned line;
 
 	if (text == NULL) {
-		return false;
+		return blx__error_set(error, BLX_EINVAL, "http-tokens %s: %s", path, why);
 	}
-	line = http_token_find(text, "", &nobody);
-	http_secret_free(text);
+	line = blx__http_token_find(text, "", &nobody);
+	blx__http_secret_free(text);
 	if (line != 0) {
-		journal(BLX_LOG_ERROR,
+		return blx__error_set(error, BLX_EINVAL,
 			"http-tokens %s:%u: a line has a token of at least %d characters that does "
 			"not begin with \"/\", perhaps the absolute path of credentials, and a "
 			"newline",
 			path, line, HTTP_TOKEN_LEN_MIN);
 	}
-	return line == 0;
+	return 0;
 }
 
 /* Takes over the socket. */
-static struct MHD_Daemon *daemon_start(struct http *http, int fd)
+static struct MHD_Daemon *daemon_start(blx_http *http, int fd)
 {
 	static char only_tls_13[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
 	unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_THREAD_PER_CONNECTION | MHD_USE_ITC;
@@ -119,52 +109,66 @@ static struct MHD_Daemon *daemon_start(struct http *http, int fd)
 		on_request, &http->routes, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
 }
 
-static int serve(struct http *http, const struct config *config)
+static int serve(blx_http *http, const char *key_file, blx_error *error)
 {
-	const char *why = config->http_key != NULL ? "the server does not start; does the file of "
-						     "http-key have a key and its certificate?"
-						   : "the server does not start";
+	const char *why;
 	int fd;
 
-	if (config->http_tokens != NULL && !tokens_are_valid(config->http_tokens)) {
-		return EXIT_USAGE;
+	if (http->tokens != NULL && check_tokens(http->tokens, error) != 0) {
+		return BLX_EINVAL;
 	}
-	if (config->http_key != NULL &&
-		(http->key = secret_of("http-key", config->http_key)) == NULL) {
-		return EXIT_USAGE;
+	if (key_file != NULL && (http->key = blx__http_secret_read(key_file, &why)) == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "http-key %s: %s", key_file, why);
 	}
-	fd = http_listen(config->http, http->key != NULL, &why);
+	why = key_file != NULL ? "the server does not start; does the file of http-key have a key "
+				 "and its certificate?"
+			       : "the server does not start";
+	fd = blx__http_listen(http->address, http->key != NULL, &why);
 	if (fd >= 0) {
-		http->address = config->http;
+		http->is_listening = true;
 		http->daemon = daemon_start(http, fd);
 	}
 	if (http->daemon == NULL) {
-		journal(BLX_LOG_ERROR, "http %s: %s", config->http, why);
-		return fd == HTTP_LISTEN_FAILED ? EXIT_FAILED : EXIT_USAGE;
+		return blx__error_set(error, fd == HTTP_LISTEN_FAILED ? BLX_ECONNECT : BLX_EINVAL,
+			"http %s: %s", http->address, why);
 	}
-	return EXIT_OK;
+	return 0;
 }
 
-int http_start(const struct config *config, blx_node *node, struct http **ret_http)
+int blx_http_start(
+	blx_client *client, const blx_http_opts *opts, blx_http **ret_http, blx_error *error)
 {
-	struct http *http = calloc(1, sizeof *http);
+	blx_http_opts how;
+	blx_http *http;
 	int rv;
 
-	if (http == NULL) {
-		journal(BLX_LOG_ERROR, "http %s: out of memory", config->http);
-		return EXIT_FAILED;
+	BLX__ENTER(error);
+	if (BLX__OPTS(&how, opts, BLX_HTTP_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
 	}
-	http_routes_init(&http->routes, node, config->http_tokens);
-	rv = serve(http, config);
-	if (rv != EXIT_OK) {
-		http_stop(http);
+	if (client == NULL || how.address == NULL || ret_http == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "http: client, address or ret_http is NULL");
+	}
+	http = calloc(1, sizeof *http);
+	if (http == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "http %s: out of memory", how.address);
+	}
+	http->address = strdup(how.address);
+	http->tokens = how.tokens_file != NULL ? strdup(how.tokens_file) : NULL;
+	blx__http_routes_init(&http->routes, client, http->tokens);
+	rv = http->address == NULL || (how.tokens_file != NULL && http->tokens == NULL)
+		     ? blx__error_set(error, BLX_ENOMEM, "http %s: out of memory", how.address)
+		     : serve(http, how.key_file, error);
+	if (rv != 0) {
+		blx_http_free(http);
 		return rv;
 	}
 	*ret_http = http;
-	return EXIT_OK;
+	return 0;
 }
 
-void http_stop(struct http *http)
+void blx_http_free(blx_http *http)
 {
 	if (http == NULL) {
 		return;
@@ -172,10 +176,12 @@ void http_stop(struct http *http)
 	if (http->daemon != NULL) {
 		MHD_stop_daemon(http->daemon); /* waits for its threads */
 	}
-	if (http->address != NULL) {
-		http_unlisten(http->address);
+	if (http->is_listening) {
+		blx__http_unlisten(http->address);
 	}
-	http_secret_free(http->key);
-	http_routes_finish(&http->routes);
+	blx__http_secret_free(http->key);
+	blx__http_routes_finish(&http->routes);
+	free(http->address);
+	free(http->tokens);
 	free(http);
 }

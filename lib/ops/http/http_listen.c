@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http_listen.h"
+#include "ops/http/http_listen.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -99,7 +99,7 @@ static int look_up(const char *address, struct addrinfo **ret_found, const char 
 	return 0;
 }
 
-int http_listen(const char *address, bool is_encrypted, const char **ret_why)
+int blx__http_listen(const char *address, bool is_encrypted, const char **ret_why)
 {
 	struct addrinfo *found;
 	int fd = HTTP_LISTEN_INVALID;
@@ -121,7 +121,7 @@ int http_listen(const char *address, bool is_encrypted, const char **ret_why)
 	return fd;
 }
 
-void http_unlisten(const char *address)
+void blx__http_unlisten(const char *address)
 {
 	if (strncmp(address, UNIX, strlen(UNIX)) == 0) {
 		(void)unlink(address + strlen(UNIX));

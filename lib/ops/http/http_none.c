@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Stands in for http.c in a build without libmicrohttpd. */
-#include "http.h"
-#include "journal.h"
+#include "core/base/opts.h"
 
-#include <blixard/library.h>
+#include <blixard/http.h>
 
-int http_start(const struct config *config, blx_node *node, struct http **ret_http)
+int blx_http_start(
+	blx_client *client, const blx_http_opts *opts, blx_http **ret_http, blx_error *error)
 {
-	journal(BLX_LOG_ERROR, "http %s: this command was built without libmicrohttpd",
-		config->http);
-	return EXIT_USAGE;
+	BLX__ENTER(error);
+	return blx__error_set(
+		error, BLX_ENOSYS, "http: libblixard-ops was built without libmicrohttpd");
 }
 
-void http_stop(struct http *http)
+void blx_http_free(blx_http *http)
 {
 }

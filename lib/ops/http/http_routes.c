@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http_routes.h"
+#include "ops/http/http_routes.h"
 
-#include "http_tokens.h"
-#include "overview.h"
-#include "page.inc"
-#include "status.h"
-#include "survey.h"
-#include "utc.h"
+#include "ops/http/http_tokens.h"
+#include "ops/doctor/overview.h"
+#include "ops/page.inc"
+#include "ops/base/status.h"
+#include "ops/doctor/survey.h"
+#include "ops/base/utc.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,14 +17,14 @@
 #define PROBE_KEPT_MS 100
 #define BEARER        "Bearer "
 
-void http_routes_init(struct http_routes *routes, blx_node *node, const char *tokens)
+void blx__http_routes_init(struct http_routes *routes, blx_client *own, const char *tokens)
 {
-	*routes = (struct http_routes){.node = node, .tokens = tokens};
+	*routes = (struct http_routes){.own = own, .tokens = tokens};
 	(void)pthread_mutex_init(&routes->live.lock, NULL);
 	(void)pthread_mutex_init(&routes->ready.lock, NULL);
 }
 
-void http_routes_finish(struct http_routes *routes)
+void blx__http_routes_finish(struct http_routes *routes)
 {
 	(void)pthread_mutex_destroy(&routes->live.lock);
 	(void)pthread_mutex_destroy(&routes->ready.lock);
@@ -56,43 +56,44 @@ static struct http_answer say_json(json_t *root)
 }
 
 /* NULL: the member does not answer. */
-static json_t *status_of(blx_node *node)
+static json_t *status_of(blx_client *own)
 {
 	json_t *status;
 
-	(void)status_read(blx_node_client(node), ASK_MS, &status, NULL);
+	(void)blx__status_read(own, ASK_MS, &status, NULL);
 	return status;
 }
 
 /* ---- probes ---- */
 
 /* Fails only if a restart could help. It cannot with a full disk or without a quorum. */
-static const char *fault_of_life(blx_node *node)
+static const char *fault_of_life(blx_client *own)
 {
-	json_t *status = status_of(node);
+	json_t *status = status_of(own);
 	const char *fault = status != NULL ? NULL : "the member does not answer";
 
 	json_decref(status);
 	return fault;
 }
 
-static const char *fault_of_readiness(blx_node *node)
+static const char *fault_of_readiness(blx_client *own)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
-	json_t *status = status_of(node);
+	json_t *status = status_of(own);
 	const char *fault = NULL;
 	blx_value *value = NULL;
 	int rv;
 
 	if (!json_is_true(json_object_get(status, "caught_up"))) {
 		fault = "the member has not caught up";
-	} else if (strcmp(survey_text(json_object_get(status, "disk"), "state"), "full") == 0) {
+	} else if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "full") ==
+		   0) {
 		fault = "the disk is full";
-	} else if (strcmp(survey_text(json_object_get(status, "disk"), "state"), "lost") == 0) {
+	} else if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "lost") ==
+		   0) {
 		fault = "the data directory was deleted or replaced";
 	} else {
-		rv = blx_get_consistent(
-			blx_node_client(node), "/:config/version", &opts, &value, NULL, NULL);
+		rv = blx_get_consistent(own, "/:config/version", &opts, &value, NULL, NULL);
 		fault = rv == 0 || rv == BLX_ENOENT ? NULL : blx_strerror(rv);
 	}
 	blx_value_free(value);
@@ -101,16 +102,16 @@ static const char *fault_of_readiness(blx_node *node)
 }
 
 static struct http_answer answer_probe(
-	struct http_probe *probe, const char *(*fault_of)(blx_node *node), blx_node *node)
+	struct http_probe *probe, const char *(*fault_of)(blx_client *own), blx_client *own)
 {
 	const char *fault;
 	int64_t left_ms;
 
 	(void)pthread_mutex_lock(&probe->lock);
-	left_ms = probe->until_ms - utc_now_ms();
+	left_ms = probe->until_ms - blx__utc_now_ms();
 	if (left_ms <= 0 || left_ms > PROBE_KEPT_MS) { /* the clock may have been set back */
-		probe->fault = fault_of(node);
-		probe->until_ms = utc_now_ms() + PROBE_KEPT_MS;
+		probe->fault = fault_of(own);
+		probe->until_ms = blx__utc_now_ms() + PROBE_KEPT_MS;
 	}
 	fault = probe->fault;
 	(void)pthread_mutex_unlock(&probe->lock);
@@ -174,10 +175,10 @@ static struct http_answer answer_status(
 	struct http_answer answer;
 	json_t *survey;
 
-	if (survey_take(client, ASK_MS, &survey, &error) != 0) {
+	if (blx__survey_take(client, ASK_MS, &survey, &error) != 0) {
 		return say_error(&error);
 	}
-	answer = say_json(overview_of(survey));
+	answer = say_json(blx__overview_of(survey));
 	json_decref(survey);
 	return answer;
 }
@@ -188,7 +189,7 @@ static struct http_answer answer_records(
 	blx_error error = BLX_ERROR_INIT;
 	json_t *records = json_object();
 
-	if (survey_records(client, route->kind, route->dir, records, &error) != 0) {
+	if (blx__survey_records(client, route->kind, route->dir, records, &error) != 0) {
 		json_decref(records);
 		return say_error(&error);
 	}
@@ -203,7 +204,7 @@ static struct http_answer answer_board(
 	json_t *board;
 	char *line;
 
-	if (board_take(client, ASK_MS, &request->counts, &board, &error) != 0) {
+	if (blx__board_take(client, ASK_MS, &request->counts, &board, &error) != 0) {
 		return say_error(&error);
 	}
 	line = say_json(board).body;
@@ -224,9 +225,9 @@ static const struct route table[] = {
 };
 
 /* Returns the address at which clients reach this member, or NULL. Free it. */
-static char *address_of(blx_node *node)
+static char *address_of(blx_client *own)
 {
-	json_t *status = status_of(node);
+	json_t *status = status_of(own);
 	const json_t *members = json_object_get(status, "members");
 	char *address = NULL;
 	size_t i;
@@ -234,8 +235,9 @@ static char *address_of(blx_node *node)
 	for (i = 0; address == NULL && i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (strcmp(survey_text(member, "name"), survey_text(status, "name")) == 0 &&
-			asprintf(&address, "tls://%s", survey_text(member, "address")) < 0) {
+		if (strcmp(blx__field_string(member, "name"), blx__field_string(status, "name")) ==
+				0 &&
+			asprintf(&address, "tls://%s", blx__field_string(member, "address")) < 0) {
 			address = NULL;
 		}
 	}
@@ -245,7 +247,7 @@ static char *address_of(blx_node *node)
 
 /* Asks as an ordinary client. Access rules, limits and the audit then apply without a second
  * implementation here. */
-static struct http_answer answer_as(blx_node *node, const char *credentials,
+static struct http_answer answer_as(blx_client *own, const char *credentials,
 	const struct route *route, struct http_request *request)
 {
 	blx_client_opts opts = {.size = sizeof opts,
@@ -253,7 +255,7 @@ static struct http_answer answer_as(blx_node *node, const char *credentials,
 		.credentials = credentials,
 		.only_address = 1};
 	blx_error error = BLX_ERROR_INIT;
-	char *address = address_of(node);
+	char *address = address_of(own);
 	struct http_answer answer;
 	blx_client *client = NULL;
 
@@ -282,10 +284,10 @@ static struct http_answer answer_guarded(
 		return say(401, "send \"Authorization: Bearer TOKEN\", with a token of the "
 				"member's --http-tokens");
 	}
-	text = http_secret_read(routes->tokens, &why);
+	text = blx__http_secret_read(routes->tokens, &why);
 	is_usable = text != NULL &&
-		    http_token_find(text, authorization + strlen(BEARER), &visitor) == 0;
-	http_secret_free(text);
+		    blx__http_token_find(text, authorization + strlen(BEARER), &visitor) == 0;
+	blx__http_secret_free(text);
 	if (!is_usable) {
 		return say(
 			500, "the file of --http-tokens is missing, malformed, or open to others");
@@ -294,11 +296,11 @@ static struct http_answer answer_guarded(
 		return say(401, "the token is not valid");
 	}
 	return visitor.credentials[0] == '\0'
-		       ? route->answer(blx_node_client(routes->node), route, request)
-		       : answer_as(routes->node, visitor.credentials, route, request);
+		       ? route->answer(routes->own, route, request)
+		       : answer_as(routes->own, visitor.credentials, route, request);
 }
 
-struct http_answer http_route(struct http_routes *routes, struct http_request *request)
+struct http_answer blx__http_route(struct http_routes *routes, struct http_request *request)
 {
 	const char *method = request->method;
 	const char *path = request->path;
@@ -308,10 +310,10 @@ struct http_answer http_route(struct http_routes *routes, struct http_request *r
 		return say(405, "nothing can be changed by HTTP");
 	}
 	if (strcmp(path, "/livez") == 0) {
-		return answer_probe(&routes->live, fault_of_life, routes->node);
+		return answer_probe(&routes->live, fault_of_life, routes->own);
 	}
 	if (strcmp(path, "/readyz") == 0) {
-		return answer_probe(&routes->ready, fault_of_readiness, routes->node);
+		return answer_probe(&routes->ready, fault_of_readiness, routes->own);
 	}
 	for (i = 0; i < sizeof table / sizeof table[0]; i++) {
 		if (strcmp(path, table[i].path) == 0) {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the HTTP server answers. Any thread; calls wait for the member, for some seconds at most. */
-#ifndef BLX_CLI_HTTP_ROUTES_H
-#define BLX_CLI_HTTP_ROUTES_H
+#ifndef BLX_OPS_HTTP_ROUTES_H
+#define BLX_OPS_HTTP_ROUTES_H
 
-#include "board.h"
+#include "ops/dashboard/board.h"
 
 #include <blixard/blixard.h>
 #include <pthread.h>
@@ -25,14 +25,14 @@ struct http_probe {
 };
 
 struct http_routes {
-	blx_node *node;     /* borrowed */
+	blx_client *own;    /* borrowed */
 	const char *tokens; /* borrowed; the file, read for each request. NULL: none */
 	struct http_probe live;
 	struct http_probe ready;
 };
 
-void http_routes_init(struct http_routes *routes, blx_node *node, const char *tokens);
-void http_routes_finish(struct http_routes *routes);
+void blx__http_routes_init(struct http_routes *routes, blx_client *own, const char *tokens);
+void blx__http_routes_finish(struct http_routes *routes);
 
 struct http_request {
 	const char *method;
@@ -41,6 +41,6 @@ struct http_request {
 	struct board_counts counts; /* a stream keeps them from one answer to the next */
 };
 
-struct http_answer http_route(struct http_routes *routes, struct http_request *request);
+struct http_answer blx__http_route(struct http_routes *routes, struct http_request *request);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http_stream.h"
+#include "ops/http/http_stream.h"
 
 #include <openssl/crypto.h>
 #include <poll.h>
@@ -38,7 +38,7 @@ static ssize_t on_read(void *data, uint64_t position, char *to, size_t room)
 		struct http_answer answer;
 
 		(void)poll(NULL, 0, BOARD_PAUSE_MS);
-		answer = http_route(stream->routes, &stream->request);
+		answer = blx__http_route(stream->routes, &stream->request);
 		if (answer.status != MHD_HTTP_OK || answer.body == NULL) {
 			free(answer.body);
 			return MHD_CONTENT_READER_END_OF_STREAM;
@@ -53,7 +53,7 @@ static ssize_t on_read(void *data, uint64_t position, char *to, size_t room)
 	return (ssize_t)len;
 }
 
-struct MHD_Response *http_stream_create(
+struct MHD_Response *blx__http_stream_create(
 	struct http_routes *routes, const struct http_request *request, char *first)
 {
 	struct stream *stream = calloc(1, sizeof *stream);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http_tokens.h"
+#include "ops/http/http_tokens.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,7 +32,7 @@ static const char *read_into(int fd, char *text)
 		       : "it cannot be read as text";
 }
 
-char *http_secret_read(const char *path, const char **ret_why)
+char *blx__http_secret_read(const char *path, const char **ret_why)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	char *text;
@@ -45,13 +45,13 @@ char *http_secret_read(const char *path, const char **ret_why)
 	*ret_why = text != NULL ? read_into(fd, text) : "out of memory";
 	(void)close(fd);
 	if (*ret_why != NULL) {
-		http_secret_free(text);
+		blx__http_secret_free(text);
 		return NULL;
 	}
 	return text;
 }
 
-void http_secret_free(char *text)
+void blx__http_secret_free(char *text)
 {
 	if (text != NULL) {
 		OPENSSL_cleanse(text, HTTP_SECRET_SIZE);
@@ -83,7 +83,7 @@ static bool match_line(const char *line, const char *token, struct http_visitor 
 	return true;
 }
 
-unsigned http_token_find(const char *text, const char *token, struct http_visitor *ret_visitor)
+unsigned blx__http_token_find(const char *text, const char *token, struct http_visitor *ret_visitor)
 {
 	unsigned number;
 

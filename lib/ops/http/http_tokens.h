@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The secrets of the HTTP server. The file of tokens has lines "TOKEN [CREDENTIALS]", and comments
  * that begin with "#". Any thread. */
-#ifndef BLX_CLI_HTTP_TOKENS_H
-#define BLX_CLI_HTTP_TOKENS_H
+#ifndef BLX_OPS_HTTP_TOKENS_H
+#define BLX_OPS_HTTP_TOKENS_H
 
 #include <limits.h>
 #include <stdbool.h>
@@ -12,8 +12,8 @@
 
 /* Reads a file that others can neither read nor change. NULL: *ret_why is a constant that says why.
  */
-char *http_secret_read(const char *path, const char **ret_why);
-void http_secret_free(char *text); /* wipes it; NULL is allowed */
+char *blx__http_secret_read(const char *path, const char **ret_why);
+void blx__http_secret_free(char *text); /* wipes it; NULL is allowed */
 
 struct http_visitor {
 	bool is_known;
@@ -22,6 +22,7 @@ struct http_visitor {
 
 /* Looks the token up. Returns 0, or the number of the first malformed line; no token is known then.
  */
-unsigned http_token_find(const char *text, const char *token, struct http_visitor *ret_visitor);
+unsigned blx__http_token_find(
+	const char *text, const char *token, struct http_visitor *ret_visitor);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "blackbox.h"
-#include "survey.h"
-#include "timeline.h"
+#include "ops/blackbox/blackbox.h"
+#include "ops/doctor/survey.h"
+#include "ops/blackbox/timeline.h"
 
 #include "support/test.h"
 
@@ -34,28 +34,28 @@ static void record(unsigned count, const char *message)
 {
 	static const blx_log_field fields[] = {{"BLX_TERM", "7"}, {"BLX_MEMBER", "a"}};
 	int errnum;
-	struct blackbox *box = blackbox_read(dir, &errnum);
+	blx_blackbox *box = blx__blackbox_read(dir, &errnum);
 
-	blackbox_add(box, BLX_LOG_INFO, message, fields, 2); /* before there is a file */
-	cr_assert_eq(blackbox_keep(box), 0);
+	blx__blackbox_add(box, BLX_LOG_INFO, message, fields, 2); /* before there is a file */
+	cr_assert_eq(blx__blackbox_keep(box), 0);
 	while (--count > 0) {
-		blackbox_add(box, BLX_LOG_INFO, message, fields, 2);
+		blx__blackbox_add(box, BLX_LOG_INFO, message, fields, 2);
 	}
-	blackbox_free(box);
+	blx_blackbox_free(box);
 }
 
 static const json_t *latest(size_t count)
 {
 	int errnum;
-	struct blackbox *box = blackbox_read(dir, &errnum);
-	char *lines = blackbox_lines(box, count);
+	blx_blackbox *box = blx__blackbox_read(dir, &errnum);
+	char *lines = blx__blackbox_lines(box, count);
 
 	cr_assert_eq(errnum, 0);
 	json_decref(timeline);
-	timeline = timeline_create();
-	timeline_add(timeline, "?", lines, 0);
+	timeline = blx__timeline_create();
+	blx__timeline_add(timeline, "?", lines, 0);
 	free(lines);
-	blackbox_free(box);
+	blx_blackbox_free(box);
 	return json_object_get(timeline, "events");
 }
 
@@ -88,7 +88,8 @@ Test(blackbox, a_long_message_of_any_bytes_is_cut, .init = begin, .fini = end)
 
 	memset(message + 3, '"', sizeof message - 4);
 	record(1, message);
-	cr_assert_eq(strncmp(survey_text(json_array_get(latest(1), 0), "text"), "x??\"\"", 5), 0);
+	cr_assert_eq(
+		strncmp(blx__field_string(json_array_get(latest(1), 0), "text"), "x??\"\"", 5), 0);
 }
 
 Test(blackbox, damage_costs_only_its_slots, .init = begin, .fini = end)
@@ -109,12 +110,12 @@ Test(blackbox, damage_costs_only_its_slots, .init = begin, .fini = end)
 
 Test(blackbox, a_link_is_not_followed, .init = begin, .fini = end)
 {
-	struct blackbox *box;
+	blx_blackbox *box;
 	int errnum;
 
 	cr_assert_eq(symlink("/dev/null", path), 0);
-	box = blackbox_read(dir, &errnum);
+	box = blx__blackbox_read(dir, &errnum);
 	cr_assert_eq(errnum, ELOOP);
-	cr_assert_eq(blackbox_keep(box), ELOOP);
-	blackbox_free(box);
+	cr_assert_eq(blx__blackbox_keep(box), ELOOP);
+	blx_blackbox_free(box);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each case changes the survey of a healthy cluster, in which a leads and is asked. */
-#include "findings.h"
+#include "ops/doctor/findings.h"
 
-#include "scrape.h"
+#include "ops/doctor/scrape.h"
 #include "support/test.h"
-#include "survey.h"
+#include "ops/doctor/survey.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -47,8 +47,8 @@ static json_t *survey_with(const char *member, const char *sample, const char *c
 	for (; name[0] <= 'c'; name[0]++) {
 		(void)snprintf(text, sizeof text, "blixard_%s\n%s",
 			strcmp(name, member) == 0 ? sample : "term 1", healthy_metrics);
-		cr_assert_eq(json_object_set_new(
-				     json_object_get(survey, "metrics"), name, scrape_parse(text)),
+		cr_assert_eq(json_object_set_new(json_object_get(survey, "metrics"), name,
+				     blx__scrape_parse(text)),
 			0);
 	}
 	cr_assert_eq(json_object_update_recursive(survey, changed), 0, "%s", change);
@@ -59,7 +59,7 @@ static json_t *survey_with(const char *member, const char *sample, const char *c
 /* wanted: the names of the checks in their order, critical ones with "!". */
 static void assert_finds(json_t *survey, const char *wanted)
 {
-	json_t *findings = findings_of(survey);
+	json_t *findings = blx__findings_of(survey);
 	char names[256] = "";
 	size_t i;
 
@@ -67,8 +67,9 @@ static void assert_finds(json_t *survey, const char *wanted)
 	for (i = 0; i < json_array_size(findings); i++) {
 		const json_t *finding = json_array_get(findings, i);
 
-		strcat(strcat(names, i > 0 ? " " : ""), survey_text(finding, "check"));
-		strcat(names, strcmp(survey_text(finding, "severity"), "critical") == 0 ? "!" : "");
+		strcat(strcat(names, i > 0 ? " " : ""), blx__field_string(finding, "check"));
+		strcat(names,
+			strcmp(blx__field_string(finding, "severity"), "critical") == 0 ? "!" : "");
 	}
 	cr_assert(strcmp(names, wanted) == 0, "\"%s\" instead of \"%s\"", names, wanted);
 	json_decref(findings);
@@ -85,9 +86,9 @@ Test(findings, keys_that_wait_for_a_group_without_a_leader_are_named)
 		"{'shards': {'locked': [{'group': 2, 'home': 1, 'transactions': 3, "
 		"'paths': ['/a/x', '/a/y']}, {'group': 3, 'home': 1, 'transactions': 1, "
 		"'paths': null}]}}");
-	json_t *findings = findings_of(survey);
+	json_t *findings = blx__findings_of(survey);
 
-	cr_assert_str_eq(survey_text(json_array_get(findings, 0), "text"),
+	cr_assert_str_eq(blx__field_string(json_array_get(findings, 0), "text"),
 		"keys of group 2 stay locked, because group 1 has no leader to decide 3 of their "
 		"transactions: /a/x, /a/y");
 	json_decref(findings);
@@ -321,9 +322,9 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 			" 'units': {'b': {'s': {'unit': 'u.service', 'load': 'loaded'}}}}",
 			cases[i][0], cases[i][1]);
 		survey = survey_with("", "", change);
-		findings = findings_of(survey);
-		cr_assert_not_null(
-			strstr(survey_text(json_array_get(findings, 0), "text"), cases[i][2]));
+		findings = blx__findings_of(survey);
+		cr_assert_not_null(strstr(
+			blx__field_string(json_array_get(findings, 0), "text"), cases[i][2]));
 		json_decref(findings);
 		assert_finds(survey, "drop-in");
 	}

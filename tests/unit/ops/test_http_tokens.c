@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "http_tokens.h"
+#include "ops/http/http_tokens.h"
 
 #include "support/test.h"
 
@@ -16,14 +16,14 @@ Test(http_tokens, a_token_is_known_only_as_a_whole_and_has_the_credentials_of_it
 	static const char *const others[] = {"", "0123456789abcde", A "0", "#" A, "/etc/b.cred"};
 	size_t i;
 
-	cr_assert_eq(http_token_find(text, A, &visitor), 0);
+	cr_assert_eq(blx__http_token_find(text, A, &visitor), 0);
 	cr_assert(visitor.is_known);
 	cr_assert_str_eq(visitor.credentials, "");
-	cr_assert_eq(http_token_find(text, B, &visitor), 0);
+	cr_assert_eq(blx__http_token_find(text, B, &visitor), 0);
 	cr_assert(visitor.is_known);
 	cr_assert_str_eq(visitor.credentials, "/etc/b.cred");
 	for (i = 0; i < sizeof others / sizeof others[0]; i++) {
-		cr_assert_eq(http_token_find(text, others[i], &visitor), 0);
+		cr_assert_eq(blx__http_token_find(text, others[i], &visitor), 0);
 		cr_assert(!visitor.is_known, "%s", others[i]);
 	}
 }
@@ -35,7 +35,7 @@ Test(http_tokens, a_malformed_line_makes_all_tokens_unknown)
 	size_t i;
 
 	for (i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-		cr_assert_eq(http_token_find(texts[i], A, &visitor), 2, "%s", texts[i]);
+		cr_assert_eq(blx__http_token_find(texts[i], A, &visitor), 2, "%s", texts[i]);
 		cr_assert(!visitor.is_known);
 	}
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "panels.h"
-#include "survey.h"
+#include "ops/dashboard/panels.h"
+#include "ops/doctor/survey.h"
 
 #include "support/test.h"
 
@@ -8,7 +8,7 @@
 
 static const char *text_at(const json_t *panel, size_t row, size_t column)
 {
-	return survey_text(
+	return blx__field_string(
 		json_array_get(json_array_get(json_object_get(panel, "rows"), row), column),
 		"text");
 }
@@ -27,13 +27,13 @@ Test(panels, a_service_in_trouble_comes_first_and_the_others_by_node)
 				"Running", "state", i == 1500 ? "Failed" : "Running", "state_ms",
 				i * 1000));
 	}
-	panel = panel_services(survey);
+	panel = blx__panel_services(survey);
 	cr_assert_str_eq(text_at(panel, 0, 1), "s1500");
 	cr_assert_str_eq(text_at(panel, 0, 4), "25 min");
 	cr_assert_str_eq(text_at(panel, 1, 1), "s0001");
 	cr_assert_str_eq(text_at(panel, 2, 1), "s0003");
 	cr_assert_eq(json_array_size(json_object_get(panel, "rows")), PANEL_ROWS_MAX);
-	cr_assert_str_eq(survey_text(panel, "note"), "There are more.");
+	cr_assert_str_eq(blx__field_string(panel, "note"), "There are more.");
 	json_decref(panel);
 	json_decref(survey);
 }
@@ -41,7 +41,7 @@ Test(panels, a_service_in_trouble_comes_first_and_the_others_by_node)
 Test(panels, without_a_model_a_node_does_not_look_empty)
 {
 	json_t *survey = json_pack("{s:{s:{si}}}", "nodes", "a", "cpu", 2000);
-	json_t *panel = panel_nodes(survey, NULL);
+	json_t *panel = blx__panel_nodes(survey, NULL);
 
 	cr_assert_str_eq(text_at(panel, 0, 3), "-");
 	json_decref(panel);

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "recorder.h"
+
+#include "journal.h"
+
+#include <blixard/blixard-ops.h>
+
+/* Never freed, because a member that has not stopped in time may still use them. */
+static blx_blackbox *box;
+static blx_doctor_agent *agent;
+
+static void on_log(int level, const char *component, const char *message,
+	const blx_log_field *fields, size_t count, void *data)
+{
+	blx_blackbox_add(box, level, component, message, fields, count);
+}
+
+void recorder_start(const char *data_dir)
+{
+	(void)blx_blackbox_open(data_dir, &box, NULL); /* recorder_attach() reports a failure */
+	journal_copy_to(on_log);
+}
+
+void recorder_attach(blx_node *node, const struct config *config)
+{
+	blx_units_opts opts = {
+		.size = sizeof opts, .manager = config->manager, .bus_address = config->bus};
+	blx_error error = BLX_ERROR_INIT;
+
+	if (box == NULL) {
+		journal(BLX_LOG_WARN, "there is no black box: out of memory");
+	} else if (blx_blackbox_start(box, node, &error) != 0) {
+		journal(BLX_LOG_WARN, "%s", error.message);
+	}
+	if (config->services && blx_doctor_agent_create(node, &opts, &agent, &error) != 0) {
+		journal(BLX_LOG_WARN, "the doctor cannot check the unit files here: %s",
+			error.message);
+	}
+}
+
+void recorder_stop(void)
+{
+	blx_blackbox_stop(box);
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "board.h"
+
+#include "out.h"
+#include "status.h"
+
+#define BAR_WIDTH 10
+
+int board_take(blx_dashboard *dashboard, blx_client *client, uint32_t timeout_ms,
+	json_t **ret_board, blx_error *error)
+{
+	const char *json = NULL;
+	int rv = blx_dashboard_update(dashboard, client, timeout_ms, &json, error);
+
+	if (rv == 0 && (*ret_board = json_loads(json, 0, NULL)) == NULL) {
+		*error = (blx_error){.size = sizeof *error,
+			.code = BLX_ENOMEM,
+			.message = "examine the cluster"};
+	}
+	return error->code;
+}
+
+static void add_cell(struct out_table *table, const json_t *cell)
+{
+	double part = status_number(cell, "part");
+	int filled = part >= 1 ? BAR_WIDTH : part > 0 ? (int)(part * BAR_WIDTH + 0.5) : 0;
+	char bar[128];
+
+	(void)snprintf(bar, sizeof bar, "[%-*.*s] %s", BAR_WIDTH, filled, "##########",
+		status_text(cell, "text"));
+	out_table_add(
+		table, json_object_get(cell, "part") != NULL ? bar : status_text(cell, "text"));
+}
+
+bool board_print_rows(FILE *to, const json_t *panel)
+{
+	const json_t *heads = json_object_get(panel, "heads");
+	const json_t *rows = json_object_get(panel, "rows");
+	size_t columns = json_array_size(heads);
+	struct out_table table;
+	size_t i;
+
+	if (json_array_size(rows) == 0) {
+		return panel != NULL;
+	}
+	out_table_init(&table, columns);
+	for (i = 0; i < columns; i++) {
+		out_table_add(&table, json_string_value(json_array_get(heads, i)));
+	}
+	for (i = 0; columns > 0 && i < json_array_size(rows) * columns; i++) {
+		add_cell(&table, json_array_get(json_array_get(rows, i / columns), i % columns));
+	}
+	return out_table_write(to, &table);
+}
+
+bool board_print(FILE *to, const json_t *board, size_t only)
+{
+	const json_t *panels = json_object_get(board, "panels");
+	bool is_printed = true;
+	size_t i;
+
+	out_text(to, status_text(board, "title"));
+	fprintf(to, "\n");
+	out_text(to, status_text(board, "summary"));
+	fprintf(to, "\n");
+	for (i = 0; is_printed && i < json_array_size(panels); i++) {
+		const json_t *panel = json_array_get(panels, i);
+		const char *note = status_text(panel, "note");
+
+		if (only == 0 || only == i + 1) {
+			fprintf(to, "\n%zu %s%s%s\n", i + 1, status_text(panel, "title"),
+				note[0] != '\0' ? ": " : "", note);
+			is_printed = board_print_rows(to, panel);
+		}
+	}
+	return is_printed;
+}

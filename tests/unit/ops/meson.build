@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach name : ['blackbox', 'findings', 'http_tokens', 'panels', 'scrape', 'timeline']
+  test('unit-ops-' + name,
+    executable('test-ops-' + name, files('test_' + name + '.c'),
+      include_directories: [inc_lib, inc_tests],
+      dependencies: [dep_blixard, ops_deps, dep_criterion],
+      link_with: [lib_ops, lib_base, lib_test_support]),
+    suite: 'unit')
+endforeach
