@@ -4,7 +4,8 @@ ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbo
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
-  'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_pending.c',
+  'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',
+  'doctor/findings_pending.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/unmet.c')
 ops_sources += files('http/http_opts.c', 'http/http_tokens.c')

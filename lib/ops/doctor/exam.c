@@ -85,6 +85,9 @@ static const struct {
 		"Give all members keys, and restart them without insecure-transport."},
 	[BACKUP] = {"backup", "Its log has the cause. A backup needs a quorum and room in "
 			      "backup-dir, and is shipped when backup-command exits with 0."},
+	[SCHEDULER] = {"scheduler", "Make a member that links libblixard a voter (\"blixard "
+				    "cluster promote NAME\"), or "
+				    "run a voter with \"blixard node run\"."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
 				      "and that of blixard-agentd."},
 	[NODE] = {"node",

@@ -5,6 +5,7 @@
 #include "ops/doctor/findings_backup.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_locked.h"
+#include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/scrape.h"
@@ -571,6 +572,7 @@ static void check_services(struct exam *exam)
 	bool runs_them = region == NULL || is(region, "role", "primary");
 
 	if (runs_them) {
+		blx__findings_check_modules(exam);
 		check_each(exam, "services", check_service);
 		check_each(exam, "services", blx__findings_check_definition);
 		check_each(exam, "services", blx__findings_check_left);

@@ -2,6 +2,7 @@
 #include "ops/doctor/survey.h"
 
 #include "core/base/error.h"
+#include "ops/doctor/findings_modules.h"
 #include "ops/doctor/scrape.h"
 #include "ops/base/status.h"
 #include "ops/doctor/unmet.h"
@@ -293,6 +294,10 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	add_migrated(client, survey);
+	if (blx__survey_lacks_scheduler(survey)) {
+		(void)json_object_set_new(survey, "vms", json_object());
+		add_records(client, BLX_RECORD_VM, "/:vms", survey);
+	}
 	add_settings(client, survey);
 	add_shards(client, survey);
 	add_region(client, survey);

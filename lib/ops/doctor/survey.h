@@ -12,6 +12,7 @@
  *	               null if they could not be read
  *	               A service may also have restart_pending, definition_error and unmet
  *	migrated       likewise, while a node drains: the migrations that have ended
+ *	vms            likewise, if no voter has a scheduler
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting

@@ -99,6 +99,31 @@ Test(findings, keys_that_wait_for_a_group_without_a_leader_are_named)
 	assert_finds(survey_with("", "", GROUPS("'c'", "c", "1")), "");
 }
 
+/* The modules of a, of b and of c. */
+#define MODULES(a, b, c, more)                                                                     \
+	"{'status': {'modules': [" a "]}, 'metrics': {" INFO("b", b) ", " INFO("c", c) "}" more "}"
+#define INFO(name, label)                                                                          \
+	"'" name "': {'blixard_member_info': [{'labels': {'version': '1'" label "}}]}"
+#define NONE ", 'modules': ''"
+
+Test(findings, a_cluster_with_workloads_needs_a_voter_with_a_scheduler)
+{
+	static const char *const cases[][2] = {
+		{MODULES("", NONE, NONE, ""), "scheduler"},
+		{MODULES("", NONE, NONE, ", 'services': {'web': {}}"), "scheduler!"},
+		{MODULES("", NONE, NONE, ", 'vms': {'guest': {}}"), "scheduler!"},
+		{MODULES("", NONE, NONE, ", 'nodes': null"), ""},
+		{MODULES("'migration'", NONE, NONE, ""), ""},
+		{MODULES("", NONE, ", 'modules': 'migration,service'", ""), ""},
+		{MODULES("", NONE, "", ""), ""}, /* c has an older release */
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
+	}
+}
+
 Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 {
 	static const char *const cases[][3] = {
