@@ -194,12 +194,10 @@ static int print_json(const struct ctx *ctx, int kind, const struct record_more 
 	json_t *root = json_object();
 	size_t i;
 
-	for (i = 0; root != NULL && blx_list_at(list, i, &entry) == 0; i++) {
-		if (entry.has_value &&
-			out_json_set(root, entry.name,
-				stale_add(ctx, stale, entry_json(ctx, kind, more, &entry))) != 0) {
-			json_decref(root);
-			root = NULL;
+	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		if (entry.has_value) {
+			root = out_json_add(root, entry.name,
+				stale_add(ctx, stale, entry_json(ctx, kind, more, &entry)));
 		}
 	}
 	return out_json(ctx, root);

@@ -48,4 +48,8 @@ int record_verb_show(struct ctx *ctx);
  * runs here. Then also prints that. Needs a connection. */
 bool record_warn_elsewhere(struct ctx *ctx);
 
+/* Connects, and prints where the workloads of the nodes in the arguments would go; with all, also
+ * those that the leader does not move by itself. Returns EXIT_CONFLICT if one fits on no node. */
+int place_without(struct ctx *ctx, int strategy, bool all);
+
 #endif

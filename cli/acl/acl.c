@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* acl set, ls, rm, test: the access rules below /:acl. */
-#include "ctx.h"
-#include "out.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "cli.h"
 
 #define DIRECTORY "/:acl"
 
@@ -30,19 +25,13 @@ static json_t *rights_json(const char *text)
 {
 	json_t *rights = json_array();
 
-	while (rights != NULL) {
+	do {
 		size_t len = strcspn(text, ",");
 
-		if (json_array_append_new(rights, json_stringn(text, len)) != 0) {
-			json_decref(rights);
-			return NULL;
-		}
-		if (text[len] == '\0') {
-			return rights;
-		}
-		text += len + 1;
-	}
-	return NULL;
+		rights = out_json_append(rights, json_stringn(text, len));
+		text += len;
+	} while (*text++ == ',');
+	return rights;
 }
 
 static char *rule_text(const struct ctx *ctx)
@@ -135,69 +124,36 @@ static json_t *rule_json(const blx_list_entry *entry)
 	return rule;
 }
 
-static const char *text_in(const json_t *rule, const char *field)
+static void add_effect(struct out_table *table, const json_t *deny)
 {
-	const char *text = json_string_value(json_object_get(rule, field));
-
-	return text != NULL ? text : "";
-}
-
-static void row(struct out_table *table, const json_t *rule)
-{
-	const json_t *rights = json_object_get(rule, "rights");
-	char text[128] = "";
-	size_t i;
-
-	for (i = 0; i < json_array_size(rights); i++) {
-		const char *right = json_string_value(json_array_get(rights, i));
-
-		(void)strncat(text, i > 0 ? "," : "", sizeof text - strlen(text) - 1);
-		(void)strncat(text, right != NULL ? right : "", sizeof text - strlen(text) - 1);
-	}
-	out_table_add(table, text_in(rule, "name"));
-	out_table_add(table, json_is_true(json_object_get(rule, "deny")) ? "deny" : "allow");
-	out_table_add(table, text_in(rule, "subject"));
-	out_table_add(table, text);
-	out_table_add(table, text_in(rule, "pattern"));
+	out_table_add(table, json_is_true(deny) ? "deny" : "allow");
 }
 
 static int print_rules(const struct ctx *ctx, const json_t *rules)
 {
-	static const char *const heads[] = {"NAME", "DOES", "SUBJECT", "RIGHTS", "PATTERN"};
-	struct out_table table;
-	size_t i;
+	static const struct status_column columns[] = {{"NAME", "name"},
+		{"DOES", "deny", add_effect}, {"SUBJECT", "subject"},
+		{"RIGHTS", "rights", status_add_names}, {"PATTERN", "pattern"}, {0}};
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(rules); i++) {
-		row(&table, json_array_get(rules, i));
-	}
-	return out_table_finish(ctx, &table);
+	return status_print_rows(ctx, rules, columns);
 }
 
 static int acl_ls(struct ctx *ctx)
 {
-	json_t *rules = json_array();
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	blx_list *list = NULL;
-	size_t i;
+	json_t *rules;
 	int rv = ctx_list(ctx, DIRECTORY, &list);
 
 	if (rv != 0) {
-		json_decref(rules);
 		return rv;
 	}
-	for (i = 0; i < blx_list_count(list); i++) {
-		blx_list_entry entry = {.size = sizeof entry};
-
-		(void)blx_list_at(list, i, &entry);
-		(void)json_array_append_new(rules, rule_json(&entry));
+	rules = json_array();
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		rules = out_json_append(rules, rule_json(&entry));
 	}
 	blx_list_free(list);
-	if (ctx->json) {
-		return out_json(ctx, rules);
-	}
-	rv = print_rules(ctx, rules);
-	json_decref(rules);
-	return rv;
+	return out_show(ctx, rules, print_rules);
 }
 
 const struct verb verb_acl_ls = {"acl", "ls", "", 0, 0, VERB_MEMBER,
@@ -216,8 +172,7 @@ static int print_verdict(const struct ctx *ctx, const blx_acl_verdict *verdict)
 	}
 	printf("%s: ", verdict->allowed ? "allowed" : "denied");
 	if (verdict->rule[0] != '\0') {
-		printf("by rule ");
-		out_text(stdout, verdict->rule);
+		out_printf("by rule %s", verdict->rule);
 	} else {
 		printf(verdict->allowed ? "administrators may do everything"
 					: "no rule allows \"%s\" there",

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bench: how fast this cluster writes and reads. */
-#include "ctx.h"
+#include "cli.h"
 #include "load.h"
-#include "out.h"
-
-#include <stdio.h>
 
 #define WRITERS 64
 
@@ -35,16 +32,15 @@ static int tell(const struct ctx *ctx, const struct load *load, const struct loa
 
 static int options(struct ctx *ctx, struct load *load)
 {
-	char fault[OPT_FAULT_SIZE];
 	uint64_t fitting;
 
-	if (opt_number(&ctx->args, "size", 0, BLX_VALUE_LEN_MAX, &load->size, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "size", 0, BLX_VALUE_LEN_MAX, &load->size) != 0) {
+		return EXIT_USAGE;
 	}
 	fitting = load->size > 0 ? LOAD_BYTES_MAX / load->size : LOAD_WRITERS_MAX;
 	load->writers = fitting < WRITERS ? fitting : WRITERS;
-	if (opt_number(&ctx->args, "writers", 1, LOAD_WRITERS_MAX, &load->writers, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "writers", 1, LOAD_WRITERS_MAX, &load->writers) != 0) {
+		return EXIT_USAGE;
 	}
 	if (load->writers > fitting) {
 		return fail_usage(ctx, "--writers %llu: at most %llu with values of %llu bytes",

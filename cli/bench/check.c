@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check perf: whether disks and network are fast enough for a cluster, and which of them is not. */
-#include "ctx.h"
+#include "cli.h"
 #include "load.h"
-#include "out.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
@@ -139,14 +134,6 @@ static int tell_json(const struct ctx *ctx, const struct check *checks, size_t c
 	return out_json(ctx, json_pack("{s:b, s:o}", "ok", ok, "checks", list));
 }
 
-static void add_ms(struct out_table *table, uint32_t us)
-{
-	char text[32];
-
-	(void)snprintf(text, sizeof text, "%.2f", us / 1000.0);
-	out_table_add(table, text);
-}
-
 static int tell_table(const struct ctx *ctx, const struct check *checks, size_t count)
 {
 	static const char *const heads[] = {"CHECK", "P50 MS", "P99 MS", "LIMIT MS", "RESULT"};
@@ -156,9 +143,9 @@ static int tell_table(const struct ctx *ctx, const struct check *checks, size_t 
 	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
 	for (i = 0; i < count; i++) {
 		out_table_add(&table, checks[i].name);
-		add_ms(&table, checks[i].result.p50_us);
-		add_ms(&table, checks[i].result.p99_us);
-		add_ms(&table, checks[i].limit_us);
+		out_table_addf(&table, "%.2f", checks[i].result.p50_us / 1000.0);
+		out_table_addf(&table, "%.2f", checks[i].result.p99_us / 1000.0);
+		out_table_addf(&table, "%.2f", checks[i].limit_us / 1000.0);
 		out_table_add(&table, is_ok(&checks[i]) ? "ok" : "slow");
 	}
 	return out_table_finish(ctx, &table);

@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "cli.h"
 #include "load.h"
 
-#include "ctx.h"
-#include "progress.h"
-#include "status.h"
-#include "stopper.h"
-
 #include <pthread.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 

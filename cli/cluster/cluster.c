@@ -1,41 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster status, members, transfer, promote, demote, remove, leave; node set-address,
  * rotate-key. */
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
+#include "cli.h"
 #include "regions.h"
 #include "shards.h"
-#include "status.h"
 
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 
 /* Interval at which "leave" checks whether another member leads. */
 #define LEAVE_POLL_MS 50
 
-/* Connects and reads the status. Returns 0 or the exit code. */
-static int connect_and_ask(struct ctx *ctx, json_t **ret_status)
-{
-	int rv = ctx_connect(ctx);
-
-	return rv == 0 ? status_get(ctx, ret_status) : rv;
-}
-
 static void print_verdict(const json_t *member)
 {
-	const json_t *next = json_object_get(member, "next");
-	json_int_t due_ms = json_integer_value(json_object_get(member, "due_in_ms"));
-
-	printf("  ");
-	out_text(stdout, json_string_value(json_object_get(member, "name")));
-	printf(" ");
-	out_text(stdout, json_string_value(json_object_get(member, "text")));
-	if (json_is_string(next)) {
-		printf("; due to ");
-		out_text(stdout, json_string_value(next));
-		printf(" in %lld s", (long long)(due_ms + 999) / 1000);
+	out_printf("  %s %s", status_text(member, "name"), status_text(member, "text"));
+	if (json_is_string(json_object_get(member, "next"))) {
+		out_printf("; due to %s in %lld s", status_text(member, "next"),
+			((long long)status_number(member, "due_in_ms") + 999) / 1000);
 	}
 	printf("\n");
 }
@@ -57,18 +37,10 @@ static void print_autopilot(const json_t *status)
 	}
 }
 
-static int cluster_status(struct ctx *ctx)
+static int print_status(const struct ctx *ctx, const json_t *status)
 {
-	json_t *status;
-	int rv = connect_and_ask(ctx, &status);
+	int rv = status_print_fields(ctx, status);
 
-	if (rv != 0) {
-		return rv;
-	}
-	if (ctx->json) {
-		return out_json(ctx, status);
-	}
-	rv = status_print_fields(ctx, status);
 	if (rv == EXIT_OK) {
 		printf("\n");
 		rv = status_print_members(ctx, status);
@@ -79,66 +51,66 @@ static int cluster_status(struct ctx *ctx)
 		print_autopilot(status);
 		rv = status_print_stalls(ctx, status);
 	}
-	json_decref(status);
 	return rv;
 }
 
-const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_MEMBER,
+static int cluster_status(struct ctx *ctx)
+{
+	json_t *status;
+	int rv = status_get(ctx, &status);
+
+	return rv != 0 ? rv : out_show(ctx, status, print_status);
+}
+
+const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_CONNECTED,
 	.summary = "show the state of the member and its cluster",
 	.notes = "Works without a quorum.\n", .run = cluster_status};
 
 static int cluster_members(struct ctx *ctx)
 {
 	json_t *status;
-	int rv = connect_and_ask(ctx, &status);
+	int rv = status_get(ctx, &status);
 
-	if (rv != 0) {
-		return rv;
+	if (rv == 0) {
+		rv = out_show(ctx,
+			json_pack("{s:O?, s:O}", "leader", json_object_get(status, "leader"),
+				"members", json_object_get(status, "members")),
+			status_print_members);
+		json_decref(status);
 	}
-	if (ctx->json) {
-		rv = out_json(
-			ctx, json_pack("{s:O?, s:O}", "leader", json_object_get(status, "leader"),
-				     "members", json_object_get(status, "members")));
-	} else {
-		rv = status_print_members(ctx, status);
-	}
-	json_decref(status);
 	return rv;
 }
 
-const struct verb verb_cluster_members = {"cluster", "members", "", 0, 0, VERB_MEMBER,
+const struct verb verb_cluster_members = {"cluster", "members", "", 0, 0, VERB_CONNECTED,
 	.summary = "list the members", .run = cluster_members};
+
+static int cluster_wait(struct ctx *ctx)
+{
+	return out_result(ctx, json_pack("{s:b}", "ready", 1), "ready\n");
+}
+
+const struct verb verb_cluster_wait = {"cluster", "wait", "", 0, 0,
+	VERB_CONNECTED | VERB_LONG | VERB_READY,
+	.summary = "wait until the member can read and write",
+	.notes = "Waits, for at most --timeout, for the member's socket and for a leader that a\n"
+		 "majority confirms.\n",
+	.run = cluster_wait};
 
 /* ---- changes -------------------------------------------------------------------- */
 
 static int print_done(const struct ctx *ctx, const char *done, const char *name)
 {
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s, s:o}", "done", done, "name",
-					     name != NULL ? out_json_text(name) : json_null()));
-	}
-	printf("done: %s%s", done, name != NULL ? " " : "");
-	out_text(stdout, name != NULL ? name : "");
-	printf("\n");
-	return EXIT_OK;
+	return out_result(ctx,
+		json_pack("{s:s, s:o}", "done", done, "name",
+			name != NULL ? out_json_text(name) : json_null()),
+		"done: %s%s%s\n", done, name != NULL ? " " : "", name != NULL ? name : "");
 }
 
-typedef int (*change_fn)(
-	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
-
-static int change(struct ctx *ctx, change_fn fn)
+static int change(struct ctx *ctx, verb_call call)
 {
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv = ctx_call(ctx, call);
 
-	if (rv != 0) {
-		return rv;
-	}
-	if (fn(ctx->client, name, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return print_done(ctx, ctx->verb->name, name);
+	return rv != 0 ? rv : print_done(ctx, ctx->verb->name, ctx->args.words[0]);
 }
 
 static bool is_forced(const struct ctx *ctx)
@@ -146,7 +118,7 @@ static bool is_forced(const struct ctx *ctx)
 	return opt_flag(&ctx->args, "force");
 }
 
-static change_fn removal_of(const struct ctx *ctx)
+static verb_call removal_of(const struct ctx *ctx)
 {
 	return is_forced(ctx) ? blx_member_force_remove : blx_member_remove;
 }
@@ -156,7 +128,7 @@ static int cluster_transfer(struct ctx *ctx)
 	return change(ctx, blx_leader_transfer);
 }
 
-const struct verb verb_cluster_transfer = {"cluster", "transfer", "[NAME]", 0, 1, VERB_MEMBER,
+const struct verb verb_cluster_transfer = {"cluster", "transfer", "[NAME]", 0, 1, VERB_CONNECTED,
 	.summary = "transfer leadership to a voter, or to the best one",
 	.notes = "If leader.prefer puts another zone first, leadership returns there after\n"
 		 "leader.stable_after.\n",
@@ -396,7 +368,7 @@ static int cluster_leave(struct ctx *ctx)
 {
 	const char *name;
 	json_t *status;
-	int rv = connect_and_ask(ctx, &status);
+	int rv = status_get(ctx, &status);
 
 	if (rv != 0) {
 		return rv;
@@ -419,7 +391,7 @@ static const struct opt opts_leave[] = {
 	{0},
 };
 
-const struct verb verb_cluster_leave = {"cluster", "leave", "", 0, 0, VERB_MEMBER | VERB_HERE,
+const struct verb verb_cluster_leave = {"cluster", "leave", "", 0, 0, VERB_CONNECTED | VERB_HERE,
 	.summary = "remove the member at --socket permanently",
 	.notes = "Its services first move to other nodes. If some cannot, the member stays in the\n"
 		 "cluster.\n",

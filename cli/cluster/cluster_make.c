@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster init, cluster join, node key, recover: they create a data directory, and need no running
  * member. */
-#include "ctx.h"
-#include "members.h"
-#include "out.h"
+#include "cli.h"
 #include "tokens.h"
 
 #include <limits.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 /* clang-format off */
@@ -38,6 +33,77 @@ static uint32_t transport_flags(const struct ctx *ctx)
 							  : 0;
 }
 
+/* The members of a new cluster, from --member and the arguments. */
+struct members {
+	blx_member *members; /* owned, with their texts */
+	size_t count;
+};
+
+static void members_finish(struct members *members)
+{
+	size_t i;
+
+	for (i = 0; i < members->count; i++) {
+		free((void *)(uintptr_t)members->members[i].name);
+	}
+	free(members->members);
+	*members = (struct members){0};
+}
+
+/* Adds a member. name holds a copy of the whole text, split at '=' and '#'. */
+static int members_add(const struct ctx *ctx, struct members *members, const char *text)
+{
+	char *name = strdup(text);
+	char *equals = name != NULL ? strchr(name, '=') : NULL;
+	char *hash = equals != NULL ? strchr(equals, '#') : NULL;
+
+	if (name == NULL) {
+		return fail_with(ctx, BLX_ENOMEM, "read the members");
+	}
+	if (equals == NULL || equals == name || equals[1] == '\0') {
+		free(name);
+		return fail_usage(ctx, "member \"%s\": must be NAME=HOST:PORT#PIN", text);
+	}
+	*equals = '\0';
+	if (hash != NULL) {
+		*hash = '\0';
+	}
+	members->members[members->count++] =
+		(blx_member){name, equals + 1, hash != NULL ? hash + 1 : NULL};
+	return 0;
+}
+
+/* Returns 0, or the exit code after printing the error. */
+static int members_read(const struct ctx *ctx, struct members *ret_members)
+{
+	const struct opt_args *args = &ctx->args;
+	struct members members = {0};
+	int rv = 0;
+	size_t i;
+
+	members.members = calloc(args->given_count + args->words_count + 1, sizeof(blx_member));
+	if (members.members == NULL) {
+		return fail_with(ctx, BLX_ENOMEM, "read the members");
+	}
+	for (i = 0; rv == 0 && i < args->given_count; i++) {
+		if (strcmp(args->given[i].opt->name, "member") == 0) {
+			rv = members_add(ctx, &members, args->given[i].value);
+		}
+	}
+	for (i = 0; rv == 0 && i < args->words_count; i++) {
+		rv = members_add(ctx, &members, args->words[i]);
+	}
+	if (rv == 0 && members.count == 0) {
+		rv = fail_usage(ctx, "needs --member NAME=HOST:PORT, once for each voter");
+	}
+	if (rv != 0) {
+		members_finish(&members);
+		return rv;
+	}
+	*ret_members = members;
+	return 0;
+}
+
 /* ---- init --------------------------------------------------------------------- */
 
 static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
@@ -47,15 +113,12 @@ static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 			ctx, json_pack("{s:s?, s:s?, s:o}", "name", opts->name, "cluster",
 				     opts->cluster, "data_dir", out_json_text(opts->data_dir)));
 	}
-	printf("initialised ");
-	out_text(stdout, opts->data_dir);
+	out_printf("initialised %s", opts->data_dir);
 	if (opts->name != NULL) {
-		printf(" as ");
-		out_text(stdout, opts->name);
+		out_printf(" as %s", opts->name);
 	}
 	if (opts->cluster != NULL) {
-		printf(" of %zu in cluster ", opts->members_count);
-		out_text(stdout, opts->cluster);
+		out_printf(" of %zu in cluster %s", opts->members_count, opts->cluster);
 	}
 	printf("\n");
 	return EXIT_OK;
@@ -67,9 +130,8 @@ static int print_bundles(const struct ctx *ctx, const blx_bundle_opts *opts)
 		return out_json(ctx, json_pack("{s:o, s:s, s:o}", "name", json_null(), "cluster",
 					     opts->cluster, "data_dir", out_json_text(opts->dir)));
 	}
-	printf("wrote a bundle for each of %zu members to ", opts->members_count);
-	out_text(stdout, opts->dir);
-	printf("\n");
+	out_printf(
+		"wrote a bundle for each of %zu members to %s\n", opts->members_count, opts->dir);
 	hint(ctx, "next, on each host: blixard cluster init --from NAME.bundle; keep the files "
 		  "secret, because with one anybody can pose as a member");
 	return EXIT_OK;
@@ -166,12 +228,8 @@ static int node_key(struct ctx *ctx)
 	if (blx_node_key(dir, pin, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:s, s:o}", "pin", pin, "data_dir", out_json_text(dir)));
-	}
-	printf("%s\n", pin);
-	return EXIT_OK;
+	return out_result(ctx, json_pack("{s:s, s:o}", "pin", pin, "data_dir", out_json_text(dir)),
+		"%s\n", pin);
 }
 
 static const struct opt opts_key[] = {OPT_DATA_DIR, {0}};
@@ -247,9 +305,7 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 			ctx, json_pack("{s:o*, s:s, s:o}", "name", joined_name(opts->data_dir),
 				     "role", "learner", "data_dir", out_json_text(opts->data_dir)));
 	}
-	printf("joined, in ");
-	out_text(stdout, opts->data_dir);
-	printf("\n");
+	out_printf("joined, in %s\n", opts->data_dir);
 	hint_secret(ctx, opts->data_dir);
 	hint(ctx, "next: blixard node run --data-dir %s", opts->data_dir);
 	return EXIT_OK;

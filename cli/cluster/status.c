@@ -1,13 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "status.h"
-
-#include "ctx.h"
-#include "out.h"
-#include "utc.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* Shorter stalls are not printed, because every member has some when its machine is busy. */
 #define STALL_LONG_MS 20.0
@@ -75,18 +67,48 @@ int status_print_fields(const struct ctx *ctx, const json_t *status)
 	return out_table_finish(ctx, &table);
 }
 
+void status_add_names(struct out_table *table, const json_t *names)
+{
+	char text[4096] = "";
+	size_t i;
+
+	for (i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "," : "",
+			name != NULL ? name : "?");
+	}
+	out_table_add(table, i > 0 ? text : "-");
+}
+
+int status_print_rows(
+	const struct ctx *ctx, const json_t *rows, const struct status_column *columns)
+{
+	struct out_table table;
+
+	out_table_init(&table, 0);
+	for (; columns[table.columns].head != NULL; table.columns++) {
+		out_table_add(&table, columns[table.columns].head);
+	}
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		for (const struct status_column *at = columns; at->head != NULL; at++) {
+			(at->add != NULL ? at->add : status_add_cell)(
+				&table, json_object_get(json_array_get(rows, i), at->key));
+		}
+	}
+	return out_table_finish(ctx, &table);
+}
+
 static void add_member(struct out_table *table, const json_t *member, const char *leader)
 {
 	static const char *const keys[] = {
 		"id", "address", "role", "connected", "match_index", "format", "zone"};
 	const char *name = status_text(member, "name");
-	char marked[80];
-	size_t i;
 
-	(void)snprintf(marked, sizeof marked, "%s%s", name,
-		name[0] != '\0' && strcmp(name, leader) == 0 ? "*" : "");
-	out_table_add(table, marked);
-	for (i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+	out_table_addf(
+		table, "%s%s", name, name[0] != '\0' && strcmp(name, leader) == 0 ? "*" : "");
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
 		status_add_cell(table, json_object_get(member, keys[i]));
 	}
 }
@@ -136,30 +158,20 @@ int status_print_members(const struct ctx *ctx, const json_t *status)
 	return out_table_finish(ctx, &table);
 }
 
-static void add_ms(struct out_table *table, const json_t *ms)
-{
-	char text[32];
-
-	(void)snprintf(text, sizeof text, "%.1f ms", json_number_value(ms));
-	out_table_add(table, text);
-}
-
 static void add_stall(struct out_table *table, const json_t *stall)
 {
 	char text[UTC_SIZE];
 
 	out_table_add(table, status_text(stall, "doing"));
 	status_add_cell(table, json_object_get(stall, "count"));
-	add_ms(table, json_object_get(stall, "longest_ms"));
-	out_table_add(table,
-		utc_text((int64_t)json_integer_value(json_object_get(stall, "longest_at_ms")),
-			text));
-	add_ms(table, json_object_get(stall, "longest_cpu_ms"));
+	out_table_addf(table, "%.1f ms", status_number(stall, "longest_ms"));
+	out_table_add(table, utc_text((int64_t)status_number(stall, "longest_at_ms"), text));
+	out_table_addf(table, "%.1f ms", status_number(stall, "longest_cpu_ms"));
 }
 
 static double longest_ms_of(const json_t *stall)
 {
-	return json_number_value(json_object_get(stall, "longest_ms"));
+	return status_number(stall, "longest_ms");
 }
 
 int status_print_stalls(const struct ctx *ctx, const json_t *status)

@@ -28,6 +28,19 @@ static inline double status_number(const json_t *status, const char *key)
 /* Adds a text, a number or a truth value to the table, and "-" for anything else. */
 void status_add_cell(struct out_table *table, const json_t *value);
 
+/* A column of a table whose rows are JSON objects. */
+struct status_column {
+	const char *head; /* NULL ends the columns */
+	const char *key;
+	void (*add)(struct out_table *table, const json_t *value); /* NULL: status_add_cell() */
+};
+
+/* Prints a row for each object of the array. */
+int status_print_rows(
+	const struct ctx *ctx, const json_t *rows, const struct status_column *columns);
+/* Adds an array of strings as "a,b", or "-" if it is empty. */
+void status_add_names(struct out_table *table, const json_t *names);
+
 /* Prints the fields that are neither objects nor arrays, one per line. */
 int status_print_fields(const struct ctx *ctx, const json_t *status);
 int status_print_members(const struct ctx *ctx, const json_t *status);

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* debug rpc. */
-#include "ctx.h"
-#include "out.h"
+#include "cli.h"
 
 #include <blixard/call.h>
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 static int debug_rpc(struct ctx *ctx)
@@ -24,10 +21,7 @@ static int debug_rpc(struct ctx *ctx)
 		return fail(ctx, &error);
 	}
 	if (ctx->json) {
-		json_t *object = json_object();
-
-		(void)out_json_value(object, answer, len);
-		rv = out_json(ctx, object);
+		rv = out_json(ctx, out_json_add_value(json_object(), answer, len));
 	} else {
 		if (isatty(STDOUT_FILENO)) {
 			out_printable(

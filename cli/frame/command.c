@@ -3,7 +3,6 @@
 
 #include "help.h"
 #include "out.h"
-#include "suggest.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -193,11 +192,8 @@ static int run(struct ctx *ctx, int argc, char **argv)
 
 static int version(struct ctx *ctx)
 {
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "version", blx_version()));
-	}
-	printf("blixard %s\n", blx_version());
-	return EXIT_OK;
+	return out_result(
+		ctx, json_pack("{s:s}", "version", blx_version()), "blixard %s\n", blx_version());
 }
 
 const struct verb verb_version = {

@@ -7,10 +7,10 @@
 #include "progress.h"
 #include "redact.h"
 #include "stopper.h"
-#include "wait.h"
 
 #include <errno.h>
 #include <jansson.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,6 +96,16 @@ bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret
 	}
 	*ret_ms = (uint32_t)ms;
 	return true;
+}
+
+int ctx_number(
+	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t *ret_number)
+{
+	char fault[OPT_FAULT_SIZE];
+
+	return opt_number(&ctx->args, option, min, max, ret_number, fault) == 0
+		       ? 0
+		       : fail_usage(ctx, "%s", fault);
 }
 
 int ctx_settle(struct ctx *ctx)
@@ -187,6 +197,35 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 	return opts;
 }
 
+/* The time between two attempts to connect. */
+#define RETRY_MS 50
+
+/* On a busy host, an attempt with less time may time out although nobody listens. */
+#define ATTEMPT_MS 1000
+
+/* Retries while no process listens at the address, within the rest of the timeout. */
+static int wait_connected(
+	const struct ctx *ctx, const char *address, blx_client **ret_client, blx_error *error)
+{
+	blx_error before = BLX_ERROR_INIT;
+
+	for (;;) {
+		blx_client_opts opts = ctx_client_opts(ctx);
+		int rv = blx_client_open(address, &opts, ret_client, error);
+
+		if (rv == BLX_ETIMEOUT && before.code != 0 &&
+			opts.connect_timeout_ms < ATTEMPT_MS) {
+			*error = before; /* it has the cause */
+			return before.code;
+		}
+		if (!blx_err_is_temporary(rv) || ctx_left_ms(ctx) <= RETRY_MS) {
+			return rv;
+		}
+		before = *error;
+		(void)poll(NULL, 0, RETRY_MS);
+	}
+}
+
 int ctx_connect(struct ctx *ctx)
 {
 	blx_client_opts opts = ctx_client_opts(ctx);
@@ -211,7 +250,7 @@ int ctx_connect(struct ctx *ctx)
 		ctx->client = NULL;
 		return fail_connect(ctx, &error);
 	}
-	if (waits && wait_ready(ctx, ctx->client, &error) != 0) {
+	if (waits && blx_ready_wait(ctx->client, ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
 	}
 	return 0;

@@ -37,6 +37,9 @@ int ctx_settle(struct ctx *ctx);
 /* opt_parse_duration() for the options that also take milliseconds without a unit, as scripts for
  * release 2efc159 give them. Warns of a number so small that it may be meant as seconds. */
 bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret_ms);
+/* opt_number() that prints the error. Returns 0 or EXIT_USAGE. */
+int ctx_number(const struct ctx *ctx, const char *option, uint64_t min, uint64_t max,
+	uint64_t *ret_number);
 /* Restarts the timeout, after a wait that it does not cover. */
 void ctx_restart(struct ctx *ctx);
 /* Returns the options for a connection, with the time left. */

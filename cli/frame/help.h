@@ -17,4 +17,10 @@ void help_verb(FILE *to, const struct verb *verb);
  * NULL if out of memory. */
 json_t *help_json(const char *noun, const struct verb *verb);
 
+#define SUGGEST_SIZE 64
+
+/* Finds the command that an unknown word probably means. noun NULL: the word stands in place of the
+ * noun. Returns false without a good guess. */
+bool suggest_command(const char *noun, const char *word, char ret_text[SUGGEST_SIZE]);
+
 #endif

@@ -8,8 +8,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* out_printf() has lost output for lack of memory. */
+static bool is_truncated;
 
 int out_json(const struct ctx *ctx, json_t *root)
 {
@@ -24,14 +29,62 @@ int out_json(const struct ctx *ctx, json_t *root)
 	return EXIT_OK;
 }
 
+static void print_formatted(const char *format, va_list args)
+{
+	bool ends_line = format[0] != '\0' && strchr(format, '\0')[-1] == '\n';
+	char *text;
+	int len = vasprintf(&text, format, args);
+
+	if (len < 0) {
+		is_truncated = true;
+		return;
+	}
+	out_printable(stdout, text, (size_t)len - ends_line);
+	(void)fputs(ends_line ? "\n" : "", stdout);
+	free(text);
+}
+
+void out_printf(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_formatted(format, args);
+	va_end(args);
+}
+
+int out_result(const struct ctx *ctx, json_t *root, const char *format, ...)
+{
+	va_list args;
+
+	if (ctx->json) {
+		return out_json(ctx, root);
+	}
+	json_decref(root);
+	va_start(args, format);
+	print_formatted(format, args);
+	va_end(args);
+	return EXIT_OK;
+}
+
+int out_show(const struct ctx *ctx, json_t *root, int (*print)(const struct ctx *, const json_t *))
+{
+	int rv;
+
+	if (ctx->json || root == NULL) {
+		return out_json(ctx, root);
+	}
+	rv = print(ctx, root);
+	json_decref(root);
+	return rv;
+}
+
 int out_revision(const struct ctx *ctx, const char *path, uint64_t revision)
 {
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:o, s:I}", "path", out_json_text(path),
-					     "revision", (json_int_t)revision));
-	}
-	printf("revision %" PRIu64 "\n", revision);
-	return EXIT_OK;
+	return out_result(ctx,
+		json_pack("{s:o, s:I}", "path", out_json_text(path), "revision",
+			(json_int_t)revision),
+		"revision %" PRIu64 "\n", revision);
 }
 
 int out_done(const struct ctx *ctx)
@@ -57,6 +110,10 @@ int out_finish(const struct ctx *ctx, int exit_code)
 {
 	bool failed = ferror(stdout) != 0;
 
+	if (is_truncated) {
+		is_truncated = false;
+		return fail_with(ctx, BLX_ENOMEM, "create the output");
+	}
 	if (fflush(stdout) != 0 || failed) {
 		(void)fail_with(ctx, errno == ENOSPC ? BLX_ENOSPC : BLX_EIO,
 			"write to standard output: %s", strerror(errno));
@@ -180,53 +237,56 @@ json_t *out_json_text(const char *text)
 	return json;
 }
 
-static char *base64(const unsigned char *p, size_t len)
+static json_t *unless_failed(int rv, json_t *root)
 {
-	static const char digits[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	char *text = malloc((len + 2) / 3 * 4 + 1);
-	size_t used = 0;
-	size_t i;
-
-	for (i = 0; text != NULL && i < len; i += 3) {
-		size_t n = len - i < 3 ? len - i : 3;
-		uint32_t word = (uint32_t)p[i] << 16 | (uint32_t)(n > 1 ? p[i + 1] : 0) << 8 |
-				(n > 2 ? p[i + 2] : 0);
-
-		text[used++] = digits[word >> 18];
-		text[used++] = digits[word >> 12 & 63];
-		text[used++] = n > 1 ? digits[word >> 6 & 63] : '=';
-		text[used++] = n > 2 ? digits[word & 63] : '=';
+	if (rv != 0) {
+		json_decref(root);
+		return NULL;
 	}
-	if (text != NULL) {
-		text[used] = '\0';
-	}
-	return text;
+	return root;
+}
+
+json_t *out_json_add(json_t *object, const char *name, json_t *value)
+{
+	return unless_failed(out_json_set(object, name, value), object);
+}
+
+json_t *out_json_append(json_t *array, json_t *value)
+{
+	return unless_failed(json_array_append_new(array, value), array);
+}
+
+json_t *out_json_add_value(json_t *object, const void *bytes, size_t len)
+{
+	return unless_failed(out_json_value(object, bytes, len), object);
+}
+
+json_t *out_json_add_text(json_t *object, const char *name, const char *text)
+{
+	return text != NULL ? out_json_add(object, name, out_json_text(text)) : object;
+}
+
+json_t *out_json_add_number(json_t *object, const char *name, uint64_t number)
+{
+	return out_json_add(object, name, json_integer((json_int_t)number));
 }
 
 json_t *out_json_revisions(json_t *object, const blx_list *list)
 {
-	uint64_t revision;
 	json_t *revisions;
+	uint64_t revision;
 	size_t group;
-	size_t i;
-	int rv;
 
-	if (object == NULL || blx_list_revisions_count(list) == 0) {
+	if (blx_list_revisions_count(list) == 0) {
 		return object;
 	}
 	revisions = json_array();
-	rv = json_object_set_new(object, "revisions", revisions);
-	for (i = 0; rv == 0 && blx_list_revision_at(list, i, &group, &revision) == 0; i++) {
-		rv = json_array_append_new(
+	for (size_t i = 0; blx_list_revision_at(list, i, &group, &revision) == 0; i++) {
+		revisions = out_json_append(
 			revisions, json_pack("{s:I, s:I}", "group", (json_int_t)group, "revision",
 					   (json_int_t)revision));
 	}
-	if (rv != 0) {
-		json_decref(object);
-		return NULL;
-	}
-	return object;
+	return out_json_add(object, "revisions", revisions);
 }
 
 int out_json_set(json_t *object, const char *name, json_t *value)
@@ -252,10 +312,11 @@ int out_json_value(json_t *object, const void *bytes, size_t len)
 		return json_object_set_new(
 			object, "value", json_stringn(len > 0 ? bytes : "", len));
 	}
-	text = base64(bytes, len);
+	text = malloc((len + 2) / 3 * 4 + 1);
 	if (text == NULL) {
 		return -1;
 	}
+	(void)EVP_EncodeBlock((unsigned char *)text, bytes, (int)len);
 	rv = json_object_set_new(object, "value_base64", json_string(text));
 	free(text);
 	return rv;
@@ -323,12 +384,32 @@ void out_table_begin(struct out_table *table, const char *const *heads, size_t c
 	}
 }
 
+void out_table_addf(struct out_table *table, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	if (vasprintf(&text, format, args) < 0) {
+		table->failed = true;
+	} else {
+		out_table_add(table, text);
+		free(text);
+	}
+	va_end(args);
+}
+
+void out_table_add_field(struct out_table *table, const char *name, const char *text)
+{
+	if (text[0] != '\0') {
+		out_table_add(table, name);
+		out_table_add(table, text);
+	}
+}
+
 void out_table_add_number(struct out_table *table, uint64_t number)
 {
-	char text[24];
-
-	(void)snprintf(text, sizeof text, "%" PRIu64, number);
-	out_table_add(table, text);
+	out_table_addf(table, "%" PRIu64, number);
 }
 
 /* Returns the width in characters: continuation bytes of UTF-8 do not count. */

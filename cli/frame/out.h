@@ -15,6 +15,13 @@ struct ctx;
 
 /* Prints a line of JSON. Takes ownership of root. NULL counts as out of memory. */
 int out_json(const struct ctx *ctx, json_t *root);
+/* Prints root as JSON, or else by print. Takes ownership of root, like out_json(). */
+int out_show(const struct ctx *ctx, json_t *root, int (*print)(const struct ctx *, const json_t *));
+/* The same for a result whose text is one out_printf(). */
+__attribute__((format(printf, 3, 4))) int out_result(
+	const struct ctx *ctx, json_t *root, const char *format, ...);
+/* Prints like printf(), but escapes like out_printable(), except a newline that ends the format. */
+__attribute__((format(printf, 1, 2))) void out_printf(const char *format, ...);
 /* Prints the revision of a write to the path. */
 int out_revision(const struct ctx *ctx, const char *path, uint64_t revision);
 /* Reports the success of a verb without other output: an object with JSON, nothing otherwise. */
@@ -42,8 +49,15 @@ int out_json_set(json_t *object, const char *name, json_t *value);
 /* Sets "value", or "value_base64" if the bytes are not UTF-8. Returns -1 if out of memory. */
 int out_json_value(json_t *object, const void *bytes, size_t len);
 
-/* Sets "revisions" in the object if the list is merged from groups. Takes ownership of the object,
- * and returns it. NULL: out of memory. */
+/* These take ownership of their JSON arguments, and return the first one. NULL, as an argument or
+ * as the result, means out of memory. So a chain of them needs no checks before out_json(). */
+json_t *out_json_append(json_t *array, json_t *value);
+json_t *out_json_add(json_t *object, const char *name, json_t *value);
+json_t *out_json_add_number(json_t *object, const char *name, uint64_t number);
+json_t *out_json_add_value(json_t *object, const void *bytes, size_t len);
+/* Adds nothing if text is NULL. */
+json_t *out_json_add_text(json_t *object, const char *name, const char *text);
+/* Adds "revisions" if the list is merged from groups. */
 json_t *out_json_revisions(json_t *object, const blx_list *list);
 
 /* Rows of cells, printed in columns. */
@@ -62,6 +76,10 @@ void out_table_begin(struct out_table *table, const char *const *heads, size_t c
 void out_table_add(struct out_table *table, const char *text);
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len);
 void out_table_add_number(struct out_table *table, uint64_t number);
+__attribute__((format(printf, 2, 3))) void out_table_addf(
+	struct out_table *table, const char *format, ...);
+/* Adds a row of two cells, unless text is empty. */
+void out_table_add_field(struct out_table *table, const char *name, const char *text);
 /* Frees the table without printing it. */
 void out_table_discard(struct out_table *table);
 /* Prints and frees the table. Returns the exit code. */

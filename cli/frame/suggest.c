@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "suggest.h"
-
+/* Finds the command that an unknown word probably means. */
+#include "help.h"
 #include "near.h"
-#include "verb.h"
 
 #include <stdio.h>
 #include <string.h>

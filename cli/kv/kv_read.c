@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv get, kv ls. */
+#include "cli.h"
 #include "kv_read.h"
 
-#include "ctx.h"
-#include "out.h"
-
-#include <inttypes.h>
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 /* "/services" and "/:services" are different paths that are easily confused. If the first does
@@ -49,45 +43,26 @@ static json_t *age_json(uint64_t age_ms)
 static json_t *entry_json(
 	const char *name, const blx_list_entry *entry, bool with_value, bool with_children)
 {
-	json_t *root = json_pack("{s:o, s:I, s:I, s:I, s:b}", name, out_json_text(entry->name),
-		"revision", (json_int_t)entry->revision, "create_revision",
-		(json_int_t)entry->create_revision, "version", (json_int_t)entry->version,
-		"has_value", entry->has_value);
-	int rv = root == NULL ? -1 : 0;
+	json_t *root = json_pack("{s:o, s:I, s:I, s:I, s:b, s:o*}", name,
+		out_json_text(entry->name), "revision", (json_int_t)entry->revision,
+		"create_revision", (json_int_t)entry->create_revision, "version",
+		(json_int_t)entry->version, "has_value", entry->has_value, "has_children",
+		with_children ? json_boolean(entry->has_children) : NULL);
 
-	if (rv == 0 && with_children) {
-		rv = json_object_set_new(root, "has_children", json_boolean(entry->has_children));
-	}
-	if (rv == 0 && with_value && entry->has_value) {
-		rv = out_json_value(root, entry->value, entry->value_len);
-	}
-	if (rv != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
-}
-
-static void entry_at(const blx_list *list, size_t i, blx_list_entry *ret_entry)
-{
-	*ret_entry = (blx_list_entry){.size = sizeof *ret_entry};
-	(void)blx_list_at(list, i, ret_entry); /* i is below the count */
+	return with_value && entry->has_value
+		       ? out_json_add_value(root, entry->value, entry->value_len)
+		       : root;
 }
 
 static json_t *entries_json(
 	const char *name, const blx_list *list, bool with_values, bool with_children)
 {
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	json_t *entries = json_array();
-	blx_list_entry entry;
-	size_t i;
 
-	for (i = 0; entries != NULL && i < blx_list_count(list); i++) {
-		entry_at(list, i, &entry);
-		if (json_array_append_new(
-			    entries, entry_json(name, &entry, with_values, with_children)) != 0) {
-			json_decref(entries);
-			return NULL;
-		}
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		entries = out_json_append(
+			entries, entry_json(name, &entry, with_values, with_children));
 	}
 	return entries;
 }
@@ -113,13 +88,10 @@ static json_t *values_json(const blx_list *list)
 
 static void print_names(const blx_list *list)
 {
-	blx_list_entry entry;
-	size_t i;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 
-	for (i = 0; i < blx_list_count(list); i++) {
-		entry_at(list, i, &entry);
-		out_text(stdout, entry.name);
-		printf("%s\n", entry.has_value ? "" : "/");
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		out_printf("%s%s\n", entry.name, entry.has_value ? "" : "/");
 	}
 }
 
@@ -127,25 +99,13 @@ static void print_names(const blx_list *list)
 static int print_values(
 	const struct ctx *ctx, const blx_list *list, const char *name, const char *slash)
 {
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	struct out_table table;
-	blx_list_entry entry;
-	size_t i;
 
-	out_table_init(&table, 3);
-	out_table_add(&table, name);
-	out_table_add(&table, "REVISION");
-	out_table_add(&table, "VALUE");
-	for (i = 0; i < blx_list_count(list); i++) {
-		char revision[24] = "-";
-		char text[BLX_PATH_LEN_MAX + 2];
-
-		entry_at(list, i, &entry);
-		if (entry.has_value) {
-			(void)snprintf(revision, sizeof revision, "%" PRIu64, entry.revision);
-		}
-		(void)snprintf(text, sizeof text, "%s%s", entry.name, entry.has_value ? "" : slash);
-		out_table_add(&table, text);
-		out_table_add(&table, revision);
+	out_table_begin(&table, (const char *[]){name, "REVISION", "VALUE"}, 3);
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		out_table_addf(&table, "%s%s", entry.name, entry.has_value ? "" : slash);
+		out_table_addf(&table, entry.has_value ? "%" PRIu64 : "-", entry.revision);
 		out_table_add_bytes(&table, entry.value, entry.value_len);
 	}
 	return out_table_finish(ctx, &table);
@@ -155,23 +115,14 @@ static int print_values(
 
 json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_info *info)
 {
-	json_t *root = json_pack("{s:o}", "path", out_json_text(path));
+	json_t *root = out_json_add_text(json_object(), "path", path);
 
-	if (root == NULL ||
-		out_json_value(root, blx_value_data(value), blx_value_len(value)) != 0 ||
-		json_object_set_new(root, "revision",
-			json_integer((json_int_t)blx_value_revision(value))) != 0 ||
-		json_object_set_new(root, "create_revision",
-			json_integer((json_int_t)blx_value_create_revision(value))) != 0 ||
-		json_object_set_new(
-			root, "version", json_integer((json_int_t)blx_value_version(value))) != 0 ||
-		json_object_set_new(
-			root, "store_revision", json_integer((json_int_t)info->revision)) != 0 ||
-		json_object_set_new(root, "age_ms", age_json(info->age_ms)) != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
+	root = out_json_add_value(root, blx_value_data(value), blx_value_len(value));
+	root = out_json_add_number(root, "revision", blx_value_revision(value));
+	root = out_json_add_number(root, "create_revision", blx_value_create_revision(value));
+	root = out_json_add_number(root, "version", blx_value_version(value));
+	root = out_json_add_number(root, "store_revision", info->revision);
+	return out_json_add(root, "age_ms", age_json(info->age_ms));
 }
 
 void kv_print_rev_info(const blx_value *value, const blx_read_info *info)
@@ -225,7 +176,6 @@ static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 
 static int get_opts(const struct ctx *ctx, blx_read_opts *opts)
 {
-	char fault[OPT_FAULT_SIZE];
 	uint64_t max_age_ms = 0;
 
 	if (opt_flag(&ctx->args, "consistent") + opt_flag(&ctx->args, "local") +
@@ -236,10 +186,9 @@ static int get_opts(const struct ctx *ctx, blx_read_opts *opts)
 	if (opt_flag(&ctx->args, "rev-info") && ctx->args.words_count > 1) {
 		return fail_usage(ctx, "--rev-info is for one path");
 	}
-	if (opt_number(&ctx->args, "max-age-ms", 1, UINT32_MAX, &max_age_ms, fault) != 0 ||
-		opt_number(&ctx->args, "min-revision", 1, UINT64_MAX, &opts->min_revision, fault) !=
-			0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "max-age-ms", 1, UINT32_MAX, &max_age_ms) != 0 ||
+		ctx_number(ctx, "min-revision", 1, UINT64_MAX, &opts->min_revision) != 0) {
+		return EXIT_USAGE;
 	}
 	opts->max_age_ms = (uint32_t)max_age_ms;
 	return 0;
@@ -303,7 +252,7 @@ const struct verb verb_kv_get = {"kv", "get", "PATH ...", 1, VERB_WORDS_ANY,
 static int print_list(const struct ctx *ctx, const char *path, const blx_list *list)
 {
 	bool values = opt_flag(&ctx->args, "values");
-	blx_list_entry last;
+	blx_list_entry last = BLX_LIST_ENTRY_INIT;
 	int rv = EXIT_OK;
 
 	if (ctx->json) {
@@ -317,25 +266,23 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 	if (blx_list_count(list) == 0) {
 		hint_twin(ctx, path);
 	} else if (blx_list_more(list)) {
-		entry_at(list, blx_list_count(list) - 1, &last);
+		(void)blx_list_at(list, blx_list_count(list) - 1, &last);
 		hint(ctx, "more: --after %s", last.name);
 	}
 	return rv;
 }
 
-static int list_opts(const struct ctx *ctx, blx_list_opts *opts)
+int kv_list_begin(struct ctx *ctx, blx_list_opts *opts)
 {
-	char fault[OPT_FAULT_SIZE];
 	uint64_t limit = 0;
+	int rv = ctx_number(ctx, "limit", 1, UINT32_MAX, &limit);
 
-	if (opt_number(&ctx->args, "limit", 1, UINT32_MAX, &limit, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
-	}
+	rv = rv != 0 ? rv : ctx_connect(ctx);
 	opts->limit = (uint32_t)limit;
 	opts->after = opt_text(&ctx->args, "after");
-	opts->flags = (opt_flag(&ctx->args, "values") ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
-		      (opt_flag(&ctx->args, "tree") ? (uint32_t)BLX_LIST_TREE : 0u);
-	return 0;
+	opts->timeout_ms = ctx_left_ms(ctx);
+	opts->consistency = ctx_read_opts(ctx).consistency;
+	return rv;
 }
 
 int kv_ls(struct ctx *ctx)
@@ -344,18 +291,14 @@ int kv_ls(struct ctx *ctx)
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_list *list = NULL;
-	int rv = list_opts(ctx, &opts);
+	int rv = kv_list_begin(ctx, &opts);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
 	if (rv != 0) {
 		return rv;
 	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency = ctx_read_opts(ctx).consistency;
-	rv = blx_list_children(ctx->client, path, &opts, &list, &error);
-	if (rv != 0) {
+	opts.flags = (opt_flag(&ctx->args, "values") ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
+		     (opt_flag(&ctx->args, "tree") ? (uint32_t)BLX_LIST_TREE : 0u);
+	if (blx_list_children(ctx->client, path, &opts, &list, &error) != 0) {
 		return fail(ctx, &error);
 	}
 	rv = print_list(ctx, path, list);

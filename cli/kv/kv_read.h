@@ -18,4 +18,7 @@ json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_i
 /* Prints the line of --rev-info. */
 void kv_print_rev_info(const blx_value *value, const blx_read_info *info);
 
+/* Connects, and sets opts from --limit, --after and --consistent. Returns 0 or the exit code. */
+int kv_list_begin(struct ctx *ctx, blx_list_opts *opts);
+
 #endif

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv put, kv cas, kv rm. */
-#include "ctx.h"
-#include "input.h"
+#include "cli.h"
 #include "kv_read.h"
 #include "leases.h"
-#include "out.h"
-
-#include <stdio.h>
-#include <string.h>
 
 /* clang-format off */
 #define OPT_LEASE {"lease", 0, "ID", "remove the value when this lease ends"}
@@ -114,15 +109,14 @@ static int kv_cas(struct ctx *ctx)
 	const char *expect = opt_text(&ctx->args, "expect");
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	uint64_t expect_revision = 0;
-	char fault[OPT_FAULT_SIZE];
 	struct input value;
 	int rv;
 
 	if ((expect != NULL) == opt_flag(&ctx->args, "rev")) {
 		return fail_usage(ctx, "needs one of --expect VALUE and --rev N");
 	}
-	if (opt_number(&ctx->args, "rev", 0, UINT64_MAX, &expect_revision, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "rev", 0, UINT64_MAX, &expect_revision) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = binding_options(ctx, &opts);
 	if (rv == 0) {

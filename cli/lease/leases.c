@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lease grant, keep, revoke, ls. */
+#include "cli.h"
 #include "leases.h"
 
-#include "ctx.h"
-#include "out.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define DIRECTORY "/:leases"
@@ -54,11 +48,7 @@ static int print_id(const struct ctx *ctx, uint64_t id)
 	char text[ID_DIGITS + 1];
 
 	(void)snprintf(text, sizeof text, "%016" PRIx64, id);
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "lease", text));
-	}
-	printf("%s\n", text);
-	return EXIT_OK;
+	return out_result(ctx, json_pack("{s:s}", "lease", text), "%s\n", text);
 }
 
 static int lease_grant(struct ctx *ctx)
@@ -136,57 +126,33 @@ static json_t *record_of(const blx_list_entry *entry)
 
 static json_t *leases_json(const blx_list *list)
 {
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	json_t *root = json_array();
-	size_t i;
 
-	for (i = 0; root != NULL && i < blx_list_count(list); i++) {
-		blx_list_entry entry = {.size = sizeof entry};
-		json_t *one;
-
-		(void)blx_list_at(list, i, &entry);
-		one = record_of(&entry);
-		if (one == NULL ||
-			json_object_set_new(one, "lease", out_json_text(entry.name)) != 0 ||
-			json_array_append_new(root, one) != 0) {
-			json_decref(root);
-			return NULL;
-		}
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		root = out_json_append(
+			root, out_json_add_text(record_of(&entry), "lease", entry.name));
 	}
 	return root;
 }
 
-static void row(struct out_table *table, const blx_list_entry *entry)
-{
-	json_t *record = record_of(entry);
-	const char *holder = json_string_value(json_object_get(record, "holder"));
-	uint64_t ttl_ms = (uint64_t)json_integer_value(json_object_get(record, "ttl_ms"));
-
-	out_table_add(table, entry->name);
-	out_table_add_number(table, ttl_ms);
-	out_table_add_number(table, entry->revision);
-	out_table_add_bytes(
-		table, holder != NULL ? holder : "", holder != NULL ? strlen(holder) : 0);
-	json_decref(record);
-}
-
 static int print_leases(const struct ctx *ctx, const blx_list *list)
 {
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	struct out_table table;
-	size_t i;
 
 	if (ctx->json) {
 		return out_json(ctx, leases_json(list));
 	}
-	out_table_init(&table, 4);
-	out_table_add(&table, "LEASE");
-	out_table_add(&table, "TTL-MS");
-	out_table_add(&table, "REVISION");
-	out_table_add(&table, "HOLDER");
-	for (i = 0; i < blx_list_count(list); i++) {
-		blx_list_entry entry = {.size = sizeof entry};
+	out_table_begin(&table, (const char *[]){"LEASE", "TTL-MS", "REVISION", "HOLDER"}, 4);
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		json_t *record = record_of(&entry);
 
-		(void)blx_list_at(list, i, &entry);
-		row(&table, &entry);
+		out_table_add(&table, entry.name);
+		out_table_add_number(&table, (uint64_t)status_number(record, "ttl_ms"));
+		out_table_add_number(&table, entry.revision);
+		out_table_add(&table, status_text(record, "holder"));
+		json_decref(record);
 	}
 	return out_table_finish(ctx, &table);
 }

@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lock, elect: hold a lock or an election while a command runs, or until a signal. */
 #include "child.h"
-#include "ctx.h"
+#include "cli.h"
 #include "leases.h"
-#include "out.h"
-#include "stopper.h"
 #include "supervisor.h"
 
-#include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -191,7 +185,7 @@ static struct supervisor_deadline lead_of(const struct held *held)
 static struct supervisor_deadline deadline_of(const struct held *held)
 {
 	struct supervisor_deadline lead = lead_of(held);
-	int64_t now_ms = supervisor_now_ms();
+	int64_t now_ms = ctx_now_ms();
 	int64_t end_ms = now_ms + blx_lock_left_ms(held->lock);
 
 	return (struct supervisor_deadline){
@@ -203,7 +197,7 @@ static struct supervisor_deadline deadline_after_loss(
 	const struct held *held, struct supervisor_deadline before)
 {
 	struct supervisor_deadline lead = lead_of(held);
-	int64_t now_ms = supervisor_now_ms();
+	int64_t now_ms = ctx_now_ms();
 
 	return (struct supervisor_deadline){.term_ms = now_ms,
 		.kill_ms = min_of(before.kill_ms, now_ms + lead.term_ms - lead.kill_ms)};
@@ -219,7 +213,7 @@ static bool look_after(const struct held *held, const struct supervisor *supervi
 	bool is_lost = false;
 
 	while (fds[0].revents == 0) {
-		int64_t wait_ms = (deadline.term_ms - supervisor_now_ms()) / 2;
+		int64_t wait_ms = (deadline.term_ms - ctx_now_ms()) / 2;
 
 		wait_any(fds, 3,
 			is_lost                    ? -1
@@ -258,7 +252,7 @@ static int run(const struct held *held, const char *const *argv)
 	(void)snprintf(fence, sizeof fence, "BLX_FENCE=%" PRIu64, blx_lock_fence(held->lock));
 	(void)snprintf(path, sizeof path, "BLX_LOCK_PATH=%s", blx_lock_path(held->lock));
 	(void)fflush(stdout);
-	if (deadline.term_ms <= supervisor_now_ms()) {
+	if (deadline.term_ms <= ctx_now_ms()) {
 		return lost(held);
 	}
 	rv = supervisor_start(&supervisor, &spec, deadline);
@@ -337,12 +331,8 @@ static int print_elected(const struct ctx *ctx, const char *name)
 	}
 	if (ctx->json) {
 		root = json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
-		if (root != NULL &&
-			out_json_value(root, blx_value_data(value), blx_value_len(value)) != 0) {
-			json_decref(root);
-			root = NULL;
-		}
-		rv = out_json(ctx, root);
+		rv = out_json(
+			ctx, out_json_add_value(root, blx_value_data(value), blx_value_len(value)));
 	} else {
 		out_printable(stdout, blx_value_data(value), blx_value_len(value));
 		printf("\n");
@@ -359,11 +349,8 @@ static int stay(const struct held *held)
 		{.fd = held->stop_fd, .events = POLLIN}, {.fd = held->lost_fd, .events = POLLIN}};
 	uint64_t fence = blx_lock_fence(held->lock);
 
-	if (held->ctx->json) {
-		(void)out_json(held->ctx, json_pack("{s:I}", "fence", (json_int_t)fence));
-	} else {
-		printf("%" PRIu64 "\n", fence);
-	}
+	(void)out_result(
+		held->ctx, json_pack("{s:I}", "fence", (json_int_t)fence), "%" PRIu64 "\n", fence);
 	(void)fflush(stdout); /* out_finish() reports a failure */
 	wait_any(fds, 2, -1);
 	return fds[1].revents != 0 ? lost(held) : EXIT_OK;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "supervisor.h"
 
+#include "ctx.h"
 #include "process_tree.h"
 
 #include <errno.h>
@@ -13,7 +14,6 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 /* SIGKILL is repeated, for processes that were forked meanwhile. The interval grows, because a
@@ -37,14 +37,6 @@ struct report {
 	int status;
 	int end; /* enum supervisor_end */
 };
-
-int64_t supervisor_now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static int next_interval(int interval_ms)
 {
@@ -175,7 +167,7 @@ static void take_orders(struct supervision *run)
 /* Sends the signals that are due, and returns the time until the next one. */
 static int64_t enforce(struct supervision *run)
 {
-	int64_t now = supervisor_now_ms();
+	int64_t now = ctx_now_ms();
 	int64_t kill_ms = run->deadline.kill_ms;
 
 	if (run->grace_end_ms == 0) {
@@ -186,7 +178,7 @@ static int64_t enforce(struct supervision *run)
 		run->grace_end_ms = now + SUPERVISOR_GRACE_MS;
 		signal_all(run, SIGTERM);
 		signal_all(run, SIGCONT); /* a stopped process could not act on it */
-		now = supervisor_now_ms();
+		now = ctx_now_ms();
 	}
 	kill_ms = kill_ms < run->grace_end_ms ? kill_ms : run->grace_end_ms;
 	if (now < kill_ms) {

@@ -24,7 +24,7 @@
 /* The longest time between SIGTERM and SIGKILL. */
 #define SUPERVISOR_GRACE_MS 5000
 
-/* Times of supervisor_now_ms(). */
+/* Times of ctx_now_ms(). */
 struct supervisor_deadline {
 	int64_t term_ms;
 	int64_t kill_ms;
@@ -42,8 +42,6 @@ enum supervisor_end {
 	SUPERVISOR_EXPIRED, /* the deadline ended the command */
 	SUPERVISOR_KILLED
 };
-
-int64_t supervisor_now_ms(void);
 
 /* Returns 0, or a negative errno if the command could not be run. */
 int supervisor_start(struct supervisor *supervisor, const struct child_spec *spec,

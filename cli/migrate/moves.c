@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
-#include "ctx.h"
-#include "out.h"
-#include "place.h"
-#include "progress.h"
-#include "records.h"
+#include "cli.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
@@ -27,11 +20,7 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 		return fail_wait(ctx, &error);
 	}
 	progress_end();
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "id", id));
-	}
-	printf("%s\n", id);
-	return EXIT_OK;
+	return out_result(ctx, json_pack("{s:s}", "id", id), "%s\n", id);
 }
 
 static int svc_migrate(struct ctx *ctx)
@@ -82,40 +71,14 @@ const struct verb verb_svc_reassign = {"svc", "reassign", "NAME", 1, 1, VERB_MEM
 
 /* ---- failover ------------------------------------------------------------------- */
 
-/* Prints where the services of the node would go. */
-static int dry_run(struct ctx *ctx, const char *node)
-{
-	blx_place_model *model = NULL;
-	blx_place_moves *moves = NULL;
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
-
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	if (blx_place_model_read(ctx->client, &opts, &model, &error) != 0 ||
-		blx_place_what_if(model, &node, 1, BLX_PLACE_LEAST_ALLOCATED, &moves, &error) !=
-			0) {
-		blx_place_model_free(model);
-		return fail(ctx, &error);
-	}
-	rv = place_moves_show(ctx, moves, false);
-	blx_place_moves_free(moves);
-	blx_place_model_free(model);
-	return rv;
-}
-
 static int failover(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv == EXIT_OK && opt_flag(&ctx->args, "dry-run")) {
-		return dry_run(ctx, ctx->args.words[0]);
+	if (opt_flag(&ctx->args, "dry-run")) {
+		return place_without(ctx, BLX_PLACE_LEAST_ALLOCATED, false);
 	}
-	if (rv == EXIT_OK &&
-		blx_host_failover(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
+	rv = ctx_call(ctx, blx_host_failover);
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 

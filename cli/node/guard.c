@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guard, to which exclusive units are bound, and the gate, which they ask at each start. */
-#include "ctx.h"
+#include "cli.h"
 #include "journal.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node ls, node show: the records, with each node's free resources and last contact. */
-#include "ctx.h"
-#include "records.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 struct more {
 	blx_place_model *model; /* owned; NULL: the free resources are not known */

@@ -1,23 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node run: runs a member until a signal stops it or it fails. */
+#include "cli.h"
 #include "config.h"
-#include "ctx.h"
 #include "dev.h"
 #include "journal.h"
 #include "notify.h"
-#include "out.h"
 #include "recorder.h"
-#include "stopper.h"
 #include "trim.h"
 #include "watchdog.h"
 
 #include <blixard/http.h>
-#include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -50,23 +44,12 @@ struct run {
 	char watermark_path[256]; /* the path of a socket is shorter */
 };
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* Called on the loop thread. */
 static void on_change(blx_node *node, void *data)
 {
 	struct run *run = data;
-	uint64_t one = 1;
 
-	if (write(run->wake_fd, &one, sizeof one) < 0) {
-		return; /* full: a wake-up is already pending */
-	}
+	(void)eventfd_write(run->wake_fd, 1); /* if it is full, a wake-up is pending */
 }
 
 /* ---- telling systemd ------------------------------------------------------------- */
@@ -142,7 +125,7 @@ static int look_after(struct run *run)
 	while (stopper_signal() == 0) {
 		blx_node_state state = {.size = sizeof state};
 		blx_error error = BLX_ERROR_INIT;
-		int64_t now = now_ms();
+		int64_t now = ctx_now_ms();
 
 		if (blx_node_failure(run->node, &error) != 0) {
 			journal(BLX_LOG_ERROR, "the member has failed: %s: %s",
@@ -169,9 +152,9 @@ static int look_after(struct run *run)
 /* Stays while the host shuts down and its services stop. The member limits that time itself. */
 static void hand_over(struct run *run)
 {
-	run->extended_ms = now_ms();
+	run->extended_ms = ctx_now_ms();
 	while (blx_node_hand_over(run->node, NULL) == BLX_EBUSY) {
-		int64_t now = now_ms();
+		int64_t now = ctx_now_ms();
 
 		if (now - run->extended_ms >= 1000) {
 			run->extended_ms = now;

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* node label, set; health. */
-#include "ctx.h"
-#include "out.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+/* node label, set, rebuild; health. */
+#include "cli.h"
 
 /* The number of attempts if others change the record at the same time. */
 #define TRIES_MAX 16
@@ -320,29 +314,44 @@ const struct verb verb_node_set = {"node", "set", "NAME FIELD=VALUE [...]", 2, V
 		 "that runs with --zone restores that one.\n",
 	.run = node_set};
 
+/* ---- rebuild -------------------------------------------------------------------- */
+
+static int node_rebuild(struct ctx *ctx)
+{
+	const char *dir = ctx_data_dir(ctx);
+	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REBUILD_FORCE : 0;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (blx_node_rebuild(dir, flags, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	return out_result(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)),
+		"emptied: start the member, and it fetches its data from the others\n");
+}
+
+static const struct opt opts_rebuild[] = {
+	OPT_DATA_DIR,
+	{"force", 0, NULL, "empty all its replicas, also if none has diverged"},
+	{0},
+};
+
+const struct verb verb_node_rebuild = {"node", "rebuild", "", 0, 0, 0,
+	.summary = "empty the diverged replica of a stopped member",
+	.notes = "At its next start, the member fetches the data from the others. It keeps its\n"
+		 "name and its keys. Copy its data directory first if you want the old data.\n",
+	.opts = opts_rebuild, .run = node_rebuild};
+
 /* ---- health --------------------------------------------------------------------- */
 
 static int print_health(const struct ctx *ctx, const json_t *root)
 {
-	struct out_table table;
-	json_t *member;
-	size_t i;
+	static const struct status_column columns[] = {{"MEMBER", "name"}, {"HEALTH", "health"},
+		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
+	int rv = status_print_rows(ctx, json_object_get(root, "members"), columns);
 
-	out_table_init(&table, 4);
-	out_table_add(&table, "MEMBER");
-	out_table_add(&table, "HEALTH");
-	out_table_add(&table, "VOTER");
-	out_table_add(&table, "HEARD-MS-AGO");
-	json_array_foreach(json_object_get(root, "members"), i, member)
-	{
-		out_table_add(&table, json_string_value(json_object_get(member, "name")));
-		out_table_add(&table, json_string_value(json_object_get(member, "health")));
-		out_table_add(
-			&table, json_is_true(json_object_get(member, "voter")) ? "yes" : "no");
-		out_table_add_number(&table,
-			(uint64_t)json_integer_value(json_object_get(member, "heard_ms_ago")));
-	}
-	return out_table_finish(ctx, &table);
+	out_printf("%s; voters that may still fail: %d\n", status_text(root, "health"),
+		(int)status_number(root, "quorum_margin"));
+	return rv;
 }
 
 static int health(struct ctx *ctx)
@@ -358,19 +367,8 @@ static int health(struct ctx *ctx)
 	}
 	root = json_loads(text, 0, NULL);
 	blx_free(text);
-	healthy = strcmp(json_string_value(json_object_get(root, "health")) != NULL
-				  ? json_string_value(json_object_get(root, "health"))
-				  : "",
-			  "Healthy") == 0;
-	if (ctx->json) {
-		rv = out_json(ctx, root);
-	} else {
-		rv = print_health(ctx, root);
-		out_text(stdout, status_text(root, "health"));
-		printf("; voters that may still fail: %d\n",
-			(int)json_integer_value(json_object_get(root, "quorum_margin")));
-		json_decref(root);
-	}
+	healthy = strcmp(status_text(root, "health"), "Healthy") == 0;
+	rv = out_show(ctx, root, print_health);
 	return rv == EXIT_OK && !healthy ? EXIT_FAILED : rv;
 }
 

@@ -1,16 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* place plan, explain, why-not, what-if: they change nothing. */
-#include "place.h"
-
+#include "cli.h"
 #include "constraints.h"
-#include "ctx.h"
-#include "out.h"
-#include "records.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* ---- the request ---------------------------------------------------------------- */
 
@@ -33,14 +24,13 @@ static int strategy_of(const struct ctx *ctx, int *ret_strategy)
 /* The request borrows *ret_constraints, which the caller frees with free(). */
 static int request_of(const struct ctx *ctx, blx_place_request *request, char **ret_constraints)
 {
-	char fault[OPT_FAULT_SIZE];
 	uint64_t cpu = 0;
 	uint64_t memory = 0;
 	int rv;
 
-	if (opt_number(&ctx->args, "cpu", 0, INT32_MAX, &cpu, fault) != 0 ||
-		opt_number(&ctx->args, "memory", 0, INT32_MAX, &memory, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "cpu", 0, INT32_MAX, &cpu) != 0 ||
+		ctx_number(ctx, "memory", 0, INT32_MAX, &memory) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = strategy_of(ctx, &request->strategy);
 	request->cpu = (int64_t)cpu;
@@ -139,9 +129,7 @@ static void print_reasons(const blx_place_plan *plan, size_t i)
 	size_t k;
 
 	for (k = 0; blx_place_plan_reason(plan, i, k, text) == 0; k++) {
-		printf("    ");
-		out_text(stdout, text);
-		printf("\n");
+		out_printf("    %s\n", text);
 	}
 }
 
@@ -152,11 +140,9 @@ static void print_verdict(const blx_place_plan *plan, size_t i)
 
 	(void)blx_place_plan_at(plan, i, &verdict);
 	if (!verdict.fits) {
-		out_text(stdout, verdict.node);
-		printf(": does not fit\n");
+		out_printf("%s: does not fit\n", verdict.node);
 	} else {
-		out_text(stdout, verdict.node);
-		printf(": fits, score %" PRId64 "%s\n", verdict.score,
+		out_printf("%s: fits, score %" PRId64 "%s\n", verdict.node, verdict.score,
 			chosen != NULL && strcmp(chosen, verdict.node) == 0 ? ", chosen" : "");
 	}
 	print_reasons(plan, i);
@@ -170,9 +156,7 @@ static void print_nearest(const blx_place_plan *plan)
 
 	if (nearest >= 0) {
 		(void)blx_place_plan_at(plan, (size_t)nearest, &verdict);
-		printf("fewest reasons against ");
-		out_text(stdout, verdict.node);
-		printf(":\n");
+		out_printf("fewest reasons against %s:\n", verdict.node);
 		print_reasons(plan, (size_t)nearest);
 	}
 }
@@ -195,8 +179,7 @@ static int show_plan(
 		return fail(ctx, error);
 	}
 	if (!explain) {
-		out_text(stdout, node);
-		printf("\n");
+		out_printf("%s\n", node);
 	}
 	return EXIT_OK;
 }
@@ -334,11 +317,7 @@ static int print_moves(const struct ctx *ctx, const blx_place_moves *moves, bool
 	char why[BLX_PLACE_REASON_SIZE + BLX_NAME_SIZE];
 	size_t i;
 
-	out_table_init(&table, 4);
-	out_table_add(&table, "NAME");
-	out_table_add(&table, "FROM");
-	out_table_add(&table, "TO");
-	out_table_add(&table, "WHY");
+	out_table_begin(&table, (const char *[]){"NAME", "FROM", "TO", "WHY"}, 4);
 	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
 		if (!all && !move.moves) {
 			continue;
@@ -353,7 +332,7 @@ static int print_moves(const struct ctx *ctx, const blx_place_moves *moves, bool
 	return out_table_finish(ctx, &table);
 }
 
-int place_moves_show(const struct ctx *ctx, const blx_place_moves *moves, bool all)
+static int show_moves(const struct ctx *ctx, const blx_place_moves *moves, bool all)
 {
 	blx_place_move move = {.size = sizeof move};
 	bool homeless = false;
@@ -366,28 +345,33 @@ int place_moves_show(const struct ctx *ctx, const blx_place_moves *moves, bool a
 	return rv == EXIT_OK && homeless ? EXIT_CONFLICT : rv;
 }
 
-static int place_what_if(struct ctx *ctx)
+int place_without(struct ctx *ctx, int strategy, bool all)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_place_model *model = NULL;
 	blx_place_moves *moves = NULL;
-	int strategy;
-	int rv = strategy_of(ctx, &strategy);
+	int rv = ctx_connect(ctx);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
+	if (rv != 0) {
+		return rv;
 	}
+	rv = read_model(ctx, &model, &error);
 	if (rv == 0) {
-		rv = read_model(ctx, &model, &error);
-		if (rv == 0) {
-			rv = blx_place_what_if(model, ctx->args.words, ctx->args.words_count,
-				strategy, &moves, &error);
-		}
-		rv = rv == 0 ? place_moves_show(ctx, moves, true) : fail(ctx, &error);
+		rv = blx_place_what_if(
+			model, ctx->args.words, ctx->args.words_count, strategy, &moves, &error);
 	}
+	rv = rv == 0 ? show_moves(ctx, moves, all) : fail(ctx, &error);
 	blx_place_moves_free(moves);
 	blx_place_model_free(model);
 	return rv;
+}
+
+static int place_what_if(struct ctx *ctx)
+{
+	int strategy;
+	int rv = strategy_of(ctx, &strategy);
+
+	return rv != 0 ? rv : place_without(ctx, strategy, true);
 }
 
 static const struct opt opts_what_if[] = {

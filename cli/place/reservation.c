@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reservation ls, show, rm. */
-#include "ctx.h"
-#include "records.h"
+#include "cli.h"
 
 const struct verb verb_reservation_ls = {"reservation", "ls", "", 0, 0, VERB_MEMBER,
 	.summary = "list the reservations", .opts = opts_consistent, .run = record_verb_ls,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pool set, ls and rm. */
-#include "ctx.h"
-#include "out.h"
-#include "records.h"
+#include "cli.h"
 
 static int pool_set(struct ctx *ctx)
 {

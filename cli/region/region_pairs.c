@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* region token, pair, pairs, unpair: the clusters that this one trusts. */
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
+#include "cli.h"
 #include "regions.h"
-#include "status.h"
 #include "tokens.h"
 
-#include <stdio.h>
-#include <string.h>
 #include <sys/random.h>
 
 #define DIR "/:pairs"
@@ -77,10 +72,7 @@ static json_t *pairs_of(const blx_list *list)
 	for (i = 0; pairs != NULL && blx_list_at(list, i, &entry) == 0; i++) {
 		json_t *pair = json_loadb(entry.value, entry.value_len, 0, NULL);
 
-		if (pair != NULL && json_array_append_new(pairs, pair) != 0) {
-			json_decref(pairs);
-			return NULL;
-		}
+		pairs = pair != NULL ? out_json_append(pairs, pair) : pairs;
 	}
 	return pairs;
 }

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* region follow, status, pause, resume, promote, demote, accept. */
+#include "cli.h"
 #include "regions.h"
 
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
-#include "status.h"
-
 #include <poll.h>
-#include <string.h>
 
 /* clang-format off */
 #define OPT_REGION_WAIT \
@@ -241,14 +236,10 @@ const struct verb verb_region_promote = {"region", "promote", "", 0, 0, VERB_CON
 
 static void add_position(struct out_table *table, const json_t *position)
 {
-	char text[160];
-
-	(void)snprintf(text, sizeof text, "%s %.0f of cluster %s, epoch %.0f",
+	out_table_addf(table, "%s %.0f of cluster %s, epoch %.0f",
 		json_is_true(json_object_get(position, "cut")) ? "a cut at revision" : "revision",
-		json_number_value(json_object_get(position, "revision")),
-		status_text(position, "cluster"),
-		json_number_value(json_object_get(position, "epoch")));
-	out_table_add(table, text);
+		status_number(position, "revision"), status_text(position, "cluster"),
+		status_number(position, "epoch"));
 }
 
 static int print_status(const struct ctx *ctx, json_t *status)
@@ -307,14 +298,13 @@ void regions_print_summary(const struct ctx *ctx, const json_t *status)
 	}
 	region = read_status(ctx, SUMMARY_MS, &error);
 	printf("\nregion: %s, epoch %.0f, %s", status_text(own, "role"),
-		json_number_value(json_object_get(own, "epoch")),
+		status_number(own, "epoch"),
 		region != NULL ? status_text(region, "state") : "the leader does not answer");
 	if (json_is_integer(json_object_get(region, "lag_ms"))) {
-		printf(", lag %.0f ms", json_number_value(json_object_get(region, "lag_ms")));
+		printf(", lag %.0f ms", status_number(region, "lag_ms"));
 	}
 	if (status_text(region, "error")[0] != '\0') {
-		printf(": ");
-		out_text(stdout, status_text(region, "error"));
+		out_printf(": %s", status_text(region, "error"));
 	}
 	printf("\n");
 	json_decref(region);

@@ -1,19 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shard status, map. */
-#include "ctx.h"
-#include "out.h"
+#include "cli.h"
 #include "shards.h"
-#include "status.h"
 
-#include <string.h>
-
-/* Room for the names of all members, or for every second slot of a rule. */
+/* Room for every second slot of a rule. */
 #define CELL_SIZE 4096
-
-static json_int_t number_in(const json_t *object, const char *key)
-{
-	return json_integer_value(json_object_get(object, key));
-}
 
 /* Connects, waits and reads the status. Returns 0 or the exit code. */
 static int ask(struct ctx *ctx, json_t **ret_status)
@@ -37,21 +28,6 @@ static int ask(struct ctx *ctx, json_t **ret_status)
 }
 
 /* ---- cells ---------------------------------------------------------------------- */
-
-static void add_names(struct out_table *table, const json_t *names)
-{
-	char text[CELL_SIZE] = "";
-	size_t i;
-
-	for (i = 0; i < json_array_size(names); i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-		size_t len = strlen(text);
-
-		(void)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "," : "",
-			name != NULL ? name : "?");
-	}
-	out_table_add(table, i > 0 ? text : "-");
-}
 
 /* Adds the members of a set of slots or groups, such as "1,4-6". */
 static void add_ranges(struct out_table *table, const bool has[BLX_SHARD_SLOTS_MAX])
@@ -82,60 +58,45 @@ static void note(bool has[BLX_SHARD_SLOTS_MAX], json_int_t number)
 
 /* ---- status --------------------------------------------------------------------- */
 
+static void add_groups(struct out_table *table, const json_t *groups)
+{
+	bool has[BLX_SHARD_SLOTS_MAX] = {false};
+
+	for (size_t i = 0; i < json_array_size(groups); i++) {
+		note(has, json_integer_value(json_array_get(groups, i)));
+	}
+	add_ranges(table, has);
+}
+
+static void add_count(struct out_table *table, const json_t *list)
+{
+	out_table_add_number(table, json_array_size(list));
+}
+
 static int print_rules(const struct ctx *ctx, const json_t *rules)
 {
-	static const char *const heads[] = {"RULE", "PREFIX", "SLOTS", "GROUPS", "PINNED"};
-	struct out_table table;
-	size_t i;
-	size_t k;
+	static const struct status_column columns[] = {{"RULE", "name"}, {"PREFIX", "prefix"},
+		{"SLOTS", "slots"}, {"GROUPS", "groups", add_groups},
+		{"PINNED", "pinned", add_count}, {0}};
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(rules); i++) {
-		const json_t *rule = json_array_get(rules, i);
-		const json_t *groups = json_object_get(rule, "groups");
-		bool has[BLX_SHARD_SLOTS_MAX] = {false};
-
-		for (k = 0; k < json_array_size(groups); k++) {
-			note(has, json_integer_value(json_array_get(groups, k)));
-		}
-		status_add_cell(&table, json_object_get(rule, "name"));
-		status_add_cell(&table, json_object_get(rule, "prefix"));
-		status_add_cell(&table, json_object_get(rule, "slots"));
-		add_ranges(&table, has);
-		out_table_add_number(&table, json_array_size(json_object_get(rule, "pinned")));
-	}
-	return out_table_finish(ctx, &table);
+	return status_print_rows(ctx, rules, columns);
 }
 
 static int print_groups(const struct ctx *ctx, const json_t *groups)
 {
-	static const char *const heads[] = {"GROUP", "SLOTS", "LEADER", "VOTERS", "LEARNERS",
-		"TERM", "REVISION", "KEYS", "BYTES", "LOAD", "LOCKS", "ASLEEP"};
-	static const char *const keys[] = {"group", "slots", "leader", "voters", "learners", "term",
-		"revision", "keys", "bytes", "load", "locks", "asleep"};
-	struct out_table table;
-	size_t i;
-	size_t k;
+	static const struct status_column columns[] = {{"GROUP", "group"}, {"SLOTS", "slots"},
+		{"LEADER", "leader"}, {"VOTERS", "voters", status_add_names},
+		{"LEARNERS", "learners", status_add_names}, {"TERM", "term"},
+		{"REVISION", "revision"}, {"KEYS", "keys"}, {"BYTES", "bytes"}, {"LOAD", "load"},
+		{"LOCKS", "locks"}, {"ASLEEP", "asleep"}, {0}};
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(groups); i++) {
-		for (k = 0; k < sizeof keys / sizeof keys[0]; k++) {
-			const json_t *value = json_object_get(json_array_get(groups, i), keys[k]);
-
-			(json_is_array(value) ? add_names : status_add_cell)(&table, value);
-		}
-	}
-	return out_table_finish(ctx, &table);
+	return status_print_rows(ctx, groups, columns);
 }
 
 static void print_findings(const char *kind, const json_t *list)
 {
-	size_t i;
-
-	for (i = 0; i < json_array_size(list); i++) {
-		printf("%s: ", kind);
-		out_text(stdout, status_text(json_array_get(list, i), "text"));
-		printf("\n");
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		out_printf("%s: %s\n", kind, status_text(json_array_get(list, i), "text"));
 	}
 }
 
@@ -148,10 +109,8 @@ static void print_leaders(const json_t *groups)
 	json_array_foreach(groups, i, group)
 	{
 		if (json_is_string(json_object_get(group, "leader_prefer"))) {
-			printf("leader of group %" JSON_INTEGER_FORMAT ": ",
-				number_in(group, "group"));
-			out_text(stdout, status_text(group, "leader_why"));
-			printf("\n");
+			out_printf("leader of group %.0f: %s\n", status_number(group, "group"),
+				status_text(group, "leader_why"));
 		}
 	}
 }
@@ -160,33 +119,26 @@ static void print_state(const json_t *status)
 {
 	const json_t *move = json_object_get(status, "move");
 
-	printf("map version %" JSON_INTEGER_FORMAT ", %s\n", number_in(status, "map_version"),
+	printf("map version %.0f, %s\n", status_number(status, "map_version"),
 		json_is_true(json_object_get(status, "settled")) ? "settled" : "not settled");
 	if (json_is_object(move)) {
-		printf("moving: %zu slots of ", json_array_size(json_object_get(move, "slots")));
-		out_text(stdout, status_text(move, "prefix"));
-		printf(" from group %" JSON_INTEGER_FORMAT " to group %" JSON_INTEGER_FORMAT "\n",
-			number_in(move, "from"), number_in(move, "to"));
+		out_printf("moving: %zu slots of %s",
+			json_array_size(json_object_get(move, "slots")),
+			status_text(move, "prefix"));
+		printf(" from group %.0f to group %.0f\n", status_number(move, "from"),
+			status_number(move, "to"));
 	}
 	print_leaders(json_object_get(status, "groups"));
 	print_findings("pending", json_object_get(status, "pending"));
 	print_findings("warning", json_object_get(status, "warnings"));
 }
 
-static int shard_status(struct ctx *ctx)
+static int print_status(const struct ctx *ctx, const json_t *status)
 {
-	const json_t *rules;
-	json_t *status;
-	int rv = ask(ctx, &status);
+	const json_t *rules = json_object_get(status, "rules");
+	int rv = EXIT_OK;
 
-	if (rv != 0) {
-		return rv;
-	}
-	if (ctx->json) {
-		return out_json(ctx, status);
-	}
 	print_state(status);
-	rules = json_object_get(status, "rules");
 	if (json_array_size(rules) > 0) {
 		printf("\n");
 		rv = print_rules(ctx, rules);
@@ -195,8 +147,15 @@ static int shard_status(struct ctx *ctx)
 		printf("\n");
 		rv = print_groups(ctx, json_object_get(status, "groups"));
 	}
-	json_decref(status);
 	return rv;
+}
+
+static int shard_status(struct ctx *ctx)
+{
+	json_t *status = NULL;
+	int rv = ask(ctx, &status);
+
+	return rv != 0 ? rv : out_show(ctx, status, print_status);
 }
 
 static const struct opt opts_shard_status[] = {OPT_SETTLE, OPT_CONSISTENT, {0}};
@@ -210,11 +169,10 @@ void shards_print_summary(const json_t *status)
 	const json_t *shards = json_object_get(status, "shards");
 
 	if (shards != NULL) {
-		printf("\nshards: %" JSON_INTEGER_FORMAT " groups, %" JSON_INTEGER_FORMAT
-		       " without a leader; this member holds %" JSON_INTEGER_FORMAT
-		       " and leads %" JSON_INTEGER_FORMAT "%s\n",
-			number_in(shards, "groups"), number_in(shards, "leaderless"),
-			number_in(shards, "replicas"), number_in(shards, "led"),
+		printf("\nshards: %.0f groups, %.0f without a leader; this member holds %.0f and "
+		       "leads %.0f%s\n",
+			status_number(shards, "groups"), status_number(shards, "leaderless"),
+			status_number(shards, "replicas"), status_number(shards, "led"),
 			json_is_true(json_object_get(shards, "moving")) ? "; slots are moving"
 									: "");
 	}

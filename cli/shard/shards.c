@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shard add, rebalance, move, rm: the rules below /:shards. kv locate. */
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
+#include "cli.h"
 #include "shards.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 /* clang-format off */
 #define OPT_GROUPS {"groups", 0, "N", "how many groups hold the slots"}
@@ -91,12 +86,11 @@ static bool parse_numbers(const char *text, struct groups *groups)
 static int begin(struct ctx *ctx, struct groups *ret_groups)
 {
 	const char *numbers = opt_text(&ctx->args, "numbers");
-	char fault[OPT_FAULT_SIZE];
 	uint64_t count = 0;
 	int rv;
 
-	if (opt_number(&ctx->args, "groups", 1, BLX_SHARD_GROUP_MAX, &count, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "groups", 1, BLX_SHARD_GROUP_MAX, &count) != 0) {
+		return EXIT_USAGE;
 	}
 	if (numbers != NULL && count != 0) {
 		return fail_usage(ctx, "--groups and --numbers exclude each other");
@@ -119,13 +113,12 @@ static int shard_add(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
 	blx_error error = BLX_ERROR_INIT;
-	char fault[OPT_FAULT_SIZE];
 	struct groups groups;
 	uint64_t slots = 0;
 	int rv;
 
-	if (opt_number(&ctx->args, "slots", 1, BLX_SHARD_SLOTS_MAX, &slots, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "slots", 1, BLX_SHARD_SLOTS_MAX, &slots) != 0) {
+		return EXIT_USAGE;
 	}
 	if (opt_text(&ctx->args, "groups") == NULL && opt_text(&ctx->args, "numbers") == NULL) {
 		return fail_usage(ctx, "needs --groups or --numbers");
@@ -245,8 +238,8 @@ static int kv_locate(struct ctx *ctx)
 	if (at.slots != 0) {
 		printf("slot %u of %u, ", at.slot, at.slots);
 	}
-	printf("group %u, %s", at.group, at.leader[0] != '\0' ? "leader " : "no leader");
-	out_text(stdout, at.leader);
+	out_printf("group %u, %s%s", at.group, at.leader[0] != '\0' ? "leader " : "no leader",
+		at.leader);
 	if (at.next_group != at.group) {
 		printf(", moving to group %u", at.next_group);
 	}

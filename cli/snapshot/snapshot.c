@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot save, verify, inspect. */
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* Tells the user if the file may lack writes that the primary had acknowledged. */
 static void warn_if_not_current(const struct ctx *ctx, const char *path)
@@ -46,13 +40,8 @@ static int snapshot_save(struct ctx *ctx)
 	}
 	progress_end();
 	warn_if_not_current(ctx, path);
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:o}", "saved", out_json_text(path)));
-	}
-	printf("saved ");
-	out_text(stdout, path);
-	printf("\n");
-	return EXIT_OK;
+	return out_result(
+		ctx, json_pack("{s:o}", "saved", out_json_text(path)), "saved %s\n", path);
 }
 
 static const struct opt opts_save[] = {
@@ -75,13 +64,8 @@ static int snapshot_verify(struct ctx *ctx)
 	}
 	progress_end();
 	warn_if_not_current(ctx, path);
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:o, s:b}", "file", out_json_text(path), "ok", true));
-	}
-	out_text(stdout, path);
-	printf(": ok\n");
-	return EXIT_OK;
+	return out_result(ctx, json_pack("{s:o, s:b}", "file", out_json_text(path), "ok", true),
+		"%s: ok\n", path);
 }
 
 const struct verb verb_snapshot_verify = {"snapshot", "verify", "FILE", 1, 1, 0,

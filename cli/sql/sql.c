@@ -1,26 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one read-only statement. */
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
+#include "cli.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-/* Returns the bytes as an object, so that they cannot be mistaken for text. */
-static json_t *bytes_json(const void *bytes, size_t len)
-{
-	json_t *root = json_object();
-
-	if (root != NULL && out_json_value(root, bytes, len) != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
-}
-
+/* Bytes become an object, so that they cannot be mistaken for a string. */
 static json_t *value_json(const blx_sql *sql, size_t column)
 {
 	size_t len;
@@ -35,9 +17,11 @@ static json_t *value_json(const blx_sql *sql, size_t column)
 		return root != NULL ? root : json_null(); /* JSON has no infinity */
 	case BLX_SQL_TEXT:
 		root = json_stringn(len > 0 ? bytes : "", len);
-		return root != NULL ? root : bytes_json(bytes, len); /* the text is not UTF-8 */
+		return root != NULL ? root
+				    : out_json_add_value(json_object(), bytes,
+					      len); /* the text is not UTF-8 */
 	case BLX_SQL_BLOB:
-		return bytes_json(bytes, len);
+		return out_json_add_value(json_object(), bytes, len);
 	default:
 		return json_null();
 	}
@@ -50,13 +34,9 @@ static int print_json(const struct ctx *ctx, blx_sql *sql)
 
 	while (rv == EXIT_OK && blx_sql_next(sql) == 1) {
 		json_t *row = json_object();
-		size_t i;
 
-		for (i = 0; row != NULL && i < blx_sql_columns(sql); i++) {
-			if (out_json_set(row, blx_sql_name(sql, i), value_json(sql, i)) != 0) {
-				json_decref(row);
-				row = NULL;
-			}
+		for (size_t i = 0; i < blx_sql_columns(sql); i++) {
+			row = out_json_add(row, blx_sql_name(sql, i), value_json(sql, i));
 		}
 		rv = out_json(ctx, row);
 	}
@@ -65,18 +45,15 @@ static int print_json(const struct ctx *ctx, blx_sql *sql)
 
 static void add_cell(struct out_table *table, const blx_sql *sql, size_t column)
 {
-	char number[64];
 	size_t len;
 	const void *bytes = blx_sql_bytes(sql, column, &len);
 
 	switch (blx_sql_type(sql, column)) {
 	case BLX_SQL_INTEGER:
-		(void)snprintf(number, sizeof number, "%" PRId64, blx_sql_integer(sql, column));
-		out_table_add(table, number);
+		out_table_addf(table, "%" PRId64, blx_sql_integer(sql, column));
 		break;
 	case BLX_SQL_REAL:
-		(void)snprintf(number, sizeof number, "%.15g", blx_sql_real(sql, column));
-		out_table_add(table, number);
+		out_table_addf(table, "%.15g", blx_sql_real(sql, column));
 		break;
 	case BLX_SQL_NULL:
 		out_table_add(table, "");

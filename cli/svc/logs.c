@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc logs, vm logs: print the journal of a unit from its node, and follow it to the next node. */
 #include "child.h"
-#include "ctx.h"
-#include "out.h"
-#include "status.h"
-#include "stopper.h"
+#include "cli.h"
 
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 
 /* Interval between two looks at the node of the service. */
 #define LOOK_MS 250
@@ -264,12 +259,11 @@ static int print_logs(struct ctx *ctx, int kind)
 {
 	struct logs logs = {ctx, kind, BLX_LOGS_OPTS_INIT, .error = BLX_ERROR_INIT};
 	bool follows = opt_flag(&ctx->args, "follow");
-	char fault[OPT_FAULT_SIZE];
 	uint64_t lines = 100;
 	int rv;
 
-	if (opt_number(&ctx->args, "lines", 0, INT32_MAX, &lines, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "lines", 0, INT32_MAX, &lines) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = ctx_connect_stoppable(ctx, NULL); /* a killed command would leave its channel open */
 	if (rv != EXIT_OK) {

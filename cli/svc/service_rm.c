@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc rm, vm rm and svc release: they take a unit away from the cluster. */
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* The unit that keeps its gate after a removal. */
 struct gated {

@@ -1,18 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
-#include "ctx.h"
+#include "cli.h"
 #include "definition.h"
 #include "diff.h"
-#include "out.h"
-#include "progress.h"
-#include "records.h"
 #include "stale.h"
 #include "unknown.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* ---- define, adopt -------------------------------------------------------------- */
 
@@ -264,14 +256,6 @@ static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale 
 	return error.code == BLX_ENOENT ? fail_absent(ctx, name, &opts) : fail(ctx, &error);
 }
 
-static void status_line(struct out_table *table, const char *what, const char *text)
-{
-	if (text[0] != '\0') {
-		out_table_add(table, what);
-		out_table_add(table, text);
-	}
-}
-
 static int print_status(const struct ctx *ctx, const blx_record *service, const struct stale *stale)
 {
 	const char *owner = blx_record_text(service, "owner");
@@ -284,26 +268,27 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
 	(void)blx_definition_check(service, ctx->args.words[0], &error);
 	out_table_init(&table, 2);
-	status_line(&table, "state", blx_record_text(service, "state"));
-	status_line(&table, "wanted", blx_record_text(service, "wanted"));
-	status_line(&table, "node", blx_record_text(service, "node"));
-	status_line(&table, "unit", blx_record_text(service, "unit"));
-	status_line(&table, "manager", blx_record_text(service, "manager"));
-	status_line(&table, "may run on", owner[0] != '\0' ? owner : "nowhere at the moment");
+	out_table_add_field(&table, "state", blx_record_text(service, "state"));
+	out_table_add_field(&table, "wanted", blx_record_text(service, "wanted"));
+	out_table_add_field(&table, "node", blx_record_text(service, "node"));
+	out_table_add_field(&table, "unit", blx_record_text(service, "unit"));
+	out_table_add_field(&table, "manager", blx_record_text(service, "manager"));
+	out_table_add_field(
+		&table, "may run on", owner[0] != '\0' ? owner : "nowhere at the moment");
 	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));
-	status_line(&table, "epoch", text);
-	status_line(&table, "seen", blx_record_text(service, "seen"));
-	status_line(&table, "by", blx_record_text(service, "seen_node"));
-	status_line(&table, "migration", blx_record_text(service, "migration"));
+	out_table_add_field(&table, "epoch", text);
+	out_table_add_field(&table, "seen", blx_record_text(service, "seen"));
+	out_table_add_field(&table, "by", blx_record_text(service, "seen_node"));
+	out_table_add_field(&table, "migration", blx_record_text(service, "migration"));
 	(void)snprintf(text, sizeof text, "%" PRId64, failures);
-	status_line(&table, "failures", failures > 0 ? text : "");
-	status_line(&table, "detail", blx_record_text(service, "detail"));
-	status_line(&table, "definition",
+	out_table_add_field(&table, "failures", failures > 0 ? text : "");
+	out_table_add_field(&table, "detail", blx_record_text(service, "detail"));
+	out_table_add_field(&table, "definition",
 		is_pending
 			? "restart pending: it runs with an older one; \"svc restart\" applies it"
 			: "");
-	status_line(&table, "cannot be placed", error.message);
-	status_line(&table, "stale", stale->text);
+	out_table_add_field(&table, "cannot be placed", error.message);
+	out_table_add_field(&table, "stale", stale->text);
 	return out_table_finish(ctx, &table);
 }
 
@@ -394,8 +379,7 @@ static int svc_owner(struct ctx *ctx)
 				     json_pack("{s:s, s:I}", "node", node, "epoch",
 					     (json_int_t)blx_record_integer(service, "epoch"))));
 	} else {
-		out_text(stdout, node);
-		printf("\n");
+		out_printf("%s\n", node);
 	}
 	blx_record_free(service);
 	return rv;

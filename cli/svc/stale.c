@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "cli.h"
 #include "stale.h"
-
-#include "utc.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 
 static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
 {

@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc cas: sets fields of a service's record if its state and node are as expected. Concurrent
  * changes of other fields are kept. */
-#include "ctx.h"
-#include "out.h"
-#include "utc.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "cli.h"
 
 /* The number of attempts if others change the record at the same time. */
 #define TRIES_MAX 16

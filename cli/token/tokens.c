@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* token create, ls, rm: invitations to the cluster. client enroll, ls, rm: clients of other hosts.
  */
+#include "cli.h"
 #include "tokens.h"
-
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
-#include "records.h"
-
-#include <stdio.h>
-#include <string.h>
 
 int token_read(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
 {

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view declare, get, ls, rm. */
-#include "ctx.h"
+#include "cli.h"
 #include "kv_read.h"
-#include "out.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #define DIRECTORY "/:views"
 
@@ -65,45 +60,29 @@ const struct verb verb_view_ls = {"view", "ls", "", 0, 0, VERB_MEMBER, .summary 
 
 static json_t *entry_json(const blx_list_entry *entry, bool group)
 {
-	json_t *root = json_object();
-	json_t *sums = json_array();
-	size_t i;
-	int rv = json_object_set_new(root, group ? "path" : "group", out_json_text(entry->name));
+	json_t *root = out_json_add_text(json_object(), group ? "path" : "group", entry->name);
 
-	for (i = 0; i < entry->sums_count; i++) {
-		rv = rv != 0 ? rv : json_array_append_new(sums, json_integer(entry->sums[i]));
+	if (group) {
+		root = out_json_add_number(root, "revision", entry->revision);
+	} else {
+		json_t *sums = json_array();
+
+		for (size_t i = 0; i < entry->sums_count; i++) {
+			sums = out_json_append(sums, json_integer(entry->sums[i]));
+		}
+		root = out_json_add(out_json_add_number(root, "count", entry->count), "sums", sums);
 	}
-	if (rv == 0 && !group) {
-		rv = json_object_set_new(root, "count", json_integer((json_int_t)entry->count));
-		rv = rv != 0 ? rv : json_object_set(root, "sums", sums);
-	} else if (rv == 0) {
-		rv = json_object_set_new(
-			root, "revision", json_integer((json_int_t)entry->revision));
-	}
-	if (rv == 0 && entry->value != NULL) {
-		rv = out_json_value(root, entry->value, entry->value_len);
-	}
-	json_decref(sums);
-	if (rv != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
+	return entry->value != NULL ? out_json_add_value(root, entry->value, entry->value_len)
+				    : root;
 }
 
 static json_t *view_json(const blx_list *list, bool group)
 {
 	json_t *entries = json_array();
-	size_t i;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 
-	for (i = 0; entries != NULL && i < blx_list_count(list); i++) {
-		blx_list_entry entry = {.size = sizeof entry};
-
-		(void)blx_list_at(list, i, &entry);
-		if (json_array_append_new(entries, entry_json(&entry, group)) != 0) {
-			json_decref(entries);
-			return NULL;
-		}
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		entries = out_json_append(entries, entry_json(&entry, group));
 	}
 	return out_json_revisions(
 		json_pack("{s:I, s:I, s:b, s:o}", "revision", (json_int_t)blx_list_revision(list),
@@ -114,7 +93,6 @@ static json_t *view_json(const blx_list *list, bool group)
 
 static void row(struct out_table *table, const blx_list_entry *entry, bool group, size_t sums)
 {
-	char text[32];
 	size_t i;
 
 	out_table_add(table, entry->name);
@@ -125,8 +103,7 @@ static void row(struct out_table *table, const blx_list_entry *entry, bool group
 	}
 	out_table_add_number(table, entry->count);
 	for (i = 0; i < sums; i++) {
-		(void)snprintf(text, sizeof text, "%" PRId64, entry->sums[i]);
-		out_table_add(table, text);
+		out_table_addf(table, "%" PRId64, entry->sums[i]);
 	}
 }
 
@@ -160,35 +137,17 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 	return out_table_finish(ctx, &table);
 }
 
-static int get_opts(const struct ctx *ctx, blx_list_opts *opts)
-{
-	char fault[OPT_FAULT_SIZE];
-	uint64_t limit = 0;
-
-	if (opt_number(&ctx->args, "limit", 1, UINT32_MAX, &limit, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
-	}
-	opts->limit = (uint32_t)limit;
-	opts->after = opt_text(&ctx->args, "after");
-	opts->consistency = ctx_read_opts(ctx).consistency;
-	return 0;
-}
-
 static int view_get(struct ctx *ctx)
 {
 	bool group = ctx->args.words_count > 1;
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_list *list;
-	int rv = get_opts(ctx, &opts);
+	int rv = kv_list_begin(ctx, &opts);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
 	if (rv != 0) {
 		return rv;
 	}
-	opts.timeout_ms = ctx_left_ms(ctx);
 	rv = group ? blx_view_values(ctx->client, ctx->args.words[0], ctx->args.words[1], &opts,
 			     &list, &error)
 		   : blx_view_groups(ctx->client, ctx->args.words[0], &opts, &list, &error);

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm console: connects standard input and output to the serial console of a VM. The main thread
  * prints, and a second thread sends. */
-#include "ctx.h"
-#include "out.h"
-#include "stopper.h"
+#include "cli.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <termios.h>
 #include <unistd.h>
@@ -22,18 +18,18 @@
 /* After the end of a pipe, the command leaves when the guest has been silent for this time. */
 #define SILENCE_MS 1000
 
-enum input { INPUT_OPEN = 0, INPUT_ENDED, INPUT_LEFT, INPUT_FAILED };
+enum input_state { INPUT_OPEN = 0, INPUT_ENDED, INPUT_LEFT, INPUT_FAILED };
 
 struct console {
 	struct ctx *ctx;      /* borrowed */
 	blx_channel *channel; /* owned */
 	bool is_terminal;
 	int wake_fd;           /* ends the second thread */
-	atomic_int input;      /* enum input */
+	atomic_int input;      /* enum input_state */
 	blx_error input_error; /* belongs to the second thread until it is joined */
 };
 
-static enum input send_some(struct console *console)
+static enum input_state send_some(struct console *console)
 {
 	struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {console->wake_fd, POLLIN, 0}};
 	char bytes[4096];

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm balloon, vm copy-disks: verbs that act on the hosts of a VM. */
-#include "ctx.h"
-#include "out.h"
-#include "progress.h"
-
-#include <inttypes.h>
+#include "cli.h"
 
 #define MIB (1024 * 1024)
 

@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm start, stop, restart, migrate, status and show. */
-#include "vms.h"
-
-#include "out.h"
-#include "progress.h"
+#include "cli.h"
 #include "stale.h"
-#include "status.h"
-#include "records.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "vms.h"
 
 /* The record is shown also if its node does not answer. */
 #define INSPECT_TIMEOUT_MS 2000
@@ -131,14 +124,13 @@ static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
 {
 	bool is_live = opt_flag(&ctx->args, "live");
 	bool is_cold = opt_flag(&ctx->args, "cold");
-	char fault[OPT_FAULT_SIZE];
 	int rv;
 
 	if (is_live && is_cold) {
 		return fail_usage(ctx, "--live and --cold exclude each other");
 	}
-	if (opt_number(&ctx->args, "bandwidth", 1, MIB, &how->bandwidth, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "bandwidth", 1, MIB, &how->bandwidth) != 0) {
+		return EXIT_USAGE;
 	}
 	how->bandwidth *= MIB;
 	how->mode = is_live   ? BLX_MIGRATION_LIVE
@@ -232,14 +224,6 @@ const struct verb verb_vm_show = {"vm", "show", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the record of a VM, and its runner", .opts = opts_consistent,
 	.run = vm_show};
 
-static void add_line(struct out_table *table, const char *what, const char *text)
-{
-	if (text[0] != '\0') {
-		out_table_add(table, what);
-		out_table_add(table, text);
-	}
-}
-
 static void add_runner_lines(struct out_table *table, const json_t *vm)
 {
 	const json_t *runner = json_object_get(vm, "runner");
@@ -249,24 +233,24 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	if (runner == NULL) {
 		return;
 	}
-	add_line(table, "hypervisor", status_text(runner, "hypervisor"));
-	add_line(table, "runner", status_text(runner, "hash"));
+	out_table_add_field(table, "hypervisor", status_text(runner, "hypervisor"));
+	out_table_add_field(table, "runner", status_text(runner, "hash"));
 	if (hash[0] != '\0' && strcmp(hash, status_text(runner, "hash")) != 0) {
-		add_line(table, "",
+		out_table_add_field(table, "",
 			"not the runner of its definition: it needs \"vm import\", or \"vm start "
 			"--force\"");
 	}
 	if (json_is_true(json_object_get(vm, "restart_pending"))) {
-		add_line(table, "", "restart pending: the guest runs on an older one");
+		out_table_add_field(table, "", "restart pending: the guest runs on an older one");
 	}
-	add_line(table, "stops",
+	out_table_add_field(table, "stops",
 		json_is_true(json_object_get(runner, "shutdown")) ? "by a shutdown" : "by a kill");
 	if (status_text(vm, "home")[0] != '\0') {
-		add_line(table, "moves",
+		out_table_add_field(table, "moves",
 			cold[0] != '\0' ? "only while stopped, by \"vm copy-disks\""
 					: "only with its disks, by \"vm migrate --copy-disks\"");
 	} else {
-		add_line(table, cold[0] != '\0' ? "moves cold" : "moves",
+		out_table_add_field(table, cold[0] != '\0' ? "moves cold" : "moves",
 			cold[0] != '\0' ? cold : "live");
 	}
 }
@@ -278,18 +262,19 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 	size_t i;
 
 	out_table_init(&table, 2);
-	add_line(&table, "state", status_text(vm, "state"));
-	add_line(&table, "wanted", status_text(vm, "wanted"));
-	add_line(&table, "node", status_text(vm, "host_node"));
-	add_line(&table, "detail", status_text(vm, "detail"));
-	add_line(&table, "started by", status_text(vm, "started_by"));
-	add_line(&table, "disks on", status_text(vm, "home"));
+	out_table_add_field(&table, "state", status_text(vm, "state"));
+	out_table_add_field(&table, "wanted", status_text(vm, "wanted"));
+	out_table_add_field(&table, "node", status_text(vm, "host_node"));
+	out_table_add_field(&table, "detail", status_text(vm, "detail"));
+	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
+	out_table_add_field(&table, "disks on", status_text(vm, "home"));
 	for (i = 0; i < json_array_size(networks); i++) {
-		add_line(&table, "address", status_text(json_array_get(networks, i), "address"));
-		add_line(&table, "mac", status_text(json_array_get(networks, i), "mac"));
+		out_table_add_field(
+			&table, "address", status_text(json_array_get(networks, i), "address"));
+		out_table_add_field(&table, "mac", status_text(json_array_get(networks, i), "mac"));
 	}
 	add_runner_lines(&table, vm);
-	add_line(&table, "stale", stale->text);
+	out_table_add_field(&table, "stale", stale->text);
 	return out_table_finish(ctx, &table);
 }
 

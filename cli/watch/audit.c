@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* events --audit: prints who changed or asked for what, and when, one line for each path. */
-#include "audit.h"
-#include "ctx.h"
-#include "out.h"
-#include "utc.h"
+#include "cli.h"
 #include "watch.h"
-
-#include <stdio.h>
-#include <string.h>
 
 static const char *operation_of(const blx_event *event)
 {
@@ -25,23 +19,13 @@ json_t *audit_json(const blx_event *event)
 		event->kind != BLX_EVENT_REFUSED);
 	char time[UTC_SIZE];
 
-	if (root != NULL && event->time_ms != 0) {
-		(void)json_object_set_new(
-			root, "time", json_string(utc_text(event->time_ms, time)));
-	}
-	if (root != NULL && event->request[0] != '\0') {
-		(void)json_object_set_new(root, "request", json_string(event->request));
-	}
-	if (root != NULL && event->path != NULL) {
-		(void)json_object_set_new(root, "path", out_json_text(event->path));
-	}
-	if (root != NULL && event->cause != NULL) {
-		(void)json_object_set_new(root, "cause", out_json_text(event->cause));
-	}
-	if (root != NULL && event->refusal != NULL) {
-		(void)json_object_set_new(root, "reason", out_json_text(event->refusal));
-	}
-	return root;
+	root = out_json_add_text(
+		root, "time", event->time_ms != 0 ? utc_text(event->time_ms, time) : NULL);
+	root = out_json_add_text(
+		root, "request", event->request[0] != '\0' ? event->request : NULL);
+	root = out_json_add_text(root, "path", event->path);
+	root = out_json_add_text(root, "cause", event->cause);
+	return out_json_add_text(root, "reason", event->refusal);
 }
 
 static void print_line(const blx_event *event, const char *position)
@@ -52,21 +36,17 @@ static void print_line(const blx_event *event, const char *position)
 	if (event->time_ms != 0) { /* members of an older version do not report it */
 		printf("%s ", utc_text(event->time_ms, time));
 	}
-	out_text(stdout, event->subject);
-	printf(" at ");
-	out_text(stdout, event->origin[0] != '\0' ? event->origin : "an unknown place");
+	out_printf("%s at %s", event->subject,
+		event->origin[0] != '\0' ? event->origin : "an unknown place");
 	printf(event->kind == BLX_EVENT_REFUSED ? " was refused %s" : " %s", operation_of(event));
 	if (event->path != NULL) {
-		printf(" ");
-		out_text(stdout, event->path);
+		out_printf(" %s", event->path);
 	}
 	if (event->cause != NULL) {
-		printf(" because of ");
-		out_text(stdout, event->cause);
+		out_printf(" because of %s", event->cause);
 	}
 	if (event->refusal != NULL) {
-		printf(": ");
-		out_text(stdout, event->refusal);
+		out_printf(": %s", event->refusal);
 	}
 	printf("\n");
 }

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "changes.h"
-
-#include "out.h"
-
-#include <stdlib.h>
-#include <string.h>
+#include "cli.h"
+#include "watch.h"
 
 /* Returns whether the field changes with every write, so that its change is not worth showing. */
 static bool is_aside(const char *field)

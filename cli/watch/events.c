@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* events: prints changes to the records of nodes, services and so on, field by field, or for an
  * audit who changed what. */
-#include "audit.h"
-#include "changes.h"
-#include "ctx.h"
-#include "out.h"
-#include "records.h"
+#include "cli.h"
 #include "watch.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 /* The system's namespace has one directory for each kind of record. */
 #define PATTERN "/:*/*"
@@ -44,17 +36,12 @@ static json_t *json_of(const blx_event *event, int kind, const char *name, json_
 		(json_int_t)event->revision, "record", kinds[kind], "name", out_json_text(name),
 		"event", what_of(event), "changes", changes);
 
-	if (root != NULL && event->cause != NULL) {
-		(void)json_object_set_new(root, "cause", out_json_text(event->cause));
-	}
-	return root;
+	return out_json_add_text(root, "cause", event->cause);
 }
 
 static void print_line(const blx_event *event, int kind, const char *name, const json_t *changes)
 {
-	printf("%s ", kinds[kind]);
-	out_printable(stdout, name, strlen(name));
-	printf(" %s", what_of(event));
+	out_printf("%s %s %s", kinds[kind], name, what_of(event));
 	if (event->kind == BLX_EVENT_PUT) {
 		changes_print(changes, event->prev_value == NULL);
 	}
@@ -149,13 +136,12 @@ static int events(struct ctx *ctx)
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	bool is_audit = opt_flag(&ctx->args, "audit");
-	char fault[OPT_FAULT_SIZE];
 	uint64_t count = 0;
 	blx_watch *watch;
 	int rv;
 
-	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, &count, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "count", 1, UINT64_MAX, &count) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = watch_from(ctx, &opts);
 	rv = rv != 0 ? rv : ctx_connect(ctx);

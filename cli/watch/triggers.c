@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trigger ls and rm, and the consumer behind watch --ack. */
-#include "triggers.h"
-
-#include "ctx.h"
+#include "cli.h"
 #include "leases.h"
-#include "out.h"
+#include "watch.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <semaphore.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 
 /* ---- the consumer ------------------------------------------------------------------- */
@@ -128,13 +123,6 @@ static int add_trigger(struct ctx *ctx, json_t *root, const blx_list_entry *entr
 	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "out of memory");
 }
 
-static const char *text_of(const json_t *trigger, const char *field)
-{
-	const char *text = json_string_value(json_object_get(trigger, field));
-
-	return text != NULL ? text : "-";
-}
-
 static int print_triggers(const struct ctx *ctx, json_t *root)
 {
 	static const char *const heads[] = {"NAME", "PATTERN", "ACKED", "GAPS", "CONSUMER"};
@@ -146,12 +134,10 @@ static int print_triggers(const struct ctx *ctx, json_t *root)
 	json_object_foreach(root, name, trigger)
 	{
 		out_table_add(&table, name);
-		out_table_add(&table, text_of(trigger, "pattern"));
-		out_table_add_number(
-			&table, (uint64_t)json_integer_value(json_object_get(trigger, "acked")));
-		out_table_add_number(
-			&table, (uint64_t)json_integer_value(json_object_get(trigger, "gaps")));
-		out_table_add(&table, text_of(trigger, "consumer"));
+		status_add_cell(&table, json_object_get(trigger, "pattern"));
+		status_add_cell(&table, json_object_get(trigger, "acked"));
+		status_add_cell(&table, json_object_get(trigger, "gaps"));
+		status_add_cell(&table, json_object_get(trigger, "consumer"));
 	}
 	return out_table_finish(ctx, &table);
 }

@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* watch: prints a line for each event, or runs a program for it. */
-#include "watch.h"
-
 #include "child.h"
-#include "ctx.h"
-#include "out.h"
-#include "stopper.h"
-#include "triggers.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
+#include "watch.h"
 
 /* Room for "BLX_PATH=" and a path. */
 #define VAR_SIZE     (BLX_PATH_LEN_MAX + 32)
@@ -72,13 +64,8 @@ bool watch_is_wide(const char *position)
 
 json_t *watch_json_place(json_t *root, const blx_event *event, const char *position)
 {
-	if (root != NULL && event->group != 0) {
-		(void)json_object_set_new(root, "group", json_integer((json_int_t)event->group));
-	}
-	if (root != NULL && position != NULL) {
-		(void)json_object_set_new(root, "position", json_string(position));
-	}
-	return root;
+	root = event->group != 0 ? out_json_add_number(root, "group", event->group) : root;
+	return out_json_add_text(root, "position", position);
 }
 
 void watch_print_place(const blx_event *event, const char *position)
@@ -91,50 +78,28 @@ void watch_print_place(const blx_event *event, const char *position)
 
 /* ---- a line for each ------------------------------------------------------------ */
 
-static json_t *value_json(const void *bytes, size_t len)
-{
-	json_t *root = json_object();
-
-	if (root != NULL && out_json_value(root, bytes, len) != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
-}
-
 static json_t *event_json(const blx_event *event)
 {
 	json_t *root = json_pack(
 		"{s:s, s:I}", "event", kind_text(event), "revision", (json_int_t)event->revision);
-	int rv = root == NULL ? -1 : 0;
 
-	if (rv == 0 && is_change(event)) {
-		json_t *more = json_pack("{s:o, s:I, s:I, s:I, s:b}", "path",
-			out_json_text(event->path), "create_revision",
-			(json_int_t)event->create_revision, "version", (json_int_t)event->version,
-			"prev_revision", (json_int_t)event->prev_revision, "more", event->more);
-
-		rv = more == NULL ? -1 : json_object_update(root, more);
-		json_decref(more);
+	if (is_change(event)) {
+		root = out_json_add_text(root, "path", event->path);
+		root = out_json_add_number(root, "create_revision", event->create_revision);
+		root = out_json_add_number(root, "version", event->version);
+		root = out_json_add_number(root, "prev_revision", event->prev_revision);
+		root = out_json_add(root, "more", json_boolean(event->more));
 	}
-	if (rv == 0 && event->value != NULL) {
-		rv = out_json_value(root, event->value, event->value_len);
+	if (event->value != NULL) {
+		root = out_json_add_value(root, event->value, event->value_len);
 	}
-	if (rv == 0 && event->prev_value != NULL) {
-		rv = json_object_set_new(
-			root, "prev", value_json(event->prev_value, event->prev_value_len));
+	if (event->prev_value != NULL) {
+		root = out_json_add(root, "prev",
+			out_json_add_value(
+				json_object(), event->prev_value, event->prev_value_len));
 	}
-	if (rv == 0 && event->cause != NULL) {
-		rv = json_object_set_new(root, "cause", out_json_text(event->cause));
-	}
-	if (rv == 0 && event->request != NULL) {
-		rv = json_object_set_new(root, "request", json_string(event->request));
-	}
-	if (rv != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
+	root = out_json_add_text(root, "cause", event->cause);
+	return out_json_add_text(root, "request", event->request);
 }
 
 static int print_event(const struct ctx *ctx, const blx_event *event, const char *position)
@@ -145,8 +110,7 @@ static int print_event(const struct ctx *ctx, const blx_event *event, const char
 	watch_print_place(event, position);
 	printf("%s", kind_text(event));
 	if (event->path != NULL) {
-		printf(" ");
-		out_printable(stdout, event->path, strlen(event->path));
+		out_printf(" %s", event->path);
 	}
 	if (event->value != NULL) {
 		printf(" ");
@@ -158,9 +122,7 @@ static int print_event(const struct ctx *ctx, const blx_event *event, const char
 		printf(")");
 	}
 	if (event->cause != NULL) {
-		printf(" (because of ");
-		out_printable(stdout, event->cause, strlen(event->cause));
-		printf(")");
+		out_printf(" (because of %s)", event->cause);
 	}
 	printf("\n");
 	return EXIT_OK;
@@ -329,7 +291,6 @@ static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 
 static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *count)
 {
-	char fault[OPT_FAULT_SIZE];
 	bool exec = opt_flag(&ctx->args, "exec");
 
 	if (exec && ctx->args.words_count < 2) {
@@ -342,8 +303,8 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 		(opt_text(&ctx->args, "ttl") != NULL || opt_text(&ctx->args, "holder") != NULL)) {
 		return fail_usage(ctx, "--ttl and --holder need --ack");
 	}
-	if (opt_number(&ctx->args, "count", 1, UINT64_MAX, count, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "count", 1, UINT64_MAX, count) != 0) {
+		return EXIT_USAGE;
 	}
 	if (opt_flag(&ctx->args, "prev")) {
 		opts->flags |= BLX_WATCH_PREV_VALUE;

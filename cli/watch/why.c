@@ -1,15 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* why: the latest changes of a path or a service, and who made them. */
-#include "audit.h"
-#include "changes.h"
-#include "ctx.h"
-#include "out.h"
-#include "records.h"
-#include "status.h"
+#include "cli.h"
 #include "watch.h"
-
-#include <inttypes.h>
-#include <string.h>
 
 #define PROGRESS_MS 100
 
@@ -204,11 +196,10 @@ static int why_show(struct ctx *ctx)
 		.pattern = what[0] == '/' ? what : "/:*/*",
 		.count_max = 20};
 	blx_error error = BLX_ERROR_INIT;
-	char fault[OPT_FAULT_SIZE];
 	int rv;
 
-	if (opt_number(&ctx->args, "count", 1, 10000, &search.count_max, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_number(ctx, "count", 1, 10000, &search.count_max) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = ctx_connect(ctx);
 	if (rv != EXIT_OK) {

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a verb needs. frame/verb.h says how a verb is declared. */
+#ifndef BLX_CLI_H
+#define BLX_CLI_H
+
+#include "ctx.h"
+#include "input.h"
+#include "out.h"
+#include "progress.h"
+#include "records.h"
+#include "status.h"
+#include "stopper.h"
+#include "utc.h"
+#include "verb.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#endif
