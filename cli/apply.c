@@ -286,7 +286,7 @@ static const struct opt opts_apply[] = {
 };
 
 const struct verb verb_apply = {"apply", NULL, "", 0, 0, VERB_MEMBER,
-	.summary = "make services, VMs and settings those of a file",
+	.summary = "apply the services, VMs and settings in a file",
 	.notes = "The file is JSON: {\"services\": {NAME: {FIELD: VALUE}}, \"vms\": ..., "
 		 "\"settings\":\n"
 		 "{NAME: VALUE}}. Prints the difference, and writes it in one transaction. Exit "

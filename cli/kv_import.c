@@ -188,7 +188,7 @@ static const struct opt opts_import[] = {
 };
 
 const struct verb verb_kv_import = {"kv", "import", "[FILE|-]", 0, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "write the values of an export, also of etcd or Consul",
+	.summary = "import the values of an export from blixard, etcd or Consul",
 	.notes = "Reads the output of \"kv export\", \"etcdctl get --prefix -w json\" or \"consul "
 		 "kv\n"
 		 "export\". Checks all of it first. Then writes it in batches, and overwrites "

@@ -372,10 +372,10 @@ static int vm_create(struct ctx *ctx)
 
 static const struct opt opts_runner_create[] = {
 	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
-	{"initrd", 0, "FILE", "its initial RAM disk"},
-	{"append", 0, "TEXT", "more words for the kernel's command line"},
-	{"memory", 0, "N", "MiB (512)"},
-	{"cpu", 0, "N", "thousandths of a processor; the guest gets whole ones (1000)"},
+	{"initrd", 0, "FILE", "initial RAM disk"},
+	{"append", 0, "TEXT", "extra arguments for the kernel's command line"},
+	{"memory", 0, "N", "memory in MiB (512)"},
+	{"cpu", 0, "N", "CPU in millicores; the guest gets whole cores (1000)"},
 	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
 	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
 	{"notify", 0, NULL, "the guest reports when it is ready"},

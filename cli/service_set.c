@@ -177,10 +177,9 @@ static int svc_set(struct ctx *ctx)
 
 static const struct opt opts_set[] = {
 	OPTS_DEFINE,
-	{"add", 0, NULL, "add the values of the constraints to those that it has"},
-	{"remove", 0, NULL, "remove the values of the constraints from those that it has"},
-	{"reset", 0, "FIELD[,FIELD ...]",
-		"command, constraints, or an option: back to its default"},
+	{"add", 0, NULL, "add the given values to the existing constraints"},
+	{"remove", 0, NULL, "remove the given values from the existing constraints"},
+	{"reset", 0, "FIELD[,FIELD ...]", "reset command, constraints or an option to its default"},
 	{0},
 };
 

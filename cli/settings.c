@@ -132,7 +132,7 @@ void settings_hint_unknown(const struct ctx *ctx, const char *name)
 		near_try(&near, settings_name(i));
 	}
 	meant = near_best(&near);
-	hint(ctx, "blixard: no member acts on %s: %s%s%s", name,
+	hint(ctx, "blixard: unknown setting \"%s\"; %s%s%s", name,
 		meant != NULL ? "did you mean " : "see config ls", meant != NULL ? meant : "",
 		meant != NULL ? "?" : "");
 }

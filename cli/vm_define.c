@@ -297,7 +297,7 @@ static const struct opt opts_vm_import[] = {
 };
 
 const struct verb verb_vm_import = {"vm", "import", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "define a VM by the runner that a node has",
+	.summary = "define a VM from its runner on a node",
 	.notes = "Takes the hash of the runner, and what it says of processors, memory and disks.\n"
 		 "Options come before that. The rest of an existing definition stays.\n",
 	.opts = opts_vm_import, .run = vm_import};

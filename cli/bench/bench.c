@@ -64,9 +64,9 @@ static int bench(struct ctx *ctx)
 }
 
 static const struct opt opts_bench[] = {
-	{"writers", 0, "N", "how many writes are under way at a time (64; fewer of large values)"},
+	{"writers", 0, "N", "number of writes in flight (64; fewer for large values)"},
 	{"size", 0, "BYTES", "length of each value (256)"},
-	{"duration", 0, "TIME", "how long (5s)"},
+	{"duration", 0, "TIME", "duration of the run (5s)"},
 	{"reads", 0, NULL, "measure linearizable reads instead of writes"},
 	{0},
 };

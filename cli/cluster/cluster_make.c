@@ -208,8 +208,8 @@ static const struct opt opts_init[] = {
 };
 
 const struct verb verb_cluster_init = {"cluster", "init", "[NAME=HOST:PORT#PIN ...]", 0,
-	VERB_WORDS_ANY, 0, .summary = "found a cluster: create a member's data directory",
-	.notes = "A sole founder needs no #PIN. For several, make a file for each with --bundle "
+	VERB_WORDS_ANY, 0, .summary = "bootstrap a cluster: create a member's data directory",
+	.notes = "A sole member needs no #PIN. For several, make a file for each with --bundle "
 		 "DIR,\n"
 		 "without pins, and run \"cluster init --from FILE\" on its host. Or run it on "
 		 "every\n"
@@ -489,7 +489,7 @@ static const struct opt opts_recover[] = {
 };
 
 const struct verb verb_recover = {"recover", NULL, "[NAME=HOST:PORT#PIN ...]", 0, VERB_WORDS_ANY, 0,
-	.summary = "found a new cluster after the loss of a majority",
+	.summary = "bootstrap a new cluster after the loss of a majority",
 	.notes = "All other members of the old cluster must be off, and stay off. If a majority "
 		 "of\n"
 		 "them runs, both clusters accept writes and run each service.\n"

@@ -176,7 +176,7 @@ static double longest_ms_of(const json_t *stall)
 
 int status_print_stalls(const struct ctx *ctx, const json_t *status)
 {
-	char first[BLX_NAME_SIZE + sizeof " STALLED BY"];
+	char first[BLX_NAME_SIZE + sizeof " EVENT LOOP STALLS"];
 	const char *const heads[] = {first, "OVER 1 MS", "LONGEST", "AT", "LONGEST CPU"};
 	const json_t *stalls = json_object_get(status, "loop_stalls");
 	struct out_table table;
@@ -189,7 +189,7 @@ int status_print_stalls(const struct ctx *ctx, const json_t *status)
 	if (!any) {
 		return EXIT_OK;
 	}
-	(void)snprintf(first, sizeof first, "%s STALLED BY", status_text(status, "name"));
+	(void)snprintf(first, sizeof first, "%s EVENT LOOP STALLS", status_text(status, "name"));
 	printf("\n");
 	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
 	for (i = 0; i < json_array_size(stalls); i++) {

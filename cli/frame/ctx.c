@@ -178,6 +178,12 @@ static int fail_connect(const struct ctx *ctx, const blx_error *error)
 
 	if (error->code == BLX_ECONNECT && opt_flag(&ctx->args, "dev")) {
 		hint(ctx, "start it with \"blixard node run --dev\"");
+	} else if (error->code == BLX_ECONNECT && ctx->credentials == NULL &&
+		   strchr(ctx->socket, '/') == NULL && strchr(ctx->socket, ':') != NULL) {
+		hint(ctx,
+			"--socket takes the path of a local socket; for a remote member, use "
+			"--socket tls://%s with --credentials FILE",
+			ctx->socket);
 	} else if (error->code == BLX_ECONNECT && ctx->credentials == NULL) {
 		hint(ctx, "start the member, or name its socket with --socket");
 	}

@@ -31,8 +31,8 @@
 	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \
 	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
 	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
-	{"cpu", 0, "N", "thousandths of a processor"}, \
-	{"memory", 0, "N", "MiB"}, \
+	{"cpu", 0, "N", "CPU in millicores"}, \
+	{"memory", 0, "N", "memory in MiB"}, \
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
@@ -40,14 +40,14 @@
 	OPTS_CONSTRAINTS
 #define OPT_WAIT {"wait", 0, NULL, "show progress and wait until this is done or has failed"}
 #define OPTS_VM \
-	{"cpu", 0, "N", "thousandths of a processor to reserve"}, \
-	{"memory", 0, "N", "MiB to reserve"}, \
+	{"cpu", 0, "N", "CPU to reserve, in millicores"}, \
+	{"memory", 0, "N", "memory to reserve, in MiB"}, \
 	{"config-hash", 0, "HASH", "only this runner may start (any)"}, \
 	{"disk", 0, "PATH[,shared|local]", "an image of the runner; once for each (local)"}, \
 	{"home", 0, "NODE", "the node that has the local disks"}, \
 	{"interface", 0, "KEY=VALUE[,...]", "addresses of a network interface; once for each"}, \
-	{"vsock-cid", 0, "N", "its address for vsock"}, \
-	{"cid-pool", 0, "POOL", "take that address from a pool"}, \
+	{"vsock-cid", 0, "N", "vsock address of the VM"}, \
+	{"cid-pool", 0, "POOL", "take the vsock address from a pool"}, \
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to shut down before it is killed (15s)"}, \

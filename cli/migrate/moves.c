@@ -140,7 +140,7 @@ static int node_drain(struct ctx *ctx)
 }
 
 static const struct opt opts_drain[] = {
-	{"deadline", 0, "DURATION", "stop the services that are still there then (none)"},
+	{"deadline", 0, "DURATION", "stop services that remain after this time (no deadline)"},
 	{"wait", 0, NULL, "wait until the node is empty"},
 	{0},
 };

@@ -36,7 +36,7 @@ static int guard(struct ctx *ctx)
 
 static const struct opt opts_guard[] = {
 	OPT_RUN_DIR,
-	{"kill", 0, NULL, "kill bound units that outlive their time to stop"},
+	{"kill", 0, NULL, "kill bound units that exceed their stop timeout"},
 	{"manager", 0, "user|user:UID", "service manager of the units (the system's)"},
 	{0},
 };

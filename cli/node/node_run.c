@@ -322,8 +322,7 @@ static int run_configured(struct run *run)
 	int rv;
 
 	if (config->http == NULL && (config->http_tokens != NULL || config->http_key != NULL)) {
-		return fail_usage(
-			run->ctx, "http-tokens and http-key need http, the address to listen at");
+		return fail_usage(run->ctx, "--http-tokens and --http-key require --http ADDRESS");
 	}
 	if (config->backup_dir == NULL &&
 		(config->backup_command != NULL || config->backup_every_ms != 0 ||
@@ -379,19 +378,20 @@ static const struct opt opts_run[] = {
 	{"config", 0, "FILE", "file of \"key = value\" lines; the keys are these options"},
 	{"data-dir", 0, "DIR", "data directory (/var/lib/blixard)"},
 	{"socket", 0, "PATH", "socket for clients, or none (/run/blixard/blixard.sock)"},
-	{"watermark", 0, "PATH", "reveals a restored data directory, or none (SOCKET.watermark)"},
+	{"watermark", 0, "PATH",
+		"file to detect a restored data directory, or none (SOCKET.watermark)"},
 	{"listen", 0, "HOST:PORT", "address to listen at, if the other members use another one"},
 	{"zone", 0, "ZONE", "where the member runs, such as eu/a; overrides \"node set\""},
 	{"election-timeout-ms", 0, "N", "20 to 60000, the same on all members (1000)"},
 	{"heartbeat-ms", 0, "N", "interval of heartbeats (a tenth of the election timeout)"},
 	{"log-bytes", 0, "N", "limit of the log's disk space (64 MiB, less on a small disk)"},
-	{"snapshot-bytes", 0, "N", "without --log-bytes: sets it to twice N"},
+	{"snapshot-bytes", 0, "N", "set --log-bytes to twice N, unless that is given"},
 	{"snapshot-entries", 0, "N", "log entries that trigger a snapshot (100000)"},
 	{"segment-bytes", 0, "N", "size of one log file (an eighth of the limit, at most 8 MiB)"},
 	{"backup-dir", 0, "DIR", "take backups on a schedule, into this directory"},
-	{"backup-every", 0, "TIME", "interval of these backups (60m)"},
-	{"backup-keep", 0, "N", "how many of them stay (24)"},
-	{"backup-command", 0, "COMMAND", "shell command that ships each; $1 is the file"},
+	{"backup-every", 0, "TIME", "interval between backups (60m)"},
+	{"backup-keep", 0, "N", "number of backups to keep (24)"},
+	{"backup-command", 0, "COMMAND", "shell command to run after each backup; $1 is the file"},
 	{"tls-dir", 0, "DIR", "directory of key.pem, ca.pem and crl.pem (the data directory)"},
 	{"insecure-transport", 0, NULL,
 		"allow connections without encryption, in trusted networks"},
@@ -405,11 +405,12 @@ static const struct opt opts_run[] = {
 	{"bus", 0, "ADDRESS", "bus address of the service manager, unix:path=..."},
 	{"guard", 0, "PATH", "the command that acts as guard and gate (this one)"},
 	{"agentd", 0, "PATH|none",
-		"socket of blixard-agentd (if there, and the member is not root)"},
+		"socket of blixard-agentd (used if it exists and the member is not root)"},
 	{"vm-socket", 0, "PATH", "socket of blixard-helper vm (" BLX_VM_SOCKET ")"},
 	{"logs-socket", 0, "PATH", "socket of blixard-helper logs (" BLX_LOGS_SOCKET ")"},
 	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
-	{"http-tokens", 0, "FILE", "tokens for more than probes: lines of TOKEN [CREDENTIALS]"},
+	{"http-tokens", 0, "FILE",
+		"bearer tokens for all routes but probes: lines of TOKEN [CREDENTIALS]"},
 	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},
 	{"log-level", 0, "error|warn|info|debug", "most detailed level to log (info)"},
 	{0},

@@ -248,8 +248,8 @@ static int place_plan(struct ctx *ctx)
 }
 
 static const struct opt opts_place[] = {
-	{"cpu", 0, "N", "thousandths of a processor"},
-	{"memory", 0, "N", "MiB"},
+	{"cpu", 0, "N", "CPU in millicores"},
+	{"memory", 0, "N", "memory in MiB"},
 	{"name", 0, "NAME", "service or machine to place; its current use does not count"},
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"},
 	{"strategy", 0, "least-allocated|bin-pack|first-fit",
@@ -381,8 +381,7 @@ static const struct opt opts_what_if[] = {
 };
 
 const struct verb verb_place_what_if = {"place", "what-if", "NODE ...", 1, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_SAME,
-	.summary = "show where everything on these nodes would go without them",
+	VERB_MEMBER | VERB_SAME, .summary = "show where the workloads of these nodes would move",
 	.notes = "Changes nothing. Exit 5: something fits on no node.\n", .opts = opts_what_if,
 	.run = place_what_if};
 

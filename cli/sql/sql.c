@@ -128,7 +128,8 @@ static int sql(struct ctx *ctx)
 
 const struct verb verb_sql = {"sql", NULL, "STATEMENT|- [PARAMETER ...]", 1, VERB_WORDS_ANY,
 	VERB_MEMBER, .summary = "read the store with SQL",
-	.notes = "One SELECT over kv(path, value, create_revision, revision, version), at one\n"
-		 "revision. The PARAMETERs are the texts for ?1, ?2 and so on. With -o json each\n"
-		 "row is one line.\n",
+	.notes =
+		"One SELECT over kv(path, value, create_revision, revision, version), at one\n"
+		"revision. The PARAMETERs are the strings for ?1, ?2 and so on. With -o json each\n"
+		"row is one line.\n",
 	.opts = opts_consistent, .run = sql};

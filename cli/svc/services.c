@@ -273,12 +273,11 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "node", blx_record_text(service, "node"));
 	out_table_add_field(&table, "unit", blx_record_text(service, "unit"));
 	out_table_add_field(&table, "manager", blx_record_text(service, "manager"));
-	out_table_add_field(
-		&table, "may run on", owner[0] != '\0' ? owner : "nowhere at the moment");
+	out_table_add_field(&table, "owner", owner[0] != '\0' ? owner : "none");
 	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));
-	out_table_add_field(&table, "epoch", text);
-	out_table_add_field(&table, "seen", blx_record_text(service, "seen"));
-	out_table_add_field(&table, "by", blx_record_text(service, "seen_node"));
+	out_table_add_field(&table, "fencing token", text);
+	out_table_add_field(&table, "unit state", blx_record_text(service, "seen"));
+	out_table_add_field(&table, "reported by", blx_record_text(service, "seen_node"));
 	out_table_add_field(&table, "migration", blx_record_text(service, "migration"));
 	(void)snprintf(text, sizeof text, "%" PRId64, failures);
 	out_table_add_field(&table, "failures", failures > 0 ? text : "");

@@ -105,13 +105,13 @@ static int token_create(struct ctx *ctx)
 
 static const struct opt opts_token[] = {
 	{"name", 0, "NAME", "name of the new member or client"},
-	{"role", 0, "voter|learner|client", "what it becomes (voter)"},
+	{"role", 0, "voter|learner|client", "role of the new member or client (voter)"},
 	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
 	{0},
 };
 
 const struct verb verb_token_create = {"token", "create", "", 0, 0, VERB_MEMBER,
-	.summary = "make a token, by which one member can join",
+	.summary = "create a token with which one member can join",
 	.notes = "Prints one word. Keep it secret until it is used. It works once.\n",
 	.opts = opts_token, .run = token_create};
 
@@ -145,7 +145,7 @@ static int client_enroll(struct ctx *ctx)
 
 static const struct opt opts_enroll[] = {
 	{"token", 0, "TOKEN|-", "a token by \"token create\"; -: read it from standard input"},
-	{"credentials", 0, "FILE", "the private file to make"},
+	{"credentials", 0, "FILE", "the credentials file to create"},
 	{0},
 };
 
@@ -187,12 +187,12 @@ static int client_rm(struct ctx *ctx)
 }
 
 const struct verb verb_client_rm = {"client", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "lock a client of another host out", .run = client_rm};
+	.summary = "revoke the access of a remote client", .run = client_rm};
 
 const struct verb verb_token_ls = {"token", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the tokens that are not used up", .opts = opts_consistent,
-	.run = record_verb_ls, .record = BLX_RECORD_TOKEN};
+	.summary = "list the unused tokens", .opts = opts_consistent, .run = record_verb_ls,
+	.record = BLX_RECORD_TOKEN};
 
 const struct verb verb_client_ls = {"client", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the clients of other hosts", .opts = opts_consistent,
-	.run = record_verb_ls, .record = BLX_RECORD_CLIENT};
+	.summary = "list the remote clients", .opts = opts_consistent, .run = record_verb_ls,
+	.record = BLX_RECORD_CLIENT};

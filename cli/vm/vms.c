@@ -87,8 +87,9 @@ static const struct opt opts_vm_start[] = {
 };
 
 const struct verb verb_vm_start = {"vm", "start", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "start a VM", .notes = "Exit 5: it is started already, or no node has room.\n",
-	.opts = opts_vm_start, .run = vm_start};
+	.summary = "start a VM",
+	.notes = "Exit 5: it is started already, or no node has capacity.\n", .opts = opts_vm_start,
+	.run = vm_start};
 
 static int vm_stop(struct ctx *ctx)
 {
@@ -155,7 +156,7 @@ static const struct opt opts_vm_migrate[] = {
 	{"live", 0, NULL, "fail unless the guest can keep running"},
 	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
 	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
-	{"replace", 0, NULL, "that copy may overwrite images that the target has"},
+	{"replace", 0, NULL, "let --copy-disks overwrite images on the target"},
 	{"bandwidth", 0, "N", "copy at most N MiB a second (no limit)"},
 	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
 	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},

@@ -36,7 +36,8 @@ static void constraint_text(
 	values_text(constraint, values, sizeof values);
 	switch ((enum blx__constraint_kind)constraint->kind) {
 	case BLX__CONSTRAINT_ON_NODE:
-		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "is none of: %s", values);
+		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
+			"is not among the allowed nodes: %s", values);
 		break;
 	case BLX__CONSTRAINT_NOT_ON_NODE:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "is one of: %s", values);
@@ -56,7 +57,7 @@ static void constraint_text(
 		break;
 	case BLX__CONSTRAINT_APART_FROM:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
-			"has on it what must be apart: of %s", values);
+			"runs a workload to keep apart from: %s", values);
 		break;
 	case BLX__CONSTRAINT_TOGETHER_WITH:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "has not on it all of: %s", values);

@@ -164,6 +164,7 @@ json err '.error.message == "unknown option --nope"'
 run 1 kv get /x && no_out
 err "blixard: kv get /x: cannot connect: connect unix:$dir/none.sock: No such file or directory; is the member"
 err 'start the member, or name its socket with --socket'
+run 1 kv get /x --socket 127.0.0.1:1 && err 'use --socket tls://127.0.0.1:1 with --credentials'
 run 1 config get quota.keys && err 'config get quota.keys: cannot connect: '
 # Options of all verbs stand before or behind; the last one counts.
 run 1 -o json kv get /x && json err '.error.name == "BLX_ECONNECT"'

@@ -84,7 +84,7 @@ class Dev(unittest.TestCase):
                                                           "tls-dir", "agentd", "vm-socket", "http-key"))):
             self.assertIn(f"--dev excludes {option[0]},", self.run_with("node", "run", "--dev", *option, code=2))
         self.assertIn("--log-level", self.run_with("node", "run", "--dev", "--log-level", "loud", code=2))
-        self.assertIn("need http", self.run_with("node", "run", "--dev", "--http-tokens", path, code=2))
+        self.assertIn("require --http", self.run_with("node", "run", "--dev", "--http-tokens", path, code=2))
         for option in ("--socket", "--credentials"):
             self.assertIn(f"--dev and {option}", self.ask("kv", "get", "/a", option, path, code=2))
         self.assertIn("does not apply", self.run_with("--dev", "node", "key", code=2))

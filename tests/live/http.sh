@@ -19,7 +19,7 @@ echo "-- a member does not start with options that would give secrets away"
 start() { timeout 20 "$BLIXARD" node run --data-dir "$dir/a" --socket none "$@"; }
 expect 2 "needs --http-key" start --http 192.0.2.1:7480
 expect 2 "HOST:PORT" start --http 7480
-expect 2 "need http" start --http-tokens "$dir/tokens"
+expect 2 "require --http" start --http-tokens "$dir/tokens"
 install -m 644 "$dir/tokens" "$dir/open"
 expect 2 "mode 600" start --http "$a" --http-tokens "$dir/open"
 expect 2 "cert:1: a line has" start --http "$a" --http-tokens "$dir/cert"

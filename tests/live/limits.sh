@@ -69,4 +69,4 @@ expect 0 "limit of the number of keys" on a config ls
 [ "$(on a config ls -o json | jq -r '.["quota.keys"].value')" = 4 ] || fail "config ls as JSON"
 expect 0 "revision" on a config unset quota.keys
 expect 0 "" on a kv put /many/more 1
-expect 0 "no member acts on colour" on a config set colour blue
+expect 0 'unknown setting "colour"' on a config set colour blue

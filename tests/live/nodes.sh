@@ -157,7 +157,7 @@ expect 0 "done" on "$asked" --timeout 20s cluster remove "$still"
 has_no_node() { ! on "$asked" node show "$1" --consistent; }
 until_true 10 has_no_node "$still"
 expect 4 "not found" on "$asked" reservation show r --consistent
-expect 5 "none of: $still" on "$asked" place plan --on "$still"
+expect 5 "allowed nodes: $still" on "$asked" place plan --on "$still"
 sleep 2 # it goes on running, and must not come back
 expect 4 "not found" on "$asked" node show "$still" --consistent
 echo "ok"

@@ -56,7 +56,7 @@ expect 0 "n1: does not fit" on a place explain --cpu 2000
 expect 5 "has 1000 of cpu left, 2000 needed" on a place why-not n1 --cpu 2000
 expect 5 "No suitable nodes available" on a place plan --cpu 5000
 expect 5 "fewest reasons against n1" on a place plan --cpu 5000 --memory 9000
-expect 5 "none of: elsewhere" on a place plan --on elsewhere
+expect 5 "allowed nodes: elsewhere" on a place plan --on elsewhere
 expect 2 "KEY=N" on a place plan --max-per-node g
 expect 4 "there is no node n9" on a place why-not n9
 [ "$(on b place explain --cpu 3500 -o json | jq -c '[.node, [.nodes[] | select(.fits | not) | .node]]')" = \

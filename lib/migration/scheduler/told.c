@@ -95,7 +95,7 @@ static bool tell_owner(
 	PRE(!is(before->owner, now->owner));
 
 	if (now->owner[0] == '\0') {
-		return tell(pair, "service %s is taken from %s%s%s", pair->name, before->owner,
+		return tell(pair, "service %s is unassigned from %s%s%s", pair->name, before->owner,
 			why[0] != '\0' ? ": " : "", why);
 	}
 	if (before->owner[0] == '\0') {

@@ -107,12 +107,13 @@ static int read_texts(const struct read *read, const json_t *json, char *to, siz
 	size_t i;
 
 	if (!json_is_array(json) || json_array_size(json) > (size_t)read->field->max) {
-		return fail(read, "a list of texts, not too long");
+		return fail(read, "a list of strings, within the limit of items");
 	}
 	for (i = 0; i < json_array_size(json); i++) {
 		if (!text_take(json_array_get(json, i), to + i * read->field->size,
 			    read->field->size)) {
-			return fail(read, "a list of texts, none of them too long");
+			return fail(
+				read, "a list of strings only, each within the limit of length");
 		}
 	}
 	*count = json_array_size(json);

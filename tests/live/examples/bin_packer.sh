@@ -24,7 +24,7 @@ diff -u - "$dir/packed" <<-'END'
 	  fast: has 2048 MiB of memory left, 3072 needed
 	web -> big
 	  big: fits, score -87500
-	  fast: has on it what must be apart: of db
+	  fast: runs a workload to keep apart from: db
 	cache -> fast
 	  big: fits, score -78125
 	  fast: fits, score -18750

@@ -211,10 +211,12 @@ Test(place, constraints_on_the_node_itself, .init = begin, .fini = end)
 	cr_assert_str_eq(place(), "c");
 	want(BLX__CONSTRAINT_LABEL_IN, "disk", "tape", 0);
 	want(BLX__CONSTRAINT_ON_NODE, "", "nowhere", 0);
-	cr_assert_str_eq(place(),
-		"a: its label disk is \"ssd\", and not one of: tape; is none of: nowhere. "
-		"b: its label disk is \"hdd\", and not one of: tape; is none of: nowhere. "
-		"c: its label disk is \"\", and not one of: tape; is none of: nowhere.");
+	cr_assert_str_eq(place(), "a: its label disk is \"ssd\", and not one of: tape; is not "
+				  "among the allowed nodes: nowhere. "
+				  "b: its label disk is \"hdd\", and not one of: tape; is not "
+				  "among the allowed nodes: nowhere. "
+				  "c: its label disk is \"\", and not one of: tape; is not among "
+				  "the allowed nodes: nowhere.");
 }
 
 Test(place, taints_repel_unless_they_are_tolerated, .init = begin, .fini = end)

@@ -75,7 +75,7 @@ Test(told, where_a_service_goes_and_why)
 		"service web goes from n1 to n2, token 9: n1 was lost");
 	cr_assert_str_eq(told(":services/web", SERVICE(",\"owner\":\"n1\""),
 				 SERVICE(",\"detail\":\"its node is drained\"")),
-		"service web is taken from n1: its node is drained");
+		"service web is unassigned from n1: its node is drained");
 	cr_assert_str_eq(
 		told(":services/web", SERVICE(""), SERVICE(",\"owner\":\"n3\",\"epoch\":12")),
 		"service web is given to n3, token 12");

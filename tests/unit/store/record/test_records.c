@@ -153,7 +153,7 @@ Test(records, what_is_known_must_be_right)
 		{BLX_RECORD_SERVICE, "{\"constraints\":[{\"kind\":\"node\",\"nodes\":[]}]}",
 			"unknown field \"nodes\""},
 		{BLX_RECORD_SERVICE, "{\"constraints\":{}}", "a list of objects"},
-		{BLX_RECORD_HOST, "{\"capabilities\":\"kvm\"}", "a list of texts"},
+		{BLX_RECORD_HOST, "{\"capabilities\":\"kvm\"}", "a list of strings"},
 		{BLX_RECORD_HOST, "{\"labels\":[]}", "an object of texts"},
 		{BLX_RECORD_HOST, "{\"labels\":{\"a\":5}}", "an object of texts"},
 		{BLX_RECORD_VM, "{\"networks\":[{\"vlan\":4095}]}", "from 0 to 4094"},
