@@ -26,3 +26,8 @@ foreach name, like : {
       like],
     depends: member_libs + [lib_raft_sim, fixtures['one']], suite: ['walk', 'all'], timeout: 600)
 endforeach
+if with_cli
+  test('tidy-walk-verb', python,
+    args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), 'verb'],
+    depends: blixard_exe, suite: ['walk', 'all'], timeout: 120)
+endif

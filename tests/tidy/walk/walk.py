@@ -12,8 +12,9 @@ edits. NAME.c is a test that fails without them. The walk fails if
 It compiles only what depends on the edits, with the flags of the build, and takes the rest from
 the build's archives.
 
-usage: walk.py ROOT BUILD NAME LIKE
+usage: walk.py ROOT BUILD NAME [LIKE]
 LIKE is a test program of the build, relative to tests/, that is linked as this test must be.
+Without LIKE, the edits are in at most two files of the command, and NAME.sh tests that.
 """
 import concurrent.futures
 import fnmatch
@@ -27,7 +28,8 @@ import sys
 import tempfile
 
 FILES_MAX = 3
-COPIED = ("include", "lib", "tests/support", "tests/unit")
+COMMAND_FILES_MAX = 2
+COPIED = ("cli", "include", "lib", "tests/support", "tests/unit")
 
 
 def fail(text):
@@ -165,21 +167,39 @@ def make_test(build, name, like, touched, changed):
     return program
 
 
+def make_command(build, touched):
+    """Builds the command, and returns its path."""
+    program = os.path.join(build.tree, "blixard")
+    words = shlex.split(ninja(build.build, "commands", "-s", "cli/blixard"))
+    for at, word in enumerate(words):
+        if build.deps.get(word, set()) & touched:
+            source = build.name(build.commands[word][-1])
+            words[at] = build.compile(word, os.path.join(build.tree, source))
+    words[words.index("-o") + 1] = program
+    subprocess.run([*words, f"-Wl,-rpath,{build.build}/lib"], check=True, cwd=build.build)
+    return program
+
+
 def main():
-    root, build, name, like = sys.argv[1:]
+    root, build, name, *like = sys.argv[1:]
+    files_max = FILES_MAX if like else COMMAND_FILES_MAX
     root, build = os.path.realpath(root), os.path.realpath(build)
     row, edits = read_edits(os.path.join(root, "tests/tidy/walk", name + ".txt"))
     touched = {where for where, _, _, _ in edits}
     print(f"{row}: {len(touched)} files: {', '.join(sorted(touched))}")
-    if len(touched) > FILES_MAX:
-        fail(f"more than {FILES_MAX} files")
+    if len(touched) > files_max:
+        fail(f"more than {files_max} files")
     check_guide(root, row, touched)
     with tempfile.TemporaryDirectory(prefix="blx-walk-") as tree:
         for folder in COPIED:
             shutil.copytree(os.path.join(root, folder), os.path.join(tree, folder))
         changed = {change[0] for change in edits if not edit(tree, *change)}
-        program = make_test(Build(root, build, tree), name, "tests/" + like, touched, changed)
-        sys.exit(subprocess.run([program], check=False).returncode)
+        if like:
+            test = [make_test(Build(root, build, tree), name, "tests/" + like[0], touched, changed)]
+        else:
+            test = [os.path.join(root, "tests/tidy/walk", name + ".sh"),
+                    make_command(Build(root, build, tree), touched)]
+        sys.exit(subprocess.run(test, check=False).returncode)
 
 
 main()
