@@ -8,7 +8,8 @@ reference_sources = [reference_examples, files('tools/blocks.py', 'tools/referen
 made_manual = custom_target('manual', input: api_json, output: ['man3', 'man5', 'man7'],
   command: [python3, files('tools/man.py'), meson.project_source_root(), '@INPUT@', '@OUTDIR@'],
   depend_files: [reference_sources, files('consistency.md', 'format-disk.md', 'format-wire.md',
-    'migration.md', 'overview.md', 'security.md', 'services.md')],
+    'migration.md', 'overview.md', 'security.md', 'services.md', 'tls.md', 'access.md',
+    'privileges.md', 'glossary.md')],
   build_by_default: get_option('man') or with_tests, install: get_option('man'),
   install_dir: [get_option('mandir'), get_option('mandir'), get_option('mandir')],
   install_tag: 'man')

@@ -14,11 +14,15 @@ import blocks
 import reference
 
 GUIDES = {
-    "overview.md": ("blixard", "7", "parts, words and names of a cluster"),
+    "overview.md": ("blixard", "7", "the parts and the paths of a cluster"),
     "consistency.md": ("blixard-consistency", "7", "what reads and writes promise"),
     "services.md": ("blixard-services", "7", "systemd units that the cluster keeps running"),
     "migration.md": ("blixard-migration", "7", "how services and VMs move"),
-    "security.md": ("blixard-security", "7", "keys, privileges and access rules"),
+    "security.md": ("blixard-security", "7", "the threat model"),
+    "tls.md": ("blixard-tls", "7", "keys, certificates and tokens"),
+    "access.md": ("blixard-access", "7", "access rules and audit"),
+    "privileges.md": ("blixard-privileges", "7", "what runs as root, and allowed units"),
+    "glossary.md": ("blixard-glossary", "7", "the words of this project"),
     "format-disk.md": ("blixard-disk", "5", "the files of a member"),
     "format-wire.md": ("blixard-wire", "5", "the protocol of members and clients"),
 }

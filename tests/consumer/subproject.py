@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Configures a program that builds the library with itself, as README.md says.
+"""Configures a program that builds the library with itself, as docs/install.md says.
 
     subproject.py SOURCE_ROOT COMPILER...
 

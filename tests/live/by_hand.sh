@@ -1,20 +1,19 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The commands of the README's "By hand", pasted: they are run as they stand there, but for the
-# build, the place of the files, the ports and the background jobs, whose pids are kept.
+# The commands of "By hand" in docs/install.md, pasted: they are run as they stand there, but for
+# the place of the files, the ports and the background jobs, whose pids are kept.
 . "$(dirname "$0")/lib.sh"
-readme=$(dirname "$0")/../../README.md
+page=$(dirname "$0")/../../docs/install.md
 
 first=$(port)
 second=$(port)
 third=$(port)
 # Only the first block: later ones install things on this host.
-awk '/^By hand/ { found = 1 } found && /^    / { print; inside = 1; next } inside { exit }' "$readme" |
-	sed -e '/meson setup/d' \
-	-e "s|/tmp/|$dir/|g" -e "s|^    b=.*|b=$BLIXARD|" -e "s|:7401|:$first|" \
+awk '/^By hand/ { found = 1 } found && /^    / { print; inside = 1; next } inside { exit }' "$page" |
+	sed -e "s|/tmp/|$dir/|g" -e "s|^    b=.*|b=$BLIXARD|" -e "s|:7401|:$first|" \
 	-e "s|:7402|:$second|" -e "s|:7403|:$third|" -e "s|& done\$|>>$dir/run.log 2>\&1 \& pids+=(\$!); done|" \
 	>"$dir/pasted"
-[ "$(wc -l <"$dir/pasted")" -ge 7 ] || fail "the README has no such commands: $(cat "$dir/pasted")"
+[ "$(wc -l <"$dir/pasted")" -ge 7 ] || fail "docs/install.md has no such commands: $(cat "$dir/pasted")"
 set +u
 . "$dir/pasted" >"$dir/out" 2>&1 || fail "pasted: $(cat "$dir/out" "$dir/run.log")"
 set -u

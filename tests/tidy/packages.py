@@ -21,7 +21,7 @@ NAMES = {
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
-LISTS = (("debian/control", "scripts/deps", "README.md"), ("packaging/rpm/libblixard.spec",),
+LISTS = (("debian/control", "scripts/deps", "docs/install.md"), ("packaging/rpm/libblixard.spec",),
          ("nix/package.nix",), ("packaging/alpine/APKBUILD",))
 VERSIONS = {
     "debian/changelog": "libblixard ({})",
