@@ -8,8 +8,6 @@ import time
 from cluster import Fault, until
 from network import Network, own_namespace
 
-TIMES = 7  # in a round; three rounds make 21
-
 
 def ways(cluster, network):
     """By name: how the leader goes, and how it comes back."""
@@ -57,7 +55,7 @@ def run(bench):
     with network_if_possible() as network, bench.clusters(network) as clusters:
         for cluster in clusters:
             cluster.wait_serving()
-        for _ in range(TIMES):
+        for _ in range(7 if bench.ms >= 2000 else 3):
             for ways_now in zip(*(ways(cluster, network) for cluster in clusters)):
                 bench.add_each(f"no put is answered after the leader is {ways_now[0][0]}", "ms",
                                {cluster.title: outage_ms(bench, cluster, go, come_back)

@@ -16,5 +16,5 @@ def run(bench):
         for cluster, (cpu_us, switches) in zip(clusters, before):
             cpu[cluster.title] = (cluster.cpu_us() - cpu_us) / seconds / 1e4
             wakes[cluster.title] = (cluster.switches() - switches) / seconds
-        bench.add_each("processor time of three idle members", "% of a core", cpu)
+        bench.add_each("CPU time of three idle members", "% of a core", cpu)
         bench.add_each("wake-ups of three idle members", "per s", wakes)
