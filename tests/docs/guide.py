@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""guide.py GUIDE BUILD: runs the blocks of the guide, with the build's library and command.
+"""guide.py PAGE BUILD: runs the guide or the README, with the build's library and command.
 
-The blocks of C make the program. Those of the shell run in one bash, and each command must succeed.
+The blocks of C make the program. Those of the shell, and indented lines, run in one bash, and each
+command must succeed. Not so scripts/test, which runs this, and scripts/demo, which live-demo runs.
 Each line of a block of text must be printed, in order, though perhaps with other numbers.
-Only the ports differ from the guide.
+Only the ports and /tmp differ from the page.
 """
 import contextlib
 import os
@@ -19,6 +20,7 @@ sys.dont_write_bytecode = True
 import common
 
 guide = pathlib.Path(sys.argv[1]).resolve()
+root = pathlib.Path(__file__).resolve().parents[2]
 text = guide.read_text()
 build = pathlib.Path(sys.argv[2]).resolve()
 
@@ -28,17 +30,20 @@ def blocks(kind):
 
 
 def run(work):
-    script = blocks("sh")
-    for number, address in enumerate(common.free_addresses(3), 1):
+    indented = re.findall(r"(?m)^    (?!scripts/(?:demo|test) )(.*\n)", text)
+    script = (blocks("sh") + "".join(indented)).replace("/tmp/", f"{work}/")
+    for number, address in enumerate(common.free_addresses(4)):
         script = script.replace(f"127.0.0.1:740{number} ", address + " ")
         script = script.replace(f"127.0.0.1:740{number}\n", address + "\n")
     env = {name: value for name, value in os.environ.items() if not name.startswith("BLIXARD_")}
-    env.update(PATH=f"{build}/cli:{env['PATH']}", PKG_CONFIG_PATH=str(work),
+    env.update(PATH=f"{build}/cli:{env['PATH']}", PKG_CONFIG_PATH=str(work), TMPDIR=str(work),
                LD_LIBRARY_PATH=f"{build}/lib")
     (work / "libblixard.pc").write_text(
         f"Name: libblixard\nDescription: not installed\nVersion: 0\n"
-        f"Cflags: -I{guide.parents[1]}/include\nLibs: -L{build}/lib -lblixard\n")
-    (work / "tickets.c").write_text(blocks("c"))
+        f"Cflags: -I{root}/include\nLibs: -L{build}/lib -lblixard\n")
+    (work / "build-demo").symlink_to(build)
+    source = re.search(r"(?m)^cc .* (\w+\.c) ", script)[1]
+    (work / source).write_text(blocks("c").replace("/tmp/", f"{work}/"))
     with open(work / "printed", "w") as printed:
         shell = subprocess.Popen(["bash", "-ec", script], cwd=work, env=env, stdout=printed,
                                  stderr=printed, start_new_session=True)

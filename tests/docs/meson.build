@@ -17,6 +17,19 @@ test('docs-formats', python3, args: [files('formats.py'), docs_root, blixard_exe
 test('docs-guide', python3,
   args: [files('guide.py', '../../docs/guide.md'), meson.project_build_root()],
   depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
+test('docs-readme', python3,
+  args: [files('guide.py', '../../README.md'), meson.project_build_root()],
+  depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
+test('docs-limits', python3, args: [files('limits.py'), docs_root], suite: 'docs')
+test('docs-benchmarks', python3, args: [files('../../bench/publish'), '--check'], suite: 'docs')
+# The hosts boot the Debian that scripts/deps has installed.
+if dep_systemd.found() and import('fs').is_dir(docs_root / 'build-tools' / 'debian')
+  foreach name, arguments : {'recipes': [], 'recipes-upgrade': ['3565d22b']}
+    test('docs-' + name, find_program('recipes.sh'), args: arguments,
+      env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+      depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 1200)
+  endforeach
+endif
 if doxygen.found()
   test('docs-html', python3,
     args: [files('../../docs/tools/doxygen.py'), docs_root, api_json,

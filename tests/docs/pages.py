@@ -4,6 +4,7 @@
 
 That holds for functions, constants, verbs, options, manual pages and links. The manual has a page
 for each function, and formats without a warning. The pictures are those that the scripts draw.
+The links of docs/ also work when it is installed. The pages for newcomers stay short.
 """
 import json
 import pathlib
@@ -72,11 +73,16 @@ def names(path):
         if name not in known:
             yield f"{path}: {name} does not exist"
     # Other guides also name variables of the environment, and fields of the log.
-    if path.name in ("coming-from.md", "original-design.md", "consistency.md"):
+    if path.name in ("coming-from.md", "consistency.md"):
         yield from (f"{path}: {name} does not exist"
                     for name in re.findall(r"\bBLX_\w+", text) if name not in known)
     for line in re.findall(r"`blixard\s+([a-z][^`]*)`", text):
         yield from (f"{path}: blixard {line}: {fault}" for fault in command(line.split()))
+
+
+def is_installed(path):
+    path, folder = path.resolve(), docs.resolve()
+    return folder in path.parents and not {folder / "man", folder / "tools"} & {path, *path.parents}
 
 
 def links(path):
@@ -84,6 +90,8 @@ def links(path):
         target = path.parent / file if file else path
         if not target.exists():
             yield f"{path}: {file} does not exist"
+        elif is_installed(path) and not is_installed(target):
+            yield f"{path}: {file} is not installed; name it without a link"
         elif anchor:
             titles = re.findall(r"(?m)^#+ (.*)", target.read_text())
             if anchor not in [re.sub(r"[^\w -]", "", title).lower().replace(" ", "-")
@@ -97,6 +105,18 @@ def index():
                 if f"({path.relative_to(docs)})" not in text and path.name != "README.md")
 
 
+def sizes():
+    readme = (root / "README.md").stat().st_size
+    if readme > 5500:
+        yield f"README.md has {readme} bytes; move details to docs/"
+    for title in ("Embed a member", "Run a site"):
+        section = (docs / "README.md").read_text().split(f"## {title}\n")[1].split("\n## ")[0]
+        size = readme + sum((docs / file).stat().st_size
+                            for file in re.findall(r"\]\((\S+\.md)\)", section))
+        if size >= 35000:
+            yield f'docs/README.md: the pages of "{title}" have {size} bytes with README.md'
+
+
 def pictures():
     with tempfile.TemporaryDirectory() as work:
         for script in ("guide-pictures", "region-pictures"):
@@ -106,6 +126,7 @@ def pictures():
                 yield f"docs/pictures/{path.name} is not what its script draws"
 
 
-common.finish([*manual(), *warnings(), *index(), *pictures(),
-               *(fault for path in [*guides, root / "ARCHITECTURE.md"]
+common.finish([*manual(), *warnings(), *index(), *sizes(), *pictures(),
+               *(fault for path in [*guides, root / "ARCHITECTURE.md", root / "README.md",
+                                    root / "CHANGELOG.md"]
                  for check in (names, links) for fault in check(path))])
