@@ -4,13 +4,14 @@
 fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
   'token', 'txnfile', 'wal', 'wire']
-fuzz_sources = files('fuzz_disk.c', 'fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c', '../unit/cluster/wal/fake.c',
+fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
+  '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
   '../../cli/node/config.c', '../../cli/frame/near.c', '../../cli/frame/opt.c', '../../cli/txn_file.c',
   '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/shell/words.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
+fuzz_layers = [lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
   lib_host, lib_service, lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
   lib_net, lib_raft, lib_sql, lib_snapshot, lib_wal, lib_watch,
   lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,

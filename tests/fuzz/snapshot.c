@@ -16,7 +16,7 @@
 #include "cluster/snapshot/snapshot.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
-#include "fuzz_disk.h"
+#include "unit/cluster/wal/fake.h"
 #include "fuzz_txn.h"
 #include "store/kv/path.h"
 #include "store/machine/machine.h"
@@ -322,14 +322,16 @@ static int write_file(const struct blx__snapshot_ctl *ctl, const struct input *i
 /* Each change is varint distance to the last one, u8 what to add. */
 static void change_bytes(struct fake *fake, struct blx__reader changes)
 {
-	size_t len;
-	uint8_t *data = fake_bytes(fake, PATH, &len);
+	size_t len = 0;
+	uint8_t *data = fake_read(fake, PATH, &len);
 	uint64_t at = 0;
 
 	while (data != NULL && blx__reader_ok(&changes) && blx__reader_left(&changes) > 0) {
 		at += blx__get_varint(&changes) % len;
 		data[at % len] += blx__get_u8(&changes);
 	}
+	fake_write(fake, PATH, data, len, 0);
+	free(data);
 }
 
 /* ---- the run ---- */
@@ -379,7 +381,7 @@ static void load(struct fake *fake, const struct input *input, uint8_t fail_at)
 {
 	const atomic_bool cancel = (input->flags & CANCELS) != 0;
 	struct blx__snapshot_ctl ctl = {
-		.files = &fake->files, .cancel = &cancel, .run_two = run_in_turn};
+		.files = fake->env.files, .cancel = &cancel, .run_two = run_in_turn};
 	struct blx__snapshot_info info = {.size = 0};
 	struct blx__image *image;
 	blx_error error = BLX_ERROR_INIT;
@@ -390,9 +392,9 @@ static void load(struct fake *fake, const struct input *input, uint8_t fail_at)
 		blx__snapshot_crc(PATH, &ctl, &size, &crc, NULL) == 0) {
 		ctl.written_crc = &crc;
 	}
-	fuzz_disk_fail(fake, fail_at);
+	fake_fail_any(fake, fail_at);
 	if ((input->flags & INSPECTS) != 0) {
-		(void)blx__snapshot_inspect(&fake->files, PATH, &info, &error);
+		(void)blx__snapshot_inspect(fake->env.files, PATH, &info, &error);
 		blx__snapshot_info_finish(&info);
 		return;
 	}
@@ -418,7 +420,7 @@ static void run(const uint8_t *data, size_t len)
 
 	input_get(&reader, &input);
 	fake_init(&fake, 1);
-	ctl = (struct blx__snapshot_ctl){.files = &fake.files};
+	ctl = (struct blx__snapshot_ctl){.files = fake.env.files};
 	if (write_file(&ctl, &input) == 0) {
 		change_bytes(&fake, input.changes);
 		load(&fake, &input, fail_at);

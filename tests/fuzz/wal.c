@@ -16,13 +16,13 @@
 #include "cluster/wal/wal.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
-#include "fuzz_disk.h"
+#include "unit/cluster/wal/fake.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define DIR          "/wal"
+#define DIR          FAKE_DIR
 #define MARK         DIR "/" BLX__WAL_MARK_NAME
 #define GROUPS       2
 #define SEGMENT_SIZE 65536
@@ -137,23 +137,27 @@ static void seal_all(struct fake *fake)
 {
 	struct chain chain = {0};
 	bool is_first = true;
-	size_t len;
-	uint8_t *data = fake_bytes(fake, MARK, &len);
+	size_t len = 0;
+	uint8_t *data = fake_read(fake, MARK, &len);
 	uint64_t seq;
+	size_t at;
 
-	for (; data != NULL && len >= BLX__WAL_BLOCK; len -= BLX__WAL_BLOCK) {
-		blx__store_u32(data + MARK_CRC, blx__crc32c(0, data, MARK_CRC));
-		data += BLX__WAL_BLOCK;
+	for (at = 0; at + BLX__WAL_BLOCK <= len; at += BLX__WAL_BLOCK) {
+		blx__store_u32(data + at + MARK_CRC, blx__crc32c(0, data + at, MARK_CRC));
 	}
+	fake_write(fake, MARK, data, len, 0);
+	free(data);
 	for (seq = 1; seq <= FILES_MAX; seq++) {
 		char path[64];
 
 		segment_path(seq, path);
-		data = fake_bytes(fake, path, &len);
+		data = fake_read(fake, path, &len);
 		if (data != NULL && len > 0 && data[0] != 0) {
 			seal_segment(data, len, is_first, &chain);
+			fake_write(fake, path, data, len, 0);
 			is_first = false;
 		}
+		free(data);
 	}
 }
 
@@ -166,19 +170,21 @@ static void write_file(struct fake *fake, const char *path, struct blx__reader *
 	struct blx__file *file;
 	uint64_t i;
 
-	if (fake->files.ops->open(&fake->files, path, BLX__OPEN_CREATE, &file, NULL) != 0) {
+	if (fake->env.files->ops->open(fake->env.files, path, BLX__OPEN_CREATE, &file, NULL) != 0) {
 		fuzz_fail(__FILE__, __LINE__, "a file in memory can be made");
 	}
 	for (i = 0; i < blocks; i++) {
 		size_t len = 0;
 		const uint8_t *bytes = blx__get_bytes(reader, BLX__WAL_BLOCK, &len);
 
-		(void)fake->files.ops->write(file, zeros, BLX__WAL_BLOCK, i * BLX__WAL_BLOCK, NULL);
+		(void)fake->env.files->ops->write(
+			file, zeros, BLX__WAL_BLOCK, i * BLX__WAL_BLOCK, NULL);
 		if (bytes != NULL && len > 0) {
-			(void)fake->files.ops->write(file, bytes, len, i * BLX__WAL_BLOCK, NULL);
+			(void)fake->env.files->ops->write(
+				file, bytes, len, i * BLX__WAL_BLOCK, NULL);
 		}
 	}
-	fake->files.ops->close(file);
+	fake->env.files->ops->close(file);
 }
 
 static void write_files(struct fake *fake, struct blx__reader *reader, unsigned flags)
@@ -277,7 +283,7 @@ static void scavenge(struct fake *fake)
 	size_t i;
 
 	memset(&log, 0, sizeof log);
-	(void)blx__wal_scavenge(&fake->files, DIR, &log, NULL);
+	(void)blx__wal_scavenge(fake->env.files, DIR, &log, NULL);
 	for (i = 0; i < log.groups[0].count; i++) {
 		FUZZ_ALWAYS(log.groups[0].entries[i].index < log.groups[0].next);
 		FUZZ_ALWAYS(i == 0 ||
@@ -301,7 +307,7 @@ static void run(const uint8_t *data, size_t len)
 		seal_all(&fake);
 	}
 	scavenge(&fake);
-	fuzz_disk_fail(&fake, fail_at);
+	fake_fail_any(&fake, fail_at);
 	if (wal_open(&fake, (flags & CREATES) != 0, &wal, &error) == 0) {
 		write_and_open_again(&fake, wal);
 	} else {
@@ -323,7 +329,7 @@ static void put_file(struct blx__buf *buf, struct fake *fake, uint64_t number)
 	if (number > 0) {
 		segment_path(number, path);
 	}
-	data = fake_bytes(fake, path, &len);
+	data = fake_read(fake, path, &len);
 	if (data == NULL) {
 		return;
 	}
@@ -346,6 +352,7 @@ static void put_file(struct blx__buf *buf, struct fake *fake, uint64_t number)
 		}
 		blx__put_bytes(buf, block, used);
 	}
+	free(data);
 }
 
 static void seed_files(const char *name, struct fake *fake, uint8_t flags, uint8_t fail_at)

@@ -40,49 +40,7 @@ struct blx__listener {
 	void *data;
 };
 
-static struct pipe_net *net_of(struct blx__env *env)
-{
-	return env->impl;
-}
-
-/* ---- the env ---- */
-
-static uint64_t on_mono_ns(struct blx__env *env)
-{
-	return net_of(env)->now_ns;
-}
-
-static int64_t on_wall_ms(struct blx__env *env)
-{
-	return (int64_t)(net_of(env)->now_ns / 1000000);
-}
-
-static uint64_t on_random_u64(struct blx__env *env)
-{
-	return blx__rng_u64(&net_of(env)->rng);
-}
-
-static int on_timer_start(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns)
-{
-	struct pipe_net *net = net_of(env);
-
-	blx__heap_remove(&net->timers, &timer->item);
-	return blx__heap_insert(&net->timers, &timer->item, net->now_ns + delay_ns) ? 0
-										    : BLX_ENOMEM;
-}
-
-static void on_timer_stop(struct blx__env *env, struct blx__timer *timer)
-{
-	blx__heap_remove(&net_of(env)->timers, &timer->item);
-}
-
-static void on_post(struct blx__env *env, struct blx__post *post)
-{
-	if (!post->queued) {
-		post->queued = true;
-		blx__list_push_back(&net_of(env)->posts, &post->link);
-	}
-}
+/* ---- jobs ---- */
 
 static void on_work_done(struct blx__post *post)
 {
@@ -103,16 +61,6 @@ static void on_submit(struct blx__env *env, enum blx__queue queue, struct blx__w
 	blx__post_init(post, on_work_done, work);
 	blx__env_post(env, post);
 }
-
-static const struct blx__env_ops env_ops = {
-	.mono_ns = on_mono_ns,
-	.wall_ms = on_wall_ms,
-	.random_u64 = on_random_u64,
-	.timer_start = on_timer_start,
-	.timer_stop = on_timer_stop,
-	.post = on_post,
-	.submit = on_submit,
-};
 
 /* ---- streams ---- */
 
@@ -250,7 +198,7 @@ static size_t piece_of(struct pipe_net *net, size_t len)
 {
 	size_t most = net->piece_max == 0 || net->piece_max > len ? len : net->piece_max;
 
-	return net->piece_max == 0 ? len : 1 + (size_t)blx__rng_below(&net->rng, most);
+	return net->piece_max == 0 ? len : 1 + (size_t)blx__rng_below(&net->loop.rng, most);
 }
 
 static void gone(struct blx__stream *stream)
@@ -374,11 +322,11 @@ static bool posts_step(struct pipe_net *net)
 	struct blx__list due;
 	struct blx__list *link;
 
-	if (blx__list_empty(&net->posts)) {
+	if (blx__list_empty(&net->loop.posts)) {
 		return false;
 	}
 	blx__list_init(&due);
-	blx__list_splice(&due, &net->posts);
+	blx__list_splice(&due, &net->loop.posts);
 	while ((link = blx__list_pop_front(&due)) != NULL) {
 		struct blx__post *post = blx__container_of(link, struct blx__post, link);
 
@@ -399,19 +347,12 @@ void pipe_net_run(struct pipe_net *net)
 
 void pipe_net_pass(struct pipe_net *net, uint64_t ms)
 {
-	uint64_t until = net->now_ns + ms * 1000000;
-	struct blx__heap_item *first;
+	uint64_t until = net->loop.now_ns + ms * 1000000;
 
-	pipe_net_run(net);
-	while ((first = blx__heap_min(&net->timers)) != NULL && first->key <= until) {
-		struct blx__timer *timer = blx__container_of(first, struct blx__timer, item);
-
-		net->now_ns = first->key > net->now_ns ? first->key : net->now_ns;
-		blx__heap_remove(&net->timers, first);
-		timer->cb(timer);
+	do {
 		pipe_net_run(net);
-	}
-	net->now_ns = until;
+	} while (manual_loop_fire(&net->loop, until));
+	net->loop.now_ns = until;
 }
 
 void pipe_net_break(struct pipe_net *net)
@@ -428,14 +369,14 @@ void pipe_net_break(struct pipe_net *net)
 
 void pipe_net_init(struct pipe_net *net, uint64_t seed)
 {
-	*net = (struct pipe_net){.now_ns = 1000000000};
+	*net = (struct pipe_net){0};
+	manual_loop_init(&net->loop, seed, &net->env);
+	net->loop.now_ns = 1000000000;
+	net->loop.ops.submit = on_submit;
 	net->net = (struct blx__net){.ops = &net_ops, .impl = net};
-	net->env = (struct blx__env){.ops = &env_ops, .net = &net->net, .impl = net};
-	blx__heap_init(&net->timers);
-	blx__list_init(&net->posts);
+	net->env.net = &net->net;
 	blx__list_init(&net->streams);
 	blx__list_init(&net->listeners);
-	blx__rng_init(&net->rng, seed);
 }
 
 void pipe_net_finish(struct pipe_net *net)
@@ -443,8 +384,8 @@ void pipe_net_finish(struct pipe_net *net)
 	pipe_net_run(net);
 	cr_assert(blx__list_empty(&net->streams), "a stream is left");
 	cr_assert(blx__list_empty(&net->listeners), "a listener is left");
-	cr_assert_eq(net->timers.count, 0, "a timer is left");
-	blx__heap_finish(&net->timers);
+	cr_assert_eq(net->loop.timers.count, 0, "a timer is left");
+	manual_loop_finish(&net->loop);
 }
 
 uint64_t pipe_net_seed(void)

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An env in one thread whose time passes when the test says so, and a net of
- * streams in memory. Bytes move when the test runs it, in pieces of any size;
- * every piece is handed over in memory of exactly its length. Streams that the
- * test opens through the table itself play a peer of any manners.
+ * A net of streams in memory, on a manual loop. Bytes move when the test runs it, in pieces of any
+ * size; every piece is handed over in memory of exactly its length. Streams that the test opens
+ * through the table itself play a peer of any manners.
+ *
+ * sim/world/net.h cannot replace it: that models links between hosts, on which bytes take a random
+ * time, and this one models single calls of a socket, which take none.
  */
 #ifndef BLX_TESTS_PIPE_NET_H
 #define BLX_TESTS_PIPE_NET_H
 
-#include "core/base/heap.h"
-#include "core/base/list.h"
-#include "core/base/rng.h"
-#include "core/os/env.h"
 #include "core/os/stream.h"
+#include "support/manual_loop.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,12 +19,9 @@
 struct pipe_net {
 	struct blx__env env; /* what is tested gets this */
 	struct blx__net net;
-	uint64_t now_ns;
-	struct blx__heap timers;
-	struct blx__list posts;
+	struct manual_loop loop;
 	struct blx__list streams;
 	struct blx__list listeners;
-	struct blx__rng rng;
 	size_t piece_max; /* 0: as much as there is; else pieces of 1 to so many bytes */
 	bool cut;         /* nothing arrives */
 	bool stalled;     /* what is written is not taken */

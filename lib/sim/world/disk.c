@@ -501,7 +501,7 @@ void sim_disk_finish(struct sim_disk *disk)
 
 void sim_disk_lose_power(struct sim_disk *disk)
 {
-	struct sim_inode_loss loss = {0};
+	struct sim_inode_loss loss = {.varies_tears = disk->varies_tears};
 
 	PRE(disk->handles == NULL);
 	sim_inode_lose_power(disk->root, &disk->rng, &loss);

@@ -38,6 +38,8 @@ struct sim_disk {
 	uint64_t peak;     /* and the most there ever were, with a bound */
 	uint64_t refused;  /* calls that found it full */
 	bool lying;        /* writes with DSYNC come back before they are durable */
+	bool varies_tears; /* a loss of power may also keep none, all or a prefix of a file's writes
+			    */
 	uint64_t writes;   /* counters */
 	uint64_t syncs;
 	uint64_t bytes;

@@ -437,15 +437,41 @@ struct sim_inode *sim_inode_find(struct sim_inode *root, const char *path)
 
 /* ---- what a disk does to them ---- */
 
+/* Stands for a count of dirty sectors that survive: each has its own chance. */
+#define ANY_SECTORS UINT64_MAX
+
+/* Returns how many of the file's dirty sectors survive, from the first on. */
+static uint64_t choose_tear(const struct sim_inode *inode, struct blx__rng *rng)
+{
+	uint64_t how = blx__rng_below(rng, 4);
+	uint64_t dirty = 0;
+	size_t i;
+
+	for (i = 0; i < inode->pages_count; i++) {
+		if (inode->pages[i] != NULL) {
+			dirty += (unsigned)__builtin_popcount(inode->pages[i]->dirty);
+		}
+	}
+	return how == 0   ? 0
+	       : how == 1 ? dirty
+	       : how == 2 ? sim_between(rng, 0, dirty)
+			  : ANY_SECTORS;
+}
+
 static void page_lose_power(
-	struct sim_page *page, struct blx__rng *rng, struct sim_inode_loss *loss)
+	struct sim_page *page, uint64_t *kept, struct blx__rng *rng, struct sim_inode_loss *loss)
 {
 	uint8_t bytes[SIM_PAGE];
 	size_t sector;
 
 	sim_content_read(page->data, bytes, SIM_PAGE, 0);
 	for (sector = 0; sector < SECTORS; sector++) {
-		if ((page->dirty & (1u << sector)) != 0 && sim_chance(rng, 500)) {
+		if ((page->dirty & (1u << sector)) == 0) {
+			continue;
+		}
+		if (*kept != ANY_SECTORS && *kept > 0) {
+			(*kept)--;
+		} else if (*kept == 0 || sim_chance(rng, 500)) {
 			sim_content_read(page->durable, bytes + sector * SIM_SECTOR, SIM_SECTOR,
 				sector * SIM_SECTOR);
 			loss->sectors++;
@@ -458,11 +484,12 @@ static void page_lose_power(
 static void file_lose_power(
 	struct sim_inode *inode, struct blx__rng *rng, struct sim_inode_loss *loss)
 {
+	uint64_t kept = loss->varies_tears ? choose_tear(inode, rng) : ANY_SECTORS;
 	size_t i;
 
 	for (i = 0; i < inode->pages_count; i++) {
 		if (inode->pages[i] != NULL && inode->pages[i]->dirty != 0) {
-			page_lose_power(inode->pages[i], rng, loss);
+			page_lose_power(inode->pages[i], &kept, rng, loss);
 		}
 	}
 	if (inode->size != inode->durable_size && sim_chance(rng, 500)) {

@@ -67,6 +67,7 @@ void sim_inode_each_name(
 /* ---- what a disk does to them ---- */
 
 struct sim_inode_loss {
+	bool varies_tears; /* see sim_disk */
 	uint64_t sectors;
 	uint64_t names;
 };

@@ -199,7 +199,7 @@ PEERS_TEST(copy_of_a_member_that_runs_is_refused_as_long_as_that_runs)
 	settle();
 	cr_assert_eq(come_again(1, &refusal), BLX_EBUSY, "it may have ended");
 	for (i = 0; i < 3; i++) {
-		net.now_ns++; /* an answer takes time */
+		net.loop.now_ns++; /* an answer takes time */
 		pipe_net_pass(&net, 2000);
 		cr_assert_eq(come_again(1, &refusal), BLX_EINUSE);
 		cr_assert_not_null(strstr(refusal.message, "another process with a copy"));

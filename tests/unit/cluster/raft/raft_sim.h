@@ -7,7 +7,8 @@
  * write of the log is done at a time, but what is asked for meanwhile is not
  * refused: it lands in the order of its ends, at the end of the log, wherever
  * that is then. That is what a disk does with the faults that the guard cures.
- * A crash loses what was not written, a restart begins with what was.
+ * A crash loses what was not written, a restart begins with what was. The disk and
+ * the network hold entries and messages; those of sim/world hold bytes, a level below.
  *
  * An oracle looks at everything that leaves a member or is applied by one, and
  * keeps the first violation of what Raft promises as a text.

@@ -34,7 +34,7 @@ static void answer(struct blx__request *request, void *data)
 
 	cr_assert_eq(data, &net);
 	cr_assert_eq(request - requests, answered, "in their order");
-	net.now_ns += READ_NS;
+	net.loop.now_ns += READ_NS;
 	blx__request_finish(request, &response);
 }
 

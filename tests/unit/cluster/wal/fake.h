@@ -1,65 +1,52 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A disk in memory and an env that does nothing by itself. What was written is
- * durable after a sync, or at once through a file opened for that; of the
- * rest any of the 512-byte sectors may be left after a crash. Names made,
- * changed and removed are durable after sync_dir; of the rest the first few
- * may be left. Work, posts and timers run when the test says so.
+ * The simulator's disk (sim/world/disk.h) on a loop that the test steps, with a failure or a loss
+ * of power at a chosen call.
  */
 #ifndef BLX_TESTS_WAL_FAKE_H
 #define BLX_TESTS_WAL_FAKE_H
 
-#include "core/base/rng.h"
-#include "core/os/env.h"
-#include "core/os/files.h"
+#include "sim/world/disk.h"
+#include "support/manual_loop.h"
 
-struct fake_node;
-
-struct fake_name {
-	char *name; /* owned */
-	struct fake_node *node;
-};
-
-struct fake_dir {
-	struct fake_name *names; /* owned */
-	size_t count;
-};
+/* A new disk has this directory. */
+#define FAKE_DIR "/wal"
 
 struct fake {
 	struct blx__env env;
-	struct blx__files files;
-	struct fake_dir live;
-	struct fake_dir *history; /* after each change of names since sync_dir; [0] is durable */
-	size_t history_count;
-	struct fake_node *nodes; /* all there ever were */
-	uint64_t capacity;       /* bytes of all files; 0: no limit */
-	uint64_t ops;            /* calls that change the disk */
-	uint64_t writes;         /* durable writes among them */
-	uint64_t crash_at;       /* the disk is gone at that call, which may be half done; 0:
-				    never */
+	struct manual_loop loop;
+	struct sim_world world;
+	struct sim_disk disk;
+	uint64_t ops;      /* calls that change the disk */
+	uint64_t writes;   /* durable writes among them */
+	uint64_t crash_at; /* the power fails in that call, which may be half done; 0: never */
 	bool crashed;
 	uint64_t fail_at; /* that call fails with fail_code; 0: none */
 	int fail_code;
-	struct blx__list works[BLX__QUEUE_COUNT];
-	struct blx__list posts;
-	struct blx__heap timers;
-	uint64_t now_ns;
-	struct blx__rng rng;
+	bool counts_reads; /* in ops */
 };
 
 void fake_init(struct fake *fake, uint64_t seed);
+/* No file may be open. */
 void fake_finish(struct fake *fake);
 
-/* One post, or else one work, first run and then done; false if there is nothing. */
+/* See manual_loop_step(). */
 bool fake_step(struct fake *fake);
 void fake_run(struct fake *fake);
 void fake_advance_ms(struct fake *fake, uint64_t ms);
 
-/* The power comes back: what was not durable is there or not, by the rng. */
+/* Makes the k-th call from now on fail with BLX_EIO, also one that reads. 0: none fails. */
+void fake_fail_any(struct fake *fake, unsigned k);
+
+/* The power comes back, and the rng chooses what is left of the data that was not durable. */
 void fake_crash(struct fake *fake, struct blx__rng *rng);
 
-/* The bytes of a file; NULL if there is none. */
-uint8_t *fake_bytes(struct fake *fake, const char *path, size_t *ret_len);
+/* The following calls are not counted and never fail. Their changes of bytes are durable. */
+
+/* Returns a copy of the file, which the caller frees; NULL if there is no such file. */
+uint8_t *fake_read(struct fake *fake, const char *path, size_t *ret_len);
+void fake_write(struct fake *fake, const char *path, const void *bytes, size_t len, size_t offset);
+void fake_flip(struct fake *fake, const char *path, size_t offset, unsigned bits);
 bool fake_remove(struct fake *fake, const char *path);
 uint64_t fake_used(const struct fake *fake);
 

@@ -75,11 +75,9 @@ Test(read, ends_at_the_last_entry_asked_for_and_at_its_limit, .init = begin, .fi
 
 Test(read, notices_a_changed_bit, .init = begin, .fini = end)
 {
-	size_t len;
-
 	append_many(3, 1000);
 	cr_assert_eq(blx__wal_read_plan(world->wal, 0, 1, 3, &reading), 0);
-	fake_bytes(&world->fake, FIRST_SEG, &len)[reading.entries[1].place.offset + 900] ^= 1;
+	fake_flip(&world->fake, FIRST_SEG, reading.entries[1].place.offset + 900, 1);
 
 	cr_assert_eq(blx__wal_read_run(&reading, &error), BLX_ECORRUPT);
 	cr_assert(strstr(error.message, "entry 2 is damaged") != NULL, "%s", error.message);

@@ -2,6 +2,7 @@
 /* What recovery makes of each kind of damage. */
 #include "core/base/crc32c.h"
 #include "core/base/codec.h"
+#include "sim/world/inode.h"
 #include "unit/cluster/wal/world.h"
 
 #include <stdlib.h>
@@ -62,26 +63,33 @@ static int opens(void)
 	return opened(&error);
 }
 
+/* A copy of a file. */
 struct image {
-	uint8_t *bytes; /* owned */
-	uint8_t *copy;  /* owned by the fake */
+	const char *path; /* borrowed */
+	uint8_t *bytes;   /* owned */
 	size_t len;
 };
 
 static struct image image_take(const char *path)
 {
-	struct image image;
+	struct image image = {.path = path};
 
-	image.copy = fake_bytes(&world->fake, path, &image.len);
-	cr_assert_not_null(image.copy);
-	image.bytes = malloc(image.len);
-	memcpy(image.bytes, image.copy, image.len);
+	image.bytes = fake_read(&world->fake, path, &image.len);
+	cr_assert_not_null(image.bytes);
 	return image;
 }
 
 static void image_restore(const struct image *image)
 {
-	memcpy(image->copy, image->bytes, image->len);
+	fake_write(&world->fake, image->path, image->bytes, image->len, 0);
+}
+
+static void zero(const char *path, size_t at, size_t len)
+{
+	static const uint8_t zeros[8192];
+
+	cr_assert_leq(len, sizeof zeros);
+	fake_write(&world->fake, path, zeros, len, at);
 }
 
 static size_t used_end(const struct image *image)
@@ -115,7 +123,7 @@ Test(recover, a_tail_torn_at_any_byte_is_cut, .init = begin, .fini = end)
 
 	for (at = last; at < used; at += at < last + 128 ? 1 : 37) {
 		image_restore(&image);
-		memset(image.copy + at, 0, used - at);
+		zero(image.path, at, used - at);
 		cr_assert_eq(opens(), 2, "torn at %zu", at);
 	}
 	free(image.bytes);
@@ -131,10 +139,10 @@ Test(recover, what_was_cut_once_is_gone_for_good, .init = begin, .fini = end)
 	killed();
 	image = image_take(FIRST_SEG);
 	used = used_end(&image);
-	image.copy[used - 1] ^= 1;
+	fake_flip(&world->fake, image.path, used - 1, 1);
 	cr_assert_eq(opens(), 1);
 
-	memcpy(image.copy + used - 1, image.bytes + used - 1, 1);
+	fake_write(&world->fake, image.path, image.bytes + used - 1, 1, used - 1);
 
 	cr_assert_eq(opens(), 1);
 	free(image.bytes);
@@ -149,7 +157,7 @@ Test(recover, a_log_cut_goes_on_and_is_whole, .init = begin, .fini = end)
 	append_one(9000);
 	killed();
 	image = image_take(FIRST_SEG);
-	image.copy[used_end(&image) - 1] ^= 1;
+	fake_flip(&world->fake, image.path, used_end(&image) - 1, 1);
 	free(image.bytes);
 	world->acked = 1; /* the disk kept the first one only */
 	cr_assert_eq(world_open(world, false, &error), 0, "%s", error.message);
@@ -197,7 +205,7 @@ static void flip_all(const char *path, size_t from, size_t to, int expect)
 
 	for (at = from; at < to; at += at % 4096 < 256 ? 1 : 11) {
 		image_restore(&image);
-		image.copy[at] ^= (uint8_t)(1u << (at % 8));
+		fake_flip(&world->fake, image.path, at, 1u << (at % 8));
 		cr_assert_eq(opens(), expect, "flipped at %zu", at);
 	}
 	image_restore(&image);
@@ -259,7 +267,7 @@ Test(recover, a_lost_record_that_changed_nothing_is_damage, .init = begin, .fini
 	image = image_take(FIRST_SEG);
 	append_one(60000);
 	killed();
-	image.copy[used_end(&image) - 10] ^= 1;
+	fake_flip(&world->fake, image.path, used_end(&image) - 10, 1);
 
 	cr_assert_eq(opens(), BLX_ECORRUPT);
 	free(image.bytes);
@@ -275,7 +283,7 @@ Test(recover, damage_is_told_with_file_and_offset_and_advice, .init = begin, .fi
 	append_one(300);
 	killed();
 	image = image_take(FIRST_SEG);
-	image.copy[2 * 4096 + 100] ^= 1;
+	fake_flip(&world->fake, image.path, 2 * 4096 + 100, 1);
 	free(image.bytes);
 
 	cr_assert_eq(opened(&error), BLX_ECORRUPT);
@@ -362,10 +370,10 @@ Test(recover, one_block_of_the_mark_is_enough, .init = begin, .fini = end)
 
 	for (block = 0; block < 2; block++) {
 		image_restore(&image);
-		image.copy[4096 * block + 50] ^= 4;
+		fake_flip(&world->fake, image.path, 4096 * block + 50, 4);
 		cr_assert_eq(opens(), 1);
 	}
-	image.copy[50] ^= 4;
+	fake_flip(&world->fake, image.path, 50, 4);
 	cr_assert_eq(opens(), BLX_ECORRUPT);
 	free(image.bytes);
 }
@@ -383,7 +391,7 @@ Test(recover, the_mark_follows_within_a_second, .init = begin, .fini = end)
 	image = image_take(FIRST_SEG);
 	used = used_end(&image);
 
-	memset(image.copy + used - 200, 0, 200);
+	zero(image.path, used - 200, 200);
 
 	cr_assert_eq(opens(), BLX_ECORRUPT);
 	free(image.bytes);
@@ -397,7 +405,7 @@ Test(recover, no_log_is_never_taken_for_an_empty_one, .init = begin, .fini = end
 	world_init(other, 1);
 
 	cr_assert_eq(world_open(other, false, &error), BLX_ENOENT);
-	cr_assert_eq(other->fake.live.count, 0);
+	cr_assert_null(sim_inode_find(other->fake.disk.root, DIR)->names);
 
 	world_close(world);
 	world_finish(other);
@@ -450,8 +458,9 @@ Test(recover, a_foreign_segment_is_refused, .init = begin, .fini = end)
 	append_one(10);
 	world_close(world);
 	image = image_take(FIRST_SEG);
-	image.copy[32] = 9;
-	blx__store_u32(image.copy + at, blx__crc32c(0, image.copy, at));
+	image.bytes[32] = 9;
+	blx__store_u32(image.bytes + at, blx__crc32c(0, image.bytes, at));
+	image_restore(&image);
 
 	cr_assert_eq(opens(), BLX_ECLUSTER);
 	free(image.bytes);
@@ -465,8 +474,9 @@ Test(recover, a_format_of_the_future_is_refused, .init = begin, .fini = end)
 	append_one(10);
 	world_close(world);
 	image = image_take(FIRST_SEG);
-	image.copy[8] = 2;
-	blx__store_u32(image.copy + at, blx__crc32c(0, image.copy, at));
+	image.bytes[8] = 2;
+	blx__store_u32(image.bytes + at, blx__crc32c(0, image.bytes, at));
+	image_restore(&image);
 
 	cr_assert_eq(opens(), BLX_EVERSION);
 	free(image.bytes);
@@ -498,12 +508,15 @@ Test(recover, of_garbage_ends_cleanly, .init = begin, .fini = end)
 	for (i = 0; i < 2000; i++) {
 		uint64_t at = blx__rng_below(&rng, 20000);
 		uint64_t len = 1 + blx__rng_below(&rng, 64);
+		uint8_t garbage[64];
+		size_t k;
 		int rv;
 
 		image_restore(&image);
-		while (len-- > 0) {
-			image.copy[at + len] = (uint8_t)blx__rng_u64(&rng);
+		for (k = 0; k < len; k++) {
+			garbage[k] = (uint8_t)blx__rng_u64(&rng);
 		}
+		fake_write(&world->fake, image.path, garbage, len, at);
 		rv = opens();
 		cr_assert(rv == 2 || rv == 3 || rv == BLX_ECORRUPT, "%d", rv);
 	}

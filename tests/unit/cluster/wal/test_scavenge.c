@@ -22,7 +22,7 @@ static void scavenge(struct blx__scavenged *log)
 	blx__scavenged_finish(log);
 	memset(log, 0, sizeof *log);
 	cr_assert_eq(
-		blx__wal_scavenge(&world->fake.files, DIR, log, &error), 0, "%s", error.message);
+		blx__wal_scavenge(world->fake.env.files, DIR, log, &error), 0, "%s", error.message);
 	cr_assert_eq(world->fake.ops, ops, "nothing is written");
 }
 
@@ -90,8 +90,6 @@ Test(scavenge, an_intact_log_has_all_entries_and_no_doubt, .init = begin, .fini 
 Test(scavenge, a_flipped_bit_costs_at_most_its_batch_and_mostly_one_entry, .init = begin,
 	.fini = end)
 {
-	size_t len;
-	uint8_t *bytes = fake_bytes(&world->fake, SECOND_SEG, &len);
 	size_t batch = 3 * (size_t)BLX__WAL_BLOCK;
 	size_t end =
 		batch + BLX__WAL_BATCH_HEAD + 3 * blx__wal_record_size(BLX__WAL_ENTRY_LEN + 40);
@@ -100,7 +98,7 @@ Test(scavenge, a_flipped_bit_costs_at_most_its_batch_and_mostly_one_entry, .init
 	for (at = batch; at < end; at++) {
 		bool is_head = at >= batch + 4 && at < batch + BLX__WAL_BATCH_HEAD;
 
-		bytes[at] ^= 0x10;
+		fake_flip(&world->fake, SECOND_SEG, at, 0x10);
 		scavenge(&got);
 		cr_assert_eq(count_lost(),
 			at < batch + 4 ? 0
@@ -108,15 +106,15 @@ Test(scavenge, a_flipped_bit_costs_at_most_its_batch_and_mostly_one_entry, .init
 				       : 1,
 			"at %zu", at - batch);
 		cr_assert_eq(got.lost, got.explained, "the holes show whose entries are lost");
-		bytes[at] ^= 0x10;
+		fake_flip(&world->fake, SECOND_SEG, at, 0x10);
 	}
 }
 
 Test(scavenge, a_damaged_header_costs_nothing, .init = begin, .fini = end)
 {
-	size_t len;
+	static const uint8_t zeros[BLX__WAL_BLOCK];
 
-	memset(fake_bytes(&world->fake, SECOND_SEG, &len), 0, BLX__WAL_BLOCK);
+	fake_write(&world->fake, SECOND_SEG, zeros, sizeof zeros, 0);
 	scavenge(&got);
 	cr_assert_eq(count_lost(), 0);
 	cr_assert_eq(got.lost, 0);

@@ -29,7 +29,7 @@ static int admit(size_t len)
 /* Another program takes all that the disk has. */
 static void fill_disk(void)
 {
-	world->fake.capacity = fake_used(&world->fake);
+	world->fake.disk.capacity = fake_used(&world->fake);
 	blx__wal_set_free(world->wal, 0);
 }
 
@@ -66,7 +66,7 @@ Test(space, what_was_admitted_is_written_on_a_full_disk, .init = begin, .fini = 
 	cr_assert_eq(blx__wal_space(world->wal, &error), BLX_ENOSPC);
 	cr_assert_not_null(strstr(error.message, "are free"), "%s", error.message);
 	cr_assert_not_null(strstr(error.message, DIR), "%s", error.message);
-	cr_assert_leq(fake_used(&world->fake), world->fake.capacity);
+	cr_assert_leq(fake_used(&world->fake), world->fake.disk.capacity);
 	world_reopen(world);
 	world_close(world);
 }
@@ -80,7 +80,7 @@ Test(space, it_goes_on_by_itself_when_there_is_room, .init = begin, .fini = end)
 	fake_run(&world->fake);
 	cr_assert_eq(admit(5000), BLX_ENOSPC);
 
-	world->fake.capacity += 4 * world->segment_size;
+	world->fake.disk.capacity += 4 * world->segment_size;
 	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
 	fake_run(&world->fake);
 	cr_assert_not(world->full);
@@ -136,7 +136,7 @@ Test(space, a_log_that_is_compacted_lives_on_a_full_disk, .init = begin, .fini =
 		fake_run(&world->fake);
 	}
 	cr_assert_eq(world->acked, world->count);
-	cr_assert_leq(fake_used(&world->fake), world->fake.capacity);
+	cr_assert_leq(fake_used(&world->fake), world->fake.disk.capacity);
 	world_reopen(world);
 	world_close(world);
 }
@@ -157,7 +157,7 @@ Test(space, a_log_on_a_full_disk_is_opened, .init = begin, .fini = end)
 		fake_run(&world->fake);
 		cr_assert_eq(world->acked, 1);
 	}
-	world->fake.capacity = 0;
+	world->fake.disk.capacity = 0;
 	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
 	fake_run(&world->fake);
 	cr_assert_eq(admit(5000), 0);
@@ -200,7 +200,7 @@ Test(space, a_large_entry_that_has_no_place_stops_no_other, .init = begin, .fini
 	}
 	cr_assert_eq(world->acked, world->count);
 
-	world->fake.capacity += 400000;
+	world->fake.disk.capacity += 400000;
 	blx__wal_set_free(world->wal, 400000);
 	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
 	fake_run(&world->fake);
@@ -305,7 +305,7 @@ static void work(struct blx__rng *rng, unsigned requests)
 		if (blx__rng_below(rng, 20) == 0) {
 			uint64_t room = blx__rng_below(rng, 8) * world->segment_size / 2;
 
-			world->fake.capacity = fake_used(&world->fake) + room;
+			world->fake.disk.capacity = fake_used(&world->fake) + room;
 		}
 	}
 }
@@ -354,7 +354,7 @@ Test(space, a_crash_at_any_call_on_a_disk_that_fills_and_empties_loses_nothing)
 		}
 		fulls += world->fulls;
 		world->fake.crash_at = 0;
-		world->fake.capacity = 0;
+		world->fake.disk.capacity = 0;
 		fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
 		fake_run(&world->fake);
 		cr_assert_eq(admit(5000), 0, "seed %llu", (unsigned long long)seed);

@@ -309,12 +309,12 @@ Test(wal, a_log_that_does_not_fit_is_not_made)
 
 	world = malloc(sizeof *world);
 	world_init(world, 1);
-	world->fake.capacity = 100000;
+	world->fake.disk.capacity = 100000;
 
 	cr_assert_eq(world_open(world, true, &error), BLX_ENOSPC);
 	cr_assert_eq(world_open(world, false, &error), BLX_ENOENT, "%s", error.message);
 	cr_assert_eq(fake_used(&world->fake), 0);
-	world->fake.capacity = 0;
+	world->fake.disk.capacity = 0;
 	world_create(world);
 	world_reopen(world);
 	world_close(world);

@@ -12,7 +12,7 @@
 #include "unit/cluster/wal/fake.h"
 
 #define GROUPS     3
-#define DIR        "/data/wal"
+#define DIR        FAKE_DIR
 #define MODEL_MAX  4096
 #define LAZY_TYPE  2
 #define FIRST_SEG  DIR "/wal-00000000000000000001.seg"

@@ -448,7 +448,7 @@ TLS_TEST(noise_ends_the_stream_without_a_word_to_the_owner)
 
 	for (round = 0; round < 200; round++) {
 		for (i = 3; i < sizeof noise; i++) {
-			noise[i] = (uint8_t)blx__rng_u64(&pipe_net.rng);
+			noise[i] = (uint8_t)blx__rng_u64(&pipe_net.loop.rng);
 		}
 		noise[3] = 0; /* the length of a record that is complete */
 		connect_to(ADDRESS, NULL);

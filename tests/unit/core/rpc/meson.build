@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-rpc_talk = static_library('blx-test-rpc', files('talk.c', '../../../support/pipe_net.c'),
+rpc_talk = static_library('blx-test-rpc', files('talk.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: [dep_criterion])
 foreach name : ['conn', 'conn_proof', 'frame', 'hello', 'inbox', 'outbox']
   test('unit-rpc-' + name,

@@ -473,7 +473,7 @@ CONN_TEST(idle_connection_stays_for_hours)
 	cr_assert_gt(talk.net.writes, before, "they asked each other");
 	cr_assert_eq(talk.listens.frames, 0, "and the owners saw nothing of it");
 	cr_assert_geq(blx__conn_heard_ns(talk.dials.conn) + 2 * BLX__CONN_PING_MS * 1000000ull,
-		talk.net.now_ns);
+		talk.net.loop.now_ns);
 }
 
 CONN_TEST(peer_that_does_not_read_is_closed_though_it_may_be_silent)

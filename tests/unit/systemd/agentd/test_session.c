@@ -236,7 +236,7 @@ static int hold_unit(const char *unit, uint64_t ns)
 {
 	struct blx__hold_unit held = {.manager = "", .unit = unit, .epoch = 3};
 	struct blx__hold hold = {
-		.until_ns = net.now_ns + ns, .units = &held, .count = 1, .done = on_held};
+		.until_ns = net.loop.now_ns + ns, .units = &held, .count = 1, .done = on_held};
 
 	return units->ops->hold(units, &hold, NULL);
 }
@@ -351,7 +351,7 @@ Test(agentd, a_hold_is_reported_when_it_has_taken_effect, .init = begin, .fini =
 
 	cr_assert_eq(member.helds, 1);
 	cr_assert_eq(member.held.code, 0);
-	cr_assert_eq(host.until_ns, net.now_ns + 10 * S);
+	cr_assert_eq(host.until_ns, net.loop.now_ns + 10 * S);
 	cr_assert_eq(host.held, 1);
 	cr_assert_str_eq(host.held_unit, "web.service");
 }
