@@ -161,7 +161,7 @@ static bool is_restart_pending(char **args)
 	json_t *record = record_of("services", args[0]);
 
 	if (blx__record_read(blx__record_of(BLX_RECORD_SERVICE), record, &service, NULL) != 0) {
-		fail("%s has no valid record", args[0]);
+		script_fail("%s has no valid record", args[0]);
 	}
 	json_decref(record);
 	return blx__service_is_restart_pending(&service);

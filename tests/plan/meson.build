@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the deciders decide, in plain words. A scenario places by the public functions; a story has
 # a whole cluster of hosts.
-plan_scenario = executable('plan-scenario', files('scenario.c'),
-  include_directories: [inc_public, inc_lib],
+plan_scenario = executable('plan-scenario', files('scenario.c', '../support/script.c'),
+  include_directories: [inc_public, inc_lib, inc_tests],
   link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base],
   dependencies: [dep_jansson, dep_threads])
 foreach name : ['three-in-the-morning', 'apart-and-together',

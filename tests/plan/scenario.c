@@ -15,10 +15,9 @@
  *	then NAME moves nowhere: NODE REASON
  *	then NODE says: REASON
  *	forget everything
- *
- * Lines that begin with # and empty ones are passed over.
  */
 #include "placement/place.h"
+#include "support/script.h"
 
 #include <blixard/placement.h>
 #include <stdbool.h>
@@ -26,75 +25,62 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORDS_MAX 64
-#define LINE_SIZE 1024
-
-struct scenario {
-	const char *path;
-	unsigned line;
+static struct {
 	blx_place_model *model; /* owned */
 	blx_place_plan *plan;   /* owned; NULL: nothing was placed */
 	blx_place_moves *moves; /* owned; NULL: no node is gone */
 	unsigned checks;
-};
+} scenario;
 
 static struct blx__host info;
 static struct blx__constraint constraints[BLX__CONSTRAINTS_MAX];
 
-__attribute__((noreturn)) static void fail(
-	const struct scenario *scenario, const char *what, const char *detail)
-{
-	fprintf(stderr, "%s:%u: %s%s\n", scenario->path, scenario->line, what, detail);
-	exit(1);
-}
-
 /* What was decided borrows from the model. */
-static void clear(struct scenario *scenario)
+static void clear(void)
 {
-	blx_place_plan_free(scenario->plan);
-	blx_place_moves_free(scenario->moves);
-	scenario->plan = NULL;
-	scenario->moves = NULL;
+	blx_place_plan_free(scenario.plan);
+	blx_place_moves_free(scenario.moves);
+	scenario.plan = NULL;
+	scenario.moves = NULL;
 }
 
-static void forget(struct scenario *scenario)
+static void forget(char **args)
 {
-	clear(scenario);
-	blx_place_model_free(scenario->model);
-	if (blx_place_model_create(&scenario->model) != 0) {
-		fail(scenario, "out of memory", "");
+	clear();
+	blx_place_model_free(scenario.model);
+	if (blx_place_model_create(&scenario.model) != 0) {
+		script_fail("out of memory");
 	}
 }
 
-static const char *next_of(const struct scenario *scenario, char **words, size_t *i)
+static const char *next_of(char **words, size_t *i)
 {
 	if (words[*i + 1] == NULL) {
-		fail(scenario, "something is missing behind ", words[*i]);
+		script_fail("something is missing behind %s", words[*i]);
 	}
 	return words[++*i];
 }
 
 /* "K=V" into two. */
-static void pair(const struct scenario *scenario, const char *text, char *key, const char **value)
+static void pair(const char *text, char *key, const char **value)
 {
 	const char *equals = strchr(text, '=');
 
 	if (equals == NULL || (size_t)(equals - text) >= BLX_NAME_SIZE) {
-		fail(scenario, "no K=V: ", text);
+		script_fail("no K=V: %s", text);
 	}
 	memcpy(key, text, (size_t)(equals - text));
 	key[equals - text] = '\0';
 	*value = equals + 1;
 }
 
-static void values(
-	const struct scenario *scenario, const char *text, struct blx__constraint *constraint)
+static void values(const char *text, struct blx__constraint *constraint)
 {
 	while (*text != '\0') {
 		size_t len = strcspn(text, ",");
 
 		if (constraint->values_count == BLX__VALUES_MAX || len >= BLX_NAME_SIZE) {
-			fail(scenario, "too many values: ", text);
+			script_fail("too many values: %s", text);
 		}
 		memcpy(constraint->values[constraint->values_count++], text, len);
 		text += len + (text[len] == ',');
@@ -115,11 +101,11 @@ static const struct {
 	{"max-per-node", BLX__CONSTRAINT_MAX_PER_NODE, 'n'},
 	{"spread", BLX__CONSTRAINT_SPREAD, 'n'}, {"tolerate", BLX__CONSTRAINT_TOLERATE, 'v'}};
 
-static void constraint_add(const struct scenario *scenario, char **words, size_t *i, size_t *count)
+static void constraint_add(char **words, size_t *i, size_t *count)
 {
 	struct blx__constraint *constraint = &constraints[(*count)++];
 	const char *word = words[*i];
-	const char *value = next_of(scenario, words, i);
+	const char *value = next_of(words, i);
 	size_t k;
 
 	for (k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
@@ -128,47 +114,46 @@ static void constraint_add(const struct scenario *scenario, char **words, size_t
 		}
 		*constraint = (struct blx__constraint){.kind = kinds[k].kind};
 		if (kinds[k].form != 'v') {
-			pair(scenario, value, constraint->key, &value);
+			pair(value, constraint->key, &value);
 		}
 		if (kinds[k].form == 'n') {
 			constraint->limit = atoll(value);
 		} else {
-			values(scenario, value, constraint);
+			values(value, constraint);
 		}
 		return;
 	}
-	fail(scenario, "not understood: ", word);
+	script_fail("not understood: %s", word);
 }
 
 /* ---- given ----------------------------------------------------------------------- */
 
-static void given_node(struct scenario *scenario, char **words)
+static void given_node(char **words)
 {
 	const char *value;
 	size_t i;
 
 	memset(&info, 0, sizeof info);
-	for (i = 3; words[i] != NULL; i++) {
+	for (i = 1; words[i] != NULL; i++) {
 		const char *word = words[i];
 
 		if (strcmp(word, "cpu") == 0) {
-			info.cpu = atoll(next_of(scenario, words, &i));
+			info.cpu = atoll(next_of(words, &i));
 		} else if (strcmp(word, "memory") == 0) {
-			info.memory = atoll(next_of(scenario, words, &i));
+			info.memory = atoll(next_of(words, &i));
 		} else if (strcmp(word, "zone") == 0) {
-			(void)snprintf(
-				info.zone, BLX_NAME_SIZE, "%s", next_of(scenario, words, &i));
+			(void)snprintf(info.zone, BLX_NAME_SIZE, "%s", next_of(words, &i));
 		} else if (strcmp(word, "label") == 0) {
 			struct blx__label *label = &info.labels[info.labels_count++];
 
-			pair(scenario, next_of(scenario, words, &i), label->key, &value);
+			pair(next_of(words, &i), label->key, &value);
 			(void)snprintf(label->value, BLX_NAME_SIZE, "%s", value);
 		} else if (strcmp(word, "has") == 0) {
 			(void)snprintf(info.capabilities[info.capabilities_count++], BLX_NAME_SIZE,
-				"%s", next_of(scenario, words, &i));
+				"%s", next_of(words, &i));
 		} else if (strcmp(word, "taint") == 0) {
 			(void)snprintf(info.taints[info.taints_count++], BLX_NAME_SIZE, "%s",
-				next_of(scenario, words, &i));
+				next_of(words, &i));
 		} else if (strcmp(word, "draining") == 0) {
 			info.draining = 1;
 		} else if (strcmp(word, "failed") == 0) {
@@ -181,49 +166,38 @@ static void given_node(struct scenario *scenario, char **words)
 		} else if (strcmp(word, "degraded") == 0) {
 			info.health = BLX_HEALTH_DEGRADED;
 		} else {
-			fail(scenario, "not understood: ", word);
+			script_fail("not understood: %s", word);
 		}
 	}
-	if (blx__model_add_node(scenario->model, words[2], &info) != 0) {
-		fail(scenario, "no node: ", words[2]);
+	if (blx__model_add_node(scenario.model, words[0], &info) != 0) {
+		script_fail("no node: %s", words[0]);
 	}
 }
 
-static void given_use(struct scenario *scenario, char **words)
+static void given_use(char **words)
 {
-	struct blx__place_use use = {.name = words[1], .constraints = constraints};
+	struct blx__place_use use = {.name = words[0], .constraints = constraints};
 	size_t i;
 
-	for (i = 4; words[i] != NULL; i++) {
+	for (i = 2; words[i] != NULL; i++) {
 		if (strcmp(words[i], "cpu") == 0) {
-			use.cpu = atoll(next_of(scenario, words, &i));
+			use.cpu = atoll(next_of(words, &i));
 		} else if (strcmp(words[i], "memory") == 0) {
-			use.memory = atoll(next_of(scenario, words, &i));
+			use.memory = atoll(next_of(words, &i));
 		} else if (strcmp(words[i], "group") == 0) {
-			use.group = next_of(scenario, words, &i);
+			use.group = next_of(words, &i);
 		} else {
-			constraint_add(scenario, words, &i, &use.constraints_count);
+			constraint_add(words, &i, &use.constraints_count);
 		}
 	}
-	if (blx__model_add_use(scenario->model, words[3], &use) != 0) {
-		fail(scenario, "there is no node ", words[3]);
-	}
-}
-
-static void given(struct scenario *scenario, char **words, size_t count)
-{
-	if (count >= 3 && strcmp(words[1], "node") == 0) {
-		given_node(scenario, words);
-	} else if (count >= 4 && strcmp(words[2], "on") == 0) {
-		given_use(scenario, words);
-	} else {
-		fail(scenario, "not understood: ", words[1]);
+	if (blx__model_add_use(scenario.model, words[1], &use) != 0) {
+		script_fail("there is no node %s", words[1]);
 	}
 }
 
 /* ---- when ------------------------------------------------------------------------- */
 
-static int strategy_of(const struct scenario *scenario, const char *text)
+static int strategy_of(const char *text)
 {
 	static const char *const names[] = {"least-allocated", "bin-pack", "first-fit"};
 	int i;
@@ -233,188 +207,184 @@ static int strategy_of(const struct scenario *scenario, const char *text)
 			return i;
 		}
 	}
-	fail(scenario, "no strategy: ", text);
+	script_fail("no strategy: %s", text);
 }
 
-static void when_placed(struct scenario *scenario, char **words, size_t count)
+static void when_placed(char **words)
 {
-	struct blx__place_request request = {.name = words[1], .constraints = constraints};
+	struct blx__place_request request = {.name = words[0], .constraints = constraints};
 	blx_error error = BLX_ERROR_INIT;
+	size_t count = 0;
 	size_t i;
 	int rv;
 
-	if (count < 4 || strcmp(words[count - 2], "is") != 0 ||
+	while (words[count] != NULL) {
+		count++;
+	}
+	if (count < 3 || strcmp(words[count - 2], "is") != 0 ||
 		strcmp(words[count - 1], "placed") != 0) {
-		fail(scenario, "not understood: ", words[1]);
+		script_fail("not understood: %s", words[0]);
 	}
 	words[count - 2] = NULL;
-	for (i = 2; words[i] != NULL; i++) {
+	for (i = 1; words[i] != NULL; i++) {
 		if (strcmp(words[i], "cpu") == 0) {
-			request.cpu = atoll(next_of(scenario, words, &i));
+			request.cpu = atoll(next_of(words, &i));
 		} else if (strcmp(words[i], "memory") == 0) {
-			request.memory = atoll(next_of(scenario, words, &i));
+			request.memory = atoll(next_of(words, &i));
 		} else if (strcmp(words[i], "group") == 0) {
-			request.group = next_of(scenario, words, &i);
+			request.group = next_of(words, &i);
 		} else if (strcmp(words[i], "strategy") == 0) {
-			request.strategy = strategy_of(scenario, next_of(scenario, words, &i));
+			request.strategy = strategy_of(next_of(words, &i));
 		} else {
-			constraint_add(scenario, words, &i, &request.constraints_count);
+			constraint_add(words, &i, &request.constraints_count);
 		}
 	}
-	clear(scenario);
-	rv = blx__place(scenario->model, &request, &scenario->plan, &error);
+	clear();
+	rv = blx__place(scenario.model, &request, &scenario.plan, &error);
 	if (rv != 0 && rv != BLX_ENOPLACE) {
-		fail(scenario, "it was refused: ", error.message);
+		script_fail("it was refused: %s", error.message);
 	}
 }
 
 /* "node A,B is gone". */
-static void when_gone(struct scenario *scenario, char **words)
+static void when_gone(char **words)
 {
-	const char *nodes[WORDS_MAX];
+	const char *nodes[SCRIPT_WORDS_SIZE];
 	blx_error error = BLX_ERROR_INIT;
 	size_t count = 0;
-	char *rest = words[2];
+	char *rest = words[0];
 
-	while (count < WORDS_MAX && (nodes[count] = strtok_r(rest, ",", &rest)) != NULL) {
+	while (count < SCRIPT_WORDS_SIZE && (nodes[count] = strtok_r(rest, ",", &rest)) != NULL) {
 		count++;
 	}
-	clear(scenario);
-	if (blx_place_what_if(scenario->model, nodes, count, BLX_PLACE_LEAST_ALLOCATED,
-		    &scenario->moves, &error) != 0) {
-		fail(scenario, "it was refused: ", error.message);
-	}
-}
-
-static void when(struct scenario *scenario, char **words, size_t count)
-{
-	if (count == 5 && strcmp(words[1], "node") == 0 && strcmp(words[4], "gone") == 0) {
-		when_gone(scenario, words);
-	} else {
-		when_placed(scenario, words, count);
+	clear();
+	if (blx_place_what_if(scenario.model, nodes, count, BLX_PLACE_LEAST_ALLOCATED,
+		    &scenario.moves, &error) != 0) {
+		script_fail("it was refused: %s", error.message);
 	}
 }
 
 /* ---- then -------------------------------------------------------------------------- */
 
-static void then_says(struct scenario *scenario, const char *node, const char *reason)
+/* Returns whether the words, with one space between them, are the text. */
+static bool words_are(char **words, const char *text)
+{
+	for (; *words != NULL; words++) {
+		size_t len = strlen(*words);
+
+		if (strncmp(text, *words, len) != 0 ||
+			text[len] != (words[1] != NULL ? ' ' : '\0')) {
+			return false;
+		}
+		text += len + (words[1] != NULL);
+	}
+	return *text == '\0';
+}
+
+static blx_place_plan *check_plan(void)
+{
+	scenario.checks++;
+	if (scenario.plan == NULL) {
+		script_fail("nothing was placed");
+	}
+	return scenario.plan;
+}
+
+static void then_goes(char **args)
+{
+	const char *node = blx_place_plan_node(check_plan());
+
+	if (!words_are(args, node != NULL ? node : "")) {
+		script_fail("it goes to %s", node != NULL ? node : "none");
+	}
+}
+
+static void then_says(char **args)
 {
 	blx_place_verdict verdict = {.size = sizeof verdict};
+	blx_place_plan *plan = check_plan();
 	char text[BLX_PLACE_REASON_SIZE];
 	size_t i;
 	size_t k;
 
-	for (i = 0; blx_place_plan_at(scenario->plan, i, &verdict) == 0; i++) {
-		for (k = 0; strcmp(verdict.node, node) == 0 && k < verdict.reasons; k++) {
-			(void)blx_place_plan_reason(scenario->plan, i, k, text);
-			if (strcmp(text, reason) == 0) {
+	for (i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
+		for (k = 0; strcmp(verdict.node, args[0]) == 0 && k < verdict.reasons; k++) {
+			(void)blx_place_plan_reason(plan, i, k, text);
+			if (words_are(args + 1, text)) {
 				return;
 			}
 		}
 	}
-	fail(scenario, "it does not say: ", reason);
+	script_fail("%s does not say that", args[0]);
 }
 
-static void then_moves(const struct scenario *scenario, const char *line, char **words)
+static blx_place_move check_move(const char *name)
 {
 	blx_place_move move = {.size = sizeof move};
-	const char *reason = strstr(line, "nowhere: ");
-	char why[LINE_SIZE];
 	size_t i;
 
-	for (i = 0; blx_place_moves_at(scenario->moves, i, &move) == 0; i++) {
-		if (strcmp(move.name, words[1]) != 0) {
-			continue;
+	scenario.checks++;
+	for (i = 0; scenario.moves != NULL && blx_place_moves_at(scenario.moves, i, &move) == 0;
+		i++) {
+		if (strcmp(move.name, name) == 0) {
+			return move;
 		}
-		(void)snprintf(why, sizeof why, "%s %s", move.nearest, move.why);
-		if (reason != NULL && (move.to != NULL || strcmp(reason + 9, why) != 0)) {
-			fail(scenario, "it moves, or the reason is another: ", why);
-		}
-		if (reason == NULL && (move.to == NULL || strcmp(move.to, words[4]) != 0)) {
-			fail(scenario, "it moves to ", move.to != NULL ? move.to : why);
-		}
-		return;
 	}
-	fail(scenario, "it was not there: ", words[1]);
+	script_fail("%s was on no node that is gone", name);
 }
 
-static void then(struct scenario *scenario, const char *line, char **words, size_t count)
+static void then_moves(char **args)
 {
-	const char *node;
+	blx_place_move move = check_move(args[0]);
 
-	scenario->checks++;
-	if (scenario->moves != NULL && count >= 5 && strcmp(words[2], "moves") == 0) {
-		then_moves(scenario, line, words);
-		return;
-	}
-	if (scenario->plan == NULL) {
-		fail(scenario, "nothing was placed", "");
-	}
-	node = blx_place_plan_node(scenario->plan);
-	if (count == 5 && strcmp(words[1], "it") == 0 && strcmp(words[3], "to") == 0) {
-		if (node == NULL || strcmp(node, words[4]) != 0) {
-			fail(scenario, "it goes to ", node != NULL ? node : "none");
-		}
-	} else if (count == 4 && strcmp(words[3], "nowhere") == 0) {
-		if (node != NULL) {
-			fail(scenario, "it goes to ", node);
-		}
-	} else if (count > 3 && strcmp(words[2], "says:") == 0) {
-		then_says(scenario, words[1], strstr(line, "says: ") + 6);
-	} else {
-		fail(scenario, "not understood: ", words[1]);
+	if (move.to == NULL || strcmp(move.to, args[1]) != 0) {
+		script_fail("it moves to %s", move.to != NULL ? move.to : "none");
 	}
 }
 
-static void run_line(struct scenario *scenario, const char *line)
+static void then_stays(char **args)
 {
-	char copy[LINE_SIZE];
-	char *words[WORDS_MAX + 1] = {NULL};
-	size_t count = 0;
-	char *rest = copy;
+	blx_place_move move = check_move(args[0]);
 
-	(void)snprintf(copy, sizeof copy, "%s", line);
-	while (count < WORDS_MAX && (words[count] = strtok_r(rest, " ", &rest)) != NULL) {
-		count++;
+	if (move.to != NULL) {
+		script_fail("it moves to %s", move.to);
 	}
-	if (count == 0 || words[0][0] == '#') {
-		return;
+	if (strcmp(move.nearest, args[1]) != 0 || !words_are(args + 2, move.why)) {
+		script_fail("the reason is another: %s %s", move.nearest, move.why);
 	}
-	if (count > 1 && strcmp(words[0], "given") == 0) {
-		given(scenario, words, count);
-	} else if (count > 1 && strcmp(words[0], "when") == 0) {
-		when(scenario, words, count);
-	} else if (count > 1 && strcmp(words[0], "then") == 0) {
-		then(scenario, line, words, count);
-	} else if (strcmp(line, "forget everything") == 0) {
-		forget(scenario);
-	} else {
-		fail(scenario, "not understood: ", line);
-	}
+}
+
+static void run_line(char **words, size_t count)
+{
+	static const struct script_command commands[] = {
+		{"given node * ...", given_node},
+		{"given * on * ...", given_use},
+		{"when node * is gone", when_gone},
+		{"when * ...", when_placed},
+		{"then it goes to *", then_goes},
+		{"then it goes nowhere", then_goes},
+		{"then * moves to *", then_moves},
+		{"then * moves nowhere: * ...", then_stays},
+		{"then * says: ...", then_says},
+		{"forget everything", forget},
+		{0},
+	};
+
+	script_dispatch(commands, words);
 }
 
 int main(int argc, char **argv)
 {
-	struct scenario scenario = {0};
-	char line[LINE_SIZE];
-	FILE *file;
-
-	if (argc != 2 || (file = fopen(argv[1], "r")) == NULL) {
+	if (argc != 2) {
 		fprintf(stderr, "usage: %s FILE.scn\n", argv[0]);
 		return 2;
 	}
-	scenario.path = argv[1];
-	forget(&scenario);
-	while (fgets(line, sizeof line, file) != NULL) {
-		scenario.line++;
-		line[strcspn(line, "\n")] = '\0';
-		run_line(&scenario, line);
-	}
-	(void)fclose(file);
+	forget(NULL);
+	script_run(argv[1], run_line);
 	if (scenario.checks == 0) {
-		fail(&scenario, "nothing is checked", "");
+		script_fail("nothing is checked");
 	}
-	clear(&scenario);
+	clear();
 	blx_place_model_free(scenario.model);
 	printf("%u checks\n", scenario.checks);
 	return 0;

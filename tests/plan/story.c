@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tells a story of the deciders, a file in plain words. phrases[] and facts[] have the language.
+ * Tells a story of the deciders, a file in plain words. faults[], phrases[] and facts[] have the
+ * language.
  * A fact after "then" must be true at once. "within 5 s" gives it time; "for 5 s" demands that it
  * stays true. Time passes only in these two, in "given ... runs on ..." and in "when 5 s pass".
  *
@@ -11,37 +12,21 @@
 #include "store/record/unit_report.h"
 
 #include <blixard/error.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#define WORDS_MAX 32
-#define LINE_SIZE 512
 
 /* What "given" waits for before it gives up. */
 #define SETTLE_NS (30 * CLUSTER_S)
 
 struct story story;
 
-void fail(const char *format, ...)
-{
-	va_list args;
-
-	fprintf(stderr, "%s:%u: ", story.path, story.line);
-	va_start(args, format);
-	(void)vfprintf(stderr, format, args);
-	va_end(args);
-	fprintf(stderr, "\n");
-	exit(1);
-}
-
 static void step(void)
 {
 	cluster_step();
 	if (cluster_ran_twice() != NULL) {
-		fail("%s runs in two places", cluster_ran_twice());
+		script_fail("%s runs in two places", cluster_ran_twice());
 	}
 }
 
@@ -75,7 +60,7 @@ static void put(const char *dir, const char *name, json_t *record)
 
 	(void)snprintf(path, sizeof path, "/:%s/%s", dir, name);
 	if (!cluster_put(path, text)) {
-		fail("%s: the store refuses %s", path, text);
+		script_fail("%s: the store refuses %s", path, text);
 	}
 	free(text);
 	json_decref(record);
@@ -87,7 +72,7 @@ static void change(const char *dir, const char *name, const char *field, json_t 
 	json_t *record = record_of(dir, name);
 
 	if (record == NULL) {
-		fail("there is no %s in %s", name, dir);
+		script_fail("there is no %s in %s", name, dir);
 	}
 	(void)json_object_set_new(record, field, value);
 	put(dir, name, record);
@@ -100,7 +85,7 @@ static void add_fields(json_t *record, char **words)
 		json_t *value;
 
 		if (words[1] == NULL) {
-			fail("\"%s\" has no value", words[0]);
+			script_fail("\"%s\" has no value", words[0]);
 		}
 		value = json_loads(words[1], JSON_DECODE_ANY, NULL);
 		(void)json_object_set_new(
@@ -116,7 +101,7 @@ static void add_host(char **args)
 
 	add_fields(record, args + 1);
 	if (!cluster_add_host(args[0], record)) {
-		fail("no such host can be added");
+		script_fail("no such host can be added");
 	}
 	json_decref(record);
 }
@@ -134,21 +119,21 @@ static void make_node(char **args)
 static void make_value(char **args)
 {
 	if (!cluster_put(args[0], "{}")) {
-		fail("%s: the store refuses it", args[0]);
+		script_fail("%s: the store refuses it", args[0]);
 	}
 }
 
 static void make_text(char **args)
 {
 	if (cluster_write(args[1], args[0]) != 0) {
-		fail("%s: the store refuses it", args[1]);
+		script_fail("%s: the store refuses it", args[1]);
 	}
 }
 
 static void refuse_text(char **args)
 {
 	if (cluster_write(args[1], args[0]) != BLX_EINVAL) {
-		fail("%s: the store does not refuse it as invalid", args[1]);
+		script_fail("%s: the store does not refuse it as invalid", args[1]);
 	}
 	story.checks++;
 }
@@ -156,7 +141,7 @@ static void refuse_text(char **args)
 static void delete_path(char **args)
 {
 	if (cluster_write(args[0], NULL) != 0) {
-		fail("the store keeps %s", args[0]);
+		script_fail("the store keeps %s", args[0]);
 	}
 }
 
@@ -173,7 +158,7 @@ static void settle_on(char **args)
 	while (!runs_on(args)) {
 		step();
 		if (cluster_now_ns() > until) {
-			fail("%s does not start on %s", args[0], args[1]);
+			script_fail("%s does not start on %s", args[0], args[1]);
 		}
 	}
 }
@@ -254,7 +239,7 @@ static void set_setting(char **args)
 
 	(void)snprintf(path, sizeof path, "/:config/%s", args[0]);
 	if (!cluster_put(path, args[1])) {
-		fail("the store refuses the setting");
+		script_fail("the store refuses the setting");
 	}
 }
 
@@ -270,49 +255,9 @@ static void recover_service(char **args)
 	change("services", args[0], "seen", json_string("Unknown"));
 }
 
-static void not_start(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_STARTS_NOT);
-}
-
-static void not_stop(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_STOPS_NOT);
-}
-
-static void not_there(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_IS_NOT_INSTALLED);
-}
-
-static void not_prepare(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_PREPARE_FAILS);
-}
-
-static void prepare_slowly(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_PREPARE_HANGS);
-}
-
-static void delay_calls(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_CALLS_WAIT);
-}
-
 static void restart_member(char **args)
 {
 	cluster_restart(args[0]);
-}
-
-static void forbid(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_IS_FORBIDDEN);
-}
-
-static void not_reload(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_RELOADS_NOT);
 }
 
 static void start_by_hand(char **args)
@@ -349,16 +294,6 @@ static void boot(char **args)
 static void rejoin(char **args)
 {
 	cluster_rejoin(args[0]);
-}
-
-static void stall(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_BUS_STALLS);
-}
-
-static void repair(char **args)
-{
-	cluster_set_fault(args[0], args[1], CLUSTER_SOUND);
 }
 
 static void crash(char **args)
@@ -564,11 +499,24 @@ static void pass(char **args)
 
 /* ---- the language --------------------------------------------------------------- */
 
-/* "*" is any word, "..." the rest of the line. Both are arguments. */
+/* The arguments are a service and a host. */
 static const struct {
-	const char *words;
-	void (*act)(char **args);
-} phrases[] = {
+	const char *pattern;
+	enum cluster_fault fault;
+} faults[] = {
+	{"given * does not start on *", CLUSTER_STARTS_NOT},
+	{"given * does not stop on *", CLUSTER_STOPS_NOT},
+	{"given * is not installed on *", CLUSTER_IS_NOT_INSTALLED},
+	{"given * cannot be prepared on *", CLUSTER_PREPARE_FAILS},
+	{"given * is prepared slowly on *", CLUSTER_PREPARE_HANGS},
+	{"given the calls for * wait on *", CLUSTER_CALLS_WAIT},
+	{"given * is forbidden on *", CLUSTER_IS_FORBIDDEN},
+	{"given the gate of * is not loaded on *", CLUSTER_RELOADS_NOT},
+	{"when no status of * arrives on *", CLUSTER_BUS_STALLS},
+	{"when * is repaired on *", CLUSTER_SOUND},
+};
+
+static const struct script_command phrases[] = {
 	/* fields of the record, such as cpu 500 */
 	{"given host * ...", add_host},
 	{"given a node record * without a host", make_node},
@@ -584,20 +532,10 @@ static const struct {
 	{"given * is to run ...", want},
 	{"given the setting * is *", set_setting},
 	{"given the cluster was recovered", recover},
-	{"given * does not start on *", not_start},
-	{"given * does not stop on *", not_stop},
-	{"given * is not installed on *", not_there},
-	{"given * is forbidden on *", forbid},
-	{"given the gate of * is not loaded on *", not_reload},
 	{"given the unit of * was started by hand on *", start_by_hand},
 	{"given * is defined ...", define_stopped},
 	{"when an operator forces the start of *", force},
-	{"given * cannot be prepared on *", not_prepare},
-	{"given * is prepared slowly on *", prepare_slowly},
-	{"given the calls for * wait on *", delay_calls},
 	{"when the member of * restarts", restart_member},
-	{"when no status of * arrives on *", stall},
-	{"when * is repaired on *", repair},
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
 	{"when * crashes", crash},
@@ -639,47 +577,21 @@ static const struct {
 	{"when cluster * takes over by force", force_over},
 	{"when the old primary reports that it is halted", release},
 	{"when * s pass", pass},
+	{0},
 };
-
-/* Returns whether the words are of that pattern, and sets args, which ends with NULL. */
-static bool matches(const char *pattern, char **words, char **args)
-{
-	char copy[LINE_SIZE];
-	char *rest = copy;
-	char *word;
-
-	(void)snprintf(copy, sizeof copy, "%s", pattern);
-	while ((word = strtok_r(rest, " ", &rest)) != NULL) {
-		if (strcmp(word, "...") == 0) {
-			while (*words != NULL) {
-				*args++ = *words++;
-			}
-			break;
-		}
-		if (*words == NULL || (strcmp(word, "*") != 0 && strcmp(word, *words) != 0)) {
-			return false;
-		}
-		if (strcmp(word, "*") == 0) {
-			*args++ = *words;
-		}
-		words++;
-	}
-	*args = NULL;
-	return *words == NULL;
-}
 
 static void act(char **words)
 {
-	char *args[WORDS_MAX + 1];
+	char *args[SCRIPT_WORDS_SIZE];
 	size_t i;
 
-	for (i = 0; i < sizeof phrases / sizeof phrases[0]; i++) {
-		if (matches(phrases[i].words, words, args)) {
-			phrases[i].act(args);
+	for (i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+		if (script_matches(faults[i].pattern, words, args)) {
+			cluster_set_fault(args[0], args[1], faults[i].fault);
 			return;
 		}
 	}
-	fail("there is no such phrase");
+	script_dispatch(phrases, words);
 }
 
 /* Cuts "within 5 s" or "for 5 s" off the end. Returns its first word, or NULL. */
@@ -698,18 +610,18 @@ static const char *cut_time(char **words, size_t count, uint64_t *ret_ns)
 
 static void check(char **words, size_t count)
 {
-	char *args[WORDS_MAX + 1];
+	char *args[SCRIPT_WORDS_SIZE];
 	uint64_t ns = 0;
 	const char *how = cut_time(words, count, &ns);
 	uint64_t until = cluster_now_ns() + ns;
 	bool wanted = how == NULL || how[0] == 'f';
 	size_t i = 0;
 
-	while (i < facts_count && !matches(facts[i].words, words, args)) {
+	while (i < facts_count && !script_matches(facts[i].words, words, args)) {
 		i++;
 	}
 	if (i == facts_count) {
-		fail("there is no such fact");
+		script_fail("there is no such fact");
 	}
 	while (facts[i].is_so(args) == wanted && cluster_now_ns() < until) {
 		step();
@@ -719,24 +631,15 @@ static void check(char **words, size_t count)
 		char *text = record != NULL ? json_dumps(record, JSON_COMPACT) : NULL;
 
 		record = cluster_migrated(args[0]);
-		fail("it is not so. The service: %s. Its last migration: %s",
+		script_fail("it is not so. The service: %s. Its last migration: %s",
 			text != NULL ? text : "none",
 			record != NULL ? json_dumps(record, JSON_COMPACT) : "none");
 	}
 	story.checks++;
 }
 
-static void run_line(char *line)
+static void run_line(char **words, size_t count)
 {
-	char *words[WORDS_MAX + 1] = {NULL};
-	size_t count = 0;
-
-	while (count < WORDS_MAX && (words[count] = strtok_r(line, " \n", &line)) != NULL) {
-		count++;
-	}
-	if (count == 0 || words[0][0] == '#') {
-		return;
-	}
 	if (strcmp(words[0], "then") == 0 && count > 1) {
 		check(words + 1, count - 1);
 	} else {
@@ -747,24 +650,17 @@ static void run_line(char *line)
 int main(int argc, char **argv)
 {
 	bool is_sharded = argc == 3 && strcmp(argv[2], "--sharded") == 0;
-	char line[LINE_SIZE];
-	FILE *file;
 
-	if (argc != 2 + is_sharded || (file = fopen(argv[1], "r")) == NULL) {
+	if (argc != 2 + is_sharded) {
 		fprintf(stderr, "usage: %s FILE.story [--sharded]\n", argv[0]);
 		return 2;
 	}
-	story.path = argv[1];
 	cluster_init();
 	cluster_shard(is_sharded);
-	while (fgets(line, sizeof line, file) != NULL) {
-		story.line++;
-		run_line(line);
-	}
-	(void)fclose(file);
+	script_run(argv[1], run_line);
 	cluster_finish();
 	if (story.checks == 0) {
-		fail("nothing is checked");
+		script_fail("nothing is checked");
 	}
 	printf("%u checks\n", story.checks);
 	return 0;

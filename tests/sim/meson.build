@@ -39,7 +39,7 @@ blixard_sim = executable('blixard-sim',
     'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'region_services.c', 'trespassers.c',
-    'watchers.c', 'wish.c', 'workload.c'),
+    'watchers.c', 'wish.c', 'workload.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),

@@ -10,6 +10,7 @@
 #include "cluster/raft/shed.h"
 #include "cluster/member/impl.h"
 #include "cluster/group/io/io_impl.h"
+#include "../support/script.h"
 #include "stage_disk.h"
 #include "stage_groups.h"
 #include "stage_watch.h"
@@ -746,7 +747,7 @@ static bool do_set(struct sim_stage *stage, char **words)
 
 	stage->plan.groups = 1; /* revisions may have gaps from here on */
 	blx__buf_init(&body);
-	return is_there(stage, member) && sim_stage_encode_put(words[2], words[3], &body) &&
+	return is_there(stage, member) && sim_stage_encode_put(words[2], words[3], NULL, &body) &&
 	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
 }
 
@@ -757,7 +758,7 @@ static bool do_step(struct sim_stage *stage, char **words)
 	struct blx__buf body;
 
 	blx__buf_init(&body);
-	return is_there(stage, member) && sim_stage_encode_step(words[2], words[3], &body) &&
+	return is_there(stage, member) && sim_stage_encode_put(words[2], "1", words[3], &body) &&
 	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
 }
 
@@ -833,21 +834,15 @@ static const struct {
 	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health},
 	{"step", 4, do_step}};
 
-#define WORDS_MAX 5
-
 bool sim_stage_do(struct sim_stage *stage, char *line, char *ret_answer, size_t size)
 {
-	char *words[WORDS_MAX + 1] = {NULL};
-	unsigned count = 0;
-	char *rest = line;
+	char *words[SCRIPT_WORDS_SIZE] = {NULL};
+	size_t count = script_split(line, words);
 	size_t i;
 
 	stage->answer = ret_answer;
 	stage->answer_size = size;
 	ret_answer[0] = '\0';
-	while (count < WORDS_MAX && (words[count] = strtok_r(rest, " ", &rest)) != NULL) {
-		count++;
-	}
 	for (i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
 		if (count == verbs[i].words && strcmp(words[0], verbs[i].verb) == 0) {
 			return verbs[i].cb(stage, words) && !stage->world.failed;

@@ -22,29 +22,16 @@ static bool add_put(struct blx__txn *txn, const char *path, const char *value)
 	       blx__txn_add(txn, &line) == 0;
 }
 
-bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body)
+bool sim_stage_encode_put(
+	const char *path, const char *value, const char *other, struct blx__buf *body)
 {
 	struct blx__txn txn;
 	bool is_valid;
 
 	blx__txn_init(&txn);
-	is_valid = add_put(&txn, path, value);
+	is_valid = add_put(&txn, path, value) && (other == NULL || add_put(&txn, other, value));
 	if (is_valid) {
-		blx__command_of_txn(&txn, body);
-	}
-	blx__txn_finish(&txn);
-	return is_valid;
-}
-
-bool sim_stage_encode_step(const char *path, const char *other, struct blx__buf *body)
-{
-	struct blx__txn txn;
-	bool is_valid;
-
-	blx__txn_init(&txn);
-	is_valid = add_put(&txn, path, "1") && add_put(&txn, other, "1");
-	if (is_valid) {
-		blx__command_of_own(&txn, body);
+		(other != NULL ? blx__command_of_own : blx__command_of_txn)(&txn, body);
 	}
 	blx__txn_finish(&txn);
 	return is_valid;

@@ -5,12 +5,10 @@
 
 #include "stage.h"
 
-/* Appends the command that puts the value at the path, or with NULL deletes it. False: the path is
- * invalid. */
-bool sim_stage_encode_put(const char *path, const char *value, struct blx__buf *body);
-
-/* Appends a command of the deciders that puts both paths. False: a path is invalid. */
-bool sim_stage_encode_step(const char *path, const char *other, struct blx__buf *body);
+/* Appends the command that puts the value at the path, or with NULL deletes it. With another path,
+ * it is a command of the deciders and writes both. False: a path is invalid. */
+bool sim_stage_encode_put(
+	const char *path, const char *value, const char *other, struct blx__buf *body);
 
 /* Describes the member's replica of the group. */
 void sim_stage_describe_replica(

@@ -3,6 +3,7 @@
 
 #include "sim/world/memory.h"
 #include "stage.h"
+#include "../support/script.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,68 +11,46 @@
 
 #define LINE_SIZE 512
 
-struct story {
+static struct {
 	struct sim_stage *stage; /* owned; NULL: no members yet */
+	FILE *read;              /* what the file is */
 	FILE *told;              /* what the file would be if all were as it is */
-	bool broken;             /* something that was waited for did not come */
-};
+} story;
 
-static void story_line(struct story *story, const char *text)
+static void run_command(char *line)
 {
 	char answer[LINE_SIZE] = "";
-	char line[LINE_SIZE];
 	bool ok;
 
-	(void)snprintf(line, sizeof line, "%s", text);
-	if (story->stage == NULL) {
-		story->stage = sim_alloc(sizeof *story->stage);
+	if (story.stage == NULL) {
+		story.stage = sim_alloc(sizeof *story.stage);
 		ok = strncmp(line, "members ", 8) == 0 &&
-		     sim_stage_create(story->stage, (unsigned)atoi(line + 8),
+		     sim_stage_create(story.stage, (unsigned)atoi(line + 8),
 			     strstr(line, " leases") != NULL);
 	} else {
-		ok = sim_stage_do(story->stage, line, answer, sizeof answer);
-	}
-	(void)fprintf(story->told, "> %s\n", text);
-	if (answer[0] != '\0') {
-		(void)fprintf(story->told, "%s\n", answer);
+		ok = sim_stage_do(story.stage, line, answer, sizeof answer);
 	}
 	if (!ok) {
-		story->broken = true;
-		(void)fprintf(stderr, "> %s: %s%s\n", text, answer,
-			story->stage->world.failed ? story->stage->world.failure : "");
+		script_fail("the command fails: %s%s", answer,
+			story.stage->world.failed ? story.stage->world.failure : "");
+	}
+	if (answer[0] != '\0') {
+		(void)fprintf(story.told, "%s\n", answer);
 	}
 }
 
-/* Comments and empty lines stay, answers are told anew. */
-static void story_run(struct story *story, FILE *file)
+/* Comments, empty lines and commands stay, answers are told anew. */
+static void run_line(char *line)
 {
-	char line[LINE_SIZE];
+	bool is_command = strncmp(line, "> ", 2) == 0;
 
-	while (!story->broken && fgets(line, sizeof line, file) != NULL) {
-		line[strcspn(line, "\n")] = '\0';
-		if (line[0] == '#' || line[0] == '\0') {
-			(void)fprintf(story->told, "%s\n", line);
-		} else if (strncmp(line, "> ", 2) == 0) {
-			story_line(story, line + 2);
-		}
+	(void)fprintf(story.read, "%s\n", line);
+	if (is_command || line[0] == '#' || line[0] == '\0') {
+		(void)fprintf(story.told, "%s\n", line);
 	}
-}
-
-static char *read_file(const char *path)
-{
-	FILE *file = fopen(path, "r");
-	char *text = sim_alloc(65536);
-	size_t len;
-
-	if (file == NULL) {
-		perror(path);
-		free(text);
-		return NULL;
+	if (is_command) {
+		run_command(line + 2);
 	}
-	len = fread(text, 1, 65535, file);
-	text[len] = '\0';
-	(void)fclose(file);
-	return text;
 }
 
 /* Where the two part. */
@@ -114,25 +93,20 @@ static int compare(const char *path, bool update, const char *should, const char
 
 int sim_story_run(const char *path, bool update)
 {
-	struct story story = {0};
-	char *should = read_file(path);
+	char *should = NULL;
 	char *is = NULL;
-	size_t len;
-	FILE *file;
+	size_t lens[2];
 	int rv;
 
-	if (should == NULL) {
-		return 2;
-	}
-	file = fmemopen(should, strlen(should), "r");
-	story.told = open_memstream(&is, &len);
-	if (file == NULL || story.told == NULL) {
+	story.read = open_memstream(&should, &lens[0]);
+	story.told = open_memstream(&is, &lens[1]);
+	if (story.read == NULL || story.told == NULL) {
 		sim_memory_exhausted();
 	}
-	story_run(&story, file);
-	(void)fclose(file);
+	script_read(path, run_line);
+	(void)fclose(story.read);
 	(void)fclose(story.told);
-	rv = story.broken ? 1 : compare(path, update, should, is);
+	rv = compare(path, update, should, is);
 	if (story.stage != NULL) {
 		sim_stage_finish(story.stage);
 		free(story.stage);
