@@ -12,6 +12,9 @@ import re
 import subprocess
 import sys
 
+sys.dont_write_bytecode = True
+from tidy import layer_of, layers_of  # noqa: E402 (after the line above)
+
 # The files of a circle, and why it is one. A build has one of guard_015 and guard_022, the files for
 # the versions of libraft; both are guard_0xx here.
 CIRCLES = {
@@ -77,15 +80,6 @@ CLIENT_LAST = "service/api"
 OF_MEMBER = ("libraft", "libsqlite3", "libsystemd")
 
 
-def layers_of(root):
-    with open(os.path.join(root, "lib/meson.build"), encoding="utf-8") as file:
-        return re.findall(r"^subdir\('([\w/]+)'\)", file.read(), flags=re.M)
-
-
-def layer_of(name, layers):
-    return next(i for i, layer in enumerate(layers) if name.startswith(layer + "/"))
-
-
 def objects_of(root, build, layers):
     for layer in layers:
         # Meson names the object of io/io_log.c io_io_log.c.o.
@@ -148,7 +142,7 @@ def check(root, build):
     for name, symbols in sorted(wanted.items()):
         for symbol in sorted(symbols):
             other = defined.get(symbol, name)
-            if layer_of(other, layers) > layer_of(name, layers):
+            if layers.index(layer_of(other, layers)) > layers.index(layer_of(name, layers)):
                 faults.append(f"lib/{name}: calls {symbol}() of lib/{other}, which stands above it")
             elif other != name:
                 graph[name].add(other)
@@ -175,7 +169,7 @@ def check_client(root, build, library):
     has = {line.split()[-1] for line in lines}
     faults = [f"{library}: has {name}() of lib/{where}, which is for members"
               for name, where in sorted(defined.items())
-              if name in has and layer_of(where, layers) >= first]
+              if name in has and layers.index(layer_of(where, layers)) >= first]
     if "blx__client_init" not in has:
         faults.append(f"{library}: no symbols")
     dynamic = subprocess.run(["readelf", "-d", library], capture_output=True, text=True,
