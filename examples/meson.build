@@ -5,8 +5,9 @@ foreach name : ['hello', 'cluster', 'poll', 'tinyblix']
     dependencies: [dep_blixard], install: false) }
 endforeach
 # Each of these needs one module only.
-foreach name, module : {'config_store': dep_blixard, 'bin_packer': dep_blixard,
-    'unit_supervisor': dep_blixard}
+foreach name, module : {'config_store': dep_module['store'],
+    'bin_packer': dep_module['placement'],
+    'unit_supervisor': dep_module['systemd']}
   examples += { name: executable('example-' + name, files(name + '.c'),
     dependencies: [module], install: false) }
 endforeach

@@ -20,7 +20,7 @@ subdir('client/api')
 subdir('client/kit')
 subdir('migration/api')
 subdir('service/api')
-# What a member needs in addition. Only systemd/api and cluster/embed know the layers of client.
+# What a member needs in addition. Only its public calls know the layers of client.
 subdir('cluster/wal')
 subdir('cluster/snapshot')
 subdir('cluster/sql')
@@ -30,22 +30,49 @@ subdir('cluster/group')
 subdir('cluster/serve')
 subdir('cluster/shard')
 subdir('cluster/region')
-subdir('systemd/agentd')
-subdir('migration/host')
-subdir('service/host')
 subdir('cluster/offline')
 subdir('cluster/member')
 subdir('systemd/api')
 subdir('cluster/embed')
+# The modules that a member can take. Nothing above names them.
+subdir('migration/host')
+subdir('migration/member')
+subdir('systemd/agentd')
+subdir('service/host')
+subdir('service/member')
 # What tests need in addition. Only libblixard-sim has it.
 subdir('sim/world')
 subdir('sim/testing')
 
-blixard_layers = [lib_base, lib_store, lib_record, lib_os, lib_units, lib_rpc, lib_request,
-  lib_machine, lib_watch, lib_plan, lib_placement, lib_scheduler, lib_client, lib_api, lib_kit,
-  lib_migration_api, lib_service, lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group,
-  lib_serve, lib_shard, lib_region, lib_agentd, lib_host, lib_service_host, lib_offline,
-  lib_member, lib_units_api, lib_embed]
+# The modules, each after those that it needs: its layers, other modules, and other libraries. core
+# and os are shared by the others, so that a process has one allocator, one log and one set of hooks.
+modules = {
+  'core': {'about': 'Errors, the log and records, for all modules of libblixard',
+    'layers': [lib_base, lib_store, lib_record], 'modules': [], 'needs': ['jansson']},
+  'os': {'about': 'The event loop, files and TLS, for the modules of libblixard',
+    'layers': [lib_os], 'modules': ['core'], 'needs': ['libuv', 'openssl']},
+  'placement': {'about': 'Placement with explanations, over a model that the program fills',
+    'layers': [lib_placement], 'modules': ['core'], 'needs': ['jansson']},
+  'systemd': {'about': 'Starts, stops and watches systemd units',
+    'layers': [lib_units, lib_units_api], 'modules': ['core', 'os'],
+    'needs': ['libsystemd', 'libuv']},
+  'store': {'about': 'A member of a cluster that replicates a store by Raft',
+    'layers': [lib_rpc, lib_request, lib_machine, lib_watch, lib_plan, lib_client, lib_api, lib_kit,
+      lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group, lib_serve, lib_shard,
+      lib_region, lib_offline, lib_member, lib_embed],
+    'sources': files('cluster/embed/alone.c'), 'modules': ['core', 'os'],
+    'needs': ['raft', 'libuv', 'sqlite3', 'jansson', 'openssl']},
+  'migration': {'about': 'Placement, migration and failover of any workload in a cluster',
+    'layers': [lib_scheduler, lib_migration_api, lib_host, lib_migration_member],
+    'modules': ['core', 'os', 'placement', 'store'], 'needs': ['jansson']},
+  'service': {'about': 'systemd services and microVMs as workloads of a cluster',
+    'layers': [lib_service, lib_agentd, lib_service_host, lib_service_member],
+    'modules': ['core', 'os', 'placement', 'systemd', 'store', 'migration'], 'needs': ['jansson']}}
+
+blixard_layers = [lib_whole]
+foreach name, module : modules
+  blixard_layers += module['layers']
+endforeach
 blixard_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
   dep_threads]
 project_numbers = meson.project_version().split('.')
@@ -113,6 +140,50 @@ if is_alone
     libraries_private: ['-lpthread'],
     requires_private: ['libuv', 'jansson', 'openssl'])
 endif
+
+# The modules as libraries. They share internal functions, so only those of one release fit together.
+outer = {'jansson': dep_jansson, 'libsystemd': dep_systemd, 'libuv': dep_uv, 'openssl': dep_openssl,
+  'raft': dep_raft, 'sqlite3': dep_sqlite}
+private_symbols = configure_file(input: 'private.sym.in', output: 'private.sym',
+  configuration: {'version': meson.project_version()})
+module_link_args = member_library['link_args'] + ['-Wl,-Bsymbolic-functions',
+  '-Wl,--version-script=' + meson.current_build_dir() / 'private.sym'] + \
+  cc.get_supported_link_arguments('-Wl,--undefined-version')
+link_module = {}
+dep_module = {}
+foreach name, module : modules
+  lower = []
+  lower_names = []
+  foreach other : module['modules']
+    lower = [link_module[other]] + lower
+    lower_names = ['libblixard-' + other] + lower_names
+  endforeach
+  needs = [dep_threads]
+  needs_names = []
+  foreach other : module['needs']
+    needs += outer[other]
+    needs_names += outer[other].found() and outer[other].type_name() == 'pkgconfig' ? [other] : []
+  endforeach
+  common = {'sources': module.get('sources', []), 'link_whole': module['layers'],
+    'include_directories': inc_public, 'dependencies': needs, 'build_by_default': is_alone}
+  if is_alone or not is_shared
+    built = static_library('blixard-' + name, kwargs: common, link_with: is_alone ? [] : lower,
+      install: is_alone)
+  endif
+  if is_alone or is_shared
+    built = shared_library('blixard-' + name, kwargs: common, link_with: lower,
+      link_args: module_link_args, link_depends: [files('libblixard.sym'), private_symbols],
+      soversion: soversion, version: library_version, install: true)
+  endif
+  link_module += {name: built}
+  dep_module += {name: declare_dependency(link_with: [built] + lower, include_directories: inc_public)}
+  meson.override_dependency('libblixard-' + name, dep_module[name])
+  if is_alone
+    pkgconfig.generate(name: 'libblixard-' + name, filebase: 'libblixard-' + name,
+      description: module['about'], libraries: ['-L${libdir}', '-lblixard-' + name],
+      libraries_private: ['-lpthread'], requires: lower_names, requires_private: needs_names)
+  endif
+endforeach
 
 # For tests, which link it instead of libblixard. Its functions have the same symbol versions, so it
 # also serves a shared library that was linked with libblixard. It has no static form, because

@@ -273,8 +273,27 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  *
  * BLX_EINUSE: another process uses the directory. BLX_ECORRUPT: the directory is damaged;
  * the message gives the remedy. BLX_ENOENT: the directory holds no member.
+ *
+ * With libblixard the member has all modules. With libblixard-store it has none, whatever else the
+ * program links: the next functions choose them (docs/modules.md). BLX_ENOSYS: the flags have
+ * BLX_NODE_SERVICES, and the member has no service module.
  */
 BLX_API int blx_node_create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
+
+/* As blx_node_create(), without any module. The member votes and serves the store. It has no
+ * scheduler, so it hands leadership over if the cluster has nodes or services. */
+BLX_API int blx_node_create_store_only(
+	const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
+
+/* As blx_node_create(), with the module of libblixard-migration. When the member leads, it places
+ * workloads, migrates them and fails them over. */
+BLX_API int blx_node_create_with_migration(
+	const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
+
+/* As blx_node_create(), with the modules of libblixard-migration and libblixard-service. With
+ * BLX_NODE_SERVICES the member also runs services and VMs on its host. */
+BLX_API int blx_node_create_with_services(
+	const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
 
 /* Starts listening and connects to the cluster. BLX_EINUSE: the address is in use.
  * BLX_EPERM: the address is not a loopback address, the member has no key to encrypt with, and

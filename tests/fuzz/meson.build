@@ -12,7 +12,7 @@ foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
 fuzz_layers = [lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
-  lib_host, lib_service, lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
+  lib_host, lib_member, lib_service, lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
   lib_net, lib_raft, lib_sql, lib_snapshot, lib_wal, lib_watch,
   lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,
   lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_base]

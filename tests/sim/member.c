@@ -7,6 +7,7 @@
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/found.h"
 #include "cluster/member/impl.h"
+#include "service/member/module.h"
 #include "origin.h"
 #include "sim/world/inode.h"
 #include "vms.h"
@@ -207,7 +208,6 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		.insecure_transport = !plan->keys_shown,
 		.join_ms = JOIN_MS,
 		.lease_reads = plan->leases,
-		.host = plan->services ? &host : NULL,
 		.election_timeout_ms = plan->election_ms,
 		.heartbeat_ms = plan->heartbeat_ms,
 		.log_bytes = plan->disk_bytes == 0 ? plan->log_bytes : 0,
@@ -215,6 +215,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		.segment_bytes = plan->disk_bytes == 0 ? plan->segment_bytes : 0,
 		.on_change = on_change,
 		.data = member};
+	struct blx__service_module *service;
 	int rv;
 
 	host.cpu = host.memory = plan->node_cpu;
@@ -226,11 +227,17 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		member->node = NULL;
 		return rv;
 	}
+	service = blx__service_add(member->node);
+	if (service == NULL ||
+		(plan->services && blx__overseer_host(&service->migration->overseer, &host) != 0)) {
+		return blx__error_set(error, BLX_ENOMEM, "add the modules: out of memory");
+	}
 	if (sim_plan_has_units(plan)) {
-		blx__node_units(member->node, &member->manager.units);
+		blx__service_use_units(service, &member->manager.units);
 	}
 	if (plan->vms > 0) {
-		blx__node_vmm(member->node, &member->cluster->vms->helpers[member->number].vmm);
+		service->migration->steward.agent.vmm =
+			&member->cluster->vms->helpers[member->number].vmm;
 	}
 	return blx__node_begin(member->node, error);
 }

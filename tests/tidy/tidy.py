@@ -14,7 +14,7 @@ PURE = {"store/kv", "store/record", "store/machine", "store/watch", "cluster/pla
         "migration/scheduler"}
 # These reach a member by requests only, and a member's own layers do not use them.
 CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service/api"}
-WITH_CLIENT = {"systemd/api", "cluster/embed", "sim/testing"}
+WITH_CLIENT = {"systemd/api", "cluster/embed", "migration/member", "service/member", "sim/testing"}
 ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
            "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql"),
            "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}

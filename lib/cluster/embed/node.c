@@ -12,21 +12,16 @@
 #include "cluster/snapshot/sqlite_shared.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
-#include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/os/absolute_path.h"
-#include "core/os/host.h"
 #include "core/os/stack.h"
 #include "core/os/tls/tls_files.h"
 #include "core/os/uv_env.h"
-#include "systemd/agentd/units.h"
-#include "systemd/units/drivers.h"
 
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 void blx_node_opts_init(blx_node_opts *opts)
 {
@@ -51,16 +46,10 @@ static void on_change(void *data)
 	}
 }
 
-static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__host *host,
-	struct blx__node_opts *ret)
+static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__node_opts *ret)
 {
 	bool services = (opts->flags & BLX_NODE_SERVICES) != 0;
 
-	if (services) {
-		blx__host_detect(host);
-		(void)snprintf(
-			host->zone, sizeof host->zone, "%s", opts->zone != NULL ? opts->zone : "");
-	}
 	*ret = (struct blx__node_opts){
 		.env = node->env,
 		.data_dir = opts->data_dir,
@@ -72,7 +61,6 @@ static void inner_opts(const blx_node_opts *opts, blx_node *node, struct blx__ho
 		.tls_dir = node->tls_dir,
 		.insecure_transport = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0,
 		.lease_reads = (opts->flags & BLX_NODE_LEASE_READS) != 0,
-		.host = services ? host : NULL,
 		.vm_socket = services && opts->vm_socket == NULL ? BLX_VM_SOCKET : opts->vm_socket,
 		.logs_socket =
 			services && opts->logs_socket == NULL ? BLX_LOGS_SOCKET : opts->logs_socket,
@@ -102,18 +90,13 @@ static void open_call_run(void *data)
 
 static int open_inner(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
-	struct blx__host *host = blx__malloc(sizeof *host);
 	struct open_call call = {.node = node, .error = error};
 
-	if (host == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
-	}
-	inner_opts(opts, node, host, &call.opts);
+	inner_opts(opts, node, &call.opts);
 	if (!blx__stack_run(open_call_run, &call)) {
 		call.code =
 			blx__error_set(error, BLX_ENOMEM, "create a member: no memory for a stack");
 	}
-	blx__free(host);
 	return call.code;
 }
 
@@ -151,80 +134,13 @@ static int open_client(const blx_node_opts *opts, blx_node *node, blx_error *err
 	return blx__client_local_create(&inner, &node->client, error);
 }
 
-/* Returns whether the options are for a driver in this process. */
-static bool has_own_driver(const blx_node_opts *opts)
+static int flags_check(const struct blx__node_kind *kind, uint32_t flags, blx_error *error)
 {
-	bool is_system = opts->manager == NULL || strcmp(opts->manager, "system") == 0;
-
-	return opts->run_dir != NULL || opts->unit_dir != NULL || opts->allow_file != NULL ||
-	       opts->bus_address != NULL || !is_system;
-}
-
-/* Finds the socket of blixard-agentd; NULL: this process asks the service manager itself. */
-static int find_agentd(const blx_node_opts *opts, const char **ret_socket, blx_error *error)
-{
-	const char *socket = opts->agentd_socket;
-
-	if (socket == NULL) {
-		*ret_socket = geteuid() != 0 && !has_own_driver(opts) &&
-					      access(BLX_AGENTD_SOCKET, F_OK) == 0
-				      ? BLX_AGENTD_SOCKET
-				      : NULL;
-		return 0;
+	if ((flags & BLX_NODE_SERVICES) != 0 && !kind->has_services) {
+		return blx__error_set(error, BLX_ENOSYS,
+			"create a member: BLX_NODE_SERVICES needs the service module; link "
+			"libblixard-service and call blx_node_create_with_services()");
 	}
-	if (socket[0] != '\0' && has_own_driver(opts)) {
-		return blx__error_set(error, BLX_EINVAL,
-			"create a member: with blixard-agentd, give the list of allowed units, the "
-			"directories and the bus to blixard-agentd");
-	}
-	*ret_socket = socket[0] != '\0' ? socket : NULL;
-	return 0;
-}
-
-static int create_units(const blx_node_opts *opts, blx_node *node, blx_error *error)
-{
-	struct blx__units_opts inner = {.address = opts->bus_address,
-		.manager = opts->manager,
-		.run_dir = opts->run_dir,
-		.unit_dir = opts->unit_dir,
-		.allow_file = opts->allow_file,
-		.guard_command = opts->guard_command};
-	const char *socket = NULL;
-	int rv = find_agentd(opts, &socket, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	return socket != NULL ? blx__agentd_units_create(node->env, socket, &node->units, error)
-			      : blx__units_create(node->env, &inner, &node->units, error);
-}
-
-/* Creates the table of units. This must be the last step of the creation, because only the
- * member's shutdown closes the table. */
-static int open_units(const blx_node_opts *opts, blx_node *node, blx_error *error)
-{
-	int rv;
-
-	if ((opts->flags & BLX_NODE_SERVICES) == 0) {
-		return 0;
-	}
-	rv = create_units(opts, node, error);
-	if (rv == BLX_EPERM && opts->run_dir == NULL && opts->allow_file == NULL) {
-		/* Without root the member is a node, but runs no services. */
-		blx__log(BLX__LOG_WARN, "node",
-			"this host runs no services, because the member is not root and "
-			"blixard-agentd does not run: %s",
-			error != NULL ? error->message : "no run directory");
-		return 0;
-	}
-	if (rv == 0) {
-		blx__node_units(node->node, node->units);
-	}
-	return rv;
-}
-
-static int flags_check(uint32_t flags, blx_error *error)
-{
 	if ((flags & BLX_NODE_NO_THREADS) != 0 && (flags & BLX_NODE_SERVICES) != 0) {
 		return blx__error_set(error, BLX_EINVAL,
 			"create a member: BLX_NODE_SERVICES needs threads and child processes; use "
@@ -274,7 +190,8 @@ static void paths_finish(struct paths *paths)
 	}
 }
 
-static int create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error)
+static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, blx_node **ret_node,
+	blx_error *error)
 {
 	blx_node *node = blx__calloc(1, sizeof *node);
 	int rv;
@@ -299,8 +216,8 @@ static int create(const blx_node_opts *opts, blx_node **ret_node, blx_error *err
 	if (rv == 0) {
 		rv = open_client(opts, node, error);
 	}
-	if (rv == 0) {
-		rv = open_units(opts, node, error);
+	if (rv == 0 && kind->add_modules != NULL) {
+		rv = kind->add_modules(opts, node, error);
 	}
 	if (rv != 0 && node->node != NULL) {
 		blx_node_free(node); /* also closes its log, as after a run */
@@ -315,7 +232,8 @@ static int create(const blx_node_opts *opts, blx_node **ret_node, blx_error *err
 	return blx__error_leave(0, error);
 }
 
-int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_error *error)
+int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts *user_opts,
+	blx_node **ret_node, blx_error *error)
 {
 	BLX__ENTER(error);
 
@@ -330,7 +248,7 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 	if (BLX__OPTS(&opts, user_opts, BLX_NODE_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	rv = flags_check(opts.flags, error);
+	rv = flags_check(kind, opts.flags, error);
 	if (rv != 0) {
 		return rv;
 	}
@@ -343,10 +261,17 @@ int blx_node_create(const blx_node_opts *user_opts, blx_node **ret_node, blx_err
 		return rv;
 	}
 	rv = paths_resolve(&paths, &opts)
-		     ? create(&opts, ret_node, error)
+		     ? create(kind, &opts, ret_node, error)
 		     : blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	paths_finish(&paths);
 	return rv;
+}
+
+int blx_node_create_store_only(const blx_node_opts *opts, blx_node **ret_node, blx_error *error)
+{
+	static const struct blx__node_kind kind = {.add_modules = NULL};
+
+	return blx__api_node_create(&kind, opts, ret_node, error);
 }
 
 /* ---- questions ------------------------------------------------------------------- */

@@ -12,7 +12,6 @@
 #include "client/handle/client.h"
 #include "cluster/member/node.h"
 #include "core/os/tls/tls.h"
-#include "systemd/units/unit.h"
 
 #include <blixard/node.h>
 #include <pthread.h>
@@ -30,12 +29,11 @@ enum blx__phase {
 };
 
 struct blx_node {
-	struct blx__env *env;     /* owned */
-	struct blx__tls *tls;     /* owned */
-	char *tls_dir;            /* owned; its files */
-	struct blx__node *node;   /* owned */
-	blx_client *client;       /* owned */
-	struct blx__units *units; /* owned; NULL: not a host */
+	struct blx__env *env;   /* owned */
+	struct blx__tls *tls;   /* owned */
+	char *tls_dir;          /* owned; its files */
+	struct blx__node *node; /* owned */
+	blx_client *client;     /* owned */
 	bool host_loop;
 	/* value of blx__forks() at creation; if it has changed, the node is unusable */
 	unsigned forks;
@@ -62,6 +60,16 @@ struct blx_node {
 	void (*on_change)(blx_node *node, void *data);
 	void *data;
 };
+
+/* Which modules a new member gets. */
+struct blx__node_kind {
+	/* The last step of the creation. opts is complete, and has absolute paths. NULL: none. */
+	int (*add_modules)(const blx_node_opts *opts, blx_node *node, blx_error *error);
+	bool has_services;
+};
+
+int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts *user_opts,
+	blx_node **ret_node, blx_error *error);
 
 void blx__api_node_init(blx_node *node);
 

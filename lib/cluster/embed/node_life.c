@@ -9,7 +9,6 @@
 #include "core/base/opts.h"
 #include "core/os/thread.h"
 #include "core/os/uv_env.h"
-#include "systemd/units/drivers.h"
 
 #include <string.h>
 #include <time.h>
@@ -46,7 +45,6 @@ void blx__api_node_release(blx_node *node)
 	}
 	blx__client_local_destroy(node->client);
 	blx__node_free(node->node);
-	blx__units_destroy(node->units);
 	blx__tls_destroy(node->tls);
 	blx__free(node->tls_dir);
 	if (node->env != NULL) {

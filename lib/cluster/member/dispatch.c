@@ -17,7 +17,6 @@
 #include "core/base/assert.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
-#include "service/host/release.h"
 
 #include <stddef.h>
 
@@ -56,11 +55,6 @@ static void lead_read(struct blx__node *node, struct blx__request *request)
 static void lead_lease_renewal(struct blx__node *node, struct blx__request *request)
 {
 	blx__keeper_hear(&node->keeper, request);
-}
-
-static void lead_host_renewal(struct blx__node *node, struct blx__request *request)
-{
-	blx__hosts_hear(&node->hosts, request);
 }
 
 static void lead_change(struct blx__node *node, struct blx__request *request)
@@ -150,26 +144,6 @@ static void answer_lease_renewal(struct blx__node *node, struct blx__request *re
 	blx__keeper_answer(&node->keeper, request);
 }
 
-static void answer_host_renewal(struct blx__node *node, struct blx__request *request)
-{
-	blx__hosts_answer(&node->hosts, request);
-}
-
-static void answer_health(struct blx__node *node, struct blx__request *request)
-{
-	blx__overseer_answer(&node->overseer, request);
-}
-
-static void answer_can_run(struct blx__node *node, struct blx__request *request)
-{
-	blx__steward_can_run(&node->steward, request);
-}
-
-static void answer_release(struct blx__node *node, struct blx__request *request)
-{
-	blx__release_answer(&node->steward, request);
-}
-
 static void answer_call(struct blx__node *node, struct blx__request *request)
 {
 	blx__functions_add(&node->functions, request);
@@ -243,10 +217,10 @@ static const struct performer {
 	[BLX__OP_SQL] = {.is_fresh = true, .answer = answer_sql},
 	[BLX__OP_LEASE_KEEP] = {.lead = lead_lease_renewal, .answer = answer_lease_renewal},
 	[BLX__OP_VIEW] = {.is_fresh = true, .answer = answer_view},
-	[BLX__OP_HEALTH] = {.lead = lead_read, .answer = answer_health},
-	[BLX__OP_HOST_KEEP] = {.lead = lead_host_renewal, .answer = answer_host_renewal},
-	[BLX__OP_CAN_RUN] = {.answer = answer_can_run},
-	[BLX__OP_RELEASE] = {.is_fresh = true, .answer = answer_release},
+	[BLX__OP_HEALTH] = {.lead = lead_read, .answer = blx__node_answer_health},
+	[BLX__OP_HOST_KEEP] = {.lead = blx__modules_lead, .answer = blx__modules_answer},
+	[BLX__OP_CAN_RUN] = {.answer = blx__modules_answer},
+	[BLX__OP_RELEASE] = {.is_fresh = true, .answer = blx__modules_answer},
 	[BLX__OP_CALL] = {.answer = answer_call},
 	[BLX__OP_UPDATE] = {.lead = lead_change},
 	[BLX__OP_ROTATE] = {.answer = answer_rotate},

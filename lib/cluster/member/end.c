@@ -54,7 +54,7 @@ static void on_fail_post(struct blx__post *post)
 
 /*
  * Steps of the shutdown. Each one is polled until it is done: transfer leadership; close the
- * doors and end the requests; detach from the units; let the disk finish; close raft; close
+ * doors and end the requests; stop the modules; let the disk finish; close raft; close
  * the connections and the log; call back.
  *
  * One deadline covers all steps. After it the member is abandoned as it is. A disk that does
@@ -63,7 +63,7 @@ static void on_fail_post(struct blx__post *post)
 enum shut_step {
 	SHUT_TRANSFER = 0,
 	SHUT_DOORS,
-	SHUT_UNITS,
+	SHUT_MODULES,
 	SHUT_DRAIN,
 	SHUT_RAFT,
 	SHUT_PEERS,
@@ -145,13 +145,19 @@ static void shut_doors(struct blx__node *node)
 }
 
 /* Running services continue as long as the host lease is valid. */
-static void shut_units(struct blx__node *node)
+static void shut_modules(void *data)
 {
-	if (node->steward.units == NULL) {
-		shut_next(node);
-		return;
+	struct blx__node *node = data;
+
+	while (node->shut_module != NULL) {
+		struct blx__module *module = node->shut_module;
+
+		node->shut_module = module->next;
+		if (module->ops->stop != NULL && module->ops->stop(module, shut_modules, node)) {
+			return;
+		}
 	}
-	blx__steward_end(&node->steward, on_part_closed, node);
+	shut_next(node);
 }
 
 static void shut_drain(struct blx__node *node)
@@ -163,7 +169,7 @@ static void shut_drain(struct blx__node *node)
 		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
 		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
 		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__vmm_socket_idle(&node->helper) && blx__cuts_idle(&node->cuts) &&
+		blx__modules_are_idle(node) && blx__cuts_idle(&node->cuts) &&
 		!node->readdress.is_removing && blx__regions_idle(&node->regions) &&
 		blx__integrity_drain(&node->integrity)) {
 		shut_next(node);
@@ -209,8 +215,9 @@ static void on_shut_step(struct blx__timer *timer)
 	case SHUT_DOORS:
 		shut_doors(node);
 		break;
-	case SHUT_UNITS:
-		shut_units(node);
+	case SHUT_MODULES:
+		node->shut_module = node->modules;
+		shut_modules(node);
 		break;
 	case SHUT_DRAIN:
 		shut_drain(node);
@@ -260,7 +267,7 @@ static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 	case SHUT_DOORS:
 		left_add(text, true, "connections of clients");
 		break;
-	case SHUT_UNITS:
+	case SHUT_MODULES:
 		left_add(text, true, "calls to the service manager");
 		break;
 	case SHUT_DRAIN:
@@ -358,7 +365,15 @@ int blx__node_left(const struct blx__node *node, blx_error *error)
 
 bool blx__node_hands_over(struct blx__node *node)
 {
-	return blx__shutdown_delays_stop(&node->steward.shutdown, blx__mono_ns(node->env));
+	bool waits = false;
+
+	blx__modules_foreach (module, node) {
+		if (module->ops->delays_stop != NULL &&
+			module->ops->delays_stop(module, blx__mono_ns(node->env))) {
+			waits = true;
+		}
+	}
+	return waits;
 }
 
 void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void *data), void *data)

@@ -7,17 +7,14 @@
 #define BLX_NODE_IMPL_H
 
 #include "cluster/group/group.h"
-#include "migration/host/chronicle.h"
-#include "cluster/member/heard.h"
-#include "migration/host/hosts.h"
-#include "migration/host/overseer.h"
-#include "migration/host/steward.h"
-#include "service/host/vm/vmm_socket.h"
 #include "cluster/net/server.h"
 #include "core/os/tls/keys.h"
 #include "core/os/tls/tls_files.h"
 #include "cluster/member/access_commit.h"
+#include "cluster/member/audit.h"
 #include "cluster/member/backup_stats.h"
+#include "cluster/member/heard.h"
+#include "cluster/member/module.h"
 #include "cluster/member/node.h"
 #include "cluster/member/own_zone.h"
 #include "cluster/member/readdress.h"
@@ -34,6 +31,7 @@
 #include "cluster/shard/read/cut.h"
 #include "cluster/shard/integrity.h"
 #include "cluster/shard/run.h"
+#include "cluster/shard/scheduling.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -78,13 +76,13 @@ struct blx__node {
 	struct blx__functions functions;
 	struct blx__channels channels;
 
-	/* Parts that manage nodes and services. */
-	struct blx__hosts hosts;
 	struct blx__heard heard;
-	struct blx__steward steward;
-	struct blx__vmm_socket helper;
-	struct blx__overseer overseer;
-	struct blx__chronicle chronicle;
+	struct blx__audit audit;
+	uint64_t leads_since_ns; /* when it last became the leader */
+
+	struct blx__module *modules; /* owned; the first of a list */
+	bool has_scheduler;          /* one of them has */
+	struct blx__scheduling scheduling;
 
 	/* The latest status for subjects that are not administrators. NULL: not requested yet. */
 	char *status; /* owned */
@@ -109,6 +107,7 @@ struct blx__node {
 	/* the deadline has passed; nothing of the node may be freed */
 	bool left;
 	blx_error left_why;
+	struct blx__module *shut_module; /* borrowed; the next one to stop */
 	void (*shut_cb)(void *data);
 	void *shut_data;
 
@@ -149,6 +148,30 @@ void blx__node_answer_local(struct blx__node *node, struct blx__request *request
 /* Dispatches the requests again that wait at the replica. Fails its reads that wait for a leader,
  * if there has been none for long. */
 void blx__node_wake_waiting(struct blx__replica *replica);
+
+/* In modules.c. */
+void blx__modules_lead(struct blx__node *node, struct blx__request *request);
+void blx__modules_answer(struct blx__node *node, struct blx__request *request);
+bool blx__modules_are_halted(void *data); /* data is the node */
+bool blx__modules_are_idle(struct blx__node *node);
+void blx__modules_add_status(struct blx__node *node, struct json_t *root);
+void blx__modules_free(struct blx__node *node);
+
+#define blx__modules_foreach(module, node)                                                         \
+	for (struct blx__module *module = (node)->modules; (module) != NULL;                       \
+		(module) = (module)->next)
+
+static inline void blx__modules_poll(struct blx__node *node)
+{
+	blx__modules_foreach (module, node) {
+		if (module->ops->poll != NULL) {
+			module->ops->poll(module);
+		}
+	}
+}
+
+/* In health.c. Leader only: answers BLX__OP_HEALTH. */
+void blx__node_answer_health(struct blx__node *node, struct blx__request *request);
 
 /* In metrics.c. */
 void blx__node_answer_metrics(struct blx__node *node, struct blx__request *request);

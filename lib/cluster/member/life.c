@@ -86,9 +86,7 @@ static void on_services(struct blx__shards *shards)
 
 	if (node->group->raft_started && !node->group->failed && !node->group->closing) {
 		blx__channels_check(&node->channels);
-		blx__chronicle_poll(&node->chronicle);
-		blx__steward_poll(&node->steward);
-		blx__overseer_poll(&node->overseer);
+		blx__modules_poll(node);
 	}
 }
 
@@ -123,11 +121,6 @@ static void group_init(struct blx__node *node)
 	blx__shards_init(&node->shards);
 }
 
-static bool hosts_are_halted(void *hosts)
-{
-	return blx__hosts_are_halted(hosts);
-}
-
 static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 {
 	struct blx__group *group;
@@ -150,13 +143,10 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__node_cuts_init(node);
 	blx__regions_init(&node->regions, &node->system, &node->cuts);
 	blx__channels_init(&node->channels, group);
-	blx__hosts_init(&node->hosts, group);
-	node->regions.orders.is_halted = hosts_are_halted;
-	node->regions.orders.data = &node->hosts;
+	node->regions.orders.is_halted = blx__modules_are_halted;
+	node->regions.orders.data = node;
 	blx__heard_init(&node->heard, group);
-	blx__steward_init(&node->steward, group);
-	blx__overseer_init(&node->overseer, group, &node->hosts, &node->steward);
-	blx__chronicle_init(&node->chronicle, group);
+	node->audit = (struct blx__audit){.group = group};
 	blx__tls_watch_init(&node->tls_watch, opts->env, opts->tls, opts->tls_dir);
 	blx__own_zone_init(&node->own_zone, group, opts->zone);
 	blx__rotation_init(&node->rotation, group, &node->tls_watch);
@@ -254,11 +244,6 @@ static int node_open(struct blx__node *node, blx_error *error)
 		rv = blx__error_set(
 			error, BLX_ENOMEM, "open %s: out of memory", node->opts.data_dir);
 	}
-	if (rv == 0 && node->opts.host != NULL &&
-		blx__overseer_host(&node->overseer, node->opts.host) != 0) {
-		rv = blx__error_set(
-			error, BLX_ENOMEM, "open %s: out of memory", node->opts.data_dir);
-	}
 	if (rv == 0) {
 		rv = blx__identity_read(files, node->data_dir, &node->identity, error);
 	}
@@ -288,8 +273,6 @@ static int node_open(struct blx__node *node, blx_error *error)
 	if (rv == 0) {
 		rv = blx__replica_begin_machine(&node->system);
 		if (rv == 0) {
-			blx__steward_begin(&node->steward);
-			blx__chronicle_begin(&node->chronicle);
 			blx__clients_begin(
 				&node->clients, &node->env->hash_key, node->group->machine);
 		}
@@ -324,26 +307,6 @@ int blx__node_open(const struct blx__node_opts *opts, struct blx__node **ret_nod
 	}
 	*ret_node = node;
 	return 0;
-}
-
-void blx__node_units(struct blx__node *node, struct blx__units *units)
-{
-	PRE(!node->group->raft_started);
-
-	blx__steward_units(&node->steward, units);
-	blx__vmm_socket_init(&node->helper, node->group->env,
-		node->channels.vm_socket != NULL ? node->channels.vm_socket : BLX_VM_SOCKET,
-		node->group->identity->address);
-	node->steward.agent.vm_driver = &blx__driver_vm;
-	node->steward.agent.vmm = &node->helper.vmm;
-}
-
-void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm)
-{
-	PRE(!node->group->raft_started);
-	PRE(node->steward.agent.vmm != NULL);
-
-	node->steward.agent.vmm = vmm;
 }
 
 /* ---- starting -------------------------------------------------------------------- */
@@ -421,8 +384,14 @@ static void on_tick(struct blx__timer *timer)
 	blx__channels_tick(&node->channels);
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);
-	blx__overseer_tick(&node->overseer);
-	blx__steward_tick(&node->steward);
+	blx__modules_foreach (module, node) {
+		if (module->ops->tick != NULL) {
+			module->ops->tick(module);
+		}
+	}
+	if (!node->has_scheduler) {
+		blx__scheduling_tick(&node->scheduling, &node->shards);
+	}
 	if (node->group->lost_key) {
 		blx__tls_watch_due(&node->tls_watch); /* an operator may put the file back */
 	}
@@ -457,9 +426,7 @@ void blx__node_free(struct blx__node *node)
 	blx__replica_finish(&node->system);
 	blx__regions_finish(&node->regions);
 	blx__keeper_finish(&node->keeper);
-	blx__overseer_finish(&node->overseer);
-	blx__steward_finish(&node->steward);
-	blx__chronicle_finish(&node->chronicle);
+	blx__modules_free(node);
 	blx__rotation_finish(&node->rotation);
 	blx__readdress_finish(&node->readdress);
 	blx__integrity_finish(&node->integrity);

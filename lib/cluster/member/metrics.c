@@ -9,7 +9,6 @@
 #include "core/base/time.h"
 #include "core/os/small_file.h"
 #include "core/os/stalls.h"
-#include "migration/host/measures.h"
 
 #include <blixard/library.h>
 #include <inttypes.h>
@@ -121,12 +120,19 @@ static void add_served(const struct blx__node *node, struct blx__metrics *out)
 static void add_all(struct blx__node *node, struct blx__metrics *out)
 {
 	struct blx__moment now = moment_of(node);
+	char modules[64] = "";
 
+	blx__modules_foreach (module, node) {
+		size_t len = strlen(modules);
+
+		(void)snprintf(modules + len, sizeof modules - len, "%s%s", len > 0 ? "," : "",
+			module->ops->name);
+	}
 	blx__metric_begin(out, BLX__GAUGE, "member_info",
-		"Always 1. Has the labels member, cluster and version.");
+		"Always 1. Has the labels member, cluster, version and modules.");
 	blx__metric_value(out,
 		BLX__LABELS("member", node->identity.name, "cluster", node->identity.cluster,
-			"version", BLX_VERSION_STRING),
+			"version", BLX_VERSION_STRING, "modules", modules),
 		1);
 	blx__shards_metrics(&node->shards, out);
 	blx__regions_metrics(&node->regions, out);
@@ -142,7 +148,11 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 		"Requests in a second, while they are ten times as many as usual; otherwise 0.");
 	add_served(node, out);
 	blx__backup_stats_metrics(&node->backups, now.at_ns, out);
-	blx__host_metrics(&node->overseer, out);
+	blx__modules_foreach (module, node) {
+		if (module->ops->metrics != NULL) {
+			module->ops->metrics(module, out);
+		}
+	}
 	if (node->env->stalls != NULL) {
 		blx__stalls_metrics(node->env->stalls, out);
 	}

@@ -190,7 +190,7 @@ static void on_asked(
 	char why[BLX_ERROR_MESSAGE_SIZE];
 
 	if (request->subject.member[0] == '\0') {
-		blx__chronicle_asked(&node->chronicle, request, response);
+		blx__audit_request(&node->audit, request, response);
 	}
 	if (response->code == BLX_EPERM && blx__op_row(request->op) != NULL) {
 		(void)snprintf(why, sizeof why, "%.*s", (int)response->message_len,
@@ -329,6 +329,7 @@ int blx__node_begin_network(struct blx__node *node, blx_error *error)
 		.identity = &node->identity,
 		.known = node->group->known,
 		.incarnation = node->group->incarnation,
+		.lacks_scheduler = !node->has_scheduler,
 		.loopback_only = !node->opts.insecure_transport,
 		.secret = node->secret,
 		.cbs = &peers_cbs,

@@ -107,6 +107,9 @@ static void view_update(struct blx__node *node)
 		(void)blx__group_member_name(
 			node->group, node->group->leader, view.leader, sizeof view.leader);
 	}
+	if (view.is_leader && !node->view.is_leader) {
+		node->leads_since_ns = blx__mono_ns(node->env);
+	}
 	(void)pthread_mutex_lock(&node->view_lock);
 	node->view = view;
 	(void)pthread_mutex_unlock(&node->view_lock);
@@ -166,9 +169,7 @@ void blx__node_poll(struct blx__node *node)
 		node->clients.changed = false;
 		blx__server_check_clients(node->server);
 	}
-	blx__chronicle_poll(&node->chronicle);
-	blx__steward_poll(&node->steward);
-	blx__overseer_poll(&node->overseer);
+	blx__modules_poll(node);
 	blx__reads_on_change(&group->reads);
 	view_update(node);
 	blx__changes_poll(&group->changes);

@@ -5,8 +5,9 @@
  * in one thread; the API runs one with an env of its own.
  *
  * Call in this order: blx__node_open() (blocks while it recovers the data on disk),
- * blx__node_begin() (listens and starts raft; before the loop runs or on its thread),
- * blx__node_shut() on the loop thread, and blx__node_free() after its callback.
+ * blx__node_add_module() (module.h), blx__node_begin() (listens and starts raft; before the loop
+ * runs or on its thread), blx__node_shut() on the loop thread, and blx__node_free() after its
+ * callback.
  */
 #ifndef BLX_NODE_NODE_H
 #define BLX_NODE_NODE_H
@@ -18,7 +19,6 @@
 #include "store/record/structs.h"
 #include "store/request/request.h"
 #include "store/watch/views.h"
-#include "systemd/units/unit.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,10 +37,6 @@ struct blx__node_opts {
 	struct blx__tls *tls; /* borrowed; the net of env, if it encrypts; NULL: it does not */
 	const char *tls_dir;  /* borrowed; its files (os/tls/tls_files.h) */
 	bool lease_reads;     /* read_lease.h */
-	/* Description of this member's node, if it runs services. Borrowed until open
-	 * returns. NULL: this member is not a node. overseer.h writes the node's record and
-	 * keeps it up to date. */
-	const struct blx__host *host;
 	/* The sockets of blixard-helper. Borrowed until open returns. NULL: none. */
 	const char *vm_socket;
 	const char *logs_socket;
@@ -56,16 +52,6 @@ struct blx__node_opts {
 
 int blx__node_open(
 	const struct blx__node_opts *opts, struct blx__node **ret_node, blx_error *error);
-/* Makes this member a host that runs services, steward.h. Call once, before
- * blx__node_begin(). Takes over `units` and closes it during shutdown; the caller frees it
- * after the shutdown callback. */
-void blx__node_units(struct blx__node *node, struct blx__units *units);
-
-/* Replaces the connection to blixard-helper. Call after blx__node_units(), and before
- * blx__node_begin(). vmm is borrowed until the shutdown callback. */
-struct blx__vmm;
-void blx__node_vmm(struct blx__node *node, struct blx__vmm *vmm);
-
 int blx__node_begin(struct blx__node *node, blx_error *error);
 
 /* ANY THREAD: says that blx__node_shut() will follow. Returns whether it should wait, because the

@@ -303,8 +303,8 @@ static char *status_text(struct blx__node *node, bool all)
 		node->group->failed ? json_string(node->failure.message) : json_null());
 	(void)json_object_set_new(root, "election_timeout_ms",
 		json_integer((json_int_t)node->group->opts.election_timeout_ms));
-	(void)json_object_set_new(
-		root, "host_lease_expired", json_boolean(blx__steward_has_lapsed(&node->steward)));
+	(void)json_object_set_new(root, "host_lease_expired", json_false());
+	blx__modules_add_status(node, root);
 	(void)json_object_set_new(root, "disk", disk_json(node));
 	(void)json_object_set_new(root, "members", members_json(node));
 	(void)json_object_set_new(root, "counters", counters_json(node));

@@ -32,6 +32,7 @@ void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret
 		.incarnation = peers->opts.incarnation,
 		.format = blx__format(),
 		.features = BLX__FEATURE_SEEN |
+			    (peers->opts.lacks_scheduler ? BLX__FEATURE_NO_SCHEDULER : 0) |
 			    (peers->opts.env->net->has_key ? BLX__FEATURE_ENCRYPTS : 0),
 		.time_ms = peers->opts.cbs->time_ms(peers->opts.data)};
 	memcpy(ret_hello->cluster_id, identity->cluster_id, sizeof ret_hello->cluster_id);
@@ -280,6 +281,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->instance = hello->instance;
 	peer->incarnation = hello->incarnation;
 	peer->format = hello->format;
+	peer->lacks_scheduler = (hello->features & BLX__FEATURE_NO_SCHEDULER) != 0;
 	peer->encrypts = (hello->features & BLX__FEATURE_ENCRYPTS) != 0;
 	peer->dial_code = 0;
 	peer->dial_error[0] = '\0';

@@ -215,6 +215,14 @@ uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id)
 	return peer != NULL && peer->conn != NULL ? peer->format : 0;
 }
 
+bool blx__peers_lacks_scheduler(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return id == peers->opts.identity->id ? peers->opts.lacks_scheduler
+					      : peer != NULL && peer->lacks_scheduler;
+}
+
 uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id)
 {
 	const struct peer *peer = blx__peer_find(peers, id);

@@ -56,6 +56,7 @@ struct blx__peers_opts {
 	const struct blx__identity *identity; /* borrowed */
 	struct blx__known *known; /* borrowed; NULL in tests: remember only during this run */
 	uint64_t incarnation;
+	bool lacks_scheduler;
 	/* refuse to connect without encryption, except to loopback addresses */
 	bool loopback_only;
 	/* of the cluster, for connections that are not encrypted (rpc/proof.h); borrowed; NULL:
@@ -126,6 +127,9 @@ bool blx__peers_certified_key(
 /* Returns the newest format version that the connected member reads and writes; 0: it is not
  * connected. */
 uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id);
+
+/* Returns whether the member, which may be this one, is known to have no scheduler. */
+bool blx__peers_lacks_scheduler(const struct blx__peers *peers, uint64_t id);
 
 /* Returns when the member's last frame arrived. 0: never. */
 uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id);

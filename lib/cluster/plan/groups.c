@@ -435,6 +435,15 @@ static uint64_t led_by(const struct look *look, const struct weights *weights, u
 	return sum;
 }
 
+/* The leader of a group with services schedules them. */
+static bool may_lead(const struct look *look, unsigned number, uint64_t id)
+{
+	const struct blx__holder_facts *member = member_of(look, id);
+
+	return is_ready(member) &&
+	       !(member->lacks_scheduler && blx__shard_map_has_services(look->map, number));
+}
+
 /* Returns the rank of the zone that is to lead the group. While no member there is steady, the
  * elected leader stays, so that one failure causes only one move. */
 static unsigned plan_rank(const struct look *look, unsigned number)
@@ -448,7 +457,8 @@ static unsigned plan_rank(const struct look *look, unsigned number)
 
 	if (leader == NULL || leader->standing == BLX__STANDING_UNFIT) {
 		leader = member_of(look, elected);
-		group->leader = is_ready(leader) && blx__replicas_have(&group->wanted, elected)
+		group->leader = may_lead(look, number, elected) &&
+						blx__replicas_have(&group->wanted, elected)
 					? elected
 					: 0;
 	}
@@ -471,7 +481,7 @@ static bool may_take_over(const struct look *look, unsigned number, uint64_t id,
 {
 	const struct blx__holder_facts *member = member_of(look, id);
 
-	return is_ready(member) &&
+	return may_lead(look, number, id) &&
 	       (!look->facts->prefers[number] ||
 		       (member->ranks[number] == rank && member->standing == BLX__STANDING_STEADY));
 }
@@ -487,7 +497,7 @@ static void plan_leader(const struct look *look, const struct weights *weights, 
 	unsigned i;
 
 	if (!blx__replicas_have(&group->wanted, group->leader) ||
-		!is_ready(member_of(look, group->leader))) {
+		!may_lead(look, number, group->leader)) {
 		group->leader = 0;
 	}
 	if (look->facts->prefers[number]) {

@@ -2,6 +2,7 @@
 #include "cluster/shard/leading.h"
 
 #include "cluster/shard/replica.h"
+#include "cluster/shard/scheduling.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
 #include "store/record/settings.h"
@@ -125,6 +126,7 @@ static int see(
 				blx__shards_timeout_ns(shards));
 	seen->is_fit =
 		!blx__disk_is_full(&system->disk, member->id) &&
+		!blx__scheduling_bars(shards, member->id) &&
 		(is_self || blx__commit_marks_reached(&shards->leading.marks, system, member->id));
 	return 0;
 }

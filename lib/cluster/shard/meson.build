@@ -2,9 +2,9 @@
 lib_shard = static_library('blx-shard',
   files(
     'beat.c', 'calm.c', 'commit.c', 'errand.c', 'integrity.c', 'leading.c', 'life.c', 'metrics.c',
-    'mover.c', 'planner.c', 'precedence.c', 'replica.c', 'route.c', 'run.c', 'shards.c', 'status.c',
-    'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c', 'read/barrier.c', 'read/cut.c',
-    'read/cut_pins.c', 'read/fan.c', 'read/gather.c', 'read/gather_view.c', 'read/list_merge.c',
-    'read/position.c', 'read/route_read.c'),
+    'mover.c', 'planner.c', 'precedence.c', 'read/barrier.c', 'read/cut.c', 'read/cut_pins.c',
+    'read/fan.c', 'read/gather.c', 'read/gather_view.c', 'read/list_merge.c', 'read/position.c',
+    'read/route_read.c', 'replica.c', 'route.c', 'run.c', 'scheduling.c', 'shards.c', 'status.c',
+    'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

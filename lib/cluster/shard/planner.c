@@ -133,7 +133,8 @@ static struct blx__holder_facts facts_of(
 	struct blx__holder_facts facts = {.id = member->id,
 		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
-		.is_up = is_up(shards, member->id)};
+		.is_up = is_up(shards, member->id),
+		.lacks_scheduler = blx__peers_lacks_scheduler(shards->system->peers, member->id)};
 
 	facts.is_lost = !facts.is_up && shards->settings.repair_after_ns != 0 &&
 			now_of(shards) - since_ns >= shards->settings.repair_after_ns;

@@ -22,6 +22,8 @@
 /* Bits of blx__hello.features. */
 #define BLX__FEATURE_ENCRYPTS 1 /* the sender has a key, and can speak TLS at this address */
 #define BLX__FEATURE_SEEN     2 /* the sender tells clients what their waiting watches have seen */
+/* Since version 4: the sender is a member without the migration module. */
+#define BLX__FEATURE_NO_SCHEDULER 4
 
 enum blx__hello_role {
 	BLX__ROLE_MEMBER = 1,

@@ -10,15 +10,12 @@
 #include "cluster/group/own_write.h"
 #include "migration/host/hosts.h"
 #include "migration/host/steward.h"
-#include "migration/scheduler/health.h"
 #include "store/record/fields.h"
 #include "store/record/on_node.h"
 #include "store/record/replace.h"
 #include "cluster/shard/replica.h"
-#include "store/kv/json.h"
 #include "store/kv/path.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -341,84 +338,6 @@ static void look_at_own(struct blx__overseer *overseer)
 		write_record(overseer, record, revision);
 	}
 	blx__free(record->extra);
-}
-
-/* ---- health --------------------------------------------------------------------- */
-
-static const char *health_text(int health)
-{
-	static const char *const texts[] = {"Healthy", "Degraded", "Failed"};
-
-	PRE((size_t)health < sizeof texts / sizeof texts[0]);
-
-	return texts[health];
-}
-
-/* The health of a member, as this leader sees it. */
-static json_t *member_json(struct blx__overseer *overseer, const struct blx__member *member,
-	const struct blx__health_limits *limits, int *ret_health)
-{
-	struct blx__group *group = overseer->group;
-	char name[BLX__NAME_LEN_MAX + 32];
-	int64_t age_ns =
-		blx__reconcile_age_ns(&overseer->reconcile, member_heard_ns(group, member->id));
-
-	(void)blx__group_member_name(group, member->id, name, sizeof name);
-	*ret_health = blx__health_of(limits, age_ns);
-	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(*ret_health),
-		"voter", member->role == BLX__VOTER, "heard_ms_ago",
-		(json_int_t)(age_ns / BLX__NS_PER_MS));
-}
-
-/* The members, the worst health among the voters, and how many more voters may fail. */
-static json_t *health_json(struct blx__overseer *overseer, const struct blx__health_limits *limits)
-{
-	const struct blx__members *members = blx__group_members(overseer->group);
-	json_t *list = json_array();
-	int worst = BLX_HEALTH_HEALTHY;
-	int voters = 0;
-	int heard = 0;
-	unsigned i;
-
-	for (i = 0; i < members->count; i++) {
-		int health;
-
-		(void)json_array_append_new(
-			list, member_json(overseer, &members->list[i], limits, &health));
-		if (members->list[i].role == BLX__VOTER) {
-			voters++;
-			heard += health == BLX_HEALTH_HEALTHY;
-			worst = health > worst ? health : worst;
-		}
-	}
-	return json_pack("{s:s, s:s, s:i, s:o}", "leader", overseer->group->identity->name,
-		"health", health_text(worst), "quorum_margin", heard - (voters / 2 + 1), "members",
-		list);
-}
-
-void blx__overseer_answer(struct blx__overseer *overseer, struct blx__request *request)
-{
-	struct blx__image *image = blx__machine_pin(overseer->group->machine);
-	struct blx__response response = {.code = 0};
-	struct blx__health_limits limits;
-	json_t *root = NULL;
-	char *text;
-
-	if (image != NULL) {
-		limits = blx__health_limits_of(blx__image_tree(image));
-		blx__image_unref(image);
-		root = health_json(overseer, &limits);
-	}
-	text = blx__json_text(root, JSON_COMPACT);
-	json_decref(root);
-	if (text == NULL) {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-		return;
-	}
-	response.body = (const uint8_t *)text;
-	response.body_len = strlen(text);
-	blx__request_finish(request, &response);
-	blx__free(text);
 }
 
 /* ---- creation and regular run ---------------------------------------------------- */

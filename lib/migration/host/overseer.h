@@ -15,7 +15,6 @@
 #include <stdint.h>
 
 struct blx__group;
-struct blx__request;
 
 struct blx__overseer {
 	struct blx__group *group; /* borrowed */
@@ -42,8 +41,5 @@ void blx__overseer_finish(struct blx__overseer *overseer);
 /* Call on each tick of the node, and after entries were applied. */
 void blx__overseer_tick(struct blx__overseer *overseer);
 void blx__overseer_poll(struct blx__overseer *overseer);
-
-/* Leader only: answers BLX__OP_HEALTH. */
-void blx__overseer_answer(struct blx__overseer *overseer, struct blx__request *request);
 
 #endif

@@ -60,11 +60,6 @@ static int64_t age_at(const struct blx__reconcile *reconcile, uint64_t now, uint
 	return now > since ? (int64_t)(now - since) : 0;
 }
 
-int64_t blx__reconcile_age_ns(const struct blx__reconcile *reconcile, uint64_t at_ns)
-{
-	return age_at(reconcile, reconcile->ops->mono_ns(reconcile->data), at_ns);
-}
-
 /* Counts up to the start of the run, which saves reading the clock for each node and service. An
  * age that is too low only makes the leader wait longer. */
 static int64_t kept_ago_ns(const char *name, void *data)

@@ -75,8 +75,4 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile);
 
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
 
-/* Returns the time since at_ns, or since this member began to lead if that is shorter. A
- * previous leader may have known of a later event. */
-int64_t blx__reconcile_age_ns(const struct blx__reconcile *reconcile, uint64_t at_ns);
-
 #endif

@@ -552,8 +552,6 @@ void blx__steward_begin(struct blx__steward *steward)
 		.replaced = on_replaced,
 		.data = steward};
 
-	PRE(blx__machine_revision(steward->group->machine) == 0);
-
 	blx__catalog_observe(steward->group->catalog, &observer);
 }
 

@@ -64,7 +64,7 @@ struct blx__steward {
 };
 
 void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
-/* Starts to observe the machine. Call before any entry is applied. */
+/* Starts to observe the machine. Call before the member begins. */
 void blx__steward_begin(struct blx__steward *steward);
 /* Makes this member a host. Takes ownership of units. */
 void blx__steward_units(struct blx__steward *steward, struct blx__units *units);

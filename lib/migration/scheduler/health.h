@@ -8,22 +8,11 @@
 #define BLX_PLAN_HEALTH_H
 
 #include "core/base/error.h"
-#include "store/kv/tree.h"
+#include "store/record/health_limits.h"
 #include "store/record/structs.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-struct blx__health_limits {
-	int64_t degraded_ns;
-	int64_t failed_ns;
-};
-
-/* Reads /:config/health.degraded_after and health.failed_after ("5s", "500ms", or a number of
- * ms). If one is invalid, or degraded_after is the larger one, the defaults apply. */
-struct blx__health_limits blx__health_limits_of(const struct blx__tree *tree);
-
-int blx__health_of(const struct blx__health_limits *limits, int64_t age_ns);
 
 /* True if a host has not renewed its lease for so long that the leader treats it as lost. A
  * host renews several times while a lease runs, so this is never true before the lease has

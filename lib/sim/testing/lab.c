@@ -2,6 +2,7 @@
 #include "sim/testing/lab.h"
 
 #include "cluster/member/impl.h"
+#include "service/member/module.h"
 #include "cluster/offline/found.h"
 #include "core/base/assert.h"
 
@@ -128,6 +129,9 @@ int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)
 	sim_host_up(&member->env.host);
 	sim_env_enter(&member->env, true);
 	rv = blx__node_open(&opts, &member->node, error);
+	if (rv == 0 && blx__service_add(member->node) == NULL) {
+		rv = blx__error_set(error, BLX_ENOMEM, "start a member: out of memory");
+	}
 	if (rv == 0) {
 		rv = blx__node_begin(member->node, error);
 	}

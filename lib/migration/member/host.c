@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "core/os/host.h"
+#include "migration/member/host.h"
 
 #include <sched.h>
 #include <stdio.h>
