@@ -1,17 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# The command sees the public headers only.
-inc_cli = include_directories('.', 'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
+# The command sees the public headers only, and the inline functions of near.h.
+inc_cli = include_directories('.', '../lib/ops/spelling', 'config',
+  'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
   'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status')
-cli_core = files('frame/exit.c', 'frame/journal.c', 'frame/near.c', 'frame/opt.c', 'frame/utc.c',
+cli_core = files('frame/exit.c', 'frame/journal.c', 'frame/opt.c', 'frame/utc.c',
   'node/config.c', 'node/notify.c', 'node/trim.c', 'shell/words.c')
 
-cli_core += files('desired.c', 'import_file.c', 'json_text.c', 'plan.c',
-  'txn_file.c')
-
-cli_runner = [files('runner.c', 'runner_create.c'),
-  custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh', 'runner/run.sh',
-      'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
-    output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)]
 completion_scripts = files('shell/blixard.bash', 'shell/blixard.zsh', 'shell/blixard.fish')
 cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
   custom_target('completion', input: completion_scripts,
@@ -34,14 +28,14 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c', 'bench/check.c', 'bench/load.c',
 cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c', 'node/recorder.c',
   'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
 
-cli_verbs += files('apply.c', 'constraints.c', 'definition.c', 'diff.c', 'kv_export.c',
-  'kv_import.c', 'records.c', 'region_diff.c', 'service_set.c', 'settings.c', 'unknown.c',
-  'vm_define.c')
+cli_verbs += files('apply/apply.c', 'svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv_export.c',
+  'kv/kv_import.c', 'frame/records.c', 'region/region_diff.c', 'svc/service_set.c', 'config/settings.c', 'svc/unknown.c',
+  'vm/vm_define.c', 'vm/vm_runner.c')
 
-blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_runner,
+blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
   include_directories: inc_cli,
-  dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_sqlite, dep_threads],
+  dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_threads],
   install: true)
 
 if dep_systemd.found()

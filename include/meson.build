@@ -30,6 +30,10 @@ public_headers = files(
   'blixard/watch.h',
 )
 ops_headers = files(
+  'blixard/runner.h',
+  'blixard/txnfile.h',
+  'blixard/transfer.h',
+  'blixard/apply.h',
   'blixard/blackbox.h',
   'blixard/blixard-ops.h',
   'blixard/dashboard.h',

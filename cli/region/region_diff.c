@@ -5,7 +5,7 @@
 #include "out.h"
 #include "status.h"
 
-#include <openssl/crypto.h>
+#include <blixard/transfer.h>
 #include <string.h>
 
 #define FILE_SIZE_MAX ((size_t)1 << 30)
@@ -121,165 +121,61 @@ const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_MEMBER,
 
 /* ---- replay ----------------------------------------------------------------------- */
 
-/* A line of "region diff -o json". */
-struct write {
-	const char *path;  /* borrowed */
-	const void *value; /* borrowed; NULL: a removal */
-	size_t len;
-	unsigned char *raw; /* owned; the value, if the line has it in hexadecimal digits */
-};
-
-/* Returns false if the entry is malformed. */
-static bool write_init(struct write *write, const json_t *entry)
+static int replay_all(struct ctx *ctx, blx_replay *replay)
 {
-	const char *hex = json_string_value(json_object_get(entry, "value_hex"));
-	const json_t *value = json_object_get(entry, "value");
-	long len = 0;
-
-	*write = (struct write){.path = status_text(entry, "path"),
-		.value = json_string_value(value),
-		.len = json_string_length(value)};
-	if (hex != NULL) {
-		write->raw = OPENSSL_hexstr2buf(hex, &len);
-		write->value = write->raw;
-		write->len = (size_t)len;
-	}
-	return write->path[0] == '/' &&
-	       (has(entry, "kept") ||
-		       (has(entry, "removed") == (write->value == NULL) &&
-			       json_is_integer(json_object_get(entry, "source_revision"))));
-}
-
-/* The write applies only to what the primary had when the list was made. A transaction keeps its
- * first error for the commit. */
-static void build(blx_txn *txn, const struct write *write, const json_t *entry, bool is_forced)
-{
-	uint64_t revision = (uint64_t)json_integer_value(json_object_get(entry, "source_revision"));
-
-	if (!is_forced) {
-		(void)(revision != 0 ? blx_txn_if_revision(txn, write->path, revision)
-				     : blx_txn_if_absent(txn, write->path));
-	}
-	(void)(write->value != NULL ? blx_txn_put(txn, write->path, write->value, write->len)
-				    : blx_txn_delete(txn, write->path));
-}
-
-/* Returns whether the primary has what the write would leave. */
-static bool is_present(const struct ctx *ctx, const struct write *write)
-{
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_value *value = NULL;
-	bool is;
-	int rv;
-
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_get(ctx->client, write->path, &opts, &value, NULL, NULL);
-	if (rv != 0) {
-		return write->value == NULL && (rv == BLX_ENOENT || rv == BLX_ENOVALUE);
-	}
-	is = write->value != NULL && blx_value_len(value) == write->len &&
-	     memcmp(blx_value_data(value), write->value, write->len) == 0;
-	blx_value_free(value);
-	return is;
-}
-
-/* BLX_ECONFLICT: the primary has changed the path. */
-static int apply(
-	const struct ctx *ctx, const struct write *write, const json_t *entry, blx_error *error)
-{
-	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
-	bool is_forced = opt_flag(&ctx->args, "force");
-	blx_txn *txn = NULL;
-	int rv;
-
-	if (has(entry, "superseded") && !is_forced) {
-		return BLX_ECONFLICT;
-	}
-	(void)blx_txn_create(&txn); /* the commit refuses NULL */
-	build(txn, write, entry, is_forced);
-	rv = blx_txn_commit(ctx->client, txn, &opts, NULL, error);
-	blx_txn_free(txn);
-	return rv;
-}
-
-/* Returns 0 or the exit code. */
-static int replay(
-	struct ctx *ctx, const struct write *write, const json_t *entry, unsigned *conflicts)
-{
+	static const char *const results[] = {"applied", "present", "conflict", "skipped"};
 	blx_error error = BLX_ERROR_INIT;
-	const char *result = "skipped";
+	const char *path = NULL;
+	unsigned conflicts = 0;
+	int result = 0;
+	int rv;
 
 	ctx_restart(ctx);
-	/* Records of the cluster and values with conditions describe the old primary. */
-	if (strncmp(write->path, "/:", 2) != 0 && !has(entry, "conditional")) {
-		int rv = apply(ctx, write, entry, &error);
-
-		if (rv != 0 && rv != BLX_ECONFLICT) {
+	rv = ctx_connect(ctx);
+	while (rv == 0) {
+		ctx_restart(ctx);
+		if (blx_replay_next(
+			    ctx->client, replay, ctx_left_ms(ctx), &path, &result, &error) != 0) {
 			return fail(ctx, &error);
 		}
-		result = "applied";
-		if (rv != 0) {
-			bool is = is_present(ctx, write);
-
-			result = is ? "present" : "conflict";
-			*conflicts += !is;
+		if (path == NULL) {
+			break;
+		}
+		conflicts += result == BLX_REPLAY_CONFLICT;
+		if (ctx->json) {
+			rv = out_json(ctx,
+				json_pack("{s:s, s:s}", "path", path, "result", results[result]));
+		} else {
+			printf("%-9s", results[result]);
+			out_text(stdout, path);
+			printf("\n");
 		}
 	}
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:s, s:s}", "path", write->path, "result", result));
-	}
-	printf("%-9s", result);
-	out_text(stdout, write->path);
-	printf("\n");
-	return 0;
-}
-
-/* Checks all lines; with conflicts, also replays them. Returns 0 or the exit code. */
-static int walk(struct ctx *ctx, const struct input *input, unsigned *conflicts)
-{
-	size_t line = 1;
-	size_t at = 0;
-	int rv = 0;
-
-	for (; rv == 0 && at < input->len; line++) {
-		const char *end = memchr(input->bytes + at, '\n', input->len - at);
-		size_t len = end != NULL ? (size_t)(end - input->bytes) - at : input->len - at;
-		json_t *entry = json_loadb(input->bytes + at, len, 0, NULL);
-		struct write write;
-
-		if (!write_init(&write, entry)) {
-			rv = fail_usage(ctx, "line %zu is not from \"region diff -o json\"", line);
-		} else if (conflicts != NULL && !has(entry, "kept")) {
-			rv = replay(ctx, &write, entry, conflicts);
-		}
-		OPENSSL_free(write.raw);
-		json_decref(entry);
-		at += len + 1;
-	}
-	return rv;
+	return rv != 0 || conflicts == 0 ? rv
+					 : fail_with(ctx, BLX_ECONFLICT,
+						   "this cluster has changed %u of the paths, or "
+						   "may have; --force overwrites them",
+						   conflicts);
 }
 
 static int region_replay(struct ctx *ctx)
 {
-	unsigned conflicts = 0;
+	blx_error error = BLX_ERROR_INIT;
+	blx_replay *replay = NULL;
 	struct input input;
 	int rv = input_read(ctx, ctx->args.words[0], FILE_SIZE_MAX, &input);
 
 	if (rv != 0) {
 		return rv;
 	}
-	rv = walk(ctx, &input, NULL);
-	ctx_restart(ctx);
-	rv = rv != 0 ? rv : ctx_connect(ctx);
-	rv = rv != 0 ? rv : walk(ctx, &input, &conflicts);
+	rv = blx_replay_create(
+		input.bytes, input.len, opt_flag(&ctx->args, "force"), &replay, &error);
 	input_finish(&input);
-	if (rv == 0 && conflicts > 0) {
-		return fail_with(ctx, BLX_ECONFLICT,
-			"this cluster has changed %u of the paths, or may have; --force overwrites "
-			"them",
-			conflicts);
+	if (rv != 0) {
+		return rv == BLX_EINVAL ? fail_usage(ctx, "%s", error.message) : fail(ctx, &error);
 	}
+	rv = replay_all(ctx, replay);
+	blx_replay_free(replay);
 	return rv;
 }
 

@@ -2,12 +2,22 @@
 #include "definition.h"
 
 #include "constraints.h"
-#include "desired.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+json_t *definition_defaults(int kind)
+{
+	char *text = NULL;
+	json_t *defaults = blx_definition_defaults(kind, NULL, &text, NULL) == 0
+				   ? json_loads(text, 0, NULL)
+				   : NULL;
+
+	blx_free(text);
+	return defaults;
+}
 
 const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE])
 {
@@ -78,7 +88,7 @@ static int set_constraints(const struct ctx *ctx, blx_record *record)
 
 int definition_options(const struct ctx *ctx, blx_record *record)
 {
-	json_t *defaults = desired_defaults(blx_record_kind_of(record), NULL);
+	json_t *defaults = definition_defaults(blx_record_kind_of(record));
 	int rv = defaults != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the options");
 	const char *field;
 	json_t *usual;

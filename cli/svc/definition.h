@@ -8,6 +8,9 @@
 
 #define DEFINITION_OPTION_SIZE 64
 
+/* Returns blx_definition_defaults() as an object, which the caller owns. NULL: out of memory. */
+json_t *definition_defaults(int kind);
+
 /* Returns the name of a field's option: "stop-timeout" for "stop_timeout". */
 const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE]);
 

@@ -2,17 +2,37 @@
 #include "diff.h"
 
 #include "colour.h"
-#include "desired.h"
 #include "out.h"
 
 #include <stdlib.h>
+
+/* Removes the empty fields from the items of a list, such as "networks". */
+static void drop_empty(json_t *list)
+{
+	const char *name;
+	json_t *field;
+	json_t *item;
+	void *next;
+	size_t i;
+
+	json_array_foreach(list, i, item)
+	{
+		json_object_foreach_safe(item, next, name, field)
+		{
+			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
+				json_integer_value(field) == 0 && !json_is_true(field)) {
+				(void)json_object_del(item, name);
+			}
+		}
+	}
+}
 
 static void print_value(FILE *to, const json_t *value, enum colour colour)
 {
 	json_t *shown = json_deep_copy(value);
 	char *text;
 
-	desired_drop_empty(shown);
+	drop_empty(shown);
 	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
 	json_decref(shown);
 	colour_set(to, colour);

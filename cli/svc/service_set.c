@@ -2,7 +2,6 @@
 /* svc set: turns its options into the changes of blx_service_set(). */
 #include "constraints.h"
 #include "definition.h"
-#include "desired.h"
 #include "diff.h"
 #include "records.h"
 #include "unknown.h"
@@ -19,7 +18,7 @@ static int added(const struct ctx *ctx, int rv)
 /* given has the options, as "svc define" reads them. */
 static int take_fields(const struct ctx *ctx, json_t *given, json_t *changes)
 {
-	json_t *fields = desired_defaults(BLX_RECORD_SERVICE, NULL);
+	json_t *fields = definition_defaults(BLX_RECORD_SERVICE);
 	char option[DEFINITION_OPTION_SIZE];
 	int rv = fields == NULL;
 	const char *field;
@@ -80,7 +79,7 @@ static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, j
 	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
 		*at = '_';
 	}
-	fields = desired_defaults(BLX_RECORD_SERVICE, NULL);
+	fields = definition_defaults(BLX_RECORD_SERVICE);
 	is_field = json_object_get(fields, field) != NULL;
 	json_decref(fields);
 	if (json_object_get(changes, field) != NULL && is_field &&

@@ -71,3 +71,94 @@ int write_timeline(blx_client *client, FILE *to, blx_error *error)
 	blx_timeline_free(timeline);
 	return rv;
 }
+
+/* Makes the services of the cluster those of a file, and prints the plan. */
+int apply_file(blx_client *client, const char *text, blx_error *error)
+{
+	blx_apply *apply = NULL;
+	int rv = blx_apply_create(text, strlen(text), &apply, error);
+
+	for (size_t i = 0; blx_apply_setting(apply, i) != NULL; i++) {
+		printf("sets %s\n", blx_apply_setting(apply, i));
+	}
+	if (rv == 0) {
+		rv = blx_apply_run(client, apply, NULL, error);
+	}
+	if (blx_apply_result(apply) != NULL) {
+		puts(strstr(blx_apply_result(apply), "\"changes\""));
+	}
+	blx_apply_free(apply);
+	return rv;
+}
+
+/* Writes the values at and below a path to a file. */
+int export_values(blx_client *client, const char *path, FILE *to, blx_error *error)
+{
+	blx_export *values = NULL;
+	const char *line = "";
+	int rv = blx_export_open(client, path, 0, &values, error);
+
+	while (rv == 0 && line != NULL) {
+		rv = blx_export_next(values, &line, error);
+		if (line != NULL) {
+			(void)fprintf(to, "%s\n", line);
+		}
+	}
+	printf("at most %zu values, of %s\n", blx_export_total(values),
+		blx_export_revision(values) > 0 ? "one revision" : "a snapshot");
+	blx_export_free(values);
+	return rv;
+}
+
+/* Writes the values of an export below /copy. */
+int import_values(blx_client *client, const char *text, blx_error *error)
+{
+	blx_import_status status = BLX_IMPORT_STATUS_INIT;
+	blx_import *values = NULL;
+	int rv = blx_import_create(text, strlen(text), "/copy", &values, error);
+
+	while (rv == 0 && blx_import_status_get(values, &status, error) == 0 &&
+		status.written < status.entries) {
+		rv = blx_import_write(client, values, 0, error);
+	}
+	blx_import_free(values);
+	return rv;
+}
+
+/* Replays lost writes, and prints those that conflict with the new primary. */
+int replay_lost(blx_client *client, const char *text, blx_error *error)
+{
+	blx_replay *replay = NULL;
+	const char *path = "";
+	int result = 0;
+	int rv = blx_replay_create(text, strlen(text), 0, &replay, error);
+
+	while (rv == 0 && path != NULL) {
+		rv = blx_replay_next(client, replay, 0, &path, &result, error);
+		if (path != NULL && result == BLX_REPLAY_CONFLICT) {
+			printf("conflict at %s\n", path);
+		}
+	}
+	blx_replay_free(replay);
+	return rv;
+}
+
+/* Commits a transaction from a text, and prints the operations that were applied. */
+int commit_text(blx_client *client, const char *text, blx_error *error)
+{
+	blx_txn_result *result = NULL;
+	blx_txnfile *file = NULL;
+	const char *keyword;
+	const char *path;
+	int rv = blx_txnfile_create(text, strlen(text), &file, error);
+
+	if (rv == 0) {
+		rv = blx_txnfile_commit(client, file, NULL, &result, error);
+	}
+	for (size_t i = 0; rv == 0 && blx_txnfile_op(file, result, i, &keyword, &path) == 0; i++) {
+		printf("%s %s\n", keyword, path);
+	}
+	blx_txn_result_free(result);
+	blx_txnfile_free(file);
+	return rv;
+}

@@ -30,6 +30,11 @@ int connect_ready(const char *address, blx_client **ret_client, blx_error *error
 int add_learner(blx_client *client, const char *dir, const char *address, blx_error *error);
 void log_to_stderr(void);
 
+int apply_file(blx_client *client, const char *text, blx_error *error);
+int export_values(blx_client *client, const char *path, FILE *to, blx_error *error);
+int import_values(blx_client *client, const char *text, blx_error *error);
+int replay_lost(blx_client *client, const char *text, blx_error *error);
+int commit_text(blx_client *client, const char *text, blx_error *error);
 int print_findings(blx_client *client, blx_error *error);
 int serve_doctor(blx_node *node, blx_doctor_agent **ret_agent, blx_error *error);
 int write_dashboard(blx_client *client, FILE *to, blx_error *error);

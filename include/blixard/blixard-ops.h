@@ -12,10 +12,14 @@
 #ifndef BLIXARD_BLIXARD_OPS_H
 #define BLIXARD_BLIXARD_OPS_H
 
+#include <blixard/apply.h>
 #include <blixard/blackbox.h>
 #include <blixard/blixard.h>
 #include <blixard/dashboard.h>
 #include <blixard/doctor.h>
 #include <blixard/http.h>
+#include <blixard/runner.h>
+#include <blixard/transfer.h>
+#include <blixard/txnfile.h>
 
 #endif

@@ -17,7 +17,13 @@ if dep_http.found()
 else
   ops_sources += files('http/http_none.c')
 endif
+ops_sources += files('apply/apply.c', 'apply/desired.c', 'apply/plan.c', 'base/json_text.c',
+  'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c',
+  'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
+ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh',
+    'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
+  output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
 
-ops_deps = [dep_http, dep_jansson, dep_openssl, dep_threads]
+ops_deps = [dep_sqlite, dep_http, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

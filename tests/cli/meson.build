@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_cli_core = static_library('cli-core', objects: blixard_exe.extract_objects(cli_core))
-foreach name : ['config', 'exit', 'near', 'notify', 'opt', 'trim', 'txn_file', 'utc', 'import_file',
-  'plan', 'words']
+foreach name : ['config', 'exit', 'near', 'notify', 'opt', 'trim', 'utc', 'words']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, inc_cli],

@@ -224,6 +224,32 @@ static void run_doctor(blx_client *client)
 	blx_http_free(http);
 }
 
+static void run_files(blx_client *client, const char *dir)
+{
+	blx_runner_opts opts = {.size = sizeof opts, .dir = dir, .kernel = "/dev/null"};
+	blx_runner runner = BLX_RUNNER_INIT;
+	char current[sizeof runner.home + 16];
+	char *text = NULL;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
+
+	RUN(apply_file, client, "{\"settings\": {\"note\": \"x\"}}");
+	RUN(commit_text, client, "if-exists /moved\nrm /moved\nelse\nput /moved/a 1\n");
+	RUN(export_values, client, "/moved", to);
+	(void)fclose(to);
+	RUN(import_values, client, text);
+	free(text);
+	show(client, "/copy/moved/a");
+	RUN(replay_lost, client,
+		"{\"path\": \"/moved/a\", \"value\": \"2\", \"source_revision\": 0}");
+	RUN(blx_runner_create, "guest", &opts, &runner);
+	opts.initrd = "/dev/null";
+	RUN(blx_runner_create, "guest", &opts, &runner);
+	(void)snprintf(current, sizeof current, "%s/current", runner.home);
+	RUN(blx_runner_check, dir, &runner);
+	RUN(blx_runner_import, "twin", current, dir, &runner);
+}
+
 int main(int argc, char **argv)
 {
 	blx_allocator allocator = {sizeof allocator, count_malloc, plain_realloc, plain_free, NULL};
@@ -253,6 +279,7 @@ int main(int argc, char **argv)
 	run_doctor(client);
 	RUN(serve_doctor, node, &agent);
 	run_blackbox(node, client, dirs[0], &box);
+	run_files(client, argv[1]);
 	RUN(add_learner, client, dirs[1], argv[3]);
 	blx_client_free(client);
 	blx_node_free(node);

@@ -2,8 +2,8 @@
 /* Texts that the command reads: u8 which reader (enum reader), then the text. */
 #include "targets.h"
 
-#include "desired.h"
-#include "import_file.h"
+#include "ops/apply/desired.h"
+#include "ops/transfer/import_file.h"
 #include "words.h"
 
 #include <blixard/blixard.h>
@@ -35,7 +35,7 @@ static void run_import(const char *text, size_t len, const char *prefix)
 	size_t filled = 0;
 	size_t i;
 
-	if (import_file_parse(text, len, prefix, &file, fault) != 0) {
+	if (blx__import_file_parse(text, len, prefix, &file, fault) != 0) {
 		FUZZ_ALWAYS(strncmp(fault, "line ", 5) == 0);
 		FUZZ_ALWAYS(file.count == 0 && file.entries == NULL);
 		return;
@@ -45,7 +45,7 @@ static void run_import(const char *text, size_t len, const char *prefix)
 		filled += file.entries[i].len > 0;
 	}
 	FUZZ_ALWAYS(filled == file.filled);
-	import_file_finish(&file);
+	blx__import_file_finish(&file);
 }
 
 /* ---- apply ---- */
@@ -56,7 +56,7 @@ static void run_apply(const char *text, size_t len)
 	char fault[DESIRED_FAULT_SIZE] = "";
 	json_t *desired = NULL;
 	json_t *again = NULL;
-	int rv = desired_parse(text, len, &desired, fault);
+	int rv = blx__desired_parse(text, len, &desired, fault);
 	char *dump;
 
 	if (rv != 0) {
@@ -64,7 +64,7 @@ static void run_apply(const char *text, size_t len)
 		return;
 	}
 	dump = json_dumps(desired, JSON_COMPACT);
-	FUZZ_HOLDS(dump != NULL && desired_parse(dump, strlen(dump), &again, fault) == 0);
+	FUZZ_HOLDS(dump != NULL && blx__desired_parse(dump, strlen(dump), &again, fault) == 0);
 	FUZZ_HOLDS(json_equal(desired, again));
 	free(dump);
 	json_decref(again);

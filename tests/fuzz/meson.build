@@ -6,12 +6,11 @@ fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', '
   'token', 'txnfile', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
-  '../../cli/node/config.c', '../../cli/frame/near.c', '../../cli/frame/opt.c', '../../cli/txn_file.c',
-  '../../cli/desired.c', '../../cli/import_file.c', '../../cli/json_text.c', '../../cli/shell/words.c')
+  '../../cli/node/config.c', '../../cli/frame/opt.c', '../../cli/shell/words.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
+fuzz_layers = [lib_ops, lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
   lib_host, lib_member, lib_service, lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
   lib_net, lib_raft, lib_sql, lib_snapshot, lib_wal, lib_watch,
   lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,
@@ -19,7 +18,7 @@ fuzz_layers = [lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agent
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../cli',
-    '../../cli/frame', '../../cli/node', '../../cli/shell')],
+    '../../cli/frame', '../../lib/ops/spelling', '../../cli/node', '../../cli/shell')],
   dependencies: fuzz_deps)
 
 fuzz_replay = executable('fuzz-replay', files('replay.c'),

@@ -2,13 +2,13 @@
 /* The text that "kv txn" reads. */
 #include "targets.h"
 
-#include "txn_file.h"
+#include "ops/txn/txn_file.h"
 
 #include <string.h>
 
 static void check_line(const struct txn_line *line)
 {
-	FUZZ_HOLDS(txn_kind_name(line->kind) != NULL);
+	FUZZ_HOLDS(blx__txn_file_keyword(line->kind) != NULL);
 	if (line->value != NULL) {
 		FUZZ_HOLDS(line->value[line->value_len] == '\0');
 	}
@@ -23,7 +23,7 @@ static void run(const uint8_t *data, size_t len)
 	struct txn_file file;
 	size_t i;
 
-	if (txn_file_parse((const char *)data, len, &file, fault) != 0) {
+	if (blx__txn_file_parse((const char *)data, len, &file, fault) != 0) {
 		FUZZ_HOLDS(fault[0] != '\0');
 		FUZZ_HOLDS(file.count == 0 && file.lines == NULL);
 		return;
@@ -32,7 +32,7 @@ static void run(const uint8_t *data, size_t len)
 	for (i = 0; i < file.count; i++) {
 		check_line(&file.lines[i]);
 	}
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 }
 
 static void seed_text(const char *name, const char *text)

@@ -16,7 +16,7 @@ PURE = {"store/kv", "store/record", "store/machine", "store/watch", "cluster/pla
 CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service/api"}
 WITH_CLIENT = {"systemd/api", "cluster/embed", "migration/member", "service/member", "sim/testing"}
 ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
-           "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql"),
+           "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql", "ops"),
            "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}
 # libblixard-ops has its own copy of these.
 STATELESS = {f"core/base/{name}.h" for name in (

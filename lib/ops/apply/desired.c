@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "desired.h"
+#include "ops/apply/desired.h"
 
-#include "json_text.h"
-#include "near.h"
+#include "ops/base/json_text.h"
+#include "ops/spelling/near.h"
 
 #include <blixard/blixard.h>
 #include <stdarg.h>
@@ -11,13 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-const struct section sections[SECTIONS] = {
+const struct section blx__apply_sections[SECTIONS] = {
 	{"settings", "setting", "/:config", -1},
 	{"services", "service", "/:services", BLX_RECORD_SERVICE},
 	{"vms", "vm", "/:vms", BLX_RECORD_VM},
 };
 
-int desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...)
+int blx__desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...)
 {
 	char text[DESIRED_FAULT_SIZE]; /* the fault itself may be an argument */
 	va_list args;
@@ -29,7 +29,7 @@ int desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format,
 	return code;
 }
 
-json_t *desired_defaults(int kind, const char *field)
+static json_t *desired_defaults(int kind, const char *field)
 {
 	char *text = NULL;
 	json_t *defaults = blx_definition_defaults(kind, field, &text, NULL) == 0
@@ -40,26 +40,6 @@ json_t *desired_defaults(int kind, const char *field)
 	return defaults;
 }
 
-void desired_drop_empty(json_t *list)
-{
-	const char *name;
-	json_t *field;
-	json_t *item;
-	void *next;
-	size_t i;
-
-	json_array_foreach(list, i, item)
-	{
-		json_object_foreach_safe(item, next, name, field)
-		{
-			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
-				json_integer_value(field) == 0 && !json_is_true(field)) {
-				(void)json_object_del(item, name);
-			}
-		}
-	}
-}
-
 /* Suggests the field of known that a typing error means. */
 static int check_names(json_t *object, json_t *known, char fault[DESIRED_FAULT_SIZE])
 {
@@ -67,10 +47,10 @@ static int check_names(json_t *object, json_t *known, char fault[DESIRED_FAULT_S
 	json_t *value;
 
 	if (known == NULL) {
-		return desired_refuse(fault, BLX_ENOMEM, "out of memory");
+		return blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
 	}
 	if (!json_is_object(object)) {
-		return desired_refuse(fault, BLX_EINVAL, "must be a JSON object");
+		return blx__desired_refuse(fault, BLX_EINVAL, "must be a JSON object");
 	}
 	json_object_foreach(object, name, value)
 	{
@@ -86,7 +66,7 @@ static int check_names(json_t *object, json_t *known, char fault[DESIRED_FAULT_S
 			near_try(&near, meant);
 		}
 		meant = near_best(&near);
-		return desired_refuse(fault, BLX_EINVAL, "unknown field \"%.40s\"%s%s%s", name,
+		return blx__desired_refuse(fault, BLX_EINVAL, "unknown field \"%.40s\"%s%s%s", name,
 			meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
 			meant != NULL ? "\"?" : "");
 	}
@@ -104,7 +84,7 @@ static int check_items(
 		rv = check_names(json_array_get(list, i), known, fault);
 	}
 	json_decref(known);
-	return rv == 0 ? 0 : desired_refuse(fault, rv, "%s: %s", field, fault);
+	return rv == 0 ? 0 : blx__desired_refuse(fault, rv, "%s: %s", field, fault);
 }
 
 static int take_record(
@@ -129,17 +109,18 @@ static int take_setting(json_t *settings, const char *name, char fault[DESIRED_F
 	const json_t *value = json_object_get(settings, name);
 
 	if (strcmp(name, "version") == 0) {
-		return desired_refuse(fault, BLX_EINVAL, "only members write it");
+		return blx__desired_refuse(fault, BLX_EINVAL, "only members write it");
 	}
 	if (json_is_integer(value) &&
 		json_object_set_new(settings, name,
 			json_sprintf("%lld", (long long)json_integer_value(value))) != 0) {
-		return desired_refuse(fault, BLX_ENOMEM, "out of memory");
+		return blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
 	}
 	value = json_object_get(settings, name);
 	return json_is_string(value) || json_is_null(value)
 		       ? 0
-		       : desired_refuse(fault, BLX_EINVAL, "must be a text, an integer or null");
+		       : blx__desired_refuse(
+				 fault, BLX_EINVAL, "must be a text, an integer or null");
 }
 
 /* Such a name needs no escape in a path, and is valid in a unit's name. */
@@ -158,7 +139,7 @@ static int take_section(
 	json_t *thing;
 
 	if (things != NULL && !json_is_object(things)) {
-		return desired_refuse(fault, BLX_EINVAL,
+		return blx__desired_refuse(fault, BLX_EINVAL,
 			"\"%s\" must be a JSON object, with a field for each name", section->name);
 	}
 	json_object_foreach(things, name, thing)
@@ -167,12 +148,12 @@ static int take_section(
 					     : take_record(section, thing, fault);
 
 		if (!is_name(name)) {
-			rv = desired_refuse(fault, BLX_EINVAL,
+			rv = blx__desired_refuse(fault, BLX_EINVAL,
 				"a name has 1 to 63 letters, digits and \"_.-@:\", and no leading "
 				"dot");
 		}
 		if (rv != 0) {
-			return desired_refuse(
+			return blx__desired_refuse(
 				fault, rv, "%s %.64s: %s", section->kind, name, fault);
 		}
 	}
@@ -183,18 +164,18 @@ static int take_section(
  */
 static int sort(json_t *desired, json_t **ret_sorted, char fault[DESIRED_FAULT_SIZE])
 {
-	char *text = json_dumps(desired, JSON_COMPACT | JSON_SORT_KEYS);
+	char *text = blx__json_text_dump(desired, JSON_COMPACT | JSON_SORT_KEYS);
 
 	json_decref(desired);
 	*ret_sorted = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	free(text);
-	return *ret_sorted != NULL ? 0 : desired_refuse(fault, BLX_ENOMEM, "out of memory");
+	return *ret_sorted != NULL ? 0 : blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
 }
 
-int desired_parse(
+int blx__desired_parse(
 	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE])
 {
-	const char *why = json_text_begin(&text, &len);
+	const char *why = blx__json_text_begin(&text, &len);
 	json_error_t error;
 	json_t *desired;
 	json_t *names;
@@ -202,18 +183,20 @@ int desired_parse(
 	int rv;
 
 	if (why != NULL) {
-		return desired_refuse(fault, BLX_EINVAL, "line 1: %s", why);
+		return blx__desired_refuse(fault, BLX_EINVAL, "line 1: %s", why);
 	}
 	desired = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
 	if (desired == NULL) {
-		return desired_refuse(
+		return blx__desired_refuse(
 			fault, BLX_EINVAL, "line %d: invalid JSON: %s", error.line, error.text);
 	}
-	names = json_pack("{s:n, s:n, s:n}", sections[0].name, sections[1].name, sections[2].name);
+	names = json_pack("{s:n, s:n, s:n}", blx__apply_sections[0].name,
+		blx__apply_sections[1].name, blx__apply_sections[2].name);
 	rv = check_names(desired, names, fault);
 	json_decref(names);
 	for (i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = take_section(&sections[i], json_object_get(desired, sections[i].name), fault);
+		rv = take_section(&blx__apply_sections[i],
+			json_object_get(desired, blx__apply_sections[i].name), fault);
 	}
 	if (rv != 0) {
 		json_decref(desired);

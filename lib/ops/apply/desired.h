@@ -17,7 +17,7 @@ struct section {
 };
 
 #define SECTIONS 3
-extern const struct section sections[SECTIONS];
+extern const struct section blx__apply_sections[SECTIONS];
 
 /*
  * Reads and checks the file. *ret_desired has the same form, and the caller owns it. A setting is a
@@ -25,17 +25,11 @@ extern const struct section sections[SECTIONS];
  *
  * Returns 0, or BLX_EINVAL or BLX_ENOMEM and a fault that names the line or the thing.
  */
-int desired_parse(
+int blx__desired_parse(
 	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE]);
 
-/* Returns blx_definition_defaults() as an object, which the caller owns. NULL: out of memory. */
-json_t *desired_defaults(int kind, const char *field);
-
-/* Removes the empty fields from the items of a list, such as "networks". Leaves other values. */
-void desired_drop_empty(json_t *list);
-
 /* Writes a fault, and returns the code. */
-__attribute__((format(printf, 3, 4))) int desired_refuse(
+__attribute__((format(printf, 3, 4))) int blx__desired_refuse(
 	char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...);
 
 #endif

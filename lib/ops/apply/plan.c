@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "plan.h"
+#include "ops/apply/plan.h"
+
+#include "ops/base/json_text.h"
 
 #include <blixard/blixard.h>
 #include <openssl/sha.h>
@@ -19,7 +21,7 @@ struct planner {
 
 static int no_memory(const struct planner *planner)
 {
-	return desired_refuse(planner->fault, BLX_ENOMEM, "out of memory");
+	return blx__desired_refuse(planner->fault, BLX_ENOMEM, "out of memory");
 }
 
 /* before or after is NULL if the setting is not set. */
@@ -52,8 +54,8 @@ static int plan_setting(
 static int plan_record(
 	struct planner *planner, const char *name, uint64_t revision, json_t *stored, json_t *given)
 {
-	char *before = json_dumps(stored, JSON_COMPACT);
-	char *definition = json_dumps(given, JSON_COMPACT);
+	char *before = blx__json_text_dump(stored, JSON_COMPACT);
+	char *definition = blx__json_text_dump(given, JSON_COMPACT);
 	blx_define_opts opts = {sizeof opts, before, revision, "blixard apply"};
 	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
@@ -63,7 +65,7 @@ static int plan_record(
 		rv = no_memory(planner);
 	} else if (blx_txn_define(planner->plan.txn, planner->section->record, name, definition,
 			   &opts, &text, &error) != 0) {
-		rv = desired_refuse(planner->fault, error.code, "%s", error.message);
+		rv = blx__desired_refuse(planner->fault, error.code, "%s", error.message);
 	} else if (text != NULL) {
 		json_t *change = json_loads(text, 0, NULL);
 
@@ -152,18 +154,18 @@ static int end_txn(struct planner *planner)
 		return 0; /* nothing will be committed */
 	}
 	if (rv == BLX_ETOOBIG || planner->bytes > BLX_TXN_RECORDS_MAX) {
-		return desired_refuse(planner->fault, BLX_ETOOBIG,
+		return blx__desired_refuse(planner->fault, BLX_ETOOBIG,
 			"one transaction has at most %d guards and writes, and %d bytes of "
 			"records; "
 			"split the file",
 			BLX_TXN_OPS_MAX, BLX_TXN_RECORDS_MAX);
 	}
-	return rv == 0 ? 0 : desired_refuse(planner->fault, rv, "build the transaction");
+	return rv == 0 ? 0 : blx__desired_refuse(planner->fault, rv, "build the transaction");
 }
 
 static int name_plan(struct planner *planner)
 {
-	char *text = json_dumps(planner->plan.changes, JSON_COMPACT | JSON_SORT_KEYS);
+	char *text = blx__json_text_dump(planner->plan.changes, JSON_COMPACT | JSON_SORT_KEYS);
 	unsigned char hash[SHA256_DIGEST_LENGTH];
 	bool is_hashed = text != NULL && SHA256((unsigned char *)text, strlen(text), hash) != NULL;
 	size_t i;
@@ -175,26 +177,27 @@ static int name_plan(struct planner *planner)
 	return is_hashed ? 0 : no_memory(planner);
 }
 
-int plan_make(const struct plan_input *input, struct plan *ret_plan, char fault[DESIRED_FAULT_SIZE])
+int blx__apply_plan_make(
+	const struct plan_input *input, struct plan *ret_plan, char fault[DESIRED_FAULT_SIZE])
 {
 	struct planner planner = {.input = input, .plan.changes = json_array(), .fault = fault};
 	int rv = blx_txn_create(&planner.plan.txn) == 0 ? 0 : no_memory(&planner);
 	size_t i;
 
 	for (i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = plan_section(&planner, &sections[i]);
+		rv = plan_section(&planner, &blx__apply_sections[i]);
 	}
 	rv = rv != 0 ? rv : end_txn(&planner);
 	rv = rv != 0 ? rv : name_plan(&planner);
 	if (rv != 0) {
-		plan_finish(&planner.plan);
+		blx__apply_plan_finish(&planner.plan);
 		return rv;
 	}
 	*ret_plan = planner.plan;
 	return 0;
 }
 
-void plan_finish(struct plan *plan)
+void blx__apply_plan_finish(struct plan *plan)
 {
 	json_decref(plan->changes);
 	blx_txn_free(plan->txn);

@@ -4,16 +4,17 @@
 #ifndef BLX_PLAN_H
 #define BLX_PLAN_H
 
-#include "desired.h"
+#include "ops/apply/desired.h"
 
+#include <blixard/apply.h>
 #include <blixard/txn.h>
 #include <stdbool.h>
 
-#define PLAN_ID_SIZE 17
+#define PLAN_ID_SIZE BLX_APPLY_PLAN_SIZE
 
 /* What a plan is made from. All is borrowed. */
 struct plan_input {
-	json_t *desired; /* of desired_parse() */
+	json_t *desired; /* of blx__desired_parse() */
 	/* For each section of the file: {NAME: {"revision", "value"}}, with all children of its
 	 * directory. The value of a setting is a text, and that of a record is its JSON. */
 	json_t *stored;
@@ -31,8 +32,8 @@ struct plan {
 
 /* Returns 0, or a code and a fault that names the thing. BLX_ECONFLICT: the state of a service or a
  * VM forbids its change. BLX_ETOOBIG: one transaction cannot hold the plan. */
-int plan_make(
+int blx__apply_plan_make(
 	const struct plan_input *input, struct plan *ret_plan, char fault[DESIRED_FAULT_SIZE]);
-void plan_finish(struct plan *plan);
+void blx__apply_plan_finish(struct plan *plan);
 
 #endif

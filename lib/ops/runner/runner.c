@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runner.h"
-
-#include "out.h"
+#include "ops/runner/runner.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,12 +14,12 @@
 #define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 #define HASH_MAX   127
 
-int runner_fail(const struct ctx *ctx, const char *operation, const char *path)
+int blx__runner_fail(blx_error *error, const char *operation, const char *path)
 {
 	bool is_denied = errno == EACCES || errno == EPERM;
 	int code = errno == ENOENT ? BLX_ENOENT : is_denied ? BLX_EPERM : BLX_EIO;
 
-	return fail_with(ctx, code, "%s %s: %s%s", operation, path, strerror(errno),
+	return blx__error_set(error, code, "%s %s: %s%s", operation, path, strerror(errno),
 		is_denied ? "; run this as root" : "");
 }
 
@@ -72,21 +71,21 @@ static bool is_safe(const struct stat *status)
 
 /* With microvm.nix, the user microvm owns the directory of all machines, and the units are others.
  * A link can be made there. Files cannot, because that user could redirect the writes. */
-static int check_home(const struct ctx *ctx, const char *dir, const char *path, bool is_link_only)
+static int check_home(
+	blx_error *error, const char *dir, const char *path, bool is_link_only, int *ret_is_foreign)
 {
 	struct stat all;
 	struct stat home;
 
 	if (stat(dir, &all) != 0 || lstat(path, &home) != 0) {
-		return runner_fail(ctx, "open", path);
+		return blx__runner_fail(error, "open", path);
 	}
 	if (is_link_only && !is_ours(&all) && S_ISDIR(home.st_mode)) {
-		hint(ctx, "another user owns the machines, so only the units of microvm.nix start "
-			  "them");
+		*ret_is_foreign = 1;
 		return 0;
 	}
 	if (!is_safe(&all) || !is_safe(&home)) {
-		return fail_with(ctx, BLX_EPERM,
+		return blx__error_set(error, BLX_EPERM,
 			"use %s: another user could replace the runner; it must be a directory of "
 			"root, and sticky if others can write to it",
 			is_safe(&all) ? path : dir);
@@ -94,46 +93,51 @@ static int check_home(const struct ctx *ctx, const char *dir, const char *path, 
 	return 0;
 }
 
-const char *runner_dir(const struct ctx *ctx)
+const char *blx__runner_dir(const char *dir)
 {
-	const char *dir = opt_text(&ctx->args, "dir");
-
 	return dir != NULL ? dir : VMS_DIR;
 }
 
-int runner_home_make(
-	const struct ctx *ctx, const char *name, bool is_link_only, struct runner_home *ret_home)
+/* Returns -1, which keeps the group of a file, if the caller is not root or there is no such group.
+ */
+static gid_t kvm_group(void)
 {
-	const char *dir = runner_dir(ctx);
-	const struct group *kvm = geteuid() == 0 ? getgrnam("kvm") : NULL;
+	struct group *found = NULL;
+	struct group group;
+	char space[16384];
+
+	if (geteuid() == 0) {
+		(void)getgrnam_r("kvm", &group, space, sizeof space, &found);
+	}
+	return found != NULL ? found->gr_gid : (gid_t)-1;
+}
+
+int blx__runner_home_make(
+	const char *dir, const char *name, bool is_link_only, blx_runner *runner, blx_error *error)
+{
 	size_t len = strspn(name, NAME_BYTES);
-	bool is_there;
-	mode_t mask;
 
 	if (len == 0 || len > 63 || name[len] != 0 || name[0] == '.' || name[0] == '-') {
-		return fail_usage(ctx,
+		return blx__error_set(error, BLX_EINVAL,
 			"a machine's name has 1 to 63 of A-Z a-z 0-9 _ . - and begins with "
 			"neither \".\" nor \"-\"");
 	}
-	mask = umask(022); /* one call, so that no interruption leaves another mode */
-	is_there = mkdir(dir, 0755) == 0 || errno == EEXIST;
-	(void)umask(mask);
-	if (!is_there) {
-		return runner_fail(ctx, "make", dir);
+	if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
+		return blx__runner_fail(error, "make", dir);
 	}
-	ret_home->name = name;
-	(void)snprintf(ret_home->path, sizeof ret_home->path, "%s/%s", dir, name);
-	remove_half_made(ret_home->path);
-	if (!make_dir(ret_home->path, 01775, kvm != NULL ? kvm->gr_gid : (gid_t)-1)) {
-		return runner_fail(ctx, "make", ret_home->path);
+	(void)snprintf(runner->name, sizeof runner->name, "%s", name);
+	(void)snprintf(runner->home, sizeof runner->home, "%s/%s", dir, name);
+	remove_half_made(runner->home);
+	if (!make_dir(runner->home, 01775, kvm_group())) {
+		return blx__runner_fail(error, "make", runner->home);
 	}
-	return check_home(ctx, dir, ret_home->path, is_link_only);
+	return check_home(error, dir, runner->home, is_link_only, &runner->is_foreign);
 }
 
-int runner_sync(const struct ctx *ctx, const char *dir)
+int blx__runner_sync(blx_error *error, const char *dir)
 {
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int code = fd >= 0 && fsync(fd) == 0 ? EXIT_OK : runner_fail(ctx, "sync", dir);
+	int code = fd >= 0 && fsync(fd) == 0 ? 0 : blx__runner_fail(error, "sync", dir);
 
 	if (fd >= 0) {
 		(void)close(fd);
@@ -163,22 +167,15 @@ static bool link_current(const char *dir, const char *target)
 	return is_done;
 }
 
-int runner_install(const struct ctx *ctx, const struct runner_home *home, const char *target)
+int blx__runner_install(blx_runner *runner, const char *target, blx_error *error)
 {
-	if (!link_current(home->path, target)) {
-		return runner_fail(ctx, "make the link \"current\" in", home->path);
-	}
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s,s:o,s:o}", "name", home->name, "hash",
-					     out_json_text(base_name(target)), "dir",
-					     out_json_text(home->path)));
-	}
-	out_text(stdout, base_name(target));
-	(void)putchar('\n');
-	return EXIT_OK;
+	(void)snprintf(runner->hash, sizeof runner->hash, "%.*s", HASH_MAX, base_name(target));
+	return link_current(runner->home, target)
+		       ? 0
+		       : blx__runner_fail(error, "make the link \"current\" in", runner->home);
 }
 
-/* ---- vm import-runner ----------------------------------------------------------- */
+/* ---- runners of others ---------------------------------------------------------- */
 
 /* If a runner has the first file, it needs the program. */
 static const struct {
@@ -207,21 +204,21 @@ static mode_t mode_of(const char *runner, const char *file)
 	return stat(path, &status) == 0 ? status.st_mode : 0;
 }
 
-static int check_contract(const struct ctx *ctx, const char *runner)
+static int check_contract(blx_error *error, const char *runner)
 {
 	for (size_t i = 0; i < sizeof contract / sizeof contract[0]; i++) {
 		mode_t mode = mode_of(runner, contract[i].program);
 
 		if (mode_of(runner, contract[i].file) != 0 &&
 			(!S_ISREG(mode) || (mode & S_IXUSR) == 0)) {
-			return fail_with(ctx, BLX_EINVAL,
+			return blx__error_set(error, BLX_EINVAL,
 				"not a runner: %s is missing or not executable; see "
 				"microvm-runners.md",
 				contract[i].program);
 		}
 	}
 	if (!S_ISDIR(mode_of(runner, ".")) || strlen(base_name(runner)) > HASH_MAX) {
-		return fail_with(ctx, BLX_EINVAL,
+		return blx__error_set(error, BLX_EINVAL,
 			"not a runner: it must be a directory with a name of at most %d bytes",
 			HASH_MAX);
 	}
@@ -241,38 +238,66 @@ static const char *name_of(const char *runner)
 	return at != NULL ? at + 1 : NULL;
 }
 
-static int vm_import_runner(struct ctx *ctx)
+void blx_runner_init(blx_runner *runner)
 {
-	const char *name = opt_text(&ctx->args, "name");
-	struct runner_home home;
-	char runner[PATH_MAX];
-	int code;
-
-	if (realpath(ctx->args.words[0], runner) == NULL) {
-		return runner_fail(ctx, "open", ctx->args.words[0]);
+	if (runner != NULL) {
+		*runner = (blx_runner)BLX_RUNNER_INIT;
 	}
-	code = check_contract(ctx, runner);
-	if (code != 0) {
-		return code;
-	}
-	name = name != NULL ? name : name_of(runner);
-	if (name == NULL) {
-		return fail_usage(ctx, "the runner does not name its machine; use --name");
-	}
-	if (mode_of(runner, "bin/microvm-shutdown") == 0) {
-		hint(ctx, "the runner has no bin/microvm-shutdown, so a stop cuts the power");
-	}
-	code = runner_home_make(ctx, name, true, &home);
-	return code != 0 ? code : runner_install(ctx, &home, runner);
 }
 
-static const struct opt opts_runner_import[] = {
-	{"name", 0, "NAME", "name of the machine (from the name of a runner of microvm.nix)"},
-	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
-	{0},
-};
+/* Fills runner, and resolves path into real. out is the struct of the caller. */
+static int inspect_runner(const char *path, const blx_runner *out, char real[PATH_MAX],
+	blx_runner *runner, blx_error *error)
+{
+	if (path == NULL || out == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "runner: path and ret_runner must not be NULL");
+	}
+	if (BLX__OUT_CHECK(out, BLX_RUNNER_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (realpath(path, real) == NULL) {
+		return blx__runner_fail(error, "open", path);
+	}
+	if (check_contract(error, real) != 0) {
+		return BLX_EINVAL;
+	}
+	runner->can_shut_down = mode_of(real, "bin/microvm-shutdown") != 0;
+	(void)snprintf(runner->name, sizeof runner->name, "%.*s", HASH_MAX,
+		name_of(real) != NULL ? name_of(real) : "");
+	(void)snprintf(runner->hash, sizeof runner->hash, "%.*s", HASH_MAX, base_name(real));
+	return 0;
+}
 
-const struct verb verb_vm_import_runner = {"vm", "import-runner", "DIR", 1, 1, 0,
-	.summary = "use a runner of microvm.nix on this host",
-	.notes = "Needs no cluster. Checks the runner, links to it, and prints its hash.\n",
-	.opts = opts_runner_import, .run = vm_import_runner};
+int blx_runner_check(const char *path, blx_runner *ret_runner, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_runner runner = BLX_RUNNER_INIT;
+	char real[PATH_MAX];
+	int rv = inspect_runner(path, ret_runner, real, &runner, error);
+
+	if (rv == 0) {
+		BLX__OUT(ret_runner, &runner);
+	}
+	return rv;
+}
+
+int blx_runner_import(const char *name, const char *path, const char *dir, blx_runner *ret_runner,
+	blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_runner runner = BLX_RUNNER_INIT;
+	char real[PATH_MAX];
+	int rv = inspect_runner(path, ret_runner, real, &runner, error);
+
+	rv = rv != 0 ? rv
+		     : blx__runner_home_make(blx__runner_dir(dir), name != NULL ? name : "", true,
+			       &runner, error);
+	rv = rv != 0 ? rv : blx__runner_install(&runner, real, error);
+	if (rv == 0) {
+		BLX__OUT(ret_runner, &runner);
+	}
+	return rv;
+}

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * vm create: a runner for plain QEMU, in the layout of microvm.nix. Its name has the SHA-256 of all
+ * Makes a runner for plain QEMU, in the layout of microvm.nix. Its name has the SHA-256 of all
  * its files. They contain nothing of this host, so the same command gives the same name everywhere.
  */
-#include "runner.h"
+#include "ops/runner/runner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "runner.inc"
+#include <runner.inc>
 
 #define DEVICES_MAX 8 /* of each kind; the machine has 24 slots */
 #define TEXT_SIZE   16384
@@ -27,6 +27,8 @@
 
 /* The files that depend on the options. */
 struct machine {
+	const char *name;
+	blx_runner_opts opts;
 	char run[TEXT_SIZE];
 	char networks[TEXT_SIZE];
 	char taps[TEXT_SIZE];
@@ -36,7 +38,7 @@ struct machine {
 
 /* A runner that is being written. After a failure, nothing more is written. */
 struct draft {
-	const struct ctx *ctx;
+	blx_error *error;
 	char path[PATH_MAX + 32];
 	EVP_MD_CTX *hash; /* owned */
 	int code;
@@ -63,7 +65,7 @@ static bool is_word(const char *text, const char *bytes, size_t max)
 
 /* Returns the format of an image that is not raw, or NULL. An image that is not there yet is judged
  * by its name. */
-static const char *format_of(const struct ctx *ctx, const char *path)
+static const char *format_of(const struct machine *machine, const char *path)
 {
 	static const struct {
 		const char *suffix;
@@ -77,7 +79,8 @@ static const char *format_of(const struct ctx *ctx, const char *path)
 	char head[72] = "";
 	int fd;
 
-	(void)snprintf(whole, sizeof whole, "%s/%s/%s", runner_dir(ctx), ctx->args.words[0], path);
+	(void)snprintf(whole, sizeof whole, "%s/%s/%s", blx__runner_dir(machine->opts.dir),
+		machine->name, path);
 	fd = open(path[0] == '/' ? path : whole, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd >= 0) {
 		(void)!pread(fd, head, sizeof head, 0);
@@ -92,18 +95,18 @@ static const char *format_of(const struct ctx *ctx, const char *path)
 	return NULL;
 }
 
-static int add_image(const struct ctx *ctx, struct machine *machine, const char *path)
+static int add_image(blx_error *error, struct machine *machine, const char *path)
 {
 	unsigned i = machine->images_count++;
 	const char *format;
 
 	if (i == DEVICES_MAX || !is_word(path, WORD_BYTES "/+@", IMAGE_MAX)) {
-		return fail_usage(
-			ctx, "--image: at most %d paths, of A-Z a-z 0-9 _ . - / + @", DEVICES_MAX);
+		return blx__error_set(error, BLX_EINVAL,
+			"--image: at most %d paths, of A-Z a-z 0-9 _ . - / + @", DEVICES_MAX);
 	}
-	format = format_of(ctx, path);
+	format = format_of(machine, path);
 	if (format != NULL) {
-		return fail_usage(ctx,
+		return blx__error_set(error, BLX_EINVAL,
 			"--image %.80s: a %s image, but disks must be raw; convert it with "
 			"\"qemu-img convert -O raw\"",
 			path, format);
@@ -116,9 +119,9 @@ static int add_image(const struct ctx *ctx, struct machine *machine, const char 
 }
 
 /* The tap and the default MAC follow from the machine's name, which may be too long for a tap. */
-static int add_network(const struct ctx *ctx, struct machine *machine, const char *kind)
+static int add_network(blx_error *error, struct machine *machine, const char *kind)
 {
-	const char *name = ctx->args.words[0];
+	const char *name = machine->name;
 	const char *bridge = strncmp(kind, "tap:", 4) == 0 ? kind + 4 : NULL;
 	bool is_tap = bridge != NULL ? is_word(bridge, WORD_BYTES, 15) : strcmp(kind, "tap") == 0;
 	unsigned i = machine->networks_count++;
@@ -126,10 +129,11 @@ static int add_network(const struct ctx *ctx, struct machine *machine, const cha
 	char tap[16];
 
 	if (i == DEVICES_MAX || (!is_tap && strcmp(kind, "user") != 0)) {
-		return fail_usage(ctx, "--net: at most %d of user, tap or tap:BRIDGE", DEVICES_MAX);
+		return blx__error_set(error, BLX_EINVAL,
+			"--net: at most %d of user, tap or tap:BRIDGE", DEVICES_MAX);
 	}
 	if (EVP_Digest(name, strlen(name), id, NULL, EVP_sha256(), NULL) != 1) {
-		return fail_with(ctx, BLX_ENOMEM, "out of memory");
+		return blx__error_set(error, BLX_ENOMEM, "out of memory");
 	}
 	(void)snprintf(tap, sizeof tap, "vm-%02x%02x%02x%02x%02x-%u", id[0], id[1], id[2], id[3],
 		id[4], i);
@@ -142,35 +146,37 @@ static int add_network(const struct ctx *ctx, struct machine *machine, const cha
 	return 0;
 }
 
-static int read_options(const struct ctx *ctx, struct machine *machine)
+/* A missing item is empty, and so invalid. */
+static const char *item_of(const char *const *list, size_t i)
 {
-	const char *append = opt_text(&ctx->args, "append");
-	char fault[OPT_FAULT_SIZE];
-	uint64_t memory = 512;
-	uint64_t cpu = 1000;
+	return list != NULL && list[i] != NULL ? list[i] : "";
+}
+
+static int read_options(blx_error *error, struct machine *machine)
+{
+	const blx_runner_opts *opts = &machine->opts;
+	unsigned memory = opts->memory != 0 ? opts->memory : 512;
+	unsigned cpu = opts->cpu != 0 ? opts->cpu : 1000;
 	int code = 0;
 
-	if (!opt_flag(&ctx->args, "kernel") || !opt_flag(&ctx->args, "initrd")) {
-		return fail_usage(ctx, "needs --kernel and --initrd");
+	if (opts->kernel == NULL || opts->initrd == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "needs --kernel and --initrd");
 	}
-	if (opt_number(&ctx->args, "memory", 32, 1 << 22, &memory, fault) != 0 ||
-		opt_number(&ctx->args, "cpu", 1, 255000, &cpu, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (memory < 32 || memory > 1 << 22 || cpu > 255000) {
+		return blx__error_set(error, BLX_EINVAL,
+			"memory must be from 32 to 4194304, and cpu at most 255000");
 	}
-	if (append != NULL && strlen(append) > APPEND_MAX) {
-		return fail_usage(ctx, "--append: more than %d bytes", APPEND_MAX);
+	if (opts->append != NULL && strlen(opts->append) > APPEND_MAX) {
+		return blx__error_set(
+			error, BLX_EINVAL, "--append: more than %d bytes", APPEND_MAX);
 	}
-	add(machine->run, "%s\t-name %s -smp %" PRIu64, file_run_sh, ctx->args.words[0],
-		(cpu + 999) / 1000);
-	add(machine->run, " -m %" PRIu64 "M $(padded_memory %" PRIu64 ")", memory, memory);
-	for (size_t i = 0; code == 0 && i < ctx->args.given_count; i++) {
-		const struct opt_given *given = &ctx->args.given[i];
-
-		if (strcmp(given->opt->name, "image") == 0) {
-			code = add_image(ctx, machine, given->value);
-		} else if (strcmp(given->opt->name, "net") == 0) {
-			code = add_network(ctx, machine, given->value);
-		}
+	add(machine->run, "%s\t-name %s -smp %u", file_run_sh, machine->name, (cpu + 999) / 1000);
+	add(machine->run, " -m %uM $(padded_memory %u)", memory, memory);
+	for (size_t i = 0; code == 0 && i < opts->images_count; i++) {
+		code = add_image(error, machine, item_of(opts->images, i));
+	}
+	for (size_t i = 0; code == 0 && i < opts->networks_count; i++) {
+		code = add_network(error, machine, item_of(opts->networks, i));
 	}
 	add(machine->run, "\n");
 	return code;
@@ -185,14 +191,14 @@ static void put_dir(struct draft *draft, const char *name)
 	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
 	if (draft->code == 0 &&
 		((mkdir(path, 0755) != 0 && errno != EEXIST) || chmod(path, 0755) != 0)) {
-		draft->code = runner_fail(draft->ctx, "make", path);
+		draft->code = blx__runner_fail(draft->error, "make", path);
 	}
 }
 
 /* The name and the length follow the bytes in the hash, so no two runners give the same input. */
 static bool copy_hashed(struct draft *draft, const char *name, FILE *from, FILE *to)
 {
-	char bytes[65536];
+	char bytes[16384];
 	uint64_t total = 0;
 	size_t len;
 
@@ -227,15 +233,15 @@ static void put_stream(struct draft *draft, const char *name, const char *source
 	FILE *to;
 
 	if (from == NULL) {
-		draft->code = runner_fail(draft->ctx, "read", source);
+		draft->code = blx__runner_fail(draft->error, "read", source);
 		return;
 	}
 	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
 	to = create_closed(path);
 	if (to == NULL || fchmod(fileno(to), strncmp(name, "bin/", 4) == 0 ? 0755 : 0644) != 0 ||
 		!copy_hashed(draft, name, from, to)) {
-		draft->code = ferror(from) != 0 ? runner_fail(draft->ctx, "read", source)
-						: runner_fail(draft->ctx, "write", path);
+		draft->code = ferror(from) != 0 ? blx__runner_fail(draft->error, "read", source)
+						: blx__runner_fail(draft->error, "write", path);
 	}
 	if (to != NULL) {
 		(void)fclose(to); /* it is synced */
@@ -253,10 +259,8 @@ static void put_text(struct draft *draft, const char *name, const void *text)
 	}
 }
 
-static void put_copy(struct draft *draft, const char *name, const char *option)
+static void put_copy(struct draft *draft, const char *name, const char *source)
 {
-	const char *source = opt_text(&draft->ctx->args, option);
-
 	if (draft->code == 0) {
 		put_stream(draft, name, source, fopen(source, "re"));
 	}
@@ -268,20 +272,20 @@ static void sync_dir(struct draft *draft, const char *name)
 
 	(void)snprintf(path, sizeof path, "%s/%s", draft->path, name);
 	if (draft->code == 0) {
-		draft->code = runner_sync(draft->ctx, path);
+		draft->code = blx__runner_sync(draft->error, path);
 	}
 }
 
 static void put_all(struct draft *draft, const struct machine *machine)
 {
 	static const char *const dirs[] = {".", "bin", "share", "share/microvm", "share/blixard"};
-	const char *append = opt_text(&draft->ctx->args, "append");
+	const char *append = machine->opts.append;
 
 	for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
 		put_dir(draft, dirs[i]);
 	}
-	put_copy(draft, "share/blixard/kernel", "kernel");
-	put_copy(draft, "share/blixard/initrd", "initrd");
+	put_copy(draft, "share/blixard/kernel", machine->opts.kernel);
+	put_copy(draft, "share/blixard/initrd", machine->opts.initrd);
 	put_text(draft, "share/blixard/append", append != NULL ? append : "");
 	put_text(draft, "share/blixard/networks", machine->networks);
 	put_text(draft, "share/microvm/hypervisor", "qemu\n");
@@ -289,7 +293,7 @@ static void put_all(struct draft *draft, const struct machine *machine)
 	put_text(draft, "bin/microvm-shutdown", file_shutdown_sh);
 	put_text(draft, "bin/microvm-balloon", file_balloon_sh);
 	put_text(draft, "bin/blixard-incoming", file_incoming_sh);
-	if (opt_flag(&draft->ctx->args, "notify")) {
+	if (machine->opts.notify) {
 		put_text(draft, "share/blixard/notify", "");
 	}
 	if (machine->taps[0] != 0) {
@@ -305,29 +309,29 @@ static void put_all(struct draft *draft, const struct machine *machine)
 
 /* A runner of that name has the same files, so it stays. The user microvm may make directories
  * here too, and must not get one of its own installed. */
-static int publish(struct draft *draft, const struct runner_home *home)
+static int publish(struct draft *draft, blx_runner *runner)
 {
 	unsigned char hash[EVP_MAX_MD_SIZE];
 	char path[PATH_MAX + 128];
-	int len = snprintf(path, sizeof path, "%s/runner-", home->path);
+	int len = snprintf(path, sizeof path, "%s/runner-", runner->home);
 	struct stat status;
 	int code;
 
 	if (EVP_DigestFinal_ex(draft->hash, hash, NULL) != 1) {
-		return fail_with(draft->ctx, BLX_ENOMEM, "out of memory");
+		return blx__error_set(draft->error, BLX_ENOMEM, "out of memory");
 	}
 	for (size_t i = 0; i < 32; i++) {
 		len += snprintf(path + len, 3, "%02x", hash[i]);
 	}
 	if (rename(draft->path, path) != 0 && errno != ENOTEMPTY && errno != EEXIST) {
-		return runner_fail(draft->ctx, "make", path);
+		return blx__runner_fail(draft->error, "make", path);
 	}
 	if (lstat(path, &status) != 0 || status.st_uid != geteuid()) {
-		return fail_with(
-			draft->ctx, BLX_EEXIST, "%s belongs to another user; remove it", path);
+		return blx__error_set(
+			draft->error, BLX_EEXIST, "%s belongs to another user; remove it", path);
 	}
-	code = runner_sync(draft->ctx, home->path);
-	return code != 0 ? code : runner_install(draft->ctx, home, base_name(path));
+	code = blx__runner_sync(draft->error, runner->home);
+	return code != 0 ? code : blx__runner_install(runner, base_name(path), draft->error);
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
@@ -335,21 +339,20 @@ static int remove_one(const char *path, const struct stat *status, int kind, str
 	return remove(path);
 }
 
-static int write_runner(
-	const struct ctx *ctx, const struct runner_home *home, const struct machine *machine)
+static int write_runner(blx_error *error, blx_runner *runner, const struct machine *machine)
 {
-	struct draft draft = {.ctx = ctx, .hash = EVP_MD_CTX_new()};
+	struct draft draft = {.error = error, .hash = EVP_MD_CTX_new()};
 
-	(void)snprintf(draft.path, sizeof draft.path, "%s/runner-XXXXXX", home->path);
+	(void)snprintf(draft.path, sizeof draft.path, "%s/runner-XXXXXX", runner->home);
 	if (draft.hash == NULL || EVP_DigestInit_ex(draft.hash, EVP_sha256(), NULL) != 1) {
-		draft.code = fail_with(ctx, BLX_ENOMEM, "out of memory");
+		draft.code = blx__error_set(error, BLX_ENOMEM, "out of memory");
 	} else if (mkdtemp(draft.path) == NULL) {
-		draft.code = runner_fail(ctx, "write to", home->path);
+		draft.code = blx__runner_fail(error, "write to", runner->home);
 	} else {
 		struct stat status;
 
 		put_all(&draft, machine);
-		draft.code = draft.code != 0 ? draft.code : publish(&draft, home);
+		draft.code = draft.code != 0 ? draft.code : publish(&draft, runner);
 		if (lstat(draft.path, &status) == 0 && status.st_uid == geteuid()) {
 			(void)nftw(draft.path, remove_one, 4, FTW_DEPTH | FTW_PHYS);
 		}
@@ -358,34 +361,41 @@ static int write_runner(
 	return draft.code;
 }
 
-static int vm_create(struct ctx *ctx)
+void blx_runner_opts_init(blx_runner_opts *opts)
 {
-	struct machine machine = {.images_count = 0};
-	struct runner_home home;
-	int code = read_options(ctx, &machine);
-
-	if (code == 0) {
-		code = runner_home_make(ctx, ctx->args.words[0], false, &home);
+	if (opts != NULL) {
+		*opts = (blx_runner_opts)BLX_RUNNER_OPTS_INIT;
 	}
-	return code != 0 ? code : write_runner(ctx, &home, &machine);
 }
 
-static const struct opt opts_runner_create[] = {
-	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
-	{"initrd", 0, "FILE", "initial RAM disk"},
-	{"append", 0, "TEXT", "extra arguments for the kernel's command line"},
-	{"memory", 0, "N", "memory in MiB (512)"},
-	{"cpu", 0, "N", "CPU in millicores; the guest gets whole cores (1000)"},
-	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
-	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
-	{"notify", 0, NULL, "the guest reports when it is ready"},
-	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
-	{0},
-};
+int blx_runner_create(
+	const char *name, const blx_runner_opts *opts, blx_runner *ret_runner, blx_error *error)
+{
+	BLX__ENTER(error);
 
-const struct verb verb_vm_create = {"vm", "create", "NAME", 1, 1, 0,
-	.summary = "make a runner for a VM on this host, for QEMU",
-	.notes = "Needs no cluster. Prints the hash of the runner. The same command gives the "
-		 "same\n"
-		 "hash on every host. A running VM uses the new runner from its next start.\n",
-	.opts = opts_runner_create, .run = vm_create};
+	blx_runner runner = {.size = sizeof runner, .can_shut_down = 1};
+	struct machine *machine;
+	int code;
+
+	if (name == NULL || ret_runner == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "runner: name and ret_runner must not be NULL");
+	}
+	machine = calloc(1, sizeof *machine);
+	if (machine == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "out of memory");
+	}
+	machine->name = name;
+	code = BLX__OUT_CHECK(ret_runner, BLX_RUNNER_INIT, error);
+	code = code != 0 ? code : BLX__OPTS(&machine->opts, opts, BLX_RUNNER_OPTS_INIT, error);
+	code = code != 0 ? code : read_options(error, machine);
+	code = code != 0 ? code
+			 : blx__runner_home_make(
+				   blx__runner_dir(machine->opts.dir), name, false, &runner, error);
+	code = code != 0 ? code : write_runner(error, &runner, machine);
+	if (code == 0) {
+		BLX__OUT(ret_runner, &runner);
+	}
+	free(machine);
+	return code;
+}

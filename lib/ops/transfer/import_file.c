@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "import_file.h"
+#include "ops/transfer/import_file.h"
 
-#include "json_text.h"
+#include "ops/base/json_text.h"
 
 #include <blixard/txn.h>
 #include <ctype.h>
 #include <jansson.h>
+#include <openssl/evp.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -60,25 +61,25 @@ static int no_memory(const struct reader *reader)
 /* Decodes in place. Padding is required, so that a text that was cut is noticed. */
 static bool decode_base64(struct bytes *bytes)
 {
-	static const char digits[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	size_t count = strspn(bytes->data, digits);
+	size_t count = strspn(
+		bytes->data, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/");
 	size_t padding = strspn(bytes->data + count, "=");
-	unsigned bits = 0;
-	size_t used = 0;
-	size_t i;
+	unsigned char *data = (unsigned char *)bytes->data;
 
 	if (bytes->len % 4 != 0 || count + padding != bytes->len || padding > 2) {
 		return false;
 	}
-	for (i = 0; i < count; i++) {
-		bits = (bits & 0xff) << 6 | (unsigned)(strchr(digits, bytes->data[i]) - digits);
-		if (i % 4 != 0) {
-			bytes->data[used++] = (char)(bits >> (6 - 2 * (i % 4)));
+	for (size_t at = 0; at < bytes->len; at += 1024) {
+		unsigned char block[768] = {0};
+		size_t len = bytes->len - at < 1024 ? bytes->len - at : 1024;
+
+		if (EVP_DecodeBlock(block, data + at, (int)len) < 0) {
+			return false;
 		}
+		memcpy(data + at / 4 * 3, block, len / 4 * 3);
 	}
-	bytes->data[used] = '\0';
-	bytes->len = used;
+	bytes->len = bytes->len / 4 * 3 - padding;
+	data[bytes->len] = '\0';
 	return true;
 }
 
@@ -404,10 +405,10 @@ static int read_list(struct reader *reader)
 	return rv;
 }
 
-int import_file_parse(const char *text, size_t len, const char *prefix,
+int blx__import_file_parse(const char *text, size_t len, const char *prefix,
 	struct import_file *ret_file, char fault[IMPORT_FAULT_SIZE])
 {
-	const char *why = json_text_begin(&text, &len);
+	const char *why = blx__json_text_begin(&text, &len);
 	struct reader reader = {.at = text,
 		.end = text + len,
 		.line = 1,
@@ -421,13 +422,13 @@ int import_file_parse(const char *text, size_t len, const char *prefix,
 	}
 	json_decref(reader.seen);
 	if (rv != 0) {
-		import_file_finish(&reader.file);
+		blx__import_file_finish(&reader.file);
 	}
 	*ret_file = reader.file;
 	return rv;
 }
 
-void import_file_finish(struct import_file *file)
+void blx__import_file_finish(struct import_file *file)
 {
 	size_t i;
 

@@ -29,8 +29,8 @@ struct import_file {
 
 /* prefix, such as "/a" or "", goes before each path. Returns 0, or BLX_EINVAL, BLX_ETOOBIG or
  * BLX_ENOMEM and a fault that begins with the line. ret_file is then empty. */
-int import_file_parse(const char *text, size_t len, const char *prefix,
+int blx__import_file_parse(const char *text, size_t len, const char *prefix,
 	struct import_file *ret_file, char fault[IMPORT_FAULT_SIZE]);
-void import_file_finish(struct import_file *file);
+void blx__import_file_finish(struct import_file *file);
 
 #endif

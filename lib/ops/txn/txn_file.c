@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "txn_file.h"
+#include "ops/txn/txn_file.h"
 
-#include "opt.h"
-
+#include <blixard/error.h>
+#include <errno.h>
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -42,9 +42,10 @@ struct cursor {
 	const char *end;
 	unsigned number;
 	char *fault;
+	bool is_nomem;
 };
 
-const char *txn_kind_name(enum txn_kind kind)
+const char *blx__txn_file_keyword(enum txn_kind kind)
 {
 	return kinds[kind].name;
 }
@@ -53,6 +54,12 @@ static int fault_at(const struct cursor *cursor, const char *what)
 {
 	(void)snprintf(cursor->fault, TXN_FAULT_SIZE, "line %u: %s", cursor->number, what);
 	return -1;
+}
+
+static int no_memory(struct cursor *cursor)
+{
+	cursor->is_nomem = true;
+	return fault_at(cursor, "out of memory");
 }
 
 static bool is_space(char c)
@@ -87,7 +94,7 @@ static int take_bare(struct cursor *cursor, char **ret_text, size_t *ret_len)
 	}
 	*ret_len = (size_t)(cursor->at - begin);
 	*ret_text = copy_of(begin, *ret_len);
-	return *ret_text != NULL ? 0 : fault_at(cursor, "out of memory");
+	return *ret_text != NULL ? 0 : no_memory(cursor);
 }
 
 static int take_quoted(struct cursor *cursor, char **ret_text, size_t *ret_len)
@@ -104,7 +111,7 @@ static int take_quoted(struct cursor *cursor, char **ret_text, size_t *ret_len)
 	*ret_text = copy_of(json_string_value(string), *ret_len);
 	json_decref(string);
 	if (*ret_text == NULL) {
-		return fault_at(cursor, "out of memory");
+		return no_memory(cursor);
 	}
 	if (cursor->at < cursor->end && !is_space(*cursor->at)) {
 		free(*ret_text);
@@ -146,7 +153,9 @@ static int take_number(struct cursor *cursor, struct txn_line *line)
 	if (take_token(cursor, "the number is missing", &text, &len) != 0) {
 		return -1;
 	}
-	ok = strlen(text) == len && opt_parse_number(text, 0, UINT64_MAX, &line->revision);
+	errno = 0;
+	line->revision = strtoull(text, NULL, 10);
+	ok = len > 0 && strspn(text, "0123456789") == len && errno == 0;
 	free(text);
 	return ok ? 0 : fault_at(cursor, "the number must be decimal");
 }
@@ -210,7 +219,7 @@ static bool has_else(const struct txn_file *file)
 	return false;
 }
 
-/* Appends an empty line. It counts at once, so that txn_file_finish() frees its fields. */
+/* Appends an empty line. It counts at once, so that blx__txn_file_finish() frees its fields. */
 static struct txn_line *next_line(struct txn_file *file)
 {
 	if (file->count == file->room) {
@@ -262,7 +271,7 @@ static int parse_line(struct cursor *cursor, struct txn_file *file)
 	}
 	line = next_line(file);
 	if (line == NULL) {
-		return fault_at(cursor, "out of memory");
+		return no_memory(cursor);
 	}
 	line->kind = kind;
 	line->of_while = file->while_depth > 0;
@@ -270,7 +279,7 @@ static int parse_line(struct cursor *cursor, struct txn_file *file)
 	return take_args(cursor, line);
 }
 
-int txn_file_parse(
+int blx__txn_file_parse(
 	const char *text, size_t len, struct txn_file *ret_file, char fault[TXN_FAULT_SIZE])
 {
 	struct cursor cursor = {.fault = fault};
@@ -284,8 +293,8 @@ int txn_file_parse(
 		cursor.end = newline != NULL ? newline : end;
 		cursor.number++;
 		if (parse_line(&cursor, ret_file) != 0) {
-			txn_file_finish(ret_file);
-			return -1;
+			blx__txn_file_finish(ret_file);
+			return cursor.is_nomem ? BLX_ENOMEM : BLX_EINVAL;
 		}
 		text = newline != NULL ? newline + 1 : end;
 	}
@@ -295,13 +304,13 @@ int txn_file_parse(
 	}
 	if (ret_file->while_depth > 0) {
 		(void)fault_at(&cursor, "the conditions of put-while need an \"end\"");
-		txn_file_finish(ret_file);
+		blx__txn_file_finish(ret_file);
 		return -1;
 	}
 	return 0;
 }
 
-void txn_file_finish(struct txn_file *file)
+void blx__txn_file_finish(struct txn_file *file)
 {
 	size_t i;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The text form of a transaction: one guard or operation per line. See "kv txn --help". */
-#ifndef BLX_CLI_TXN_FILE_H
-#define BLX_CLI_TXN_FILE_H
+#ifndef BLX_OPS_TXN_FILE_H
+#define BLX_OPS_TXN_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -47,12 +47,12 @@ struct txn_file {
 	unsigned while_depth; /* open groups in the conditions of a put-while */
 };
 
-/* Returns 0, or -1 and a fault that begins with the line number. ret_file is then empty. */
-int txn_file_parse(
+/* Returns 0, or a code and a fault that begins with the line number. ret_file is then empty. */
+int blx__txn_file_parse(
 	const char *text, size_t len, struct txn_file *ret_file, char fault[TXN_FAULT_SIZE]);
-void txn_file_finish(struct txn_file *file);
+void blx__txn_file_finish(struct txn_file *file);
 
 /* Returns the first word of a line of this kind. */
-const char *txn_kind_name(enum txn_kind kind);
+const char *blx__txn_file_keyword(enum txn_kind kind);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "import_file.h"
+#include "ops/transfer/import_file.h"
 
 #include "support/test.h"
 
@@ -32,7 +32,7 @@ static const char *read_as_text(const char *text, const char *prefix)
 	struct import_file file;
 	size_t i;
 
-	if (import_file_parse(text, strlen(text), prefix, &file, got) != 0) {
+	if (blx__import_file_parse(text, strlen(text), prefix, &file, got) != 0) {
 		cr_assert_eq(file.count, 0);
 		return got;
 	}
@@ -41,7 +41,7 @@ static const char *read_as_text(const char *text, const char *prefix)
 		(void)snprintf(got + strlen(got), sizeof got - strlen(got), " %zu:%s=%s",
 			file.entries[i].line, file.entries[i].path, file.entries[i].value);
 	}
-	import_file_finish(&file);
+	blx__import_file_finish(&file);
 	return got;
 }
 
@@ -65,12 +65,12 @@ Test(import_file, the_longest_path_fits_although_its_export_has_escapes)
 		end = stpcpy(end, "%FF");
 	}
 	(void)stpcpy(end, "\"}");
-	cr_assert_eq(import_file_parse(text, strlen(text), "", &file, fault), 0, "%s", fault);
+	cr_assert_eq(blx__import_file_parse(text, strlen(text), "", &file, fault), 0, "%s", fault);
 	cr_assert_eq(strspn(file.entries[0].path, "/\xff"), BLX_PATH_LEN_MAX);
-	import_file_finish(&file);
+	blx__import_file_finish(&file);
 
 	(void)stpcpy(end, "%FF\"}");
-	cr_assert_eq(import_file_parse(text, strlen(text), "", &file, fault), BLX_ETOOBIG);
+	cr_assert_eq(blx__import_file_parse(text, strlen(text), "", &file, fault), BLX_ETOOBIG);
 	cr_assert_str_eq(read_as_text("{\"path\":\"/%25FF%2F%e9\",\"value\":\"\"}", ""),
 		"0 0 0 1:/%25FF%2F\xe9=");
 }
@@ -116,7 +116,8 @@ Test(import_file, a_document_that_was_cut_anywhere_is_refused)
 			char *cut = memcpy(
 				malloc(len), texts[i], len); /* the sanitizer guards its end */
 
-			cr_assert_eq(import_file_parse(cut, len, "", &file, fault), BLX_EINVAL);
+			cr_assert_eq(
+				blx__import_file_parse(cut, len, "", &file, fault), BLX_EINVAL);
 			free(cut);
 		}
 	}

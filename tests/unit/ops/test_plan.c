@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "plan.h"
+#include "ops/apply/plan.h"
 
 #include "support/test.h"
 
@@ -39,14 +39,14 @@ static void expect(const char *file, const char *stored, bool prunes, int code, 
 	cr_assert_not_null(input.stored);
 	(void)snprintf(text, sizeof text, "%s", file);
 	swap_quotes(text, '\'', '"');
-	rv = desired_parse(text, strlen(text), &input.desired, got);
-	rv = rv != 0 ? rv : plan_make(&input, &plan, got);
+	rv = blx__desired_parse(text, strlen(text), &input.desired, got);
+	rv = rv != 0 ? rv : blx__apply_plan_make(&input, &plan, got);
 	if (rv == 0) {
 		got[json_dumpb(plan.changes, got, sizeof got - 1, JSON_COMPACT)] = '\0';
 	}
 	swap_quotes(got, '"', '\'');
 	cr_assert(rv == code && strstr(got, part) != NULL, "%s: %d %s", file, rv, got);
-	plan_finish(&plan);
+	blx__apply_plan_finish(&plan);
 	json_decref(input.desired);
 	json_decref(input.stored);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "txn_file.h"
+#include "ops/txn/txn_file.h"
 
 #include "support/test.h"
 
@@ -8,7 +8,7 @@
 
 static int parse(const char *text, struct txn_file *file, char *fault)
 {
-	return txn_file_parse(text, strlen(text), file, fault);
+	return blx__txn_file_parse(text, strlen(text), file, fault);
 }
 
 Test(txn_file, every_kind_of_line_is_read)
@@ -37,7 +37,7 @@ Test(txn_file, every_kind_of_line_is_read)
 	cr_assert_str_eq(file.lines[4].path, "/e");
 	cr_assert_eq(file.lines[4].value_len, 1);
 	cr_assert_null(file.lines[6].path);
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 
 	cr_assert_eq(parse("if-version /a 3\nif-fields /b \"{\\\"x\\\": 1}\"\nif-children /c 0\n"
 			   "if-fewer /d 9\nif-more /e 1\nany\nnone\nall\nend\n",
@@ -49,7 +49,7 @@ Test(txn_file, every_kind_of_line_is_read)
 	cr_assert_eq(file.lines[0].revision, 3);
 	cr_assert_str_eq(file.lines[1].value, "{\"x\": 1}");
 	cr_assert_eq(file.lines[4].revision, 1);
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 }
 
 Test(txn_file, conditions_follow_what_lives_by_them_up_to_their_end)
@@ -67,10 +67,10 @@ Test(txn_file, conditions_follow_what_lives_by_them_up_to_their_end)
 		cr_assert_eq(file.lines[i].of_while, of_while[i], "%zu", i);
 	}
 	cr_assert_str_eq(file.lines[0].value, "v");
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 	cr_assert_eq(
 		parse("else\nput-while /a v\nif-exists /b\nend", &file, fault), 0, "%s", fault);
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 
 	cr_assert_eq(parse("put-while /a v\nif-exists /b\n", &file, fault), -1);
 	cr_assert_eq(parse("put-while /a v\nget /a\nend\n", &file, fault), -1);
@@ -92,7 +92,7 @@ Test(txn_file, a_quoted_value_holds_spaces_quotes_and_nul)
 	cr_assert_eq(file.lines[0].value_len, sizeof want - 1);
 	cr_assert_arr_eq(file.lines[0].value, want, sizeof want - 1);
 	cr_assert_eq(file.lines[1].value_len, 0);
-	txn_file_finish(&file);
+	blx__txn_file_finish(&file);
 }
 
 Test(txn_file, a_fault_names_the_line)
@@ -144,8 +144,8 @@ Test(txn_file, a_text_cut_at_any_byte_is_read_or_refused)
 		struct txn_file file;
 
 		memcpy(copy, text, len);
-		if (txn_file_parse(copy, len, &file, fault) == 0) {
-			txn_file_finish(&file);
+		if (blx__txn_file_parse(copy, len, &file, fault) == 0) {
+			blx__txn_file_finish(&file);
 		}
 		free(copy);
 	}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vm create and import-runner. */
+#include "ctx.h"
+#include "out.h"
+
+#include <blixard/runner.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* One more than the library takes, so that it refuses too many. */
+#define DEVICES_MAX 9
+
+static int print_runner(const struct ctx *ctx, const blx_runner *runner, const blx_error *error)
+{
+	if (error->code != 0) {
+		return error->code == BLX_EINVAL
+			       ? fail_usage(ctx, "%s", error->message)
+			       : fail_with(ctx, error->code, "%s", error->message);
+	}
+	if (runner->is_foreign) {
+		hint(ctx, "another user owns the machines, so only the units of microvm.nix start "
+			  "them");
+	}
+	if (ctx->json) {
+		return out_json(ctx,
+			json_pack("{s:s, s:o, s:o}", "name", runner->name, "hash",
+				out_json_text(runner->hash), "dir", out_json_text(runner->home)));
+	}
+	out_text(stdout, runner->hash);
+	(void)putchar('\n');
+	return EXIT_OK;
+}
+
+static size_t collect_values(
+	const struct ctx *ctx, const char *option, const char *values[DEVICES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < ctx->args.given_count && count < DEVICES_MAX; i++) {
+		if (strcmp(ctx->args.given[i].opt->name, option) == 0) {
+			values[count++] = ctx->args.given[i].value;
+		}
+	}
+	return count;
+}
+
+static int vm_create(struct ctx *ctx)
+{
+	const char *images[DEVICES_MAX];
+	const char *networks[DEVICES_MAX];
+	blx_runner_opts opts = {sizeof opts, opt_text(&ctx->args, "dir"),
+		opt_text(&ctx->args, "kernel"), opt_text(&ctx->args, "initrd"),
+		opt_text(&ctx->args, "append"), 0, 0, opt_flag(&ctx->args, "notify"), images,
+		collect_values(ctx, "image", images), networks,
+		collect_values(ctx, "net", networks)};
+	blx_runner runner = BLX_RUNNER_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	char fault[OPT_FAULT_SIZE];
+	uint64_t memory = 0;
+	uint64_t cpu = 0;
+	mode_t mask;
+
+	if (opt_number(&ctx->args, "memory", 32, 1 << 22, &memory, fault) != 0 ||
+		opt_number(&ctx->args, "cpu", 1, 255000, &cpu, fault) != 0) {
+		return fail_usage(ctx, "%s", fault);
+	}
+	opts.memory = (uint32_t)memory;
+	opts.cpu = (uint32_t)cpu;
+	mask = umask(022); /* the directory of all machines must be readable */
+	(void)blx_runner_create(ctx->args.words[0], &opts, &runner, &error);
+	(void)umask(mask);
+	return print_runner(ctx, &runner, &error);
+}
+
+static const struct opt opts_runner_create[] = {
+	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
+	{"initrd", 0, "FILE", "initial RAM disk"},
+	{"append", 0, "TEXT", "extra arguments for the kernel's command line"},
+	{"memory", 0, "N", "memory in MiB (512)"},
+	{"cpu", 0, "N", "CPU in millicores; the guest gets whole cores (1000)"},
+	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
+	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
+	{"notify", 0, NULL, "the guest reports when it is ready"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
+const struct verb verb_vm_create = {"vm", "create", "NAME", 1, 1, 0,
+	.summary = "make a runner for a VM on this host, for QEMU",
+	.notes = "Needs no cluster. Prints the hash of the runner. The same command gives the "
+		 "same\n"
+		 "hash on every host. A running VM uses the new runner from its next start.\n",
+	.opts = opts_runner_create, .run = vm_create};
+
+static int vm_import_runner(struct ctx *ctx)
+{
+	const char *name = opt_text(&ctx->args, "name");
+	blx_runner found = BLX_RUNNER_INIT;
+	blx_runner runner = BLX_RUNNER_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	mode_t mask;
+
+	if (blx_runner_check(ctx->args.words[0], &found, &error) != 0) {
+		return fail_with(ctx, error.code, "%s", error.message);
+	}
+	if (name == NULL && found.name[0] == '\0') {
+		return fail_usage(ctx, "the runner does not name its machine; use --name");
+	}
+	if (!found.can_shut_down) {
+		hint(ctx, "the runner has no bin/microvm-shutdown, so a stop cuts the power");
+	}
+	mask = umask(022);
+	(void)blx_runner_import(name != NULL ? name : found.name, ctx->args.words[0],
+		opt_text(&ctx->args, "dir"), &runner, &error);
+	(void)umask(mask);
+	return print_runner(ctx, &runner, &error);
+}
+
+static const struct opt opts_runner_import[] = {
+	{"name", 0, "NAME", "name of the machine (from the name of a runner of microvm.nix)"},
+	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
+	{0},
+};
+
+const struct verb verb_vm_import_runner = {"vm", "import-runner", "DIR", 1, 1, 0,
+	.summary = "use a runner of microvm.nix on this host",
+	.notes = "Needs no cluster. Checks the runner, links to it, and prints its hash.\n",
+	.opts = opts_runner_import, .run = vm_import_runner};
