@@ -37,15 +37,6 @@ CIRCLES = {
         "one step: it ends by writing its use, and a use that differs begins a step",
     frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):
         "one log: opening it, its space, and writing to it",
-    frozenset("cluster/group/batch cluster/group/membership/changes cluster/group/io/disk "
-              "cluster/group/io/disk_leader cluster/group/io/io cluster/group/io/io_install "
-              "cluster/group/io/io_log cluster/group/io/io_reread cluster/group/io/io_send "
-              "cluster/group/io/io_snapshot cluster/group/io/io_trust cluster/group/compare "
-              "cluster/group/divergence cluster/group/membership/joiner "
-              "cluster/group/membership/joins cluster/group/rollback cluster/group/proposals "
-              "cluster/group/read_lease cluster/group/reads cluster/group/state cluster/group/version "
-              "cluster/group/vet".split()):
-        "one state machine: each part asks state.c who leads, and state.c tells each what changed",
     frozenset("core/rpc/conn core/rpc/conn_hello core/rpc/conn_proof".split()):
         "one connection: its frames, its handshake, and the proof of the secret",
     frozenset("core/os/uv_env core/os/uv_work".split()):

@@ -265,15 +265,16 @@ void blx__group_hear_commit(struct blx__group *group, uint64_t commit);
 /* Notes that the log was truncated from index on. */
 void blx__group_log_cut(struct blx__group *group, uint64_t index);
 
-/* Checks raft for changes. Call after anything that may have changed it. Returns true if
- * role, leader or membership changed. */
+/* In poll.c. Checks raft for changes. Call after anything that may have changed it. Returns true
+ * if role, leader or membership changed. */
 bool blx__group_poll(struct blx__group *group);
 
 /* Returns true once: when this replica has caught up with what was committed when the member
  * started. */
 bool blx__group_catch_up(struct blx__group *group);
 
-/* Answers requests whose index is applied now. Those that wait for a revision check again. */
+/* In reads.c. Answers requests whose index is applied now. Those that wait for a revision check
+ * again. */
 void blx__group_wake_applying(struct blx__group *group);
 
 /* ---- members.c ---- */

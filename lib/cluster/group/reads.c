@@ -372,3 +372,20 @@ void blx__reads_tick(struct blx__reads *reads)
 	}
 	blx__reads_pump(reads);
 }
+
+void blx__group_wake_applying(struct blx__group *group)
+{
+	struct blx__list *link;
+	struct blx__list *tmp;
+	uint64_t applied = blx__raft_applied(group->raft);
+
+	blx__reads_applied(&group->reads, applied);
+	blx__list_foreach_safe (link, tmp, &group->desk->applying) {
+		struct blx__request *request = blx__container_of(link, struct blx__request, link);
+
+		INVARIANT(request->state == BLX__REQUEST_APPLYING);
+		if (request->index <= applied) {
+			blx__group_answer(group, request);
+		}
+	}
+}

@@ -338,73 +338,6 @@ void blx__disk_reserve_free(const struct blx__group *group)
 	blx__space_reserve_free(group->env->files, group->data_dir);
 }
 
-/* ---- reports between members ----------------------------------------------------- */
-
-static bool *told_of(struct blx__disk *disk, uint64_t id)
-{
-	size_t i;
-
-	PRE(id != 0); /* marks a free place */
-
-	for (i = 0; i < BLX__DISK_FULL_MAX; i++) {
-		if (disk->members[i].id == id || disk->members[i].id == 0) {
-			disk->members[i].id = id;
-			return &disk->members[i].full;
-		}
-	}
-	return NULL;
-}
-
-bool blx__disk_is_full(struct blx__disk *disk, uint64_t id)
-{
-	bool *told = told_of(shared(disk), id);
-
-	return id == disk->group->identity->id ? disk->full : told != NULL && *told;
-}
-
-void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader)
-{
-	bool *told = told_of(disk, id);
-	bool full = blx__get_bool(reader);
-
-	if (blx__reader_done(reader) && told != NULL) {
-		*told = full;
-	}
-}
-
-static void tell(struct blx__disk *disk, uint64_t id)
-{
-	uint8_t full = disk->full;
-
-	PRE(id != disk->group->identity->id);
-
-	(void)blx__peers_send(disk->group->peers, id, BLX__KIND_DISK, &full, sizeof full);
-}
-
-void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected)
-{
-	bool *told = told_of(disk, id);
-
-	if (!connected && told != NULL) {
-		*told = false;
-	} else if (connected && disk->full) {
-		tell(disk, id);
-	}
-}
-
-static void tell_all(struct blx__disk *disk)
-{
-	const struct blx__members *members = blx__group_members(disk->group);
-	unsigned i;
-
-	disk->told_ns = blx__mono_ns(disk->group->env);
-	for (i = 0; i < members->count; i++) {
-		if (members->list[i].id != disk->group->identity->id) {
-			tell(disk, members->list[i].id);
-		}
-	}
-}
-
 /* ---- is this member full? -------------------------------------------------------- */
 
 /* The log can only be late while a snapshot is being written. Otherwise the next applied
@@ -509,7 +442,7 @@ void blx__disk_poll(struct blx__disk *disk)
 		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again", group->identity->name);
 	}
 	disk->tell_again = TELL_TIMES;
-	tell_all(disk);
+	blx__disk_tell_all(disk);
 }
 
 void blx__disk_tick(struct blx__disk *disk)
@@ -527,7 +460,7 @@ void blx__disk_tick(struct blx__disk *disk)
 	if ((disk->full || disk->tell_again > 0) &&
 		now - disk->told_ns >= (uint64_t)LOOK_MS * BLX__NS_PER_MS) {
 		disk->tell_again -= !disk->full;
-		tell_all(disk);
+		blx__disk_tell_all(disk);
 	}
 	blx__disk_give_way(disk, now);
 	look(disk, now);

@@ -105,10 +105,6 @@ void blx__disk_tick(struct blx__disk *disk);
 void blx__disk_poll(struct blx__disk *disk);
 bool blx__disk_idle(const struct blx__disk *disk);
 
-/* A member reported on its disk; a connection to a member was made or lost. */
-void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader);
-void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected);
-
 /* ---- snapshots ---- */
 
 /* Returns whether the log has grown enough to justify a snapshot of state_bytes. */
@@ -136,6 +132,15 @@ int blx__disk_lost(const struct blx__disk *disk, blx_error *why);
 /* Checks whether the log has space for n entries of that many bytes in total. Returns like
  * blx__wal_admit(); also BLX_EBUSY while the log waits for a snapshot. */
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier);
+
+/* ---- reports, in disk_reports.c ---- */
+
+/* A member reported on its disk; a connection to a member was made or lost. */
+void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader);
+void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected);
+
+/* Tells all members whether this one is full. */
+void blx__disk_tell_all(struct blx__disk *disk);
 
 /* Returns whether the member, which may be this one, has reported a full disk. */
 bool blx__disk_is_full(struct blx__disk *disk, uint64_t id);

@@ -99,31 +99,6 @@ uint64_t blx__io_wakes(const struct blx__io *system_io)
 	return system_io->wakes;
 }
 
-/* Returns whether a log that ends with this entry lacks entries that this member once had. */
-static bool is_below_floors(const struct blx__group *group, uint64_t term, uint64_t index)
-{
-	return blx__io_floor_is_above(group->floor, term, index) ||
-	       blx__io_floor_is_above(group->rollback.lost, term, index);
-}
-
-bool blx__io_is_below_floor(const struct blx__io *io)
-{
-	struct blx__group *group = io->group;
-	uint64_t last;
-
-	if (group->floor.index == 0 && group->rollback.lost.index == 0) {
-		return false;
-	}
-	last = blx__raft_last(group->raft);
-	return is_below_floors(group, last != 0 ? blx__guard_term_of(group->guard, last) : 0, last);
-}
-
-void blx__io_hard_state(const struct blx__io *io, uint64_t *ret_term, uint64_t *ret_vote)
-{
-	*ret_term = io->term;
-	*ret_vote = io->vote;
-}
-
 void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 {
 	if (io->started && !io->closed) {
@@ -137,58 +112,6 @@ void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 }
 
 /* ---- messages in -------------------------------------------------------- */
-
-static bool is_from_leader(const struct blx__io *io, const struct raft_message *message)
-{
-	raft_term term = blx__raft_term(io->group->raft);
-
-	return (message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.term >= term) ||
-	       (message->type == RAFT_IO_INSTALL_SNAPSHOT &&
-		       message->install_snapshot.term >= term);
-}
-
-/* Call before raft sees the message: afterwards it is not known which entries are news. */
-static void trace_answer(struct blx__group *group, const struct raft_message *message, raft_id from)
-{
-	const struct raft_append_entries_result *result = &message->append_entries_result;
-
-	if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT && result->rejected == 0 &&
-		result->term == blx__raft_term(group->raft) && blx__group_is_leader(group)) {
-		blx__trace_entries(group, BLX__TRACE_STORED, from,
-			blx__raft_match(group->raft, from) + 1, result->last_log_index);
-	}
-}
-
-void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from)
-{
-	PRE(from != io->group->identity->id);
-
-	if (io->closed || !io->started || io->group->failed) {
-		blx__wire_free(message);
-		return;
-	}
-	if (is_from_leader(io, message)) {
-		bool has_commit = message->type == RAFT_IO_APPEND_ENTRIES;
-		uint64_t commit = has_commit ? message->append_entries.leader_commit : 0;
-
-		blx__group_hear_leader(io->group, commit);
-		if (has_commit) {
-			blx__group_hear_commit(io->group, commit);
-		}
-	}
-	if (io->group->traces.count > 0) {
-		trace_answer(io->group, message, from);
-	}
-	io->group->measures.pre_votes_refused += blx__wire_refuses_pre_vote(message);
-	message->server_id = from;
-	message->server_address = "?"; /* libraft only hands it back; answers are sent by id */
-	if (message->type == RAFT_IO_APPEND_ENTRIES) {
-		blx__io_pace_deliver(io, message);
-	} else {
-		io->recv_cb(&io->io, message);
-	}
-	blx__group_changed(io->group);
-}
 
 /* Returns the request without its entries: a heartbeat that the leader could have sent as well. */
 static struct raft_message heartbeat_of(const struct raft_message *message)
@@ -255,23 +178,6 @@ static bool is_late_answer(const struct blx__io *io, const struct raft_message *
 	       result->term == blx__raft_term(io->group->raft);
 }
 
-/* Below its floor, a replica votes as if it still had the entries, and does not stand. */
-static bool is_barred_by_floor(
-	const struct blx__io *io, const struct raft_message *message, uint64_t from)
-{
-	if (message->type == RAFT_IO_REQUEST_VOTE) {
-		uint64_t term = message->request_vote.last_log_term;
-		uint64_t index = message->request_vote.last_log_index;
-
-		return blx__io_is_below_floor(io) &&
-		       (from == io->group->floor.other_voter
-				       ? blx__io_floor_is_above(
-						 io->group->rollback.lost, term, index)
-				       : is_below_floors(io->group, term, index));
-	}
-	return message->type == RAFT_IO_TIMEOUT_NOW && blx__io_is_below_floor(io);
-}
-
 /* A follower lacks an entry that it has acknowledged: its disk went back, or it was rebuilt. raft
  * takes such a refusal for a late one, and would send nothing before the next write. */
 static void notice_lost_entries(
@@ -314,7 +220,7 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		blx__peers_break(io->group->peers, from, why);
 		return;
 	}
-	if (is_barred_by_floor(io, &message, from) || !blx__io_believes(io, &message, from)) {
+	if (blx__io_floor_bars(io, &message, from) || !blx__io_believes(io, &message, from)) {
 		if (message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 			blx__io_install_decline(io, from, message.install_snapshot.last_index);
 		}
@@ -481,14 +387,4 @@ void blx__io_load_failed(struct blx__io *io, const blx_error *why)
 void blx__io_cancel(struct blx__io *io)
 {
 	atomic_store(&io->cancel, true);
-}
-
-bool blx__io_idle(const struct blx__io *io)
-{
-	return io->works == 0;
-}
-
-uint64_t blx__io_snapshot_index(const struct blx__io *io)
-{
-	return io->snapshot.index;
 }

@@ -137,18 +137,16 @@ void blx__io_sent_run(struct blx__post *post);
 void blx__io_sent_free(struct blx__io *io);
 void blx__io_notices_run(struct blx__post *post);
 
-/* Sends entries to the followers that wait for the one at index first. entries is NULL if they
- * could not be read. */
-void blx__io_send_reread(
-	struct blx__io *io, raft_index first, struct raft_entry *entries, unsigned count);
-
 /* In io_reread.c. Frees the data of old commands. */
 void blx__io_shed(struct blx__io *io);
 /* Reads the data that recovery has left on disk, except for entries that are known to be committed.
  * Blocks. */
 int blx__io_load_uncommitted(struct blx__io *io, struct blx__wal_state *state);
+/* Gets the entries from index first on. entries is NULL if they could not be read. */
+typedef void (*blx__io_reread_cb)(
+	struct blx__io *io, raft_index first, struct raft_entry *entries, unsigned count);
 /* Begins to read what a follower waits for, unless a read is under way. */
-void blx__io_reread_next(struct blx__io *io);
+void blx__io_reread_next(struct blx__io *io, blx__io_reread_cb cb);
 void blx__io_reread_finish(struct blx__io *io);
 
 /* In io_log.c. */
@@ -188,7 +186,11 @@ void blx__io_pace_slice(struct blx__timer *timer);
 /* In io_trust.c. Returns whether raft may see the message. */
 bool blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from);
 
-/* Passes a message to raft as if it had just arrived. Takes ownership of message. */
+/* In io_state.c. Returns whether the floor forbids the vote or the election that is asked for. */
+bool blx__io_floor_bars(
+	const struct blx__io *io, const struct raft_message *message, uint64_t from);
+
+/* In io_deliver.c. Passes a message to raft as if it had just arrived, and takes ownership. */
 void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from);
 
 #endif

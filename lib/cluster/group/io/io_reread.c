@@ -120,6 +120,7 @@ struct blx__reread {
 	struct blx__work work;
 	struct blx__io *io; /* borrowed; NULL: it was destroyed meanwhile */
 	raft_term term;     /* of the leader that wanted it */
+	blx__io_reread_cb cb;
 	struct blx__wal_read read;
 	int code;
 	blx_error error;
@@ -193,13 +194,13 @@ static void on_reread(struct blx__work *work)
 	if (io != NULL && leads(io)) {
 		BLX__CLEANUP_FREE struct raft_entry *entries = reread_take(io, reread);
 
-		blx__io_send_reread(io, reread->read.first, entries, (unsigned)reread->read.count);
-		blx__io_reread_next(io);
+		reread->cb(io, reread->read.first, entries, (unsigned)reread->read.count);
+		blx__io_reread_next(io, reread->cb);
 	}
 	reread_free(reread);
 }
 
-static void reread_begin(struct blx__io *io, struct blx__flow *flow)
+static void reread_begin(struct blx__io *io, struct blx__flow *flow, blx__io_reread_cb cb)
 {
 	struct blx__group *group = io->group;
 	struct blx__reread *reread = blx__calloc(1, sizeof *reread);
@@ -211,6 +212,7 @@ static void reread_begin(struct blx__io *io, struct blx__flow *flow)
 		return;
 	}
 	reread->io = io;
+	reread->cb = cb;
 	reread->term = flow->term;
 	blx_error_init(&reread->error);
 	reread->work = (struct blx__work){.run = reread_run, .done = on_reread, .data = reread};
@@ -219,7 +221,7 @@ static void reread_begin(struct blx__io *io, struct blx__flow *flow)
 	blx__env_submit(group->env, BLX__QUEUE_DISK, &reread->work);
 }
 
-void blx__io_reread_next(struct blx__io *io)
+void blx__io_reread_next(struct blx__io *io, blx__io_reread_cb cb)
 {
 	size_t i;
 
@@ -227,7 +229,7 @@ void blx__io_reread_next(struct blx__io *io)
 		struct blx__flow *flow = &io->told[io->reread_turn++ % BLX__MEMBERS_MAX].flow;
 
 		if (flow->wanted != 0 && flow->term == blx__raft_term(io->group->raft)) {
-			reread_begin(io, flow);
+			reread_begin(io, flow, cb);
 		}
 	}
 }

@@ -212,65 +212,6 @@ static int send_all(struct blx__io *io, const struct raft_message *message)
 	return rv;
 }
 
-/* The follower hears its leader while the disk reads. Each answer makes raft offer the entries
- * again, so only one offer in a heartbeat is passed on. */
-static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
-	struct blx__flow *flow)
-{
-	uint64_t now = blx__mono_ns(io->group->env);
-	int rv = 0;
-
-	if (flow->beat_ns == 0 ||
-		now - flow->beat_ns >= (uint64_t)io->group->opts.heartbeat_ms * BLX__NS_PER_MS) {
-		rv = send_entries(io, message, first, 0);
-		flow->beat_ns = now;
-	}
-	if (rv != 0) {
-		return rv; /* nothing is read for a follower that is away */
-	}
-	blx__flow_want(flow, &message->append_entries, first);
-	blx__io_reread_next(io);
-	return BLX_EBUSY;
-}
-
-/* Sends the entries that the flow admits. BLX_EBUSY: some are held. raft then offers them again
- * after the follower's next answer. */
-static int send_flow(struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
-{
-	const struct raft_append_entries *args = &message->append_entries;
-	struct blx__group *group = io->group;
-	uint64_t match = blx__raft_match(group->raft, message->server_id);
-	unsigned first = blx__flow_begin(flow, args);
-
-	if (flow->wanted > match && flow->wanted <= args->prev_log_index) {
-		flow->is_held = true;
-		return BLX_EBUSY; /* libraft 0.22 runs ahead of what waits for the disk */
-	}
-	flow->wanted = 0;
-	if (first == args->n_entries) {
-		return send_entries(io, message, first, 0); /* asks whether they have arrived */
-	}
-	while (first < args->n_entries) {
-		unsigned count = blx__flow_fit(args, first);
-		int rv;
-
-		if (!blx__flow_admits(
-			    flow, blx__peers_queued(group->peers, message->server_id), match)) {
-			return BLX_EBUSY;
-		}
-		if (blx__entry_is_shed(&args->entries[first])) {
-			return wait_for_disk(io, message, first, flow);
-		}
-		rv = send_entries(io, message, first, count);
-		if (rv != 0) {
-			return rv;
-		}
-		first += count;
-		flow->sent = args->prev_log_index + first;
-	}
-	return 0;
-}
-
 /* Sends all entries, however long the queue is. */
 static int send_pieces(
 	struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
@@ -317,7 +258,8 @@ static void send_reread(
 	}
 }
 
-void blx__io_send_reread(
+/* Sends the entries to the followers that wait for the first of them. */
+static void on_reread(
 	struct blx__io *io, raft_index first, struct raft_entry *entries, unsigned count)
 {
 	size_t i;
@@ -330,6 +272,65 @@ void blx__io_send_reread(
 		}
 	}
 	encoded_drop(io);
+}
+
+/* The follower hears its leader while the disk reads. Each answer makes raft offer the entries
+ * again, so only one offer in a heartbeat is passed on. */
+static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
+	struct blx__flow *flow)
+{
+	uint64_t now = blx__mono_ns(io->group->env);
+	int rv = 0;
+
+	if (flow->beat_ns == 0 ||
+		now - flow->beat_ns >= (uint64_t)io->group->opts.heartbeat_ms * BLX__NS_PER_MS) {
+		rv = send_entries(io, message, first, 0);
+		flow->beat_ns = now;
+	}
+	if (rv != 0) {
+		return rv; /* nothing is read for a follower that is away */
+	}
+	blx__flow_want(flow, &message->append_entries, first);
+	blx__io_reread_next(io, on_reread);
+	return BLX_EBUSY;
+}
+
+/* Sends the entries that the flow admits. BLX_EBUSY: some are held. raft then offers them again
+ * after the follower's next answer. */
+static int send_flow(struct blx__io *io, const struct raft_message *message, struct blx__flow *flow)
+{
+	const struct raft_append_entries *args = &message->append_entries;
+	struct blx__group *group = io->group;
+	uint64_t match = blx__raft_match(group->raft, message->server_id);
+	unsigned first = blx__flow_begin(flow, args);
+
+	if (flow->wanted > match && flow->wanted <= args->prev_log_index) {
+		flow->is_held = true;
+		return BLX_EBUSY; /* libraft 0.22 runs ahead of what waits for the disk */
+	}
+	flow->wanted = 0;
+	if (first == args->n_entries) {
+		return send_entries(io, message, first, 0); /* asks whether they have arrived */
+	}
+	while (first < args->n_entries) {
+		unsigned count = blx__flow_fit(args, first);
+		int rv;
+
+		if (!blx__flow_admits(
+			    flow, blx__peers_queued(group->peers, message->server_id), match)) {
+			return BLX_EBUSY;
+		}
+		if (blx__entry_is_shed(&args->entries[first])) {
+			return wait_for_disk(io, message, first, flow);
+		}
+		rv = send_entries(io, message, first, count);
+		if (rv != 0) {
+			return rv;
+		}
+		first += count;
+		flow->sent = args->prev_log_index + first;
+	}
+	return 0;
 }
 
 /* A near follower whose queue is much longer than all entries under way is slow or stopped. */

@@ -282,19 +282,6 @@ static int put_fill(struct put *put, const struct raft_snapshot *snapshot)
 	return put->snapshot.conf == NULL || put->dir == NULL ? BLX_ENOMEM : 0;
 }
 
-/* Returns the index in the name of the newest durable snapshot's file. It is that of the last
- * entry applied by the machine. The snapshot's own index may be higher, because raft has
- * entries of its own. */
-uint64_t blx__io_recorded_file(const struct blx__io *io)
-{
-	struct blx__manifest manifest;
-
-	return io->snapshot.index != 0 && blx__manifest_decode(io->snapshot.manifest,
-						  io->snapshot.manifest_len, &manifest, NULL) == 0
-		       ? manifest.index
-		       : 0;
-}
-
 static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 {
 	struct blx__io *io = put->io;

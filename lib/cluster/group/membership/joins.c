@@ -206,18 +206,6 @@ void blx__joins_add(struct blx__joins *joins, struct blx__request *request)
 	serve(joins, request);
 }
 
-bool blx__joins_end(struct blx__joins *joins, const char *name)
-{
-	struct blx__token token;
-	uint64_t revision = blx__joins_find(joins, BLX_RECORD_TOKEN, name, &token);
-
-	blx__free(token.extra);
-	if (revision != 0 && !joins->writing) {
-		blx__token_forget(joins, name, revision);
-	}
-	return revision != 0;
-}
-
 void blx__joins_tick(struct blx__joins *joins)
 {
 	struct blx__group *group = joins->group;

@@ -29,8 +29,8 @@ void blx__joins_init(struct blx__joins *joins, struct blx__group *group);
 /* Takes over a BLX__OP_JOIN. Leader only. */
 void blx__joins_add(struct blx__joins *joins, struct blx__request *request);
 
-/* Returns whether the store has a token of that name, and removes it. Called when an operator
- * removes a member, because its join would add the member again. Leader only. */
+/* In tokens.c. Returns whether the store has a token of that name, and removes it. Called when an
+ * operator removes a member, because its join would add the member again. Leader only. */
 bool blx__joins_end(struct blx__joins *joins, const char *name);
 
 /* Takes the next step of each join. Call on each tick, on every member. */

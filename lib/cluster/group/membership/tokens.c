@@ -178,3 +178,15 @@ void blx__token_use_for_pair(
 	rv = token_remove(&txn, name, revision);
 	write(joins, rv == 0 ? blx__pairs_put(&txn, pair, 0) : rv, &txn);
 }
+
+bool blx__joins_end(struct blx__joins *joins, const char *name)
+{
+	struct blx__token token;
+	uint64_t revision = blx__joins_find(joins, BLX_RECORD_TOKEN, name, &token);
+
+	blx__free(token.extra);
+	if (revision != 0 && !joins->writing) {
+		blx__token_forget(joins, name, revision);
+	}
+	return revision != 0;
+}
