@@ -160,7 +160,10 @@ def make_test(build, name, like, touched, changed):
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         made = list(pool.map(lambda job: build.compile(*job), jobs))
     at = link.index(own)
-    words = link[:at] + made + [word for word in link[at:] if not word.endswith(".o")]
+    # A fixture is linked whole, so its archive must not stand beside its new object.
+    replaced = {os.path.dirname(job[0])[:-len(".p")] for job in jobs if "-fixture-one." in job[0]}
+    words = link[:at] + made + [word for word in link[at:]
+                                if not word.endswith(".o") and word not in replaced]
     words[words.index("-o") + 1] = program
     subprocess.run(words, check=True, cwd=build.build)
     print(f"{len(made)} files compiled")
