@@ -35,6 +35,7 @@ if get_option('fuzz')
 endif
 
 dep_raft = dependency('raft', version: '>= 0.15')
+raft_is_bundled = dep_raft.type_name() == 'internal' # from subprojects/raft.wrap, linked statically
 dep_uv = dependency('libuv', version: '>= 1.44')
 dep_sqlite = dependency('sqlite3', version: '>= 3.34')
 dep_jansson = dependency('jansson', version: '>= 2.13')

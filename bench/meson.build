@@ -3,8 +3,10 @@
 inc_bench = include_directories('../tests')
 port_file = files('../tests/support/port.c')
 loop_files = files('loop.c', 'own.c')
-bench_baseline = executable('bench-baseline', files('baseline.c'), port_file,
-  include_directories: inc_bench, dependencies: [dep_raft, dep_uv])
+if not raft_is_bundled # the fallback has no raft_uv
+  bench_baseline = executable('bench-baseline', files('baseline.c'), port_file,
+    include_directories: inc_bench, dependencies: [dep_raft, dep_uv])
+endif
 bench_members = executable('bench-members', files('members.c'), loop_files, port_file,
   include_directories: inc_bench, dependencies: [dep_blixard, dep_jansson, dep_threads])
 bench_store = executable('bench-store', files('store.c'), port_file,

@@ -130,7 +130,7 @@ if is_alone
     description: 'Embeddable replicated store and service placement for small clusters',
     libraries: ['-L${libdir}', '-lblixard'],
     libraries_private: ['-lpthread'],
-    requires_private: ['raft', 'libuv', 'sqlite3', 'jansson', 'openssl'] +
+    requires_private: (raft_is_bundled ? [] : ['raft']) + ['libuv', 'sqlite3', 'jansson', 'openssl'] +
       (dep_systemd.found() ? ['libsystemd'] : []))
   pkgconfig.generate(
     name: 'libblixard-client',

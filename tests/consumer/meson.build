@@ -9,4 +9,9 @@ if get_option('b_sanitize') == 'none'
   endforeach
   test('consumer-subproject', find_program('subproject.py'),
     args: [meson.project_source_root(), cc.cmd_array()], suite: 'consumer', timeout: 120)
+  raft_archive = meson.project_source_root() / 'build-tools/raft/raft_0.22.1.orig.tar.gz'
+  if import('fs').is_file(raft_archive) # from "scripts/deps all"
+    test('consumer-raft-fallback', find_program('raft_fallback.sh'),
+      args: [meson.project_source_root(), raft_archive], suite: ['consumer', 'all'], timeout: 1800)
+  endif
 endif

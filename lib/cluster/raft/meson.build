@@ -2,7 +2,7 @@
 #
 # The versions of libraft differ in struct raft and in their faults. cowsql/raft also reports its
 # version as 0.x, so these check the header, not the version number.
-raft_is_015 = cc.compiles('''
+raft_is_015 = not raft_is_bundled and cc.compiles('''
   #include <raft.h>
   #ifdef RAFT_VERSION_NUMBER
   #error "a libraft after 0.15"
@@ -15,7 +15,7 @@ raft_is_015 = cc.compiles('''
       r.leader_state.progress->match_index;
   }
   ''', name: 'libraft is 0.15', dependencies: dep_raft)
-raft_is_022 = not raft_is_015 and cc.compiles('''
+raft_is_022 = raft_is_bundled or not raft_is_015 and cc.compiles('''
   #include <raft.h>
   #if RAFT_VERSION_NUMBER / 100 != 22
   #error "another libraft"
@@ -34,7 +34,8 @@ elif raft_is_022
   raft_sources = files('guard_022.c', 'inner_022.c')
 else
   error('lib/cluster/raft/ knows struct raft and the faults of libraft 0.15 and 0.22; the libraft found ' +
-    'here is another one (pkg-config raft ' + dep_raft.version() + '). Install one of these, or ' +
+    'here is another one (pkg-config raft ' + dep_raft.version() + '). Install one of these, ' +
+    'configure with --force-fallback-for=raft, or ' +
     'write the files for this one, see lib/cluster/raft/inner.h and lib/cluster/raft/guard.h')
 endif
 
