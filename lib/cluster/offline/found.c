@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/mix.h"
 #include "cluster/offline/cut_off.h"
 #include "cluster/raft/heap.h"
 #include "cluster/raft/members.h"
@@ -157,14 +158,6 @@ static void digest_add_text(struct digest *digest, const char *text)
 	digest_add(digest, text, strlen(text) + 1);
 }
 
-/* The final step of splitmix64. Every bit of the result depends on all bits of x. */
-static uint64_t scatter(uint64_t x)
-{
-	x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return x ^ (x >> 31);
-}
-
 static void cluster_id(const struct founders *founders, const struct blx__found_opts *opts,
 	uint8_t ret_id[BLX__CLUSTER_ID_LEN])
 {
@@ -188,8 +181,8 @@ static void cluster_id(const struct founders *founders, const struct blx__found_
 	}
 	blx__store_u64(salt, opts->salt);
 	digest_add(&digest, salt, sizeof salt);
-	blx__store_u64(ret_id, scatter(digest.a));
-	blx__store_u64(ret_id + 8, scatter(digest.b ^ scatter(digest.a)));
+	blx__store_u64(ret_id, blx__mix64(digest.a));
+	blx__store_u64(ret_id + 8, blx__mix64(digest.b ^ blx__mix64(digest.a)));
 }
 
 int blx__found_cluster_id(

@@ -2,6 +2,7 @@
 #include "core/base/rng.h"
 
 #include "core/base/assert.h"
+#include "core/base/mix.h"
 #include "core/base/wide.h"
 
 void blx__rng_init(struct blx__rng *rng, uint64_t seed)
@@ -11,11 +12,7 @@ void blx__rng_init(struct blx__rng *rng, uint64_t seed)
 
 uint64_t blx__rng_u64(struct blx__rng *rng)
 {
-	uint64_t z = (rng->state += 0x9e3779b97f4a7c15ull);
-
-	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ull;
-	z = (z ^ (z >> 27)) * 0x94d049bb133111ebull;
-	return z ^ (z >> 31);
+	return blx__mix64(rng->state += 0x9e3779b97f4a7c15ull);
 }
 
 uint64_t blx__rng_below(struct blx__rng *rng, uint64_t bound)

@@ -2,22 +2,16 @@
 #include "sim/world/world.h"
 
 #include "core/base/assert.h"
+#include "core/base/mix.h"
 #include "sim/world/memory.h"
 
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
 
-static uint64_t scatter(uint64_t x)
-{
-	x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return x ^ (x >> 31);
-}
-
 void sim_world_init(struct sim_world *world, uint64_t seed, FILE *story)
 {
-	*world = (struct sim_world){.seed = seed, .story = story, .hash = scatter(seed + 1)};
+	*world = (struct sim_world){.seed = seed, .story = story, .hash = blx__mix64(seed + 1)};
 	blx__heap_init(&world->events);
 }
 
@@ -35,9 +29,9 @@ void sim_world_rng(
 	uint64_t seed = world->seed + 1;
 
 	for (; *part != '\0'; part++) {
-		seed = scatter(seed * 31 + (unsigned char)*part);
+		seed = blx__mix64(seed * 31 + (unsigned char)*part);
 	}
-	blx__rng_init(ret_rng, scatter(seed ^ ((uint64_t)number << 32)));
+	blx__rng_init(ret_rng, blx__mix64(seed ^ ((uint64_t)number << 32)));
 }
 
 /* ---- events ---- */

@@ -2,6 +2,7 @@
 #include "store/kv/slots.h"
 
 #include "core/base/assert.h"
+#include "core/base/mix.h"
 #include "store/kv/path.h"
 
 #include <inttypes.h>
@@ -17,9 +18,7 @@ uint64_t blx__shard_hash(const void *data, size_t len)
 	for (i = 0; i < len; i++) {
 		hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
 	}
-	hash = (hash ^ hash >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	hash = (hash ^ hash >> 27) * UINT64_C(0x94d049bb133111eb);
-	return hash ^ hash >> 31;
+	return blx__mix64(hash);
 }
 
 /* ---- services ------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/ext.h"
 #include "core/base/mem.h"
+#include "core/base/mix.h"
 #include "store/machine/session/caller_v1.h"
 
 #include <stdatomic.h>
@@ -126,34 +127,27 @@ struct blx__caller *blx__caller_copy(const struct blx__caller *from)
 	return caller;
 }
 
-static uint64_t scramble(uint64_t x)
-{
-	x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return x ^ (x >> 31);
-}
-
 static uint64_t kept_hash(const struct blx__kept_reply *kept)
 {
 	uint64_t crc = blx__crc32c(0, blx__kept_reply_body(kept), kept->len);
-	uint64_t hash = scramble(kept->seq + UINT64_C(0x9e3779b97f4a7c15));
+	uint64_t hash = blx__mix64(kept->seq + UINT64_C(0x9e3779b97f4a7c15));
 
-	hash = scramble(hash ^ kept->command);
-	hash = scramble(hash ^ kept->revision);
-	return scramble(
+	hash = blx__mix64(hash ^ kept->command);
+	hash = blx__mix64(hash ^ kept->revision);
+	return blx__mix64(
 		hash ^ (uint64_t)(uint32_t)kept->code << 32 ^ crc ^ (uint64_t)kept->len << 16);
 }
 
 uint64_t blx__caller_hash(const struct blx__caller *caller)
 {
-	uint64_t hash = scramble(caller->id);
+	uint64_t hash = blx__mix64(caller->id);
 
-	hash = scramble(hash ^ (uint64_t)caller->born_ms);
-	hash = scramble(hash ^ (uint64_t)caller->used_ms);
-	hash = scramble(hash ^ caller->used_index ^ (uint64_t)caller->used_position << 48);
-	hash = scramble(hash ^ caller->acked);
+	hash = blx__mix64(hash ^ (uint64_t)caller->born_ms);
+	hash = blx__mix64(hash ^ (uint64_t)caller->used_ms);
+	hash = blx__mix64(hash ^ caller->used_index ^ (uint64_t)caller->used_position << 48);
+	hash = blx__mix64(hash ^ caller->acked);
 	/* Members of the previous version have no subject here, and the hash must be the same. */
-	return (caller->subject != 0 ? scramble(hash ^ caller->subject) : hash) +
+	return (caller->subject != 0 ? blx__mix64(hash ^ caller->subject) : hash) +
 	       caller->replies_hash;
 }
 

@@ -9,24 +9,17 @@
 
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
+#include "core/base/mix.h"
 #include "store/machine/session/caller.h"
-
-/* Stored hashes were made with this function, so it may not change with that of caller.c. */
-static uint64_t scramble(uint64_t x)
-{
-	x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return x ^ (x >> 31);
-}
 
 static uint64_t head_hash(const struct blx__caller *caller)
 {
-	uint64_t hash = scramble(caller->id);
+	uint64_t hash = blx__mix64(caller->id);
 
-	hash = scramble(hash ^ (uint64_t)caller->born_ms);
-	hash = scramble(hash ^ (uint64_t)caller->used_ms);
-	hash = scramble(hash ^ caller->used_index ^ (uint64_t)caller->used_position << 48);
-	return scramble(hash ^ caller->acked);
+	hash = blx__mix64(hash ^ (uint64_t)caller->born_ms);
+	hash = blx__mix64(hash ^ (uint64_t)caller->used_ms);
+	hash = blx__mix64(hash ^ caller->used_index ^ (uint64_t)caller->used_position << 48);
+	return blx__mix64(hash ^ caller->acked);
 }
 
 /* Reads a reply, stores its number, and adds its hash. */
@@ -44,8 +37,8 @@ static int reply_take(struct blx__reader *reader, struct blx__caller *caller, ui
 		blx__caller_find(caller, seq) != NULL) {
 		return BLX_ECORRUPT;
 	}
-	*hash += scramble(scramble(scramble(seq + UINT64_C(0x9e3779b97f4a7c15)) ^ revision) ^
-			  code << 32 ^ blx__crc32c(0, body, len) ^ (uint64_t)len << 16);
+	*hash += blx__mix64(blx__mix64(blx__mix64(seq + UINT64_C(0x9e3779b97f4a7c15)) ^ revision) ^
+			    code << 32 ^ blx__crc32c(0, body, len) ^ (uint64_t)len << 16);
 	return blx__caller_keep(caller, seq, BLX__CALLER_V1_DIGEST, &none);
 }
 
