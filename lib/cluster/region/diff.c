@@ -4,6 +4,7 @@
 
 #include "cluster/shard/replica.h"
 #include "core/base/fresh.h"
+#include "core/base/hex.h"
 #include "store/machine/region/region_fork.h"
 #include "store/machine/region/region_loss.h"
 
@@ -18,19 +19,15 @@
 static int set_bytes(
 	json_t *object, const char *name, const char *name_hex, const void *data, size_t len)
 {
-	static const char digits[] = "0123456789abcdef";
 	BLX__CLEANUP_FREE char *hex = NULL;
-	const uint8_t *bytes = data;
 	json_t *text = memchr(data, 0, len) == NULL ? json_stringn(data, len) : NULL;
-	size_t i;
 
 	if (text != NULL) {
 		return json_object_set_new(object, name, text);
 	}
 	hex = blx__malloc(2 * len + 1);
-	for (i = 0; hex != NULL && i < len; i++) {
-		hex[2 * i] = digits[bytes[i] >> 4];
-		hex[2 * i + 1] = digits[bytes[i] & 15];
+	if (hex != NULL) {
+		blx__hex_encode(data, len, hex);
 	}
 	return hex != NULL ? json_object_set_new(object, name_hex, json_stringn(hex, 2 * len)) : -1;
 }

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/ext.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 
 #include <inttypes.h>
@@ -67,41 +68,10 @@ static bool has_text(const struct rows *rows, size_t text)
 	return text != TEXT_EXTENSION || rows->numbers[NUMBER_FORMAT] != BLX__SNAPSHOT_FORMAT_V1;
 }
 
-static void format_hex(const uint8_t *bytes, size_t len, char *ret_text)
-{
-	size_t i;
-
-	for (i = 0; i < len; i++) {
-		(void)snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
-	}
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9') {
-		return c - '0';
-	}
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Parses exactly 2 * len digits. */
 static bool parse_hex(const char *text, uint8_t *ret_bytes, size_t len)
 {
-	size_t i;
-
-	if (strlen(text) != 2 * len) {
-		return false;
-	}
-	for (i = 0; i < len; i++) {
-		int high = hex_digit(text[2 * i]);
-		int low = hex_digit(text[2 * i + 1]);
-
-		if (high < 0 || low < 0) {
-			return false;
-		}
-		ret_bytes[i] = (uint8_t)(high << 4 | low);
-	}
-	return true;
+	return strlen(text) == 2 * len && blx__hex_decode(text, ret_bytes, len);
 }
 
 static uint32_t crc_number(uint32_t crc, uint64_t number)
@@ -168,7 +138,7 @@ static int format_extension(
 	}
 	if (blx__buf_ok(&items) && blx__buf_ok(&bytes)) {
 		INVARIANT(bytes.len <= BLX__SNAPSHOT_TEXT_MAX / 2);
-		format_hex(bytes.data, bytes.len, ret_text);
+		blx__hex_encode(bytes.data, bytes.len, ret_text);
 		rv = BLX_OK;
 	}
 	blx__buf_finish(&items);
@@ -225,7 +195,7 @@ static int rows_of_info(struct rows *rows, const struct blx__snapshot_info *info
 	rows->numbers[NUMBER_SESSIONS] = info->sessions;
 	rows->numbers[NUMBER_TERM] = info->meta.term;
 	rows->numbers[NUMBER_TIME_MS] = (uint64_t)info->meta.time_ms;
-	format_hex(
+	blx__hex_encode(
 		info->meta.cluster_id, sizeof info->meta.cluster_id, rows->texts[TEXT_CLUSTER_ID]);
 	(void)snprintf(
 		rows->texts[TEXT_HASH], sizeof rows->texts[TEXT_HASH], "%016" PRIx64, info->hash);

@@ -2,6 +2,7 @@
 #include "store/kv/json_scan.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "store/kv/json.h"
 
 #include <stdint.h>
@@ -96,15 +97,12 @@ static bool hex4(struct blx__json_scan *scan, uint32_t *ret_code)
 		return fail(scan);
 	}
 	for (i = 0; i < 4; i++) {
-		char c = *scan->at++;
+		int digit = blx__hex_digit_any_case(*scan->at++);
 
-		if (c >= '0' && c <= '9') {
-			code = code * 16 + (uint32_t)(c - '0');
-		} else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f') {
-			code = code * 16 + (uint32_t)((c | 0x20) - 'a' + 10);
-		} else {
+		if (digit < 0) {
 			return fail(scan);
 		}
+		code = code * 16 + (uint32_t)digit;
 	}
 	*ret_code = code;
 	return true;

@@ -2,6 +2,7 @@
 #include "store/kv/path.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,17 +15,6 @@
 
 /* Maximum bytes of a path that a message shows. */
 #define SHOWN_MAX 96
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9') {
-		return c - '0';
-	}
-	if (c >= 'a' && c <= 'f') {
-		return c - 'a' + 10;
-	}
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
 
 static int refuse(const char *path, size_t len, int code, const char *why, blx_error *error)
 {
@@ -86,8 +76,10 @@ static void parse_byte(struct parse *parse, bool first)
 	int low;
 
 	if (c == '%') {
-		high = parse->at + 2 < parse->len ? hex_digit(parse->path[parse->at + 1]) : -1;
-		low = high >= 0 ? hex_digit(parse->path[parse->at + 2]) : -1;
+		high = parse->at + 2 < parse->len
+			       ? blx__hex_digit_any_case(parse->path[parse->at + 1])
+			       : -1;
+		low = high >= 0 ? blx__hex_digit_any_case(parse->path[parse->at + 2]) : -1;
 		if (low < 0) {
 			parse->why = "'%' must be followed by two hexadecimal digits; "
 				     "write %25 for "

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/names.h"
 
+#include "core/base/hex.h"
 #include "core/base/pin.h"
 
 #include <arpa/inet.h>
@@ -129,11 +130,6 @@ static bool address_ok(const char *text)
 	return blx__ip_parse(text, NULL);
 }
 
-static int hex_of(char c)
-{
-	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 bool blx__mac_parse(const char *text, uint8_t ret[6])
 {
 	uint8_t mac[6];
@@ -142,13 +138,10 @@ bool blx__mac_parse(const char *text, uint8_t ret[6])
 
 	for (i = 0; i < sizeof mac; i++) {
 		const char *at = text + 3 * i;
-		int high = hex_of(at[0]);
-		int low = high >= 0 ? hex_of(at[1]) : -1;
 
-		if (low < 0 || at[2] != (i < 5 ? ':' : '\0')) {
+		if (!blx__hex_decode(at, &mac[i], 1) || at[2] != (i < 5 ? ':' : '\0')) {
 			return false;
 		}
-		mac[i] = (uint8_t)(high * 16 + low);
 		all |= mac[i];
 	}
 	if (ret != NULL) {

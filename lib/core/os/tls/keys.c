@@ -2,6 +2,7 @@
 #include "core/os/tls/keys.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "core/os/private_file.h"
 #include "core/os/tls/crypto.h"
@@ -201,31 +202,12 @@ int blx__secret_write(const struct blx__files *files, const char *dir,
 	const uint8_t secret[BLX__SECRET_LEN], blx_error *error)
 {
 	char text[2 * BLX__SECRET_LEN + 1];
-	size_t i;
 	int rv;
 
-	for (i = 0; i < BLX__SECRET_LEN; i++) {
-		(void)snprintf(text + 2 * i, 3, "%02x", secret[i]);
-	}
+	blx__hex_encode(secret, BLX__SECRET_LEN, text);
 	rv = blx__private_write(files, dir, BLX__SECRET_FILE, text, error);
 	blx__wipe(text, sizeof text);
 	return rv;
-}
-
-static bool secret_parse(const char *text, uint8_t ret_secret[BLX__SECRET_LEN])
-{
-	size_t i;
-
-	if (strspn(text, "0123456789abcdef") < 2 * BLX__SECRET_LEN) {
-		return false;
-	}
-	for (i = 0; i < BLX__SECRET_LEN; i++) {
-		unsigned byte;
-
-		(void)sscanf(text + 2 * i, "%2x", &byte);
-		ret_secret[i] = (uint8_t)byte;
-	}
-	return true;
 }
 
 int blx__secret_read(const struct blx__files *files, const char *dir,
@@ -237,7 +219,7 @@ int blx__secret_read(const struct blx__files *files, const char *dir,
 	if (rv != 0) {
 		return rv;
 	}
-	if (!secret_parse(text, ret_secret)) {
+	if (!blx__hex_decode(text, ret_secret, BLX__SECRET_LEN)) {
 		rv = blx__error_set(error, BLX_ECORRUPT,
 			"read %s/" BLX__SECRET_FILE ": damaged; copy the file from another member",
 			dir);

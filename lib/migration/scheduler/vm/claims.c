@@ -2,6 +2,7 @@
 #include "migration/scheduler/vm/claims.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
 #include "placement/reserve.h"
@@ -104,17 +105,12 @@ static bool has_value(struct blx__vm *vm, size_t count, const struct blx__value 
 
 static void name_of(const struct blx__value *value, char ret_name[BLX_NAME_SIZE])
 {
-	static const char digits[] = "0123456789abcdef";
 	char *at = ret_name + strlen(kinds[value->kind]);
-	size_t i;
 
 	memset(ret_name, 0, BLX_NAME_SIZE);
 	memcpy(ret_name, kinds[value->kind], (size_t)(at - ret_name));
 	*at++ = '-';
-	for (i = 0; i < sizeof value->bytes; i++) {
-		*at++ = digits[value->bytes[i] >> 4];
-		*at++ = digits[value->bytes[i] & 15];
-	}
+	blx__hex_encode(value->bytes, sizeof value->bytes, at);
 }
 
 static void key_of(const char *claim, struct blx__key *ret_key)
