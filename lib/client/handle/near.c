@@ -2,6 +2,7 @@
 #include "client/handle/near.h"
 
 #include "client/handle/remote_impl.h"
+#include "core/base/backoff.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/record/zone.h"
@@ -204,10 +205,7 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 
 static void pause_longer(struct remote *remote)
 {
-	struct blx__near *near = remote->near;
-
-	step_in(remote, near->pause_ms);
-	near->pause_ms = 2 * near->pause_ms < PAUSE_MAX_MS ? 2 * near->pause_ms : PAUSE_MAX_MS;
+	step_in(remote, blx__backoff_next(&remote->near->pause_ms, PAUSE_MAX_MS));
 }
 
 static void on_close(struct blx__conn *conn, const blx_error *why, void *data)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The connection of a remote handle, and the requests that are sent over it. */
+#include "core/base/backoff.h"
 #include "core/base/format.h"
 #include "core/base/assert.h"
 #include "core/base/list.h"
@@ -390,7 +391,7 @@ static void explain(struct remote *remote, const struct blx__conn *conn, const b
  * The pause is partly random, or the same clients would meet again. */
 static uint64_t round_end(struct remote *remote)
 {
-	uint32_t backoff_ms = remote->backoff_ms;
+	uint32_t backoff_ms = blx__backoff_next(&remote->backoff_ms, REDIAL_MAX_MS);
 	bool is_patient = remote->may_be_crowded && blx__mono_ns(remote->env) < remote->patient_ns;
 	bool is_spread = is_patient || (remote->may_be_crowded && backoff_ms < REDIAL_MAX_MS);
 
@@ -405,7 +406,6 @@ static uint64_t round_end(struct remote *remote)
 	}
 	remote->failed = 0;
 	remote->may_be_crowded = false;
-	remote->backoff_ms = backoff_ms * 2 < REDIAL_MAX_MS ? backoff_ms * 2 : REDIAL_MAX_MS;
 	return backoff_ms + (is_spread ? blx__random_u64(remote->env) % (2 * backoff_ms) : 0);
 }
 

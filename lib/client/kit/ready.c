@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waits until a starting member can serve. */
 #include "client/api/read.h"
-#include "core/os/cancel.h"
 #include "client/kit/change.h"
+#include "client/kit/retry.h"
 #include "core/base/error.h"
 #include "core/base/opts.h"
 
@@ -33,11 +33,9 @@ int blx_ready_wait(blx_client *client, uint32_t timeout_ms, blx_error *error)
 	if (client == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "ready: client must not be NULL");
 	}
-	rv = try_barrier(client, blx__left_ms(until_ns), error);
-	while (blx_err_is_temporary(rv) && blx__left_ms(until_ns) > STEP_MS) {
-		rv = blx__pause(STEP_MS, error);
-		rv = rv == 0 ? try_barrier(client, blx__left_ms(until_ns), error) : rv;
-	}
+	do {
+		rv = try_barrier(client, blx__left_ms(until_ns), error);
+	} while (blx_err_is_temporary(rv) && blx__retry_after(STEP_MS, until_ns, &rv, error));
 	if (rv == 0 && error != NULL) {
 		blx_error_init(error);
 	}

@@ -3,8 +3,8 @@
 #include <blixard/shard.h>
 
 #include "client/api/read.h"
-#include "core/os/cancel.h"
 #include "client/kit/change.h"
+#include "client/kit/retry.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
@@ -370,12 +370,11 @@ int blx_shard_wait(blx_client *client, uint32_t timeout_ms, blx_error *error)
 
 	uint64_t until_ns = blx__until_ns(timeout_ms);
 	char why[BLX_ERROR_MESSAGE_SIZE] = "";
-	int rv = look(client, until_ns, why, error);
+	int rv;
 
-	while (rv == 0 && why[0] != '\0' && blx__left_ms(until_ns) > LOOK_MS) {
-		rv = blx__pause(LOOK_MS, error);
-		rv = rv == 0 ? look(client, until_ns, why, error) : rv;
-	}
+	do {
+		rv = look(client, until_ns, why, error);
+	} while (rv == 0 && why[0] != '\0' && blx__retry_after(LOOK_MS, until_ns, &rv, error));
 	/* The last look has little time, and the one before has said more. */
 	if ((rv == 0 || rv == BLX_ETIMEOUT) && why[0] != '\0') {
 		return blx__error_set(

@@ -2,6 +2,7 @@
 /* One other member, and the connection to it. */
 #include "cluster/net/peers_impl.h"
 #include "core/base/assert.h"
+#include "core/base/backoff.h"
 #include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -65,8 +66,7 @@ static void dial_again(struct peer *peer)
 
 	dial_later(peer, peer->backoff_ms / 2 + jitter +
 				 (peers->opts.identity->id < peer->id ? PATIENCE_MS : 0));
-	peer->backoff_ms = peer->backoff_ms * 2 > BLX__REDIAL_MAX_MS ? BLX__REDIAL_MAX_MS
-								     : peer->backoff_ms * 2;
+	(void)blx__backoff_next(&peer->backoff_ms, BLX__REDIAL_MAX_MS);
 }
 
 /* Returns whether the far end closed a connection that had stood for a while. If it closes each one

@@ -2,10 +2,10 @@
 /* Waits until a draining node is empty. */
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "client/kit/retry.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/os/cancel.h"
 
 #include <blixard/blixard.h>
 #include <stdbool.h>
@@ -82,11 +82,9 @@ int blx_host_drain_wait(blx_client *client, const char *node, uint32_t timeout_m
 		return blx__error_set(
 			error, BLX_ENOMEM, "wait until %.64s is empty: out of memory", node);
 	}
-	rv = look(client, node, until_ns, &left, service, error);
-	while (rv == 0 && left.count > 0 && blx__left_ms(until_ns) > LOOK_MS) {
-		rv = blx__pause(LOOK_MS, error);
-		rv = rv == 0 ? look(client, node, until_ns, &left, service, error) : rv;
-	}
+	do {
+		rv = look(client, node, until_ns, &left, service, error);
+	} while (rv == 0 && left.count > 0 && blx__retry_after(LOOK_MS, until_ns, &rv, error));
 	if (rv == 0 && left.count > 0) {
 		rv = blx__error_set(error, BLX_ETIMEOUT,
 			"%.64s is not empty yet, %u left: %s; the drain continues", node,

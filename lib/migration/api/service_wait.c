@@ -3,6 +3,7 @@
 #include "client/kit/load.h"
 #include "store/record/public.h"
 #include "migration/api/service.h"
+#include "core/base/backoff.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/os/cancel.h"
@@ -200,7 +201,7 @@ static int set_late(const struct blx__service_wait *wait, const struct look *loo
 int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
-	unsigned ms = BLX__POLL_MIN_MS;
+	uint32_t ms = BLX__POLL_MIN_MS;
 	uint64_t seen = 0;
 	int rv = 1;
 
@@ -221,10 +222,9 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
 			rv = set_late(wait, look, error);
 		}
 		clear(look);
-		if (rv == 1 && blx__pause(ms, error) != 0) {
+		if (rv == 1 && blx__pause(blx__backoff_next(&ms, BLX__POLL_MAX_MS), error) != 0) {
 			rv = BLX_ECANCELED;
 		}
-		ms = ms * 2 < BLX__POLL_MAX_MS ? ms * 2 : BLX__POLL_MAX_MS;
 	}
 	return rv;
 }

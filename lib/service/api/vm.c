@@ -7,6 +7,7 @@
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "store/record/public.h"
+#include "core/base/backoff.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -164,7 +165,7 @@ static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t rev
 static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__vm *vm = blx__calloc(1, sizeof *vm);
-	unsigned ms = BLX__POLL_MIN_MS;
+	uint32_t ms = BLX__POLL_MIN_MS;
 	uint64_t seen = 0;
 	uint64_t revision;
 	int rv = vm != NULL ? 1 : blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
@@ -184,10 +185,9 @@ static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge
 				vm->detail[0] != '\0' ? ": " : "", vm->detail);
 		}
 		blx__record_clear(BLX_RECORD_VM, vm);
-		if (rv == 1 && blx__pause(ms, error) != 0) {
+		if (rv == 1 && blx__pause(blx__backoff_next(&ms, BLX__POLL_MAX_MS), error) != 0) {
 			rv = BLX_ECANCELED;
 		}
-		ms = ms * 2 < BLX__POLL_MAX_MS ? ms * 2 : BLX__POLL_MAX_MS;
 	}
 	if (blx__is_no_agreement(rv)) {
 		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);

@@ -2,6 +2,7 @@
 #include "systemd/agentd/dial.h"
 
 #include "core/base/assert.h"
+#include "core/base/backoff.h"
 #include "core/base/log.h"
 #include "systemd/agentd/message.h"
 
@@ -58,8 +59,8 @@ static void on_close(struct blx__conn *conn, const blx_error *why, void *data)
 	if (blx__conn_was_refused(conn) && why->code == BLX_EPERM) {
 		dial->refused = *why;
 	}
-	(void)blx__timer_start_ms(dial->env, &dial->retry, dial->retry_ms);
-	dial->retry_ms = dial->retry_ms * 2 < RETRY_MAX_MS ? dial->retry_ms * 2 : RETRY_MAX_MS;
+	(void)blx__timer_start_ms(
+		dial->env, &dial->retry, blx__backoff_next(&dial->retry_ms, RETRY_MAX_MS));
 	if (was_open || (dial->refused.code != 0 && !was_refused)) {
 		dial->cbs->on_lost(why, dial->data);
 	}

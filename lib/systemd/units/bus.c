@@ -2,6 +2,7 @@
 #include "systemd/units/bus.h"
 
 #include "core/base/assert.h"
+#include "core/base/backoff.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/os/as_user.h"
@@ -88,8 +89,8 @@ static void after_connection(struct blx__bus *bus)
 		finish(bus);
 		return;
 	}
-	(void)blx__timer_start_ms(bus->env, &bus->retry, bus->retry_ms);
-	bus->retry_ms = bus->retry_ms * 2 < RETRY_MAX_MS ? bus->retry_ms * 2 : RETRY_MAX_MS;
+	(void)blx__timer_start_ms(
+		bus->env, &bus->retry, blx__backoff_next(&bus->retry_ms, RETRY_MAX_MS));
 }
 
 static void on_handle_closed(uv_handle_t *handle)
