@@ -3,6 +3,7 @@
 
 #include "author.h"
 #include "migration/host/agent_impl.h"
+#include "migration/host/hosts.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "checks.h"
