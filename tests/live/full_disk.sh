@@ -106,9 +106,13 @@ for name in "${names[@]}"; do
 	fill "$name"
 done
 count=0
-while [ $count -lt 400 ] && on b --timeout 4s kv put "/full/$count" - <"$dir/value" \
-	>/dev/null 2>"$dir/why"; do
-	count=$((count + 1))
+late=0
+while [ $count -lt 400 ]; do
+	if on b --timeout 4s kv put "/full/$count" - <"$dir/value" >/dev/null 2>"$dir/why"; then
+		count=$((count + 1))
+	elif grep -q disk "$dir/why" || status_is b disk.state full || [ $((late += 1)) -eq 3 ]; then
+		break
+	fi # or it has waited for snapshots to free a segment, and no log is full yet
 done
 cat "$dir/why"
 [ $count -lt 400 ] || fail "full disks took $count values"

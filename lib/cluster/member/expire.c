@@ -59,6 +59,24 @@ static void fail_without_quorum(struct blx__node *node, struct blx__request *req
 		full ? " are full" : "");
 }
 
+/* A write may have waited for a full disk, or for the leader that took over because of it. */
+static void fail_late(struct blx__node *node, struct blx__request *request)
+{
+	const struct blx__members *members = blx__group_members(node->group);
+	const char *full = NULL;
+
+	for (unsigned i = 0; request->op == BLX__OP_WRITE && i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER &&
+			blx__disk_is_full(&node->group->disk, members->list[i].id)) {
+			full = members->list[i].name;
+		}
+	}
+	blx__request_fail(request, BLX_ETIMEOUT, "timed out after %u ms: %s%s%s%s",
+		(unsigned)request->timeout_ms, why_late(node, request),
+		full != NULL ? ", and the disk of " : "", full != NULL ? full : "",
+		full != NULL ? " is full" : "");
+}
+
 void blx__node_expire(struct blx__desk *desk, struct blx__request *request)
 {
 	struct blx__node *node = blx__container_of(desk, struct blx__node, system.desk);
@@ -83,6 +101,5 @@ void blx__node_expire(struct blx__desk *desk, struct blx__request *request)
 			(unsigned)request->timeout_ms, why.message);
 		return;
 	}
-	blx__request_fail(request, BLX_ETIMEOUT, "timed out after %u ms: %s",
-		(unsigned)request->timeout_ms, why_late(node, request));
+	fail_late(node, request);
 }
