@@ -25,7 +25,7 @@
  * Relative paths in blx_node_opts are resolved by blx_node_create(), so the host may call chdir()
  * afterwards. It may close its standard descriptors, and call exit() while members run.
  * blx_node_create() fails with BLX_EINVAL if SQLite is in single-thread mode, unless the member has
- * BLX_NODE_NO_THREADS. docs/embedding.md has all that a member needs from its process.
+ * BLX_NODE_NO_THREADS. docs/process.md has all that a member needs from its process.
  *
  * A failed disk stops the member, never the host. Its calls then fail with
  * BLX_EUNAVAILABLE, and blx_node_failure() returns the cause.

@@ -478,7 +478,7 @@ typedef struct blx_config {
 	uint64_t groups_quota_keys;  /* groups.quota_keys, likewise */
 	/* leader.stable_after; 30000; 100ms to a day. A preferred zone that has lost leadership
 	 * lately must be healthy for this long before it leads again. The zones themselves are the
-	 * text at /:config/leader.prefer; see docs/regions.md. */
+	 * text at /:config/leader.prefer; see docs/zones.md. */
 	uint64_t leader_stable_after_ms;
 	/* snapshot.install_rate; 0: no limit. The bytes a second that a member sends of snapshots,
 	 * to all learners together. */

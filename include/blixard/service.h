@@ -7,7 +7,7 @@
  * These functions write the wanted state to the store. The leader chooses the nodes.
  * Members with BLX_NODE_SERVICES start and stop the units on their hosts and report back in
  * the record. Every call may therefore be repeated, through any member. A service that is
- * not shared runs on one node at a time; docs/services.md lists the assumptions.
+ * not shared runs on one node at a time; docs/fencing.md lists the assumptions.
  *
  * All functions are safe from any thread.
  */
