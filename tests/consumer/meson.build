@@ -7,6 +7,9 @@ if get_option('b_sanitize') == 'none'
         files('../../README.md'), kind, cc.cmd_array()],
       suite: 'consumer', timeout: 120)
   endforeach
+  test('consumer-modules', find_program('modules.py'),
+    args: [meson.project_source_root(), meson.project_build_root(), cc.cmd_array()],
+    suite: 'consumer', timeout: 120)
   test('consumer-subproject', find_program('subproject.py'),
     args: [meson.project_source_root(), cc.cmd_array()], suite: 'consumer', timeout: 120)
   raft_archive = meson.project_source_root() / 'build-tools/raft/raft_0.22.1.orig.tar.gz'

@@ -4,3 +4,8 @@ foreach name : ['config_store', 'bin_packer', 'unit_supervisor']
   test('example-' + name, find_program(name + '.sh'), args: examples[name], depends: blixard_exe,
     env: {'BLIXARD': blixard_exe.full_path()}, suite: 'live', is_parallel: true, timeout: 180)
 endforeach
+if dep_systemd.found()
+  test('live-store_only', find_program('store_only.sh'), args: examples['config_store'],
+    depends: blixard_exe, env: {'BLIXARD': blixard_exe.full_path()}, suite: 'live',
+    is_parallel: true, timeout: 300)
+endif
