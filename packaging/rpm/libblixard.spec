@@ -69,6 +69,14 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %license LICENSE
 %{_libdir}/libblixard.so.*
 %{_libdir}/libblixard-client.so.*
+%{_libdir}/libblixard-core.so.*
+%{_libdir}/libblixard-os.so.*
+%{_libdir}/libblixard-placement.so.*
+%{_libdir}/libblixard-systemd.so.*
+%{_libdir}/libblixard-store.so.*
+%{_libdir}/libblixard-migration.so.*
+%{_libdir}/libblixard-service.so.*
+%{_libdir}/libblixard-ops.so.*
 
 %if 0%{?__isa_bits} == 64
 %files sim
