@@ -26,6 +26,18 @@ int run_alone(const char *dir, const char *address, const char *socket_path, blx
 	return rv == 0 ? blx_node_start(*ret_node, error) : rv;
 }
 
+/* Creates a member with the modules that its role needs. */
+int create_as(const char *role, const blx_node_opts *opts, blx_node **ret_node, blx_error *error)
+{
+	if (strcmp(role, "host") == 0) {
+		return blx_node_create_with_services(opts, ret_node, error);
+	}
+	if (strcmp(role, "scheduler") == 0) {
+		return blx_node_create_with_migration(opts, ret_node, error);
+	}
+	return blx_node_create_store_only(opts, ret_node, error);
+}
+
 /* Connects to a member at an address such as "unix:/run/blixard/blixard.sock". */
 int connect_ready(const char *address, blx_client **ret_client, blx_error *error)
 {

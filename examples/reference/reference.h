@@ -26,6 +26,7 @@ int ship_parcels(blx_client *client, blx_error *error);
 
 int run_alone(const char *dir, const char *address, const char *socket_path, blx_node **ret_node,
 	blx_error *error);
+int create_as(const char *role, const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
 int connect_ready(const char *address, blx_client **ret_client, blx_error *error);
 int add_learner(blx_client *client, const char *dir, const char *address, blx_error *error);
 void log_to_stderr(void);

@@ -285,5 +285,9 @@ int main(int argc, char **argv)
 	blx_node_free(node);
 	blx_blackbox_free(box);
 	blx_doctor_agent_free(agent);
+	node = NULL;
+	RUN(create_as, "voter",
+		&(blx_node_opts){.size = sizeof(blx_node_opts), .data_dir = dirs[0]}, &node);
+	blx_node_free(node);
 	return 0;
 }

@@ -39,6 +39,45 @@ static void end(void)
 	one_finish(&one);
 }
 
+/* ---- modules ----------------------------------------------------------------- */
+
+typedef int (*create_fn)(const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
+
+static void check_modules(create_fn create, const char *modules, bool has_services)
+{
+	blx_node_opts opts = BLX_NODE_OPTS_INIT;
+	char *text = NULL;
+
+	one_stop(&one);
+	opts.data_dir = one.data_dir;
+	opts.election_timeout_ms = 50;
+	if (!has_services) {
+		opts.flags = BLX_NODE_SERVICES;
+		cr_assert_eq(create(&opts, &one.node, &one.error), BLX_ENOSYS);
+		cr_assert_not_null(strstr(one.error.message, "libblixard-service"));
+		opts.flags = 0;
+	}
+	cr_assert_eq(create(&opts, &one.node, &one.error), 0, "%s", one.error.message);
+	cr_assert_eq(blx_node_start(one.node, &one.error), 0, "%s", one.error.message);
+	one.client = blx_node_client(one.node);
+	cr_assert_eq(blx_put(one.client, "/a", "1", 1, NULL, NULL, &one.error), 0);
+	cr_assert_eq(blx_status(one.client, 0, &text, &one.error), 0, "%s", one.error.message);
+	cr_assert_not_null(strstr(text, modules), "%s", text);
+	blx_free(text);
+	cr_assert_eq(blx_health_get(one.client, 0, &text, &one.error), 0, "%s", one.error.message);
+	cr_assert_not_null(strstr(text, "Healthy"), "%s", text);
+	blx_free(text);
+}
+
+Test(life, a_member_has_the_modules_of_the_call_that_created_it, .init = begin, .fini = end)
+{
+	check_modules(blx_node_create_store_only, "\"modules\":[]", false);
+	check_modules(blx_node_create_with_migration, "\"modules\":[\"migration\"]", false);
+	check_modules(
+		blx_node_create_with_services, "\"modules\":[\"migration\",\"service\"]", true);
+	check_modules(blx_node_create, "\"modules\":[\"migration\",\"service\"]", true);
+}
+
 /* ---- the host's loop --------------------------------------------------------- */
 
 static void begin_host(void)
