@@ -12,7 +12,7 @@ static int debug_rpc(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	void *answer = NULL;
 	size_t len = 0;
-	int rv;
+	int rv = 0;
 
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.id = opt_text(&ctx->args, "id");
