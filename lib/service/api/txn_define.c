@@ -6,7 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "migration/api/service.h"
-#include "service/api/definition.h"
+#include "migration/api/definition.h"
 #include "service/api/vm.h"
 #include "store/kv/json.h"
 #include "store/record/definition.h"

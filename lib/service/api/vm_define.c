@@ -8,7 +8,7 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "service/api/definition.h"
+#include "migration/api/definition.h"
 #include "store/record/definition.h"
 #include "store/record/same.h"
 #include "store/record/vm.h"

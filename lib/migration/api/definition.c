@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "service/api/definition.h"
+#include "migration/api/definition.h"
 
 #include "client/kit/load.h"
 #include "store/record/public.h"

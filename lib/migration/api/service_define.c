@@ -11,7 +11,7 @@
 #include "core/base/opts.h"
 #include "migration/api/service.h"
 #include "placement/order.h"
-#include "service/api/definition.h"
+#include "migration/api/definition.h"
 #include "store/kv/path.h"
 #include "store/record/definition.h"
 #include "store/record/names.h"
