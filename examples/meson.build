@@ -13,6 +13,8 @@ foreach name, module : {'config_store': dep_module['store'],
 endforeach
 examples += { 'observed': executable('example-observed', files('observed.c'),
   dependencies: [dep_blixard_ops], install: false) }
+examples += { 'tenants': executable('example-tenants', files('tenants.c'),
+  dependencies: [dep_module['migration'], dep_threads], install: false) }
 subdir('loops')
 foreach name : with_sim ? ['fencing', 'testcluster'] : []
   examples += { name: executable('example-' + name, files(name + '.c'),

@@ -28,6 +28,7 @@ public_headers = files(
   'blixard/view.h',
   'blixard/vm.h',
   'blixard/watch.h',
+  'blixard/workload.h',
 )
 ops_headers = files(
   'blixard/runner.h',

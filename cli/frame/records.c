@@ -139,6 +139,17 @@ static void add_heads(struct out_table *table, const char *const *column, bool h
 	}
 }
 
+/* A workload has no unit, so that column names its driver. */
+static void show_driver(json_t *root)
+{
+	json_t *manager = json_object_get(root, "manager");
+
+	if (json_is_string(manager) &&
+		strncmp(json_string_value(manager), "driver:", strlen("driver:")) == 0) {
+		(void)json_object_set(root, "unit", manager);
+	}
+}
+
 /* Fills the table. Returns false if a record has a note, and the table has no column for it. */
 static bool fill_table(const struct ctx *ctx, struct out_table *table, int kind,
 	const struct record_more *more, const blx_list *list, bool has_notes)
@@ -161,6 +172,7 @@ static bool fill_table(const struct ctx *ctx, struct out_table *table, int kind,
 			continue;
 		}
 		root = entry_json(ctx, kind, more, &entry);
+		show_driver(root);
 		out_table_add(table, entry.name);
 		for (k = 0; k < count; k++) {
 			add_cell(table, json_object_get(root, kinds[kind].columns[k]));

@@ -133,7 +133,8 @@ static void take_gated(const struct ctx *ctx, const blx_record *service, struct 
 	} else if (strcmp(suffix, ".service") == 0) {
 		(void)snprintf(gated->unit, sizeof gated->unit, "%s", unit);
 	}
-	if (blx_record_integer(service, "shared") && !opt_flag(&ctx->args, "release")) {
+	if ((blx_record_integer(service, "shared") && !opt_flag(&ctx->args, "release")) ||
+		strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) == 0) {
 		gated->unit[0] = '\0';
 	}
 	(void)snprintf(

@@ -271,7 +271,9 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "state", blx_record_text(service, "state"));
 	out_table_add_field(&table, "wanted", blx_record_text(service, "wanted"));
 	out_table_add_field(&table, "node", blx_record_text(service, "node"));
-	out_table_add_field(&table, "unit", blx_record_text(service, "unit"));
+	if (strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) != 0) {
+		out_table_add_field(&table, "unit", blx_record_text(service, "unit"));
+	}
 	out_table_add_field(&table, "manager", blx_record_text(service, "manager"));
 	out_table_add_field(&table, "owner", owner[0] != '\0' ? owner : "none");
 	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));

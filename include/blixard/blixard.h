@@ -25,6 +25,7 @@
 #include <blixard/node.h>
 #include <blixard/serve.h>
 #include <blixard/unit.h>
+#include <blixard/workload.h>
 
 #ifndef BLX_NO_DEPRECATED
 #include <blixard/deprecated/names.h>

@@ -40,6 +40,9 @@
 extern "C" {
 #endif
 
+#define BLX_DRIVER_NAME_SIZE 17 /* including the NUL */
+#define BLX_DRIVERS_MAX      8  /* of one member; see workload.h */
+
 /* ---- the fields ---------------------------------------------------------------------- */
 
 /*
@@ -55,7 +58,8 @@ enum blx_record_kind {
 	 *	unit             systemd unit; by default "<name>.service"
 	 *	command          list: a command line, run as a transient unit; empty: the unit
 	 *	                 is installed on the host
-	 *	manager          "system" (default), "user" or "user:UID"
+	 *	manager          "system" (default), "user" or "user:UID"; "driver:NAME" for a
+	 *	                 workload of a program (workload.h), whose command is its arguments
 	 *	shared           boolean: may run on several nodes at the same time
 	 *	cpu, memory      integers
 	 *	priority         integer
@@ -115,6 +119,8 @@ enum blx_record_kind {
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
 	 *	shutting_down    boolean: the host shuts down, or has not booted since. It gets no
 	 *	                 services. Written by its member
+	 *	drivers          list: the drivers of its member (workload.h). Written by it
+	 *	drivers_only     boolean: its member runs workloads, but no units. Written by it
 	 *	evicted          boolean: an operator declared the node dead
 	 *	lease            ms that the host keeps running exclusive services without
 	 *	                 hearing from the leader

@@ -63,6 +63,17 @@ BLX_API int blx_service_replace(blx_client *client, const char *name, const blx_
 BLX_API int blx_service_set(blx_client *client, const char *name, const char *changes,
 	uint32_t timeout_ms, char **ret_diff, blx_error *error);
 
+/*
+ * Defines a workload of that driver (workload.h), or replaces its definition. Start it
+ * with blx_service_start(). The name consists of a-z A-Z 0-9 - _ . : @
+ *
+ * args has up to 16 strings of up to 255 bytes for the driver, and is terminated by NULL; NULL:
+ * none. service gives cpu, memory, priority, group, constraints, stop_timeout and failures_max;
+ * NULL: the defaults. BLX_EVERSION: the cluster version is below 4.
+ */
+BLX_API int blx_workload_define(blx_client *client, const char *name, const char *driver,
+	const char *const *args, const blx_record *service, uint32_t timeout_ms, blx_error *error);
+
 /* Checks that placement can use the definition of a service or a VM. name is for the message, and
  * may be NULL. BLX_EINVAL: the message names the constraint and what it lacks. */
 BLX_API int blx_definition_check(const blx_record *record, const char *name, blx_error *error);

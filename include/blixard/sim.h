@@ -18,6 +18,7 @@
 
 #include <blixard/client.h>
 #include <blixard/error.h>
+#include <blixard/workload.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -117,6 +118,11 @@ BLX_API void blx_sim_result_init(blx_sim_result *result);
 /* Describes the last run. During a run, only seed and skipped are set. BLX_EINVAL: an argument is
  * NULL, or the size of the result is wrong. */
 BLX_API int blx_sim_result_get(const blx_sim *sim, blx_sim_result *ret_result, blx_error *error);
+
+/* Gives a member a driver for this run, like blx_testcluster_add_driver(). Call it in setup. The
+ * driver's callbacks may use the functions below, and fire for the last time after check. */
+BLX_API int blx_sim_add_driver(
+	blx_sim *sim, uint32_t member, const blx_driver_opts *opts, blx_error *error);
 
 /* ---- in a run -------------------------------------------------------------------------- */
 

@@ -22,6 +22,7 @@
 
 #include <blixard/client.h>
 #include <blixard/error.h>
+#include <blixard/workload.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -73,6 +74,15 @@ BLX_API void blx_testcluster_free(blx_testcluster *cluster);
  */
 BLX_API int blx_testcluster_client(blx_testcluster *cluster, uint32_t member,
 	const blx_client_opts *opts, blx_client **ret_client, blx_error *error);
+
+/*
+ * Gives a member a driver like blx_node_add_driver(), also for its restarts. Its node has 8 CPUs
+ * and 16 GiB. When the member is killed or freed, the driver gets lease_lost and stop for each run,
+ * and the run is gone. In real time, call blx_workload_lease_ms() only in the driver's callbacks.
+ * BLX_ECONNECT: the member does not run.
+ */
+BLX_API int blx_testcluster_add_driver(
+	blx_testcluster *cluster, uint32_t member, const blx_driver_opts *opts, blx_error *error);
 
 /* Waits for a leader that a majority reaches and follows, and returns its number. timeout_ms 0
  * means BLX_TIMEOUT_DEFAULT_MS. BLX_ENOQUORUM: there is none after that time. */

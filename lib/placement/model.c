@@ -14,6 +14,7 @@ static void node_finish(struct blx__plan_node *node)
 
 	blx__free(node->labels);
 	blx__free(node->capabilities);
+	blx__free(node->drivers);
 	blx__free(node->taints);
 	blx__free(node->uses);
 	for (i = 0; i < node->asks_count; i++) {
@@ -164,6 +165,8 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		.cpu = info->cpu,
 		.memory = info->memory,
 		.capabilities_count = info->capabilities_count,
+		.drivers_only = info->drivers_only != 0,
+		.drivers_count = info->drivers_count,
 		.taints_count = info->taints_count};
 	node->labels = blx__calloc(info->labels_count + 3, sizeof *node->labels);
 	if (node->name == 0 || node->labels == NULL || !label_add(model, node, "node", name) ||
@@ -178,6 +181,9 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 	POST(node->labels_count <= info->labels_count + 3);
 	return words_of(&model->words, info->capabilities[0], BLX_NAME_SIZE,
 		       info->capabilities_count, &node->capabilities) &&
+	       (info->drivers_count == 0 ||
+		       words_of(&model->words, info->drivers[0], BLX_DRIVER_NAME_SIZE,
+			       info->drivers_count, &node->drivers)) &&
 	       words_of(&model->words, info->taints[0], BLX_NAME_SIZE, info->taints_count,
 		       &node->taints);
 }

@@ -45,8 +45,9 @@ struct blx__plan_ask {
 	/* The use is a service that the leader moves when its node is lost. False: the leader
 	 * does not move it. */
 	bool moves;
-	int64_t rank; /* order.h */
-	int64_t cpu;  /* of the service alone */
+	blx__word driver; /* of such a service; 0: it is a unit */
+	int64_t rank;     /* order.h */
+	int64_t cpu;      /* of the service alone */
 	int64_t memory;
 };
 
@@ -63,8 +64,9 @@ struct blx__plan_node {
 	bool shutting_down;
 	bool evicted;
 	bool gone;
-	bool unmanned; /* in the store, but its member runs no services */
-	bool lost;     /* the leader treats the node as lost */
+	bool unmanned;     /* in the store, but its member runs no services */
+	bool drivers_only; /* its member runs workloads, but no units */
+	bool lost;         /* the leader treats the node as lost */
 	int64_t cpu;
 	int64_t memory;
 	int64_t cpu_used; /* of all uses */
@@ -73,6 +75,8 @@ struct blx__plan_node {
 	size_t labels_count;
 	blx__word *capabilities; /* owned */
 	size_t capabilities_count;
+	blx__word *drivers; /* owned; NULL: none */
+	size_t drivers_count;
 	blx__word *taints; /* owned */
 	size_t taints_count;
 	struct blx__plan_use *uses; /* owned */

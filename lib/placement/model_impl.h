@@ -49,6 +49,7 @@ struct blx__source {
 	blx__word node;
 	struct blx__plan_use use;
 	bool moves; /* as in struct blx__plan_ask */
+	blx__word driver;
 	int64_t rank;
 	size_t constraints_count;
 	struct blx__plan_constraint constraints[];

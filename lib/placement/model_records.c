@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "placement/order.h"
 #include "store/kv/path.h"
+#include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/use.h"
 #include "store/record/vm.h"
@@ -75,12 +76,17 @@ static struct blx__source *source_create(
 	return source;
 }
 
-/* Notes whether the leader moves the service, and its rank in the order. */
-static void note_service(struct blx__source *source, const struct blx__service *service)
+/* Notes whether the leader moves the service, and its rank in the order. False: out of memory. */
+static bool note_service(
+	blx_place_model *model, struct blx__source *source, const struct blx__service *service)
 {
+	const char *driver = blx__manager_driver(service->manager);
+
 	source->moves = service->wanted == BLX_SERVICE_RUNNING && service->migration[0] == '\0' &&
 			strcmp(service->owner, service->node) == 0;
 	source->rank = blx__order_rank(service->shared != 0, blx__stop_agreed_ms(service));
+	source->driver = driver != NULL ? blx__word_of(&model->words, driver) : 0;
+	return driver == NULL || source->driver != 0;
 }
 
 static int source_kind_of(int kind)
@@ -105,8 +111,9 @@ static int take_use(blx_place_model *model, int kind, blx__word name, const void
 		if (source == NULL) {
 			return BLX_ENOMEM;
 		}
-		if (kind == BLX_RECORD_SERVICE) {
-			note_service(source, record);
+		if (kind == BLX_RECORD_SERVICE && !note_service(model, source, record)) {
+			blx__free(source);
+			return BLX_ENOMEM;
 		}
 	}
 	return blx__sources_set(model, name, source_kind_of(kind), source);

@@ -65,6 +65,7 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 		return BLX_ENOMEM;
 	}
 	ask->moves = service->moves;
+	ask->driver = service->driver;
 	ask->rank = service->rank;
 	ask->cpu = service->use.cpu;
 	ask->memory = service->use.memory;

@@ -21,6 +21,7 @@ static void keep_node(struct blx__words *words, const struct blx__plan_node *nod
 
 	blx__words_keep(words, &node->name, 1);
 	blx__words_keep(words, node->capabilities, node->capabilities_count);
+	blx__words_keep(words, node->drivers, node->drivers_count);
 	blx__words_keep(words, node->taints, node->taints_count);
 	for (i = 0; i < node->labels_count; i++) {
 		blx__words_keep(words, &node->labels[i].key, 1);
@@ -33,6 +34,7 @@ static void keep_source(struct blx__words *words, const struct blx__source *sour
 	size_t i;
 
 	blx__words_keep(words, &source->node, 1);
+	blx__words_keep(words, &source->driver, 1);
 	blx__words_keep(words, &source->use.name, 1);
 	blx__words_keep(words, &source->use.group, 1);
 	for (i = 0; i < source->constraints_count; i++) {

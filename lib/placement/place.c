@@ -10,6 +10,7 @@
 #include "core/base/texts.h"
 #include "placement/place.h"
 #include "store/record/definition.h"
+#include "store/record/driver_name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -187,6 +188,16 @@ int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node
 		       : BLX__UNIT_FAULT_NONE;
 }
 
+static bool lacks_driver(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	if (plan->request.driver == NULL) {
+		return false;
+	}
+	return plan->driver_name[0] == '\0'
+		       ? node->drivers_only
+		       : !is_among(plan->driver, node->drivers, node->drivers_count);
+}
+
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
@@ -199,7 +210,7 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 	reasons = bit(blx__plan_is_lost(node) || node->draining || node->shutting_down ||
 				  node->status != BLX_HOST_ACTIVE,
 			  BLX__REASON_STATUS) |
-		  bit(node->unmanned, BLX__REASON_UNMANNED) |
+		  bit(node->unmanned || lacks_driver(plan, node), BLX__REASON_UNMANNED) |
 		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |
 		  bit(request->cpu > cpu, BLX__REASON_CPU) |
 		  bit(request->memory > memory, BLX__REASON_MEMORY) |
@@ -347,6 +358,11 @@ static bool prepare(blx_place_plan *plan)
 		strlen(request->name) < sizeof plan->service) {
 		memcpy(plan->service, request->name, strlen(request->name));
 	}
+	if (request->driver != NULL) {
+		(void)snprintf(plan->driver_name, sizeof plan->driver_name, "%s", request->driver);
+		plan->driver = blx__word_find(&model->words, plan->driver_name);
+		plan->request.driver = plan->driver_name;
+	}
 	plan->request.name = NULL; /* both pointers belong to the caller */
 	plan->request.group = NULL;
 	return true;
@@ -405,7 +421,10 @@ static void decide(blx_place_plan *plan)
 struct blx__place_request blx__place_request_of(
 	const char *name, const struct blx__service *service)
 {
+	const char *driver = blx__manager_driver(service->manager);
+
 	return (struct blx__place_request){.name = name,
+		.driver = driver != NULL ? driver : "",
 		.group = service->group[0] != '\0' ? service->group : NULL,
 		.cpu = service->cpu,
 		.memory = service->memory,

@@ -34,8 +34,9 @@ struct blx__plan_asked {
 
 /* A request for a place, as blx_place_request. */
 struct blx__place_request {
-	const char *name;  /* NULL: none */
-	const char *group; /* NULL: none */
+	const char *name;   /* NULL: none */
+	const char *group;  /* NULL: none */
+	const char *driver; /* that the node must have; "": it must run units; NULL: neither */
 	int64_t cpu;
 	int64_t memory;
 	int strategy;
@@ -51,11 +52,13 @@ struct blx_place_plan {
 	struct blx__place_request request; /* its pointers point to the plan's own copies */
 	blx__word name;
 	blx__word group;
-	char service[BLX_NAME_SIZE];         /* to look up in the hosts' reports; empty: none */
-	struct blx__plan_asked *asked;       /* owned */
-	struct blx__constraint *constraints; /* owned */
-	blx__word chosen;                    /* the name of a node; 0: none */
-	int64_t nearest;                     /* as blx_place_plan_nearest() */
+	blx__word driver;
+	char driver_name[BLX_DRIVER_NAME_SIZE]; /* request.driver points here, unless it is NULL */
+	char service[BLX_NAME_SIZE];            /* to look up in the hosts' reports; empty: none */
+	struct blx__plan_asked *asked;          /* owned */
+	struct blx__constraint *constraints;    /* owned */
+	blx__word chosen;                       /* the name of a node; 0: none */
+	int64_t nearest;                        /* as blx_place_plan_nearest() */
 };
 
 /* Chooses a node, as blx_place(). */

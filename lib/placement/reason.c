@@ -130,7 +130,9 @@ static void reason_text(
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "its health is Failed");
 		break;
 	case BLX__REASON_UNMANNED:
-		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "runs no services");
+		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "%s%s",
+			plan->driver_name[0] != '\0' ? "has no driver " : "runs no services",
+			plan->driver_name);
 		break;
 	case BLX__REASON_UNIT:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "%s",

@@ -150,6 +150,7 @@ static int place_one(blx_place_model *model, struct move *move, int strategy, bl
 	BLX__CLEANUP_FREE struct blx__constraint *constraints = constraints_of(model, &move->ask);
 	struct blx__place_request request = {.name = move->name,
 		.group = blx__word_text(&model->words, move->use.group),
+		.driver = move->ask.moves ? blx__word_text(&model->words, move->ask.driver) : NULL,
 		.cpu = order_of(move).cpu,
 		.memory = order_of(move).memory,
 		.strategy = strategy,

@@ -5,6 +5,7 @@
 #include "core/os/process.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "store/record/driver_name.h"
 #include "store/record/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -33,6 +34,8 @@ struct definition {
 	const char *verb;          /* for messages */
 	struct blx__service *from; /* owned */
 	json_t *changes;           /* owned; of blx_service_set(), which makes from out of them */
+	const char *driver;        /* of blx_workload_define(), like args */
+	const char *const *args;
 	bool wants_diff;
 	char *diff; /* owned */
 };
@@ -98,8 +101,12 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 int blx__service_unit_check(const char *name, const struct blx__service *service, blx_error *error)
 {
 	char unit[BLX_NAME_SIZE + sizeof ".service"];
+	bool is_workload = blx__manager_driver(service->manager) != NULL;
 
-	if (service->command_count > 0 && service->command[0][0] != '/') {
+	if (is_workload && service->shared) {
+		return blx__error_set(error, BLX_EINVAL, "workload %s: it cannot be shared", name);
+	}
+	if (!is_workload && service->command_count > 0 && service->command[0][0] != '/') {
 		return blx__error_set(error, BLX_EINVAL,
 			"service %s: \"%.80s\": the program must be an absolute path", name,
 			service->command[0]);
@@ -110,9 +117,9 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 			"service %s: \"%.80s\" is not a valid unit name (example: web.service)",
 			name, service->unit[0] != '\0' ? service->unit : unit);
 	}
-	if (service->manager[0] != '\0' && !blx__manager_name_ok(service->manager)) {
+	if (service->manager[0] != '\0' && !blx__rule_service_manager.ok(service->manager)) {
 		return blx__error_set(error, BLX_EINVAL, "service %s: manager \"%.40s\" must be %s",
-			name, service->manager, blx__rule_manager.must_be);
+			name, service->manager, blx__rule_service_manager.must_be);
 	}
 	return 0;
 }
@@ -124,6 +131,26 @@ static int check_definition(const char *name, const struct blx__service *service
 	}
 	return blx__constraints_check(
 		"service", name, service->constraints, service->constraints_count, error);
+}
+
+static int take_driver(const struct definition *definition, blx_error *error)
+{
+	struct blx__service *to = definition->from;
+	const char *const *args = definition->args;
+
+	(void)snprintf(
+		to->manager, sizeof to->manager, BLX__DRIVER_PREFIX "%s", definition->driver);
+	memset(to->unit, 0, sizeof to->unit);
+	memset(to->command, 0, sizeof to->command);
+	for (to->command_count = 0; args != NULL && *args != NULL; args++) {
+		if (to->command_count == BLX__WORDS_MAX || strlen(*args) >= sizeof to->command[0]) {
+			return blx__error_set(error, BLX_EINVAL,
+				"workload %s: it may have %d arguments of %d bytes",
+				definition->name, BLX__WORDS_MAX, BLX__DETAIL_MAX - 1);
+		}
+		memcpy(to->command[to->command_count++], *args, strlen(*args));
+	}
+	return 0;
 }
 
 /* Reads and checks the definition in a program's record. Free definition->from with
@@ -146,13 +173,15 @@ static int take_record(
 	}
 	definition->name = name;
 	definition->from = from;
-	rv = blx__record_unwrap(record, BLX_RECORD_SERVICE, from, error);
+	rv = record == NULL && definition->driver != NULL
+		     ? 0
+		     : blx__record_unwrap(record, BLX_RECORD_SERVICE, from, error);
 	if (rv == 0) {
 		blx__free(from->extra); /* no part of a definition */
 		from->extra = NULL;
-		rv = check_definition(name, from, error);
+		rv = definition->driver != NULL ? take_driver(definition, error) : 0;
 	}
-	return rv;
+	return rv != 0 ? rv : check_definition(name, from, error);
 }
 
 /* Runs the change unless rv is an error, and frees the definition. */
@@ -191,6 +220,18 @@ int blx_service_define(blx_client *client, const char *name, const blx_record *s
 	uint32_t timeout_ms, blx_error *error)
 {
 	return blx_service_replace(client, name, service, timeout_ms, NULL, error);
+}
+
+int blx_workload_define(blx_client *client, const char *name, const char *driver,
+	const char *const *args, const blx_record *service, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct definition definition = {.verb = "define", .driver = driver, .args = args};
+	int rv = blx__driver_name_check(driver, error);
+
+	rv = rv != 0 ? rv : take_record(&definition, name, service, error);
+	return write_definition(client, &definition, rv, change_define, timeout_ms, NULL, error);
 }
 
 /* Each attempt edits the record that it has read, so concurrent changes are kept. */

@@ -164,7 +164,8 @@ struct blx__service *blx__agent_read(
 
 static bool concerns(const struct blx__agent_wish *wish)
 {
-	return wish->owned || wish->here || wish->left || blx__agent_is_exclusive(wish);
+	return wish->owned || wish->here || wish->left ||
+	       (blx__agent_is_exclusive(wish) && !wish->is_workload);
 }
 
 /* The name of a removed VM may become that of a service. */
@@ -286,7 +287,7 @@ static int take(
 	blx__agent_wish_of(service, walk->agent->node, &wish);
 	if (entry == NULL && is_name(key, key_len) &&
 		(concerns(&wish) ? blx__agent_admit(walk->agent, &wish)
-				 : wish.wanted != BLX_SERVICE_UNKNOWN &&
+				 : wish.wanted != BLX_SERVICE_UNKNOWN && !wish.is_workload &&
 					   blx__agent_may_observe(walk->agent))) {
 		entry = blx__agent_entry_create(walk->agent, key, key_len, walk->at);
 		rv = entry != NULL ? 0 : BLX_ENOMEM;

@@ -3,7 +3,10 @@
 #include "migration/host/driver.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "migration/host/agent_impl.h"
+#include "store/kv/path.h"
+#include "store/record/fields.h"
 #include "store/record/names.h"
 
 #include <stdio.h>
@@ -23,6 +26,37 @@ static void start(struct blx__agent_call *call, const struct blx__tree *tree)
 
 static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
+}
+
+static int ask_table(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__item *item = NULL;
+	struct blx__units *units = entry->agent->units;
+	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
+	struct blx__unit_setup setup = {.service = entry->service,
+		.argv = argv,
+		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms};
+	blx_error error = BLX_ERROR_INIT;
+	struct blx__key key;
+	int rv = BLX_EBUSY;
+
+	if (blx__key_child(of->what, of->dir, entry->service, &key, NULL) == 0) {
+		item = blx__tree_get(tree, key.bytes, key.len);
+	}
+	if (service != NULL && item != NULL &&
+		blx__record_decode(of, blx__item_value(item), item->value_len, service, NULL) ==
+			0) {
+		for (size_t i = 0; i < service->command_count; i++) {
+			argv[i] = service->command[i];
+		}
+		rv = units->ops->can_accept(units, entry->manager, &setup, &error);
+		blx__free(service->extra);
+	}
+	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", rv < 0 ? error.message : "yes");
+	return rv >= 0 ? 0 : rv == BLX_EBUSY ? rv : BLX_ENOPLACE;
 }
 
 static int can_run(
@@ -50,7 +84,7 @@ static int can_run(
 		return BLX_ENOPLACE;
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes");
-	return 0;
+	return entry->agent->units->ops->can_accept != NULL ? ask_table(entry, tree, ret_why) : 0;
 }
 
 bool blx__driver_answer(struct blx__migration *migration, int rv, const char *why)

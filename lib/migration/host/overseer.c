@@ -245,6 +245,9 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	bool lease = record->lease != host->lease;
 	bool member = record->member != host->member;
 	bool shutdown = record->shutting_down != host->shutting_down;
+	bool drivers = record->drivers_only != host->drivers_only ||
+		       record->drivers_count != host->drivers_count ||
+		       memcmp(record->drivers, host->drivers, sizeof host->drivers) != 0;
 
 	if (cpu) {
 		record->cpu = host->cpu;
@@ -265,7 +268,11 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	record->lease = host->lease;
 	record->member = host->member;
 	record->shutting_down = host->shutting_down;
-	return cpu || memory || capabilities || address || zone || lease || member || shutdown;
+	record->drivers_only = host->drivers_only;
+	record->drivers_count = host->drivers_count;
+	memcpy(record->drivers, host->drivers, sizeof record->drivers);
+	return drivers || cpu || memory || capabilities || address || zone || lease || member ||
+	       shutdown;
 }
 
 static void on_written(int code, void *data, uint64_t number)
@@ -334,6 +341,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
 	overseer->host->member = (int64_t)group->identity->id;
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
+	blx__steward_list_drivers(overseer->steward, overseer->host);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
 		write_record(overseer, record, revision);
 	}

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "cluster/group/group.h"
+#include "migration/host/workloads.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/own_write.h"
@@ -262,7 +263,8 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 	uint64_t before_ns;
 	uint64_t lease_ns;
 
-	if (steward->units == NULL) {
+	if (steward->units == NULL || blx__workloads_hide_host(steward->workloads,
+					      blx__machine_inside(steward->group->machine).tree)) {
 		return 0;
 	}
 	read_lease(steward);
@@ -579,6 +581,10 @@ void blx__steward_finish(struct blx__steward *steward)
 
 	if (steward->units != NULL) {
 		blx__agent_finish(&steward->agent);
+	}
+	if (steward->workloads != NULL) {
+		blx__workloads_finish(steward->workloads);
+		blx__free(steward->workloads);
 	}
 	blx__buf_finish(&steward->body);
 }

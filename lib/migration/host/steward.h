@@ -19,6 +19,7 @@
 #include "store/machine/machine.h"
 #include "store/request/request.h"
 
+#include <blixard/workload.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,6 +28,7 @@ struct blx__group;
 struct blx__steward {
 	struct blx__group *group; /* borrowed */
 	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
+	struct blx__workloads *workloads; /* owned; then units is its table. NULL: no driver */
 	struct blx__agent agent;
 	struct blx__shutdown shutdown;
 	struct blx__post wake;
@@ -68,6 +70,14 @@ void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
 void blx__steward_begin(struct blx__steward *steward);
 /* Makes this member a host. Takes ownership of units. */
 void blx__steward_units(struct blx__steward *steward, struct blx__units *units);
+
+/* Makes this member a host with a driver of the program. Call it after blx__steward_units(), if
+ * that is called at all. opts is checked already. Returns as blx_node_add_driver(). */
+int blx__steward_add_driver(
+	struct blx__steward *steward, const blx_driver_opts *opts, blx_error *error);
+
+/* Sets the fields about drivers for the node's record. */
+void blx__steward_list_drivers(const struct blx__steward *steward, struct blx__host *host);
 
 /* Call on each tick. */
 void blx__steward_tick(struct blx__steward *steward);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
+#include "store/record/driver_name.h"
 #include "store/record/on_node.h"
 #include "store/record/rule.h"
 #include "store/record/unit_report.h"
@@ -54,6 +55,7 @@ void blx__agent_wish_of(
 		.failed_at = service->failed_at,
 		.migrating = service->migration[0] != '\0',
 		.vm = service->vm != 0,
+		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};

@@ -41,8 +41,9 @@ struct blx__agent_wish {
 	bool migrating;
 	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
-	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
-	bool receiving; /* this host may hold that copy, which is paused */
+	bool is_workload; /* of a driver, so it runs only where the cluster starts it */
+	bool sending;     /* this host owns the VM, and another one may have a copy of its guest */
+	bool receiving;   /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;
 	int64_t stop_ms;
 	bool said_silent; /* the record says that the service manager does not answer */

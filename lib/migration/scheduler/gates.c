@@ -31,7 +31,8 @@ static bool must_confirm(const blx_place_model *model, const struct blx__plan_no
 {
 	const struct blx__plan_units *units = blx__model_units(model, node);
 
-	return !node->unmanned && !node->gone && (units == NULL || !units->is_full);
+	return !node->unmanned && !node->drivers_only && !node->gone &&
+	       (units == NULL || !units->is_full);
 }
 
 static const char *cause_of(const struct blx__plan_node *node, const struct blx__unit_row *row)

@@ -141,7 +141,7 @@ static void release_here(struct blx__steward *steward, struct blx__request *requ
 		answer(request, service);
 	} else if (rv != BLX_ENOENT) {
 		blx__request_fail(request, rv, "%s", blx_strerror(rv));
-	} else if (steward->units == NULL) {
+	} else if (steward->agent.vm_driver == NULL) { /* it may still have drivers */
 		blx__request_fail(request, BLX_ENOSYS, "the member runs no services");
 	} else if (steward->agent.ending) {
 		blx__request_fail(request, BLX_EBUSY, "the member is stopping");

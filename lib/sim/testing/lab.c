@@ -110,6 +110,42 @@ void blx__lab_end(struct blx__lab *lab, unsigned index, enum sim_end how)
 	member->is_shut = false;
 }
 
+/* A run must not depend on the resources of this machine. */
+static int add_driver(struct blx__node *node, const blx_driver_opts *opts, blx_error *error)
+{
+	static const struct blx__host host = {.cpu = 8000, .memory = 16384};
+	struct blx__migration_module *migration = blx__migration_add(node);
+
+	if (migration == NULL || (migration->overseer.host == NULL &&
+					 blx__overseer_host(&migration->overseer, &host) != 0)) {
+		return blx__error_set(error, BLX_ENOMEM, "add a driver: out of memory");
+	}
+	return blx__steward_add_driver(&migration->steward, opts, error);
+}
+
+int blx__lab_add_driver(
+	struct blx__lab *lab, unsigned index, const blx_driver_opts *opts, blx_error *error)
+{
+	struct blx__lab_member *member = &lab->members[index];
+	int rv;
+
+	if (member->node == NULL || member->is_shutting) {
+		return blx__error_set(
+			error, BLX_ECONNECT, "add a driver: %s does not run", member->name);
+	}
+	sim_env_enter(&member->env, false);
+	rv = add_driver(member->node, opts, error);
+	sim_env_leave(&member->env);
+	if (rv == 0) {
+		struct blx__workload_driver *driver = &member->drivers[member->drivers_count++];
+
+		(void)snprintf(driver->name, sizeof driver->name, "%s", opts->name);
+		driver->opts = *opts;
+		driver->opts.name = driver->name;
+	}
+	return rv;
+}
+
 int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)
 {
 	struct blx__lab_member *member = &lab->members[index];
@@ -131,6 +167,9 @@ int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)
 	rv = blx__node_open(&opts, &member->node, error);
 	if (rv == 0 && blx__service_add(member->node) == NULL) {
 		rv = blx__error_set(error, BLX_ENOMEM, "start a member: out of memory");
+	}
+	for (size_t i = 0; rv == 0 && i < member->drivers_count; i++) {
+		rv = add_driver(member->node, &member->drivers[i].opts, error);
 	}
 	if (rv == 0) {
 		rv = blx__node_begin(member->node, error);

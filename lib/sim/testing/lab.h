@@ -8,6 +8,7 @@
 
 #include "cluster/member/node.h"
 #include "core/base/error.h"
+#include "migration/host/workloads.h"
 #include "sim/world/env.h"
 
 #include <blixard/testcluster.h>
@@ -23,6 +24,8 @@ struct blx__lab_member {
 	char name[16];
 	char address[32];
 	char socket[32];
+	struct blx__workload_driver drivers[BLX_DRIVERS_MAX];
+	size_t drivers_count;
 	bool is_changed; /* since the story was last told */
 	bool leads;      /* as the story has it */
 	bool is_failed;  /* it has stopped by itself */
@@ -52,6 +55,10 @@ void blx__lab_set_wall(struct blx__lab *lab, int64_t wall_ms);
 
 /* Starts a member that is down. After an error it is still down. */
 int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error);
+
+/* Gives a member that runs a driver, also for its later starts. opts is checked already. */
+int blx__lab_add_driver(
+	struct blx__lab *lab, unsigned index, const blx_driver_opts *opts, blx_error *error);
 
 /* Begins the graceful stop of a member, if it runs. When is_shut is set, call blx__lab_end(). */
 void blx__lab_shut(struct blx__lab_member *member);

@@ -286,6 +286,15 @@ static const char *caller(void)
 	return host != NULL ? host->host.name : NULL;
 }
 
+int blx_sim_add_driver(blx_sim *sim, uint32_t member, const blx_driver_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return world_of(sim) != NULL
+		       ? blx_testcluster_add_driver(sim->trial.cluster, member, opts, error)
+		       : blx__error_set(error, BLX_EINVAL, "add a driver: call this in setup");
+}
+
 void blx_sim_fail(blx_sim *sim, const char *text)
 {
 	struct sim_world *world = world_of(sim);

@@ -82,6 +82,24 @@ void blx_testcluster_free(blx_testcluster *cluster)
 	blx__cluster_destroy(cluster);
 }
 
+int blx_testcluster_add_driver(
+	blx_testcluster *cluster, uint32_t member, const blx_driver_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_driver_opts taken;
+	int rv;
+
+	if (check_one(cluster, member, error) != 0 ||
+		blx__driver_opts_take(&taken, opts, error) != 0) {
+		return BLX_EINVAL;
+	}
+	blx__cluster_enter(cluster);
+	rv = blx__lab_add_driver(&cluster->lab, member - 1, &taken, error);
+	blx__cluster_leave(cluster);
+	return rv;
+}
+
 int blx_testcluster_client(blx_testcluster *cluster, uint32_t member, const blx_client_opts *opts,
 	blx_client **ret_client, blx_error *error)
 {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/added.h"
 
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/kv/path.h"
+#include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
 
@@ -15,6 +17,9 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 	const char *text = json_string_value(json_object_get(root, field->name));
 	size_t i;
 
+	if (field->rule == &blx__rule_service_manager && version < BLX__FORMAT_WORKLOADS) {
+		return text != NULL && blx__manager_driver(text) != NULL ? text : NULL;
+	}
 	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
 		return NULL;
 	}

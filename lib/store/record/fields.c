@@ -193,6 +193,9 @@ static int read_field(const struct read *read, const json_t *json, void *base)
 	IMPOSSIBLE("a field of no known type");
 }
 
+/* The most bytes that an added list takes in its struct. */
+#define BLX__ADDED_TEXTS_SIZE 256
+
 /* Returns whether the value of an added field belongs to the unknown ones. */
 static bool is_foreign(
 	const struct blx__record *record, const struct blx__field *field, const json_t *json)
@@ -202,6 +205,13 @@ static bool is_foreign(
 
 	if (!field->is_added || json == NULL) {
 		return false;
+	}
+	if (field->type == BLX__FIELD_TEXTS) {
+		char texts[BLX__ADDED_TEXTS_SIZE];
+		size_t count;
+
+		PRE((size_t)field->max * field->size <= sizeof texts);
+		return read_texts(&read, json, texts, &count) != 0;
 	}
 	PRE(field->type == BLX__FIELD_BOOL || field->type == BLX__FIELD_INTEGER);
 	return field->type == BLX__FIELD_BOOL ? !json_is_boolean(json)

@@ -149,6 +149,10 @@ struct blx__host {
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
 	int shutting_down;   /* 1: the host shuts down, or has not booted since. Written by it. */
+	/* Of its member, which writes them: blixard/workload.h. */
+	size_t drivers_count;
+	char drivers[BLX_DRIVERS_MAX][BLX_DRIVER_NAME_SIZE];
+	int drivers_only; /* 1: it runs no units */
 	char *extra;
 };
 

@@ -4,6 +4,7 @@
 #include "core/base/format.h"
 #include "store/kv/path.h"
 #include "store/record/definition.h"
+#include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
 #include "store/record/unit_report.h"
@@ -37,7 +38,7 @@
 		.size = sizeof(((of_ *)0)->field), .rule = (rule_)                                 \
 	}
 #define UNIT(of_, field)    RULED(of_, field, &blx__rule_unit)
-#define MANAGER(of_, field) RULED(of_, field, &blx__rule_manager)
+#define MANAGER(of_, field) RULED(of_, field, &blx__rule_service_manager)
 #define PIN(of_, field)     RULED(of_, field, &blx__rule_pin)
 #define ENUM(of_, field, list, shown)                                                              \
 	{                                                                                          \
@@ -222,6 +223,15 @@ static const struct blx__field node_fields[] = {
 	ADDED(struct blx__host, fenced_stop, BLX__FIELD_INTEGER, STOP_TIMEOUT_MAX,
 		BLX__FORMAT_GROUPS),
 	ADDED(struct blx__host, shutting_down, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
+	{.name = "drivers",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__host, drivers),
+		.size = BLX_DRIVER_NAME_SIZE,
+		.count_at = offsetof(struct blx__host, drivers_count),
+		.max = BLX_DRIVERS_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_WORKLOADS},
+	ADDED(struct blx__host, drivers_only, BLX__FIELD_BOOL, 1, BLX__FORMAT_WORKLOADS),
 };
 
 static const struct blx__field use_fields[] = {

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "store/kv/slots.h"
+#include "store/record/driver_name.h"
 #include "store/record/settings.h"
 #include "store/record/unit_of.h"
 
@@ -59,6 +60,7 @@ bool blx__service_needs_gates(const struct blx__service *service)
 
 	/* Hosts refuse to run any other type of unit exclusively. */
 	return !service->shared && service->command_count == 0 &&
+	       blx__manager_driver(service->manager) == NULL &&
 	       (suffix == NULL || strcmp(suffix, ".service") == 0);
 }
 

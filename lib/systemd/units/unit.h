@@ -118,6 +118,10 @@ typedef void (*blx__units_found)(void *data, const char *manager, const char *un
 
 struct blx__units_ops {
 	void (*call)(struct blx__units *units, struct blx__unit_call *call);
+	/* Asks whether a service may migrate here. BLX_EBUSY: ask again. NULL: the status of the
+	 * unit says all. */
+	int (*can_accept)(struct blx__units *units, const char *manager,
+		const struct blx__unit_setup *setup, blx_error *error);
 	/* BLX_ENOMEM. BLX_EPERM: this host's own list does not allow the unit. BLX_EINVAL:
 	 * not a name of a unit, or no such manager. After a failure changed() is never
 	 * called. */

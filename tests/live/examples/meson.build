@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The example of each module does its job. A script takes the path of its program as the argument.
-foreach name : ['config_store', 'bin_packer', 'unit_supervisor']
+foreach name : ['config_store', 'bin_packer', 'unit_supervisor', 'tenants']
   test('example-' + name, find_program(name + '.sh'), args: examples[name], depends: blixard_exe,
     env: {'BLIXARD': blixard_exe.full_path()}, suite: 'live', is_parallel: true, timeout: 180)
 endforeach

@@ -24,6 +24,8 @@ SKIPPED = {
     "blx_unit_files_get": "asks the service manager of this machine",
     "blx_region_demote": "the calls after it could not write; test_region.c does it",
     "blx_region_follow": "likewise",
+    "blx_node_add_driver": "before the start only; tests/testing/test_workload.c does it",
+    "blx_workload_lease_ms": "needs a run; likewise",
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",

@@ -84,11 +84,12 @@ Test(added, a_leader_refuses_what_version_3_cannot_read)
 	cr_assert_eq(blx__record_put_check(&line, NULL), 0);
 }
 
-Test(added, a_new_reason_needs_its_version)
+Test(added, a_new_value_needs_its_version)
 {
 	static const char *const puts[][2] = {{"/:services/web", "{\"reason\":\"GatePending\"}"},
 		{"/:vms/web", "{\"reason\":\"UnitActive\"}"},
-		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"}};
+		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"},
+		{"/:services/acme", "{\"manager\":\"driver:tenants\"}"}};
 	struct blx__txn_line line;
 	size_t i;
 

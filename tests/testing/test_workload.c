@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A workload of the program's own driver, in a test cluster and in the simulator. */
+#include "support/test.h"
+
+#include <blixard/blixard.h>
+#include <blixard/sim.h>
+#include <blixard/testcluster.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
+#define MEMBERS  3
+
+static struct host {
+	const blx_workload *run; /* NULL: none */
+	bool refuses;
+	bool fails;
+	bool has_crashed;
+	int polls; /* until a start or a stop is done */
+	bool stops;
+	unsigned leases_lost;
+	uint64_t token;
+} hosts[MEMBERS + 1];
+static uint64_t last_token;
+static unsigned owners;
+static const char *fault;
+static blx_error error = BLX_ERROR_INIT;
+static blx_testcluster *cluster;
+static blx_client *client;
+static const blx_service_opts waits = {.size = sizeof waits, .wait = 1, .timeout_ms = 20000};
+
+static int can_accept(const blx_workload *workload, blx_error *why, void *data)
+{
+	(void)snprintf(why->message, sizeof why->message, "no disk for %s", workload->args[0]);
+	return ((struct host *)data)->refuses ? BLX_ENOSPC : 0;
+}
+
+/* A paused member cannot end its run, but the run has no lease then. */
+static int start(const blx_workload *workload, blx_error *why, void *data)
+{
+	struct host *host = data;
+
+	for (int i = 1; i <= MEMBERS; i++) {
+		if (hosts[i].run != NULL && (&hosts[i] == host || cluster != NULL ||
+						    blx_workload_lease_ms(hosts[i].run) > 0)) {
+			fault = "the workload is active twice";
+		}
+	}
+	if (workload->token < last_token ||
+		(workload->token == last_token && workload->token != host->token)) {
+		fault = "the token has not risen";
+	}
+	owners += workload->token > last_token;
+	last_token = host->token = workload->token;
+	if (host->fails) {
+		(void)snprintf(
+			why->message, sizeof why->message, "%s is damaged", workload->args[0]);
+		return BLX_ECONNECT;
+	}
+	host->run = workload;
+	host->polls = 3;
+	host->stops = false;
+	return 0;
+}
+
+static void stop(const blx_workload *workload, void *data)
+{
+	struct host *host = data;
+
+	host->polls = 3;
+	host->stops = true;
+}
+
+static int observe(const blx_workload *workload, blx_error *why, void *data)
+{
+	struct host *host = data;
+
+	if (host->polls > 0 && host->polls-- > 0) {
+		return host->stops ? BLX_WORKLOAD_RUNNING : BLX_WORKLOAD_STARTING;
+	}
+	if (!host->stops && !host->has_crashed) {
+		return BLX_WORKLOAD_RUNNING;
+	}
+	host->run = NULL;
+	host->has_crashed = false;
+	return host->stops ? BLX_WORKLOAD_STOPPED : BLX_EIO;
+}
+
+static void lease_lost(const blx_workload *workload, void *data)
+{
+	struct host *host = data;
+
+	fault = blx_workload_lease_ms(workload) > 0 ? "a lost lease has time left" : fault;
+	host->leases_lost++;
+	host->run = NULL;
+}
+
+static blx_driver_opts driver_of(uint32_t member)
+{
+	return (blx_driver_opts){.size = sizeof(blx_driver_opts),
+		.name = "tenants",
+		.can_accept = can_accept,
+		.start = start,
+		.stop = stop,
+		.observe = observe,
+		.lease_lost = lease_lost,
+		.data = &hosts[member]};
+}
+
+static int define(blx_client *by)
+{
+	static const char *const settings[][2] = {{"host.lease", "800ms"}, {"fence.margin", "50ms"},
+		{"health.degraded_after", "500ms"}, {"health.failed_after", "1s"}};
+	static const char *const args[] = {"/data/acme", NULL};
+	static const char json[] = "{\"stop_timeout\":100}";
+	blx_record *record = NULL;
+	int rv = blx_record_create(BLX_RECORD_SERVICE, json, strlen(json), &record, &error);
+
+	for (size_t i = 0; rv == 0 && i < sizeof settings / sizeof settings[0]; i++) {
+		rv = blx_config_set(by, settings[i][0], settings[i][1], 0, NULL, &error);
+	}
+	rv = rv != 0 ? rv : blx_workload_define(by, "acme", "tenants", args, record, 0, &error);
+	blx_record_free(record);
+	return rv;
+}
+
+/* Returns the only member that runs the workload under a lease; 0: none, or several. */
+static uint32_t active(void)
+{
+	uint32_t found = 0;
+	unsigned count = 0;
+
+	for (uint32_t i = 1; i <= MEMBERS; i++) {
+		if (blx_workload_lease_ms(hosts[i].run) > 0) {
+			found = i;
+			count++;
+		}
+	}
+	return count == 1 ? found : 0;
+}
+
+/* The first members get the driver, and the workload starts on n1. */
+static void begin(uint32_t drivers)
+{
+	blx_testcluster_opts opts = {.size = sizeof opts, .flags = BLX_TESTCLUSTER_VIRTUAL_TIME};
+	blx_service_opts on_n1 = waits;
+
+	OK(blx_testcluster_create(&opts, &cluster, &error));
+	OK(blx_testcluster_client(cluster, BLX_TESTCLUSTER_ALL, NULL, &client, &error));
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	OK(define(client));
+	for (uint32_t i = 1; i <= MEMBERS; i++) {
+		blx_driver_opts driver = driver_of(i);
+
+		driver.name = i <= drivers ? "tenants" : "other";
+		OK(blx_testcluster_add_driver(cluster, i, &driver, &error));
+	}
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	on_n1.node = "n1";
+	OK(blx_service_start(client, "acme", &on_n1, &error));
+	cr_assert_eq(active(), 1);
+}
+
+static void end(void)
+{
+	blx_testcluster_free(cluster);
+	cr_assert_null(fault, "%s", fault);
+}
+
+static void assert_failure(int rv, const char *text)
+{
+	cr_assert_neq(rv, 0);
+	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
+}
+
+Test(workload, migrates_or_returns_to_its_source)
+{
+	begin(2);
+	assert_failure(blx_service_migrate(client, "acme", "n3", &waits, NULL, &error),
+		"no driver tenants");
+	hosts[2].refuses = true;
+	assert_failure(blx_service_migrate(client, "acme", "n2", &waits, NULL, &error),
+		"no disk for /data/acme");
+	cr_assert_eq(owners, 1);
+
+	hosts[2] = (struct host){.fails = true};
+	assert_failure(blx_service_migrate(client, "acme", "n2", &waits, NULL, &error),
+		"/data/acme is damaged");
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	cr_assert_eq(active(), 1);
+	cr_assert_eq(owners, 3);
+
+	hosts[2].fails = false;
+	OK(blx_service_migrate(client, "acme", "n2", &waits, NULL, &error));
+	cr_assert_eq(active(), 2);
+	OK(blx_host_drain(client, "n2", 0, 0, &error));
+	OK(blx_host_drain_wait(client, "n2", 20000, &error));
+	cr_assert_eq(active(), 1);
+	cr_assert_eq(hosts[1].leases_lost + hosts[2].leases_lost, 0);
+	end();
+}
+
+Test(workload, is_started_again_after_a_crash_and_ends_when_stopped)
+{
+	begin(1);
+	hosts[1].has_crashed = true;
+	OK(blx_testcluster_sleep(cluster, 500, &error));
+	cr_assert_eq(active(), 0);
+	OK(blx_testcluster_sleep(cluster, 3000, &error));
+	cr_assert_eq(active(), 1);
+	OK(blx_service_restart(client, "acme", &waits, &error));
+	cr_assert_eq(owners, 1);
+	OK(blx_service_stop(client, "acme", &waits, &error));
+	cr_assert_null(hosts[1].run);
+	OK(blx_service_remove(client, "acme", 0, &error));
+	end();
+}
+
+Test(workload, fails_over_after_a_partition_and_a_kill)
+{
+	uint32_t second;
+
+	begin(MEMBERS);
+	OK(blx_testcluster_cut(cluster, 1, BLX_TESTCLUSTER_ALL, &error));
+	OK(blx_testcluster_sleep(cluster, 4000, &error));
+	second = active();
+	cr_assert_gt(second, 1);
+	cr_assert_eq(hosts[1].leases_lost, 1);
+	OK(blx_testcluster_heal(cluster, &error));
+	OK(blx_testcluster_sleep(cluster, 3000, &error));
+	cr_assert_eq(active(), second);
+
+	OK(blx_testcluster_kill(cluster, second, &error));
+	OK(blx_testcluster_sleep(cluster, 4000, &error));
+	cr_assert(active() != 0 && active() != second);
+	cr_assert_eq(owners, 3);
+	end();
+}
+
+Test(workload, wrong_drivers_and_units_are_refused)
+{
+	blx_driver_opts driver = driver_of(1);
+	blx_record *unit = NULL;
+
+	begin(1);
+	cr_assert_eq(blx_testcluster_add_driver(cluster, 1, &driver, &error), BLX_EEXIST);
+	driver.stop = NULL;
+	assert_failure(blx_testcluster_add_driver(cluster, 2, &driver, &error), "must not be NULL");
+	cr_assert_eq(blx_node_add_driver(NULL, &driver, &error), BLX_EINVAL);
+	assert_failure(blx_workload_define(client, "a", "a b", NULL, NULL, 0, &error), "1 to 16");
+	OK(blx_record_create(BLX_RECORD_SERVICE, "{\"shared\":true}", 15, &unit, &error));
+	assert_failure(blx_workload_define(client, "a", "b", NULL, unit, 0, &error), "shared");
+	OK(blx_service_define(client, "web", unit, 0, &error));
+	blx_record_free(unit);
+	assert_failure(blx_service_start(client, "web", &waits, &error), "runs no services");
+	end();
+}
+
+/* ---- in the simulator ---- */
+
+static void setup(blx_sim *sim, blx_client *by, void *data)
+{
+	int rv;
+
+	memset(hosts, 0, sizeof hosts);
+	last_token = 0;
+	blx_sim_sleep(sim, 1000);
+	rv = define(by);
+	for (uint32_t i = 1; rv == 0 && i <= MEMBERS; i++) {
+		blx_driver_opts driver = driver_of(i);
+
+		rv = blx_sim_add_driver(sim, i, &driver, &error);
+	}
+	if (rv != 0 || blx_service_start(by, "acme", NULL, &error) != 0) {
+		blx_sim_fail(sim, error.message);
+	}
+}
+
+static void act(blx_sim *sim, uint32_t actor, blx_client *by, void *data)
+{
+	char node[] = {'n', (char)('1' + blx_sim_random(sim, MEMBERS)), '\0'};
+	struct host *host = &hosts[node[1] - '0'];
+
+	host->refuses = blx_sim_random(sim, 6) == 0;
+	host->fails = blx_sim_random(sim, 6) == 0;
+	if (blx_sim_random(sim, 4) == 0) {
+		(void)blx_host_drain(by, node, 0, 0, NULL);
+	} else {
+		(void)blx_service_migrate(by, "acme", node, NULL, NULL, NULL);
+	}
+	blx_sim_sleep(sim, 500);
+	(void)blx_host_undrain(by, node, 0, NULL);
+	host->refuses = host->fails = false;
+}
+
+static void check(blx_sim *sim, blx_client *by, void *data)
+{
+	for (int i = 0; i < 600 && active() == 0; i++) {
+		blx_sim_sleep(sim, 100);
+	}
+	if (fault != NULL || active() == 0) {
+		blx_sim_fail(sim, fault != NULL ? fault : "the workload runs nowhere");
+	}
+}
+
+Test(workload, is_never_active_twice_under_faults)
+{
+	blx_sim_opts opts = {.size = sizeof opts,
+		.actors = 1,
+		.fault_ms = 3000,
+		.setup = setup,
+		.act = act,
+		.check = check};
+	blx_sim *sim = NULL;
+
+	OK(blx_sim_create(&opts, &sim, &error));
+	OK(blx_sim_search(sim, 1, 6, &error));
+	blx_sim_free(sim);
+	cr_assert_gt(owners, 12);
+}
