@@ -29,7 +29,7 @@ main_pid() { host_in 1 systemctl show -p MainPID --value web.service; }
 before=$(main_pid)
 
 echo "-- the members tell their modules"
-until_true 30 eval "host_on 1 metrics --member n3 | grep 'member_info.*modules=\"\"'"
+until_true 30 eval "host_on 1 metrics n3 | grep 'member_info.*modules=\"\"'"
 host_on 1 cluster status -o json | jq -e '.modules == ["migration", "service"]'
 
 echo "-- n3 hands leadership over each time that it gets it"
