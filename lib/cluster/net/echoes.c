@@ -78,7 +78,8 @@ static void add_silence(const struct peer *peer, struct blx__metrics *out)
 {
 	if (peer->conn != NULL) {
 		blx__metric_value(out, BLX__LABELS("peer", peer->name),
-			(int64_t)(blx__mono_ns(peer->peers->opts.env) - peer->heard_ns));
+			(int64_t)(blx__mono_ns(peer->peers->opts.env) -
+				  blx__conn_heard_ns(peer->conn)));
 	}
 }
 
@@ -122,8 +123,8 @@ void blx__echoes_metrics(const struct blx__peers *peers, struct blx__metrics *ou
 		out, BLX__GAUGE, "peer_connected", "1 if there is a connection, by peer.");
 	add_each(peers, add_connected, out);
 	blx__metric_begin(out, BLX__GAUGE, "peer_silence_seconds",
-		"Time since the last frame on the connection, by peer. Followers are silent to "
-		"each other.");
+		"Time since bytes last arrived, by peer. Followers only ping each other, every 5 "
+		"s.");
 	add_each(peers, add_silence, out);
 	blx__metric_begin(out, BLX__HISTOGRAM, "peer_round_trip_seconds",
 		"Round trips to the loop of another member, by peer. Each scrape causes one.");

@@ -333,14 +333,33 @@ static void take_in(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 	report_input(conn, 0, len);
 }
 
+/* Tells the sender of a frame that takes long to arrive that the link works. */
+static void report_progress(struct blx__conn *conn)
+{
+	struct blx__buf none;
+
+	if (conn->heard_ns - conn->progress_ns >= BLX__CONN_PROGRESS_MS * BLX__NS_PER_MS) {
+		conn->progress_ns = conn->heard_ns;
+		blx__buf_init(&none);
+		blx__conn_send_own(conn, KIND_PONG, &none);
+	}
+}
+
 static void on_stream_read(struct blx__stream *stream, const uint8_t *bytes, size_t len, void *data)
 {
 	struct blx__conn *conn = data;
+	size_t kept = conn->in.kept.len;
 
 	(void)stream;
-	if (conn->state != CLOSING) {
-		conn->heard_ns = blx__mono_ns(conn->env);
-		take_in(conn, bytes, len);
+	if (conn->state == CLOSING) {
+		return;
+	}
+	conn->heard_ns = blx__mono_ns(conn->env);
+	take_in(conn, bytes, len);
+	if (conn->state == OPEN && kept > 0 && conn->in.kept.len == kept + len) {
+		report_progress(conn);
+	} else {
+		conn->progress_ns = conn->heard_ns;
 	}
 }
 

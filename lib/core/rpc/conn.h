@@ -12,7 +12,8 @@
  *
  * Before the connection is open, no frame may be longer than BLX__FRAME_LEN_HELLO_MAX.
  * Frames sent while a write is under way, or within one turn of the loop, leave together. An
- * open connection pings a silent peer, and closes if no answer comes.
+ * open connection pings a silent peer, and closes if no answer comes. While a long frame arrives
+ * over a slow link, the receiver sends pongs unasked, because the sender's ping waits behind it.
  */
 #ifndef BLX_RPC_CONN_H
 #define BLX_RPC_CONN_H
@@ -35,6 +36,9 @@ struct blx__conn;
 /* After this time of silence the peer gets a ping. After three times this time the
  * connection closes. */
 #define BLX__CONN_PING_MS 5000
+
+/* Interval of the pongs of a receiver that gets bytes, but no whole frame. */
+#define BLX__CONN_PROGRESS_MS 500
 
 /* How long a peer with a limited queue may read nothing while frames wait for it. */
 #define BLX__CONN_STALL_MS 15000

@@ -66,6 +66,7 @@ struct blx__conn {
 	struct blx__post free_post;
 	struct blx__timer timer; /* of the handshake, then of silence */
 	uint64_t heard_ns;
+	uint64_t progress_ns; /* when the incomplete frame began, or its last pong was sent */
 	char peer[PEER_SIZE]; /* for messages: the dialled address, or the peer's own name */
 	blx_error why;
 };

@@ -524,6 +524,30 @@ CONN_TEST(silent_one_is_asked_and_then_closed)
 	cr_assert_str_eq(talk.listens.why.message, "raw: silent for too long");
 }
 
+CONN_TEST(receiver_of_a_frame_that_trickles_tells_that_it_arrives)
+{
+	static const uint8_t payload[100];
+	struct blx__frame frame = {
+		.kind = BLX__FRAME_KIND_FIRST, .id = 1, .payload = payload, .len = sizeof payload};
+	uint8_t header[BLX__FRAME_HEADER_SIZE];
+	size_t i;
+
+	raw_dial();
+	raw_hello();
+	pipe_net_pass(&talk.net, 4 * BLX__CONN_PROGRESS_MS);
+	blx__frame_header_make(header, &frame, blx__crc32c(0, payload, sizeof payload));
+	raw_write(header, sizeof header);
+	raw_write(payload, 1);
+	cr_assert_eq(raw_count(RAW_PONG), 0, "a frame in two pieces is not slow");
+
+	for (i = 1; i < sizeof payload; i++) {
+		pipe_net_pass(&talk.net, BLX__CONN_PROGRESS_MS / 2);
+		raw_write(payload + i, 1);
+	}
+	cr_assert_eq(talk.listens.frames, 1);
+	cr_assert_eq(raw_count(RAW_PONG), sizeof payload / 2 - 1);
+}
+
 CONN_TEST(answer_to_a_ping_is_enough_to_stay)
 {
 	unsigned i;
