@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only, and the inline functions of near.h.
-inc_cli = include_directories('.', '../lib/ops/spelling', 'config',
+inc_cli = include_directories('.', '../lib/core/base/spelling', 'config',
   'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
   'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status')
 cli_core = files('frame/exit.c', 'frame/journal.c', 'frame/opt.c', 'frame/utc.c',

@@ -2,7 +2,7 @@
 #include "ops/apply/desired.h"
 
 #include "ops/base/json_text.h"
-#include "ops/spelling/near.h"
+#include "core/base/spelling/near.h"
 
 #include <blixard/blixard.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the table entry that an unknown word probably means: the only nearest entry with one or
  * two typing errors. Pure, and all inline, so that the command uses it too. */
-#ifndef BLX_OPS_SPELLING_NEAR_H
-#define BLX_OPS_SPELLING_NEAR_H
+#ifndef BLX_BASE_SPELLING_NEAR_H
+#define BLX_BASE_SPELLING_NEAR_H
 
 #include <stdbool.h>
 #include <stddef.h>
