@@ -13,6 +13,7 @@ public_headers = files(
   'blixard/lease.h',
   'blixard/library.h',
   'blixard/node.h',
+  'blixard/parse.h',
   'blixard/placement.h',
   'blixard/record.h',
   'blixard/region.h',

@@ -100,7 +100,8 @@ client_library = {
     lib_record, lib_store, lib_base],
   'dependencies': [dep_uv, dep_jansson, dep_openssl, dep_threads],
   'link_args': stay_loaded +
-    ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-client.sym'],
+    ['-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-client.sym'] +
+    ['-Wl,--undefined=blx_parse_field'], # no other file of the library calls it
   'link_depends': files('libblixard-client.sym'),
   'soversion': soversion,
   'version': library_version}

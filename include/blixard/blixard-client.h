@@ -19,6 +19,7 @@
 #include <blixard/error.h>
 #include <blixard/lease.h>
 #include <blixard/library.h>
+#include <blixard/parse.h>
 #include <blixard/placement.h>
 #include <blixard/record.h>
 #include <blixard/region.h>

@@ -3,6 +3,7 @@
 #include "client/api/read.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
@@ -10,6 +11,7 @@
 #include "store/record/setting_row.h"
 #include "store/record/zone.h"
 
+#include <blixard/parse.h>
 #include <blixard/setting.h>
 #include <blixard/store.h>
 #include <stdio.h>
@@ -162,6 +164,8 @@ int blx_config_set(blx_client *client, const char *name, const char *value, uint
 	BLX__ENTER(error);
 
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	BLX__CLEANUP_FREE char *stored = NULL;
+	blx_error fault = BLX_ERROR_INIT;
 	char path[BLX__PATH_TEXT_SIZE];
 	int known = 0;
 
@@ -175,9 +179,13 @@ int blx_config_set(blx_client *client, const char *name, const char *value, uint
 			"config: \"%.80s\" is not a setting of the cluster",
 			name != NULL ? name : "(null)");
 	}
+	if (value != NULL && blx_parse_setting(name, value, &stored, NULL, &fault) != 0) {
+		return blx__error_set_write(error, fault.code, BLX_OUTCOME_NOT_APPLIED,
+			"config: %s %s", name, fault.message);
+	}
 	(void)snprintf(path, sizeof path, DIRECTORY "/%s", name);
 	opts.timeout_ms = timeout_ms;
-	return value != NULL
-		       ? blx_put(client, path, value, strlen(value), &opts, ret_revision, error)
+	return stored != NULL
+		       ? blx_put(client, path, stored, strlen(stored), &opts, ret_revision, error)
 		       : blx_delete(client, path, &opts, ret_revision, error);
 }

@@ -4,7 +4,8 @@ lib_base = static_library('blx-base',
     'assert.c', 'base64.c', 'buf.c', 'c_locale.c', 'cluster_id.c', 'codec.c', 'crc32c.c',
     'error.c', 'ext.c', 'format.c', 'fresh.c', 'hash.c', 'heap.c', 'library.c', 'log.c',
     'log_event.c', 'mem.c', 'metric.c', 'opts.c', 'pin.c', 'pool.c', 'redact.c', 'rng.c',
-    'rwlock.c', 'shorten.c', 'subject.c', 'table.c'),
+    'rwlock.c', 'shorten.c', 'subject.c', 'table.c',
+    'quantity.c', 'typed.c'),
   # Or <time.h> is the one here.
   implicit_include_directories: false,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

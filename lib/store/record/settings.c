@@ -270,7 +270,7 @@ bool blx__setting_key_is(const uint8_t *key, size_t key_len)
 	return blx__setting_of_key(key, key_len) >= 0;
 }
 
-static const char *family_of(const char *name, size_t len)
+const char *blx__setting_family(const char *name, size_t len)
 {
 	size_t i;
 
@@ -313,14 +313,14 @@ int blx__setting_put_check(const struct blx__txn_line *put, blx_error *error)
 	if (len == strlen(BLX__EXEMPT_NAME) && memcmp(name, BLX__EXEMPT_NAME, len) == 0) {
 		return blx__exempt_check(put->value, put->value_len, error);
 	}
-	if (setting < 0 && family_of(name, len) != NULL) {
+	if (setting < 0 && blx__setting_family(name, len) != NULL) {
 		char path[BLX__PATH_TEXT_SIZE];
 
 		(void)blx__path_format(put->key, put->key_len, path);
 		return blx__error_set(error, BLX_EINVAL,
 			"%.80s: there is no such setting, and names with \"%s\" are reserved; "
 			"see \"blixard config ls\"",
-			path, family_of(name, len));
+			path, blx__setting_family(name, len));
 	}
 	if (setting < 0 || blx__setting_parse((enum blx__setting)setting, put->value,
 				   put->value_len, &value)) {

@@ -47,6 +47,9 @@ enum blx__setting {
 /* Returns the name, such as "health.degraded_after"; NULL: no such setting. */
 const char *blx__setting_name(int setting);
 
+/* Returns the reserved prefix of the name, such as "quota."; NULL: it has none. */
+const char *blx__setting_family(const char *name, size_t len);
+
 /* Maximum length of a host lease. */
 #define BLX__SETTING_LEASE_MAX_MS 60000
 

@@ -123,6 +123,9 @@ TEXTS_OF = {
     ("blx_record_set_json", "json"): r"\"Running\"",
     ("blx_service_set", "changes"): r"{\"cpu\":1}", ("blx_service_release", "manager"): "system",
     ("blx_txn_define", "definition"): "{}", ("blx_definition_defaults", "field"): "constraints",
+    ("blx_parse_quantity", "text"): "1", ("blx_parse_bool", "text"): "1",
+    ("blx_parse_field", "text"): "Running",
+    ("blx_parse_setting", "name"): "drain.parallel", ("blx_parse_setting", "text"): "2",
     ("blx_record_cas", "expect"): r"{\"state\":\"Unknown\"}",
 }
 CALLBACKS = {

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* blx_parse_field(): reads a typed value by the table of its record. Pure. */
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+#include "store/record/fields.h"
+#include "store/record/lists.h"
+
+#include <blixard/parse.h>
+#include <inttypes.h>
+
+/* A name has one unit in all records. */
+static int quantity_of(const struct blx__field *field)
+{
+	static const struct {
+		const char *name;
+		int kind;
+	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
+		{"bandwidth", BLX_QUANTITY_BYTES}, {"stop_timeout", BLX_QUANTITY_MS},
+		{"stop_agreed", BLX_QUANTITY_MS}, {"fenced_stop", BLX_QUANTITY_MS},
+		{"lease", BLX_QUANTITY_MS}, {"timeout", BLX_QUANTITY_MS},
+		{"downtime", BLX_QUANTITY_MS}, {"copy_timeout", BLX_QUANTITY_MS}};
+
+	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+		if (strcmp(units[i].name, field->name) == 0) {
+			return units[i].kind;
+		}
+	}
+	return BLX_QUANTITY_COUNT;
+}
+
+static int parse_integer(const struct blx__field *field, const char *text, json_t **ret_value,
+	char *ret_warning, blx_error *error)
+{
+	struct blx__span span = blx__span_of(text);
+	bool is_negative = field->min < 0 && blx__span_begins(span, '-');
+	uint64_t number;
+	int rv = blx_parse_quantity(is_negative ? span.at + 1 : text, quantity_of(field),
+		field->min > 0 ? (uint64_t)field->min : 0,
+		(uint64_t)(is_negative ? -field->min : field->max), &number, ret_warning, error);
+
+	if (rv != 0 && field->min < 0) {
+		return blx__typed_refuse(error, span,
+			"must be a number from %" PRId64 " to %" PRId64, field->min, field->max);
+	}
+	if (rv == 0) {
+		*ret_value = json_integer(is_negative ? -(json_int_t)number : (json_int_t)number);
+	}
+	return rv;
+}
+
+static int parse_enum(
+	const struct blx__field *field, const char *text, json_t **ret_value, blx_error *error)
+{
+	/* The record has the names of all states here, and members act only on these. */
+	static const char *const wanted[] = {"Running", "Stopped", "Unknown", NULL};
+	const char *const *names = strcmp(field->name, "wanted") == 0 ? wanted : field->names;
+	size_t index;
+	int rv;
+
+	names += names[0][0] == '\0'; /* the default of a required field */
+	rv = blx_parse_name(text, names, &index, error);
+	if (rv == 0) {
+		*ret_value = json_string(names[index]);
+	}
+	return rv;
+}
+
+static int parse_bool(const char *text, json_t **ret_value, blx_error *error)
+{
+	int value;
+	int rv = blx_parse_bool(text, &value, error);
+
+	if (rv == 0) {
+		*ret_value = json_boolean(value);
+	}
+	return rv;
+}
+
+/* Windows writes 02-00-5E-10-00-01. */
+static int parse_mac(struct blx__span text, json_t **ret_value, blx_error *error)
+{
+	char mac[sizeof "02:00:5e:10:00:01"];
+
+	if (text.len != sizeof mac - 1) {
+		return blx__string_parse(text, ret_value, error);
+	}
+	for (size_t i = 0; i < text.len; i++) {
+		char c = text.at[i];
+
+		mac[i] = (char)(c == '-' ? ':' : c >= 'A' && c <= 'F' ? c - 'A' + 'a' : c);
+	}
+	return blx__string_parse((struct blx__span){mac, text.len}, ret_value, error);
+}
+
+static int parse_json(struct blx__span text, const char *form, json_t **ret_value, blx_error *error)
+{
+	bool nomem = false;
+
+	*ret_value = blx__json_parse(text.at, text.len, JSON_REJECT_DUPLICATES, &nomem);
+	return *ret_value != NULL || nomem ? 0 : blx__typed_refuse(error, text, "must be %s", form);
+}
+
+/* Leaves *ret_value NULL if out of memory. */
+static int parse_value(const struct blx__field *field, const char *text, json_t **ret_value,
+	char *ret_warning, blx_error *error)
+{
+	struct blx__span span = blx__span_of(text);
+
+	switch (field->type) {
+	case BLX__FIELD_INTEGER:
+		return parse_integer(field, text, ret_value, ret_warning, error);
+	case BLX__FIELD_ENUM:
+		return parse_enum(field, text, ret_value, error);
+	case BLX__FIELD_BOOL:
+		return parse_bool(text, ret_value, error);
+	case BLX__FIELD_TEXTS:
+		return strcmp(field->name, "command") == 0
+			       ? parse_json(span, "a JSON list, such as [\"/bin/sleep\", \"60\"]",
+					 ret_value, error)
+			       : blx__list_parse(span, ret_value, error);
+	case BLX__FIELD_MAP:
+		return blx__span_begins(span, '{')
+			       ? parse_json(span, "a JSON object", ret_value, error)
+			       : blx__labels_parse(span, ret_value, error);
+	case BLX__FIELD_OBJECTS:
+		return parse_json(span, "a JSON list of objects", ret_value, error);
+	default:
+		return field->rule == &blx__rule_mac ? parse_mac(span, ret_value, error)
+						     : blx__string_parse(span, ret_value, error);
+	}
+}
+
+static int refuse_field(const struct blx__record *record, const char *name, blx_error *error)
+{
+	struct blx__span span = {name, strlen(name)};
+	struct blx__guess guess;
+
+	blx__guess_begin(&guess, span);
+	for (size_t i = 0; i < record->count; i++) {
+		(void)blx__guess_try(&guess, record->fields[i].name);
+	}
+	if (guess.name != NULL) {
+		return blx__typed_refuse(error, span, "%s has no such field; did you mean %s?",
+			record->what, guess.name);
+	}
+	return blx__error_set(error, BLX_ENOENT, "\"%.*s\": %s has no such field",
+		blx__span_shown(span), name, record->what);
+}
+
+/* Returns the record of the items if name is "LIST.FIELD", and moves *name to FIELD. */
+static const struct blx__record *record_of_name(const struct blx__record *record, const char **name)
+{
+	for (size_t i = 0; i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+		size_t len = strlen(field->name);
+
+		if (field->of != NULL && strncmp(*name, field->name, len) == 0 &&
+			(*name)[len] == '.') {
+			*name += len + 1;
+			return field->of;
+		}
+	}
+	return record;
+}
+
+int blx_parse_field(int kind, const char *field, const char *text, char **ret_json,
+	char ret_warning[BLX_ERROR_MESSAGE_SIZE], blx_error *error)
+{
+	BLX__ENTER(error);
+
+	const struct blx__record *record = blx__record_of(kind);
+	const struct blx__field *found;
+	json_t *value = NULL;
+	int rv;
+
+	if (ret_warning != NULL) {
+		ret_warning[0] = '\0';
+	}
+	if (record == NULL || field == NULL || text == NULL || ret_json == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"parse: needs a kind of record, a field, a text and ret_json");
+	}
+	record = record_of_name(record, &field);
+	found = blx__field_find(record, field);
+	rv = found != NULL ? parse_value(found, text, &value, ret_warning, error)
+			   : refuse_field(record, field, error);
+	return blx__parsed_json(rv, value, ret_json, error);
+}
