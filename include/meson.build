@@ -23,6 +23,7 @@ public_headers = files(
   'blixard/shard.h',
   'blixard/sql.h',
   'blixard/store.h',
+  'blixard/text.h',
   'blixard/trigger.h',
   'blixard/txn.h',
   'blixard/unit.h',

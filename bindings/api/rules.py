@@ -15,7 +15,7 @@ THREADS_OF_HANDLE = {
         blx_txn blx_txn_result blx_watch
     """.split(), "one"),
     **dict.fromkeys(("blx_blackbox", "blx_doctor_agent", "blx_http", "blx_report"), "any"),
-    **dict.fromkeys(("blx_dashboard", "blx_timeline"), "one"),
+    **dict.fromkeys(("blx_dashboard", "blx_reader", "blx_timeline"), "one"),
 }
 
 # Functions with another rule than their handles.
@@ -52,6 +52,8 @@ RESULT_OWNERSHIP = {
 PARAMS = {
     ("blx_channel_read", "buffer"): {"direction": "out", "ownership": "caller", "length": "size"},
     ("blx_watch_position", "ret_text"): {"length": "size"},
+    ("blx_text_escape", "ret_text"): {"length": "size"},
+    ("blx_reader_all", "ret_data"): {"length": "ret_len"},
     ("blx_call", "ret_answer"): {"length": "ret_len"},
     ("blx_place_model_update", "model"): {"direction": "inout"},
     ("blx_reserve_with", "model"): {"direction": "inout"},

@@ -162,3 +162,56 @@ int commit_text(blx_client *client, const char *text, blx_error *error)
 	blx_txnfile_free(file);
 	return rv;
 }
+
+/* Prints the "key = value" lines of a file. */
+int print_pairs(const char *path, blx_error *error)
+{
+	blx_reader *reader = NULL;
+	const char *line;
+	int rv = blx_reader_load(path, 1 << 20, &reader, error);
+
+	while (rv == 0 && (rv = blx_reader_line(reader, &line, NULL, error)) == 0 && line != NULL) {
+		const char *value = NULL;
+		const char *key = NULL;
+
+		rv = blx_reader_word(reader, BLX_TEXT_KEY, &key, NULL, error);
+		if (rv == 0 && key != NULL) {
+			rv = blx_reader_word(reader, BLX_TEXT_VALUE, &value, NULL, error);
+		}
+		if (value != NULL) {
+			printf("%s is %s\n", key, value);
+		}
+	}
+	blx_reader_free(reader);
+	return rv;
+}
+
+/* Prints text of any encoding as UTF-8. */
+int print_decoded(const void *bytes, size_t len, blx_error *error)
+{
+	blx_reader *reader = NULL;
+	const char *data;
+	int rv = blx_reader_create(bytes, len, "message", &reader, error);
+
+	if (rv == 0 && (rv = blx_reader_all(reader, &data, &len, error)) == 0) {
+		printf("%s", data);
+	}
+	blx_reader_free(reader);
+	return rv;
+}
+
+/* Counts the lines of a pipe. */
+int count_lines(int fd, blx_error *error)
+{
+	blx_reader *reader = NULL;
+	const char *line = "";
+	size_t number = 0;
+	int rv = blx_reader_open(fd, "pipe", 4096, &reader, error);
+
+	while (rv == 0 && line != NULL) {
+		rv = blx_reader_line(reader, &line, &number, error);
+	}
+	printf("%zu lines\n", number);
+	blx_reader_free(reader);
+	return rv;
+}

@@ -28,6 +28,7 @@
 #include <blixard/shard.h>
 #include <blixard/sql.h>
 #include <blixard/store.h>
+#include <blixard/text.h>
 #include <blixard/trigger.h>
 #include <blixard/txn.h>
 #include <blixard/view.h>

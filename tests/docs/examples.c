@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static blx_error error = BLX_ERROR_INIT;
 static atomic_long allocations;
@@ -224,6 +225,28 @@ static void run_doctor(blx_client *client)
 	blx_http_free(http);
 }
 
+static void run_text(void)
+{
+	static const char pairs[] = "zone = eu/a # rack 4\r\n";
+	char path[64];
+	int fds[2];
+
+	RUN(print_decoded, "\xff\xfeo\0k\0\r\0", 8);
+	for (int i = 0; i < 2; i++) {
+		if (pipe(fds) != 0 || write(fds[1], pairs, strlen(pairs)) < 0) {
+			exit(1);
+		}
+		(void)close(fds[1]);
+		(void)snprintf(path, sizeof path, "/proc/self/fd/%d", fds[0]);
+		if (i == 0) {
+			RUN(print_pairs, path);
+		} else {
+			RUN(count_lines, fds[0]);
+		}
+		(void)close(fds[0]);
+	}
+}
+
 static void run_files(blx_client *client, const char *dir)
 {
 	blx_runner_opts opts = {.size = sizeof opts, .dir = dir, .kernel = "/dev/null"};
@@ -234,6 +257,7 @@ static void run_files(blx_client *client, const char *dir)
 	FILE *to = open_memstream(&text, &len);
 
 	RUN(apply_file, client, "{\"settings\": {\"note\": \"x\"}}");
+	run_text();
 	RUN(commit_text, client, "if-exists /moved\nrm /moved\nelse\nput /moved/a 1\n");
 	RUN(export_values, client, "/moved", to);
 	(void)fclose(to);

@@ -20,7 +20,8 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
            "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}
 # libblixard-ops has its own copy of these.
 STATELESS = {f"core/base/{name}.h" for name in (
-    "base64", "c_locale", "error", "list", "opts", "redact", "shorten", "time")}
+    "base64", "c_locale", "error", "list", "opts", "redact", "shorten", "spelling/near",
+    "time")}
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
 PURE_LIBC = {"arpa/inet.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "pthread.h", "stdarg.h",
              "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h",

@@ -5,6 +5,7 @@
 #include "core/os/small_file.h"
 #include "core/os/tls/crypto.h"
 
+#include <blixard/text.h>
 #include <string.h>
 
 int blx__private_write(const struct blx__files *files, const char *dir, const char *name,
@@ -29,18 +30,43 @@ int blx__private_write(const struct blx__files *files, const char *dir, const ch
 	return files->ops->sync_dir(files, dir, error);
 }
 
+/* Replaces len bytes by their text. Bundles and credentials pass through editors and mail. */
+static int text_decode(const char *path, char *bytes, size_t len, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	blx_reader *text = NULL;
+	const char *data = "";
+	size_t data_len = 0;
+	int rv = blx_reader_create(bytes, len, path, &text, &why);
+
+	rv = rv != 0 ? rv : blx_reader_all(text, &data, &data_len, &why);
+	blx__wipe(bytes, len);
+	memcpy(bytes, data, data_len < BLX__PRIVATE_LEN_MAX ? data_len : BLX__PRIVATE_LEN_MAX);
+	blx_reader_free(text);
+	return rv == 0 ? 0
+		       : blx__error_set(
+				 error, rv == BLX_EINVAL ? BLX_ECORRUPT : rv, "%s", why.message);
+}
+
 static int text_read(const struct blx__files *files, const char *dir, const char *name,
 	unsigned flags, char **ret_text, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
 	char *text = blx__calloc(1, BLX__PRIVATE_LEN_MAX + 1);
+	struct blx__file *file;
+	size_t len = 0;
 	int rv;
 
 	if (path == NULL || text == NULL) {
 		blx__free(text);
 		return blx__error_set(error, BLX_ENOMEM, "read %s/%s: out of memory", dir, name);
 	}
-	rv = blx__small_file_read(files, path, flags, text, BLX__PRIVATE_LEN_MAX + 1, error);
+	rv = files->ops->open(files, path, flags, &file, error);
+	if (rv == 0) {
+		rv = files->ops->read(file, text, BLX__PRIVATE_LEN_MAX, 0, &len, error);
+		files->ops->close(file);
+	}
+	rv = rv != 0 ? rv : text_decode(path, text, len, error);
 	if (rv != 0) {
 		blx__private_free(text);
 		return rv;

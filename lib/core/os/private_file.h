@@ -16,8 +16,9 @@
 int blx__private_write(const struct blx__files *files, const char *dir, const char *name,
 	const char *text, blx_error *error);
 
-/* Free the text with blx__private_free(). Errors as for opening and reading (os/files.h).
- * BLX_EPERM: every user may read the file, so its secret may be known to others. */
+/* Decodes the file as blixard/text.h does. Free the text with blx__private_free(). Errors as for
+ * opening and reading (os/files.h). BLX_EPERM: every user may read the file, so its secret may be
+ * known to others. */
 int blx__private_read(const struct blx__files *files, const char *dir, const char *name,
 	char **ret_text, blx_error *error);
 

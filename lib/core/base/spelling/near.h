@@ -26,6 +26,12 @@ static inline size_t near_least(size_t a, size_t b, size_t c)
 	return ab < c ? ab : c;
 }
 
+/* Case, and the choice of "-", "_" or ".", are no typing errors. */
+static inline int near_fold(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : (c == '_' || c == '.' ? '-' : c);
+}
+
 /* Returns the number of typing errors between two words: missing, extra or wrong letters, and
  * swapped neighbours. */
 static inline size_t near_slips(const char *a, size_t a_len, const char *b, size_t b_len)
@@ -45,8 +51,8 @@ static inline size_t near_slips(const char *a, size_t a_len, const char *b, size
 
 		now[0] = i;
 		for (k = 1; k <= b_len; k++) {
-			now[k] = near_least(
-				last[k] + 1, now[k - 1] + 1, last[k - 1] + (a[i - 1] != b[k - 1]));
+			now[k] = near_least(last[k] + 1, now[k - 1] + 1,
+				last[k - 1] + (near_fold(a[i - 1]) != near_fold(b[k - 1])));
 			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1] &&
 				before[k - 2] + 1 < now[k]) {
 				now[k] = before[k - 2] + 1;

@@ -26,6 +26,10 @@ SKIPPED = {
     "blx_region_follow": "likewise",
     "blx_node_add_driver": "before the start only; tests/testing/test_workload.c does it",
     "blx_workload_lease_ms": "needs a run; likewise",
+    **dict.fromkeys("""
+        blx_reader_all blx_reader_create blx_reader_fail blx_reader_free blx_reader_line blx_reader_open
+        blx_reader_load blx_reader_word
+    """.split(), "needs no member; tests/unit/core/base/test_text.c does it"),
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",

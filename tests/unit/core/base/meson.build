@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['base', 'base64', 'cluster_id', 'ext', 'hash', 'metric', 'pin', 'pool', 'rwlock', 'subject', 'table', 'wide']
+foreach name : ['base', 'base64', 'cluster_id', 'ext', 'hash', 'metric', 'pin', 'pool', 'rwlock', 'subject', 'table',
+  'text', 'wide']
   test('unit-base-' + name,
     executable('test-base-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
