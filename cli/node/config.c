@@ -5,19 +5,22 @@
 
 #include <blixard/blixard.h>
 #include <ctype.h>
-#include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define VARIABLE_SIZE 64
-#define ORIGIN_SIZE   320
+#define ORIGIN_SIZE   240
+#define FILE_SIZE_MAX (1U << 20)
 
 enum setting_kind {
 	SETTING_TEXT,
-	SETTING_SOCKET, /* text; "none" means no socket */
+	SETTING_SOCKET,  /* text; "none" means no socket */
+	SETTING_COMMAND, /* text for sh, which has its own quotes and comments */
 	SETTING_NUMBER,
+	SETTING_MS,
+	SETTING_BYTES,
 	SETTING_DURATION,
 	SETTING_YESNO,
 	SETTING_LEVEL
@@ -39,16 +42,16 @@ static const struct setting settings[] = {
 	{"watermark", SETTING_TEXT, AT(watermark), 0, 0},
 	{"listen", SETTING_TEXT, AT(listen), 0, 0},
 	{"zone", SETTING_TEXT, AT(zone), 0, 0},
-	{"election-timeout-ms", SETTING_NUMBER, AT(election_timeout_ms), 20, 60000},
-	{"heartbeat-ms", SETTING_NUMBER, AT(heartbeat_ms), 1, 60000},
-	{"log-bytes", SETTING_NUMBER, AT(log_bytes), 1, UINT64_MAX},
-	{"snapshot-bytes", SETTING_NUMBER, AT(snapshot_bytes), 1, UINT64_MAX},
+	{"election-timeout-ms", SETTING_MS, AT(election_timeout_ms), 20, 60000},
+	{"heartbeat-ms", SETTING_MS, AT(heartbeat_ms), 1, 60000},
+	{"log-bytes", SETTING_BYTES, AT(log_bytes), 1, UINT64_MAX},
+	{"snapshot-bytes", SETTING_BYTES, AT(snapshot_bytes), 1, UINT64_MAX},
 	{"snapshot-entries", SETTING_NUMBER, AT(snapshot_entries), 1, UINT64_MAX},
-	{"segment-bytes", SETTING_NUMBER, AT(segment_bytes), 1, UINT64_MAX},
+	{"segment-bytes", SETTING_BYTES, AT(segment_bytes), 1, UINT64_MAX},
 	{"backup-dir", SETTING_TEXT, AT(backup_dir), 0, 0},
-	{"backup-every", SETTING_DURATION, AT(backup_every_ms), 0, 0},
+	{"backup-every", SETTING_DURATION, AT(backup_every_ms), 1, UINT64_C(30) * 24 * 3600 * 1000},
 	{"backup-keep", SETTING_NUMBER, AT(backup_keep), 1, 100000},
-	{"backup-command", SETTING_TEXT, AT(backup_command), 0, 0},
+	{"backup-command", SETTING_COMMAND, AT(backup_command), 0, 0},
 	{"tls-dir", SETTING_TEXT, AT(tls_dir), 0, 0},
 	{"insecure-transport", SETTING_YESNO, AT(insecure_transport), 0, 0},
 	{"lease-reads", SETTING_YESNO, AT(lease_reads), 0, 0},
@@ -71,7 +74,7 @@ static const struct setting settings[] = {
 
 #define SETTINGS (sizeof settings / sizeof settings[0])
 
-static const char *const levels[] = {"error", "warn", "info", "debug"};
+_Static_assert(SETTINGS <= CONFIG_KEYS_MAX, "struct config has a line for each key");
 
 /* Names the source of a value in messages: "FILE:LINE: key", "BLIXARD_KEY" or "--key". */
 struct origin {
@@ -79,10 +82,9 @@ struct origin {
 	char *fault;
 };
 
-static int bad(const struct origin *origin, const char *value, const char *must)
+static int bad(const struct origin *origin, const char *cause)
 {
-	(void)snprintf(origin->fault, CONFIG_FAULT_SIZE, "%s: \"%.80s\": must be %s", origin->text,
-		value, must);
+	(void)snprintf(origin->fault, CONFIG_FAULT_SIZE, "%s: %s", origin->text, cause);
 	return -1;
 }
 
@@ -93,8 +95,7 @@ static int set_text(char **field, const char *value, const struct origin *origin
 	char *copy = strdup(value);
 
 	if (copy == NULL) {
-		(void)snprintf(origin->fault, CONFIG_FAULT_SIZE, "%s: out of memory", origin->text);
-		return -1;
+		return bad(origin, "out of memory");
 	}
 	free(*field);
 	*field = copy;
@@ -111,46 +112,60 @@ static int set_socket(char **field, const char *value, const struct origin *orig
 	return set_text(field, value, origin);
 }
 
-static int set_number(const struct setting *setting, uint64_t *field, const char *value,
+static int set_quantity(struct config *config, const struct setting *setting, const char *value,
 	const struct origin *origin)
 {
-	char must[96] = "a number, at least 1";
+	static const int kinds[] = {[SETTING_NUMBER] = BLX_QUANTITY_COUNT,
+		[SETTING_MS] = BLX_QUANTITY_MS,
+		[SETTING_BYTES] = BLX_QUANTITY_BYTES,
+		[SETTING_DURATION] = BLX_QUANTITY_DURATION};
+	void *field = (char *)config + setting->offset;
+	size_t used = strlen(config->warnings);
+	char warning[BLX_ERROR_MESSAGE_SIZE];
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t number;
 
-	if (opt_parse_number(value, setting->min, setting->max, field)) {
-		return 0;
+	if (blx_parse_quantity(value, kinds[setting->kind], setting->min, setting->max, &number,
+		    warning, &error) != 0) {
+		return bad(origin, error.message);
 	}
-	if (setting->max != UINT64_MAX) {
-		(void)snprintf(must, sizeof must, "a number from %" PRIu64 " to %" PRIu64,
-			setting->min, setting->max);
+	if (warning[0] != '\0') {
+		(void)snprintf(config->warnings + used, sizeof config->warnings - used, "%s%s: %s",
+			used > 0 ? "; " : "", origin->text, warning);
 	}
-	return bad(origin, value, must);
+	if (setting->kind == SETTING_DURATION) {
+		*(uint32_t *)field = (uint32_t)number;
+	} else {
+		*(uint64_t *)field = number;
+	}
+	return 0;
 }
 
 static int set_yesno(bool *field, const char *value, const struct origin *origin)
 {
-	static const char *const words[][3] = {{"no", "false", "0"}, {"yes", "true", "1"}};
-	size_t i;
+	blx_error error = BLX_ERROR_INIT;
+	int is_on;
 
-	for (i = 0; i < 6; i++) {
-		if (strcmp(value, words[i / 3][i % 3]) == 0) {
-			*field = i / 3 == 1;
-			return 0;
-		}
+	if (blx_parse_bool(value, &is_on, &error) != 0) {
+		return bad(origin, error.message);
 	}
-	return bad(origin, value, "yes or no");
+	*field = is_on != 0;
+	return 0;
 }
 
 static int set_level(int *field, const char *value, const struct origin *origin)
 {
-	int i;
+	static const char *const levels[] = {"error", "warn", "info", "debug", NULL};
+	static const char *const of_syslog[] = {"err", "warning", NULL};
+	blx_error error = BLX_ERROR_INIT;
+	size_t level;
 
-	for (i = 0; i <= BLX_LOG_DEBUG; i++) {
-		if (strcmp(value, levels[i]) == 0) {
-			*field = i;
-			return 0;
-		}
+	if (blx_parse_name(value, levels, &level, &error) != 0 &&
+		blx_parse_name(value, of_syslog, &level, NULL) != 0) {
+		return bad(origin, error.message);
 	}
-	return bad(origin, value, "error, warn, info or debug");
+	*field = (int)level;
+	return 0;
 }
 
 static int set(struct config *config, const struct setting *setting, const char *value,
@@ -158,120 +173,197 @@ static int set(struct config *config, const struct setting *setting, const char 
 {
 	void *field = (char *)config + setting->offset;
 
+	config->lines[setting - settings] = 0;
 	switch (setting->kind) {
 	case SETTING_TEXT:
+	case SETTING_COMMAND:
 		return value[0] != '\0' ? set_text(field, value, origin)
-					: bad(origin, value, "not empty");
+					: bad(origin, "must not be empty");
 	case SETTING_SOCKET:
 		return set_socket(field, value, origin);
-	case SETTING_NUMBER:
-		return set_number(setting, field, value, origin);
-	case SETTING_DURATION:
-		return opt_parse_duration(value, field)
-			       ? 0
-			       : bad(origin, value, "a time of up to a day, such as 30m");
 	case SETTING_YESNO:
 		return set_yesno(field, value, origin);
-	default:
+	case SETTING_LEVEL:
 		return set_level(field, value, origin);
+	default:
+		return set_quantity(config, setting, value, origin);
 	}
 }
 
 /* ---- the file ---------------------------------------------------------------------- */
 
-static char *trim(char *text)
+/* Returns a copy of all that follows the "=", without the blanks around it. */
+static char *literal_of(const char *line)
 {
+	const char *begin = strchr(line, '=') + 1;
 	size_t len;
 
-	while (isspace((unsigned char)*text)) {
-		text++;
+	begin += strspn(begin, " \t");
+	for (len = strlen(begin); len > 0 && isspace((unsigned char)begin[len - 1]); len--) {
 	}
-	len = strlen(text);
-	while (len > 0 && isspace((unsigned char)text[len - 1])) {
-		text[--len] = '\0';
-	}
-	return text;
+	return strndup(begin, len);
 }
 
-/* The file being read, and the settings that it has set so far. */
-struct reading {
-	struct config *config;
-	const char *path;
-	unsigned line;
-	bool seen[SETTINGS];
-	char *fault;
-};
-
-static int bad_line(const struct reading *reading, const char *what, const char *text)
+/* Returns whether the quotes or the "#" of a value belong to a file's name: the file exists, or a
+ * directory with the "#" does. A socket proves nothing, because the member has made it. */
+static bool names_file(char *literal)
 {
-	(void)snprintf(reading->fault, CONFIG_FAULT_SIZE, "%.200s:%u: %s \"%.80s\"", reading->path,
-		reading->line, what, text);
-	return -1;
+	const char *hash = strstr(literal, " #");
+	char *slash = strrchr(literal, '/');
+	struct stat info;
+	bool exists;
+
+	if (stat(literal, &info) == 0 && !S_ISSOCK(info.st_mode)) {
+		return true;
+	}
+	if (hash == NULL || slash == NULL || slash < hash) {
+		return false;
+	}
+	*slash = '\0';
+	exists = stat(literal, &info) == 0;
+	*slash = '/';
+	return exists;
 }
 
-static int take_line(struct reading *reading, char *line)
+/* sh gets a command as it stands, unless quotes around all of it would make it one program that
+ * does not exist. value is NULL if the reader has refused it. */
+static bool is_literal_command(const char *literal, const char *value)
 {
-	struct origin origin = {.fault = reading->fault};
-	char *key = trim(line);
-	char *equals = strchr(key, '=');
-	size_t i;
+	struct stat info;
 
-	if (key[0] == '\0' || key[0] == '#') {
-		return 0;
-	}
-	if (equals == NULL) {
-		return bad_line(reading, "expected \"key = value\", not", key);
-	}
-	*equals = '\0';
-	key = trim(key);
-	for (i = 0; i < SETTINGS && strcmp(settings[i].name, key) != 0; i++) {
-	}
-	if (i == SETTINGS) {
-		return bad_line(reading, "unknown key", key);
-	}
-	if (reading->seen[i]) {
-		return bad_line(reading, "duplicate key", key);
-	}
-	reading->seen[i] = true;
-	(void)snprintf(origin.text, sizeof origin.text, "%.200s:%u: %s", reading->path,
-		reading->line, key);
-	return set(reading->config, &settings[i], trim(equals + 1), &origin);
+	return value == NULL || strncmp(literal, value, strlen(value)) == 0 ||
+	       strchr(value, ' ') == NULL || value[0] == '$' || stat(value, &info) == 0;
 }
 
-static int read_lines(struct reading *reading, FILE *file)
+static int take_value(struct config *config, const struct setting *setting, blx_reader *reader,
+	const char *line, const struct origin *origin)
 {
-	char *line = NULL;
-	size_t size = 0;
-	ssize_t len;
-	int rv = 0;
+	blx_error error = BLX_ERROR_INIT;
+	const char *value = NULL;
+	char *literal = literal_of(line);
+	int rv = blx_reader_word(reader, BLX_TEXT_VALUE, &value, NULL, &error);
 
-	while (rv == 0 && (len = getline(&line, &size, file)) >= 0) {
-		reading->line++;
-		rv = strlen(line) == (size_t)len ? take_line(reading, line)
-						 : bad_line(reading, "a NUL byte after", line);
+	if (literal == NULL) {
+		return bad(origin, "out of memory");
 	}
-	free(line);
-	if (rv == 0 && ferror(file)) {
-		(void)snprintf(reading->fault, CONFIG_FAULT_SIZE, "read %.200s: %s", reading->path,
-			strerror(errno));
-		return -1;
+	if (setting->kind == SETTING_COMMAND
+			? is_literal_command(literal, value)
+			: setting->kind < SETTING_COMMAND && names_file(literal)) {
+		rv = set(config, setting, literal, origin);
+	} else if (rv == 0) {
+		rv = set(config, setting, value != NULL ? value : "", origin);
+	} else {
+		(void)snprintf(origin->fault, CONFIG_FAULT_SIZE, "%s", error.message);
 	}
+	free(literal);
 	return rv;
+}
+
+/* Finds the key of the line. *ret_setting is NULL if the line has only a comment. */
+static int take_key(const struct config *config, blx_reader *reader,
+	const struct setting **ret_setting, blx_error *error)
+{
+	const char *names[SETTINGS + 1] = {NULL};
+	const char *key;
+	size_t i;
+	int rv = blx_reader_word(reader, BLX_TEXT_KEY, &key, NULL, error);
+
+	*ret_setting = NULL;
+	if (rv != 0 || key == NULL) {
+		return rv;
+	}
+	for (i = 0; i < SETTINGS; i++) {
+		names[i] = settings[i].name;
+	}
+	if (blx_parse_name(key, names, &i, NULL) != 0) {
+		return blx_reader_fail(reader, 0, "unknown key", key, names, error);
+	}
+	if (config->lines[i] != 0) {
+		return blx_reader_fail(reader, 0, "duplicate key", key, NULL, error);
+	}
+	*ret_setting = &settings[i];
+	return 0;
 }
 
 static int apply_file(struct config *config, const char *path, char *fault)
 {
-	struct reading reading = {.config = config, .path = path, .fault = fault};
-	FILE *file = fopen(path, "re");
-	int rv;
+	struct origin origin = {.fault = fault};
+	blx_error error = BLX_ERROR_INIT;
+	blx_reader *reader = NULL;
+	const char *line;
+	size_t number;
+	int rv = blx_reader_load(path, FILE_SIZE_MAX, &reader, &error);
 
-	if (file == NULL) {
-		(void)snprintf(fault, CONFIG_FAULT_SIZE, "open %.200s: %s", path, strerror(errno));
-		return -1;
+	(void)snprintf(config->path, sizeof config->path, "%s", path);
+	while (rv == 0 && (rv = blx_reader_line(reader, &line, &number, &error)) == 0 &&
+		line != NULL) {
+		const struct setting *setting;
+
+		rv = take_key(config, reader, &setting, &error);
+		if (setting != NULL) {
+			(void)snprintf(origin.text, sizeof origin.text, "%s:%zu: %s", config->path,
+				number, setting->name);
+			rv = take_value(config, setting, reader, line, &origin);
+			config->lines[setting - settings] = (uint32_t)number;
+		}
 	}
-	rv = read_lines(&reading, file);
-	(void)fclose(file);
-	return rv;
+	if (error.code != 0) {
+		(void)snprintf(fault, CONFIG_FAULT_SIZE, "%s", error.message);
+	}
+	blx_reader_free(reader);
+	return rv == 0 ? 0 : -1;
+}
+
+/* Returns the length of part if it stands in cause as a word, and 0 otherwise. */
+static size_t mention_len(const char *cause, const char *part)
+{
+	size_t len = strlen(part);
+
+	for (const char *at = cause; len > 0 && (at = strstr(at, part)) != NULL; at++) {
+		if ((at == cause || strchr(" \"", at[-1]) != NULL) &&
+			strchr(" \":;,/", at[len]) != NULL) {
+			return len;
+		}
+	}
+	return 0;
+}
+
+/* A cause names a setting by its value, its key, or its field in the library's options. */
+static size_t blame_of(
+	const struct config *config, const struct setting *setting, const char *cause)
+{
+	const char *value = setting->kind <= SETTING_COMMAND
+				    ? *(char *const *)((const char *)config + setting->offset)
+				    : NULL;
+	size_t by_value = value != NULL ? mention_len(cause, value) : 0;
+	char field[VARIABLE_SIZE];
+
+	(void)snprintf(field, sizeof field, "%s", setting->name);
+	for (char *dash = field; (dash = strchr(dash, '-')) != NULL;) {
+		*dash = '_';
+	}
+	return by_value > 0 ? 1 + by_value
+			    : mention_len(cause, setting->name) + mention_len(cause, field) > 0;
+}
+
+const char *config_blame(
+	const struct config *config, const char *cause, char ret_text[CONFIG_FAULT_SIZE])
+{
+	size_t most = 0;
+
+	ret_text[0] = '\0';
+	for (size_t i = 0; i < SETTINGS; i++) {
+		size_t blame = blame_of(config, &settings[i], cause);
+
+		/* A value from elsewhere that fits better clears the file. */
+		if (blame > most && (blame > 1 || config->lines[i] != 0)) {
+			most = blame;
+			(void)snprintf(ret_text, config->lines[i] != 0 ? CONFIG_FAULT_SIZE : 1,
+				"%s:%u: %s: ", config->path, (unsigned)config->lines[i],
+				settings[i].name);
+		}
+	}
+	return ret_text;
 }
 
 /* ---- the environment and the options --------------------------------------------------
@@ -390,7 +482,7 @@ void config_finish(struct config *config)
 	size_t i;
 
 	for (i = 0; i < SETTINGS; i++) {
-		if (settings[i].kind == SETTING_TEXT || settings[i].kind == SETTING_SOCKET) {
+		if (settings[i].kind <= SETTING_COMMAND) {
 			free(*(char **)((char *)config + settings[i].offset));
 		}
 	}

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #define CONFIG_FAULT_SIZE 512
+#define CONFIG_KEYS_MAX   48
 
 struct config {
 	char *data_dir;  /* the text fields are owned; NULL: not set */
@@ -46,6 +47,10 @@ struct config {
 	char *logs_socket;
 	char *agentd;  /* "none": do not use it */
 	int log_level; /* enum blx_log_level */
+
+	char warnings[CONFIG_FAULT_SIZE]; /* about values that are valid but implausible */
+	char path[192];                   /* of the file, for messages */
+	uint32_t lines[CONFIG_KEYS_MAX];  /* of the keys whose values come from the file */
 };
 
 /* Returns 0, or -1 with a fault. After -1 there is nothing to finish. */
@@ -55,6 +60,10 @@ int config_load(
  * describe the host's own member, and logs only warnings by default. */
 int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
 	struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
+/* For a value that fails later: returns "FILE:LINE: key: " if the cause mentions a value or key of
+ * the file, and the empty string otherwise. It is for wording only. */
+const char *config_blame(
+	const struct config *config, const char *cause, char ret_text[CONFIG_FAULT_SIZE]);
 /* Returns the limit of the log: log-bytes, else twice snapshot-bytes. */
 uint64_t config_log_bytes(const struct config *config);
 void config_finish(struct config *config);

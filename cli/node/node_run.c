@@ -165,6 +165,16 @@ static void hand_over(struct run *run)
 	}
 }
 
+/* Logs a failure of the start, with the line of the file that has caused it. */
+static int fail_start(const struct run *run, const char *step, const blx_error *error)
+{
+	char origin[CONFIG_FAULT_SIZE];
+
+	journal(BLX_LOG_ERROR, "%s%s%s: %s", config_blame(&run->config, error->message, origin),
+		step, blx_strerror(error->code), error->message);
+	return exit_code_of(error->code, error->outcome);
+}
+
 static int schedule_backups(const struct run *run)
 {
 	blx_backup_opts opts = BLX_BACKUP_OPTS_INIT;
@@ -177,8 +187,7 @@ static int schedule_backups(const struct run *run)
 	if (opts.dir == NULL || blx_node_schedule_backups(run->node, &opts, &error) == 0) {
 		return EXIT_OK;
 	}
-	journal(BLX_LOG_ERROR, "backup-dir: %s: %s", blx_strerror(error.code), error.message);
-	return exit_code_of(error.code, error.outcome);
+	return fail_start(run, "backup-dir: ", &error);
 }
 
 static int start_and_look_after(struct run *run)
@@ -187,8 +196,7 @@ static int start_and_look_after(struct run *run)
 	int rv;
 
 	if (blx_node_start(run->node, &error) != 0) {
-		journal(BLX_LOG_ERROR, "start: %s: %s", blx_strerror(error.code), error.message);
-		return exit_code_of(error.code, error.outcome);
+		return fail_start(run, "start: ", &error);
 	}
 	watchdog_init(&run->watchdog, blx_node_client(run->node), run->wake_fd);
 	rv = schedule_backups(run);
@@ -237,6 +245,7 @@ static int open_node(struct run *run)
 	const struct config *config = &run->config;
 	blx_node_opts opts = BLX_NODE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
+	char step[CONFIG_FAULT_SIZE] = "";
 
 	opts.data_dir = config->data_dir;
 	opts.socket_path = config->socket;
@@ -268,13 +277,10 @@ static int open_node(struct run *run)
 	if (blx_node_create(&opts, &run->node, &error) == 0) {
 		return EXIT_OK;
 	}
-	if (out_says(error.message, config->data_dir)) {
-		journal(BLX_LOG_ERROR, "%s: %s", blx_strerror(error.code), error.message);
-	} else {
-		journal(BLX_LOG_ERROR, "open %s: %s: %s", config->data_dir,
-			blx_strerror(error.code), error.message);
+	if (!out_says(error.message, config->data_dir)) {
+		(void)snprintf(step, sizeof step, "open %s: ", config->data_dir);
 	}
-	return exit_code_of(error.code, error.outcome);
+	return fail_start(run, step, &error);
 }
 
 /* HTTP begins first, so that a wrong option ends the command before the member takes part. */
@@ -290,7 +296,10 @@ static int serve(struct run *run)
 
 	if (opts.address != NULL &&
 		blx_http_start(blx_node_client(run->node), &opts, &http, &error) != 0) {
-		journal(BLX_LOG_ERROR, "%s", error.message);
+		char origin[CONFIG_FAULT_SIZE];
+
+		journal(BLX_LOG_ERROR, "%s%s", config_blame(&run->config, error.message, origin),
+			error.message);
 		return error.code == BLX_EINVAL || error.code == BLX_ENOSYS ? EXIT_USAGE
 									    : EXIT_FAILED;
 	}
@@ -332,6 +341,9 @@ static int run_configured(struct run *run)
 			"--backup-dir DIR");
 	}
 	journal_start(config->log_level);
+	if (config->warnings[0] != '\0') {
+		journal(BLX_LOG_WARN, "%s", config->warnings);
+	}
 	run->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (run->wake_fd < 0) {
 		return fail_with(run->ctx, BLX_EIO, "create an eventfd: %s", strerror(errno));

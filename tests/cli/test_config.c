@@ -172,14 +172,18 @@ Test(config, a_fault_names_the_file_and_the_line, .init = clean, .fini = clean)
 		{"config = other\n", ":1: unknown key \"config\""},
 		{" = x\n", ":1: unknown key \"\""},
 		{"listen = a:1\n\nlisten = b:1\n", ":3: duplicate key \"listen\""},
-		{"data-dir =\n", ":1: data-dir: \"\": must be not empty"},
-		{"election-timeout-ms = 19\n", "must be a number from 20 to 60000"},
-		{"election-timeout-ms = 60001\n", "must be a number from 20 to 60000"},
-		{"heartbeat-ms = 10ms\n", ":1: heartbeat-ms: \"10ms\""},
-		{"backup-every = 30\n", "must be a time"},
-		{"segment-bytes = 0\n", "must be a number, at least 1"},
-		{"insecure-transport = maybe\n", "must be yes or no"},
-		{"log-level = loud\n", "must be error, warn, info or debug"},
+		{"zome = a\n", ":1: unknown key \"zome\"; did you mean zone?"},
+		{"log-level = info\nLog_Level = warn\n", ":2: duplicate key"},
+		{"data-dir =\n", ":1: data-dir: must not be empty"},
+		{"zone = # none\n", ":1: zone: must not be empty"},
+		{"zone = \"a\n", ":1: the closing \" is missing"},
+		{"election-timeout-ms = 19\n", "from 20ms to 1m"},
+		{"election-timeout-ms = 60001\n", "from 20ms to 1m"},
+		{"heartbeat-ms = 10MiB\n", ":1: heartbeat-ms: \"10MiB\""},
+		{"backup-every = 30\n", ":1: backup-every: \"30\""},
+		{"segment-bytes = 0\n", ":1: segment-bytes: \"0\""},
+		{"insecure-transport = maybe\n", ":1: insecure-transport: \"maybe\""},
+		{"log-level = loud\n", ":1: log-level: \"loud\""},
 	};
 	size_t i;
 
@@ -251,7 +255,93 @@ Test(config, a_file_that_is_not_there_or_cannot_be_read_is_a_fault, .init = clea
 
 	cr_assert_eq(load("/nonexistent/blixard.conf", NULL, NULL, &config, fault), -1);
 	cr_assert_not_null(
-		strstr(fault, "open /nonexistent/blixard.conf: No such file"), "%s", fault);
+		strstr(fault, "read /nonexistent/blixard.conf: No such file"), "%s", fault);
 	cr_assert_eq(load("/", NULL, NULL, &config, fault), -1);
-	cr_assert_not_null(strstr(fault, "read /: Is a directory"), "%s", fault);
+	cr_assert_not_null(strstr(fault, "/ is a directory"), "%s", fault);
+}
+
+Test(config, marks_comments_quotes_units_and_any_case_are_taken, .init = clean, .fini = clean)
+{
+	char fault[CONFIG_FAULT_SIZE];
+	struct config config;
+
+	cr_assert_eq(
+		load_text("\xef\xbb\xbf# old line ends\rsocket = app.sock   # for the app\r"
+			  "zone = \"eu/a\" # rack 4\rrun-dir = /run/a#1\rlog_level = 'WARNING'\r"
+			  "Services = True\rlease-reads = on\rlog-bytes = 64M\r"
+			  "segment-bytes = 8\relection-timeout-ms = 1.5s\rbackup-every = 7d",
+			&config, fault),
+		0, "%s", fault);
+
+	cr_assert_str_eq(config.socket, "app.sock");
+	cr_assert_str_eq(config.zone, "eu/a");
+	cr_assert_str_eq(config.run_dir, "/run/a#1");
+	cr_assert_eq(config.log_level, BLX_LOG_WARN);
+	cr_assert(config.services && config.lease_reads);
+	cr_assert_eq(config.log_bytes, 64 << 20);
+	cr_assert_eq(config.election_timeout_ms, 1500);
+	cr_assert_eq(config.backup_every_ms, 7 * 86400000);
+	cr_assert_not_null(strstr(config.warnings, ":9: segment-bytes: 8 "), "%s", config.warnings);
+	config_finish(&config);
+}
+
+Test(config, a_command_keeps_its_quotes_and_comments_for_sh, .init = clean, .fini = clean)
+{
+	static const char *const cases[][2] = {{"\"/my tool\" \"$1\"", NULL},
+		{"echo 'a # b' \"\\$1\" # c", NULL}, {"\"$HOME/my tool\"", NULL},
+		{"'cp \"$1\" /b' # c", "cp \"$1\" /b"}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		char fault[CONFIG_FAULT_SIZE];
+		struct config config;
+		char text[128];
+
+		(void)snprintf(text, sizeof text, "backup-command = %s \n", cases[i][0]);
+		cr_assert_eq(load_text(text, &config, fault), 0, "%s", fault);
+		cr_assert_str_eq(config.backup_command, cases[i][cases[i][1] != NULL]);
+		config_finish(&config);
+		clean();
+	}
+}
+
+Test(config, a_directory_with_a_hash_in_its_name_stays_whole, .init = clean, .fini = clean)
+{
+	char dir[] = "/tmp/blx-config #XXXXXX";
+	char fault[CONFIG_FAULT_SIZE];
+	struct config config;
+	char text[128];
+	int rv;
+
+	cr_assert_not_null(mkdtemp(dir));
+	(void)snprintf(text, sizeof text, "data-dir = %s\nsocket = %s/s\n", dir, dir);
+	rv = load_text(text, &config, fault);
+	(void)rmdir(dir);
+
+	cr_assert_eq(rv, 0, "%s", fault);
+	cr_assert_str_eq(config.data_dir, dir);
+	cr_assert_str_eq(config.socket + strlen(dir), "/s");
+	config_finish(&config);
+}
+
+Test(config, a_later_failure_gets_the_line_of_its_value, .init = clean, .fini = clean)
+{
+	static const char *const cases[][2] = {{"a zone must be ZONE", ":1: zone: "},
+		{"open /d/tls/key.pem: missing", ":3: tls-dir: "},
+		{"open /d/wal", ":2: data-dir: "},
+		{"heartbeat_ms is too long", ":4: heartbeat-ms: "}, {"listen at /s: in use", ""},
+		{"open /data", ""}};
+	static const struct opt socket = {"socket", 0, "PATH", ""};
+	static const char text[] = "zone = x y\ndata-dir = /d\ntls-dir = /d/tls\n"
+				   "heartbeat-ms = 900\nsocket = /f\nlisten = a:1\n";
+	char fault[CONFIG_FAULT_SIZE];
+	struct config config;
+
+	write_file(text, sizeof text - 1);
+	cr_assert_eq(load(path, &socket, "/s", &config, fault), 0, "%s", fault);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		const char *origin = config_blame(&config, cases[i][0], fault);
+
+		cr_assert_str_eq(origin + (origin[0] != '\0' ? strlen(path) : 0), cases[i][1]);
+	}
+	config_finish(&config);
 }
