@@ -110,7 +110,7 @@ BLX_API int blx_service_remove(
 BLX_API int blx_service_release(blx_client *client, const char *name, const char *manager,
 	const char *node, uint32_t timeout_ms, blx_error *error);
 
-/* Called whenever the record has changed since the last poll (every 20 to 200 ms);
+/* Called whenever the record has changed since the call last read it;
  * short-lived states may be missed. */
 typedef void (*blx_service_progress_cb)(const char *name, const blx_record *service,
 	const blx_record *migration, void *data); /* migration NULL: none in progress */

@@ -49,8 +49,8 @@ BLX_API int blx_vm_replace(blx_client *client, const char *name, const blx_recor
 BLX_API int blx_vm_remove(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
-/* Called whenever the record has changed since the last poll (every 20 to 200 ms). vm is borrowed
- * until return. */
+/* Called whenever the record has changed since the call last read it. vm is borrowed until the
+ * callback returns. */
 typedef void (*blx_vm_progress_cb)(const char *name, const blx_record *vm, void *data);
 
 typedef struct blx_vm_opts {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_kit = static_library('blx-kit',
   files(
-    'acl.c', 'cache.c', 'change.c', 'config.c', 'lease.c', 'load.c', 'lock.c', 'ready.c',
-    'record_store.c', 'shard.c', 'status.c', 'token.c', 'trigger.c', 'trigger_mark.c'),
+    'acl.c', 'await.c', 'cache.c', 'change.c', 'config.c', 'lease.c', 'load.c', 'lock.c',
+    'ready.c', 'record_store.c', 'shard.c', 'status.c', 'token.c', 'trigger.c', 'trigger_mark.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

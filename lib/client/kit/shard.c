@@ -3,8 +3,8 @@
 #include <blixard/shard.h>
 
 #include "client/api/read.h"
+#include "client/kit/await.h"
 #include "client/kit/change.h"
-#include "client/kit/retry.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
@@ -334,17 +334,16 @@ int blx_shard_remove(blx_client *client, const char *name, uint32_t timeout_ms, 
 
 /* ---- waiting ---------------------------------------------------------------------- */
 
-/* Sets the text of the first thing that is pending. Empty: there is none. */
-static int look(blx_client *client, uint64_t until_ns, char ret_why[BLX_ERROR_MESSAGE_SIZE],
-	blx_error *error)
+/* The status is not a record: the member computes it from the reports of the groups. */
+static int check_settled(struct blx__await *await, blx_error *error)
 {
-	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
+	blx_read_opts opts = blx__read_linearizable(blx__left_ms(await->until_ns));
 	BLX__CLEANUP_FREE char *text = NULL;
 	const char *why = "";
 	json_t *pending;
 	json_t *status;
 	bool nomem;
-	int rv = blx_shard_status(client, &opts, &text, error);
+	int rv = blx_shard_status(await->client, &opts, &text, error);
 
 	if (rv != 0) {
 		return rv;
@@ -354,11 +353,13 @@ static int look(blx_client *client, uint64_t until_ns, char ret_why[BLX_ERROR_ME
 	if (json_array_size(pending) > 0) {
 		why = json_string_value(json_object_get(json_array_get(pending, 0), "text"));
 	}
-	if (json_is_array(pending) && why != NULL) {
-		(void)snprintf(ret_why, BLX_ERROR_MESSAGE_SIZE, "%s", why);
-	} else {
+	if (!json_is_array(pending) || why == NULL) {
 		rv = blx__error_set(error, nomem ? BLX_ENOMEM : BLX_EPROTO,
 			"wait for the shards: the status cannot be read");
+	} else if (why[0] != '\0') {
+		(void)blx__error_set(
+			error, BLX_ETIMEOUT, "the shards are not settled: %.220s", why);
+		rv = BLX__AWAIT_PENDING;
 	}
 	json_decref(status);
 	return rv;
@@ -368,17 +369,10 @@ int blx_shard_wait(blx_client *client, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	uint64_t until_ns = blx__until_ns(timeout_ms);
-	char why[BLX_ERROR_MESSAGE_SIZE] = "";
-	int rv;
+	struct blx__await await = {.client = client,
+		.until_ns = blx__until_ns(timeout_ms),
+		.poll_ms = LOOK_MS,
+		.check = check_settled};
 
-	do {
-		rv = look(client, until_ns, why, error);
-	} while (rv == 0 && why[0] != '\0' && blx__retry_after(LOOK_MS, until_ns, &rv, error));
-	/* The last look has little time, and the one before has said more. */
-	if ((rv == 0 || rv == BLX_ETIMEOUT) && why[0] != '\0') {
-		return blx__error_set(
-			error, BLX_ETIMEOUT, "the shards are not settled: %.220s", why);
-	}
-	return rv;
+	return blx__await(&await, error);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waits until a draining node is empty. */
+#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/retry.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -16,6 +16,8 @@
 
 /* What is still on the node: the number of services, and as many names and states as fit. */
 struct left {
+	const char *node;
+	struct blx__service *service; /* borrowed; scratch */
 	unsigned count;
 	char text[400];
 };
@@ -36,59 +38,64 @@ static void left_add(struct left *left, const char *name, const struct blx__serv
 		name, blx__record_name(BLX_RECORD_SERVICE, "state", service->state));
 }
 
-static int look(blx_client *client, const char *node, uint64_t until_ns, struct left *left,
-	struct blx__service *service, blx_error *error)
+/* The node is not empty before each of its services has left, so it is enough to watch one. */
+static int check(struct blx__await *await, blx_error *error)
 {
+	struct left *left = await->data;
+	struct blx__service *service = left->service;
 	blx_list_entry entry = {.size = sizeof entry};
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	blx_list *list = NULL;
 	size_t i;
 	int rv;
 
-	*left = (struct left){.count = 0};
-	opts.timeout_ms = blx__left_ms(until_ns);
-	rv = blx_list_children(client, "/:services", &opts, &list, error);
+	left->count = 0;
+	left->text[0] = '\0';
+	opts.timeout_ms = blx__left_ms(await->until_ns);
+	rv = blx_list_children(await->client, "/:services", &opts, &list, error);
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv; /* there are no services */
 	}
 	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
 		if (entry.has_value && blx__record_parse(BLX_RECORD_SERVICE, entry.value,
 					       entry.value_len, service, NULL) == 0) {
-			if (is_on(service, node)) {
+			if (is_on(service, left->node)) {
 				left_add(left, entry.name, service);
+				blx__await_record(
+					await, BLX_RECORD_SERVICE, entry.name, entry.revision);
 			}
 			blx__record_clear(BLX_RECORD_SERVICE, service);
 		}
 	}
 	blx_list_free(list);
-	return 0;
+	if (left->count == 0) {
+		return 0;
+	}
+	(void)blx__error_set(error, BLX_ETIMEOUT,
+		"%.64s is not empty yet, %u left: %s; the drain continues", left->node, left->count,
+		left->text);
+	return BLX__AWAIT_PENDING;
 }
 
 int blx_host_drain_wait(blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	uint64_t until_ns = blx__until_ns(timeout_ms);
-	BLX__CLEANUP_FREE struct blx__service *service = NULL;
-	struct left left;
-	int rv;
+	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	struct left left = {.node = node, .service = service};
+	struct blx__await await = {.client = client,
+		.until_ns = blx__until_ns(timeout_ms),
+		.poll_ms = LOOK_MS,
+		.check = check,
+		.data = &left};
 
 	if (client == NULL || node == NULL) {
 		return blx__error_set(error, BLX_EINVAL,
 			"wait until a node is empty: client and node must not be NULL");
 	}
-	service = blx__calloc(1, sizeof *service);
 	if (service == NULL) {
 		return blx__error_set(
 			error, BLX_ENOMEM, "wait until %.64s is empty: out of memory", node);
 	}
-	do {
-		rv = look(client, node, until_ns, &left, service, error);
-	} while (rv == 0 && left.count > 0 && blx__retry_after(LOOK_MS, until_ns, &rv, error));
-	if (rv == 0 && left.count > 0) {
-		rv = blx__error_set(error, BLX_ETIMEOUT,
-			"%.64s is not empty yet, %u left: %s; the drain continues", node,
-			left.count, left.text);
-	}
-	return rv;
+	return blx__await(&await, error);
 }

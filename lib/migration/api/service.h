@@ -5,10 +5,6 @@
 
 #include <blixard/service.h>
 
-/* Interval between polls. They may be local reads or calls over a socket. */
-#define BLX__POLL_MIN_MS 20
-#define BLX__POLL_MAX_MS 200
-
 enum blx__service_end { BLX__SERVICE_RUNS, BLX__SERVICE_RESTS, BLX__SERVICE_MOVED };
 
 struct blx__service_wait {

@@ -3,8 +3,8 @@
 #include <blixard/service.h>
 
 #include "client/api/read.h"
-#include "core/os/cancel.h"
 #include "client/handle/client.h"
+#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "core/base/codec.h"
@@ -81,6 +81,8 @@ int blx_service_is_on(blx_client *client, const char *name, const char *node, ui
 }
 
 struct verdict {
+	const char *name;
+	const char *node;
 	struct blx__buf reasons; /* against the node, one on each line */
 	char remark[BLX__DETAIL_MAX];
 };
@@ -150,46 +152,42 @@ static int take_answer(const struct blx__answer *answer, struct verdict *verdict
 	return 0;
 }
 
-/* Pause before the node's member is asked again. */
+/* The longest pause before the node's member is asked again. */
 #define ASK_PAUSE_MS 50
 
-static int ask_once(blx_client *client, const char *name, const char *node, uint64_t until_ns,
-	struct verdict *verdict, blx_error *error)
+static int ask_once(struct blx__await *await, blx_error *error)
 {
+	struct verdict *verdict = await->data;
 	struct blx__buf body;
 	struct blx__ask ask = {.op = BLX__OP_CAN_RUN,
-		.timeout_ms = blx__left_ms(until_ns),
+		.timeout_ms = blx__left_ms(await->until_ns),
 		.encoded = &body,
 		.what = "can a service run"};
 	struct blx__answer answer;
 	int rv;
 
 	blx__buf_init(&body);
-	blx__put_text(&body, node);
-	blx__put_text(&body, name);
-	rv = blx__client_call(client, &ask, &answer, error);
+	blx__put_text(&body, verdict->node);
+	blx__put_text(&body, verdict->name);
+	rv = blx__client_call(await->client, &ask, &answer, error);
 	if (rv == 0) {
 		rv = take_answer(&answer, verdict, error);
 	}
 	blx__answer_finish(&answer);
-	return rv;
+	return is_to_come(rv) ? BLX__AWAIT_PENDING : rv;
 }
 
 /* Asks the node's own member whether it can run the unit. */
-static int ask_member(blx_client *client, const char *name, const char *node, uint64_t until_ns,
-	struct verdict *verdict, blx_error *error)
+static int ask_member(
+	blx_client *client, uint64_t until_ns, struct verdict *verdict, blx_error *error)
 {
-	int rv = BLX_EBUSY;
+	struct blx__await await = {.client = client,
+		.until_ns = until_ns,
+		.poll_ms = ASK_PAUSE_MS,
+		.check = ask_once,
+		.data = verdict};
+	int rv = blx__await(&await, error);
 
-	while (is_to_come(rv)) {
-		rv = ask_once(client, name, node, until_ns, verdict, error);
-		if (is_to_come(rv) && blx__client_now_ns() >= until_ns) {
-			break;
-		}
-		if (is_to_come(rv) && blx__pause(ASK_PAUSE_MS, error) != 0) {
-			rv = BLX_ECANCELED;
-		}
-	}
 	if (rv == BLX_ENOTMEMBER || rv == BLX_ENOSYS) {
 		add_line(&verdict->reasons, "no member that runs services");
 		rv = 0;
@@ -205,7 +203,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
 	uint64_t until_ns = blx__until_ns(timeout_ms);
 	blx_place_model *model = NULL;
-	struct verdict verdict = {.remark = ""};
+	struct verdict verdict = {.name = name, .node = node};
 	blx_read_opts opts;
 	int rv;
 
@@ -233,7 +231,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 		rv = judge(model, name, service, node, &verdict.reasons, error);
 	}
 	if (rv == 0) {
-		rv = ask_member(client, name, node, until_ns, &verdict, error);
+		rv = ask_member(client, until_ns, &verdict, error);
 	}
 	if (rv == 0 && verdict.reasons.len > 0) {
 		*ret_text = blx__strndup((const char *)verdict.reasons.data, verdict.reasons.len);

@@ -1,36 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "store/record/public.h"
 #include "migration/api/service.h"
-#include "core/base/backoff.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
-#include "core/os/cancel.h"
-#include "client/handle/client.h"
 #include "store/record/rule.h"
 
 #include <string.h>
 
-/* The records that a poll reads. Their revisions show whether something has changed. */
+/* The records that a check reads. Their revisions show whether something has changed. */
 struct look {
+	const struct blx__service_wait *wait; /* borrowed */
 	struct blx__service service;
 	struct blx__migration migration;
 	uint64_t service_revision;
 	uint64_t migration_revision;
-	bool is_repeated; /* an earlier poll has read the service */
+	uint64_t told;    /* the sum of both revisions at the last report of progress */
+	bool is_repeated; /* an earlier check has read the service */
 };
 
 /* ---- waiting for a service ------------------------------------------------------- */
 
-/* Returns 1 while the service has not reached the state. */
 static int judge_runs(
 	const struct blx__service_wait *wait, const struct blx__service *service, blx_error *error)
 {
 	bool restarted = service->restarted >= wait->restart;
 
 	if (wait->from != NULL && strcmp(service->owner, wait->from) == 0) {
-		return 1; /* this replica does not have the change yet */
+		return BLX__AWAIT_PENDING; /* this replica does not have the change yet */
 	}
 	if (service->state == BLX_SERVICE_RUNNING && service->seen == BLX_SERVICE_RUNNING &&
 		restarted) {
@@ -43,7 +42,7 @@ static int judge_runs(
 	if (service->owner[0] == '\0' && service->reason == BLX_REASON_NO_PLACE) {
 		return blx__error_set(error, BLX_ENOPLACE, "%s: %s", wait->name, service->detail);
 	}
-	return 1;
+	return BLX__AWAIT_PENDING;
 }
 
 static int judge_rests(const struct blx__service *service)
@@ -53,7 +52,7 @@ static int judge_rests(const struct blx__service *service)
 	return blx__service_has_ended(service) && service->node[0] == '\0' &&
 			       service->state == BLX_SERVICE_STOPPED
 		       ? 0
-		       : 1;
+		       : BLX__AWAIT_PENDING;
 }
 
 /* ---- waiting for a migration ----------------------------------------------------- */
@@ -76,26 +75,26 @@ static int judge_moved(blx_client *client, const struct blx__service_wait *wait,
 	int rv;
 
 	if (look->migration_revision != 0) {
-		return 1;
+		return BLX__AWAIT_PENDING;
 	}
 	ended = blx__calloc(1, sizeof *ended);
 	if (ended == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "migration %s: out of memory", wait->id);
 	}
 	opts.timeout_ms = blx__left_ms(wait->until_ns);
-	rv = blx__record_load(client, BLX_RECORD_MIGRATED, wait->id, &opts, ended, NULL, NULL);
+	rv = blx__record_load(client, BLX_RECORD_MIGRATED, wait->id, &opts, ended, NULL, error);
 	if (rv == BLX_ENOENT) {
 		/* This replica has neither record, or the migration ended long ago. Use
-		 * linearizable reads. */
+		 * linearizable reads, in the order in which the records exist. */
+		rv = blx__record_load_consistent(client, BLX_RECORD_MIGRATION, wait->id,
+			blx__left_ms(wait->until_ns), &look->migration, &look->migration_revision,
+			error);
+		blx__record_clear(BLX_RECORD_MIGRATION, &look->migration);
+		if (rv != BLX_ENOENT) {
+			return rv == 0 ? BLX__AWAIT_PENDING : rv;
+		}
 		rv = blx__record_load_consistent(client, BLX_RECORD_MIGRATED, wait->id,
 			blx__left_ms(wait->until_ns), ended, NULL, error);
-		if (rv == BLX_ENOENT) {
-			rv = blx__record_load_consistent(client, BLX_RECORD_MIGRATION, wait->id,
-				blx__left_ms(wait->until_ns), &look->migration,
-				&look->migration_revision, error);
-			blx__record_clear(BLX_RECORD_MIGRATION, &look->migration);
-			return rv == 0 ? 1 : rv;
-		}
 	}
 	if (rv == 0) {
 		rv = judge_ended(ended, error);
@@ -104,7 +103,7 @@ static int judge_moved(blx_client *client, const struct blx__service_wait *wait,
 	return rv;
 }
 
-/* ---- polling --------------------------------------------------------------------- */
+/* ---- waiting --------------------------------------------------------------------- */
 
 static void clear(struct look *look)
 {
@@ -188,45 +187,54 @@ static void tell(const struct blx__service_wait *wait, const struct look *look)
 	blx_record_free(migration);
 }
 
-/* Reports the timeout, with the node's message if there is one. */
-static int set_late(const struct blx__service_wait *wait, const struct look *look, blx_error *error)
+/* Prepares the timeout, with the node's message if there is one. */
+static void set_late(
+	const struct blx__service_wait *wait, const struct look *look, blx_error *error)
 {
 	const char *detail = look->service_revision != 0 ? look->service.detail : "";
 
-	return blx__error_set(error, BLX_ETIMEOUT,
+	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"%s: not finished in time%s%s; the attempt continues",
 		wait->id != NULL ? wait->id : wait->name, detail[0] != '\0' ? ": " : "", detail);
+}
+
+static int check(struct blx__await *await, blx_error *error)
+{
+	struct look *look = await->data;
+	const struct blx__service_wait *wait = look->wait;
+	int rv = read_all(await->client, wait, look, error);
+
+	if (rv == 0 && look->service_revision + look->migration_revision != look->told) {
+		look->told = look->service_revision + look->migration_revision;
+		tell(wait, look);
+	}
+	rv = rv != 0 ? rv : judge(await->client, wait, look, error);
+	if (rv == BLX__AWAIT_PENDING) {
+		set_late(wait, look, error);
+	}
+	if (wait->id != NULL) {
+		blx__await_record(await, BLX_RECORD_MIGRATION, wait->id, look->migration_revision);
+	} else {
+		blx__await_record(await, BLX_RECORD_SERVICE, wait->name, look->service_revision);
+	}
+	clear(look);
+	return rv;
 }
 
 int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
-	uint32_t ms = BLX__POLL_MIN_MS;
-	uint64_t seen = 0;
-	int rv = 1;
+	struct blx__await await = {.client = client,
+		.until_ns = wait->until_ns,
+		.poll_ms = BLX__AWAIT_POLL_MS,
+		.check = check,
+		.data = look};
 
 	if (look == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
 	}
-	while (rv == 1) {
-		rv = read_all(client, wait, look, error);
-		if (rv == 0) {
-			if (look->service_revision + look->migration_revision != seen) {
-				seen = look->service_revision + look->migration_revision;
-				ms = BLX__POLL_MIN_MS;
-				tell(wait, look);
-			}
-			rv = judge(client, wait, look, error);
-		}
-		if (rv == 1 && blx__client_now_ns() >= wait->until_ns) {
-			rv = set_late(wait, look, error);
-		}
-		clear(look);
-		if (rv == 1 && blx__pause(blx__backoff_next(&ms, BLX__POLL_MAX_MS), error) != 0) {
-			rv = BLX_ECANCELED;
-		}
-	}
-	return rv;
+	look->wait = wait;
+	return blx__await(&await, error);
 }
 
 int blx__service_wait_after(

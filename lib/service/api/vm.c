@@ -2,12 +2,10 @@
 /* Starts, stops and restarts VMs. */
 #include "service/api/vm.h"
 
-#include "core/os/cancel.h"
-#include "client/handle/client.h"
+#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "store/record/public.h"
-#include "core/base/backoff.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -27,7 +25,7 @@ struct wish {
 	int64_t restart; /* number of the restart, set by the change; 0: none */
 };
 
-/* Returns 1 while the VM has not reached the state. */
+/* Returns BLX__AWAIT_PENDING while the VM has not reached the state. */
 typedef int judge_fn(const struct wish *wish, const struct blx__vm *vm, blx_error *error);
 
 void blx_vm_opts_init(blx_vm_opts *opts)
@@ -125,7 +123,7 @@ static int judge_runs(const struct wish *wish, const struct blx__vm *vm, blx_err
 			       : blx__vm_is_at_rest(vm);
 
 	if (!is_over || vm->state == BLX_VM_STARTING || vm->state == BLX_VM_STOPPING) {
-		return 1;
+		return BLX__AWAIT_PENDING;
 	}
 	if (vm->state == BLX_VM_RUNNING) {
 		return 0;
@@ -146,7 +144,7 @@ static int judge_rests(const struct wish *wish, const struct blx__vm *vm, blx_er
 		return blx__error_set(
 			error, BLX_ECONFLICT, "stop %s: it was started again", wish->name);
 	}
-	return blx__vm_is_at_rest(vm) ? 0 : 1;
+	return blx__vm_is_at_rest(vm) ? 0 : BLX__AWAIT_PENDING;
 }
 
 static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t revision)
@@ -161,34 +159,55 @@ static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t rev
 	blx_record_free(record);
 }
 
+struct look {
+	const struct wish *wish; /* borrowed */
+	judge_fn *judge;
+	struct blx__vm vm;
+};
+
 /* Reads linearizably, because an older record may still have the end of the start before. */
+static int check(struct blx__await *await, blx_error *error)
+{
+	struct look *look = await->data;
+	const struct wish *wish = look->wish;
+	struct blx__vm *vm = &look->vm;
+	uint64_t revision;
+	int rv = blx__record_load_consistent(await->client, BLX_RECORD_VM, wish->name,
+		blx__left_ms(wish->until_ns), vm, &revision, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (revision != await->revision) {
+		tell(wish, vm, revision);
+	}
+	blx__await_record(await, BLX_RECORD_VM, wish->name, revision);
+	rv = look->judge(wish, vm, error);
+	if (rv == BLX__AWAIT_PENDING) {
+		(void)blx__error_set(error, BLX_ETIMEOUT,
+			"%s: not finished in time%s%s; the attempt continues", wish->name,
+			vm->detail[0] != '\0' ? ": " : "", vm->detail);
+	}
+	blx__record_clear(BLX_RECORD_VM, vm);
+	return rv;
+}
+
 static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge, blx_error *error)
 {
-	BLX__CLEANUP_FREE struct blx__vm *vm = blx__calloc(1, sizeof *vm);
-	uint32_t ms = BLX__POLL_MIN_MS;
-	uint64_t seen = 0;
-	uint64_t revision;
-	int rv = vm != NULL ? 1 : blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
+	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
+	struct blx__await await = {.client = client,
+		.until_ns = wish->until_ns,
+		.poll_ms = BLX__AWAIT_POLL_MS,
+		.check = check,
+		.data = look};
+	int rv;
 
-	while (rv == 1) {
-		rv = blx__record_load_consistent(client, BLX_RECORD_VM, wish->name,
-			blx__left_ms(wish->until_ns), vm, &revision, error);
-		if (rv == 0 && revision != seen) {
-			seen = revision;
-			ms = BLX__POLL_MIN_MS;
-			tell(wish, vm, revision);
-		}
-		rv = rv != 0 ? rv : judge(wish, vm, error);
-		if (rv == 1 && blx__client_now_ns() + ms * BLX__NS_PER_MS >= wish->until_ns) {
-			rv = blx__error_set(error, BLX_ETIMEOUT,
-				"%s: not finished in time%s%s; the attempt continues", wish->name,
-				vm->detail[0] != '\0' ? ": " : "", vm->detail);
-		}
-		blx__record_clear(BLX_RECORD_VM, vm);
-		if (rv == 1 && blx__pause(blx__backoff_next(&ms, BLX__POLL_MAX_MS), error) != 0) {
-			rv = BLX_ECANCELED;
-		}
+	if (look == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
 	}
+	look->wish = wish;
+	look->judge = judge;
+	rv = blx__await(&await, error);
 	if (blx__is_no_agreement(rv)) {
 		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
 	}

@@ -115,6 +115,26 @@ void one_finish(struct one *one)
 	dirs_finish(&one->dirs);
 }
 
+blx_client *one_open_client(struct one *one, const char *name)
+{
+	blx_token_opts invite = {.size = sizeof invite,
+		.name = name,
+		.role = BLX_TOKEN_CLIENT,
+		.timeout_ms = ONE_LONG_MS};
+	blx_enroll_opts enroll = {.size = sizeof enroll, .timeout_ms = ONE_LONG_MS};
+	blx_client_opts opts = {.size = sizeof opts, .connect_timeout_ms = ONE_LONG_MS};
+	blx_client *client;
+	char *token;
+
+	cr_assert_eq(blx_token_create(one->client, &invite, &token, NULL), 0);
+	enroll.token = token;
+	enroll.credentials = opts.credentials = dirs_path(&one->dirs, name);
+	cr_assert_eq(blx_client_enroll(&enroll, NULL), 0);
+	blx_free(token);
+	cr_assert_eq(blx_client_open(NULL, &opts, &client, NULL), 0);
+	return client;
+}
+
 uint64_t one_put(struct one *one, const char *path, const char *value)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;

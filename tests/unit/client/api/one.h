@@ -42,6 +42,9 @@ void one_found_plain(struct one *one, const blx_member *members, size_t count);
 void one_start(struct one *one);
 void one_stop(struct one *one);
 
+/* Enrolls a client of that name, and opens its handle, which the caller frees. */
+blx_client *one_open_client(struct one *one, const char *name);
+
 uint64_t one_put(struct one *one, const char *path, const char *value);
 
 /* Watches the path until its value contains the text. Counts values of before, too. */

@@ -644,20 +644,8 @@ static void allow(const char *name, const char *pattern)
 
 static void begin_with_alice(void)
 {
-	blx_token_opts token = {.size = sizeof token, .name = "alice", .role = BLX_TOKEN_CLIENT};
-	blx_enroll_opts enroll = {.size = sizeof enroll, .timeout_ms = ONE_LONG_MS};
-	blx_client_opts opts = {.size = sizeof opts, .connect_timeout_ms = ONE_LONG_MS};
-	char *text;
-
 	begin();
-	token.timeout_ms = ONE_LONG_MS;
-	cr_assert_eq(blx_token_create(one.client, &token, &text, NULL), 0);
-	enroll.token = text;
-	enroll.credentials = dirs_path(&one.dirs, "alice.cred");
-	opts.credentials = enroll.credentials;
-	cr_assert_eq(blx_client_enroll(&enroll, NULL), 0);
-	blx_free(text);
-	cr_assert_eq(blx_client_open(NULL, &opts, &alice, NULL), 0);
+	alice = one_open_client(&one, "alice");
 	cr_assert_eq(blx_config_set(one.client, "acl.enabled", "1", ONE_LONG_MS, NULL, NULL), 0);
 	one_shard(&one, "/s", "1");
 }

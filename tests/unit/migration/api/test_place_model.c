@@ -113,23 +113,6 @@ Test(place_model, all_records_are_read_only_if_the_changes_do_not_suffice, .fini
 	cr_assert(update_reads_all(blx_node_client(one.node)), "another client");
 }
 
-static blx_client *open_alice(void)
-{
-	blx_token_opts invite = {.size = sizeof invite, .name = "alice", .role = BLX_TOKEN_CLIENT};
-	blx_enroll_opts enroll = BLX_ENROLL_OPTS_INIT;
-	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
-	blx_client *alice;
-	char *token;
-
-	cr_assert_eq(blx_token_create(one.client, &invite, &token, NULL), 0);
-	enroll.token = token;
-	enroll.credentials = opts.credentials = dirs_path(&one.dirs, "alice.cred");
-	cr_assert_eq(blx_client_enroll(&enroll, NULL), 0);
-	cr_assert_eq(blx_client_open(NULL, &opts, &alice, NULL), 0);
-	blx_free(token);
-	return alice;
-}
-
 static void allow(const char *path, const char *pattern, const char *rights)
 {
 	char rule[200];
@@ -145,7 +128,7 @@ Test(place_model, access_rules_hide_no_change_from_an_update, .fini = end)
 
 	begin(true);
 	churn_begin();
-	alice = open_alice();
+	alice = one_open_client(&one, "alice");
 	allow("/:acl/nodes", "/:nodes/**", "\"read\",\"list\",\"watch\"");
 	(void)one_put(&one, "/:reservations/x", "{\"node\":\"a\",\"cpu\":1}");
 	(void)one_put(&one, "/:config/acl.enabled", "1");
