@@ -83,7 +83,7 @@ static uint32_t next_pause_ms(struct alarm *alarm, const struct blx__await *awai
 		alarm->checked = await->revision;
 		alarm->pause_ms = PAUSE_MIN_MS;
 	}
-	/* With shards, the replica that a check reads can be behind the one that is watched. */
+	/* With shards, the replica that a check reads can be behind the watched replica. */
 	if (!is_silent && alarm->reported != 0 && await->revision >= alarm->reported) {
 		return RECHECK_MS;
 	}
