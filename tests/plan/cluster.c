@@ -13,13 +13,13 @@
 
 struct world world;
 
-static struct host *host_of(const char *name)
+static struct fleet_host *find_host(const char *name)
 {
 	unsigned i;
 
 	for (i = 0; i < world.count; i++) {
-		if (strcmp(world.hosts[i].name, name) == 0) {
-			return &world.hosts[i];
+		if (strcmp(world.hosts[i].base.name, name) == 0) {
+			return &world.hosts[i].base;
 		}
 	}
 	return NULL;
@@ -28,7 +28,7 @@ static struct host *host_of(const char *name)
 /* For the teller of a story, who may misspell a name. */
 struct host *known_host(const char *name)
 {
-	struct host *host = host_of(name);
+	struct host *host = (struct host *)find_host(name);
 
 	if (host == NULL) {
 		fprintf(stderr, "there is no host %s\n", name);
@@ -125,8 +125,7 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 		unit_of((struct host *)units, hold->units[i].unit)->incoming =
 			hold->units[i].incoming;
 	}
-	((struct host *)units)->hold_until_ns = hold->until_ns;
-	return 0;
+	return fleet_hold(units, hold, error);
 }
 
 static int op_found(struct blx__units *units, blx__units_found cb, void *data)
@@ -261,7 +260,7 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		return 0;
 	case BLX__VMM_RECEIVE:
 		unit->copy = call->epoch;
-		memcpy(call->result.address, host->name, sizeof host->name);
+		memcpy(call->result.address, host->base.name, sizeof host->base.name);
 		return 0;
 	case BLX__VMM_AWAIT:
 		return !unit->has_copy;
@@ -306,7 +305,7 @@ static void units_step(struct host *host)
 		}
 		vmm_step(host, unit);
 		if (unit->exclusive && unit->status.active == BLX_UNIT_ACTIVE &&
-			world.now_ns >= host->hold_until_ns) {
+			fleet.now_ns >= host->base.hold_until_ns) {
 			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
 		}
 		if (unit->changed && unit->watch != NULL && unit->fault != CLUSTER_BUS_STALLS) {
@@ -320,55 +319,18 @@ static void units_step(struct host *host)
 
 /* ---- the agent of a host -------------------------------------------------------- */
 
-static uint64_t op_mono_ns(void *data)
-{
-	(void)data;
-	return world.now_ns;
-}
-
 /* Time passes between any two readings, as on a real clock. */
 static uint64_t agent_mono_ns(void *data)
 {
-	return world.now_ns + ++world.readings;
-}
-
-static int64_t op_time_ns(void *data)
-{
-	(void)data;
-	return (int64_t)world.now_ns;
+	return fleet.now_ns + ++world.readings;
 }
 
 static struct blx__image *agent_pin(void *data)
 {
 	struct host *host = data;
 
-	return host->image != NULL ? blx__image_ref(host->image)
-				   : lag_pin(world.feed.machine, host->old, 0);
-}
-
-static uint64_t agent_revision(void *data)
-{
-	struct host *host = data;
-
-	return host->image != NULL ? blx__image_meta(host->image)->revision
-				   : blx__machine_revision(world.feed.machine);
-}
-
-static bool agent_submit(const struct blx__txn *txn, uint64_t number, void *data)
-{
-	struct host *host = data;
-
-	if (host->image != NULL || host->reports_count == REPORTS_MAX) {
-		return false;
-	}
-	host->reports[host->reports_count++] =
-		(struct report){.number = number, .code = feed_apply(&world.feed, txn)};
-	return true;
-}
-
-static void agent_wake(void *data)
-{
-	(void)data;
+	return host->base.image != NULL ? blx__image_ref(host->base.image)
+					: lag_pin(fleet.feed.machine, host->old, 0);
 }
 
 static struct blx__agent_shards agent_shards(void *data)
@@ -377,7 +339,7 @@ static struct blx__agent_shards agent_shards(void *data)
 
 	return (struct blx__agent_shards){.is_sharded = world.is_sharded,
 		.has_doubts = host->has_doubts,
-		.changes = world.now_ns};
+		.changes = fleet.now_ns};
 }
 
 static bool agent_is_confirmed(const char *service, void *data)
@@ -385,80 +347,23 @@ static bool agent_is_confirmed(const char *service, void *data)
 	return !((const struct host *)data)->has_doubts;
 }
 
-static const struct blx__agent_ops agent_ops = {.mono_ns = agent_mono_ns,
-	.time_ns = op_time_ns,
-	.pin = agent_pin,
-	.revision = agent_revision,
-	.submit = agent_submit,
-	.wake = agent_wake,
-	.shards = agent_shards,
-	.is_confirmed = agent_is_confirmed};
-
-static void agent_step(struct host *host)
-{
-	unsigned i;
-
-	if (host->image == NULL) {
-		blx__agent_stand_down(&host->agent, !blx__machine_is_primary(world.feed.machine));
-	}
-	if (host->image == NULL && host->member != 0 && !host->agent.stands_down) {
-		host->heard_ns = world.now_ns;
-		blx__agent_lease(&host->agent, world.now_ns + CLUSTER_LEASE_NS);
-	}
-	blx__agent_look(&host->agent);
-	for (i = 0; i < host->reports_count; i++) {
-		blx__agent_ended(&host->agent, host->reports[i].number, host->reports[i].code);
-	}
-	host->reports_count = 0;
-}
-
 /* ---- the leader ----------------------------------------------------------------- */
 
 static unsigned group_of(const void *leader)
 {
-	return (unsigned)((const struct blx__reconcile *)leader - world.leaders);
+	return (unsigned)((const struct blx__reconcile *)leader - fleet.leaders);
 }
 
 static struct blx__image *leader_pin(void *data)
 {
 	return world.is_system_kept && group_of(data) != 0
-		       ? lag_pin_system(world.feed.machine, world.kept)
-		       : lag_pin(world.feed.machine, world.blind, group_of(data));
-}
-
-static uint64_t leader_member(const char *name, uint64_t *ret_heard_ns, void *data)
-{
-	const struct host *host = host_of(name);
-
-	(void)data;
-	*ret_heard_ns = host != NULL ? host->heard_ns : 0;
-	return host != NULL ? host->member : 0;
-}
-
-static uint64_t leader_kept_ns(const char *name, void *data)
-{
-	const struct host *host = host_of(name);
-
-	return host != NULL && group_of(data) == 0 ? host->heard_ns : 0;
-}
-
-static bool leader_submit(const struct blx__txn *txn, const char *from, void *data)
-{
-	(void)from;
-	(void)data;
-	world.submitted++;
-	(void)feed_apply(&world.feed, txn); /* a conflict is decided again */
-	return true;
-}
-
-static bool leader_route(const struct blx__txn *txn, void *data)
-{
-	return leader_submit(txn, "", data);
+		       ? lag_pin_system(fleet.feed.machine, world.kept)
+		       : lag_pin(fleet.feed.machine, world.blind, group_of(data));
 }
 
 static bool leader_holds(const char *name, uint64_t *ret_revision, void *data)
 {
-	*ret_revision = blx__machine_revision(world.feed.machine);
+	*ret_revision = blx__machine_revision(fleet.feed.machine);
 	return lag_group_of(name) == group_of(data);
 }
 
@@ -470,51 +375,15 @@ static struct blx__scene_share leader_share(void *data)
 		.data = data};
 }
 
-static const struct blx__reconcile_ops leader_ops = {.mono_ns = op_mono_ns,
-	.wall_ns = op_time_ns,
-	.pin = leader_pin,
-	.member = leader_member,
-	.kept_ns = leader_kept_ns,
-	.submit = leader_submit,
-	.share = leader_share,
-	.route = leader_route};
-
 static void leader_step(void)
 {
-	uint64_t revision = blx__machine_revision(world.feed.machine);
+	uint64_t revision = blx__machine_revision(fleet.feed.machine);
 	unsigned i;
 
 	for (i = 0; i < (world.is_sharded ? GROUPS : 1); i++) {
-		struct blx__reconcile *leader = &world.leaders[i];
-		uint64_t term = i == 0 ? world.term : BLX__RECONCILE_REMOTE;
-
-		if (revision != world.revision) {
-			blx__reconcile_stir(leader);
-		}
-		blx__reconcile_tick(leader, blx__machine_is_primary(world.feed.machine) ? term : 0);
-		for (; world.submitted > 0; world.submitted--) {
-			blx__reconcile_ended(leader, 0);
-		}
+		fleet_lead(i, revision != world.revision);
 	}
 	world.revision = revision;
-}
-
-void leaders_init(void)
-{
-	unsigned i;
-
-	for (i = 0; i < GROUPS; i++) {
-		blx__reconcile_init(&world.leaders[i], &leader_ops, &world.leaders[i]);
-	}
-}
-
-void leaders_finish(void)
-{
-	unsigned i;
-
-	for (i = 0; i < GROUPS; i++) {
-		blx__reconcile_finish(&world.leaders[i]);
-	}
 }
 
 /* ---- all of it ------------------------------------------------------------------ */
@@ -532,11 +401,15 @@ static void set_version(void)
 void cluster_init(void)
 {
 	memset(&world, 0, sizeof world);
-	world.now_ns = 1000 * CLUSTER_S;
-	world.term = 1;
-	feed_init(&world.feed, 1 << 20);
+	fleet_init(CLUSTER_LEASE_NS);
+	fleet.find = find_host;
+	fleet.agent_ops.mono_ns = agent_mono_ns;
+	fleet.agent_ops.pin = agent_pin;
+	fleet.agent_ops.shards = agent_shards;
+	fleet.agent_ops.is_confirmed = agent_is_confirmed;
+	fleet.leader_ops.pin = leader_pin;
+	fleet.leader_ops.share = leader_share;
 	set_version();
-	leaders_init();
 }
 
 void host_finish(struct host *host)
@@ -545,7 +418,7 @@ void host_finish(struct host *host)
 	unsigned i;
 	unsigned k;
 
-	blx__agent_end(&host->agent);
+	blx__agent_end(&host->base.agent);
 	for (i = 0; i < host->count; i++) {
 		for (k = 0; k < host->list[i].calls_count; k++) {
 			host->list[i].calls[k]->done(host->list[i].calls[k], &canceled);
@@ -554,18 +427,16 @@ void host_finish(struct host *host)
 		host->list[i].watch = NULL;
 		host->list[i].twin = NULL;
 	}
-	blx__agent_finish(&host->agent);
-	blx__image_unref(host->image);
-	host->image = NULL;
+	fleet_host_finish(&host->base);
 	blx__image_unref(host->old);
 	host->old = NULL;
 }
 
 static void host_begin(struct host *host)
 {
-	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
-	host->agent.vm_driver = &blx__driver_vm;
-	host->agent.vmm = &host->vmm;
+	fleet_host_init(&host->base, &units_ops);
+	host->base.agent.vm_driver = &blx__driver_vm;
+	host->base.agent.vmm = &host->vmm;
 }
 
 void cluster_restart(const char *name)
@@ -579,7 +450,7 @@ void cluster_shut_down(const char *name)
 	struct host *host = known_host(name);
 	unsigned i;
 
-	host->agent.shuts_down = true;
+	host->base.agent.shuts_down = true;
 	for (i = 0; i < host->count; i++) {
 		if (host->list[i].fault != CLUSTER_STOPS_NOT) {
 			set(&host->list[i], BLX_UNIT_INACTIVE);
@@ -594,7 +465,7 @@ void cluster_boot(const char *name)
 	host_finish(host);
 	memset(host->list, 0, sizeof host->list);
 	host->count = 0;
-	host->hold_until_ns = 0;
+	host->base.hold_until_ns = 0;
 	host_begin(host);
 }
 
@@ -605,10 +476,9 @@ void cluster_finish(void)
 	for (i = 0; i < world.count; i++) {
 		host_finish(&world.hosts[i]);
 	}
-	leaders_finish();
 	blx__image_unref(world.blind);
 	blx__image_unref(world.kept);
-	feed_finish(&world.feed);
+	fleet_finish();
 }
 
 /* record NULL: only the defaults. */
@@ -639,9 +509,8 @@ bool cluster_add_host(const char *name, const json_t *record)
 		return false;
 	}
 	done = put_node(name, world.count + 1, record);
-	(void)snprintf(host->name, sizeof host->name, "%s", name);
-	host->member = ++world.count;
-	host->units.ops = &units_ops;
+	(void)snprintf(host->base.name, sizeof host->base.name, "%s", name);
+	host->base.member = ++world.count;
 	host->vmm.ops = &vmm_ops;
 	host_begin(host);
 	return done;
@@ -651,13 +520,13 @@ void cluster_cut(const char *name, bool cut)
 {
 	struct host *host = known_host(name);
 
-	blx__image_unref(host->image);
-	host->image = cut ? lag_pin(world.feed.machine, host->old, 0) : NULL;
+	blx__image_unref(host->base.image);
+	host->base.image = cut ? lag_pin(fleet.feed.machine, host->old, 0) : NULL;
 }
 
 void cluster_remove(const char *host)
 {
-	known_host(host)->member = 0;
+	known_host(host)->base.member = 0;
 }
 
 void cluster_rejoin(const char *name)
@@ -665,13 +534,13 @@ void cluster_rejoin(const char *name)
 	struct host *host = known_host(name);
 
 	cluster_restart(name);
-	host->member = HOSTS_MAX + (uint64_t)(host - world.hosts) + 1;
-	(void)put_node(name, host->member, NULL);
+	host->base.member = HOSTS_MAX + (uint64_t)(host - world.hosts) + 1;
+	(void)put_node(name, host->base.member, NULL);
 }
 
 void cluster_elect(void)
 {
-	world.term++;
+	fleet.term++;
 }
 
 void cluster_set_fault(const char *service, const char *host, enum cluster_fault fault)
@@ -742,11 +611,11 @@ void cluster_step(void)
 {
 	unsigned i;
 
-	world.now_ns += STEP_NS;
+	fleet.now_ns += STEP_NS;
 	world.readings = 0;
 	for (i = 0; i < world.count; i++) {
 		units_step(&world.hosts[i]);
-		agent_step(&world.hosts[i]);
+		fleet_host_step(&world.hosts[i].base);
 	}
 	leader_step();
 	check_copies();
@@ -754,7 +623,7 @@ void cluster_step(void)
 
 uint64_t cluster_now_ns(void)
 {
-	return world.now_ns;
+	return fleet.now_ns;
 }
 
 unsigned cluster_copies(const char *service, const char **ret_host)
@@ -765,7 +634,7 @@ unsigned cluster_copies(const char *service, const char **ret_host)
 	*ret_host = "";
 	for (i = 0; i < world.count; i++) {
 		if (runs(unit_of_service(&world.hosts[i], service))) {
-			*ret_host = world.hosts[i].name;
+			*ret_host = world.hosts[i].base.name;
 			copies++;
 		}
 	}
@@ -785,7 +654,7 @@ const char *cluster_started_with(const char *service, const char *host)
 bool cluster_gate_allows(const char *service, const char *host)
 {
 	return unit_of_service(known_host(host), service)->is_held &&
-	       world.now_ns < known_host(host)->hold_until_ns;
+	       fleet.now_ns < known_host(host)->base.hold_until_ns;
 }
 
 bool cluster_has_tap(const char *name)
@@ -822,7 +691,7 @@ const char *cluster_ran_twice(void)
 static void stand_still(struct blx__image **image, bool stands)
 {
 	blx__image_unref(*image);
-	*image = stands ? blx__machine_pin(world.feed.machine) : NULL;
+	*image = stands ? blx__machine_pin(fleet.feed.machine) : NULL;
 }
 
 void cluster_shard(bool is_sharded)
@@ -848,8 +717,7 @@ void cluster_keep(void)
 
 void cluster_lead_behind(bool is_behind)
 {
-	leaders_finish();
-	leaders_init();
+	fleet_restart_leaders();
 	world.is_system_kept = is_behind;
 }
 
@@ -871,7 +739,7 @@ json_t *cluster_get(const char *path)
 	size_t len;
 
 	if (blx__path_parse(path, strlen(path), key, &len, NULL, NULL) == 0 &&
-		blx__machine_get(world.feed.machine, key, len, &item, &revision) == 0) {
+		blx__machine_get(fleet.feed.machine, key, len, &item, &revision) == 0) {
 		value = json_loadb((const char *)blx__item_value(item), item->value_len,
 			JSON_DECODE_ANY, NULL);
 		blx__item_unref(item);
@@ -881,8 +749,8 @@ json_t *cluster_get(const char *path)
 
 bool cluster_put(const char *path, const char *text)
 {
-	feed_line(&world.feed, BLX__TXN_PUT, path, text);
-	return feed_commit(&world.feed) == 0;
+	feed_line(&fleet.feed, BLX__TXN_PUT, path, text);
+	return feed_commit(&fleet.feed) == 0;
 }
 
 int cluster_write(const char *path, const char *text)
@@ -890,26 +758,26 @@ int cluster_write(const char *path, const char *text)
 	struct blx__buf command;
 	int code;
 
-	feed_line(&world.feed, text != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE, path, text);
+	feed_line(&fleet.feed, text != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE, path, text);
 	blx__buf_init(&command);
-	blx__command_of_txn(&world.feed.txn, &command);
+	blx__command_of_txn(&fleet.feed.txn, &command);
 	code = blx__command_check(command.data, command.len, NULL);
 	blx__buf_finish(&command);
 	if (code != 0) {
-		blx__txn_finish(&world.feed.txn);
-		blx__txn_init(&world.feed.txn);
+		blx__txn_finish(&fleet.feed.txn);
+		blx__txn_init(&fleet.feed.txn);
 		return code;
 	}
-	world.feed.is_of_client = true;
-	code = feed_commit(&world.feed);
-	world.feed.is_of_client = false;
+	fleet.feed.is_of_client = true;
+	code = feed_commit(&fleet.feed);
+	fleet.feed.is_of_client = false;
 	return code;
 }
 
 json_t *cluster_migrated(const char *service)
 {
 	static const char dir[] = ":migrated";
-	struct blx__image *image = blx__machine_pin(world.feed.machine);
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
 	struct blx__cursor cursor;
 	const struct blx__item *item = blx__cursor_seek(
 		&cursor, blx__image_tree(image), (const uint8_t *)dir, sizeof dir - 1);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A cluster of hosts with a clock of its own, for stories: the leader's loop with all deciders,
- * the agent of each host, and units that start and stop at once. Only the store, the leases,
- * the service managers and the hypervisors are played. One cluster at a time.
+ * A fleet (fleet.h) for stories: units and hypervisors that act at once and have faults, and
+ * replicas that lag.
  */
 #ifndef BLX_TESTS_PLAN_CLUSTER_H
 #define BLX_TESTS_PLAN_CLUSTER_H

@@ -5,19 +5,16 @@
 
 #include "cluster.h"
 
-#include "../unit/store/watch/feed.h"
-#include "migration/host/agent.h"
 #include "service/host/vm/vmm.h"
-#include "migration/host/reconcile.h"
+#include "unit/migration/host/fleet.h"
 
 #define STEP_NS   (CLUSTER_S / 10)
 #define HOSTS_MAX 8
 #define UNITS_MAX 32
 #define GROUPS    3
 
-/* Of a unit, and of a host, in one step. */
-#define CALLS_MAX   4
-#define REPORTS_MAX 64
+/* Of a unit in one step. */
+#define CALLS_MAX 4
 
 struct unit {
 	char name[BLX_UNIT_NAME_SIZE];
@@ -44,40 +41,22 @@ struct unit {
 	struct blx__vmm_call *asked[CALLS_MAX];
 };
 
-struct report {
-	uint64_t number;
-	int code;
-};
-
 struct host {
-	struct blx__units units; /* first */
+	struct fleet_host base; /* first */
 	struct blx__vmm vmm;
-	struct blx__agent agent;
-	char name[BLX_NAME_SIZE];
-	uint64_t member;          /* 0: removed */
-	struct blx__image *image; /* owned; its replica while it is cut off, else NULL */
-	struct blx__image *old;   /* owned; what its other replicas have; NULL: they are current */
+	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool has_doubts;
-	uint64_t heard_ns; /* when the leader heard it, and renewed its lease */
-	uint64_t hold_until_ns;
-	struct report reports[REPORTS_MAX]; /* under way */
-	unsigned reports_count;
 	struct unit list[UNITS_MAX];
 	unsigned count;
 };
 
 struct world {
-	struct feed feed;
-	struct blx__reconcile leaders[GROUPS];
 	bool is_sharded;
 	struct blx__image *blind; /* owned, like the next; NULL: none */
 	struct blx__image *kept;
 	bool is_system_kept; /* at the leaders of the other groups */
-	uint64_t term;
-	unsigned submitted;
-	uint64_t revision; /* that the leader has seen */
-	uint64_t now_ns;
-	uint64_t readings; /* of the agents' clock, in this step */
+	uint64_t revision;   /* that the leader has seen */
+	uint64_t readings;   /* of the agents' clock, in this step */
 	uint64_t demoted_ns;
 	struct host hosts[HOSTS_MAX];
 	unsigned count;
@@ -88,7 +67,5 @@ extern struct world world;
 
 struct host *known_host(const char *name);
 void host_finish(struct host *host);
-void leaders_init(void);
-void leaders_finish(void);
 
 #endif

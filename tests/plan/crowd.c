@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "crowd.h"
 
-#include "feed.h"
-#include "migration/host/agent.h"
-#include "migration/host/reconcile.h"
 #include "store/kv/slots.h"
+#include "unit/migration/host/fleet.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,35 +19,19 @@ struct unit {
 	bool is_changed; /* it is in the list of its host */
 };
 
-struct report {
-	uint64_t number;
-	int code;
-};
-
 struct host {
-	struct blx__units units; /* first */
-	struct blx__agent agent;
-	char name[BLX_NAME_SIZE];
-	struct blx__image *image; /* owned; its replica once it is cut off, else NULL */
-	uint64_t heard_ns;
-	uint64_t hold_until_ns;
+	struct fleet_host base; /* first */
 	unsigned running;
 	struct unit *list;       /* owned; one for each service */
 	struct blx__buf changed; /* unsigned: the numbers of units */
 	struct blx__buf calls;   /* struct blx__unit_call * */
-	struct blx__buf reports; /* struct report */
 };
 
 static struct {
-	struct feed feed;
-	struct blx__reconcile leaders[CROWD_GROUPS_MAX]; /* the first also leads the system group */
 	unsigned groups;
 	struct blx__image *turn; /* owned; what all leaders see in this turn */
-	uint64_t term;
-	uint64_t revision; /* that the leader has seen */
-	unsigned submitted;
+	uint64_t revision;       /* that the leader has seen */
 	bool has_pinned;
-	uint64_t now_ns;
 	struct host *hosts; /* owned */
 	unsigned hosts_count;
 	unsigned services;
@@ -103,7 +85,7 @@ static uint64_t charge(struct crowd_cost *cost, uint64_t began_ns)
 static int apply(const struct blx__txn *txn)
 {
 	uint64_t began_ns = cpu_ns();
-	int code = feed_apply(&world.feed, txn);
+	int code = feed_apply(&fleet.feed, txn);
 
 	world.applied_ns += charge(&world.costs.apply, began_ns);
 	world.writes++;
@@ -150,22 +132,11 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 	((struct host *)units)->list[number_of(watch->unit)].watch = NULL;
 }
 
-static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
-{
-	((struct host *)units)->hold_until_ns = hold->until_ns;
-	return 0;
-}
-
-static int op_found(struct blx__units *units, blx__units_found cb, void *data)
-{
-	return 0;
-}
-
 static const struct blx__units_ops units_ops = {.call = op_call,
 	.watch = op_watch,
 	.unwatch = op_unwatch,
-	.hold = op_hold,
-	.found = op_found};
+	.hold = fleet_hold,
+	.found = fleet_found};
 
 static void end_calls(struct host *host, int code)
 {
@@ -188,7 +159,7 @@ static void guard(struct host *host)
 {
 	unsigned i;
 
-	for (i = 0; world.now_ns >= host->hold_until_ns && i < world.services; i++) {
+	for (i = 0; fleet.now_ns >= host->base.hold_until_ns && i < world.services; i++) {
 		if (host->list[i].runs && !is_shared(i)) {
 			set(host, i, false);
 		}
@@ -214,78 +185,16 @@ static void tell_changes(struct host *host)
 	blx__buf_reset(&host->changed);
 }
 
-/* ---- the agent of a host -------------------------------------------------------- */
-
-static uint64_t op_mono_ns(void *data)
-{
-	return world.now_ns;
-}
-
-static int64_t op_time_ns(void *data)
-{
-	return (int64_t)world.now_ns;
-}
-
-static struct blx__image *agent_pin(void *data)
-{
-	struct host *host = data;
-
-	return host->image != NULL ? blx__image_ref(host->image)
-				   : blx__machine_pin(world.feed.machine);
-}
-
-static uint64_t agent_revision(void *data)
-{
-	struct host *host = data;
-
-	return host->image != NULL ? blx__image_meta(host->image)->revision
-				   : blx__machine_revision(world.feed.machine);
-}
-
-static bool agent_submit(const struct blx__txn *txn, uint64_t number, void *data)
-{
-	struct host *host = data;
-	struct report report = {.number = number};
-
-	if (host->image == NULL) {
-		report.code = apply(txn);
-		blx__buf_append(&host->reports, &report, sizeof report);
-	}
-	return host->image == NULL;
-}
-
-static void agent_wake(void *data)
-{
-}
-
-static const struct blx__agent_ops agent_ops = {.mono_ns = op_mono_ns,
-	.time_ns = op_time_ns,
-	.pin = agent_pin,
-	.revision = agent_revision,
-	.submit = agent_submit,
-	.wake = agent_wake};
-
 static void host_step(struct host *host)
 {
-	const struct report *reports;
 	uint64_t began_ns;
-	size_t i;
 
 	end_calls(host, 0);
 	guard(host);
 	tell_changes(host);
-	if (host->image == NULL) {
-		host->heard_ns = world.now_ns;
-		blx__agent_lease(&host->agent, world.now_ns + LEASE_MS * (CROWD_S / 1000));
-	}
 	began_ns = cpu_ns();
-	blx__agent_look(&host->agent);
+	fleet_host_step(&host->base);
 	(void)charge(&world.costs.agent, began_ns);
-	reports = (void *)host->reports.data;
-	for (i = 0; i < host->reports.len / sizeof *reports; i++) {
-		blx__agent_ended(&host->agent, reports[i].number, reports[i].code);
-	}
-	blx__buf_reset(&host->reports);
 }
 
 /* ---- the leader ----------------------------------------------------------------- */
@@ -294,38 +203,20 @@ static struct blx__image *leader_pin(void *data)
 {
 	world.has_pinned = true;
 	if (world.turn == NULL) {
-		world.turn = blx__machine_pin(world.feed.machine);
+		world.turn = blx__machine_pin(fleet.feed.machine);
 	}
 	return blx__image_ref(world.turn);
 }
 
-static uint64_t leader_kept_ns(const char *name, void *data)
+static struct fleet_host *find_host(const char *name)
 {
-	return name[0] != '\0' ? world.hosts[number_of(name)].heard_ns : 0;
-}
-
-static uint64_t leader_member(const char *name, uint64_t *ret_heard_ns, void *data)
-{
-	*ret_heard_ns = leader_kept_ns(name, data);
-	return number_of(name) + 1;
-}
-
-static bool leader_submit(const struct blx__txn *txn, const char *from, void *data)
-{
-	world.submitted++;
-	(void)apply(txn); /* a conflict is decided again */
-	return true;
-}
-
-static bool leader_route(const struct blx__txn *txn, void *data)
-{
-	return leader_submit(txn, "", data);
+	return name[0] != '\0' ? &world.hosts[number_of(name)].base : NULL;
 }
 
 static bool leader_holds(const char *name, uint64_t *ret_revision, void *data)
 {
 	*ret_revision = blx__image_meta(world.turn)->revision;
-	return data == &world.leaders[blx__service_hash(name) % world.groups];
+	return data == &fleet.leaders[blx__service_hash(name) % world.groups];
 }
 
 static struct blx__scene_share leader_share(void *data)
@@ -336,64 +227,31 @@ static struct blx__scene_share leader_share(void *data)
 		.data = data};
 }
 
-static const struct blx__reconcile_ops leader_ops = {.mono_ns = op_mono_ns,
-	.wall_ns = op_time_ns,
-	.pin = leader_pin,
-	.member = leader_member,
-	.kept_ns = leader_kept_ns,
-	.submit = leader_submit,
-	.share = leader_share,
-	.route = leader_route};
-
-static void leader_tick(struct blx__reconcile *leader, bool is_stirred)
+static void leader_tick(unsigned group, bool is_stirred)
 {
 	uint64_t began_ns = cpu_ns();
 
-	if (is_stirred) {
-		blx__reconcile_stir(leader);
-	}
 	world.has_pinned = false;
-	blx__reconcile_tick(leader, leader == world.leaders ? world.term : BLX__RECONCILE_REMOTE);
+	fleet_lead(group, is_stirred);
 	if (world.has_pinned) {
 		(void)charge(&world.costs.leader, began_ns);
-	}
-	for (; world.submitted > 0; world.submitted--) {
-		blx__reconcile_ended(leader, 0);
 	}
 }
 
 /* The leaders decide at the same time, and take turns in being the first to write. */
 static void leader_step(void)
 {
-	uint64_t revision = blx__machine_revision(world.feed.machine);
+	uint64_t revision = blx__machine_revision(fleet.feed.machine);
 	unsigned count = world.groups > 0 ? world.groups : 1;
-	uint64_t turn = world.now_ns / (CROWD_S / TURNS);
+	uint64_t turn = fleet.now_ns / (CROWD_S / TURNS);
 	unsigned i;
 
 	for (i = 0; i < count; i++) {
-		leader_tick(&world.leaders[(turn + i) % count], revision != world.revision);
+		leader_tick((unsigned)((turn + i) % count), revision != world.revision);
 	}
 	world.revision = revision;
 	blx__image_unref(world.turn);
 	world.turn = NULL;
-}
-
-static void leaders_init(void)
-{
-	unsigned i;
-
-	for (i = 0; i < CROWD_GROUPS_MAX; i++) {
-		blx__reconcile_init(&world.leaders[i], &leader_ops, &world.leaders[i]);
-	}
-}
-
-static void leaders_finish(void)
-{
-	unsigned i;
-
-	for (i = 0; i < CROWD_GROUPS_MAX; i++) {
-		blx__reconcile_finish(&world.leaders[i]);
-	}
 }
 
 /* ---- all of it ------------------------------------------------------------------ */
@@ -403,20 +261,19 @@ static void host_init(struct host *host, unsigned number)
 	char path[BLX_NAME_SIZE + 16];
 	char text[256];
 
-	(void)snprintf(host->name, sizeof host->name, "h%03u", number);
-	(void)snprintf(path, sizeof path, "/:nodes/%s", host->name);
+	(void)snprintf(host->base.name, sizeof host->base.name, "h%03u", number);
+	(void)snprintf(path, sizeof path, "/:nodes/%s", host->base.name);
 	(void)snprintf(text, sizeof text,
 		"{\"status\":\"Active\",\"health\":\"Healthy\",\"cpu\":%u,\"memory\":%u,"
 		"\"lease\":%d,\"member\":%u}",
 		world.room * SIZE, world.room * SIZE, LEASE_MS, number + 1);
-	feed_put(&world.feed, path, text);
-	host->units.ops = &units_ops;
+	feed_put(&fleet.feed, path, text);
+	host->base.member = number + 1;
 	host->list = calloc(world.services, sizeof *host->list);
 	crowd_check(host->list != NULL, "there is memory");
 	blx__buf_init(&host->changed);
 	blx__buf_init(&host->calls);
-	blx__buf_init(&host->reports);
-	blx__agent_init(&host->agent, &agent_ops, host, &host->units, host->name);
+	fleet_host_init(&host->base, &units_ops);
 }
 
 void crowd_init(unsigned services, unsigned hosts, unsigned groups)
@@ -424,8 +281,6 @@ void crowd_init(unsigned services, unsigned hosts, unsigned groups)
 	unsigned i;
 
 	memset(&world, 0, sizeof world);
-	world.now_ns = 1000 * CROWD_S;
-	world.term = 1;
 	world.groups = groups;
 	world.services = services;
 	world.hosts_count = hosts;
@@ -433,8 +288,11 @@ void crowd_init(unsigned services, unsigned hosts, unsigned groups)
 	world.hosts = calloc(hosts, sizeof *world.hosts);
 	world.copies = calloc(services, 1);
 	crowd_check(world.hosts != NULL && world.copies != NULL, "there is memory");
-	feed_init(&world.feed, 1 << 20);
-	leaders_init();
+	fleet_init(LEASE_MS * (CROWD_S / 1000));
+	fleet.apply = apply;
+	fleet.find = find_host;
+	fleet.leader_ops.pin = leader_pin;
+	fleet.leader_ops.share = leader_share;
 	for (i = 0; i < hosts; i++) {
 		host_init(&world.hosts[i], i);
 	}
@@ -447,17 +305,14 @@ void crowd_finish(void)
 	for (i = 0; i < world.hosts_count; i++) {
 		struct host *host = &world.hosts[i];
 
-		blx__agent_end(&host->agent);
+		blx__agent_end(&host->base.agent);
 		end_calls(host, BLX_ECANCELED);
-		blx__agent_finish(&host->agent);
-		blx__image_unref(host->image);
+		fleet_host_finish(&host->base);
 		blx__buf_finish(&host->changed);
 		blx__buf_finish(&host->calls);
-		blx__buf_finish(&host->reports);
 		free(host->list);
 	}
-	leaders_finish();
-	feed_finish(&world.feed);
+	fleet_finish();
 	free(world.hosts);
 	free(world.copies);
 }
@@ -476,10 +331,10 @@ int crowd_define(unsigned service, const char *unit)
 		SIZE, SIZE, is_shared(service) ? "true" : "false",
 		unit != NULL ? ",\"unit\":\"" : "", unit != NULL ? unit : "",
 		unit != NULL ? "\"" : "");
-	feed_line(&world.feed, BLX__TXN_PUT, path, text);
-	world.feed.is_of_client = true;
-	code = feed_commit(&world.feed);
-	world.feed.is_of_client = false;
+	feed_line(&fleet.feed, BLX__TXN_PUT, path, text);
+	fleet.feed.is_of_client = true;
+	code = feed_commit(&fleet.feed);
+	fleet.feed.is_of_client = false;
 	(void)charge(&world.costs.define, began_ns);
 	return code;
 }
@@ -490,7 +345,7 @@ void crowd_second(void)
 	unsigned i;
 
 	for (turn = 0; turn < TURNS; turn++) {
-		world.now_ns += CROWD_S / TURNS;
+		fleet.now_ns += CROWD_S / TURNS;
 		for (i = turn; i < world.hosts_count; i += TURNS) {
 			host_step(&world.hosts[i]);
 		}
@@ -500,14 +355,13 @@ void crowd_second(void)
 
 void crowd_cut(unsigned host)
 {
-	world.hosts[host].image = blx__machine_pin(world.feed.machine);
+	world.hosts[host].base.image = blx__machine_pin(fleet.feed.machine);
 }
 
 void crowd_elect(void)
 {
-	leaders_finish();
-	leaders_init();
-	world.term++;
+	fleet_restart_leaders();
+	fleet.term++;
 }
 
 unsigned crowd_running(void)
@@ -520,7 +374,7 @@ unsigned crowd_running(void)
 		unsigned copies = world.copies[i];
 
 		for (k = 0; k < world.hosts_count; k++) {
-			copies -= world.hosts[k].image != NULL && world.hosts[k].list[i].runs;
+			copies -= world.hosts[k].base.image != NULL && world.hosts[k].list[i].runs;
 		}
 		count += copies > 0;
 	}

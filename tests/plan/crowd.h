@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Many hosts with many services, on a clock of their own: one machine with its rules, the leader's
- * loop, and the agent of each host. Units start and stop at once. Unlike in cluster.h, nothing here
- * takes longer with more units, so the processor time is that of the library. Hosts and services
- * have numbers. One crowd at a time.
+ * A fleet (fleet.h) of many hosts with many services. Units start and stop at once. Unlike in
+ * cluster.h, a unit takes 16 bytes, and nothing here takes longer with more units, so the processor
+ * time is that of the library. Hosts and services have numbers.
  */
 #ifndef BLX_PLAN_CROWD_H
 #define BLX_PLAN_CROWD_H

@@ -10,10 +10,14 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
   test('plan-' + name, plan_scenario, args: [files(name + '.scn')], suite: 'unit')
 endforeach
 
-plan_story = executable('plan-story', files('cluster.c', 'facts.c', 'lag.c', 'regions.c', 'story.c',
-    '../unit/store/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
-  link_with: member_libs, dependencies: member_deps)
+plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'lag.c', 'regions.c'),
+  include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
+plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with': member_libs,
+  'dependencies': member_deps}
+plan_fleet = [fixtures['feed'], fixtures['fleet']]
+
+plan_story = executable('plan-story', files('facts.c', 'story.c'),
+  link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
     'adoption', 'beside', 'companion',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
@@ -39,15 +43,11 @@ foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'ro
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 
-plan_operator = executable('plan-operator', files('cluster.c', 'lag.c', 'operator.c', 'regions.c',
-    '../unit/store/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
-  link_with: member_libs, dependencies: member_deps)
+plan_operator = executable('plan-operator', files('operator.c'),
+  link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 test('plan-operator', plan_operator, suite: 'unit')
 
 # With no arguments it is small. CONTRIBUTING.md has the full size.
-plan_scale = executable('plan-scale', files('crowd.c', 'scale.c', '../unit/store/watch/feed.c'),
-  include_directories: [inc_public, inc_lib, inc_tests, include_directories('../unit/store/watch')],
-  link_with: member_libs, dependencies: member_deps)
+plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: plan_args)
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
 test('plan-scale-sharded', plan_scale, args: ['300', '6', '3'], suite: 'unit', timeout: 120)

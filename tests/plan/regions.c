@@ -18,11 +18,11 @@ static void order(struct blx__region_command command)
 	struct blx__buf body = {0};
 	int rv;
 
-	command.generation = blx__machine_region(world.feed.machine)->generation;
+	command.generation = blx__machine_region(fleet.feed.machine)->generation;
 	blx__region_command_put(&bytes, &command);
 	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
 					       .bytes = {bytes.data, bytes.len}});
-	rv = feed_command(&world.feed,
+	rv = feed_command(&fleet.feed,
 		&(struct blx__command){
 			.kind = BLX__COMMAND_LEDGER, .body = body.data, .body_len = body.len});
 	blx__buf_finish(&bytes);
@@ -36,7 +36,7 @@ static void order(struct blx__region_command command)
 void cluster_demote(void)
 {
 	order((struct blx__region_command){.verb = BLX__REGION_DEMOTE});
-	world.demoted_ns = world.now_ns;
+	world.demoted_ns = fleet.now_ns;
 }
 
 void cluster_promote(bool is_forced)
@@ -70,7 +70,7 @@ static struct blx__region_position follow(struct blx__machine *source)
 		.verb = BLX__REGION_FOLLOW, .bytes = {(const uint8_t *)"unix:/s", 7}});
 	order((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = *claim});
 	order((struct blx__region_command){.verb = BLX__REGION_STAGE,
-		.from = blx__machine_region(world.feed.machine)->position,
+		.from = blx__machine_region(fleet.feed.machine)->position,
 		.to = to,
 		.run = 1,
 		.is_last = true,
@@ -82,14 +82,14 @@ static struct blx__region_position follow(struct blx__machine *source)
 void cluster_hand_over(const char *to, bool is_forced)
 {
 	uint8_t id[BLX__CLUSTER_ID_LEN] = {0};
-	struct blx__machine *source = world.feed.machine;
+	struct blx__machine *source = fleet.feed.machine;
 	struct blx__region_position position;
 
 	memcpy(id, to, strnlen(to, sizeof id));
-	if (blx__machine_create(id, &world.feed.machine) != 0) {
+	if (blx__machine_create(id, &fleet.feed.machine) != 0) {
 		exit(2);
 	}
-	world.feed.index = 0;
+	fleet.feed.index = 0;
 	position = follow(source);
 	blx__machine_destroy(source);
 	order((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = is_forced});
@@ -101,8 +101,7 @@ void cluster_hand_over(const char *to, bool is_forced)
 		host_finish(&world.hosts[world.count - 1]);
 	}
 	memset(world.hosts, 0, sizeof world.hosts);
-	leaders_finish();
-	leaders_init();
+	fleet_restart_leaders();
 }
 
 static bool has_reported(const char *name, void *data)
@@ -110,12 +109,12 @@ static bool has_reported(const char *name, void *data)
 	const struct host *host = known_host(name);
 
 	(void)data;
-	return host->image == NULL && blx__agent_is_halted(&host->agent);
+	return host->base.image == NULL && blx__agent_is_halted(&host->base.agent);
 }
 
 bool cluster_is_halted(void)
 {
 	return blx__plan_is_halted(&(struct blx__halt){.has_reported = has_reported},
-		blx__machine_inside(world.feed.machine).tree,
-		(int64_t)(world.now_ns - world.demoted_ns));
+		blx__machine_inside(fleet.feed.machine).tree,
+		(int64_t)(fleet.now_ns - world.demoted_ns));
 }

@@ -2,11 +2,11 @@
 # Data and programs of earlier releases, against this build. scripts/release-fixtures makes the data.
 releases_env = {'BLIXARD': blixard_exe.full_path()}
 releases_fixtures = ['one-log', 'one-snapshot', 'three-log', 'three-snapshot']
-foreach release, fixtures : {
+foreach release, names : {
   '2efc159': releases_fixtures,
   '3565d22b': releases_fixtures + ['shards', 'follower'],
 }
-  foreach fixture : fixtures
+  foreach fixture : names
     test('releases-@0@-@1@'.format(release, fixture), find_program('opens.py'),
       args: [release, fixture], env: releases_env, depends: blixard_exe,
       suite: fixture == 'three-log' ? ['live', 'all'] : 'live', timeout: 240)

@@ -18,6 +18,7 @@ fixtures = {}
 foreach name, sources : {
     'entries': files('store/machine/entries.c'),
     'feed': files('store/watch/feed.c'),
+    'fleet': files('migration/host/fleet.c'),
     'one': files('client/api/one.c'),
     'scratch': files('core/os/scratch.c'),
     'serve': files('cluster/serve/store.c'),

@@ -2,7 +2,7 @@
 foreach name : ['agent', 'crash', 'hosts', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c'),
-      link_whole: fixtures['feed'],
+      link_whole: [fixtures['feed']] + (name in ['agent', 'crash'] ? [fixtures['fleet']] : []),
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../store/watch')],
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)

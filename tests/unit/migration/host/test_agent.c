@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The agent over a store of its own and a table of units that only notes what it is told. */
-#include "migration/host/agent.h"
-#include "feed.h"
+#include "fleet.h"
 #include "store/record/fields.h"
 #include "support/test.h"
 
@@ -11,14 +10,11 @@
 
 #define S UINT64_C(1000000000)
 
-static struct feed feed;
-static struct blx__agent agent;
-static uint64_t now;
+static struct fleet_host host = {.name = "A"};
 
 /* ---- the units ------------------------------------------------------------------ */
 
 static struct {
-	struct blx__units units;
 	struct blx__unit_watch *watch;
 	bool refuses;     /* each watch */
 	bool others;      /* there may be watches beside the first, which hear nothing */
@@ -118,30 +114,6 @@ static struct {
 
 /* ---- the agent's own ------------------------------------------------------------ */
 
-static uint64_t op_mono_ns(void *data)
-{
-	(void)data;
-	return now;
-}
-
-static int64_t op_time_ns(void *data)
-{
-	(void)data;
-	return (int64_t)now;
-}
-
-static struct blx__image *op_pin(void *data)
-{
-	(void)data;
-	return blx__machine_pin(feed.machine);
-}
-
-static uint64_t op_revision(void *data)
-{
-	(void)data;
-	return blx__machine_revision(feed.machine);
-}
-
 /* Nothing it reports is ever applied. */
 static bool op_submit(const struct blx__txn *txn, uint64_t number, void *data)
 {
@@ -152,38 +124,26 @@ static bool op_submit(const struct blx__txn *txn, uint64_t number, void *data)
 	return submitted.taken;
 }
 
-static void op_wake(void *data)
-{
-	(void)data;
-}
-
-static const struct blx__agent_ops ops = {.mono_ns = op_mono_ns,
-	.time_ns = op_time_ns,
-	.pin = op_pin,
-	.revision = op_revision,
-	.submit = op_submit,
-	.wake = op_wake};
-
 static void begin(void)
 {
-	now = 100 * S;
 	memset(&fake, 0, sizeof fake);
 	memset(&submitted, 0, sizeof submitted);
-	fake.units.ops = &fake_ops;
-	feed_init(&feed, 1 << 20);
-	blx__agent_init(&agent, &ops, NULL, &fake.units, "A");
+	fleet_init(10 * S);
+	fleet.now_ns = 100 * S;
+	fleet.agent_ops.submit = op_submit;
+	fleet_host_init(&host, &fake_ops);
 }
 
 static void end(void)
 {
 	blx_error canceled = {.code = BLX_ECANCELED};
 
-	blx__agent_end(&agent);
+	blx__agent_end(&host.agent);
 	if (fake.call != NULL) {
 		fake.call->done(fake.call, &canceled);
 	}
-	blx__agent_finish(&agent);
-	feed_finish(&feed);
+	fleet_host_finish(&host);
+	fleet_finish();
 }
 
 /* It is to run on that node. unit NULL: as the service is called. */
@@ -201,7 +161,7 @@ static void put(const char *path, const char *unit, const char *owner)
 	service->epoch = 1;
 	text = blx__record_encode(blx__record_of(BLX_RECORD_SERVICE), service, NULL);
 	cr_assert_not_null(text);
-	feed_put(&feed, path, text);
+	feed_put(&fleet.feed, path, text);
 	free(text);
 	free(service);
 }
@@ -214,8 +174,8 @@ static void put_web(const char *owner)
 /* A look with a lease for ten seconds more. */
 static void look(void)
 {
-	blx__agent_lease(&agent, now + 10 * S);
-	blx__agent_look(&agent);
+	blx__agent_lease(&host.agent, fleet.now_ns + 10 * S);
+	blx__agent_look(&host.agent);
 }
 
 /* ---- tests ---------------------------------------------------------------------- */
@@ -259,7 +219,7 @@ static void start_by_hand(void)
 		.job = 1};
 
 	fake.watch->changed(fake.watch, &status);
-	now += S;
+	fleet.now_ns += S;
 	look();
 }
 
@@ -268,10 +228,10 @@ Test(agent_acts, a_slow_gate_may_refuse_a_start_but_not_hang, .init = begin, .fi
 	put_web("B");
 	look();
 	start_by_hand();
-	now += 3 * S;
+	fleet.now_ns += 3 * S;
 	look();
 	cr_assert_null(fake.call);
-	now += S;
+	fleet.now_ns += S;
 	look();
 	cr_assert_not_null(fake.call);
 	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
@@ -324,18 +284,18 @@ Test(agent_acts, one_that_runs_and_may_not_be_touched_is_not_said_to_have_stoppe
 	put_web("A");
 	look();
 	fake.watch->changed(fake.watch, &up);
-	now += 10 * S;
+	fleet.now_ns += 10 * S;
 	look();
 	cr_assert_eq(submitted.count, 0);
 	cr_assert_null(fake.call);
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_ENOPLACE);
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_ENOPLACE);
 	cr_assert_str_eq(why, "not on the list");
 	fake.watch->changed(fake.watch, &down);
-	now += 10 * S;
+	fleet.now_ns += 10 * S;
 	look();
 	cr_assert_eq(submitted.count, 1);
 	cr_assert_null(fake.call);
-	blx__agent_ended(&agent, submitted.number, 0);
+	blx__agent_ended(&host.agent, submitted.number, 0);
 }
 
 /* By a driver that has to ask somebody else. */
@@ -355,11 +315,11 @@ Test(agent_acts, what_turns_out_to_be_refused_is_only_seen, .init = begin, .fini
 	cr_assert(fake.watch->is_probe && !fake.watch->gated);
 	cr_assert_eq(fake.held, 0);
 	fake.watches = 0;
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_ENOPLACE);
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_ENOPLACE);
 	cr_assert_str_eq(why, "not on the list");
 	cr_assert_eq(fake.watches, 0); /* or each question would wait for the answer again */
-	now += 10 * S;
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_EBUSY);
+	fleet.now_ns += 10 * S;
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_EBUSY);
 	cr_assert_eq(fake.watches, 1); /* the list may have changed */
 }
 
@@ -376,10 +336,10 @@ Test(agent_acts, a_name_that_no_unit_has_is_neither_watched_nor_held, .init = be
 /* As a snapshot of another version may have it. */
 Test(agent_acts, a_record_that_names_no_unit_is_not_taken, .init = begin, .fini = end)
 {
-	feed_put(&feed, "/:services/x",
+	feed_put(&fleet.feed, "/:services/x",
 		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"wanted\":\"Running\","
 		"\"epoch\":7,\"unit\":\"../../victim\"}");
-	feed_put(&feed, "/:services/y",
+	feed_put(&fleet.feed, "/:services/y",
 		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"wanted\":\"Running\","
 		"\"epoch\":7,\"unit\":\"a\\n99 - sshd.service\"}");
 	look();
@@ -391,14 +351,14 @@ Test(agent_acts, one_that_is_asked_about_is_let_go_in_time, .init = begin, .fini
 {
 	char why[BLX__DETAIL_MAX];
 
-	feed_put(&feed, "/:services/web", "{\"shared\":true,\"name\":\"web\"}");
+	feed_put(&fleet.feed, "/:services/web", "{\"shared\":true,\"name\":\"web\"}");
 	look();
 	cr_assert_null(fake.watch);
-	cr_assert_eq(blx__agent_can_run(&agent, "nothing", why), BLX_ENOENT);
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_EBUSY);
+	cr_assert_eq(blx__agent_can_run(&host.agent, "nothing", why), BLX_ENOENT);
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_EBUSY);
 	tell(BLX_UNIT_INACTIVE);
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), 0);
-	now += 40 * S;
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), 0);
+	fleet.now_ns += 40 * S;
 	look();
 	cr_assert_null(fake.watch);
 }
@@ -417,7 +377,7 @@ Test(agent_acts, who_asks_about_an_alias_is_told_so, .init = begin, .fini = end)
 	fake.watch->changed(fake.watch, &alias);
 	fake.watches = 0;
 	for (i = 0; i < 3; i++) {
-		cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_ENOPLACE);
+		cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_ENOPLACE);
 		cr_assert_not_null(strstr(why, "another name of httpd.service"), "%s", why);
 	}
 	cr_assert_eq(fake.watches, 0);
@@ -435,13 +395,13 @@ Test(agent_acts, one_that_is_asked_about_as_it_comes_here_stays, .init = begin, 
 	look();
 	cr_assert_eq(fake.held, 0);
 	put_web("A");
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_EBUSY);
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_EBUSY);
 	tell(BLX_UNIT_ACTIVE);
-	blx__agent_look(&agent); /* no new lease */
+	blx__agent_look(&host.agent); /* no new lease */
 	cr_assert_eq(fake.held, 1);
-	now += 40 * S;
+	fleet.now_ns += 40 * S;
 	look();
-	now += S;
+	fleet.now_ns += S;
 	look();
 	cr_assert_not_null(fake.watch);
 	cr_assert_eq(fake.held, 1);
@@ -465,17 +425,17 @@ Test(agent_acts, a_report_that_fails_is_not_made_again_at_once, .init = begin, .
 		look();
 		cr_assert_eq(submitted.count, 1);
 		if (i == 0) {
-			blx__agent_ended(&agent, submitted.number, BLX_EBUSY);
+			blx__agent_ended(&host.agent, submitted.number, BLX_EBUSY);
 		}
-		now += S / 200;
+		fleet.now_ns += S / 200;
 	}
-	now += S / 10;
+	fleet.now_ns += S / 10;
 	look();
 	cr_assert_eq(submitted.count, 2);
-	blx__agent_ended(&agent, submitted.number, BLX_ECONFLICT);
+	blx__agent_ended(&host.agent, submitted.number, BLX_ECONFLICT);
 	look();
 	cr_assert_eq(submitted.count, 3);
-	blx__agent_ended(&agent, submitted.number, 0);
+	blx__agent_ended(&host.agent, submitted.number, 0);
 }
 
 /* ---- of no record, and of two ------------------------------------------------------- */
@@ -508,8 +468,8 @@ Test(agent_acts, what_lost_its_record_is_stopped, .init = begin, .fini = end)
 		ends(fake.call);
 		tell(BLX_UNIT_ACTIVE);
 	}
-	feed_line(&feed, BLX__TXN_DELETE, "/:services/web", NULL);
-	cr_assert_eq(feed_commit(&feed), 0);
+	feed_line(&fleet.feed, BLX__TXN_DELETE, "/:services/web", NULL);
+	cr_assert_eq(feed_commit(&fleet.feed), 0);
 
 	look();
 
@@ -521,7 +481,7 @@ Test(agent_acts, what_a_run_before_left_is_stopped_once_the_replica_is_confirmed
 	.fini = end)
 {
 	fake.left = "old.service";
-	blx__agent_look(&agent);
+	blx__agent_look(&host.agent);
 	cr_assert_null(fake.watch); /* its record may be on its way */
 	look();
 	cr_assert_not_null(fake.watch);
@@ -535,7 +495,7 @@ Test(agent_acts, what_a_run_before_left_is_stopped_once_the_replica_is_confirmed
 Test(agent_acts, what_was_left_and_is_of_a_record_is_not_touched, .init = begin, .fini = end)
 {
 	fake.left = "old.service";
-	feed_put(&feed, "/:services/web",
+	feed_put(&fleet.feed, "/:services/web",
 		"{\"shared\":true,\"unit\":\"old.service\",\"owner\":\"B\"}");
 	look();
 	cr_assert_null(fake.watch);
@@ -545,7 +505,7 @@ Test(agent_acts, what_was_left_is_stopped_although_its_name_is_defined_again, .i
 	.fini = end)
 {
 	fake.left = "web.service";
-	feed_put(&feed, "/:services/web", "{\"unit\":\"web.service\"}");
+	feed_put(&fleet.feed, "/:services/web", "{\"unit\":\"web.service\"}");
 	look();
 	cr_assert_not_null(fake.watch);
 	tell(BLX_UNIT_ACTIVE);
@@ -599,15 +559,15 @@ Test(agent_acts, what_runs_goes_on_while_the_hold_is_renewed, .init = begin, .fi
 	ends(fake.call);
 	tell(BLX_UNIT_ACTIVE);
 	fake.later = true;
-	now += S;
+	fleet.now_ns += S;
 	look();
 	tell(BLX_UNIT_ACTIVE);
-	now += S;
+	fleet.now_ns += S;
 	look();
 	cr_assert_null(fake.call);
 
 	hold_ends(0);
-	blx__agent_look(&agent);
+	blx__agent_look(&host.agent);
 	hold_ends(0); /* the one for the lease that was renewed meanwhile */
 
 	cr_assert_null(fake.call);
@@ -622,7 +582,7 @@ Test(agent_acts, it_is_not_said_to_have_stopped_while_the_gate_may_let_it_start,
 	tell(BLX_UNIT_ACTIVE);
 	look();
 	ends(fake.call);
-	feed_put(&feed, "/:services/web",
+	feed_put(&fleet.feed, "/:services/web",
 		"{\"state\":\"Stopping\",\"node\":\"A\",\"owner\":\"A\",\"wanted\":\"Stopped\","
 		"\"epoch\":1,\"unit\":\"web.service\",\"seen\":\"Running\",\"seen_node\":\"A\"}");
 	fake.later = true;
@@ -636,9 +596,9 @@ Test(agent_acts, it_is_not_said_to_have_stopped_while_the_gate_may_let_it_start,
 
 	cr_assert_eq(submitted.count, 0); /* that status is from before the hold */
 	tell(BLX_UNIT_INACTIVE);
-	blx__agent_look(&agent);
+	blx__agent_look(&host.agent);
 	cr_assert_eq(submitted.count, 1);
-	blx__agent_ended(&agent, submitted.number, 0);
+	blx__agent_ended(&host.agent, submitted.number, 0);
 }
 
 Test(agent_acts, a_hold_that_fails_is_sent_again, .init = begin, .fini = end)
@@ -651,7 +611,7 @@ Test(agent_acts, a_hold_that_fails_is_sent_again, .init = begin, .fini = end)
 	cr_assert_null(fake.call);
 	fake.holds = 0;
 
-	blx__agent_look(&agent);
+	blx__agent_look(&host.agent);
 	cr_assert_eq(fake.holds, 1);
 	hold_ends(0);
 
@@ -676,12 +636,12 @@ Test(agent_acts, what_was_left_is_asked_for_until_it_is_known, .init = begin, .f
 Test(agent_acts, what_is_beside_the_services_is_none, .init = begin, .fini = end)
 {
 	put_web("A");
-	feed_put(&feed, "/:services-a", "{}");
+	feed_put(&fleet.feed, "/:services-a", "{}");
 	put("/:services-b", "b.service", "A");
 
 	look();
 
-	cr_assert_eq(agent.count, 1);
+	cr_assert_eq(host.agent.count, 1);
 	cr_assert_eq(fake.held, 1);
 }
 
@@ -695,7 +655,7 @@ static void put_foreign(unsigned count)
 	fake.others = true;
 	for (i = 0; i < count; i++) {
 		(void)snprintf(path, sizeof path, "/:services/f%05u", i);
-		feed_put(&feed, path,
+		feed_put(&fleet.feed, path,
 			"{\"state\":\"Running\",\"node\":\"B\",\"owner\":\"B\",\"epoch\":1}");
 	}
 }
@@ -706,15 +666,16 @@ Test(agent_acts, services_of_other_hosts_never_crowd_out_its_own, .init = begin,
 	put_web("A");
 	look();
 	cr_assert_eq(fake.held, 1);
-	cr_assert(agent.lacks_foreign && !agent.lacks_own);
+	cr_assert(host.agent.lacks_foreign && !host.agent.lacks_own);
 
 	put("/:services/f08192", NULL, "A"); /* it was left out */
 	look();
 	cr_assert_eq(fake.held, 2);
-	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 2, "each of the others may still run");
+	cr_assert_eq(
+		host.agent.count, BLX__AGENT_FOREIGN_MAX + 2, "each of the others may still run");
 	tell(BLX_UNIT_INACTIVE);
 	look();
-	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 1);
+	cr_assert_eq(host.agent.count, BLX__AGENT_FOREIGN_MAX + 1);
 }
 
 Test(agent_acts, what_was_left_out_is_gated_once_there_is_room, .init = begin, .fini = end)
@@ -726,35 +687,35 @@ Test(agent_acts, what_was_left_out_is_gated_once_there_is_room, .init = begin, .
 	look();
 	for (i = 0; i < BLX__AGENT_FOREIGN_MAX / 4; i++) {
 		(void)snprintf(path, sizeof path, "/:services/f%05u", i);
-		feed_put(&feed, path, "{\"state\":\"Stopped\",\"node\":\"\"}");
+		feed_put(&fleet.feed, path, "{\"state\":\"Stopped\",\"node\":\"\"}");
 	}
 	look();
 	look();
-	cr_assert_not(agent.lacks_foreign);
-	cr_assert_eq(agent.count, BLX__AGENT_FOREIGN_MAX + 5 - i);
+	cr_assert_not(host.agent.lacks_foreign);
+	cr_assert_eq(host.agent.count, BLX__AGENT_FOREIGN_MAX + 5 - i);
 }
 
 Test(agent_acts, a_service_that_only_a_question_saw_can_be_removed, .init = begin, .fini = end)
 {
 	char why[BLX__DETAIL_MAX];
 
-	feed_put(&feed, "/:services/db", "{}");
+	feed_put(&fleet.feed, "/:services/db", "{}");
 	look();
 	put_web("A");
-	cr_assert_eq(blx__agent_can_run(&agent, "web", why), BLX_EBUSY);
-	feed_delete_tree(&feed, "/:services/web");
+	cr_assert_eq(blx__agent_can_run(&host.agent, "web", why), BLX_EBUSY);
+	feed_delete_tree(&fleet.feed, "/:services/web");
 	look();
 	cr_assert_eq(fake.held, 0);
 }
 
 Test(agent_acts, only_the_record_itself_says_whether_it_is_shared, .init = begin, .fini = end)
 {
-	feed_put(&feed, "/:services/a",
+	feed_put(&fleet.feed, "/:services/a",
 		"{\"state\":\"Running\",\"node\":\"B\",\"epoch\":1,\"shared\":true}");
-	feed_put(&feed, "/:services/b",
+	feed_put(&fleet.feed, "/:services/b",
 		"{\"x\":{\"shared\":true},\"share\":true,\"state\":\"Running\",\"node\":\"B\","
 		"\"epoch\":1,\"shared\":false}");
 	look();
-	cr_assert_eq(agent.count, 1);
+	cr_assert_eq(host.agent.count, 1);
 	cr_assert_str_eq(fake.watch->unit, "b.service");
 }

@@ -3,8 +3,7 @@
  * A service whose program crashes, for hours of a clock of its own: three hosts with their
  * agents, what the leader decides, and units that end some time after each start.
  */
-#include "migration/host/agent.h"
-#include "feed.h"
+#include "fleet.h"
 #include "migration/scheduler/deciders.h"
 #include "store/record/fields.h"
 #include "support/test.h"
@@ -21,21 +20,16 @@
 
 /* A host, and its service manager with the one unit. */
 struct host {
-	struct blx__units units; /* first */
-	struct blx__agent agent;
+	struct fleet_host base; /* first */
 	struct blx__unit_watch *watch;
 	struct blx__unit_call *call; /* to be answered at the next step */
-	uint64_t number;             /* of the report under way; 0: none */
-	int code;
 	blx_unit_status status;
 	bool changed;
 	uint64_t ends_ns; /* of what runs */
 };
 
 static struct {
-	struct feed feed;
 	struct blx__scene scene;
-	uint64_t now;
 	struct host hosts[HOSTS];
 	bool is_transient; /* the unit is unloaded when it ends, whatever it came to */
 	uint64_t lives_ns; /* from its start to the crash */
@@ -77,27 +71,11 @@ static void fake_unwatch(struct blx__units *units, struct blx__unit_watch *watch
 	((struct host *)units)->watch = NULL;
 }
 
-static int fake_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
-{
-	(void)units;
-	(void)hold;
-	(void)error;
-	return 0;
-}
-
-static int fake_found(struct blx__units *units, blx__units_found cb, void *data)
-{
-	(void)units;
-	(void)cb;
-	(void)data;
-	return 0;
-}
-
 static const struct blx__units_ops units_ops = {.call = fake_call,
-	.found = fake_found,
+	.found = fleet_found,
 	.watch = fake_watch,
 	.unwatch = fake_unwatch,
-	.hold = fake_hold};
+	.hold = fleet_hold};
 
 static void perform(struct host *host)
 {
@@ -107,7 +85,7 @@ static void perform(struct host *host)
 	host->call = NULL;
 	if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		world.starts++;
-		host->ends_ns = world.now + world.lives_ns;
+		host->ends_ns = fleet.now_ns + world.lives_ns;
 		host->status.main_pid++;
 		host->status.restarts = 0;
 		set(host, BLX_UNIT_ACTIVE, BLX_UNIT_LOADED);
@@ -123,77 +101,18 @@ static void units_step(struct host *host)
 		perform(host);
 	}
 	if (world.is_restarted && host->status.active == BLX_UNIT_ACTIVE &&
-		world.now >= host->ends_ns) {
-		host->ends_ns = world.now + world.lives_ns;
+		fleet.now_ns >= host->ends_ns) {
+		host->ends_ns = fleet.now_ns + world.lives_ns;
 		host->status.main_pid++;
 		host->status.restarts++;
 		host->changed = true;
-	} else if (host->status.active == BLX_UNIT_ACTIVE && world.now >= host->ends_ns) {
+	} else if (host->status.active == BLX_UNIT_ACTIVE && fleet.now_ns >= host->ends_ns) {
 		set(host, world.is_transient ? BLX_UNIT_INACTIVE : BLX_UNIT_HAS_FAILED,
 			world.is_transient ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED);
 	}
 	if (host->changed && host->watch != NULL) {
 		host->changed = false;
 		host->watch->changed(host->watch, &host->status);
-	}
-}
-
-/* ---- a host's agent ------------------------------------------------------------- */
-
-static uint64_t op_mono_ns(void *data)
-{
-	(void)data;
-	return world.now;
-}
-
-static int64_t op_time_ns(void *data)
-{
-	(void)data;
-	return (int64_t)world.now;
-}
-
-static struct blx__image *op_pin(void *data)
-{
-	(void)data;
-	return blx__machine_pin(world.feed.machine);
-}
-
-static uint64_t op_revision(void *data)
-{
-	(void)data;
-	return blx__machine_revision(world.feed.machine);
-}
-
-static bool op_submit(const struct blx__txn *txn, uint64_t number, void *data)
-{
-	struct host *host = data;
-
-	host->code = feed_apply(&world.feed, txn);
-	host->number = number;
-	return true;
-}
-
-static void op_wake(void *data)
-{
-	(void)data;
-}
-
-static const struct blx__agent_ops agent_ops = {.mono_ns = op_mono_ns,
-	.time_ns = op_time_ns,
-	.pin = op_pin,
-	.revision = op_revision,
-	.submit = op_submit,
-	.wake = op_wake};
-
-static void agent_step(struct host *host)
-{
-	blx__agent_lease(&host->agent, world.now + 10 * S);
-	blx__agent_look(&host->agent);
-	if (host->number != 0) {
-		uint64_t number = host->number;
-
-		host->number = 0;
-		blx__agent_ended(&host->agent, number, host->code);
 	}
 }
 
@@ -208,17 +127,17 @@ static int64_t kept_ago(const char *node, void *data)
 
 static void leader_step(void)
 {
-	struct blx__image *image = blx__machine_pin(world.feed.machine);
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
 	struct blx__moves moves = {.count = 0};
 	size_t i;
 
 	cr_assert_eq(blx__scene_look(&world.scene, blx__image_tree(image),
-			     blx__machine_revision(world.feed.machine), (int64_t)world.now,
+			     blx__machine_revision(fleet.feed.machine), (int64_t)fleet.now_ns,
 			     kept_ago, NULL),
 		0);
 	blx__plan_services(&world.scene, &moves);
 	for (i = 0; i < moves.count; i++) {
-		cr_assert_eq(feed_apply(&world.feed, &moves.list[i].txn), 0);
+		cr_assert_eq(feed_apply(&fleet.feed, &moves.list[i].txn), 0);
 		world.moves++;
 	}
 	blx__moves_finish(&moves);
@@ -233,29 +152,29 @@ static void begin(bool is_transient, uint64_t lives_ns, int failures_max)
 	unsigned i;
 
 	memset(&world, 0, sizeof world);
-	world.now = 1000 * S;
 	world.is_transient = is_transient;
 	world.lives_ns = lives_ns;
-	feed_init(&world.feed, 1 << 20);
+	fleet_init(10 * S);
 	blx__scene_init(&world.scene);
 	for (i = 0; i < HOSTS; i++) {
 		struct host *host = &world.hosts[i];
 		char path[] = "/:nodes/A";
 
 		path[8] = (char)('A' + i);
-		feed_put(&world.feed, path,
+		feed_put(&fleet.feed, path,
 			"{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000,\"lease\":10000,"
 			"\"member\":1}");
-		host->units.ops = &units_ops;
 		host->status = (blx_unit_status){.size = sizeof host->status};
 		set(host, BLX_UNIT_INACTIVE, BLX_UNIT_LOADED);
-		blx__agent_init(&host->agent, &agent_ops, host, &host->units, path + 8);
+		host->base.name[0] = path[8];
+		host->base.member = 1;
+		fleet_host_init(&host->base, &units_ops);
 	}
 	(void)snprintf(text, sizeof text,
 		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\","
 		"\"failures_max\":%d%s}",
 		failures_max, is_transient ? ",\"command\":[\"/bin/crash\"]" : "");
-	feed_put(&world.feed, "/:services/web", text);
+	feed_put(&fleet.feed, "/:services/web", text);
 }
 
 static void end(void)
@@ -266,40 +185,40 @@ static void end(void)
 	for (i = 0; i < HOSTS; i++) {
 		struct host *host = &world.hosts[i];
 
-		blx__agent_end(&host->agent);
+		blx__agent_end(&host->base.agent);
 		if (host->call != NULL) {
 			host->call->done(host->call, &canceled);
 		}
-		blx__agent_finish(&host->agent);
+		fleet_host_finish(&host->base);
 	}
 	blx__scene_finish(&world.scene);
-	feed_finish(&world.feed);
+	fleet_finish();
 }
 
 /* How many entries it costs. */
 static uint64_t pass(uint64_t ns)
 {
-	uint64_t before = blx__machine_revision(world.feed.machine);
-	uint64_t until = world.now + ns;
+	uint64_t before = blx__machine_revision(fleet.feed.machine);
+	uint64_t until = fleet.now_ns + ns;
 	unsigned i;
 
-	for (; world.now < until; world.now += STEP) {
+	for (; fleet.now_ns < until; fleet.now_ns += STEP) {
 		for (i = 0; i < HOSTS; i++) {
 			units_step(&world.hosts[i]);
-			agent_step(&world.hosts[i]);
+			fleet_host_step(&world.hosts[i].base);
 		}
-		if (world.now % S == 0) {
+		if (fleet.now_ns % S == 0) {
 			leader_step();
 		}
 	}
-	return blx__machine_revision(world.feed.machine) - before;
+	return blx__machine_revision(fleet.feed.machine) - before;
 }
 
 /* Valid until the next call. */
 static const char *record_text(void)
 {
 	static char text[4096];
-	struct blx__image *image = blx__machine_pin(world.feed.machine);
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
 	uint8_t key[] = ":services\0web";
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key, sizeof key - 1);
 
@@ -371,7 +290,7 @@ Test(crash, one_that_systemd_starts_again_is_counted_and_moved)
 	for (i = 0; i < LIVES; i++) {
 		begin(false, lives[i], 3);
 		world.is_restarted = true;
-		while (number_of("failures_before") == 0 && world.now < 5000 * S) {
+		while (number_of("failures_before") == 0 && fleet.now_ns < 5000 * S) {
 			(void)pass(STEP);
 		}
 		cr_assert_eq(number_of("failures_before"), 3, "%zu", i);
@@ -446,13 +365,13 @@ Test(crash, the_wait_for_the_next_start_doubles)
 		(void)pass(STEP);
 	}
 	for (i = 0; i < sizeof waits_s / sizeof waits_s[0]; i++) {
-		uint64_t from = world.now;
+		uint64_t from = fleet.now_ns;
 		uint64_t took;
 
 		while (world.starts < i + 2) {
 			(void)pass(STEP);
 		}
-		took = world.now - from - world.lives_ns;
+		took = fleet.now_ns - from - world.lives_ns;
 		cr_assert(took >= waits_s[i] * S && took < waits_s[i] * S + 2 * S, "%u: %llu ms", i,
 			(unsigned long long)(took / MS));
 	}
@@ -479,13 +398,10 @@ Test(crash, a_run_of_the_member_waits_for_what_the_one_before_waited_for)
 	}
 	cr_assert_not_null(host);
 	for (i = 0; i < 20; i++) {
-		char name[BLX_NAME_SIZE];
-
-		memcpy(name, host->agent.node, sizeof name);
-		blx__agent_end(&host->agent);
-		blx__agent_finish(&host->agent);
+		blx__agent_end(&host->base.agent);
+		fleet_host_finish(&host->base);
 		host->watch = NULL;
-		blx__agent_init(&host->agent, &agent_ops, host, &host->units, name);
+		fleet_host_init(&host->base, &units_ops);
 		(void)pass(S);
 	}
 	cr_assert_eq(world.starts, starts);
