@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 struct blx__stream {
 	struct blx__list link;
@@ -386,18 +385,4 @@ void pipe_net_finish(struct pipe_net *net)
 	cr_assert(blx__list_empty(&net->listeners), "a listener is left");
 	cr_assert_eq(net->loop.timers.count, 0, "a timer is left");
 	manual_loop_finish(&net->loop);
-}
-
-uint64_t pipe_net_seed(void)
-{
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = 0;
-
-	if (text != NULL) {
-		seed = strtoull(text, NULL, 0);
-	} else if (getrandom(&seed, sizeof seed, 0) != (ssize_t)sizeof seed) {
-		seed = 1;
-	}
-	(void)fprintf(stderr, "BLX_SEED=%llu\n", (unsigned long long)seed);
-	return seed;
 }

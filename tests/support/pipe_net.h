@@ -49,7 +49,4 @@ void pipe_net_pass(struct pipe_net *net, uint64_t ms);
 /* All connections that stand break. */
 void pipe_net_break(struct pipe_net *net);
 
-/* The seed of a random test, from BLX_SEED if that is set; printed. */
-uint64_t pipe_net_seed(void);
-
 #endif

@@ -8,10 +8,11 @@
 
 static struct scarce now;
 static unsigned long fails_at;
+static bool is_lasting;
 
 static bool may_allocate(void)
 {
-	if (++now.made != fails_at) {
+	if (++now.made != fails_at && !(is_lasting && now.failed)) {
 		return true;
 	}
 	now.failed = true;
@@ -70,11 +71,19 @@ void scarce_begin(unsigned long k)
 	}
 	now = (struct scarce){.made = 0};
 	fails_at = k;
+	is_lasting = false;
+}
+
+void scarce_begin_lasting(unsigned long k)
+{
+	scarce_begin(k);
+	is_lasting = true;
 }
 
 struct scarce scarce_end(void)
 {
 	fails_at = 0;
+	is_lasting = false;
 	return now;
 }
 

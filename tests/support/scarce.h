@@ -10,6 +10,8 @@
 
 /* Only the k-th allocation from now on fails, from 1. 0: none fails. */
 void scarce_begin(unsigned long k);
+/* The k-th allocation from now on fails, and so do all later ones. */
+void scarce_begin_lasting(unsigned long k);
 
 struct scarce {
 	unsigned long made; /* allocations since scarce_begin() */

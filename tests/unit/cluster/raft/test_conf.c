@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "support/seed.h"
 #include "support/test.h"
 
 #include "cluster/raft/conf.h"
@@ -90,13 +91,6 @@ Test(conf, the_same_server_twice_is_refused)
 	cr_assert_eq(blx__conf_decode(twice, sizeof twice, &in), BLX_ECORRUPT);
 }
 
-static uint64_t seed_of_environment(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 10) : 20;
-}
-
 /* Of every change of a byte it either makes a configuration that can be encoded, or
  * nothing. */
 Test(conf, flipped_bits_never_do_harm)
@@ -107,8 +101,8 @@ Test(conf, flipped_bits_never_do_harm)
 	struct blx__rng rng;
 	unsigned round;
 
-	cr_log_info("seed %llu", (unsigned long long)seed_of_environment());
-	blx__rng_init(&rng, seed_of_environment());
+	cr_log_info("seed %llu", (unsigned long long)seed_or(20));
+	blx__rng_init(&rng, seed_or(20));
 	cr_assert_eq(raft_configuration_encode(&out, &buf), 0);
 	for (round = 0; round < 20000; round++) {
 		uint8_t *copy = blx__memdup(buf.base, buf.len);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Faults are put where libraft would have asserted, and the member must end. */
+#include "support/scarce.h"
 #include "support/test.h"
 
-#include "core/base/mem.h"
 #include "raft_sim.h"
 #include "raft_sim_cure.h"
 #include "raft_sim_talk.h"
@@ -175,50 +175,15 @@ Test(guard_check, a_log_without_its_beginning_is_not_loaded, .init = begin, .fin
 
 /* ---- memory -------------------------------------------------------------- */
 
-static unsigned allocations_left;
-static bool counting;
-
-static void *scarce_malloc(size_t size, void *data)
-{
-	(void)data;
-	if (counting && allocations_left-- == 0) {
-		counting = false;
-		return NULL;
-	}
-	return malloc(size);
-}
-
-static void *scarce_realloc(void *ptr, size_t size, void *data)
-{
-	(void)data;
-	if (counting && allocations_left-- == 0) {
-		counting = false;
-		return NULL;
-	}
-	return realloc(ptr, size);
-}
-
-static void scarce_free(void *ptr, void *data)
-{
-	(void)data;
-	free(ptr);
-}
-
-static const struct blx__allocator scarce = {
-	.malloc = scarce_malloc, .realloc = scarce_realloc, .free = scarce_free};
-
 /* One allocation of the guard fails, the others of that test do not. */
 Test(guard_check, a_guard_without_memory_ends_the_member_and_leaks_nothing_of_its_own,
 	.init = begin, .fini = end)
 {
 	struct raft_io *io = blx__guard_io(sim->member[2].guard);
 
-	blx__allocator_set(&scarce);
-	allocations_left = 0;
-	counting = true;
+	scarce_begin(1);
 	cr_assert_eq(io->truncate(io, raft_sim_disk_last(&sim->member[2].disk)), 0);
-	cr_assert_not(counting);
-	blx__allocator_set(NULL);
+	cr_assert(scarce_end().failed);
 	member = &sim->member[2];
 	blx__guard_poll(member->guard);
 	cr_assert(member->failed);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "support/seed.h"
 #include "support/test.h"
 
 #include "cluster/raft/wire.h"
@@ -10,15 +11,6 @@
 #include <stdlib.h>
 
 static struct raft_entry entries[3];
-
-static uint64_t seed_of_environment(void)
-{
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 10) : 20;
-
-	cr_log_info("seed %llu", (unsigned long long)seed);
-	return seed;
-}
 
 static struct raft_message append_entries(void)
 {
@@ -253,7 +245,7 @@ Test(wire, flipped_bits_never_do_harm)
 	struct blx__buf buf;
 	unsigned round;
 
-	blx__rng_init(&rng, seed_of_environment());
+	blx__rng_init(&rng, seed_or(20));
 	blx__buf_init(&buf);
 	blx__buf_init(&again);
 	for (round = 0; round < 30000; round++) {
@@ -284,7 +276,7 @@ Test(wire, random_bytes_never_do_harm)
 	struct blx__rng rng;
 	unsigned round;
 
-	blx__rng_init(&rng, seed_of_environment());
+	blx__rng_init(&rng, seed_or(20));
 	for (round = 0; round < 20000; round++) {
 		uint8_t bytes[96];
 		size_t len = blx__rng_below(&rng, sizeof bytes);

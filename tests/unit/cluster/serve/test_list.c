@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pages of lists against an oracle that looks at every key, and the images held for askers. */
 #include "support/rules.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include "cluster/group/group.h"
@@ -191,15 +192,6 @@ static void assert_same(const struct rows *rows, const struct blx__buf *buf,
 
 /* ---- filling -------------------------------------------------------------------- */
 
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 10) : 20240607;
-
-	fprintf(stderr, "BLX_SEED=%llu\n", (unsigned long long)seed);
-	return seed;
-}
-
 static void random_path(struct blx__rng *rng, char path[64])
 {
 	/* Bytes around the separator in the order of keys, and names that begin alike. */
@@ -312,7 +304,7 @@ Test(list, any_list_of_any_store_is_what_looking_at_every_key_gives)
 	unsigned round;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20240607));
 	for (round = 0; round < 60; round++) {
 		unsigned count = (unsigned)(blx__rng_u64(&rng) % KEYS_MAX);
 		struct blx__image *image;

@@ -6,6 +6,7 @@
 #include "saved.h"
 #include "store/kv/path.h"
 #include "support/rules.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <dlfcn.h>
@@ -558,7 +559,6 @@ static void plain(sqlite3 *db, const char *sql, char *to, size_t size)
 
 Test(query, it_gives_what_a_plain_table_gives)
 {
-	const char *seed = getenv("BLX_SEED");
 	char should[TEXT_SIZE];
 	struct saved saved;
 	struct blx__rng rng;
@@ -566,7 +566,7 @@ Test(query, it_gives_what_a_plain_table_gives)
 	sqlite3 *db;
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261125);
+	blx__rng_init(&rng, seed_or(20261125));
 	image = random_image(&rng);
 	saved_init(&saved, blx__image_ref(image));
 	cr_assert_eq(sqlite3_open_v2(saved.path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);

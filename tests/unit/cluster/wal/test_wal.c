@@ -2,6 +2,7 @@
 /* Requests, batches, segments, and what happens when the disk does not go along. */
 #include "core/base/mem.h"
 #include "unit/cluster/wal/world.h"
+#include "support/scarce.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -406,26 +407,6 @@ Test(wal, a_failed_write_is_never_repeated, .init = begin, .fini = end)
 
 /* ---- no memory ----------------------------------------------------------- */
 
-static unsigned allocations;
-static unsigned allocation_fails;
-
-static void *scarce_malloc(size_t size, void *data)
-{
-	return ++allocations == allocation_fails ? NULL : malloc(size);
-}
-
-static void *scarce_realloc(void *ptr, size_t size, void *data)
-{
-	return ++allocations == allocation_fails ? NULL : realloc(ptr, size);
-}
-
-static void scarce_free(void *ptr, void *data)
-{
-	free(ptr);
-}
-
-static const struct blx__allocator scarce = {scarce_malloc, scarce_realloc, scarce_free, NULL};
-
 static void some_requests(void)
 {
 	unsigned i;
@@ -451,14 +432,11 @@ Test(wal, no_memory_at_any_point_while_it_runs_is_an_orderly_end)
 	for (k = 1; failed; k++) {
 		blx_error error = BLX_ERROR_INIT;
 
-		blx__allocator_set(&scarce);
-		allocation_fails = 0;
+		scarce_begin(0);
 		begin();
-		allocations = 0;
-		allocation_fails = k;
+		scarce_begin(k);
 		some_requests();
-		failed = allocations >= k;
-		allocation_fails = 0;
+		failed = scarce_end().failed;
 		cr_assert_eq(world->ended, world->count);
 		world_close(world);
 		cr_assert_eq(world_open(world, false, &error), 0, "%s", error.message);
@@ -466,7 +444,6 @@ Test(wal, no_memory_at_any_point_while_it_runs_is_an_orderly_end)
 		world_close(world);
 		end();
 	}
-	blx__allocator_set(NULL);
 	cr_assert_gt(k, 20);
 }
 
@@ -475,8 +452,7 @@ Test(wal, no_memory_at_any_point_of_opening_changes_nothing)
 	unsigned k;
 	int rv = BLX_ENOMEM;
 
-	blx__allocator_set(&scarce);
-	allocation_fails = 0;
+	scarce_begin(0);
 	begin();
 	some_requests();
 	for (k = 1; rv == BLX_ENOMEM; k++) {
@@ -485,17 +461,15 @@ Test(wal, no_memory_at_any_point_of_opening_changes_nothing)
 		if (k == 1) {
 			world_close(world);
 		}
-		allocations = 0;
-		allocation_fails = k;
+		scarce_begin(k);
 		rv = world_open(world, false, &error);
-		allocation_fails = 0;
+		(void)scarce_end();
 	}
 	cr_assert_eq(rv, 0);
 	cr_assert_gt(k, 20);
 	world_check(world);
 	world_close(world);
 	end();
-	blx__allocator_set(NULL);
 }
 
 /* ---- speed, for the reader ----------------------------------------------- */

@@ -3,8 +3,8 @@
  */
 #include "core/os/files.h"
 
-#include "core/base/mem.h"
 #include "scratch.h"
+#include "support/scarce.h"
 #include "support/test.h"
 #include "system.h"
 
@@ -251,38 +251,6 @@ Test(files_faults, reserving_less_than_there_is_changes_nothing, .init = begin, 
  * --------------------------------------------------------------------------
  */
 
-static unsigned allocations_left;
-static long allocated;
-
-static void *limited_realloc(void *ptr, size_t size, void *data)
-{
-	void *result;
-
-	(void)data;
-	if (allocations_left == 0) {
-		return NULL;
-	}
-	allocations_left--;
-	result = realloc(ptr, size);
-	allocated += ptr == NULL && result != NULL;
-	return result;
-}
-
-static void *limited_malloc(size_t size, void *data)
-{
-	return limited_realloc(NULL, size, data);
-}
-
-static void limited_free(void *ptr, void *data)
-{
-	(void)data;
-	allocated -= ptr != NULL;
-	free(ptr);
-}
-
-static const struct blx__allocator limited = {
-	.malloc = limited_malloc, .realloc = limited_realloc, .free = limited_free};
-
 static void count_name(const char *name, void *data)
 {
 	(void)name;
@@ -310,12 +278,11 @@ Test(files_faults, without_memory_each_call_says_so_and_keeps_none, .init = begi
 	unsigned count;
 	int rv = BLX_ENOMEM;
 
-	blx__allocator_set(&limited);
 	for (count = 0; rv != 0; count++) {
 		error.message[0] = '\0';
-		allocations_left = count;
+		scarce_begin_lasting(count + 1);
 		rv = use_memory(&names);
-		cr_assert_eq(allocated, 0, "with %u", count);
+		cr_assert_eq(scarce_end().left, 0, "with %u", count);
 		if (rv != 0) {
 			cr_assert_eq(rv, BLX_ENOMEM);
 			cr_assert_not_null(strstr(error.message, ": out of memory"));
@@ -323,7 +290,6 @@ Test(files_faults, without_memory_each_call_says_so_and_keeps_none, .init = begi
 			cr_assert_eq(names, 0, "a list is whole or none");
 		}
 	}
-	blx__allocator_set(NULL);
 	cr_assert_gt(count, 4);
 	cr_assert_eq(names, 1);
 }

@@ -9,6 +9,7 @@
 #include "core/os/tls/keys.h"
 #include "core/os/tls/tls_impl.h"
 #include "support/pipe_net.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <openssl/ssl.h>
@@ -106,7 +107,7 @@ static void begin(void)
 	struct blx__trust trust = {.is_trusted = is_trusted};
 
 	error = (blx_error)BLX_ERROR_INIT;
-	pipe_net_init(&pipe_net, pipe_net_seed());
+	pipe_net_init(&pipe_net, seed_any());
 	pipe_net.piece_max = 700;
 	end_begin(&dials, "dials");
 	end_begin(&listens, "listens");

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "support/seed.h"
+#include "support/scarce.h"
 #include "support/test.h"
 
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
-#include "core/base/mem.h"
 #include "talk.h"
 
 #include <stdlib.h>
@@ -226,7 +227,7 @@ CONN_TEST(frames_come_whole_and_in_order_however_the_bytes_are_split)
 	struct blx__rng rng;
 	size_t i;
 
-	blx__rng_init(&rng, pipe_net_seed());
+	blx__rng_init(&rng, seed_any());
 	talk_open();
 	for (i = 0; i < sizeof pieces / sizeof pieces[0]; i++) {
 		talk.net.piece_max = pieces[i];
@@ -647,51 +648,29 @@ CONN_TEST(broken_stream_ends_both_with_a_failure)
 
 /* ---- memory ---- */
 
-static unsigned long allocs_left;
-
-static void *fail_malloc(size_t size, void *data)
-{
-	return allocs_left > 0 && --allocs_left > 0 ? malloc(size) : NULL;
-}
-
-static void *fail_realloc(void *ptr, size_t size, void *data)
-{
-	return allocs_left > 0 && --allocs_left > 0 ? realloc(ptr, size) : NULL;
-}
-
-static void plain_free(void *ptr, void *data)
-{
-	free(ptr);
-}
-
 /* A handshake and some frames, with memory for so many allocations. */
 static bool talk_with_memory_for(unsigned long allocs)
 {
-	static const struct blx__allocator failing = {
-		.malloc = fail_malloc, .realloc = fail_realloc, .free = plain_free};
 	static uint8_t payload[5000];
 	bool done;
 
 	talk_begin();
 	talk.net.piece_max = 700;
-	allocs_left = allocs;
-	blx__allocator_set(&failing);
+	scarce_begin_lasting(allocs + 1);
 	if (talk_dial() == 0) {
 		pipe_net_run(&talk.net);
 	}
 	if (talk.dials.conn != NULL && blx__conn_is_open(talk.dials.conn)) {
 		if (talk_send(&talk.dials, 1, payload, sizeof payload) == BLX_ENOMEM) {
-			allocs_left = 1000;
+			scarce_begin(0);
 			cr_assert_eq(talk_send(&talk.dials, 1, payload, sizeof payload), 0,
 				"memory came back, and the connection is as good as "
 				"before");
 		}
 		pipe_net_run(&talk.net);
 	}
-	done = allocs_left > 0 && talk.listens.frames == 1;
-	allocs_left = 1000;
+	done = !scarce_end().failed && talk.listens.frames == 1;
 	talk_end();
-	blx__allocator_set(NULL);
 	return done;
 }
 

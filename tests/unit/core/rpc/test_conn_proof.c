@@ -4,6 +4,7 @@
 
 #include "core/rpc/proof.h"
 #include "support/pipe_net.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -65,7 +66,7 @@ static void on_accept(struct blx__listener *from, struct blx__stream *stream, vo
 
 static void begin(void)
 {
-	pipe_net_init(&net, pipe_net_seed());
+	pipe_net_init(&net, seed_any());
 	net.piece_max = 30;
 	dials = (struct end){.secret = ours};
 	listens = (struct end){.secret = ours};

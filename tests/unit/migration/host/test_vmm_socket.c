@@ -3,6 +3,7 @@
 #include "service/host/vm/vmm_socket.h"
 #include "service/host/vm/vmm_wire.h"
 #include "support/pipe_net.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <string.h>
@@ -48,7 +49,7 @@ static void on_done(struct blx__vmm_call *done, const blx_error *error)
 
 static void begin(void)
 {
-	pipe_net_init(&net, pipe_net_seed());
+	pipe_net_init(&net, seed_any());
 	net.piece_max = 7;
 	request[0] = '\0';
 	ended = 0;

@@ -4,6 +4,7 @@
 #include "core/base/rng.h"
 #include "placement/model_impl.h"
 #include "placement/place.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -23,10 +24,7 @@ static struct blx__rng rng;
 
 void churn_begin(void)
 {
-	const char *seed = getenv("BLX_SEED") != NULL ? getenv("BLX_SEED") : "1";
-
-	(void)fprintf(stderr, "BLX_SEED=%s\n", seed);
-	blx__rng_init(&rng, strtoull(seed, NULL, 10));
+	blx__rng_init(&rng, seed_or(1));
 }
 
 unsigned churn_below(unsigned limit)

@@ -4,6 +4,7 @@
 
 #include "core/base/rng.h"
 #include "support/scarce.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -263,12 +264,10 @@ Test(guards, counting_has_a_bound, .init = begin, .fini = end)
 /* Children by their first bytes behind the directory, counted one by one. */
 Test(guards, random_trees_have_as_many_children_as_a_walk_finds, .init = begin, .fini = end)
 {
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 99;
+	uint64_t seed = seed_or(99);
 	struct blx__rng rng;
 	unsigned round;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed);
 	blx__rng_init(&rng, seed);
 	for (round = 0; round < 300; round++) {
 		char key[7] = {'d', 0, (char)('a' + blx__rng_below(&rng, 20)), 0,
@@ -382,13 +381,11 @@ static bool random_run(struct blx__rng *rng, char kind, unsigned depth, char **a
 
 Test(guards, random_groups_come_to_what_they_mean, .init = begin, .fini = end)
 {
-	const char *seed_text = getenv("BLX_SEED");
-	uint64_t seed = seed_text != NULL ? strtoull(seed_text, NULL, 0) : 5;
+	uint64_t seed = seed_or(5);
 	struct blx__rng rng;
 	unsigned round;
 	unsigned held = 0;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed);
 	put("T", 1, "");
 	blx__rng_init(&rng, seed);
 	for (round = 0; round < 20000; round++) {

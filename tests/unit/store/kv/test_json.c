@@ -4,6 +4,7 @@
 
 #include "core/base/error.h"
 #include "core/base/rng.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -133,13 +134,6 @@ static void damage(struct blx__rng *rng, char *text)
 	}
 }
 
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 7;
-}
-
 Test(json, agrees_with_the_whole_text_wherever_no_name_stands_twice)
 {
 	struct blx__rng rng;
@@ -147,8 +141,8 @@ Test(json, agrees_with_the_whole_text_wherever_no_name_stands_twice)
 	unsigned bad = 0;
 	int i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
-	blx__rng_init(&rng, seed_of());
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(7));
+	blx__rng_init(&rng, seed_or(7));
 	for (i = 0; i < 300000; i++) {
 		char text[4096] = "";
 		char fields[4096] = "";

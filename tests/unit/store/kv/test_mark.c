@@ -2,6 +2,7 @@
 #include "core/base/rng.h"
 #include "store/kv/mark.h"
 #include "support/scarce.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -74,12 +75,11 @@ static void change_some(struct blx__rng *rng)
 
 Test(mark, exactly_the_changed_keys_of_the_directory_are_reported)
 {
-	const char *seed = getenv("BLX_SEED") != NULL ? getenv("BLX_SEED") : "1";
 	struct blx__rng rng;
 	unsigned round;
 	int rv;
 
-	blx__rng_init(&rng, strtoull(seed, NULL, 10));
+	blx__rng_init(&rng, seed_or(1));
 	cr_assert_eq(blx__tree_create(&tree), 0);
 	for (round = 0; round < 1000; round++) {
 		while (blx__rng_below(&rng, 3) != 0) {
@@ -87,11 +87,11 @@ Test(mark, exactly_the_changed_keys_of_the_directory_are_reported)
 		}
 		scarce_begin((unsigned long)blx__rng_below(&rng, 50));
 		rv = blx__mark_move(&mark, tree, "d", report, NULL);
-		cr_assert_eq(rv, scarce_end().failed ? BLX_ENOMEM : 0, "seed %s", seed);
+		cr_assert_eq(rv, scarce_end().failed ? BLX_ENOMEM : 0);
 		if (rv != 0) {
 			memset(reported, 0, sizeof reported);
 		} else {
-			cr_assert_eq(memcmp(stored, reported, sizeof stored), 0, "seed %s", seed);
+			cr_assert_eq(memcmp(stored, reported, sizeof stored), 0);
 		}
 	}
 	blx__mark_finish(&mark);

@@ -3,6 +3,7 @@
 
 #include "core/base/rng.h"
 #include "store/kv/pattern.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -106,20 +107,13 @@ Test(path, keys_sort_as_a_walk_through_the_tree_does)
 	}
 }
 
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 7;
-}
-
 Test(path, of_any_bytes_comes_back_as_the_same)
 {
 	struct blx__rng rng;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
+	blx__rng_init(&rng, seed_or(7));
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(7));
 	for (i = 0; i < 50000; i++) {
 		char path[BLX__PATH_TEXT_SIZE] = "";
 		char text[BLX__PATH_TEXT_SIZE];
@@ -231,7 +225,7 @@ Test(pattern, agrees_with_trying_everything)
 	unsigned hits = 0;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(7));
 	for (i = 0; i < 200000; i++) {
 		char pattern[64];
 		char path[64];
@@ -270,7 +264,7 @@ Test(pattern, a_star_takes_whole_bytes_only)
 	unsigned hits = 0;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(7));
 	for (i = 0; i < 200000; i++) {
 		char pattern[64];
 		char path[64];

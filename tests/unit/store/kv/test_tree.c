@@ -5,18 +5,13 @@
 #include "core/base/rng.h"
 #include "oracle.h"
 #include "store/kv/preload.h"
+#include "support/seed.h"
+#include "support/scarce.h"
 #include "support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 20261125;
-}
 
 static struct blx__tree *tree_new(void)
 {
@@ -133,7 +128,7 @@ Test(tree, a_million_changes_agree_with_a_sorted_array)
 	struct blx__tree *pins[PINS] = {NULL};
 	uint64_t pin_hash[PINS] = {0};
 	uint64_t pin_count[PINS] = {0};
-	uint64_t seed = seed_of();
+	uint64_t seed = seed_or(20261125);
 	unsigned i;
 
 	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed);
@@ -174,7 +169,7 @@ Test(tree, a_pinned_root_keeps_its_contents_while_the_tree_changes)
 	struct blx__tree *pin;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	for (i = 1; i <= 3000; i++) {
 		step(&rng, &oracle, &tree, i);
 	}
@@ -194,28 +189,6 @@ Test(tree, a_pinned_root_keeps_its_contents_while_the_tree_changes)
 }
 
 /* An allocator whose countdown-th allocation fails. */
-static unsigned countdown;
-
-static void *failing_malloc(size_t size, void *data)
-{
-	(void)data;
-	return countdown > 0 && --countdown == 0 ? NULL : malloc(size);
-}
-
-static void *failing_realloc(void *ptr, size_t size, void *data)
-{
-	(void)data;
-	return countdown > 0 && --countdown == 0 ? NULL : realloc(ptr, size);
-}
-
-static void failing_free(void *ptr, void *data)
-{
-	(void)data;
-	free(ptr);
-}
-
-static const struct blx__allocator failing = {failing_malloc, failing_realloc, failing_free, NULL};
-
 Test(tree, a_change_without_memory_changes_nothing)
 {
 	struct blx__rng rng;
@@ -224,9 +197,9 @@ Test(tree, a_change_without_memory_changes_nothing)
 	unsigned failures = 0;
 	unsigned i;
 
-	blx__allocator_set(&failing);
+	scarce_begin(0);
 	tree = tree_new();
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	for (i = 1; i <= 20000; i++) {
 		struct blx__tree *pin = i % 3 == 0 ? blx__tree_ref(tree) : NULL;
 		struct blx__item *item = random_item(&rng, i);
@@ -236,7 +209,7 @@ Test(tree, a_change_without_memory_changes_nothing)
 		bool found;
 		int rv;
 
-		countdown = 1 + (unsigned)blx__rng_below(&rng, 4);
+		scarce_begin(1 + (unsigned long)blx__rng_below(&rng, 4));
 		if (kind < 6) {
 			rv = blx__tree_put(&tree, item);
 			if (rv == 0) {
@@ -258,7 +231,7 @@ Test(tree, a_change_without_memory_changes_nothing)
 					&oracle, blx__item_key(item), item->key_len);
 			}
 		}
-		countdown = 0;
+		(void)scarce_end();
 		if (rv != 0) {
 			cr_assert_eq(rv, BLX_ENOMEM);
 			cr_assert_eq(blx__tree_hash(tree), hash);
@@ -275,20 +248,7 @@ Test(tree, a_change_without_memory_changes_nothing)
 	cr_assert_gt(failures, 100);
 	blx__tree_unref(tree);
 	oracle_finish(&oracle);
-	blx__allocator_set(NULL);
 }
-
-static unsigned allocated;
-
-static void *counting_malloc(size_t size, void *data)
-{
-	(void)data;
-	allocated++;
-	return malloc(size);
-}
-
-static const struct blx__allocator counting = {
-	counting_malloc, failing_realloc, failing_free, NULL};
 
 /* The number-th of count keys, in their order. */
 static struct blx__item *numbered_item(unsigned number)
@@ -335,15 +295,13 @@ Test(tree, keys_that_are_put_in_order_fill_their_nodes)
 		struct blx__tree *tree;
 		unsigned nodes;
 
-		allocated = 0;
-		blx__allocator_set(&counting);
+		scarce_begin(0);
 		tree = tree_of_runs(cases[i].runs, count / cases[i].runs, cases[i].descending);
-		nodes = allocated - count;
+		nodes = (unsigned)scarce_end().made - count;
 
 		cr_assert_eq(blx__tree_count(tree), count);
 		cr_assert_lt(nodes, count / FULL * 5 / 4, "case %zu has %u nodes", i, nodes);
 		blx__tree_unref(tree);
-		blx__allocator_set(NULL);
 	}
 }
 
@@ -354,7 +312,7 @@ Test(tree, a_tree_is_the_same_in_whatever_order_its_keys_came)
 	struct blx__rng rng;
 	size_t i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	for (i = 0; i < 4 * sizeof counts / sizeof counts[0]; i++) {
 		unsigned count = counts[i / 4];
 		struct blx__tree *tree = tree_of_runs(1, count, i % 2 == 0);
@@ -409,7 +367,7 @@ Test(item, has_a_hash_of_which_every_bit_depends_on_every_bit)
 	unsigned bit;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	for (round = 0; round < ROUNDS; round++) {
 		uint8_t bytes[41];
 		struct blx__item *item;
@@ -498,7 +456,7 @@ Test(tree, preloading_accepts_any_bytes_as_keys_at_any_size_of_the_tree)
 	unsigned round;
 	unsigned i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	for (round = 1; round <= 3000; round++) {
 		blx__preload_init(&preload, tree);
 		for (i = 0; i < sizeof keys / sizeof keys[0]; i++) {

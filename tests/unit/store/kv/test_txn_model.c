@@ -4,6 +4,7 @@
 
 #include "core/base/rng.h"
 #include "oracle.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -28,13 +29,6 @@ struct plan {
 	unsigned else_count;
 	bool has_else;
 };
-
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 20261128;
-}
 
 /* Directories of few names, so that lines of one transaction meet. */
 static void random_line(
@@ -279,8 +273,8 @@ Test(txn, random_ones_do_what_a_plain_model_does)
 	uint64_t revision = 0;
 	unsigned i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
-	blx__rng_init(&rng, seed_of());
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(20261128));
+	blx__rng_init(&rng, seed_or(20261128));
 	cr_assert_eq(blx__tree_create(&tree), 0);
 	blx__buf_init(&bytes);
 	blx__buf_init(&answer);

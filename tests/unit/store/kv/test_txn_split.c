@@ -3,6 +3,7 @@
 #include "store/kv/txn_split.h"
 
 #include "core/base/rng.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <inttypes.h>
@@ -35,11 +36,9 @@ static struct world world;
 
 static void begin(void)
 {
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 1;
+	uint64_t seed = seed_or(1);
 	unsigned i;
 
-	cr_log_info("seed %" PRIu64, seed);
 	blx__rng_init(&world.rng, seed);
 	cr_assert_eq(blx__tree_create(&world.whole), 0);
 	for (i = 0; i < GROUPS; i++) {

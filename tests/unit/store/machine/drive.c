@@ -3,15 +3,12 @@
 
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
-#include "core/base/mem.h"
 #include "store/kv/txn.h"
 #include "support/test.h"
 
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 void drive_init(struct drive *drive)
 {
@@ -220,45 +217,6 @@ uint64_t drive_hash(const struct drive *drive)
 	return stats.hash;
 }
 
-static int rebuild_item(const struct blx__item *item, void *data)
-{
-	struct blx__image_item copy = {.key = blx__item_key(item),
-		.key_len = item->key_len,
-		.value = blx__item_value(item),
-		.value_len = item->value_len,
-		.keep = blx__item_keep(item),
-		.keep_len = item->keep_len,
-		.create_revision = item->create_revision,
-		.mod_revision = item->mod_revision,
-		.version = item->version};
-
-	return blx__image_builder_add_item(data, &copy);
-}
-
-static int rebuild_session(uint64_t id, const void *state, size_t len, void *data)
-{
-	return blx__image_builder_add_session(data, id, state, len);
-}
-
-int drive_rebuild(const struct blx__image *image, struct blx__image **ret_image)
-{
-	struct blx__image_builder *builder;
-	int rv = blx__image_builder_create(blx__image_meta(image), &builder);
-
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx__image_each_item(image, rebuild_item, builder);
-	if (rv == 0) {
-		rv = blx__image_each_session(image, rebuild_session, builder);
-	}
-	if (rv == 0) {
-		rv = blx__image_builder_finish(builder, ret_image);
-	}
-	blx__image_builder_destroy(builder);
-	return rv;
-}
-
 static int content_item(const struct blx__item *item, void *data)
 {
 	blx__put_bytes(data, item->bytes, (size_t)item->key_len + item->value_len);
@@ -281,73 +239,4 @@ void drive_content(const struct blx__image *image, struct blx__buf *buf)
 	cr_assert_eq(blx__image_each_item(image, content_item, buf), 0);
 	cr_assert_eq(blx__image_each_session(image, content_session, buf), 0);
 	cr_assert(blx__buf_ok(buf));
-}
-
-uint64_t drive_seed(void)
-{
-	const char *text = getenv("BLX_SEED");
-	struct timespec now;
-	uint64_t seed;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	seed = text != NULL ? strtoull(text, NULL, 10)
-			    : (uint64_t)now.tv_nsec * 31 + (uint64_t)now.tv_sec;
-	(void)fprintf(stderr, "BLX_SEED=%llu\n", (unsigned long long)seed);
-	return seed;
-}
-
-/* ---- memory ------------------------------------------------------------------------ */
-
-static atomic_ulong countdown;
-static atomic_bool is_counting;
-static atomic_long left;
-
-static bool may_allocate(void)
-{
-	return !atomic_load(&is_counting) ||
-	       (atomic_load(&countdown) > 0 && atomic_fetch_sub(&countdown, 1) > 1);
-}
-
-static void *memory_malloc(size_t size, void *data)
-{
-	void *ptr;
-
-	(void)data;
-	ptr = may_allocate() ? malloc(size) : NULL;
-	atomic_fetch_add(&left, ptr != NULL);
-	return ptr;
-}
-
-static void *memory_realloc(void *ptr, size_t size, void *data)
-{
-	void *moved;
-
-	(void)data;
-	moved = may_allocate() ? realloc(ptr, size) : NULL;
-	atomic_fetch_add(&left, ptr == NULL && moved != NULL);
-	return moved;
-}
-
-static void memory_free(void *ptr, void *data)
-{
-	(void)data;
-	atomic_fetch_sub(&left, 1);
-	free(ptr);
-}
-
-void drive_memory_begin(unsigned long k)
-{
-	static const struct blx__allocator allocator = {
-		memory_malloc, memory_realloc, memory_free, NULL};
-
-	atomic_store(&left, 0);
-	atomic_store(&countdown, k);
-	atomic_store(&is_counting, k > 0);
-	blx__allocator_set(&allocator);
-}
-
-long drive_memory_end(void)
-{
-	blx__allocator_set(NULL);
-	return atomic_load(&left);
 }

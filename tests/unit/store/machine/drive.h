@@ -65,18 +65,7 @@ bool drive_same(const struct drive *a, const struct drive *b);
 
 uint64_t drive_hash(const struct drive *drive);
 
-/* An image taken apart and built anew. BLX_ENOMEM, BLX_ECORRUPT. */
-int drive_rebuild(const struct blx__image *image, struct blx__image **ret_image);
-
 /* All of an image's content as bytes. */
 void drive_content(const struct blx__image *image, struct blx__buf *buf);
-
-/* BLX_SEED, or of the clock; told. */
-uint64_t drive_seed(void);
-
-/* The k-th allocation from now on and all after it fail (k from 1; 0: none do), and what
- * is not freed is counted. */
-void drive_memory_begin(unsigned long k);
-long drive_memory_end(void); /* allocations that are left */
 
 #endif

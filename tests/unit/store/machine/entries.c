@@ -180,16 +180,26 @@ static int copy_due(unsigned map, const struct blx__item *item, void *data)
 		data, map, &key, blx__item_value(item), blx__item_value_len(item));
 }
 
-struct blx__image *entries_copy_image(struct blx__image *image)
+int entries_rebuild(const struct blx__image *image, struct blx__image **ret_image)
 {
 	struct blx__image_builder *builder;
-	struct blx__image *copy;
+	int rv = blx__image_builder_create(blx__image_meta(image), &builder);
 
-	cr_assert_eq(blx__image_builder_create(blx__image_meta(image), &builder), 0);
-	cr_assert_eq(blx__image_each_session(image, copy_session, builder), 0);
-	cr_assert_eq(blx__image_each_item(image, copy_item, builder), 0);
-	cr_assert_eq(blx__image_each_due(image, copy_due, builder), 0);
-	cr_assert_eq(blx__image_builder_finish(builder, &copy), 0);
+	if (rv != 0) {
+		return rv;
+	}
+	rv = blx__image_each_session(image, copy_session, builder);
+	rv = rv != 0 ? rv : blx__image_each_item(image, copy_item, builder);
+	rv = rv != 0 ? rv : blx__image_each_due(image, copy_due, builder);
+	rv = rv != 0 ? rv : blx__image_builder_finish(builder, ret_image);
 	blx__image_builder_destroy(builder);
+	return rv;
+}
+
+struct blx__image *entries_copy_image(struct blx__image *image)
+{
+	struct blx__image *copy = NULL;
+
+	cr_assert_eq(entries_rebuild(image, &copy), 0);
 	return copy;
 }

@@ -60,5 +60,7 @@ uint64_t entries_hash(struct entries *entries);
 
 /* A copy of the image by way of what a file would hold of it. */
 struct blx__image *entries_copy_image(struct blx__image *image);
+/* The same, where that may fail with BLX_ENOMEM. */
+int entries_rebuild(const struct blx__image *image, struct blx__image **ret_image);
 
 #endif

@@ -2,8 +2,9 @@
 #include "store/machine/session/callers.h"
 
 #include "core/base/codec.h"
-#include "core/base/mem.h"
 #include "drive.h"
+#include "entries.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdlib.h>
@@ -401,7 +402,7 @@ Test(table, follows_the_model_through_pins_restores_and_evictions, .timeout = 10
 
 	blx__callers_init(&callers);
 	callers.max = MAX;
-	blx__rng_init(&rng, drive_seed());
+	blx__rng_init(&rng, seed_any());
 	for (step = 1; step <= STEPS; step++) {
 		uint64_t id = 1 + blx__rng_below(&rng, 900);
 
@@ -441,7 +442,7 @@ Test(callers, replies_at_the_very_last_numbers_are_in_the_image_too, .init = beg
 	cr_assert_eq(blx__machine_revision(drive.machine), 2);
 
 	image = blx__machine_pin(drive.machine);
-	cr_assert_eq(drive_rebuild(image, &copy), 0);
+	cr_assert_eq(entries_rebuild(image, &copy), 0);
 	cr_assert_eq(blx__image_hash(copy), blx__image_hash(image));
 	blx__image_unref(copy);
 	blx__image_unref(image);

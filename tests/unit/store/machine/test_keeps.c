@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "entries.h"
 #include "store/kv/keep.h"
 #include "store/machine/keeps.h"
 #include "store/machine/machine.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -357,12 +357,11 @@ static void check_image(struct blx__image *image, struct entries *other)
 Test(keeps, what_is_there_holds_after_every_transaction_and_on_every_member, .init = begin,
 	.fini = end)
 {
-	const char *seed = getenv("BLX_SEED");
 	struct blx__rng rng;
 	struct entries other;
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261125);
+	blx__rng_init(&rng, seed_or(20261125));
 	entries_init(&other);
 	observe(other.machine);
 	for (i = 0; i < 30000; i++) {

@@ -6,6 +6,8 @@
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "entries.h"
+#include "support/seed.h"
+#include "support/scarce.h"
 #include "support/test.h"
 
 #include <pthread.h>
@@ -24,13 +26,6 @@ static void begin(void)
 static void end(void)
 {
 	entries_finish(&e);
-}
-
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 20261127;
 }
 
 static int get(const char *key, size_t len)
@@ -308,8 +303,8 @@ Test(machine, any_bytes_leave_replicas_alive_and_equal, .init = begin, .fini = e
 	unsigned outcomes[3] = {0, 0, 0};
 	unsigned i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
-	blx__rng_init(&rng, seed_of());
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(20261127));
+	blx__rng_init(&rng, seed_or(20261127));
 	for (i = 1; i <= 40000; i++) {
 		uint64_t folds[2] = {0, 0};
 		struct blx__machine_stats a;
@@ -350,28 +345,6 @@ Test(machine, any_bytes_leave_replicas_alive_and_equal, .init = begin, .fini = e
 /* ---- memory -------------------------------------------------------------------------
  */
 
-static unsigned countdown;
-
-static void *failing_malloc(size_t size, void *data)
-{
-	BLX__UNUSED(data);
-	return countdown > 0 && --countdown == 0 ? NULL : malloc(size);
-}
-
-static void *failing_realloc(void *ptr, size_t size, void *data)
-{
-	BLX__UNUSED(data);
-	return countdown > 0 && --countdown == 0 ? NULL : realloc(ptr, size);
-}
-
-static void failing_free(void *ptr, void *data)
-{
-	BLX__UNUSED(data);
-	free(ptr);
-}
-
-static const struct blx__allocator failing = {failing_malloc, failing_realloc, failing_free, NULL};
-
 static void ignore_reply(void *data, const struct blx__entry_header *header, unsigned position,
 	const struct blx__reply *reply)
 {
@@ -392,7 +365,7 @@ static int all_of_it(unsigned k, uint64_t *ret_hash)
 	struct blx__machine_stats stats;
 	int rv;
 
-	countdown = k;
+	scarce_begin(k);
 	rv = blx__machine_create(id, &machine);
 	rv = rv != 0 ? rv : blx__machine_create(id, &other);
 	rv = rv != 0 ? rv
@@ -405,7 +378,7 @@ static int all_of_it(unsigned k, uint64_t *ret_hash)
 	rv = rv != 0 ? rv
 		     : blx__machine_apply(
 			       other, 2, 1, e.entry.data, e.entry.len, ignore_reply, NULL);
-	countdown = 0;
+	(void)scarce_end();
 	if (rv == 0) {
 		blx__machine_stats_get(other, &stats);
 		*ret_hash = stats.hash;
@@ -425,13 +398,11 @@ Test(machine, a_lack_of_memory_at_any_point_is_told_and_leaks_nothing, .init = b
 
 	blx__rng_init(&rng, 11);
 	random_entry(&rng);
-	blx__allocator_set(&failing);
 	cr_assert_eq(all_of_it(0, &expected), 0);
 	while (all_of_it(k, &hash) == BLX_ENOMEM) {
 		cr_assert_eq(hash, 0);
 		k++;
 	}
-	blx__allocator_set(NULL);
 	cr_assert_gt(k, 20);
 	cr_assert_eq(hash, expected);
 }

@@ -4,6 +4,7 @@
 #include "core/base/rng.h"
 #include "entries.h"
 #include "store/record/settings.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -320,13 +321,11 @@ Test(quota, what_is_no_number_sets_no_limit_if_it_comes_all_the_same, .init = be
 /* Whatever is done, what the machine admits is what a look at the whole tree would. */
 Test(quota, random_writes_never_grow_the_store_beyond_it, .init = begin, .fini = end)
 {
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 4711;
+	uint64_t seed = seed_or(4711);
 	struct blx__rng rng;
 	unsigned refused = 0;
 	unsigned i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed);
 	blx__rng_init(&rng, seed);
 	cr_assert_eq(limit_bytes("400"), 0);
 	cr_assert_eq(limit_keys("20"), 0);

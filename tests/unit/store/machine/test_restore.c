@@ -4,7 +4,10 @@
 #include "core/base/codec.h"
 #include "core/base/mem.h"
 #include "drive.h"
+#include "entries.h"
 #include "store/machine/session/callers.h"
+#include "support/seed.h"
+#include "support/scarce.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -21,7 +24,7 @@ static void begin(void)
 {
 	drive_init(&drive);
 	cr_assert_not_null(drive.machine);
-	blx__rng_init(&rng, drive_seed());
+	blx__rng_init(&rng, seed_any());
 	time_ms = NOW;
 	blx__buf_init(&entry);
 }
@@ -119,7 +122,7 @@ Test(restore, taken_apart_and_built_anew_gives_a_machine_that_goes_on_the_same, 
 
 		work(250);
 		image = blx__machine_pin(drive.machine);
-		cr_assert_eq(drive_rebuild(image, &copy), 0);
+		cr_assert_eq(entries_rebuild(image, &copy), 0);
 		cr_assert_eq(blx__image_hash(copy), drive_hash(&drive));
 		cr_assert_eq(blx__image_items(copy), blx__image_items(image));
 		cr_assert_eq(blx__image_sessions(copy), blx__image_sessions(image));
@@ -473,9 +476,9 @@ Test(restore, a_restore_without_memory_changes_nothing, .init = begin, .fini = e
 	drive_put(&other, "its own", "content");
 	before = drive_hash(&other);
 	for (k = 1; rv != 0; k++) {
-		drive_memory_begin(k);
+		scarce_begin_lasting(k);
 		rv = blx__machine_restore(other.machine, image);
-		blx__allocator_set(NULL);
+		(void)scarce_end();
 		cr_assert(rv == 0 || rv == BLX_ENOMEM);
 		if (rv != 0) {
 			cr_assert_eq(drive_hash(&other), before, "allocation %lu", k);
@@ -498,12 +501,12 @@ Test(restore, building_one_without_memory_fails_and_leaks_nothing, .init = begin
 	for (k = 1; rv != 0; k++) {
 		struct blx__image *copy;
 
-		drive_memory_begin(k);
-		rv = drive_rebuild(image, &copy);
+		scarce_begin_lasting(k);
+		rv = entries_rebuild(image, &copy);
 		if (rv == 0) {
 			blx__image_unref(copy);
 		}
-		cr_assert_eq(drive_memory_end(), 0, "allocation %lu", k);
+		cr_assert_eq(scarce_end().left, 0, "allocation %lu", k);
 		cr_assert(rv == 0 || rv == BLX_ENOMEM);
 	}
 	cr_assert_gt(k, 50);

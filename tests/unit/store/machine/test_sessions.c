@@ -5,6 +5,7 @@
 #include "core/base/rng.h"
 #include "entries.h"
 #include "store/machine/session/caller.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -21,13 +22,6 @@ static void begin(void)
 static void end(void)
 {
 	entries_finish(&e);
-}
-
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-
-	return text != NULL ? strtoull(text, NULL, 0) : 20261126;
 }
 
 static uint64_t sessions(void)
@@ -391,8 +385,8 @@ Test(session, nothing_is_applied_twice_and_a_restored_table_goes_on_alike)
 	unsigned verdicts[3] = {0, 0, 0};
 	unsigned i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
-	blx__rng_init(&rng, seed_of());
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(20261126));
+	blx__rng_init(&rng, seed_or(20261126));
 	blx__callers_init(&callers);
 	callers.max = 40;
 	blx__callers_init(&other);
@@ -517,8 +511,8 @@ Test(session, damaged_bytes_do_no_harm)
 	unsigned refused = 0;
 	unsigned i;
 
-	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_of());
-	blx__rng_init(&rng, seed_of());
+	cr_log_info("BLX_SEED=%llu", (unsigned long long)seed_or(20261126));
+	blx__rng_init(&rng, seed_or(20261126));
 	sample_state(&state);
 	for (i = 0; i < 50000; i++) {
 		struct blx__caller *caller;

@@ -6,6 +6,7 @@
 #include "store/record/check.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -386,11 +387,10 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 
 Test(records, whatever_is_in_it_comes_back)
 {
-	const char *seed = getenv("BLX_SEED");
 	struct blx__rng rng;
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261125);
+	blx__rng_init(&rng, seed_or(20261125));
 	for (i = 0; i < 6000; i++) {
 		int kind = (int)(i % BLX_RECORD_KINDS);
 		const struct blx__record *record = blx__record_of(kind);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "support/seed.h"
 #include "support/test.h"
 
 #include "core/base/mem.h"
@@ -225,12 +226,10 @@ Test(protocol, flipped_bits_never_do_harm)
 		.body = (const uint8_t *)"body",
 		.body_len = 4};
 	struct blx__got got = {.value = (const uint8_t *)"value", .value_len = 5};
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 10) : 20;
+	uint64_t seed = seed_or(20);
 	struct blx__rng rng;
 	unsigned round;
 
-	cr_log_info("seed %llu", (unsigned long long)seed);
 	blx__rng_init(&rng, seed);
 	for (round = 0; round < 20000; round++) {
 		struct blx__response in;

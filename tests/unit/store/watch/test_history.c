@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/watch/history.h"
 
-#include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "feed.h"
+#include "support/seed.h"
+#include "support/scarce.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -268,45 +269,23 @@ Test(history, one_that_comes_later_begins_where_the_machine_is, .init = begin, .
 
 /* ---- memory that runs out: never a gap, never another state ------------------------ */
 
-static unsigned long allocs_left;
-
-static void *short_malloc(size_t size, void *data)
-{
-	(void)data;
-	return allocs_left != 0 && --allocs_left == 0 ? NULL : malloc(size);
-}
-
-static void *short_realloc(void *ptr, size_t size, void *data)
-{
-	(void)data;
-	return allocs_left != 0 && --allocs_left == 0 ? NULL : realloc(ptr, size);
-}
-
-static void short_free(void *ptr, void *data)
-{
-	(void)data;
-	free(ptr);
-}
-
 /* The history alone, so that the machine's allocations are not those that fail. */
 Test(history, without_memory_it_forgets_and_says_so)
 {
-	static const struct blx__allocator allocator = {
-		.malloc = short_malloc, .realloc = short_realloc, .free = short_free};
 	static const struct blx__command command = {.session = 1, .seq = 1};
 	struct blx__machine_observer observer;
 	struct blx__history *history;
 	unsigned long k;
 	uint64_t i;
 
-	blx__allocator_set(&allocator);
+	scarce_begin(0);
 	for (k = 1; k < 100; k++) {
 		struct blx__item *item = blx__item_create("a", 1, "1", 1);
 		uint64_t floor = 0;
 
 		cr_assert_eq(blx__history_create(100000, &history), 0);
 		observer = blx__history_observer(history);
-		allocs_left = k;
+		scarce_begin(k);
 		for (i = 1; i <= 80; i++) {
 			const struct blx__subject *subject = i % 2 == 0 ? &root : &alice;
 			struct blx__machine_change put = {
@@ -326,13 +305,11 @@ Test(history, without_memory_it_forgets_and_says_so)
 				cr_assert_eq(floor, i, "all is forgotten, or nothing");
 			}
 		}
-		cr_assert_eq(floor != 0, allocs_left == 0, "allocation %lu", k);
-		allocs_left = 0;
+		cr_assert_eq(floor != 0, scarce_end().failed, "allocation %lu", k);
 		blx__history_destroy(history);
 		cr_assert_eq(atomic_load(&item->refs), 1);
 		blx__item_unref(item);
 	}
-	blx__allocator_set(NULL);
 }
 
 /* ---- against a model --------------------------------------------------------------- */
@@ -341,15 +318,6 @@ static const char *const paths[] = {"/", "/a", "/a/b", "/a/b/c", "/a/b/d", "/a/c
 	"/b", "/b/a", "/b/a/a", "/c", "/c/x", "/c/y", "/d/e/f/g", "/d/e"};
 
 #define PATHS_COUNT (sizeof paths / sizeof paths[0])
-
-static uint64_t seed_of(void)
-{
-	const char *text = getenv("BLX_SEED");
-	uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 20261125;
-
-	fprintf(stderr, "BLX_SEED=%llu\n", (unsigned long long)seed);
-	return seed;
-}
 
 static void random_line(struct blx__rng *rng)
 {
@@ -447,7 +415,7 @@ Test(history, whoever_follows_it_has_what_the_machine_has, .fini = end)
 	unsigned step;
 	size_t i;
 
-	blx__rng_init(&rng, seed_of());
+	blx__rng_init(&rng, seed_or(20261125));
 	feed_init(&feed, 64 * 1024);
 	for (step = 0; step < 20000; step++) {
 		random_txn(&rng);

@@ -4,6 +4,7 @@
 #include "core/base/rng.h"
 #include "store/kv/path.h"
 #include "support/scarce.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -404,11 +405,10 @@ static void look(uint64_t count)
 
 Test(index, no_watch_misses_a_change, .init = begin, .fini = end)
 {
-	const char *seed = getenv("BLX_SEED");
 	struct blx__rng rng;
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261223);
+	blx__rng_init(&rng, seed_or(20261223));
 	for (i = 0; i < REVISIONS_MAX; i++) {
 		switch (blx__rng_below(&rng, 3)) {
 		case 0:

@@ -5,6 +5,7 @@
 #include "core/base/rng.h"
 #include "feed.h"
 #include "store/record/lease_record.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <inttypes.h>
@@ -376,12 +377,11 @@ static void model_step(struct model *model, struct blx__rng *rng)
 
 Test(leases, none_is_told_early_or_twice_and_none_is_forgotten, .init = begin, .fini = end)
 {
-	const char *seed = getenv("BLX_SEED");
 	struct model model = {0};
 	struct blx__rng rng;
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261125);
+	blx__rng_init(&rng, seed_or(20261125));
 	restart();
 	for (i = 0; i < 50000; i++) {
 		model_step(&model, &rng);

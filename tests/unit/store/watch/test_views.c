@@ -5,6 +5,7 @@
 #include "feed.h"
 #include "support/scarce.h"
 #include "support/scarce.h"
+#include "support/seed.h"
 #include "support/test.h"
 
 #include <inttypes.h>
@@ -329,12 +330,11 @@ static void random_line(struct blx__rng *rng)
 
 Test(views, they_are_what_is_there_after_every_transaction, .init = begin, .fini = end)
 {
-	const char *seed = getenv("BLX_SEED");
 	struct blx__rng rng;
 	char text[TEXT_SIZE];
 	unsigned i;
 
-	blx__rng_init(&rng, seed != NULL ? strtoull(seed, NULL, 0) : 20261125);
+	blx__rng_init(&rng, seed_or(20261125));
 	put("/:views/all", "{\"pattern\": \"/s/**\", \"by\": \"k\"}");
 	for (i = 0; i < 20000; i++) {
 		struct blx__image *image;

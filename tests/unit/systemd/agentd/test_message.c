@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "support/pipe_net.h"
+#include "support/seed.h"
 #include "support/test.h"
 #include "systemd/agentd/message.h"
 
@@ -271,7 +272,7 @@ Test(agentd_message, no_bytes_do_harm, .init = begin, .fini = end)
 	struct blx__rng rng;
 	size_t n;
 
-	blx__rng_init(&rng, pipe_net_seed());
+	blx__rng_init(&rng, seed_any());
 	for (n = 0; n < 200000; n++) {
 		uint8_t kind = write_valid(n);
 		size_t changes = 1 + blx__rng_below(&rng, 4);

@@ -4,6 +4,7 @@
  * blixard-agentd with a table that only notes what it is asked.
  */
 #include "support/pipe_net.h"
+#include "support/seed.h"
 #include "support/test.h"
 #include "systemd/agentd/message.h"
 #include "systemd/agentd/server.h"
@@ -253,7 +254,7 @@ static void serve(void)
 
 static void begin(void)
 {
-	pipe_net_init(&net, pipe_net_seed());
+	pipe_net_init(&net, seed_any());
 	net.uid = 998;
 	memset(&host, 0, sizeof host);
 	memset(&member, 0, sizeof member);
