@@ -11,18 +11,18 @@ cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edi
   custom_target('completion', input: completion_scripts,
     output: 'completion.inc', command: [embed, '@INPUT@'], capture: true)]
 
-cli_verbs = files('acl/acl.c', 'bench/bench.c', 'bench/check.c', 'bench/load.c',
+cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'cluster/cluster.c', 'cluster/cluster_make.c', 'cluster/status.c',
-  'debug/debug.c', 'debug/trace.c', 'frame/child.c', 'frame/colour.c', 'frame/command.c',
+  'debug/debug.c', 'debug/trace.c', 'frame/colour.c', 'frame/command.c',
   'frame/ctx.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
   'frame/redact.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
-  'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'lock/process_tree.c',
-  'lock/supervisor.c', 'main.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',
+  'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c',
+  'main.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'node/watchdog.c',
   'place/place.c', 'place/reservation.c', 'pool/pools.c', 'region/region_pairs.c', 'region/regions.c',
   'shard/shard_status.c', 'shard/shards.c', 'shell/completion.c', 'snapshot/snapshot.c',
   'sql/sql.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/services.c', 'svc/stale.c', 'svc/svc.c',
-  'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c', 'watch/audit.c',
+  'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 
 cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c', 'node/recorder.c',

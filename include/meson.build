@@ -40,6 +40,11 @@ ops_headers = files(
   'blixard/blackbox.h',
   'blixard/blixard-ops.h',
   'blixard/dashboard.h',
+  'blixard/history.h',
+  'blixard/admin.h',
+  'blixard/bench.h',
+  'blixard/logs.h',
+  'blixard/command.h',
   'blixard/doctor.h',
   'blixard/http.h',
 )

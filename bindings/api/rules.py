@@ -70,6 +70,9 @@ PARAMS = {
     ("blx_http_start", "client"): {"ownership": "kept"},
     ("blx_metrics_json", "ret_json"): {"free": "blx_metrics_json_free"},
     ("blx_metrics_json_free", "json"): {"direction": "in", "ownership": "taken"},
+    **{(function, "ret_json"): {"free": "blx_history_free"} for function in (
+        "blx_history_audit", "blx_history_get", "blx_history_record", "blx_history_trace")},
+    ("blx_history_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_list_cb", "list"): {"ownership": "taken", "free": "blx_list_free"},
     ("blx_sql_cb", "sql"): {"ownership": "taken", "free": "blx_sql_free"},
     ("blx_txn_cb", "result"): {"ownership": "taken", "free": "blx_txn_result_free"},

@@ -1,61 +1,147 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bench: how fast this cluster writes and reads. */
+/* bench: how fast this cluster writes and reads. check perf: whether disks and network are fast
+ * enough for a cluster, and which of them is not. */
 #include "cli.h"
-#include "load.h"
 
-#define WRITERS 64
+#define WRITERS           64
+#define CHECK_DURATION_MS 3000
 
-static int tell(const struct ctx *ctx, const struct load *load, const struct load_member *member,
-	const struct load_result *result)
+/* With fewer operations, the 99th percentile means little. */
+#define ENOUGH 100
+
+/* The member that gets the load. */
+struct load_member {
+	char name[BLX_NAME_SIZE];
+	bool leads;
+};
+
+static int load_duration(const struct ctx *ctx, blx_bench_opts *load)
+{
+	const char *text = opt_text(&ctx->args, "duration");
+
+	if (text != NULL && !opt_parse_duration(text, &load->duration_ms)) {
+		return fail_usage(ctx,
+			"--duration \"%.40s\": must be a whole number with its unit, like 5s, "
+			"500ms "
+			"or 2m, from 1ms to a day",
+			text);
+	}
+	return EXIT_OK;
+}
+
+static void warn_of_absent(const struct ctx *ctx, const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	size_t i;
+
+	for (i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (strcmp(status_text(member, "role"), "voter") == 0 &&
+			json_is_false(json_object_get(member, "connected"))) {
+			hint(ctx, "%s does not reach the voter %s, so the figures are without it",
+				status_text(status, "name"), status_text(member, "name"));
+		}
+	}
+}
+
+static int load_connect(struct ctx *ctx, const blx_bench_opts *load, struct load_member *ret_member)
+{
+	json_t *status;
+	int rv;
+
+	ctx->writes_max = load->writers;
+	rv = ctx_connect_stoppable(ctx);
+	rv = rv != EXIT_OK ? rv : status_get(ctx, &status);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	(void)snprintf(
+		ret_member->name, sizeof ret_member->name, "%s", status_text(status, "name"));
+	ret_member->leads = strcmp(ret_member->name, status_text(status, "leader")) == 0;
+	warn_of_absent(ctx, status);
+	json_decref(status);
+	return EXIT_OK;
+}
+
+static int load_run(struct ctx *ctx, blx_bench_opts *load, blx_bench_result *ret_result)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv;
+
+	*ret_result = (blx_bench_result)BLX_BENCH_RESULT_INIT;
+	load->timeout_ms = ctx->timeout_ms;
+	progress_begin(ctx);
+	rv = blx_bench_run(ctx->client, load, stopper_fd(), ret_result, &error);
+	progress_end();
+	if (rv != 0) {
+		rv = stopper_signal() != 0 ? EXIT_BY_SIGNAL + stopper_signal() : fail(ctx, &error);
+	}
+	if (ret_result->left[0] != '\0') {
+		hint(ctx, "its values may be left; remove them with \"blixard kv rm -r %s\"",
+			ret_result->left);
+	}
+	return rv;
+}
+
+/* ---- bench ---------------------------------------------------------------------- */
+
+static int tell(const struct ctx *ctx, const blx_bench_opts *load, const struct load_member *member,
+	const blx_bench_result *result)
 {
 	const char *what = load->reads ? "get" : "put";
+	double per_s = (double)result->done * 1e6 / (double)result->took_us;
 
 	if (ctx->json) {
 		return out_json(ctx,
 			json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:I, s:I, s:I}",
 				"operation", what, "member", member->name, "leads", member->leads,
 				"writers", (json_int_t)load->writers, "bytes",
-				(json_int_t)load->size, "duration_ms",
+				(json_int_t)load->value_len, "duration_ms",
 				(json_int_t)load->duration_ms, "done", (json_int_t)result->done,
-				"per_s", result->per_s, "p50_us", (json_int_t)result->p50_us,
-				"p99_us", (json_int_t)result->p99_us, "max_us",
-				(json_int_t)result->max_us));
+				"per_s", per_s, "p50_us", (json_int_t)result->p50_us, "p99_us",
+				(json_int_t)result->p99_us, "max_us", (json_int_t)result->max_us));
 	}
-	printf("%.0f %ss/s at %s (%s), %llu at a time, %llu bytes each\n", result->per_s, what,
+	printf("%.0f %ss/s at %s (%s), %llu at a time, %llu bytes each\n", per_s, what,
 		member->name, member->leads ? "the leader" : "not the leader",
-		(unsigned long long)load->writers, (unsigned long long)load->size);
+		(unsigned long long)load->writers, (unsigned long long)load->value_len);
 	printf("half within %.2f ms, 99 %% within %.2f ms, all %llu within %.2f ms\n",
 		result->p50_us / 1000.0, result->p99_us / 1000.0, (unsigned long long)result->done,
 		result->max_us / 1000.0);
 	return EXIT_OK;
 }
 
-static int options(struct ctx *ctx, struct load *load)
+static int options(struct ctx *ctx, blx_bench_opts *load)
 {
+	uint64_t size = 256;
 	uint64_t fitting;
+	uint64_t writers;
 
-	if (ctx_number(ctx, "size", 0, BLX_VALUE_LEN_MAX, &load->size) != 0) {
+	if (ctx_number(ctx, "size", 0, BLX_VALUE_LEN_MAX, &size) != 0) {
 		return EXIT_USAGE;
 	}
-	fitting = load->size > 0 ? LOAD_BYTES_MAX / load->size : LOAD_WRITERS_MAX;
-	load->writers = fitting < WRITERS ? fitting : WRITERS;
-	if (ctx_number(ctx, "writers", 1, LOAD_WRITERS_MAX, &load->writers) != 0) {
+	fitting = size > 0 ? BLX_BENCH_BYTES_MAX / size : BLX_BENCH_WRITERS_MAX;
+	writers = fitting < WRITERS ? fitting : WRITERS;
+	if (ctx_number(ctx, "writers", 1, BLX_BENCH_WRITERS_MAX, &writers) != 0) {
 		return EXIT_USAGE;
 	}
-	if (load->writers > fitting) {
-		return fail_usage(ctx, "--writers %llu: at most %llu with values of %llu bytes",
-			(unsigned long long)load->writers, (unsigned long long)fitting,
-			(unsigned long long)load->size);
+	if (writers > fitting) {
+		return fail_usage(ctx,
+			"--writers %" PRIu64 ": at most %" PRIu64 " with values of %" PRIu64
+			" bytes",
+			writers, fitting, size);
 	}
+	load->writers = (uint32_t)writers;
+	load->value_len = (uint32_t)size;
 	return load_duration(ctx, load);
 }
 
 static int bench(struct ctx *ctx)
 {
-	struct load load = {
-		.size = 256, .duration_ms = 5000, .reads = opt_flag(&ctx->args, "reads")};
+	blx_bench_opts load = {
+		.size = sizeof load, .duration_ms = 5000, .reads = opt_flag(&ctx->args, "reads")};
 	struct load_member member;
-	struct load_result result;
+	blx_bench_result result;
 	int rv = options(ctx, &load);
 
 	rv = rv != EXIT_OK ? rv : load_connect(ctx, &load, &member);
@@ -76,3 +162,137 @@ const struct verb verb_bench = {"bench", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG
 	.notes = "Loads the cluster, so \"doctor\" may then report a surge. --timeout limits each\n"
 		 "operation. The values are below /blixard-bench, and are removed at the end.\n",
 	.opts = opts_bench, .run = bench};
+
+/* ---- check perf ----------------------------------------------------------------- */
+
+struct check {
+	const char *name;
+	const char *remedy; /* if it is slow */
+	blx_bench_result result;
+};
+
+static bool is_ok(const struct check *check)
+{
+	return check->result.p99_us <= check->result.limit_us;
+}
+
+static int tell_json(const struct ctx *ctx, const struct check *checks, size_t count, bool ok)
+{
+	json_t *list = json_array();
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		const struct check *check = &checks[i];
+
+		(void)json_array_append_new(
+			list, json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:I}", "name", check->name,
+				      "ok", is_ok(check), "done", (json_int_t)check->result.done,
+				      "p50_us", (json_int_t)check->result.p50_us, "p99_us",
+				      (json_int_t)check->result.p99_us, "max_us",
+				      (json_int_t)check->result.max_us, "limit_us",
+				      (json_int_t)check->result.limit_us));
+	}
+	return out_json(ctx, json_pack("{s:b, s:o}", "ok", ok, "checks", list));
+}
+
+static int tell_table(const struct ctx *ctx, const struct check *checks, size_t count)
+{
+	static const char *const heads[] = {"CHECK", "P50 MS", "P99 MS", "LIMIT MS", "RESULT"};
+	struct out_table table;
+	size_t i;
+
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (i = 0; i < count; i++) {
+		out_table_add(&table, checks[i].name);
+		out_table_addf(&table, "%.2f", checks[i].result.p50_us / 1000.0);
+		out_table_addf(&table, "%.2f", checks[i].result.p99_us / 1000.0);
+		out_table_addf(&table, "%.2f", checks[i].result.limit_us / 1000.0);
+		out_table_add(&table, is_ok(&checks[i]) ? "ok" : "slow");
+	}
+	return out_table_finish(ctx, &table);
+}
+
+static int tell_checks(const struct ctx *ctx, const struct check *checks, size_t count)
+{
+	size_t slow = 0;
+	size_t i;
+	int rv;
+
+	for (i = 0; i < count; i++) {
+		slow += !is_ok(&checks[i]);
+	}
+	rv = ctx->json ? tell_json(ctx, checks, count, slow == 0) : tell_table(ctx, checks, count);
+	for (i = 0; i < count; i++) {
+		if (!is_ok(&checks[i])) {
+			hint(ctx, "slow %s: %s", checks[i].name, checks[i].remedy);
+		} else if (checks[i].result.done < ENOUGH) {
+			hint(ctx, "%s: only %llu operations were timed; give a longer --duration",
+				checks[i].name, (unsigned long long)checks[i].result.done);
+		}
+	}
+	return rv == EXIT_OK && slow > 0 ? EXIT_FAILED : rv;
+}
+
+/* Sets result->size only if the options name a disk. */
+static int measure_disk(const struct ctx *ctx, uint32_t duration_ms, blx_bench_result *result)
+{
+	const char *given = opt_text(&ctx->args, "data-dir");
+	blx_error error = BLX_ERROR_INIT;
+
+	if (given != NULL && given[0] == '\0') {
+		return fail_usage(ctx, "--data-dir must not be empty");
+	}
+	if (given == NULL && !opt_flag(&ctx->args, "disk-only")) {
+		hint(ctx, "the disk of this host is not checked; name it with --data-dir");
+		return EXIT_OK;
+	}
+	result->size = sizeof *result;
+	return blx_bench_disk(ctx_data_dir(ctx), duration_ms, result, &error) == 0
+		       ? EXIT_OK
+		       : fail_with(ctx, error.code, "%s", error.message);
+}
+
+static int check_perf(struct ctx *ctx)
+{
+	struct check checks[] = {
+		{"disk", "see what else writes to the disk of this host"},
+		{"read", "a linearizable read uses no disk: see the network between the members, "
+			 "and the load of their hosts"},
+		{"write",
+			"if reads are ok, a majority has slow disks: repeat this on each host with "
+			"--data-dir"},
+	};
+	blx_bench_opts load = {sizeof load, .writers = 1, .value_len = 256,
+		.duration_ms = CHECK_DURATION_MS, .reads = 1};
+	struct load_member member;
+	int rv = load_duration(ctx, &load);
+
+	rv = rv != EXIT_OK ? rv : measure_disk(ctx, load.duration_ms, &checks[0].result);
+	if (rv != EXIT_OK || opt_flag(&ctx->args, "disk-only")) {
+		return rv != EXIT_OK ? rv : tell_checks(ctx, checks, 1);
+	}
+	ctx_restart(ctx); /* the disk has taken its time */
+	rv = load_connect(ctx, &load, &member);
+	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[1].result);
+	load.reads = 0;
+	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[2].result);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	return checks[0].result.size != 0 ? tell_checks(ctx, checks, 3)
+					  : tell_checks(ctx, checks + 1, 2);
+}
+
+static const struct opt opts_check[] = {
+	{"duration", 0, "TIME", "how long each part takes (3s)"},
+	{"data-dir", 0, "DIR", "also check the disk of this directory"},
+	{"disk-only", 0, NULL, "check only the disk, which needs no member"},
+	{0},
+};
+
+const struct verb verb_check_perf = {"check", "perf", "", 0, 0, VERB_MEMBER | VERB_LONG,
+	.summary = "check that disks and network are fast enough",
+	.notes = "Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
+		 "hundred may take longer than the limit. Exit 1: more of them do.\n"
+		 "--timeout limits each operation.\n",
+	.opts = opts_check, .run = check_perf};

@@ -5,11 +5,6 @@
 #include "regions.h"
 #include "shards.h"
 
-#include <poll.h>
-
-/* Interval at which "leave" checks whether another member leads. */
-#define LEAVE_POLL_MS 50
-
 static void print_verdict(const json_t *member)
 {
 	out_printf("  %s %s", status_text(member, "name"), status_text(member, "text"));
@@ -118,11 +113,6 @@ static bool is_forced(const struct ctx *ctx)
 	return opt_flag(&ctx->args, "force");
 }
 
-static verb_call removal_of(const struct ctx *ctx)
-{
-	return is_forced(ctx) ? blx_member_force_remove : blx_member_remove;
-}
-
 static int cluster_transfer(struct ctx *ctx)
 {
 	return change(ctx, blx_leader_transfer);
@@ -182,7 +172,7 @@ const struct verb verb_cluster_demote = {"cluster", "demote", "NAME", 1, 1, VERB
 
 static int cluster_remove(struct ctx *ctx)
 {
-	return change(ctx, removal_of(ctx));
+	return change(ctx, is_forced(ctx) ? blx_member_force_remove : blx_member_remove);
 }
 
 const struct verb verb_cluster_remove = {"cluster", "remove", "NAME", 1, 1, VERB_MEMBER,
@@ -239,150 +229,41 @@ const struct verb verb_node_rotate_key = {"node", "rotate-key", "", 0, 0, VERB_M
 
 /* ---- leaving -------------------------------------------------------------------- */
 
-/* Waits until this member knows another leader. Returns 0 or the exit code. */
-static int wait_for_other_leader(struct ctx *ctx, const char *own_name)
+struct leaving {
+	int step; /* -1: none has begun */
+	char name[BLX_NAME_SIZE];
+};
+
+static void on_step(int step, const char *name, void *data)
 {
-	for (;;) {
-		json_t *status;
-		bool other;
-		int rv = status_get(ctx, &status);
+	struct leaving *leaving = data;
 
-		if (rv != 0) {
-			return rv;
-		}
-		other = status_text(status, "leader")[0] != '\0' &&
-			strcmp(status_text(status, "leader"), own_name) != 0;
-		json_decref(status);
-		if (other) {
-			return 0;
-		}
-		if (ctx_left_ms(ctx) <= LEAVE_POLL_MS) {
-			return fail_with(ctx, BLX_ETIMEOUT,
-				"leadership was transferred, but no new leader was seen "
-				"in time; %s is still a member; try again",
-				own_name);
-		}
-		(void)poll(NULL, 0, LEAVE_POLL_MS);
-	}
-}
-
-/* Default time for the services of a leaving member to move. */
-#define LEAVE_DRAIN_MS 60000
-
-/* Moves the member's services away. Returns 0, or the exit code if it must stay a member. */
-static int drain_first(struct ctx *ctx, const char *name)
-{
-	const char *text = opt_text(&ctx->args, "deadline");
-	uint32_t deadline_ms = LEAVE_DRAIN_MS;
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
-
-	if (text != NULL && (!opt_parse_duration(text, &deadline_ms) || deadline_ms == 0)) {
-		return fail_usage(ctx, "--deadline \"%.40s\": must be a time like 5m", text);
-	}
-	rv = blx_host_drain(ctx->client, name, 0, ctx_left_ms(ctx), &error);
-	if (rv == BLX_ENOENT) {
-		return 0; /* it is not a node, so it has no services */
-	}
-	if (rv == 0) {
-		progress_begin(ctx);
-		rv = blx_host_drain_wait(ctx->client, name, deadline_ms, &error);
-		progress_end();
-	}
-	if (rv == BLX_ETIMEOUT) {
-		return fail_with(ctx, rv,
-			"%s; %s is still a member and the drain continues. Try again, or end the "
-			"drain with \"blixard node undrain %s\", or use --force: the remaining "
-			"services then move when the host lease has expired",
-			error.message, name, name);
-	}
-	ctx_restart(ctx); /* the drain does not count against --timeout */
-	return rv == 0 ? 0 : fail(ctx, &error);
-}
-
-/* Leadership may have changed during the drain. */
-static int ask_whether_it_leads(struct ctx *ctx, bool *ret_leads)
-{
-	json_t *status;
-	int rv = status_get(ctx, &status);
-
-	if (rv == 0) {
-		*ret_leads = strcmp(status_text(status, "state"), "leader") == 0;
-		json_decref(status);
-	}
-	return rv;
-}
-
-static int leave_as(struct ctx *ctx, const char *name)
-{
-	blx_error error = BLX_ERROR_INIT;
-	bool leads = false;
-	int rv = is_forced(ctx) ? 0 : drain_first(ctx, name);
-
-	if (rv == 0) {
-		rv = ask_whether_it_leads(ctx, &leads);
-	}
-	if (rv == 0 && leads) {
-		if (blx_leader_transfer(ctx->client, NULL, ctx_left_ms(ctx), &error) != 0) {
-			return fail(ctx, &error);
-		}
-		rv = wait_for_other_leader(ctx, name);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	if (removal_of(ctx)(ctx->client, name, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return print_done(ctx, "leave", name);
-}
-
-/* The leader decides, but only after the drain. A member that must stay should keep its services.
- * Returns 0 or the exit code. */
-static int check_majority(struct ctx *ctx, const json_t *status, const char *name)
-{
-	const json_t *member;
-	unsigned voters = 0;
-	unsigned connected = 0;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		if (strcmp(status_text(member, "role"), "voter") == 0 &&
-			strcmp(status_text(member, "name"), name) != 0) {
-			voters++;
-			connected += json_is_true(json_object_get(member, "connected"));
-		}
-	}
-	if (is_forced(ctx) || strcmp(status_text(status, "role"), "voter") != 0 || voters == 0 ||
-		2 * connected > voters) {
-		return 0;
-	}
-	return fail_with(ctx, BLX_ENOQUORUM,
-		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "
-		"bring the missing voters back or remove them first, or use --force",
-		name, connected, voters);
+	leaving->step = step;
+	(void)snprintf(leaving->name, sizeof leaving->name, "%s", name);
 }
 
 static int cluster_leave(struct ctx *ctx)
 {
-	const char *name;
-	json_t *status;
-	int rv = status_get(ctx, &status);
+	struct leaving leaving = {.step = -1};
+	blx_leave_opts opts = {sizeof opts, 0, ctx_left_ms(ctx), is_forced(ctx), on_step, &leaving};
+	const char *text = opt_text(&ctx->args, "deadline");
+	blx_error error = BLX_ERROR_INIT;
+	int rv;
 
-	if (rv != 0) {
-		return rv;
+	if (text != NULL && !opts.force && !opt_parse_duration(text, &opts.drain_ms)) {
+		return fail_usage(ctx, "--deadline \"%.40s\": must be a time like 5m", text);
 	}
-	name = status_text(status, "name");
-	if (name[0] == '\0') {
-		rv = fail_with(
-			ctx, BLX_EPROTO, "the member at %s did not report its name", ctx->socket);
-	} else {
-		rv = check_majority(ctx, status, name);
-		rv = rv != 0 ? rv : leave_as(ctx, name);
+	progress_begin(ctx);
+	rv = blx_member_leave(ctx->client, &opts, &error);
+	progress_end();
+	if (rv == BLX_ETIMEOUT && leaving.step == BLX_LEAVE_DRAIN) {
+		return fail_with(ctx, rv,
+			"%s; %s is still a member and the drain continues. Try again, or end the "
+			"drain with \"blixard node undrain %s\", or use --force: the remaining "
+			"services then move when the host lease has expired",
+			error.message, leaving.name, leaving.name);
 	}
-	json_decref(status);
-	return rv;
+	return rv == 0 ? print_done(ctx, "leave", leaving.name) : fail(ctx, &error);
 }
 
 static const struct opt opts_leave[] = {

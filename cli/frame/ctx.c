@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -281,18 +280,11 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 	}
 }
 
-int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd)
+int ctx_connect_stoppable(struct ctx *ctx)
 {
-	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); /* open until the process ends */
-	int rv = fd >= 0 ? stopper_start(fd) : -errno;
+	int rv = stopper_start(ctx);
 
-	if (rv != 0) {
-		return fail_with(ctx, BLX_EBUSY, "wait for signals: %s", strerror(-rv));
-	}
-	if (ret_wake_fd != NULL) {
-		*ret_wake_fd = fd;
-	}
-	return ctx_connect(ctx);
+	return rv != 0 ? rv : ctx_connect(ctx);
 }
 
 blx_read_opts ctx_read_opts(const struct ctx *ctx)

@@ -9,7 +9,7 @@
 #include "opt.h"
 #include "verb.h"
 
-#include <blixard/blixard.h>
+#include <blixard/blixard-ops.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -49,9 +49,8 @@ int ctx_connect(struct ctx *ctx);
 /* Connects for a line that is not run, within a timeout of its own. Prints nothing. The client
  * stays NULL if that fails. */
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);
-/* ctx_connect() for a verb that cleans up after a signal (stopper.h). The signal writes to
- * *ret_wake_fd, an eventfd. ret_wake_fd may be NULL. */
-int ctx_connect_stoppable(struct ctx *ctx, int *ret_wake_fd);
+/* ctx_connect() for a verb that cleans up after a signal (stopper.h). */
+int ctx_connect_stoppable(struct ctx *ctx);
 /* Returns the options for a read: with the time left, and linearizable with --consistent. */
 blx_read_opts ctx_read_opts(const struct ctx *ctx);
 

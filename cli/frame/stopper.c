@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "stopper.h"
+#include "cli.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdint.h>
 #include <unistd.h>
 
 /* One set for the process, because signals are per process. */
 static sigset_t signals;
 static atomic_int asked_by;
-static int wake;
+static int ends[2]; /* of the pipe; open until the process ends */
 
 static int wait_signal(void)
 {
@@ -23,43 +21,96 @@ static int wait_signal(void)
 	return number;
 }
 
-static void *run(void *data)
+static bool send_byte(int number)
 {
-	uint64_t one = 1;
+	unsigned char byte = (unsigned char)number;
 
-	(void)data;
-	atomic_store(&asked_by, wait_signal());
-	/* If the eventfd is full, a wake-up is already pending. */
-	if (write(wake, &one, sizeof one) < 0 && errno != EAGAIN) {
-		_exit(EXIT_BY_SIGNAL + atomic_load(&asked_by));
-	}
-	_exit(EXIT_BY_SIGNAL + wait_signal());
+	return write(ends[1], &byte, 1) == 1;
 }
 
-int stopper_start(int wake_fd)
+static void *run(void *data)
+{
+	atomic_store(&asked_by, wait_signal());
+	_exit(EXIT_BY_SIGNAL + (send_byte(asked_by) ? wait_signal() : asked_by));
+}
+
+int stopper_start(const struct ctx *ctx)
 {
 	pthread_t thread;
-	int rv;
+	int rv = pipe2(ends, O_CLOEXEC) == 0 ? 0 : errno;
 
-	/* The caller may see the signal, stop and close its descriptor before the thread writes. */
-	wake = fcntl(wake_fd, F_DUPFD_CLOEXEC, 0);
-	if (wake < 0) {
-		return -errno;
-	}
 	(void)sigemptyset(&signals);
 	(void)sigaddset(&signals, SIGTERM);
 	(void)sigaddset(&signals, SIGINT);
-	rv = pthread_sigmask(SIG_BLOCK, &signals, NULL);
-	if (rv == 0) {
-		rv = pthread_create(&thread, NULL, run, NULL);
-	}
-	if (rv == 0) {
-		rv = pthread_detach(thread); /* the thread runs until the process ends */
-	}
-	return -rv;
+	rv = rv != 0 ? rv : pthread_sigmask(SIG_BLOCK, &signals, NULL);
+	rv = rv != 0 ? rv : pthread_create(&thread, NULL, run, NULL);
+	rv = rv != 0 ? rv : pthread_detach(thread); /* it runs until the process ends */
+	return rv == 0 ? 0 : fail_with(ctx, BLX_EBUSY, "wait for signals: %s", strerror(rv));
 }
 
 int stopper_signal(void)
 {
 	return atomic_load(&asked_by);
+}
+
+int stopper_fd(void)
+{
+	return ends[0];
+}
+
+void stopper_wake(void)
+{
+	(void)send_byte(0);
+}
+
+void stopper_wait(void)
+{
+	char byte;
+
+	while (read(ends[0], &byte, 1) < 0 && errno == EINTR) {
+	}
+}
+
+struct call {
+	blx_async_fn fn;
+	void *data;
+	blx_error *error;
+	atomic_bool has_ended;
+};
+
+static int on_run(blx_client *client, void *data, blx_error *error)
+{
+	const struct call *call = data;
+
+	return call->fn(client, call->data, error);
+}
+
+static void on_ended(int code, const blx_error *error, void *data)
+{
+	struct call *call = data;
+
+	*call->error = *error;
+	call->error->code = code;
+	atomic_store(&call->has_ended, true);
+	stopper_wake();
+}
+
+int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error)
+{
+	blx_error result = BLX_ERROR_INIT;
+	struct call call = {.fn = fn, .data = data, .error = &result};
+	blx_op *op = NULL;
+
+	if (blx_async(client, on_run, on_ended, &call, &op, error) != 0) {
+		return error->code;
+	}
+	while (!atomic_load(&call.has_ended)) {
+		stopper_wait();
+		if (stopper_signal() != 0) {
+			blx_op_cancel(op);
+		}
+	}
+	blx_op_free(op);
+	*error = result;
+	return result.code;
 }

@@ -5,15 +5,26 @@
 #ifndef BLX_CLI_STOPPER_H
 #define BLX_CLI_STOPPER_H
 
-#include <stdbool.h>
+#include <blixard/client.h>
+
+struct ctx;
 
 /* The exit code of a process that a signal ended, without the number of the signal. */
 #define EXIT_BY_SIGNAL 128
 
-/* Starts the thread. The first signal writes to wake_fd, an eventfd. The caller may close it at
- * any time. Returns 0 or a negative errno. */
-int stopper_start(int wake_fd);
+/* Starts the thread. Returns 0, or the exit code after printing the error. */
+int stopper_start(const struct ctx *ctx);
 /* Returns the signal that asked the process to stop, or 0. */
 int stopper_signal(void);
+
+/* Returns the reading end of a pipe, which gets the number of the first signal as one byte. */
+int stopper_fd(void);
+/* Writes the byte 0 to that pipe. Safe from any thread. */
+void stopper_wake(void);
+/* Waits for a byte in the pipe, and takes it. */
+void stopper_wait(void);
+
+/* Runs fn by blx_async(), and returns its result. A signal cancels it. */
+int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error);
 
 #endif

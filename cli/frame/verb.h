@@ -37,7 +37,7 @@ struct verb {
 	const struct opt *opts;      /* its own options; may be NULL */
 	int (*run)(struct ctx *ctx); /* returns the exit code */
 	verb_call call; /* in place of run: the verb is this call, and prints nothing else */
-	int record;     /* enum blx_record_kind, for the functions of records.h */
+	int record;     /* enum blx_record_kind, if run serves several kinds */
 };
 
 #define VERB_WORDS_ANY ((size_t)-1)

@@ -108,12 +108,12 @@ static void tell_ready(struct run *run, const blx_node_state *state, int64_t now
 
 static void wait_for_something(struct run *run, int64_t now)
 {
-	struct pollfd fd = {.fd = run->wake_fd, .events = POLLIN};
+	struct pollfd fds[] = {{run->wake_fd, POLLIN, 0}, {stopper_fd(), POLLIN, 0}};
 	int wait = run->is_ready ? LOOK_POLL_MS : CATCH_UP_POLL_MS;
 	int due = watchdog_wait_ms(&run->watchdog, now);
 	uint64_t count;
 
-	if (poll(&fd, 1, due >= 0 && due < wait ? due : wait) > 0 &&
+	if (poll(fds, 2, due >= 0 && due < wait ? due : wait) > 0 &&
 		read(run->wake_fd, &count, sizeof count) < 0) {
 		return; /* another reader took the count; harmless */
 	}
@@ -310,13 +310,9 @@ static int serve(struct run *run)
 
 static int run_member(struct run *run)
 {
-	int rv = stopper_start(run->wake_fd);
+	int rv = stopper_start(run->ctx);
 
-	if (rv != 0) {
-		journal(BLX_LOG_ERROR, "start a thread for signals: %s", strerror(-rv));
-		return EXIT_FAILED;
-	}
-	rv = open_node(run);
+	rv = rv != 0 ? rv : open_node(run);
 	if (rv == EXIT_OK) {
 		recorder_attach(run->node, &run->config);
 		rv = serve(run);

@@ -3,16 +3,13 @@
 #include "cli.h"
 #include "regions.h"
 
-#include <poll.h>
-
 /* clang-format off */
 #define OPT_REGION_WAIT \
 	{"wait", 0, NULL, "wait until the region is settled, and a follower is current"}
 /* clang-format on */
 
-/* How long --wait waits without --timeout, and how often it asks. */
-#define WAIT_MS      600000
-#define WAIT_POLL_MS 20
+/* How long --wait waits without --timeout. */
+#define WAIT_MS 600000
 
 /* "cluster status" works without a quorum, so it waits no longer for the leader. */
 #define SUMMARY_MS 1000
@@ -35,70 +32,22 @@ static json_t *read_status(const struct ctx *ctx, uint32_t timeout_ms, blx_error
 	return status;
 }
 
-static bool is_in_state(const json_t *status, const char *state)
-{
-	return strcmp(status_text(status, "state"), state) == 0;
-}
-
-/* ---- waiting ---------------------------------------------------------------------- */
-
-/* Returns whether a follower has all that its source had waited_ms ago. */
-static bool is_current(const json_t *status, int64_t waited_ms)
-{
-	const json_t *lag = json_object_get(status, "lag_ms");
-
-	return json_is_integer(lag) && json_integer_value(lag) < waited_ms;
-}
-
-/* Returns 0, the exit code, or -1 to ask again. */
-static int judge(const struct ctx *ctx, const json_t *status, int64_t waited_ms, bool is_late)
-{
-	const char *why = status_text(status, "error");
-
-	if (is_in_state(status, "writable") || is_in_state(status, "read-only") ||
-		(is_in_state(status, "streaming") && is_current(status, waited_ms))) {
-		return 0;
-	}
-	if (is_in_state(status, "diverged")) {
-		return fail_with(ctx, BLX_ECONFLICT,
-			"this cluster has writes that its source lacks; see \"blixard region "
-			"diff\", then run \"blixard region accept\"");
-	}
-	if (is_in_state(status, "paused")) {
-		return fail_with(ctx, BLX_ECONFLICT, "paused; run \"blixard region resume\"");
-	}
-	if (is_in_state(status, "conflict")) {
-		return fail_with(ctx, BLX_ECONFLICT, "%s", why);
-	}
-	return is_late ? fail_with(ctx, BLX_ETIMEOUT, "the state is still \"%s\"%s%s",
-				 status_text(status, "state"), why[0] != '\0' ? ": " : "", why)
-		       : -1;
-}
-
 /* With --wait, waits until the region has nothing left to do. Returns 0 or the exit code. */
 static int settle(struct ctx *ctx)
 {
-	int64_t began_ms = ctx_now_ms();
-	int64_t limit_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : WAIT_MS;
-	int rv = opt_flag(&ctx->args, "wait") ? -1 : 0;
+	uint32_t wait_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : WAIT_MS;
+	blx_error error = BLX_ERROR_INIT;
 
+	if (!opt_flag(&ctx->args, "wait")) {
+		return 0;
+	}
 	progress_begin(ctx);
-	while (rv < 0) {
-		int64_t waited_ms = ctx_now_ms() - began_ms;
-		blx_error error = BLX_ERROR_INIT;
-		json_t *status;
-
-		ctx_restart(ctx);
-		status = read_status(ctx, ctx_left_ms(ctx), &error);
-		rv = status != NULL ? judge(ctx, status, waited_ms, waited_ms >= limit_ms)
-				    : fail(ctx, &error);
-		json_decref(status);
-		if (rv < 0) {
-			(void)poll(NULL, 0, WAIT_POLL_MS);
-		}
+	if (blx_region_wait(ctx->client, wait_ms, ctx->timeout_ms, &error) != 0) {
+		return fail(ctx, &error);
 	}
 	progress_end();
-	return rv;
+	ctx_restart(ctx);
+	return 0;
 }
 
 /* ---- orders ----------------------------------------------------------------------- */
@@ -142,7 +91,7 @@ static bool has_state(struct ctx *ctx, const char *state)
 {
 	blx_error error = BLX_ERROR_INIT;
 	json_t *status = read_status(ctx, SUMMARY_MS, &error);
-	bool has = status != NULL && is_in_state(status, state);
+	bool has = strcmp(status_text(status, "state"), state) == 0;
 
 	json_decref(status);
 	return has;

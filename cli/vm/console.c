@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <sys/eventfd.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -24,14 +23,13 @@ struct console {
 	struct ctx *ctx;      /* borrowed */
 	blx_channel *channel; /* owned */
 	bool is_terminal;
-	int wake_fd;           /* ends the second thread */
 	atomic_int input;      /* enum input_state */
 	blx_error input_error; /* belongs to the second thread until it is joined */
 };
 
 static enum input_state send_some(struct console *console)
 {
-	struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {console->wake_fd, POLLIN, 0}};
+	struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {stopper_fd(), POLLIN, 0}};
 	char bytes[4096];
 	const char *escape;
 	ssize_t len;
@@ -107,7 +105,7 @@ static int exchange(struct console *console, blx_error *error)
 		return error->code = BLX_ENOMEM;
 	}
 	rv = print_output(console, error);
-	(void)eventfd_write(console->wake_fd, 1);
+	stopper_wake(); /* ends the second thread */
 	(void)pthread_join(thread, NULL);
 	if (rv == 0 && atomic_load(&console->input) == INPUT_FAILED) {
 		*error = console->input_error;
@@ -139,7 +137,7 @@ static int vm_console(struct ctx *ctx)
 	struct console console = {.ctx = ctx, .input_error = BLX_ERROR_INIT};
 	blx_error error = BLX_ERROR_INIT;
 	struct termios before;
-	int rv = ctx_connect_stoppable(ctx, &console.wake_fd);
+	int rv = ctx_connect_stoppable(ctx);
 
 	if (rv != EXIT_OK) {
 		return rv;

@@ -2,37 +2,6 @@
 #include "cli.h"
 #include "watch.h"
 
-/* Returns whether the field changes with every write, so that its change is not worth showing. */
-static bool is_aside(const char *field)
-{
-	return strcmp(field, "timestamp") == 0 || strcmp(field, "last_heartbeat") == 0;
-}
-
-json_t *changes_of(const json_t *before, const json_t *after)
-{
-	json_t *changes = json_object();
-	const char *field;
-	json_t *value;
-
-	json_object_foreach((json_t *)(uintptr_t)after, field, value)
-	{
-		json_t *was = json_object_get(before, field);
-
-		if (!is_aside(field) && !json_equal(was, value)) {
-			(void)json_object_set_new(
-				changes, field, json_pack("{s:O?, s:O}", "from", was, "to", value));
-		}
-	}
-	json_object_foreach((json_t *)(uintptr_t)before, field, value)
-	{
-		if (!is_aside(field) && json_object_get(after, field) == NULL) {
-			(void)json_object_set_new(
-				changes, field, json_pack("{s:O, s:n}", "from", value, "to"));
-		}
-	}
-	return changes;
-}
-
 static void print_value(const json_t *value)
 {
 	char *text =

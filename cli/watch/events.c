@@ -7,92 +7,62 @@
 /* The system's namespace has one directory for each kind of record. */
 #define PATTERN "/:*/*"
 
-static const char *const kinds[BLX_RECORD_KINDS] = {
-	[BLX_RECORD_SERVICE] = "service",
-	[BLX_RECORD_HOST] = "node",
-	[BLX_RECORD_PLACEMENT] = "placement",
-	[BLX_RECORD_RESERVATION] = "reservation",
-	[BLX_RECORD_VM] = "vm",
-	[BLX_RECORD_MIGRATION] = "migration",
-	[BLX_RECORD_MIGRATED] = "migrated",
-	[BLX_RECORD_TOKEN] = "token",
-	[BLX_RECORD_CLIENT] = "client",
-	[BLX_RECORD_POOL] = "pool",
-};
-
 /* ---- one event ------------------------------------------------------------------ */
 
-static const char *what_of(const blx_event *event)
+static void print_record(const blx_event *event, const json_t *change)
 {
-	if (event->kind == BLX_EVENT_DELETE) {
-		return "removed";
-	}
-	return event->prev_value == NULL ? "added" : "changed";
-}
-
-static json_t *json_of(const blx_event *event, int kind, const char *name, json_t *changes)
-{
-	json_t *root = json_pack("{s:I, s:s, s:o, s:s, s:O}", "revision",
-		(json_int_t)event->revision, "record", kinds[kind], "name", out_json_text(name),
-		"event", what_of(event), "changes", changes);
-
-	return out_json_add_text(root, "cause", event->cause);
-}
-
-static void print_line(const blx_event *event, int kind, const char *name, const json_t *changes)
-{
-	out_printf("%s %s %s", kinds[kind], name, what_of(event));
+	out_printf("%s %s %s", status_text(change, "record"), status_text(change, "name"),
+		status_text(change, "event"));
 	if (event->kind == BLX_EVENT_PUT) {
-		changes_print(changes, event->prev_value == NULL);
+		changes_print(json_object_get(change, "changes"), event->prev_value == NULL);
 	}
+}
+
+static void print_audit(const blx_event *event, const json_t *change)
+{
+	if (event->time_ms != 0) { /* members of an older version do not report it */
+		printf("%s ", status_text(change, "time"));
+	}
+	out_printf("%s at %s%s %s", event->subject,
+		event->origin[0] != '\0' ? event->origin : "an unknown place",
+		event->kind == BLX_EVENT_REFUSED ? " was refused" : "",
+		status_text(change, "operation"));
+	if (event->path != NULL) {
+		out_printf(" %s", event->path);
+	}
+}
+
+/* Prints the event if it is of interest, and then counts it. */
+static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, uint64_t *seen)
+{
+	bool is_audit = opt_flag(&ctx->args, "audit");
+	char position[BLX_WATCH_POSITION_SIZE];
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+	json_t *change;
+	int rv = (is_audit ? blx_history_audit : blx_history_record)(event, &text, &error);
+
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? EXIT_OK : fail(ctx, &error);
+	}
+	++*seen;
+	change = json_loads(text, 0, NULL);
+	blx_history_free(text);
+	if (ctx->json || change == NULL) {
+		return out_json(
+			ctx, watch_json_place(change, event, watch_position(ctx, watch, position)));
+	}
+	watch_print_place(event, watch_position(ctx, watch, position));
+	(is_audit ? print_audit : print_record)(event, change);
 	if (event->cause != NULL) {
-		printf(" because of ");
-		out_printable(stdout, event->cause, strlen(event->cause));
+		out_printf(" because of %s", event->cause);
+	}
+	if (event->refusal != NULL) {
+		out_printf(": %s", event->refusal);
 	}
 	printf("\n");
-}
-
-/* Prints the event if it changes a record. *ret_shown says whether it was printed. */
-static int show_record(
-	const struct ctx *ctx, const blx_event *event, const char *position, bool *ret_shown)
-{
-	const char *name = NULL;
-	int kind = event->path != NULL ? blx_record_kind_at(event->path, &name) : -1;
-	json_t *before;
-	json_t *after;
-	json_t *changes;
-	int rv = EXIT_OK;
-
-	*ret_shown = false;
-	if (kind < 0) {
-		return EXIT_OK;
-	}
-	before = record_json(kind, event->prev_value, event->prev_value_len);
-	after = record_json(kind, event->value, event->value_len);
-	changes = changes_of(before, after);
-	*ret_shown = json_object_size(changes) > 0 || before == NULL || after == NULL;
-	if (*ret_shown && ctx->json) {
-		rv = out_json(ctx,
-			watch_json_place(json_of(event, kind, name, changes), event, position));
-	} else if (*ret_shown) {
-		watch_print_place(event, position);
-		print_line(event, kind, name, changes);
-	}
-	json_decref(before);
-	json_decref(after);
-	json_decref(changes);
-	return rv;
-}
-
-static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, bool *ret_shown)
-{
-	char text[BLX_WATCH_POSITION_SIZE];
-
-	if (!opt_flag(&ctx->args, "audit")) {
-		return show_record(ctx, event, watch_position(ctx, watch, text), ret_shown);
-	}
-	*ret_shown = true;
-	return audit_show(ctx, event, watch_position(ctx, watch, text));
+	json_decref(change);
+	return EXIT_OK;
 }
 
 /* ---- all of them ---------------------------------------------------------------- */
@@ -118,15 +88,11 @@ static int show_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 {
 	blx_event event = BLX_EVENT_INIT;
 	uint64_t seen = 0;
-	bool shown = false;
 	int rv = EXIT_OK;
 
 	while (rv == EXIT_OK && (count == 0 || seen < count)) {
 		rv = next(ctx, watch, &event);
-		if (rv == EXIT_OK) {
-			rv = show(ctx, watch, &event, &shown);
-			seen += shown;
-		}
+		rv = rv != EXIT_OK ? rv : show(ctx, watch, &event, &seen);
 	}
 	return rv;
 }

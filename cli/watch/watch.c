@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* watch: prints a line for each event, or runs a program for it. */
-#include "child.h"
 #include "cli.h"
+#include "leases.h"
 #include "watch.h"
-
-/* Room for "BLX_PATH=" and a path. */
-#define VAR_SIZE     (BLX_PATH_LEN_MAX + 32)
-
-#define POSITION_VAR "BLX_POSITION="
 
 static const char *kind_text(const blx_event *event)
 {
@@ -55,11 +50,6 @@ const char *watch_position(
 	const struct ctx *ctx, blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
 {
 	return opt_flag(&ctx->args, "position") ? position_of(watch, ret_text) : NULL;
-}
-
-bool watch_is_wide(const char *position)
-{
-	return position[0] == 'w';
 }
 
 json_t *watch_json_place(json_t *root, const blx_event *event, const char *position)
@@ -133,7 +123,7 @@ static int print_event(const struct ctx *ctx, const blx_event *event, const char
 /* before: the position before the event. A message must not cut it off. */
 static int fail_run(const struct ctx *ctx, const blx_event *event, int status, const char *before)
 {
-	if (watch_is_wide(before)) {
+	if (before[0] == 'w') { /* in several groups, so no revision can stand for it */
 		return fail_with(ctx, BLX_ECANCELED,
 			"%.40s: exit code %d for %.60s; resume with --from %s", ctx->args.words[1],
 			status, event->path,
@@ -149,31 +139,14 @@ static int fail_run(const struct ctx *ctx, const blx_event *event, int status, c
 static int run_child(
 	const struct ctx *ctx, blx_watch *watch, const blx_event *event, int *ret_status)
 {
-	char position[sizeof POSITION_VAR + BLX_WATCH_POSITION_SIZE] = POSITION_VAR;
-	char kind[32];
-	char path[VAR_SIZE];
-	char revision[64];
-	char prev[64];
-	const char *vars[] = {kind, path, revision, prev, position, NULL};
-	struct child_spec spec = {.argv = ctx->args.words + 1,
-		.vars = vars,
-		.input = event->value,
-		.input_len = event->value_len};
-	int rv;
+	char position[BLX_WATCH_POSITION_SIZE];
+	blx_error error = BLX_ERROR_INIT;
 
-	(void)snprintf(kind, sizeof kind, "BLX_EVENT=%s", kind_text(event));
-	(void)snprintf(path, sizeof path, "BLX_PATH=%s", is_change(event) ? event->path : "");
-	(void)snprintf(revision, sizeof revision, "BLX_REVISION=%" PRIu64, event->revision);
-	(void)snprintf(prev, sizeof prev, "BLX_PREV_REVISION=%" PRIu64, event->prev_revision);
-	if (watch != NULL) {
-		(void)position_of(watch, position + strlen(POSITION_VAR));
-	}
 	(void)fflush(stdout);
-	rv = child_run(&spec, ret_status);
-	if (rv != 0) {
-		return fail_with(ctx, BLX_EIO, "run %s: %s", spec.argv[0], strerror(-rv));
-	}
-	return 0;
+	return blx_command_run_event(event, watch != NULL ? position_of(watch, position) : NULL,
+		       ctx->args.words + 1, ret_status, &error) == 0
+		       ? 0
+		       : fail_with(ctx, error.code, "%s", error.message);
 }
 
 static int run_for(
@@ -189,6 +162,7 @@ static int run_for(
 
 struct handler {
 	const struct ctx *ctx;
+	blx_trigger_opts opts;
 	uint64_t left; /* changes until the end; 0: no limit */
 	int exit_code;
 };
@@ -223,23 +197,41 @@ static int on_event(const blx_event *event, void *data)
 									     : BLX_TRIGGER_ACK;
 }
 
+static int consume(blx_client *client, void *data, blx_error *error)
+{
+	const struct handler *handler = data;
+	const struct opt_args *args = &handler->ctx->args;
+
+	return blx_trigger_run(client, opt_text(args, "ack"), args->words[0], &handler->opts,
+		on_event, data, error);
+}
+
+/* After a signal the handler may finish. The lock is then released for the next consumer. */
 static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 {
-	struct handler handler = {.ctx = ctx, .left = count};
+	struct handler handler = {.ctx = ctx, .opts = BLX_TRIGGER_OPTS_INIT, .left = count};
 	blx_error error = BLX_ERROR_INIT;
+	struct lease_options lease;
 	int rv;
 
 	if (opt_text(&ctx->args, "from") != NULL || opt_flag(&ctx->args, "position")) {
 		return fail_usage(
 			ctx, "--ack keeps the position itself, and takes no --from or --position");
 	}
-	rv = trigger_consume(ctx, flags, on_event, &handler, &error);
-	if (rv != 0 || handler.exit_code != EXIT_OK) {
-		return rv != 0 ? rv : handler.exit_code;
+	rv = lease_options(ctx, &lease);
+	rv = rv != 0 ? rv : ctx_connect_stoppable(ctx);
+	if (rv != 0) {
+		return rv;
 	}
-	return error.code == 0 || (error.code == BLX_ECANCELED && stopper_signal() != 0)
-		       ? EXIT_OK
-		       : fail(ctx, &error);
+	handler.opts.flags = flags;
+	handler.opts.ttl_ms = lease.ttl_ms;
+	handler.opts.holder = lease.holder;
+	rv = stopper_run(ctx->client, consume, &handler, &error);
+	if (handler.exit_code != EXIT_OK) {
+		return handler.exit_code;
+	}
+	return rv == 0 || (rv == BLX_ECANCELED && stopper_signal() != 0) ? EXIT_OK
+									 : fail(ctx, &error);
 }
 
 /* ---- both ----------------------------------------------------------------------------

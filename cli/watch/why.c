@@ -3,143 +3,6 @@
 #include "cli.h"
 #include "watch.h"
 
-#define PROGRESS_MS 100
-
-struct search {
-	const char *service; /* NULL: a path was given */
-	const char *pattern;
-	uint64_t count_max;
-	uint64_t from; /* revisions */
-	uint64_t to;
-	json_t *found; /* owned; oldest first */
-};
-
-/* The records of its migrations say why a service has moved. */
-static bool concerns(const char *service, int kind, const char *name, const json_t *record)
-{
-	if (kind == BLX_RECORD_MIGRATION || kind == BLX_RECORD_MIGRATED) {
-		return strcmp(status_text(record, "service"), service) == 0;
-	}
-	return kind == BLX_RECORD_SERVICE && strcmp(name, service) == 0;
-}
-
-/* Groups report in no certain order, but the changes of one path are in order. */
-static size_t place_of(const json_t *found, const json_t *change)
-{
-	size_t at = json_array_size(found);
-
-	for (; at > 0; at--) {
-		const json_t *before = json_array_get(found, at - 1);
-
-		if (strcmp(status_text(before, "time"), status_text(change, "time")) <= 0 ||
-			strcmp(status_text(before, "path"), status_text(change, "path")) == 0) {
-			break;
-		}
-	}
-	return at;
-}
-
-static void add_change(struct search *search, const blx_event *event, bool is_wide)
-{
-	const char *name = NULL;
-	int kind = blx_record_kind_at(event->path, &name);
-	json_t *before =
-		kind >= 0 ? record_json(kind, event->prev_value, event->prev_value_len) : NULL;
-	json_t *after = kind >= 0 ? record_json(kind, event->value, event->value_len) : NULL;
-
-	if (search->service == NULL ||
-		concerns(search->service, kind, name, after != NULL ? after : before)) {
-		json_t *change = audit_json(event);
-
-		(void)json_object_del(change, "allowed");
-		(void)json_object_set_new(change, "created",
-			json_boolean(event->kind == BLX_EVENT_PUT && event->version == 1));
-		if (after != NULL) {
-			(void)json_object_set_new(change, "fields", changes_of(before, after));
-		}
-		(void)json_array_insert_new(search->found,
-			is_wide ? place_of(search->found, change) : json_array_size(search->found),
-			change);
-	}
-	if (json_array_size(search->found) > search->count_max) {
-		(void)json_array_remove(search->found, 0);
-	}
-	json_decref(before);
-	json_decref(after);
-}
-
-static bool reads_all_groups(blx_watch *watch)
-{
-	char position[BLX_WATCH_POSITION_SIZE] = "";
-
-	(void)blx_watch_position(watch, position, sizeof position, NULL);
-	return watch_is_wide(position);
-}
-
-/* A watch of all groups starts only from a time when group 0 had all its keys. */
-static int fail_sharded(const struct search *search, blx_error *error)
-{
-	error->code = BLX_EINVAL;
-	(void)snprintf(error->message, sizeof error->message,
-		"%.100s reaches sharded keys, and not all changes since they left group 0 are "
-		"kept; use \"blixard events --audit\"",
-		search->pattern);
-	return BLX_EINVAL;
-}
-
-static int read_changes(const struct ctx *ctx, struct search *search, blx_error *error)
-{
-	blx_watch_opts opts = {.size = sizeof opts,
-		.from_revision = search->from,
-		.flags = BLX_WATCH_AUDIT | BLX_WATCH_PREV_VALUE,
-		.progress_ms = PROGRESS_MS};
-	blx_event event = BLX_EVENT_INIT;
-	blx_watch *watch = NULL;
-	bool is_done = false;
-	int rv = blx_watch_open(ctx->client, search->pattern, &opts, &watch, error);
-
-	(void)json_array_clear(search->found);
-	while (rv == 0 && !is_done &&
-		(rv = blx_watch_next(watch, ctx_left_ms(ctx), &event, error)) == 0) {
-		bool is_change = event.kind == BLX_EVENT_PUT || event.kind == BLX_EVENT_DELETE;
-		bool is_wide = reads_all_groups(watch);
-
-		if (is_change) {
-			add_change(search, &event, is_wide);
-		}
-		/* Revisions of different groups cannot be compared, and that of a progress is of
-		 * group 0. A lower one may be from before the watch spread to the other groups. */
-		is_done = is_wide ? event.kind == BLX_EVENT_PROGRESS && event.revision >= search->to
-				  : event.kind != BLX_EVENT_COMPACTED &&
-					    event.revision >= search->to && !event.more;
-	}
-	if (rv == BLX_EINVAL && watch != NULL) {
-		rv = fail_sharded(search, error);
-	}
-	blx_watch_free(watch);
-	return rv;
-}
-
-/* A member does not say which is the oldest change that it keeps, and under load that moves. So the
- * range shrinks until the member has all of it. */
-static int search_history(const struct ctx *ctx, struct search *search, blx_error *error)
-{
-	json_t *status;
-	int rv = status_read(ctx->client, ctx_left_ms(ctx), &status, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	search->to = (uint64_t)json_integer_value(json_object_get(status, "revision"));
-	json_decref(status);
-	search->from = 1;
-	while (search->to > 0 && (rv = read_changes(ctx, search, error)) == BLX_ECOMPACTED &&
-		search->from <= search->to) {
-		search->from += (search->to - search->from) / 16 + 1;
-	}
-	return rv;
-}
-
 static void print_field(const char *before, const json_t *change, const char *field)
 {
 	if (status_text(change, field)[0] != '\0') {
@@ -148,12 +11,12 @@ static void print_field(const char *before, const json_t *change, const char *fi
 	}
 }
 
-static void print_changes(const struct search *search)
+static void print_changes(const json_t *changes)
 {
 	size_t i;
 
-	for (i = 0; i < json_array_size(search->found); i++) {
-		const json_t *change = json_array_get(search->found, i);
+	for (i = 0; i < json_array_size(changes); i++) {
+		const json_t *change = json_array_get(changes, i);
 
 		printf("revision %.0f", status_number(change, "revision"));
 		print_field(", ", change, "time");
@@ -169,45 +32,45 @@ static void print_changes(const struct search *search)
 	}
 }
 
-static int print(const struct ctx *ctx, const struct search *search)
+static int print(const struct ctx *ctx, json_t *history, uint64_t count)
 {
-	if (json_array_size(search->found) == 0) {
-		return fail_with(ctx, BLX_ENOENT, "%s has not changed since revision %" PRIu64 "%s",
-			ctx->args.words[0], search->from,
-			search->from > 1 ? ", and the member keeps no older changes; try \"blixard "
-					   "debug timeline\""
-					 : "");
+	const json_t *changes = json_object_get(history, "changes");
+	double from = status_number(history, "from_revision");
+
+	if (json_array_size(changes) == 0) {
+		return fail_with(ctx, BLX_ENOENT, "%s has not changed since revision %.0f%s",
+			ctx->args.words[0], from,
+			from > 1 ? ", and the member keeps no older changes; try \"blixard debug "
+				   "timeline\""
+				 : "");
 	}
 	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:I, s:O}", "from_revision",
-					     (json_int_t)search->from, "changes", search->found));
+		return out_json(ctx, json_incref(history));
 	}
-	print_changes(search);
-	if (search->from > 1 && json_array_size(search->found) < search->count_max) {
-		hint(ctx, "changes before revision %" PRIu64 " are no longer kept", search->from);
+	print_changes(changes);
+	if (from > 1 && json_array_size(changes) < count) {
+		hint(ctx, "changes before revision %.0f are no longer kept", from);
 	}
 	return EXIT_OK;
 }
 
 static int why_show(struct ctx *ctx)
 {
-	const char *what = ctx->args.words[0];
-	struct search search = {.service = what[0] == '/' ? NULL : what,
-		.pattern = what[0] == '/' ? what : "/:*/*",
-		.count_max = 20};
 	blx_error error = BLX_ERROR_INIT;
-	int rv;
+	json_t *history = NULL;
+	uint64_t count = 20;
+	char *text = NULL;
+	int rv = ctx_number(ctx, "count", 1, 10000, &count);
 
-	if (ctx_number(ctx, "count", 1, 10000, &search.count_max) != 0) {
-		return EXIT_USAGE;
+	rv = rv != 0 ? rv : ctx_connect(ctx);
+	if (rv == 0 && blx_history_get(ctx->client, ctx->args.words[0], count, ctx_left_ms(ctx),
+			       &text, &error) != 0) {
+		return fail(ctx, &error);
 	}
-	rv = ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	search.found = json_array();
-	rv = search_history(ctx, &search, &error) == 0 ? print(ctx, &search) : fail(ctx, &error);
-	json_decref(search.found);
+	rv = rv != 0 ? rv : status_parse(ctx, text, &history);
+	rv = rv != 0 ? rv : print(ctx, history, count);
+	json_decref(history);
+	blx_history_free(text);
 	return rv;
 }
 

@@ -215,3 +215,17 @@ int count_lines(int fd, blx_error *error)
 	blx_reader_free(reader);
 	return rv;
 }
+
+/* Copies the journal of a service to a file, wherever it runs, until stop_fd is readable. */
+static int write_entries(const void *bytes, size_t len, int is_note, void *data)
+{
+	return !is_note && fwrite(bytes, 1, len, data) != len;
+}
+
+int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx_error *error)
+{
+	blx_logs_opts opts = {.size = sizeof opts, .flags = BLX_LOGS_FOLLOW};
+
+	return blx_logs_read(
+		client, BLX_RECORD_SERVICE, name, &opts, stop_fd, write_entries, to, error);
+}

@@ -12,12 +12,17 @@
 #ifndef BLIXARD_BLIXARD_OPS_H
 #define BLIXARD_BLIXARD_OPS_H
 
+#include <blixard/admin.h>
 #include <blixard/apply.h>
+#include <blixard/bench.h>
 #include <blixard/blackbox.h>
 #include <blixard/blixard.h>
+#include <blixard/command.h>
 #include <blixard/dashboard.h>
 #include <blixard/doctor.h>
+#include <blixard/history.h>
 #include <blixard/http.h>
+#include <blixard/logs.h>
 #include <blixard/runner.h>
 #include <blixard/transfer.h>
 #include <blixard/txnfile.h>

@@ -40,7 +40,8 @@ OUTSIDE = re.compile(
     r"drand48|getrandom|getentropy|getenv|setlocale)\s*\(")
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
 FOR_PEOPLE = re.compile(r"\b(message|detail|BLX__TEXT_\w+)\b")
-MAY_ABORT = {"lib/core/base/assert.c"}
+# The supervisor ends a process that it has forked.
+MAY_ABORT = {"lib/core/base/assert.c", "lib/ops/command/supervisor.c"}
 # To the stream that their caller passes.
 MAY_PRINT = {"lib/ops/blackbox/timeline_draw.c", "lib/sim/world/world.c"}
 

@@ -4,6 +4,8 @@
 #define BLX_OPS_BASE_JSON_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <string.h>
 
 /* Returns a field of an object; "" if the object has no such string. */
 static inline const char *blx__field_string(const json_t *object, const char *key)
@@ -11,6 +13,11 @@ static inline const char *blx__field_string(const json_t *object, const char *ke
 	const char *string = json_string_value(json_object_get(object, key));
 
 	return string != NULL ? string : "";
+}
+
+static inline bool blx__field_is(const json_t *object, const char *key, const char *string)
+{
+	return strcmp(blx__field_string(object, key), string) == 0;
 }
 
 /* Returns a field of an object; 0 if the object has no such number. */

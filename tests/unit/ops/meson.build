@@ -8,3 +8,10 @@ foreach name : ['blackbox', 'findings', 'http_tokens', 'import_file', 'plan', 't
       link_with: [lib_ops, lib_base, lib_test_support]),
     suite: 'unit')
 endforeach
+
+test('unit-ops-calls',
+  executable('test-ops-calls', files('test_calls.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    dependencies: [member_deps, ops_deps, dep_criterion],
+    link_whole: fixtures['one'], link_with: [lib_ops] + member_libs),
+  suite: 'unit', timeout: 120)

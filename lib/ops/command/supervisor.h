@@ -7,16 +7,16 @@
  *
  * The supervisor is a subreaper in a session of its own, and takes no signals. It ends all its
  * descendants when the command exits, when the holder dies, and at the deadline, also if the holder
- * is paused. If the supervisor is killed, the holder inherits the processes and kills them. If both
- * are killed, the kernel kills the command's process group.
+ * is paused. If the supervisor is killed, a holder that adopts inherits the processes and kills
+ * them. Otherwise, or if both are killed, the kernel kills the command's process group.
  *
  * With a controlling terminal, the command stays in the holder's process group, so that input and
  * job control work as they do without a supervisor. Otherwise it gets a group of its own.
  */
-#ifndef BLX_CLI_SUPERVISOR_H
-#define BLX_CLI_SUPERVISOR_H
+#ifndef BLX_OPS_SUPERVISOR_H
+#define BLX_OPS_SUPERVISOR_H
 
-#include "child.h"
+#include "ops/command/child.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,7 +24,7 @@
 /* The longest time between SIGTERM and SIGKILL. */
 #define SUPERVISOR_GRACE_MS 5000
 
-/* Times of ctx_now_ms(). */
+/* Times of blx__timeout_clock_ms(). */
 struct supervisor_deadline {
 	int64_t term_ms;
 	int64_t kill_ms;
@@ -35,6 +35,7 @@ struct supervisor {
 	pid_t command_pid;
 	int fd; /* readable when all processes have ended, or the supervisor was killed */
 	int tripwire_fd;
+	bool adopts; /* the holder is a subreaper */
 };
 
 enum supervisor_end {
@@ -44,18 +45,18 @@ enum supervisor_end {
 };
 
 /* Returns 0, or a negative errno if the command could not be run. */
-int supervisor_start(struct supervisor *supervisor, const struct child_spec *spec,
-	struct supervisor_deadline deadline);
+int blx__supervisor_start(struct supervisor *supervisor, const struct child_spec *spec,
+	struct supervisor_deadline deadline, bool adopts);
 
 /* Once SIGTERM is sent, a new deadline only moves SIGKILL. */
-void supervisor_set_deadline(
+void blx__supervisor_set_deadline(
 	const struct supervisor *supervisor, struct supervisor_deadline deadline);
 
 /* Sends the signal to the first process of the command. */
-void supervisor_forward(const struct supervisor *supervisor, int number);
+void blx__supervisor_forward(const struct supervisor *supervisor, int number);
 
-/* Returns when no process of the command is left. *ret_status is that of child_run(), and is set
- * unless the supervisor was killed. */
-enum supervisor_end supervisor_finish(struct supervisor *supervisor, int *ret_status);
+/* Returns when no process of the command is left. *ret_status is that of blx__child_run(), and is
+ * set unless the supervisor was killed. */
+enum supervisor_end blx__supervisor_finish(struct supervisor *supervisor, int *ret_status);
 
 #endif

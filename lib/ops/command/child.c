@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "child.h"
-
-#include "stopper.h"
+#include "ops/command/child.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -11,6 +9,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define EXIT_BY_SIGNAL 128
 
 extern char **environ;
 
@@ -114,13 +114,13 @@ static int spawn(const struct child_spec *spec, int input, char **env, pid_t *re
 	return -rv;
 }
 
-int child_status(int wait_status)
+int blx__child_status(int wait_status)
 {
 	return WIFSIGNALED(wait_status) ? EXIT_BY_SIGNAL + WTERMSIG(wait_status)
 					: WEXITSTATUS(wait_status);
 }
 
-int child_wait(pid_t pid, int *ret_status)
+int blx__child_wait(pid_t pid, int *ret_status)
 {
 	int status;
 
@@ -129,11 +129,11 @@ int child_wait(pid_t pid, int *ret_status)
 			return -errno;
 		}
 	}
-	*ret_status = child_status(status);
+	*ret_status = blx__child_status(status);
 	return 0;
 }
 
-int child_start(const struct child_spec *spec, pid_t *ret_pid)
+int blx__child_start(const struct child_spec *spec, pid_t *ret_pid)
 {
 	char **env = environment(spec);
 	int input;
@@ -151,10 +151,10 @@ int child_start(const struct child_spec *spec, pid_t *ret_pid)
 	return rv;
 }
 
-int child_run(const struct child_spec *spec, int *ret_status)
+int blx__child_run(const struct child_spec *spec, int *ret_status)
 {
 	pid_t pid;
-	int rv = child_start(spec, &pid);
+	int rv = blx__child_start(spec, &pid);
 
-	return rv != 0 ? rv : child_wait(pid, ret_status);
+	return rv != 0 ? rv : blx__child_wait(pid, ret_status);
 }

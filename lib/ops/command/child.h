@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs a program, without a shell, with variables in its environment and a value on its standard
  * input. */
-#ifndef BLX_CLI_CHILD_H
-#define BLX_CLI_CHILD_H
+#ifndef BLX_OPS_CHILD_H
+#define BLX_OPS_CHILD_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,13 +19,13 @@ struct child_spec {
 
 /* Runs the program and waits for its end. *ret_status is its exit code, or 128 plus the number
  * of the signal that killed it. Returns 0, or a negative errno if the program could not be run. */
-int child_run(const struct child_spec *spec, int *ret_status);
+int blx__child_run(const struct child_spec *spec, int *ret_status);
 
 /* The same in two steps. Both return 0 or a negative errno. */
-int child_start(const struct child_spec *spec, pid_t *ret_pid);
-int child_wait(pid_t pid, int *ret_status);
+int blx__child_start(const struct child_spec *spec, pid_t *ret_pid);
+int blx__child_wait(pid_t pid, int *ret_status);
 
-/* Converts a status of waitpid() as child_run() does. */
-int child_status(int wait_status);
+/* Converts a status of waitpid() as blx__child_run() does. */
+int blx__child_status(int wait_status);
 
 #endif

@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli.h"
-#include "load.h"
+#include "core/base/opts.h"
+#include "ops/base/stop.h"
+#include "ops/bench/times.h"
 
+#include <blixard/store.h>
 #include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
+
+#define DURATION_MS    5000
+#define WRITE_LIMIT_US 50000
+#define READ_LIMIT_US  20000
+
+/* The interval of checks whether the caller wants to stop. */
+#define STOP_POLL_NS 20000000
 
 /* The directory of the written values. It is removed at the end. */
 #define DIR "/blixard-bench"
@@ -13,7 +25,7 @@
 #define KEYS_MAX 16
 
 /* The values of all keys together. */
-#define STORED_MAX (2 * LOAD_BYTES_MAX)
+#define STORED_MAX (2 * BLX_BENCH_BYTES_MAX)
 
 /* Maximum number of stored times. Further operations are only counted. */
 #define TIMES_MAX (4u << 20)
@@ -23,8 +35,9 @@
 
 struct run {
 	blx_client *client;
-	const struct load *load;
-	uint32_t timeout_ms;
+	const blx_bench_opts *load;
+	int stop_fd;
+	atomic_bool is_stopped;
 	char dir[48];
 	unsigned keys; /* of each writer */
 	bool fills;    /* the writers put each key once, and nothing is timed */
@@ -48,14 +61,6 @@ struct writer {
 	uint64_t began_us;
 };
 
-uint64_t load_now_us(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 /* ---- one operation after the other ---------------------------------------------------- */
 
 static void next(struct writer *writer);
@@ -64,8 +69,8 @@ static void next(struct writer *writer);
 static void on_done(struct writer *writer, int code, const blx_error *error)
 {
 	struct run *run = writer->run;
-	uint64_t now = load_now_us();
-	bool goes_on = code == 0 && stopper_signal() == 0 &&
+	uint64_t now = blx__times_now_us();
+	bool goes_on = code == 0 && !run->is_stopped &&
 		       (run->fills ? writer->turn < run->keys : now < run->end_us);
 
 	(void)pthread_mutex_lock(&run->lock);
@@ -111,18 +116,18 @@ static void next(struct writer *writer)
 
 	(void)snprintf(path, sizeof path, "%s/%u/%u", run->dir, writer->number,
 		writer->turn++ % run->keys);
-	writer->began_us = load_now_us();
+	writer->began_us = blx__times_now_us();
 	if (run->load->reads && !run->fills) {
 		blx_read_opts opts = BLX_READ_OPTS_INIT;
 
 		opts.consistency = BLX_READ_LINEARIZABLE;
-		opts.timeout_ms = run->timeout_ms;
+		opts.timeout_ms = run->load->timeout_ms;
 		rv = blx_get_async(run->client, path, &opts, on_read, writer, NULL, &error);
 	} else {
 		blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 
-		opts.timeout_ms = run->timeout_ms;
-		rv = blx_put_async(run->client, path, run->value, run->load->size, &opts,
+		opts.timeout_ms = run->load->timeout_ms;
+		rv = blx_put_async(run->client, path, run->value, run->load->value_len, &opts,
 			on_written, writer, NULL, &error);
 	}
 	if (rv != 0) {
@@ -134,7 +139,7 @@ static void next(struct writer *writer)
 
 static void run_writers(struct run *run, struct writer *writers)
 {
-	uint64_t began_us = load_now_us();
+	uint64_t began_us = blx__times_now_us();
 	uint64_t i;
 
 	run->end_us = began_us + (uint64_t)run->load->duration_ms * 1000;
@@ -145,24 +150,17 @@ static void run_writers(struct run *run, struct writer *writers)
 	}
 	(void)pthread_mutex_lock(&run->lock);
 	while (run->running > 0) {
-		(void)pthread_cond_wait(&run->idle, &run->lock);
+		struct timespec until;
+
+		(void)clock_gettime(CLOCK_MONOTONIC, &until);
+		until.tv_sec += (until.tv_nsec + STOP_POLL_NS) / 1000000000;
+		until.tv_nsec = (until.tv_nsec + STOP_POLL_NS) % 1000000000;
+		if (pthread_cond_timedwait(&run->idle, &run->lock, &until) != 0) {
+			run->is_stopped = run->is_stopped || blx__is_readable(run->stop_fd);
+		}
 	}
 	(void)pthread_mutex_unlock(&run->lock);
-	run->took_us = load_now_us() - began_us;
-}
-
-int load_compare_times(const void *a, const void *b)
-{
-	const uint32_t *left = a;
-	const uint32_t *right = b;
-
-	return (*left > *right) - (*left < *right);
-}
-
-/* Returns the time within which this share of all operations ended. */
-static uint32_t time_of(const struct run *run, double part)
-{
-	return run->times_us[(size_t)((double)(run->times - 1) * part)];
+	run->took_us = blx__times_now_us() - began_us;
 }
 
 /* Returns whether the values are gone. */
@@ -172,140 +170,121 @@ static bool clean(const struct run *run, blx_error *error)
 	int rv;
 
 	opts.flags = BLX_DELETE_TREE;
-	opts.timeout_ms = run->timeout_ms > CLEAN_MS ? run->timeout_ms : CLEAN_MS;
+	opts.timeout_ms = run->load->timeout_ms > CLEAN_MS ? run->load->timeout_ms : CLEAN_MS;
 	rv = blx_delete(run->client, run->dir, &opts, NULL, error);
 	return rv == 0 || rv == BLX_ENOENT;
 }
 
-static void sum_up(struct run *run, struct load_result *ret_result)
-{
-	qsort(run->times_us, run->times, sizeof *run->times_us, load_compare_times);
-	*ret_result = (struct load_result){
-		.done = run->done,
-		.per_s = (double)run->done * 1e6 / (double)run->took_us,
-		.p50_us = time_of(run, 0.5),
-		.p99_us = time_of(run, 0.99),
-		.max_us = time_of(run, 1),
-	};
-}
-
 static int measure(
-	struct ctx *ctx, struct run *run, struct writer *writers, struct load_result *ret_result)
+	struct run *run, struct writer *writers, blx_bench_result *result, blx_error *error)
 {
-	blx_error error = BLX_ERROR_INIT;
-	bool is_clean;
-	int rv = EXIT_OK;
+	blx_error cleaning = BLX_ERROR_INIT;
 
-	progress_begin(ctx);
 	if (run->load->reads) {
 		run->fills = true;
 		run_writers(run, writers);
 		run->fills = false;
 	}
-	if (run->failed == 0 && stopper_signal() == 0) {
+	if (run->failed == 0 && !run->is_stopped) {
 		run_writers(run, writers);
 	}
-	is_clean = clean(run, &error);
-	progress_end();
-	if (stopper_signal() != 0) {
-		rv = EXIT_BY_SIGNAL + stopper_signal();
-	} else if (run->failed > 0 || !is_clean) {
-		rv = fail(ctx, run->failed > 0 ? &run->first : &error);
-	} else {
-		sum_up(run, ret_result);
+	if (!clean(run, &cleaning)) {
+		memcpy(result->left, run->dir, sizeof result->left);
 	}
-	if (!is_clean) {
-		hint(ctx, "its values may be left; remove them with \"blixard kv rm -r %s\"",
-			run->dir);
+	if (run->is_stopped || blx__is_readable(run->stop_fd)) {
+		return blx__error_set(error, BLX_ECANCELED, "the measurement was stopped");
 	}
-	return rv;
+	if (run->failed > 0 || result->left[0] != '\0') {
+		blx__error_copy(error, run->failed > 0 ? &run->first : &cleaning);
+		return run->failed > 0 ? run->first.code : cleaning.code;
+	}
+	result->done = run->done;
+	result->took_us = run->took_us;
+	result->limit_us = run->load->reads ? READ_LIMIT_US : WRITE_LIMIT_US;
+	blx__times_sum_up(run->times_us, run->times, result);
+	return 0;
 }
 
-static unsigned keys_of_each(const struct load *load)
+/* A load has so few keys that one transaction can remove them. */
+static unsigned keys_of_each(const blx_bench_opts *load)
 {
 	unsigned keys = KEYS_MAX;
 
-	while (keys > 1 && (keys * load->writers > LOAD_WRITERS_MAX ||
-				   keys * load->writers * load->size > STORED_MAX)) {
+	while (keys > 1 && (keys * load->writers > BLX_BENCH_WRITERS_MAX ||
+				   keys * load->writers * load->value_len > STORED_MAX)) {
 		keys--;
 	}
 	return keys;
 }
 
-int load_run(struct ctx *ctx, const struct load *load, struct load_result *ret_result)
+static int run_load(blx_client *client, const blx_bench_opts *load, int stop_fd,
+	blx_bench_result *result, blx_error *error)
 {
-	struct run run = {.client = ctx->client,
+	struct run run = {.client = client,
 		.load = load,
-		.timeout_ms = ctx->timeout_ms,
+		.stop_fd = stop_fd,
 		.keys = keys_of_each(load),
-		.lock = PTHREAD_MUTEX_INITIALIZER,
-		.idle = PTHREAD_COND_INITIALIZER};
+		.lock = PTHREAD_MUTEX_INITIALIZER};
 	struct writer *writers = calloc(load->writers, sizeof *writers);
+	pthread_condattr_t attr;
 	int rv;
 
+	(void)pthread_condattr_init(&attr);
+	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+	(void)pthread_cond_init(&run.idle, &attr);
+	(void)pthread_condattr_destroy(&attr);
 	/* A run on another host may have the same pid. */
 	(void)snprintf(run.dir, sizeof run.dir, DIR "/%ld-%06u", (long)getpid(),
-		(unsigned)(load_now_us() % 1000000));
-	run.value = calloc(1, load->size + 1);
+		(unsigned)(blx__times_now_us() % 1000000));
+	run.value = calloc(1, (size_t)load->value_len + 1);
 	run.times_us = calloc(TIMES_MAX, sizeof *run.times_us);
 	if (writers == NULL || run.value == NULL || run.times_us == NULL) {
-		rv = fail_with(ctx, BLX_ENOMEM, "out of memory");
+		rv = blx__error_set(error, BLX_ENOMEM, "out of memory");
 	} else {
-		rv = measure(ctx, &run, writers, ret_result);
+		rv = measure(&run, writers, result, error);
 	}
+	(void)pthread_cond_destroy(&run.idle);
 	free(writers);
 	free(run.value);
 	free(run.times_us);
 	return rv;
 }
 
-/* ---- before the load ------------------------------------------------------------------ */
-
-int load_duration(const struct ctx *ctx, struct load *load)
+void blx_bench_opts_init(blx_bench_opts *opts)
 {
-	const char *text = opt_text(&ctx->args, "duration");
-
-	if (text != NULL && !opt_parse_duration(text, &load->duration_ms)) {
-		return fail_usage(ctx,
-			"--duration \"%.40s\": must be a whole number with its unit, like 5s, "
-			"500ms "
-			"or 2m, from 1ms to a day",
-			text);
-	}
-	return EXIT_OK;
-}
-
-static void warn_of_absent(const struct ctx *ctx, const json_t *status)
-{
-	const json_t *members = json_object_get(status, "members");
-	size_t i;
-
-	for (i = 0; i < json_array_size(members); i++) {
-		const json_t *member = json_array_get(members, i);
-
-		if (strcmp(status_text(member, "role"), "voter") == 0 &&
-			json_is_false(json_object_get(member, "connected"))) {
-			hint(ctx, "%s does not reach the voter %s, so the figures are without it",
-				status_text(status, "name"), status_text(member, "name"));
-		}
+	if (opts != NULL) {
+		*opts = (blx_bench_opts)BLX_BENCH_OPTS_INIT;
 	}
 }
 
-int load_connect(struct ctx *ctx, const struct load *load, struct load_member *ret_member)
+int blx_bench_run(blx_client *client, const blx_bench_opts *opts, int stop_fd,
+	blx_bench_result *ret_result, blx_error *error)
 {
-	json_t *status;
+	blx_bench_result result = BLX_BENCH_RESULT_INIT;
+	blx_bench_opts load;
+	char *status = NULL;
 	int rv;
 
-	ctx->writes_max = (uint32_t)load->writers;
-	rv = ctx_connect_stoppable(ctx, NULL);
-	rv = rv != EXIT_OK ? rv : status_get(ctx, &status);
-	if (rv != EXIT_OK) {
-		return rv;
+	BLX__ENTER(error);
+	if (client == NULL || ret_result == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "measure: client or ret_result is NULL");
 	}
-	(void)snprintf(
-		ret_member->name, sizeof ret_member->name, "%s", status_text(status, "name"));
-	ret_member->leads = strcmp(ret_member->name, status_text(status, "leader")) == 0;
-	warn_of_absent(ctx, status);
-	json_decref(status);
-	return EXIT_OK;
+	if (BLX__OPTS(&load, opts, BLX_BENCH_OPTS_INIT, error) != 0 ||
+		BLX__OUT_CHECK(ret_result, BLX_BENCH_RESULT_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	load.writers = load.writers != 0 ? load.writers : 1;
+	load.duration_ms = load.duration_ms != 0 ? load.duration_ms : DURATION_MS;
+	if (load.writers > BLX_BENCH_WRITERS_MAX ||
+		(uint64_t)load.writers * load.value_len > BLX_BENCH_BYTES_MAX) {
+		return blx__error_set(error, BLX_EINVAL,
+			"measure: at most %d writers, with %d bytes together",
+			BLX_BENCH_WRITERS_MAX, BLX_BENCH_BYTES_MAX);
+	}
+	/* A blocking call fails on the loop's thread, where the wait for the writers would hang. */
+	rv = blx_status(client, load.timeout_ms, &status, error);
+	blx_free(status);
+	rv = rv != 0 ? rv : run_load(client, &load, stop_fd, &result, error);
+	BLX__OUT(ret_result, &result);
+	return rv;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "supervisor.h"
+#include "ops/command/supervisor.h"
 
-#include "ctx.h"
-#include "process_tree.h"
+#include "ops/base/timeout.h"
+#include "ops/command/process_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,6 +49,7 @@ struct supervision {
 	int holder_fd; /* -1: the holder has died */
 	int child_fd;  /* a signalfd for SIGCHLD */
 	bool has_group;
+	bool holder_adopts;
 	bool is_running; /* the command's first process is not reaped yet */
 	struct supervisor_deadline deadline;
 	int64_t grace_end_ms; /* 0: SIGTERM is not sent yet */
@@ -68,14 +69,15 @@ static bool has_terminal(void)
 
 /* The command inherits the reading end of a pipe, and only holder and supervisor have the writing
  * end. When both have died, the kernel signals the owner of the reading end (fcntl(2)). A shared
- * group is the owner only if it is the holder's own job, and not that of a calling script. */
+ * group is the owner only if it is the holder's own job, and not that of a calling script. A
+ * holder that does not adopt closes its end while the command runs, and would kill itself. */
 static void tripwire_arm(int fd, const struct supervision *run, pid_t holder)
 {
 	pid_t owner = run->report.command_pid;
 
 	if (run->has_group) {
 		owner = -owner;
-	} else if (getpgrp() == holder) {
+	} else if (run->holder_adopts && getpgrp() == holder) {
 		owner = -holder;
 	}
 	(void)fcntl(fd, F_SETOWN, owner);
@@ -93,7 +95,7 @@ static int command_start(struct supervision *run, struct child_spec spec, int tr
 		return -errno;
 	}
 	spec.own_group = run->has_group = !has_terminal();
-	rv = child_start(&spec, &run->report.command_pid);
+	rv = blx__child_start(&spec, &run->report.command_pid);
 	if (rv == 0) {
 		run->is_running = true;
 		tripwire_arm(inherited, run, holder);
@@ -103,14 +105,19 @@ static int command_start(struct supervision *run, struct child_spec spec, int tr
 	return rv;
 }
 
-/* Keeps no connection of the holder open, and no pipe that the command has closed. The three
- * descriptors are above 2. */
+/* Keeps no connection of the holder open, and no pipe that the command has closed. The descriptors
+ * are copied first, because they may be below 3 if the holder has closed its standard ones. */
 static void keep_only_own_fds(struct supervision *run, int tripwire_fd)
 {
-	(void)dup2(run->holder_fd, 0);
-	/* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): command_start() checked it */
-	(void)dup2(run->child_fd, 1);
-	(void)dup2(tripwire_fd, 2);
+	int fds[] = {run->holder_fd, run->child_fd, tripwire_fd};
+
+	for (int i = 0; i < 3; i++) {
+		fds[i] = fds[i] < 3 ? fcntl(fds[i], F_DUPFD, 3) : fds[i];
+	}
+	for (int i = 0; i < 3; i++) {
+		/* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): they are open */
+		(void)dup2(fds[i], i);
+	}
 	run->holder_fd = 0;
 	run->child_fd = 1;
 	(void)syscall(SYS_close_range, 3U, UINT_MAX, 0U);
@@ -121,7 +128,7 @@ static void signal_all(const struct supervision *run, int number)
 {
 	pid_t pid = run->report.command_pid;
 
-	if (process_tree_signal(number, 0) < 0 && (run->has_group || run->is_running)) {
+	if (blx__process_tree_signal(number, 0) < 0 && (run->has_group || run->is_running)) {
 		(void)kill(run->has_group ? -pid : pid, number);
 	}
 }
@@ -138,7 +145,7 @@ static bool reap(struct supervision *run)
 	while ((pid = waitpid(-1, &status, WNOHANG | __WALL)) > 0) {
 		if (run->is_running && pid == run->report.command_pid) {
 			run->is_running = false;
-			run->report.status = child_status(status);
+			run->report.status = blx__child_status(status);
 		}
 	}
 	return pid == 0;
@@ -167,7 +174,7 @@ static void take_orders(struct supervision *run)
 /* Sends the signals that are due, and returns the time until the next one. */
 static int64_t enforce(struct supervision *run)
 {
-	int64_t now = ctx_now_ms();
+	int64_t now = blx__timeout_clock_ms();
 	int64_t kill_ms = run->deadline.kill_ms;
 
 	if (run->grace_end_ms == 0) {
@@ -178,7 +185,7 @@ static int64_t enforce(struct supervision *run)
 		run->grace_end_ms = now + SUPERVISOR_GRACE_MS;
 		signal_all(run, SIGTERM);
 		signal_all(run, SIGCONT); /* a stopped process could not act on it */
-		now = ctx_now_ms();
+		now = blx__timeout_clock_ms();
 	}
 	kill_ms = kill_ms < run->grace_end_ms ? kill_ms : run->grace_end_ms;
 	if (now < kill_ms) {
@@ -203,17 +210,18 @@ static void supervise(struct supervision *run)
 	}
 }
 
+/* Begins with all signals blocked. */
 static _Noreturn void supervisor_main(const struct child_spec *spec,
-	struct supervisor_deadline deadline, int holder_fd, const int tripwire[2])
+	struct supervisor_deadline deadline, bool adopts, int holder_fd, const int tripwire[2])
 {
 	struct supervision run = {.holder_fd = holder_fd,
+		.holder_adopts = adopts,
 		.deadline = deadline,
 		.kill_interval_ms = KILL_INTERVAL_MIN_MS,
 		.report.end = SUPERVISOR_EXITED};
 	sigset_t signals;
 
-	(void)sigfillset(&signals);
-	(void)sigprocmask(SIG_SETMASK, &signals, NULL);
+	(void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, no exit status is kept */
 	(void)sigemptyset(&signals);
 	(void)sigaddset(&signals, SIGCHLD);
 	run.child_fd = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
@@ -248,7 +256,7 @@ static void kill_orphans(const struct supervisor *supervisor, unsigned long long
 	int interval_ms = KILL_INTERVAL_MIN_MS;
 	int count;
 
-	while ((count = process_tree_signal(SIGKILL, since)) > 0) {
+	while ((count = blx__process_tree_signal(SIGKILL, since)) > 0) {
 		(void)poll(NULL, 0, interval_ms);
 		interval_ms = next_interval(interval_ms);
 		while (waitpid(-1, NULL, WNOHANG | __WALL) > 0) {
@@ -263,11 +271,11 @@ static void kill_orphans(const struct supervisor *supervisor, unsigned long long
 
 static void supervisor_release(struct supervisor *supervisor, bool was_killed)
 {
-	unsigned long long since = process_start_time(supervisor->pid);
+	unsigned long long since = blx__process_start_time(supervisor->pid);
 	int status;
 
-	(void)child_wait(supervisor->pid, &status);
-	if (was_killed) {
+	(void)blx__child_wait(supervisor->pid, &status);
+	if (was_killed && supervisor->adopts) {
 		kill_orphans(supervisor, since);
 	}
 	(void)close(supervisor->fd);
@@ -277,28 +285,35 @@ static void supervisor_release(struct supervisor *supervisor, bool was_killed)
 static int supervisor_fork(struct supervisor *supervisor, const struct child_spec *spec,
 	struct supervisor_deadline deadline, const int ends[2])
 {
+	sigset_t all;
+	sigset_t before;
 	int tripwire[2];
 	int rv = 0;
 
-	(void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, no exit status is kept */
-	if (prctl(PR_SET_CHILD_SUBREAPER, 1UL) != 0 || pipe2(tripwire, O_CLOEXEC) != 0) {
+	if ((supervisor->adopts && prctl(PR_SET_CHILD_SUBREAPER, 1UL) != 0) ||
+		pipe2(tripwire, O_CLOEXEC) != 0) {
 		return -errno;
 	}
-	*supervisor = (struct supervisor){.pid = fork(), .fd = ends[0], .tripwire_fd = tripwire[1]};
+	supervisor->fd = ends[0];
+	supervisor->tripwire_fd = tripwire[1];
+	(void)sigfillset(&all); /* no handler of the holder may run in the supervisor */
+	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
+	supervisor->pid = fork();
 	if (supervisor->pid == 0) {
 		(void)close(ends[0]);
-		supervisor_main(spec, deadline, ends[1], tripwire);
+		supervisor_main(spec, deadline, supervisor->adopts, ends[1], tripwire);
 	}
 	if (supervisor->pid < 0) {
 		rv = -errno;
 		(void)close(tripwire[1]);
 	}
+	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 	(void)close(tripwire[0]);
 	return rv;
 }
 
-int supervisor_start(struct supervisor *supervisor, const struct child_spec *spec,
-	struct supervisor_deadline deadline)
+int blx__supervisor_start(struct supervisor *supervisor, const struct child_spec *spec,
+	struct supervisor_deadline deadline, bool adopts)
 {
 	struct report report;
 	int ends[2];
@@ -307,6 +322,7 @@ int supervisor_start(struct supervisor *supervisor, const struct child_spec *spe
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
 		return -errno;
 	}
+	*supervisor = (struct supervisor){.adopts = adopts};
 	rv = supervisor_fork(supervisor, spec, deadline, ends);
 	(void)close(ends[1]);
 	if (rv != 0) {
@@ -314,7 +330,7 @@ int supervisor_start(struct supervisor *supervisor, const struct child_spec *spe
 		return rv;
 	}
 	if (!receive_report(supervisor, &report)) {
-		return 0; /* supervisor_finish() deals with a killed supervisor */
+		return 0; /* blx__supervisor_finish() deals with a killed supervisor */
 	}
 	supervisor->command_pid = report.command_pid;
 	if (report.code != 0) {
@@ -329,18 +345,18 @@ static void send_order(const struct supervisor *supervisor, struct order order)
 	(void)send(supervisor->fd, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-void supervisor_set_deadline(
+void blx__supervisor_set_deadline(
 	const struct supervisor *supervisor, struct supervisor_deadline deadline)
 {
 	send_order(supervisor, (struct order){.deadline = deadline});
 }
 
-void supervisor_forward(const struct supervisor *supervisor, int number)
+void blx__supervisor_forward(const struct supervisor *supervisor, int number)
 {
 	send_order(supervisor, (struct order){.forward = number});
 }
 
-enum supervisor_end supervisor_finish(struct supervisor *supervisor, int *ret_status)
+enum supervisor_end blx__supervisor_finish(struct supervisor *supervisor, int *ret_status)
 {
 	struct report report;
 	bool has_report = receive_report(supervisor, &report);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "process_tree.h"
+#include "ops/command/process_tree.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -123,7 +123,7 @@ static size_t list_choose_children(
 	return count;
 }
 
-unsigned long long process_start_time(pid_t pid)
+unsigned long long blx__process_start_time(pid_t pid)
 {
 	struct process process;
 
@@ -131,7 +131,7 @@ unsigned long long process_start_time(pid_t pid)
 }
 
 /* Parents come first, so that a shell does not see its child end and run its next line. */
-int process_tree_signal(int number, unsigned long long since)
+int blx__process_tree_signal(int number, unsigned long long since)
 {
 	struct process_list list = {.items = NULL};
 	size_t count;

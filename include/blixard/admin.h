@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Changes of a cluster that take several steps. All functions block, are safe from any thread, and
+ * may be repeated after a failure. They are in libblixard-ops.
+ */
+#ifndef BLIXARD_ADMIN_H
+#define BLIXARD_ADMIN_H
+
+#include <blixard/client.h>
+#include <blixard/error.h>
+
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum blx_leave_step {
+	BLX_LEAVE_DRAIN = 0,    /* the member's services move to other nodes */
+	BLX_LEAVE_TRANSFER = 1, /* another member becomes the leader */
+	BLX_LEAVE_REMOVE = 2
+};
+
+typedef struct blx_leave_opts {
+	size_t size;
+	uint32_t drain_ms;   /* time for its services to move; default 60000 */
+	uint32_t timeout_ms; /* for the steps before the drain, and again for those after it */
+	int force;           /* 1: leave without a drain, and even if the majority is lost */
+	/* Called on the calling thread when an enum blx_leave_step begins. name is that of the
+	 * member. May be NULL. */
+	void (*on_step)(int step, const char *name, void *data);
+	void *data;
+} blx_leave_opts;
+
+#define BLX_LEAVE_OPTS_INIT                                                                        \
+	{                                                                                          \
+		sizeof(blx_leave_opts), 0, 0, 0, NULL, NULL                                        \
+	}
+BLX_API void blx_leave_opts_init(blx_leave_opts *opts);
+
+/*
+ * Removes the client's member from the cluster for good: drains its node, transfers its leadership,
+ * and calls blx_member_remove(). opts may be NULL. A client with several addresses needs
+ * only_address.
+ *
+ * BLX_ENOQUORUM: too few of the other voters are connected. BLX_ETIMEOUT in the drain: the member
+ * stays, and the drain continues until blx_host_undrain().
+ */
+BLX_API int blx_member_leave(blx_client *client, const blx_leave_opts *opts, blx_error *error);
+
+/*
+ * Changes fields of a node, and keeps all others, also those that change at the same time. changes
+ * is a JSON object with any of these keys:
+ *
+ *	cpu, memory    integers that override those of the host; null: the host's apply again
+ *	capabilities   a list, likewise
+ *	taints         a list
+ *	labels         an object of the labels to set; null as a value removes that label
+ *	zone           a string; "": none. A member that is no node takes only this key
+ *
+ * BLX_ENOENT: no such node. BLX_EINVAL: an unknown key, or an invalid value. BLX_ECONFLICT: the
+ *record changed during each of 16 attempts. The zone of the member may be written although the call
+ *fails.
+ */
+BLX_API int blx_host_set(blx_client *client, const char *node, const char *changes,
+	uint32_t timeout_ms, blx_error *error);
+
+/*
+ * Waits for at most wait_ms until an order of region.h is carried out: the cluster is "writable" or
+ * "read-only", or it follows and has all that its source had when the call began. timeout_ms is for
+ * each request. BLX_ECONFLICT: the state is "diverged", "paused" or "conflict", which only an
+ * operator ends. BLX_ETIMEOUT: the message names the state.
+ */
+BLX_API int blx_region_wait(
+	blx_client *client, uint32_t wait_ms, uint32_t timeout_ms, blx_error *error);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

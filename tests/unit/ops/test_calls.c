@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calls of libblixard-ops that take several steps, against one member in this process. */
+#include "support/test.h"
+#include "unit/client/api/one.h"
+
+#include <blixard/blixard-ops.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static struct one one;
+static blx_error error = BLX_ERROR_INIT;
+static int ends[2]; /* of a pipe */
+
+static void begin(void)
+{
+	one_init(&one, false);
+	cr_assert_eq(pipe(ends), 0);
+}
+
+static void end(void)
+{
+	one_finish(&one);
+	(void)close(ends[0]);
+	(void)close(ends[1]);
+}
+
+TestSuite(calls, .init = begin, .fini = end);
+
+static void send_byte(unsigned char byte)
+{
+	cr_assert_eq(write(ends[1], &byte, 1), 1);
+}
+
+static void has(const char *text, const char *part)
+{
+	cr_assert_not_null(strstr(text, part), "%s lacks %s", text, part);
+}
+
+/* ---- commands ---- */
+
+static int run_locked(const char *script, int *ret_status)
+{
+	const char *argv[] = {"sh", "-c", script, NULL};
+	blx_lock *lock = NULL;
+	int rv;
+
+	cr_assert_eq(blx_lock_acquire(one.client, "job", NULL, &lock, &error), 0);
+	rv = blx_command_run_locked(lock, 0, argv, 0, ends[0], ret_status, &error);
+	blx_lock_free(lock);
+	return rv;
+}
+
+Test(calls, a_command_under_a_lock_leaves_the_process_and_its_children_alone)
+{
+	pid_t other = fork();
+	int is_subreaper = 1;
+	int status = 0;
+
+	if (other == 0) {
+		_exit(9);
+	}
+	cr_assert_eq(
+		run_locked("[ $BLX_LOCK_PATH = /:locks/job ] && [ $BLX_FENCE -gt 0 ] && exit 7",
+			&status),
+		0);
+	cr_assert_eq(status, 7);
+	cr_assert_eq(prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper), 0);
+	cr_assert_eq(is_subreaper, 0);
+	cr_assert_eq(waitpid(other, &status, 0), other);
+	cr_assert_eq(WEXITSTATUS(status), 9);
+}
+
+Test(calls, a_command_gets_the_signals_in_the_pipe_and_sigchld_may_be_ignored)
+{
+	int status = 0;
+
+	(void)signal(SIGCHLD, SIG_IGN);
+	send_byte(0);
+	send_byte(SIGKILL);
+	cr_assert_eq(run_locked("exec sleep 600", &status), 0, "%s", error.message);
+	cr_assert_eq(status, 128 + SIGKILL);
+}
+
+Test(calls, a_killed_supervisor_is_reported)
+{
+	int status = -1;
+
+	cr_assert_eq(run_locked("kill -9 $PPID", &status), BLX_ECANCELED);
+	has(error.message, "its supervisor was killed");
+	cr_assert_eq(status, -1);
+}
+
+Test(calls, a_command_gets_its_event)
+{
+	const char *argv[] = {"sh", "-c",
+		"[ \"$BLX_EVENT $BLX_PATH $BLX_POSITION $(cat)\" = 'put /a p v' ]", NULL};
+	blx_event event = {.size = sizeof event,
+		.kind = BLX_EVENT_PUT,
+		.path = "/a",
+		.value = "v",
+		.value_len = 1};
+	int status = -1;
+
+	cr_assert_eq(blx_command_run_event(&event, "p", argv, &status, &error), 0);
+	cr_assert_eq(status, 0);
+	argv[0] = "/nonexistent";
+	cr_assert_eq(blx_command_run_event(&event, NULL, argv, &status, NULL), BLX_EIO);
+}
+
+/* ---- measurements ---- */
+
+Test(calls, a_measurement_counts_or_stops_and_leaves_no_value)
+{
+	blx_bench_opts opts = {
+		.size = sizeof opts, .writers = 3, .duration_ms = 1, .timeout_ms = ONE_LONG_MS};
+	blx_bench_result result = BLX_BENCH_RESULT_INIT;
+	blx_value *value = NULL;
+
+	cr_assert_eq(blx_bench_run(one.client, &opts, -1, &result, &error), 0, "%s", error.message);
+	cr_assert(result.done >= 3 && result.p50_us <= result.p99_us &&
+		  result.p99_us <= result.max_us);
+	opts.duration_ms = 600000;
+	send_byte(1);
+	cr_assert_eq(blx_bench_run(one.client, &opts, ends[0], &result, NULL), BLX_ECANCELED);
+	cr_assert_str_eq(result.left, "");
+	cr_assert_eq(blx_get(one.client, "/blixard-bench", NULL, &value, NULL, NULL), BLX_ENOENT);
+	opts.writers = BLX_BENCH_WRITERS_MAX + 1;
+	cr_assert_eq(blx_bench_run(one.client, &opts, -1, &result, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_bench_disk("/nonexistent", 1, &result, NULL), BLX_EIO);
+}
+
+/* ---- changes ---- */
+
+static void node_has(const char *part)
+{
+	blx_record *node = NULL;
+	char *json = NULL;
+
+	cr_assert_eq(blx_record_get(one.client, BLX_RECORD_HOST, "h", NULL, &node, NULL), 0);
+	cr_assert_eq(blx_record_json(node, NULL, &json, NULL), 0);
+	has(json, part);
+	blx_free(json);
+	blx_record_free(node);
+}
+
+static int set(const char *node, const char *changes)
+{
+	return blx_host_set(one.client, node, changes, ONE_LONG_MS, &error);
+}
+
+Test(calls, a_change_of_a_node_keeps_what_it_does_not_name)
+{
+	one_put(&one, "/:nodes/h",
+		"{\"cpu\": 1, \"memory\": 2, \"labels\": {\"a\": \"1\", \"b\": \"2\"}}");
+	cr_assert_eq(set("h", "{\"cpu\": 5, \"labels\": {\"a\": null, \"c\": \"3\"}}"), 0, "%s",
+		error.message);
+	node_has("\"memory\":2");
+	node_has("\"fixed\":[\"cpu\"]");
+	node_has("\"labels\":{\"b\":\"2\",\"c\":\"3\"}");
+	cr_assert_eq(set("h", "{\"cpu\": null}"), 0);
+	node_has("\"fixed\":[]");
+	cr_assert_eq(set("h", "{\"status\": \"Failed\"}"), BLX_EINVAL);
+	cr_assert_eq(set("h", "{\"cpu\": \"many\"}"), BLX_EINVAL);
+	cr_assert_eq(set("h", "["), BLX_EINVAL);
+	node_has("\"cpu\":5");
+	cr_assert_eq(set("other", "{\"cpu\": 1}"), BLX_ENOENT);
+}
+
+Test(calls, a_member_that_is_no_node_has_only_a_zone)
+{
+	cr_assert_eq(set("a", "{\"zone\": \"eu\", \"cpu\": 1}"), BLX_ENOENT);
+	cr_assert_eq(set("a", "{\"zone\": \"eu\"}"), 0, "%s", error.message);
+	one_wait_for(&one, "/:zones/a", "eu");
+}
+
+static void on_step(int step, const char *name, void *data)
+{
+	cr_assert_str_eq(name, "a");
+	*(unsigned *)data |= 1u << step;
+}
+
+Test(calls, the_last_voter_cannot_leave)
+{
+	unsigned steps = 0;
+	blx_leave_opts opts = {.size = sizeof opts, .on_step = on_step, .data = &steps};
+
+	cr_assert_neq(blx_member_leave(one.client, &opts, &error), 0);
+	cr_assert_eq(steps, 1u << BLX_LEAVE_DRAIN | 1u << BLX_LEAVE_TRANSFER);
+	one_put(&one, "/still", "a member");
+	cr_assert_eq(blx_region_wait(one.client, 0, ONE_LONG_MS, &error), 0, "%s", error.message);
+}
+
+/* ---- history ---- */
+
+Test(calls, the_history_has_the_latest_changes_of_a_service)
+{
+	char *json = NULL;
+
+	one_put(&one, "/:services/web", "{\"cpu\": 1}");
+	one_put(&one, "/:services/web", "{\"cpu\": 2}");
+	one_put(&one, "/:services/db", "{\"cpu\": 3}");
+	cr_assert_eq(blx_history_get(one.client, "web", 1, ONE_LONG_MS, &json, &error), 0, "%s",
+		error.message);
+	has(json, "\"fields\":{\"cpu\":{\"from\":1,\"to\":2}}");
+	cr_assert_null(strstr(json, "\"created\":true"), "%s", json);
+	blx_history_free(json);
+	cr_assert_neq(
+		blx_history_trace(one.client, "1-1", &json, NULL), 0); /* it has no black box */
+}
+
+Test(calls, an_event_is_described_only_as_what_it_is)
+{
+	blx_event event = {.size = sizeof event,
+		.kind = BLX_EVENT_PUT,
+		.path = "/:placement/web",
+		.value = "n2",
+		.value_len = 2,
+		.prev_value = "n1",
+		.prev_value_len = 2};
+	char *json = NULL;
+
+	cr_assert_eq(blx_history_record(&event, &json, &error), 0);
+	has(json, "\"event\":\"changed\",\"changes\":{\"node\":{\"from\":\"n1\",\"to\":\"n2\"}}");
+	blx_history_free(json);
+	event.value = "n1";
+	cr_assert_eq(blx_history_record(&event, &json, &error), BLX_ENOENT);
+	cr_assert_eq(blx_history_audit(&event, &json, &error), BLX_EINVAL);
+	event.subject = "uid:7";
+	event.origin = "";
+	cr_assert_eq(blx_history_audit(&event, &json, &error), 0);
+	has(json, "\"subject\":\"uid:7\",\"origin\":\"\",\"operation\":\"put\",\"allowed\":true");
+	blx_history_free(json);
+}
