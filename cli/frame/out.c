@@ -6,6 +6,7 @@
 #include "progress.h"
 #include "redact.h"
 
+#include <blixard/text.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -13,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* out_printf() has lost output for lack of memory. */
+/* A function has lost output for lack of memory. */
 static bool is_truncated;
 
 int out_json(const struct ctx *ctx, json_t *root)
@@ -174,23 +175,16 @@ bool out_says(const char *text, const char *part)
 
 void out_printable(FILE *to, const void *bytes, size_t len)
 {
-	const unsigned char *p = bytes;
-	size_t i = 0;
+	char shown[4096];
+	size_t size = blx_text_escape(bytes, len, shown, sizeof shown) + 1;
+	char *whole = size > sizeof shown ? malloc(size) : NULL;
 
-	while (i < len) {
-		size_t step = utf8_len(p + i, len - i);
-		/* Terminals also interpret C1 controls. */
-		bool control = p[i] < 0x20 || p[i] == 0x7f ||
-			       (step == 2 && p[i] == 0xc2 && p[i + 1] < 0xa0);
-
-		if (step == 0 || control) {
-			fprintf(to, "\\x%02x", p[i]);
-			step = step == 2 ? (fprintf(to, "\\x%02x", p[i + 1]), 2) : 1;
-		} else {
-			(void)fwrite(p + i, 1, step, to);
-		}
-		i += step;
+	if (whole != NULL) {
+		(void)blx_text_escape(bytes, len, whole, size);
 	}
+	is_truncated = is_truncated || (size > sizeof shown && whole == NULL);
+	(void)fputs(whole != NULL ? whole : shown, to);
+	free(whole);
 }
 
 void out_text(FILE *to, const char *text)

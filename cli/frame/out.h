@@ -29,7 +29,7 @@ int out_done(const struct ctx *ctx);
 /* Flushes the output. Prints a message and returns exit code 1 if the write fails. */
 int out_finish(const struct ctx *ctx, int exit_code);
 
-/* Prints bytes as text on one line, with control bytes and invalid UTF-8 as \xNN. */
+/* Prints bytes as text on one line, escaped by blx_text_escape(). */
 void out_printable(FILE *to, const void *bytes, size_t len);
 
 /* Returns whether text contains part, to avoid printing it twice. Use it for wording only:

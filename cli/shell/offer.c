@@ -10,17 +10,10 @@
 /* More names help nobody, and take time. */
 #define NAMES_MAX 500
 
-/* Paths have no control bytes, but may have the C1 controls of UTF-8, which terminals obey. */
+/* Paths may have C1 controls, which terminals obey, and characters that change the direction. */
 static bool has_control(const char *word)
 {
-	const unsigned char *at = (const unsigned char *)word;
-
-	for (; *at != '\0'; at++) {
-		if (at[0] < 0x20 || (at[0] == 0xc2 && at[1] < 0xa0)) {
-			return true;
-		}
-	}
-	return false;
+	return blx_text_escape(word, strlen(word), NULL, 0) != strlen(word);
 }
 
 static bool fits(const struct offer *offer, const char *word)

@@ -8,8 +8,24 @@ const LONG_TEXT = 30;
 const one = (selector, below = document) => below.querySelector(selector);
 let silence;
 
+// Escapes as blx_text_escape() does. A joiner stays after a character of a script that needs it.
+const INVISIBLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
+const JOINER = /[\u180b-\u180f\u200c\u200d\ufe00-\ufe0f]/;
+
+function escapeInvisible(text) {
+	return text.replace(INVISIBLE, (found, at) => {
+		const point = found.codePointAt(0);
+		const digits = point.toString(16);
+
+		if (JOINER.test(found) && text[at - 1] >= "\u0600" && text[at - 1] !== found) return found;
+		return point > 0xffff ? `\\U${digits.padStart(8, "0")}` : `\\u${digits.padStart(4, "0")}`;
+	});
+}
+
 // Only what has changed is replaced, so that selection, focus and screen readers keep their place.
-function setText(element, text) {
+function setText(element, raw) {
+	const text = escapeInvisible(raw);
+
 	if (element.textContent !== text) element.textContent = text;
 }
 
@@ -45,7 +61,7 @@ function showState(text, isBad, isOutdated) {
 	setText(one("#state"), text);
 	one("#state").classList.toggle("bad", isBad);
 	one("main").classList.toggle("outdated", isOutdated);
-	document.title = `${text} - ${one("h1").textContent}`;
+	document.title = `${one("#state").textContent} - ${one("h1").textContent}`;
 }
 
 function showBoard(board) {
@@ -94,7 +110,7 @@ async function follow(token) {
 
 		if (answer.status === 401) return askForToken("The member does not accept the token");
 		if (answer.ok) await showAll(answer.body);
-		else why = await answer.text();
+		else why = (await answer.text()).trim();
 	} catch (error) {
 		why += ` (${error.message})`;
 	}
