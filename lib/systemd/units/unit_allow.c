@@ -11,15 +11,20 @@
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
  * allowed only if a line names that user.
  */
+#include "core/base/buf.h"
 #include "core/base/c_locale.h"
+#include "core/base/log.h"
 #include "core/base/mem.h"
-#include "core/os/text_file.h"
+#include "core/os/fd.h"
 #include "core/os/trust.h"
 #include "store/record/names.h"
 #include "systemd/units/unit_impl.h"
 #include "systemd/units/unit_list.h"
 
+#include <blixard/text.h>
 #include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,8 +42,8 @@ enum rule_kind { RULE_NONE, RULE_UNIT, RULE_COMMAND, RULE_USER };
 
 struct rule {
 	enum rule_kind kind;
-	char pattern[PATTERN_MAX];
-	char user[BLX__USER_NAME_SIZE]; /* empty: as the manager runs it */
+	const char *pattern; /* borrowed, like user */
+	const char *user;    /* empty: as the manager runs it */
 };
 
 /* In other locales, a range such as [a-z] may include capitals. */
@@ -47,26 +52,6 @@ static bool matches(const char *pattern, const char *text, int flags)
 	BLX__C_LOCALE;
 
 	return fnmatch(pattern, text, flags) == 0;
-}
-
-/* Reads the next word before end. Returns false if there is none or if it is too long. If it
- * is too long, *ret_end is NULL, so that it is not mistaken for a missing word. */
-static bool word(const char *at, const char *end, char *to, size_t size, const char **ret_end)
-{
-	size_t len = 0;
-
-	while (at < end && (*at == ' ' || *at == '\t' || *at == '\r')) {
-		at++;
-	}
-	while (at + len < end && strchr(" \t\r", at[len]) == NULL) {
-		len++;
-	}
-	*ret_end = len < size ? at + len : NULL;
-	if (len > 0 && len < size) {
-		memcpy(to, at, len);
-		to[len] = '\0';
-	}
-	return len > 0 && len < size;
 }
 
 static bool user_ok(const char *name)
@@ -79,7 +64,7 @@ static bool user_ok(const char *name)
 			return false;
 		}
 	}
-	return i > 0 && name[0] != '-';
+	return i > 0 && i < BLX__USER_NAME_SIZE && name[0] != '-';
 }
 
 static enum rule_kind kind_of(const char *word)
@@ -98,57 +83,112 @@ static bool pattern_ok(const struct rule *rule)
 		       : true;
 }
 
-/* Returns false if the line is not valid. */
-static bool rule_parse(const char *line, size_t len, struct rule *rule)
+static int refuse_line(const blx_reader *reader, const char *first, blx_error *error)
 {
-	const char *end = line + len;
-	char option[BLX__USER_NAME_SIZE + 5];
-	char first[PATTERN_MAX];
-	const char *at;
+	static const char *const keywords[] = {"unit", "command", "user", NULL};
+	bool is_keyword = kind_of(first) != RULE_UNIT || strcmp(first, "unit") == 0;
 
-	*rule = (struct rule){.kind = RULE_NONE};
-	if (!word(line, end, first, sizeof first, &at)) {
-		return at != NULL;
-	}
-	if (first[0] == '#') {
-		return true;
+	return blx_reader_fail(reader, 0,
+		is_keyword ? "a line must be \"unit PATTERN\", \"command /PATTERN [user=NAME]\" or "
+			     "\"user UID\""
+			   : "a line must be one pattern, or begin with unit, command or user, not",
+		is_keyword ? NULL : first, keywords, error);
+}
+
+static int rule_parse(blx_reader *reader, struct rule *rule, blx_error *error)
+{
+	const char *first = NULL;
+	const char *more = NULL;
+	int rv = blx_reader_word(reader, BLX_TEXT_WORD, &first, NULL, error);
+
+	*rule = (struct rule){.kind = RULE_NONE, .pattern = first, .user = ""};
+	if (first == NULL) {
+		return rv;
 	}
 	rule->kind = kind_of(first);
-	if (rule->kind == RULE_UNIT && strcmp(first, "unit") != 0) {
-		memcpy(rule->pattern, first, sizeof first);
-	} else if (!word(at, end, rule->pattern, sizeof rule->pattern, &at)) {
-		return false;
+	if (rule->kind != RULE_UNIT || strcmp(first, "unit") == 0) {
+		rv = blx_reader_word(reader, BLX_TEXT_ARGUMENT, &rule->pattern, NULL, error);
 	}
-	if (rule->kind == RULE_COMMAND && word(at, end, option, sizeof option, &at)) {
-		if (strncmp(option, "user=", 5) != 0 || !user_ok(option + 5)) {
-			return false;
-		}
-		memcpy(rule->user, option + 5, strlen(option + 5) + 1);
+	rv = rv != 0 ? rv : blx_reader_word(reader, BLX_TEXT_WORD, &more, NULL, error);
+	if (rule->kind == RULE_COMMAND && more != NULL && strncmp(more, "user=", 5) == 0 &&
+		user_ok(more + 5)) {
+		rule->user = more + 5;
+		rv = blx_reader_word(reader, BLX_TEXT_WORD, &more, NULL, error);
 	}
-	return pattern_ok(rule) && at != NULL && !word(at, end, first, sizeof first, &at) &&
-	       at != NULL;
+	if (rv == 0 && (more != NULL || rule->pattern == NULL || rule->pattern[0] == '\0' ||
+			       strlen(rule->pattern) >= PATTERN_MAX || !pattern_ok(rule))) {
+		return refuse_line(reader, first, error);
+	}
+	return rv;
+}
+
+/* Such a line is harmless, so the rest of the list stays in force. */
+static void warn_if_useless(const blx_reader *reader, const struct rule *rule)
+{
+	blx_error warning = BLX_ERROR_INIT;
+
+	if (rule->kind == RULE_UNIT && strpbrk(rule->pattern, "*?[\\") == NULL &&
+		!blx__unit_name_ok(rule->pattern)) {
+		(void)blx_reader_fail(reader, 0,
+			"one name with its suffix, such as web.service, is needed; no unit matches",
+			rule->pattern, NULL, &warning);
+		blx__log(BLX__LOG_WARN, "units", "%s", warning.message);
+	}
 }
 
 /* ---- the file ------------------------------------------------------------------- */
 
-static int check_lines(const struct blx__unit_bus *bus, blx_error *error)
+/* Stores each rule as its kind, its pattern and its user, the last two with a NUL. RULE_NONE ends
+ * the rules. */
+static int rules_read(int fd, const char *path, char **ret_rules, blx_error *error)
 {
-	const char *line = bus->allow;
+	blx_reader *reader = NULL;
+	struct blx__buf rules;
+	const char *line;
 	struct rule rule;
-	unsigned number;
+	size_t len;
+	int rv = blx_reader_open(fd, path, (size_t)ALLOW_MAX, &reader, error);
 
-	for (number = 1; *line != '\0'; number++) {
-		size_t len = strcspn(line, "\n");
-
-		if (!rule_parse(line, len, &rule)) {
-			return blx__error_set(error, BLX_EPERM,
-				"%.200s:%u: a line must be \"unit PATTERN\", \"command /PATTERN "
-				"[user=NAME]\" or \"user UID\"; nothing is allowed",
-				bus->allow_file, number);
+	blx__buf_init(&rules);
+	while (rv == 0 && (rv = blx_reader_line(reader, &line, NULL, error)) == 0 && line != NULL) {
+		rv = rule_parse(reader, &rule, error);
+		if (rv == 0 && rule.kind != RULE_NONE) {
+			warn_if_useless(reader, &rule);
+			blx__buf_append(&rules, &(char){(char)rule.kind}, 1);
+			blx__buf_append(&rules, rule.pattern, strlen(rule.pattern) + 1);
+			blx__buf_append(&rules, rule.user, strlen(rule.user) + 1);
 		}
-		line += len + (line[len] == '\n');
 	}
-	return 0;
+	blx__buf_append(&rules, &(char){RULE_NONE}, 1);
+	if (rv == 0 && !blx__buf_ok(&rules)) {
+		rv = blx__error_set(error, BLX_ENOMEM, "read %.200s: out of memory", path);
+	}
+	if (rv == 0) {
+		*ret_rules = (char *)blx__buf_take(&rules, &len);
+	}
+	blx__buf_finish(&rules);
+	blx_reader_free(reader);
+	return rv;
+}
+
+/* Only a regular file is read, so a fifo cannot block the loop. */
+static int list_read(struct blx__unit_bus *bus, blx_error *error)
+{
+	int fd = blx__fd_open(bus->allow_file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, 0);
+	int rv;
+
+	if (fd >= 0 && fstat(fd, &bus->allow_at) == 0 && S_ISREG(bus->allow_at.st_mode) &&
+		bus->allow_at.st_size < (off_t)ALLOW_MAX) {
+		rv = rules_read(fd, bus->allow_file, &bus->allow, error);
+	} else {
+		rv = blx__error_set(error, BLX_EPERM,
+			"%.200s: the list of allowed units cannot be read: %s", bus->allow_file,
+			fd < 0 ? strerror(errno) : "it must be a regular file of less than 1 MiB");
+	}
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return rv;
 }
 
 bool blx__unit_is_same_file(const struct stat *a, const struct stat *b)
@@ -161,7 +201,6 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
 	struct stat now;
-	int rv;
 
 	if (bus->allow_file == NULL) {
 		return 0;
@@ -172,22 +211,16 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 	}
 	blx__free(bus->allow);
 	bus->allow = NULL;
-	rv = blx__path_trust(bus->allow_file, &why);
-	if (rv == 0 && stat(bus->allow_file, &bus->allow_at) == 0) {
-		bus->allow = blx__file_read(bus->allow_file, 0, ALLOW_MAX);
-	}
-	if (bus->allow == NULL) {
+	if (blx__path_trust(bus->allow_file, &why) != 0) {
 		return blx__error_set(error, BLX_EPERM,
-			"%.200s: the list of allowed units %s%s; nothing is allowed",
-			bus->allow_file, rv != 0 ? "is not used: " : "cannot be read",
-			rv != 0 ? why.message : "");
+			"%.200s: the list of allowed units is not used: %s; nothing is allowed",
+			bus->allow_file, why.message);
 	}
-	rv = check_lines(bus, error);
-	if (rv != 0) {
-		blx__free(bus->allow);
-		bus->allow = NULL;
+	if (list_read(bus, &why) != 0) {
+		return blx__error_set(error, BLX_EPERM, "%s%s nothing is allowed", why.message,
+			why.message[strlen(why.message) - 1] == '?' ? " Until then," : ";");
 	}
-	return rv;
+	return 0;
 }
 
 /* ---- units that are never touched ----------------------------------------------- */
@@ -256,16 +289,14 @@ static bool is_own(const char *unit)
 static bool find(const struct blx__unit_bus *bus, enum rule_kind kind, const char *text, int flags,
 	struct rule *ret_rule)
 {
-	const char *line;
+	const char *at = bus->allow;
 
-	for (line = bus->allow; *line != '\0'; line += strspn(line, "\n")) {
-		size_t len = strcspn(line, "\n");
-
-		if (rule_parse(line, len, ret_rule) && ret_rule->kind == kind &&
-			matches(ret_rule->pattern, text, flags)) {
+	while (*at != RULE_NONE) {
+		*ret_rule = (struct rule){(enum rule_kind)at[0], at + 1, strchr(at, '\0') + 1};
+		if (ret_rule->kind == kind && matches(ret_rule->pattern, text, flags)) {
 			return true;
 		}
-		line += len;
+		at = strchr(ret_rule->user, '\0') + 1;
 	}
 	return false;
 }
@@ -361,7 +392,7 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 	}
 	if (blx__manager_uid(manager) < 0 && strcmp(manager, "user") != 0 &&
 		(bus->manager == NULL || strcmp(bus->manager, "system") == 0)) {
-		memcpy(ret_user, rule.user, sizeof rule.user);
+		memcpy(ret_user, rule.user, strlen(rule.user) + 1);
 	}
 	return 0;
 }

@@ -42,7 +42,7 @@ struct blx__unit_bus {
 	char *unit_dir;
 	char *allow_file;
 	char *guard_command;
-	char *allow; /* the content of allow_file */
+	char *allow; /* the rules of allow_file, as unit_allow.c stores them */
 	struct stat allow_at;
 	bool is_strict;            /* this host's own units are never touched */
 	bool holds_nothing;        /* no cluster is involved */

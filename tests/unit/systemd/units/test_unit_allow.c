@@ -208,3 +208,21 @@ Test(unit_allow, a_slice_around_the_member_is_its_own)
 	cr_assert_not(blx__unit_is_above("infra.service", slice));
 	cr_assert_not(blx__unit_is_above(".slice", slice));
 }
+
+Test(unit_allow, marks_comments_and_quotes_are_no_part_of_a_rule, .init = begin, .fini = end)
+{
+	struct blx__units *other;
+
+	cr_assert_eq(open_with("\xef\xbb\xbfunit a.service # b.service\r\"c.service\"\r"
+			       "command '/my jobs/*' user=1000 # c\ruser 1000 # d",
+			     &other),
+		0, "%s", told.message);
+	cr_assert_eq(may(other, "", "a.service", NULL), 0);
+	cr_assert_eq(may(other, "", "b.service", NULL), BLX_EPERM);
+	cr_assert_eq(may(other, "user:1000", "c.service", "/my jobs/a"), 0);
+	write_list("a.service\nunti b.service\n");
+	cr_assert_eq(may(other, "", "a.service", NULL), BLX_EPERM);
+	cr_assert_not_null(strstr(told.message, "allow:2: "), "%s", told.message);
+	cr_assert_not_null(strstr(told.message, "did you mean unit?"), "%s", told.message);
+	close_it(other);
+}
