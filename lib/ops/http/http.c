@@ -70,23 +70,11 @@ static enum MHD_Result on_request(void *data, struct MHD_Connection *connection,
 static int check_tokens(const char *path, blx_error *error)
 {
 	struct http_visitor nobody;
-	const char *why;
-	char *text = blx__http_secret_read(path, &why);
-	unsigned line;
+	blx_error why = BLX_ERROR_INIT;
 
-	if (text == NULL) {
-		return blx__error_set(error, BLX_EINVAL, "http-tokens %s: %s", path, why);
-	}
-	line = blx__http_token_find(text, "", &nobody);
-	blx__http_secret_free(text);
-	if (line != 0) {
-		return blx__error_set(error, BLX_EINVAL,
-			"http-tokens %s:%u: a line has a token of at least %d characters that does "
-			"not begin with \"/\", perhaps the absolute path of credentials, and a "
-			"newline",
-			path, line, HTTP_TOKEN_LEN_MIN);
-	}
-	return 0;
+	return blx__http_token_check(path, path, "", &nobody, &why) == 0
+		       ? 0
+		       : blx__error_set(error, BLX_EINVAL, "http-tokens %s", why.message);
 }
 
 /* Takes over the socket. */

@@ -275,22 +275,16 @@ static struct http_answer answer_guarded(
 {
 	const char *authorization = request->authorization;
 	struct http_visitor visitor;
-	const char *why;
-	bool is_usable;
-	char *text;
+	blx_error error = BLX_ERROR_INIT;
 
 	if (routes->tokens == NULL || authorization == NULL ||
 		strncasecmp(authorization, BEARER, strlen(BEARER)) != 0) {
 		return say(401, "send \"Authorization: Bearer TOKEN\", with a token of the "
 				"member's --http-tokens");
 	}
-	text = blx__http_secret_read(routes->tokens, &why);
-	is_usable = text != NULL &&
-		    blx__http_token_find(text, authorization + strlen(BEARER), &visitor) == 0;
-	blx__http_secret_free(text);
-	if (!is_usable) {
-		return say(
-			500, "the file of --http-tokens is missing, malformed, or open to others");
+	if (blx__http_token_check(routes->tokens, "the file of --http-tokens",
+		    authorization + strlen(BEARER), &visitor, &error) != 0) {
+		return say(500, error.message);
 	}
 	if (!visitor.is_known) {
 		return say(401, "the token is not valid");

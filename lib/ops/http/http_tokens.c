@@ -1,22 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/http/http_tokens.h"
 
+#include "core/base/error.h"
+
+#include <blixard/text.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#define BLANKS " \t\r"
+/* A file that has not changed for this long is taken as complete. */
+#define SETTLE_MS    1000
+#define SETTLE_TRIES 3
 
 /* Returns why the file cannot be used, or NULL. The group may read, as with systemd's credentials.
  */
 static const char *read_into(int fd, char *text)
 {
+	blx_reader *reader = NULL;
+	const char *data = NULL;
 	struct stat info;
+	size_t len = 0;
 
 	if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode) || info.st_size >= HTTP_SECRET_SIZE) {
 		return "it must be a regular file of less than 64 KiB";
@@ -26,10 +36,14 @@ static const char *read_into(int fd, char *text)
 		return "it must belong to root or to the member's user, and have the mode 600 or "
 		       "640";
 	}
-	return read(fd, text, HTTP_SECRET_SIZE - 1) == (ssize_t)info.st_size &&
-			       strlen(text) == (size_t)info.st_size
-		       ? NULL
-		       : "it cannot be read as text";
+	if (blx_reader_open(fd, NULL, HTTP_SECRET_SIZE - 1, &reader, NULL) == 0 &&
+		blx_reader_all(reader, &data, &len, NULL) == 0 && len < (size_t)HTTP_SECRET_SIZE) {
+		memcpy(text, data, len);
+	} else {
+		data = NULL;
+	}
+	blx_reader_free(reader);
+	return data != NULL ? NULL : "it cannot be read as text";
 }
 
 char *blx__http_secret_read(const char *path, const char **ret_why)
@@ -59,42 +73,102 @@ void blx__http_secret_free(char *text)
 	}
 }
 
-/* Returns false if the line is malformed. A line without its end may have been cut off before the
- * credentials while the file was written, and would then give all rights. */
-static bool match_line(const char *line, const char *token, struct http_visitor *visitor)
+/* No message shows a word of the line, because it may be a token. */
+static int match_line(
+	blx_reader *reader, const char *token, struct http_visitor *visitor, blx_error *error)
 {
-	size_t len = strcspn(line, BLANKS "\n");
-	const char *path = line + len + strspn(line + len, BLANKS);
-	size_t path_len = strcspn(path, BLANKS "\n");
+	const char *words[3] = {NULL};
+	const char *cause = NULL;
+	int rv = 0;
 
-	if (len == 0 || line[0] == '#') {
-		return true;
+	for (size_t i = 0; rv == 0 && i < 3; i++) {
+		rv = blx_reader_word(reader, BLX_TEXT_WORD, &words[i], NULL, error);
 	}
-	if (len < HTTP_TOKEN_LEN_MIN || line[0] == '/' || (path_len > 0 && path[0] != '/') ||
-		path_len >= sizeof visitor->credentials ||
-		path[path_len + strspn(path + path_len, BLANKS)] != '\n') {
-		return false;
+	if (rv != 0 || words[0] == NULL) {
+		return rv;
 	}
-	if (!visitor->is_known && len == strlen(token) && CRYPTO_memcmp(line, token, len) == 0) {
+	if (strlen(words[0]) < HTTP_TOKEN_LEN_MIN || words[0][0] == '/') {
+		cause = "a line has a token of at least 16 characters that does not begin with "
+			"\"/\"";
+	} else if (words[2] != NULL ||
+		   (words[1] != NULL && (words[1][0] != '/' ||
+						strlen(words[1]) >= sizeof visitor->credentials))) {
+		cause = "a line has at most one absolute path of credentials after its token";
+	}
+	if (cause != NULL) {
+		return blx_reader_fail(reader, 0, cause, NULL, NULL, error);
+	}
+	if (!visitor->is_known && strlen(words[0]) == strlen(token) &&
+		CRYPTO_memcmp(words[0], token, strlen(token)) == 0) {
 		visitor->is_known = true;
-		(void)snprintf(visitor->credentials, sizeof visitor->credentials, "%.*s",
-			(int)path_len, path);
-	}
-	return true;
-}
-
-unsigned blx__http_token_find(const char *text, const char *token, struct http_visitor *ret_visitor)
-{
-	unsigned number;
-
-	ret_visitor->is_known = false;
-	for (number = 1; *text != '\0'; number++) {
-		if (!match_line(text + strspn(text, BLANKS), token, ret_visitor)) {
-			ret_visitor->is_known = false;
-			return number;
-		}
-		text += strcspn(text, "\n");
-		text += *text == '\n';
+		(void)snprintf(visitor->credentials, sizeof visitor->credentials, "%s",
+			words[1] != NULL ? words[1] : "");
 	}
 	return 0;
+}
+
+int blx__http_token_find(const char *text, const char *name, const char *token,
+	struct http_visitor *ret_visitor, blx_error *error)
+{
+	size_t len = strlen(text);
+	blx_reader *reader = NULL;
+	bool is_last = false;
+	const char *line;
+	int rv = blx_reader_create(text, len, name, &reader, error);
+
+	ret_visitor->is_known = false;
+	while (rv == 0 && (rv = blx_reader_line(reader, &line, NULL, error)) == 0 && line != NULL) {
+		bool was_known = ret_visitor->is_known;
+
+		rv = match_line(reader, token, ret_visitor, error);
+		is_last = ret_visitor->is_known && !was_known;
+	}
+	blx_reader_free(reader);
+	ret_visitor->is_known = ret_visitor->is_known && rv == 0;
+	ret_visitor->is_unfinished = ret_visitor->is_known && is_last && text[len - 1] != '\n';
+	return rv;
+}
+
+static int look_up(const char *path, const char *name, const char *token,
+	struct http_visitor *ret_visitor, blx_error *error)
+{
+	const char *why;
+	char *text = blx__http_secret_read(path, &why);
+	int rv = text != NULL ? blx__http_token_find(text, name, token, ret_visitor, error)
+			      : blx__error_set(error, BLX_EINVAL, "%s: %s", name, why);
+
+	blx__http_secret_free(text);
+	return rv;
+}
+
+/* A change in the future, after the clock was set back, counts as old. */
+static bool is_settled(const char *path)
+{
+	struct timespec now;
+	struct stat info;
+	int64_t age_ms;
+
+	if (stat(path, &info) != 0 || clock_gettime(CLOCK_REALTIME, &now) != 0) {
+		return false;
+	}
+	age_ms = (int64_t)(now.tv_sec - info.st_ctim.tv_sec) * 1000 +
+		 (now.tv_nsec - info.st_ctim.tv_nsec) / 1000000;
+	return age_ms >= SETTLE_MS || age_ms <= -SETTLE_MS;
+}
+
+int blx__http_token_check(const char *path, const char *name, const char *token,
+	struct http_visitor *ret_visitor, blx_error *error)
+{
+	for (int tries = 0; tries < SETTLE_TRIES; tries++) {
+		bool was_settled = is_settled(path);
+		int rv = look_up(path, name, token, ret_visitor, error);
+
+		if (rv != 0 || !ret_visitor->is_unfinished || (was_settled && is_settled(path))) {
+			return rv;
+		}
+		(void)poll(NULL, 0, SETTLE_MS);
+	}
+	ret_visitor->is_known = false;
+	return blx__error_set(error, BLX_EBUSY,
+		"%s: the file keeps changing, and its last line has no end", name);
 }

@@ -4,6 +4,7 @@
 #ifndef BLX_OPS_HTTP_TOKENS_H
 #define BLX_OPS_HTTP_TOKENS_H
 
+#include <blixard/error.h>
 #include <limits.h>
 #include <stdbool.h>
 
@@ -17,12 +18,18 @@ void blx__http_secret_free(char *text); /* wipes it; NULL is allowed */
 
 struct http_visitor {
 	bool is_known;
+	bool is_unfinished;         /* the token is in a last line without its end */
 	char credentials[PATH_MAX]; /* empty: has the rights of the member's own user */
 };
 
-/* Looks the token up. Returns 0, or the number of the first malformed line; no token is known then.
- */
-unsigned blx__http_token_find(
-	const char *text, const char *token, struct http_visitor *ret_visitor);
+/* Looks the token up. name is for messages. BLX_EINVAL: a line is malformed; no token is known
+ * then. BLX_ENOMEM. */
+int blx__http_token_find(const char *text, const char *name, const char *token,
+	struct http_visitor *ret_visitor, blx_error *error);
+
+/* The same in a file. A last line without its end may still be written, and would give all rights
+ * if it were cut before its credentials. So its token waits until the file is a second old. */
+int blx__http_token_check(const char *path, const char *name, const char *token,
+	struct http_visitor *ret_visitor, blx_error *error);
 
 #endif

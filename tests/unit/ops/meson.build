@@ -5,6 +5,7 @@ foreach name : ['blackbox', 'findings', 'http_tokens', 'import_file', 'plan', 't
     executable('test-ops-' + name, files('test_' + name + '.c'),
       include_directories: [inc_lib, inc_tests],
       dependencies: [dep_blixard, ops_deps, dep_criterion],
+      link_args: name == 'http_tokens' ? ['-Wl,--wrap=poll'] : [],
       link_with: [lib_ops, lib_base, lib_test_support]),
     suite: 'unit')
 endforeach
