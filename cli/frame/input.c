@@ -43,6 +43,37 @@ static int read_fd(int fd, size_t max, struct input *input)
 	}
 }
 
+const char *input_name(const char *name)
+{
+	return strcmp(name, "-") == 0 ? "standard input" : name;
+}
+
+/* The shell has made standard input unreadable. */
+static int check_shell(const struct ctx *ctx, const char *name)
+{
+	if (strcmp(name, "-") == 0 && (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY) {
+		return fail_usage(ctx, "standard input is the script of the shell; give the value "
+				       "as an argument, or name a file");
+	}
+	return 0;
+}
+
+int input_text(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct input input = {0};
+	int rv = check_shell(ctx, name);
+
+	if (rv == 0 &&
+		(blx_reader_load(name, max, &input.reader, &error) != 0 ||
+			blx_reader_all(input.reader, &input.bytes, &input.len, &error) != 0)) {
+		input_finish(&input);
+		rv = fail(ctx, &error);
+	}
+	*ret_input = input;
+	return rv;
+}
+
 int input_read(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input)
 {
 	struct input input = {0};
@@ -85,5 +116,6 @@ int input_value(const struct ctx *ctx, const char *word, struct input *ret_input
 void input_finish(struct input *input)
 {
 	free(input->owned);
+	blx_reader_free(input->reader);
 	*input = (struct input){0};
 }

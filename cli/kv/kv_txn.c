@@ -95,7 +95,7 @@ static int kv_txn(struct ctx *ctx)
 	blx_txn_result *result = NULL;
 	blx_txnfile *file = NULL;
 	struct input input;
-	int rv = input_read(ctx, name, FILE_SIZE_MAX, &input);
+	int rv = input_text(ctx, name, FILE_SIZE_MAX, &input);
 
 	if (rv != 0) {
 		return rv;
@@ -103,10 +103,9 @@ static int kv_txn(struct ctx *ctx)
 	rv = blx_txnfile_create(input.bytes, input.len, &file, &error);
 	input_finish(&input);
 	if (rv != 0) {
-		return rv != BLX_EINVAL ? fail(ctx, &error)
-					: fail_usage(ctx, "%s: %s",
-						  strcmp(name, "-") == 0 ? "standard input" : name,
-						  error.message);
+		return rv != BLX_EINVAL
+			       ? fail(ctx, &error)
+			       : fail_usage(ctx, "%s: %s", input_name(name), error.message);
 	}
 	ctx_restart(ctx);
 	rv = ctx_connect(ctx);
@@ -134,6 +133,6 @@ const struct verb verb_kv_txn = {"kv", "txn", "[FILE|-]", 0, 1, VERB_MEMBER,
 		 "  put-while PATH VALUE  the value lives while the guards up to its \"end\" hold\n"
 		 "  any, all, none        the guards up to the next \"end\" count as one\n"
 		 "  else                  the operations after it apply if a guard does not hold\n"
-		 "Write an argument with spaces as a JSON string: \"two words\". # begins a\n"
+		 "Write an argument with spaces as a JSON string, or as 'two words'. # begins a\n"
 		 "comment. Exit 5: a guard does not hold, and there is no else.\n",
 	.run = kv_txn};

@@ -163,7 +163,7 @@ static int region_replay(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	blx_replay *replay = NULL;
 	struct input input;
-	int rv = input_read(ctx, ctx->args.words[0], FILE_SIZE_MAX, &input);
+	int rv = input_text(ctx, ctx->args.words[0], FILE_SIZE_MAX, &input);
 
 	if (rv != 0) {
 		return rv;

@@ -5,6 +5,7 @@
 #include "stopper.h"
 #include "words.h"
 
+#include <blixard/text.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,11 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The options of the shell that its lines inherit. */
-static const char *const inherited[] = {
-	"output", "timeout", "socket", "credentials", "other-credentials", "zone", "dev"};
-
-#define INHERITED (sizeof inherited / sizeof inherited[0])
+/* A value of the largest size, with each byte quoted. */
+#define LINE_LEN_MAX (8U << 20)
 
 struct shell {
 	struct ctx *ctx;
@@ -45,15 +43,22 @@ static bool needs_process(const struct ctx *line)
 		       opt_flag(&line->args, "wait-ready"));
 }
 
-static bool inherits(const struct ctx *line, const char *name)
+/* A line inherits each common option that its verb takes, unless it names another member. */
+static bool inherits(const struct ctx *line, const struct opt *opt)
 {
 	unsigned flags = line->verb != NULL ? line->verb->flags : 0;
 
-	if (strcmp(name, "output") == 0) {
+	if (opt != opt_find(verb_opts_common, opt->name, strlen(opt->name))) {
+		return false;
+	}
+	if (strcmp(opt->name, "output") == 0) {
 		return true;
 	}
-	if (strcmp(name, "timeout") == 0) {
+	if (strcmp(opt->name, "timeout") == 0) {
 		return (flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
+	}
+	if (strcmp(opt->name, "wait-ready") == 0 && !needs_process(line)) {
+		return false; /* the connection of the shell has waited */
 	}
 	return (flags & VERB_MEMBER) != 0 && !names_member(line);
 }
@@ -78,31 +83,38 @@ static int spawn(const struct ctx *ctx, char **argv)
 /* The inherited options come first, so that those of the line override them. */
 static int run_command(const struct ctx *ctx, const struct ctx *line, const struct words *words)
 {
-	char **argv = calloc(words->count + 2 * INHERITED + 2, sizeof *argv);
-	char names[INHERITED][sizeof "--other-credentials"];
+	char **argv = calloc(ctx->args.given_count + words->count + 2, sizeof *argv);
 	char program[] = "blixard";
-	size_t argc = 0;
-	size_t i;
-	int rv;
+	size_t inherited;
+	size_t argc = 1;
+	int rv = 0;
 
 	if (argv == NULL) {
 		return fail_with(ctx, BLX_ENOMEM, "read the line");
 	}
-	argv[argc++] = program;
-	for (i = 0; i < INHERITED; i++) {
-		const char *value = opt_text(&ctx->args, inherited[i]);
+	argv[0] = program;
+	for (size_t i = 0; rv >= 0 && i < ctx->args.given_count; i++) {
+		const struct opt_given *given = &ctx->args.given[i];
 
-		if (opt_flag(&ctx->args, inherited[i]) && inherits(line, inherited[i])) {
-			(void)snprintf(names[i], sizeof names[i], "--%s", inherited[i]);
-			argv[argc++] = names[i];
-			if (value != NULL) { /* argv is only read */
-				memcpy(&argv[argc++], &value, sizeof value);
-			}
+		if (inherits(line, given->opt)) {
+			rv = asprintf(&argv[argc], "--%s%s%s", given->opt->name,
+				given->value != NULL ? "=" : "",
+				given->value != NULL ? given->value : "");
+			argc += rv >= 0;
 		}
 	}
+	inherited = argc;
 	memcpy(argv + argc, words->at, words->count * sizeof *argv);
 	argc += words->count;
-	rv = needs_process(line) ? spawn(ctx, argv) : command_run((int)argc, argv, ctx->client);
+	if (rv < 0) {
+		rv = fail_with(ctx, BLX_ENOMEM, "read the line");
+	} else {
+		rv = needs_process(line) ? spawn(ctx, argv)
+					 : command_run((int)argc, argv, ctx->client);
+	}
+	while (--inherited > 0) {
+		free(argv[inherited]);
+	}
 	free(argv);
 	return rv;
 }
@@ -129,23 +141,19 @@ static int run_words(struct shell *shell, const struct words *words)
 	return rv;
 }
 
-static int run_line(struct shell *shell, const char *text, size_t len)
+static int run_line(struct shell *shell, const char *line)
 {
-	char *line = strndup(text, len - (len > 0 && text[len - 1] == '\n'));
 	struct words words = {0};
 	int rv = EXIT_OK;
 
-	if (line == NULL || words_split(line, &words) != 0) {
+	if (words_split(line, &words) != 0) {
 		rv = fail_with(shell->ctx, BLX_ENOMEM, "read the line");
-	} else if (strlen(text) < len) {
-		rv = fail_usage(shell->ctx, "the line has a NUL byte");
 	} else if (words.quote != 0 || words.is_escaped) {
 		rv = fail_usage(shell->ctx, "the line ends within a quote, or after a backslash");
 	} else if (words.count > 0) {
 		rv = run_words(shell, &words);
 	}
 	words_finish(&words);
-	free(line);
 	return rv;
 }
 
@@ -169,7 +177,11 @@ static int run_terminal(struct shell *shell)
 	(void)sigaction(SIGINT, &action, NULL);
 	hint(shell->ctx, "\"help\" lists the commands; \"exit\" or Ctrl-D leaves.");
 	while (!shell->has_ended && (line = editor_read(editor)) != NULL) {
-		(void)run_line(shell, line, strlen(line));
+		size_t len = strlen(line);
+		char *typed = strndup(line, len - (len > 0 && line[len - 1] == '\n'));
+
+		(void)run_line(shell, typed != NULL ? typed : line);
+		free(typed);
 	}
 	editor_destroy(editor);
 	return EXIT_OK;
@@ -179,35 +191,37 @@ static int run_terminal(struct shell *shell)
 
 /* Takes the script from standard input, which then cannot be read. Otherwise a command would take
  * the next lines for its value. */
-static FILE *take_script(void)
+static int take_script(void)
 {
 	int fd = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
 	int none = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	FILE *script =
-		fd >= 0 && none >= 0 && dup2(none, STDIN_FILENO) >= 0 ? fdopen(fd, "r") : NULL;
 
+	if (fd >= 0 && (none < 0 || dup2(none, STDIN_FILENO) < 0)) {
+		(void)close(fd);
+		fd = -1;
+	}
 	if (none >= 0) {
 		(void)close(none);
 	}
-	if (script == NULL && fd >= 0) {
-		(void)close(fd);
-	}
-	return script;
+	return fd;
 }
 
-static int run_script(struct shell *shell, FILE *script)
+static int run_script(struct shell *shell, blx_reader *script)
 {
 	bool goes_on = opt_flag(&shell->ctx->args, "keep-going");
+	blx_error error = BLX_ERROR_INIT;
 	int first = EXIT_OK;
-	size_t number = 0;
-	char *line = NULL;
-	size_t room = 0;
-	ssize_t len;
+	const char *line = "";
 
-	while (!shell->has_ended && (len = getline(&line, &room, script)) >= 0) {
-		int rv = run_line(shell, line, (size_t)len);
+	for (size_t number = 1; !shell->has_ended && line != NULL; number++) {
+		int rv;
 
-		number++;
+		if (blx_reader_line(script, &line, NULL, &error) != 0) {
+			rv = fail(shell->ctx, &error);
+			goes_on = goes_on && error.code == BLX_EINVAL;
+		} else {
+			rv = line != NULL ? run_line(shell, line) : EXIT_OK;
+		}
 		if (rv != EXIT_OK) {
 			hint(shell->ctx, "blixard: shell: line %zu has exit code %d%s", number, rv,
 				goes_on ? "" : "; later lines were not run");
@@ -215,28 +229,29 @@ static int run_script(struct shell *shell, FILE *script)
 			shell->has_ended = !goes_on;
 		}
 	}
-	if (!shell->has_ended && !feof(script)) {
-		first = fail_with(shell->ctx, BLX_EIO, "read standard input: %s", strerror(errno));
-	}
-	free(line);
 	return first;
 }
 
 static int shell_run(struct ctx *ctx)
 {
 	struct shell state = {.ctx = ctx};
-	FILE *script;
+	blx_error error = BLX_ERROR_INIT;
+	blx_reader *script = NULL;
 	int rv;
+	int fd;
 
 	if (isatty(STDIN_FILENO)) {
 		return run_terminal(&state);
 	}
-	script = take_script();
-	if (script == NULL) {
+	fd = take_script();
+	if (fd < 0) {
 		return fail_with(ctx, BLX_EIO, "read standard input: %s", strerror(errno));
 	}
-	rv = run_script(&state, script);
-	(void)fclose(script);
+	rv = blx_reader_open(fd, "standard input", LINE_LEN_MAX, &script, &error) == 0
+		     ? run_script(&state, script)
+		     : fail(ctx, &error);
+	blx_reader_free(script);
+	(void)close(fd);
 	return rv;
 }
 

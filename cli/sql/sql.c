@@ -108,20 +108,17 @@ static int sql(struct ctx *ctx)
 {
 	const char *text = ctx->args.words[0];
 	struct input input;
-	char *copy;
 	int rv;
 
 	if (strcmp(text, "-") != 0) {
 		return query(ctx, text);
 	}
-	rv = input_read(ctx, "-", BLX_SQL_TEXT_MAX, &input);
+	rv = input_text(ctx, "-", BLX_SQL_TEXT_MAX, &input);
 	if (rv != 0) {
 		return rv;
 	}
 	ctx_restart(ctx);
-	copy = strndup(input.bytes != NULL ? input.bytes : "", input.len);
-	rv = copy != NULL ? query(ctx, copy) : fail_with(ctx, BLX_ENOMEM, "read the statement");
-	free(copy);
+	rv = query(ctx, input.bytes);
 	input_finish(&input);
 	return rv;
 }

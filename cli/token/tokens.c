@@ -7,11 +7,10 @@
 int token_read(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
 {
 	struct input input;
-	int rv = input_read(ctx, "-", TOKEN_SIZE - 1, &input);
+	int rv = input_text(ctx, "-", (size_t)2 * TOKEN_SIZE, &input);
 
 	if (rv == 0) {
-		memcpy(ret_token, input.bytes, input.len);
-		ret_token[input.len] = '\0';
+		(void)snprintf(ret_token, TOKEN_SIZE, "%s", input.bytes);
 		input_finish(&input);
 	}
 	return rv;

@@ -19,8 +19,8 @@ extern "C" {
 
 typedef struct blx_txnfile blx_txnfile;
 
-/* Parses len bytes. Free *ret_file with blx_txnfile_free(). BLX_EINVAL: the message names the
- * line. An invalid path, or too many lines, fails only the commit. */
+/* Parses len bytes of text (text.h). Free *ret_file with blx_txnfile_free(). BLX_EINVAL: the
+ * message names the line. An invalid path, or too many lines, fails only the commit, likewise. */
 BLX_API int blx_txnfile_create(
 	const void *text, size_t len, blx_txnfile **ret_file, blx_error *error);
 BLX_API void blx_txnfile_free(blx_txnfile *file); /* Frees the file. NULL is allowed. */

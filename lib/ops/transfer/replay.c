@@ -114,24 +114,31 @@ static int replay_write(blx_client *client, const struct write *write, const jso
 
 static int parse_lines(const char *text, size_t len, json_t *entries, blx_error *error)
 {
-	int rv = 0;
+	blx_reader *reader = NULL;
+	const char *line;
+	size_t number;
+	int rv = blx_reader_create(text, len, NULL, &reader, error);
 
-	for (size_t at = 0, line = 1; rv == 0 && at < len; line++) {
-		const char *end = memchr(text + at, '\n', len - at);
-		size_t line_len = end != NULL ? (size_t)(end - text) - at : len - at;
-		json_t *entry = json_loadb(text + at, line_len, 0, NULL);
+	while (rv == 0 && (rv = blx_reader_line(reader, &line, &number, error)) == 0 &&
+		line != NULL) {
+		char first = line[strspn(line, " \t")];
 		struct write write;
+		json_t *entry;
 
+		if (first == '\0' || first == '#') {
+			continue;
+		}
+		entry = json_loads(line, 0, NULL);
 		if (!write_init(&write, entry)) {
 			rv = blx__error_set(error, BLX_EINVAL,
-				"line %zu is not from \"region diff -o json\"", line);
+				"line %zu is not from \"region diff -o json\"", number);
 		} else if (!has(entry, "kept") && json_array_append(entries, entry) != 0) {
 			rv = blx__error_set(error, BLX_ENOMEM, "replay: out of memory");
 		}
 		OPENSSL_free(write.raw);
 		json_decref(entry);
-		at += line_len + 1;
 	}
+	blx_reader_free(reader);
 	return rv;
 }
 

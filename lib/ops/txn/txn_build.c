@@ -3,110 +3,105 @@
 #include <blixard/txnfile.h>
 
 #include "core/base/opts.h"
-#include "ops/base/json_text.h"
 #include "ops/txn/txn_file.h"
 
 #include <stdlib.h>
 
 struct blx_txnfile {
 	struct txn_file parsed;
-	blx_txn *txn; /* owned */
+	blx_txn *txn;    /* owned */
+	size_t bad_line; /* the first line that txn has refused; 0: none */
 };
 
-static void add_line(blx_txn *txn, const struct txn_line *line)
+static int add_line(blx_txn *txn, const struct txn_line *line)
 {
-	/* The transaction remembers its first error and returns it at commit. */
 	switch (line->kind) {
 	case TXN_IF_ABSENT:
-		(void)blx_txn_if_absent(txn, line->path);
-		break;
+		return blx_txn_if_absent(txn, line->path);
 	case TXN_IF_EXISTS:
-		(void)blx_txn_if_exists(txn, line->path);
-		break;
+		return blx_txn_if_exists(txn, line->path);
 	case TXN_IF_VALUE:
-		(void)blx_txn_if_value(txn, line->path, line->value, line->value_len);
-		break;
+		return blx_txn_if_value(txn, line->path, line->value, line->value_len);
 	case TXN_IF_REVISION:
-		(void)blx_txn_if_revision(txn, line->path, line->revision);
-		break;
+		return blx_txn_if_revision(txn, line->path, line->revision);
 	case TXN_IF_VERSION:
-		(void)blx_txn_if_version(txn, line->path, line->revision);
-		break;
+		return blx_txn_if_version(txn, line->path, line->revision);
 	case TXN_IF_FIELDS:
-		(void)blx_txn_if_fields(txn, line->path, line->value);
-		break;
+		return blx_txn_if_fields(txn, line->path, line->value);
 	case TXN_IF_CHILDREN:
-		(void)blx_txn_if_children(txn, line->path, BLX_COMPARE_EQUAL, line->revision);
-		break;
+		return blx_txn_if_children(txn, line->path, BLX_COMPARE_EQUAL, line->revision);
 	case TXN_IF_FEWER:
-		(void)blx_txn_if_children(txn, line->path, BLX_COMPARE_FEWER, line->revision);
-		break;
+		return blx_txn_if_children(txn, line->path, BLX_COMPARE_FEWER, line->revision);
 	case TXN_IF_MORE:
-		(void)blx_txn_if_children(txn, line->path, BLX_COMPARE_MORE, line->revision);
-		break;
+		return blx_txn_if_children(txn, line->path, BLX_COMPARE_MORE, line->revision);
 	case TXN_ALL:
-		(void)blx_txn_if_all(txn);
-		break;
+		return blx_txn_if_all(txn);
 	case TXN_ANY:
-		(void)blx_txn_if_any(txn);
-		break;
+		return blx_txn_if_any(txn);
 	case TXN_NONE:
-		(void)blx_txn_if_none(txn);
-		break;
+		return blx_txn_if_none(txn);
 	case TXN_END:
-		(void)blx_txn_end(txn);
-		break;
+		return blx_txn_end(txn);
 	case TXN_PUT:
-		(void)blx_txn_put(txn, line->path, line->value, line->value_len);
-		break;
+		return blx_txn_put(txn, line->path, line->value, line->value_len);
 	case TXN_PUT_WHILE: /* add_while() */
 		break;
 	case TXN_RM:
-		(void)blx_txn_delete(txn, line->path);
-		break;
+		return blx_txn_delete(txn, line->path);
 	case TXN_RM_TREE:
-		(void)blx_txn_delete_tree(txn, line->path);
-		break;
+		return blx_txn_delete_tree(txn, line->path);
 	case TXN_GET:
-		(void)blx_txn_get(txn, line->path);
-		break;
+		return blx_txn_get(txn, line->path);
 	case TXN_ELSE:
-		(void)blx_txn_else(txn);
-		break;
+		return blx_txn_else(txn);
+	}
+	return 0;
+}
+
+/* The transaction remembers its first error, and returns it at the commit. */
+static void note(blx_txnfile *file, const struct txn_line *line, int rv)
+{
+	if (rv != 0 && file->bad_line == 0) {
+		file->bad_line = line->number;
 	}
 }
 
 /* Adds the put-while at *i with its conditions, and moves *i past them. */
-static int add_while(blx_txn *txn, const struct txn_file *file, size_t *i)
+static int add_while(blx_txnfile *file, size_t *i)
 {
-	const struct txn_line *put = &file->lines[(*i)++];
+	const struct txn_line *lines = file->parsed.lines;
+	const struct txn_line *put = &lines[(*i)++];
 	blx_txn *conditions;
 
 	if (blx_txn_create(&conditions) != 0) {
 		return -1;
 	}
-	for (; *i < file->count && file->lines[*i].of_while; ++*i) {
-		bool last = *i + 1 == file->count || !file->lines[*i + 1].of_while;
+	for (; *i < file->parsed.count && lines[*i].of_while; ++*i) {
+		bool last = *i + 1 == file->parsed.count || !lines[*i + 1].of_while;
 
 		if (!last) { /* the last line is their "end" */
-			add_line(conditions, &file->lines[*i]);
+			note(file, &lines[*i], add_line(conditions, &lines[*i]));
 		}
 	}
-	(void)blx_txn_put_while(txn, put->path, put->value, put->value_len, conditions);
+	note(file, put,
+		blx_txn_put_while(file->txn, put->path, put->value, put->value_len, conditions));
 	blx_txn_free(conditions);
 	return 0;
 }
 
-static int add_lines(blx_txn *txn, const struct txn_file *file)
+static int add_lines(blx_txnfile *file)
 {
 	size_t i = 0;
 	int rv = 0;
 
-	while (rv == 0 && i < file->count) {
-		if (file->lines[i].kind == TXN_PUT_WHILE) {
-			rv = add_while(txn, file, &i);
+	while (rv == 0 && i < file->parsed.count) {
+		const struct txn_line *line = &file->parsed.lines[i];
+
+		if (line->kind == TXN_PUT_WHILE) {
+			rv = add_while(file, &i);
 		} else {
-			add_line(txn, &file->lines[i++]);
+			note(file, line, add_line(file->txn, line));
+			i++;
 		}
 	}
 	return rv;
@@ -115,7 +110,6 @@ static int add_lines(blx_txn *txn, const struct txn_file *file)
 int blx_txnfile_create(const void *text, size_t len, blx_txnfile **ret_file, blx_error *error)
 {
 	BLX__ENTER(error);
-	BLX__JSON_LOCALE;
 
 	char fault[TXN_FAULT_SIZE] = "create the transaction";
 	blx_txnfile *file;
@@ -128,8 +122,7 @@ int blx_txnfile_create(const void *text, size_t len, blx_txnfile **ret_file, blx
 	file = calloc(1, sizeof *file);
 	rv = file != NULL ? blx__txn_file_parse(len > 0 ? text : "", len, &file->parsed, fault)
 			  : BLX_ENOMEM;
-	if (rv == 0 &&
-		(blx_txn_create(&file->txn) != 0 || add_lines(file->txn, &file->parsed) != 0)) {
+	if (rv == 0 && (blx_txn_create(&file->txn) != 0 || add_lines(file) != 0)) {
 		rv = BLX_ENOMEM;
 	}
 	if (rv != 0) {
@@ -152,7 +145,15 @@ void blx_txnfile_free(blx_txnfile *file)
 int blx_txnfile_commit(blx_client *client, const blx_txnfile *file, const blx_write_opts *opts,
 	blx_txn_result **ret_result, blx_error *error)
 {
-	return blx_txn_commit(client, file != NULL ? file->txn : NULL, opts, ret_result, error);
+	int rv = blx_txn_commit(client, file != NULL ? file->txn : NULL, opts, ret_result, error);
+
+	if (rv != 0 && file != NULL && file->bad_line != 0 && error != NULL) {
+		blx_error why = *error;
+
+		(void)blx__error_set_write(
+			error, rv, why.outcome, "line %zu: %s", file->bad_line, why.message);
+	}
+	return rv;
 }
 
 int blx_txnfile_op(const blx_txnfile *file, const blx_txn_result *result, size_t i,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/txn/txn_file.h"
 
-#include <blixard/error.h>
+#include <blixard/parse.h>
+#include <blixard/text.h>
 #include <errno.h>
-#include <jansson.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,13 +36,12 @@ static const struct {
 
 #define KINDS (sizeof kinds / sizeof kinds[0])
 
-/* A line being read. */
+/* The text being read. */
 struct cursor {
-	const char *at;
-	const char *end;
-	unsigned number;
-	char *fault;
-	bool is_nomem;
+	blx_reader *reader;
+	size_t number;
+	bool has_else;
+	blx_error error;
 };
 
 const char *blx__txn_file_keyword(enum txn_kind kind)
@@ -50,108 +49,53 @@ const char *blx__txn_file_keyword(enum txn_kind kind)
 	return kinds[kind].name;
 }
 
-static int fault_at(const struct cursor *cursor, const char *what)
+static int fault_at(struct cursor *cursor, const char *what)
 {
-	(void)snprintf(cursor->fault, TXN_FAULT_SIZE, "line %u: %s", cursor->number, what);
-	return -1;
+	return blx_reader_fail(cursor->reader, 0, what, NULL, NULL, &cursor->error);
 }
 
 static int no_memory(struct cursor *cursor)
 {
-	cursor->is_nomem = true;
-	return fault_at(cursor, "out of memory");
-}
-
-static bool is_space(char c)
-{
-	return c == ' ' || c == '\t' || c == '\r';
-}
-
-static void skip_spaces(struct cursor *cursor)
-{
-	while (cursor->at < cursor->end && is_space(*cursor->at)) {
-		cursor->at++;
-	}
-}
-
-static char *copy_of(const char *bytes, size_t len)
-{
-	char *copy = malloc(len + 1);
-
-	if (copy != NULL) {
-		memcpy(copy, bytes, len);
-		copy[len] = '\0';
-	}
-	return copy;
-}
-
-static int take_bare(struct cursor *cursor, char **ret_text, size_t *ret_len)
-{
-	const char *begin = cursor->at;
-
-	while (cursor->at < cursor->end && !is_space(*cursor->at)) {
-		cursor->at++;
-	}
-	*ret_len = (size_t)(cursor->at - begin);
-	*ret_text = copy_of(begin, *ret_len);
-	return *ret_text != NULL ? 0 : no_memory(cursor);
-}
-
-static int take_quoted(struct cursor *cursor, char **ret_text, size_t *ret_len)
-{
-	json_error_t error;
-	json_t *string = json_loadb(cursor->at, (size_t)(cursor->end - cursor->at),
-		JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &error);
-
-	if (string == NULL) {
-		return fault_at(cursor, "text that begins with \" must be a JSON string");
-	}
-	cursor->at += error.position; /* bytes read, on success */
-	*ret_len = json_string_length(string);
-	*ret_text = copy_of(json_string_value(string), *ret_len);
-	json_decref(string);
-	if (*ret_text == NULL) {
-		return no_memory(cursor);
-	}
-	if (cursor->at < cursor->end && !is_space(*cursor->at)) {
-		free(*ret_text);
-		*ret_text = NULL;
-		return fault_at(cursor, "a space is missing after the closing \"");
-	}
-	return 0;
+	(void)fault_at(cursor, "out of memory");
+	return BLX_ENOMEM;
 }
 
 static int take_token(struct cursor *cursor, const char *missing, char **ret_text, size_t *ret_len)
 {
-	skip_spaces(cursor);
-	if (cursor->at == cursor->end) {
-		return fault_at(cursor, missing);
+	const char *word;
+	int rv = blx_reader_word(cursor->reader, BLX_TEXT_ARGUMENT, &word, ret_len, &cursor->error);
+
+	if (rv != 0 || word == NULL) {
+		return rv != 0 ? rv : fault_at(cursor, missing);
 	}
-	return *cursor->at == '"' ? take_quoted(cursor, ret_text, ret_len)
-				  : take_bare(cursor, ret_text, ret_len);
+	*ret_text = malloc(*ret_len + 1);
+	if (*ret_text == NULL) {
+		return no_memory(cursor);
+	}
+	memcpy(*ret_text, word, *ret_len + 1);
+	return 0;
 }
 
 static int take_path(struct cursor *cursor, struct txn_line *line)
 {
-	size_t len;
+	size_t len = 0;
+	int rv = take_token(cursor, "PATH is missing", &line->path, &len);
 
-	if (take_token(cursor, "PATH is missing", &line->path, &len) != 0) {
-		return -1;
-	}
-	if (strlen(line->path) != len) {
+	if (line->path != NULL && strlen(line->path) != len) {
 		return fault_at(cursor, "write a NUL in a path as %00");
 	}
-	return 0;
+	return rv;
 }
 
 static int take_number(struct cursor *cursor, struct txn_line *line)
 {
-	char *text;
-	size_t len;
+	char *text = NULL;
+	size_t len = 0;
+	int rv = take_token(cursor, "the number is missing", &text, &len);
 	bool ok;
 
-	if (take_token(cursor, "the number is missing", &text, &len) != 0) {
-		return -1;
+	if (text == NULL) {
+		return rv;
 	}
 	errno = 0;
 	line->revision = strtoull(text, NULL, 10);
@@ -160,30 +104,29 @@ static int take_number(struct cursor *cursor, struct txn_line *line)
 	return ok ? 0 : fault_at(cursor, "the number must be decimal");
 }
 
-static int take_kind(struct cursor *cursor, enum txn_kind *ret_kind)
+static int kind_of(struct cursor *cursor, const char *word, enum txn_kind *ret_kind)
 {
-	const char *begin = cursor->at;
-	char what[TXN_FAULT_SIZE / 2];
-	size_t len;
+	const char *names[] = {[KINDS] = "del", "delete", NULL}; /* of other tools, for rm */
 	size_t i;
 
-	while (cursor->at < cursor->end && !is_space(*cursor->at)) {
-		cursor->at++;
-	}
-	len = (size_t)(cursor->at - begin);
 	for (i = 0; i < KINDS; i++) {
-		if (strlen(kinds[i].name) == len && memcmp(kinds[i].name, begin, len) == 0) {
+		if (strcmp(kinds[i].name, word) == 0) {
 			*ret_kind = (enum txn_kind)i;
 			return 0;
 		}
+		names[i] = kinds[i].name;
 	}
-	(void)snprintf(
-		what, sizeof what, "unknown word \"%.*s\"", (int)(len < 40 ? len : 40), begin);
-	return fault_at(cursor, what);
+	if (blx_parse_name(word, names, &i, NULL) != 0) {
+		return blx_reader_fail(
+			cursor->reader, 0, "unknown word", word, names, &cursor->error);
+	}
+	*ret_kind = i < KINDS ? (enum txn_kind)i : TXN_RM;
+	return 0;
 }
 
 static int take_args(struct cursor *cursor, struct txn_line *line)
 {
+	const char *more = NULL;
 	const char *arg;
 	int rv = 0;
 
@@ -200,23 +143,13 @@ static int take_args(struct cursor *cursor, struct txn_line *line)
 			break;
 		}
 	}
-	skip_spaces(cursor);
-	if (rv == 0 && cursor->at < cursor->end) {
+	if (rv == 0) {
+		rv = blx_reader_word(cursor->reader, BLX_TEXT_WORD, &more, NULL, &cursor->error);
+	}
+	if (more != NULL) {
 		return fault_at(cursor, "too many arguments; write a value with spaces as \"...\"");
 	}
 	return rv;
-}
-
-static bool has_else(const struct txn_file *file)
-{
-	size_t i;
-
-	for (i = 0; i < file->count; i++) {
-		if (file->lines[i].kind == TXN_ELSE) {
-			return true;
-		}
-	}
-	return false;
 }
 
 /* Appends an empty line. It counts at once, so that blx__txn_file_finish() frees its fields. */
@@ -252,18 +185,16 @@ static int parse_line(struct cursor *cursor, struct txn_file *file)
 {
 	struct txn_line *line;
 	enum txn_kind kind = TXN_END;
+	const char *word = NULL;
+	int rv = blx_reader_word(cursor->reader, BLX_TEXT_WORD, &word, NULL, &cursor->error);
 
-	skip_spaces(cursor);
-	if (cursor->at == cursor->end || *cursor->at == '#') {
-		return 0;
+	if (word == NULL || (rv = kind_of(cursor, word, &kind)) != 0) {
+		return rv;
 	}
-	if (take_kind(cursor, &kind) != 0) {
-		return -1;
-	}
-	if (kind == TXN_ELSE && has_else(file)) {
+	if (kind == TXN_ELSE && cursor->has_else) {
 		return fault_at(cursor, "a second else");
 	}
-	if (kind <= TXN_END && has_else(file) && file->while_depth == 0) {
+	if (kind <= TXN_END && cursor->has_else && file->while_depth == 0) {
 		return fault_at(cursor, "a guard after else");
 	}
 	if (kind > TXN_END && file->while_depth > 0) {
@@ -273,7 +204,9 @@ static int parse_line(struct cursor *cursor, struct txn_file *file)
 	if (line == NULL) {
 		return no_memory(cursor);
 	}
+	cursor->has_else = cursor->has_else || kind == TXN_ELSE;
 	line->kind = kind;
+	line->number = cursor->number;
 	line->of_while = file->while_depth > 0;
 	while_follow(file, kind);
 	return take_args(cursor, line);
@@ -282,32 +215,28 @@ static int parse_line(struct cursor *cursor, struct txn_file *file)
 int blx__txn_file_parse(
 	const char *text, size_t len, struct txn_file *ret_file, char fault[TXN_FAULT_SIZE])
 {
-	struct cursor cursor = {.fault = fault};
-	const char *end = text + len;
+	struct cursor cursor = {.error = BLX_ERROR_INIT};
+	const char *line = "";
+	int rv = blx_reader_create(text, len, NULL, &cursor.reader, &cursor.error);
 
 	*ret_file = (struct txn_file){0};
-	while (len > 0 && text < end) {
-		const char *newline = memchr(text, '\n', (size_t)(end - text));
-
-		cursor.at = text;
-		cursor.end = newline != NULL ? newline : end;
-		cursor.number++;
-		if (parse_line(&cursor, ret_file) != 0) {
-			blx__txn_file_finish(ret_file);
-			return cursor.is_nomem ? BLX_ENOMEM : BLX_EINVAL;
-		}
-		text = newline != NULL ? newline + 1 : end;
+	while (rv == 0 && line != NULL) {
+		rv = blx_reader_line(cursor.reader, &line, &cursor.number, &cursor.error);
+		rv = rv != 0 || line == NULL ? rv : parse_line(&cursor, ret_file);
 	}
-	if (ret_file->count == 0) {
-		(void)snprintf(fault, TXN_FAULT_SIZE, "the transaction is empty");
-		return -1;
+	if (rv == 0 && ret_file->count == 0) {
+		rv = blx_reader_fail(
+			NULL, 0, "the transaction is empty", NULL, NULL, &cursor.error);
 	}
-	if (ret_file->while_depth > 0) {
-		(void)fault_at(&cursor, "the conditions of put-while need an \"end\"");
+	if (rv == 0 && ret_file->while_depth > 0) {
+		rv = fault_at(&cursor, "the conditions of put-while need an \"end\"");
+	}
+	if (rv != 0) {
+		(void)snprintf(fault, TXN_FAULT_SIZE, "%s", cursor.error.message);
 		blx__txn_file_finish(ret_file);
-		return -1;
 	}
-	return 0;
+	blx_reader_free(cursor.reader);
+	return rv;
 }
 
 void blx__txn_file_finish(struct txn_file *file)

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TXN_FAULT_SIZE 200
+#define TXN_FAULT_SIZE 256
 
 enum txn_kind {
 	TXN_IF_ABSENT,
@@ -37,6 +37,7 @@ struct txn_line {
 	char *value; /* owned; NULL if the kind has none */
 	size_t value_len;
 	uint64_t revision;
+	size_t number; /* in the text */
 	bool of_while; /* a condition of a put-while, or their "end" */
 };
 

@@ -9,6 +9,7 @@
 #include "core/base/error.h"
 #include "core/base/redact.h"
 
+#include <blixard/text.h>
 #include <string.h>
 
 #define PREFIX     BLX__TOKEN_PREFIX
@@ -145,24 +146,51 @@ static size_t bytes_of(const char *text, size_t len, uint8_t ret_bytes[LEN_MAX])
 	return blx__get_u32(&crc) == blx__crc32c(0, ret_bytes, bytes_len - CRC_LEN) ? bytes_len : 0;
 }
 
-bool blx__invite_is_meant(const char *text)
+/* Joins the words of a pasted text, because mail and terminals wrap long lines. The checksum
+ * notices a word that does not belong to the token. A text that is too long is cut. */
+static int words_join(const char *pasted, char ret_text[BLX__INVITE_TEXT_SIZE + 1])
 {
-	return strncmp(text + strspn(text, " \t\r\n"), PREFIX, PREFIX_LEN) == 0;
+	blx_reader *reader = NULL;
+	const char *word = NULL;
+	const char *line = "";
+	size_t len = 0;
+	int rv = blx_reader_create(pasted, strlen(pasted), NULL, &reader, NULL);
+
+	while (rv == 0 && line != NULL) {
+		if (word == NULL) {
+			rv = blx_reader_line(reader, &line, NULL, NULL);
+		}
+		for (; word != NULL && *word != '\0' && len < BLX__INVITE_TEXT_SIZE; word++) {
+			ret_text[len++] = *word;
+		}
+		if (rv == 0 && line != NULL) {
+			rv = blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, NULL);
+		}
+	}
+	ret_text[len] = '\0';
+	blx_reader_free(reader);
+	return rv;
 }
 
-int blx__invite_parse(const char *text, struct blx__invite *ret_invite)
+bool blx__invite_is_meant(const char *text)
 {
-	static const char space[] = " \t\r\n";
+	char joined[BLX__INVITE_TEXT_SIZE + 1];
+	bool is_meant = words_join(text, joined) == 0 ? strncmp(joined, PREFIX, PREFIX_LEN) == 0
+						      : strstr(text, PREFIX) != NULL;
+
+	blx__wipe(joined, sizeof joined);
+	return is_meant;
+}
+
+static int parse_joined(const char *text, struct blx__invite *ret_invite)
+{
 	struct blx__invite invite = {.role = 0};
+	size_t len = strlen(text);
 	uint8_t bytes[LEN_MAX];
 	struct blx__reader reader;
-	size_t len;
 	int rv;
 
-	text += strspn(text, space);
-	len = strcspn(text, space);
-	if (text[len + strspn(text + len, space)] != '\0' || len <= PREFIX_LEN ||
-		strncmp(text, PREFIX, PREFIX_LEN) != 0) {
+	if (len <= PREFIX_LEN || strncmp(text, PREFIX, PREFIX_LEN) != 0) {
 		return BLX_EINVAL;
 	}
 	len = bytes_of(text, len, bytes);
@@ -176,5 +204,15 @@ int blx__invite_parse(const char *text, struct blx__invite *ret_invite)
 	}
 	blx__wipe(bytes, sizeof bytes);
 	blx__wipe(&invite, sizeof invite);
+	return rv;
+}
+
+int blx__invite_parse(const char *text, struct blx__invite *ret_invite)
+{
+	char joined[BLX__INVITE_TEXT_SIZE + 1];
+	int rv = words_join(text, joined);
+
+	rv = rv != 0 ? rv : parse_joined(joined, ret_invite);
+	blx__wipe(joined, sizeof joined);
 	return rv;
 }

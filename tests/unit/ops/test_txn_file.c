@@ -109,12 +109,12 @@ Test(txn_file, a_fault_names_the_line)
 		{"if-rev /a x", "line 1: the number must be decimal"},
 		{"if-rev /a -1", "line 1: the number must be decimal"},
 		{"if-rev /a \"1\\u0000\"", "line 1: the number must be decimal"},
-		{"\nputt /a 1", "line 2: unknown word \"putt\""},
+		{"\nputt /a 1", "line 2: unknown word \"putt\"; did you mean put?"},
 		{"put /a two words", "line 1: too many arguments"},
 		{"else /a", "line 1: too many arguments"},
 		{"get /a\nelse\nelse", "line 3: a second else"},
 		{"else\nif-absent /a", "line 2: a guard after else"},
-		{"put /a \"open", "line 1: text that begins with \" must be a JSON string"},
+		{"put /a \"open", "line 1: the closing \" is missing"},
 		{"put /a \"\\q\"", "line 1: text that begins with \" must be a JSON string"},
 		{"put /a \"x\"y", "line 1: a space is missing"},
 		{"get \"/a\\u0000\"", "line 1: write a NUL in a path"},
@@ -149,4 +149,23 @@ Test(txn_file, a_text_cut_at_any_byte_is_read_or_refused)
 		}
 		free(copy);
 	}
+}
+
+Test(txn_file, quotes_and_comments_go_and_other_bytes_stay)
+{
+	static const char *const values[] = {"one", "two # words", "#fff", "'tis", "a#b", "a\\b"};
+	char fault[TXN_FAULT_SIZE];
+	struct txn_file file;
+
+	cr_assert_eq(parse("\xef\xbb\xbfput /a 'one'\rPUT /a 'two # words' # c\rput /a #fff\r"
+			   "put /a 'tis\rput /a a#b\rput /a a\\b # c\rdel /a",
+			     &file, fault),
+		0, "%s", fault);
+
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+		cr_assert_str_eq(file.lines[i].value, values[i]);
+	}
+	cr_assert_eq(file.lines[6].kind, TXN_RM);
+	cr_assert_eq(file.lines[6].number, 7);
+	blx__txn_file_finish(&file);
 }

@@ -25,13 +25,18 @@ Test(invite, the_text_has_everything)
 	struct blx__invite invite = sample();
 	struct blx__invite got;
 	char text[BLX__INVITE_TEXT_SIZE];
-	char spaced[BLX__INVITE_TEXT_SIZE + 8];
+	char spaced[BLX__INVITE_TEXT_SIZE + 32];
 
 	cr_assert_eq(blx__invite_text(&invite, text), 0);
 	cr_assert_eq(
 		strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"),
 		strlen(text), "it needs no quotes in a shell");
 	(void)snprintf(spaced, sizeof spaced, " %s\r\n", text);
+	cr_assert_eq(blx__invite_parse(spaced, &got), 0);
+	(void)snprintf(spaced, sizeof spaced, "\xef\xbb\xbf# for n4\r'%s' # c", text);
+	cr_assert_eq(blx__invite_parse(spaced, &got), 0);
+	(void)snprintf(spaced, sizeof spaced, "%.60s\r\n  %s\xc2\xa0", text, text + 60);
+	cr_assert(blx__invite_is_meant(spaced));
 	cr_assert_eq(blx__invite_parse(spaced, &got), 0);
 	cr_assert_arr_eq(got.cluster_id, invite.cluster_id, sizeof got.cluster_id);
 	cr_assert_arr_eq(got.seed, invite.seed, sizeof got.seed);
