@@ -236,6 +236,18 @@ static bool is_sharded(const struct ctx *ctx, const char *path)
 	return is;
 }
 
+static bool has_only_children(const struct ctx *ctx, const char *path)
+{
+	blx_read_opts opts = {.size = sizeof opts,
+		.timeout_ms = ctx_left_ms(ctx),
+		.consistency = BLX_READ_LINEARIZABLE};
+	blx_value *value = NULL;
+	int rv = blx_get(ctx->client, path, &opts, &value, NULL, NULL);
+
+	blx_value_free(value);
+	return rv == BLX_ENOVALUE;
+}
+
 int kv_rm(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
@@ -256,6 +268,11 @@ int kv_rm(struct ctx *ctx)
 			rv == BLX_ETOOBIG ? "has more keys than one transaction may remove"
 					  : "is in several groups");
 		rv = rm_in_parts(ctx, ctx->args.words[0], &revision, &error);
+	}
+	if (!tree && rv == BLX_ENOENT && has_only_children(ctx, ctx->args.words[0])) {
+		(void)snprintf(error.message, sizeof error.message,
+			"delete %.160s: no value there, only children; -r removes them",
+			ctx->args.words[0]);
 	}
 	return rv == 0 ? out_revision(ctx, ctx->args.words[0], revision) : fail(ctx, &error);
 }

@@ -37,14 +37,16 @@ static int view_declare(struct ctx *ctx)
 
 static const struct opt opts_declare[] = {
 	{"by", 0, "FIELD", "group by this field; a.b: the field b of the object a"},
-	{"sum", 0, "FIELD", "sum this field in each group; may be repeated"},
+	{"sum", 0, "FIELD", "sum the integers of this field in each group; may be repeated"},
 	{0},
 };
 
 const struct verb verb_view_declare = {"view", "declare", "NAME PATTERN", 2, 2, VERB_MEMBER,
 	.summary = "create an index of the values that match",
 	.notes = "Groups the values by a field, with counts and sums. Every member updates the\n"
-		 "index as it applies writes.\n",
+		 "index as it applies writes. Only integers are summed: 1.5, 2.0 and \"3\" count "
+		 "as\n"
+		 "0. Store cents instead of fractions, or use total() in \"blixard sql\".\n",
 	.opts = opts_declare, .run = view_declare};
 
 static int view_ls(struct ctx *ctx)
@@ -122,7 +124,7 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 	out_table_add(&table, group ? "PATH" : "GROUP");
 	out_table_add(&table, group ? "REVISION" : "COUNT");
 	for (i = 0; i < sums; i++) {
-		out_table_add(&table, "SUM");
+		out_table_add(&table, "SUM(INTEGERS)");
 	}
 	if (group) {
 		out_table_add(&table, "VALUE");
