@@ -11,29 +11,35 @@
 
 #define INPUT_MAX (1u << 30)
 
-static int print_result(const struct ctx *ctx, const blx_import_status *status)
+static int print_result(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
 {
 	if (ctx->json) {
 		return out_json(ctx,
-			json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I}", "entries",
+			json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:O}", "entries",
 				(json_int_t)status->entries, "written", (json_int_t)status->written,
 				"unknown", (json_int_t)status->unknown, "next",
 				status->next_path != NULL ? out_json_text(status->next_path)
 							  : json_null(),
 				"folders", (json_int_t)status->folders, "leased",
-				(json_int_t)status->leased, "flagged",
-				(json_int_t)status->flagged));
+				(json_int_t)status->leased, "flagged", (json_int_t)status->flagged,
+				"kept", (json_int_t)status->kept, "escaped",
+				(json_int_t)status->escaped, "skipped", skipped));
 	}
 	if (opt_flag(&ctx->args, "dry-run")) {
 		printf("would write %zu value%s\n", status->entries,
 			status->entries == 1 ? "" : "s");
 	} else if (status->next_path == NULL) {
-		printf("wrote %zu value%s\n", status->written, status->written == 1 ? "" : "s");
+		size_t count = status->written - status->kept;
+
+		printf("wrote %zu value%s\n", count, count == 1 ? "" : "s");
 	} else {
 		printf("wrote the first %zu of %zu values, all before ", status->written,
 			status->entries);
 		out_text(stdout, status->next_path);
 		printf(" in line %zu\n", status->next_line);
+	}
+	if (status->kept > 0) {
+		printf("kept %zu existing value%s\n", status->kept, status->kept == 1 ? "" : "s");
 	}
 	if (status->unknown > 0) {
 		printf("the next %zu may have been written, all or none\n", status->unknown);
@@ -43,12 +49,16 @@ static int print_result(const struct ctx *ctx, const blx_import_status *status)
 
 static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
 {
-	if (status->entries == 0) {
+	if (status->entries == 0 && status->invalid == 0) {
 		hint(ctx, "blixard: the input has no values; did its export fail?");
 	}
-	/* Such an export looks like one of empty values, so it cannot be refused. */
 	if (status->is_keys_only) {
-		hint(ctx, "blixard: all values are empty; was the export made with --keys-only?");
+		hint(ctx, "blixard: all values are empty, so existing values stay; was the export "
+			  "made with --keys-only?");
+	}
+	if (status->escaped > 0) {
+		hint(ctx, "blixard: keys with a / that becomes %%2F, as in a//b: %zu",
+			status->escaped);
 	}
 	if (status->folders > 0) {
 		hint(ctx, "blixard: empty folders are skipped: %zu", status->folders);
@@ -61,7 +71,30 @@ static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
 	}
 }
 
-static int write_all(struct ctx *ctx, blx_import *import)
+/* Lists the keys that cannot be imported. */
+static int skip_invalid(const struct ctx *ctx, blx_import *import, json_t **skipped)
+{
+	blx_error error = {.size = sizeof error, .outcome = BLX_OUTCOME_NOT_APPLIED};
+	const char *first = NULL;
+	const char *cause;
+	size_t count = 0;
+	int code;
+
+	for (; blx_import_skip(import, &cause, &code) == 0; count++) {
+		hint(ctx, "blixard: cannot import %s", cause);
+		*skipped = out_json_append(*skipped, out_json_text(cause));
+		first = count == 0 ? cause : first;
+		error.code = count == 0 ? code : error.code;
+	}
+	if (count == 0 || opt_flag(&ctx->args, "skip-invalid")) {
+		return EXIT_OK;
+	}
+	(void)snprintf(error.message, sizeof error.message,
+		"%.160s; invalid keys: %zu; --skip-invalid imports the others", first, count);
+	return fail(ctx, &error);
+}
+
+static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 {
 	blx_import_status status = BLX_IMPORT_STATUS_INIT;
 	bool is_dry = opt_flag(&ctx->args, "dry-run");
@@ -85,36 +118,47 @@ static int write_all(struct ctx *ctx, blx_import *import)
 		(void)blx_import_status_get(import, &status, NULL);
 	}
 	progress_end();
-	printed = print_result(ctx, &status);
+	printed = print_result(ctx, &status, skipped);
 	return rv != EXIT_OK ? rv : printed;
 }
 
 static int kv_import(struct ctx *ctx)
 {
+	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : "-";
 	const char *prefix = opt_text(&ctx->args, "prefix");
 	blx_error error = BLX_ERROR_INIT;
 	blx_import *import = NULL;
 	struct input input;
+	json_t *skipped;
 	int rv;
 
 	if (prefix != NULL && (prefix[0] != '/' || strlen(prefix) >= BLX_PATH_LEN_MAX)) {
 		return fail_usage(ctx, "--prefix \"%.80s\": must be a path, such as /old", prefix);
 	}
-	rv = input_read(
-		ctx, ctx->args.words_count > 0 ? ctx->args.words[0] : "-", INPUT_MAX, &input);
+	rv = input_text(ctx, name, INPUT_MAX, &input);
 	if (rv != EXIT_OK) {
 		return rv;
 	}
 	progress_begin(ctx);
 	rv = blx_import_create(input.bytes, input.len, prefix, &import, &error);
 	input_finish(&input);
-	rv = rv == 0 ? write_all(ctx, import) : fail(ctx, &error);
+	if (rv != 0 && strcmp(name, "-") != 0) {
+		blx_error why = error;
+
+		(void)snprintf(
+			error.message, sizeof error.message, "%.60s: %.190s", name, why.message);
+	}
+	skipped = json_array();
+	rv = rv == 0 ? skip_invalid(ctx, import, &skipped) : fail(ctx, &error);
+	rv = rv == EXIT_OK ? write_all(ctx, import, skipped) : rv;
+	json_decref(skipped);
 	blx_import_free(import);
 	return rv;
 }
 
 static const struct opt opts_import[] = {
 	{"prefix", 0, "PREFIX", "put the values below this path"},
+	{"skip-invalid", 0, NULL, "list the keys that cannot be imported, and import the others"},
 	{"dry-run", 0, NULL, "only check the input"},
 	{0},
 };

@@ -115,8 +115,13 @@ int import_values(blx_client *client, const char *text, blx_error *error)
 {
 	blx_import_status status = BLX_IMPORT_STATUS_INIT;
 	blx_import *values = NULL;
+	const char *cause;
+	int code;
 	int rv = blx_import_create(text, strlen(text), "/copy", &values, error);
 
+	while (rv == 0 && blx_import_skip(values, &cause, &code) == 0) {
+		printf("skipped %s\n", cause);
+	}
 	while (rv == 0 && blx_import_status_get(values, &status, error) == 0 &&
 		status.written < status.entries) {
 		rv = blx_import_write(client, values, 0, error);

@@ -38,15 +38,22 @@ BLX_API size_t blx_export_total(const blx_export *values);
 
 typedef struct blx_import blx_import;
 
-/* Parses and checks len bytes: the lines of an export, or the output of "etcdctl get -w json" or
- * "consul kv export". prefix, such as "/old", goes before each path, and may be NULL. Free
- * *ret_import with blx_import_free(). BLX_EINVAL, BLX_ETOOBIG: the message names the line. */
+/* Parses and checks len bytes of text (text.h): the lines of an export, or the output of "etcdctl
+ * get -w json" or "consul kv export". prefix, such as "/old", goes before each path, and may be
+ * NULL. Free *ret_import with blx_import_free(). BLX_EINVAL, BLX_ETOOBIG: the message names the
+ * line. */
 BLX_API int blx_import_create(const void *text, size_t len, const char *prefix,
 	blx_import **ret_import, blx_error *error);
 BLX_API void blx_import_free(blx_import *values); /* Frees the import. NULL is allowed. */
 
-/* Writes the next batch, of about 1 MiB, over any existing values. Call it until all entries are
- * written. After a failure, the next call repeats the batch. */
+/* Leaves out the next key of etcd or Consul that cannot be imported, such as one that is too long.
+ * *ret_cause names its line and the cause, and is borrowed from values. *ret_code is the code of
+ * that cause. BLX_ENOENT: no such key is left. */
+BLX_API int blx_import_skip(blx_import *values, const char **ret_cause, int *ret_code);
+
+/* Writes the next batch, of about 1 MiB, over any existing values; an export of etcd or Consul
+ * without any value only creates paths. Call it until all entries are written. After a failure, the
+ * next call repeats the batch. BLX_EINVAL, BLX_ETOOBIG: a key needs blx_import_skip() first. */
 BLX_API int blx_import_write(
 	blx_client *client, blx_import *values, uint32_t timeout_ms, blx_error *error);
 
@@ -60,12 +67,15 @@ typedef struct blx_import_status {
 	size_t folders;        /* empty keys that end with "/"; they are no entries */
 	size_t leased;         /* entries that lose their lease or session */
 	size_t flagged;        /* entries that lose their flags of Consul */
-	int is_keys_only;      /* 1: an export of etcd whose values are all empty */
+	int is_keys_only;      /* 1: it has an export of etcd or Consul without any value */
+	size_t kept;           /* written entries of such an export that left a value unchanged */
+	size_t escaped;        /* entries whose path has a "/" of their key as %2F */
+	size_t invalid;        /* keys for blx_import_skip(); they are no entries */
 } blx_import_status;
 
 #define BLX_IMPORT_STATUS_INIT                                                                     \
 	{                                                                                          \
-		sizeof(blx_import_status), 0, 0, 0, NULL, 0, 0, 0, 0, 0                            \
+		sizeof(blx_import_status), 0, 0, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0                   \
 	}
 BLX_API void blx_import_status_init(blx_import_status *status);
 

@@ -13,11 +13,17 @@
 
 /* A batch of this size keeps other writers waiting only briefly. */
 #define BATCH_BYTES ((size_t)1 << 20)
+/* Each of these entries takes a guard and a put. */
+#define BARE_BATCH 256
+/* How often a batch of them is tried while other writers create its paths. */
+#define BARE_TRIES 5
 
 struct blx_import {
 	struct import_file file;
 	size_t written;
 	size_t unknown;
+	size_t kept;
+	size_t skipped; /* the first misfits */
 };
 
 int blx_import_create(
@@ -72,11 +78,103 @@ static size_t batch_end(const struct import_file *file, size_t first)
 
 		bytes += strlen(entry->path) + entry->len;
 		records += entry->path[1] == ':' ? entry->len : 0;
+		if (entry->is_bare != file->entries[first].is_bare ||
+			(entry->is_bare && i - first == BARE_BATCH)) {
+			break;
+		}
 		if (i > first && (bytes > BATCH_BYTES || records > (size_t)BLX_TXN_RECORDS_MAX)) {
 			break;
 		}
 	}
 	return i;
+}
+
+static int put_all(blx_client *client, const struct import_entry *entries, size_t count,
+	const blx_write_opts *opts, blx_error *error)
+{
+	blx_batch *batch = NULL;
+	int rv;
+
+	if (blx_batch_create(&batch) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "import: out of memory");
+	}
+	for (size_t i = 0; i < count; i++) { /* the commit reports errors */
+		(void)blx_batch_put(batch, entries[i].path, entries[i].value, entries[i].len);
+	}
+	rv = blx_batch_commit(client, batch, opts, NULL, error);
+	blx_batch_free(batch);
+	return rv;
+}
+
+/* Creates the paths that have no value. BLX_ECONFLICT: one has got a value in the meantime. */
+static int put_absent(blx_client *client, const struct import_entry *entries, size_t count,
+	const blx_write_opts *opts, size_t *ret_kept, blx_error *error)
+{
+	blx_read_opts how = {.size = sizeof how,
+		.timeout_ms = opts->timeout_ms,
+		.consistency = BLX_READ_LINEARIZABLE};
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	const char *paths[BARE_BATCH];
+	blx_list *list = NULL;
+	blx_txn *txn = NULL;
+	size_t kept = 0;
+	int rv;
+
+	for (size_t i = 0; i < count; i++) {
+		paths[i] = entries[i].path;
+	}
+	rv = blx_get_many(client, paths, count, &how, &list, error);
+	if (rv == 0 && blx_txn_create(&txn) != 0) {
+		rv = blx__error_set(error, BLX_ENOMEM, "import: out of memory");
+	}
+	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
+		if (entry.has_value) {
+			kept++;
+		} else { /* the commit reports errors */
+			(void)blx_txn_if_absent(txn, paths[i]);
+			(void)blx_txn_put(txn, paths[i], "", 0);
+		}
+	}
+	if (rv == 0 && kept < count) {
+		rv = blx_txn_commit(client, txn, opts, NULL, error);
+	}
+	blx_txn_free(txn);
+	blx_list_free(list);
+	*ret_kept = kept;
+	return rv;
+}
+
+/* Reduces *count if the existing values are too large for one read. */
+static int put_bare(blx_client *client, blx_import *values, size_t *count,
+	const blx_write_opts *opts, blx_error *error)
+{
+	const struct import_entry *entries = values->file.entries + values->written;
+	size_t kept = 0;
+	int tries = 0;
+	int rv;
+
+	while ((rv = put_absent(client, entries, *count, opts, &kept, error)) != 0) {
+		if (rv == BLX_ETOOBIG && *count > 1) {
+			*count /= 2;
+		} else if (rv != BLX_ECONFLICT || ++tries == BARE_TRIES) {
+			return rv;
+		}
+	}
+	values->kept += kept;
+	return 0;
+}
+
+int blx_import_skip(blx_import *values, const char **ret_cause, int *ret_code)
+{
+	if (values == NULL || ret_cause == NULL || ret_code == NULL) {
+		return BLX_EINVAL;
+	}
+	if (values->skipped == values->file.misfits_count) {
+		return BLX_ENOENT;
+	}
+	*ret_cause = values->file.misfits[values->skipped].cause;
+	*ret_code = values->file.misfits[values->skipped++].code;
+	return 0;
 }
 
 int blx_import_write(blx_client *client, blx_import *values, uint32_t timeout_ms, blx_error *error)
@@ -85,36 +183,33 @@ int blx_import_write(blx_client *client, blx_import *values, uint32_t timeout_ms
 
 	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = timeout_ms};
 	blx_error why = BLX_ERROR_INIT;
-	blx_batch *batch = NULL;
-	size_t end;
+	const struct import_entry *first;
+	size_t count;
 	int rv;
 
 	if (client == NULL || values == NULL) {
 		return blx__error_set(
 			error, BLX_EINVAL, "import: client and values must not be NULL");
 	}
-	end = batch_end(&values->file, values->written);
-	if (end == values->written) {
+	if (values->skipped < values->file.misfits_count) {
+		const struct import_misfit *misfit = &values->file.misfits[values->skipped];
+
+		return blx__error_set(error, misfit->code, "%s", misfit->cause);
+	}
+	count = batch_end(&values->file, values->written) - values->written;
+	if (count == 0) {
 		return 0;
 	}
-	if (blx_batch_create(&batch) != 0) {
-		return blx__error_set(error, BLX_ENOMEM, "import: out of memory");
-	}
-	for (size_t i = values->written; i < end; i++) {
-		const struct import_entry *entry = &values->file.entries[i];
-
-		(void)blx_batch_put(batch, entry->path, entry->value,
-			entry->len); /* the commit reports errors */
-	}
-	rv = blx_batch_commit(client, batch, &opts, NULL, &why);
-	blx_batch_free(batch);
+	first = &values->file.entries[values->written];
+	rv = first->is_bare ? put_bare(client, values, &count, &opts, &why)
+			    : put_all(client, first, count, &opts, &why);
 	if (rv == 0) {
-		values->written = end;
+		values->written += count;
 		values->unknown = 0;
 		return 0;
 	}
 	if (why.outcome == BLX_OUTCOME_UNKNOWN) {
-		values->unknown = end - values->written;
+		values->unknown = count;
 	}
 	blx__error_copy(error, &why);
 	return rv;
@@ -148,7 +243,10 @@ int blx_import_status_get(const blx_import *values, blx_import_status *ret_statu
 		.folders = file->folders,
 		.leased = file->leased,
 		.flagged = file->flagged,
-		.is_keys_only = file->has_etcd && file->count > 0 && file->filled == 0};
+		.is_keys_only = file->bare > 0,
+		.kept = values->kept,
+		.escaped = file->escaped,
+		.invalid = file->misfits_count};
 	if (values->written < file->count) {
 		status.next_path = file->entries[values->written].path;
 		status.next_line = file->entries[values->written].line;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/transfer/import_file.h"
 
-#include "ops/base/json_text.h"
-
+#include <blixard/text.h>
 #include <blixard/txn.h>
 #include <ctype.h>
 #include <jansson.h>
@@ -24,7 +23,8 @@ struct reader {
 	const char *at;
 	const char *end;
 	size_t line;
-	size_t item; /* the number of the entry in a document of etcd; 0: none */
+	size_t item;     /* the number of the entry in a document of etcd; 0: none */
+	bool is_foreign; /* the current document is of etcd or Consul */
 	const char *prefix;
 	json_t *seen; /* owned: the line of each path */
 	struct import_file file;
@@ -43,11 +43,14 @@ __attribute__((format(printf, 3, 4))) static int refuse(
 			  ? snprintf(reader->fault, IMPORT_FAULT_SIZE,
 				    "line %zu, key %zu: ", reader->line, reader->item)
 			  : snprintf(reader->fault, IMPORT_FAULT_SIZE, "line %zu: ", reader->line);
+	char cause[IMPORT_FAULT_SIZE];
 	va_list args;
 
 	va_start(args, format);
-	(void)vsnprintf(reader->fault + len, IMPORT_FAULT_SIZE - (size_t)len, format, args);
+	(void)vsnprintf(cause, sizeof cause, format, args);
 	va_end(args);
+	(void)blx_text_escape(
+		cause, strlen(cause), reader->fault + len, IMPORT_FAULT_SIZE - (size_t)len);
 	return code;
 }
 
@@ -140,8 +143,8 @@ static int check_entry(struct reader *reader, const char *path, size_t len)
 			path, len, BLX_VALUE_LEN_MAX);
 	}
 	if (earlier != NULL) {
-		return refuse(reader, BLX_EINVAL, "%.80s: line %lld has the same path; remove one",
-			path, (long long)json_integer_value(earlier));
+		return refuse(reader, BLX_EINVAL, "%.80s: line %lld has the same path", path,
+			(long long)json_integer_value(earlier));
 	}
 	rv = json_object_set_new_nocheck(
 		reader->seen, path, json_integer((json_int_t)reader->line));
@@ -173,7 +176,7 @@ static int add(struct reader *reader, const char *path, struct bytes *value)
 		return no_memory(reader);
 	}
 	file->entries[file->count++] =
-		(struct import_entry){copy, value->data, value->len, reader->line};
+		(struct import_entry){copy, value->data, value->len, reader->line, false};
 	file->filled += value->len > 0;
 	value->data = NULL;
 	return 0;
@@ -195,7 +198,10 @@ static int check_fields(const struct reader *reader, json_t *object)
 			i++;
 		}
 		if (known[i] == NULL) {
-			return refuse(reader, BLX_EINVAL, "unknown field \"%.40s\"", name);
+			blx_error error = BLX_ERROR_INIT;
+
+			(void)blx_reader_fail(NULL, 0, "unknown field", name, known, &error);
+			return refuse(reader, BLX_EINVAL, "%s", error.message);
 		}
 	}
 	return 0;
@@ -246,56 +252,138 @@ static int take_own(struct reader *reader, json_t *object)
 
 /* ---- keys of other stores ------------------------------------------------------- */
 
-/* A key is any bytes. Its "/" separate the components; one at either end is dropped. */
-static void path_of(const char *prefix, const struct bytes *key, char path[PATH_SIZE])
+static size_t slashes_in(const char *text)
 {
-	size_t end = key->len - (key->len > 1 && key->data[key->len - 1] == '/');
-	size_t i = key->data[0] == '/';
+	size_t count = 0;
+
+	for (; *text != '\0'; text++) {
+		count += *text == '/';
+	}
+	return count;
+}
+
+/*
+ * A key is any bytes. Its "/" separate the components, and a single one at either end is dropped,
+ * unless keeps_end. A "/" that would make an empty component, or one too many, is escaped. So
+ * decoding the %XX of the path returns the key. Returns whether a "/" was escaped.
+ */
+static bool path_of(
+	const char *prefix, const struct bytes *key, bool keeps_end, char path[PATH_SIZE])
+{
+	const char *data = key->data;
+	size_t len = key->len;
+	size_t end = len - (!keeps_end && len > 1 && data[len - 1] == '/' && data[len - 2] != '/');
+	size_t i = len > 1 && data[0] == '/' && data[1] != '/';
 	size_t used = (size_t)snprintf(path, PATH_SIZE, "%s/", prefix);
+	size_t depth = slashes_in(path);
+	bool has_escaped = false;
 
 	for (; i < end && used <= BLX_PATH_LEN_MAX; i++) {
-		unsigned char byte = (unsigned char)key->data[i];
+		unsigned char byte = (unsigned char)data[i];
+		bool is_first = path[used - 1] == '/';
 		bool is_plain = byte >= 0x20 && byte != 0x7f && byte != '%' && byte != '*' &&
-				(byte != '.' || path[used - 1] != '/');
+				(byte != '.' || !is_first);
 
+		if (byte == '/') {
+			is_plain = !is_first && i + 1 < end && depth < BLX_PATH_DEPTH_MAX;
+			depth += is_plain;
+			has_escaped = has_escaped || !is_plain;
+		}
 		used += (size_t)snprintf(path + used, 4, is_plain ? "%c" : "%%%02X", byte);
 	}
+	return has_escaped;
+}
+
+/* Lists the fault of the current key, so that the other keys can be imported. */
+static int add_misfit(struct reader *reader, int code)
+{
+	struct import_file *file = &reader->file;
+	size_t count = file->misfits_count;
+	char *cause;
+
+	if ((count & (count - 1)) == 0) { /* the capacity is a power of two */
+		struct import_misfit *grown =
+			reallocarray(file->misfits, count > 0 ? 2 * count : 1, sizeof *grown);
+
+		if (grown == NULL) {
+			return no_memory(reader);
+		}
+		file->misfits = grown;
+	}
+	cause = strdup(reader->fault);
+	if (cause == NULL) {
+		return no_memory(reader);
+	}
+	file->misfits[file->misfits_count++] = (struct import_misfit){cause, code};
+	return 0;
 }
 
 static int add_key(struct reader *reader, const struct bytes *key, struct bytes *value)
 {
 	char path[PATH_SIZE];
+	bool has_escaped;
+	int rv;
 
 	if (key->len > 0 && key->data[key->len - 1] == '/' && value->len == 0) {
 		reader->file.folders++;
 		return 0;
 	}
-	path_of(reader->prefix, key, path);
-	if (reader->prefix[0] == '\0' && path[1] == ':') {
-		return refuse(reader, BLX_EINVAL,
-			"%.80s would be a path of the system; import it below a --prefix", path);
+	has_escaped = path_of(reader->prefix, key, false, path);
+	if (json_object_get(reader->seen, path) != NULL) { /* "a/" follows "a" in an export */
+		has_escaped = path_of(reader->prefix, key, true, path);
 	}
-	return add(reader, path, value);
+	rv = reader->prefix[0] == '\0' && path[1] == ':'
+		     ? refuse(reader, BLX_EINVAL,
+			       "%.80s would be a path of the system; import it below a --prefix",
+			       path)
+		     : add(reader, path, value);
+	reader->file.escaped += rv == 0 && has_escaped;
+	return rv == 0 || rv == BLX_ENOMEM ? rv : add_misfit(reader, rv);
 }
 
-/* etcd has its keys in base64, and omits an empty value. Consul has them as text. */
-static int take_foreign(struct reader *reader, const json_t *object, bool is_etcd)
+/* The names of the fields in an entry of another store. */
+struct dialect {
+	const char *key;
+	const char *value;
+	const char *lease;
+	const char *flags;
+};
+
+/* etcd has its keys in base64, and omits an empty value. Consul has them as text. Its HTTP API has
+ * other names than its export, and null for an empty value. */
+static const struct dialect etcd = {"key", "value", "lease", "flags"};
+static const struct dialect consul = {"key", "value", "lease", "flags"};
+static const struct dialect consul_api = {"Key", "Value", "Session", "Flags"};
+
+static int take_foreign(struct reader *reader, const json_t *object, const struct dialect *dialect)
 {
+	const json_t *lease = json_object_get(object, dialect->lease);
+	const json_t *text = json_object_get(object, dialect->value);
+	size_t count = reader->file.count;
 	struct bytes key = {0};
 	struct bytes value = {0};
 	int rv;
 
-	if (json_object_get(object, "key") == NULL) {
-		return refuse(reader, BLX_EINVAL, "needs \"key\"");
+	if (json_object_get(object, dialect->key) == NULL) {
+		return refuse(reader, BLX_EINVAL, "needs \"%s\"", dialect->key);
 	}
-	if (!is_etcd && json_object_get(object, "value") == NULL) {
-		return refuse(reader, BLX_EINVAL, "needs \"value\"");
+	if (dialect != &etcd && text == NULL) {
+		return refuse(reader, BLX_EINVAL, "needs \"%s\"", dialect->value);
 	}
-	rv = take_bytes(reader, object, "key", is_etcd, &key);
-	rv = rv != 0 ? rv : take_bytes(reader, object, "value", true, &value);
+	reader->is_foreign = true;
+	rv = take_bytes(reader, object, dialect->key, dialect == &etcd, &key);
+	if (rv == 0) {
+		rv = take_bytes(reader,
+			dialect == &consul_api && json_is_null(text) ? NULL : object,
+			dialect->value, true, &value);
+	}
 	rv = rv != 0 ? rv : add_key(reader, &key, &value);
-	reader->file.leased += json_number_value(json_object_get(object, "lease")) != 0;
-	reader->file.flagged += json_number_value(json_object_get(object, "flags")) != 0;
+	if (reader->file.count > count) {
+		reader->file.leased +=
+			json_number_value(lease) != 0 || json_string_length(lease) > 1;
+		reader->file.flagged +=
+			json_number_value(json_object_get(object, dialect->flags)) != 0;
+	}
 	free(key.data);
 	free(value.data);
 	return rv;
@@ -316,9 +404,8 @@ static int take_etcd(struct reader *reader, const json_t *document)
 			"this export of etcd lacks keys; repeat it without --limit and "
 			"--count-only");
 	}
-	reader->file.has_etcd = true;
 	for (reader->item = 1; rv == 0 && reader->item <= json_array_size(keys); reader->item++) {
-		rv = take_foreign(reader, json_array_get(keys, reader->item - 1), true);
+		rv = take_foreign(reader, json_array_get(keys, reader->item - 1), &etcd);
 	}
 	reader->item = 0;
 	return rv;
@@ -352,7 +439,10 @@ static int take_object(struct reader *reader, json_t *object, bool is_in_list)
 		return take_etcd(reader, object);
 	}
 	if (is_in_list && json_object_get(object, "flags") != NULL) {
-		return take_foreign(reader, object, false);
+		return take_foreign(reader, object, &consul);
+	}
+	if (is_in_list && json_object_get(object, "Flags") != NULL) {
+		return take_foreign(reader, object, &consul_api);
 	}
 	return refuse(reader, BLX_EINVAL,
 		"needs \"path\" and \"value\", or the output of \"etcdctl get -w json\" or "
@@ -405,21 +495,41 @@ static int read_list(struct reader *reader)
 	return rv;
 }
 
+/* "etcdctl get --keys-only" prints the same as for empty values, so it cannot be refused. */
+static int read_document(struct reader *reader)
+{
+	struct import_file *file = &reader->file;
+	size_t filled = file->filled;
+	size_t first = file->count;
+	int rv;
+
+	reader->is_foreign = false;
+	rv = peek(reader) == '[' ? read_list(reader) : read_object(reader, false);
+	for (size_t i = first; reader->is_foreign && file->filled == filled && i < file->count;
+		i++) {
+		file->entries[i].is_bare = true;
+		file->bare++;
+	}
+	return rv;
+}
+
 int blx__import_file_parse(const char *text, size_t len, const char *prefix,
 	struct import_file *ret_file, char fault[IMPORT_FAULT_SIZE])
 {
-	const char *why = blx__json_text_begin(&text, &len);
-	struct reader reader = {.at = text,
-		.end = text + len,
-		.line = 1,
-		.prefix = prefix,
-		.seen = json_object(),
-		.fault = fault};
-	int rv = why != NULL ? refuse(&reader, BLX_EINVAL, "%s", why) : 0;
+	struct reader reader = {.line = 1, .prefix = prefix, .seen = json_object(), .fault = fault};
+	blx_error error = BLX_ERROR_INIT;
+	blx_reader *decoded = NULL;
+	int rv = blx_reader_create(text, len, NULL, &decoded, &error);
 
-	while (rv == 0 && peek(&reader) >= 0) {
-		rv = peek(&reader) == '[' ? read_list(&reader) : read_object(&reader, false);
+	if (rv == 0 && (rv = blx_reader_all(decoded, &reader.at, &len, &error)) == 0) {
+		reader.end = reader.at + len;
+	} else {
+		(void)snprintf(fault, IMPORT_FAULT_SIZE, "%s", error.message);
 	}
+	while (rv == 0 && peek(&reader) >= 0) {
+		rv = read_document(&reader);
+	}
+	blx_reader_free(decoded);
 	json_decref(reader.seen);
 	if (rv != 0) {
 		blx__import_file_finish(&reader.file);
@@ -436,6 +546,10 @@ void blx__import_file_finish(struct import_file *file)
 		free(file->entries[i].path);
 		free(file->entries[i].value);
 	}
+	for (i = 0; i < file->misfits_count; i++) {
+		free(file->misfits[i].cause);
+	}
+	free(file->misfits);
 	free(file->entries);
 	*file = (struct import_file){0};
 }

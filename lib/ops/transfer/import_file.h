@@ -13,7 +13,14 @@ struct import_entry {
 	char *path;  /* owned */
 	char *value; /* owned */
 	size_t len;
-	size_t line; /* where its JSON document or list item begins */
+	size_t line;  /* where its JSON document or list item begins */
+	bool is_bare; /* of an export without any value, so it must not overwrite one */
+};
+
+/* A key of another store that cannot be imported. */
+struct import_misfit {
+	char *cause; /* owned */
+	int code;
 };
 
 struct import_file {
@@ -24,7 +31,10 @@ struct import_file {
 	size_t leased;  /* entries that had a lease or a session */
 	size_t flagged; /* entries that had flags of Consul */
 	size_t filled;  /* entries whose value is not empty */
-	bool has_etcd;
+	size_t escaped; /* entries with a "/" of their key as %2F */
+	size_t bare;    /* entries with is_bare */
+	struct import_misfit *misfits; /* owned */
+	size_t misfits_count;
 };
 
 /* prefix, such as "/a" or "", goes before each path. Returns 0, or BLX_EINVAL, BLX_ETOOBIG or

@@ -41,6 +41,10 @@ static const char *read_as_text(const char *text, const char *prefix)
 		(void)snprintf(got + strlen(got), sizeof got - strlen(got), " %zu:%s=%s",
 			file.entries[i].line, file.entries[i].path, file.entries[i].value);
 	}
+	for (i = 0; i < file.misfits_count; i++) {
+		(void)snprintf(
+			got + strlen(got), sizeof got - strlen(got), " !%s", file.misfits[i].cause);
+	}
 	blx__import_file_finish(&file);
 	return got;
 }
@@ -83,16 +87,18 @@ Test(import_file, a_fault_has_its_line)
 		{"{\"path\":\"/a\",\"value\":1}", "line 1: \"value\" must be a string"},
 		{"{\"path\":\"/a\",\"value_base64\":\"eXo\"}", "line 1: \"value_base64\" is not"},
 		{"{\"path\":\"/a\",\"value\":\"\",\"ttl\":1}", "line 1: unknown field \"ttl\""},
+		{"{\"path\":\"/a\",\"vlaue\":\"\"}",
+			"line 1: unknown field \"vlaue\"; did you mean value?"},
 		{"{\"path\":\"/a\\u0000b\",\"value\":\"\"}", "line 1: \"path\" must"},
 		{"{\"path\":\"/a//b\",\"value\":\"\"}", "line 1: \"/a//b\" is not"},
 		{"{\"path\":\"/\",\"value\":\"\"}", "line 1: \"/\" is not"},
 		{"{\"key\":\"a\",\"value\":\"text\"}", "line 1: needs \"path\""},
 		{"{\"kvs\":[{\"key\":\"YQ==\"},{\"key\":\"L2E=\"}]}",
-			"line 1, key 2: /a: line 1 has"},
-		{"{\"kvs\":[{\"key\":\"OmE=\"}]}", "line 1, key 1: /:a would be"},
+			"0 0 0 1:/a= !line 1, key 2: /a: line 1 has"},
+		{"{\"kvs\":[{\"key\":\"OmE=\"}]}", "0 0 0 !line 1, key 1: /:a would be"},
 		{"{\"kvs\":[],\"more\":true}", "line 1: this export of etcd lacks keys"},
 		{"[{\"key\":\"a\",\"flags\":0,\"value\":\"\"}\n", "line 2: expected \",\""},
-		{"\xff\xfe{", "line 1: the text is UTF-16"},
+		{"\xff\xfe{", "line 1: a NUL byte, or invalid UTF-16"},
 	};
 	size_t i;
 
@@ -120,5 +126,48 @@ Test(import_file, a_document_that_was_cut_anywhere_is_refused)
 				blx__import_file_parse(cut, len, "", &file, fault), BLX_EINVAL);
 			free(cut);
 		}
+	}
+}
+
+Test(import_file, the_api_of_consul_is_read_like_its_export)
+{
+	cr_assert_str_eq(
+		read_as_text("[{\"Key\":\"a/\",\"Flags\":0,\"Value\":null},{\"Key\":\"a/b\","
+			     "\"Flags\":1,\"Value\":\"dg==\",\"Session\":\"adf4\"}]",
+			""),
+		"1 1 1 1:/a/b=v");
+}
+
+/* All keys of up to six of these bytes. */
+Test(import_file, decoding_a_path_returns_its_key)
+{
+	for (unsigned number = 4; number < 1U << 14; number++) {
+		char fault[IMPORT_FAULT_SIZE];
+		struct import_file file;
+		char decoded[16] = "";
+		char key[16] = "";
+		char text[80];
+		size_t len = 0;
+		size_t end;
+
+		for (unsigned digits = number; digits > 3; digits /= 4) {
+			key[len++] = "/a.%"[digits % 4];
+		}
+		(void)snprintf(text, sizeof text,
+			"[{\"key\":\"%s\",\"flags\":0,\"value\":\"dg==\"}]", key);
+		cr_assert_eq(blx__import_file_parse(text, strlen(text), "", &file, fault), 0);
+		cr_assert_eq(file.count, 1, "%s: %s", key, fault);
+		end = 0;
+		for (const char *at = file.entries[0].path + 1; *at != '\0';
+			at += *at == '%' ? 3 : 1) {
+			decoded[end++] =
+				*at != '%' ? *at
+					   : (char)strtol((char[]){at[1], at[2], 0}, NULL, 16);
+		}
+		if (len > 1 && key[len - 1] == '/' && key[len - 2] != '/') {
+			decoded[end] = '/';
+		}
+		cr_assert_str_eq(decoded, key + (len > 1 && key[0] == '/' && key[1] != '/'));
+		blx__import_file_finish(&file);
 	}
 }
