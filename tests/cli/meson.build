@@ -21,6 +21,8 @@ test('cli-dev', find_program('python3'), args: ['-B', files('dev.py'), blixard_e
 test('cli-exposure', find_program('exposure.sh'), suite: 'cli')
 test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixard_exe],
   suite: 'cli', timeout: 300)
+test('cli-text', find_program('python3'), args: ['-B', files('text.py'), blixard_exe],
+  suite: 'cli', timeout: 300)
 test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), blixard_exe],
   suite: 'cli', timeout: 300)
 # This measures time, which a sanitizer would stretch.

@@ -36,7 +36,7 @@ static void run_import(const char *text, size_t len, const char *prefix)
 	size_t i;
 
 	if (blx__import_file_parse(text, len, prefix, &file, fault) != 0) {
-		FUZZ_ALWAYS(strncmp(fault, "line ", 5) == 0);
+		FUZZ_HOLDS(strncmp(fault, "line ", 5) == 0);
 		FUZZ_ALWAYS(file.count == 0 && file.entries == NULL);
 		return;
 	}
@@ -44,7 +44,10 @@ static void run_import(const char *text, size_t len, const char *prefix)
 		check_entry(&file, i, prefix);
 		filled += file.entries[i].len > 0;
 	}
-	FUZZ_ALWAYS(filled == file.filled);
+	for (i = 0; i < file.misfits_count; i++) {
+		FUZZ_ALWAYS(strncmp(file.misfits[i].cause, "line ", 5) == 0);
+	}
+	FUZZ_ALWAYS(filled == file.filled && file.bare + filled <= file.count);
 	blx__import_file_finish(&file);
 }
 
@@ -150,6 +153,9 @@ static void seed(void)
 	seed_text("consul", IMPORT_BELOW,
 		"[{\"key\":\":a/*%\",\"flags\":1,\"value\":\"eHl6\"},\n"
 		"{\"key\":\"b\",\"flags\":0,\"value\":\"\"}]");
+	seed_text("slashes", IMPORT,
+		"[{\"Key\":\"a//b\",\"Flags\":0,\"Value\":null},{\"Key\":\":c\",\"Flags\":0,"
+		"\"Value\":\"\"},{\"Key\":\"/a//b\",\"Flags\":0,\"Value\":null}]");
 	seed_text("services", APPLY,
 		"{\"settings\":{\"quota.keys\":5,\"a\":null,\"b\":\"x\"},\"services\":{\"web\":{"
 		"\"wanted\":\"Running\",\"command\":[\"/bin/true\"],\"cpu\":1,\"shared\":true,"

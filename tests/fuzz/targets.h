@@ -24,6 +24,7 @@ extern const struct fuzz_target fuzz_setting;  /* settings, and the file of "nod
 extern const struct fuzz_target fuzz_shard;    /* beats, and pieces of moves and cuts */
 extern const struct fuzz_target fuzz_snapshot; /* images as SQLite files */
 extern const struct fuzz_target fuzz_sql;      /* statements */
+extern const struct fuzz_target fuzz_text;     /* the reader of text */
 extern const struct fuzz_target fuzz_token;    /* what joiners have and send */
 extern const struct fuzz_target fuzz_txnfile;  /* files of "kv txn" */
 extern const struct fuzz_target fuzz_wal;      /* recovery of the log */
