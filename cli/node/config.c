@@ -5,6 +5,7 @@
 
 #include <blixard/blixard.h>
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -332,12 +333,17 @@ static size_t mention_len(const char *cause, const char *part)
 static size_t blame_of(
 	const struct config *config, const struct setting *setting, const char *cause)
 {
-	const char *value = setting->kind <= SETTING_COMMAND
-				    ? *(char *const *)((const char *)config + setting->offset)
-				    : NULL;
-	size_t by_value = value != NULL ? mention_len(cause, value) : 0;
+	const void *at = (const char *)config + setting->offset;
+	const char *value = setting->kind <= SETTING_COMMAND ? *(char *const *)at : NULL;
 	char field[VARIABLE_SIZE];
+	size_t by_value;
 
+	if ((setting->kind == SETTING_MS || setting->kind == SETTING_BYTES) &&
+		*(const uint64_t *)at != 0) {
+		(void)snprintf(field, sizeof field, "%" PRIu64, *(const uint64_t *)at);
+		value = field;
+	}
+	by_value = value != NULL ? mention_len(cause, value) : 0;
 	(void)snprintf(field, sizeof field, "%s", setting->name);
 	for (char *dash = field; (dash = strchr(dash, '-')) != NULL;) {
 		*dash = '_';
