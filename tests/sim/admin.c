@@ -293,7 +293,7 @@ bool sim_admin_ask(
 
 	/* blx_token_create() takes the time only from a member that has caught up. */
 	if (admin->call != NULL || (op == BLX__OP_JOIN && admin->cluster->plan->has_wrong_clock &&
-					   !via->node->group->caught_up)) {
+					   !blx__group_info(via->node->group)->caught_up)) {
 		return false;
 	}
 	call = sim_alloc(sizeof *call);

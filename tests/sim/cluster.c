@@ -87,9 +87,9 @@ struct sim_member *sim_cluster_leader(struct sim_cluster *cluster)
 
 		if (sim_member_is_up(member) && !member->ghost &&
 			blx__group_is_leader(member->node->group) &&
-			blx__raft_term(member->node->group->raft) > term) {
+			blx__group_term(member->node->group) > term) {
 			leader = member;
-			term = blx__raft_term(member->node->group->raft);
+			term = blx__group_term(member->node->group);
 		}
 	}
 	return leader;
@@ -170,7 +170,7 @@ static bool member_settled(struct sim_cluster *cluster, const struct sim_member 
 	if (!sim_cluster_has(cluster, member)) {
 		return true; /* removed, or not in yet */
 	}
-	raft = member->node->group->raft;
+	raft = blx__group_raft(member->node->group);
 	if (blx__raft_applied(raft) != blx__raft_applied(lead) ||
 		blx__raft_applied(raft) != blx__raft_committed(lead)) {
 		(void)snprintf(why, size,
@@ -199,8 +199,8 @@ void sim_cluster_tell_leaderless(const struct sim_cluster *cluster, char *ret_wh
 		if (sim_member_is_up(member)) {
 			len += (size_t)snprintf(ret_why + len, size - len,
 				" %s is %d in term %llu%s", member->name,
-				(int)blx__raft_state(member->node->group->raft),
-				(unsigned long long)blx__raft_term(member->node->group->raft),
+				(int)blx__raft_state(blx__group_raft(member->node->group)),
+				(unsigned long long)blx__group_term(member->node->group),
 				member->ghost ? ", made anew" : "");
 		} else {
 			len += (size_t)snprintf(ret_why + len, size - len, " %s is not up (%d)",
@@ -214,7 +214,7 @@ void sim_cluster_tell_leaderless(const struct sim_cluster *cluster, char *ret_wh
 static bool joins_settled(const struct sim_member *leader, char *why, size_t size)
 {
 	static const char dir[] = ":tokens";
-	struct blx__image *image = blx__machine_pin(leader->node->group->machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(leader->node->group));
 	struct blx__token *token = calloc(1, sizeof *token);
 	struct blx__cursor cursor;
 	struct blx__item *item =
@@ -250,7 +250,7 @@ bool sim_cluster_settled(struct sim_cluster *cluster, char *ret_why, size_t size
 		!joins_settled(leader, ret_why, size)) {
 		return false;
 	}
-	lead = leader->node->group->raft;
+	lead = blx__group_raft(leader->node->group);
 	if (blx__raft_committed(lead) < cluster->checks.logs[0].last_index ||
 		blx__raft_snapshot_index(lead) > blx__raft_committed(lead)) {
 		(void)snprintf(ret_why, size, "the leader has committed up to %llu of %llu",

@@ -81,7 +81,7 @@ static bool may_end_with(const struct consumer *consumer, int code)
 
 	return code == BLX_ECOMPACTED || code == BLX_EREMOVED ||
 	       (consumer->is_embedded &&
-		       (!sim_member_is_up(member) || member->node->group->failed));
+		       (!sim_member_is_up(member) || blx__group_info(member->node->group)->failed));
 }
 
 /* At a learner the rules bind root, too, and its rule does not cover the time before they came. */

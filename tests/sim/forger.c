@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "forger.h"
 
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/member/impl.h"
 #include "cluster/raft/wire.h"

@@ -57,7 +57,7 @@ uint64_t __wrap_blx__format_items(enum blx__format_place place, uint32_t version
 
 bool sim_formats_raised(const struct sim_member *member)
 {
-	return member->node != NULL && member->node->group->machine != NULL &&
+	return member->node != NULL && blx__group_machine(member->node->group) != NULL &&
 	       blx__group_version(member->node->group) >= NEWER;
 }
 

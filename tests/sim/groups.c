@@ -47,10 +47,10 @@ struct sim_member *sim_groups_leader(struct sim_groups *groups, unsigned group)
 		struct blx__replica *replica =
 			sim_groups_replica(&groups->cluster->members[i], group);
 
-		if (replica != NULL && blx__group_is_leader(&replica->group) &&
-			blx__raft_term(replica->group.raft) > term) {
+		if (replica != NULL && blx__group_is_leader(replica->group) &&
+			blx__group_term(replica->group) > term) {
 			leader = &groups->cluster->members[i];
-			term = blx__raft_term(replica->group.raft);
+			term = blx__group_term(replica->group);
 		}
 	}
 	return leader;
@@ -58,7 +58,7 @@ struct sim_member *sim_groups_leader(struct sim_groups *groups, unsigned group)
 
 static unsigned voters_of(struct blx__replica *replica)
 {
-	const struct blx__members *members = blx__group_committed(&replica->group);
+	const struct blx__members *members = blx__group_committed(replica->group);
 	unsigned count = 0;
 	unsigned i;
 
@@ -248,7 +248,7 @@ static bool look_at_group(struct sim_groups *groups, unsigned group)
 	if (leader == NULL) {
 		return false;
 	}
-	raft = sim_groups_replica(leader, group)->group.raft;
+	raft = blx__group_raft(sim_groups_replica(leader, group)->group);
 	is_steady = blx__raft_term(raft) == groups->terms[group] &&
 		    blx__raft_committed(raft) >= groups->lasts[group];
 	for (i = 0; i < groups->cluster->count; i++) {
@@ -335,14 +335,14 @@ void sim_groups_see(
 void sim_groups_see_leader(struct sim_groups *groups, struct blx__replica *replica)
 {
 	const struct sim_host *host = &sim_env_current()->host;
-	const struct blx__group *group = &replica->group;
-	uint64_t conf = blx__raft_conf_index(group->raft);
+	const struct blx__group *group = replica->group;
+	uint64_t conf = blx__raft_conf_index(blx__group_raft(group));
 
-	sim_checks_leads(&groups->cluster->checks, group->number, host->number, host->name,
-		blx__raft_term(group->raft));
-	if (conf > groups->conf[group->number]) {
+	sim_checks_leads(&groups->cluster->checks, blx__group_number(group), host->number,
+		host->name, blx__group_term(group));
+	if (conf > groups->conf[blx__group_number(group)]) {
 		groups->counters[SIM_COUNT_CHANGES] += conf > 1;
-		groups->conf[group->number] = conf;
+		groups->conf[blx__group_number(group)] = conf;
 	}
 }
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What must come true in the groups when the faults have ended. */
+#include "cluster/group/impl.h"
+#include "cluster/group/sleep.h"
 #include "cluster/group/version.h"
 #include "cluster/member/impl.h"
 #include "cluster/shard/planner.h"
@@ -102,7 +104,7 @@ static bool is_state_done(const struct look *look, const struct blx__group *grou
 {
 	static const enum blx__ledger_kind kinds[] = {
 		BLX__LEDGER_PREPARED, BLX__LEDGER_LOCK, BLX__LEDGER_GATE, BLX__LEDGER_DECISION};
-	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	struct blx__machine_inside inside = blx__group_inside(group);
 	bool is_time_right =
 		(look->groups->cluster->plan->faults & (SIM_FAULT_CLOCK | SIM_FAULT_SUSPEND)) == 0;
 	struct blx__cursor cursor;
@@ -111,27 +113,28 @@ static bool is_state_done(const struct look *look, const struct blx__group *grou
 	/* After a clock was hours ahead, a deadline may be as far away. */
 	for (i = 0; i < sizeof kinds / sizeof kinds[0] - !is_time_right; i++) {
 		if (blx__ledger_first(&cursor, inside.ledger, blx__ledger_key(kinds[i])) != NULL) {
-			return not_yet(
-				look, "group %u has '%c' in its ledger", group->number, kinds[i]);
+			return not_yet(look, "group %u has '%c' in its ledger",
+				blx__group_number(group), kinds[i]);
 		}
 	}
 	for (i = 0; i < look->groups->books.accounts; i++) {
 		const struct blx__key *key = &look->groups->keys[i];
 
-		if (look->groups->holder[i] != group->number &&
+		if (look->groups->holder[i] != blx__group_number(group) &&
 			blx__tree_get(inside.tree, key->bytes, key->len) != NULL) {
-			return not_yet(
-				look, "group %u has not purged account %u", group->number, i);
+			return not_yet(look, "group %u has not purged account %u",
+				blx__group_number(group), i);
 		}
 	}
 	return (inside.holdings->move.id == 0 && !inside.holdings->is_dirty) ||
-	       not_yet(look, "group %u is in a move", group->number);
+	       not_yet(look, "group %u is in a move", blx__group_number(group));
 }
 
 /* A member that is gone for good keeps its replicas unless they are repaired. */
 static bool are_voters_done(const struct look *look, struct blx__group *group)
 {
-	const struct blx__replicas *wanted = &look->shards->map->groups[group->number].wanted;
+	const struct blx__replicas *wanted =
+		&look->shards->map->groups[blx__group_number(group)].wanted;
 	const struct blx__members *members = blx__group_committed(group);
 	unsigned there = 0;
 	unsigned i;
@@ -141,28 +144,28 @@ static bool are_voters_done(const struct look *look, struct blx__group *group)
 		struct sim_member *host = member_of(look->groups->cluster, wanted->ids[i]);
 
 		if (host != NULL && (member == NULL || member->role != BLX__VOTER)) {
-			return not_yet(
-				look, "%s does not vote in group %u", host->name, group->number);
+			return not_yet(look, "%s does not vote in group %u", host->name,
+				blx__group_number(group));
 		}
 		there += host != NULL;
 	}
 	/* Each member has a replica of a group with services. */
 	return there < wanted->count || members->count == wanted->count ||
-	       (blx__holdings_services(blx__machine_inside(group->machine).holdings) != NULL &&
+	       (blx__holdings_services(blx__group_inside(group).holdings) != NULL &&
 		       blx__members_voters(members) == wanted->count) ||
-	       not_yet(look, "group %u has %u replicas, and is to have %u", group->number,
-		       members->count, wanted->count);
+	       not_yet(look, "group %u has %u replicas, and is to have %u",
+		       blx__group_number(group), members->count, wanted->count);
 }
 
 static bool are_replicas_done(const struct look *look, struct blx__group *group)
 {
 	struct sim_cluster *cluster = look->groups->cluster;
-	uint64_t last = blx__raft_last(group->raft);
+	uint64_t last = blx__raft_last(blx__group_raft(group));
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
 		struct sim_member *member = &cluster->members[i];
-		struct blx__replica *replica = sim_groups_replica(member, group->number);
+		struct blx__replica *replica = sim_groups_replica(member, blx__group_number(group));
 
 		if (!sim_member_is_up(member) ||
 			member_of(cluster, member->node->identity.id) != member) {
@@ -172,15 +175,16 @@ static bool are_replicas_done(const struct look *look, struct blx__group *group)
 			NULL) {
 			if (replica != NULL) {
 				return not_yet(look, "%s keeps a replica of group %u", member->name,
-					group->number);
+					blx__group_number(group));
 			}
-		} else if (replica == NULL || blx__raft_applied(replica->group.raft) != last) {
+		} else if (replica == NULL ||
+			   blx__raft_applied(blx__group_raft(replica->group)) != last) {
 			return not_yet(look, "%s has not applied all of group %u", member->name,
-				group->number);
+				blx__group_number(group));
 		}
 	}
-	return last >= cluster->checks.logs[group->number].last_index ||
-	       not_yet(look, "the leader of group %u is deposed", group->number);
+	return last >= cluster->checks.logs[blx__group_number(group)].last_index ||
+	       not_yet(look, "the leader of group %u is deposed", blx__group_number(group));
 }
 
 static bool is_group_done(const struct look *look, unsigned number)
@@ -191,7 +195,7 @@ static bool is_group_done(const struct look *look, unsigned number)
 	if (leader == NULL) {
 		return not_yet(look, "nobody leads group %u", number);
 	}
-	group = &sim_groups_replica(leader, number)->group;
+	group = sim_groups_replica(leader, number)->group;
 	return is_state_done(look, group) &&
 	       (number == BLX__SYSTEM_GROUP ||
 		       (are_voters_done(look, group) && are_replicas_done(look, group)));
@@ -236,18 +240,19 @@ static void tell_replica(struct sim_member *member, struct blx__group *group)
 		len += sprintf(text + len, " %u%s", (unsigned)members->list[i].id,
 			members->list[i].role == BLX__VOTER ? "" : "?");
 	}
-	for (i = 0; map != NULL && i < map->groups[group->number].wanted.count; i++) {
+	for (i = 0; map != NULL && i < map->groups[blx__group_number(group)].wanted.count; i++) {
 		len += sprintf(text + len, "%s %u", i == 0 ? ", wanted" : "",
-			(unsigned)map->groups[group->number].wanted.ids[i]);
+			(unsigned)map->groups[blx__group_number(group)].wanted.ids[i]);
 	}
 	sim_tell(member->env.world, member->name,
 		"(%llu) in group %u: state %d%s, term %llu, leader %llu, applied %llu of %llu, "
 		"floor %llu, time %lld s, map %llu, members%s",
-		(ull)group->identity->id, group->number, (int)blx__raft_state(group->raft),
-		blx__io_is_asleep(group->io) ? " asleep" : "", (ull)blx__raft_term(group->raft),
-		(ull)group->leader, (ull)blx__raft_applied(group->raft),
-		(ull)blx__raft_last(group->raft), (ull)group->floor.index,
-		(long long)blx__machine_time_ms(group->machine) / 1000,
+		(ull)blx__group_own_id(group), blx__group_number(group),
+		(int)blx__raft_state(blx__group_raft(group)),
+		blx__group_is_asleep(group) ? " asleep" : "", (ull)blx__group_term(group),
+		(ull)blx__group_info(group)->leader, (ull)blx__raft_applied(blx__group_raft(group)),
+		(ull)blx__raft_last(blx__group_raft(group)), (ull)group->floor.index,
+		(long long)blx__machine_time_ms(blx__group_machine(group)) / 1000,
 		(ull)(map != NULL ? map->version : 0), text);
 }
 
@@ -263,7 +268,7 @@ void sim_groups_tell(struct sim_groups *groups)
 				sim_groups_replica(&cluster->members[i], group);
 
 			if (replica != NULL) {
-				tell_replica(&cluster->members[i], &replica->group);
+				tell_replica(&cluster->members[i], replica->group);
 			}
 		}
 	}
@@ -290,7 +295,7 @@ static unsigned find_awake(struct sim_cluster *cluster)
 			struct blx__replica *replica =
 				sim_groups_replica(&cluster->members[i], group);
 
-			if (replica != NULL && !blx__io_is_asleep(replica->group.io) &&
+			if (replica != NULL && !blx__group_is_asleep(replica->group) &&
 				sim_cluster_has(cluster, &cluster->members[i])) {
 				return group;
 			}
@@ -356,7 +361,7 @@ static bool works_without(struct sim_groups *groups, unsigned group, unsigned ki
 	if (leader == NULL) {
 		return false;
 	}
-	members = blx__group_members(&sim_groups_replica(leader, group)->group);
+	members = blx__group_members(sim_groups_replica(leader, group)->group);
 	for (i = 0; i < members->count; i++) {
 		struct sim_member *member = member_of(groups->cluster, members->list[i].id);
 

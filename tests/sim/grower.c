@@ -96,7 +96,8 @@ static void steer(struct sim_grower *grower)
 		return;
 	}
 	members = blx__group_members(leader->node->group);
-	if (blx__raft_inner(leader->node->group->raft)->configuration_uncommitted_index == 0) {
+	if (blx__raft_inner(blx__group_raft(leader->node->group))
+			->configuration_uncommitted_index == 0) {
 		count(grower, blx__members_voters(members));
 	}
 	if (sim_admin_busy(grower->admin) ||

@@ -14,9 +14,10 @@ static void check_links(const struct sim_impostor *impostor, struct blx__group *
 	unsigned i;
 
 	for (i = 0; i < members->count; i++) {
-		if (blx__peers_connected(group->peers, members->list[i].id)) {
+		if (blx__peers_connected(blx__group_info(group)->peers, members->list[i].id)) {
 			sim_fail(impostor->cluster->world, "%s poses as %s, and %s lets it in",
-				impostor->self->name, group->identity->name, members->list[i].name);
+				impostor->self->name, blx__group_own_name(group),
+				members->list[i].name);
 		}
 	}
 }
@@ -31,7 +32,8 @@ static void on_after(struct sim_env *env, void *data)
 		return;
 	}
 	check_links(impostor, self->node->group);
-	if (self->leads || blx__machine_revision(self->node->group->machine) > impostor->revision) {
+	if (self->leads ||
+		blx__machine_revision(blx__group_machine(self->node->group)) > impostor->revision) {
 		sim_fail(env->world, "%s poses as %s, and %s", self->name,
 			self->node->identity.name, self->leads ? "leads" : "learns what is new");
 	}
@@ -72,7 +74,7 @@ static void pose_as(struct sim_impostor *impostor, struct sim_member *victim)
 		key != victim->number && sim_chance(&impostor->rng, 500) ? &victim->env.host : NULL;
 	cluster->net.diverted_to = self->number;
 	sim_disk_copy(&self->env.disk, &victim->env.disk);
-	impostor->revision = blx__machine_revision(victim->node->group->machine);
+	impostor->revision = blx__machine_revision(blx__group_machine(victim->node->group));
 	impostor->thefts++;
 	sim_tell(cluster->world, self->name, "poses as %s, with the key of %s%s", victim->name,
 		cluster->members[key].name,

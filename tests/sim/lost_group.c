@@ -22,7 +22,7 @@ static unsigned voters_of(struct sim_cluster *cluster, unsigned group)
 
 	for (i = 0; leader != NULL && i < cluster->count; i++) {
 		const struct blx__member *found = blx__members_find(
-			blx__group_members(&sim_groups_replica(leader, group)->group),
+			blx__group_members(sim_groups_replica(leader, group)->group),
 			cluster->members[i].node->identity.id);
 
 		bits |= (unsigned)(found != NULL && found->role == BLX__VOTER) << i;

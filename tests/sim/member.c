@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "member.h"
 
+#include "cluster/group/stats.h"
 #include "core/base/assert.h"
 #include "cluster.h"
 #include "mutate.h"
@@ -163,7 +164,7 @@ static void on_failed(struct sim_member *member)
 /* A planted fault may lose entries, and has a checker of its own. */
 static void check_alert(const struct sim_member *member)
 {
-	if (member->node != NULL && member->node->group->rollback.is_detected &&
+	if (member->node != NULL && blx__group_disk_stats(member->node->group).went_back &&
 		!member->went_back && !member->damaged && sim_mutations.which == SIM_MUTATE_NONE) {
 		sim_fail(member->env.world, "false alarm: %s says that its disk went back",
 			member->name);
@@ -244,7 +245,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 
 void sim_member_note_met(const struct sim_member *member)
 {
-	const struct blx__known *known = member->node != NULL ? member->node->group->known : NULL;
+	const struct blx__known *known = member->node != NULL ? member->node->known : NULL;
 	struct sim_cluster *cluster = member->cluster;
 	unsigned i;
 
@@ -332,8 +333,8 @@ static bool ended_at_start(struct sim_member *member)
  * The library cannot tell, so such a member counts as one that has lost its disk. */
 static bool has_lost_its_end(struct sim_member *member)
 {
-	bool has_lost = member->has_rotted &&
-			blx__raft_last(member->node->group->raft) < member->durable_index;
+	bool has_lost = member->has_rotted && blx__raft_last(blx__group_raft(member->node->group)) <
+						      member->durable_index;
 
 	member->has_rotted = false;
 	if (has_lost) {
@@ -427,8 +428,8 @@ void sim_member_end(struct sim_member *member, enum sim_end how)
 	sim_tell(
 		member->env.world, member->name, how == SIM_END_KILL ? "is killed" : "loses power");
 	sim_member_note_met(member);
-	if (member->state == SIM_MEMBER_UP && member->node->group->raft != NULL) {
-		member->durable_index = blx__raft_stored(member->node->group->raft);
+	if (member->state == SIM_MEMBER_UP && blx__group_raft(member->node->group) != NULL) {
+		member->durable_index = blx__raft_stored(blx__group_raft(member->node->group));
 	}
 	end_process(member, how);
 	ended(member);

@@ -2,6 +2,7 @@
 #include "mutate.h"
 
 #include "author.h"
+#include "cluster/group/impl.h"
 #include "migration/host/agent_impl.h"
 #include "migration/host/hosts.h"
 #include "core/base/crc32c.h"
@@ -161,7 +162,7 @@ static void check_views(struct blx__node *node)
 	if (blx__views_count(node->system.refresh.views) == 0) {
 		return;
 	}
-	image = blx__machine_pin(node->group->machine);
+	image = blx__machine_pin(blx__group_machine(node->group));
 	if (image != NULL &&
 		!blx__views_are_right(node->system.refresh.views, blx__image_tree(image))) {
 		sim_fail(tapped->world, "%s: a view is not what is there",
@@ -189,7 +190,7 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 	if (sim_env_current() == NULL || cb_data == NULL) { /* a recovery, and no member */
 		return __real_blx__machine_apply(machine, index, term, data, len, cb, cb_data);
 	}
-	node = ((struct blx__group *)cb_data)->member;
+	node = blx__node_of(blx__replica_of(cb_data)->shards);
 	tap.first = sim_checks_is_first(taps(), machine->group, index) &&
 		    blx__entry_read(data, len, &tap.entry) == 0;
 	before = blx__machine_revision(machine);

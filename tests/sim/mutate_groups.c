@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The taps and the planted faults of runs with shards; mutate.h says how they get in. */
+#include "cluster/group/io/io.h"
 #include "cluster/raft/libraft.h"
 #include "cluster/shard/beat.h"
 #include "cluster/shard/errand.h"
@@ -22,8 +23,8 @@ void __wrap_blx__beat_poll(struct blx__replica *replica)
 {
 	struct sim_groups *groups = sim_taps_cluster()->groups;
 
-	if (groups != NULL && replica->group.system != NULL &&
-		blx__group_is_leader(&replica->group)) {
+	if (groups != NULL && !blx__group_is_system(replica->group) &&
+		blx__group_is_leader(replica->group)) {
 		sim_groups_see_leader(groups, replica);
 	}
 	__real_blx__beat_poll(replica);

@@ -49,7 +49,7 @@ bool __wrap_blx__fence_is_complete(const struct blx__replica *system);
 bool __wrap_blx__fence_is_complete(const struct blx__replica *system)
 {
 	return sim_mutations.which == SIM_MUTATE_EARLY_FENCE
-		       ? !blx__machine_is_primary(system->group.machine)
+		       ? !blx__machine_is_primary(blx__group_machine(system->group))
 		       : __real_blx__fence_is_complete(system);
 }
 

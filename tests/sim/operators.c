@@ -37,7 +37,7 @@ static size_t key_of(int kind, const char *name, uint8_t *ret_key)
 struct blx__image *sim_catalog_pin(const struct sim_member *member)
 {
 	struct sim_owner *was = sim_memory_enter((struct sim_owner *)(uintptr_t)&member->env.owner);
-	struct blx__image *image = blx__catalog_pin(member->node->group->catalog);
+	struct blx__image *image = blx__catalog_pin(blx__group_info(member->node->group)->catalog);
 
 	(void)sim_memory_enter(was);
 	return image;

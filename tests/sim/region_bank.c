@@ -71,7 +71,7 @@ static bool all_know_demotion(struct sim_cluster *cluster, unsigned side)
 
 		if (sim_cluster_side(cluster, i) == side &&
 			(!sim_member_is_up(member) ||
-				blx__machine_is_primary(member->node->group->machine))) {
+				blx__machine_is_primary(blx__group_machine(member->node->group)))) {
 			return false;
 		}
 	}

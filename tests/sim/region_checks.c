@@ -501,7 +501,7 @@ void sim_regions_begin(struct sim_regions *regions)
 	for (i = 0; i < 2; i++) {
 		struct step step = {.regions = regions,
 			.side = &regions->sides[i],
-			.machine = sim_regions_any(regions, i)->node->group->machine};
+			.machine = blx__group_machine(sim_regions_any(regions, i)->node->group)};
 
 		step.side->region = step.machine->region;
 		begin_reign(&step, false);

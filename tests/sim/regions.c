@@ -112,15 +112,16 @@ static const char *miss_in_data(struct sim_regions *regions, unsigned primary)
 {
 	const struct sim_side *side = &regions->sides[primary];
 	struct sim_member *leader = sim_regions_leader(regions, primary);
-	const struct blx__machine *source = leader != NULL ? leader->node->group->machine : NULL;
+	const struct blx__machine *source =
+		leader != NULL ? blx__group_machine(leader->node->group) : NULL;
 	unsigned i;
 
 	for (i = 0; source != NULL && i < regions->cluster->count; i++) {
 		const struct sim_member *member = &regions->cluster->members[i];
 
 		if (!sim_member_is_up(member) ||
-			!is_subset(source->tree, member->node->group->machine->tree) ||
-			!is_subset(member->node->group->machine->tree, source->tree)) {
+			!is_subset(source->tree, blx__group_machine(member->node->group)->tree) ||
+			!is_subset(blx__group_machine(member->node->group)->tree, source->tree)) {
 			return "a member has other values than the primary's leader";
 		}
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "restorer.h"
 
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "cluster/offline/rebuild.h"
 #include "core/base/assert.h"
@@ -89,8 +90,8 @@ static bool is_whole(const struct sim_member *member)
 	for (i = 0; sim_member_is_up(member) && i < BLX__GROUPS_MAX; i++) {
 		const struct blx__replica *replica = blx__shards_replica(&member->node->shards, i);
 
-		if (replica != NULL &&
-			(!replica->group.caught_up || blx__io_is_below_floor(replica->group.io))) {
+		if (replica != NULL && (!blx__group_info(replica->group)->caught_up ||
+					       blx__group_is_below_floor(replica->group))) {
 			return false;
 		}
 	}
@@ -135,7 +136,7 @@ static bool may_restore(const struct sim_plan *plan)
 
 static uint64_t committed_of(const struct sim_member *member)
 {
-	return blx__raft_committed(member->node->group->raft);
+	return blx__raft_committed(blx__group_raft(member->node->group));
 }
 
 /* Returns the time until the next step, in election timeouts. */
@@ -159,11 +160,12 @@ static unsigned take_step(struct sim_restorer *restorer)
 		restorer->receipt = 0;
 		if (leader != NULL && leader != victim) {
 			const struct blx__group *group = leader->node->group;
-			uint64_t match = blx__raft_match(group->raft, victim->node->identity.id);
+			uint64_t match =
+				blx__raft_match(blx__group_raft(group), victim->node->identity.id);
 
 			restorer->receipt =
 				match < committed_of(leader) ? match : committed_of(leader);
-			restorer->term = blx__raft_term(group->raft);
+			restorer->term = blx__group_term(group);
 		}
 		sim_member_end(victim, SIM_END_KILL);
 		restorer->step = RESTORE;
@@ -171,7 +173,7 @@ static unsigned take_step(struct sim_restorer *restorer)
 	case RESTORE:
 		sim_image_restore(victim);
 		if (sim_member_start(victim) &&
-			blx__raft_last(victim->node->group->raft) >= restorer->receipt) {
+			blx__raft_last(blx__group_raft(victim->node->group)) >= restorer->receipt) {
 			restorer->receipt = 0;
 		}
 		restorer->done++;
@@ -179,8 +181,8 @@ static unsigned take_step(struct sim_restorer *restorer)
 		return 3;
 	case CHECK:
 		if (restorer->receipt != 0 && is_whole(victim) && leader != NULL &&
-			blx__raft_term(leader->node->group->raft) == restorer->term &&
-			!victim->node->group->rollback.is_detected) {
+			blx__group_term(leader->node->group) == restorer->term &&
+			!blx__group_disk_stats(victim->node->group).went_back) {
 			sim_fail(victim->env.world, "the disk of %s went back unnoticed",
 				victim->name);
 		}

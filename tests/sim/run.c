@@ -2,6 +2,7 @@
 #include "run.h"
 
 #include "admin.h"
+#include "cluster/group/stats.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "cluster.h"
@@ -68,8 +69,8 @@ static void count_member(struct run *run, const struct sim_member *member)
 		const struct blx__replica *replica = member->node->shards.replicas[i];
 
 		if (replica != NULL) {
-			run->snapshots += replica->group.counters.snapshots_taken;
-			run->installs += replica->group.counters.snapshots_installed;
+			run->snapshots += blx__group_counters(replica->group)->snapshots_taken;
+			run->installs += blx__group_counters(replica->group)->snapshots_installed;
 		}
 	}
 }

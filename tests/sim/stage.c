@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage.h"
 
+#include "cluster/group/impl.h"
 #include "forger.h"
 #include "formats.h"
 #include "sim/world/inode.h"
@@ -438,7 +439,7 @@ static uint64_t highest_term(const struct sim_stage *stage)
 	unsigned i;
 
 	for (i = 0; i < stage->cluster.count; i++) {
-		uint64_t term = blx__raft_term(stage->cluster.members[i].node->group->raft);
+		uint64_t term = blx__group_term(stage->cluster.members[i].node->group);
 
 		highest = term > highest ? term : highest;
 	}
@@ -622,7 +623,7 @@ static bool do_snapshots(struct sim_stage *stage, char **words)
 	struct sim_member *member = member_of(stage, words[1]);
 
 	return is_there(stage, member) &&
-	       answer(stage, "%" PRIu64, member->node->group->counters.snapshots_taken);
+	       answer(stage, "%" PRIu64, blx__group_counters(member->node->group)->snapshots_taken);
 }
 
 /* log MEMBER: how many times does its log exceed its limit? segments MEMBER: with unused ones */
@@ -635,7 +636,7 @@ static bool do_log(struct sim_stage *stage, char **words)
 	if (!is_there(stage, member)) {
 		return false;
 	}
-	blx__wal_stats_get(member->node->group->wal, &stats);
+	blx__wal_stats_get(blx__group_info(member->node->group)->wal, &stats);
 	bytes = words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes;
 	return answer(
 		stage, "%" PRIu64 " times its limit", bytes > 0 ? (bytes - 1) / stats.limit : 0);
@@ -655,8 +656,9 @@ static bool do_memory(struct sim_stage *stage, char **words)
 		return false;
 	}
 	group = member->node->group;
-	index = blx__raft_last(group->raft);
-	while ((entry = blx__shed_entry(blx__raft_inner(group->raft), index--)) != NULL) {
+	index = blx__raft_last(blx__group_raft(group));
+	while ((entry = blx__shed_entry(blx__raft_inner(blx__group_raft(group)), index--)) !=
+		NULL) {
 		has_shed |= blx__entry_is_shed(entry);
 		bytes += entry->type == RAFT_COMMAND && !blx__entry_is_shed(entry) ? entry->buf.len
 										   : 0;
@@ -670,7 +672,8 @@ static bool do_fetched(struct sim_stage *stage, char **words)
 {
 	const struct sim_member *member = member_of(stage, words[1]);
 
-	return answer(stage, member->node->group->counters.snapshots_installed > 0 ? "yes" : "no");
+	return answer(stage,
+		blx__group_counters(member->node->group)->snapshots_installed > 0 ? "yes" : "no");
 }
 
 void __real_blx__peers_note_no_group(struct blx__peers *peers, uint64_t id, uint64_t group);
@@ -701,7 +704,8 @@ static bool do_foreign(struct sim_stage *stage, char **words)
 	}
 	group_refused = 0;
 	sim_env_enter(&from->env, false);
-	(void)blx__peers_send_frame(from->node->group->peers, to->node->identity.id, &frame);
+	(void)blx__peers_send_frame(
+		blx__group_info(from->node->group)->peers, to->node->identity.id, &frame);
 	sim_env_leave(&from->env);
 	return answer(stage,
 		wait_for(stage, is_refused, from) ? "it does not have that group" : "no answer");
@@ -718,13 +722,13 @@ static bool do_forge(struct sim_stage *stage, char **words)
 	if (!is_there(stage, from) || !is_there(stage, to)) {
 		return false;
 	}
-	term = blx__raft_term(to->node->group->raft) + 1000;
+	term = blx__group_term(to->node->group) + 1000;
 	for (i = 0; i < 4 * atoi(words[4]); i++) {
 		if (!sim_forge(from, to, words[1], term)) {
 			return false;
 		}
-		run(stage, to->node->group->opts.election_timeout_ms * SIM_MS / 4);
-		if (blx__raft_term(to->node->group->raft) >= term) {
+		run(stage, blx__group_info(to->node->group)->opts.election_timeout_ms * SIM_MS / 4);
+		if (blx__group_term(to->node->group) >= term) {
 			return answer(stage, "believed");
 		}
 	}

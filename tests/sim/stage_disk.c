@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage_disk.h"
 
+#include "cluster/group/impl.h"
 #include "cluster/member/impl.h"
 #include "restorer.h"
 #include "store/machine/machine_impl.h"
@@ -107,7 +108,9 @@ static const char *do_serves(struct sim_stage *stage, struct sim_member *member)
 	if (group == NULL) {
 		return "it is down";
 	}
-	return group->lacks_access && !group->caught_up ? "only administrators" : "all clients";
+	return blx__group_info(group)->lacks_access && !blx__group_info(group)->caught_up
+		       ? "only administrators"
+		       : "all clients";
 }
 
 /* Fails the story, because no planted fault may pass this. */

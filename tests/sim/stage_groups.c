@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stage_groups.h"
 
+#include "cluster/group/sleep.h"
 #include "cluster/member/impl.h"
 #include "store/kv/path.h"
 #include "store/machine/command.h"
@@ -50,12 +51,12 @@ void sim_stage_describe_replica(
 		(void)snprintf(ret_text, size, "none");
 		return;
 	}
-	group = &replica->group;
+	group = replica->group;
 	self = blx__members_find(blx__group_members(group), member->node->identity.id);
 	(void)snprintf(ret_text, size, "%s, %s, %" PRIu64 " entries not applied",
 		self != NULL && self->role == BLX__VOTER ? "voter" : "learner",
-		blx__io_is_asleep(group->io) ? "asleep" : "awake",
-		blx__raft_last(group->raft) - blx__raft_applied(group->raft));
+		blx__group_is_asleep(group) ? "asleep" : "awake",
+		blx__raft_last(blx__group_raft(group)) - blx__raft_applied(blx__group_raft(group)));
 }
 
 unsigned sim_stage_count_decisions(const struct sim_member *member)
@@ -72,8 +73,7 @@ unsigned sim_stage_count_decisions(const struct sim_member *member)
 		if (replica == NULL) {
 			continue;
 		}
-		item = blx__ledger_first(
-			&cursor, blx__machine_inside(replica->group.machine).ledger, all);
+		item = blx__ledger_first(&cursor, blx__group_inside(replica->group).ledger, all);
 		for (; item != NULL; item = blx__ledger_next(&cursor, all)) {
 			count++;
 		}

@@ -79,7 +79,7 @@ static bool reserve_encode(
 	struct sim_starter *starter, const struct sim_member *member, struct blx__buf *body)
 {
 	struct blx__place_request request = {.memory = 1};
-	struct blx__image *image = blx__machine_pin(member->node->group->machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(member->node->group));
 	blx_place_model *model = NULL;
 	blx_place_plan *plan = NULL;
 	struct blx__txn txn;

@@ -36,7 +36,8 @@ void sim_stops_check(const struct sim_member *member, const struct blx__request 
 	bool is_judged = plan->upkeep || (plan->near > 0 && plan->services);
 	int code = response->code;
 
-	if (!is_judged || member->state != SIM_MEMBER_UP || member->node->group->failed) {
+	if (!is_judged || member->state != SIM_MEMBER_UP ||
+		blx__group_info(member->node->group)->failed) {
 		return;
 	}
 	if (code == BLX_ECANCELED || code == BLX_EUNAVAILABLE ||
@@ -53,7 +54,7 @@ void sim_caller_ask(
 	caller->member = member;
 	caller->incarnation = member->incarnation;
 	caller->op = op;
-	caller->was_ready = member->node->group->caught_up;
+	caller->was_ready = blx__group_info(member->node->group)->caught_up;
 	sim_guest_ask(&caller->guest, member, op, body, BLX__REQUEST_TIMEOUT_MS);
 	sim_event_cancel(member->env.world, &caller->guest.patience);
 }
@@ -174,8 +175,9 @@ static bool is_ready(const struct sim_member *member)
 		struct blx__replica *replica = sim_groups_replica(member, i);
 
 		if (replica != NULL &&
-			(!replica->group.caught_up || replica->group.leader == 0 ||
-				blx__members_voters(blx__group_committed(&replica->group)) < 3)) {
+			(!blx__group_info(replica->group)->caught_up ||
+				!blx__group_has_leader(replica->group) ||
+				blx__members_voters(blx__group_committed(replica->group)) < 3)) {
 			return false;
 		}
 	}
@@ -192,7 +194,8 @@ static bool reaches_all(const struct sim_member *member)
 	for (i = 0; i < members->count; i++) {
 		uint64_t id = members->list[i].id;
 
-		if (id != group->identity->id && !blx__peers_connected(group->peers, id)) {
+		if (id != blx__group_own_id(group) &&
+			!blx__peers_connected(blx__group_info(group)->peers, id)) {
 			return false;
 		}
 	}

@@ -82,7 +82,7 @@ static bool all_have_rules(const struct sim_trespassers *all)
 
 		if (member->state != SIM_MEMBER_GONE &&
 			(!sim_member_is_up(member) ||
-				blx__machine_revision(member->node->group->machine) <
+				blx__machine_revision(blx__group_machine(member->node->group)) <
 					all->changed)) {
 			return false;
 		}

@@ -22,7 +22,7 @@ static void check_group(struct sim_upkeep *upkeep, const struct sim_member *memb
 	struct blx__replica *replica = sim_groups_replica(member, group);
 	int64_t ahead_ms = replica == NULL
 				   ? 0
-				   : blx__machine_time_ms(replica->group.machine) -
+				   : blx__machine_time_ms(blx__group_machine(replica->group)) -
 					     SIM_WALL_BASE_MS - (int64_t)(world->now_ns / SIM_MS);
 
 	if (ahead_ms > AHEAD_MAX_MS) {

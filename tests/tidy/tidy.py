@@ -22,6 +22,8 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 STATELESS = {f"core/base/{name}.h" for name in (
     "base64", "c_locale", "error", "list", "opts", "redact", "shorten", "spelling/near",
     "time")}
+# These have or include struct blx__group, so no other header may pass them on.
+GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
 PURE_LIBC = {"arpa/inet.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "pthread.h", "stdarg.h",
              "stdatomic.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h",
@@ -160,6 +162,8 @@ def check_own_include(path, line, layer, name, layers):
         fault(path, line, f'{layer}/ is of the member and includes "{name}", which is for clients')
     elif layer in PURE and other not in PURE | {"core/base"}:
         fault(path, line, f'{layer}/ is pure and includes "{name}"')
+    elif GROUP_STATE.fullmatch(name) and (layer != other or not path.endswith((".c", "impl.h"))):
+        fault(path, line, f'"{name}" is private to {other}/: use cluster/group/group.h')
     elif name in ONLY_IN and layer not in ONLY_IN[name]:
         fault(path, line, f'"{name}" is for {" and ".join(ONLY_IN[name])} only')
 

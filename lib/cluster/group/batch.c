@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/batch.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "cluster/group/voter_clocks.h"
 #include "cluster/raft/libraft.h"
@@ -29,8 +29,8 @@ static void put_subjects(struct blx__group *group, const struct blx__list *queue
 	struct blx__subjects_made made;
 	unsigned i;
 
-	if (group->system == NULL && !blx__format_has(BLX__FORMAT_ENTRY, blx__group_version(group),
-					     BLX__ENTRY_SUBJECTS)) {
+	if (group->info.system == NULL && !blx__format_has(BLX__FORMAT_ENTRY,
+						  blx__group_version(group), BLX__ENTRY_SUBJECTS)) {
 		return;
 	}
 	blx__subjects_begin(&made);
@@ -40,7 +40,7 @@ static void put_subjects(struct blx__group *group, const struct blx__list *queue
 		link = link->next;
 		subject = request_of(link)->subject;
 		if (subject.member[0] == '\0') {
-			memcpy(subject.member, group->identity->name, sizeof subject.member);
+			memcpy(subject.member, group->info.identity->name, sizeof subject.member);
 		}
 		blx__subjects_add(&made, &subject);
 	}
@@ -87,8 +87,8 @@ static bool entry_encode(const struct blx__entry_header *header, const struct bl
 int blx__batch_encode(struct blx__group *group, const struct blx__list *queued, unsigned count,
 	uint64_t token, struct raft_buffer *ret_buf)
 {
-	struct blx__entry_header header = {.origin = group->identity->id,
-		.incarnation = group->incarnation,
+	struct blx__entry_header header = {.origin = group->info.identity->id,
+		.incarnation = group->info.incarnation,
 		.token = token,
 		.time_ms = blx__voter_clocks_time_ms(group)};
 	struct blx__buf items;

@@ -6,7 +6,7 @@
  */
 #include "cluster/group/compare.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
@@ -33,7 +33,7 @@ static struct blx__digest digest_of(struct blx__group *group)
 {
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(group->machine, &stats);
+	blx__machine_stats_get(group->info.machine, &stats);
 	return (struct blx__digest){
 		.index = stats.index, .revision = stats.revision, .hash = stats.hash};
 }
@@ -49,7 +49,7 @@ static void send_digest(
 	struct blx__group *group, uint64_t id, enum step step, const struct blx__digest *digest)
 {
 	struct blx__io_floor durable = blx__rollback_durable(group);
-	const uint64_t numbers[] = {blx__raft_term(group->raft), blx__raft_last(group->raft),
+	const uint64_t numbers[] = {blx__group_term(group), blx__raft_last(group->info.raft),
 		durable.term, durable.index, digest->index, digest->revision, digest->hash};
 	uint8_t bytes[FRAME_LEN] = {(uint8_t)step};
 	size_t i;
@@ -79,7 +79,7 @@ static void judge(
 	blx_error why = BLX_ERROR_INIT;
 
 	if (digest_equal(own, agreed)) {
-		blx__group_system(group)->compare.matches++;
+		blx__group_system(group)->counters.matches++;
 		return;
 	}
 	(void)blx__error_set(&why, BLX_ECORRUPT,
@@ -95,8 +95,7 @@ void blx__compare_applied(struct blx__group *group)
 {
 	struct blx__compare *compare = &group->compare;
 
-	if (compare->wanted != 0 &&
-		blx__machine_inside(group->machine).meta->index == compare->wanted) {
+	if (compare->wanted != 0 && blx__group_inside(group).meta->index == compare->wanted) {
 		compare->own = digest_of(group);
 	}
 }
@@ -115,8 +114,7 @@ void blx__compare_poll(struct blx__group *group)
 {
 	struct blx__compare *compare = &group->compare;
 
-	if (compare->wanted == 0 ||
-		blx__machine_inside(group->machine).meta->index < compare->wanted) {
+	if (compare->wanted == 0 || blx__group_inside(group).meta->index < compare->wanted) {
 		return;
 	}
 	/* A snapshot may have taken the machine past the index. */
@@ -131,7 +129,7 @@ void blx__compare_poll(struct blx__group *group)
  * the commit index here has lost entries. Terms do not show that if a sole voter uses one again. */
 static bool check_leader_log(struct blx__group *group, uint64_t last)
 {
-	uint64_t commit = blx__raft_committed(group->raft);
+	uint64_t commit = blx__raft_committed(group->info.raft);
 	blx_error why = BLX_ERROR_INIT;
 
 	commit = commit > group->replayed ? commit : group->replayed;
@@ -199,7 +197,7 @@ static bool has_digest(const struct blx__member *member, void *data)
 
 static bool has_replica(const struct blx__group *group, const struct blx__member *member)
 {
-	return member->id != group->identity->id && member->role != BLX__SPARE;
+	return member->id != group->info.identity->id && member->role != BLX__SPARE;
 }
 
 static void decide(struct blx__group *group, const struct blx__digest *agreed)
@@ -262,8 +260,7 @@ static const struct blx__member *find_dissenter(struct blx__group *group)
 	unsigned i;
 
 	for (i = 0; i < round->count; i++) {
-		const struct blx__member *member =
-			blx__members_find(blx__group_members(group), round->answers[i].id);
+		const struct blx__member *member = blx__group_member(group, round->answers[i].id);
 
 		if (member != NULL && member->role == BLX__VOTER &&
 			!digest_equal(&round->answers[i].digest, &round->own)) {
@@ -277,7 +274,7 @@ static void report_dispute(struct blx__group *group)
 {
 	struct blx__compare *compare = &group->compare;
 	const struct blx__member *other = find_dissenter(group);
-	const char *own = group->identity->name;
+	const char *own = group->info.identity->name;
 	char buf[BLX__NAME_LEN_MAX + 32];
 	const char *name;
 
@@ -286,12 +283,12 @@ static void report_dispute(struct blx__group *group)
 	}
 	compare->disputed_term = compare->round.term;
 	name = blx__group_member_name(group, other->id, buf, sizeof buf);
-	blx__log_event(BLX__LOGGED(DIVERGED, own, .peer = name, .group = group->number,
+	blx__log_event(BLX__LOGGED(DIVERGED, own, .peer = name, .group = group->info.number,
 			       .term = compare->round.term),
 		"%s: its replica of group %u differs from that of %s at index %" PRIu64
 		", and no majority of the voters agrees with either: start the other voters, or "
 		"stop the wrong one and run \"blixard node rebuild --force\" there",
-		own, group->number, name, compare->round.own.index);
+		own, group->info.number, name, compare->round.own.index);
 }
 
 /* Returns whether the round has ended, with a verdict or for lack of one. */
@@ -314,7 +311,7 @@ static void round_begin(struct blx__group *group)
 {
 	struct blx__compare_round *round = &group->compare.round;
 
-	round->term = blx__raft_term(group->raft);
+	round->term = blx__group_term(group);
 	round->own = digest_of(group);
 	round->agreed.index = 0;
 	round->ticks = 0;
@@ -324,19 +321,19 @@ static void round_begin(struct blx__group *group)
 void blx__compare_tick(struct blx__group *group)
 {
 	struct blx__compare_round *round = &group->compare.round;
-	uint64_t index = blx__machine_inside(group->machine).meta->index;
+	uint64_t index = blx__group_inside(group).meta->index;
 	bool is_current;
 
 	(void)blx__guard_read_index(group->guard, &is_current);
 	if (!is_current || index == 0 || blx__group_version(group) < BLX__FORMAT_DIGESTS) {
 		return;
 	}
-	if (round->term != blx__raft_term(group->raft) ||
+	if (round->term != blx__group_term(group) ||
 		(round_tick(group) && (round->own.index != index || round->agreed.index == 0))) {
 		round_begin(group);
 	}
 	ask_the_rest(group); /* first, because a sole voter's answer is the verdict */
-	count_answer(group, group->identity->id, &round->own);
+	count_answer(group, group->info.identity->id, &round->own);
 }
 
 void blx__compare_on_link(struct blx__group *group, uint64_t id)
@@ -352,7 +349,7 @@ void blx__compare_on_link(struct blx__group *group, uint64_t id)
 bool blx__compare_is_disputed(const struct blx__group *group)
 {
 	return blx__group_is_leader(group) &&
-	       group->compare.disputed_term == blx__raft_term(group->raft);
+	       group->compare.disputed_term == blx__group_term(group);
 }
 
 /* ---- frames ------------------------------------------------------------------------ */
@@ -362,11 +359,11 @@ void blx__compare_on_frame(struct blx__group *group, uint64_t from, struct blx__
 	struct message message;
 	bool is_of_leader;
 
-	if (!message_decode(reader, &message) || message.term != blx__raft_term(group->raft)) {
+	if (!message_decode(reader, &message) || message.term != blx__group_term(group)) {
 		return;
 	}
 	blx__rollback_note(group, from, message.durable);
-	is_of_leader = from == blx__raft_leader(group->raft);
+	is_of_leader = from == blx__raft_leader(group->info.raft);
 	if (message.step == ASK && is_of_leader) {
 		hear_ask(group, from, &message);
 	} else if (message.step == VERDICT && is_of_leader) {

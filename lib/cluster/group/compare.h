@@ -56,7 +56,6 @@ struct blx__compare {
 	uint64_t asker;
 	struct blx__digest own;     /* the last one taken for a question */
 	struct blx__digest verdict; /* for wanted or own, until both are compared */
-	uint64_t matches;           /* in the system group: verdicts that any replica has met */
 	uint64_t disputed_term;     /* in which this leader's last round ended in a dispute */
 	struct blx__compare_round round;
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/distance.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/net/trips.h"
 #include "core/base/log.h"
 
@@ -18,9 +18,9 @@ static bool is_within(const struct blx__member *member, void *data)
 	const struct radius *radius = data;
 	struct blx__group *group = radius->group;
 
-	return member->id == group->identity->id ||
-	       (blx__peers_connected(group->peers, member->id) &&
-		       blx__trip_far_ns(group->peers, member->id) <= radius->ns);
+	return member->id == group->info.identity->id ||
+	       (blx__peers_connected(group->info.peers, member->id) &&
+		       blx__trip_far_ns(group->info.peers, member->id) <= radius->ns);
 }
 
 static bool has_majority_within(struct blx__group *group, uint64_t ns)
@@ -32,7 +32,7 @@ static bool has_majority_within(struct blx__group *group, uint64_t ns)
 
 static uint64_t voter_trip_ns(struct blx__group *group, const struct blx__member *member)
 {
-	return member->role == BLX__VOTER ? blx__trip_far_ns(group->peers, member->id) : 0;
+	return member->role == BLX__VOTER ? blx__trip_far_ns(group->info.peers, member->id) : 0;
 }
 
 /* Returns the round trip that a commit takes. 0: a majority is near. */
@@ -54,17 +54,17 @@ static uint64_t majority_trip_ns(struct blx__group *group, uint64_t farthest_ns)
 
 int blx__distance_check_voter(struct blx__group *group, uint64_t id, blx_error *error)
 {
-	unsigned trip_ms = (unsigned)(blx__trip_far_ns(group->peers, id) / BLX__NS_PER_MS);
+	unsigned trip_ms = (unsigned)(blx__trip_far_ns(group->info.peers, id) / BLX__NS_PER_MS);
 	char name[BLX__NAME_LEN_MAX + 32];
 
-	if (trip_ms * BLX__ELECTION_TRIPS_MIN <= group->opts.election_timeout_ms) {
+	if (trip_ms * BLX__ELECTION_TRIPS_MIN <= group->info.opts.election_timeout_ms) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_EINVAL,
 		"the round trip from %s to %s takes %u ms, too long for a voter with an election "
 		"timeout of %u ms; set election-timeout-ms to %u on all members",
-		group->identity->name, blx__group_member_name(group, id, name, sizeof name),
-		trip_ms, (unsigned)group->opts.election_timeout_ms,
+		group->info.identity->name, blx__group_member_name(group, id, name, sizeof name),
+		trip_ms, (unsigned)group->info.opts.election_timeout_ms,
 		trip_ms * ELECTION_TRIPS_ADVISED);
 }
 
@@ -73,7 +73,7 @@ static void warn_once(struct blx__group *group, uint64_t id)
 {
 	blx_error why = BLX_ERROR_INIT;
 
-	if (group->system == NULL && !group->is_distance_logged &&
+	if (group->info.system == NULL && !group->is_distance_logged &&
 		blx__distance_check_voter(group, id, &why) != 0) {
 		group->is_distance_logged = true;
 		blx__log(BLX__LOG_WARN, "node", "%s", why.message);
@@ -100,4 +100,9 @@ void blx__distance_tick(struct blx__group *group)
 	}
 	blx__guard_set_trip(group->guard, (unsigned)(group->farthest_ns / BLX__NS_PER_MS));
 	group->proposals.trip_ns = majority_trip_ns(group, group->farthest_ns);
+}
+
+bool blx__distance_is_far(const struct blx__group *group)
+{
+	return group->farthest_ns != 0;
 }

@@ -12,6 +12,7 @@
 
 #include "core/base/error.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* A leader steps down after three quarters of an election timeout without an answer. That must hold
@@ -22,6 +23,9 @@ struct blx__group;
 
 /* Call at each tick of raft. */
 void blx__distance_tick(struct blx__group *group);
+
+/* Returns whether any voter is far. */
+bool blx__distance_is_far(const struct blx__group *group);
 
 /* BLX_EINVAL: the member is too far to be a voter with this election timeout. */
 int blx__distance_check_voter(struct blx__group *group, uint64_t id, blx_error *error);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/divergence.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
@@ -31,7 +31,7 @@ static void write_run(struct blx__work *work)
 {
 	struct writing *writing = work->data;
 
-	(void)blx__private_write(writing->system->env->files, writing->system->data_dir,
+	(void)blx__private_write(writing->system->info.env->files, writing->system->info.data_dir,
 		BLX__DIVERGED_FILE, writing->text, &writing->error);
 }
 
@@ -43,7 +43,7 @@ static void on_written(struct blx__work *work)
 	writing->system->io->works--;
 	if (writing->error.code != 0) {
 		blx__log(BLX__LOG_WARN, "group", "%s: %s; rebuild it with --force",
-			writing->system->identity->name, writing->error.message);
+			writing->system->info.identity->name, writing->error.message);
 	}
 	blx__free(writing);
 }
@@ -58,7 +58,7 @@ static void file_write(struct blx__group *group, enum blx__divergence_kind kind,
 	}
 	if (kind == BLX__DIVERGED_STATE) {
 		(void)snprintf(writing->text, sizeof writing->text, GROUP_WORD "%u\n%.200s\n",
-			group->number, reason);
+			group->info.number, reason);
 	} else {
 		(void)snprintf(writing->text, sizeof writing->text, "all groups\n%.200s\n", reason);
 	}
@@ -67,7 +67,7 @@ static void file_write(struct blx__group *group, enum blx__divergence_kind kind,
 	writing->system->io->works++;
 	writing->work = (struct blx__work){.run = write_run, .done = on_written, .data = writing};
 	blx__list_init(&writing->work.link);
-	blx__env_submit(group->env, BLX__QUEUE_WORK, &writing->work);
+	blx__env_submit(group->info.env, BLX__QUEUE_WORK, &writing->work);
 }
 
 int blx__divergence_read(const struct blx__files *files, const char *dir,
@@ -128,7 +128,7 @@ void blx__divergence_stop(
 {
 	struct blx__group *system = blx__group_system(group);
 	const struct blx__members *members = blx__group_members(system);
-	const char *own = group->identity->name;
+	const char *own = group->info.identity->name;
 	blx_error error = BLX_ERROR_INIT;
 	unsigned i;
 
@@ -139,15 +139,15 @@ void blx__divergence_stop(
 	(void)blx__error_set(&error, BLX_ECORRUPT,
 		"its replica of group %u has diverged: %.120s; copy its data directory to keep its "
 		"data, and run \"blixard node rebuild\"",
-		group->number, reason);
-	blx__log_event(BLX__LOGGED(DIVERGED, own, .group = group->number,
-			       .term = blx__raft_term(group->raft)),
-		"%s: its replica of group %u has diverged: %s%s", own, group->number, reason,
+		group->info.number, reason);
+	blx__log_event(BLX__LOGGED(DIVERGED, own, .group = group->info.number,
+			       .term = blx__group_term(group)),
+		"%s: its replica of group %u has diverged: %s%s", own, group->info.number, reason,
 		kind == BLX__DIVERGED_LOG ? "; another member's disk went back, and acknowledged "
 					    "writes may exist only here"
 					  : "");
 	for (i = 0; i < members->count; i++) {
-		if (members->list[i].id != group->identity->id) {
+		if (members->list[i].id != group->info.identity->id) {
 			announce(system, members->list[i].id);
 		}
 	}
@@ -176,7 +176,7 @@ void blx__divergence_on_link(struct blx__group *system, uint64_t id)
 	struct blx__divergence *divergence = &system->divergence;
 	unsigned i;
 
-	PRE(system->system == NULL);
+	PRE(system->info.system == NULL);
 
 	for (i = 0; i < divergence->count; i++) {
 		if (divergence->peers[i] == id) {
@@ -191,7 +191,7 @@ void blx__divergence_on_link(struct blx__group *system, uint64_t id)
 void blx__divergence_on_frame(struct blx__group *system, uint64_t from)
 {
 	struct blx__divergence *divergence = &system->divergence;
-	const char *own = system->identity->name;
+	const char *own = system->info.identity->name;
 	char buf[BLX__NAME_LEN_MAX + 32];
 	const char *name;
 

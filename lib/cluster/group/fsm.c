@@ -8,7 +8,7 @@
  * written for a put therefore do not grow with the store.
  */
 #include "core/base/assert.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "cluster/group/release.h"
 #include "store/machine/access/access_change.h"
@@ -32,15 +32,16 @@ static void on_reply(void *data, const struct blx__entry_header *header, unsigne
 	if (reply->command != NULL && blx__trace_is_wanted(reply->command)) {
 		blx__trace_apply(group, reply);
 	}
-	if (header->origin == group->identity->id && header->incarnation == group->incarnation) {
+	if (header->origin == group->info.identity->id &&
+		header->incarnation == group->info.incarnation) {
 		blx__proposals_on_reply(&group->proposals, header->token, position, reply);
 	}
 }
 
 static uint64_t entries_since_snapshot(const struct blx__group *group)
 {
-	uint64_t applied = blx__raft_applied(group->raft);
-	uint64_t snapshot = blx__raft_snapshot_index(group->raft);
+	uint64_t applied = blx__raft_applied(group->info.raft);
+	uint64_t snapshot = blx__raft_snapshot_index(group->info.raft);
 
 	INVARIANT(snapshot <= applied); /* a snapshot holds only what was applied */
 
@@ -51,14 +52,14 @@ static bool snapshot_is_due(struct blx__group *group)
 {
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(group->machine, &stats);
+	blx__machine_stats_get(group->info.machine, &stats);
 	if (blx__disk_snapshot_waits(&group->disk)) {
 		return false;
 	}
 	if (group->snapshot_wanted || blx__disk_snapshot_due(&group->disk, stats.bytes)) {
 		return true;
 	}
-	return entries_since_snapshot(group) >= group->opts.snapshot_entries &&
+	return entries_since_snapshot(group) >= group->info.opts.snapshot_entries &&
 	       group->log_bytes >= stats.bytes / COUNT_STATE_PART;
 }
 
@@ -68,16 +69,17 @@ static int apply_measured(
 	struct blx__group *group, uint64_t index, uint64_t term, const struct raft_buffer *buf)
 {
 	struct blx__measures *measures = &group->measures;
-	uint64_t began_ns = blx__mono_ns(group->env);
+	uint64_t began_ns = blx__group_now_ns(group);
 	uint64_t ended_ns;
 	int rv;
 
 	if (index > measures->commit_index) {
-		measures->commit_index = blx__raft_committed(group->raft);
+		measures->commit_index = blx__raft_committed(group->info.raft);
 		measures->commit_ns = began_ns;
 	}
-	rv = blx__machine_apply(group->machine, index, term, buf->base, buf->len, on_reply, group);
-	ended_ns = blx__mono_ns(group->env);
+	rv = blx__machine_apply(
+		group->info.machine, index, term, buf->base, buf->len, on_reply, group);
+	ended_ns = blx__group_now_ns(group);
 	blx__histogram_add(&measures->applies, ended_ns - began_ns);
 	blx__histogram_add(&measures->apply_delays, ended_ns - measures->commit_ns);
 	return rv;
@@ -87,14 +89,14 @@ static int apply_command(
 	struct blx__group *group, uint64_t index, const struct raft_buffer *buf, blx_error *error)
 {
 	uint64_t term = blx__guard_term_of(group->guard, index);
-	const char *before = blx__env_does(group->env, "apply");
+	const char *before = blx__env_does(group->info.env, "apply");
 	int rv;
 
 	INVARIANT(term != 0); /* the entry is still in the log */
 
 	blx__group_trace(group, BLX__TRACE_COMMITTED, 0, index, index);
 	rv = apply_measured(group, index, term, buf);
-	(void)blx__env_does(group->env, before);
+	(void)blx__env_does(group->info.env, before);
 	if (rv != 0) {
 		return blx__error_set(error, rv, "apply entry %llu: %s", (unsigned long long)index,
 			rv == BLX_EVERSION
@@ -119,7 +121,7 @@ static int apply_entry(struct blx__group *group, uint64_t index, const struct ra
 		apply_command(group, index, &command, &error) == 0) {
 		return 0;
 	}
-	if (!group->raft_started) {
+	if (!group->info.raft_started) {
 		blx__io_load_failed(
 			group->io, &error); /* a sole voter applies its log as it starts */
 	}
@@ -130,14 +132,14 @@ static int apply_entry(struct blx__group *group, uint64_t index, const struct ra
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
 	struct blx__group *group = fsm->data;
-	uint64_t index = blx__raft_applied(group->raft) + 1;
+	uint64_t index = blx__raft_applied(group->info.raft) + 1;
 	int rv;
 
 	*result = NULL;
 	blx__io_applies(group->io, buf);
 	rv = index > group->replayed ? apply_entry(group, index, buf) : 0;
 	if (rv == 0) {
-		blx__raft_set_snapshot_due(group->raft, snapshot_is_due(group));
+		blx__raft_set_snapshot_due(group->info.raft, snapshot_is_due(group));
 	}
 	blx__prepare_memory(group);
 	return rv;
@@ -147,9 +149,9 @@ static bool changes_access_after(struct blx__group *group, uint64_t applied)
 {
 	uint64_t index;
 
-	for (index = applied + 1; index <= blx__raft_last(group->raft); index++) {
+	for (index = applied + 1; index <= blx__raft_last(group->info.raft); index++) {
 		const struct raft_entry *entry =
-			blx__shed_entry(blx__raft_inner(group->raft), index);
+			blx__shed_entry(blx__raft_inner(group->info.raft), index);
 
 		if (entry != NULL && entry->type == RAFT_COMMAND &&
 			blx__entry_changes_access(entry->buf.base, entry->buf.len)) {
@@ -164,17 +166,18 @@ void blx__fsm_replay(struct blx__group *group)
 	uint64_t last = blx__io_known_commit(group->io);
 	uint64_t index;
 
-	for (index = blx__raft_applied(group->raft) + 1; index <= last && !group->failed; index++) {
+	for (index = blx__raft_applied(group->info.raft) + 1; index <= last && !group->info.failed;
+		index++) {
 		const struct raft_entry *entry =
-			blx__shed_entry(blx__raft_inner(group->raft), index);
+			blx__shed_entry(blx__raft_inner(group->info.raft), index);
 
 		INVARIANT(entry != NULL); /* an entry tells only of itself and earlier ones */
 		if (entry->type == RAFT_COMMAND) {
 			(void)apply_entry(group, index, &entry->buf); /* a failure ends the group */
 		}
 	}
-	group->lacks_access =
-		group->system == NULL &&
+	group->info.lacks_access =
+		group->info.system == NULL &&
 		(blx__io_is_below_floor(group->io) || changes_access_after(group, index - 1));
 	group->replayed = last;
 	blx__guard_know_commit(group->guard, last);
@@ -189,11 +192,11 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	struct blx__group *group = fsm->data;
 	struct blx__image *image;
 
-	if (group->closing || group->failed || !blx__guard_snapshot_ok(group->guard) ||
-		blx__raft_applied(group->raft) < group->replayed) {
+	if (blx__group_is_ending(group) || !blx__guard_snapshot_ok(group->guard) ||
+		blx__raft_applied(group->info.raft) < group->replayed) {
 		return RAFT_BUSY;
 	}
-	image = blx__machine_pin(group->machine);
+	image = blx__machine_pin(group->info.machine);
 	if (image == NULL) {
 		return RAFT_BUSY;
 	}
@@ -209,8 +212,8 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	}
 	*n_bufs = 1;
 	blx__raft_set_trailing(
-		group->raft, blx__disk_trailing(&group->disk, entries_since_snapshot(group)));
-	blx__raft_set_snapshot_due(group->raft, false);
+		group->info.raft, blx__disk_trailing(&group->disk, entries_since_snapshot(group)));
+	blx__raft_set_snapshot_due(group->info.raft, false);
 	group->log_bytes = 0;
 	group->snapshot_wanted = false;
 	blx__disk_snapshot_begun(&group->disk);
@@ -225,13 +228,13 @@ static void image_free(void *image)
 
 static int restore_image(struct blx__group *group, struct blx__image *image, blx_error *error)
 {
-	const char *before = blx__env_does(group->env, "install");
-	struct blx__image *old = blx__machine_pin(group->machine);
-	int rv = blx__machine_restore(group->machine, image);
+	const char *before = blx__env_does(group->info.env, "install");
+	struct blx__image *old = blx__machine_pin(group->info.machine);
+	int rv = blx__machine_restore(group->info.machine, image);
 
 	blx__image_unref(image);
 	blx__release_later(group, image_free, old);
-	(void)blx__env_does(group->env, before);
+	(void)blx__env_does(group->info.env, before);
 	return rv != 0 ? blx__error_set(error, rv, "restore: %s", blx_strerror(rv)) : 0;
 }
 
@@ -246,7 +249,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 		rv = restore_image(group, image, &error);
 	}
 	if (rv != 0) {
-		if (group->raft_started) {
+		if (group->info.raft_started) {
 			blx__group_fail(group, &error);
 		}
 		return RAFT_CORRUPT;

@@ -5,43 +5,27 @@
  * member has the system group, and perhaps groups that hold shards. They share its connections, log
  * and disk.
  *
- * The group calls its member only through struct blx__group_ops, so it can be created without
- * one. Loop thread only, except for fields marked otherwise.
+ * The group calls its member only through struct blx__group_ops. Its state is private (impl.h).
+ * Loop thread only, except for what is marked otherwise.
  */
 #ifndef BLX_GROUP_GROUP_H
 #define BLX_GROUP_GROUP_H
 
-#include "cluster/group/behind.h"
-#include "cluster/group/compare.h"
-#include "cluster/group/divergence.h"
-#include "cluster/group/io/disk.h"
-#include "cluster/group/io/io.h"
 #include "cluster/group/io/io_meta.h"
-#include "cluster/group/measures.h"
-#include "cluster/group/membership/changes.h"
-#include "cluster/group/membership/joins.h"
-#include "cluster/group/proposals.h"
-#include "cluster/group/quiet.h"
-#include "cluster/group/read_lease.h"
-#include "cluster/group/reads.h"
-#include "cluster/group/rollback.h"
-#include "cluster/group/trace.h"
 #include "cluster/net/identity.h"
 #include "cluster/net/known.h"
 #include "cluster/net/peers.h"
-#include "cluster/raft/guard.h"
 #include "cluster/raft/members.h"
 #include "cluster/raft/raft.h"
-#include "cluster/snapshot/dir.h"
 #include "cluster/wal/wal.h"
 #include "core/base/error.h"
+#include "core/base/time.h"
 #include "core/os/env.h"
-#include "store/machine/clock.h"
 #include "store/machine/command.h"
 #include "store/machine/machine.h"
+#include "store/request/protocol.h"
 #include "store/request/request.h"
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -56,6 +40,8 @@ struct blx__group_ops {
 	void (*changed)(struct blx__group *group);
 	/* Answers a read request from the replica, which is current enough for it. */
 	void (*answer)(struct blx__group *group, struct blx__request *request);
+	/* Returns whether the member of that name may hold replicas of the other groups. */
+	bool (*may_hold)(struct blx__group *system, const char *name);
 };
 
 struct blx__group_opts {
@@ -70,181 +56,286 @@ struct blx__group_opts {
 	bool insecure_transport;
 };
 
-struct blx__counters {
-	uint64_t proposals; /* writes packed into entries here */
-	uint64_t entries;   /* entries proposed here */
-	uint64_t applied_commands;
-	uint64_t elections_won;
-	uint64_t leader_changes;
-	uint64_t forwarded;
-	uint64_t snapshots_taken;
-	uint64_t snapshots_installed;
-};
-
-struct blx__group {
+/* What the rest of a member may read of a group. Only the group writes it. */
+struct blx__group_info {
+	/* Given at the creation. The pointers are borrowed. ANY THREAD. */
 	const struct blx__group_ops *ops;
-	void *member; /* for the ops */
-
+	void *data; /* for the ops */
 	unsigned number;
-	struct blx__group *system; /* borrowed; NULL: this is the system group */
-	/* Of another group: what the log has of it. Borrowed; blx__group_begin() takes its entries.
-	 */
-	struct blx__wal_state *stored;
-	struct blx__io_floor floor; /* group/io/io_meta.h */
-	/* Of the system group: whether the member may hold replicas of the others. */
-	bool (*may_hold)(struct blx__group *group, const char *name);
-
-	/* Borrowed from the member. */
-	struct blx__catalog *catalog; /* NULL: its writes are not checked against one */
+	struct blx__group *system; /* NULL: this is the system group */
 	struct blx__env *env;
 	struct blx__desk *desk;
+	struct blx__catalog *catalog; /* NULL: its writes are not checked against one */
 	const struct blx__identity *identity;
-	struct blx__known *known;
-	struct blx__peers *peers;
-	struct blx__wal *wal;
 	const char *data_dir;
-	const uint8_t *secret; /* of the cluster, BLX__SECRET_LEN bytes; NULL: it has none */
-	uint64_t incarnation;  /* random, new for each run */
-
 	struct blx__group_opts opts;
-	struct blx__machine *machine;
 
-	struct blx__raft *raft; /* owned; NULL until blx__group_open() */
-	struct blx__io *io;
-	struct blx__guard *guard;
-	bool quiet_start; /* its previous run may have promised not to vote; read_lease.h */
-	bool raft_inited;
-	bool raft_started;
-	bool raft_closed;
+	/* Set once while the group starts; NULL until then. */
+	uint64_t incarnation;         /* random, new for each run */
+	struct blx__wal *wal;         /* owned by the system group */
+	struct blx__machine *machine; /* owned */
+	struct blx__raft *raft;       /* owned; others only ask it questions */
+	struct blx__peers *peers;     /* borrowed */
+	const uint8_t *secret;        /* of the cluster, BLX__SECRET_LEN bytes; NULL: it has none */
 
-	struct blx__proposals proposals;
-	uint64_t farthest_ns;    /* round trip to a voter; 0: all are near (distance.h) */
-	bool is_distance_logged; /* that it is too long */
-	struct blx__reads reads;
-	struct blx__read_lease read_lease;
-	struct blx__changes changes;
-	struct blx__joins joins;
-	struct blx__disk disk;
-	struct blx__quiet quiet;
-	struct blx__behind behind;
-	struct blx__clock clock; /* that of the system group serves all */
-	/* ANY THREAD. Of the system group: the latest time that any group is known to have. */
-	_Atomic int64_t latest_ms;
-
-	/* The members by the latest configuration and by the committed one, as members.c last
-	 * copied them, and what identifies these configurations. */
-	struct blx__members members;
-	uint64_t members_index;
-	uint64_t members_term;
-	struct blx__members committed;
-	uint64_t committed_index;
-
-	/* Values at the last poll, to notice changes. */
-	enum blx__raft_state role;
-	uint64_t term;
-	uint64_t leader;
-	uint64_t commit_seen;
-	uint64_t conf_seen; /* index of the latest configuration; below, of the committed one */
-	uint64_t conf_committed_seen;
+	/* As of the last poll. */
+	uint64_t leader;              /* 0: none */
 	uint64_t leaderless_since_ns; /* 0: a leader is known */
-	uint64_t catch_up_index;      /* this member has caught up when this index is applied */
-	bool leader_commit_heard;     /* a leader has reported its commit index */
-	bool caught_up;
+	bool caught_up;               /* blx__group_catch_up() */
 	bool lacks_access; /* it may lack a change of access that it had before its start */
-	bool was_member;   /* a committed configuration contained this member; removed.h */
-	bool removed;
-	bool lost_key; /* lost_key.h */
+	bool removed;      /* membership/removed.h */
+	bool lost_key;     /* membership/lost_key.h */
 
-	/* Shutdown, as set by the member. */
-	bool stopping; /* refuses writes */
-	bool closing;  /* refuses all requests */
-	bool failed;
-
-	uint64_t replayed;    /* the start has applied the entries up to this one, ahead of raft */
-	uint64_t log_bytes;   /* of entries applied since the last snapshot */
-	unsigned releases;    /* old states that a worker is freeing */
-	unsigned own_writes;  /* own writes under way; own_write.h */
-	unsigned calls;       /* to other members, under way */
-	unsigned hard_states; /* of the system group: records of term and vote of all groups that
-				 are not durable yet */
-	/* Of the system group: the bytes of snapshots that all groups may send now, and when that
-	 * was last increased. See serve/images.h. */
-	int64_t install_credit;
-	uint64_t install_credit_ns;
-	bool snapshot_wanted; /* after the next entry, however little was written */
-	bool version_writing; /* a write of the cluster version is under way; version.h */
-
-	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
-	_Atomic bool is_leader;    /* ANY THREAD */
-	struct blx__counters counters;
-	struct blx__measures measures;
-	struct blx__traces traces;
-	struct blx__compare compare;
-	struct blx__rollback rollback;
-	struct blx__divergence divergence;
+	bool raft_started; /* and not closed yet */
+	bool stopping;     /* blx__group_refuse_writes() */
+	bool closing;      /* blx__group_refuse_all() */
+	bool failed;       /* blx__group_set_failed() */
 };
 
-/* Initializes the group. The caller has zeroed it and set the member's fields and opts.
- * known, wal, data_dir and machine may be set until blx__group_open(), peers until
- * blx__group_begin(). */
-void blx__group_init(struct blx__group *group);
+/* The info is the first member of a group, so the path of a request reads it without a call. */
+static inline const struct blx__group_info *blx__group_info(const struct blx__group *group)
+{
+	return (const void *)group;
+}
+
+/* ---- life: group.c. Call in this order. ---- */
+
+/* Creates the system group from the first part of info. NULL: out of memory. */
+struct blx__group *blx__group_create(const struct blx__group_info *info);
+
+/* Creates another group, which shares all else with the system group. stored is what the log has of
+ * the group: it is borrowed, and blx__group_begin() takes its entries. NULL: out of memory. */
+struct blx__group *blx__group_create_shard(struct blx__group *system, unsigned number,
+	struct blx__desk *desk, struct blx__wal_state *stored, struct blx__io_floor floor,
+	void *data);
+
+/* Opens the log, in a data directory that is locked. known is borrowed. Blocks. */
+int blx__group_open_log(struct blx__group *system, struct blx__known *known, blx_error *error);
+
+/* Creates the empty machine, and adds it to the catalog. BLX_ENOMEM. */
+int blx__group_create_machine(struct blx__group *group);
+
+/* Creates raft. */
 int blx__group_open(struct blx__group *group, blx_error *error);
+
+/* Gives all groups the connections, and the cluster's secret. Both are borrowed. */
+void blx__group_connect(struct blx__group *system, struct blx__peers *peers, const uint8_t *secret);
 
 /* Starts raft: loads the log, blocking. */
 int blx__group_begin(struct blx__group *group, blx_error *error);
 
-/* Frees the parts of the group. Call after raft has closed, or if it never started. */
-void blx__group_finish(struct blx__group *group);
+/* The member begins to stop. */
+void blx__group_refuse_writes(struct blx__group *system);
+
+/* The group is about to close. It no longer counts as a leader. */
+void blx__group_refuse_all(struct blx__group *group);
+
+/* Raft gets no more ticks and messages. */
+void blx__group_stop(struct blx__group *group);
+
+/* Cancels a snapshot that is being written or fetched. */
+void blx__group_cancel_snapshot(struct blx__group *group);
+
+enum blx__group_work {
+	BLX__GROUP_WORK_DISK = 1,     /* writes of raft, and snapshots */
+	BLX__GROUP_WORK_RELEASES = 2, /* release.h */
+	BLX__GROUP_WORK_REQUESTS = 4, /* blx__group_submit() */
+	BLX__GROUP_WORK_SPACE = 8,    /* the check of the free space */
+	BLX__GROUP_WORK_CALLS = 16    /* to other members; they end with their connections */
+};
+
+/* Returns those of the given kinds of work that are in flight. */
+unsigned blx__group_pending(const struct blx__group *group, unsigned kinds);
+
+/* Returns whether blx__group_open() has succeeded. */
+bool blx__group_was_opened(const struct blx__group *group);
+
+/* Closes raft, once nothing but calls is pending. Only if the group was opened. */
+void blx__group_close(struct blx__group *group, void (*cb)(void *data), void *data);
+
+/* Closes the log, after all groups have closed. */
+void blx__group_close_log(struct blx__group *system, void (*cb)(void *data), void *data);
+
+/* Call after the group has closed, or if it never began. */
+void blx__group_destroy(struct blx__group *group);
+
+/* At any time: asks the member to stop. */
+static inline void blx__group_fail(struct blx__group *group, const blx_error *why)
+{
+	blx__group_info(group)->ops->fail(group, why);
+}
+
+/* The member has failed. From here on, raft and other members get nothing more. */
+void blx__group_set_failed(struct blx__group *group);
+
+/* ---- events: poll.c and frames.c ---- */
+
+/* Checks raft for changes. Call after anything that may have changed it. Returns true if role,
+ * leader or membership changed. */
+bool blx__group_poll(struct blx__group *group);
+
+/* Returns true once: when this replica has caught up with what was committed when the member
+ * started. */
+bool blx__group_catch_up(struct blx__group *group);
+
+/* Call after a poll, in this order. The first voids reads that relied on another leader. The second
+ * shows the role to other threads, and advances a change of the members. */
+void blx__group_check_reads(struct blx__group *group);
+void blx__group_publish_role(struct blx__group *group);
+
+/* Call at each tick: the first before a poll, the second after it. */
+void blx__group_tick(struct blx__group *group);
+void blx__group_retry(struct blx__group *group);
+
+/* Returns whether the frame is for the one group that its id names. */
+bool blx__group_frame_names_group(const struct blx__frame *frame);
+
+/* Returns whether the frame asks for a vote. */
+bool blx__group_frame_asks_vote(const struct blx__frame *frame);
+
+/* Handles a frame that names this group. The system group also gets BLX__KIND_DISK and
+ * BLX__KIND_DIVERGED. */
+void blx__group_on_frame(struct blx__group *group, uint64_t from, const struct blx__frame *frame);
+
+/* A connection to a member was made or lost. */
+void blx__group_on_link(struct blx__group *system, uint64_t id, bool connected);
+
+/* The process of that member has ended. If it led, the others elect the next leader at once. */
+void blx__group_on_gone(struct blx__group *group, uint64_t id);
 
 /* Offers a snapshot again after the connection to a member was re-established. The previous
  * offer may never have arrived. */
 void blx__group_offer_again(struct blx__group *group, uint64_t id);
 
+/* ---- requests: requests.c ---- */
+
+/* Each takes over a request: a write; a read that must be linearizable; a change of the members or
+ * of the leader; a BLX__OP_JOIN. All but reads are for the leader only. */
+void blx__group_propose(struct blx__group *group, struct blx__request *request);
+void blx__group_read(struct blx__group *group, struct blx__request *request);
+void blx__group_change(struct blx__group *system, struct blx__request *request);
+void blx__group_join(struct blx__group *system, struct blx__request *request);
+
+/* Writes share an entry, and reads a round. So call these when all of a turn have come in. */
+void blx__group_pump_writes(struct blx__group *group);
+void blx__group_pump_reads(struct blx__group *group);
+
+/* The request waits at the desk, and is dispatched again at the next change or tick. */
+static inline void blx__group_defer(const struct blx__group *group, struct blx__request *request)
+{
+	blx__request_move(request, BLX__REQUEST_WAITING, &blx__group_info(group)->desk->waiting);
+}
+
+/* Submits a request of the member itself, for which the group waits before it closes. Its callback
+ * must call blx__group_submit_done(). */
+void blx__group_submit(struct blx__group *group, struct blx__request *request);
+void blx__group_submit_done(struct blx__group *group);
+
+/* A request was forwarded to another member; that call has ended. */
+void blx__group_forward_begun(struct blx__group *group);
+void blx__group_forward_done(struct blx__group *group);
+
+/* Passes each read that waits for a round to refuse, which must finish it. */
+void blx__group_refuse_reads(struct blx__group *group,
+	void (*refuse)(struct blx__group *group, struct blx__request *request));
+
+/* Fails all requests that the group or its desk holds. */
+void blx__group_fail_requests(struct blx__group *group, int code, const char *text);
+
+/* ---- the group's context ---- */
+
+static inline unsigned blx__group_number(const struct blx__group *group)
+{
+	return blx__group_info(group)->number;
+}
+
+static inline bool blx__group_is_system(const struct blx__group *group)
+{
+	return blx__group_info(group)->system == NULL;
+}
+
 /* Returns the group that has the members, the settings and the access rules. */
 static inline struct blx__group *blx__group_system(const struct blx__group *group)
 {
-	return group->system != NULL ? group->system : (struct blx__group *)(uintptr_t)group;
+	return blx__group_is_system(group) ? (struct blx__group *)(uintptr_t)group
+					   : blx__group_info(group)->system;
+}
+
+static inline struct blx__env *blx__group_env(const struct blx__group *group)
+{
+	return blx__group_info(group)->env;
+}
+
+static inline uint64_t blx__group_now_ns(const struct blx__group *group)
+{
+	return blx__mono_ns(blx__group_env(group));
+}
+
+/* Returns the election timeout, which is the unit of most waits. */
+static inline uint64_t blx__group_timeout_ns(const struct blx__group *group)
+{
+	return (uint64_t)blx__group_info(group)->opts.election_timeout_ms * BLX__NS_PER_MS;
+}
+
+static inline struct blx__machine *blx__group_machine(const struct blx__group *group)
+{
+	return blx__group_info(group)->machine;
+}
+
+static inline struct blx__machine_inside blx__group_inside(const struct blx__group *group)
+{
+	return blx__machine_inside(blx__group_machine(group));
 }
 
 /* Returns the directory of the group's snapshots. Free it with blx__free(). NULL: out of memory. */
-static inline char *blx__group_snapshots(const struct blx__group *group)
+char *blx__group_snapshots(const struct blx__group *group);
+
+/* Returns the path of a file in that directory, likewise. */
+char *blx__group_snapshot_file(const struct blx__group *group, const char *name);
+
+/* ---- leader and progress: state.c ---- */
+
+/* Returns whether the group accepts no more requests. */
+static inline bool blx__group_is_ending(const struct blx__group *group)
 {
-	return blx__snapshot_dir_path(group->data_dir, group->number);
+	return blx__group_info(group)->closing || blx__group_info(group)->failed;
 }
 
-static inline void blx__group_fail(struct blx__group *group, const blx_error *why)
+static inline bool blx__group_is_running(const struct blx__group *group)
 {
-	group->ops->fail(group, why);
+	return blx__group_info(group)->raft_started && !blx__group_is_ending(group);
 }
 
-static inline void blx__group_changed(struct blx__group *group)
+static inline bool blx__group_has_leader(const struct blx__group *group)
 {
-	group->ops->changed(group);
+	return blx__group_info(group)->leader != 0;
 }
 
-static inline void blx__group_answer(struct blx__group *group, struct blx__request *request)
+static inline struct blx__raft *blx__group_raft(const struct blx__group *group)
 {
-	group->ops->answer(group, request);
+	return blx__group_info(group)->raft;
 }
 
-static inline void blx__group_trace(struct blx__group *group, enum blx__trace_news news,
-	uint64_t member, uint64_t first, uint64_t last)
+static inline uint64_t blx__group_term(const struct blx__group *group)
 {
-	if (group->traces.count > 0) {
-		blx__trace_entries(group, news, member, first, last);
-	}
+	return blx__raft_term(blx__group_raft(group));
 }
-
-/* ---- state.c: leader and progress ---- */
 
 bool blx__group_is_leader(const struct blx__group *group);
 
-/* Sends a frame that concerns this group. Errors as blx__peers_send(). */
-int blx__group_send(
-	struct blx__group *group, uint64_t id, uint16_t kind, const void *payload, size_t len);
+/* Returns whether this member leads, has applied all that earlier leaders have committed, and is
+ * not stopping. */
+bool blx__group_leads(const struct blx__group *group);
 
 /* Returns the leader's id. 0: none is known, or it has not been heard lately. */
 uint64_t blx__group_leader(struct blx__group *group);
+
+/* Leader only: returns whether a majority of the voters was heard within the last election
+ * timeout. */
+bool blx__group_has_contact(struct blx__group *group);
+
+/* Returns the time since a leader was last heard, or since this leader last had contact. */
+uint64_t blx__group_silence_ns(const struct blx__group *group, uint64_t now_ns);
 
 /* ANY THREAD: time since a leader was last heard. 0 on the leader; UINT64_MAX: never. */
 uint64_t blx__group_leader_age_ms(struct blx__group *group);
@@ -252,32 +343,26 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group);
 /* ANY THREAD: the same since this replica last had all that a leader called committed. */
 uint64_t blx__group_age_ms(struct blx__group *group);
 
-/* Notes a message of the leader that says that this index is committed. */
-void blx__group_hear_leader(struct blx__group *group, uint64_t commit);
+/* ANY THREAD: returns whether the replica holds all writes acknowledged up to max_age_ms ago. */
+bool blx__group_current_within(struct blx__group *group, uint64_t max_age_ms);
 
-/* Leader only: returns whether a majority of the voters was heard within the last election
- * timeout. */
-bool blx__group_has_contact(struct blx__group *group);
+/* ANY THREAD: returns whether a read of this replica is linearizable now (read_lease.h). */
+bool blx__group_lease_holds(struct blx__group *group);
 
-/* Notes a leader's commit index, before raft sees the message. */
-void blx__group_hear_commit(struct blx__group *group, uint64_t commit);
+/* Returns whether entries were applied that the start did not know to be committed. */
+bool blx__group_is_past_replay(const struct blx__group *group);
 
-/* Notes that the log was truncated from index on. */
-void blx__group_log_cut(struct blx__group *group, uint64_t index);
+/* Returns whether the log is behind the group's floor (io/io_meta.h), or behind entries that its
+ * disk has lost (rollback.h). */
+bool blx__group_is_below_floor(const struct blx__group *group);
 
-/* In poll.c. Checks raft for changes. Call after anything that may have changed it. Returns true
- * if role, leader or membership changed. */
-bool blx__group_poll(struct blx__group *group);
+/* Returns the last entry of the log. Index 0: there is none. */
+struct blx__io_floor blx__group_last_entry(const struct blx__group *group);
 
-/* Returns true once: when this replica has caught up with what was committed when the member
- * started. */
-bool blx__group_catch_up(struct blx__group *group);
+/* Returns the term and the vote as the log will have them. */
+void blx__group_hard_state(const struct blx__group *group, uint64_t *ret_term, uint64_t *ret_vote);
 
-/* In reads.c. Answers requests whose index is applied now. Those that wait for a revision check
- * again. */
-void blx__group_wake_applying(struct blx__group *group);
-
-/* ---- members.c ---- */
+/* ---- members: membership/members.c and state.c ---- */
 
 /* Returns the members by the latest configuration that this member has, committed or not.
  * Borrowed until raft is called. */
@@ -285,6 +370,35 @@ const struct blx__members *blx__group_members(struct blx__group *group);
 
 /* The same by the newest configuration that is known to be committed. */
 const struct blx__members *blx__group_committed(struct blx__group *group);
+
+/* Finds a member in the latest configuration. NULL: it is not there. */
+static inline const struct blx__member *blx__group_member(struct blx__group *group, uint64_t id)
+{
+	return blx__members_find(blx__group_members(group), id);
+}
+
+static inline uint64_t blx__group_own_id(const struct blx__group *group)
+{
+	return blx__group_info(group)->identity->id;
+}
+
+static inline const char *blx__group_own_name(const struct blx__group *group)
+{
+	return blx__group_info(group)->identity->name;
+}
+
+/* Returns whether this member votes, by the latest configuration. */
+bool blx__group_is_voter(struct blx__group *group);
+
+/* Returns whether the member is this one, or is connected and was heard within the last election
+ * timeout. */
+bool blx__group_reaches(const struct blx__group *group, uint64_t id);
+
+/* Returns when the member was last heard; for this one, now_ns. 0: never. */
+uint64_t blx__group_heard_ns(const struct blx__group *group, uint64_t id, uint64_t now_ns);
+
+/* Returns the version of the formats that the member supports. 0: unknown. */
+uint32_t blx__group_format(const struct blx__group *group, uint64_t id);
 
 /* Returns the keys by which joiners and clients can know a member. With a CA, a member may use
  * another key than the configuration has. */
@@ -296,22 +410,15 @@ const char *blx__group_member_name(struct blx__group *group, uint64_t id, char *
 /* Returns the id of the member with that name. 0: none. */
 uint64_t blx__group_member_id(struct blx__group *group, const char *name);
 
-/* ---- clock.c: the cluster's time ---- */
-
-/* Notes the time in the header of an applied entry (machine/clock.h). */
-void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header);
+/* ---- the cluster's time: clock.c ---- */
 
 /* ANY THREAD: returns the cluster's time as this member estimates it. That is its own wall
  * clock, or the time of the last entry of any group if that is later. All groups share one time,
  * because a session that is born by the time of one must be valid in the others. */
 int64_t blx__group_time_ms(struct blx__group *group);
 
-/* ---- fsm.c: the raft_fsm ---- */
-
-void blx__fsm_init(struct blx__group *group, struct raft_fsm *ret_fsm);
-
-/* Applies the entries that the log knows to be committed, without waiting for a leader. Blocks.
- * raft learns later that they are committed, and they are then skipped. */
-void blx__fsm_replay(struct blx__group *group);
+/* The latest time that any group is known to have. It never decreases. */
+int64_t blx__group_latest_ms(const struct blx__group *system);
+void blx__group_raise_latest(struct blx__group *system, uint64_t time_ms);
 
 #endif

@@ -1,34 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/measures.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "core/base/time.h"
 
 static void add_state(struct blx__group *group, struct blx__metrics *out)
 {
-	const struct blx__member *self =
-		blx__members_find(blx__group_members(group), group->identity->id);
+	const struct blx__member *self = blx__group_member(group, group->info.identity->id);
 
 	blx__metric_gauge(out, "has_leader", blx__group_leader(group) != 0,
 		"1 if this member knows a leader.");
 	blx__metric_gauge(out, "is_leader", blx__group_is_leader(group), "1 if this member leads.");
 	blx__metric_gauge(out, "is_voter",
-		self != NULL && self->role == BLX__VOTER && !group->removed,
+		self != NULL && self->role == BLX__VOTER && !group->info.removed,
 		"1 if this member has a vote.");
-	blx__metric_gauge(out, "is_caught_up", group->caught_up,
+	blx__metric_gauge(out, "is_caught_up", group->info.caught_up,
 		"1 if this member has caught up since its start.");
-	blx__metric_gauge(out, "is_removed", group->removed,
+	blx__metric_gauge(out, "is_removed", group->info.removed,
 		"1 if this member was removed from the cluster.");
-	blx__metric_gauge(out, "term", blx__raft_term(group->raft), "The current term.");
-	blx__metric_gauge(out, "commit_index", blx__raft_committed(group->raft),
+	blx__metric_gauge(out, "term", blx__group_term(group), "The current term.");
+	blx__metric_gauge(out, "commit_index", blx__raft_committed(group->info.raft),
 		"Index of the last entry that is known to be committed.");
-	blx__metric_gauge(out, "applied_index", blx__raft_applied(group->raft),
+	blx__metric_gauge(out, "applied_index", blx__raft_applied(group->info.raft),
 		"Index of the last applied entry.");
 	blx__metric_gauge(out, "cluster_version", blx__group_version(group),
 		"Version of the formats that all members support.");
-	blx__metric_gauge(out, "election_timeout_seconds",
-		(uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS,
+	blx__metric_gauge(out, "election_timeout_seconds", blx__group_timeout_ns(group),
 		"The election timeout of this member.");
 }
 
@@ -44,7 +42,7 @@ static void add_elections(const struct blx__group *group, struct blx__metrics *o
 		"Elections in which this member stood in vain.");
 	blx__metric_counter(out, "pre_votes_refused_total", measures->pre_votes_refused,
 		"Refusals that this member got in pre-votes.");
-	blx__metric_counter(out, "leader_changes_total", measures->leaders_seen,
+	blx__metric_counter(out, "leader_changes_total", group->counters.leaders_seen,
 		"Times that this member found a leader, after it knew none or another.");
 }
 
@@ -61,7 +59,7 @@ static void add_entries(const struct blx__group *group, struct blx__metrics *out
 		"Writes that wait for an entry.");
 	blx__metric_counter(out, "commands_applied_total", counters->applied_commands,
 		"Committed writes of all members that this member has applied.");
-	blx__metric_counter(out, "read_rounds_total", group->reads.rounds,
+	blx__metric_counter(out, "read_rounds_total", counters->read_rounds,
 		"Rounds to confirm the leader for linearizable reads.");
 	blx__metric_histogram(out, "commit_duration_seconds", &measures->commits,
 		"Time from the proposal of an entry to its commit, on the leader.");
@@ -74,7 +72,7 @@ static void add_entries(const struct blx__group *group, struct blx__metrics *out
 static void add_lags(struct blx__group *group, struct blx__metrics *out)
 {
 	const struct blx__members *members = blx__group_members(group);
-	uint64_t committed = blx__raft_committed(group->raft);
+	uint64_t committed = blx__raft_committed(group->info.raft);
 	unsigned i;
 
 	blx__metric_begin(out, BLX__GAUGE, "peer_lag_entries",
@@ -82,9 +80,9 @@ static void add_lags(struct blx__group *group, struct blx__metrics *out)
 		"leader.");
 	for (i = 0; blx__group_is_leader(group) && i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
-		uint64_t match = blx__raft_match(group->raft, member->id);
+		uint64_t match = blx__raft_match(group->info.raft, member->id);
 
-		if (member->id != group->identity->id && member->role != BLX__SPARE) {
+		if (member->id != group->info.identity->id && member->role != BLX__SPARE) {
 			blx__metric_value(out, BLX__LABELS("peer", member->name),
 				match < committed ? (int64_t)(committed - match) : 0);
 		}
@@ -95,7 +93,7 @@ static void add_store(const struct blx__group *group, struct blx__metrics *out)
 {
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(group->machine, &stats);
+	blx__machine_stats_get(group->info.machine, &stats);
 	blx__metric_gauge(out, "revision", stats.revision, "Revision of this replica.");
 	blx__metric_gauge(out, "store_keys", stats.keys, "Keys in the store.");
 	blx__metric_gauge(out, "store_bytes", stats.bytes, "Bytes of keys, values and conditions.");
@@ -111,10 +109,10 @@ static void add_disk(const struct blx__group *group, struct blx__metrics *out)
 {
 	struct blx__wal_stats log;
 
-	blx__wal_stats_get(group->wal, &log);
-	blx__metric_histogram(out, "log_sync_duration_seconds", blx__wal_syncs(group->wal),
+	blx__wal_stats_get(group->info.wal, &log);
+	blx__metric_histogram(out, "log_sync_duration_seconds", blx__wal_syncs(group->info.wal),
 		"Time of a write to the log, until it is durable.");
-	blx__metric_gauge(out, "log_waiting_seconds", blx__wal_waiting_ns(group->wal),
+	blx__metric_gauge(out, "log_waiting_seconds", blx__wal_waiting_ns(group->info.wal),
 		"How long the write under way has taken so far. Grows while the disk hangs.");
 	blx__metric_counter(
 		out, "log_written_bytes_total", log.bytes_written, "Bytes written to the log.");
@@ -141,4 +139,25 @@ void blx__group_metrics(struct blx__group *group, struct blx__metrics *out)
 	add_lags(group, out);
 	add_store(group, out);
 	add_disk(group, out);
+}
+
+const struct blx__counters *blx__group_counters(const struct blx__group *group)
+{
+	return &group->counters;
+}
+
+struct blx__disk_stats blx__group_disk_stats(const struct blx__group *group)
+{
+	const struct blx__disk *disk = &group->disk;
+
+	return (struct blx__disk_stats){.is_full = disk->full,
+		.is_low = disk->low,
+		.is_late = disk->late,
+		.is_lost = disk->is_lost,
+		.went_back = group->rollback.is_detected,
+		.why = disk->why.message,
+		.free_bytes = disk->free_bytes,
+		.low_below = disk->low_below,
+		.reserve_bytes = disk->reserve_bytes,
+		.snapshot_index = blx__io_snapshot_index(group->io)};
 }

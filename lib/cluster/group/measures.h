@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a group measures about elections and entries, and its metrics. Loop thread only. */
+/* What a group measures about elections and entries. Loop thread only. */
 #ifndef BLX_GROUP_MEASURES_H
 #define BLX_GROUP_MEASURES_H
 
 #include "core/base/metric.h"
-
-struct blx__group;
 
 struct blx__measures {
 	uint64_t standing_term; /* in which this member waits for votes; 0: it does not */
 	uint64_t elections_started;
 	uint64_t elections_lost;
 	uint64_t pre_votes_refused;
-	uint64_t leaders_seen;
 
 	uint64_t commit_index; /* the latest one, and when it became known */
 	uint64_t commit_ns;
@@ -28,7 +25,5 @@ static inline void blx__measures_stand(struct blx__measures *measures, uint64_t 
 	measures->elections_started++;
 	measures->standing_term = term;
 }
-
-void blx__group_metrics(struct blx__group *group, struct blx__metrics *out);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/own_write.h"
 
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/machine/command.h"
-#include "cluster/group/group.h"
 
 #define TIMEOUT_MS 5000
 
@@ -25,8 +25,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 {
 	struct own_write *write = request->data;
 
-	INVARIANT(write->group->own_writes > 0);
-	write->group->own_writes--;
+	blx__group_submit_done(write->group);
 	write->opts.cb(response->code, write->opts.data, write->opts.number);
 	write_free(write);
 }
@@ -35,7 +34,8 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	const struct blx__own_write_opts *opts)
 {
 	struct own_write *write = blx__calloc(1, sizeof *write);
-	bool is_routed = blx__machine_inside(blx__group_system(group)->machine).holdings->count > 0;
+	bool is_routed =
+		blx__machine_inside(blx__group_system(group)->info.machine).holdings->count > 0;
 	bool is_here = opts->over_groups ? !is_routed : opts->here_only;
 
 	PRE(opts->cb != NULL);
@@ -53,7 +53,7 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	write->opts = *opts;
 	write->request = (struct blx__request){.op = BLX__OP_WRITE,
 		.flags = is_here ? BLX__CALL_FORWARDED : 0,
-		.group = is_here ? (uint8_t)group->number : BLX__SYSTEM_GROUP,
+		.group = is_here ? (uint8_t)group->info.number : BLX__SYSTEM_GROUP,
 		.timeout_ms = TIMEOUT_MS,
 		.body = write->body.data,
 		.body_len = write->body.len,
@@ -61,9 +61,7 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 		.data = write};
 	write->request.subject = opts->here_only || opts->over_groups
 					 ? (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM}
-					 : blx__subject_of_member(group->identity->name);
-	blx__list_init(&write->request.link);
-	group->own_writes++;
-	blx__request_submit(blx__group_system(group)->desk, &write->request);
+					 : blx__subject_of_member(group->info.identity->name);
+	blx__group_submit(group, &write->request);
 	return 0;
 }

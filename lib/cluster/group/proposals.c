@@ -6,7 +6,7 @@
 #include "core/base/mem.h"
 #include "cluster/group/batch.h"
 #include "store/machine/command.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/proposals_impl.h"
 #include "cluster/group/version.h"
 #include "cluster/group/vet.h"
@@ -70,8 +70,8 @@ static bool may_lose_subject(struct blx__group *group)
 	if (blx__format_has(BLX__FORMAT_ENTRY, blx__group_version(group), BLX__ENTRY_SUBJECTS)) {
 		return false;
 	}
-	term = blx__guard_term_of(group->guard, blx__raft_applied(group->raft) + 1);
-	return term != 0 && term < blx__raft_term(group->raft);
+	term = blx__guard_term_of(group->guard, blx__raft_applied(group->info.raft) + 1);
+	return term != 0 && term < blx__group_term(group);
 }
 
 /* Returns whether the system group here may lack what the checks of the write go by. */
@@ -79,20 +79,21 @@ static bool is_too_early(struct blx__group *group, const struct blx__request *re
 {
 	const struct blx__subject *subject = &request->subject;
 
-	if (group->system == NULL) {
+	if (group->info.system == NULL) {
 		return may_lose_subject(group);
 	}
 	/* Until then the replica may be from before the access rules were enabled. */
-	return !group->system->caught_up && !subject->is_admin &&
+	return !group->info.system->info.caught_up && !subject->is_admin &&
 	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
 }
 
-void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *request)
+void blx__group_propose(struct blx__group *group, struct blx__request *request)
 {
+	struct blx__proposals *proposals = &group->proposals;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
-	PRE(blx__group_is_leader(proposals->group));
+	PRE(blx__group_is_leader(group));
 
 	if (proposals->queued_count >= BLX__PROPOSALS_QUEUE_MAX) {
 		blx__request_fail(request, BLX_EBUSY,
@@ -100,27 +101,27 @@ void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *r
 			(unsigned)BLX__PROPOSALS_QUEUE_MAX);
 		return;
 	}
-	if (is_too_early(proposals->group, request)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
+	if (is_too_early(group, request)) {
+		blx__group_defer(group, request);
 		return;
 	}
-	rv = blx__vet_write(proposals->group, request, &why);
-	if (rv == BLX_EVERSION && blx__group_version_is_due(proposals->group)) {
+	rv = blx__vet_write(group, request, &why);
+	if (rv == BLX_EVERSION && blx__group_version_is_due(group)) {
 		/* The cluster was just founded or upgraded. Each tick tries the write again. */
-		blx__request_move(request, BLX__REQUEST_WAITING, &proposals->group->desk->waiting);
+		blx__group_defer(group, request);
 		return;
 	}
 	if (rv != 0) {
 		blx__request_fail(request, rv, "%s", why.message);
 		return;
 	}
-	if (blx__disk_lost(&proposals->group->disk, &why) != 0 ||
-		blx__disk_refusal(&proposals->group->disk, request, &why) == BLX_ENOSPC) {
+	if (blx__disk_lost(&group->disk, &why) != 0 ||
+		blx__disk_refusal(group, request, &why) == BLX_ENOSPC) {
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
-	if (proposals->group->system != NULL) {
-		blx__io_wake(proposals->group->io);
+	if (group->info.system != NULL) {
+		blx__io_wake(group->io);
 	}
 	proposals->queued_count++;
 	proposals->queued_bytes += request->body_len;
@@ -156,7 +157,7 @@ static void batch_release(struct batch *batch)
 			INVARIANT(request->state == BLX__REQUEST_PROPOSED);
 			batch->slots[i].request = NULL;
 			request->place = NULL;
-			blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+			blx__group_defer(group, request);
 		}
 	}
 }
@@ -228,7 +229,6 @@ static bool has_place(struct blx__proposals *proposals, unsigned count)
 /* Refuses writes that were queued before the disk was full. */
 static void refuse_queued(struct blx__proposals *proposals)
 {
-	struct blx__disk *disk = &proposals->group->disk;
 	struct blx__list *link = proposals->queued.next;
 	blx_error why = BLX_ERROR_INIT;
 
@@ -236,7 +236,7 @@ static void refuse_queued(struct blx__proposals *proposals)
 		struct blx__request *request = request_of(link);
 
 		link = link->next;
-		if (blx__disk_refusal(disk, request, &why) == BLX_ENOSPC) {
+		if (blx__disk_refusal(proposals->group, request, &why) == BLX_ENOSPC) {
 			blx__request_fail(request, BLX_ENOSPC, "%s", why.message);
 			/* its callback may have ended other requests */
 			link = proposals->queued.next;
@@ -272,7 +272,7 @@ static bool propose(struct blx__proposals *proposals)
 		return false;
 	}
 	batch->proposals = proposals;
-	batch->proposed_ns = blx__mono_ns(group->env);
+	batch->proposed_ns = blx__group_now_ns(group);
 	batch->count = count;
 	batch->effort = effort;
 	batch->extra_ns = extra_ns;
@@ -281,9 +281,9 @@ static bool propose(struct blx__proposals *proposals)
 	if (group->traces.is_due) {
 		blx__trace_append(group, &proposals->queued, count);
 	}
-	if (blx__raft_propose(group->raft, &batch->req, &buf, on_raft_done) != 0) {
-		blx__group_trace(
-			group, BLX__TRACE_REFUSED, 0, blx__raft_last(group->raft) + 1, UINT64_MAX);
+	if (blx__raft_propose(group->info.raft, &batch->req, &buf, on_raft_done) != 0) {
+		blx__group_trace(group, BLX__TRACE_REFUSED, 0, blx__raft_last(group->info.raft) + 1,
+			UINT64_MAX);
 		raft_free(buf.base);
 		blx__free(batch);
 		return false;
@@ -308,7 +308,7 @@ static bool may_propose(const struct blx__proposals *proposals)
 	/* A leader that is transferring leadership proposes nothing: its successor would
 	 * never catch up. */
 	return proposals->queued_count > 0 && !proposals->waits && blx__group_is_leader(group) &&
-	       !blx__raft_transferring(group->raft) && blx__proposals_have_capacity(proposals);
+	       !blx__raft_transferring(group->info.raft) && blx__proposals_have_capacity(proposals);
 }
 
 void blx__proposals_pump(struct blx__proposals *proposals)
@@ -319,14 +319,14 @@ void blx__proposals_pump(struct blx__proposals *proposals)
 	if (!may_propose(proposals)) {
 		return;
 	}
-	before = blx__env_does(proposals->group->env, "propose");
+	before = blx__env_does(proposals->group->info.env, "propose");
 	while (may_propose(proposals) && propose(proposals)) {
 		any = true;
 	}
 	if (any) {
 		blx__guard_poll(proposals->group->guard);
 	}
-	(void)blx__env_does(proposals->group->env, before);
+	(void)blx__env_does(proposals->group->info.env, before);
 }
 
 /* ---- answers -------------------------------------------------------------- */
@@ -425,7 +425,7 @@ void blx__proposals_on_lost(struct blx__proposals *proposals)
 		struct blx__request *request = request_of(proposals->queued.next);
 
 		queue_drop(proposals, request);
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 	}
 	POST(proposals->queued_count == 0);
 }

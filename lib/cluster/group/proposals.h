@@ -103,9 +103,6 @@ struct blx__proposals {
 void blx__proposals_init(struct blx__proposals *proposals, struct blx__group *group);
 void blx__proposals_finish(struct blx__proposals *proposals);
 
-/* Takes over a write request. Leader only. */
-void blx__proposals_add(struct blx__proposals *proposals, struct blx__request *request);
-
 /* Proposes entries from the queued writes, as far as the limits allow. */
 void blx__proposals_pump(struct blx__proposals *proposals);
 

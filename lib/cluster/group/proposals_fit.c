@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides when the next entry is proposed, and how many of the queued writes it gets. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/proposals_impl.h"
 #include "core/base/assert.h"
 #include "core/base/time.h"
@@ -35,7 +35,7 @@ static uint64_t command_ns(const struct blx__proposals *proposals,
 	struct reading reading = {.request = request, .ahead = ahead};
 
 	if (request->effort.reads) {
-		blx__machine_look(proposals->group->machine, estimate_reads, &reading);
+		blx__machine_look(proposals->group->info.machine, estimate_reads, &reading);
 	}
 	return COMMAND_NS + request->effort.ns + reading.ns;
 }
@@ -54,8 +54,7 @@ static struct blx__effort effort_in_flight(const struct blx__proposals *proposal
 /* Returns the limit for the time to apply all entries in flight. */
 static uint64_t in_flight_max_ns(const struct blx__proposals *proposals)
 {
-	uint64_t election_ns =
-		(uint64_t)proposals->group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t election_ns = blx__group_timeout_ns(proposals->group);
 	uint64_t ns = proposals->trip_ns / BLX__FAR_TRIP_PART;
 
 	if (ns > election_ns / BLX__FAR_ELECTION_PART) {
@@ -100,7 +99,7 @@ unsigned blx__proposals_fit(const struct blx__proposals *proposals, struct blx__
 
 	PRE(proposals->queued_count > 0);
 
-	if (blx__machine_behind(proposals->group->machine)) {
+	if (blx__machine_behind(proposals->group->info.machine)) {
 		effort.ns = BLX__MACHINE_SETTLE_NS;
 	}
 	blx__list_foreach (link, &proposals->queued) {

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/quiet.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/time.h"
 
 /* The log is quiet after this time. The leader waits longer before it makes all members take their
  * snapshots, so that they know by then that one is due. */
 #define QUIET_MS 3000
 #define NUDGE_MS 5000
+
+/* A group whose entries take this much memory has a snapshot when the log is quiet. */
+#define QUIET_BYTES (1024 * 1024)
 
 /* A snapshot that failed for lack of space is not tried again before the next write: each attempt
  * takes a block of the log. A second snapshot of the same index would have the same name, and would
@@ -16,7 +19,7 @@ static bool is_due(struct blx__group *group)
 {
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(group->machine, &stats);
+	blx__machine_stats_get(group->info.machine, &stats);
 	return group->disk.retry_ns == 0 && stats.index > blx__io_recorded_file(group->io) &&
 	       blx__disk_snapshot_due(&group->disk, stats.bytes);
 }
@@ -24,11 +27,11 @@ static bool is_due(struct blx__group *group)
 void blx__quiet_tick(struct blx__group *group)
 {
 	struct blx__quiet *quiet = &group->quiet;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	struct blx__wal_stats log;
 	uint64_t passed_ms;
 
-	blx__wal_stats_get(group->wal, &log);
+	blx__wal_stats_get(group->info.wal, &log);
 	if (quiet->since_ns == 0 || log.bytes_written != quiet->written) {
 		*quiet = (struct blx__quiet){.written = log.bytes_written, .since_ns = now};
 		return;
@@ -39,8 +42,27 @@ void blx__quiet_tick(struct blx__group *group)
 		return;
 	}
 	/* libraft looks only after it has applied an entry. */
-	blx__raft_set_snapshot_due(group->raft, true);
+	blx__raft_set_snapshot_due(group->info.raft, true);
 	if (passed_ms >= NUDGE_MS) {
 		blx__guard_nudge(group->guard);
 	}
+}
+
+bool blx__quiet_is_since(const struct blx__group *system, uint64_t time_ns)
+{
+	return !system->disk.full && system->quiet.since_ns <= time_ns;
+}
+
+bool blx__quiet_wants_entry(struct blx__group *group, bool may_write)
+{
+	if (group->info.system != NULL) {
+		group->quiet.is = group->info.system->quiet.is && group->log_bytes >= QUIET_BYTES;
+	}
+	if (!may_write || (group->info.system == NULL && group->quiet.is) ||
+		!blx__io_idle(group->io) || blx__disk_snapshot_waits(&group->disk) ||
+		!blx__disk_snapshot_due(&group->disk, 0)) {
+		return false;
+	}
+	group->snapshot_wanted = true;
+	return true;
 }

@@ -21,4 +21,12 @@ struct blx__quiet {
 
 void blx__quiet_tick(struct blx__group *group);
 
+/* Returns whether the log has not grown after that time, although the disk has space. */
+bool blx__quiet_is_since(const struct blx__group *system, uint64_t time_ns);
+
+/* The entries of an idle group would keep old segments of the log for ever, because libraft takes a
+ * snapshot only after it has applied an entry. Call this at each tick. If it returns true, the next
+ * entry triggers a snapshot, and the caller must write one. may_write: the caller could do so. */
+bool blx__quiet_wants_entry(struct blx__group *group, bool may_write);
+
 #endif

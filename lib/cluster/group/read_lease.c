@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/read_lease.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -21,10 +21,10 @@ uint32_t blx__read_lease_promise_ms(const struct blx__read_lease *lease)
 {
 	const struct blx__group *group = lease->group;
 
-	if (!group->opts.lease_reads || lease->barred_term == blx__raft_term(group->raft)) {
+	if (!group->info.opts.lease_reads || lease->barred_term == blx__group_term(group)) {
 		return 0;
 	}
-	return blx__raft_election_timeout_ms(group->raft);
+	return blx__raft_election_timeout_ms(group->info.raft);
 }
 
 bool blx__read_lease_promise(struct blx__read_lease *lease, uint32_t promise_ms)
@@ -33,8 +33,8 @@ bool blx__read_lease_promise(struct blx__read_lease *lease, uint32_t promise_ms)
 
 	/* After a restart the member keeps quiet for its own election timeout only, so it
 	 * must not promise more than that. */
-	if (!group->opts.lease_reads || promise_ms == 0 ||
-		promise_ms > blx__raft_election_timeout_ms(group->raft)) {
+	if (!group->info.opts.lease_reads || promise_ms == 0 ||
+		promise_ms > blx__raft_election_timeout_ms(group->info.raft)) {
 		return false;
 	}
 	blx__guard_be_silent(group->guard, promise_ms);
@@ -53,15 +53,15 @@ static bool is_of_now(const struct blx__read_lease *lease)
 {
 	const struct blx__group *group = lease->group;
 
-	return blx__group_is_leader(group) && !group->failed && !group->closing &&
-	       blx__raft_term(group->raft) == lease->round.term &&
+	return blx__group_is_leader(group) && !blx__group_is_ending(group) &&
+	       blx__group_term(group) == lease->round.term &&
 	       lease->barred_term != lease->round.term &&
-	       blx__raft_conf_index(group->raft) == lease->round.conf_index;
+	       blx__raft_conf_index(group->info.raft) == lease->round.conf_index;
 }
 
 void blx__read_lease_take(struct blx__read_lease *lease, const struct blx__read_round *round)
 {
-	PRE(lease->group->opts.lease_reads); /* or a restart would not keep quiet */
+	PRE(lease->group->info.opts.lease_reads); /* or a restart would not keep quiet */
 
 	lease->round = *round;
 	if (!is_of_now(lease)) {
@@ -69,8 +69,8 @@ void blx__read_lease_take(struct blx__read_lease *lease, const struct blx__read_
 		return;
 	}
 	lease->waiting = true;
-	lease->taken++;
-	blx__read_lease_applied(lease, blx__raft_applied(lease->group->raft));
+	lease->group->counters.read_leases++;
+	blx__read_lease_applied(lease, blx__raft_applied(lease->group->info.raft));
 }
 
 void blx__read_lease_applied(struct blx__read_lease *lease, uint64_t applied)
@@ -80,7 +80,7 @@ void blx__read_lease_applied(struct blx__read_lease *lease, uint64_t applied)
 	}
 	lease->waiting = false;
 	if (is_of_now(lease)) {
-		uint32_t promise_ms = blx__raft_election_timeout_ms(lease->group->raft);
+		uint32_t promise_ms = blx__raft_election_timeout_ms(lease->group->info.raft);
 
 		atomic_store(
 			&lease->until_ns, lease->round.noted_ns + blx__read_lease_ns(promise_ms));
@@ -96,7 +96,7 @@ void blx__read_lease_on_change(struct blx__read_lease *lease)
 
 void blx__read_lease_bar(struct blx__read_lease *lease)
 {
-	lease->barred_term = blx__raft_term(lease->group->raft);
+	lease->barred_term = blx__group_term(lease->group);
 	let_go(lease);
 }
 
@@ -107,7 +107,7 @@ void blx__read_lease_end(struct blx__read_lease *lease)
 
 bool blx__read_lease_holds(struct blx__read_lease *lease)
 {
-	return blx__mono_ns(lease->group->env) < atomic_load(&lease->until_ns);
+	return blx__group_now_ns(lease->group) < atomic_load(&lease->until_ns);
 }
 
 /* ---- the mark of earlier promises ------------------------------------------------ */

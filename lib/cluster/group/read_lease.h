@@ -57,8 +57,6 @@ struct blx__read_lease {
 	struct blx__read_round round; /* the round that the lease is based on */
 	bool waiting;                 /* until round.index is applied */
 	_Atomic uint64_t until_ns;    /* ANY THREAD; 0: no lease */
-	uint64_t taken;               /* counter: leases taken */
-	uint64_t reads;               /* counter: reads on the loop thread under a lease */
 };
 
 void blx__read_lease_init(struct blx__read_lease *lease, struct blx__group *group);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/reads.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -35,11 +35,11 @@ static bool answered_by_lease(struct blx__reads *reads, struct blx__request *req
 		return false;
 	}
 	index = blx__guard_read_index(group->guard, &ok);
-	if (!ok || index > blx__raft_applied(group->raft)) {
+	if (!ok || index > blx__raft_applied(group->info.raft)) {
 		return false;
 	}
 	request->index = index;
-	group->read_lease.reads++;
+	group->counters.read_lease_reads++;
 	blx__group_answer(group, request);
 	return true;
 }
@@ -59,7 +59,7 @@ static void round_preload(const struct blx__reads *reads)
 	struct blx__preload preload;
 	struct blx__list *link;
 
-	blx__preload_init(&preload, blx__machine_inside(reads->group->machine).tree);
+	blx__preload_init(&preload, blx__group_inside(reads->group).tree);
 	blx__list_foreach (link, &reads->round) {
 		const struct blx__request *request = request_of(link);
 		struct blx__get get;
@@ -86,14 +86,14 @@ static void round_end(struct blx__reads *reads, uint64_t index)
 		reads->ended_index = index;
 		reads->ended_noted_ns = reads->noted_ns;
 	}
-	blx__reads_applied(reads, blx__raft_applied(group->raft));
+	blx__reads_applied(reads, blx__raft_applied(group->info.raft));
 	round_preload(reads);
 	while ((link = blx__list_pop_front(&reads->round)) != NULL) {
 		struct blx__request *request = request_of(link);
 
 		INVARIANT(request->state == BLX__REQUEST_READING);
 		request->index = index;
-		blx__request_move(request, BLX__REQUEST_APPLYING, &group->desk->applying);
+		blx__request_move(request, BLX__REQUEST_APPLYING, &group->info.desk->applying);
 	}
 	blx__group_wake_applying(group);
 	blx__reads_pump(reads);
@@ -135,7 +135,7 @@ static bool has_answered(const struct blx__member *member, void *data)
 {
 	const struct question *question = data;
 
-	return member->id == question->reads->group->identity->id ||
+	return member->id == question->reads->group->info.identity->id ||
 	       is_among(question->reads, member->id, question->promised);
 }
 
@@ -178,7 +178,7 @@ static void probe_send(struct blx__reads *reads)
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
 
-		if (member->role == BLX__VOTER && member->id != group->identity->id) {
+		if (member->role == BLX__VOTER && member->id != group->info.identity->id) {
 			/* Ignore voters that are not connected; the others may be a majority. */
 			(void)blx__group_send(
 				group, member->id, BLX__KIND_PROBE, payload, sizeof payload);
@@ -201,12 +201,12 @@ static void round_begin_as_leader(struct blx__reads *reads)
 	blx__list_splice(&reads->round, &reads->wanted);
 	reads->probing = true;
 	reads->nonce++;
-	reads->rounds++;
-	reads->term = blx__raft_term(group->raft);
+	reads->group->counters.read_rounds++;
+	reads->term = blx__group_term(group);
 	reads->index = index;
-	reads->conf_index = blx__raft_conf_index(group->raft);
+	reads->conf_index = blx__raft_conf_index(group->info.raft);
 	reads->answered_count = 0;
-	reads->began_ns = blx__mono_ns(group->env);
+	reads->began_ns = blx__group_now_ns(group);
 	reads->noted_ns = reads->began_ns;
 	reads->promise_ms = blx__read_lease_promise_ms(&group->read_lease);
 	(void)blx__read_lease_promise(&group->read_lease, reads->promise_ms);
@@ -255,13 +255,13 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 	struct blx__call_head head = {
 		.op = BLX__OP_READ_INDEX,
 		.flags = BLX__CALL_FORWARDED,
-		.timeout_ms = 2 * group->opts.election_timeout_ms,
-		.group = group->number,
+		.timeout_ms = 2 * group->info.opts.election_timeout_ms,
+		.group = group->info.number,
 	};
 	struct ask *ask = blx__malloc(sizeof *ask);
-	uint64_t began_ns = blx__mono_ns(group->env);
+	uint64_t began_ns = blx__group_now_ns(group);
 
-	PRE(leader != group->identity->id);
+	PRE(leader != group->info.identity->id);
 	PRE(!reads->probing && !reads->asking);
 	INVARIANT(blx__list_empty(&reads->round));
 
@@ -269,7 +269,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 		return;
 	}
 	*ask = (struct ask){.reads = reads, .nonce = reads->nonce + 1};
-	if (blx__peers_call(group->peers, leader, &head, NULL, 0, on_index, ask) != 0) {
+	if (blx__peers_call(group->info.peers, leader, &head, NULL, 0, on_index, ask) != 0) {
 		blx__free(ask); /* not connected; the next tick tries again */
 		return;
 	}
@@ -278,7 +278,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 	reads->asking = true;
 	reads->asked = leader;
 	reads->nonce++;
-	reads->rounds++;
+	reads->group->counters.read_rounds++;
 	reads->began_ns = began_ns;
 	reads->noted_ns = began_ns;
 }
@@ -288,7 +288,8 @@ void blx__reads_pump(struct blx__reads *reads)
 	struct blx__group *group = reads->group;
 	uint64_t leader;
 
-	if (reads->probing || reads->asking || blx__list_empty(&reads->wanted) || group->failed) {
+	if (reads->probing || reads->asking || blx__list_empty(&reads->wanted) ||
+		group->info.failed) {
 		return;
 	}
 	if (blx__group_is_leader(group)) {
@@ -307,7 +308,7 @@ void blx__reads_on_probe_reply(
 	struct blx__group *group = reads->group;
 
 	if (!reads->probing || reply->nonce != reads->nonce || reply->term > reads->term ||
-		!blx__group_is_leader(group) || blx__raft_term(group->raft) != reads->term) {
+		!blx__group_is_leader(group) || blx__group_term(group) != reads->term) {
 		return; /* on a greater term, raft's own messages depose this leader */
 	}
 	if (is_among(reads, from, false) || reads->answered_count == BLX__READS_VOTERS_MAX) {
@@ -315,7 +316,7 @@ void blx__reads_on_probe_reply(
 	}
 	reads->promised[reads->answered_count] = reply->promised;
 	reads->answered[reads->answered_count++] = from;
-	if (blx__raft_conf_index(group->raft) != reads->conf_index) {
+	if (blx__raft_conf_index(group->info.raft) != reads->conf_index) {
 		blx__reads_on_change(reads);
 		return;
 	}
@@ -338,7 +339,7 @@ void blx__reads_applied(struct blx__reads *reads, uint64_t applied)
 bool blx__reads_current_within(struct blx__reads *reads, uint64_t max_age_ms)
 {
 	uint64_t current_ns = atomic_load(&reads->current_ns);
-	uint64_t age_ns = blx__mono_ns(reads->group->env) - current_ns;
+	uint64_t age_ns = blx__group_now_ns(reads->group) - current_ns;
 
 	return current_ns != 0 && age_ns / BLX__NS_PER_MS < max_age_ms;
 }
@@ -349,11 +350,11 @@ void blx__reads_on_change(struct blx__reads *reads)
 
 	blx__read_lease_on_change(&group->read_lease);
 	if (reads->probing &&
-		(!blx__group_is_leader(group) || blx__raft_term(group->raft) != reads->term ||
-			blx__raft_conf_index(group->raft) != reads->conf_index)) {
+		(!blx__group_is_leader(group) || blx__group_term(group) != reads->term ||
+			blx__raft_conf_index(group->info.raft) != reads->conf_index)) {
 		round_void(reads);
 	}
-	if (reads->asking && group->leader != 0 && group->leader != reads->asked) {
+	if (reads->asking && group->info.leader != 0 && group->info.leader != reads->asked) {
 		round_void(reads); /* the former leader may be paused, and never answer */
 	}
 	blx__reads_pump(reads);
@@ -364,10 +365,10 @@ void blx__reads_tick(struct blx__reads *reads)
 	struct blx__group *group = reads->group;
 
 	if (reads->probing &&
-		blx__mono_ns(group->env) - reads->began_ns > RETRY_MS * BLX__NS_PER_MS) {
+		blx__group_now_ns(group) - reads->began_ns > RETRY_MS * BLX__NS_PER_MS) {
 		/* Repeat lost probes. The nonce stays the same, because both probes were sent
 		 * after the round began. */
-		reads->began_ns = blx__mono_ns(group->env);
+		reads->began_ns = blx__group_now_ns(group);
 		probe_send(reads);
 	}
 	blx__reads_pump(reads);
@@ -377,10 +378,10 @@ void blx__group_wake_applying(struct blx__group *group)
 {
 	struct blx__list *link;
 	struct blx__list *tmp;
-	uint64_t applied = blx__raft_applied(group->raft);
+	uint64_t applied = blx__raft_applied(group->info.raft);
 
 	blx__reads_applied(&group->reads, applied);
-	blx__list_foreach_safe (link, tmp, &group->desk->applying) {
+	blx__list_foreach_safe (link, tmp, &group->info.desk->applying) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 
 		INVARIANT(request->state == BLX__REQUEST_APPLYING);

@@ -50,7 +50,6 @@ struct blx__reads {
 	uint64_t answered[BLX__READS_VOTERS_MAX];
 	bool promised[BLX__READS_VOTERS_MAX]; /* parallel to answered */
 	unsigned answered_count;
-	uint64_t rounds; /* counter */
 
 	/* How current the replica is. A confirmed round counts from when its index is applied
 	 * here. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/release.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/pool.h"
@@ -34,7 +34,7 @@ static void job_submit(struct blx__group *group, enum blx__queue queue,
 {
 	struct job *job = blx__malloc(sizeof *job);
 
-	if (job == NULL || !group->raft_started || group->closing) {
+	if (job == NULL || !group->info.raft_started || group->info.closing) {
 		blx__free(job);
 		release(garbage);
 		return;
@@ -45,12 +45,23 @@ static void job_submit(struct blx__group *group, enum blx__queue queue,
 		.garbage = garbage};
 	group->releases++;
 	blx__list_init(&job->work.link);
-	blx__env_submit(group->env, queue, &job->work);
+	blx__env_submit(group->info.env, queue, &job->work);
 }
 
 void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage)
 {
 	job_submit(group, BLX__QUEUE_WORK, release, garbage);
+}
+
+void blx__release_soon(struct blx__group *group, void (*release)(void *garbage), void *garbage)
+{
+	enum { WAITING_MAX = 16 };
+
+	if (group->releases < WAITING_MAX) {
+		blx__release_later(group, release, garbage);
+	} else {
+		release(garbage);
+	}
 }
 
 void blx__prepare_memory(struct blx__group *group)

@@ -10,6 +10,10 @@ struct blx__group;
  * stops waits for it. */
 void blx__release_later(struct blx__group *group, void (*release)(void *garbage), void *garbage);
 
+/* The same, but at once if much waits already. The worker may be busy with a snapshot, and memory
+ * must not pile up behind that. */
+void blx__release_soon(struct blx__group *group, void (*release)(void *garbage), void *garbage);
+
 /* Has a worker map the next chunk of base/pool, if the store will soon need it. */
 void blx__prepare_memory(struct blx__group *group);
 

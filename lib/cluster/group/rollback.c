@@ -2,7 +2,7 @@
 /* The bytes of BLX__KIND_RECEIPT: u64 term, u64 index. A later version may append more. */
 #include "cluster/group/rollback.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
@@ -13,7 +13,7 @@
 /* Returns the newest committed entry up to the index. */
 static struct blx__io_floor committed_upto(const struct blx__group *group, uint64_t index)
 {
-	uint64_t commit = blx__raft_committed(group->raft);
+	uint64_t commit = blx__raft_committed(group->info.raft);
 
 	index = index < commit ? index : commit;
 	return (struct blx__io_floor){
@@ -22,7 +22,7 @@ static struct blx__io_floor committed_upto(const struct blx__group *group, uint6
 
 struct blx__io_floor blx__rollback_durable(const struct blx__group *group)
 {
-	return committed_upto(group, blx__raft_stored(group->raft));
+	return committed_upto(group, blx__raft_stored(group->info.raft));
 }
 
 /* ---- receipts of other members ----------------------------------------------------- */
@@ -41,7 +41,7 @@ static struct blx__receipt *receipt_of(struct blx__group *group, uint64_t id)
 		}
 	}
 	for (i = 0; i < BLX__MEMBERS_MAX; i++) {
-		if (blx__members_find(blx__group_members(group), receipts[i].id) == NULL) {
+		if (blx__group_member(group, receipts[i].id) == NULL) {
 			return &receipts[i];
 		}
 	}
@@ -60,7 +60,7 @@ void blx__rollback_note(struct blx__group *group, uint64_t id, struct blx__io_fl
 void blx__rollback_on_link(struct blx__group *group, uint64_t id)
 {
 	const struct blx__receipt *receipt = receipt_of(group, id);
-	struct blx__io_floor entry = committed_upto(group, blx__raft_match(group->raft, id));
+	struct blx__io_floor entry = committed_upto(group, blx__raft_match(group->info.raft, id));
 	uint8_t bytes[16];
 
 	if (receipt != NULL && receipt->id == id && receipt->entry.index >= entry.index) {
@@ -82,7 +82,7 @@ static bool log_lacks(const struct blx__group *group, struct blx__io_floor entry
 	if (entry.index <= group->floor.index) {
 		return false;
 	}
-	if (entry.index > blx__raft_last(group->raft)) {
+	if (entry.index > blx__raft_last(group->info.raft)) {
 		return true;
 	}
 	term = blx__guard_term_of(group->guard, entry.index);
@@ -92,7 +92,7 @@ static bool log_lacks(const struct blx__group *group, struct blx__io_floor entry
 static bool is_sole_voter(struct blx__group *group)
 {
 	const struct blx__members *members = blx__group_members(group);
-	const struct blx__member *self = blx__members_find(members, group->identity->id);
+	const struct blx__member *self = blx__members_find(members, group->info.identity->id);
 
 	return self != NULL && self->role == BLX__VOTER && blx__members_voters(members) == 1;
 }
@@ -100,17 +100,17 @@ static bool is_sole_voter(struct blx__group *group)
 static void report(struct blx__group *group, uint64_t index, const char *source)
 {
 	struct blx__rollback *member = &blx__group_system(group)->rollback;
-	const char *own = group->identity->name;
+	const char *own = group->info.identity->name;
 
 	if (member->is_detected) {
 		return; /* one line for the disk is enough: there may be many groups */
 	}
 	member->is_detected = true;
-	blx__log_event(BLX__LOGGED(ROLLBACK, own, .group = group->number,
-			       .term = blx__raft_term(group->raft)),
+	blx__log_event(BLX__LOGGED(ROLLBACK, own, .group = group->info.number,
+			       .term = blx__group_term(group)),
 		"%s: its disk went back in time: it had entry %" PRIu64 " of group %u according "
 		"to %.120s, and %.120s lacks it; %s",
-		own, index, group->number, source, group->data_dir,
+		own, index, group->info.number, source, group->info.data_dir,
 		is_sole_voter(group)
 			? "acknowledged writes are lost, and their revisions will be used again: "
 			  "put the newer directory back, or run \"blixard recover\""
@@ -127,8 +127,8 @@ bool blx__rollback_check(
 		return false;
 	}
 	report(group, entry.index, source);
-	if (group->system == NULL) {
-		group->lacks_access = true; /* the lost entries may have removed a client */
+	if (group->info.system == NULL) {
+		group->info.lacks_access = true; /* the lost entries may have removed a client */
 	}
 	/* A leader and a sole voter would wait for entries that nobody sends. */
 	if (is_trusted && !blx__group_is_leader(group) && !is_sole_voter(group) &&

@@ -1,22 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leader and progress of the group. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/time.h"
 
 bool blx__group_is_leader(const struct blx__group *group)
 {
-	return group->raft_started && !group->failed && !group->closing &&
-	       blx__raft_state(group->raft) == BLX__RAFT_LEADER;
+	return blx__group_is_running(group) &&
+	       blx__raft_state(group->info.raft) == BLX__RAFT_LEADER;
+}
+
+bool blx__group_leads(const struct blx__group *group)
+{
+	bool ok = false;
+
+	if (blx__group_is_leader(group) && !blx__group_system(group)->info.stopping) {
+		(void)blx__guard_read_index(group->guard, &ok);
+	}
+	return ok;
 }
 
 int blx__group_send(
 	struct blx__group *group, uint64_t id, uint16_t kind, const void *payload, size_t len)
 {
 	struct blx__frame frame = {
-		.kind = kind, .id = group->number, .payload = payload, .len = len};
+		.kind = kind, .id = group->info.number, .payload = payload, .len = len};
 
-	return blx__peers_send_frame(group->peers, id, &frame);
+	return blx__peers_send_frame(group->info.peers, id, &frame);
 }
 
 /* Returns whether the leader was heard lately. libraft forgets a leader only when the member
@@ -24,21 +35,21 @@ int blx__group_send(
 static bool leader_is_heard(struct blx__group *group)
 {
 	uint64_t heard = atomic_load(&group->heard_ns);
-	uint64_t limit = 2 * (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t limit = 2 * blx__group_timeout_ns(group);
 
-	return heard != 0 && blx__mono_ns(group->env) - heard < limit;
+	return heard != 0 && blx__group_now_ns(group) - heard < limit;
 }
 
 uint64_t blx__group_leader(struct blx__group *group)
 {
 	uint64_t id;
 
-	if (!group->raft_started || group->failed || group->closing || group->removed) {
+	if (!blx__group_is_running(group) || group->info.removed) {
 		return 0;
 	}
-	id = blx__raft_leader(group->raft);
-	if (id == 0 || id == group->identity->id) {
-		return blx__group_is_leader(group) ? group->identity->id : 0;
+	id = blx__raft_leader(group->info.raft);
+	if (id == 0 || id == group->info.identity->id) {
+		return blx__group_is_leader(group) ? group->info.identity->id : 0;
 	}
 	return leader_is_heard(group) ? id : 0;
 }
@@ -46,10 +57,11 @@ uint64_t blx__group_leader(struct blx__group *group)
 static bool is_heard(const struct blx__member *member, void *data)
 {
 	struct blx__group *group = data;
-	uint64_t limit = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t limit = blx__group_timeout_ns(group);
 
-	return member->id == group->identity->id ||
-	       blx__mono_ns(group->env) - blx__peers_heard_ns(group->peers, member->id) < limit;
+	return member->id == group->info.identity->id ||
+	       blx__group_now_ns(group) - blx__peers_heard_ns(group->info.peers, member->id) <
+		       limit;
 }
 
 bool blx__group_has_contact(struct blx__group *group)
@@ -57,6 +69,37 @@ bool blx__group_has_contact(struct blx__group *group)
 	PRE(blx__group_is_leader(group)); /* the others hear only their leader */
 
 	return blx__members_majority(blx__group_members(group), is_heard, group);
+}
+
+bool blx__group_is_voter(struct blx__group *group)
+{
+	const struct blx__member *own = blx__group_member(group, group->info.identity->id);
+
+	return own != NULL && own->role == BLX__VOTER;
+}
+
+bool blx__group_reaches(const struct blx__group *group, uint64_t id)
+{
+	return id == group->info.identity->id ||
+	       (blx__peers_connected(group->info.peers, id) &&
+		       blx__group_now_ns(group) - blx__peers_heard_ns(group->info.peers, id) <
+			       blx__group_timeout_ns(group));
+}
+
+uint64_t blx__group_heard_ns(const struct blx__group *group, uint64_t id, uint64_t now_ns)
+{
+	return id == group->info.identity->id ? now_ns : blx__peers_heard_ns(group->info.peers, id);
+}
+
+uint32_t blx__group_format(const struct blx__group *group, uint64_t id)
+{
+	return id == group->info.identity->id ? blx__format()
+					      : blx__peers_format(group->info.peers, id);
+}
+
+uint64_t blx__group_silence_ns(const struct blx__group *group, uint64_t now_ns)
+{
+	return now_ns - atomic_load(&group->heard_ns);
 }
 
 uint64_t blx__group_leader_age_ms(struct blx__group *group)
@@ -67,7 +110,7 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group)
 		return 0;
 	}
 	heard = atomic_load(&group->heard_ns);
-	return heard == 0 ? UINT64_MAX : (blx__mono_ns(group->env) - heard) / BLX__NS_PER_MS;
+	return heard == 0 ? UINT64_MAX : (blx__group_now_ns(group) - heard) / BLX__NS_PER_MS;
 }
 
 uint64_t blx__group_age_ms(struct blx__group *group)
@@ -80,14 +123,47 @@ uint64_t blx__group_age_ms(struct blx__group *group)
 		return 0;
 	}
 	return current_ns == 0 ? UINT64_MAX
-			       : (blx__mono_ns(group->env) - current_ns) / BLX__NS_PER_MS;
+			       : (blx__group_now_ns(group) - current_ns) / BLX__NS_PER_MS;
+}
+
+bool blx__group_current_within(struct blx__group *group, uint64_t max_age_ms)
+{
+	return blx__reads_current_within(&group->reads, max_age_ms);
+}
+
+bool blx__group_lease_holds(struct blx__group *group)
+{
+	return blx__read_lease_holds(&group->read_lease);
+}
+
+bool blx__group_is_past_replay(const struct blx__group *group)
+{
+	return blx__raft_applied(group->info.raft) > group->replayed;
+}
+
+bool blx__group_is_below_floor(const struct blx__group *group)
+{
+	return blx__io_is_below_floor(group->io);
+}
+
+struct blx__io_floor blx__group_last_entry(const struct blx__group *group)
+{
+	uint64_t last = blx__raft_last(group->info.raft);
+
+	return (struct blx__io_floor){
+		.term = last != 0 ? blx__guard_term_of(group->guard, last) : 0, .index = last};
+}
+
+void blx__group_hard_state(const struct blx__group *group, uint64_t *ret_term, uint64_t *ret_vote)
+{
+	blx__io_hard_state(group->io, ret_term, ret_vote);
 }
 
 void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
 {
-	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__mono_ns(group->env)};
+	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__group_now_ns(group)};
 
-	if (commit > blx__raft_applied(group->raft)) {
+	if (commit > blx__raft_applied(group->info.raft)) {
 		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
 	}
 	atomic_store(&group->heard_ns, mark.at_ns);
@@ -102,17 +178,18 @@ bool blx__group_catch_up(struct blx__group *group)
 {
 	bool ok;
 
-	if (group->caught_up || group->leader == 0) {
+	if (group->info.caught_up || group->info.leader == 0) {
 		return false;
 	}
 	if (blx__group_is_leader(group)) {
 		(void)blx__guard_read_index(group->guard, &ok);
-		group->caught_up = ok;
+		group->info.caught_up = ok;
 	} else {
-		group->caught_up = group->leader_commit_heard &&
-				   blx__raft_applied(group->raft) >= group->catch_up_index;
+		group->info.caught_up =
+			group->leader_commit_heard &&
+			blx__raft_applied(group->info.raft) >= group->catch_up_index;
 	}
-	return group->caught_up;
+	return group->info.caught_up;
 }
 
 void blx__group_hear_commit(struct blx__group *group, uint64_t commit)
@@ -132,4 +209,25 @@ void blx__group_log_cut(struct blx__group *group, uint64_t index)
 	if (!group->leader_commit_heard && group->catch_up_index >= index) {
 		group->catch_up_index = index - 1;
 	}
+}
+
+bool blx__changes_is_running(const struct blx__group *group)
+{
+	return group->changes.running;
+}
+
+bool blx__changes_are_committed(const struct blx__group *group)
+{
+	return blx__raft_conf_index(group->info.raft) <= blx__raft_committed(group->info.raft);
+}
+
+bool blx__changes_are_settled(const struct blx__group *group)
+{
+	return blx__guard_may_change(group->guard);
+}
+
+bool blx__changes_may_start(const struct blx__group *group)
+{
+	return blx__group_leads(group) && blx__changes_are_settled(group) &&
+	       !group->changes.running;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/trace.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
 #include "core/base/time.h"
@@ -27,9 +27,9 @@ __attribute__((format(printf, 4, 5))) static void log_step(const struct blx__gro
 	struct blx__log_field field = {"BLX_STEP", step};
 	struct blx__log_event event = {
 		.kind = trace->is_asked ? BLX__LOGGED_TRACE : BLX__LOGGED_STEP,
-		.member = group->identity->name,
+		.member = group->info.identity->name,
 		.request = trace->id,
-		.group = group->number,
+		.group = group->info.number,
 		.more = &field,
 		.more_count = 1};
 	char text[256];
@@ -49,7 +49,7 @@ static bool may_trace(struct blx__group *group, const struct blx__subject *subje
 	struct blx__permit permit;
 	bool may;
 
-	blx__permit_begin(group->machine, subject, &permit);
+	blx__permit_begin(group->info.machine, subject, &permit);
 	may = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
 	blx__permit_end(&permit);
 	return may;
@@ -80,9 +80,9 @@ static void follow(struct blx__group *group, const struct blx__command *command)
 	traces->count += trace->index == 0;
 	INVARIANT(traces->count <= BLX__TRACES_MAX);
 	*trace = trace_of(command);
-	trace->index = blx__raft_last(group->raft) + 1;
-	trace->term = blx__raft_term(group->raft);
-	trace->until_ns = blx__mono_ns(group->env) + FOLLOW_NS;
+	trace->index = blx__raft_last(group->info.raft) + 1;
+	trace->term = blx__group_term(group);
+	trace->until_ns = blx__group_now_ns(group) + FOLLOW_NS;
 	log_step(group, trace, "append", "appends it to its log as entry %" PRIu64, trace->index);
 }
 
@@ -115,7 +115,7 @@ static void log_news(const struct blx__group *group, const struct blx__trace *tr
 		log_step(group, trace, "replicate", "sends the entry to %s", name);
 	} else if (news == BLX__TRACE_COMMITTED) {
 		log_step(group, trace, "commit", "a majority has the entry: it is committed");
-	} else if (id == group->identity->id) {
+	} else if (id == group->info.identity->id) {
 		log_step(group, trace, "append", "has the entry on its own disk");
 	} else {
 		log_step(group, trace, "replicate", "%s has the entry on its disk", name);
@@ -126,7 +126,7 @@ void blx__trace_entries(struct blx__group *group, enum blx__trace_news news, uin
 	uint64_t first, uint64_t last)
 {
 	struct blx__traces *traces = &group->traces;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	unsigned i;
 
 	for (i = 0; i < BLX__TRACES_MAX; i++) {
@@ -136,7 +136,7 @@ void blx__trace_entries(struct blx__group *group, enum blx__trace_news news, uin
 		if (trace->index == 0) {
 			continue;
 		}
-		if (now > trace->until_ns || trace->term != blx__raft_term(group->raft) ||
+		if (now > trace->until_ns || trace->term != blx__group_term(group) ||
 			(is_meant && news == BLX__TRACE_REFUSED)) {
 			trace->index = 0;
 			traces->count--;
@@ -151,7 +151,7 @@ void blx__trace_apply(struct blx__group *group, const struct blx__reply *reply)
 {
 	struct blx__trace trace = trace_of(reply->command);
 
-	if (!group->caught_up) {
+	if (!group->info.caught_up) {
 		return; /* a start applies old entries again */
 	}
 	if (reply->code == 0) {

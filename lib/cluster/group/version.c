@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/version.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/own_write.h"
 #include "core/base/assert.h"
 #include "core/base/format.h"
@@ -31,13 +31,13 @@ static struct found find(struct blx__group *group)
 {
 	struct found found;
 
-	blx__machine_look(group->machine, look, &found);
+	blx__machine_look(group->info.machine, look, &found);
 	return found;
 }
 
 uint32_t blx__group_version(struct blx__group *group)
 {
-	return blx__machine_version(blx__group_system(group)->machine);
+	return blx__machine_version(blx__group_system(group)->info.machine);
 }
 
 /* Returns the least version of all members; 0: unknown, because one is not connected or a
@@ -48,13 +48,14 @@ static uint32_t least_of_members(struct blx__group *group)
 	uint32_t least = blx__format();
 	unsigned i;
 
-	if (blx__raft_conf_index(group->raft) > blx__raft_committed(group->raft)) {
+	if (blx__raft_conf_index(group->info.raft) > blx__raft_committed(group->info.raft)) {
 		return 0;
 	}
 	for (i = 0; i < members->count; i++) {
 		uint64_t id = members->list[i].id;
-		uint32_t format = id == group->identity->id ? blx__format()
-							    : blx__peers_format(group->peers, id);
+		uint32_t format = id == group->info.identity->id
+					  ? blx__format()
+					  : blx__peers_format(group->info.peers, id);
 
 		least = format < least ? format : least;
 	}
@@ -67,7 +68,7 @@ bool blx__group_version_is_due(struct blx__group *group)
 
 	/* A new leader may have the write of the version in its log, and not have applied it. */
 	(void)blx__guard_read_index(group->guard, &is_current);
-	return group->system == NULL &&
+	return group->info.system == NULL &&
 	       (!is_current || least_of_members(group) > blx__group_version(group));
 }
 
@@ -79,7 +80,7 @@ static void on_written(int code, void *data, uint64_t number)
 	group->version_writing = false;
 	if (code == 0) {
 		blx__log(BLX__LOG_INFO, "group", "%s: the cluster is at version %" PRIu64 " now",
-			group->identity->name, number);
+			group->info.identity->name, number);
 	}
 }
 
@@ -110,7 +111,7 @@ static void version_write(struct blx__group *group, const struct found *found, u
 
 int blx__group_version_check(struct blx__group *group, blx_error *error)
 {
-	uint32_t version = blx__machine_version(group->machine);
+	uint32_t version = blx__machine_version(group->info.machine);
 
 	if (version <= blx__format()) {
 		return 0;
@@ -132,7 +133,7 @@ void blx__group_version_tick(struct blx__group *group)
 		blx__group_fail(group, &error);
 		return;
 	}
-	if (group->version_writing || !blx__group_is_leader(group) || !group->caught_up) {
+	if (group->version_writing || !blx__group_is_leader(group) || !group->info.caught_up) {
 		return;
 	}
 	least = least_of_members(group);

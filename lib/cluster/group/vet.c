@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/vet.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "core/base/format.h"
 #include "core/base/time.h"
@@ -41,8 +41,8 @@ static int check_version(struct blx__group *group, const struct blx__ext *ext, b
  */
 static bool has_map(const struct blx__group *group)
 {
-	return group->system != NULL || blx__ledger_get(blx__machine_inside(group->machine).ledger,
-						blx__ledger_key(BLX__LEDGER_MAP)) != NULL;
+	return group->info.system != NULL || blx__ledger_get(blx__group_inside(group).ledger,
+						     blx__ledger_key(BLX__LEDGER_MAP)) != NULL;
 }
 
 /* Refuses a command of the ledger that its sender may not give. A part of a transaction has the
@@ -55,9 +55,9 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
 	enum blx__sender sender = blx__ledger_verb_sender(verb);
 	bool may = subject->kind == BLX__SUBJECT_SYSTEM || sender == BLX__SENDER_MEMBER ||
 		   (sender == BLX__SENDER_HOLDER && subject->kind == BLX__SUBJECT_MEMBER &&
-			   system->may_hold(system, subject->name));
+			   system->info.ops->may_hold(system, subject->name));
 
-	if (group->system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
+	if (group->info.system == NULL && blx__group_version(group) < BLX__FORMAT_GROUPS) {
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for shards and regions; upgrade all members");
 	}
@@ -73,7 +73,7 @@ static int check_verb(struct blx__group *group, const struct blx__subject *subje
  * would be bound by no rule. Only voters can name an administrator. */
 static int check_own(struct blx__group *group, struct blx__subject *subject, blx_error *error)
 {
-	bool is_unnamed = subject->kind == BLX__SUBJECT_UNKNOWN && group->system == NULL;
+	bool is_unnamed = subject->kind == BLX__SUBJECT_UNKNOWN && group->info.system == NULL;
 
 	if (is_unnamed &&
 		!blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT)) {
@@ -94,26 +94,27 @@ static int check_own(struct blx__group *group, struct blx__subject *subject, blx
  * member catches up, and fails if the system group stays without a leader. */
 static int refuse_unknown_role(const struct blx__group *system, blx_error *error)
 {
-	uint64_t election_ns = 2 * BLX__NS_PER_MS * (uint64_t)system->opts.election_timeout_ms;
-	bool is_leaderless = system->leader == 0 && system->leaderless_since_ns != 0 &&
-			     blx__mono_ns(system->env) - system->leaderless_since_ns > election_ns;
+	uint64_t election_ns = 2 * BLX__NS_PER_MS * (uint64_t)system->info.opts.election_timeout_ms;
+	bool is_leaderless =
+		system->info.leader == 0 && system->info.leaderless_since_ns != 0 &&
+		blx__group_now_ns(system) - system->info.leaderless_since_ns > election_ns;
 
 	return blx__error_set(error, is_leaderless ? BLX_ENOQUORUM : BLX__ELOCKED,
 		"%s has heard no leader of group 0 since its start, and a paired cluster may have "
 		"become the primary meanwhile; start a majority of the voters",
-		system->identity->name);
+		system->info.identity->name);
 }
 
 static int check_role(
 	const struct blx__group *system, const struct blx__command *command, blx_error *error)
 {
-	const struct blx__region *region = blx__machine_region(system->machine);
+	const struct blx__region *region = blx__machine_region(system->info.machine);
 	int rv = blx__region_check_write(
 		region, BLX__FORMAT, command->body, command->body_len, error);
 
 	if (rv != 0) {
-		blx__region_name_voters(region, blx__machine_inside(system->machine).tree, error);
-	} else if (!system->caught_up && blx__machine_has_pairs(system->machine)) {
+		blx__region_name_voters(region, blx__group_inside(system).tree, error);
+	} else if (!system->info.caught_up && blx__machine_has_pairs(system->info.machine)) {
 		rv = refuse_unknown_role(system, error);
 	}
 	return rv;
@@ -138,16 +139,16 @@ static int check_services(struct blx__group *group, struct blx__subject *subject
 		.revision = BLX__REVISION_PENDING,
 		.data = command->body,
 		.len = command->body_len,
-		.units = &group->catalog->units};
+		.units = &group->info.catalog->units};
 	struct blx__permit permit;
 	int rv = 0;
 
-	if (group->system != NULL && !group->system->caught_up) {
+	if (group->info.system != NULL && !group->info.system->info.caught_up) {
 		return blx__error_set(
 			error, BLX__ELOCKED, "the member does not know the nodes yet");
 	}
-	if (group->system != NULL) {
-		blx__permit_begin(group->system->machine, subject, &permit);
+	if (group->info.system != NULL) {
+		blx__permit_begin(group->info.system->info.machine, subject, &permit);
 		rv = blx__rules_note_rights(txn.data, txn.len, &permit.pass, subject);
 		blx__permit_end(&permit);
 	}
@@ -158,11 +159,12 @@ static int check_services(struct blx__group *group, struct blx__subject *subject
 static int check_records(struct blx__group *group, struct blx__request *request,
 	const struct blx__command_first *first, blx_error *error)
 {
-	uint64_t lease_min_ns =
-		BLX__LEASE_ELECTIONS * BLX__NS_PER_MS * (uint64_t)group->opts.election_timeout_ms;
+	uint64_t lease_min_ns = BLX__LEASE_ELECTIONS * BLX__NS_PER_MS *
+				(uint64_t)group->info.opts.election_timeout_ms;
 	const struct blx__command *command = &first->command;
-	bool is_sharded = group->catalog != NULL &&
-			  (blx__catalog_is_sharded(group->catalog) || group->system != NULL);
+	bool is_sharded =
+		group->info.catalog != NULL &&
+		(blx__catalog_is_sharded(group->info.catalog) || group->info.system != NULL);
 	bool has_services = is_sharded && command->kind == BLX__COMMAND_TXN &&
 			    blx__txn_has_op(command->body, command->body_len, blx__rule_concerns);
 	struct blx__image *image;
@@ -171,7 +173,8 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 	if (!has_services && first->together == NULL) {
 		return 0;
 	}
-	image = is_sharded ? blx__catalog_pin(group->catalog) : blx__machine_pin(group->machine);
+	image = is_sharded ? blx__catalog_pin(group->info.catalog)
+			   : blx__machine_pin(group->info.machine);
 	if (image == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "write: out of memory");
 	}
@@ -228,11 +231,11 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 		rv = check_own(group, &request->subject, error);
 	}
 	/* The system group refuses when it applies. The slots of the others move back to it. */
-	if (rv == 0 && group->system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {
-		rv = check_role(group->system, &first.command, error);
+	if (rv == 0 && group->info.system != NULL && first.command.kind != BLX__COMMAND_LEDGER) {
+		rv = check_role(group->info.system, &first.command, error);
 	}
 	if (rv == 0) {
-		rv = blx__machine_may(group->machine, blx__group_system(group)->machine,
+		rv = blx__machine_may(group->info.machine, blx__group_system(group)->info.machine,
 			&request->subject, &first.command, &first.effort, error);
 	}
 	if (rv == 0 && blx__trace_is_wanted(&first.command)) {

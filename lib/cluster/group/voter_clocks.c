@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/voter_clocks.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/net/echoes.h"
 #include "core/base/assert.h"
 
@@ -26,15 +26,15 @@ void blx__voter_clocks_compare(struct blx__group *group)
 	unsigned count = 0;
 	unsigned i;
 
-	PRE(group->system == NULL);
+	PRE(group->info.system == NULL);
 
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
 
-		if (member->role == BLX__VOTER && member->id == group->identity->id) {
-			times_ms[count++] = blx__wall_ms(group->env);
+		if (member->role == BLX__VOTER && member->id == group->info.identity->id) {
+			times_ms[count++] = blx__wall_ms(group->info.env);
 		} else if (member->role == BLX__VOTER &&
-			   blx__echoes_time(group->peers, member->id, &times_ms[count])) {
+			   blx__echoes_time(group->info.peers, member->id, &times_ms[count])) {
 			count++;
 			others++;
 		}
@@ -43,10 +43,10 @@ void blx__voter_clocks_compare(struct blx__group *group)
 	if (others > 0 && (count >= majority || !blx__clock_has_line(&group->clock))) {
 		qsort(times_ms, count, sizeof *times_ms, latest_first);
 		blx__clock_note(&group->clock, times_ms[(count < majority ? count : majority) - 1],
-			(int64_t)blx__mono_ms(group->env), false);
+			(int64_t)blx__mono_ms(group->info.env), false);
 	}
 	if (others > 0 && count >= majority) {
-		blx__clock_confirm(&group->clock, (int64_t)blx__mono_ms(group->env));
+		blx__clock_confirm(&group->clock, (int64_t)blx__mono_ms(group->info.env));
 	}
 }
 
@@ -60,7 +60,7 @@ bool blx__voter_clocks_are_awaited(struct blx__group *group)
 		return false;
 	}
 	members = blx__group_members(system);
-	own = blx__members_find(members, system->identity->id);
+	own = blx__members_find(members, system->info.identity->id);
 	return own == NULL || own->role != BLX__VOTER || blx__members_voters(members) > 1;
 }
 
@@ -68,45 +68,45 @@ int64_t blx__voter_clocks_time_ms(struct blx__group *group)
 {
 	return blx__voter_clocks_are_awaited(group)
 		       ? blx__clock_floor(&blx__group_system(group)->clock,
-				 (int64_t)blx__mono_ms(group->env))
+				 (int64_t)blx__mono_ms(group->info.env))
 		       : blx__group_time_ms(group);
 }
 
 int64_t blx__voter_clocks_lead_ms(struct blx__group *system, int64_t time_ms, int64_t max_ms)
 {
-	PRE(system->system == NULL);
+	PRE(system->info.system == NULL);
 
 	if (time_ms - blx__voter_clocks_time_ms(system) > max_ms) {
-		blx__clock_reach(&system->clock, time_ms, (int64_t)blx__mono_ms(system->env));
+		blx__clock_reach(&system->clock, time_ms, (int64_t)blx__mono_ms(system->info.env));
 	}
 	return time_ms - blx__voter_clocks_time_ms(system);
 }
 
 void blx__group_time_note(struct blx__group *group, const struct blx__entry_header *header)
 {
-	bool own =
-		header->origin == group->identity->id && header->incarnation == group->incarnation;
+	bool own = header->origin == group->info.identity->id &&
+		   header->incarnation == group->info.incarnation;
 
 	/* Entries applied before this replica caught up were proposed at an earlier time. */
-	if (group->caught_up &&
-		!(own && group->system != NULL && blx__voter_clocks_are_awaited(group))) {
+	if (group->info.caught_up &&
+		!(own && group->info.system != NULL && blx__voter_clocks_are_awaited(group))) {
 		blx__clock_note(&blx__group_system(group)->clock, header->time_ms,
-			(int64_t)blx__mono_ms(group->env), own);
+			(int64_t)blx__mono_ms(group->info.env), own);
 	}
 }
 
 void blx__voter_clocks_tick(struct blx__group *group)
 {
 	struct blx__clock *clock = &group->clock;
-	int64_t mono_ms = (int64_t)blx__mono_ms(group->env);
-	int64_t wall_ms = blx__wall_ms(group->env);
+	int64_t mono_ms = (int64_t)blx__mono_ms(group->info.env);
+	int64_t wall_ms = blx__wall_ms(group->info.env);
 
-	blx__clock_reach(clock, blx__machine_time_ms(group->machine), mono_ms);
+	blx__clock_reach(clock, blx__machine_time_ms(group->info.machine), mono_ms);
 	blx__clock_reach(clock, atomic_load(&group->latest_ms), mono_ms);
 	if (mono_ms - clock->checked_ms >= CHECK_MS &&
 		blx__clock_believe(clock, wall_ms, mono_ms) < wall_ms) {
 		clock->checked_ms = mono_ms;
 		blx__voter_clocks_compare(group); /* by the answers to the previous questions */
-		blx__echoes_ask(group->peers);
+		blx__echoes_ask(group->info.peers);
 	}
 }

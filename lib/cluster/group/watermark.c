@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/watermark.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
@@ -13,7 +13,7 @@
 static int bytes_read(
 	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
 {
-	const struct blx__files *files = watermark->system->env->files;
+	const struct blx__files *files = watermark->system->info.env->files;
 	struct blx__file *file;
 	int rv = files->ops->open(files, watermark->path, BLX__OPEN_READ, &file, NULL);
 
@@ -32,7 +32,7 @@ static bool file_read(struct blx__watermark *watermark)
 	return rv == 0 && len == sizeof watermark->bytes &&
 	       blx__load_u32(watermark->bytes + CRC_AT) ==
 		       blx__crc32c(0, watermark->bytes, CRC_AT) &&
-	       blx__load_u64(watermark->bytes) == watermark->system->identity->instance;
+	       blx__load_u64(watermark->bytes) == watermark->system->info.identity->instance;
 }
 
 int blx__watermark_open(
@@ -62,7 +62,7 @@ void blx__watermark_finish(struct blx__watermark *watermark)
 	PRE(!watermark->is_busy);
 
 	if (watermark->file != NULL) {
-		watermark->system->env->files->ops->close(watermark->file);
+		watermark->system->info.env->files->ops->close(watermark->file);
 	}
 	blx__free(watermark->path);
 }
@@ -70,7 +70,7 @@ void blx__watermark_finish(struct blx__watermark *watermark)
 /* The lost entry leaves the file, so that a restart accepts the loss. */
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group)
 {
-	struct blx__io_floor *entry = &watermark->entries[group->number];
+	struct blx__io_floor *entry = &watermark->entries[group->info.number];
 
 	if (entry->index != 0 && blx__rollback_check(group, *entry, watermark->path, true)) {
 		*entry = (struct blx__io_floor){0};
@@ -82,8 +82,9 @@ void blx__watermark_note(struct blx__watermark *watermark, const struct blx__gro
 {
 	struct blx__io_floor durable = blx__rollback_durable(group);
 
-	if (watermark->path != NULL && durable.index > watermark->entries[group->number].index) {
-		watermark->entries[group->number] = durable;
+	if (watermark->path != NULL &&
+		durable.index > watermark->entries[group->info.number].index) {
+		watermark->entries[group->info.number] = durable;
 		watermark->is_due = true;
 	}
 }
@@ -106,7 +107,7 @@ static bool may_replace(struct blx__watermark *watermark)
 static void write_run(struct blx__work *work)
 {
 	struct blx__watermark *watermark = work->data;
-	const struct blx__files *files = watermark->system->env->files;
+	const struct blx__files *files = watermark->system->info.env->files;
 	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
 
 	blx_error_init(&watermark->error);
@@ -137,7 +138,7 @@ static void on_written(struct blx__work *work)
 		blx__log(BLX__LOG_WARN, "node",
 			"%s: cannot write its watermark, and may not notice a restored data "
 			"directory: %s",
-			watermark->system->identity->name, watermark->error.message);
+			watermark->system->info.identity->name, watermark->error.message);
 	}
 }
 
@@ -148,7 +149,7 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 	if (watermark->is_busy || !watermark->is_due) {
 		return !watermark->is_busy;
 	}
-	blx__store_u64(watermark->bytes, watermark->system->identity->instance);
+	blx__store_u64(watermark->bytes, watermark->system->info.identity->instance);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		blx__store_u64(watermark->bytes + 8 + 16 * i, watermark->entries[i].term);
 		blx__store_u64(watermark->bytes + 16 + 16 * i, watermark->entries[i].index);
@@ -159,6 +160,6 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 	watermark->work =
 		(struct blx__work){.run = write_run, .done = on_written, .data = watermark};
 	blx__list_init(&watermark->work.link);
-	blx__env_submit(watermark->system->env, BLX__QUEUE_WORK, &watermark->work);
+	blx__env_submit(watermark->system->info.env, BLX__QUEUE_WORK, &watermark->work);
 	return false;
 }

@@ -23,7 +23,7 @@ static void on_written(const struct blx__response *response, void *data, uint64_
  */
 static bool could_be_forgotten(struct blx__group *group)
 {
-	return blx__raft_applied(group->raft) > group->replayed &&
+	return blx__group_is_past_replay(group) &&
 	       blx__group_version(group) >= BLX__FORMAT_COMMIT &&
 	       (!blx__group_is_leader(group) || blx__members_voters(blx__group_members(group)) > 1);
 }
@@ -36,12 +36,12 @@ void blx__access_commit_poll(
 
 	commit->is_due = commit->is_due || (clients->written && could_be_forgotten(group));
 	clients->written = false;
-	if (!commit->is_due || commit->is_writing || group->leader == 0) {
+	if (!commit->is_due || commit->is_writing || !blx__group_has_leader(group)) {
 		return;
 	}
-	now = blx__mono_ns(group->env);
+	now = blx__group_now_ns(group);
 	if (now >= commit->retry_ns) {
-		opts.tag = now + (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+		opts.tag = now + blx__group_timeout_ns(group);
 		commit->is_writing = blx__errand_command(
 			&opts, &(struct blx__ledger_command){.verb = BLX__VERB_NOTHING});
 		commit->is_due = !commit->is_writing;

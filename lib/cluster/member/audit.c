@@ -21,7 +21,7 @@
 
 bool blx__log_limit_allows(struct blx__log_limit *limit, const struct blx__group *group)
 {
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 
 	if (now - limit->since_ns >= (uint64_t)LIMIT_MS * BLX__NS_PER_MS) {
 		limit->since_ns = now;
@@ -34,7 +34,7 @@ bool blx__log_limit_allows(struct blx__log_limit *limit, const struct blx__group
 	limit->told++;
 	if (limit->left_out > 0) {
 		blx__log(BLX__LOG_WARN, "cluster", "%s: %llu lines were left out here",
-			group->identity->name, (unsigned long long)limit->left_out);
+			blx__group_own_name(group), (unsigned long long)limit->left_out);
 		limit->left_out = 0;
 	}
 	return true;
@@ -156,7 +156,7 @@ static void request_id(const struct blx__request *request, char ret_text[BLX_REQ
 static void log_asked(const struct blx__audit *audit, const struct blx__request *request,
 	const struct blx__response *response, const char *what)
 {
-	const char *own = audit->group->identity->name;
+	const char *own = blx__group_own_name(audit->group);
 	const char *result = response->code == 0 ? "done" : blx_err_name(response->code);
 	struct blx__subject subject = request->subject;
 	char who[BLX__SUBJECT_TEXT_SIZE];

@@ -5,8 +5,8 @@
  * the replica. request/op.c says who may send an operation and which member performs it.
  */
 #include "cluster/group/membership/lost_key.h"
-#include "cluster/group/membership/majority.h"
 #include "cluster/group/membership/removed.h"
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/saves.h"
 #include "cluster/serve/forward.h"
@@ -33,7 +33,7 @@ static struct blx__replica *replica_of(
 
 static struct blx__group *group_of(const struct blx__node *node, const struct blx__request *request)
 {
-	return &replica_of(node, request)->group;
+	return replica_of(node, request)->group;
 }
 
 /* ---- the table of operations ----------------------------------------------------- */
@@ -43,13 +43,13 @@ static void lead_write(struct blx__node *node, struct blx__request *request)
 	struct blx__replica *replica = replica_of(node, request);
 
 	if (request->group == BLX__SYSTEM_GROUP || blx__precedence_admits(replica, request)) {
-		blx__proposals_add(&replica->group.proposals, request);
+		blx__group_propose(replica->group, request);
 	}
 }
 
 static void lead_read(struct blx__node *node, struct blx__request *request)
 {
-	blx__reads_add(&group_of(node, request)->reads, request);
+	blx__group_read(group_of(node, request), request);
 }
 
 static void lead_lease_renewal(struct blx__node *node, struct blx__request *request)
@@ -59,9 +59,7 @@ static void lead_lease_renewal(struct blx__node *node, struct blx__request *requ
 
 static void lead_change(struct blx__node *node, struct blx__request *request)
 {
-	if (blx__majority_admits(node->group, request)) {
-		blx__changes_add(&node->group->changes, request);
-	}
+	blx__group_change(node->group, request);
 }
 
 static void lead_removal(struct blx__node *node, struct blx__request *request)
@@ -73,7 +71,7 @@ static void lead_removal(struct blx__node *node, struct blx__request *request)
 
 static void lead_join(struct blx__node *node, struct blx__request *request)
 {
-	blx__joins_add(&node->group->joins, request);
+	blx__group_join(node->group, request);
 }
 
 static void answer_get(struct blx__node *node, struct blx__request *request)
@@ -96,7 +94,7 @@ static void answer_view(struct blx__node *node, struct blx__request *request)
 	struct blx__replica *replica = replica_of(node, request);
 
 	blx__refresh_follow(&replica->refresh);
-	blx__answer_view(&replica->group, replica->refresh.views, request);
+	blx__answer_view(replica->group, replica->refresh.views, request);
 }
 
 static void answer_list(struct blx__node *node, struct blx__request *request)
@@ -267,7 +265,7 @@ static bool needs_confirmed(
 {
 	return revision != 0 && blx__shards_are_on(&node->shards) &&
 	       (request->group != BLX__SYSTEM_GROUP ||
-		       revision > blx__machine_revision(node->group->machine));
+		       revision > blx__machine_revision(blx__group_machine(node->group)));
 }
 
 /* Returns whether the leader must confirm the replica before the answer. */
@@ -278,8 +276,7 @@ static bool is_to_confirm(struct blx__node *node, const struct blx__request *req
 	return fresh.mode == BLX__FRESH_CONFIRMED ||
 	       needs_confirmed(node, request, fresh.min_revision) ||
 	       (fresh.mode == BLX__FRESH_MAX_AGE &&
-		       !blx__reads_current_within(
-			       &group_of(node, request)->reads, fresh.max_age_ms));
+		       !blx__group_current_within(group_of(node, request), fresh.max_age_ms));
 }
 
 /* Returns false if the replica has the revision that the request asks for, or is confirmed instead.
@@ -289,13 +286,14 @@ static bool waits_for_revision(struct blx__node *node, struct blx__request *requ
 	struct blx__group *group = group_of(node, request);
 	uint64_t revision = fresh_of(request).min_revision;
 
-	if (revision == 0 || revision <= blx__machine_revision(group->machine) ||
+	if (revision == 0 || revision <= blx__machine_revision(blx__group_machine(group)) ||
 		(request->index != 0 && blx__shards_are_on(&node->shards))) {
 		return false;
 	}
 	if (request->state != BLX__REQUEST_APPLYING) {
 		request->index = 0;
-		blx__request_move(request, BLX__REQUEST_APPLYING, &group->desk->applying);
+		blx__request_move(
+			request, BLX__REQUEST_APPLYING, &blx__group_info(group)->desk->applying);
 	}
 	return true;
 }
@@ -372,27 +370,26 @@ void blx__node_cuts_init(struct blx__node *node)
 
 static bool leaderless_for_long(const struct blx__group *group)
 {
-	uint64_t limit =
-		LEADERLESS_TIMEOUTS * (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t since_ns = blx__group_info(group)->leaderless_since_ns;
 
-	return group->leader == 0 && group->leaderless_since_ns != 0 &&
-	       blx__mono_ns(group->env) - group->leaderless_since_ns > limit;
+	return since_ns != 0 && blx__group_now_ns(group) - since_ns >
+					LEADERLESS_TIMEOUTS * blx__group_timeout_ns(group);
 }
 
 static void fail_no_leader(struct blx__group *group, struct blx__request *request)
 {
-	PRE(group->leader == 0);
+	PRE(!blx__group_has_leader(group));
 
-	if (group->system != NULL) {
+	if (!blx__group_is_system(group)) {
 		blx__route_fail_without_quorum(blx__replica_of(group)->shards, request);
-	} else if (group->lost_key) {
+	} else if (blx__group_info(group)->lost_key) {
 		blx__lost_key_refuse(group, request);
 	} else {
 		blx__request_fail(request, BLX_ENOQUORUM,
 			BLX__TEXT_NO_QUORUM
 			": %s knows no leader, a majority of the voters cannot be reached; "
 			"local reads work",
-			group->identity->name);
+			blx__group_own_name(group));
 	}
 }
 
@@ -417,7 +414,7 @@ static void dispatch_to_leader(struct blx__node *node, struct blx__request *requ
 	if (request->maybe_applied && !may_repeat(request)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
 			"the leader was lost during this operation; check whether it took effect");
-	} else if (node->group->removed) {
+	} else if (blx__group_info(node->group)->removed) {
 		blx__removed_refuse(node->group, request);
 	} else if (leader == node->identity.id) {
 		if (blx__request_permitted(node->group, request)) {
@@ -431,7 +428,7 @@ static void dispatch_to_leader(struct blx__node *node, struct blx__request *requ
 	} else if (leaderless_for_long(group)) {
 		fail_no_leader(group, request);
 	} else {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 	}
 }
 
@@ -441,17 +438,17 @@ static void dispatch_to_replica(
 	struct blx__group *group = group_of(node, request);
 	bool confirm = is_to_confirm(node, request);
 
-	if (confirm && node->group->removed) {
+	if (confirm && blx__group_info(node->group)->removed) {
 		blx__removed_refuse(node->group, request);
 	} else if (confirm && leaderless_for_long(group)) {
 		fail_no_leader(group, request);
 	} else if (confirm) {
-		blx__reads_add(&group->reads, request);
-	} else if (row->is_read && !group->caught_up && !group->disk.full &&
-		   !leaderless_for_long(group)) {
+		blx__group_read(group, request);
+	} else if (row->is_read && !blx__group_info(group)->caught_up &&
+		   !blx__group_disk_stats(group).is_full && !leaderless_for_long(group)) {
 		/* The member has just started and will catch up in a moment. If no leader
 		 * appears, it answers from what it has. */
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 	} else {
 		blx__node_answer_local(node, request);
 	}
@@ -461,8 +458,9 @@ static void dispatch_to_replica(
  * it has handed them over. */
 static bool is_refused_at_stop(const struct blx__node *node, const struct blx__request *request)
 {
-	return node->group->closing ||
-	       (node->group->stopping && blx__request_is_write(request) && !request->is_direct);
+	return blx__group_info(node->group)->closing ||
+	       (blx__group_info(node->group)->stopping && blx__request_is_write(request) &&
+		       !request->is_direct);
 }
 
 /* Returns whether a replica here takes the next step. */
@@ -487,7 +485,7 @@ static void node_dispatch(struct blx__node *node, struct blx__request *request)
 
 	PRE(request->holder == NULL); /* or two parts would answer it */
 
-	if (node->group->failed) {
+	if (blx__group_info(node->group)->failed) {
 		blx__request_fail(request, BLX_EUNAVAILABLE, "%s has stopped: %s",
 			node->identity.name, node->failure.message);
 	} else if (is_refused_at_stop(node, request)) {
@@ -503,23 +501,12 @@ static void node_dispatch(struct blx__node *node, struct blx__request *request)
 	}
 }
 
-/* Fails linearizable reads that wait for a leader, if there has been none for long. */
-static void fail_leaderless(struct blx__group *group)
+static void refuse_read(struct blx__group *group, struct blx__request *request)
 {
-	struct blx__list *link;
-	struct blx__list *tmp;
-
-	if (!leaderless_for_long(group) && !group->removed) {
-		return;
-	}
-	blx__list_foreach_safe (link, tmp, &group->reads.wanted) {
-		struct blx__request *request = blx__container_of(link, struct blx__request, link);
-
-		if (group->removed) {
-			blx__removed_refuse(group, request);
-		} else {
-			fail_no_leader(group, request);
-		}
+	if (blx__group_info(group)->removed) {
+		blx__removed_refuse(group, request);
+	} else {
+		fail_no_leader(group, request);
 	}
 }
 
@@ -534,9 +521,11 @@ void blx__node_wake_waiting(struct blx__replica *replica)
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 
 		INVARIANT(request->state == BLX__REQUEST_WAITING);
-		node_dispatch(replica->group.member, request);
+		node_dispatch(blx__node_of(replica->shards), request);
 	}
-	fail_leaderless(&replica->group);
+	if (leaderless_for_long(replica->group) || blx__group_info(replica->group)->removed) {
+		blx__group_refuse_reads(replica->group, refuse_read);
+	}
 	blx__shards_pump_soon(replica->shards);
 }
 
@@ -552,7 +541,7 @@ static void on_dispatched(struct blx__desk *desk)
 {
 	struct blx__node *node = blx__container_of(desk, struct blx__node, system.desk);
 
-	blx__proposals_pump(&node->group->proposals);
+	blx__group_pump_writes(node->group);
 	blx__node_poll(node);
 	blx__shards_pump(&node->shards);
 }

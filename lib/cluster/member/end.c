@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member stops: after a fatal failure, or step by step when requested. */
+#include "cluster/group/membership/changes.h"
 #include "cluster/member/impl.h"
 #include "cluster/shard/life.h"
 #include "core/base/assert.h"
@@ -24,9 +25,7 @@ void blx__node_fail(struct blx__node *node, const blx_error *why)
 		blx__error_copy(&node->failure, why);
 	}
 	(void)pthread_mutex_unlock(&node->view_lock);
-	blx__read_lease_end(&node->group->read_lease);
-	node->group->failed = true; /* from here on, raft and other members get nothing more */
-	atomic_store(&node->group->is_leader, false);
+	blx__group_set_failed(node->group);
 	blx__shards_on_failure(&node->shards);
 	blx__env_post(node->env, &node->fail_post);
 }
@@ -35,7 +34,7 @@ static void on_fail_post(struct blx__post *post)
 {
 	struct blx__node *node = post->data;
 
-	INVARIANT(node->group->failed); /* a failed member never recovers */
+	INVARIANT(blx__group_info(node->group)->failed); /* a failed member never recovers */
 	blx__log_event(BLX__LOGGED(FAILURE, node->identity.name, .code = node->failure.code),
 		"%s has stopped: %s", node->identity.name, node->failure.message);
 	(void)pthread_mutex_lock(&node->view_lock);
@@ -86,23 +85,11 @@ static void on_part_closed(void *data)
 	shut_next(data);
 }
 
-static void on_raft_closed(void *data)
-{
-	struct blx__node *node = data;
-
-	INVARIANT(node->shut_step == SHUT_RAFT);
-	node->group->raft_closed = true;
-	node->group->raft_started = false;
-	shut_next(node);
-}
-
 static bool has_other_voter(const struct blx__node *node)
 {
-	const struct blx__members *members = blx__group_members(node->group);
-	const struct blx__member *self = blx__members_find(members, node->identity.id);
-	unsigned own = self != NULL && self->role == BLX__VOTER;
+	unsigned own = blx__group_is_voter(node->group);
 
-	return blx__members_voters(members) > own;
+	return blx__members_voters(blx__group_members(node->group)) > own;
 }
 
 static void shut_transfer(struct blx__node *node)
@@ -115,7 +102,7 @@ static void shut_transfer(struct blx__node *node)
 		shut_next(node);
 		return;
 	}
-	if (leads && !blx__raft_transferring(node->group->raft)) {
+	if (leads && !blx__raft_transferring(blx__group_raft(node->group))) {
 		(void)blx__changes_transfer_begin(node->group, 0);
 	}
 	(void)blx__timer_start_ms(node->env, &node->shut_timer, SHUT_STEP_MS);
@@ -123,11 +110,8 @@ static void shut_transfer(struct blx__node *node)
 
 static void shut_doors(struct blx__node *node)
 {
-	PRE(!node->group->closing);
-
 	blx__integrity_stop(&node->integrity);
-	node->group->closing = true;
-	blx__read_lease_end(&node->group->read_lease);
+	blx__group_refuse_all(node->group);
 	blx__timer_stop(node->env, &node->tick);
 	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
 	blx__cuts_stop(&node->cuts);
@@ -162,37 +146,28 @@ static void shut_modules(void *data)
 
 static void shut_drain(struct blx__node *node)
 {
-	blx__io_cancel(node->group->io);
+	blx__group_cancel_snapshot(node->group);
 	/* Also after a failure, because raft frees entries that the disk thread may still be
 	 * reading. */
 	if (blx__channels_stop(&node->channels) && blx__life_close(&node->shards) &&
 		blx__replica_is_idle(&node->system) && blx__queries_idle(&node->queries) &&
-		blx__disk_idle(&node->group->disk) && blx__known_idle(node->group->known) &&
-		blx__tls_watch_idle(&node->tls_watch) && blx__rotation_idle(&node->rotation) &&
-		blx__modules_are_idle(node) && blx__cuts_idle(&node->cuts) &&
-		!node->readdress.is_removing && blx__regions_idle(&node->regions) &&
-		blx__integrity_drain(&node->integrity)) {
+		blx__group_pending(node->group, BLX__GROUP_WORK_SPACE) == 0 &&
+		blx__known_idle(node->known) && blx__tls_watch_idle(&node->tls_watch) &&
+		blx__rotation_idle(&node->rotation) && blx__modules_are_idle(node) &&
+		blx__cuts_idle(&node->cuts) && !node->readdress.is_removing &&
+		blx__regions_idle(&node->regions) && blx__integrity_drain(&node->integrity)) {
 		shut_next(node);
 		return;
 	}
 	(void)blx__timer_start_ms(node->env, &node->shut_timer, SHUT_STEP_MS);
 }
 
-static void shut_raft(struct blx__node *node)
-{
-	if (!node->group->raft_inited) {
-		shut_next(node);
-		return;
-	}
-	blx__raft_close(node->group->raft, on_raft_closed, node);
-}
-
 /* Closes the connections to the members, only once. */
 static void peers_close(struct blx__node *node, void (*cb)(void *data))
 {
-	if (node->group->peers != NULL && !node->peers_closed) {
+	if (node->peers != NULL && !node->peers_closed) {
 		node->peers_closed = true;
-		blx__peers_close(node->group->peers, cb, node);
+		blx__peers_close(node->peers, cb, node);
 	}
 }
 
@@ -223,23 +198,20 @@ static void on_shut_step(struct blx__timer *timer)
 		shut_drain(node);
 		break;
 	case SHUT_RAFT:
-		shut_raft(node);
+		blx__group_close(node->group, on_part_closed, node);
 		break;
 	case SHUT_PEERS:
-		if (node->group->peers == NULL) {
+		if (node->peers == NULL) {
 			shut_next(node);
 		} else {
 			peers_close(node, on_part_closed);
 		}
 		break;
 	case SHUT_LOG:
-		INVARIANT(!node->group->raft_inited ||
-			  node->group->raft_closed); /* it writes to the log */
-		blx__wal_close(node->group->wal, on_part_closed, node);
+		blx__group_close_log(node->group, on_part_closed, node);
 		break;
 	case SHUT_DONE:
 		blx__timer_stop(node->env, &node->shut_timer);
-		node->group->wal = NULL;
 		shut_end(node);
 		break;
 	}
@@ -259,6 +231,8 @@ static void left_add(char text[BLX__LEFT_SIZE], bool is_left, const char *what)
 
 static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 {
+	unsigned pending = blx__group_pending(node->group, ~0U);
+
 	text[0] = '\0';
 	switch ((enum shut_step)node->shut_step) {
 	case SHUT_TRANSFER:
@@ -279,12 +253,11 @@ static void left_describe(struct blx__node *node, char text[BLX__LEFT_SIZE])
 				!blx__rotation_idle(&node->rotation),
 			"the files of its key");
 		left_add(text,
-			!blx__guard_drained(node->group->guard) || !blx__io_idle(node->group->io) ||
-				!blx__known_idle(node->group->known),
+			(pending & BLX__GROUP_WORK_DISK) != 0 || !blx__known_idle(node->known),
 			"writes to the disk");
 		left_add(text, !blx__life_close(&node->shards), "replicas of other groups");
-		left_add(text, node->group->releases != 0, "memory of old states");
-		left_add(text, node->group->own_writes != 0, "its own writes");
+		left_add(text, (pending & BLX__GROUP_WORK_RELEASES) != 0, "memory of old states");
+		left_add(text, (pending & BLX__GROUP_WORK_REQUESTS) != 0, "its own writes");
 		break;
 	case SHUT_RAFT:
 	case SHUT_LOG:
@@ -318,15 +291,13 @@ static void shut_leave(struct blx__node *node)
 	blx__log(BLX__LOG_ERROR, "node", "%s", node->left_why.message);
 	blx__timer_stop(node->env, &node->shut_timer);
 	blx__timer_stop(node->env, &node->tick);
-	if (!node->group->closing) {
-		node->group->closing = true;
-		blx__read_lease_end(&node->group->read_lease);
-		atomic_store(&node->group->is_leader, false);
+	if (!blx__group_info(node->group)->closing) {
+		blx__group_refuse_all(node->group);
 		blx__shards_fail_requests(&node->shards, BLX_ECANCELED, "the member is stopping");
 		blx__life_stop(&node->shards);
 		blx__mover_stop(&node->system);
 		blx__regions_stop(&node->regions);
-		blx__guard_stop(node->group->guard);
+		blx__group_stop(node->group);
 		if (node->server != NULL) {
 			blx__server_close(node->server, on_left_closed, node);
 			blx__server_cut(node->server);
@@ -346,7 +317,8 @@ static void on_shut_deadline(struct blx__timer *timer)
 	} else if (node->shut_step == SHUT_DONE) {
 		on_shut_step(&node->shut_timer); /* late, but done */
 	} else if (now < node->shut_deadline_ns) {
-		if (node->shut_step == SHUT_DOORS && node->group->closing && node->server != NULL) {
+		if (node->shut_step == SHUT_DOORS && blx__group_info(node->group)->closing &&
+			node->server != NULL) {
 			blx__server_cut(node->server);
 		}
 		(void)blx__timer_start_ms(node->env, &node->left_timer,
@@ -378,10 +350,9 @@ bool blx__node_hands_over(struct blx__node *node)
 
 void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void *data), void *data)
 {
-	PRE(!node->group->stopping);
 	PRE(cb != NULL);
 
-	node->group->stopping = true;
+	blx__group_refuse_writes(node->group);
 	node->shut_cb = cb;
 	node->shut_data = data;
 	node->shut_timeout_ms = timeout_ms;

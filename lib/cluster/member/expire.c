@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ends a request at its deadline, and says what it was waiting for. */
+#include "cluster/group/io/disk.h"
 #include "cluster/group/membership/lost_key.h"
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "cluster/shard/route.h"
 #include "core/base/texts.h"
@@ -26,7 +28,7 @@ static const char *why_late(struct blx__node *node, const struct blx__request *r
 		return blx__request_is_of_a_member(request) ? "that member has not answered"
 							    : "the leader has not answered";
 	case BLX__REQUEST_APPLYING:
-		return node->group->disk.full
+		return blx__group_disk_stats(node->group).is_full
 			       ? "this replica has not caught up, as its disk is full"
 			       : "this replica has not caught up";
 	case BLX__REQUEST_READING:
@@ -37,8 +39,9 @@ static const char *why_late(struct blx__node *node, const struct blx__request *r
 	case BLX__REQUEST_WATCHING:
 		return "nothing that it waits for was changed";
 	default:
-		return node->group->disk.late ? "the log is waiting for a snapshot to be written"
-					      : "it is not committed";
+		return blx__group_disk_stats(node->group).is_late
+			       ? "the log is waiting for a snapshot to be written"
+			       : "it is not committed";
 	}
 }
 
@@ -46,9 +49,9 @@ static const char *why_late(struct blx__node *node, const struct blx__request *r
 static void fail_without_quorum(struct blx__node *node, struct blx__request *request)
 {
 	char names[256];
-	bool full = blx__disk_majority_is_full(&node->group->disk, names, sizeof names);
+	bool full = blx__disk_majority_is_full(node->group, names, sizeof names);
 
-	if (node->group->lost_key) {
+	if (blx__group_info(node->group)->lost_key) {
 		blx__lost_key_refuse(node->group, request);
 		return;
 	}
@@ -67,7 +70,7 @@ static void fail_late(struct blx__node *node, struct blx__request *request)
 
 	for (unsigned i = 0; request->op == BLX__OP_WRITE && i < members->count; i++) {
 		if (members->list[i].role == BLX__VOTER &&
-			blx__disk_is_full(&node->group->disk, members->list[i].id)) {
+			blx__disk_is_full(node->group, members->list[i].id)) {
 			full = members->list[i].name;
 		}
 	}
@@ -96,7 +99,7 @@ void blx__node_expire(struct blx__desk *desk, struct blx__request *request)
 		return;
 	}
 	if (leader && request->op == BLX__OP_WRITE &&
-		blx__disk_refusal(&node->group->disk, request, &why) == BLX_ENOSPC) {
+		blx__disk_refusal(node->group, request, &why) == BLX_ENOSPC) {
 		blx__request_fail(request, BLX_ENOSPC, "not committed after %u ms: %s",
 			(unsigned)request->timeout_ms, why.message);
 		return;

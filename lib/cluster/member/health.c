@@ -14,8 +14,7 @@
 static int64_t silence_ns(const struct blx__node *node, uint64_t id)
 {
 	uint64_t now = blx__mono_ns(node->env);
-	uint64_t heard_ns =
-		id == node->identity.id ? now : blx__peers_heard_ns(node->group->peers, id);
+	uint64_t heard_ns = blx__group_heard_ns(node->group, id, now);
 	uint64_t since_ns = heard_ns > node->leads_since_ns ? heard_ns : node->leads_since_ns;
 
 	return now > since_ns ? (int64_t)(now - since_ns) : 0;
@@ -66,13 +65,13 @@ static json_t *health_json(struct blx__node *node, const struct blx__health_limi
 			worst = health > worst ? health : worst;
 		}
 	}
-	return json_pack("{s:s, s:s, s:i, s:o}", "leader", node->group->identity->name, "health",
+	return json_pack("{s:s, s:s, s:i, s:o}", "leader", node->identity.name, "health",
 		health_text(worst), "quorum_margin", heard - (voters / 2 + 1), "members", list);
 }
 
 void blx__node_answer_health(struct blx__node *node, struct blx__request *request)
 {
-	struct blx__image *image = blx__machine_pin(node->group->machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(node->group));
 	struct blx__response response = {.code = 0};
 	struct blx__health_limits limits;
 	json_t *root = NULL;

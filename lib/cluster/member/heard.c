@@ -67,15 +67,14 @@ static void listen(struct blx__heard *heard)
 {
 	struct blx__group *group = heard->group;
 	const struct blx__members *members = blx__group_members(group);
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	int64_t time_ms = blx__group_time_ms(group);
 	unsigned i;
 
 	forget(heard);
 	for (i = 0; i < members->count; i++) {
 		uint64_t id = members->list[i].id;
-		uint64_t at =
-			id == group->identity->id ? now : blx__peers_heard_ns(group->peers, id);
+		uint64_t at = blx__group_heard_ns(group, id, now);
 
 		if (at != 0) {
 			note(heard, id, (time_ms - (int64_t)((now - at) / BLX__NS_PER_MS)) / 1000);
@@ -100,8 +99,8 @@ static void tell(struct blx__heard *heard)
 	}
 	for (i = 0; blx__buf_ok(&bytes) && i < members->count; i++) {
 		/* Members that are not connected get the next one. */
-		(void)blx__peers_send(
-			group->peers, members->list[i].id, BLX__KIND_HEARD, bytes.data, bytes.len);
+		(void)blx__peers_send(blx__group_info(group)->peers, members->list[i].id,
+			BLX__KIND_HEARD, bytes.data, bytes.len);
 	}
 	blx__buf_finish(&bytes);
 }
@@ -109,7 +108,7 @@ static void tell(struct blx__heard *heard)
 void blx__heard_tick(struct blx__heard *heard)
 {
 	struct blx__group *group = heard->group;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 
 	if (!blx__group_is_leader(group)) {
 		return;

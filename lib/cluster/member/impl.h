@@ -47,6 +47,8 @@ struct blx__node {
 	char *listen;      /* owned */
 	struct blx__identity identity;
 	uint8_t *secret; /* owned; the cluster's secret for plain connections; NULL: none */
+	struct blx__known *known; /* owned */
+	struct blx__peers *peers; /* owned; NULL until the member begins */
 	struct blx__tls_watch tls_watch;
 	struct blx__rotation rotation;
 	struct blx__own_zone own_zone;
@@ -114,6 +116,11 @@ struct blx__node {
 	pthread_mutex_t view_lock;
 	struct blx__node_view view; /* ANY THREAD, under view_lock */
 };
+
+static inline struct blx__node *blx__node_of(struct blx__shards *shards)
+{
+	return blx__container_of(shards, struct blx__node, shards);
+}
 
 /* Checks raft after anything may have changed it, and acts on the changes. */
 void blx__node_poll(struct blx__node *node);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is opened, started, run and freed. end.c stops it. */
-#include "cluster/group/version.h"
-#include "cluster/group/voter_clocks.h"
+#include "cluster/group/divergence.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"
 #include "cluster/raft/heap.h"
@@ -56,15 +55,20 @@ static int opts_check(const struct blx__node_opts *opts, blx_error *error)
 
 static void on_tick(struct blx__timer *timer);
 
+static struct blx__node *node_of(struct blx__group *group)
+{
+	return blx__node_of(blx__replica_of(group)->shards);
+}
+
 static void on_group_fail(struct blx__group *group, const blx_error *why)
 {
-	blx__node_fail(group->member, why);
+	blx__node_fail(node_of(group), why);
 }
 
 static void on_group_changed(struct blx__group *group)
 {
-	if (group->system == NULL) {
-		blx__node_poll(group->member);
+	if (blx__group_is_system(group)) {
+		blx__node_poll(node_of(group));
 	} else {
 		blx__replica_poll(blx__replica_of(group));
 	}
@@ -72,7 +76,7 @@ static void on_group_changed(struct blx__group *group)
 
 static void on_group_answer(struct blx__group *group, struct blx__request *request)
 {
-	blx__node_answer_local(group->member, request);
+	blx__node_answer_local(node_of(group), request);
 }
 
 static bool may_hold(struct blx__group *group, const char *name)
@@ -82,29 +86,31 @@ static bool may_hold(struct blx__group *group, const char *name)
 
 static void on_services(struct blx__shards *shards)
 {
-	struct blx__node *node = shards->system->member;
+	struct blx__node *node = blx__node_of(shards);
 
-	if (node->group->raft_started && !node->group->failed && !node->group->closing) {
+	if (blx__group_is_running(node->group)) {
 		blx__channels_check(&node->channels);
 		blx__modules_poll(node);
 	}
 }
 
-static const struct blx__group_ops group_ops = {
-	.fail = on_group_fail, .changed = on_group_changed, .answer = on_group_answer};
+static const struct blx__group_ops group_ops = {.fail = on_group_fail,
+	.changed = on_group_changed,
+	.answer = on_group_answer,
+	.may_hold = may_hold};
 
-static void group_init(struct blx__node *node)
+/* NULL: out of memory. */
+static struct blx__group *group_create(struct blx__node *node)
 {
 	const struct blx__node_opts *opts = &node->opts;
 
-	node->group = &node->system.group;
-	*node->group = (struct blx__group){.ops = &group_ops,
-		.member = node,
-		.may_hold = may_hold,
+	return blx__group_create(&(struct blx__group_info){.ops = &group_ops,
+		.data = &node->system,
 		.env = node->env,
 		.desk = &node->system.desk,
+		.catalog = &node->shards.catalog,
 		.identity = &node->identity,
-		.incarnation = blx__random_u64(node->env),
+		.data_dir = node->data_dir,
 		.opts = {.election_timeout_ms = opts->election_timeout_ms,
 			.heartbeat_ms = opts->heartbeat_ms,
 			.log_bytes = opts->log_bytes,
@@ -112,31 +118,41 @@ static void group_init(struct blx__node *node)
 			.segment_bytes = opts->segment_bytes,
 			.lease_reads = opts->lease_reads,
 			.join_ms = opts->join_ms != 0 ? opts->join_ms : JOIN_MS,
-			.insecure_transport = opts->insecure_transport}};
-	blx__replica_init(&node->system, &node->shards);
+			.insecure_transport = opts->insecure_transport}});
+}
+
+static void shards_init(struct blx__node *node)
+{
 	node->shards.system = node->group;
-	node->shards.group_ops = &group_ops;
+	blx__replica_init(&node->system, &node->shards, node->group);
 	node->shards.wake_waiting = blx__node_wake_waiting;
 	node->shards.on_services = on_services;
 	blx__shards_init(&node->shards);
 }
 
-static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
+/* BLX_ENOMEM: the node has nothing to free. */
+static int node_init(struct blx__node *node, const struct blx__node_opts *opts)
 {
 	struct blx__group *group;
 
 	PRE(opts->env != NULL);
 
-	*node = (struct blx__node){.env = opts->env, .opts = *opts};
+	*node = (struct blx__node){
+		.env = opts->env, .opts = *opts, .data_dir = blx__strdup(opts->data_dir)};
 	opts_default(&node->opts);
+	group = node->data_dir != NULL ? group_create(node) : NULL;
+	if (group == NULL) {
+		blx__free(node->data_dir);
+		return BLX_ENOMEM;
+	}
+	node->group = group;
 	(void)pthread_mutex_init(&node->view_lock, NULL);
 	blx_error_init(&node->failure);
 	blx__desk_init(&node->system.desk, &blx__node_desk_ops, opts->env, node->identity.name);
 	node->system.desk.tally = &node->tally;
 	blx__timer_init(&node->tick, on_tick, node);
 	blx__node_end_init(node);
-	group_init(node);
-	group = node->group;
+	shards_init(node);
 	blx__turns_init(&node->turns, opts->env, blx__node_answer, node);
 	blx__keeper_init(&node->keeper, group, &node->system.watches);
 	blx__queries_init(&node->queries, group);
@@ -150,68 +166,25 @@ static void node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__tls_watch_init(&node->tls_watch, opts->env, opts->tls, opts->tls_dir);
 	blx__own_zone_init(&node->own_zone, group, opts->zone);
 	blx__rotation_init(&node->rotation, group, &node->tls_watch);
+	return 0;
 }
 
 static int node_strings(struct blx__node *node)
 {
 	const struct blx__node_opts *opts = &node->opts;
 
-	node->data_dir = blx__strdup(opts->data_dir);
-	node->group->data_dir = node->data_dir;
 	if (opts->socket_path != NULL) {
 		node->socket_path = blx__strdup(opts->socket_path);
 	}
 	if (opts->listen != NULL) {
 		node->listen = blx__strdup(opts->listen);
 	}
-	return node->data_dir == NULL || (opts->socket_path != NULL && node->socket_path == NULL) ||
+	return (opts->socket_path != NULL && node->socket_path == NULL) ||
 			       (opts->listen != NULL && node->listen == NULL) ||
 			       blx__channels_sockets(
 				       &node->channels, opts->vm_socket, opts->logs_socket) != 0
 		       ? BLX_ENOMEM
 		       : 0;
-}
-
-static void on_wal_fatal(void *data, const blx_error *error)
-{
-	blx__node_fail(data, error);
-}
-
-/* The disk has no space for the log, or has space again. */
-static void on_wal_space(void *data, const blx_error *error)
-{
-	struct blx__node *node = data;
-
-	(void)error;
-	if (!node->group->failed && !node->group->closing && node->group->raft_started) {
-		blx__disk_poll(&node->group->disk);
-		blx__proposals_pump(&node->group->proposals);
-	}
-}
-
-static int open_wal(struct blx__node *node, blx_error *error)
-{
-	BLX__CLEANUP_FREE char *dir = blx__strjoin(node->data_dir, "/", "wal");
-	struct blx__wal_opts opts = {
-		.env = node->env,
-		.dir = dir,
-		.segment_size = (size_t)node->group->opts.segment_bytes,
-		.member_id = node->identity.id,
-		.groups_max = BLX__GROUPS_MAX,
-		.loaded_max = blx__disk_memory(&node->group->disk),
-		.lazy_type = BLX__RAFT_ENTRY_COMMAND,
-		.on_fatal = on_wal_fatal,
-		.on_space = on_wal_space,
-		.data = node,
-	};
-
-	PRE(node->lock != NULL); /* opening the log may truncate it */
-
-	if (dir == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
-	}
-	memcpy(opts.cluster_id, node->identity.cluster_id, sizeof opts.cluster_id);
-	return blx__wal_open(&opts, &node->group->wal, error);
 }
 
 static int open_snapshots(struct blx__node *node, blx_error *error)
@@ -254,18 +227,12 @@ static int node_open(struct blx__node *node, blx_error *error)
 		rv = open_integrity(node, error);
 	}
 	if (rv == 0) {
-		rv = blx__known_load(node->env, node->data_dir, &node->group->known, error);
+		rv = blx__known_load(node->env, node->data_dir, &node->known, error);
 	}
 	if (rv == 0) {
-		rv = blx__read_lease_open(files, node->data_dir, node->opts.lease_reads,
-			&node->group->quiet_start, error);
-	}
-	if (rv == 0) {
-		blx__images_clean(node->group); /* safe, because the directory is locked by now */
-		rv = blx__disk_plan(&node->group->disk, error);
-	}
-	if (rv == 0) {
-		rv = open_wal(node, error);
+		/* These remove and truncate files, so the directory must be locked by now. */
+		blx__images_clean(node->group);
+		rv = blx__group_open_log(node->group, node->known, error);
 	}
 	if (rv == 0) {
 		rv = open_snapshots(node, error);
@@ -273,8 +240,8 @@ static int node_open(struct blx__node *node, blx_error *error)
 	if (rv == 0) {
 		rv = blx__replica_begin_machine(&node->system);
 		if (rv == 0) {
-			blx__clients_begin(
-				&node->clients, &node->env->hash_key, node->group->machine);
+			blx__clients_begin(&node->clients, &node->env->hash_key,
+				blx__group_machine(node->group));
 		}
 		if (rv != 0) {
 			(void)blx__error_set(error, rv, "open %s: out of memory", node->data_dir);
@@ -294,12 +261,12 @@ int blx__node_open(const struct blx__node_opts *opts, struct blx__node **ret_nod
 	if (opts->data_dir == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "open a member: no data directory given");
 	}
+	blx__raft_heap_set();
 	node = blx__malloc(sizeof *node);
-	if (node == NULL) {
+	if (node == NULL || node_init(node, opts) != 0) {
+		blx__free(node);
 		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", opts->data_dir);
 	}
-	blx__raft_heap_set();
-	node_init(node, opts);
 	rv = node_open(node, error);
 	if (rv != 0) {
 		blx__node_free(node);
@@ -326,7 +293,7 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 {
 	int rv;
 
-	PRE(node->group->peers == NULL); /* begun once */
+	PRE(node->peers == NULL); /* begun once */
 
 	blx__log_event(BLX__LOGGED(START, node->identity.name), "%s: member starts, version %s",
 		node->identity.name, BLX_VERSION_STRING);
@@ -342,7 +309,7 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 		return rv;
 	}
 	blx__integrity_begin(&node->integrity);
-	blx__wal_begin(node->group->wal);
+	blx__wal_begin(blx__group_info(node->group)->wal);
 	tick_next(node);
 	blx__node_poll(node);
 	blx__desk_open(&node->system.desk);
@@ -356,25 +323,16 @@ static void on_tick(struct blx__timer *timer)
 	struct blx__node *node = timer->data;
 	uint64_t seen;
 
-	if (node->group->closing) {
+	if (blx__group_info(node->group)->closing) {
 		return;
 	}
 	tick_next(node);
-	if (node->group->failed) {
+	if (blx__group_info(node->group)->failed) {
 		return;
 	}
-	if (blx__group_is_leader(node->group) && blx__group_has_contact(node->group)) {
-		/* If this leader is deposed, its replica counts as current up to now. */
-		atomic_store(&node->group->heard_ns, blx__mono_ns(node->env));
-	}
-	blx__disk_tick(&node->group->disk);
-	blx__quiet_tick(node->group);
-	blx__voter_clocks_tick(node->group);
-	blx__group_version_tick(node->group);
+	blx__group_tick(node->group);
 	blx__node_poll(node);
-	blx__changes_poll(&node->group->changes);
-	blx__joins_tick(&node->group->joins);
-	blx__reads_tick(&node->group->reads);
+	blx__group_retry(node->group);
 	if (blx__watches_have_seen(&node->system.watches, &seen)) {
 		blx__server_tell_seen(node->server, seen);
 	}
@@ -392,7 +350,7 @@ static void on_tick(struct blx__timer *timer)
 	if (!node->has_scheduler) {
 		blx__scheduling_tick(&node->scheduling, &node->shards);
 	}
-	if (node->group->lost_key) {
+	if (blx__group_info(node->group)->lost_key) {
 		blx__tls_watch_due(&node->tls_watch); /* an operator may put the file back */
 	}
 	blx__tls_watch_tick(&node->tls_watch);
@@ -406,7 +364,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__pilot_tick(node);
 	blx__regions_tick(&node->regions);
 	blx__node_wake_waiting(&node->system);
-	blx__proposals_pump(&node->group->proposals);
+	blx__group_pump_writes(node->group);
 	blx__integrity_tick(&node->integrity);
 }
 
@@ -420,8 +378,8 @@ void blx__node_free(struct blx__node *node)
 	PRE(!node->left); /* jobs on other threads still use it */
 
 	blx__server_destroy(node->server);
-	blx__peers_destroy(node->group->peers);
-	blx__known_destroy(node->group->known);
+	blx__peers_destroy(node->peers);
+	blx__known_destroy(node->known);
 	blx__shards_finish(&node->shards);
 	blx__replica_finish(&node->system);
 	blx__regions_finish(&node->regions);

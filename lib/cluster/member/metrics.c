@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The member's metrics: the answer to BLX__OP_METRICS. */
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "cluster/net/echoes.h"
 #include "cluster/net/trips.h"
@@ -18,10 +19,10 @@
 static struct blx__moment moment_of(const struct blx__node *node)
 {
 	return (struct blx__moment){.at_ns = blx__mono_ns(node->env),
-		.syncs = *blx__wal_syncs(node->group->wal),
-		.leader_changes = node->group->measures.leaders_seen,
+		.syncs = *blx__wal_syncs(blx__group_info(node->group)->wal),
+		.leader_changes = blx__group_counters(node->group)->leaders_seen,
 		.limited = node->tally.busy + blx__server_limited(node->server),
-		.free_bytes = node->group->disk.free_bytes};
+		.free_bytes = blx__group_disk_stats(node->group).free_bytes};
 }
 
 static void log_surge(const struct blx__node *node, const struct blx__surge *surge)
@@ -138,9 +139,9 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
 	blx__integrity_metrics(&node->integrity, out);
-	blx__echoes_metrics(node->group->peers, out);
+	blx__echoes_metrics(node->peers, out);
 	add_time(node, out);
-	blx__trips_metrics(node->group->peers, out);
+	blx__trips_metrics(node->peers, out);
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);
 	blx__tally_metrics(&node->tally, out);
@@ -193,5 +194,5 @@ void blx__node_answer_metrics(struct blx__node *node, struct blx__request *reque
 		blx__request_fail(request, BLX_ENOMEM, "out of memory");
 	}
 	blx__buf_finish(&out.text);
-	blx__echoes_ask(node->group->peers);
+	blx__echoes_ask(node->peers);
 }

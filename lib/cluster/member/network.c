@@ -13,115 +13,52 @@
 
 #include <stdio.h>
 
-/* Promise before reading the term. The member then stays in the reported term for the time of
- * the promise. A learner gets none, or it could prevent all elections. */
-static void on_probe(struct blx__group *group, uint64_t id, struct blx__reader *reader)
-{
-	uint64_t nonce = blx__get_u64(reader);
-	uint32_t promise_ms = blx__get_u32(reader);
-	uint8_t reply[17];
-
-	if (!blx__reader_done(reader)) {
-		return;
-	}
-	reply[16] = blx__io_knows_voter(group->io, id) &&
-		    blx__read_lease_promise(&group->read_lease, promise_ms);
-	blx__store_u64(reply, nonce);
-	blx__store_u64(reply + 8, blx__raft_term(group->raft));
-	(void)blx__group_send(group, id, BLX__KIND_PROBE_REPLY, reply, sizeof reply);
-}
-
-static void on_probe_reply(struct blx__group *group, uint64_t id, struct blx__reader *reader)
-{
-	struct blx__probe_reply reply = {.nonce = blx__get_u64(reader)};
-
-	reply.term = blx__get_u64(reader);
-	reply.promised = blx__get_bool(reader);
-	if (blx__reader_done(reader)) {
-		blx__reads_on_probe_reply(&group->reads, id, &reply);
-	}
-}
-
-static bool is_of_group(const struct blx__frame *frame)
-{
-	return frame->kind == BLX__KIND_RAFT || frame->kind == BLX__KIND_PROBE ||
-	       frame->kind == BLX__KIND_PROBE_REPLY || frame->kind == BLX__KIND_WHO_VOTES ||
-	       frame->kind == BLX__KIND_VOTERS || frame->kind == BLX__KIND_DIGEST ||
-	       frame->kind == BLX__KIND_RECEIPT;
-}
-
 /* Without a replica the frame is lost, as it may be in any network. */
 static void on_group_frame(struct blx__node *node, uint64_t id, const struct blx__frame *frame)
 {
 	struct blx__replica *replica = blx__shards_replica(&node->shards, (unsigned)frame->id);
-	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
 
-	if (replica == NULL) {
-		if (frame->kind == BLX__KIND_RAFT && blx__io_asks_vote(frame)) {
-			blx__life_called(&node->shards, frame->id);
-		}
-		return;
-	}
-	if (frame->kind == BLX__KIND_RAFT) {
-		blx__io_on_frame(replica->group.io, id, frame);
-	} else if (frame->kind == BLX__KIND_PROBE) {
-		on_probe(&replica->group, id, &reader);
-	} else if (frame->kind == BLX__KIND_WHO_VOTES) {
-		blx__io_on_who_votes(replica->group.io, id);
-	} else if (frame->kind == BLX__KIND_VOTERS) {
-		blx__io_on_voters(replica->group.io, id, &reader);
-	} else if (frame->kind == BLX__KIND_DIGEST) {
-		blx__compare_on_frame(&replica->group, id, &reader);
-	} else if (frame->kind == BLX__KIND_RECEIPT) {
-		blx__rollback_on_frame(&replica->group, id, &reader);
-	} else {
-		on_probe_reply(&replica->group, id, &reader);
+	if (replica != NULL) {
+		blx__group_on_frame(replica->group, id, frame);
+	} else if (blx__group_frame_asks_vote(frame)) {
+		blx__life_called(&node->shards, frame->id);
 	}
 }
 
 static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *data)
 {
 	struct blx__node *node = data;
-	struct blx__reader reader;
+	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
+	bool names_group = blx__group_frame_names_group(frame);
 
-	if (node->group->failed || node->group->closing) {
+	if (blx__group_is_ending(node->group)) {
 		return; /* a member whose disk has failed answers no other member */
 	}
-	if (is_of_group(frame) && frame->id >= BLX__GROUPS_MAX) {
+	if (names_group && frame->id >= BLX__GROUPS_MAX) {
 		struct blx__frame answer = {.kind = BLX__KIND_NO_GROUP, .id = frame->id};
 
-		(void)blx__peers_send_frame(node->group->peers, id, &answer);
+		(void)blx__peers_send_frame(node->peers, id, &answer);
 		return;
 	}
 	(void)blx__env_does(node->env, "member-message");
-	switch (frame->kind) {
-	case BLX__KIND_RAFT:
-	case BLX__KIND_PROBE:
-	case BLX__KIND_PROBE_REPLY:
-	case BLX__KIND_WHO_VOTES:
-	case BLX__KIND_VOTERS:
-	case BLX__KIND_DIGEST:
-	case BLX__KIND_RECEIPT:
+	if (names_group) {
 		on_group_frame(node, id, frame);
-		break;
+		return;
+	}
+	switch (frame->kind) {
+	case BLX__KIND_DISK:
 	case BLX__KIND_DIVERGED:
-		blx__divergence_on_frame(node->group, id);
+		blx__group_on_frame(node->group, id, frame);
 		break;
 	case BLX__KIND_HEARD:
-		reader = blx__reader_of(frame->payload, frame->len);
 		blx__heard_hear(&node->heard, id, &reader);
 		break;
 	case BLX__KIND_BEAT:
-		reader = blx__reader_of(frame->payload, frame->len);
 		blx__beat_hear(&node->shards, id, &reader);
 		blx__planner_poll(&node->shards);
 		break;
-	case BLX__KIND_DISK:
-		reader = blx__reader_of(frame->payload, frame->len);
-		blx__disk_on_frame(&node->group->disk, id, &reader);
-		break;
 	case BLX__KIND_NO_GROUP:
-		blx__peers_note_no_group(node->group->peers, id, frame->id);
+		blx__peers_note_no_group(node->peers, id, frame->id);
 		break;
 	case BLX__KIND_CALL:
 		blx__server_on_peer_call(node->server, id, frame);
@@ -137,7 +74,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 	const char *own = node->identity.name;
 	char name[BLX__NAME_LEN_MAX + 32];
 
-	if (node->group->closing) {
+	if (blx__group_info(node->group)->closing) {
 		return; /* raft is closed before the connections, so it must not be used here */
 	}
 	(void)blx__group_member_name(node->group, id, name, sizeof name);
@@ -149,7 +86,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 		blx__log_event(BLX__LOGGED(DISCONNECTED, own, .peer = name),
 			"%s: lost the connection to %s", own, name);
 	}
-	blx__disk_on_link(&node->group->disk, id, connected);
+	blx__group_on_link(node->group, id, connected);
 	blx__shards_on_link(&node->shards, id, connected);
 	if (!connected) {
 		blx__server_on_peer_gone(node->server, id);
@@ -157,7 +94,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 		blx__voter_clocks_compare(node->group);
 		blx__group_offer_again(node->group, id);
 		blx__node_wake_waiting(&node->system);
-		blx__reads_pump(&node->group->reads);
+		blx__group_pump_reads(node->group);
 	}
 }
 
@@ -165,8 +102,8 @@ static void on_peer_gone(uint64_t id, void *data)
 {
 	struct blx__node *node = data;
 
-	if (!node->group->closing) {
-		blx__io_leader_gone(node->group->io, id);
+	if (!blx__group_info(node->group)->closing) {
+		blx__group_on_gone(node->group, id);
 		blx__shards_on_gone(&node->shards, id);
 	}
 }
@@ -178,7 +115,7 @@ static int64_t cluster_time_ms(void *data)
 
 static bool has_failed(void *data)
 {
-	return ((struct blx__node *)data)->group->failed;
+	return blx__group_info(((struct blx__node *)data)->group)->failed;
 }
 
 /* The member that accepted a request logs it. For the audit, the leader also stores the requests
@@ -203,7 +140,7 @@ static bool has_rules(void *data)
 {
 	struct blx__node *node = data;
 
-	return blx__machine_has_rules(node->group->machine);
+	return blx__machine_has_rules(blx__group_machine(node->group));
 }
 
 /* Identifies a client. Its record may be in the log, but not applied here yet. */
@@ -213,7 +150,7 @@ static int client_of(
 	struct blx__node *node = data;
 	struct blx__pair pair;
 
-	if (node->group->removed) {
+	if (blx__group_info(node->group)->removed) {
 		return BLX_EREMOVED;
 	}
 	/* A pair can list any key, also that of an administrator who is to unpair it. */
@@ -228,14 +165,14 @@ static int client_of(
 	if (blx__clients_find_name(far_end, ret_client)) {
 		return 0;
 	}
-	return node->group->caught_up ? BLX_EPERM : BLX_EUNAVAILABLE;
+	return blx__group_info(node->group)->caught_up ? BLX_EPERM : BLX_EUNAVAILABLE;
 }
 
 static const struct blx__member *member_of(uint64_t id, void *data)
 {
 	struct blx__node *node = data;
 
-	return blx__members_find(blx__group_members(node->group), id);
+	return blx__group_member(node->group, id);
 }
 
 static const struct blx__server_cbs server_cbs = {.has_failed = has_failed,
@@ -274,7 +211,7 @@ static int server_create(struct blx__node *node, const char *listen)
 	struct blx__server_opts opts = {.env = node->env,
 		.identity = &node->identity,
 		.desk = &node->system.desk,
-		.peers = node->group->peers,
+		.peers = node->peers,
 		.listen = listen,
 		.accepts_plain = node->opts.insecure_transport,
 		.secret = node->secret,
@@ -282,7 +219,7 @@ static int server_create(struct blx__node *node, const char *listen)
 		.cbs = &server_cbs,
 		.data = node};
 
-	PRE(node->group->peers != NULL); /* the server hands members over to it */
+	PRE(node->peers != NULL); /* the server hands members over to it */
 
 	return blx__server_create(&opts, &node->server);
 }
@@ -302,7 +239,6 @@ static int secret_read(struct blx__node *node, blx_error *error)
 		return rv == BLX_ENOENT ? blx__error_leave(0, error) : rv;
 	}
 	node->secret = secret;
-	node->group->secret = secret;
 	return 0;
 }
 
@@ -327,8 +263,8 @@ int blx__node_begin_network(struct blx__node *node, blx_error *error)
 	struct blx__peers_opts opts = {
 		.env = node->env,
 		.identity = &node->identity,
-		.known = node->group->known,
-		.incarnation = node->group->incarnation,
+		.known = node->known,
+		.incarnation = blx__group_info(node->group)->incarnation,
 		.lacks_scheduler = !node->has_scheduler,
 		.loopback_only = !node->opts.insecure_transport,
 		.secret = node->secret,
@@ -353,15 +289,16 @@ int blx__node_begin_network(struct blx__node *node, blx_error *error)
 			"the network is yours alone",
 			listen);
 	}
-	rv = blx__peers_create(&opts, &node->group->peers);
+	rv = blx__peers_create(&opts, &node->peers);
 	if (rv == 0) {
+		blx__group_connect(node->group, node->peers, node->secret);
 		rv = server_create(node, listen);
 	}
 	if (rv != 0) {
 		return blx__error_set(
 			error, rv, "start %s: %s", node->identity.name, blx_strerror(rv));
 	}
-	rv = blx__peers_read_keys(node->group->peers, node->data_dir, error);
+	rv = blx__peers_read_keys(node->peers, node->data_dir, error);
 	if (rv != 0) {
 		return rv;
 	}

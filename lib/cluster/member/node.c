@@ -17,7 +17,7 @@
 
 struct blx__machine *blx__node_machine(struct blx__node *node)
 {
-	return node->group->machine;
+	return blx__group_machine(node->group);
 }
 
 const struct blx__identity *blx__node_identity(const struct blx__node *node)
@@ -27,7 +27,7 @@ const struct blx__identity *blx__node_identity(const struct blx__node *node)
 
 bool blx__node_current_within(struct blx__node *node, uint64_t max_age_ms)
 {
-	return blx__reads_current_within(&node->group->reads, max_age_ms);
+	return blx__group_current_within(node->group, max_age_ms);
 }
 
 struct blx__views *blx__node_views(struct blx__node *node)
@@ -37,7 +37,7 @@ struct blx__views *blx__node_views(struct blx__node *node)
 
 bool blx__node_lease_holds(struct blx__node *node)
 {
-	return blx__read_lease_holds(&node->group->read_lease);
+	return blx__group_lease_holds(node->group);
 }
 
 struct blx__shards *blx__node_shards(struct blx__node *node)
@@ -92,20 +92,21 @@ void blx__node_view(struct blx__node *node, struct blx__node_view *ret_view)
 
 static void view_update(struct blx__node *node)
 {
+	const struct blx__group_info *info = blx__group_info(node->group);
 	struct blx__node_view view = {
-		.term = blx__raft_term(node->group->raft),
-		.commit_index = blx__raft_committed(node->group->raft),
-		.applied_index = blx__raft_applied(node->group->raft),
-		.leader_id = node->group->leader,
+		.term = blx__raft_term(info->raft),
+		.commit_index = blx__raft_committed(info->raft),
+		.applied_index = blx__raft_applied(info->raft),
+		.leader_id = info->leader,
 		.is_leader = blx__group_is_leader(node->group),
-		.is_caught_up = node->group->caught_up,
-		.is_failed = node->group->failed,
-		.is_removed = node->group->removed,
+		.is_caught_up = info->caught_up,
+		.is_failed = info->failed,
+		.is_removed = info->removed,
 	};
 
-	if (node->group->leader != 0) {
+	if (info->leader != 0) {
 		(void)blx__group_member_name(
-			node->group, node->group->leader, view.leader, sizeof view.leader);
+			node->group, info->leader, view.leader, sizeof view.leader);
 	}
 	if (view.is_leader && !node->view.is_leader) {
 		node->leads_since_ns = blx__mono_ns(node->env);
@@ -113,7 +114,6 @@ static void view_update(struct blx__node *node)
 	(void)pthread_mutex_lock(&node->view_lock);
 	node->view = view;
 	(void)pthread_mutex_unlock(&node->view_lock);
-	atomic_store(&node->group->is_leader, view.is_leader);
 }
 
 static void on_settled(int code, void *data, uint64_t number)
@@ -134,7 +134,7 @@ static void settle_poll(struct blx__node *node)
 	struct blx__txn txn;
 
 	if (node->settling || !blx__group_is_leader(node->group) ||
-		!blx__machine_behind(node->group->machine)) {
+		!blx__machine_behind(blx__group_machine(node->group))) {
 		return;
 	}
 	blx__txn_init(&txn);
@@ -150,7 +150,7 @@ void blx__node_poll(struct blx__node *node)
 	struct blx__group *group = node->group;
 	bool changed;
 
-	if (!group->raft_started || group->failed || group->closing) {
+	if (!blx__group_is_running(group)) {
 		return;
 	}
 	changed = blx__group_poll(group);
@@ -170,9 +170,9 @@ void blx__node_poll(struct blx__node *node)
 		blx__server_check_clients(node->server);
 	}
 	blx__modules_poll(node);
-	blx__reads_on_change(&group->reads);
+	blx__group_check_reads(group);
 	view_update(node);
-	blx__changes_poll(&group->changes);
+	blx__group_publish_role(group);
 	if (changed) {
 		blx__forward_take_back(group);
 		blx__node_wake_waiting(&node->system);
@@ -180,6 +180,6 @@ void blx__node_poll(struct blx__node *node)
 			node->opts.on_change(node->opts.data);
 		}
 	}
-	blx__reads_pump(&group->reads);
-	blx__proposals_pump(&group->proposals);
+	blx__group_pump_reads(group);
+	blx__group_pump_writes(group);
 }

@@ -27,14 +27,15 @@ static void on_written(int code, void *data, uint64_t number)
 	const struct blx__group *group = own->group;
 
 	(void)number;
-	if (code != 0 && code != own->code && !group->stopping) {
+	if (code != 0 && code != own->code && !blx__group_info(group)->stopping) {
 		blx__log(BLX__LOG_WARN, "node", "%s: write the zone %s: %s; will retry",
-			group->identity->name, own->zone, blx_strerror(code));
+			blx__group_own_name(group), own->zone, blx_strerror(code));
 	}
 	own->code = code;
 	own->is_writing = false;
-	own->retry_ns = blx__mono_ns(group->env) +
-			(uint64_t)group->opts.election_timeout_ms * PAUSE_TIMEOUTS * BLX__NS_PER_MS;
+	own->retry_ns = blx__group_now_ns(group) +
+			(uint64_t)blx__group_info(group)->opts.election_timeout_ms *
+				PAUSE_TIMEOUTS * BLX__NS_PER_MS;
 }
 
 static void zone_write(struct blx__own_zone *own, const struct blx__key *key)
@@ -60,13 +61,15 @@ void blx__own_zone_tick(struct blx__own_zone *own)
 	const struct blx__item *item;
 	struct blx__key key;
 
-	if (own->zone[0] == '\0' || own->is_writing || !group->caught_up || group->stopping ||
-		blx__group_leader(group) == 0 || blx__mono_ns(group->env) < own->retry_ns ||
+	if (own->zone[0] == '\0' || own->is_writing || !blx__group_info(group)->caught_up ||
+		blx__group_info(group)->stopping || blx__group_leader(group) == 0 ||
+		blx__group_now_ns(group) < own->retry_ns ||
 		blx__group_version(group) < BLX__FORMAT_GROUPS ||
-		blx__key_child("a zone", BLX__ZONES_DIR, group->identity->name, &key, NULL) != 0) {
+		blx__key_child("a zone", BLX__ZONES_DIR, blx__group_own_name(group), &key, NULL) !=
+			0) {
 		return;
 	}
-	item = blx__tree_get(blx__machine_inside(group->machine).tree, key.bytes, key.len);
+	item = blx__tree_get(blx__group_inside(group).tree, key.bytes, key.len);
 	if (item == NULL || item->value_len != strlen(own->zone) ||
 		memcmp(blx__item_value(item), own->zone, item->value_len) != 0) {
 		zone_write(own, &key);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/member/pilot.h"
 
+#include "cluster/group/membership/changes.h"
+#include "cluster/group/membership/joins.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/format.h"
 #include "core/base/time.h"
 #include "cluster/group/distance.h"
-#include "cluster/group/membership/tokens.h"
 #include "cluster/net/trips.h"
 #include "cluster/member/impl.h"
 #include "cluster/plan/pilot.h"
@@ -42,22 +43,10 @@ struct blx__pilot {
 
 static const struct blx__tree *tree_of(const struct blx__node *node)
 {
-	return blx__machine_inside(node->group->machine).tree;
-}
-
-static uint64_t timeout_ns(const struct blx__group *group)
-{
-	return (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	return blx__group_inside(node->group).tree;
 }
 
 /* ---- observing ---------------------------------------------------------------------- */
-
-static bool is_heard(struct blx__group *group, uint64_t id, uint64_t now_ns)
-{
-	return id == group->identity->id ||
-	       (blx__peers_connected(group->peers, id) &&
-		       blx__peers_heard_ns(group->peers, id) + timeout_ns(group) > now_ns);
-}
 
 /* Raft appends new members and keeps the order of the others, so a track only moves forward. */
 static struct track track_of(const struct blx__pilot *pilot, unsigned from, uint64_t id)
@@ -80,8 +69,8 @@ static void observe(struct blx__pilot *pilot, struct blx__group *group)
 	for (i = 0; i < members->count; i++) {
 		struct track track = track_of(pilot, i, members->list[i].id);
 
-		if (!is_heard(group, track.id, pilot->ticked_ns) ||
-			blx__raft_match(group->raft, track.id) < pilot->needed_index) {
+		if (!blx__group_reaches(group, track.id) ||
+			blx__raft_match(blx__group_raft(group), track.id) < pilot->needed_index) {
 			track.steady_ns = 0;
 		} else if (track.steady_ns == 0) {
 			track.steady_ns = pilot->ticked_ns;
@@ -89,15 +78,6 @@ static void observe(struct blx__pilot *pilot, struct blx__group *group)
 		pilot->tracks[i] = track;
 	}
 	pilot->count = members->count;
-}
-
-static bool is_joining(struct blx__group *group, const struct blx__member *member)
-{
-	struct blx__token token;
-	uint64_t revision = blx__joins_find(&group->joins, BLX_RECORD_TOKEN, member->name, &token);
-
-	blx__free(token.extra);
-	return member->role == BLX__SPARE || revision != 0;
 }
 
 /* Reads all services, so it is asked only for a member that is due for removal. */
@@ -127,17 +107,16 @@ static int read_member(struct blx__node *node, unsigned i)
 	}
 	*facts = (struct blx__pilot_member){.id = member->id,
 		.zone = blx__shard_hash(zone, strlen(zone)),
-		.trip_ns = blx__trip_far_ns(group->peers, member->id),
+		.trip_ns = blx__trip_far_ns(blx__group_info(group)->peers, member->id),
 		.steady_ns = track->steady_ns != 0 ? now_ns - track->steady_ns + 1 : 0,
-		.format = member->id == group->identity->id
-				  ? blx__format()
-				  : blx__peers_format(group->peers, member->id),
+		.format = blx__group_format(group, member->id),
 		.is_voter = member->role == BLX__VOTER,
 		.is_exempt = blx__exempt_has(tree_of(node), member->name, zone),
-		.is_joining = is_joining(group, member),
+		.is_joining =
+			member->role == BLX__SPARE || blx__joins_has_token(group, member->name),
 		.is_far = blx__distance_check_voter(group, member->id, NULL) != 0};
-	if (!is_heard(group, member->id, now_ns)) {
-		uint64_t heard_ns = blx__peers_heard_ns(group->peers, member->id);
+	if (!blx__group_reaches(group, member->id)) {
+		uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(group)->peers, member->id);
 		uint64_t since_ns = heard_ns > track->known_ns ? heard_ns : track->known_ns;
 
 		facts->silent_ns = now_ns > since_ns ? now_ns - since_ns : 1;
@@ -165,14 +144,14 @@ static void act(struct blx__group *group, enum blx__pilot_verdict verdict, unsig
 {
 	struct blx__member member = blx__group_members(group)->list[i]; /* raft changes the list */
 
-	blx__changes_make(&group->changes,
+	blx__changes_make(group,
 		verdict == BLX__PILOT_PROMOTE  ? BLX__CHANGE_PROMOTE
 		: verdict == BLX__PILOT_DEMOTE ? BLX__CHANGE_DEMOTE
 					       : BLX__CHANGE_REMOVE,
 		&member);
-	if (group->changes.running) {
+	if (blx__changes_is_running(group)) {
 		blx__log(verdict == BLX__PILOT_PROMOTE ? BLX__LOG_INFO : BLX__LOG_WARN, "autopilot",
-			"%s: %s %s", group->identity->name, member.name,
+			"%s: %s %s", blx__group_own_name(group), member.name,
 			blx__pilot_verdict_text(verdict));
 	}
 }
@@ -186,11 +165,11 @@ static void look(struct blx__node *node)
 
 	pilot->looked_ns = pilot->ticked_ns;
 	pilot->needed_index = pilot->next_index;
-	pilot->next_index = blx__raft_committed(group->raft);
+	pilot->next_index = blx__raft_committed(blx__group_raft(group));
 	pilot->facts = (struct blx__pilot_facts){.settings = settings_of(tree_of(node)),
 		.members = pilot->members,
-		.is_changing = group->changes.running || blx__raft_conf_index(group->raft) >
-								 blx__raft_committed(group->raft)};
+		.is_changing =
+			blx__changes_is_running(group) || !blx__changes_are_committed(group)};
 	for (i = 0; i < pilot->count; i++) {
 		if (read_member(node, i) != 0) {
 			return;
@@ -206,14 +185,15 @@ static void look(struct blx__node *node)
 /* A leader that was paused, or had no majority, cannot tell who was silent meanwhile. */
 static bool has_lost_track(const struct blx__pilot *pilot, struct blx__group *group)
 {
-	return pilot->term != blx__raft_term(group->raft) || !blx__group_has_contact(group) ||
-	       blx__mono_ns(group->env) - pilot->ticked_ns > 2 * timeout_ns(group);
+	return pilot->term != blx__group_term(group) || !blx__group_has_contact(group) ||
+	       blx__group_now_ns(group) - pilot->ticked_ns > 2 * blx__group_timeout_ns(group);
 }
 
 void blx__pilot_tick(struct blx__node *node)
 {
 	struct blx__group *group = node->group;
-	bool is_on = blx__group_is_leader(group) && group->caught_up && !group->stopping &&
+	bool is_on = blx__group_is_leader(group) && blx__group_info(group)->caught_up &&
+		     !blx__group_info(group)->stopping &&
 		     blx__setting_of(tree_of(node), BLX__SETTING_PILOT_VOTERS) != 0;
 
 	if (node->pilot != NULL && (!is_on || has_lost_track(node->pilot, group))) {
@@ -226,15 +206,15 @@ void blx__pilot_tick(struct blx__node *node)
 	if (node->pilot == NULL) {
 		return;
 	}
-	node->pilot->ticked_ns = blx__mono_ns(group->env);
+	node->pilot->ticked_ns = blx__group_now_ns(group);
 	if (node->pilot->term == 0) {
-		node->pilot->term = blx__raft_term(group->raft);
+		node->pilot->term = blx__group_term(group);
 		node->pilot->looked_ns = node->pilot->ticked_ns;
-		node->pilot->needed_index = blx__raft_committed(group->raft);
+		node->pilot->needed_index = blx__raft_committed(blx__group_raft(group));
 		node->pilot->next_index = node->pilot->needed_index;
 	}
 	observe(node->pilot, group);
-	if (node->pilot->ticked_ns - node->pilot->looked_ns >= timeout_ns(group)) {
+	if (node->pilot->ticked_ns - node->pilot->looked_ns >= blx__group_timeout_ns(group)) {
 		look(node);
 	}
 }

@@ -2,6 +2,7 @@
 #include "cluster/member/readdress.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/membership/changes.h"
 #include "cluster/net/addresses.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -12,7 +13,8 @@
 int blx__readdress_begin(
 	struct blx__readdress *readdress, struct blx__group *group, blx_error *error)
 {
-	int rv = blx__addresses_read(group->env->files, group->data_dir, &readdress->wanted, error);
+	int rv = blx__addresses_read(blx__group_env(group)->files, blx__group_info(group)->data_dir,
+		&readdress->wanted, error);
 
 	readdress->group = group;
 	if (rv != 0 || readdress->wanted == NULL) {
@@ -43,7 +45,7 @@ static void note_before(struct blx__readdress *readdress)
 		if (blx__members_find_name(readdress->before, name) == NULL) {
 			blx__log(BLX__LOG_WARN, "node",
 				"%s: the new address of %s is ignored: no member has that name",
-				readdress->group->identity->name, name);
+				blx__group_own_name(readdress->group), name);
 		}
 	}
 }
@@ -88,7 +90,8 @@ static void remove_run(struct blx__work *work)
 	const struct blx__group *group = ((struct blx__readdress *)work->data)->group;
 
 	/* If this fails, the next start finds nothing pending, and tries again. */
-	(void)blx__private_remove(group->env->files, group->data_dir, BLX__ADDRESSES_FILE, NULL);
+	(void)blx__private_remove(blx__group_env(group)->files, blx__group_info(group)->data_dir,
+		BLX__ADDRESSES_FILE, NULL);
 }
 
 static void on_removed(struct blx__work *work)
@@ -101,7 +104,8 @@ void blx__readdress_tick(struct blx__readdress *readdress)
 	struct blx__group *group = readdress->group;
 	const struct blx__member *pending;
 
-	if (readdress->wanted == NULL || !group->caught_up || group->stopping) {
+	if (readdress->wanted == NULL || !blx__group_info(group)->caught_up ||
+		blx__group_info(group)->stopping) {
 		return;
 	}
 	pending = first_pending(readdress, blx__group_members(group));
@@ -110,16 +114,15 @@ void blx__readdress_tick(struct blx__readdress *readdress)
 
 		memcpy(member.address, blx__readdress_of(readdress, pending),
 			sizeof member.address);
-		blx__changes_make(&group->changes, BLX__CHANGE_UPDATE, &member);
-	} else if (pending == NULL &&
-		   blx__raft_conf_index(group->raft) <= blx__raft_committed(group->raft)) {
+		blx__changes_make(group, BLX__CHANGE_UPDATE, &member);
+	} else if (pending == NULL && blx__changes_are_committed(group)) {
 		blx__log(BLX__LOG_INFO, "node", "%s: the cluster has the new addresses",
-			group->identity->name);
+			blx__group_own_name(group));
 		blx__readdress_finish(readdress);
 		readdress->is_removing = true;
 		readdress->work = (struct blx__work){
 			.run = remove_run, .done = on_removed, .data = readdress};
 		blx__list_init(&readdress->work.link);
-		blx__env_submit(group->env, BLX__QUEUE_WORK, &readdress->work);
+		blx__env_submit(blx__group_env(group), BLX__QUEUE_WORK, &readdress->work);
 	}
 }

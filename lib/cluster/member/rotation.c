@@ -2,6 +2,7 @@
 #include "cluster/member/rotation.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/lost_key.h"
 #include "cluster/group/membership/removed.h"
 #include "core/base/assert.h"
@@ -25,31 +26,30 @@
 /* Returns whether this member makes its keys itself. */
 static bool is_own(const struct blx__rotation *rotation)
 {
-	return rotation->watch->tls != NULL && !rotation->group->env->net->has_ca &&
-	       strcmp(rotation->watch->dir, rotation->group->data_dir) == 0;
+	return rotation->watch->tls != NULL && !blx__group_env(rotation->group)->net->has_ca &&
+	       strcmp(rotation->watch->dir, blx__group_info(rotation->group)->data_dir) == 0;
 }
 
 static void look(struct blx__rotation *rotation, struct blx__rotate_facts *ret_facts)
 {
 	struct blx__group *group = rotation->group;
-	const struct blx__member *self =
-		blx__members_find(blx__group_members(group), group->identity->id);
+	const struct blx__member *self = blx__group_member(group, blx__group_own_id(group));
 	struct blx__rotate_facts facts = {.is_wanted = rotation->is_wanted,
 		.has_next = rotation->has_next,
 		.next = rotation->next,
-		.is_committed =
-			blx__raft_conf_index(group->raft) <= blx__raft_committed(group->raft)};
+		.is_committed = blx__changes_are_committed(group)};
 
-	facts.has_key = group->env->net->has_key;
-	facts.key = group->env->net->key;
+	facts.has_key = blx__group_env(group)->net->has_key;
+	facts.key = blx__group_env(group)->net->key;
 	if (self != NULL) {
 		facts.accepted = self->pins;
 	}
-	facts.is_known =
-		blx__peers_unaware(group->peers, facts.has_next ? &facts.next : &facts.key) == 0;
+	facts.is_known = blx__peers_unaware(blx__group_info(group)->peers,
+				 facts.has_next ? &facts.next : &facts.key) == 0;
 	/* This takes system calls, and each tick comes here. */
-	facts.has_old_links = facts.has_key && blx__rotate_has_begun(&facts) &&
-			      blx__peers_shown_other(group->peers, &facts.key) != 0;
+	facts.has_old_links =
+		facts.has_key && blx__rotate_has_begun(&facts) &&
+		blx__peers_shown_other(blx__group_info(group)->peers, &facts.key) != 0;
 	*ret_facts = facts;
 }
 
@@ -58,8 +58,8 @@ static void look(struct blx__rotation *rotation, struct blx__rotate_facts *ret_f
 static void on_run(struct blx__work *work)
 {
 	struct blx__rotation *rotation = work->data;
-	const struct blx__files *files = rotation->group->env->files;
-	const char *dir = rotation->group->data_dir;
+	const struct blx__files *files = blx__group_env(rotation->group)->files;
+	const char *dir = blx__group_info(rotation->group)->data_dir;
 
 	switch (rotation->step) {
 	case BLX__ROTATE_MAKE:
@@ -80,7 +80,7 @@ static void on_run(struct blx__work *work)
 static void on_done(struct blx__work *work)
 {
 	struct blx__rotation *rotation = work->data;
-	const char *name = rotation->group->identity->name;
+	const char *name = blx__group_own_name(rotation->group);
 	char pin[BLX__PIN_TEXT_SIZE];
 
 	PRE(rotation->is_working);
@@ -111,7 +111,7 @@ static void work_begin(struct blx__rotation *rotation)
 	PRE(!rotation->is_working && !rotation->is_asking);
 
 	rotation->is_working = true;
-	blx__env_submit(rotation->group->env, BLX__QUEUE_WORK, &rotation->work);
+	blx__env_submit(blx__group_env(rotation->group), BLX__QUEUE_WORK, &rotation->work);
 }
 
 /* ---- steps in the configuration --------------------------------------------------------- */
@@ -123,8 +123,7 @@ static void on_asked(struct blx__request *request, const struct blx__response *r
 
 	INVARIANT(rotation->is_asking);
 	rotation->is_asking = false;
-	INVARIANT(rotation->group->own_writes > 0);
-	rotation->group->own_writes--;
+	blx__group_submit_done(rotation->group);
 	if (response->code != 0) {
 		(void)blx__response_error(response, &rotation->why);
 		return;
@@ -132,7 +131,7 @@ static void on_asked(struct blx__request *request, const struct blx__response *r
 	blx_error_init(&rotation->why);
 	if (rotation->step == BLX__ROTATE_DROP) {
 		blx__log(BLX__LOG_INFO, "keys", "%s: the previous key is no longer accepted",
-			rotation->group->identity->name);
+			blx__group_own_name(rotation->group));
 	}
 }
 
@@ -143,7 +142,7 @@ static void ask_leader(struct blx__rotation *rotation, const struct blx__pins *p
 
 	PRE(!rotation->is_working && !rotation->is_asking);
 
-	(void)snprintf(update.name, sizeof update.name, "%s", group->identity->name);
+	(void)snprintf(update.name, sizeof update.name, "%s", blx__group_own_name(group));
 	blx__buf_reset(&rotation->ask_body);
 	blx__update_put(&rotation->ask_body, &update);
 	if (!blx__buf_ok(&rotation->ask_body)) {
@@ -155,11 +154,9 @@ static void ask_leader(struct blx__rotation *rotation, const struct blx__pins *p
 		.body_len = rotation->ask_body.len,
 		.done = on_asked,
 		.data = rotation,
-		.subject = blx__subject_of_member(group->identity->name)};
-	blx__list_init(&rotation->ask.link);
+		.subject = blx__subject_of_member(blx__group_own_name(group))};
 	rotation->is_asking = true;
-	group->own_writes++;
-	blx__request_submit(group->desk, &rotation->ask);
+	blx__group_submit(group, &rotation->ask);
 }
 
 /* ---- requests --------------------------------------------------------------------------- */
@@ -178,7 +175,7 @@ static void answer_all(struct blx__rotation *rotation, const struct blx__pin *ke
 	struct blx__list *link;
 	struct blx__list *tmp;
 
-	blx__list_foreach_safe (link, tmp, &rotation->group->desk->working) {
+	blx__list_foreach_safe (link, tmp, &blx__group_info(rotation->group)->desk->working) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 
 		if (request->holder == &rotation->holder) {
@@ -190,19 +187,18 @@ static void answer_all(struct blx__rotation *rotation, const struct blx__pin *ke
 /* Returns whether this member has no key, although the configuration has one for it. */
 static bool has_no_key(struct blx__group *group)
 {
-	const struct blx__member *own =
-		blx__members_find(blx__group_members(group), group->identity->id);
+	const struct blx__member *own = blx__group_member(group, blx__group_own_id(group));
 
-	return !group->env->net->has_key && own != NULL && own->pins.count > 0;
+	return !blx__group_env(group)->net->has_key && own != NULL && own->pins.count > 0;
 }
 
 /* Returns whether this member can replace its key. If not, the request has ended. */
 static bool may_rotate(const struct blx__rotation *rotation, struct blx__request *request)
 {
 	struct blx__group *group = rotation->group;
-	const char *name = group->identity->name;
+	const char *name = blx__group_own_name(group);
 
-	if (group->removed) {
+	if (blx__group_info(group)->removed) {
 		blx__removed_refuse(group, request);
 	} else if (rotation->watch->tls == NULL) {
 		blx__request_fail(request, BLX_ENOSYS, "%s cannot encrypt", name);
@@ -212,7 +208,7 @@ static bool may_rotate(const struct blx__rotation *rotation, struct blx__request
 			"and certificate to a file there, and rename it to key.pem; new "
 			"connections use them after %d s",
 			name, rotation->watch->dir, BLX__TLS_WATCH_MS / 1000);
-	} else if (group->lost_key) {
+	} else if (blx__group_info(group)->lost_key) {
 		blx__lost_key_refuse(group, request);
 	} else if (has_no_key(group)) {
 		blx__request_fail(request, BLX_EINVAL,
@@ -220,12 +216,13 @@ static bool may_rotate(const struct blx__rotation *rotation, struct blx__request
 			"it from the cluster, delete its data directory, and let it join with a "
 			"new token",
 			name);
-	} else if (!group->env->net->has_key && !group->opts.insecure_transport) {
+	} else if (!blx__group_env(group)->net->has_key &&
+		   !blx__group_info(group)->opts.insecure_transport) {
 		blx__request_fail(request, BLX_EINVAL,
 			"%s has no key, and with one it would refuse the plain connections of the "
 			"others: restart all members with --insecure-transport first",
 			name);
-	} else if (!group->env->net->has_key && group->secret == NULL &&
+	} else if (!blx__group_env(group)->net->has_key && blx__group_info(group)->secret == NULL &&
 		   blx__group_members(group)->count > 1) {
 		blx__request_fail(request, BLX_EINVAL,
 			"%s has no key, and the cluster has no secret to identify it by: stop all "
@@ -250,8 +247,8 @@ void blx__rotation_add(struct blx__rotation *rotation, struct blx__request *requ
 		rotation->is_wanted = true;
 	}
 	request->maybe_applied = true; /* the rotation continues without the request */
-	blx__request_hold(request, BLX__REQUEST_WORKING, &rotation->group->desk->working,
-		&rotation->holder, NULL);
+	blx__request_hold(request, BLX__REQUEST_WORKING,
+		&blx__group_info(rotation->group)->desk->working, &rotation->holder, NULL);
 }
 
 void blx__rotation_late(struct blx__rotation *rotation, struct blx__request *request)
@@ -262,8 +259,9 @@ void blx__rotation_late(struct blx__rotation *rotation, struct blx__request *req
 	uint64_t id;
 
 	look(rotation, &facts);
-	id = blx__peers_unaware(group->peers, facts.has_next ? &facts.next : &facts.key);
-	if (id != 0 && !blx__peers_connected(group->peers, id)) {
+	id = blx__peers_unaware(
+		blx__group_info(group)->peers, facts.has_next ? &facts.next : &facts.key);
+	if (id != 0 && !blx__peers_connected(blx__group_info(group)->peers, id)) {
 		blx__request_fail(request, BLX_ETIMEOUT,
 			"the new key waits for %s, which is not connected: start it, or remove it "
 			"from the cluster; then the rotation continues by itself",
@@ -280,7 +278,7 @@ void blx__rotation_late(struct blx__rotation *rotation, struct blx__request *req
 
 static void take_step(struct blx__rotation *rotation, const struct blx__rotate_facts *facts)
 {
-	struct blx__peers *peers = rotation->group->peers;
+	struct blx__peers *peers = blx__group_info(rotation->group)->peers;
 	struct blx__pins pins;
 
 	switch (rotation->step) {
@@ -305,12 +303,12 @@ static void take_step(struct blx__rotation *rotation, const struct blx__rotate_f
 void blx__rotation_tick(struct blx__rotation *rotation)
 {
 	struct blx__group *group = rotation->group;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	struct blx__rotate_facts facts;
 	enum blx__rotate_step step;
 
-	if (!is_own(rotation) || group->removed || rotation->is_working || rotation->is_asking ||
-		!blx__tls_watch_idle(rotation->watch)) {
+	if (!is_own(rotation) || blx__group_info(group)->removed || rotation->is_working ||
+		rotation->is_asking || !blx__tls_watch_idle(rotation->watch)) {
 		return;
 	}
 	look(rotation, &facts);
@@ -358,10 +356,11 @@ void blx__rotation_begin(struct blx__rotation *rotation)
 	if (!is_own(rotation)) {
 		return;
 	}
-	rv = blx__next_key_pin(group->env->files, group->data_dir, &rotation->next, &why);
+	rv = blx__next_key_pin(blx__group_env(group)->files, blx__group_info(group)->data_dir,
+		&rotation->next, &why);
 	rotation->has_next = rv == 0;
 	if (rv != 0 && rv != BLX_ENOENT) {
 		blx__log(BLX__LOG_WARN, "keys", "%s: the next key is ignored: %s",
-			group->identity->name, why.message);
+			blx__group_own_name(group), why.message);
 	}
 }

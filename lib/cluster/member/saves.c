@@ -21,9 +21,8 @@ struct blx__fresh blx__saves_fresh(const struct blx__request *request)
 /* Returns false if the cluster is a primary. */
 static bool read_other_role(const struct blx__node *node, struct blx__region *ret_region)
 {
-	const struct blx__item *item =
-		blx__ledger_get(blx__machine_inside(node->group->machine).ledger,
-			blx__ledger_key(BLX__LEDGER_REGION));
+	const struct blx__item *item = blx__ledger_get(
+		blx__group_inside(node->group).ledger, blx__ledger_key(BLX__LEDGER_REGION));
 
 	return item != NULL &&
 	       blx__region_get(blx__item_value(item), item->value_len, ret_region) &&
@@ -91,7 +90,7 @@ static void save_replicas(struct blx__node *node, struct blx__request *request, 
 					       : blx__shards_replica(&node->shards, i);
 
 		if (replica != NULL) {
-			source.images[i] = blx__machine_pin(replica->group.machine);
+			source.images[i] = blx__machine_pin(blx__group_machine(replica->group));
 			is_pinned = is_pinned && source.images[i] != NULL;
 		}
 	}
@@ -107,7 +106,7 @@ static void save_replicas(struct blx__node *node, struct blx__request *request, 
 
 void blx__saves_answer(struct blx__node *node, struct blx__request *request)
 {
-	bool has_shards = blx__machine_inside(node->group->machine).holdings->count > 0;
+	bool has_shards = blx__group_inside(node->group).holdings->count > 0;
 
 	if (!is_stale(request) && lacks_first_copy(node)) {
 		blx__request_fail(request, BLX_EBUSY,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The member's status: the answer to BLX__OP_STATUS. */
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
@@ -34,20 +35,21 @@ static const char *role_text(enum blx__member_role role)
 
 static const char *state_text(struct blx__node *node)
 {
-	if (node->group->failed) {
+	if (blx__group_info(node->group)->failed) {
 		return "stopped";
 	}
-	if (node->group->removed) {
+	if (blx__group_info(node->group)->removed) {
 		return "removed";
 	}
-	switch (blx__raft_state(node->group->raft)) {
+	switch (blx__raft_state(blx__group_raft(node->group))) {
 	case BLX__RAFT_LEADER:
 		return "leader";
 	case BLX__RAFT_FOLLOWER:
 		return blx__group_leader(node->group) != 0 ? "follower" : "read-only";
 	case BLX__RAFT_CANDIDATE:
 		/* A member that is cut off stays a candidate and never wins. */
-		return node->group->leaderless_since_ns != 0 ? "read-only" : "candidate";
+		return blx__group_info(node->group)->leaderless_since_ns != 0 ? "read-only"
+									      : "candidate";
 	default:
 		return "stopped";
 	}
@@ -74,8 +76,7 @@ static json_t *zone_json(struct blx__node *node, const char *name)
 {
 	char zone[BLX_NAME_SIZE];
 
-	return blx__zone_of(blx__machine_inside(node->group->machine).tree, name, zone) == 0 &&
-			       zone[0] != '\0'
+	return blx__zone_of(blx__group_inside(node->group).tree, name, zone) == 0 && zone[0] != '\0'
 		       ? json_string(zone)
 		       : json_null();
 }
@@ -87,14 +88,14 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		member->name[0] != '\0' ? member->name : "?", "id", (json_int_t)member->id,
 		"address", member->address[0] != '\0' ? member->address : "?", "role",
 		role_text(member->role), "connected",
-		self || blx__peers_connected(node->group->peers, member->id));
+		self || blx__peers_connected(node->peers, member->id));
 
 	if (root != NULL) {
 		int64_t heard_s = (int64_t)blx__heard_at_s(&node->heard, member->id);
-		uint64_t match = blx__raft_match(node->group->raft, member->id);
+		uint64_t match = blx__raft_match(blx__group_raft(node->group), member->id);
 		struct blx__pins pins = blx__group_pins(node->group, member);
-		const char *why = blx__peers_dial_error(node->group->peers, member->id);
-		uint64_t trip_ns = blx__trip_ns(node->group->peers, member->id);
+		const char *why = blx__peers_dial_error(node->peers, member->id);
+		uint64_t trip_ns = blx__trip_ns(node->peers, member->id);
 
 		if (trip_ns != 0) {
 			(void)json_object_set_new(
@@ -111,9 +112,8 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		(void)json_object_set_new(root, "match_index",
 			blx__group_is_leader(node->group) ? json_integer((json_int_t)match)
 							  : json_null());
-		(void)json_object_set_new(root, "format",
-			format_json(self ? blx__format()
-					 : blx__peers_format(node->group->peers, member->id)));
+		(void)json_object_set_new(
+			root, "format", format_json(blx__group_format(node->group, member->id)));
 	}
 	return root;
 }
@@ -138,11 +138,11 @@ static void add_counter(json_t *counters, const char *name, uint64_t count)
 static json_t *counters_json(struct blx__node *node)
 {
 	const struct blx__group *group = node->group;
-	const struct blx__counters *c = &group->counters;
+	const struct blx__counters *c = blx__group_counters(group);
 	json_t *root = json_object();
 	struct blx__wal_stats wal;
 
-	blx__wal_stats_get(group->wal, &wal);
+	blx__wal_stats_get(blx__group_info(group)->wal, &wal);
 	add_counter(root, "requests", node->system.desk.count);
 	add_counter(root, "requests_failed", node->system.desk.failed);
 	add_counter(root, "proposals", c->proposals);
@@ -151,45 +151,44 @@ static json_t *counters_json(struct blx__node *node)
 	add_counter(root, "elections_won", c->elections_won);
 	add_counter(root, "leader_changes", c->leader_changes);
 	add_counter(root, "forwarded", c->forwarded);
-	add_counter(root, "read_rounds", group->reads.rounds);
+	add_counter(root, "read_rounds", c->read_rounds);
 	add_counter(root, "snapshots_taken", c->snapshots_taken);
 	add_counter(root, "snapshots_installed", c->snapshots_installed);
 	add_counter(root, "log_bytes_written", wal.bytes_written);
 	add_counter(root, "log_syncs", wal.syncs);
 	add_counter(root, "watch_events", node->system.watches.events_told);
 	add_counter(root, "watches_compacted", node->system.watches.compacted_told);
-	add_counter(root, "read_leases", group->read_lease.taken);
-	add_counter(root, "read_lease_reads", group->read_lease.reads);
+	add_counter(root, "read_leases", c->read_leases);
+	add_counter(root, "read_lease_reads", c->read_lease_reads);
 	return root;
 }
 
 static json_t *disk_json(struct blx__node *node)
 {
-	const struct blx__disk *disk = &node->group->disk;
+	struct blx__disk_stats disk = blx__group_disk_stats(node->group);
 	struct blx__wal_stats wal;
 	json_t *root;
 
-	blx__wal_stats_get(node->group->wal, &wal);
+	blx__wal_stats_get(blx__group_info(node->group)->wal, &wal);
 	root = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "state",
-		disk->is_lost ? "lost"
-		: disk->full  ? "full"
-		: disk->low   ? "low"
-			      : "ok",
-		"free_bytes", (json_int_t)disk->free_bytes, "low_below_bytes",
-		(json_int_t)disk->low_below, "log_bytes", (json_int_t)wal.disk_bytes,
+		disk.is_lost   ? "lost"
+		: disk.is_full ? "full"
+		: disk.is_low  ? "low"
+			       : "ok",
+		"free_bytes", (json_int_t)disk.free_bytes, "low_below_bytes",
+		(json_int_t)disk.low_below, "log_bytes", (json_int_t)wal.disk_bytes,
 		"log_limit_bytes", (json_int_t)wal.limit, "reserve_bytes",
-		(json_int_t)disk->reserve_bytes);
+		(json_int_t)disk.reserve_bytes);
 	if (root != NULL) {
 		(void)json_object_set_new(
-			root, "reason", disk->full ? json_string(disk->why.message) : json_null());
+			root, "reason", disk.is_full ? json_string(disk.why) : json_null());
 	}
 	return root;
 }
 
 static enum blx__member_role own_role(const struct blx__node *node)
 {
-	const struct blx__member *self =
-		blx__members_find(blx__group_members(node->group), node->identity.id);
+	const struct blx__member *self = blx__group_member(node->group, node->identity.id);
 
 	return self != NULL ? self->role : BLX__SPARE;
 }
@@ -206,7 +205,8 @@ static void add_identity(struct blx__node *node, json_t *root)
 	(void)json_object_set_new(root, "cluster_id", json_string(cluster_id));
 	(void)json_object_set_new(root, "zone", zone_json(node, node->identity.name));
 	(void)json_object_set_new(root, "role",
-		json_string(node->group->removed ? "removed" : role_text(own_role(node))));
+		json_string(blx__group_info(node->group)->removed ? "removed"
+								  : role_text(own_role(node))));
 	(void)json_object_set_new(root, "state", json_string(state_text(node)));
 	(void)json_object_set_new(root, "leader",
 		blx__group_leader(node->group) != 0
@@ -237,16 +237,16 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 	uint64_t replica_age = blx__group_age_ms(node->group);
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(node->group->machine, &stats);
+	blx__machine_stats_get(blx__group_machine(node->group), &stats);
 	add_contents(&stats, all, root);
 	(void)json_object_set_new(
-		root, "term", json_integer((json_int_t)blx__raft_term(node->group->raft)));
+		root, "term", json_integer((json_int_t)blx__group_term(node->group)));
 	(void)json_object_set_new(root, "commit_index",
-		json_integer((json_int_t)blx__raft_committed(node->group->raft)));
+		json_integer((json_int_t)blx__raft_committed(blx__group_raft(node->group))));
 	(void)json_object_set_new(root, "applied_index",
-		json_integer((json_int_t)blx__raft_applied(node->group->raft)));
+		json_integer((json_int_t)blx__raft_applied(blx__group_raft(node->group))));
 	(void)json_object_set_new(root, "snapshot_index",
-		json_integer((json_int_t)blx__io_snapshot_index(node->group->io)));
+		json_integer((json_int_t)blx__group_disk_stats(node->group).snapshot_index));
 	(void)json_object_set_new(root, "revision", json_integer((json_int_t)stats.revision));
 	(void)json_object_set_new(root, "quota_bytes", json_integer((json_int_t)stats.quota_bytes));
 	(void)json_object_set_new(root, "quota_keys", json_integer((json_int_t)stats.quota_keys));
@@ -256,7 +256,8 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 	(void)json_object_set_new(root, "replica_age_ms",
 		replica_age == UINT64_MAX ? json_null() : json_integer((json_int_t)replica_age));
 	(void)json_object_set_new(root, "time_ms", json_integer(blx__group_time_ms(node->group)));
-	(void)json_object_set_new(root, "caught_up", json_boolean(node->group->caught_up));
+	(void)json_object_set_new(
+		root, "caught_up", json_boolean(blx__group_info(node->group)->caught_up));
 }
 
 static json_t *stall_json(const struct blx__stall *stall)
@@ -300,9 +301,10 @@ static char *status_text(struct blx__node *node, bool all)
 	(void)json_object_set_new(
 		root, "cluster_version", json_integer((json_int_t)blx__group_version(node->group)));
 	(void)json_object_set_new(root, "failure",
-		node->group->failed ? json_string(node->failure.message) : json_null());
+		blx__group_info(node->group)->failed ? json_string(node->failure.message)
+						     : json_null());
 	(void)json_object_set_new(root, "election_timeout_ms",
-		json_integer((json_int_t)node->group->opts.election_timeout_ms));
+		json_integer((json_int_t)blx__group_info(node->group)->opts.election_timeout_ms));
 	(void)json_object_set_new(root, "host_lease_expired", json_false());
 	blx__modules_add_status(node, root);
 	(void)json_object_set_new(root, "disk", disk_json(node));
@@ -324,7 +326,7 @@ static bool is_for_administrator(struct blx__node *node, const struct blx__reque
 	struct blx__permit permit;
 	bool is;
 
-	blx__permit_begin(node->group->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_machine(node->group), &request->subject, &permit);
 	is = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
 	blx__permit_end(&permit);
 	return is;

@@ -120,7 +120,7 @@ static json_t *page_json(const struct blx__machine *machine, struct blx__key *ke
 
 void blx__regions_answer_diff(struct blx__regions *regions, struct blx__request *request)
 {
-	const struct blx__machine *machine = regions->pull.system->group.machine;
+	const struct blx__machine *machine = blx__group_machine(regions->pull.system->group);
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	struct blx__key key;
 

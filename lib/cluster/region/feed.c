@@ -31,12 +31,12 @@ struct turn {
 
 static struct blx__group *group_of(const struct blx__feed *feed)
 {
-	return &feed->system->group;
+	return feed->system->group;
 }
 
 static uint64_t now_of(const struct blx__feed *feed)
 {
-	return blx__mono_ns(group_of(feed)->env);
+	return blx__group_now_ns(group_of(feed));
 }
 
 static void on_round(void *feed);
@@ -118,7 +118,8 @@ static void send_pieces(struct turn *turn, struct blx__feed_transfer *transfer)
 		.from = transfer->from,
 		.to = transfer->to,
 		.points = transfer->points,
-		.origin = blx__lineage_origin(group_of(turn->feed)->machine, &transfer->from),
+		.origin = blx__lineage_origin(
+			blx__group_machine(group_of(turn->feed)), &transfer->from),
 		.run = transfer->run};
 	struct blx__feed_cursor *cursor = &turn->ask.cursor;
 	bool is_first = cursor->piece == 0;
@@ -140,7 +141,7 @@ static void send_image(struct turn *turn, struct blx__image *image, bool is_cut)
 	struct blx__feed *feed = turn->feed;
 	struct blx__feed_transfer *transfer = transfer_of(turn);
 	struct blx__region_position from = turn->ask.cursor.position;
-	uint64_t run = blx__random_u64(group_of(feed)->env) | 1;
+	uint64_t run = blx__random_u64(blx__group_env(group_of(feed))) | 1;
 
 	if (transfer == NULL || image == NULL) {
 		blx__request_fail(turn->request, image == NULL ? BLX_ENOMEM : BLX_EBUSY, "%s",
@@ -184,7 +185,7 @@ static bool is_of_own_history(const struct turn *turn, const struct blx__region_
 static bool may_continue(const struct turn *turn)
 {
 	return is_of_own_history(turn, &turn->ask.cursor.position) && turn->ask.cursor.run == 0 &&
-	       blx__lineage_has(group_of(turn->feed)->machine, &turn->ask);
+	       blx__lineage_has(blx__group_machine(group_of(turn->feed)), &turn->ask);
 }
 
 static void hold(struct turn *turn)
@@ -269,7 +270,7 @@ static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__re
 {
 	*turn = (struct turn){.feed = feed,
 		.request = request,
-		.head = blx__feed_head_of(group_of(feed)->machine)};
+		.head = blx__feed_head_of(blx__group_machine(group_of(feed)))};
 	if (!blx__feed_ask_get(request->body, request->body_len, &turn->ask)) {
 		blx__request_fail(request, BLX_EPROTO, "feed a follower: the request is malformed");
 		return false;
@@ -289,7 +290,7 @@ static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__re
 
 static void serve(struct blx__feed *feed, struct blx__request *request)
 {
-	struct blx__machine *machine = group_of(feed)->machine;
+	struct blx__machine *machine = blx__group_machine(group_of(feed));
 	struct blx__feed_transfer *transfer;
 	struct turn turn;
 
@@ -374,10 +375,10 @@ void blx__feed_poll(struct blx__feed *feed)
 /* Every member keeps that much, because a follower may ask any of them after an outage. */
 static void size_history(struct blx__feed *feed)
 {
-	const struct blx__tree *tree = blx__machine_inside(group_of(feed)->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(group_of(feed)).tree;
 	uint64_t bytes = blx__setting_of(tree, BLX__SETTING_HISTORY_BYTES);
 
-	if (bytes == 0 && blx__machine_has_pairs(group_of(feed)->machine)) {
+	if (bytes == 0 && blx__machine_has_pairs(blx__group_machine(group_of(feed)))) {
 		bytes = PAIRED_HISTORY_BYTES;
 	}
 	bytes = bytes > BLX__HISTORY_BYTES ? bytes : BLX__HISTORY_BYTES;

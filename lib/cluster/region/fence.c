@@ -12,8 +12,8 @@
 
 bool blx__fence_is_complete(const struct blx__replica *system)
 {
-	return !blx__machine_is_primary(system->group.machine) &&
-	       blx__machine_inside(system->group.machine).holdings->count == 0;
+	return !blx__machine_is_primary(blx__group_machine(system->group)) &&
+	       blx__group_inside(system->group).holdings->count == 0;
 }
 
 struct blx__group_set blx__fence_open_groups(const struct blx__replica *system)
@@ -22,7 +22,7 @@ struct blx__group_set blx__fence_open_groups(const struct blx__replica *system)
 	struct blx__group_set groups = {{0}};
 	unsigned i;
 
-	if (map == NULL || blx__machine_is_primary(system->group.machine) ||
+	if (map == NULL || blx__machine_is_primary(blx__group_machine(system->group)) ||
 		blx__fence_is_complete(system)) {
 		return groups;
 	}
@@ -49,7 +49,7 @@ int blx__fence_explain(const struct blx__replica *system, blx_error *error)
 	unsigned count = 0;
 	unsigned group;
 
-	PRE(!blx__machine_is_primary(system->group.machine));
+	PRE(!blx__machine_is_primary(blx__group_machine(system->group)));
 
 	for (group = 1; group < BLX__GROUPS_MAX; group++) {
 		size_t len = strlen(names);

@@ -23,15 +23,16 @@
 
 static uint64_t now_of(const struct blx__greeter *greeter)
 {
-	return blx__mono_ns(greeter->system->env);
+	return blx__group_now_ns(greeter->system);
 }
 
 static bool speaks(struct blx__group *group)
 {
 	const struct blx__member *self =
-		blx__members_find(blx__group_committed(group), group->identity->id);
+		blx__members_find(blx__group_committed(group), blx__group_own_id(group));
 
-	return group->caught_up && !group->removed && self != NULL && self->role == BLX__VOTER;
+	return blx__group_info(group)->caught_up && !blx__group_info(group)->removed &&
+	       self != NULL && self->role == BLX__VOTER;
 }
 
 static void expect(struct blx__greeter *greeter, unsigned number, const struct blx__pair *pair)
@@ -56,7 +57,7 @@ static void expect(struct blx__greeter *greeter, unsigned number, const struct b
 static bool look(struct blx__greeter *greeter, struct blx__pair *ret_own)
 {
 	struct blx__group *group = greeter->system;
-	uint64_t hash = blx__tree_hash(blx__machine_inside(group->machine).tree);
+	uint64_t hash = blx__tree_hash(blx__group_inside(group).tree);
 	bool is_known = greeter->count > 0 && hash == greeter->tree_hash &&
 			now_of(greeter) - greeter->parsed_ns < BEHIND_NS;
 	struct blx__pair pair;
@@ -98,7 +99,8 @@ static void set_back(struct blx__greeting *greeting, const char *why, size_t len
 	if (++greeting->failures == FAILURES_TO_LOG) {
 		blx__cluster_id_text(greeting->id, id);
 		blx__log(BLX__LOG_WARN, "region", "%s: cannot tell cluster %s of the voters: %.*s",
-			greeting->link.system->identity->name, id, (int)len, len > 0 ? why : "");
+			blx__group_own_name(greeting->link.system), id, (int)len,
+			len > 0 ? why : "");
 	}
 }
 

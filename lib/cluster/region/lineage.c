@@ -25,9 +25,9 @@ static void on_written(int code, void *data, uint64_t revisions)
 static void write_value(struct blx__lineage *lineage, struct blx__span key,
 	const struct blx__buf *value, uint64_t revisions)
 {
-	struct blx__group *group = &lineage->system->group;
+	struct blx__group *group = lineage->system->group;
 	const struct blx__item *old =
-		blx__tree_get(blx__machine_inside(group->machine).tree, key.data, key.len);
+		blx__tree_get(blx__group_inside(group).tree, key.data, key.len);
 	struct blx__own_write_opts opts = {
 		.here_only = true, .cb = on_written, .data = lineage, .number = revisions};
 	struct blx__txn_line guard = {
@@ -56,9 +56,8 @@ static uint64_t shard_revisions(const struct blx__shards *shards)
 
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		const struct blx__replica *replica = blx__shards_replica(shards, i);
-		uint64_t here = replica != NULL
-					? blx__machine_inside(replica->group.machine).meta->revision
-					: 0;
+		uint64_t here =
+			replica != NULL ? blx__group_inside(replica->group).meta->revision : 0;
 
 		sum += here > shards->reports[i].revision ? here : shards->reports[i].revision;
 	}
@@ -67,14 +66,14 @@ static uint64_t shard_revisions(const struct blx__shards *shards)
 
 void blx__lineage_tick(struct blx__lineage *lineage, bool has_fed)
 {
-	struct blx__group *group = &lineage->system->group;
-	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	struct blx__group *group = lineage->system->group;
+	struct blx__machine_inside inside = blx__group_inside(group);
 	struct blx__buf value = {0};
 	uint64_t revisions;
 
-	if (lineage->is_writing || !blx__replica_leads(lineage->system) ||
-		!blx__machine_is_primary(group->machine) ||
-		!(has_fed || blx__machine_has_pairs(group->machine)) ||
+	if (lineage->is_writing || !blx__group_leads(lineage->system->group) ||
+		!blx__machine_is_primary(blx__group_machine(group)) ||
+		!(has_fed || blx__machine_has_pairs(blx__group_machine(group))) ||
 		blx__group_version(group) < BLX__FORMAT_LINEAGE) {
 		return;
 	}
@@ -82,7 +81,8 @@ void blx__lineage_tick(struct blx__lineage *lineage, bool has_fed)
 					       : lineage->revisions;
 	if (!blx__timeline_exists(inside.tree)) {
 		blx__timeline_extend(inside.tree,
-			(struct blx__timeline_run){.stamp = blx__random_u64(group->env) | 1},
+			(struct blx__timeline_run){
+				.stamp = blx__random_u64(blx__group_env(group)) | 1},
 			&value);
 		write_value(lineage,
 			(struct blx__span){

@@ -26,7 +26,7 @@
 
 void blx__link_init(struct blx__link *link, struct blx__group *system, blx__link_cb cb)
 {
-	*link = (struct blx__link){.env = system->env, .system = system, .cb = cb};
+	*link = (struct blx__link){.env = blx__group_env(system), .system = system, .cb = cb};
 }
 
 void blx__link_finish(struct blx__link *link)

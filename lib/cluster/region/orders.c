@@ -18,7 +18,7 @@ struct order {
 
 static struct blx__group *group_of(const struct blx__orders *orders)
 {
-	return &orders->pull->system->group;
+	return orders->pull->system->group;
 }
 
 static void forget(const struct blx__holder *holder, struct blx__request *request)
@@ -50,11 +50,11 @@ static void answer_fence(struct blx__orders *orders, struct blx__request *reques
 	const struct blx__region_claim *claim, bool is_forced)
 {
 	const struct blx__replica *system = orders->pull->system;
-	struct blx__feed_head head = blx__feed_head_of(system->group.machine);
+	struct blx__feed_head head = blx__feed_head_of(blx__group_machine(system->group));
 	struct blx__buf body = {0};
 
 	if (is_forced && blx__region_claim_equal(claim, &head.claim) &&
-		!blx__machine_is_primary(system->group.machine) &&
+		!blx__machine_is_primary(blx__group_machine(system->group)) &&
 		!blx__fence_is_complete(system)) {
 		blx_error why = BLX_ERROR_INIT;
 
@@ -116,7 +116,7 @@ static int command_of(struct blx__group *group, const struct blx__request *reque
 void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 {
 	struct blx__group *group = group_of(orders);
-	const struct blx__region *region = blx__machine_region(group->machine);
+	const struct blx__region *region = blx__machine_region(blx__group_machine(group));
 	struct blx__region_command command = {0};
 	blx_error why = BLX_ERROR_INIT;
 	struct order *order;
@@ -125,8 +125,8 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
-	if (!blx__replica_leads(orders->pull->system)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+	if (!blx__group_leads(orders->pull->system->group)) {
+		blx__group_defer(group, request);
 		return;
 	}
 	if (command.verb == BLX__REGION_FENCE &&
@@ -157,7 +157,8 @@ void blx__orders_add(struct blx__orders *orders, struct blx__request *request)
 /* Returns whether the answer must go out now, to arrive before the caller's deadline. */
 static bool is_due(const struct blx__orders *orders, const struct blx__request *request)
 {
-	return blx__request_left_ms(request) <= 2 * group_of(orders)->opts.heartbeat_ms;
+	return blx__request_left_ms(request) <=
+	       2 * blx__group_info(group_of(orders))->opts.heartbeat_ms;
 }
 
 static void poll_demotions(struct blx__orders *orders)
@@ -170,10 +171,11 @@ static void poll_demotions(struct blx__orders *orders)
 		blx_error why = BLX_ERROR_INIT;
 
 		if (blx__fence_is_complete(system)) {
-			blx__request_finish(request,
-				&(struct blx__response){
-					.revision = blx__machine_revision(system->group.machine)});
-		} else if (blx__machine_is_primary(system->group.machine)) {
+			blx__request_finish(
+				request, &(struct blx__response){
+						 .revision = blx__machine_revision(
+							 blx__group_machine(system->group))});
+		} else if (blx__machine_is_primary(blx__group_machine(system->group))) {
 			blx__request_fail(request, BLX_ECONFLICT,
 				"the cluster was promoted again before its demotion was complete");
 		} else if (is_due(orders, request)) {
@@ -190,7 +192,7 @@ static void poll_demotions(struct blx__orders *orders)
 static void poll_switchovers(struct blx__orders *orders)
 {
 	struct blx__group *group = group_of(orders);
-	const struct blx__region *region = blx__machine_region(group->machine);
+	const struct blx__region *region = blx__machine_region(blx__group_machine(group));
 	const blx_error *why = &orders->pull->error;
 	struct blx__list *link = orders->switching.next;
 

@@ -21,29 +21,29 @@
 
 static struct blx__group *group_of(const struct blx__pull *pull)
 {
-	return &pull->system->group;
+	return pull->system->group;
 }
 
 static const struct blx__region *region_of(const struct blx__pull *pull)
 {
-	return blx__machine_region(group_of(pull)->machine);
+	return blx__machine_region(blx__group_machine(group_of(pull)));
 }
 
 static struct blx__region_id own_id(const struct blx__pull *pull)
 {
-	return blx__region_id_of(group_of(pull)->identity->cluster_id);
+	return blx__region_id_of(blx__group_info(group_of(pull))->identity->cluster_id);
 }
 
 static uint64_t now_of(const struct blx__pull *pull)
 {
-	return blx__mono_ns(group_of(pull)->env);
+	return blx__group_now_ns(group_of(pull));
 }
 
 /* Notes the error, and pauses. Only the first of a series goes to the log. */
 static void set_back(struct blx__pull *pull, const blx_error *why, uint64_t pause_ns)
 {
 	if (pull->error.code == 0) {
-		blx__log(BLX__LOG_WARN, "region", "%s: %s", group_of(pull)->identity->name,
+		blx__log(BLX__LOG_WARN, "region", "%s: %s", blx__group_own_name(group_of(pull)),
 			why->message);
 	}
 	blx__error_copy(&pull->error, why);
@@ -336,15 +336,15 @@ static void on_answer(struct blx__link *link, const struct blx__response *respon
 /* The stamp in the store belongs to the cursor only when all proposals are applied. */
 static uint64_t stamp_of(const struct blx__pull *pull)
 {
-	const struct blx__tree *tree = blx__machine_inside(group_of(pull)->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(group_of(pull)).tree;
 
 	return pull->proposed == 0 ? blx__timeline_last(tree).stamp : 0;
 }
 
 static int check_capacity(const struct blx__pull *pull, blx_error *error)
 {
-	return blx__capacity_check(
-		group_of(pull)->machine, pull->proposed_bytes, pull->memory_limit, error);
+	return blx__capacity_check(blx__group_machine(group_of(pull)), pull->proposed_bytes,
+		pull->memory_limit, error);
 }
 
 /* A new connection may lead to a source whose disk went back, so its first call has a stamp. */
@@ -390,11 +390,11 @@ static bool has_work(const struct blx__pull *pull)
 	const struct blx__region *region = region_of(pull);
 	bool pulls = region->role == BLX__REGION_FOLLOWER &&
 		     (region->flags & (BLX__REGION_PAUSED | BLX__REGION_HELD)) == 0 &&
-		     blx__machine_inside(group_of(pull)->machine).holdings->count == 0;
+		     blx__group_inside(group_of(pull)).holdings->count == 0;
 
-	return (pulls || blx__machine_is_fencing(group_of(pull)->machine) ||
-		       blx__machine_awaits_halt(group_of(pull)->machine)) &&
-	       blx__replica_leads(pull->system);
+	return (pulls || blx__machine_is_fencing(blx__group_machine(group_of(pull))) ||
+		       blx__machine_awaits_halt(blx__group_machine(group_of(pull)))) &&
+	       blx__group_leads(pull->system->group);
 }
 
 static void start_over(struct blx__pull *pull)
@@ -408,7 +408,7 @@ static void start_over(struct blx__pull *pull)
 		pull->retry_ns = 0;
 		pull->has_rival = false;
 	}
-	pull->term = blx__raft_term(group_of(pull)->raft);
+	pull->term = blx__group_term(group_of(pull));
 	pull->generation = region->generation;
 	pull->cursor =
 		(struct blx__feed_cursor){.position = region->position, .points = region->points};
@@ -424,7 +424,7 @@ void blx__pull_poll(struct blx__pull *pull)
 	bool works = has_work(pull);
 	blx_error why;
 
-	if (!works || !is_current(pull) || pull->term != blx__raft_term(group_of(pull)->raft) ||
+	if (!works || !is_current(pull) || pull->term != blx__group_term(group_of(pull)) ||
 		(pull->is_ending && pull->proposed == 0)) {
 		pull->term = 0;
 		blx__link_hang_up(&pull->link, false);
@@ -462,5 +462,5 @@ void blx__pull_init(struct blx__pull *pull, struct blx__replica *system)
 {
 	*pull = (struct blx__pull){.system = system};
 	blx_error_init(&pull->error);
-	blx__link_init(&pull->link, &system->group, on_answer);
+	blx__link_init(&pull->link, system->group, on_answer);
 }

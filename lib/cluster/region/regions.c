@@ -14,7 +14,7 @@ void blx__regions_init(
 	blx__feed_init(&regions->feed, system, cuts);
 	blx__pull_init(&regions->pull, system);
 	blx__orders_init(&regions->orders, &regions->pull);
-	blx__greeter_init(&regions->greeter, &system->group);
+	blx__greeter_init(&regions->greeter, system->group);
 }
 
 static void image_free(void *image)
@@ -25,7 +25,7 @@ static void image_free(void *image)
 static void release_before(struct blx__regions *regions)
 {
 	if (regions->before != NULL) {
-		blx__release_later(&regions->pull.system->group, image_free, regions->before);
+		blx__release_later(regions->pull.system->group, image_free, regions->before);
 		regions->before = NULL;
 	}
 }
@@ -54,8 +54,8 @@ void blx__regions_finish(struct blx__regions *regions)
 void blx__regions_poll(struct blx__regions *regions)
 {
 	static const char *const roles[] = {"the primary", "demoted", "a follower"};
-	struct blx__group *group = &regions->pull.system->group;
-	const struct blx__region *region = blx__machine_region(group->machine);
+	struct blx__group *group = regions->pull.system->group;
+	const struct blx__region *region = blx__machine_region(blx__group_machine(group));
 
 	blx__feed_poll(&regions->feed);
 	if (region->generation == 0) {
@@ -64,13 +64,14 @@ void blx__regions_poll(struct blx__regions *regions)
 	if (region->role != regions->role) {
 		regions->role = region->role;
 		blx__log(BLX__LOG_INFO, "region", "%s: the cluster is %s in epoch %" PRIu64,
-			group->identity->name, roles[region->role], region->claim.epoch);
+			blx__group_own_name(group), roles[region->role], region->claim.epoch);
 	}
 	if (region->staging.run != regions->before_run) {
 		release_before(regions);
 		regions->before_run = region->staging.run;
-		regions->before =
-			region->staging.run != 0 ? blx__machine_pin(group->machine) : NULL;
+		regions->before = region->staging.run != 0
+					  ? blx__machine_pin(blx__group_machine(group))
+					  : NULL;
 	}
 	blx__orders_poll(&regions->orders);
 	blx__pull_poll(&regions->pull);

@@ -12,7 +12,7 @@
 
 void blx__round_answer_lane(struct blx__replica *replica, struct blx__request *request)
 {
-	struct blx__machine_inside inside = blx__machine_inside(replica->group.machine);
+	struct blx__machine_inside inside = blx__group_inside(replica->group);
 	struct blx__lane_head head = {
 		.has_shards = inside.holdings->count > 0, .end = blx__region_point_of(inside.meta)};
 	struct blx__buf body = {0};
@@ -22,7 +22,7 @@ void blx__round_answer_lane(struct blx__replica *replica, struct blx__request *r
 		blx__request_fail(request, BLX_EPROTO, "the request for changes is malformed");
 		return;
 	}
-	blx__lane_answer(&body, head, replica->group.number, replica->watches.history, &ask);
+	blx__lane_answer(&body, head, replica->number, replica->watches.history, &ask);
 	blx__fan_answer(request, 0, &body);
 }
 
@@ -36,7 +36,7 @@ uint64_t blx__round_hint(const struct blx__shards *shards)
 
 		sum += shards->reports[i].revision;
 		if (replica != NULL) {
-			sum += blx__machine_inside(replica->group.machine).meta->revision;
+			sum += blx__group_inside(replica->group).meta->revision;
 		}
 	}
 	return sum;
@@ -170,7 +170,7 @@ struct blx__round *blx__round_begin(struct blx__shards *shards,
 	round->shards = shards;
 	round->cb = cb;
 	round->data = data;
-	round->began_ns = blx__mono_ns(shards->system->env);
+	round->began_ns = blx__group_now_ns(shards->system);
 	round->position = *position;
 	round->braid.points = *points;
 	blx_error_init(&round->error);

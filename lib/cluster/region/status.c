@@ -34,14 +34,15 @@ static bool is_in_conflict(const struct blx__pull *pull, const struct blx__regio
 
 static const char *state_of(const struct blx__pull *pull, const struct blx__region *region)
 {
-	bool has_shards = blx__machine_inside(pull->system->group.machine).holdings->count > 0;
+	bool has_shards = blx__group_inside(pull->system->group).holdings->count > 0;
 
 	if (is_in_conflict(pull, region)) {
 		return "conflict";
 	}
 	if (region->role == BLX__REGION_PRIMARY) {
-		return blx__machine_is_fencing(pull->system->group.machine) ? "fencing"
-									    : "writable";
+		return blx__machine_is_fencing(blx__group_machine(pull->system->group))
+			       ? "fencing"
+			       : "writable";
 	}
 	if (has_shards) {
 		return "folding";
@@ -82,7 +83,7 @@ static int64_t lag_revisions(const struct blx__pull *pull, const struct blx__reg
 
 static int64_t lag_ms(const struct blx__pull *pull, const struct blx__region *region)
 {
-	uint64_t now = blx__mono_ns(pull->system->group.env);
+	uint64_t now = blx__group_now_ns(pull->system->group);
 
 	return region->role == BLX__REGION_FOLLOWER && pull->current_ns != 0 &&
 			       (region->flags & BLX__REGION_HELD) == 0
@@ -140,7 +141,8 @@ static json_t *unfenced_json(const struct blx__replica *system)
 /* Returns what keeps the cluster from its next state, or an empty string. */
 static const char *error_of(const struct blx__pull *pull, blx_error *why)
 {
-	const struct blx__region *region = blx__machine_region(pull->system->group.machine);
+	const struct blx__region *region =
+		blx__machine_region(blx__group_machine(pull->system->group));
 
 	if (region->role != BLX__REGION_PRIMARY && !blx__fence_is_complete(pull->system)) {
 		(void)blx__fence_explain(pull->system, why);
@@ -152,14 +154,15 @@ static const char *error_of(const struct blx__pull *pull, blx_error *why)
 void blx__regions_answer_status(struct blx__regions *regions, struct blx__request *request)
 {
 	const struct blx__pull *pull = &regions->pull;
-	const struct blx__group *group = &pull->system->group;
-	const struct blx__region *region = blx__machine_region(group->machine);
+	const struct blx__group *group = pull->system->group;
+	const struct blx__region *region = blx__machine_region(blx__group_machine(group));
 	blx_error why = BLX_ERROR_INIT;
 
 	blx__regions_answer_json(request,
 		json_pack("{s:o, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
-			"cluster", id_json(blx__region_id_of(group->identity->cluster_id)), "role",
-			roles[region->role], "state", state_of(pull, region), "epoch",
+			"cluster",
+			id_json(blx__region_id_of(blx__group_info(group)->identity->cluster_id)),
+			"role", roles[region->role], "state", state_of(pull, region), "epoch",
 			(json_int_t)region->claim.epoch, "primary", id_json(region->claim.primary),
 			"source", text_or_null(region->addresses), "position",
 			position_json(&region->position), "fork",
@@ -172,7 +175,8 @@ void blx__regions_answer_status(struct blx__regions *regions, struct blx__reques
 
 void blx__regions_add_summary(const struct blx__regions *regions, json_t *status)
 {
-	const struct blx__region *region = blx__machine_region(regions->pull.system->group.machine);
+	const struct blx__region *region =
+		blx__machine_region(blx__group_machine(regions->pull.system->group));
 
 	if (region->generation != 0) {
 		(void)json_object_set_new(status, "region",
@@ -184,8 +188,8 @@ void blx__regions_add_summary(const struct blx__regions *regions, json_t *status
 void blx__regions_metrics(struct blx__regions *regions, struct blx__metrics *out)
 {
 	const struct blx__pull *pull = &regions->pull;
-	const struct blx__group *group = &pull->system->group;
-	const struct blx__region *region = blx__machine_region(group->machine);
+	const struct blx__group *group = pull->system->group;
+	const struct blx__region *region = blx__machine_region(blx__group_machine(group));
 	bool leads = blx__group_is_leader(group);
 
 	blx__metric_gauge(out, "region_is_primary", region->role == BLX__REGION_PRIMARY,

@@ -21,7 +21,7 @@ struct blx__feed_stream {
 
 static uint64_t now_of(const struct blx__feed_streams *streams)
 {
-	return blx__mono_ns(streams->shards->system->env);
+	return blx__group_now_ns(streams->shards->system);
 }
 
 /* ---- followers -------------------------------------------------------------------- */

@@ -32,7 +32,8 @@ void blx__answer_get(struct blx__group *group, struct blx__request *request)
 		blx__request_fail(request, BLX_EPROTO, "get: the request is malformed");
 		return;
 	}
-	rv = blx__machine_get(group->machine, get.key, get.key_len, &item, &got.revision);
+	rv = blx__machine_get(
+		blx__group_machine(group), get.key, get.key_len, &item, &got.revision);
 	got.age_ms = blx__group_age_ms(group);
 	if (rv == 0) {
 		got.create_revision = item->create_revision;
@@ -87,18 +88,18 @@ void blx__answer_read_index(struct blx__group *group, struct blx__request *reque
 static int view_begin(struct blx__group *group, struct blx__views *views,
 	const struct blx__views_spec *spec, struct blx__buf *body)
 {
-	struct blx__machine_inside inside = blx__machine_inside(group->machine);
+	struct blx__machine_inside inside = blx__group_inside(group);
 	struct blx__views_scope scope;
 
 	if (!blx__views_scope(views, spec, &scope)) {
-		return group->system != NULL ? BLX__EMOVED : 0;
+		return !blx__group_is_system(group) ? BLX__EMOVED : 0;
 	}
 	if ((spec->flags & BLX__VIEWS_PART) != 0) {
 		blx__claim_put(body, inside.ledger);
 		blx__put_u64(body, scope.declared);
 		return 0;
 	}
-	return blx__holdings_have_tree(inside.holdings, group->number, scope.dir.bytes,
+	return blx__holdings_have_tree(inside.holdings, blx__group_number(group), scope.dir.bytes,
 		       scope.dir.len, blx__fresh_is_any(&spec->fresh))
 		       ? 0
 		       : BLX__EMOVED;

@@ -167,7 +167,7 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 	if (rv != 0) {
 		return rv;
 	}
-	blx__permit_begin(group->machine, subject, &permit);
+	blx__permit_begin(blx__group_machine(group), subject, &permit);
 	if (permit.pass.is_bound &&
 		!blx__pass_allows(&permit.pass, row->right, key.bytes, key.len)) {
 		rv = blx__access_refuse(subject, row->right, key.bytes, key.len, error);
@@ -179,7 +179,8 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 /* A member that has just started may not have applied the definition yet. */
 static int fail_undefined(struct blx__group *group, const char *name, blx_error *error)
 {
-	if (!group->caught_up || !blx__catalog_slot(group->catalog, name).is_confirmed) {
+	if (!blx__group_info(group)->caught_up ||
+		!blx__catalog_slot(blx__group_info(group)->catalog, name).is_confirmed) {
 		return blx__error_set(
 			error, BLX_EUNAVAILABLE, "the member has not caught up yet; try again");
 	}
@@ -198,7 +199,7 @@ static int load(struct blx__group *group, const struct blx__channel_spec *spec, 
 	if (rv != 0) {
 		return rv;
 	}
-	item = blx__catalog_get(group->catalog, &key);
+	item = blx__catalog_get(blx__group_info(group)->catalog, &key);
 	if (item == NULL) {
 		return spec->kind == BLX__CHANNEL_INSPECT
 			       ? 0
@@ -238,7 +239,7 @@ int blx__channel_compose(struct blx__group *group, const struct blx__channel_spe
 {
 	BLX__CLEANUP_FREE void *record =
 		blx__calloc(1, blx__record_of(kinds[spec->kind].record)->size);
-	struct source source = {.spec = spec, .node = group->identity->name, .record = record};
+	struct source source = {.spec = spec, .node = blx__group_own_name(group), .record = record};
 	int rv = record != NULL ? load(group, spec, record, error) : BLX_ENOMEM;
 
 	if (rv == 0) {

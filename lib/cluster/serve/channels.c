@@ -91,7 +91,8 @@ static int check_again(struct blx__group *group, const struct channel *channel, 
 void blx__channels_poll(struct blx__channels *channels)
 {
 	if (!blx__list_empty(&channels->all) &&
-		channels->checked_revision != blx__machine_revision(channels->group->machine)) {
+		channels->checked_revision !=
+			blx__machine_revision(blx__group_machine(channels->group))) {
 		blx__channels_check(channels);
 	}
 }
@@ -101,7 +102,7 @@ void blx__channels_check(struct blx__channels *channels)
 	struct blx__group *group = channels->group;
 	struct blx__list *link;
 
-	channels->checked_revision = blx__machine_revision(group->machine);
+	channels->checked_revision = blx__machine_revision(blx__group_machine(group));
 	blx__list_foreach (link, &channels->all) {
 		struct channel *channel = channel_of(link);
 		blx_error why = BLX_ERROR_INIT;
@@ -120,7 +121,7 @@ void blx__channels_tick(struct blx__channels *channels)
 		struct channel *channel = channel_of(link);
 
 		if (channel->state != CLOSING &&
-			blx__mono_ms(channels->group->env) - channel->used_ms >
+			blx__mono_ms(blx__group_env(channels->group)) - channel->used_ms >
 				BLX__CHANNELS_IDLE_MS) {
 			cut(channel, CLOSING, BLX_ESESSION, "the channel was idle for too long");
 		}
@@ -191,7 +192,7 @@ static void take_over(struct blx__channels *channels, const struct channel *newe
 
 static void log_opened(const struct blx__channels *channels, const struct channel *channel)
 {
-	const char *own = channels->group->identity->name;
+	const char *own = blx__group_own_name(channels->group);
 	struct blx__subject subject = channel->subject;
 	char who[BLX__SUBJECT_TEXT_SIZE];
 	char origin[BLX__SUBJECT_ORIGIN_SIZE];
@@ -216,7 +217,7 @@ static int start(struct blx__channels *channels, const struct blx__subject *subj
 {
 	const struct blx__channel_row *row = blx__channel_row(ask->spec.kind);
 	const char *path = row->is_of_logs ? channels->logs_socket : channels->vm_socket;
-	struct blx__env *env = channels->group->env;
+	struct blx__env *env = blx__group_env(channels->group);
 	struct channel *channel;
 
 	if (path == NULL) {
@@ -281,7 +282,7 @@ static void transfer(struct blx__channels *channels, struct channel *channel,
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
-	channel->used_ms = blx__mono_ms(channels->group->env);
+	channel->used_ms = blx__mono_ms(blx__group_env(channels->group));
 	if (ask->step == BLX__CHANNEL_READ) {
 		blx__relay_read(&channel->relay, request, ask);
 	} else if (blx__channel_row(channel->spec.kind)->is_two_way) {

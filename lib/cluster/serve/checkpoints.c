@@ -18,9 +18,10 @@
 
 uint64_t blx__checkpoints_era(const struct blx__group *group)
 {
-	struct blx__reader id = blx__reader_of(group->identity->cluster_id, BLX__CLUSTER_ID_LEN);
+	struct blx__reader id =
+		blx__reader_of(blx__group_info(group)->identity->cluster_id, BLX__CLUSTER_ID_LEN);
 
-	return (blx__get_u64(&id) + blx__machine_region(group->machine)->claim.epoch) &
+	return (blx__get_u64(&id) + blx__machine_region(blx__group_machine(group))->claim.epoch) &
 	       BLX__LEASE_ERA_MAX;
 }
 
@@ -83,7 +84,7 @@ static void rewrite(struct blx__checkpoints *checkpoints, const struct blx__leas
 	struct blx__txn txn;
 
 	blx__lease_key(spent->id, key);
-	item = blx__tree_get(blx__machine_inside(group->machine).tree, key, sizeof key);
+	item = blx__tree_get(blx__group_inside(group).tree, key, sizeof key);
 	if (item != NULL && item->mod_revision == spent->revision) {
 		text = blx__lease_with_checkpoint(
 			blx__item_value(item), item->value_len, &checkpoint);
@@ -115,7 +116,7 @@ void blx__checkpoints_tick(struct blx__checkpoints *checkpoints)
 
 bool blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id)
 {
-	struct blx__raft *raft = checkpoints->group->raft;
+	struct blx__raft *raft = blx__group_raft(checkpoints->group);
 	struct blx__lease_spent spent;
 
 	if (checkpoints->has_failed && !checkpoints->is_reloaded) {

@@ -46,14 +46,14 @@ static void on_answer(int code, const struct blx__response *response, void *data
 	struct blx__group *group = forward->group;
 
 	blx__free(forward);
-	group->calls--;
+	blx__group_forward_done(group);
 	if (request == NULL) {
 		return;
 	}
 	INVARIANT(request->state == BLX__REQUEST_FORWARDED);
 	blx__request_release(request);
 	if (code == 0 && response->code == BLX_EREMOVED) {
-		blx__peers_note_refusal(group->peers, to);
+		blx__peers_note_refusal(blx__group_info(group)->peers, to);
 	}
 	if (code == 0 && !is_for_another(request, response)) {
 		answer(request, response, was_maybe_applied);
@@ -69,7 +69,7 @@ static void on_answer(int code, const struct blx__response *response, void *data
 		return;
 	}
 	/* The request waits for the next leader. */
-	blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+	blx__group_defer(group, request);
 }
 
 static void forget(const struct blx__holder *holder, struct blx__request *request)
@@ -90,7 +90,8 @@ static bool names_subject(struct blx__group *group, const struct blx__subject *s
 	bool is_bound = subject->kind == BLX__SUBJECT_USER || subject->kind == BLX__SUBJECT_CLIENT;
 
 	return blx__format_has(BLX__FORMAT_CALL, blx__group_version(group), BLX__CALL_SUBJECT) ||
-	       (is_bound && blx__format_has(BLX__FORMAT_CALL, blx__peers_format(group->peers, to),
+	       (is_bound && blx__format_has(BLX__FORMAT_CALL,
+				    blx__peers_format(blx__group_info(group)->peers, to),
 				    BLX__CALL_SUBJECT));
 }
 
@@ -114,8 +115,8 @@ static int send(struct blx__group *group, struct forward *forward)
 	}
 	if (blx__buf_ok(&items)) {
 		head.ext = (struct blx__ext){.data = items.data, .len = items.len};
-		rv = blx__peers_call(group->peers, forward->to, &head, request->body,
-			request->body_len, on_answer, forward);
+		rv = blx__peers_call(blx__group_info(group)->peers, forward->to, &head,
+			request->body, request->body_len, on_answer, forward);
 	}
 	blx__buf_finish(&items);
 	return rv;
@@ -141,18 +142,17 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 		blx__free(forward);
 		if (blx__request_is_of_a_member(request)) {
 			blx__request_fail(request, BLX_ECONNECT, "%s is not connected to %s",
-				group->identity->name,
+				blx__group_own_name(group),
 				blx__group_member_name(group, leader, name, sizeof name));
 		} else {
-			blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+			blx__group_defer(group, request);
 		}
 		return;
 	}
 	request->maybe_applied = true;
-	group->calls++;
-	group->counters.forwarded++;
-	blx__request_hold(
-		request, BLX__REQUEST_FORWARDED, &group->desk->forwarded, &holder, forward);
+	blx__group_forward_begun(group);
+	blx__request_hold(request, BLX__REQUEST_FORWARDED, &blx__group_info(group)->desk->forwarded,
+		&holder, forward);
 }
 
 /* Returns whether the answer may never come although the connection is open. That is so if the
@@ -160,11 +160,14 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
  * answers by itself, and its answer is more precise than that of a retry. */
 static bool is_stuck(const struct blx__group *group, const struct forward *forward)
 {
-	uint64_t limit = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS / 2;
-	bool leads = forward->to == group->leader && forward->request->group == group->number;
+	uint64_t limit = blx__group_timeout_ns(group) / 2;
+	bool leads = forward->to == blx__group_info(group)->leader &&
+		     forward->request->group == blx__group_number(group);
 
 	return !leads && !blx__request_is_of_a_member(forward->request) &&
-	       blx__mono_ns(group->env) - blx__peers_heard_ns(group->peers, forward->to) > limit;
+	       blx__group_now_ns(group) -
+			       blx__peers_heard_ns(blx__group_info(group)->peers, forward->to) >
+		       limit;
 }
 
 void blx__forward_take_back(struct blx__group *group)
@@ -172,15 +175,15 @@ void blx__forward_take_back(struct blx__group *group)
 	struct blx__list *link;
 	struct blx__list *tmp;
 
-	blx__list_foreach_safe (link, tmp, &group->desk->forwarded) {
+	blx__list_foreach_safe (link, tmp, &blx__group_info(group)->desk->forwarded) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 		struct forward *forward = request->place;
 
 		/* Without a new leader, the old one may still be the only one. */
-		if ((group->leader != 0 || request->group != group->number) &&
+		if ((blx__group_has_leader(group) || request->group != blx__group_number(group)) &&
 			is_stuck(group, forward)) {
 			forward->request = NULL; /* a late answer is ignored */
-			blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+			blx__group_defer(group, request);
 		}
 	}
 }
@@ -189,13 +192,14 @@ bool blx__forward_to(struct blx__group *group, struct blx__request *request, con
 {
 	uint64_t id = blx__group_member_id(group, name);
 
-	if (strcmp(name, group->identity->name) == 0) {
+	if (strcmp(name, blx__group_own_name(group)) == 0) {
 		return false;
 	}
 	if (id == 0) {
 		blx__request_fail(request, BLX_ENOTMEMBER, "there is no member %s", name);
 	} else if ((request->flags & BLX__CALL_FORWARDED) != 0) {
-		blx__request_fail(request, BLX_EPROTO, "%s is not %s", group->identity->name, name);
+		blx__request_fail(
+			request, BLX_EPROTO, "%s is not %s", blx__group_own_name(group), name);
 	} else {
 		blx__forward_begin(group, request, id);
 	}
@@ -214,8 +218,8 @@ void blx__forward_to_next_leader(struct blx__group *group, struct blx__request *
 {
 	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
 		blx__request_fail(request, BLX_ENOTLEADER, "%s is no longer the leader",
-			group->identity->name);
+			blx__group_own_name(group));
 	} else {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 	}
 }

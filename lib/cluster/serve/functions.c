@@ -120,7 +120,7 @@ static bool is_to_go(const struct blx__functions *functions, const struct asked 
 {
 	return functions->done > BLX__FUNCTIONS_DONE_MAX ||
 	       functions->bytes > BLX__FUNCTIONS_BYTES_MAX ||
-	       blx__mono_ns(functions->group->env) - oldest->done_ns >=
+	       blx__group_now_ns(functions->group) - oldest->done_ns >=
 		       BLX__FUNCTIONS_DONE_MS * BLX__NS_PER_MS;
 }
 
@@ -216,7 +216,7 @@ static void end(struct blx__functions *functions, blx_incoming *request)
 	PRE(functions->running > 0);
 
 	asked->done = true;
-	asked->done_ns = blx__mono_ns(functions->group->env);
+	asked->done_ns = blx__group_now_ns(functions->group);
 	asked->code = request->code;
 	asked->answer = request->answer;
 	asked->len = request->answer_len;
@@ -276,7 +276,7 @@ void blx__function_end(blx_incoming *request, int code, const void *answer, size
 	gone = hub->functions == NULL;
 	if (!gone) {
 		blx__list_push_back(&hub->ended, &request->link);
-		blx__env_post(hub->functions->group->env, &hub->functions->post);
+		blx__env_post(blx__group_env(hub->functions->group), &hub->functions->post);
 	}
 	(void)pthread_mutex_unlock(&hub->lock);
 	if (gone) {
@@ -470,10 +470,10 @@ static void perform(
 	(void)pthread_mutex_unlock(&functions->hub->lock);
 	if (served.function == NULL) {
 		blx__request_fail(request, BLX_ENOSYS, "%s serves no function \"%s\"",
-			functions->group->identity->name, call->function);
+			blx__group_own_name(functions->group), call->function);
 	} else if (functions->running >= BLX__FUNCTIONS_RUNNING_MAX) {
 		blx__request_fail(request, BLX_EBUSY, "%s runs %zu calls already; try again",
-			functions->group->identity->name, functions->running);
+			blx__group_own_name(functions->group), functions->running);
 	} else {
 		begin(functions, request, call, &served);
 	}

@@ -36,12 +36,10 @@ struct image_work {
 	blx_error error;
 };
 
-void blx__images_init(struct blx__images *images, struct blx__group *group)
+void blx__images_init(
+	struct blx__images *images, struct blx__group *group, struct blx__images *system)
 {
-	images->group = group;
-	images->works = 0;
-	memset(images->saves, 0, sizeof images->saves);
-	atomic_init(&images->cancel, false);
+	*images = (struct blx__images){.group = group, .system = system};
 }
 
 static char *save_path(const struct blx__group *group, uint64_t token)
@@ -49,7 +47,7 @@ static char *save_path(const struct blx__group *group, uint64_t token)
 	char name[SAVE_NAME_SIZE];
 
 	(void)snprintf(name, sizeof name, "save-%016llx.db", (unsigned long long)token);
-	return blx__strjoin(group->data_dir, "/", name);
+	return blx__strjoin(blx__group_info(group)->data_dir, "/", name);
 }
 
 static void source_free(struct blx__save_source *source)
@@ -88,7 +86,8 @@ static int work_write(struct image_work *work)
 	const struct blx__save_source *source = work->source;
 	struct blx__image *joined = NULL;
 	struct blx__snapshot_write_opts opts = {
-		.ctl = {.files = work->images->group->env->files, .cancel = &work->images->cancel},
+		.ctl = {.files = blx__group_env(work->images->group)->files,
+			.cancel = &work->images->cancel},
 		.path = work->path,
 		.product = "libblixard " BLX_VERSION_STRING,
 		.consistency = source->consistency,
@@ -106,7 +105,7 @@ static int work_write(struct image_work *work)
 static void work_run(struct blx__work *job)
 {
 	struct image_work *work = job->data;
-	const struct blx__files *files = work->images->group->env->files;
+	const struct blx__files *files = blx__group_env(work->images->group)->files;
 
 	if (work->remove) {
 		/* if it fails, the next start removes the file */
@@ -140,7 +139,7 @@ static void note_save(struct blx__images *images, const struct image_work *work)
 	if (i == BLX__SAVES_MAX) {
 		return;
 	}
-	images->saves[i].used_ns = blx__mono_ns(images->group->env);
+	images->saves[i].used_ns = blx__group_now_ns(images->group);
 	if (work->piece.data != NULL) {
 		images->saves[i].is_read =
 			work->code == 0 &&
@@ -240,7 +239,7 @@ static void work_submit(struct image_work *work)
 		blx__request_hold(work->request, BLX__REQUEST_WORKING,
 			&work->request->desk->working, &holder, work);
 	}
-	blx__env_submit(images->group->env, BLX__QUEUE_WORK, &work->work);
+	blx__env_submit(blx__group_env(images->group), BLX__QUEUE_WORK, &work->work);
 }
 
 static void remove_save(struct blx__images *images, size_t i)
@@ -283,7 +282,8 @@ void blx__images_save(struct blx__images *images, struct blx__request *request,
 			BLX__SAVES_MAX);
 		return;
 	}
-	images->saves[i].token = blx__random_u64(group->env) | 1; /* 0 marks a free slot */
+	images->saves[i].token =
+		blx__random_u64(blx__group_env(group)) | 1; /* 0 marks a free slot */
 	images->saves[i].ready = false;
 	images->saves[i].is_read = false;
 	work = work_create(images, request, save_path(group, images->saves[i].token));
@@ -312,62 +312,63 @@ static char *piece_path(struct blx__images *images, const struct blx__request *r
 
 	if (request->op == BLX__OP_IMAGE_PIECE) {
 		blx__snapshot_name(first, blx__get_u64(reader), name);
-		return blx__io_snapshot_file(images->group->io, name);
+		return blx__group_snapshot_file(images->group, name);
 	}
 	i = slot_of(images, first);
 	if (first == 0 || i == BLX__SAVES_MAX || !images->saves[i].ready) {
 		return NULL;
 	}
-	images->saves[i].used_ns = blx__mono_ns(images->group->env);
+	images->saves[i].used_ns = blx__group_now_ns(images->group);
 	return save_path(images->group, first);
 }
 
 static uint64_t install_rate(const struct blx__group *group)
 {
-	return blx__setting_of(blx__machine_inside(blx__group_system(group)->machine).tree,
-		BLX__SETTING_INSTALL_RATE);
+	return blx__setting_of(
+		blx__group_inside(blx__group_system(group)).tree, BLX__SETTING_INSTALL_RATE);
 }
 
 static bool is_limited(struct blx__group *group, const struct blx__request *request)
 {
-	const struct blx__member *member = blx__members_find(blx__group_members(group),
-		blx__group_member_id(blx__group_system(group), request->subject.member));
+	const struct blx__member *member = blx__group_member(
+		group, blx__group_member_id(blx__group_system(group), request->subject.member));
 
 	return request->op == BLX__OP_IMAGE_PIECE && (member == NULL || member->role != BLX__VOTER);
 }
 
 /* Returns how many bytes the request gets. 0: it must wait for a tick. */
-static size_t take_credit(struct blx__group *group, const struct blx__request *request)
+static size_t take_credit(struct blx__images *images, const struct blx__request *request)
 {
-	struct blx__group *system = blx__group_system(group);
+	struct blx__group *group = images->group;
+	struct blx__images *system = images->system;
 	uint64_t rate = is_limited(group, request) ? install_rate(group) : 0;
 	uint64_t len = rate * BURST_MS / 1000;
 
 	if (rate == 0) {
 		return BLX__SNAPSHOT_PIECE_SIZE;
 	}
-	if (system->install_credit <= 0) {
+	if (system->credit <= 0) {
 		return 0;
 	}
 	len = len < PIECE_MIN ? PIECE_MIN : len;
 	len = len > BLX__SNAPSHOT_PIECE_SIZE ? BLX__SNAPSHOT_PIECE_SIZE : len;
-	system->install_credit -= (int64_t)len;
+	system->credit -= (int64_t)len;
 	return (size_t)len;
 }
 
-static void add_credit(struct blx__group *system, uint64_t now)
+static void add_credit(struct blx__images *system, uint64_t now)
 {
-	uint64_t tick_ms = system->opts.heartbeat_ms;
+	uint64_t tick_ms = blx__group_info(system->group)->opts.heartbeat_ms;
 	uint64_t most_ms = tick_ms > BURST_MS ? tick_ms : BURST_MS;
-	uint64_t past_ms = (now - system->install_credit_ns) / BLX__NS_PER_MS;
-	uint64_t rate = install_rate(system);
+	uint64_t past_ms = (now - system->credit_ns) / BLX__NS_PER_MS;
+	uint64_t rate = install_rate(system->group);
 	int64_t most = (int64_t)(rate * most_ms / 1000) + 1;
 	int64_t more = (int64_t)(rate * (past_ms < most_ms ? past_ms : most_ms) / 1000);
 
 	if (more > 0) { /* or a low rate would never add up to a byte */
-		system->install_credit_ns += past_ms * BLX__NS_PER_MS;
-		more += system->install_credit;
-		system->install_credit = more < most ? more : most;
+		system->credit_ns += past_ms * BLX__NS_PER_MS;
+		more += system->credit;
+		system->credit = more < most ? more : most;
 	}
 }
 
@@ -386,11 +387,10 @@ void blx__images_add(struct blx__images *images, struct blx__request *request)
 			request, BLX_ENOENT, "the snapshot is no longer here; ask for a new one");
 		return;
 	}
-	len = take_credit(images->group, request);
+	len = take_credit(images, request);
 	if (len == 0) {
 		blx__free(path);
-		blx__request_move(request, BLX__REQUEST_WAITING,
-			&blx__group_system(images->group)->desk->waiting);
+		blx__group_defer(blx__group_system(images->group), request);
 		return;
 	}
 	work = work_create(images, request, path);
@@ -412,12 +412,12 @@ void blx__images_add(struct blx__images *images, struct blx__request *request)
 
 void blx__images_tick(struct blx__images *images)
 {
-	uint64_t now = blx__mono_ns(images->group->env);
+	uint64_t now = blx__group_now_ns(images->group);
 	size_t i;
 
-	PRE(images->group->system == NULL);
+	PRE(blx__group_is_system(images->group));
 
-	add_credit(images->group, now);
+	add_credit(images, now);
 	for (i = 0; i < BLX__SAVES_MAX; i++) {
 		if (images->saves[i].token != 0 && images->saves[i].ready &&
 			now - images->saves[i].used_ns > BLX__SAVE_MS * BLX__NS_PER_MS) {
@@ -449,15 +449,16 @@ static void remove_if_save(const char *name, void *data)
 	BLX__CLEANUP_FREE char *path = NULL;
 
 	if (strncmp(name, "save-", 5) == 0) {
-		path = blx__strjoin(group->data_dir, "/", name);
+		path = blx__strjoin(blx__group_info(group)->data_dir, "/", name);
 		if (path != NULL) {
-			(void)group->env->files->ops->remove(group->env->files, path, NULL);
+			(void)blx__group_env(group)->files->ops->remove(
+				blx__group_env(group)->files, path, NULL);
 		}
 	}
 }
 
 void blx__images_clean(struct blx__group *group)
 {
-	(void)group->env->files->ops->list(
-		group->env->files, group->data_dir, remove_if_save, group, NULL);
+	(void)blx__group_env(group)->files->ops->list(blx__group_env(group)->files,
+		blx__group_info(group)->data_dir, remove_if_save, group, NULL);
 }

@@ -22,7 +22,12 @@
 #define BLX__SAVE_MS   60000
 
 struct blx__images {
-	struct blx__group *group; /* borrowed */
+	struct blx__group *group;   /* borrowed */
+	struct blx__images *system; /* borrowed; those of the system group */
+	/* Of the system group: the bytes that all groups may send now, and when that was increased.
+	 */
+	int64_t credit;
+	uint64_t credit_ns;
 	struct {
 		uint64_t token; /* 0: free */
 		uint64_t used_ns;
@@ -34,7 +39,8 @@ struct blx__images {
 	atomic_bool cancel; /* ANY THREAD */
 };
 
-void blx__images_init(struct blx__images *images, struct blx__group *group);
+void blx__images_init(
+	struct blx__images *images, struct blx__group *group, struct blx__images *system);
 
 /* Removes the files made for clients and cancels work under way. */
 void blx__images_finish(struct blx__images *images);

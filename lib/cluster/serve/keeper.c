@@ -19,8 +19,9 @@ static void on_ended_all(struct blx__post *post);
 void blx__keeper_init(
 	struct blx__keeper *keeper, struct blx__group *group, struct blx__watches *watches)
 {
-	*keeper = (struct blx__keeper){
-		.group = group, .watches = watches, .leases = {.hash_key = group->env->hash_key}};
+	*keeper = (struct blx__keeper){.group = group,
+		.watches = watches,
+		.leases = {.hash_key = blx__group_env(group)->hash_key}};
 	keeper->checkpoints = (struct blx__checkpoints){.group = group, .leases = &keeper->leases};
 	blx__post_init(&keeper->post, on_ended_all, keeper);
 }
@@ -36,7 +37,7 @@ void blx__keeper_finish(struct blx__keeper *keeper)
 
 static int begin(struct blx__keeper *keeper)
 {
-	struct blx__image *image = blx__machine_pin(keeper->group->machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(keeper->group));
 	int rv = BLX_ENOMEM;
 
 	keeper->leases.era = blx__checkpoints_era(keeper->group);
@@ -53,9 +54,10 @@ static int begin(struct blx__keeper *keeper)
 static void advance(struct blx__keeper *keeper)
 {
 	struct blx__group *group = keeper->group;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	uint64_t step = now - keeper->ticked_ns;
-	uint64_t step_max = 2 * (uint64_t)group->opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t step_max =
+		2 * (uint64_t)blx__group_info(group)->opts.heartbeat_ms * BLX__NS_PER_MS;
 
 	keeper->ticked_ns = now;
 	if (blx__group_has_contact(group)) {
@@ -70,21 +72,21 @@ static bool follow(struct blx__keeper *keeper)
 	struct blx__group *group = keeper->group;
 	int rv = 0;
 
-	if (!blx__group_is_leader(group) || !blx__machine_is_primary(group->machine)) {
+	if (!blx__group_is_leader(group) || !blx__machine_is_primary(blx__group_machine(group))) {
 		if (keeper->term != 0) {
 			blx__leases_finish(&keeper->leases);
 			keeper->term = 0;
 		}
 		return false;
 	}
-	if (keeper->term == blx__raft_term(group->raft)) {
+	if (keeper->term == blx__group_term(group)) {
 		advance(keeper);
 		rv = blx__leases_follow(&keeper->leases, keeper->watches->history);
 	}
-	if (keeper->term != blx__raft_term(group->raft) || rv != 0) {
+	if (keeper->term != blx__group_term(group) || rv != 0) {
 		rv = begin(keeper);
-		keeper->term = rv == 0 ? blx__raft_term(group->raft) : 0;
-		keeper->ticked_ns = blx__mono_ns(group->env);
+		keeper->term = rv == 0 ? blx__group_term(group) : 0;
+		keeper->ticked_ns = blx__group_now_ns(group);
 	}
 	return rv == 0;
 }
@@ -100,9 +102,9 @@ static void on_ended(int code, void *data, uint64_t id)
 	if (code == 0) {
 		keeper->ended++;
 		blx__log(BLX__LOG_INFO, "lease", "%s: lease %016" PRIx64 " has ended",
-			keeper->group->identity->name, id);
+			blx__group_own_name(keeper->group), id);
 		if (keeper->ending == 0) {
-			blx__env_post(keeper->group->env, &keeper->post);
+			blx__env_post(blx__group_env(keeper->group), &keeper->post);
 		}
 	} else {
 		blx__leases_again(&keeper->leases, id);
@@ -152,17 +154,18 @@ static void end_some(struct blx__keeper *keeper,
 	size_t count;
 	size_t i;
 
-	if (keeper->group->stopping || !follow(keeper) || !blx__group_has_contact(keeper->group)) {
+	if (blx__group_info(keeper->group)->stopping || !follow(keeper) ||
+		!blx__group_has_contact(keeper->group)) {
 		return;
 	}
 	INVARIANT(keeper->ending <= BLX__KEEPER_ENDING_MAX);
-	before = blx__env_does(keeper->group->env, "lease");
+	before = blx__env_does(blx__group_env(keeper->group), "lease");
 	count = get(&keeper->leases, due, BLX__KEEPER_ENDING_MAX - keeper->ending);
 	for (i = 0; i < count; i++) {
 		end_one(keeper, &due[i]);
 	}
 	blx__checkpoints_tick(&keeper->checkpoints);
-	(void)blx__env_does(keeper->group->env, before);
+	(void)blx__env_does(blx__group_env(keeper->group), before);
 }
 
 /* Thousands of leases may expire together, and the next tick is far away. */
@@ -205,26 +208,28 @@ void blx__keeper_hear(struct blx__keeper *keeper, struct blx__request *request)
 	if (follow(keeper)) {
 		(void)blx__leases_keep(&keeper->leases, id);
 	}
-	blx__reads_add(&keeper->group->reads, request);
+	blx__group_read(keeper->group, request);
 }
 
 void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request)
 {
-	struct blx__response response = {.revision = blx__machine_revision(keeper->group->machine)};
+	struct blx__response response = {
+		.revision = blx__machine_revision(blx__group_machine(keeper->group))};
 	uint64_t id;
 
-	if (!blx__machine_is_primary(keeper->group->machine)) {
+	if (!blx__machine_is_primary(blx__group_machine(keeper->group))) {
 		blx__request_fail(request, BLX_EREADONLY,
 			"renew a lease: this cluster is not the primary; renew it there");
 	} else if (!blx__group_is_leader(keeper->group)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
-			"renew a lease: %s is no longer the leader", keeper->group->identity->name);
+			"renew a lease: %s is no longer the leader",
+			blx__group_own_name(keeper->group));
 	} else if (!id_of(request, &id) || !follow(keeper)) {
 		blx__request_fail(request, BLX_ENOMEM, "renew a lease: out of memory");
 	} else if (!blx__leases_keep(&keeper->leases, id)) {
 		blx__request_fail(request, BLX_ENOENT, "lease %016" PRIx64 " has ended", id);
 	} else if (!blx__checkpoints_clear(&keeper->checkpoints, id)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &keeper->group->desk->waiting);
+		blx__group_defer(keeper->group, request);
 	} else {
 		keeper->kept++;
 		blx__request_finish(request, &response);

@@ -364,7 +364,7 @@ void blx__lists_finish(struct blx__lists *lists)
 
 void blx__lists_tick(struct blx__lists *lists)
 {
-	uint64_t now = blx__mono_ns(lists->group->env);
+	uint64_t now = blx__group_now_ns(lists->group);
 	size_t i;
 
 	for (i = 0; i < BLX__LIST_CURSORS_MAX; i++) {
@@ -420,7 +420,7 @@ static size_t cursor_oldest(const struct blx__lists *lists, const uint64_t *subj
  * if it has many. BLX__LIST_CURSORS_MAX: all are in use. */
 static size_t cursor_place(struct blx__lists *lists, const struct blx__subject *reader)
 {
-	uint64_t now = blx__mono_ns(lists->group->env);
+	uint64_t now = blx__group_now_ns(lists->group);
 	uint64_t subject = blx__subject_number(reader);
 	bool has_many = !reader->is_admin && cursors_of(lists, subject) >= BLX__LIST_CURSORS_OF_ONE;
 	size_t i = cursor_find(lists, 0);
@@ -442,14 +442,15 @@ static size_t cursor_place(struct blx__lists *lists, const struct blx__subject *
 static uint64_t cursor_keep(
 	struct blx__lists *lists, const struct blx__subject *reader, struct blx__image *image)
 {
-	struct blx__env *env = lists->group->env;
+	struct blx__env *env = blx__group_env(lists->group);
 	size_t i = cursor_place(lists, reader);
 
 	if (i == BLX__LIST_CURSORS_MAX) {
 		return 0;
 	}
 	INVARIANT(lists->cursors[i].image == NULL);
-	lists->cursors[i].id = blx__list_cursor_of(blx__random_u64(env), lists->group->number);
+	lists->cursors[i].id =
+		blx__list_cursor_of(blx__random_u64(env), blx__group_number(lists->group));
 	lists->cursors[i].subject = blx__subject_number(reader);
 	lists->cursors[i].image = image;
 	lists->cursors[i].used_ns = blx__mono_ns(env);
@@ -508,7 +509,7 @@ static struct blx__list_page page_of(
 
 	return (struct blx__list_page){.bytes_max = BLX__LIST_PAGE_BYTES / shares,
 		.entries_max = BLX__LIST_PAGE_ENTRIES / shares,
-		.group = lists->group->number};
+		.group = blx__group_number(lists->group)};
 }
 
 /* Answers with a page. For the first page (cursor 0) takes the reference to the image, and
@@ -531,7 +532,8 @@ static void list_page(struct blx__lists *lists, struct blx__request *request,
 	}
 	head_at = body.len;
 	blx__list_head_put(&body, &head);
-	blx__permit_begin(blx__group_system(lists->group)->machine, &request->subject, &rows);
+	blx__permit_begin(
+		blx__group_machine(blx__group_system(lists->group)), &request->subject, &rows);
 	page.pass = &rows.pass;
 	rv = blx__list_fill(image, spec, &page, &body);
 	blx__permit_end(&rows);
@@ -570,7 +572,7 @@ void blx__lists_answer(struct blx__lists *lists, struct blx__request *request)
 		return;
 	}
 	if (spec.cursor == 0) {
-		image = blx__machine_pin(lists->group->machine);
+		image = blx__machine_pin(blx__group_machine(lists->group));
 		if (image == NULL) {
 			blx__request_fail(request, BLX_ENOMEM, "list: out of memory");
 			return;
@@ -583,6 +585,6 @@ void blx__lists_answer(struct blx__lists *lists, struct blx__request *request)
 		blx__list_refuse(request, BLX_ESESSION);
 		return;
 	}
-	lists->cursors[i].used_ns = blx__mono_ns(lists->group->env);
+	lists->cursors[i].used_ns = blx__group_now_ns(lists->group);
 	list_page(lists, request, &spec, lists->cursors[i].image);
 }

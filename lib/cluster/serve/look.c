@@ -35,12 +35,12 @@ static bool knows_groups(const struct blx__look *look)
 
 static bool is_of_system(const struct blx__look *look)
 {
-	return look->watches->group->system == NULL;
+	return blx__group_is_system(look->watches->group);
 }
 
 static struct blx__machine *system_of(const struct blx__look *look)
 {
-	return blx__group_system(look->watches->group)->machine;
+	return blx__group_machine(blx__group_system(look->watches->group));
 }
 
 /* Returns whether a slot has ever moved here, as far as a watch can tell. */
@@ -93,7 +93,7 @@ static uint64_t revision_sure(const struct blx__look *look)
 	const struct blx__history_move *move = next_move(look);
 	uint64_t revision = blx__history_last(watches->history);
 
-	if (leaving->id != 0 && leaving->from == watches->group->number &&
+	if (leaving->id != 0 && leaving->from == blx__group_number(watches->group) &&
 		blx__reach_count(&look->pattern, &leaving->slice) > 0) {
 		revision = watches->holdings->frozen_revision;
 	}
@@ -120,7 +120,7 @@ static void arrivals_add(const struct blx__watches *watches, struct blx__buf *bo
 {
 	struct blx__arrivals arrivals = {.lost = 0};
 
-	blx__arrivals_add_history(&arrivals, watches->history, watches->group->number);
+	blx__arrivals_add_history(&arrivals, watches->history, blx__group_number(watches->group));
 	blx__arrivals_encode(body, &arrivals);
 }
 
@@ -213,7 +213,7 @@ static void answer_compacted(struct blx__request *request, const struct blx__loo
 		(void)snprintf(text, sizeof text,
 			"group %u no longer keeps the changes up to its revision %" PRIu64
 			"; open a new watch, and then read the current state",
-			watches->group->number, blx__history_floor(watches->history));
+			blx__group_number(watches->group), blx__history_floor(watches->history));
 	}
 	response.message_len = strlen(text);
 	watches->compacted_told++;
@@ -394,7 +394,7 @@ bool blx__look_get(
 	int rv;
 
 	if (blx__watch_spec_get(request->body, request->body_len, &spec) != 0 ||
-		(watches->group->system != NULL && (spec.flags & BLX__WATCH_GROUPS) == 0)) {
+		(!blx__group_is_system(watches->group) && (spec.flags & BLX__WATCH_GROUPS) == 0)) {
 		blx__request_fail(request, BLX_EPROTO, "watch: the request is malformed");
 		return false;
 	}

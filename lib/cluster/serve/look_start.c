@@ -19,7 +19,7 @@ static struct blx__custody_answer custody_of(const struct blx__look *look)
 	const struct blx__watches *watches = look->watches;
 	struct blx__custody_question question = {.history = watches->history,
 		.holdings = watches->holdings,
-		.group = watches->group->number,
+		.group = blx__group_number(watches->group),
 		.pattern = &look->pattern,
 		.revision = revision_of(look)};
 
@@ -44,7 +44,7 @@ static bool is_audit(const struct blx__look *look)
 
 void blx__look_turn(struct blx__look *look, const struct blx__history_move *move)
 {
-	bool has_left = move->move.from == look->watches->group->number;
+	bool has_left = move->move.from == blx__group_number(look->watches->group);
 
 	look->tail.turn = has_left ? BLX__TURN_LEFT : BLX__TURN_ARRIVED;
 	look->tail.group = has_left ? move->move.to : move->move.from;
@@ -67,7 +67,7 @@ static uint8_t owner_of(const struct blx__look *look)
 	(void)blx__pattern_dir(&look->pattern, &len);
 	owner = blx__shard_map_group(map, look->pattern.key, len, false);
 	return (uint8_t)blx__shard_map_group(
-		map, look->pattern.key, len, owner == look->watches->group->number);
+		map, look->pattern.key, len, owner == blx__group_number(look->watches->group));
 }
 
 /* The revisions of a key only grow, also over a move. So if the keys arrive after the revision,

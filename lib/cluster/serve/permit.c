@@ -89,7 +89,7 @@ static bool need_view(
 		return false;
 	}
 	memcpy(key + BLX__VIEWS_DIR_LEN + 1, spec.name, spec.name_len);
-	if (blx__machine_get(blx__group_system(group)->machine, key,
+	if (blx__machine_get(blx__group_machine(blx__group_system(group)), key,
 		    BLX__VIEWS_DIR_LEN + 1 + spec.name_len, &item, &revision) != 0) {
 		return false;
 	}
@@ -249,7 +249,7 @@ static int check(struct blx__group *group, const struct blx__request *request,
 	/* A subject that has lost the right to a lock must not keep the lock by renewing its
 	 * lease. */
 	return request->op == BLX__OP_LEASE_KEEP
-		       ? blx__machine_may_renew(group->machine, pass, &request->subject,
+		       ? blx__machine_may_renew(blx__group_machine(group), pass, &request->subject,
 				 need.key.bytes, need.key.len, error)
 		       : 0;
 }
@@ -270,8 +270,9 @@ static bool is_pair_or_admin(struct blx__request *request)
 static bool may_have_lost_access(
 	const struct blx__group *system, const struct blx__subject *subject)
 {
-	return system->lacks_access && !system->caught_up && !subject->is_admin &&
-	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
+	return blx__group_info(system)->lacks_access && !blx__group_info(system)->caught_up &&
+	       !subject->is_admin && subject->kind != BLX__SUBJECT_SYSTEM &&
+	       subject->kind != BLX__SUBJECT_MEMBER;
 }
 
 bool blx__request_permitted(struct blx__group *group, struct blx__request *request)
@@ -285,13 +286,13 @@ bool blx__request_permitted(struct blx__group *group, struct blx__request *reque
 			BLX__TEXT_NO_QUORUM
 			": %s does not know whether the last change of clients or access rules is "
 			"committed, and serves only administrators until it hears a leader",
-			group->identity->name);
+			blx__group_own_name(group));
 		return false;
 	}
 	if (blx__op_row(request->op)->needs == BLX__NEEDS_PAIR) {
 		return is_pair_or_admin(request);
 	}
-	blx__permit_begin(blx__group_system(group)->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_machine(blx__group_system(group)), &request->subject, &permit);
 	rv = permit.pass.is_bound ? check(group, request, &permit.pass, &why) : 0;
 	blx__permit_end(&permit);
 	if (rv != 0) {

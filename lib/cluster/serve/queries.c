@@ -156,9 +156,9 @@ static void run_first(struct blx__queries *queries)
 	if (work->request != NULL && work->request->account != NULL) {
 		/* Out of memory: it may run until its deadline. */
 		(void)blx__timer_start_ms(
-			queries->group->env, &queries->turn, BLX__ACCOUNT_TURN_MS);
+			blx__group_env(queries->group), &queries->turn, BLX__ACCOUNT_TURN_MS);
 	}
-	blx__env_submit(queries->group->env, BLX__QUEUE_READ, &work->work);
+	blx__env_submit(blx__group_env(queries->group), BLX__QUEUE_READ, &work->work);
 }
 
 static bool keeps_others_waiting(const struct blx__queries *queries, const struct query_work *work)
@@ -191,7 +191,7 @@ static void on_turn(struct blx__timer *timer)
 			BLX__ACCOUNT_TURN_MS);
 		return;
 	}
-	(void)blx__timer_start_ms(queries->group->env, timer, BLX__ACCOUNT_TURN_MS);
+	(void)blx__timer_start_ms(blx__group_env(queries->group), timer, BLX__ACCOUNT_TURN_MS);
 }
 
 static void on_done(struct blx__work *job)
@@ -203,7 +203,7 @@ static void on_done(struct blx__work *job)
 	INVARIANT(queries->works.next == &work->link);
 	queries->count--;
 	queries->done++;
-	blx__timer_stop(queries->group->env, &queries->turn);
+	blx__timer_stop(blx__group_env(queries->group), &queries->turn);
 	blx__list_remove(&work->link);
 	if (queries->count > 0) {
 		run_first(queries);
@@ -235,9 +235,9 @@ static struct query_work *work_create(
 	work->queries = queries;
 	work->subject = request->subject;
 	work->has_cut = image != NULL;
-	blx__permit_begin(queries->group->machine, &request->subject, &work->permit);
-	work->image =
-		image != NULL ? blx__image_ref(image) : blx__machine_pin(queries->group->machine);
+	blx__permit_begin(blx__group_machine(queries->group), &request->subject, &work->permit);
+	work->image = image != NULL ? blx__image_ref(image)
+				    : blx__machine_pin(blx__group_machine(queries->group));
 	work->body = blx__memdup(request->body, request->body_len);
 	if (work->image == NULL || work->body == NULL) {
 		work_free(work);
@@ -283,7 +283,7 @@ static bool may_ask(const struct blx__queries *queries, struct blx__request *req
 	enum blx__right missing;
 	bool ok;
 
-	blx__permit_begin(queries->group->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_machine(queries->group), &request->subject, &permit);
 	missing = blx__pass_reaches(&permit.pass, BLX__RIGHT_READ, NULL, 0) ? BLX__RIGHT_LIST
 									    : BLX__RIGHT_READ;
 	ok = blx__pass_reaches(&permit.pass, missing, NULL, 0);
@@ -308,7 +308,8 @@ static void share_cut(struct blx__queries *queries, struct blx__image *image)
 			blx__release_later(queries->group, release, work->image);
 			work->image = blx__image_ref(image);
 			blx__permit_end(&work->permit);
-			blx__permit_begin(queries->group->machine, &work->subject, &work->permit);
+			blx__permit_begin(
+				blx__group_machine(queries->group), &work->subject, &work->permit);
 		}
 	}
 }

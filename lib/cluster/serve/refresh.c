@@ -27,8 +27,9 @@ static void bury(struct blx__refresh *refresh)
  * applied before it fires just add to the queue. */
 static void rest(struct blx__refresh *refresh)
 {
-	refresh->is_busy = blx__views_behind(refresh->views) &&
-			   blx__timer_start_ms(refresh->group->env, &refresh->timer, REST_MS) == 0;
+	refresh->is_busy =
+		blx__views_behind(refresh->views) &&
+		blx__timer_start_ms(blx__group_env(refresh->group), &refresh->timer, REST_MS) == 0;
 	if (!refresh->is_busy) {
 		blx__views_turn(refresh->views);
 	}
@@ -43,14 +44,14 @@ static void on_timer(struct blx__timer *timer)
 {
 	struct blx__refresh *refresh = timer->data;
 
-	blx__machine_look(refresh->group->machine, work, refresh->views);
+	blx__machine_look(blx__group_machine(refresh->group), work, refresh->views);
 	rest(refresh);
 }
 
 void blx__refresh_follow(struct blx__refresh *refresh)
 {
 	if (blx__views_follow(refresh->views)) {
-		blx__machine_look(refresh->group->machine, work, refresh->views);
+		blx__machine_look(blx__group_machine(refresh->group), work, refresh->views);
 	}
 }
 
@@ -68,7 +69,7 @@ void blx__refresh_poll(struct blx__refresh *refresh)
 
 void blx__refresh_stop(struct blx__refresh *refresh)
 {
-	blx__timer_stop(refresh->group->env, &refresh->timer);
+	blx__timer_stop(blx__group_env(refresh->group), &refresh->timer);
 	refresh->is_busy = true; /* so that the timer is not started again */
 }
 
@@ -83,15 +84,15 @@ void blx__refresh_init(struct blx__refresh *refresh, struct blx__group *group)
 int blx__refresh_begin(struct blx__refresh *refresh, struct blx__machine *machine,
 	const struct blx__refresh *system)
 {
-	int rv = blx__views_create(&refresh->group->env->hash_key, &refresh->views);
+	int rv = blx__views_create(&blx__group_env(refresh->group)->hash_key, &refresh->views);
 
 	if (rv == 0) {
 		struct blx__machine_observer observer = blx__views_observer(refresh->views);
-		struct blx__views_home home = {.group = refresh->group->number,
+		struct blx__views_home home = {.group = blx__group_number(refresh->group),
 			.holdings = blx__machine_inside(machine).holdings};
 
 		if (system != refresh) {
-			home.system_machine = system->group->machine;
+			home.system_machine = blx__group_machine(system->group);
 			home.system_views = system->views;
 		}
 		blx__views_set_home(refresh->views, &home);

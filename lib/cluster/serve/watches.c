@@ -46,24 +46,25 @@ struct waiting {
 
 static bool is_stalled(struct blx__group *group)
 {
-	return blx__group_system(group)->removed ||
+	return blx__group_info(blx__group_system(group))->removed ||
 	       blx__group_age_ms(group) >
-		       STALLED_TIMEOUTS * (uint64_t)group->opts.election_timeout_ms;
+		       STALLED_TIMEOUTS *
+			       (uint64_t)blx__group_info(group)->opts.election_timeout_ms;
 }
 
 /* An empty answer would tell the watcher that nothing has changed. */
 static void refuse_stalled(struct blx__group *group, struct blx__request *request)
 {
-	if (blx__group_system(group)->removed) {
+	if (blx__group_info(blx__group_system(group))->removed) {
 		blx__removed_refuse(blx__group_system(group), request);
-	} else if (group->leader == 0) {
+	} else if (!blx__group_has_leader(group)) {
 		blx__request_fail(request, BLX_ENOQUORUM,
 			BLX__TEXT_NO_QUORUM ": %s knows no leader of group %u, and gets no changes",
-			group->identity->name, group->number);
+			blx__group_own_name(group), blx__group_number(group));
 	} else {
 		blx__request_fail(request, BLX_EBUSY,
 			"%s lacks changes of group %u; see \"blixard doctor\"",
-			group->identity->name, group->number);
+			blx__group_own_name(group), blx__group_number(group));
 	}
 }
 
@@ -77,7 +78,7 @@ static void end_waits(struct blx__watches *watches)
 		struct waiting *waiting = blx__container_of(link, struct blx__request, link)->place;
 
 		(void)blx__timer_start_ms(
-			watches->group->env, &waiting->timer, ended++ / ENDS_PER_MS);
+			blx__group_env(watches->group), &waiting->timer, ended++ / ENDS_PER_MS);
 	}
 }
 
@@ -123,7 +124,7 @@ static int wait_prepare(struct waiting *waiting, const struct blx__look *look)
 		return rv;
 	}
 	blx__timer_init(&waiting->timer, on_wait_end, waiting);
-	rv = blx__timer_start_ms(watches->group->env, &waiting->timer,
+	rv = blx__timer_start_ms(blx__group_env(watches->group), &waiting->timer,
 		watches->is_stalled && look->wait_ms > STALLED_WAIT_MS ? STALLED_WAIT_MS
 								       : look->wait_ms);
 	if (rv != 0) {
@@ -178,7 +179,7 @@ static void forget(const struct blx__holder *holder, struct blx__request *reques
 	PRE(request->state == BLX__REQUEST_WATCHING);
 	INVARIANT(watches->count > 0);
 
-	blx__timer_stop(watches->group->env, &waiting->timer);
+	blx__timer_stop(blx__group_env(watches->group), &waiting->timer);
 	blx__watch_index_remove(&watches->index, &waiting->entry);
 	watches->count--;
 	if (blx__list_empty(&waiting->held)) {
@@ -204,7 +205,8 @@ static void hold(struct waiting *waiting)
 
 	if (blx__list_empty(&watches->held)) {
 		/* Without memory for the timer, the watch continues when its wait ends. */
-		(void)blx__timer_start_ms(watches->group->env, &watches->held_timer, HELD_MS);
+		(void)blx__timer_start_ms(
+			blx__group_env(watches->group), &watches->held_timer, HELD_MS);
 	}
 	blx__list_push_back(&watches->held, &waiting->held);
 	count(waiting->request, false);
@@ -246,7 +248,7 @@ static void on_held_timer(struct blx__timer *timer)
 	blx__list_splice(&held, &watches->held); /* the others come first next time */
 	blx__list_splice(&watches->held, &held);
 	if (!blx__list_empty(&watches->held)) {
-		(void)blx__timer_start_ms(watches->group->env, timer, HELD_MS);
+		(void)blx__timer_start_ms(blx__group_env(watches->group), timer, HELD_MS);
 	}
 }
 
@@ -258,7 +260,7 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 	struct waiting *waiting;
 	uint64_t work = 0;
 
-	if (blx__group_system(watches->group)->removed) {
+	if (blx__group_info(blx__group_system(watches->group))->removed) {
 		refuse_stalled(watches->group, request);
 		return;
 	}
@@ -266,8 +268,8 @@ void blx__watches_add(struct blx__watches *watches, struct blx__request *request
 		return;
 	}
 	if (blx__look_may_start_early(&look) && request->index == 0) {
-		blx__reads_add(&watches->group->reads, request); /* it returns with an index */
-		blx__reads_pump(&watches->group->reads);
+		blx__group_read(watches->group, request); /* it returns with an index */
+		blx__group_pump_reads(watches->group);
 	} else if (is_behind(request) && look.wait_ms > 0 && look.at.revision != 0 &&
 		   look.start == BLX__WATCH_AT) {
 		waiting = wait_begin(request, &look);
@@ -310,19 +312,20 @@ static bool look_next(struct blx__watches *watches, uint64_t *work)
 /* Lets the marked watches look, as far as one turn of the loop has time for it. */
 static void pass_on(struct blx__watches *watches)
 {
-	const char *before = blx__env_does(watches->group->env, "watch");
+	const char *before = blx__env_does(blx__group_env(watches->group), "watch");
 	uint64_t work = 0;
 	bool more = true;
 
 	while (more && work < BLX__WATCHES_WORK_MAX) {
 		more = look_next(watches, &work);
 	}
-	(void)blx__env_does(watches->group->env, before);
+	(void)blx__env_does(blx__group_env(watches->group), before);
 	if (!more) {
 		return;
 	}
 	/* Out of memory: the next poll continues. */
-	watches->resting = blx__timer_start_ms(watches->group->env, &watches->rest, REST_MS) == 0;
+	watches->resting =
+		blx__timer_start_ms(blx__group_env(watches->group), &watches->rest, REST_MS) == 0;
 }
 
 /* Stores the session and the number of a write, which its retries share. */
@@ -347,7 +350,7 @@ void blx__watches_denied(
 
 	if (denial.subject.member[0] == '\0') {
 		(void)snprintf(denial.subject.member, sizeof denial.subject.member, "%s",
-			watches->group->identity->name);
+			blx__group_own_name(watches->group));
 	}
 	note_write(request, &denial);
 	(void)snprintf(denial.why, sizeof denial.why, "%s", why);
@@ -355,8 +358,8 @@ void blx__watches_denied(
 	blx__watch_index_mark_audits(&watches->index, watches->seen + 1);
 	/* Later, because the request is just ending. */
 	if (!watches->resting && watches->index.audits != NULL) {
-		watches->resting =
-			blx__timer_start_ms(watches->group->env, &watches->rest, REST_MS) == 0;
+		watches->resting = blx__timer_start_ms(blx__group_env(watches->group),
+					   &watches->rest, REST_MS) == 0;
 	}
 }
 
@@ -394,8 +397,8 @@ bool blx__watches_have_seen(const struct blx__watches *watches, uint64_t *ret_re
 
 void blx__watches_stop(struct blx__watches *watches)
 {
-	blx__timer_stop(watches->group->env, &watches->rest);
-	blx__timer_stop(watches->group->env, &watches->held_timer);
+	blx__timer_stop(blx__group_env(watches->group), &watches->rest);
+	blx__timer_stop(blx__group_env(watches->group), &watches->held_timer);
 	watches->resting = true; /* so that the timer is not started again */
 }
 
@@ -439,7 +442,7 @@ static void on_moved(
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)
 {
 	struct blx__watches *watches = data;
-	uint64_t index = blx__machine_inside(watches->group->machine).meta->index;
+	uint64_t index = blx__group_inside(watches->group).meta->index;
 
 	(void)tree;
 	/* A group without a revision has never held a key, so it has taken no step. */
@@ -456,8 +459,9 @@ static uint64_t stamp_now(void *data)
 {
 	const struct blx__group *group = data;
 
-	return group->caught_up && group->system->caught_up
-		       ? blx__machine_inside(group->system->machine).meta->revision + 1
+	return blx__group_info(group)->caught_up &&
+			       blx__group_info(blx__group_system(group))->caught_up
+		       ? blx__group_inside(blx__group_system(group)).meta->revision + 1
 		       : 0;
 }
 
@@ -476,21 +480,13 @@ void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 	blx__timer_init(&watches->held_timer, on_held_timer, watches);
 	blx__timer_init(&watches->rest, on_rest, watches);
 	blx__buf_init(&watches->events);
-	blx__denials_init(&watches->denials, group->incarnation >> 1 | 1);
-	blx__watch_index_init(&watches->index, &group->env->hash_key);
+	blx__denials_init(&watches->denials, blx__group_info(group)->incarnation >> 1 | 1);
+	blx__watch_index_init(&watches->index, &blx__group_env(group)->hash_key);
 }
 
-/* The worker may be busy with a snapshot, and memory must not pile up behind that. */
 static void on_release(void *data, void (*release)(void *garbage), void *garbage)
 {
-	enum { WAITING_MAX = 16 };
-	struct blx__group *group = data;
-
-	if (group->releases < WAITING_MAX) {
-		blx__release_later(group, release, garbage);
-	} else {
-		release(garbage);
-	}
+	blx__release_soon(data, release, garbage);
 }
 
 int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machine)
@@ -500,12 +496,12 @@ int blx__watches_begin(struct blx__watches *watches, struct blx__machine *machin
 
 	PRE(blx__machine_revision(machine) == 0); /* the history begins with the first change */
 
-	rv = blx__history_create(
-		watches->group->system == NULL ? BLX__HISTORY_BYTES : BLX__HISTORY_SHARD_BYTES,
+	rv = blx__history_create(blx__group_is_system(watches->group) ? BLX__HISTORY_BYTES
+								      : BLX__HISTORY_SHARD_BYTES,
 		&watches->history);
 	if (rv == 0) {
 		blx__history_set_release(watches->history, on_release, watches->group);
-		if (watches->group->system != NULL) {
+		if (!blx__group_is_system(watches->group)) {
 			blx__history_set_stamp(watches->history, stamp_now, watches->group);
 		}
 		watches->holdings = blx__machine_inside(machine).holdings;

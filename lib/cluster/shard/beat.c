@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/beat.h"
 
+#include "cluster/group/membership/changes.h"
+#include "cluster/group/sleep.h"
+#include "cluster/group/stats.h"
 #include "cluster/shard/calm.h"
 #include "cluster/shard/replica.h"
 #include "core/base/assert.h"
@@ -17,22 +20,14 @@
 
 static uint64_t now_of(const struct blx__shards *shards)
 {
-	return blx__mono_ns(shards->system->env);
+	return blx__group_now_ns(shards->system);
 }
 
 /* Returns the time after which a beat is overdue. */
 static uint64_t patience_ns(const struct blx__shards *shards)
 {
-	return (2 * BEAT_TICKS + 3) * (uint64_t)shards->system->opts.heartbeat_ms * BLX__NS_PER_MS /
-	       2;
-}
-
-static void note_time(struct blx__shards *shards, uint64_t time_ms)
-{
-	if (time_ms <= (uint64_t)BLX__TIME_MAX_MS &&
-		(int64_t)time_ms > atomic_load(&shards->system->latest_ms)) {
-		atomic_store(&shards->system->latest_ms, (int64_t)time_ms);
-	}
+	return (2 * BEAT_TICKS + 3) * (uint64_t)blx__group_info(shards->system)->opts.heartbeat_ms *
+	       BLX__NS_PER_MS / 2;
 }
 
 /* ---- reports -------------------------------------------------------------------- */
@@ -52,12 +47,12 @@ static uint64_t count_of(const struct blx__tree *ledger, enum blx__ledger_kind k
 
 struct blx__group_report blx__beat_report(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	const struct blx__members *members = blx__group_members(group);
-	struct blx__machine_inside inside = blx__machine_inside(group->machine);
-	struct blx__group_report report = {.leader = group->identity->id,
-		.term = blx__raft_term(group->raft),
-		.commit = blx__raft_committed(group->raft),
+	struct blx__machine_inside inside = blx__group_inside(group);
+	struct blx__group_report report = {.leader = blx__group_own_id(group),
+		.term = blx__group_term(group),
+		.commit = blx__raft_committed(blx__group_raft(group)),
 		.revision = inside.meta->revision,
 		.keys = blx__tree_count(inside.tree),
 		.bytes = blx__tree_bytes(inside.tree),
@@ -65,14 +60,14 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 		.is_purging = inside.holdings->is_dirty};
 	unsigned i;
 
-	if (group->system == NULL) {
+	if (blx__group_is_system(group)) {
 		return report; /* every member has its configuration */
 	}
 	report.load = replica->load;
 	report.prepared = count_of(inside.ledger, BLX__LEDGER_PREPARED);
 	report.locks = count_of(inside.ledger, BLX__LEDGER_LOCK);
-	report.is_asleep = blx__io_is_asleep(group->io);
-	report.is_settled = blx__guard_may_change(group->guard);
+	report.is_asleep = blx__group_is_asleep(group);
+	report.is_settled = blx__changes_are_settled(group);
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
 		/* Until its demotion is committed, the group may need the member for a majority. */
@@ -82,7 +77,7 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 		if (member->role == BLX__VOTER) {
 			blx__replicas_add(&report.voters, member->id);
 		} else if ((before != NULL && before->role == BLX__VOTER) ||
-			   !blx__shards_is_listener(replica->shards, member->id, group->number)) {
+			   !blx__shards_is_listener(replica->shards, member->id, replica->number)) {
 			blx__replicas_add(&report.others, member->id);
 		}
 	}
@@ -123,34 +118,35 @@ static void on_beat_post(struct blx__post *post)
 	struct blx__shards *shards = post->data;
 	struct blx__group *system = shards->system;
 	struct blx__beat_head head = {.version = shards->map != NULL ? shards->map->version : 0,
-		.time_ms = (uint64_t)atomic_load(&system->latest_ms)};
+		.time_ms = (uint64_t)blx__group_latest_ms(system)};
 	const struct blx__members *members;
 	struct blx__buf beat;
 	bool has_news = blx__group_is_leader(system);
 	unsigned i;
 
-	if (system->closing || system->failed) {
+	if (blx__group_is_ending(system)) {
 		return;
 	}
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		bool runs = blx__shards_replica(shards, i) != NULL;
 
-		head.open[i / 8] |= (uint8_t)((runs && !system->stopping) << i % 8);
+		head.open[i / 8] |=
+			(uint8_t)((runs && !blx__group_info(system)->stopping) << i % 8);
 		has_news = has_news || runs;
 	}
 	blx__buf_init(&beat);
 	blx__beat_head_put(&beat, &head);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		if (shards->reports[i].leader == system->identity->id) {
+		if (shards->reports[i].leader == blx__group_own_id(system)) {
 			blx__beat_report_put(&beat, i, &shards->reports[i]);
 		}
 	}
 	members = blx__group_members(system);
 	for (i = 0; has_news && blx__buf_ok(&beat) && i < members->count; i++) {
-		if (members->list[i].id != system->identity->id) {
+		if (members->list[i].id != blx__group_own_id(system)) {
 			shards->counters.beats +=
-				blx__peers_send(system->peers, members->list[i].id, BLX__KIND_BEAT,
-					beat.data, beat.len) == 0;
+				blx__peers_send(blx__group_info(system)->peers, members->list[i].id,
+					BLX__KIND_BEAT, beat.data, beat.len) == 0;
 		}
 	}
 	blx__buf_finish(&beat);
@@ -163,93 +159,66 @@ void blx__beat_init(struct blx__shards *shards)
 
 void blx__beat_soon(struct blx__shards *shards)
 {
-	blx__env_post(shards->system->env, &shards->beat_post);
+	blx__env_post(blx__group_env(shards->system), &shards->beat_post);
 }
 
 /* Brings the report of a group that this member leads, or has led, up to date. */
 static void report_own(struct blx__replica *replica)
 {
 	struct blx__shards *shards = replica->shards;
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	struct blx__group_report report;
 
 	if (blx__group_is_leader(group)) {
 		report = blx__beat_report(replica);
-		if (take_report(shards, group->number, &report)) {
+		if (take_report(shards, replica->number, &report)) {
 			blx__beat_soon(shards);
 		}
-	} else if (shards->reports[group->number].leader == group->identity->id) {
+	} else if (shards->reports[replica->number].leader == blx__group_own_id(group)) {
 		/* A calm leader renews its own report rarely. The election has its time from now.
 		 */
-		shards->reported_ns[group->number] = now_of(shards);
-		forget_leader(shards, group->number, group->identity->id);
+		shards->reported_ns[replica->number] = now_of(shards);
+		forget_leader(shards, replica->number, blx__group_own_id(group));
 		blx__beat_soon(shards);
 	}
 }
 
 void blx__beat_poll(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
-	const struct blx__group_report *known = &replica->shards->reports[group->number];
+	struct blx__group *group = replica->group;
+	const struct blx__group_report *known = &replica->shards->reports[replica->number];
 	bool leads = blx__group_is_leader(group);
 
-	if (leads != (known->leader == group->identity->id) ||
-		(leads && known->done != blx__machine_inside(group->machine).holdings->done)) {
+	if (leads != (known->leader == blx__group_own_id(group)) ||
+		(leads && known->done != blx__group_inside(group).holdings->done)) {
 		report_own(replica);
 	}
 }
 
 /* ---- sleep ---------------------------------------------------------------------- */
 
-static bool has_applied_all(const struct blx__group *group)
-{
-	uint64_t last = blx__raft_last(group->raft);
-
-	return blx__raft_applied(group->raft) == last && blx__raft_stored(group->raft) == last &&
-	       blx__guard_drained(group->guard);
-}
-
-static bool may_lead_asleep(struct blx__group *group)
-{
-	const struct blx__members *members = blx__group_members(group);
-	unsigned i;
-
-	if (!has_applied_all(group) || !blx__guard_may_change(group->guard) ||
-		group->proposals.queued_count > 0 || !blx__group_has_contact(group)) {
-		return false;
-	}
-	for (i = 0; i < members->count; i++) {
-		uint64_t id = members->list[i].id;
-
-		if (id != group->identity->id && blx__peers_connected(group->peers, id) &&
-			blx__raft_match(group->raft, id) != blx__raft_last(group->raft)) {
-			return false;
-		}
-	}
-	return true;
-}
-
 static void tick_leader(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
-	bool was_asleep = replica->shards->reports[group->number].is_asleep;
-	bool is_asleep = blx__io_is_asleep(group->io);
+	struct blx__group *group = replica->group;
+	bool was_asleep = replica->shards->reports[replica->number].is_asleep;
+	bool is_asleep = blx__group_is_asleep(group);
 
-	if (replica->last_seen != blx__raft_last(group->raft) || (was_asleep && !is_asleep)) {
-		replica->last_seen = blx__raft_last(group->raft);
+	if (replica->last_seen != blx__raft_last(blx__group_raft(group)) ||
+		(was_asleep && !is_asleep)) {
+		replica->last_seen = blx__raft_last(blx__group_raft(group));
 		replica->idle_ticks = 0;
 	}
 	if (is_asleep && !blx__group_has_contact(group)) {
-		blx__io_wake(group->io);
-	} else if (!is_asleep && replica->idle_ticks++ >= IDLE_TICKS && may_lead_asleep(group)) {
-		blx__io_sleep(group->io);
+		blx__group_wake(group);
+	} else if (!is_asleep && replica->idle_ticks++ >= IDLE_TICKS &&
+		   blx__group_lead_asleep(group)) {
 		blx__beat_soon(replica->shards);
 	}
 }
 
 static void measure_load(struct blx__replica *replica, uint64_t now)
 {
-	uint64_t commands = replica->group.counters.applied_commands;
+	uint64_t commands = blx__group_counters(replica->group)->applied_commands;
 
 	if (now - replica->load_ns >= LOAD_NS) {
 		replica->load = (commands - replica->load_commands) * BLX__NS_PER_S /
@@ -261,15 +230,16 @@ static void measure_load(struct blx__replica *replica, uint64_t now)
 
 static void tick_replica(struct blx__replica *replica, uint64_t now)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
-	if (group->system != NULL && blx__group_is_leader(group)) {
+	if (!blx__group_is_system(group) && blx__group_is_leader(group)) {
 		tick_leader(replica);
-	} else if (group->system != NULL &&
-		   now - atomic_load(&group->heard_ns) > patience_ns(replica->shards)) {
-		blx__io_wake(group->io);
+	} else if (!blx__group_is_system(group) &&
+		   blx__group_silence_ns(group, now) > patience_ns(replica->shards)) {
+		blx__group_wake(group);
 	}
-	note_time(replica->shards, (uint64_t)blx__machine_inside(group->machine).meta->time_ms);
+	blx__group_raise_latest(
+		replica->shards->system, (uint64_t)blx__group_inside(group).meta->time_ms);
 	measure_load(replica, now);
 	report_own(replica);
 }
@@ -324,27 +294,19 @@ bool blx__beat_note_overdue(struct blx__shards *shards)
 /* Lets the replica follow what a leader reports. Returns whether it sleeps on that. */
 static bool follow(struct blx__replica *replica, const struct blx__group_report *report)
 {
-	struct blx__group *group = &replica->group;
-	uint64_t term = blx__raft_term(group->raft);
+	struct blx__group *group = replica->group;
+	uint64_t term = blx__group_term(group);
 	bool is_own_sleeping_leader = report->is_asleep && report->term == term &&
 				      !blx__group_is_leader(group) &&
-				      (blx__group_report_has(report, group->identity->id) ||
+				      (blx__group_report_has(report, blx__group_own_id(group)) ||
 					      blx__shards_is_listener(replica->shards,
-						      group->identity->id, group->number));
+						      blx__group_own_id(group), replica->number));
 
-	if (is_own_sleeping_leader && blx__raft_leader(group->raft) == report->leader &&
-		has_applied_all(group) && blx__raft_committed(group->raft) == report->commit) {
-		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
-		blx__io_sleep(group->io);
-		return true;
+	if (is_own_sleeping_leader) {
+		return blx__group_follow_asleep(group, report->leader, report->commit);
 	}
 	if (report->term >= term) {
-		blx__io_wake(group->io);
-	}
-	/* The last heartbeat may have come before the last entry was stored here. A learner starts
-	 * no election, so nothing else would tell it of the commit before the next write. */
-	if (is_own_sleeping_leader) {
-		blx__io_sleeping_leader(group->io, report->leader, report->commit);
+		blx__group_wake(group);
 	}
 	return false;
 }
@@ -360,8 +322,7 @@ static bool follow_calmly(struct blx__shards *shards, unsigned number,
 		return false;
 	}
 	shards->reported_ns[number] = now;
-	/* A full barrier would wait for the cache miss at each replica. */
-	atomic_store_explicit(&replica->group.heard_ns, now, memory_order_release);
+	blx__group_hear_asleep(replica->group, now);
 	return true;
 }
 
@@ -388,11 +349,10 @@ static struct blx__beat_heard *heard_of(struct blx__shards *shards, uint64_t id)
  * believed only while the map or the last report gives it a replica. */
 static bool may_lead(const struct blx__shards *shards, unsigned number, uint64_t id)
 {
-	const struct blx__member *member =
-		blx__members_find(blx__group_members(shards->system), id);
+	const struct blx__member *member = blx__group_member(shards->system, id);
 
 	if (number == BLX__SYSTEM_GROUP) {
-		return id == shards->system->leader;
+		return id == blx__group_info(shards->system)->leader;
 	}
 	return member != NULL &&
 	       (member->role == BLX__VOTER || shards->settings.has_learners ||
@@ -445,7 +405,7 @@ static void take_open(
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 &&
 			blx__shards_replica(shards, i) != NULL) {
-			blx__group_offer_again(&shards->replicas[i]->group, heard->id);
+			blx__group_offer_again(shards->replicas[i]->group, heard->id);
 		}
 	}
 	memcpy(heard->open, open, sizeof heard->open);
@@ -454,8 +414,7 @@ static void take_open(
 void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reader *reader)
 {
 	struct blx__beat_heard *heard = heard_of(shards, from);
-	const struct blx__member *member =
-		blx__members_find(blx__group_members(shards->system), from);
+	const struct blx__member *member = blx__group_member(shards->system, from);
 	struct blx__beat_head head;
 
 	if (!blx__beat_head_get(reader, &head) || heard == NULL) {
@@ -468,7 +427,7 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 		shards->newest_version = head.version;
 	}
 	if (member != NULL && (member->role == BLX__VOTER || shards->settings.has_learners)) {
-		note_time(shards, head.time_ms);
+		blx__group_raise_latest(shards->system, head.time_ms);
 	}
 	if (hear_reports(shards, from, reader)) {
 		shards->wake_waiting(shards->replicas[BLX__SYSTEM_GROUP]);
@@ -490,9 +449,8 @@ void blx__beat_on_link(struct blx__shards *shards, uint64_t id, bool connected)
 		if (!connected) {
 			forget_leader(shards, i, id);
 		}
-		if (replica != NULL &&
-			blx__members_find(blx__group_members(&replica->group), id) != NULL) {
-			blx__io_wake(replica->group.io);
+		if (replica != NULL && blx__group_member(replica->group, id) != NULL) {
+			blx__group_wake(replica->group);
 			replica->idle_ticks = 0;
 		}
 	}

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/calm.h"
 
+#include "cluster/group/quiet.h"
+#include "cluster/group/sleep.h"
 #include "cluster/shard/beat.h"
 #include "cluster/shard/replica.h"
 
@@ -24,7 +26,7 @@ static bool all_sleep(const struct blx__shards *shards)
 		const struct blx__replica *replica = shards->replicas[i];
 
 		if (replica != NULL && (replica->phase != BLX__REPLICA_RUNNING ||
-					       !blx__io_is_asleep(replica->group.io))) {
+					       !blx__group_is_asleep(replica->group))) {
 			return false;
 		}
 	}
@@ -33,7 +35,7 @@ static bool all_sleep(const struct blx__shards *shards)
 
 bool blx__calm_holds(const struct blx__shards *shards)
 {
-	return shards->is_calm && shards->wakes == blx__io_wakes(shards->system->io);
+	return shards->is_calm && shards->wakes == blx__group_wakes(shards->system);
 }
 
 /* Visits the replicas only if one may have changed: by waking up, or in the last tick. */
@@ -42,17 +44,17 @@ static bool still_sleep(struct blx__shards *shards)
 	if (blx__calm_holds(shards) && shards->ticks % CALM_TICKS != 1) {
 		return true;
 	}
-	shards->wakes = blx__io_wakes(shards->system->io);
+	shards->wakes = blx__group_wakes(shards->system);
 	return all_sleep(shards);
 }
 
 bool blx__calm_skips_tick(struct blx__shards *shards)
 {
 	const struct blx__group *system = shards->system;
-	uint64_t now = blx__mono_ns(system->env);
+	uint64_t now = blx__group_now_ns(system);
 
-	if (blx__beat_note_overdue(shards) || shards->is_stirred || system->disk.full ||
-		system->quiet.since_ns > shards->stirred_ns || !still_sleep(shards)) {
+	if (blx__beat_note_overdue(shards) || shards->is_stirred ||
+		!blx__quiet_is_since(system, shards->stirred_ns) || !still_sleep(shards)) {
 		shards->is_stirred = false;
 		shards->stirred_ns = now;
 	}

@@ -210,7 +210,7 @@ static bool is_undelivered(const struct blx__response *response)
 
 static int64_t span_ms(const struct blx__group *system)
 {
-	return DEADLINE_TIMEOUTS * (int64_t)system->opts.election_timeout_ms;
+	return DEADLINE_TIMEOUTS * (int64_t)blx__group_info(system)->opts.election_timeout_ms;
 }
 
 static void on_ruling(const struct blx__response *response, void *data, uint64_t tag)
@@ -407,7 +407,7 @@ static bool confirm_home(struct commit *commit)
 	struct blx__group *system = commit->shards->system;
 	struct blx__errand_opts opts = {.owner = system,
 		.group = commit->attempt.home,
-		.timeout_ms = system->opts.election_timeout_ms,
+		.timeout_ms = blx__group_info(system)->opts.election_timeout_ms,
 		.cb = on_confirmed,
 		.data = commit};
 	struct blx__buf body = {0};
@@ -496,7 +496,7 @@ static int divide(struct commit *commit)
 static int check(struct commit *commit, blx_error *error)
 {
 	struct blx__request *request = commit->request;
-	struct blx__machine *system = commit->shards->system->machine;
+	struct blx__machine *system = blx__group_machine(commit->shards->system);
 	struct blx__command_first first;
 	int rv = blx__command_check_first(request->body, request->body_len, &first, error);
 
@@ -522,7 +522,7 @@ static bool has_no_quorum(const struct blx__shards *shards, unsigned group)
 {
 	const struct blx__replica *replica = blx__shards_replica(shards, group);
 
-	return (replica == NULL || replica->group.leader == 0) &&
+	return (replica == NULL || !blx__group_has_leader(replica->group)) &&
 	       blx__shards_is_leaderless(shards, group);
 }
 
@@ -549,7 +549,7 @@ static void prepare_all(struct commit *commit)
 	unsigned i = 0;
 
 	commit->digest = blx__command_digest(&commit->write);
-	commit->attempt.id = blx__random_u64(system->env) | 1;
+	commit->attempt.id = blx__random_u64(blx__group_env(system)) | 1;
 	commit->attempt.deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
 	if (commit->count == 0) {
 		decide(commit);

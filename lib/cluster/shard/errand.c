@@ -18,8 +18,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 {
 	struct errand *errand = request->data;
 
-	INVARIANT(errand->owner->own_writes > 0);
-	errand->owner->own_writes--;
+	blx__group_submit_done(errand->owner);
 	if (errand->cb != NULL) {
 		errand->cb(response, errand->data, errand->tag);
 	}
@@ -33,14 +32,14 @@ static struct blx__subject subject_of(const struct blx__errand_opts *opts)
 		return *opts->subject;
 	}
 	return opts->here_only ? (struct blx__subject){.kind = BLX__SUBJECT_SYSTEM}
-			       : blx__subject_of_member(opts->owner->identity->name);
+			       : blx__subject_of_member(blx__group_own_name(opts->owner));
 }
 
 bool blx__errand_start(const struct blx__errand_opts *opts, uint8_t op, struct blx__buf *body)
 {
 	struct blx__group *system = blx__group_system(opts->owner);
-	bool may =
-		blx__buf_ok(body) && !system->closing && !system->failed && !opts->owner->closing;
+	bool may = blx__buf_ok(body) && !blx__group_is_ending(system) &&
+		   !blx__group_info(opts->owner)->closing;
 	struct errand *errand = may ? blx__malloc(sizeof *errand) : NULL;
 
 	PRE(opts->group < BLX__GROUPS_MAX);
@@ -65,9 +64,7 @@ bool blx__errand_start(const struct blx__errand_opts *opts, uint8_t op, struct b
 		.done = on_done,
 		.data = errand,
 		.subject = subject_of(opts)};
-	blx__list_init(&errand->request.link);
-	opts->owner->own_writes++;
-	blx__request_submit(system->desk, &errand->request);
+	blx__group_submit(opts->owner, &errand->request);
 	return true;
 }
 

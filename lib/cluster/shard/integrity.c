@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/integrity.h"
 
+#include "cluster/group/compare.h"
+#include "cluster/group/divergence.h"
+#include "cluster/group/rollback.h"
+#include "cluster/group/stats.h"
 #include "cluster/shard/replica.h"
 #include "core/base/metric.h"
 
@@ -9,8 +13,9 @@ static struct blx__group *running_group(const struct blx__integrity *integrity, 
 {
 	struct blx__replica *replica = blx__shards_replica(integrity->shards, number);
 
-	return replica != NULL && replica->group.raft_started && !integrity->shards->system->failed
-		       ? &replica->group
+	return replica != NULL && blx__group_info(replica->group)->raft_started &&
+			       !blx__group_info(integrity->shards->system)->failed
+		       ? replica->group
 		       : NULL;
 }
 
@@ -59,7 +64,7 @@ bool blx__integrity_drain(struct blx__integrity *integrity)
 
 void blx__integrity_tick(struct blx__integrity *integrity)
 {
-	uint64_t now = blx__mono_ns(integrity->shards->system->env);
+	uint64_t now = blx__group_now_ns(integrity->shards->system);
 	unsigned i;
 
 	if (now < integrity->due_ns) {
@@ -102,7 +107,7 @@ static void add_peers(struct blx__group *system, struct blx__metrics *out)
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
 
-		if (member->id != system->identity->id) {
+		if (member->id != blx__group_own_id(system)) {
 			blx__metric_value(out, BLX__LABELS("peer", member->name),
 				blx__divergence_has_peer(system, member->id));
 		}
@@ -120,11 +125,12 @@ void blx__integrity_metrics(const struct blx__integrity *integrity, struct blx__
 		disputed += group != NULL && blx__compare_is_disputed(group);
 	}
 	blx__metric_counter(out, "replica_matches_total",
-		integrity->shards->system->compare.matches,
+		blx__group_counters(integrity->shards->system)->matches,
 		"Comparisons in which a replica of this member was equal to those of a majority.");
 	blx__metric_gauge(out, "groups_disputed", disputed,
 		"Groups that this member leads, whose voters differ without a majority.");
 	add_peers(integrity->shards->system, out);
-	blx__metric_gauge(out, "disk_went_back", integrity->shards->system->rollback.is_detected,
+	blx__metric_gauge(out, "disk_went_back",
+		blx__group_disk_stats(integrity->shards->system).went_back,
 		"1 if this member has found that its disk went back in time.");
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/leading.h"
 
+#include "cluster/group/io/disk.h"
+#include "cluster/group/membership/changes.h"
 #include "cluster/shard/replica.h"
 #include "cluster/shard/scheduling.h"
 #include "core/base/log.h"
@@ -20,11 +22,11 @@ _Static_assert(BLX__MEMBERS_MAX <= BLX__PREFER_MEMBERS_MAX, "each member has a s
 
 void blx__commit_marks_tick(struct blx__commit_marks *marks, const struct blx__group *group)
 {
-	uint64_t half_ns = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS / 2;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t half_ns = blx__group_timeout_ns(group) / 2;
+	uint64_t now = blx__group_now_ns(group);
 
 	if (now - marks->newer_ns >= half_ns) {
-		uint64_t commit = blx__raft_committed(group->raft);
+		uint64_t commit = blx__raft_committed(blx__group_raft(group));
 
 		/* After a pause of the ticks, the newer mark is too old as well. */
 		marks->older = now - marks->newer_ns < 3 * half_ns ? marks->newer : commit;
@@ -36,12 +38,12 @@ void blx__commit_marks_tick(struct blx__commit_marks *marks, const struct blx__g
 bool blx__commit_marks_reached(
 	const struct blx__commit_marks *marks, const struct blx__group *group, uint64_t id)
 {
-	return marks->older != 0 && blx__raft_match(group->raft, id) >= marks->older;
+	return marks->older != 0 && blx__raft_match(blx__group_raft(group), id) >= marks->older;
 }
 
 static const struct blx__tree *tree_of(const struct blx__shards *shards)
 {
-	return blx__machine_inside(shards->system->machine).tree;
+	return blx__group_inside(shards->system).tree;
 }
 
 /* ---- judging -------------------------------------------------------------------- */
@@ -112,20 +114,16 @@ static int see(
 	struct blx__shards *shards, const struct blx__member *member, struct blx__prefer_seen *seen)
 {
 	struct blx__group *system = shards->system;
-	bool is_self = member->id == system->identity->id;
+	bool is_self = member->id == blx__group_own_id(system);
 	char zone[BLX_NAME_SIZE];
 
 	if (blx__zone_of(tree_of(shards), member->name, zone) != 0) {
 		return BLX_ENOMEM;
 	}
 	seen->zone = blx__shard_hash(zone, strlen(zone));
-	seen->is_up =
-		is_self ||
-		(blx__peers_connected(system->peers, member->id) &&
-			blx__mono_ns(system->env) - blx__peers_heard_ns(system->peers, member->id) <
-				blx__shards_timeout_ns(shards));
+	seen->is_up = blx__group_reaches(system, member->id);
 	seen->is_fit =
-		!blx__disk_is_full(&system->disk, member->id) &&
+		!blx__disk_is_full(system, member->id) &&
 		!blx__scheduling_bars(shards, member->id) &&
 		(is_self || blx__commit_marks_reached(&shards->leading.marks, system, member->id));
 	return 0;
@@ -138,8 +136,7 @@ static void hand_over(struct blx__shards *shards, const struct blx__prefer_facts
 	struct blx__prefer_verdict verdict;
 	char place[PLACE_SIZE];
 
-	if (!blx__replica_leads(shards->replicas[BLX__SYSTEM_GROUP]) ||
-		!blx__guard_may_change(system->guard) || system->changes.running ||
+	if (!blx__changes_may_start(system) ||
 		judge(shards, BLX__SYSTEM_GROUP, &preference, &verdict) != 0 ||
 		verdict.reason != BLX__PREFER_MOVE ||
 		blx__changes_transfer_begin(system, verdict.by.id) != 0) {
@@ -147,7 +144,7 @@ static void hand_over(struct blx__shards *shards, const struct blx__prefer_facts
 	}
 	blx__prefer_tried(&shards->leading.prefer, facts, verdict.by.id);
 	blx__log(BLX__LOG_INFO, "group", "%s hands leadership over to %s, because of leader.prefer",
-		system->identity->name, place_of(shards, verdict.by.id, place));
+		blx__group_own_name(system), place_of(shards, verdict.by.id, place));
 }
 
 void blx__leading_tick(struct blx__shards *shards)
@@ -163,7 +160,7 @@ void blx__leading_tick(struct blx__shards *shards)
 		leading->prefer.leader = 0;
 		return;
 	}
-	facts.now_ns = blx__mono_ns(system->env);
+	facts.now_ns = blx__group_now_ns(system);
 	facts.stable_ns = blx__setting_of(tree_of(shards), BLX__SETTING_STABLE_AFTER);
 	facts.leader = blx__group_leader(system);
 	facts.is_leader = blx__group_is_leader(system);

@@ -4,6 +4,8 @@
 #include "cluster/raft/raft.h"
 #include "cluster/shard/beat.h"
 #include "cluster/shard/calm.h"
+#include "cluster/shard/run.h"
+#include "cluster/snapshot/dir.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -30,8 +32,8 @@ static void publish(struct blx__shards *shards, unsigned number, struct blx__rep
 
 static void replica_free(struct blx__replica *replica)
 {
-	publish(replica->shards, replica->group.number, NULL);
-	blx__catalog_remove(&replica->shards->catalog, replica->group.number);
+	publish(replica->shards, replica->number, NULL);
+	blx__catalog_remove(&replica->shards->catalog, replica->number);
 	blx__replica_finish(replica);
 	blx__free(replica);
 }
@@ -41,30 +43,20 @@ static struct blx__replica *replica_create(struct blx__shards *shards, unsigned 
 {
 	struct blx__replica *replica = blx__calloc(1, sizeof *replica);
 	struct blx__group *system = shards->system;
-	struct blx__group *group;
+	const struct blx__desk *desk = &shards->replicas[BLX__SYSTEM_GROUP]->desk;
+	struct blx__group *group = NULL;
 
-	if (replica == NULL) {
+	if (replica != NULL) {
+		group = blx__group_create_shard(system, number, &replica->desk, &replica->stored,
+			shards->remains[number].floor, replica);
+	}
+	if (group == NULL) {
+		blx__free(replica);
 		return NULL;
 	}
-	group = &replica->group;
-	group->ops = shards->group_ops;
-	group->member = system->member;
-	group->number = number;
-	group->system = system;
-	group->stored = &replica->stored;
-	group->floor = shards->remains[number].floor;
-	group->env = system->env;
-	group->desk = &replica->desk;
-	group->identity = system->identity;
-	group->known = system->known;
-	group->wal = system->wal;
-	group->data_dir = system->data_dir;
-	group->incarnation = blx__random_u64(system->env);
-	group->opts = system->opts;
-	group->opts.lease_reads = false; /* the clock of a group that sleeps stands still */
-	blx__desk_init(&replica->desk, system->desk->ops, system->env, system->desk->name);
-	blx__replica_init(replica, shards);
-	replica->load_ns = blx__mono_ns(system->env);
+	blx__desk_init(&replica->desk, desk->ops, blx__group_env(system), desk->name);
+	blx__replica_init(replica, shards, group);
+	replica->load_ns = blx__group_now_ns(system);
 	publish(shards, number, replica);
 	if (blx__replica_begin_machine(replica) != 0) {
 		replica_free(replica);
@@ -75,14 +67,13 @@ static struct blx__replica *replica_create(struct blx__shards *shards, unsigned 
 
 static int replica_start(struct blx__replica *replica, blx_error *error)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	int rv = blx__group_open(group, error);
 
-	group->peers = group->system->peers;
 	replica->phase = BLX__REPLICA_RUNNING;
 	rv = rv != 0 ? rv : blx__group_begin(group, error);
 	if (rv == 0) {
-		blx__group_changed(group);
+		blx__replica_poll(replica);
 		blx__beat_soon(replica->shards);
 	}
 	return rv;
@@ -108,9 +99,9 @@ static void remove_file(const char *name, void *data)
 
 static void empty_run(struct blx__work *work)
 {
-	const struct blx__group *group = &((struct blx__replica *)work->data)->group;
+	const struct blx__group *group = ((struct blx__replica *)work->data)->group;
 	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(group);
-	struct emptying emptying = {.files = group->env->files, .dir = dir};
+	struct emptying emptying = {.files = blx__group_env(group)->files, .dir = dir};
 
 	if (dir != NULL) {
 		(void)emptying.files->ops->list(emptying.files, dir, remove_file, &emptying, NULL);
@@ -119,9 +110,9 @@ static void empty_run(struct blx__work *work)
 
 static int make_dirs(const struct blx__group *group, blx_error *error)
 {
-	const struct blx__files *files = group->env->files;
+	const struct blx__files *files = blx__group_env(group)->files;
 	BLX__CLEANUP_FREE char *above =
-		blx__strjoin(group->data_dir, "/", BLX__SNAPSHOT_GROUPS_DIR);
+		blx__strjoin(blx__group_info(group)->data_dir, "/", BLX__SNAPSHOT_GROUPS_DIR);
 	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(group);
 	int rv;
 
@@ -131,7 +122,7 @@ static int make_dirs(const struct blx__group *group, blx_error *error)
 	rv = files->ops->make_dir(files, above, error);
 	rv = rv != 0 ? rv : files->ops->make_dir(files, dir, error);
 	rv = rv != 0 ? rv : files->ops->sync_dir(files, above, error);
-	rv = rv != 0 ? rv : files->ops->sync_dir(files, group->data_dir, error);
+	rv = rv != 0 ? rv : files->ops->sync_dir(files, blx__group_info(group)->data_dir, error);
 	return rv != 0 ? rv : blx__snapshot_dir_clean(files, dir, error);
 }
 
@@ -139,7 +130,7 @@ static void make_run(struct blx__work *work)
 {
 	struct blx__replica *replica = work->data;
 
-	if (make_dirs(&replica->group, &replica->error) == 0) {
+	if (make_dirs(replica->group, &replica->error) == 0) {
 		empty_run(work);
 	}
 }
@@ -150,21 +141,21 @@ static void submit(struct blx__replica *replica, void (*run)(struct blx__work *w
 	replica->is_busy = true;
 	replica->work = (struct blx__work){.run = run, .done = done, .data = replica};
 	blx__list_init(&replica->work.link);
-	blx__env_submit(replica->group.env, BLX__QUEUE_WORK, &replica->work);
+	blx__env_submit(blx__group_env(replica->group), BLX__QUEUE_WORK, &replica->work);
 }
 
 /* ---- a new replica ---------------------------------------------------------------- */
 
 static bool may_go_on(const struct blx__replica *replica)
 {
-	return !replica->group.system->closing && !replica->group.system->failed;
+	return !blx__group_is_ending(replica->shards->system);
 }
 
 static void start_or_fail(struct blx__replica *replica)
 {
 	replica->is_busy = false;
 	if (may_go_on(replica) && replica_start(replica, &replica->error) != 0) {
-		blx__group_fail(&replica->group, &replica->error);
+		blx__group_fail(replica->group, &replica->error);
 	}
 }
 
@@ -214,28 +205,29 @@ static int first_entry(struct blx__replica *replica, const struct blx__replicas 
 static void found(struct blx__replica *replica)
 {
 	struct blx__wal_state *stored = &replica->stored;
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
 	stored->term = stored->term > FIRST_TERM ? stored->term : FIRST_TERM;
 	replica->reqs[0] = (struct blx__wal_req){.cb = on_term_written};
 	replica->reqs[1] = (struct blx__wal_req){.cb = on_founded, .data = replica};
-	blx__wal_set_hard_state(
-		group->wal, &replica->reqs[0], group->number, stored->term, stored->vote);
-	blx__wal_append(group->wal, &replica->reqs[1], group->number, stored->entries, 1);
+	blx__wal_set_hard_state(blx__group_info(group)->wal, &replica->reqs[0], replica->number,
+		stored->term, stored->vote);
+	blx__wal_append(blx__group_info(group)->wal, &replica->reqs[1], replica->number,
+		stored->entries, 1);
 }
 
 static void on_made(struct blx__work *work)
 {
 	struct blx__replica *replica = work->data;
 	struct blx__shards *shards = replica->shards;
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
 	if (replica->error.code != 0) {
 		blx__log(BLX__LOG_WARN, "group",
 			"%s: cannot open a replica of group %u, and tries again: %s",
-			group->identity->name, group->number, replica->error.message);
-		shards->remains[group->number].retry_ns =
-			blx__mono_ns(group->env) + RETRY_TIMEOUTS * blx__shards_timeout_ns(shards);
+			blx__group_own_name(group), replica->number, replica->error.message);
+		shards->remains[replica->number].retry_ns =
+			blx__group_now_ns(group) + RETRY_TIMEOUTS * blx__shards_timeout_ns(shards);
 		replica_free(replica);
 	} else if (replica->stored.count > 0 && may_go_on(replica)) {
 		found(replica);
@@ -287,9 +279,8 @@ static void on_wiped(struct blx__wal_req *req, int status)
  * the next tick tries again. */
 static void wipe(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
 	struct blx__io_snapshot_meta meta = {
-		.floor = replica->shards->remains[group->number].floor};
+		.floor = replica->shards->remains[replica->number].floor};
 	struct blx__buf bytes;
 
 	blx__buf_init(&bytes);
@@ -298,7 +289,8 @@ static void wipe(struct blx__replica *replica)
 		replica->phase = BLX__REPLICA_WIPING;
 		replica->is_busy = true;
 		replica->reqs[0] = (struct blx__wal_req){.cb = on_wiped, .data = replica};
-		blx__wal_snapshot(group->wal, &replica->reqs[0], group->number,
+		blx__wal_snapshot(blx__group_info(replica->group)->wal, &replica->reqs[0],
+			replica->number,
 			&(struct blx__wal_snapshot){
 				.meta = bytes.data, .meta_len = bytes.len, .keep_from = 1});
 	}
@@ -309,28 +301,25 @@ static void on_raft_closed(void *data)
 {
 	struct blx__replica *replica = data;
 
-	replica->group.raft_closed = true;
-	replica->group.raft_started = false;
 	replica->is_busy = false;
 }
 
 static void note_remains(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
-	struct blx__remains *remains = &replica->shards->remains[group->number];
-	uint64_t last = blx__raft_last(group->raft);
+	struct blx__group *group = replica->group;
+	struct blx__remains *remains = &replica->shards->remains[replica->number];
+	struct blx__io_floor last = blx__group_last_entry(group);
 
-	blx__io_hard_state(group->io, &remains->term, &remains->vote);
-	if (last != 0 && !blx__io_is_below_floor(group->io)) {
-		remains->floor = (struct blx__io_floor){
-			.term = blx__guard_term_of(group->guard, last), .index = last};
+	blx__group_hard_state(group, &remains->term, &remains->vote);
+	if (last.index != 0 && !blx__group_is_below_floor(group)) {
+		remains->floor = last;
 	}
 }
 
 /* Takes the next step of a replica that does not run. */
 static void go_on(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
 	if (replica->is_busy) {
 		return;
@@ -341,11 +330,12 @@ static void go_on(struct blx__replica *replica)
 		}
 		replica->phase = BLX__REPLICA_CLOSING;
 		replica->is_busy = true;
-		blx__raft_close(group->raft, on_raft_closed, replica);
+		blx__group_close(group, on_raft_closed, replica);
 	} else if (replica->phase == BLX__REPLICA_CLOSING && replica->is_dropped &&
 		   may_go_on(replica)) {
 		wipe(replica);
-	} else if (replica->phase == BLX__REPLICA_WIPING && group->calls == 0) {
+	} else if (replica->phase == BLX__REPLICA_WIPING &&
+		   blx__group_pending(group, BLX__GROUP_WORK_CALLS) == 0) {
 		replica_free(replica);
 	} else if (replica->phase != BLX__REPLICA_DRAINING && !may_go_on(replica)) {
 		replica->phase = BLX__REPLICA_CLOSED;
@@ -354,59 +344,52 @@ static void go_on(struct blx__replica *replica)
 
 static void drain(struct blx__replica *replica, int code, const char *text)
 {
-	struct blx__group *group = &replica->group;
-	struct blx__group_report *report = &replica->shards->reports[group->number];
+	struct blx__group *group = replica->group;
+	struct blx__group_report *report = &replica->shards->reports[replica->number];
 
 	PRE(replica->phase == BLX__REPLICA_RUNNING);
 
-	group->closing = true;
-	replica->phase = group->raft_inited ? BLX__REPLICA_DRAINING : BLX__REPLICA_CLOSED;
-	if (report->leader == group->identity->id) {
+	blx__group_refuse_all(group);
+	replica->phase = blx__group_was_opened(group) ? BLX__REPLICA_DRAINING : BLX__REPLICA_CLOSED;
+	if (report->leader == blx__group_own_id(group)) {
 		report->leader = 0;
 	}
-	if (group->raft_inited) {
+	if (blx__group_was_opened(group)) {
 		blx__replica_fail_requests(replica, code, text);
 		blx__replica_stop(replica);
-		blx__io_cancel(group->io);
+		blx__group_cancel_snapshot(group);
 	}
 }
 
-/* A removed replica may stand for election for ever, so its own term says nothing. */
-static uint64_t last_term(const struct blx__group *group)
-{
-	uint64_t last = blx__raft_last(group->raft);
-
-	return last != 0 ? blx__guard_term_of(group->guard, last) : 0;
-}
-
-/* Returns whether the group has done without this replica for a while. */
+/* Returns whether the group has done without this replica for a while. A removed replica may stand
+ * for election for ever, so its own term says nothing. */
 static bool is_unwanted(const struct blx__replica *replica)
 {
 	const struct blx__shards *shards = replica->shards;
-	const struct blx__group *group = &replica->group;
-	const struct blx__group_report *report = &shards->reports[group->number];
-	uint64_t own = group->identity->id;
+	const struct blx__group *group = replica->group;
+	const struct blx__group_report *report = &shards->reports[replica->number];
+	uint64_t own = blx__group_own_id(group);
 
 	return blx__shards_map_is_current(shards) &&
-	       blx__shard_map_has(shards->map, group->number) &&
-	       !blx__replicas_have(&shards->map->groups[group->number].wanted, own) &&
-	       !blx__shards_is_listener(shards, own, group->number) && report->leader != 0 &&
+	       blx__shard_map_has(shards->map, replica->number) &&
+	       !blx__replicas_have(&shards->map->groups[replica->number].wanted, own) &&
+	       !blx__shards_is_listener(shards, own, replica->number) && report->leader != 0 &&
 	       report->is_settled && !blx__group_report_has(report, own) &&
-	       report->term >= last_term(group) &&
-	       blx__mono_ns(group->env) - atomic_load(&group->heard_ns) >
+	       report->term >= blx__group_last_entry(group).term &&
+	       blx__group_silence_ns(group, blx__group_now_ns(group)) >
 		       blx__shards_timeout_ns(shards);
 }
 
 static bool is_wanted(const struct blx__shards *shards, unsigned number)
 {
-	uint64_t own = shards->system->identity->id;
+	uint64_t own = blx__group_own_id(shards->system);
 
-	return blx__shards_map_is_current(shards) && !shards->system->stopping &&
-	       !shards->system->removed &&
+	return blx__shards_map_is_current(shards) && !blx__group_info(shards->system)->stopping &&
+	       !blx__group_info(shards->system)->removed &&
 	       (blx__replicas_have(&shards->map->groups[number].wanted, own) ||
 		       blx__shards_is_listener(shards, own, number) ||
 		       shards->remains[number].is_called) &&
-	       blx__mono_ns(shards->system->env) >= shards->remains[number].retry_ns;
+	       blx__group_now_ns(shards->system) >= shards->remains[number].retry_ns;
 }
 
 /* A founder that was down may still be a voter when the map no longer wants it. If another voter is
@@ -436,7 +419,7 @@ void blx__life_follow(struct blx__shards *shards)
 			go_on(replica);
 		} else if (replica != NULL && is_unwanted(replica)) {
 			blx__log(BLX__LOG_INFO, "group", "%s: drops its replica of group %u",
-				shards->system->identity->name, i);
+				blx__group_own_name(shards->system), i);
 			replica->is_dropped = true;
 			drain(replica, BLX__EMOVED, "the replica was dropped");
 			blx__beat_soon(shards);
@@ -466,13 +449,14 @@ static int open_stored(
 	int code = remains_of(state, &shards->remains[number]);
 
 	if (code == BLX_EVERSION) {
-		return blx__io_snapshot_meta_newer(shards->system->data_dir, error);
+		return blx__io_snapshot_meta_newer(
+			blx__group_info(shards->system)->data_dir, error);
 	}
 	if (code != 0) {
 		return blx__error_set(error, BLX_ECORRUPT,
 			"open %s: the log's record of the snapshot of group %u is "
 			"malformed; " BLX__REMEDY_DAMAGE,
-			shards->system->data_dir, number);
+			blx__group_info(shards->system)->data_dir, number);
 	}
 	state->has_snapshot = state->has_snapshot && state->snapshot_index != 0;
 	if (!state->has_snapshot && state->count == 0) {
@@ -480,12 +464,12 @@ static int open_stored(
 	}
 	replica = replica_create(shards, number);
 	if (replica == NULL) {
-		return blx__error_set(
-			error, BLX_ENOMEM, "open %s: out of memory", shards->system->data_dir);
+		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory",
+			blx__group_info(shards->system)->data_dir);
 	}
 	replica->stored = *state;
 	*state = (struct blx__wal_state){0};
-	return make_dirs(&replica->group, error);
+	return make_dirs(replica->group, error);
 }
 
 int blx__life_open(struct blx__shards *shards, blx_error *error)
@@ -496,9 +480,9 @@ int blx__life_open(struct blx__shards *shards, blx_error *error)
 	for (i = 1; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		struct blx__wal_state state;
 
-		if (blx__wal_state_take(shards->system->wal, i, &state) != 0) {
+		if (blx__wal_state_take(blx__group_info(shards->system)->wal, i, &state) != 0) {
 			return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory",
-				shards->system->data_dir);
+				blx__group_info(shards->system)->data_dir);
 		}
 		rv = open_stored(shards, i, &state, error);
 		blx__wal_state_finish(&state);
@@ -508,14 +492,14 @@ int blx__life_open(struct blx__shards *shards, blx_error *error)
 
 static bool is_below_floor(const struct blx__replica *replica)
 {
+	struct blx__io_floor floor = replica->shards->remains[replica->number].floor;
 	const struct blx__wal_state *state = &replica->stored;
 	const struct blx__wal_entry *last =
 		state->count > 0 ? &state->entries[state->count - 1] : NULL;
 
 	return last != NULL && last->index > state->snapshot_index
-		       ? blx__io_floor_is_above(replica->group.floor, last->term, last->index)
-		       : blx__io_floor_is_above(
-				 replica->group.floor, state->snapshot_term, state->snapshot_index);
+		       ? blx__io_floor_is_above(floor, last->term, last->index)
+		       : blx__io_floor_is_above(floor, state->snapshot_term, state->snapshot_index);
 }
 
 int blx__life_begin(struct blx__shards *shards, blx_error *error)
@@ -556,7 +540,7 @@ bool blx__life_close(struct blx__shards *shards)
 	bool is_closed = true;
 	unsigned i;
 
-	PRE(shards->system->closing);
+	PRE(blx__group_info(shards->system)->closing);
 
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		if (shards->replicas[i] != NULL) {

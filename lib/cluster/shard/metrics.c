@@ -13,7 +13,7 @@ static uint64_t has_leader(const struct blx__shards *shards, unsigned group)
 
 static uint64_t is_leader(const struct blx__shards *shards, unsigned group)
 {
-	return shards->reports[group].leader == shards->system->identity->id;
+	return shards->reports[group].leader == blx__group_own_id(shards->system);
 }
 
 static uint64_t voters(const struct blx__shards *shards, unsigned group)

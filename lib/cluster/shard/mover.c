@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/mover.h"
 
+#include "cluster/group/distance.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
@@ -29,7 +30,7 @@
 
 static struct blx__machine_inside inside_of(const struct blx__replica *replica)
 {
-	return blx__machine_inside(replica->group.machine);
+	return blx__group_inside(replica->group);
 }
 
 static void on_timer(struct blx__timer *timer)
@@ -44,7 +45,7 @@ static void on_timer(struct blx__timer *timer)
 static void pause_ms(struct blx__replica *replica, unsigned ms)
 {
 	replica->mover.is_waiting =
-		blx__timer_start_ms(replica->group.env, &replica->mover.timer, ms) == 0;
+		blx__timer_start_ms(blx__group_env(replica->group), &replica->mover.timer, ms) == 0;
 }
 
 void blx__mover_init(struct blx__replica *replica)
@@ -65,7 +66,7 @@ void blx__mover_stop(struct blx__replica *replica)
 {
 	struct blx__mover *mover = &replica->mover;
 
-	blx__timer_stop(replica->group.env, &mover->timer);
+	blx__timer_stop(blx__group_env(replica->group), &mover->timer);
 	blx__buf_finish(&mover->cargo);
 	blx__tree_unref(mover->changed);
 	sessions_drop(mover);
@@ -135,7 +136,7 @@ static bool load_values(struct blx__replica *replica)
 	const struct blx__tree *tree = inside_of(replica).tree;
 	struct blx__item *item =
 		blx__cursor_seek(&cursor, tree, mover->next.bytes, mover->next.len);
-	unsigned scale = replica->shards->system->farthest_ns != 0 ? FAR_SCALE : 1;
+	unsigned scale = blx__distance_is_far(replica->shards->system) ? FAR_SCALE : 1;
 	unsigned pieces = 0;
 	unsigned seen;
 
@@ -187,7 +188,7 @@ static void sessions_list(struct blx__replica *replica)
 	struct blx__mover *mover = &replica->mover;
 
 	sessions_drop(mover);
-	mover->image = blx__machine_pin(replica->group.machine);
+	mover->image = blx__machine_pin(blx__group_machine(replica->group));
 	mover->session = 0;
 	mover->sessions.count = 0;
 	mover->has_lost |=
@@ -218,8 +219,9 @@ static void take_answer(struct blx__replica *replica, uint64_t arrival)
 		replica->shards->counters.moves++;
 		blx__log(BLX__LOG_INFO, "group",
 			"%s: %u slots have moved from group %u to group %u",
-			replica->group.identity->name, blx__slots_count(&mover->move.slice.slots),
-			mover->move.from, mover->move.to);
+			blx__group_own_name(replica->group),
+			blx__slots_count(&mover->move.slice.slots), mover->move.from,
+			mover->move.to);
 		blx__mover_stop(replica);
 		return;
 	}
@@ -261,9 +263,9 @@ static void check_order(const struct blx__replica *replica, uint8_t verb)
 	const struct blx__holdings *holdings = inside_of(replica).holdings;
 
 	PRE(!mover->is_waiting); /* one command at a time, so that the parts stay in order */
-	INVARIANT(mover->move.from == replica->group.number && mover->move.id > holdings->done);
+	INVARIANT(mover->move.from == replica->number && mover->move.id > holdings->done);
 	/* The target prefers the run of the latest leader. */
-	INVARIANT(mover->term == blx__raft_term(replica->group.raft));
+	INVARIANT(mover->term == blx__group_term(replica->group));
 	INVARIANT(!mover->has_lost); /* each change is in a part, or is still to be sent */
 	if (verb == BLX__VERB_FREEZE) {
 		INVARIANT(mover->cargo.len == 0); /* the target has confirmed the copy so far */
@@ -284,7 +286,7 @@ static void send(struct blx__replica *replica, uint8_t verb)
 {
 	struct blx__mover *mover = &replica->mover;
 	bool is_own = verb == BLX__VERB_FREEZE || verb == BLX__VERB_RELEASE;
-	struct blx__errand_opts opts = {.owner = &replica->group,
+	struct blx__errand_opts opts = {.owner = replica->group,
 		.group = is_own ? mover->move.from : mover->move.to,
 		.here_only = is_own,
 		.cb = on_answer,
@@ -300,7 +302,7 @@ static void send(struct blx__replica *replica, uint8_t verb)
 		.time_ms = inside_of(replica).meta->time_ms,
 		.bytes = {mover->cargo.data, mover->cargo.len}};
 
-	if (verb == BLX__VERB_FREEZE && blx__group_version(&replica->group) >= SEAL_VERSION) {
+	if (verb == BLX__VERB_FREEZE && blx__group_version(replica->group) >= SEAL_VERSION) {
 		command.run = BLX__RUN_SEALED;
 	}
 	check_order(replica, verb);
@@ -317,7 +319,7 @@ static bool has_drained(const struct blx__replica *replica)
 	INVARIANT(inside.holdings->move.id == replica->mover.move.id);
 
 	return !blx__ledger_has_prepared_in(inside.ledger, &replica->mover.move.slice) &&
-	       !blx__machine_behind(replica->group.machine);
+	       !blx__machine_behind(blx__group_machine(replica->group));
 }
 
 /* Loads the next part, or goes on to the next stage. */
@@ -385,8 +387,7 @@ static const struct blx__slot_move *due_move(const struct blx__replica *replica)
 	const struct blx__slot_move *move =
 		holdings->move.id != 0 || map == NULL ? &holdings->move : &map->move;
 
-	return move->id > holdings->done && move->from == replica->group.number &&
-			       !holdings->is_dirty
+	return move->id > holdings->done && move->from == replica->number && !holdings->is_dirty
 		       ? move
 		       : NULL;
 }
@@ -403,14 +404,14 @@ static void begin(struct blx__replica *replica, const struct blx__slot_move *mov
 
 	if (!mover->is_observing) {
 		mover->is_observing = true;
-		blx__machine_observe(replica->group.machine, &observer);
+		blx__machine_observe(blx__group_machine(replica->group), &observer);
 	}
 	if (blx__tree_create(&mover->changed) != 0) {
 		return;
 	}
 	mover->stage = BLX__MOVER_BEGIN;
 	mover->move = *move;
-	mover->term = blx__raft_term(replica->group.raft);
+	mover->term = blx__group_term(replica->group);
 	mover->run = mover->term << RUN_BITS | (++mover->runs & ((1u << RUN_BITS) - 1));
 	mover->next.len = 0;
 }
@@ -423,12 +424,12 @@ void blx__mover_poll(struct blx__replica *replica)
 	if (move == NULL && mover->stage == BLX__MOVER_IDLE) {
 		return;
 	}
-	if (!blx__replica_leads(replica)) {
+	if (!blx__group_leads(replica->group)) {
 		move = NULL;
 	}
 	if (mover->stage != BLX__MOVER_IDLE &&
 		(move == NULL || move->id != mover->move.id ||
-			mover->term != blx__raft_term(replica->group.raft))) {
+			mover->term != blx__group_term(replica->group))) {
 		blx__mover_stop(replica);
 	}
 	if (move == NULL || mover->is_waiting) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/planner.h"
 
+#include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/majority.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/errand.h"
@@ -25,7 +26,7 @@
 
 static uint64_t now_of(const struct blx__shards *shards)
 {
-	return blx__mono_ns(shards->system->env);
+	return blx__group_now_ns(shards->system);
 }
 
 static const struct blx__item *first_rule(struct blx__cursor *cursor, const struct blx__tree *tree)
@@ -66,7 +67,7 @@ static int read_rules(const struct blx__tree *tree, struct blx__planner_facts *a
 static int read_zones(const struct blx__shards *shards, const struct blx__members *members,
 	struct blx__planner_facts *all)
 {
-	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(shards->system).tree;
 	bool has_any = blx__preference_exists(tree);
 	struct blx__preference preferences[BLX__GROUPS_MAX];
 	char zone[BLX_NAME_SIZE];
@@ -114,27 +115,18 @@ static bool has_role(const struct blx__shards *shards, const struct blx__member 
 	       (member->role == BLX__LEARNER && shards->settings.has_learners);
 }
 
-static bool is_up(const struct blx__shards *shards, uint64_t id)
-{
-	const struct blx__group *system = shards->system;
-
-	return id == system->identity->id ||
-	       (blx__peers_connected(system->peers, id) &&
-		       now_of(shards) - blx__peers_heard_ns(system->peers, id) <
-			       blx__shards_timeout_ns(shards));
-}
-
 /* A new leader gives each member its full time. */
 static struct blx__holder_facts facts_of(
 	const struct blx__shards *shards, const struct blx__member *member)
 {
-	uint64_t heard_ns = blx__peers_heard_ns(shards->system->peers, member->id);
+	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(shards->system)->peers, member->id);
 	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
 	struct blx__holder_facts facts = {.id = member->id,
 		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
-		.is_up = is_up(shards, member->id),
-		.lacks_scheduler = blx__peers_lacks_scheduler(shards->system->peers, member->id)};
+		.is_up = blx__group_reaches(shards->system, member->id),
+		.lacks_scheduler = blx__peers_lacks_scheduler(
+			blx__group_info(shards->system)->peers, member->id)};
 
 	facts.is_lost = !facts.is_up && shards->settings.repair_after_ns != 0 &&
 			now_of(shards) - since_ns >= shards->settings.repair_after_ns;
@@ -143,7 +135,7 @@ static struct blx__holder_facts facts_of(
 
 struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 {
-	struct blx__machine_inside inside = blx__machine_inside(shards->system->machine);
+	struct blx__machine_inside inside = blx__group_inside(shards->system);
 	const struct blx__members *members = blx__group_committed(shards->system);
 	struct blx__planner_facts *all = blx__malloc(sizeof *all);
 	unsigned i;
@@ -160,7 +152,9 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 			.reports = shards->reports,
 			.replicas = shards->settings.replicas}};
 	/* Only a primary has shards: machine/region/region.h. */
-	rv = blx__machine_is_primary(shards->system->machine) ? read_rules(inside.tree, all) : 0;
+	rv = blx__machine_is_primary(blx__group_machine(shards->system))
+		     ? read_rules(inside.tree, all)
+		     : 0;
 	for (i = 0; i < members->count; i++) {
 		all->members[i] = facts_of(shards, &members->list[i]);
 	}
@@ -220,7 +214,7 @@ static void write_map(struct blx__shards *shards, const struct blx__shard_map *m
 
 static void run(struct blx__shards *shards)
 {
-	const struct blx__tree *ledger = blx__machine_inside(shards->system->machine).ledger;
+	const struct blx__tree *ledger = blx__group_inside(shards->system).ledger;
 	BLX__CLEANUP_FREE struct blx__planner_facts *all = blx__planner_facts(shards);
 	BLX__CLEANUP_FREE struct blx__shard_map *map = blx__malloc(sizeof *map);
 	uint64_t now = now_of(shards);
@@ -246,8 +240,7 @@ void blx__planner_poll(struct blx__shards *shards)
 
 	/* The members of a change that is not committed may stay what they were. */
 	if (!shards->is_plan_due || shards->is_planning || shards->leads_since_ns == 0 ||
-		!blx__replica_leads(shards->replicas[BLX__SYSTEM_GROUP]) ||
-		blx__raft_conf_index(system->raft) > blx__raft_committed(system->raft) ||
+		!blx__group_leads(system) || !blx__changes_are_committed(system) ||
 		blx__group_version(system) < BLX__FORMAT_GROUPS) {
 		return;
 	}
@@ -269,8 +262,7 @@ void blx__planner_tick(struct blx__shards *shards)
 	}
 	if (shards->map != NULL
 			? shards->ticks % PLAN_TICKS == 0
-			: first_rule(&cursor, blx__machine_inside(shards->system->machine).tree) !=
-				  NULL) {
+			: first_rule(&cursor, blx__group_inside(shards->system).tree) != NULL) {
 		shards->is_plan_due = true;
 	}
 	blx__planner_poll(shards);
@@ -339,7 +331,7 @@ static bool works_without(
 
 	blx__replicas_remove(&others, id);
 	for (i = 0; i < others.count; i++) {
-		up += is_up(shards, others.ids[i]);
+		up += blx__group_reaches(shards->system, others.ids[i]);
 	}
 	return report->leader != 0 && report->leader != id && 2 * up > others.count + 1u;
 }
@@ -349,7 +341,7 @@ static bool works_without(
  * that has lost its majority, and is to be recovered (offline/group_recovery.h). 0: none. */
 static unsigned group_in_need(const struct blx__shards *shards, uint64_t id, bool is_forced)
 {
-	bool runs = is_up(shards, id);
+	bool runs = blx__group_reaches(shards->system, id);
 	unsigned i;
 
 	for (i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
@@ -370,9 +362,8 @@ static unsigned group_in_need(const struct blx__shards *shards, uint64_t id, boo
 /* Returns whether a map is on its way that may name the member as a founder. */
 static bool is_map_coming(const struct blx__shards *shards)
 {
-	const struct blx__item *item =
-		blx__ledger_get(blx__machine_inside(shards->system->machine).ledger,
-			blx__ledger_key(BLX__LEDGER_MAP));
+	const struct blx__item *item = blx__ledger_get(
+		blx__group_inside(shards->system).ledger, blx__ledger_key(BLX__LEDGER_MAP));
 
 	return shards->is_planning || (item != NULL && item->hash != shards->map_hash);
 }
@@ -392,10 +383,11 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 
 	(void)blx__target_decode(request->body, request->body_len, &target);
 	id = blx__group_member_id(system, name);
-	group = id != 0 && id != system->identity->id ? group_in_need(shards, id, target.is_forced)
-						      : 0;
+	group = id != 0 && id != blx__group_own_id(system)
+			? group_in_need(shards, id, target.is_forced)
+			: 0;
 	if (group == 0 && is_map_coming(shards)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+		blx__group_defer(system, request);
 		return false;
 	}
 	if (group == 0) {
@@ -407,7 +399,7 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	}
 	note_leaving(shards, id);
 	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+		blx__group_defer(system, request);
 	} else if (shards->reports[group].leader == 0) {
 		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
 		blx__request_fail(request, BLX_ENOQUORUM,

@@ -94,8 +94,8 @@ static struct blx__span txn_of(const struct blx__request *request, bool *ret_is_
 bool blx__precedence_admits(struct blx__replica *replica, struct blx__request *request)
 {
 	struct look look = {.precedence = &replica->precedence,
-		.inside = blx__machine_inside(replica->group.machine),
-		.now = blx__mono_ns(replica->group.env)};
+		.inside = blx__group_inside(replica->group),
+		.now = blx__group_now_ns(replica->group)};
 	struct blx__span txn;
 	bool is_part;
 

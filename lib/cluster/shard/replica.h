@@ -35,6 +35,8 @@ enum blx__replica_phase {
 
 struct blx__replica {
 	struct blx__shards *shards; /* borrowed */
+	struct blx__group *group;   /* owned; its data is this replica */
+	unsigned number;            /* of the group */
 	enum blx__replica_phase phase;
 	/* That of the system group accepts all requests. The others only list those that wait. */
 	struct blx__desk desk;
@@ -71,12 +73,11 @@ struct blx__replica {
 	struct blx__work work;
 	struct blx__wal_req reqs[2];
 	blx_error error; /* of the work */
-
-	struct blx__group group; /* last, because it is large */
 };
 
-/* The caller has set the fields of replica->group that blx__group_init() needs. */
-void blx__replica_init(struct blx__replica *replica, struct blx__shards *shards);
+/* Takes over the group. */
+void blx__replica_init(
+	struct blx__replica *replica, struct blx__shards *shards, struct blx__group *group);
 
 /* Creates its machine. BLX_ENOMEM. */
 int blx__replica_begin_machine(struct blx__replica *replica);
@@ -95,7 +96,7 @@ void blx__replica_finish(struct blx__replica *replica);
 
 static inline struct blx__replica *blx__replica_of(struct blx__group *group)
 {
-	return blx__container_of(group, struct blx__replica, group);
+	return blx__group_info(group)->data;
 }
 
 /* Returns the replica of the group if it runs here. NULL: it does not. */
@@ -105,19 +106,6 @@ static inline struct blx__replica *blx__shards_replica(
 	struct blx__replica *replica = shards->replicas[group];
 
 	return replica != NULL && replica->phase == BLX__REPLICA_RUNNING ? replica : NULL;
-}
-
-/* Returns whether this member leads the group, and has applied all that earlier leaders have
- * committed. */
-static inline bool blx__replica_leads(const struct blx__replica *replica)
-{
-	const struct blx__group *group = &replica->group;
-	bool ok = false;
-
-	if (blx__group_is_leader(group) && !blx__group_system(group)->stopping) {
-		(void)blx__guard_read_index(group->guard, &ok);
-	}
-	return ok;
 }
 
 #endif

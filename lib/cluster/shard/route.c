@@ -36,7 +36,7 @@ static struct blx__request *request_of(struct blx__list *link)
 /* Without memory for the timer, the request ends at its deadline. */
 static void retry_at(struct blx__shards *shards, uint64_t due_ns, uint64_t now)
 {
-	struct blx__env *env = shards->system->env;
+	struct blx__env *env = blx__group_env(shards->system);
 
 	if ((shards->retry_ns == 0 || due_ns < shards->retry_ns) &&
 		env->ops->timer_start(env, &shards->retry_timer, due_ns - now) == 0) {
@@ -47,7 +47,7 @@ static void retry_at(struct blx__shards *shards, uint64_t due_ns, uint64_t now)
 static void on_retry(struct blx__timer *timer)
 {
 	struct blx__shards *shards = timer->data;
-	struct blx__desk *desk = shards->system->desk;
+	struct blx__desk *desk = blx__group_info(shards->system)->desk;
 	uint64_t now = blx__mono_ns(desk->env);
 	struct blx__list all;
 
@@ -75,12 +75,12 @@ void blx__route_init(struct blx__shards *shards)
 
 void blx__route_again(struct blx__shards *shards, struct blx__request *request, int code)
 {
-	struct blx__env *env = shards->system->env;
+	struct blx__env *env = blx__group_env(shards->system);
 	unsigned shift =
 		request->tries / 2 < PAUSE_SHIFT_MAX ? request->tries / 2 : PAUSE_SHIFT_MAX;
 	uint64_t now = blx__mono_ns(env);
 
-	if (shards->system->closing || shards->system->failed) {
+	if (blx__group_is_ending(shards->system)) {
 		blx__request_fail(request, BLX_ECANCELED, "the member is stopping");
 		return;
 	}
@@ -95,7 +95,7 @@ void blx__route_again(struct blx__shards *shards, struct blx__request *request, 
 void blx__route_fail(struct blx__shards *shards, int code, const char *text)
 {
 	blx__requests_fail(&shards->retries, code, text);
-	blx__timer_stop(shards->system->env, &shards->retry_timer);
+	blx__timer_stop(blx__group_env(shards->system), &shards->retry_timer);
 	shards->retry_ns = 0;
 }
 
@@ -158,15 +158,7 @@ static bool may_write_ahead(const struct blx__shards *shards)
 	const struct blx__slot_move *move = &shards->map->move;
 
 	return move->to != BLX__SYSTEM_GROUP ||
-	       blx__machine_inside(shards->system->machine).holdings->arrived >= move->id;
-}
-
-static bool is_voter(struct blx__group *group)
-{
-	const struct blx__member *own =
-		blx__members_find(blx__group_members(group), group->identity->id);
-
-	return own != NULL && own->role == BLX__VOTER;
+	       blx__group_inside(shards->system).holdings->arrived >= move->id;
 }
 
 /* Returns whether the write of a learner needs several groups, and has been taken over. Otherwise
@@ -176,7 +168,7 @@ static bool takes_delegated(struct blx__shards *shards, struct blx__request *req
 {
 	struct choice choice = {.map = shards->map, .group = NO_GROUP};
 
-	if (shards->map == NULL || !is_voter(shards->system) ||
+	if (shards->map == NULL || !blx__group_is_voter(shards->system) ||
 		request->subject.kind == BLX__SUBJECT_MEMBER) {
 		return false;
 	}
@@ -207,15 +199,14 @@ static unsigned choose_for_deciders(struct blx__shards *shards, struct blx__requ
 		group = group_of_write(request, &choice);
 	}
 	replica = group != NO_GROUP ? blx__shards_replica(shards, group) : NULL;
-	if (choice.group == NO_GROUP ||
-		(replica != NULL && blx__group_is_leader(&replica->group))) {
+	if (choice.group == NO_GROUP || (replica != NULL && blx__group_is_leader(replica->group))) {
 		request->flags |= BLX__CALL_FORWARDED;
 		return group;
 	}
 	/* A demoted member leads its groups until others have taken over. The home would refuse
 	 * each attempt, and their parts would fill the log that the successor must catch up with.
 	 */
-	if (!is_voter(shards->system)) {
+	if (!blx__group_is_voter(shards->system)) {
 		blx__request_fail(
 			request, BLX_ENOTLEADER, "only voters coordinate transactions over groups");
 		return NO_GROUP;
@@ -238,7 +229,7 @@ static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 		choice.is_ahead = choice.is_ahead && may_write_ahead(shards);
 		group = group_of_write(request, &choice);
 		request->flags &= (uint8_t)~BLX__CALL_DELEGATED;
-		if (group == NO_GROUP && !is_voter(shards->system)) {
+		if (group == NO_GROUP && !blx__group_is_voter(shards->system)) {
 			request->flags |= BLX__CALL_DELEGATED;
 			return BLX__SYSTEM_GROUP; /* whose leader is a voter */
 		}
@@ -264,7 +255,7 @@ void blx__route_fail_without_quorum(struct blx__shards *shards, struct blx__requ
 	blx__request_fail(request, BLX_ENOQUORUM,
 		BLX__TEXT_NO_QUORUM
 		": %s knows no leader of group %u; see \"blixard shard status\"",
-		shards->system->identity->name, request->group);
+		blx__group_own_name(shards->system), request->group);
 }
 
 static bool is_local_read(const struct blx__request *request)
@@ -307,10 +298,10 @@ static uint64_t member_for(const struct blx__shards *shards, const struct blx__r
  * hear. */
 static bool is_usable(const struct blx__shards *shards, struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
-	return is_voter(group) && !blx__io_is_below_floor(group->io) &&
-	       (group->leader != 0 || shards->reports[group->number].leader == 0);
+	return blx__group_is_voter(group) && !blx__group_is_below_floor(group) &&
+	       (blx__group_has_leader(group) || shards->reports[replica->number].leader == 0);
 }
 
 static struct blx__replica *reach(struct blx__shards *shards, struct blx__request *request)
@@ -327,17 +318,17 @@ static struct blx__replica *reach(struct blx__shards *shards, struct blx__reques
 	id = member_for(shards, request);
 	if (is_forwarded || request->op == BLX__OP_IMAGE_PIECE) {
 		blx__request_fail(request, BLX_ENOTLEADER, "%s has no replica of group %u",
-			system->identity->name, request->group);
+			blx__group_own_name(system), request->group);
 	} else if (request->maybe_applied && blx__request_is_write(request) &&
 		   !blx__command_may_repeat(request->body, request->body_len)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
 			"the leader was lost during this operation; check whether it took effect");
-	} else if (id != 0 && id != system->identity->id) {
+	} else if (id != 0 && id != blx__group_own_id(system)) {
 		blx__forward_begin(system, request, id);
 	} else if (blx__shards_is_leaderless(shards, request->group)) {
 		blx__route_fail_without_quorum(shards, request);
 	} else {
-		blx__request_move(request, BLX__REQUEST_WAITING, &system->desk->waiting);
+		blx__group_defer(system, request);
 	}
 	return NULL;
 }
@@ -349,7 +340,7 @@ static bool ends_outdated_watch(const struct blx__shards *shards, struct blx__re
 	static const char text[] = "the position is from before a recovery or a promotion; open a "
 				   "new watch, and then read the current state";
 	struct blx__response response = {.code = BLX_ECOMPACTED,
-		.revision = blx__machine_revision(shards->system->machine),
+		.revision = blx__machine_revision(blx__group_machine(shards->system)),
 		.message = text,
 		.message_len = sizeof text - 1};
 	struct blx__watch_spec spec;
@@ -373,7 +364,7 @@ static struct blx__replica *route_channel(struct blx__shards *shards, struct blx
 	request->group = BLX__SYSTEM_GROUP;
 	if (blx__channel_ask_get(request->body, request->body_len, &ask) == 0 &&
 		ask.step == BLX__CHANNEL_OPEN &&
-		strcmp(ask.node, shards->system->identity->name) == 0) {
+		strcmp(ask.node, blx__group_own_name(shards->system)) == 0) {
 		slot = blx__catalog_slot(&shards->catalog, ask.spec.name);
 	}
 	if (ask.min_revision <= slot.revision) {
@@ -410,7 +401,7 @@ struct blx__replica *blx__route(struct blx__shards *shards, struct blx__request 
 	if (request->group == BLX__SYSTEM_GROUP) {
 		return shards->replicas[BLX__SYSTEM_GROUP];
 	}
-	if (request->op == BLX__OP_WATCH && shards->system->removed) {
+	if (request->op == BLX__OP_WATCH && blx__group_info(shards->system)->removed) {
 		blx__removed_refuse(shards->system, request);
 		return NULL;
 	}
@@ -427,7 +418,8 @@ bool blx__route_expire(struct blx__shards *shards, struct blx__request *request)
 	bool is_retry = request->tries > 0 && request->state == BLX__REQUEST_WAITING;
 	bool has_leader = shards->reports[request->group].leader != 0;
 
-	if (request->group == BLX__SYSTEM_GROUP && (!is_retry || shards->system->leader == 0)) {
+	if (request->group == BLX__SYSTEM_GROUP &&
+		(!is_retry || !blx__group_has_leader(shards->system))) {
 		return false;
 	}
 	if (!has_leader && request->group != BLX__SYSTEM_GROUP) {
@@ -469,7 +461,7 @@ static struct blx__span key_of(const struct blx__request *request)
 static bool waits_for_lock(
 	struct blx__replica *replica, struct blx__request *request, struct blx__span key)
 {
-	struct blx__machine_inside inside = blx__machine_inside(replica->group.machine);
+	struct blx__machine_inside inside = blx__group_inside(replica->group);
 	size_t shard_len = blx__holdings_shard_len(inside.holdings, key.data, key.len);
 	struct blx__lock_question question = {.hash = 0};
 
@@ -486,7 +478,7 @@ static bool waits_for_lock(
 
 bool blx__route_may_read(struct blx__replica *replica, struct blx__request *request)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	struct blx__span key;
 
 	if (request->op == BLX__OP_BARRIER
@@ -496,12 +488,12 @@ bool blx__route_may_read(struct blx__replica *replica, struct blx__request *requ
 	}
 	key = key_of(request);
 	if (request->op == BLX__OP_GET &&
-		blx__holdings_custody(blx__machine_inside(group->machine).holdings, group->number,
-			key.data, key.len) != BLX__CUSTODY_HELD) {
+		blx__holdings_custody(blx__group_inside(group).holdings, replica->number, key.data,
+			key.len) != BLX__CUSTODY_HELD) {
 		blx__request_fail(request, BLX__EMOVED, "the key has moved");
 		return false;
 	}
-	if (group->system == NULL || !waits_for_lock(replica, request, key)) {
+	if (blx__group_is_system(group) || !waits_for_lock(replica, request, key)) {
 		return true;
 	}
 	if (request->state != BLX__REQUEST_APPLYING) {
@@ -521,9 +513,9 @@ int blx__route_get(struct blx__shards *shards, const uint8_t *key, size_t len, b
 
 	if (replica != NULL && (is_local || !is_in_slot) &&
 		(number == BLX__SYSTEM_GROUP || atomic_load(&replica->is_readable))) {
-		rv = blx__machine_get(
-			replica->group.machine, key, len, &ret_got->item, &ret_got->revision);
-		ret_got->age_ms = blx__group_age_ms(&replica->group);
+		rv = blx__machine_get(blx__group_machine(replica->group), key, len, &ret_got->item,
+			&ret_got->revision);
+		ret_got->age_ms = blx__group_age_ms(replica->group);
 	}
 	blx__rwlock_read_end(slot);
 	return rv;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/run.h"
 
+#include "cluster/group/io/disk.h"
 #include "cluster/serve/forward.h"
 #include "cluster/shard/beat.h"
 #include "cluster/shard/calm.h"
@@ -12,12 +13,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/record/settings.h"
-
-/* Each replica counts at least as this part of the log's limit, and as these bytes. Even the
- * snapshot of an empty group takes some writes and syncs. With less, the records of one round of
- * snapshots would make the next round due. */
-#define REPLICA_PART  32
-#define REPLICA_BYTES (128 * 1024)
 
 static void on_pump_post(struct blx__post *post)
 {
@@ -49,7 +44,7 @@ void blx__shards_finish(struct blx__shards *shards)
 
 void blx__shards_read_settings(struct blx__shards *shards)
 {
-	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(shards->system).tree;
 
 	shards->settings = (struct blx__shards_settings){
 		.replicas = (unsigned)blx__setting_of(tree, BLX__SETTING_REPLICAS),
@@ -93,7 +88,7 @@ static void on_confirmed(const struct blx__response *response, void *data, uint6
 
 	replica->confirm = BLX__CONFIRM_ENDED;
 	if (response->code == 0 && doubts == replica->shards->catalog.doubts) {
-		blx__catalog_confirm(&replica->shards->catalog, replica->group.number);
+		blx__catalog_confirm(&replica->shards->catalog, replica->number);
 	}
 }
 
@@ -101,17 +96,18 @@ static void on_confirmed(const struct blx__response *response, void *data, uint6
  * that has failed is repeated after the next tick. */
 static void confirm(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	struct blx__errand_opts opts = {.owner = group,
-		.group = group->number,
+		.group = replica->number,
 		.here_only = true,
 		.cb = on_confirmed,
 		.data = replica,
-		.tag = group->catalog->doubts};
+		.tag = blx__group_info(group)->catalog->doubts};
 	struct blx__buf body = {0};
 
-	if (group->catalog->sources[group->number].is_confirmed || group->leader == 0 ||
-		replica->confirm != BLX__CONFIRM_DUE || !blx__catalog_is_sharded(group->catalog)) {
+	if (blx__group_info(group)->catalog->sources[replica->number].is_confirmed ||
+		!blx__group_has_leader(group) || replica->confirm != BLX__CONFIRM_DUE ||
+		!blx__catalog_is_sharded(blx__group_info(group)->catalog)) {
 		return;
 	}
 	blx__fresh_put(&body, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
@@ -130,7 +126,7 @@ static void poll_parts(struct blx__replica *replica)
 
 void blx__shards_poll(struct blx__shards *shards)
 {
-	const struct blx__tree *ledger = blx__machine_inside(shards->system->machine).ledger;
+	const struct blx__tree *ledger = blx__group_inside(shards->system).ledger;
 
 	if (blx__tree_hash(ledger) != shards->ledger_hash && read_map(shards, ledger)) {
 		struct blx__replica *source = blx__shards_replica(shards, shards->map->move.from);
@@ -150,41 +146,35 @@ void blx__shards_poll(struct blx__shards *shards)
 
 /* ---- the other groups ------------------------------------------------------------- */
 
-static bool is_readable(struct blx__group *group)
-{
-	const struct blx__member *own =
-		blx__members_find(blx__group_members(group), group->identity->id);
-
-	return group->caught_up && own != NULL && own->role == BLX__VOTER;
-}
-
 static void poll_replica(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	bool changed;
 
-	PRE(group->system != NULL);
+	PRE(!blx__group_is_system(group));
 
-	if (!group->raft_started || group->failed || group->closing) {
+	if (!blx__group_is_running(group)) {
 		return;
 	}
 	changed = blx__group_poll(group);
 	changed = blx__group_catch_up(group) || changed;
 	blx__refresh_poll(&replica->refresh);
 	blx__watches_poll(&replica->watches);
-	blx__reads_on_change(&group->reads);
+	blx__group_check_reads(group);
 	poll_parts(replica);
 	if (changed) {
-		atomic_store(&group->is_leader, blx__group_is_leader(group));
-		atomic_store(&replica->is_readable, is_readable(group));
+		blx__group_publish_role(group);
+		atomic_store(&replica->is_readable,
+			blx__group_info(group)->caught_up && blx__group_is_voter(group));
 		blx__forward_take_back(group);
 		replica->shards->wake_waiting(replica);
 	}
-	blx__reads_pump(&group->reads);
-	blx__proposals_pump(&group->proposals);
+	blx__group_pump_reads(group);
+	blx__group_pump_writes(group);
 	blx__planner_poll(replica->shards);
-	if (blx__catalog_is_sharded(group->catalog) && (changed || group->catalog->has_changed)) {
-		group->catalog->has_changed = false;
+	if (blx__catalog_is_sharded(blx__group_info(group)->catalog) &&
+		(changed || blx__group_info(group)->catalog->has_changed)) {
+		blx__group_info(group)->catalog->has_changed = false;
 		replica->shards->on_services(replica->shards);
 	}
 }
@@ -197,7 +187,7 @@ void blx__replica_poll(struct blx__replica *replica)
 
 void blx__replica_touch(struct blx__replica *replica)
 {
-	if (replica->group.system != NULL && blx__list_empty(&replica->touched)) {
+	if (!blx__group_is_system(replica->group) && blx__list_empty(&replica->touched)) {
 		blx__list_push_back(&replica->shards->touched, &replica->touched);
 	}
 }
@@ -214,20 +204,15 @@ void blx__shards_pump(struct blx__shards *shards)
 void blx__shards_pump_soon(struct blx__shards *shards)
 {
 	if (!blx__list_empty(&shards->touched)) {
-		blx__env_post(shards->system->env, &shards->pump_post);
+		blx__env_post(blx__group_env(shards->system), &shards->pump_post);
 	}
 }
 
 static void tick_replica(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
-
-	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
-		atomic_store(&group->heard_ns, blx__mono_ns(group->env));
-	}
-	blx__disk_tick(&group->disk);
+	blx__group_tick(replica->group);
 	poll_replica(replica);
-	blx__reads_tick(&group->reads);
+	blx__group_retry(replica->group);
 	blx__lists_tick(&replica->lists);
 	blx__tend_tick(replica);
 	replica->shards->wake_waiting(replica);
@@ -236,22 +221,22 @@ static void tick_replica(struct blx__replica *replica)
 /* The groups share the limit of the log (group/io/disk.h). */
 static void count_bytes(struct blx__shards *shards)
 {
-	struct blx__disk *disk = &shards->system->disk;
-	unsigned i;
+	unsigned count = 0;
+	uint64_t sum = 0;
+	uint64_t largest = 0;
 
-	disk->shared_bytes = 0;
-	disk->largest_bytes = 0;
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
-		uint64_t bytes;
 
 		if (replica != NULL) {
-			bytes = blx__tree_bytes(blx__machine_inside(replica->group.machine).tree);
-			disk->shared_bytes += bytes + disk->base / REPLICA_PART + REPLICA_BYTES;
-			disk->largest_bytes =
-				bytes > disk->largest_bytes ? bytes : disk->largest_bytes;
+			uint64_t bytes = blx__tree_bytes(blx__group_inside(replica->group).tree);
+
+			count++;
+			sum += bytes;
+			largest = bytes > largest ? bytes : largest;
 		}
 	}
+	blx__disk_share(shards->system, count, sum, largest);
 }
 
 static void tick_groups(struct blx__shards *shards)
@@ -259,7 +244,7 @@ static void tick_groups(struct blx__shards *shards)
 	unsigned i;
 
 	count_bytes(shards);
-	for (i = 0; i < BLX__GROUPS_MAX && !shards->system->failed; i++) {
+	for (i = 0; i < BLX__GROUPS_MAX && !blx__group_info(shards->system)->failed; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
 		if (replica != NULL && replica->confirm == BLX__CONFIRM_ENDED) {
@@ -312,10 +297,10 @@ void blx__shards_on_link(struct blx__shards *shards, uint64_t id, bool connected
 	for (i = 1; connected && i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
-		if (replica != NULL && replica->group.raft_started) {
-			blx__group_offer_again(&replica->group, id);
+		if (replica != NULL && blx__group_info(replica->group)->raft_started) {
+			blx__group_offer_again(replica->group, id);
 			shards->wake_waiting(replica);
-			blx__reads_pump(&replica->group.reads);
+			blx__group_pump_reads(replica->group);
 		}
 	}
 }
@@ -327,9 +312,9 @@ void blx__shards_on_gone(struct blx__shards *shards, uint64_t id)
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
-		if (replica != NULL && replica->group.raft_started &&
-			blx__raft_leader(replica->group.raft) == id) {
-			blx__io_leader_gone(replica->group.io, id);
+		if (replica != NULL && blx__group_info(replica->group)->raft_started &&
+			blx__raft_leader(blx__group_raft(replica->group)) == id) {
+			blx__group_on_gone(replica->group, id);
 		}
 	}
 }
@@ -358,8 +343,7 @@ void blx__shards_on_failure(struct blx__shards *shards)
 
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		if (shards->replicas[i] != NULL) {
-			shards->replicas[i]->group.failed = true;
-			atomic_store(&shards->replicas[i]->group.is_leader, false);
+			blx__group_set_failed(shards->replicas[i]->group);
 		}
 	}
 }

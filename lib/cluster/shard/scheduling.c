@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/scheduling.h"
 
+#include "cluster/group/io/disk.h"
+#include "cluster/group/membership/changes.h"
 #include "cluster/shard/replica.h"
 #include "core/base/log.h"
 
@@ -16,14 +18,14 @@ static bool has_records(const struct blx__tree *tree, const char *dir)
 
 bool blx__scheduling_is_needed(const struct blx__shards *shards)
 {
-	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(shards->system).tree;
 
 	return has_records(tree, ":nodes") || has_records(tree, ":services");
 }
 
 bool blx__scheduling_bars(const struct blx__shards *shards, uint64_t id)
 {
-	return blx__peers_lacks_scheduler(shards->system->peers, id) &&
+	return blx__peers_lacks_scheduler(blx__group_info(shards->system)->peers, id) &&
 	       blx__scheduling_is_needed(shards);
 }
 
@@ -33,19 +35,16 @@ static const struct blx__member *find_successor(struct blx__shards *shards, uint
 	struct blx__group *system = shards->system;
 	const struct blx__members *members = blx__group_members(system);
 	const struct blx__member *best = NULL;
-	uint64_t now = blx__mono_ns(system->env);
 	uint64_t best_match = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
 		uint64_t id = members->list[i].id;
-		uint64_t match = blx__raft_match(system->raft, id);
+		uint64_t match = blx__raft_match(blx__group_raft(system), id);
 
 		if (members->list[i].role == BLX__VOTER && id != avoided && match > best_match &&
-			!blx__peers_lacks_scheduler(system->peers, id) &&
-			blx__peers_connected(system->peers, id) &&
-			now - blx__peers_heard_ns(system->peers, id) <
-				blx__shards_timeout_ns(shards) &&
-			!blx__disk_is_full(&system->disk, id)) {
+			!blx__peers_lacks_scheduler(blx__group_info(system)->peers, id) &&
+			id != blx__group_own_id(system) && blx__group_reaches(system, id) &&
+			!blx__disk_is_full(system, id)) {
 			best = &members->list[i];
 			best_match = match;
 		}
@@ -58,7 +57,7 @@ static void avoid_member(
 {
 	scheduling->avoided = id;
 	scheduling->avoided_until_ns =
-		blx__mono_ns(shards->system->env) + AVOID_TIMEOUTS * blx__shards_timeout_ns(shards);
+		blx__group_now_ns(shards->system) + AVOID_TIMEOUTS * blx__shards_timeout_ns(shards);
 }
 
 void blx__scheduling_tick(struct blx__scheduling *scheduling, struct blx__shards *shards)
@@ -72,17 +71,15 @@ void blx__scheduling_tick(struct blx__scheduling *scheduling, struct blx__shards
 		}
 		return;
 	}
-	if (!blx__replica_leads(shards->replicas[BLX__SYSTEM_GROUP]) ||
-		!blx__guard_may_change(system->guard) || system->changes.running ||
-		!blx__scheduling_is_needed(shards)) {
+	if (!blx__changes_may_start(system) || !blx__scheduling_is_needed(shards)) {
 		return;
 	}
 	successor = find_successor(shards,
-		blx__mono_ns(system->env) < scheduling->avoided_until_ns ? scheduling->avoided : 0);
+		blx__group_now_ns(system) < scheduling->avoided_until_ns ? scheduling->avoided : 0);
 	if (successor != NULL && blx__changes_transfer_begin(system, successor->id) == 0) {
 		avoid_member(scheduling, shards, successor->id);
 		blx__log(BLX__LOG_INFO, "group",
 			"%s has no scheduler, and hands leadership over to %s",
-			system->identity->name, successor->name);
+			blx__group_own_name(system), successor->name);
 	}
 }

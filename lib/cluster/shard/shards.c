@@ -14,7 +14,7 @@ uint64_t blx__shards_revisions(struct blx__shards *shards)
 		struct blx__replica *replica = shards->replicas[i];
 
 		if (replica != NULL && atomic_load(&replica->is_readable)) {
-			sum += blx__machine_revision(replica->group.machine);
+			sum += blx__machine_revision(blx__group_machine(replica->group));
 		}
 	}
 	blx__rwlock_read_end(slot);
@@ -23,12 +23,12 @@ uint64_t blx__shards_revisions(struct blx__shards *shards)
 
 uint64_t blx__shards_timeout_ns(const struct blx__shards *shards)
 {
-	return (uint64_t)shards->system->opts.election_timeout_ms * BLX__NS_PER_MS;
+	return blx__group_timeout_ns(shards->system);
 }
 
 bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group)
 {
-	uint64_t now = blx__mono_ns(shards->system->env);
+	uint64_t now = blx__group_now_ns(shards->system);
 	size_t i;
 
 	for (i = 0; i < BLX__MEMBERS_MAX && shards->heard[i].id != 0; i++) {
@@ -49,20 +49,20 @@ bool blx__shards_is_listener(const struct blx__shards *shards, uint64_t id, unsi
 	return map != NULL && map->groups[group].is_founded &&
 	       !blx__replicas_have(&map->groups[group].wanted, id) &&
 	       blx__shard_map_has_services(map, group) &&
-	       blx__members_find(blx__group_members(shards->system), id) != NULL;
+	       blx__group_member(shards->system, id) != NULL;
 }
 
 bool blx__shards_is_leaderless(const struct blx__shards *shards, unsigned group)
 {
 	return shards->reports[group].leader == 0 && shards->reported_ns[group] != 0 &&
-	       blx__mono_ns(shards->system->env) - shards->reported_ns[group] >
+	       blx__group_now_ns(shards->system) - shards->reported_ns[group] >
 		       2 * blx__shards_timeout_ns(shards);
 }
 
 bool blx__shards_map_is_current(const struct blx__shards *shards)
 {
 	return shards->map != NULL && shards->map->version >= shards->newest_version &&
-	       shards->system->caught_up;
+	       blx__group_info(shards->system)->caught_up;
 }
 
 unsigned blx__shards_count(const struct blx__shards *shards)

@@ -18,7 +18,6 @@
 #include <stdatomic.h>
 
 struct blx__group;
-struct blx__group_ops;
 struct blx__replica;
 
 /* What another member has said in its last beat. */
@@ -50,8 +49,7 @@ struct blx__shards_settings {
 #define BLX__LEAVING_MAX 8
 
 struct blx__shards {
-	struct blx__group *system;              /* borrowed */
-	const struct blx__group_ops *group_ops; /* borrowed; for the other groups */
+	struct blx__group *system; /* borrowed */
 	void (*wake_waiting)(
 		struct blx__replica *replica); /* dispatches its waiting requests again */
 
@@ -87,7 +85,7 @@ struct blx__shards {
 	bool is_calm;
 	bool is_stirred; /* since the last tick */
 	uint64_t stirred_ns;
-	uint64_t wakes; /* blx__io_wakes() when the replicas were last visited */
+	uint64_t wakes; /* blx__group_wakes() when the replicas were last visited */
 
 	/* shard/route.h */
 	struct blx__list retries;

@@ -237,10 +237,11 @@ static json_t *status_json(const struct blx__shards_look *look)
 
 	blx__plan_pending(&look->all->facts, look->map, on_pending, &findings);
 	return json_pack("{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "member",
-		look->shards->system->identity->name, "map_version", (json_int_t)look->map->version,
-		"settled", json_array_size(findings.pending) == 0, "pending", findings.pending,
-		"warnings", findings.warnings, "move", move_json(&look->map->move), "rules",
-		rules_json(look), "groups", groups_json(look), "locked", blx__locked_json(look));
+		blx__group_own_name(look->shards->system), "map_version",
+		(json_int_t)look->map->version, "settled", json_array_size(findings.pending) == 0,
+		"pending", findings.pending, "warnings", findings.warnings, "move",
+		move_json(&look->map->move), "rules", rules_json(look), "groups", groups_json(look),
+		"locked", blx__locked_json(look));
 }
 
 static bool is_for_admin(const struct blx__shards *shards, const struct blx__request *request)
@@ -248,7 +249,7 @@ static bool is_for_admin(const struct blx__shards *shards, const struct blx__req
 	struct blx__permit permit;
 	bool is;
 
-	blx__permit_begin(shards->system->machine, &request->subject, &permit);
+	blx__permit_begin(blx__group_machine(shards->system), &request->subject, &permit);
 	is = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
 	blx__permit_end(&permit);
 	return is;
@@ -267,7 +268,7 @@ static bool look_begin(struct blx__shards *shards, struct blx__shards_look *look
 	if (look->all == NULL || look->map == NULL) {
 		return false;
 	}
-	blx__ledger_map(blx__machine_inside(shards->system->machine).ledger, look->map);
+	blx__ledger_map(blx__group_inside(shards->system).ledger, look->map);
 	/* A cluster without shards has no beats, but every member has the system group. */
 	memcpy(look->reports, shards->reports, sizeof look->reports);
 	*system = blx__beat_report(shards->replicas[BLX__SYSTEM_GROUP]);
@@ -330,8 +331,7 @@ static struct blx__location location_of(
 		location.next_group =
 			(uint8_t)blx__shard_map_group(map, get->key, get->key_len, true);
 	}
-	leader = blx__members_find(
-		blx__group_members(shards->system), leader_of(shards, location.group));
+	leader = blx__group_member(shards->system, leader_of(shards, location.group));
 	if (leader != NULL) {
 		(void)snprintf(location.leader, sizeof location.leader, "%s", leader->name);
 	}
@@ -372,7 +372,7 @@ json_t *blx__shards_summary(const struct blx__shards *shards)
 		if (blx__shard_map_has(map, i)) {
 			groups++;
 			leaderless += leader_of(shards, i) == 0;
-			led += leader_of(shards, i) == shards->system->identity->id;
+			led += leader_of(shards, i) == blx__group_own_id(shards->system);
 		}
 	}
 	return json_pack("{s:I, s:i, s:i, s:i, s:i, s:i, s:b}", "map_version",

@@ -38,7 +38,7 @@ static int add_waiting(
 	const struct blx__shards_look *look, unsigned group, unsigned home, json_t *list)
 {
 	const struct blx__tree *ledger =
-		blx__machine_inside(look->shards->replicas[group]->group.machine).ledger;
+		blx__group_inside(look->shards->replicas[group]->group).ledger;
 	struct blx__ledger_key all = blx__ledger_key(BLX__LEDGER_PREPARED);
 	json_t *paths = look->is_admin ? json_array() : json_null();
 	struct blx__cursor cursor;

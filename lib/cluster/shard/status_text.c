@@ -93,9 +93,7 @@ static json_t *say_planning(const struct blx__shards_look *look)
 	for (i = 0; blx__group_version(system) < BLX__FORMAT_GROUPS && i < members->count; i++) {
 		uint64_t id = members->list[i].id;
 
-		if ((id == system->identity->id
-				    ? blx__format()
-				    : blx__peers_format(system->peers, id)) < BLX__FORMAT_GROUPS) {
+		if (blx__group_format(system, id) < BLX__FORMAT_GROUPS) {
 			names_add(&old, look, id);
 		}
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/sweep.h"
 
+#include "cluster/group/quiet.h"
 #include "cluster/group/voter_clocks.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
@@ -15,18 +16,15 @@
 /* A limit is written again when it is off by this part of it. */
 #define LIMIT_PART 64
 
-/* A group whose entries take this much memory has a snapshot when the log is quiet. */
-#define QUIET_BYTES (1024 * 1024)
-
 static const struct blx__tree *ledger_of(const struct blx__replica *replica)
 {
-	return blx__machine_inside(replica->group.machine).ledger;
+	return blx__group_inside(replica->group).ledger;
 }
 
 static struct blx__errand_opts to_self(struct blx__replica *replica, blx__errand_cb cb)
 {
-	return (struct blx__errand_opts){.owner = &replica->group,
-		.group = replica->group.number,
+	return (struct blx__errand_opts){.owner = replica->group,
+		.group = replica->number,
 		.here_only = true,
 		.cb = cb,
 		.data = replica};
@@ -82,7 +80,7 @@ static void on_decision(const struct blx__response *response, void *data, uint64
 	if (response->code == 0 && blx__reader_done(&reader)) {
 		blx__buf_init(&list);
 		finish_put(&list, id, question.ticket,
-			blx__decision_for(&decision, replica->group.number, question.ticket));
+			blx__decision_for(&decision, replica->number, question.ticket));
 		replica->shards->counters.resolved++;
 		replica->sweep.resolving += send_list(&opts, BLX__VERB_FINISH, &list);
 	}
@@ -92,9 +90,9 @@ static void resolve(struct blx__replica *replica, const struct blx__prepared *pr
 {
 	struct blx__ledger_command ask = {.verb = BLX__VERB_ASK, .attempt = prepared->attempt};
 	struct question *question = blx__malloc(sizeof *question);
-	struct blx__errand_opts opts = {.owner = &replica->group,
+	struct blx__errand_opts opts = {.owner = replica->group,
 		.group = prepared->attempt.home,
-		.timeout_ms = replica->group.opts.election_timeout_ms,
+		.timeout_ms = blx__group_info(replica->group)->opts.election_timeout_ms,
 		.cb = on_decision,
 		.data = question,
 		.tag = prepared->attempt.id};
@@ -167,7 +165,7 @@ static void on_forgotten(const struct blx__response *response, void *data, uint6
 	struct blx__replica *replica = data;
 
 	replica->sweep.is_forgetting = false;
-	if (response->code == 0 && is_full && blx__replica_leads(replica)) {
+	if (response->code == 0 && is_full && blx__group_leads(replica->group)) {
 		forget_old(replica);
 	}
 }
@@ -223,7 +221,7 @@ static void finish_again(struct forgetting *forgetting)
 {
 	struct blx__replica *replica = forgetting->replica;
 	struct blx__errand_opts opts = {
-		.owner = &replica->group, .cb = on_finished, .data = forgetting};
+		.owner = replica->group, .cb = on_finished, .data = forgetting};
 	struct blx__buf lists[BLX__GROUPS_MAX] = {{0}};
 	size_t i;
 
@@ -259,7 +257,7 @@ static bool is_expired(const struct blx__item *item, uint64_t time_ms)
 static void forget_old(struct blx__replica *replica)
 {
 	struct blx__ledger_key *next = &replica->sweep.next_decision;
-	uint64_t time_ms = (uint64_t)blx__voter_clocks_time_ms(&replica->group);
+	uint64_t time_ms = (uint64_t)blx__voter_clocks_time_ms(replica->group);
 	struct blx__cursor cursor;
 	struct blx__item *item =
 		blx__cursor_seek(&cursor, ledger_of(replica), next->bytes, next->len);
@@ -314,14 +312,14 @@ static void tidy(struct blx__replica *replica, const struct blx__ledger_command 
 
 void blx__sweep_poll(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 
-	if (!blx__replica_leads(replica)) {
+	if (!blx__group_leads(replica->group)) {
 		return;
 	}
-	if (blx__machine_inside(group->machine).holdings->is_dirty) {
+	if (blx__group_inside(group).holdings->is_dirty) {
 		tidy(replica, &(struct blx__ledger_command){.verb = BLX__VERB_PURGE});
-	} else if (group->system != NULL && blx__machine_behind(group->machine)) {
+	} else if (!blx__group_is_system(group) && blx__machine_behind(blx__group_machine(group))) {
 		tidy(replica, &(struct blx__ledger_command){.verb = BLX__VERB_NOTHING});
 	}
 }
@@ -342,22 +340,22 @@ static bool is_off(uint64_t is, uint64_t should)
 static void limit(struct blx__replica *replica)
 {
 	const struct blx__shards *shards = replica->shards;
-	const struct blx__quota *is = &blx__machine_inside(replica->group.machine).holdings->limit;
-	struct blx__quota own = replica->group.system != NULL ? shards->settings.group_quota
-							      : (struct blx__quota){0};
+	const struct blx__quota *is = &blx__group_inside(replica->group).holdings->limit;
+	struct blx__quota own = !blx__group_is_system(replica->group) ? shards->settings.group_quota
+								      : (struct blx__quota){0};
 	struct blx__ledger_command command = {.verb = BLX__VERB_LIMIT};
 	struct blx__quota others = {0};
 	unsigned i;
 
 	if (shards->settings.quota.bytes != 0 || shards->settings.quota.keys != 0) {
 		for (i = 0; i < BLX__GROUPS_MAX; i++) {
-			others.bytes += i != replica->group.number ? shards->reports[i].bytes : 0;
-			others.keys += i != replica->group.number ? shards->reports[i].keys : 0;
+			others.bytes += i != replica->number ? shards->reports[i].bytes : 0;
+			others.keys += i != replica->number ? shards->reports[i].keys : 0;
 		}
 	}
 	command.limit.bytes = limit_of(shards->settings.quota.bytes, others.bytes, own.bytes);
 	command.limit.keys = limit_of(shards->settings.quota.keys, others.keys, own.keys);
-	if (shards->system->caught_up &&
+	if (blx__group_info(shards->system)->caught_up &&
 		(is_off(is->bytes, command.limit.bytes) || is_off(is->keys, command.limit.keys))) {
 		tidy(replica, &command);
 	}
@@ -374,28 +372,23 @@ static void on_stirred(const struct blx__response *response, void *data, uint64_
 	replica->sweep.is_stirring = false;
 }
 
-/* The entries of an idle group would keep old segments of the log for ever. libraft takes a
- * snapshot only after it has applied an entry, so this replica asks for one. */
+/* Writes an empty entry if an idle group needs one to take a snapshot. */
 static void stir(struct blx__replica *replica, uint64_t now)
 {
 	struct blx__sweep *sweep = &replica->sweep;
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	struct blx__errand_opts opts = to_self(replica, on_stirred);
-	bool is_full = blx__wal_space(group->wal, NULL) != 0;
+	bool is_full = blx__wal_space(blx__group_info(group)->wal, NULL) != 0;
+	bool may_write;
 
 	sweep->has_stirred_full = sweep->has_stirred_full && is_full;
-	if (group->system != NULL) {
-		group->quiet.is = group->system->quiet.is && group->log_bytes >= QUIET_BYTES;
-	}
-	if (sweep->is_stirring || sweep->has_stirred_full || group->leader == 0 ||
-		now - sweep->stirred_ns < blx__shards_timeout_ns(replica->shards) ||
-		(group->system == NULL && group->quiet.is) || !blx__io_idle(group->io) ||
-		blx__disk_snapshot_waits(&group->disk) ||
-		!blx__disk_snapshot_due(&group->disk, 0)) {
+	may_write = !sweep->is_stirring && !sweep->has_stirred_full &&
+		    blx__group_has_leader(group) &&
+		    now - sweep->stirred_ns >= blx__shards_timeout_ns(replica->shards);
+	if (!blx__quiet_wants_entry(group, may_write)) {
 		return;
 	}
 	opts.here_only = false;
-	group->snapshot_wanted = true;
 	sweep->stirred_ns = now;
 	sweep->has_stirred_full = is_full;
 	sweep->is_stirring = blx__errand_command(
@@ -405,16 +398,16 @@ static void stir(struct blx__replica *replica, uint64_t now)
 void blx__sweep_tick(struct blx__replica *replica)
 {
 	struct blx__sweep *sweep = &replica->sweep;
-	uint64_t now = blx__mono_ns(replica->group.env);
+	uint64_t now = blx__group_now_ns(replica->group);
 
 	if (now - sweep->mark_ns >= blx__shards_timeout_ns(replica->shards)) {
 		sweep->old_index = sweep->mark_index;
-		sweep->mark_index = blx__machine_inside(replica->group.machine).meta->index;
+		sweep->mark_index = blx__group_inside(replica->group).meta->index;
 		sweep->mark_ns = now;
 	}
 	sweep->has_failed = false;
 	stir(replica, now);
-	if (!blx__replica_leads(replica)) {
+	if (!blx__group_leads(replica->group)) {
 		return;
 	}
 	if (sweep->resolving == 0) {

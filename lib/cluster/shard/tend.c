@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/tend.h"
 
+#include "cluster/group/io/disk.h"
+#include "cluster/group/membership/changes.h"
+#include "cluster/group/sleep.h"
 #include "cluster/shard/replica.h"
 #include "core/base/log.h"
 
@@ -30,32 +33,32 @@ static bool change(struct blx__replica *replica, enum blx__own_change what, uint
 		[BLX__CHANGE_PROMOTE] = "promotes",
 		[BLX__CHANGE_DEMOTE] = "demotes",
 		[BLX__CHANGE_REMOVE] = "gives up the replica on"};
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	struct blx__member member = blx__tend_member(id);
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	if (texts[what] != NULL) {
-		blx__log(BLX__LOG_INFO, "group", "%s: group %u %s %s", group->identity->name,
-			group->number, texts[what],
+		blx__log(BLX__LOG_INFO, "group", "%s: group %u %s %s", blx__group_own_name(group),
+			replica->number, texts[what],
 			blx__group_member_name(group, id, name, sizeof name));
 	}
-	blx__io_wake(group->io);
-	blx__changes_make(&group->changes, what, &member);
+	blx__group_wake(group);
+	blx__changes_make(group, what, &member);
 	return true;
 }
 
 static bool is_there(const struct blx__replica *replica, uint64_t id)
 {
-	const struct blx__group *group = &replica->group;
+	const struct blx__group *group = replica->group;
 
-	return id == group->identity->id ||
-	       (blx__peers_connected(group->peers, id) &&
-		       blx__shards_is_open_at(replica->shards, id, group->number));
+	return id == blx__group_own_id(group) ||
+	       (blx__peers_connected(blx__group_info(group)->peers, id) &&
+		       blx__shards_is_open_at(replica->shards, id, replica->number));
 }
 
 static bool has_caught_up(const struct blx__replica *replica, uint64_t id)
 {
-	const struct blx__raft *raft = replica->group.raft;
+	const struct blx__raft *raft = blx__group_raft(replica->group);
 	uint64_t match = blx__raft_match(raft, id);
 
 	return is_there(replica, id) && match >= blx__raft_conf_index(raft) &&
@@ -65,23 +68,23 @@ static bool has_caught_up(const struct blx__replica *replica, uint64_t id)
 /* A far member is always some entries behind a busy leader. */
 static bool keeps_up(const struct blx__replica *replica, uint64_t id)
 {
-	const struct blx__raft *raft = replica->group.raft;
+	const struct blx__raft *raft = blx__group_raft(replica->group);
 
 	return has_caught_up(replica, id) ||
 	       (is_there(replica, id) && blx__raft_match(raft, id) >= blx__raft_conf_index(raft) &&
-		       blx__commit_marks_reached(&replica->tend.marks, &replica->group, id));
+		       blx__commit_marks_reached(&replica->tend.marks, replica->group, id));
 }
 
 /* A learner may have dropped its replica and begun another. libraft does not believe that a log has
  * become shorter. */
 static bool is_stuck(struct blx__replica *replica, struct blx__laggard *laggard, uint64_t id)
 {
-	const struct blx__group *group = &replica->group;
-	uint64_t match = blx__raft_match(group->raft, id);
-	uint64_t now = blx__mono_ns(group->env);
+	const struct blx__group *group = replica->group;
+	uint64_t match = blx__raft_match(blx__group_raft(group), id);
+	uint64_t now = blx__group_now_ns(group);
 
 	if (laggard->id != id || laggard->match != match ||
-		blx__raft_offered(group->raft, id) != 0 || !is_there(replica, id)) {
+		blx__raft_offered(blx__group_raft(group), id) != 0 || !is_there(replica, id)) {
 		*laggard = (struct blx__laggard){.id = id, .match = match, .match_ns = now};
 	}
 	return now - laggard->match_ns > STUCK_TIMEOUTS * blx__shards_timeout_ns(replica->shards);
@@ -90,8 +93,7 @@ static bool is_stuck(struct blx__replica *replica, struct blx__laggard *laggard,
 /* Takes a step towards a vote for the member. Returns whether it has begun a change. */
 static bool bring_in(struct blx__replica *replica, uint64_t id)
 {
-	const struct blx__member *member =
-		blx__members_find(blx__group_members(&replica->group), id);
+	const struct blx__member *member = blx__group_member(replica->group, id);
 
 	if (member == NULL) {
 		replica->tend.learner.id = 0;
@@ -112,20 +114,20 @@ static bool bring_in(struct blx__replica *replica, uint64_t id)
 
 static bool is_listener(const struct blx__replica *replica, uint64_t id)
 {
-	return blx__shards_is_listener(replica->shards, id, replica->group.number);
+	return blx__shards_is_listener(replica->shards, id, replica->number);
 }
 
 /* Takes a step towards a replica on each member. Only one that lags is watched at a time. */
 static void bring_in_listeners(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
-	const struct blx__members *all = blx__group_members(group->system);
+	struct blx__group *group = replica->group;
+	const struct blx__members *all = blx__group_members(blx__group_system(group));
 	uint64_t lagging = 0;
 	unsigned i;
 
 	for (i = 0; i < all->count; i++) {
 		uint64_t id = all->list[i].id;
-		const struct blx__member *member = blx__members_find(blx__group_members(group), id);
+		const struct blx__member *member = blx__group_member(group, id);
 
 		if (!is_listener(replica, id) || !is_there(replica, id)) {
 			continue;
@@ -136,7 +138,8 @@ static void bring_in_listeners(struct blx__replica *replica)
 			return;
 		}
 		if (member->role == BLX__LEARNER &&
-			blx__raft_match(group->raft, id) < blx__raft_committed(group->raft) &&
+			blx__raft_match(blx__group_raft(group), id) <
+				blx__raft_committed(blx__group_raft(group)) &&
 			(lagging == 0 || id == replica->tend.listener.id)) {
 			lagging = id;
 		}
@@ -151,8 +154,8 @@ static void bring_in_listeners(struct blx__replica *replica)
 
 static bool transfer(struct blx__replica *replica, uint64_t id)
 {
-	struct blx__group *group = &replica->group;
-	uint64_t now = blx__mono_ns(group->env);
+	struct blx__group *group = replica->group;
+	uint64_t now = blx__group_now_ns(group);
 
 	if (replica->tend.transfer_ns != 0 &&
 		now - replica->tend.transfer_ns <
@@ -160,21 +163,21 @@ static bool transfer(struct blx__replica *replica, uint64_t id)
 		return false;
 	}
 	replica->tend.transfer_ns = now;
-	blx__io_wake(group->io);
+	blx__group_wake(group);
 	return blx__changes_transfer_begin(group, id) == 0;
 }
 
 /* Returns a wanted voter that could lead at once. 0: none. */
 static uint64_t successor(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	const struct blx__members *members = blx__group_members(group);
 	unsigned i;
 
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
 
-		if (member->role == BLX__VOTER && member->id != group->identity->id &&
+		if (member->role == BLX__VOTER && member->id != blx__group_own_id(group) &&
 			(wanted == NULL || blx__replicas_have(wanted, member->id)) &&
 			has_caught_up(replica, member->id)) {
 			return member->id;
@@ -186,7 +189,7 @@ static uint64_t successor(struct blx__replica *replica, const struct blx__replic
 /* Returns whether the wanted members all vote, and a majority of them is there. */
 static bool can_do_with(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
-	const struct blx__members *members = blx__group_members(&replica->group);
+	const struct blx__members *members = blx__group_members(replica->group);
 	unsigned there = 0;
 	unsigned i;
 
@@ -204,8 +207,8 @@ static bool can_do_with(struct blx__replica *replica, const struct blx__replicas
 /* Removes a member that is not wanted: first those that are away, and this one last. */
 static bool take_out(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
-	const struct blx__members *members = blx__group_members(&replica->group);
-	uint64_t own = replica->group.identity->id;
+	const struct blx__members *members = blx__group_members(replica->group);
+	uint64_t own = blx__group_own_id(replica->group);
 	uint64_t voter = 0;
 	unsigned i;
 
@@ -235,18 +238,17 @@ static bool take_out(struct blx__replica *replica, const struct blx__replicas *w
 
 void blx__tend_tick(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	const struct blx__map_group *planned;
 	const struct blx__member *leader;
 	unsigned i;
 
 	blx__commit_marks_tick(&replica->tend.marks, group);
-	if (!blx__replica_leads(replica) || !blx__guard_may_change(group->guard) ||
-		group->changes.running || !blx__shards_map_is_current(replica->shards) ||
-		!blx__shard_map_has(replica->shards->map, group->number)) {
+	if (!blx__changes_may_start(group) || !blx__shards_map_is_current(replica->shards) ||
+		!blx__shard_map_has(replica->shards->map, replica->number)) {
 		return;
 	}
-	planned = &replica->shards->map->groups[group->number];
+	planned = &replica->shards->map->groups[replica->number];
 	if (take_out(replica, &planned->wanted)) {
 		return;
 	}
@@ -255,29 +257,29 @@ void blx__tend_tick(struct blx__replica *replica)
 			return;
 		}
 	}
-	leader = blx__members_find(blx__group_members(group), planned->leader);
-	if (leader != NULL && leader->id != group->identity->id && leader->role == BLX__VOTER &&
-		keeps_up(replica, leader->id) && !blx__disk_is_full(&group->disk, leader->id) &&
-		transfer(replica, leader->id)) {
+	leader = blx__group_member(group, planned->leader);
+	if (leader != NULL && leader->id != blx__group_own_id(group) &&
+		leader->role == BLX__VOTER && keeps_up(replica, leader->id) &&
+		!blx__disk_is_full(group, leader->id) && transfer(replica, leader->id)) {
 		return;
 	}
-	if (blx__shard_map_has_services(replica->shards->map, group->number)) {
+	if (blx__shard_map_has_services(replica->shards->map, replica->number)) {
 		bring_in_listeners(replica);
 	}
 }
 
 bool blx__tend_hand_over(struct blx__replica *replica)
 {
-	struct blx__group *group = &replica->group;
+	struct blx__group *group = replica->group;
 	uint64_t id;
 
 	if (!blx__group_is_leader(group) || !blx__group_has_contact(group)) {
 		return false;
 	}
-	if (blx__raft_transferring(group->raft)) {
+	if (blx__raft_transferring(blx__group_raft(group))) {
 		return true;
 	}
 	id = successor(replica, NULL);
-	blx__io_wake(group->io);
+	blx__group_wake(group);
 	return id != 0 && blx__changes_transfer_begin(group, id) == 0;
 }

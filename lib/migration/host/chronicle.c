@@ -51,7 +51,8 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 	struct blx__chronicle *chronicle = data;
 
 	(void)revision;
-	if (!chronicle->group->caught_up || chronicle->group->catalog->is_old ||
+	if (!blx__group_info(chronicle->group)->caught_up ||
+		blx__group_info(chronicle->group)->catalog->is_old ||
 		!concerns(change->new_item != NULL ? change->new_item : change->old_item)) {
 		return true;
 	}
@@ -81,12 +82,12 @@ void blx__chronicle_begin(struct blx__chronicle *chronicle)
 		.replaced = on_committed,
 		.data = chronicle};
 
-	blx__catalog_observe(chronicle->group->catalog, &observer);
+	blx__catalog_observe(blx__group_info(chronicle->group)->catalog, &observer);
 }
 
 void blx__chronicle_poll(struct blx__chronicle *chronicle)
 {
-	const char *own = chronicle->group->identity->name;
+	const char *own = blx__group_own_name(chronicle->group);
 	struct blx__told told;
 	unsigned i;
 

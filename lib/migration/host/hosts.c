@@ -24,10 +24,10 @@ static void follow(struct blx__hosts *hosts)
 	unsigned i;
 	unsigned left = 0;
 
-	if (hosts->term == blx__raft_term(hosts->group->raft)) {
+	if (hosts->term == blx__group_term(hosts->group)) {
 		return;
 	}
-	hosts->term = blx__raft_term(hosts->group->raft);
+	hosts->term = blx__group_term(hosts->group);
 	for (i = 0; i < hosts->count; i++) {
 		hosts->list[i].kept_ns = 0;
 		if (hosts->list[i].taking > 0) {
@@ -86,7 +86,7 @@ void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code)
 	if (code != 0 && code != BLX_ECONFLICT) {
 		/* The transaction may still be in the log and be applied. If so, its index is
 		 * not after the current end of the log. */
-		host->settled = blx__raft_last(hosts->group->raft);
+		host->settled = blx__raft_last(blx__group_raft(hosts->group));
 	}
 }
 
@@ -102,9 +102,9 @@ static bool has_reported(const char *name, void *data)
 
 bool blx__hosts_are_halted(struct blx__hosts *hosts)
 {
-	struct blx__machine *machine = hosts->group->machine;
+	struct blx__machine *machine = blx__group_machine(hosts->group);
 	const struct blx__region *region = blx__machine_region(machine);
-	uint64_t now = blx__mono_ns(hosts->group->env);
+	uint64_t now = blx__group_now_ns(hosts->group);
 
 	if (region->role == BLX__REGION_PRIMARY) {
 		return false;
@@ -124,7 +124,7 @@ bool blx__hosts_are_halted(struct blx__hosts *hosts)
 /* Returns false if the cluster is the primary. */
 static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request *request)
 {
-	if (blx__machine_is_primary(hosts->group->machine)) {
+	if (blx__machine_is_primary(blx__group_machine(hosts->group))) {
 		return false;
 	}
 	blx__request_fail(
@@ -198,9 +198,10 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 		blx__request_finish(request, &(struct blx__response){.code = 0});
 		return;
 	}
-	if (host == NULL || host->taking > 0 || host->settled > blx__raft_applied(group->raft)) {
+	if (host == NULL || host->taking > 0 ||
+		host->settled > blx__raft_applied(blx__group_raft(group))) {
 		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
-			group->identity->name, name,
+			blx__group_own_name(group), name,
 			!known             ? "it is not a node, or was declared dead"
 			: host == NULL     ? "there are too many hosts"
 			: host->taking > 0 ? "a service is being taken from it"
@@ -211,19 +212,20 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 			name);
 		return;
 	}
-	INVARIANT(host->kept_ns <= blx__mono_ns(group->env));
-	host->kept_ns = blx__mono_ns(group->env);
-	blx__reads_add(&group->reads, request);
+	INVARIANT(host->kept_ns <= blx__group_now_ns(group));
+	host->kept_ns = blx__group_now_ns(group);
+	blx__group_read(group, request);
 }
 
 void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 {
-	struct blx__response response = {.revision = blx__machine_revision(hosts->group->machine)};
+	struct blx__response response = {
+		.revision = blx__machine_revision(blx__group_machine(hosts->group))};
 
 	if (!blx__group_is_leader(hosts->group)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
 			"renew a host lease: %s is no longer the leader",
-			hosts->group->identity->name);
+			blx__group_own_name(hosts->group));
 		return;
 	}
 	if (!refuse_unless_primary(hosts, request)) {

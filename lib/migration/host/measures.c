@@ -25,7 +25,7 @@ static void add_units(const struct blx__agent_measures *measures, struct blx__me
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
 {
 	const struct blx__agent *agent = &overseer->steward->agent;
-	uint64_t now = blx__mono_ns(overseer->group->env);
+	uint64_t now = blx__group_now_ns(overseer->group);
 
 	blx__metric_begin(out, BLX__GAUGE, "host_lease_left_seconds",
 		"Time until the guard stops the exclusive services here. Only on hosts of "

@@ -31,7 +31,7 @@ static uint64_t op_mono_ns(void *data)
 {
 	struct blx__overseer *overseer = data;
 
-	return blx__mono_ns(overseer->group->env);
+	return blx__group_now_ns(overseer->group);
 }
 
 static int64_t op_wall_ns(void *data)
@@ -45,13 +45,7 @@ static struct blx__image *op_pin(void *data)
 {
 	struct blx__overseer *overseer = data;
 
-	return blx__catalog_pin(overseer->group->catalog);
-}
-
-static uint64_t member_heard_ns(struct blx__group *group, uint64_t id)
-{
-	return id == group->identity->id ? blx__mono_ns(group->env)
-					 : blx__peers_heard_ns(group->peers, id);
+	return blx__catalog_pin(blx__group_info(overseer->group)->catalog);
 }
 
 static uint64_t op_member(const char *name, uint64_t *ret_heard_ns, void *data)
@@ -59,7 +53,7 @@ static uint64_t op_member(const char *name, uint64_t *ret_heard_ns, void *data)
 	struct blx__overseer *overseer = data;
 	uint64_t id = blx__group_member_id(overseer->group, name);
 
-	*ret_heard_ns = id != 0 ? member_heard_ns(overseer->group, id) : 0;
+	*ret_heard_ns = id != 0 ? blx__group_heard_ns(overseer->group, id, op_mono_ns(data)) : 0;
 	return id;
 }
 
@@ -136,12 +130,12 @@ static bool leads_group(const struct blx__overseer *overseer, unsigned number)
 	const struct blx__replica *replica =
 		blx__shards_replica(blx__replica_of(overseer->group)->shards, number);
 
-	return replica != NULL && blx__replica_leads(replica);
+	return replica != NULL && blx__group_leads(replica->group);
 }
 
 static bool leads_services(const struct blx__overseer *overseer)
 {
-	struct blx__catalog *catalog = overseer->group->catalog;
+	struct blx__catalog *catalog = blx__group_info(overseer->group)->catalog;
 	unsigned i;
 
 	if (!blx__catalog_is_sharded(catalog)) {
@@ -158,7 +152,8 @@ static bool leads_services(const struct blx__overseer *overseer)
 static bool holds(const char *name, uint64_t *ret_revision, void *data)
 {
 	struct blx__overseer *overseer = data;
-	struct blx__catalog_slot slot = blx__catalog_slot(overseer->group->catalog, name);
+	struct blx__catalog_slot slot =
+		blx__catalog_slot(blx__group_info(overseer->group)->catalog, name);
 
 	*ret_revision = slot.revision;
 	return overseer->leads[slot.group];
@@ -167,7 +162,7 @@ static bool holds(const char *name, uint64_t *ret_revision, void *data)
 static struct blx__scene_share op_share(void *data)
 {
 	struct blx__overseer *overseer = data;
-	struct blx__catalog *catalog = overseer->group->catalog;
+	struct blx__catalog *catalog = blx__group_info(overseer->group)->catalog;
 	bool has_shifted = overseer->share_version == 0;
 	unsigned i;
 
@@ -294,9 +289,10 @@ static void write_record(
 	struct blx__txn txn;
 
 	PRE(!overseer->writing);
-	PRE(record->member == (int64_t)overseer->group->identity->id);
+	PRE(record->member == (int64_t)blx__group_own_id(overseer->group));
 
-	if (blx__key_child(of->what, of->dir, overseer->group->identity->name, &key, NULL) != 0) {
+	if (blx__key_child(of->what, of->dir, blx__group_own_name(overseer->group), &key, NULL) !=
+		0) {
 		return;
 	}
 	blx__txn_init(&txn);
@@ -308,15 +304,15 @@ static void write_record(
 
 static bool may_claim(struct blx__group *group, const struct blx__host *record)
 {
-	struct blx__image *image = blx__catalog_pin(group->catalog);
+	struct blx__image *image = blx__catalog_pin(blx__group_info(group)->catalog);
 	bool may = false; /* without memory, the next look decides */
 
-	if (blx__machine_region(group->machine)->role == BLX__REGION_FOLLOWER) {
+	if (blx__machine_region(blx__group_machine(group))->role == BLX__REGION_FOLLOWER) {
 		/* The services name nodes of the source, which may have the same names. */
-		may = !blx__node_is_of_another(record, group->identity->id);
+		may = !blx__node_is_of_another(record, blx__group_own_id(group));
 	} else if (image != NULL) {
-		(void)blx__node_may_claim(blx__image_tree(image), group->identity->name, record,
-			group->identity->id, &may);
+		(void)blx__node_may_claim(blx__image_tree(image), blx__group_own_name(group),
+			record, blx__group_own_id(group), &may);
 	}
 	blx__image_unref(image);
 	return may;
@@ -331,15 +327,16 @@ static void look_at_own(struct blx__overseer *overseer)
 	if (record == NULL) {
 		return;
 	}
-	(void)blx__hosts_record(group, group->identity->name, record, &revision);
+	(void)blx__hosts_record(group, blx__group_own_name(group), record, &revision);
 	/* Without a lease in the record, all services decide what this member may write there. */
 	if ((record->lease == 0 || record->member == 0) &&
-		blx__catalog_is_sharded(group->catalog) && !blx__catalog_is_whole(group->catalog)) {
+		blx__catalog_is_sharded(blx__group_info(group)->catalog) &&
+		!blx__catalog_is_whole(blx__group_info(group)->catalog)) {
 		blx__free(record->extra);
 		return;
 	}
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
-	overseer->host->member = (int64_t)group->identity->id;
+	overseer->host->member = (int64_t)blx__group_own_id(group);
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
 	blx__steward_list_drivers(overseer->steward, overseer->host);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
@@ -377,27 +374,28 @@ static void reconcile(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
 	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
-		     blx__machine_is_primary(group->machine);
+		     blx__machine_is_primary(blx__group_machine(group));
 	/* A promotion counts like an election: all waits begin again. */
-	uint64_t term =
-		blx__raft_term(group->raft) + blx__machine_region(group->machine)->claim.epoch;
-	const char *before = blx__env_does(group->env, "placement");
+	uint64_t term = blx__group_term(group) +
+			blx__machine_region(blx__group_machine(group))->claim.epoch;
+	const char *before = blx__env_does(blx__group_env(group), "placement");
 
 	if (blx__steward_leader_take(overseer->steward)) {
 		blx__reconcile_stir(&overseer->reconcile);
 	}
 	if (!leads) {
-		term = blx__machine_is_primary(group->machine) && leads_services(overseer)
+		term = blx__machine_is_primary(blx__group_machine(group)) &&
+				       leads_services(overseer)
 			       ? BLX__RECONCILE_REMOTE
 			       : 0;
 	}
 	blx__reconcile_tick(&overseer->reconcile, term);
-	(void)blx__env_does(group->env, before);
+	(void)blx__env_does(blx__group_env(group), before);
 }
 
 void blx__overseer_poll(struct blx__overseer *overseer)
 {
-	if (overseer->steward->leader_due && !overseer->group->stopping) {
+	if (overseer->steward->leader_due && !blx__group_info(overseer->group)->stopping) {
 		reconcile(overseer);
 	}
 }
@@ -405,15 +403,16 @@ void blx__overseer_poll(struct blx__overseer *overseer)
 void blx__overseer_tick(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
-	uint64_t now = blx__mono_ns(group->env);
+	uint64_t now = blx__group_now_ns(group);
 	uint64_t interval_ns = overseer->steward->agent.shuts_down ? SHUTDOWN_LOOK_NS : LOOK_NS;
 
-	if (group->stopping) {
+	if (blx__group_info(group)->stopping) {
 		return;
 	}
 	reconcile(overseer);
-	if (overseer->host != NULL && group->caught_up && group->leader != 0 &&
-		!overseer->writing && now - overseer->looked_ns >= interval_ns) {
+	if (overseer->host != NULL && blx__group_info(group)->caught_up &&
+		blx__group_has_leader(group) && !overseer->writing &&
+		now - overseer->looked_ns >= interval_ns) {
 		overseer->looked_ns = now;
 		look_at_own(overseer);
 	}

@@ -20,7 +20,8 @@ bool blx__hosts_record(struct blx__group *group, const char *name, struct blx__h
 	memset(ret_info, 0, sizeof *ret_info);
 	*ret_revision = 0;
 	if (blx__key_child(of->what, of->dir, name, &key, NULL) != 0 ||
-		blx__machine_get(group->machine, key.bytes, key.len, &item, &revision) != 0) {
+		blx__machine_get(blx__group_machine(group), key.bytes, key.len, &item, &revision) !=
+			0) {
 		return false;
 	}
 	*ret_revision = item->mod_revision;

@@ -35,7 +35,7 @@ static uint64_t op_mono_ns(void *data)
 {
 	struct blx__steward *steward = data;
 
-	return blx__mono_ns(steward->group->env);
+	return blx__group_now_ns(steward->group);
 }
 
 static int64_t op_time_ns(void *data)
@@ -49,14 +49,14 @@ static struct blx__image *op_pin(void *data)
 {
 	struct blx__steward *steward = data;
 
-	return blx__catalog_pin(steward->group->catalog);
+	return blx__catalog_pin(blx__group_info(steward->group)->catalog);
 }
 
 static uint64_t op_revision(void *data)
 {
 	struct blx__steward *steward = data;
 
-	return blx__machine_revision(steward->group->machine);
+	return blx__machine_revision(blx__group_machine(steward->group));
 }
 
 static void on_submitted(int code, void *data, uint64_t number)
@@ -79,13 +79,13 @@ static void op_wake(void *data)
 	struct blx__steward *steward = data;
 
 	steward->agent_due = true;
-	blx__env_post(steward->group->env, &steward->wake);
+	blx__env_post(blx__group_env(steward->group), &steward->wake);
 }
 
 static struct blx__agent_shards op_shards(void *data)
 {
 	struct blx__steward *steward = data;
-	struct blx__catalog *catalog = steward->group->catalog;
+	struct blx__catalog *catalog = blx__group_info(steward->group)->catalog;
 	bool is_sharded = blx__catalog_is_sharded(catalog);
 
 	return (struct blx__agent_shards){.is_sharded = is_sharded,
@@ -98,7 +98,7 @@ static bool op_is_confirmed(const char *service, void *data)
 {
 	struct blx__steward *steward = data;
 
-	return blx__catalog_slot(steward->group->catalog, service).is_confirmed;
+	return blx__catalog_slot(blx__group_info(steward->group)->catalog, service).is_confirmed;
 }
 
 static const struct blx__agent_ops ops = {
@@ -160,9 +160,9 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 /* Reads the configured length. Returns false if out of memory; the default applies then. */
 static bool read_setting(struct blx__steward *steward)
 {
-	struct blx__image *image = blx__machine_pin(steward->group->machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(steward->group));
 	uint64_t max_ns = BLX__LEASE_MAX_MS * BLX__NS_PER_MS;
-	uint64_t election_ms = steward->group->opts.election_timeout_ms;
+	uint64_t election_ms = blx__group_info(steward->group)->opts.election_timeout_ms;
 	uint64_t min_ns = BLX__LEASE_ELECTIONS * election_ms * BLX__NS_PER_MS;
 	uint64_t lease_ns = blx__setting_default(BLX__SETTING_HOST_LEASE);
 
@@ -180,7 +180,7 @@ static bool read_setting(struct blx__steward *steward)
  * of a previous member with the same name does not count. */
 static void read_told(struct blx__steward *steward)
 {
-	const struct blx__identity *own = steward->group->identity;
+	const struct blx__identity *own = blx__group_info(steward->group)->identity;
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	uint64_t revision;
 
@@ -238,13 +238,13 @@ static uint64_t told_before(const struct blx__steward *steward)
 	if (steward->told_ns != 0) {
 		return steward->told_ns;
 	}
-	if (blx__machine_region(steward->group->machine)->role == BLX__REGION_FOLLOWER) {
+	if (blx__machine_region(blx__group_machine(steward->group))->role == BLX__REGION_FOLLOWER) {
 		return 0; /* the records name nodes of its source */
 	}
-	image = blx__catalog_pin(steward->group->catalog);
+	image = blx__catalog_pin(blx__group_info(steward->group)->catalog);
 	if (image != NULL) { /* without memory it stays true */
 		(void)blx__node_may_run(
-			blx__image_tree(image), steward->group->identity->name, &may_run);
+			blx__image_tree(image), blx__group_own_name(steward->group), &may_run);
 	}
 	blx__image_unref(image);
 	return may_run ? BLX__LEASE_MAX_MS * BLX__NS_PER_MS : 0;
@@ -264,7 +264,7 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 	uint64_t lease_ns;
 
 	if (steward->units == NULL || blx__workloads_hide_host(steward->workloads,
-					      blx__machine_inside(steward->group->machine).tree)) {
+					      blx__group_inside(steward->group).tree)) {
 		return 0;
 	}
 	read_lease(steward);
@@ -279,12 +279,12 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 	lease_ns = longer(lease_ns, asked ? steward->sent_lease_ns : 0);
 	if (lease_ns > steward->set_ns &&
 		(!has_short_lease(steward) ||
-			blx__mono_ns(steward->group->env) < steward->longer_until_ns ||
+			blx__group_now_ns(steward->group) < steward->longer_until_ns ||
 			(asked && steward->sent_lease_ns > steward->set_ns))) {
 		return (int64_t)(lease_ns / BLX__NS_PER_MS);
 	}
 	steward->lowered = steward->lowered || lease_ns > steward->set_ns;
-	if (blx__mono_ns(steward->group->env) < steward->granted_until_ns) {
+	if (blx__group_now_ns(steward->group) < steward->granted_until_ns) {
 		POST(steward->granted_ns <= steward->set_ns);
 	}
 	return (int64_t)(steward->set_ns / BLX__NS_PER_MS);
@@ -293,16 +293,16 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 /* Uses the renewed lease when the replica has reached the leader's revision. */
 static void take_effect(struct blx__steward *steward)
 {
-	if (!steward->confirmed ||
-		blx__machine_revision(steward->group->machine) < steward->confirmed_revision) {
+	if (!steward->confirmed || blx__machine_revision(blx__group_machine(steward->group)) <
+					   steward->confirmed_revision) {
 		return;
 	}
 	INVARIANT(!steward->keeping); /* sent_ns is that of the confirmed renewal */
 	INVARIANT(steward->sent_lease_ns > 0);
 	steward->confirmed = false;
 	/* No revision shows that slots were frozen, so only a read confirms sharded ones. */
-	if (!blx__catalog_is_sharded(steward->group->catalog)) {
-		blx__catalog_confirm(steward->group->catalog, BLX__SYSTEM_GROUP);
+	if (!blx__catalog_is_sharded(blx__group_info(steward->group)->catalog)) {
+		blx__catalog_confirm(blx__group_info(steward->group)->catalog, BLX__SYSTEM_GROUP);
 	}
 	read_lease(steward);
 	note_longer(steward);
@@ -318,17 +318,17 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward)
 	uint64_t until_ns = steward->agent.lease_until_ns;
 
 	return until_ns != 0 && !steward->agent.stands_down &&
-	       until_ns < blx__mono_ns(steward->group->env);
+	       until_ns < blx__group_now_ns(steward->group);
 }
 
 static void on_kept(struct blx__request *request, const struct blx__response *response)
 {
 	struct blx__steward *steward = request->data;
 
-	INVARIANT(steward->keeping && steward->group->own_writes > 0);
+	INVARIANT(steward->keeping);
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
-	steward->group->own_writes--;
+	blx__group_submit_done(steward->group);
 	if (response->code == 0 && !steward->is_reporting) {
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
@@ -344,10 +344,11 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_r
 	PRE(!steward->keeping);
 
 	blx__buf_reset(&steward->body);
-	blx__put_text(&steward->body, group->identity->name);
-	blx__put_u64(&steward->body, group->identity->id);
+	blx__put_text(&steward->body, blx__group_own_name(group));
+	blx__put_u64(&steward->body, blx__group_own_id(group));
 	if (is_report) {
-		blx__put_u64(&steward->body, blx__machine_region(group->machine)->generation);
+		blx__put_u64(
+			&steward->body, blx__machine_region(blx__group_machine(group))->generation);
 	}
 	if (!blx__buf_ok(&steward->body)) {
 		return false;
@@ -358,13 +359,11 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_r
 		.body_len = steward->body.len,
 		.done = on_kept,
 		.data = steward};
-	steward->keep.subject = blx__subject_of_member(group->identity->name);
-	blx__list_init(&steward->keep.link);
+	steward->keep.subject = blx__subject_of_member(blx__group_own_name(group));
 	steward->keeping = true;
 	steward->is_reporting = is_report;
 	/* only one renewal at a time, or their times would be mixed up */
 	steward->confirmed = false;
-	group->own_writes++;
 	return true;
 }
 
@@ -374,26 +373,26 @@ static void keep(struct blx__steward *steward, uint64_t lease_ns)
 	PRE(lease_ns <= steward->told_ns); /* other hosts wait no longer than that */
 
 	if (prepare(steward, lease_ns / 2, false)) {
-		steward->sent_ns = blx__mono_ns(steward->group->env);
+		steward->sent_ns = blx__group_now_ns(steward->group);
 		steward->sent_lease_ns = lease_ns;
-		blx__request_submit(steward->group->desk, &steward->keep);
+		blx__group_submit(steward->group, &steward->keep);
 	}
 }
 
 static void report_halt(struct blx__steward *steward)
 {
-	uint64_t now = blx__mono_ns(steward->group->env);
+	uint64_t now = blx__group_now_ns(steward->group);
 
 	if (!steward->keeping && now - steward->reported_ns >= REPORT_NS &&
 		blx__agent_is_halted(&steward->agent) && prepare(steward, REPORT_NS, true)) {
 		steward->reported_ns = now;
-		blx__request_submit(steward->group->desk, &steward->keep);
+		blx__group_submit(steward->group, &steward->keep);
 	}
 }
 
 static void renew(struct blx__steward *steward)
 {
-	uint64_t now = blx__mono_ns(steward->group->env);
+	uint64_t now = blx__group_now_ns(steward->group);
 	uint64_t lease_ns;
 	bool due;
 
@@ -414,7 +413,7 @@ static void renew(struct blx__steward *steward)
 
 static void follow_role(struct blx__steward *steward)
 {
-	bool stands_down = !blx__machine_is_primary(steward->group->machine);
+	bool stands_down = !blx__machine_is_primary(blx__group_machine(steward->group));
 
 	steward->agent_due = steward->agent_due || stands_down != steward->agent.stands_down;
 	blx__agent_stand_down(&steward->agent, stands_down);
@@ -422,8 +421,8 @@ static void follow_role(struct blx__steward *steward)
 
 static bool can_announce(const struct blx__steward *steward)
 {
-	return blx__setting_of(blx__machine_inside(steward->group->machine).tree,
-		       BLX__SETTING_VERSION) >= BLX__FORMAT_HOST_REPORTS;
+	return blx__setting_of(blx__group_inside(steward->group).tree, BLX__SETTING_VERSION) >=
+	       BLX__FORMAT_HOST_REPORTS;
 }
 
 bool blx__steward_shuts_down(const struct blx__steward *steward)
@@ -436,11 +435,11 @@ static void hand_over(struct blx__steward *steward)
 	struct blx__group *group = steward->group;
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	struct blx__shutdown_view view = {.can_announce = can_announce(steward),
-		.has_leader = group->leader != 0,
-		.election_ns = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS};
+		.has_leader = blx__group_has_leader(group),
+		.election_ns = blx__group_timeout_ns(group)};
 	uint64_t revision;
 
-	if (info != NULL && blx__hosts_record(group, group->identity->name, info, &revision)) {
+	if (info != NULL && blx__hosts_record(group, blx__group_own_name(group), info, &revision)) {
 		view.announced_at = info->shutting_down ? revision : 0;
 		blx__free(info->extra);
 	}
@@ -451,18 +450,18 @@ void blx__steward_poll(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
 
-	if (steward->units == NULL || group->failed || group->closing || !group->raft_started) {
+	if (steward->units == NULL || !blx__group_is_running(group)) {
 		return;
 	}
 	take_effect(steward);
 	follow_role(steward);
-	if (steward->agent_due && group->caught_up) {
-		const char *before = blx__env_does(group->env, "agent");
+	if (steward->agent_due && blx__group_info(group)->caught_up) {
+		const char *before = blx__env_does(blx__group_env(group), "agent");
 
 		steward->agent_due = false;
 		blx__shutdown_watch(&steward->shutdown);
 		blx__agent_look(&steward->agent);
-		(void)blx__env_does(group->env, before);
+		(void)blx__env_does(blx__group_env(group), before);
 	}
 	if (blx__shutdown_is_asked(&steward->shutdown)) {
 		hand_over(steward);
@@ -473,15 +472,17 @@ void blx__steward_tick(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
 
-	if (steward->units == NULL || group->stopping) {
+	if (steward->units == NULL || blx__group_info(group)->stopping) {
 		return;
 	}
-	if (group->caught_up && group->leader != 0 && blx__machine_is_primary(group->machine)) {
+	if (blx__group_info(group)->caught_up && blx__group_has_leader(group) &&
+		blx__machine_is_primary(blx__group_machine(group))) {
 		renew(steward);
 	}
 	steward->agent_due = true; /* the agent also depends on time */
 	blx__steward_poll(steward);
-	if (group->caught_up && group->leader != 0 && !blx__machine_is_primary(group->machine)) {
+	if (blx__group_info(group)->caught_up && blx__group_has_leader(group) &&
+		!blx__machine_is_primary(blx__group_machine(group))) {
 		report_halt(steward);
 	}
 }
@@ -507,7 +508,7 @@ static void answer_can_run(
 	}
 	if (rv != 0 && rv != BLX_ENOPLACE) {
 		blx__request_fail(request, rv, "check whether %s can run on %s: %s", service,
-			steward->group->identity->name,
+			blx__group_own_name(steward->group),
 			rv == BLX_EBUSY    ? "not known yet"
 			: rv == BLX_ENOSYS ? "it runs no services"
 					   : blx_strerror(rv));
@@ -554,7 +555,7 @@ void blx__steward_begin(struct blx__steward *steward)
 		.replaced = on_replaced,
 		.data = steward};
 
-	blx__catalog_observe(steward->group->catalog, &observer);
+	blx__catalog_observe(blx__group_info(steward->group)->catalog, &observer);
 }
 
 void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
@@ -562,7 +563,7 @@ void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 	PRE(steward->units == NULL && units != NULL);
 
 	steward->units = units;
-	blx__agent_init(&steward->agent, &ops, steward, units, steward->group->identity->name);
+	blx__agent_init(&steward->agent, &ops, steward, units, blx__group_own_name(steward->group));
 	blx__shutdown_init(&steward->shutdown, &steward->agent);
 }
 

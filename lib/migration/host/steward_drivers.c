@@ -51,7 +51,7 @@ int blx__steward_add_driver(
 		if (table == NULL) {
 			return blx__error_set(error, BLX_ENOMEM, "add a driver: out of memory");
 		}
-		blx__workloads_init(table, steward->group->env, steward->units);
+		blx__workloads_init(table, blx__group_env(steward->group), steward->units);
 		if (steward->units == NULL) {
 			blx__steward_units(steward, &table->units);
 		}
@@ -66,8 +66,7 @@ void blx__steward_list_drivers(const struct blx__steward *steward, struct blx__h
 {
 	const struct blx__workloads *table = steward->workloads;
 
-	if (table != NULL &&
-		blx__workloads_are_allowed(blx__machine_inside(steward->group->machine).tree)) {
+	if (table != NULL && blx__workloads_are_allowed(blx__group_inside(steward->group).tree)) {
 		host->drivers_only = table->host_units == NULL;
 		host->drivers_count = table->drivers_count;
 		for (size_t i = 0; i < table->drivers_count; i++) {

@@ -133,7 +133,7 @@ static int find_service(struct blx__catalog *catalog, const char *manager, const
 static void release_here(struct blx__steward *steward, struct blx__request *request,
 	const char *manager, const char *unit)
 {
-	struct blx__catalog *catalog = steward->group->catalog;
+	struct blx__catalog *catalog = blx__group_info(steward->group)->catalog;
 	char service[BLX_NAME_SIZE];
 	int rv = find_service(catalog, manager, unit, service);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/io/disk.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/space.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
@@ -18,6 +18,12 @@
 #define QUIET_PART    32 /* instead, while nothing is written */
 #define GROWN_MIN     (UINT64_C(32) << 10)
 #define TRAILING_PART 8
+
+/* Each replica counts at least as this part of the log's limit, and as these bytes. Even the
+ * snapshot of an empty group takes some writes and syncs. With less, the records of one round of
+ * snapshots would make the next round due. */
+#define REPLICA_PART  32
+#define REPLICA_BYTES (128 * 1024)
 
 /* Applied commands stay in memory up to 1/MEMORY_PART of the limit for a small state. */
 #define MEMORY_PART 4
@@ -59,9 +65,10 @@ void blx__disk_init(struct blx__disk *disk, struct blx__group *group)
 int blx__disk_plan(struct blx__disk *disk, blx_error *error)
 {
 	struct blx__group *group = disk->group;
-	struct blx__group_opts *opts = &group->opts;
+	struct blx__group_opts *opts = &group->info.opts;
 	struct blx__space_plan plan;
-	int rv = blx__space_plan(group->env->files, group->data_dir, opts->log_bytes, &plan, error);
+	int rv = blx__space_plan(
+		group->info.env->files, group->info.data_dir, opts->log_bytes, &plan, error);
 
 	if (rv != 0) {
 		return rv;
@@ -74,6 +81,14 @@ int blx__disk_plan(struct blx__disk *disk, blx_error *error)
 		opts->segment_bytes = plan.segment_bytes;
 	}
 	return 0;
+}
+
+void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes, uint64_t largest)
+{
+	struct blx__disk *disk = &system->disk;
+
+	disk->shared_bytes = bytes + count * (disk->base / REPLICA_PART + REPLICA_BYTES);
+	disk->largest_bytes = largest;
 }
 
 static struct blx__disk *shared(const struct blx__disk *disk)
@@ -100,7 +115,7 @@ static uint64_t state_bytes(const struct blx__disk *disk)
 {
 	struct blx__machine_stats stats;
 
-	blx__machine_stats_get(disk->group->machine, &stats);
+	blx__machine_stats_get(disk->group->info.machine, &stats);
 	return stats.bytes;
 }
 
@@ -115,7 +130,7 @@ static struct blx__wal_stats log_stats(const struct blx__disk *disk)
 {
 	struct blx__wal_stats stats;
 
-	blx__wal_stats_get(disk->group->wal, &stats);
+	blx__wal_stats_get(disk->group->info.wal, &stats);
 	return stats;
 }
 
@@ -131,7 +146,7 @@ static uint64_t grown(const struct blx__disk *disk, const struct blx__wal_stats 
 
 bool blx__disk_snapshot_waits(const struct blx__disk *disk)
 {
-	return disk->retry_ns != 0 && blx__mono_ns(disk->group->env) < disk->retry_ns;
+	return disk->retry_ns != 0 && blx__group_now_ns(disk->group) < disk->retry_ns;
 }
 
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
@@ -141,7 +156,7 @@ bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
 
 	/* With a single segment a snapshot would free nothing, because that segment is in
 	 * use. */
-	if (log.segments > 1 && blx__wal_space(disk->group->wal, NULL) != 0) {
+	if (log.segments > 1 && blx__wal_space(disk->group->info.wal, NULL) != 0) {
 		return true;
 	}
 	return grown(disk, &log) >= GROWN_MIN && grown(disk, &log) >= limit_of(disk, state) / part;
@@ -152,27 +167,28 @@ void blx__disk_snapshot_begun(struct blx__disk *disk)
 	disk->written_before = disk->written_then;
 	disk->written_then = log_stats(disk).bytes_written;
 	disk->retry_ns = 0;
-	if (blx__wal_space(disk->group->wal, NULL) != 0) {
+	if (blx__wal_space(disk->group->info.wal, NULL) != 0) {
 		disk->retry_ns =
-			blx__mono_ns(disk->group->env) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
+			blx__group_now_ns(disk->group) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
 	}
 }
 
 void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
 {
 	disk->written_then = disk->written_before;
-	disk->retry_ns = blx__mono_ns(disk->group->env) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
+	disk->retry_ns = blx__group_now_ns(disk->group) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
 	if (why->code == BLX_ENOMEM) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s: no memory for a snapshot: %s; raise the limit of the process or of "
 			"SQLite; the member then tries again",
-			disk->group->identity->name, why->message);
+			disk->group->info.identity->name, why->message);
 		return;
 	}
 	blx__log(BLX__LOG_WARN, "node",
 		"%s: no space for a snapshot: %s; %llu bytes were free; free some space; the "
 		"member then tries again",
-		disk->group->identity->name, why->message, (unsigned long long)disk->free_bytes);
+		disk->group->info.identity->name, why->message,
+		(unsigned long long)disk->free_bytes);
 }
 
 unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
@@ -186,7 +202,7 @@ unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
 	if (shared(disk)->shared_bytes != 0 && count < TRAILING_MIN) {
 		return count > 0 ? (unsigned)count : 1;
 	}
-	if (blx__wal_space(disk->group->wal, NULL) != 0) {
+	if (blx__wal_space(disk->group->info.wal, NULL) != 0) {
 		return TRAILING_FULL;
 	}
 	if (count < TRAILING_MIN) {
@@ -200,15 +216,15 @@ unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
 static void look_run(struct blx__work *work)
 {
 	struct blx__disk *disk = work->data;
-	const struct blx__files *files = disk->group->env->files;
+	const struct blx__files *files = disk->group->info.env->files;
 
-	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, disk->group->data_dir);
+	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, disk->group->info.data_dir);
 	if (disk->found_lost) {
 		return;
 	}
-	(void)files->ops->free_space(files, disk->group->data_dir, &disk->found_free, NULL);
+	(void)files->ops->free_space(files, disk->group->info.data_dir, &disk->found_free, NULL);
 	blx__space_reserve_make(
-		files, disk->group->data_dir, disk->reserve_want, &disk->found_reserve);
+		files, disk->group->info.data_dir, disk->reserve_want, &disk->found_reserve);
 }
 
 /* Warns when the free space is less than log and snapshot may still need. */
@@ -231,11 +247,11 @@ static void low_check(struct blx__disk *disk)
 			"%s: the disk of %s gets full: %llu bytes are free, the log and "
 			"the next "
 			"snapshot may need %llu; free some space",
-			disk->group->identity->name, disk->group->data_dir,
+			disk->group->info.identity->name, disk->group->info.data_dir,
 			(unsigned long long)disk->free_bytes, (unsigned long long)disk->low_below);
 	} else {
 		blx__log(BLX__LOG_INFO, "node", "%s: the disk of %s has %llu bytes free",
-			disk->group->identity->name, disk->group->data_dir,
+			disk->group->info.identity->name, disk->group->info.data_dir,
 			(unsigned long long)disk->free_bytes);
 	}
 }
@@ -249,7 +265,7 @@ int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
 		"the data directory %.200s was deleted or replaced; move it back, or save the "
 		"values "
 		"with \"blixard kv export\" before the member stops",
-		disk->group->data_dir);
+		disk->group->info.data_dir);
 }
 
 /* A sole voter may have the only copy of the data in its memory, so it keeps serving reads. */
@@ -257,7 +273,7 @@ static void lost_check(struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
 	const struct blx__members *members = blx__group_members(group);
-	const struct blx__member *self = blx__members_find(members, group->identity->id);
+	const struct blx__member *self = blx__members_find(members, group->info.identity->id);
 	bool is_news = disk->found_lost && !disk->is_lost;
 	blx_error why = BLX_ERROR_INIT;
 
@@ -271,7 +287,7 @@ static void lost_check(struct blx__disk *disk)
 			"the data directory %.200s was deleted or replaced; move the original back "
 			"and "
 			"start %s again, or remove it from the cluster and join again",
-			group->data_dir, group->identity->name);
+			group->info.data_dir, group->info.identity->name);
 		blx__group_fail(group, &why);
 	}
 }
@@ -285,10 +301,10 @@ static void on_looked(struct blx__work *work)
 	disk->looking = false;
 	disk->free_bytes = disk->found_free;
 	disk->reserve_bytes = disk->found_reserve;
-	if (group->failed || group->closing) {
+	if (blx__group_is_ending(group)) {
 		return;
 	}
-	blx__wal_set_free(group->wal, disk->free_bytes);
+	blx__wal_set_free(group->info.wal, disk->free_bytes);
 	low_check(disk);
 	lost_check(disk);
 }
@@ -311,8 +327,8 @@ static void look(struct blx__disk *disk, uint64_t now)
 {
 	uint64_t state = state_bytes(disk);
 
-	blx__wal_set_limit(disk->group->wal, limit_of(disk, state));
-	blx__wal_set_slack(disk->group->wal, slack_of(disk, limit_of(disk, state)));
+	blx__wal_set_limit(disk->group->info.wal, limit_of(disk, state));
+	blx__wal_set_slack(disk->group->info.wal, slack_of(disk, limit_of(disk, state)));
 	if (disk->looking || (disk->looked_ns != 0 &&
 				     now - disk->looked_ns < (uint64_t)LOOK_MS * BLX__NS_PER_MS)) {
 		return;
@@ -330,12 +346,12 @@ static void look(struct blx__disk *disk, uint64_t now)
 	disk->recorded = disk->reserve_want > 0 ? blx__io_recorded_file(disk->group->io) : 0;
 	disk->work = (struct blx__work){.run = look_run, .done = on_looked, .data = disk};
 	blx__list_init(&disk->work.link);
-	blx__env_submit(disk->group->env, BLX__QUEUE_WORK, &disk->work);
+	blx__env_submit(disk->group->info.env, BLX__QUEUE_WORK, &disk->work);
 }
 
 void blx__disk_reserve_free(const struct blx__group *group)
 {
-	blx__space_reserve_free(group->env->files, group->data_dir);
+	blx__space_reserve_free(group->info.env->files, group->info.data_dir);
 }
 
 /* ---- is this member full? -------------------------------------------------------- */
@@ -352,7 +368,7 @@ static bool snapshot_is_late(struct blx__disk *disk)
 	if (late && !disk->late) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s: the log has %" PRIu64 " bytes; writes wait for the snapshot",
-			disk->group->identity->name, log.live_bytes);
+			disk->group->info.identity->name, log.live_bytes);
 	}
 	disk->late = late;
 	return late;
@@ -362,11 +378,11 @@ int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wa
 {
 	unsigned queued_n = 0;
 	size_t queued = blx__guard_queued(disk->group->guard, &queued_n);
-	int rv = blx__wal_admit(disk->group->wal, n + queued_n, bytes + queued, tier);
+	int rv = blx__wal_admit(disk->group->info.wal, n + queued_n, bytes + queued, tier);
 
 	if (rv == BLX_ENOSPC && tier == BLX__WAL_TIER_ALL) {
 		disk->denied = bytes;
-		disk->denied_ns = blx__mono_ns(disk->group->env);
+		disk->denied_ns = blx__group_now_ns(disk->group);
 	}
 	return rv == 0 && tier != BLX__WAL_TIER_RAFT && snapshot_is_late(disk) ? BLX_EBUSY : rv;
 }
@@ -375,30 +391,30 @@ int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wa
  * followers have no space for a put, it stays uncommitted, and so does every delete after it. */
 static size_t margin(const struct blx__disk *disk)
 {
-	bool last = blx__wal_space(disk->group->wal, NULL) != 0;
+	bool last = blx__wal_space(disk->group->info.wal, NULL) != 0;
 
-	return last ? (size_t)blx__wal_reserve(disk->group->wal) : SMALL_ENTRY;
+	return last ? (size_t)blx__wal_reserve(disk->group->info.wal) : SMALL_ENTRY;
 }
 
 /* Checks again with the size of the entry that was last refused. That entry may be unusually
  * large, so it is forgotten after LOOK_MS; smaller entries must not wait for it. */
 static bool has_place(struct blx__disk *disk)
 {
-	if (disk->install_ns != 0 && blx__mono_ns(disk->group->env) - disk->install_ns <
+	if (disk->install_ns != 0 && blx__group_now_ns(disk->group) - disk->install_ns <
 					     (uint64_t)INSTALL_MS * BLX__NS_PER_MS) {
 		return false;
 	}
-	if (disk->denied != 0 && blx__mono_ns(disk->group->env) - disk->denied_ns >
+	if (disk->denied != 0 && blx__group_now_ns(disk->group) - disk->denied_ns >
 					 (uint64_t)LOOK_MS * BLX__NS_PER_MS) {
 		disk->denied = 0;
 	}
-	return blx__wal_admit(disk->group->wal, 1, disk->denied + margin(disk),
+	return blx__wal_admit(disk->group->info.wal, 1, disk->denied + margin(disk),
 		       BLX__WAL_TIER_ALL) != BLX_ENOSPC;
 }
 
 void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why)
 {
-	disk->install_ns = why != NULL ? blx__mono_ns(disk->group->env) : 0;
+	disk->install_ns = why != NULL ? blx__group_now_ns(disk->group) : 0;
 	if (why != NULL) {
 		(void)blx__error_set(&disk->why, BLX_ENOSPC,
 			"the disk is full: no space for the leader's snapshot: %.400s; %llu bytes "
@@ -412,9 +428,9 @@ static void why_of_log(struct blx__disk *disk)
 {
 	blx_error why = BLX_ERROR_INIT;
 
-	if (blx__wal_space(disk->group->wal, &why) == 0) {
+	if (blx__wal_space(disk->group->info.wal, &why) == 0) {
 		(void)blx__error_set(&why, BLX_ENOSPC,
-			"%s: the disk is nearly full; free some space", disk->group->data_dir);
+			"%s: the disk is nearly full; free some space", disk->group->info.data_dir);
 	}
 	(void)blx__error_set(
 		&disk->why, BLX_ENOSPC, "%.500s; writes then continue by themselves", why.message);
@@ -432,14 +448,16 @@ void blx__disk_poll(struct blx__disk *disk)
 	if (full && disk->install_ns == 0) {
 		why_of_log(disk);
 	}
-	if (group->system != NULL) {
+	if (group->info.system != NULL) {
 		return;
 	}
 	if (full) {
-		blx__log_event(BLX__LOGGED(DISK_FULL, group->identity->name, .code = BLX_ENOSPC),
-			"%s refuses writes: %s", group->identity->name, disk->why.message);
+		blx__log_event(
+			BLX__LOGGED(DISK_FULL, group->info.identity->name, .code = BLX_ENOSPC),
+			"%s refuses writes: %s", group->info.identity->name, disk->why.message);
 	} else {
-		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again", group->identity->name);
+		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again",
+			group->info.identity->name);
 	}
 	disk->tell_again = TELL_TIMES;
 	blx__disk_tell_all(disk);
@@ -447,13 +465,13 @@ void blx__disk_poll(struct blx__disk *disk)
 
 void blx__disk_tick(struct blx__disk *disk)
 {
-	uint64_t now = blx__mono_ns(disk->group->env);
+	uint64_t now = blx__group_now_ns(disk->group);
 
 	blx__disk_poll(disk);
 	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {
 		(void)blx__disk_hands_over(disk);
 	}
-	if (disk->group->system != NULL) {
+	if (disk->group->info.system != NULL) {
 		blx__disk_give_way(disk, now);
 		return;
 	}

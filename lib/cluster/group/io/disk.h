@@ -101,6 +101,9 @@ void blx__disk_init(struct blx__disk *disk, struct blx__group *group);
  * opened. Blocks. */
 int blx__disk_plan(struct blx__disk *disk, blx_error *error);
 
+/* The member has count replicas, whose states take these bytes together, and the largest alone. */
+void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes, uint64_t largest);
+
 void blx__disk_tick(struct blx__disk *disk);
 void blx__disk_poll(struct blx__disk *disk);
 bool blx__disk_idle(const struct blx__disk *disk);
@@ -143,7 +146,7 @@ void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected);
 void blx__disk_tell_all(struct blx__disk *disk);
 
 /* Returns whether the member, which may be this one, has reported a full disk. */
-bool blx__disk_is_full(struct blx__disk *disk, uint64_t id);
+bool blx__disk_is_full(struct blx__group *group, uint64_t id);
 
 /* ---- the leader, in disk_leader.c ---- */
 
@@ -154,10 +157,10 @@ void blx__disk_give_way(struct blx__disk *disk, uint64_t now);
 
 /* Returns whether the voters that are not full are too few for a majority. If so, writes the names
  * of the full ones to names. */
-bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size);
+bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t size);
 
 /* Leader only: checks whether a write may be accepted. Returns 0; BLX_EBUSY: not now, the
  * write may wait; BLX_ENOSPC with the reason in why. Writes that only delete are accepted. */
-int blx__disk_refusal(struct blx__disk *disk, const struct blx__request *request, blx_error *why);
+int blx__disk_refusal(struct blx__group *group, const struct blx__request *request, blx_error *why);
 
 #endif

@@ -2,7 +2,7 @@
 /* What a leader does about full disks: it refuses writes, or lets another member lead. */
 #include "cluster/group/io/disk.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
@@ -28,27 +28,27 @@ static uint64_t successor(struct blx__disk *disk)
 
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
-		uint64_t has = blx__raft_match(group->raft, member->id);
+		uint64_t has = blx__raft_match(group->info.raft, member->id);
 
-		if (member->id != group->identity->id && member->role == BLX__VOTER &&
-			blx__peers_connected(group->peers, member->id) &&
-			!blx__disk_is_full(disk, member->id) && has > match) {
+		if (member->id != group->info.identity->id && member->role == BLX__VOTER &&
+			blx__peers_connected(group->info.peers, member->id) &&
+			!blx__disk_is_full(disk->group, member->id) && has > match) {
 			match = has;
 			id = member->id;
 		}
 	}
-	POST(id != group->identity->id);
+	POST(id != group->info.identity->id);
 	return id;
 }
 
 bool blx__disk_hands_over(struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
-	uint64_t now = blx__mono_ns(group->env);
-	uint64_t pause = (uint64_t)group->opts.election_timeout_ms * 4 * BLX__NS_PER_MS;
+	uint64_t now = blx__group_now_ns(group);
+	uint64_t pause = (uint64_t)group->info.opts.election_timeout_ms * 4 * BLX__NS_PER_MS;
 	uint64_t id;
 
-	if (blx__raft_transferring(group->raft)) {
+	if (blx__raft_transferring(group->info.raft)) {
 		return true;
 	}
 	if (disk->transfer_ns != 0 && now - disk->transfer_ns < pause) {
@@ -61,7 +61,7 @@ bool blx__disk_hands_over(struct blx__disk *disk)
 	}
 	disk->transfer_ns = now;
 	blx__log(BLX__LOG_WARN, "node", "%s hands leadership over, as its disk is %s",
-		group->identity->name, disk->full ? "full" : "slow");
+		group->info.identity->name, disk->full ? "full" : "slow");
 	return true;
 }
 
@@ -70,9 +70,9 @@ static bool has_space(const struct blx__member *member, void *data)
 	return !blx__disk_is_full(data, member->id);
 }
 
-bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size)
+bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t size)
 {
-	const struct blx__members *members = blx__group_members(disk->group);
+	const struct blx__members *members = blx__group_members(group);
 	char name[BLX__NAME_LEN_MAX + 32];
 	size_t len = 0;
 	unsigned i;
@@ -80,16 +80,16 @@ bool blx__disk_majority_is_full(struct blx__disk *disk, char *names, size_t size
 	PRE(size > 0);
 
 	names[0] = '\0';
-	if (blx__members_majority(members, has_space, disk)) {
+	if (blx__members_majority(members, has_space, group)) {
 		return false;
 	}
 	for (i = 0; i < members->count && len < size; i++) {
 		const struct blx__member *member = &members->list[i];
 
-		if (member->role == BLX__VOTER && blx__disk_is_full(disk, member->id)) {
+		if (member->role == BLX__VOTER && blx__disk_is_full(group, member->id)) {
 			len += (size_t)snprintf(names + len, size - len, "%s%s",
 				len > 0 ? ", " : "",
-				blx__group_member_name(disk->group, member->id, name, sizeof name));
+				blx__group_member_name(group, member->id, name, sizeof name));
 		}
 	}
 	return true;
@@ -99,7 +99,8 @@ static bool is_connected(const struct blx__member *member, void *data)
 {
 	const struct blx__group *group = data;
 
-	return member->id != group->identity->id && blx__peers_connected(group->peers, member->id);
+	return member->id != group->info.identity->id &&
+	       blx__peers_connected(group->info.peers, member->id);
 }
 
 /* A member that has more of the log than the others does not vote for them. The others must
@@ -116,22 +117,23 @@ static bool others_may_lead(const struct blx__disk *disk)
 void blx__disk_give_way(struct blx__disk *disk, uint64_t now)
 {
 	struct blx__group *group = disk->group;
-	uint64_t committed = blx__raft_committed(group->raft);
-	uint64_t timeout = (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	uint64_t committed = blx__raft_committed(group->info.raft);
+	uint64_t timeout = blx__group_timeout_ns(group);
 	char names[256];
 
 	if (committed != disk->stuck_at) {
 		disk->mute_ns = 0;
 	}
-	if (blx__raft_state(group->raft) != BLX__RAFT_LEADER || committed != disk->stuck_at ||
-		blx__raft_last(group->raft) == committed) {
+	if (blx__raft_state(group->info.raft) != BLX__RAFT_LEADER || committed != disk->stuck_at ||
+		blx__raft_last(group->info.raft) == committed) {
 		disk->stuck_at = committed;
 		disk->stuck_ns = now;
 		return;
 	}
 	if (now - disk->stuck_ns < STUCK_TIMEOUTS * timeout ||
 		(disk->mute_ns != 0 && now - disk->mute_ns < disk->mute_pause_ns) ||
-		!others_may_lead(disk) || !blx__disk_majority_is_full(disk, names, sizeof names)) {
+		!others_may_lead(disk) ||
+		!blx__disk_majority_is_full(disk->group, names, sizeof names)) {
 		return;
 	}
 	disk->mute_pause_ns = disk->mute_ns == 0 ? MUTE_PAUSES * timeout : disk->mute_pause_ns * 2;
@@ -139,15 +141,16 @@ void blx__disk_give_way(struct blx__disk *disk, uint64_t now)
 	blx__log(BLX__LOG_WARN, "node",
 		"%s lets another member lead: the disks of %s are full, and have no space for the "
 		"entries after index %" PRIu64,
-		group->identity->name, names, committed);
-	blx__guard_mute(group->guard, MUTE_TIMEOUTS * group->opts.election_timeout_ms);
+		group->info.identity->name, names, committed);
+	blx__guard_mute(group->guard, MUTE_TIMEOUTS * group->info.opts.election_timeout_ms);
 }
 
-int blx__disk_refusal(struct blx__disk *disk, const struct blx__request *request, blx_error *why)
+int blx__disk_refusal(struct blx__group *group, const struct blx__request *request, blx_error *why)
 {
+	struct blx__disk *disk = &group->disk;
 	char names[256];
 
-	if (blx__disk_majority_is_full(disk, names, sizeof names)) {
+	if (blx__disk_majority_is_full(group, names, sizeof names)) {
 		if (blx__command_frees(request->body, request->body_len)) {
 			return 0;
 		}

@@ -2,7 +2,7 @@
 /* Members report to each other whether their disks are full. */
 #include "cluster/group/io/disk.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 
 static bool *told_of(struct blx__disk *disk, uint64_t id)
@@ -20,11 +20,11 @@ static bool *told_of(struct blx__disk *disk, uint64_t id)
 	return NULL;
 }
 
-bool blx__disk_is_full(struct blx__disk *disk, uint64_t id)
+bool blx__disk_is_full(struct blx__group *group, uint64_t id)
 {
-	bool *told = told_of(&blx__group_system(disk->group)->disk, id);
+	bool *told = told_of(&blx__group_system(group)->disk, id);
 
-	return id == disk->group->identity->id ? disk->full : told != NULL && *told;
+	return id == group->info.identity->id ? group->disk.full : told != NULL && *told;
 }
 
 void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader)
@@ -41,9 +41,9 @@ static void tell(struct blx__disk *disk, uint64_t id)
 {
 	uint8_t full = disk->full;
 
-	PRE(id != disk->group->identity->id);
+	PRE(id != disk->group->info.identity->id);
 
-	(void)blx__peers_send(disk->group->peers, id, BLX__KIND_DISK, &full, sizeof full);
+	(void)blx__peers_send(disk->group->info.peers, id, BLX__KIND_DISK, &full, sizeof full);
 }
 
 void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected)
@@ -62,9 +62,9 @@ void blx__disk_tell_all(struct blx__disk *disk)
 	const struct blx__members *members = blx__group_members(disk->group);
 	unsigned i;
 
-	disk->told_ns = blx__mono_ns(disk->group->env);
+	disk->told_ns = blx__group_now_ns(disk->group);
 	for (i = 0; i < members->count; i++) {
-		if (members->list[i].id != disk->group->identity->id) {
+		if (members->list[i].id != disk->group->info.identity->id) {
 			tell(disk, members->list[i].id);
 		}
 	}

@@ -3,7 +3,7 @@
 #include "cluster/group/io/io.h"
 
 #include "cluster/group/distance.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/raft/suspect.h"
 #include "cluster/raft/wire.h"
@@ -23,7 +23,7 @@ static raft_time io_time(struct raft_io *raft_io)
 {
 	const struct blx__io *io = io_of(raft_io);
 
-	return (io->is_asleep ? io->asleep_ms : blx__mono_ms(io->group->env)) - io->slept_ms;
+	return (io->is_asleep ? io->asleep_ms : blx__mono_ms(io->group->info.env)) - io->slept_ms;
 }
 
 static int io_random(struct raft_io *raft_io, int min, int max)
@@ -32,7 +32,8 @@ static int io_random(struct raft_io *raft_io, int min, int max)
 
 	PRE(min <= max);
 
-	return span == 0 ? min : min + (int)(blx__random_u64(io_of(raft_io)->group->env) % span);
+	return span == 0 ? min
+			 : min + (int)(blx__random_u64(io_of(raft_io)->group->info.env) % span);
 }
 
 /* The tick of a follower may wait for its leader's heartbeat, unless it is about to stand. A leader
@@ -41,7 +42,7 @@ static void tick_next(struct blx__io *io)
 {
 	struct blx__group *group = io->group;
 	unsigned next_ms = blx__guard_next_tick_ms(group->guard, 2 * io->tick_ms);
-	bool may_wait = next_ms == 2 * io->tick_ms && blx__raft_leader(group->raft) != 0 &&
+	bool may_wait = next_ms == 2 * io->tick_ms && blx__raft_leader(group->info.raft) != 0 &&
 			!blx__group_is_leader(group);
 
 	PRE(!io->closed); /* nothing would stop the timer */
@@ -49,7 +50,7 @@ static void tick_next(struct blx__io *io)
 	io->tick.slack_ns =
 		may_wait ? (uint64_t)io->tick_ms * BLX__NS_PER_MS / BLX__TICK_SLACK_PART : 0;
 	(void)blx__timer_start_ms(
-		group->env, &io->tick, next_ms < io->tick_ms ? next_ms : io->tick_ms);
+		group->info.env, &io->tick, next_ms < io->tick_ms ? next_ms : io->tick_ms);
 }
 
 static void on_tick(struct blx__timer *timer)
@@ -70,12 +71,12 @@ static void on_tick(struct blx__timer *timer)
 void blx__io_sleep(struct blx__io *io)
 {
 	PRE(io->started && !io->closed);
-	PRE(!io->group->opts.lease_reads); /* promises need a clock that runs */
+	PRE(!io->group->info.opts.lease_reads); /* promises need a clock that runs */
 
 	if (!io->is_asleep) {
 		io->is_asleep = true;
-		io->asleep_ms = blx__mono_ms(io->group->env);
-		blx__timer_stop(io->group->env, &io->tick);
+		io->asleep_ms = blx__mono_ms(io->group->info.env);
+		blx__timer_stop(io->group->info.env, &io->tick);
 	}
 }
 
@@ -84,7 +85,7 @@ void blx__io_wake(struct blx__io *io)
 	if (io->is_asleep && !io->closed) {
 		io->is_asleep = false;
 		blx__group_system(io->group)->io->wakes++;
-		io->slept_ms += blx__mono_ms(io->group->env) - io->asleep_ms;
+		io->slept_ms += blx__mono_ms(io->group->info.env) - io->asleep_ms;
 		tick_next(io);
 	}
 }
@@ -131,11 +132,11 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 {
 	struct raft_message heartbeat = heartbeat_of(message);
 	const struct raft_append_entries *args = &heartbeat.append_entries;
-	struct blx__raft *raft = io->group->raft;
+	struct blx__raft *raft = io->group->info.raft;
 	uint64_t last = blx__raft_last(raft);
 
 	blx__io_deliver(io, message, from);
-	if (io->closed || io->group->closing || blx__raft_last(raft) <= last ||
+	if (io->closed || io->group->info.closing || blx__raft_last(raft) <= last ||
 		args->leader_commit <= blx__raft_committed(raft) ||
 		args->prev_log_index <= blx__raft_committed(raft)) {
 		return;
@@ -155,11 +156,12 @@ void blx__io_sleeping_leader(struct blx__io *io, uint64_t id, uint64_t commit)
 
 	PRE(!blx__group_is_leader(group));
 
-	args->term = blx__raft_term(group->raft);
+	args->term = blx__group_term(group);
 	args->prev_log_index = commit;
 	args->prev_log_term = args->term;
 	args->leader_commit = commit;
-	if (io->closed || !io->started || commit == 0 || commit > blx__raft_stored(group->raft) ||
+	if (io->closed || !io->started || commit == 0 ||
+		commit > blx__raft_stored(group->info.raft) ||
 		blx__guard_term_of(group->guard, commit) != args->term ||
 		!blx__io_believes(io, &heartbeat, id)) {
 		return;
@@ -175,7 +177,7 @@ static bool is_late_answer(const struct blx__io *io, const struct raft_message *
 	const struct raft_append_entries_result *result = &message->append_entries_result;
 
 	return message->type == RAFT_IO_APPEND_ENTRIES_RESULT && result->rejected == 0 &&
-	       result->term == blx__raft_term(io->group->raft);
+	       result->term == blx__group_term(io->group);
 }
 
 /* A follower lacks an entry that it has acknowledged: its disk went back, or it was rebuilt. raft
@@ -183,7 +185,7 @@ static bool is_late_answer(const struct blx__io *io, const struct raft_message *
 static void notice_lost_entries(
 	struct blx__io *io, const struct raft_append_entries_result *result, raft_id from)
 {
-	struct blx__raft *raft = io->group->raft;
+	struct blx__raft *raft = io->group->info.raft;
 
 	if (result->last_log_index < result->rejected && result->term == blx__raft_term(raft) &&
 		result->rejected <= blx__raft_match(raft, from) &&
@@ -211,13 +213,13 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 		return; /* the sender repeats it */
 	}
 	if (rv != 0) {
-		blx__peers_break(io->group->peers, from, "is malformed");
+		blx__peers_break(io->group->info.peers, from, "is malformed");
 		return;
 	}
-	why = blx__suspect(blx__raft_inner(io->group->raft), &message);
+	why = blx__suspect(blx__raft_inner(io->group->info.raft), &message);
 	if (why != NULL) {
 		blx__wire_free(&message);
-		blx__peers_break(io->group->peers, from, why);
+		blx__peers_break(io->group->info.peers, from, why);
 		return;
 	}
 	if (blx__io_floor_bars(io, &message, from) || !blx__io_believes(io, &message, from)) {
@@ -270,7 +272,7 @@ static int io_start(
 	io->recv_cb = recv;
 	io->tick_ms = msecs;
 	io->started = true;
-	return blx__timer_start_ms(io->group->env, &io->tick, msecs) == 0 ? 0 : RAFT_NOMEM;
+	return blx__timer_start_ms(io->group->info.env, &io->tick, msecs) == 0 ? 0 : RAFT_NOMEM;
 }
 
 /* found.c creates the log when the cluster is founded; raft never does. */
@@ -305,10 +307,10 @@ static void io_close(struct raft_io *raft_io, raft_io_close_cb cb)
 
 	io->closed = true;
 	io->close_cb = cb;
-	blx__timer_stop(io->group->env, &io->tick);
-	blx__timer_stop(io->group->env, &io->refuse_timer);
-	blx__timer_stop(io->group->env, &io->pace.timer);
-	blx__env_post(io->group->env, &io->close_post);
+	blx__timer_stop(io->group->info.env, &io->tick);
+	blx__timer_stop(io->group->info.env, &io->refuse_timer);
+	blx__timer_stop(io->group->info.env, &io->pace.timer);
+	blx__env_post(io->group->info.env, &io->close_post);
 }
 
 int blx__io_create(struct blx__group *group, struct blx__io **ret_io)

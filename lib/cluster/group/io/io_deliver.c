@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Passes a message that was admitted to raft. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/raft/wire.h"
 #include "core/base/assert.h"
 
 static bool is_from_leader(const struct blx__io *io, const struct raft_message *message)
 {
-	raft_term term = blx__raft_term(io->group->raft);
+	raft_term term = blx__group_term(io->group);
 
 	return (message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.term >= term) ||
 	       (message->type == RAFT_IO_INSTALL_SNAPSHOT &&
@@ -20,17 +20,17 @@ static void trace_answer(struct blx__group *group, const struct raft_message *me
 	const struct raft_append_entries_result *result = &message->append_entries_result;
 
 	if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT && result->rejected == 0 &&
-		result->term == blx__raft_term(group->raft) && blx__group_is_leader(group)) {
+		result->term == blx__group_term(group) && blx__group_is_leader(group)) {
 		blx__trace_entries(group, BLX__TRACE_STORED, from,
-			blx__raft_match(group->raft, from) + 1, result->last_log_index);
+			blx__raft_match(group->info.raft, from) + 1, result->last_log_index);
 	}
 }
 
 void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id from)
 {
-	PRE(from != io->group->identity->id);
+	PRE(from != io->group->info.identity->id);
 
-	if (io->closed || !io->started || io->group->failed) {
+	if (io->closed || !io->started || io->group->info.failed) {
 		blx__wire_free(message);
 		return;
 	}

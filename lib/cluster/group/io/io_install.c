@@ -13,7 +13,7 @@
  * notified and sends the message again at once. Otherwise it would wait for its timeout,
  * which is long because fetching may take long.
  */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/net/trips.h"
 #include "cluster/raft/wire.h"
@@ -87,7 +87,7 @@ static void refuse_later(struct blx__io *io, raft_id to, raft_index index, unsig
 {
 	PRE(to != 0); /* 0: nobody is to be notified */
 
-	if (io->closed || io->group->closing || io->group->failed) {
+	if (io->closed || blx__group_is_ending(io->group)) {
 		return;
 	}
 	if (io->refused_to != 0 && io->refused_to != to &&
@@ -98,12 +98,12 @@ static void refuse_later(struct blx__io *io, raft_id to, raft_index index, unsig
 	io->refused_index =
 		io->refused_to == to && io->refused_index > index ? io->refused_index : index;
 	io->refused_to = to;
-	(void)blx__timer_start_ms(io->group->env, &io->refuse_timer, pause_ms);
+	(void)blx__timer_start_ms(io->group->info.env, &io->refuse_timer, pause_ms);
 }
 
 static unsigned usual_pause_ms(const struct blx__io *io)
 {
-	return io->group->opts.election_timeout_ms / 2;
+	return io->group->info.opts.election_timeout_ms / 2;
 }
 
 void blx__io_install_decline(struct blx__io *io, raft_id from, raft_index index)
@@ -124,17 +124,17 @@ void blx__io_install_refuse(struct blx__timer *timer)
 
 	INVARIANT(io->refused_to != 0);
 	io->refused_to = 0;
-	if (io->closed || io->group->failed || blx__group_is_leader(io->group)) {
+	if (io->closed || io->group->info.failed || blx__group_is_leader(io->group)) {
 		return;
 	}
 	/* An earlier offer has brought that snapshot meanwhile. A refusal would make the leader
 	 * offer it again, and then wait in vain for news from this member. */
-	if (io->refused_index <= blx__raft_applied(io->group->raft)) {
+	if (io->refused_index <= blx__raft_applied(io->group->info.raft)) {
 		return;
 	}
-	result->term = blx__raft_term(io->group->raft);
+	result->term = blx__group_term(io->group);
 	result->rejected = io->refused_index;
-	result->last_log_index = blx__raft_stored(io->group->raft);
+	result->last_log_index = blx__raft_stored(io->group->info.raft);
 	blx__buf_init(&buf);
 	if (blx__wire_put(&buf, &message, 0, 0) == 0) {
 		(void)blx__group_send(
@@ -152,9 +152,10 @@ static void install_end(struct blx__install *install)
 
 	if (install->code != 0) {
 		blx__log(BLX__LOG_WARN, "node", "%s: fetching %s failed: %s",
-			io->group->identity->name, install->manifest.name, install->error.message);
+			io->group->info.identity->name, install->manifest.name,
+			install->error.message);
 	}
-	if (install->code == BLX_ENOSPC && !io->group->failed && !io->group->closing) {
+	if (install->code == BLX_ENOSPC && !blx__group_is_ending(io->group)) {
 		blx__disk_install_ended(&io->group->disk, &install->error);
 	}
 	refuse_later(io, install->from, install->message.install_snapshot.last_index,
@@ -168,7 +169,7 @@ static bool given_up(const struct blx__install *install)
 {
 	const struct blx__io *io = install->io;
 
-	return install->code != 0 || io->closed || io->group->closing || io->group->failed;
+	return install->code != 0 || io->closed || blx__group_is_ending(io->group);
 }
 
 static void work_submit(struct blx__install *install, void (*run)(struct blx__work *),
@@ -180,7 +181,7 @@ static void work_submit(struct blx__install *install, void (*run)(struct blx__wo
 	install->work = (struct blx__work){.run = run, .done = done, .data = install};
 	blx__list_init(&install->work.link);
 	install->io->works++;
-	blx__env_submit(install->io->group->env, BLX__QUEUE_WORK, &install->work);
+	blx__env_submit(install->io->group->info.env, BLX__QUEUE_WORK, &install->work);
 }
 
 static void work_ended(struct blx__install *install)
@@ -197,7 +198,7 @@ static void finish_run(struct blx__work *work)
 	struct blx__install *install = work->data;
 	/* Everything is checked, because another member wrote the file. */
 	struct blx__snapshot_ctl ctl = {
-		.files = install->io->group->env->files, .cancel = &install->io->cancel};
+		.files = install->io->group->info.env->files, .cancel = &install->io->cancel};
 	struct blx__snapshot_info info = {0};
 
 	install->code = blx__snapshot_recv_commit(install->recv, &install->path, &install->error);
@@ -232,9 +233,9 @@ static void on_finished(struct blx__work *work)
 		return;
 	}
 	blx__log(BLX__LOG_INFO, "node", "%s: fetched %s, %llu bytes in %llu ms",
-		io->group->identity->name, install->manifest.name,
+		io->group->info.identity->name, install->manifest.name,
 		(unsigned long long)install->manifest.size,
-		(unsigned long long)((blx__mono_ns(io->group->env) - install->began_ns) /
+		(unsigned long long)((blx__group_now_ns(io->group) - install->began_ns) /
 				     BLX__NS_PER_MS));
 	INVARIANT(install->image != NULL);
 	INVARIANT(io->install == install);
@@ -302,8 +303,8 @@ static int piece_read(struct blx__piece *piece, const struct blx__response *resp
 static void ahead_adapt(struct blx__install *install, const struct asked *asked)
 {
 	struct blx__group *group = install->io->group;
-	uint64_t trip_ns = blx__trip_far_ns(group->peers, install->from);
-	uint64_t took_ns = blx__mono_ns(group->env) - asked->asked_ns;
+	uint64_t trip_ns = blx__trip_far_ns(group->info.peers, install->from);
+	uint64_t took_ns = blx__group_now_ns(group) - asked->asked_ns;
 
 	if (asked->piece.len < BLX__SNAPSHOT_PIECE_SIZE) {
 		install->ahead = 1; /* the leader limits the rate, or the file ends */
@@ -335,8 +336,9 @@ static int ask(struct blx__install *install, uint64_t offset)
 {
 	struct blx__group *group = install->io->group;
 	struct asked *asked = &install->ring[(install->first + install->count) % AHEAD_MAX];
-	struct blx__call_head head = {
-		.op = BLX__OP_IMAGE_PIECE, .timeout_ms = PIECE_TIMEOUT_MS, .group = group->number};
+	struct blx__call_head head = {.op = BLX__OP_IMAGE_PIECE,
+		.timeout_ms = PIECE_TIMEOUT_MS,
+		.group = group->info.number};
 	uint8_t *data = asked->piece.data;
 	uint8_t body[24];
 	int rv;
@@ -349,12 +351,12 @@ static int ask(struct blx__install *install, uint64_t offset)
 	}
 	*asked = (struct asked){.install = install,
 		.piece = {.offset = offset, .data = data},
-		.asked_ns = blx__mono_ns(group->env)};
+		.asked_ns = blx__group_now_ns(group)};
 	blx__store_u64(body, install->manifest.index);
 	blx__store_u64(body + 8, install->manifest.term);
 	blx__store_u64(body + 16, offset);
 	rv = blx__peers_call(
-		group->peers, install->from, &head, body, sizeof body, on_piece, asked);
+		group->info.peers, install->from, &head, body, sizeof body, on_piece, asked);
 	if (rv == 0) {
 		install->count++;
 		install->asking++;
@@ -438,7 +440,7 @@ static void open_run(struct blx__work *work)
 	struct blx__group *group = install->io->group;
 	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(group);
 	struct blx__snapshot_recv_opts opts = {
-		.files = group->env->files,
+		.files = group->info.env->files,
 		.dir = dir,
 		.manifest = &install->manifest,
 		.cancel = &install->io->cancel,
@@ -470,7 +472,7 @@ static int install_create(struct blx__io *io, struct raft_message *message, raft
 	install->ahead = 1;
 	rv = blx__manifest_decode(message->install_snapshot.data.base,
 		message->install_snapshot.data.len, &install->manifest, NULL);
-	if (rv == 0 && memcmp(install->manifest.cluster_id, io->group->identity->cluster_id,
+	if (rv == 0 && memcmp(install->manifest.cluster_id, io->group->info.identity->cluster_id,
 			       BLX__CLUSTER_ID_LEN) != 0) {
 		rv = BLX_ECLUSTER;
 	}
@@ -481,7 +483,7 @@ static int install_create(struct blx__io *io, struct raft_message *message, raft
 	install->io = io;
 	install->message = *message;
 	install->from = from;
-	install->began_ns = blx__mono_ns(io->group->env);
+	install->began_ns = blx__group_now_ns(io->group);
 	*ret_install = install;
 	return 0;
 }
@@ -508,13 +510,13 @@ static bool use_own_file(struct blx__io *io, struct raft_buffer *data)
 	struct blx__image *image;
 	void *own;
 
-	if (index == 0 || index != blx__machine_inside(io->group->machine).meta->index ||
+	if (index == 0 || index != blx__group_inside(io->group).meta->index ||
 		blx__manifest_decode(data->base, data->len, &manifest, NULL) != 0 ||
 		manifest.index != index) {
 		return false;
 	}
 	own = raft_malloc(io->snapshot.manifest_len);
-	image = own != NULL ? blx__machine_pin(io->group->machine) : NULL;
+	image = own != NULL ? blx__machine_pin(io->group->info.machine) : NULL;
 	if (image == NULL) {
 		raft_free(own);
 		return false;
@@ -534,12 +536,12 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 	struct blx__install *install;
 	int rv;
 
-	if (args->term < blx__raft_term(io->group->raft) ||
-		args->last_index <= blx__raft_applied(io->group->raft)) {
+	if (args->term < blx__group_term(io->group) ||
+		args->last_index <= blx__raft_applied(io->group->info.raft)) {
 		blx__io_deliver(io, message, from); /* raft declines it */
 		return;
 	}
-	if (io->install != NULL || io->installing || io->group->closing || io->group->failed) {
+	if (io->install != NULL || io->installing || blx__group_is_ending(io->group)) {
 		/* one install at a time */
 		refuse_later(io, from, args->last_index, usual_pause_ms(io));
 		blx__wire_free(message);
@@ -557,7 +559,7 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 	if (rv != 0) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s: cannot use the snapshot that the leader offers: %s",
-			io->group->identity->name, blx_strerror(rv));
+			io->group->info.identity->name, blx_strerror(rv));
 		blx__wire_free(message);
 		return;
 	}

@@ -3,7 +3,7 @@
 #include "cluster/group/io/io_impl.h"
 
 #include "cluster/group/emptied.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "cluster/raft/heap.h"
 #include "core/base/assert.h"
@@ -48,7 +48,7 @@ static void on_appended(struct blx__wal_req *req, int status)
 	struct raft_io_append *outer = append->outer;
 
 	if (status == 0) {
-		blx__group_trace(io->group, BLX__TRACE_STORED, io->group->identity->id,
+		blx__group_trace(io->group, BLX__TRACE_STORED, io->group->info.identity->id,
 			append->first, append->last);
 	}
 	blx__free(append);
@@ -63,7 +63,7 @@ static void on_appended(struct blx__wal_req *req, int status)
 static uint64_t commit_with(const struct blx__io *io, uint64_t index, uint64_t term)
 {
 	struct blx__group *group = io->group;
-	uint64_t commit = blx__raft_committed(group->raft);
+	uint64_t commit = blx__raft_committed(group->info.raft);
 
 	if (blx__guard_term_of(group->guard, index) != term ||
 		blx__group_version(group) < BLX__FORMAT_COMMIT) {
@@ -104,7 +104,7 @@ int blx__io_append(struct raft_io *raft_io, struct raft_io_append *req,
 	append->req.data = append;
 	req->cb = cb;
 	io->next_index += n;
-	blx__wal_append(io->group->wal, &append->req, io->group->number, records, n);
+	blx__wal_append(io->group->info.wal, &append->req, io->group->info.number, records, n);
 	if (records != few) {
 		blx__free(records);
 	}
@@ -130,7 +130,7 @@ int blx__io_truncate(struct raft_io *raft_io, raft_index index)
 	req->cb = on_plain_done;
 	blx__group_log_cut(io->group, index);
 	io->next_index = index;
-	blx__wal_truncate(io->group->wal, req, io->group->number, index);
+	blx__wal_truncate(io->group->info.wal, req, io->group->info.number, index);
 	return 0;
 }
 
@@ -150,7 +150,7 @@ static void on_hard_state(struct blx__wal_req *req, int status)
 	INVARIANT(io->hard_states > 0);
 	io->hard_states--;
 	if (--blx__group_system(io->group)->hard_states == 0 && status == 0) {
-		blx__peers_hold(io->group->peers, false);
+		blx__peers_hold(io->group->info.peers, false);
 	}
 }
 
@@ -163,10 +163,11 @@ static int hard_state_write(struct blx__io *io)
 		PRE(io->term != 0); /* no election has term 0 */
 	}
 
-	if (!io->started && io->group->system == NULL) { /* others start while the log is busy */
+	if (!io->started &&
+		io->group->info.system == NULL) { /* others start while the log is busy */
 		blx_error error = BLX_ERROR_INIT;
 		int rv = blx__wal_write_hard_state_sync(
-			io->group->wal, io->group->number, io->term, io->vote, &error);
+			io->group->info.wal, io->group->info.number, io->term, io->vote, &error);
 
 		if (rv != 0) {
 			io->load_error = error;
@@ -182,8 +183,9 @@ static int hard_state_write(struct blx__io *io)
 	state->req.data = state;
 	io->hard_states++;
 	blx__group_system(io->group)->hard_states++;
-	blx__peers_hold(io->group->peers, true);
-	blx__wal_set_hard_state(io->group->wal, &state->req, io->group->number, io->term, io->vote);
+	blx__peers_hold(io->group->info.peers, true);
+	blx__wal_set_hard_state(
+		io->group->info.wal, &state->req, io->group->info.number, io->term, io->vote);
 	return 0;
 }
 
@@ -201,10 +203,12 @@ int blx__io_set_term(struct raft_io *raft_io, raft_term term)
 static void log_vote(const struct blx__group *group, uint64_t term, raft_id vote)
 {
 	const struct blx__member *member = blx__members_find(&group->members, vote);
-	const char *own = group->identity->name;
-	const char *name = vote == group->identity->id ? own : member != NULL ? member->name : NULL;
+	const char *own = group->info.identity->name;
+	const char *name = vote == group->info.identity->id ? own
+			   : member != NULL                 ? member->name
+							    : NULL;
 
-	if (group->system != NULL) {
+	if (group->info.system != NULL) {
 		return; /* the log names the leaders of the other groups only */
 	}
 	blx__log_event(BLX__LOGGED(VOTE, own, .peer = name, .term = term),
@@ -217,7 +221,7 @@ int blx__io_set_vote(struct raft_io *raft_io, raft_id vote)
 	struct blx__io *io = raft_io->impl;
 
 	INVARIANT(io->vote == 0 || io->vote == vote);
-	if (io->vote == 0 && vote == io->group->identity->id) {
+	if (io->vote == 0 && vote == io->group->info.identity->id) {
 		blx__measures_stand(&io->group->measures, io->term);
 	}
 	if (io->vote != vote) {
@@ -304,14 +308,14 @@ int blx__io_load(struct raft_io *raft_io, raft_term *term, raft_id *vote,
 		state = *io->group->stored;
 		*io->group->stored = (struct blx__wal_state){0};
 	} else {
-		rv = blx__wal_state_take(io->group->wal, io->group->number, &state);
+		rv = blx__wal_state_take(io->group->info.wal, io->group->info.number, &state);
 	}
 	if (rv != 0) {
 		return raft_status(rv);
 	}
-	if (io->group->system == NULL) {
+	if (io->group->info.system == NULL) {
 		rv = raft_status(blx__emptied_load(
-			io->group->wal, &state, &io->group->floor, &io->load_error));
+			io->group->info.wal, &state, &io->group->floor, &io->load_error));
 	}
 	rv = rv != 0 ? rv : load_state(io, &state, snapshot, entries);
 	*term = state.term;

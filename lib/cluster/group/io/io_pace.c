@@ -11,7 +11,7 @@
  */
 #include "cluster/group/io/io_impl.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 
 /* A slice ends after this time, or after this many steps. */
@@ -29,17 +29,17 @@ static uint64_t min(uint64_t a, uint64_t b)
 
 static bool is_pacing(const struct blx__io *io)
 {
-	return io->pace.commit != 0 && !io->closed && !io->group->closing && !io->group->failed &&
-	       io->pace.term == blx__raft_term(io->group->raft) &&
-	       io->pace.commit > blx__raft_committed(io->group->raft);
+	return io->pace.commit != 0 && !io->closed && !blx__group_is_ending(io->group) &&
+	       io->pace.term == blx__group_term(io->group) &&
+	       io->pace.commit > blx__raft_committed(io->group->info.raft);
 }
 
 /* Returns false if nothing was applied. The next write or request then continues. */
 static bool step(struct blx__io *io)
 {
 	struct blx__group *group = io->group;
-	uint64_t committed = blx__raft_committed(group->raft);
-	uint64_t last = min(io->pace.commit, blx__raft_stored(group->raft));
+	uint64_t committed = blx__raft_committed(group->info.raft);
+	uint64_t last = min(io->pace.commit, blx__raft_stored(group->info.raft));
 	struct raft_message heartbeat = {.type = RAFT_IO_APPEND_ENTRIES,
 		.server_id = io->pace.leader,
 		.server_address = "?"};
@@ -58,13 +58,13 @@ static bool step(struct blx__io *io)
 	io->is_answer_dropped = true;
 	io->recv_cb(&io->io, &heartbeat);
 	io->is_answer_dropped = false;
-	return blx__raft_committed(group->raft) > committed;
+	return blx__raft_committed(group->info.raft) > committed;
 }
 
 void blx__io_pace_slice(struct blx__timer *timer)
 {
 	struct blx__io *io = timer->data;
-	uint64_t end_ns = blx__mono_ns(io->group->env) + SLICE_NS;
+	uint64_t end_ns = blx__group_now_ns(io->group) + SLICE_NS;
 	bool goes_on;
 	unsigned steps = 0;
 
@@ -73,7 +73,7 @@ void blx__io_pace_slice(struct blx__timer *timer)
 	}
 	do {
 		goes_on = step(io) && is_pacing(io);
-	} while (goes_on && ++steps < SLICE_STEPS && blx__mono_ns(io->group->env) < end_ns);
+	} while (goes_on && ++steps < SLICE_STEPS && blx__group_now_ns(io->group) < end_ns);
 	if (goes_on) {
 		blx__io_pace_go(io);
 	}
@@ -84,7 +84,7 @@ void blx__io_pace_go(struct blx__io *io)
 {
 	if (is_pacing(io)) {
 		/* Without memory, the next write or request tries again. */
-		(void)blx__timer_start_ms(io->group->env, &io->pace.timer, 0);
+		(void)blx__timer_start_ms(io->group->info.env, &io->pace.timer, 0);
 	}
 }
 
@@ -92,7 +92,7 @@ void blx__io_pace_deliver(struct blx__io *io, struct raft_message *message)
 {
 	struct blx__group *group = io->group;
 	const struct raft_append_entries args = message->append_entries;
-	uint64_t committed = blx__raft_committed(group->raft);
+	uint64_t committed = blx__raft_committed(group->info.raft);
 	uint64_t last = args.prev_log_index + args.n_entries;
 	uint64_t term =
 		args.n_entries > 0 ? args.entries[args.n_entries - 1].term : args.prev_log_term;
@@ -106,8 +106,7 @@ void blx__io_pace_deliver(struct blx__io *io, struct raft_message *message)
 	}
 	message->append_entries.leader_commit = committed;
 	io->recv_cb(&io->io, message);
-	if (io->closed || group->closing || group->failed ||
-		args.term != blx__raft_term(group->raft)) {
+	if (io->closed || blx__group_is_ending(group) || args.term != blx__group_term(group)) {
 		return;
 	}
 	if (blx__guard_term_of(group->guard, last) != term) { /* refused, or the disk is full */

@@ -5,7 +5,7 @@
  */
 #include "cluster/group/io/io_impl.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -16,7 +16,7 @@ void blx__io_shed(struct blx__io *io)
 {
 	struct blx__group *group = io->group;
 
-	blx__shed_run(&io->shed, blx__raft_inner(group->raft), blx__disk_memory(&group->disk));
+	blx__shed_run(&io->shed, blx__raft_inner(group->info.raft), blx__disk_memory(&group->disk));
 }
 
 void blx__io_applies(struct blx__io *io, const struct raft_buffer *buf)
@@ -37,10 +37,11 @@ static int replay_read(struct blx__io *io, uint64_t index, const struct blx__wal
 
 	if (index < read->first || index - read->first >= read->count) {
 		read->is_cached = true;
-		rv = blx__wal_read_plan(group->wal, group->number, index, UINT64_MAX, read);
+		rv = blx__wal_read_plan(
+			group->info.wal, group->info.number, index, UINT64_MAX, read);
 		rv = rv == 0 ? blx__wal_read_run(read, error)
 			     : blx__error_set(error, rv, "read entry %llu from the log in %s: %s",
-				       (unsigned long long)index, group->data_dir,
+				       (unsigned long long)index, group->info.data_dir,
 				       blx_strerror(rv));
 	}
 	if (rv != 0) {
@@ -143,8 +144,7 @@ static void reread_run(struct blx__work *work)
 
 static bool leads(const struct blx__io *io)
 {
-	return !io->closed && !io->group->closing && !io->group->failed &&
-	       blx__group_is_leader(io->group);
+	return !io->closed && !blx__group_is_ending(io->group) && blx__group_is_leader(io->group);
 }
 
 /* Returns the entries as raft would have them, with borrowed data. NULL: out of memory. */
@@ -170,13 +170,13 @@ static struct raft_entry *reread_take(struct blx__io *io, const struct blx__rere
 {
 	struct blx__group *group = io->group;
 
-	if (reread->term != blx__raft_term(group->raft) ||
-		!blx__wal_has(group->wal, group->number, reread->read.first)) {
+	if (reread->term != blx__group_term(group) ||
+		!blx__wal_has(group->info.wal, group->info.number, reread->read.first)) {
 		return NULL;
 	}
 	if (reread->code == BLX_EBUSY || reread->code == BLX_ENOMEM) {
 		blx__log(BLX__LOG_WARN, "node", "%s: a follower waits for entries: %s",
-			group->identity->name, reread->error.message);
+			group->info.identity->name, reread->error.message);
 	} else if (reread->code != 0) {
 		blx__group_fail(group, &reread->error);
 	}
@@ -205,7 +205,7 @@ static void reread_begin(struct blx__io *io, struct blx__flow *flow, blx__io_rer
 	struct blx__group *group = io->group;
 	struct blx__reread *reread = blx__calloc(1, sizeof *reread);
 
-	if (reread == NULL || blx__wal_read_plan(group->wal, group->number, flow->wanted,
+	if (reread == NULL || blx__wal_read_plan(group->info.wal, group->info.number, flow->wanted,
 				      flow->wanted_last, &reread->read) != 0) {
 		reread_free(reread);
 		flow->wanted = 0; /* raft offers them again, or its snapshot */
@@ -218,7 +218,7 @@ static void reread_begin(struct blx__io *io, struct blx__flow *flow, blx__io_rer
 	reread->work = (struct blx__work){.run = reread_run, .done = on_reread, .data = reread};
 	blx__list_init(&reread->work.link);
 	io->reread = reread;
-	blx__env_submit(group->env, BLX__QUEUE_DISK, &reread->work);
+	blx__env_submit(group->info.env, BLX__QUEUE_DISK, &reread->work);
 }
 
 void blx__io_reread_next(struct blx__io *io, blx__io_reread_cb cb)
@@ -228,7 +228,7 @@ void blx__io_reread_next(struct blx__io *io, blx__io_reread_cb cb)
 	for (i = 0; i < BLX__MEMBERS_MAX && io->reread == NULL && leads(io); i++) {
 		struct blx__flow *flow = &io->told[io->reread_turn++ % BLX__MEMBERS_MAX].flow;
 
-		if (flow->wanted != 0 && flow->term == blx__raft_term(io->group->raft)) {
+		if (flow->wanted != 0 && flow->term == blx__group_term(io->group)) {
 			reread_begin(io, flow, cb);
 		}
 	}

@@ -2,7 +2,7 @@
 /* Sends raft's messages to other members, and notices of commits between them. */
 #include "cluster/group/io/io_impl.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/net/trips.h"
 #include "cluster/raft/wire.h"
 #include "core/base/assert.h"
@@ -97,7 +97,7 @@ static int send_entries(
 	struct blx__io *io, const struct raft_message *message, unsigned first, unsigned count)
 {
 	struct blx__frame frame = {.kind = BLX__KIND_RAFT,
-		.id = io->group->number,
+		.id = io->group->info.number,
 		.shared = encode_entries(io, message, first, count)};
 
 	if (frame.shared == NULL) {
@@ -105,7 +105,7 @@ static int send_entries(
 	}
 	frame.payload = frame.shared->bytes;
 	frame.len = frame.shared->len;
-	return blx__peers_send_frame(io->group->peers, message->server_id, &frame);
+	return blx__peers_send_frame(io->group->info.peers, message->server_id, &frame);
 }
 
 /* Returns the follower's slot, or a free one. If all are in use, takes that of a former member.
@@ -159,7 +159,7 @@ void blx__io_refusal_translate(struct blx__io *io, struct raft_message *message,
 		return;
 	}
 	told = told_of(io, from);
-	offered = blx__raft_offered(io->group->raft, from);
+	offered = blx__raft_offered(io->group->info.raft, from);
 	if (told != NULL && offered != 0 && result->rejected == told->offered) {
 		result->rejected = offered;
 	}
@@ -178,16 +178,15 @@ bool blx__io_take_answer(
 	if (told == NULL || result->term != told->flow.term) {
 		return true;
 	}
-	now = blx__mono_ns(group->env);
-	blx__flow_answer(&told->flow, result, now,
-		(uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS);
+	now = blx__group_now_ns(group);
+	blx__flow_answer(&told->flow, result, now, blx__group_timeout_ns(group));
 	if (!told->flow.is_held || result->rejected != 0) {
 		return true;
 	}
-	if (result->last_log_index <= blx__raft_committed(group->raft) &&
-		blx__peers_queued(group->peers, from) > BLX__FLOW_QUEUE_MAX / 2 &&
+	if (result->last_log_index <= blx__raft_committed(group->info.raft) &&
+		blx__peers_queued(group->info.peers, from) > BLX__FLOW_QUEUE_MAX / 2 &&
 		now - told->flow.answered_ns <
-			(uint64_t)group->opts.heartbeat_ms * BLX__NS_PER_MS) {
+			(uint64_t)group->info.opts.heartbeat_ms * BLX__NS_PER_MS) {
 		return false;
 	}
 	told->flow.answered_ns = now;
@@ -253,7 +252,7 @@ static void send_reread(
 	if (send_pieces(io, &message, flow) != 0) {
 		blx__flow_reset(flow);
 	} else if (flow->sent < flow->wanted_last &&
-		   blx__peers_queued(group->peers, told->id) < BLX__FLOW_QUEUE_MAX) {
+		   blx__peers_queued(group->info.peers, told->id) < BLX__FLOW_QUEUE_MAX) {
 		flow->wanted = flow->sent + 1;
 	}
 }
@@ -267,7 +266,7 @@ static void on_reread(
 	for (i = 0; i < sizeof io->told / sizeof io->told[0]; i++) {
 		const struct blx__flow *flow = &io->told[i].flow;
 
-		if (flow->wanted == first && flow->term == blx__raft_term(io->group->raft)) {
+		if (flow->wanted == first && flow->term == blx__group_term(io->group)) {
 			send_reread(io, &io->told[i], entries, count);
 		}
 	}
@@ -279,11 +278,12 @@ static void on_reread(
 static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
 	struct blx__flow *flow)
 {
-	uint64_t now = blx__mono_ns(io->group->env);
+	uint64_t now = blx__group_now_ns(io->group);
 	int rv = 0;
 
 	if (flow->beat_ns == 0 ||
-		now - flow->beat_ns >= (uint64_t)io->group->opts.heartbeat_ms * BLX__NS_PER_MS) {
+		now - flow->beat_ns >=
+			(uint64_t)io->group->info.opts.heartbeat_ms * BLX__NS_PER_MS) {
 		rv = send_entries(io, message, first, 0);
 		flow->beat_ns = now;
 	}
@@ -301,7 +301,7 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 {
 	const struct raft_append_entries *args = &message->append_entries;
 	struct blx__group *group = io->group;
-	uint64_t match = blx__raft_match(group->raft, message->server_id);
+	uint64_t match = blx__raft_match(group->info.raft, message->server_id);
 	unsigned first = blx__flow_begin(flow, args);
 
 	if (flow->wanted > match && flow->wanted <= args->prev_log_index) {
@@ -316,8 +316,8 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 		unsigned count = blx__flow_fit(args, first);
 		int rv;
 
-		if (!blx__flow_admits(
-			    flow, blx__peers_queued(group->peers, message->server_id), match)) {
+		if (!blx__flow_admits(flow,
+			    blx__peers_queued(group->info.peers, message->server_id), match)) {
 			return BLX_EBUSY;
 		}
 		if (blx__entry_is_shed(&args->entries[first])) {
@@ -336,8 +336,8 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 /* A near follower whose queue is much longer than all entries under way is slow or stopped. */
 static bool needs_flow(struct blx__io *io, raft_id id)
 {
-	return blx__trip_far_ns(io->group->peers, id) != 0 ||
-	       blx__peers_queued(io->group->peers, id) > SLOW_QUEUE_MIN;
+	return blx__trip_far_ns(io->group->info.peers, id) != 0 ||
+	       blx__peers_queued(io->group->info.peers, id) > SLOW_QUEUE_MIN;
 }
 
 static int send_append_entries(struct blx__io *io, const struct raft_message *message)
@@ -393,7 +393,7 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 	sent->req = req;
 	sent->status = rv == 0 ? 0 : RAFT_NOCONNECTION;
 	blx__list_push_back(&io->sent, &sent->link);
-	blx__env_post(io->group->env, &io->sent_post);
+	blx__env_post(io->group->info.env, &io->sent_post);
 	return 0;
 }
 
@@ -404,12 +404,12 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
  * same, later. */
 static void notice_one(struct blx__io *io, const struct blx__member *member)
 {
-	struct blx__raft *raft = io->group->raft;
+	struct blx__raft *raft = io->group->info.raft;
 	uint64_t match = blx__raft_match(raft, member->id);
 	struct raft_message message = {.type = RAFT_IO_APPEND_ENTRIES, .server_id = member->id};
 	struct raft_append_entries *args = &message.append_entries;
 
-	if (member->id == io->group->identity->id || member->role == BLX__SPARE ||
+	if (member->id == io->group->info.identity->id || member->role == BLX__SPARE ||
 		told_get(io, member->id) >= blx__raft_committed(raft)) {
 		return;
 	}
@@ -442,6 +442,6 @@ void blx__io_notices_run(struct blx__post *post)
 void blx__io_commit_notice(struct blx__io *io)
 {
 	if (blx__group_is_leader(io->group)) {
-		blx__env_post(io->group->env, &io->notice_post);
+		blx__env_post(io->group->info.env, &io->notice_post);
 	}
 }

@@ -12,7 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/remedy.h"
 #include "cluster/raft/conf.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/snapshot.h"
@@ -139,7 +139,7 @@ static void put_record(struct put *put)
 	}
 	put->req.cb = on_recorded;
 	put->req.data = put;
-	blx__wal_snapshot(io->group->wal, &put->req, io->group->number, &record);
+	blx__wal_snapshot(io->group->info.wal, &put->req, io->group->info.number, &record);
 	blx__buf_finish(&meta);
 }
 
@@ -149,7 +149,7 @@ static void put_record(struct put *put)
  * again. */
 void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned kept)
 {
-	const struct blx__files *files = io->group->env->files;
+	const struct blx__files *files = io->group->info.env->files;
 	BLX__CLEANUP_FREE char *path = blx__group_snapshots(io->group);
 	struct blx__snapshot_dir dir;
 	unsigned older = 0;
@@ -176,7 +176,7 @@ static void put_run(struct blx__work *work)
 {
 	struct put *put = work->data;
 	struct blx__snapshot_write_opts opts = {
-		.ctl = {.files = put->io->group->env->files, .cancel = &put->io->cancel},
+		.ctl = {.files = put->io->group->info.env->files, .cancel = &put->io->cancel},
 		.path = put->path,
 		.image = put->image,
 		.members = put->rows,
@@ -205,7 +205,7 @@ static void on_written(struct blx__work *work)
 	struct blx__manifest manifest;
 	struct blx__buf bytes;
 
-	(void)blx__env_does(io->group->env, "snapshot");
+	(void)blx__env_does(io->group->info.env, "snapshot");
 	if (put->code == BLX_ENOSPC || put->code == BLX_ENOMEM) {
 		blx__disk_snapshot_failed(&io->group->disk, &put->error);
 		put_end(put, RAFT_BUSY);
@@ -230,7 +230,7 @@ static void on_written(struct blx__work *work)
 	put->snapshot.manifest = blx__buf_take(&bytes, &put->snapshot.manifest_len);
 	io->group->counters.snapshots_taken++;
 	blx__log(BLX__LOG_INFO, "node", "%s: snapshot at index %llu: %llu keys, %llu bytes",
-		io->group->identity->name, (unsigned long long)put->snapshot.index,
+		io->group->info.identity->name, (unsigned long long)put->snapshot.index,
 		(unsigned long long)put->info.items, (unsigned long long)put->info.size);
 	put_record(put);
 }
@@ -304,7 +304,7 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	blx__list_init(&put->work.link);
 	io->writing = meta->index;
 	io->works++;
-	blx__env_submit(io->group->env, BLX__QUEUE_WORK, &put->work);
+	blx__env_submit(io->group->info.env, BLX__QUEUE_WORK, &put->work);
 	return 0;
 }
 
@@ -362,14 +362,14 @@ int blx__io_snapshot_restore_meta(struct blx__io *io, const struct blx__wal_stat
 	int rv = blx__io_snapshot_meta_get(state->snapshot_meta, state->snapshot_meta_len, &meta);
 
 	if (rv == BLX_EVERSION) {
-		(void)blx__io_snapshot_meta_newer(io->group->data_dir, &io->load_error);
+		(void)blx__io_snapshot_meta_newer(io->group->info.data_dir, &io->load_error);
 		return RAFT_CORRUPT;
 	}
 	if (rv != 0) {
 		(void)blx__error_set(&io->load_error, BLX_ECORRUPT,
 			"open %s: the log's record of the snapshot at index %llu is "
 			"malformed; " BLX__REMEDY_DAMAGE,
-			io->group->data_dir, (unsigned long long)state->snapshot_index);
+			io->group->info.data_dir, (unsigned long long)state->snapshot_index);
 		return RAFT_CORRUPT;
 	}
 	snapshot->index = state->snapshot_index;
@@ -451,7 +451,7 @@ int blx__io_snapshot_get(
 	req->cb = cb;
 	get->req = req;
 	blx__list_push_back(&io->gets, &get->link);
-	blx__env_post(io->group->env, &io->gets_post);
+	blx__env_post(io->group->info.env, &io->gets_post);
 	return 0;
 }
 
@@ -475,22 +475,22 @@ static int damaged(
 		return code;
 	}
 	if (error != NULL) {
-		blx__log(BLX__LOG_ERROR, "node", "%s: %s", io->group->identity->name,
+		blx__log(BLX__LOG_ERROR, "node", "%s: %s", io->group->info.identity->name,
 			error->message);
 	}
 	return blx__error_set(error, BLX_ECORRUPT,
 		"open %s: the snapshot of group %u at index %llu is %s; " BLX__REMEDY_DAMAGE,
-		io->group->data_dir, io->group->number, (unsigned long long)manifest->index,
-		code == BLX_ENOENT ? "missing" : "damaged");
+		io->group->info.data_dir, io->group->info.number,
+		(unsigned long long)manifest->index, code == BLX_ENOENT ? "missing" : "damaged");
 }
 
 static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
 	struct blx__image **ret_image, blx_error *error)
 {
 	/* This member wrote the file, or has checked it when it was installed. */
-	struct blx__snapshot_ctl ctl = {.files = io->group->env->files,
+	struct blx__snapshot_ctl ctl = {.files = io->group->info.env->files,
 		.written_crc = &manifest->crc,
-		.run_two = io->group->env->ops->run_two};
+		.run_two = io->group->info.env->ops->run_two};
 	BLX__CLEANUP_FREE char *path = blx__io_snapshot_file(io, manifest->name);
 	struct blx__snapshot_info info = {0};
 	struct blx__image *image;
@@ -498,7 +498,7 @@ static int image_load(struct blx__io *io, const struct blx__manifest *manifest,
 
 	if (path == NULL) {
 		return blx__error_set(
-			error, BLX_ENOMEM, "open %s: out of memory", io->group->data_dir);
+			error, BLX_ENOMEM, "open %s: out of memory", io->group->info.data_dir);
 	}
 	rv = blx__snapshot_load(path, &ctl, &image, &info, error);
 	if (rv != 0) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Questions about the raft_io, for all parts of the group. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 
 /* Returns whether a log that ends with this entry lacks entries that this member once had. */
@@ -18,7 +18,7 @@ bool blx__io_is_below_floor(const struct blx__io *io)
 	if (group->floor.index == 0 && group->rollback.lost.index == 0) {
 		return false;
 	}
-	last = blx__raft_last(group->raft);
+	last = blx__raft_last(group->info.raft);
 	return is_below_floors(group, last != 0 ? blx__guard_term_of(group->guard, last) : 0, last);
 }
 

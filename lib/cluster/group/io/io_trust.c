@@ -6,7 +6,7 @@
  *
  * The bytes of BLX__KIND_VOTERS: u64 term and u64 index of the last entry, u8 n, n times u64 id.
  */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
@@ -18,7 +18,7 @@
 
 static uint64_t round_ns(const struct blx__io *io)
 {
-	return io->group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	return io->group->info.opts.election_timeout_ms * BLX__NS_PER_MS;
 }
 
 static bool is_voter(const struct blx__members *members, uint64_t id)
@@ -31,7 +31,7 @@ static bool is_voter(const struct blx__members *members, uint64_t id)
 bool blx__io_knows_voter(struct blx__io *io, uint64_t id)
 {
 	struct blx__group *group = io->group;
-	struct blx__group *system = group->system;
+	struct blx__group *system = group->info.system;
 	const struct blx__member *member;
 
 	if (is_voter(blx__group_members(group), id) || is_voter(blx__group_committed(group), id)) {
@@ -40,9 +40,9 @@ bool blx__io_knows_voter(struct blx__io *io, uint64_t id)
 	if (system == NULL) {
 		return blx__group_members(group)->count == 0; /* it has just joined */
 	}
-	member = blx__members_find(blx__group_members(system), id);
+	member = blx__group_member(system, id);
 	return member != NULL &&
-	       (member->role == BLX__VOTER || system->may_hold(system, member->name));
+	       (member->role == BLX__VOTER || system->info.ops->may_hold(system, member->name));
 }
 
 /* ---- questions and answers ---- */
@@ -51,7 +51,7 @@ static void testify(struct blx__group *group, struct blx__testimony *ret_testimo
 {
 	const struct blx__members *members = blx__group_members(group);
 	struct blx__voters *voters = &ret_testimony->voters;
-	uint64_t last = blx__raft_last(group->raft);
+	uint64_t last = blx__raft_last(group->info.raft);
 	unsigned i;
 
 	ret_testimony->index = last;
@@ -79,10 +79,10 @@ static void ask(struct blx__io *io)
 	for (i = 0; i < newest->voters.count; i++) {
 		uint64_t id = newest->voters.ids[i];
 
-		if (id != group->identity->id) {
+		if (id != group->info.identity->id) {
 			(void)blx__group_send(group, id, BLX__KIND_WHO_VOTES, "", 0);
 		} else if (may_testify(io)) {
-			(void)blx__vouch_hear(&io->vouch, id, newest, blx__mono_ns(group->env));
+			(void)blx__vouch_hear(&io->vouch, id, newest, blx__group_now_ns(group));
 		}
 	}
 }
@@ -123,7 +123,7 @@ void blx__io_on_voters(struct blx__io *io, uint64_t from, struct blx__reader *re
 		told.voters.ids[i] = blx__get_u64(reader);
 	}
 	if (blx__reader_ok(reader) && !io->closed &&
-		blx__vouch_hear(&io->vouch, from, &told, blx__mono_ns(io->group->env))) {
+		blx__vouch_hear(&io->vouch, from, &told, blx__group_now_ns(io->group))) {
 		ask(io);
 	}
 }
@@ -140,13 +140,13 @@ static void warn_helpless(struct blx__io *io, uint64_t from, uint64_t now)
 	io->warned_ns = now;
 	blx__log(BLX__LOG_WARN, "group",
 		"%s: believes that %s votes in group %u, because too few voters answer to check it",
-		io->group->identity->name,
-		blx__group_member_name(io->group, from, name, sizeof name), io->group->number);
+		io->group->info.identity->name,
+		blx__group_member_name(io->group, from, name, sizeof name), io->group->info.number);
 }
 
 static bool may_lead(struct blx__io *io, uint64_t from)
 {
-	uint64_t now = blx__mono_ns(io->group->env);
+	uint64_t now = blx__group_now_ns(io->group);
 	uint64_t leader = blx__group_leader(io->group);
 
 	if (blx__vouch_is_due(&io->vouch, now, round_ns(io))) {
@@ -174,8 +174,8 @@ static bool may_lead(struct blx__io *io, uint64_t from)
  * gives way, but late, which limits how often a forger can cause an election. */
 static bool may_depose(struct blx__io *io)
 {
-	uint64_t term = blx__raft_term(io->group->raft);
-	uint64_t now = blx__mono_ns(io->group->env);
+	uint64_t term = blx__group_term(io->group);
+	uint64_t now = blx__group_now_ns(io->group);
 
 	if (!blx__group_is_leader(io->group)) {
 		return false;
@@ -191,9 +191,9 @@ static bool may_depose(struct blx__io *io)
  * whose voters may all be gone. */
 static bool is_of_own_leader(struct blx__io *io, const struct raft_message *message, raft_id from)
 {
-	raft_term term = blx__raft_term(io->group->raft);
+	raft_term term = blx__group_term(io->group);
 
-	return from == blx__raft_leader(io->group->raft) &&
+	return from == blx__raft_leader(io->group->info.raft) &&
 	       ((message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.term == term) ||
 		       (message->type == RAFT_IO_INSTALL_SNAPSHOT &&
 			       message->install_snapshot.term == term));
@@ -202,7 +202,7 @@ static bool is_of_own_leader(struct blx__io *io, const struct raft_message *mess
 bool blx__io_believes(struct blx__io *io, const struct raft_message *message, raft_id from)
 {
 	if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT) {
-		return message->append_entries_result.term <= blx__raft_term(io->group->raft) ||
+		return message->append_entries_result.term <= blx__group_term(io->group) ||
 		       blx__io_knows_voter(io, from) || may_depose(io);
 	}
 	if (is_of_own_leader(io, message, from) || blx__io_knows_voter(io, from)) {

@@ -5,7 +5,7 @@
 #include "core/base/log.h"
 #include "cluster/raft/guard_member.h"
 #include "cluster/group/distance.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/update.h"
 #include "cluster/raft/libraft.h"
 #include "cluster/raft/text.h"
@@ -140,15 +140,15 @@ static void change_self(struct blx__changes *changes, struct blx__request *reque
 	if (rv != 0 && rv != BLX_EBUSY) {
 		blx__request_fail(request, BLX_EINVAL,
 			"%s leads, and no other voter can take over, so it cannot change itself",
-			group->identity->name);
+			group->info.identity->name);
 		return;
 	}
 	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
 		blx__request_fail(request, BLX_ENOTLEADER, "%s is handing leadership over",
-			group->identity->name);
+			group->info.identity->name);
 		return;
 	}
-	blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+	blx__group_defer(group, request);
 }
 
 /* Fails the request. BLX_EBUSY only means that the leader is new, so the request waits
@@ -157,7 +157,7 @@ static void change_refused(struct blx__changes *changes, struct blx__request *re
 	const char *what, const blx_error *why)
 {
 	if (code == BLX_EBUSY) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &changes->group->desk->waiting);
+		blx__group_defer(changes->group, request);
 		return;
 	}
 	blx__request_fail(request, code, "%s: %s", what, why->message);
@@ -172,15 +172,15 @@ static bool wait_for_learner(struct blx__changes *changes, struct blx__request *
 {
 	struct blx__group *group = changes->group;
 
-	if (blx__peers_connected(group->peers, member->id)) {
+	if (blx__peers_connected(group->info.peers, member->id)) {
 		return false;
 	}
 	if (blx__request_left_ms(request) > request->timeout_ms / 2) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 	} else {
 		blx__request_fail(request, BLX_ECONNECT,
 			"%s is not connected to the leader %s: start %s, then promote it", name,
-			group->identity->name, name);
+			group->info.identity->name, name);
 	}
 	return true;
 }
@@ -207,7 +207,7 @@ static void change_one(struct blx__changes *changes, struct blx__request *reques
 		blx__request_fail(request, BLX_ENOTMEMBER, "%s: no member of that name", name);
 		return;
 	}
-	if (member->id == group->identity->id && request->op != BLX__OP_PROMOTE) {
+	if (member->id == group->info.identity->id && request->op != BLX__OP_PROMOTE) {
 		change_self(changes, request);
 		return;
 	}
@@ -224,16 +224,16 @@ static void change_one(struct blx__changes *changes, struct blx__request *reques
 		return;
 	}
 	if (request->op == BLX__OP_REMOVE && blx__joins_end(&group->joins, name)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 		return;
 	}
 	if (request->op == BLX__OP_PROMOTE && wait_for_learner(changes, request, member, name)) {
 		return;
 	}
 	if (request->op == BLX__OP_REMOVE) {
-		rv = blx__raft_remove(group->raft, member->id, on_changed, changes);
+		rv = blx__raft_remove(group->info.raft, member->id, on_changed, changes);
 	} else {
-		rv = blx__raft_assign(group->raft, member->id,
+		rv = blx__raft_assign(group->info.raft, member->id,
 			request->op == BLX__OP_PROMOTE ? BLX__VOTER : BLX__LEARNER, on_changed,
 			changes);
 	}
@@ -243,7 +243,7 @@ static void change_one(struct blx__changes *changes, struct blx__request *reques
 int blx__changes_address_check(
 	const struct blx__group *group, const char *address, blx_error *error)
 {
-	if (group->env->net->has_key || group->opts.insecure_transport ||
+	if (group->info.env->net->has_key || group->info.opts.insecure_transport ||
 		blx__address_is_loopback(address)) {
 		return 0;
 	}
@@ -279,7 +279,7 @@ static void change_update(struct blx__changes *changes, struct blx__request *req
 		change_refused(changes, request, rv, member.name, &why);
 		return;
 	}
-	rv = blx__raft_update(group->raft, member.id, server, on_changed, changes);
+	rv = blx__raft_update(group->info.raft, member.id, server, on_changed, changes);
 	change_begun(changes, request, rv, member.name);
 }
 
@@ -294,7 +294,7 @@ static int make_add(struct blx__changes *changes, const struct blx__member *memb
 	INVARIANT(rv == 0); /* the buffer has space for the longest name, address and keys */
 
 	rv = blx__member_may_add(group->guard, server, NULL);
-	return rv != 0 ? rv : blx__raft_add(group->raft, id, server, on_changed, changes);
+	return rv != 0 ? rv : blx__raft_add(group->info.raft, id, server, on_changed, changes);
 }
 
 static int make_role(struct blx__changes *changes, uint64_t id, enum blx__member_role role)
@@ -302,7 +302,7 @@ static int make_role(struct blx__changes *changes, uint64_t id, enum blx__member
 	struct blx__group *group = changes->group;
 	int rv = blx__member_may_promote(group->guard, id, NULL);
 
-	return rv != 0 ? rv : blx__raft_assign(group->raft, id, role, on_changed, changes);
+	return rv != 0 ? rv : blx__raft_assign(group->info.raft, id, role, on_changed, changes);
 }
 
 static int make_demote(struct blx__changes *changes, uint64_t id)
@@ -310,7 +310,8 @@ static int make_demote(struct blx__changes *changes, uint64_t id)
 	struct blx__group *group = changes->group;
 	int rv = blx__member_may_demote(group->guard, id, NULL);
 
-	return rv != 0 ? rv : blx__raft_assign(group->raft, id, BLX__LEARNER, on_changed, changes);
+	return rv != 0 ? rv
+		       : blx__raft_assign(group->info.raft, id, BLX__LEARNER, on_changed, changes);
 }
 
 static int make_remove(struct blx__changes *changes, uint64_t id)
@@ -318,7 +319,7 @@ static int make_remove(struct blx__changes *changes, uint64_t id)
 	struct blx__group *group = changes->group;
 	int rv = blx__member_may_remove(group->guard, id, NULL);
 
-	return rv != 0 ? rv : blx__raft_remove(group->raft, id, on_changed, changes);
+	return rv != 0 ? rv : blx__raft_remove(group->info.raft, id, on_changed, changes);
 }
 
 static int make_update(struct blx__changes *changes, const struct blx__member *member)
@@ -329,12 +330,14 @@ static int make_update(struct blx__changes *changes, const struct blx__member *m
 
 	rv = rv != 0 ? rv : blx__member_may_update(group->guard, member->id, server, NULL);
 	return rv != 0 ? rv
-		       : blx__raft_update(group->raft, member->id, server, on_changed, changes);
+		       : blx__raft_update(
+				 group->info.raft, member->id, server, on_changed, changes);
 }
 
 void blx__changes_make(
-	struct blx__changes *changes, enum blx__own_change change, const struct blx__member *member)
+	struct blx__group *group, enum blx__own_change change, const struct blx__member *member)
 {
+	struct blx__changes *changes = &group->changes;
 	int rv = BLX_EBUSY;
 
 	if (changes->running) {
@@ -381,10 +384,10 @@ static uint64_t best_voter(struct blx__group *group)
 
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
-		uint64_t has = blx__raft_match(group->raft, member->id);
+		uint64_t has = blx__raft_match(group->info.raft, member->id);
 
-		if (member->id != group->identity->id && member->role == BLX__VOTER &&
-			has > match && blx__peers_connected(group->peers, member->id)) {
+		if (member->id != group->info.identity->id && member->role == BLX__VOTER &&
+			has > match && blx__peers_connected(group->info.peers, member->id)) {
 			match = has;
 			id = member->id;
 		}
@@ -396,15 +399,15 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 {
 	int rv;
 
-	if (blx__raft_transferring(group->raft)) {
+	if (blx__raft_transferring(group->info.raft)) {
 		return BLX_EBUSY;
 	}
 	blx__read_lease_bar(&group->read_lease);
-	rv = blx__raft_transfer(group->raft, id != 0 ? id : best_voter(group));
+	rv = blx__raft_transfer(group->info.raft, id != 0 ? id : best_voter(group));
 	if (rv != 0) {
 		return rv == RAFT_NOTLEADER ? BLX_ENOTLEADER : BLX_EINVAL;
 	}
-	group->changes.transfer_began_ns = blx__mono_ns(group->env);
+	group->changes.transfer_began_ns = blx__group_now_ns(group);
 	return 0;
 }
 
@@ -412,12 +415,12 @@ static void transfer_poll(struct blx__changes *changes)
 {
 	struct blx__group *group = changes->group;
 	uint64_t leader = blx__group_leader(group);
-	bool over = !blx__raft_transferring(group->raft);
+	bool over = !blx__raft_transferring(group->info.raft);
 
 	if (changes->transfer == NULL) {
 		return;
 	}
-	if (leader != 0 && leader != group->identity->id &&
+	if (leader != 0 && leader != group->info.identity->id &&
 		(changes->transfer_to == 0 || leader == changes->transfer_to)) {
 		answer_ok(changes->transfer);
 	} else if (over && leader != 0) {
@@ -440,7 +443,7 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 				request, BLX_ENOTMEMBER, "%s: no member of that name", name);
 			return;
 		}
-		if (member->id == group->identity->id) {
+		if (member->id == group->info.identity->id) {
 			answer_ok(request);
 			return;
 		}
@@ -454,20 +457,20 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 	} else if (rv != 0) {
 		blx__request_fail(request, rv,
 			"no other voter can take over from %s; start or add one first",
-			group->identity->name);
+			group->info.identity->name);
 	} else {
 		INVARIANT(changes->transfer == NULL);
 		changes->transfer = request;
 		changes->transfer_to = member != NULL ? member->id : 0;
 		request->maybe_applied = true;
-		blx__request_hold(request, BLX__REQUEST_WORKING, &group->desk->working,
+		blx__request_hold(request, BLX__REQUEST_WORKING, &group->info.desk->working,
 			&changes->holder, NULL);
 	}
 }
 
 void blx__changes_add(struct blx__changes *changes, struct blx__request *request)
 {
-	PRE(blx__group_leader(changes->group) == changes->group->identity->id);
+	PRE(blx__group_leader(changes->group) == changes->group->info.identity->id);
 
 	if (request->op == BLX__OP_TRANSFER) {
 		transfer_request(changes, request);

@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct blx__group;
+
 struct blx__changes {
 	struct blx__group *group; /* borrowed */
 	struct blx__holder holder;
@@ -48,8 +50,20 @@ enum blx__own_change {
 
 /* Starts a change, unless another one is under way or the change is not safe now. The result
  * appears only in the list of members. Leader only. */
-void blx__changes_make(struct blx__changes *changes, enum blx__own_change change,
-	const struct blx__member *member);
+void blx__changes_make(
+	struct blx__group *group, enum blx__own_change change, const struct blx__member *member);
+
+/* The next four are in state.c. Returns whether this leader carries out a change. */
+bool blx__changes_is_running(const struct blx__group *group);
+
+/* Returns whether the latest configuration is committed. */
+bool blx__changes_are_committed(const struct blx__group *group);
+
+/* Returns whether raft would let this leader change the members (raft/guard.h). */
+bool blx__changes_are_settled(const struct blx__group *group);
+
+/* Returns whether this member leads, and could start a change or a transfer now. */
+bool blx__changes_may_start(const struct blx__group *group);
 
 /* Returns BLX_EPERM if members would send plain text to this address, and nobody allowed that. */
 int blx__changes_address_check(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The request of a joiner: answers it, or takes the next step towards that. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/join_step.h"
 #include "cluster/group/membership/pairs.h"
@@ -51,16 +51,17 @@ static void answer(struct blx__joins *joins, struct blx__request *request,
 
 	blx__buf_init(&rest);
 	blx__buf_init(&body);
-	memcpy(joined.cluster_id, group->identity->cluster_id, sizeof joined.cluster_id);
-	memcpy(joined.cluster, group->identity->cluster, sizeof joined.cluster);
+	memcpy(joined.cluster_id, group->info.identity->cluster_id, sizeof joined.cluster_id);
+	memcpy(joined.cluster, group->info.identity->cluster, sizeof joined.cluster);
 	if (member == NULL) {
 		put_hosts(joins, &rest);
 	} else {
-		blx__peers_put_keys(group->peers, &rest);
-		joined.has_secret = group->secret != NULL && !blx__pin_equal(&join->pin, &none);
+		blx__peers_put_keys(group->info.peers, &rest);
+		joined.has_secret =
+			group->info.secret != NULL && !blx__pin_equal(&join->pin, &none);
 	}
 	if (joined.has_secret) {
-		memcpy(joined.secret, group->secret, sizeof joined.secret);
+		memcpy(joined.secret, group->info.secret, sizeof joined.secret);
 	}
 	joined.rest = rest.data;
 	joined.rest_len = rest.len;
@@ -157,8 +158,8 @@ static void use_for_member(struct blx__joins *joins, struct blx__request *reques
 {
 	static const struct blx__pin none;
 	struct blx__token used = *token;
-	int64_t until_ns =
-		blx__joins_now_ns(joins) + (int64_t)joins->group->opts.join_ms * BLX__NS_PER_MS;
+	int64_t until_ns = blx__joins_now_ns(joins) +
+			   (int64_t)joins->group->info.opts.join_ms * BLX__NS_PER_MS;
 	blx_error why = BLX_ERROR_INIT;
 
 	if (blx__members_find_name(blx__group_members(joins->group), join->name) != NULL) {
@@ -232,7 +233,7 @@ static bool is_signed(
 	struct blx__pin public; /* has the same form */
 
 	return blx__pin_parse(token->key, &public) &&
-	       blx__join_signed_by(join, joins->group->identity->cluster_id, public.bytes);
+	       blx__join_signed_by(join, joins->group->info.identity->cluster_id, public.bytes);
 }
 
 void blx__joiner_serve(struct blx__joins *joins, struct blx__request *request)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/joins.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/join_step.h"
 #include "cluster/group/membership/tokens.h"
@@ -42,17 +42,17 @@ static enum blx__join_step step_of(struct due *due, const char *name)
 	const struct blx__member *member = blx__members_find_name(blx__group_members(group), name);
 	struct blx__join_facts facts = {.token = &due->token,
 		.member = member,
-		.is_committed =
-			blx__raft_conf_index(group->raft) <= blx__raft_committed(group->raft),
+		.is_committed = blx__raft_conf_index(group->info.raft) <=
+				blx__raft_committed(group->info.raft),
 		.now_ns = due->now_ns};
 	enum blx__join_step step;
 
 	due->member = member != NULL ? *member : (struct blx__member){.id = 0};
 	if (member != NULL) {
-		bool self = member->id == group->identity->id;
+		bool self = member->id == group->info.identity->id;
 
 		facts.has_run = self || blx__known_instance(group->known, member->id) != 0;
-		facts.is_connected = self || blx__peers_connected(group->peers, member->id);
+		facts.is_connected = self || blx__peers_connected(group->info.peers, member->id);
 	}
 	step = blx__join_step_of(&facts);
 	return step == BLX__JOIN_ADD && !names_member(name, &due->token) ? BLX__JOIN_WAIT : step;
@@ -95,13 +95,13 @@ static void add_member(struct due *due)
 	memcpy(member->name, due->name, sizeof member->name);
 	memcpy(member->address, due->token.address, sizeof member->address);
 	member->pins.count = blx__pin_parse(due->token.pin, &member->pins.list[0]) ? 1 : 0;
-	blx__changes_make(&due->joins->group->changes, BLX__CHANGE_ADD, member);
+	blx__changes_make(due->joins->group, BLX__CHANGE_ADD, member);
 }
 
 static void take_step(struct due *due)
 {
 	struct blx__joins *joins = due->joins;
-	struct blx__changes *changes = &joins->group->changes;
+	struct blx__group *group = due->joins->group;
 
 	switch (due->step) {
 	case BLX__JOIN_WAIT:
@@ -110,17 +110,17 @@ static void take_step(struct due *due)
 		add_member(due);
 		break;
 	case BLX__JOIN_LEARN:
-		blx__changes_make(changes, BLX__CHANGE_LEARN, &due->member);
+		blx__changes_make(group, BLX__CHANGE_LEARN, &due->member);
 		break;
 	case BLX__JOIN_PROMOTE:
-		blx__changes_make(changes, BLX__CHANGE_PROMOTE, &due->member);
+		blx__changes_make(group, BLX__CHANGE_PROMOTE, &due->member);
 		break;
 	case BLX__JOIN_UNDO:
 		blx__log(BLX__LOG_WARN, "joins",
 			"%s: removing %s, which used its token but did not complete its data "
 			"directory in time",
-			joins->group->identity->name, due->name);
-		blx__changes_make(changes, BLX__CHANGE_REMOVE, &due->member);
+			joins->group->info.identity->name, due->name);
+		blx__changes_make(group, BLX__CHANGE_REMOVE, &due->member);
 		break;
 	case BLX__JOIN_FINISH:
 		blx__token_finish(joins, due->name, &due->token, due->revision);
@@ -138,8 +138,8 @@ static void look(struct blx__joins *joins)
 
 	PRE(!joins->writing); /* the replica does not have the last decision yet */
 
-	joins->looked_ns = blx__mono_ns(joins->group->env);
-	blx__machine_look(joins->group->machine, find_due, &due);
+	joins->looked_ns = blx__group_now_ns(joins->group);
+	blx__machine_look(joins->group->info.machine, find_due, &due);
 	take_step(&due);
 	blx__free(due.token.extra);
 }
@@ -155,7 +155,7 @@ static void forget(const struct blx__holder *holder, struct blx__request *reques
 
 static void give_back(struct blx__joins *joins, struct blx__request *request)
 {
-	struct blx__desk *desk = joins->group->desk;
+	struct blx__desk *desk = joins->group->info.desk;
 
 	blx__request_move(request, BLX__REQUEST_WAITING, &desk->waiting);
 }
@@ -169,7 +169,7 @@ static bool each_joiner(struct blx__joins *joins,
 	struct blx__list *tmp;
 	bool any = false;
 
-	blx__list_foreach_safe (link, tmp, &joins->group->desk->working) {
+	blx__list_foreach_safe (link, tmp, &joins->group->info.desk->working) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 
 		if (request->holder == &joins->holder) {
@@ -201,8 +201,8 @@ void blx__joins_add(struct blx__joins *joins, struct blx__request *request)
 {
 	PRE(blx__group_is_leader(joins->group));
 
-	blx__request_hold(
-		request, BLX__REQUEST_WORKING, &joins->group->desk->working, &joins->holder, NULL);
+	blx__request_hold(request, BLX__REQUEST_WORKING, &joins->group->info.desk->working,
+		&joins->holder, NULL);
 	serve(joins, request);
 }
 
@@ -211,13 +211,13 @@ void blx__joins_tick(struct blx__joins *joins)
 	struct blx__group *group = joins->group;
 	bool waited_for;
 
-	if (!blx__group_is_leader(group) || !group->caught_up) {
+	if (!blx__group_is_leader(group) || !group->info.caught_up) {
 		(void)each_joiner(joins, give_back); /* the next leader continues */
 		return;
 	}
 	waited_for = each_joiner(joins, serve);
 	if (!joins->writing &&
-		(waited_for || blx__mono_ns(group->env) - joins->looked_ns >= LOOK_NS)) {
+		(waited_for || blx__group_now_ns(group) - joins->looked_ns >= LOOK_NS)) {
 		look(joins);
 	}
 }

@@ -33,6 +33,9 @@ void blx__joins_add(struct blx__joins *joins, struct blx__request *request);
  * operator removes a member, because its join would add the member again. Leader only. */
 bool blx__joins_end(struct blx__joins *joins, const char *name);
 
+/* In tokens.c. Returns whether the store has a token of that name. */
+bool blx__joins_has_token(struct blx__group *system, const char *name);
+
 /* Takes the next step of each join. Call on each tick, on every member. */
 void blx__joins_tick(struct blx__joins *joins);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/lost_key.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/texts.h"
@@ -23,20 +23,20 @@ bool blx__lost_key(const struct blx__members *members, uint64_t own_id, const st
 
 void blx__lost_key_check(struct blx__group *group)
 {
-	bool is_lost =
-		group->leader == 0 && blx__lost_key(blx__group_members(group), group->identity->id,
-					      group->env->net, group->opts.insecure_transport);
+	bool is_lost = group->info.leader == 0 &&
+		       blx__lost_key(blx__group_members(group), group->info.identity->id,
+			       group->info.env->net, group->info.opts.insecure_transport);
 
-	if (is_lost && !group->lost_key) {
-		blx__log(BLX__LOG_ERROR, "node", WHY, group->identity->name);
+	if (is_lost && !group->info.lost_key) {
+		blx__log(BLX__LOG_ERROR, "node", WHY, group->info.identity->name);
 	}
-	group->lost_key = is_lost;
+	group->info.lost_key = is_lost;
 }
 
 void blx__lost_key_refuse(const struct blx__group *group, struct blx__request *request)
 {
-	PRE(group->lost_key);
+	PRE(group->info.lost_key);
 
 	blx__request_fail(
-		request, BLX_ENOQUORUM, BLX__TEXT_NO_QUORUM ": " WHY, group->identity->name);
+		request, BLX_ENOQUORUM, BLX__TEXT_NO_QUORUM ": " WHY, group->info.identity->name);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/majority.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "store/request/target.h"
@@ -20,7 +20,7 @@ struct remaining {
 
 static uint64_t timeout_ns(const struct blx__group *group)
 {
-	return (uint64_t)group->opts.election_timeout_ms * BLX__NS_PER_MS;
+	return blx__group_timeout_ns(group);
 }
 
 /* Returns why the voter could not help to commit the change. NULL: it could. Only an answer after
@@ -28,19 +28,20 @@ static uint64_t timeout_ns(const struct blx__group *group)
 static const char *why_missing(
 	struct blx__group *group, const struct blx__request *request, uint64_t id)
 {
-	uint64_t heard_ns = blx__peers_heard_ns(group->peers, id);
+	uint64_t heard_ns = blx__peers_heard_ns(group->info.peers, id);
 
-	if (id == group->identity->id) {
+	if (id == group->info.identity->id) {
 		return NULL;
 	}
-	if (!blx__peers_connected(group->peers, id) || heard_ns <= request->since_ns ||
-		heard_ns + timeout_ns(group) < blx__mono_ns(group->env)) {
+	if (!blx__peers_connected(group->info.peers, id) || heard_ns <= request->since_ns ||
+		heard_ns + timeout_ns(group) < blx__group_now_ns(group)) {
 		return "does not answer";
 	}
-	if (blx__disk_is_full(&group->disk, id)) {
+	if (blx__disk_is_full(group, id)) {
 		return "has a full disk";
 	}
-	return blx__raft_match(group->raft, id) < group->changes.asked_index ? "lags behind" : NULL;
+	return blx__raft_match(group->info.raft, id) < group->changes.asked_index ? "lags behind"
+										  : NULL;
 }
 
 static struct remaining remaining_without(
@@ -72,7 +73,7 @@ static struct remaining remaining_without(
 
 static bool may_wait(const struct blx__group *group, const struct blx__request *request)
 {
-	uint64_t waited_ns = blx__mono_ns(group->env) - request->since_ns;
+	uint64_t waited_ns = blx__group_now_ns(group) - request->since_ns;
 
 	return waited_ns < PATIENCE_TIMEOUTS * timeout_ns(group) &&
 	       blx__request_left_ms(request) > request->timeout_ms / 2;
@@ -97,7 +98,7 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 	}
 	if (request->since_ns > group->changes.asked_ns) {
 		group->changes.asked_ns = request->since_ns;
-		group->changes.asked_index = blx__raft_committed(group->raft);
+		group->changes.asked_index = blx__raft_committed(group->info.raft);
 	}
 	remaining = remaining_without(group, request, member->id);
 	/* The last voter gets its own refusal in changes.c. */
@@ -105,7 +106,7 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 		return true;
 	}
 	if (may_wait(group, request)) {
-		blx__request_move(request, BLX__REQUEST_WAITING, &group->desk->waiting);
+		blx__group_defer(group, request);
 		return false;
 	}
 	blx__request_fail(request, BLX_ENOQUORUM,

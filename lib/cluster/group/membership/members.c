@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The members of the group, as its configurations list them. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 
 #include <stdio.h>
@@ -15,10 +15,10 @@ const struct blx__members *blx__group_members(struct blx__group *group)
 
 	PRE(!group->raft_closed);
 
-	index = blx__raft_conf_index(group->raft);
+	index = blx__raft_conf_index(group->info.raft);
 	term = blx__guard_term_of(group->guard, index);
 	if (index != group->members_index || term != group->members_term) {
-		blx__raft_members(group->raft, &group->members);
+		blx__raft_members(group->info.raft, &group->members);
 		group->members_index = index;
 		group->members_term = term;
 	}
@@ -69,12 +69,13 @@ uint64_t blx__group_member_id(struct blx__group *group, const char *name)
 
 struct blx__pins blx__group_pins(const struct blx__group *group, const struct blx__member *member)
 {
-	const struct blx__net *net = group->env->net;
+	const struct blx__net *net = group->info.env->net;
 	struct blx__pins pins = member->pins;
 	struct blx__pin used = net->key;
-	bool is_certified = member->id == group->identity->id
-				    ? net->has_ca
-				    : blx__peers_certified_key(group->peers, member->id, &used);
+	bool is_certified =
+		member->id == group->info.identity->id
+			? net->has_ca
+			: blx__peers_certified_key(group->info.peers, member->id, &used);
 
 	if (is_certified && !blx__pins_have(&pins, &used)) {
 		/* A change to a CA can interrupt a rotation, whose two pins then stay. The member

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The request of a joiner that pairs another cluster with this one. One transaction removes the
  * token and stores the pair. The joiner may repeat its request, which then changes nothing. */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/pairs.h"
 #include "cluster/group/membership/tokens.h"
 #include "core/base/mem.h"
@@ -43,7 +43,7 @@ static bool is_repeated(struct blx__group *group, const struct blx__join *join,
 		has_voter = has_voter || blx__pair_has(stored, &told->hosts[i].pins.list[0]);
 	}
 	return has_voter &&
-	       blx__join_signed_by(join, group->identity->cluster_id, stored->token.bytes);
+	       blx__join_signed_by(join, group->info.identity->cluster_id, stored->token.bytes);
 }
 
 static bool has_host(const struct blx__pair *pair, const struct blx__host_at *host)
@@ -91,7 +91,8 @@ static bool is_invited(struct blx__joins *joins, const struct blx__join *join,
 	return token->role == BLX_TOKEN_REGION && token->state == BLX_TOKEN_OPEN &&
 	       blx__joins_now_ns(joins) <= token->expires_at &&
 	       blx__pin_parse(token->key, &told->token) &&
-	       blx__join_signed_by(join, joins->group->identity->cluster_id, told->token.bytes);
+	       blx__join_signed_by(
+		       join, joins->group->info.identity->cluster_id, told->token.bytes);
 }
 
 void blx__pairing_serve(
@@ -114,7 +115,7 @@ void blx__pairing_serve(
 		answer(group, request);
 	} else if (revision == 0 || !is_invited(joins, join, &token, &told)) {
 		refuse(request);
-	} else if (memcmp(told.id, group->identity->cluster_id, sizeof told.id) == 0) {
+	} else if (memcmp(told.id, group->info.identity->cluster_id, sizeof told.id) == 0) {
 		blx__request_fail(request, BLX_EINVAL,
 			"this token was made by the same cluster; use it at the other one");
 	} else if (is_known && !renews(&told, &stored)) {

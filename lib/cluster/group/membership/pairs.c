@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/pairs.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -26,7 +26,7 @@ uint64_t blx__pairs_find(
 	const struct blx__item *item;
 
 	blx__pair_key(id, key);
-	item = blx__tree_get(blx__machine_inside(group->machine).tree, key, BLX__PAIR_KEY_LEN);
+	item = blx__tree_get(blx__group_inside(group).tree, key, BLX__PAIR_KEY_LEN);
 	return pair_of(item, ret_pair) ? item->mod_revision : 0;
 }
 
@@ -35,9 +35,8 @@ static bool search(struct blx__group *group, unsigned skip, const struct blx__pi
 	struct blx__pair *ret_pair)
 {
 	struct blx__cursor cursor;
-	const struct blx__item *item =
-		blx__cursor_seek(&cursor, blx__machine_inside(group->machine).tree,
-			(const uint8_t *)BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR);
+	const struct blx__item *item = blx__cursor_seek(&cursor, blx__group_inside(group).tree,
+		(const uint8_t *)BLX__PAIRS_DIR, sizeof BLX__PAIRS_DIR);
 	unsigned number = 0;
 
 	for (; number < BLX__PAIRS_MAX &&
@@ -67,9 +66,9 @@ bool blx__pairs_own(struct blx__group *group, struct blx__pair *ret_pair)
 	const struct blx__members *members = blx__group_committed(group);
 	unsigned i;
 
-	*ret_pair = (struct blx__pair){.index = blx__raft_committed(group->raft)};
-	memcpy(ret_pair->id, group->identity->cluster_id, sizeof ret_pair->id);
-	memcpy(ret_pair->name, group->identity->cluster, sizeof ret_pair->name);
+	*ret_pair = (struct blx__pair){.index = blx__raft_committed(group->info.raft)};
+	memcpy(ret_pair->id, group->info.identity->cluster_id, sizeof ret_pair->id);
+	memcpy(ret_pair->name, group->info.identity->cluster, sizeof ret_pair->name);
 	for (i = 0; i < members->count && ret_pair->count < BLX__PAIR_HOSTS_MAX; i++) {
 		const struct blx__member *member = &members->list[i];
 		struct blx__host_at *host = &ret_pair->hosts[ret_pair->count];
@@ -82,7 +81,7 @@ bool blx__pairs_own(struct blx__group *group, struct blx__pair *ret_pair)
 			ret_pair->count++;
 		}
 	}
-	return ret_pair->count > 0 && blx__raft_conf_index(group->raft) <= ret_pair->index;
+	return ret_pair->count > 0 && blx__raft_conf_index(group->info.raft) <= ret_pair->index;
 }
 
 int blx__pairs_put(struct blx__txn *txn, const struct blx__pair *pair, uint64_t revision)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/removed.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
 
@@ -13,7 +13,7 @@ static bool is_left_out(struct blx__group *group)
 	if (committed->count == 0) {
 		return false;
 	}
-	if (blx__members_find(committed, group->identity->id) != NULL) {
+	if (blx__members_find(committed, group->info.identity->id) != NULL) {
 		group->was_member = true;
 		return false;
 	}
@@ -24,14 +24,14 @@ static bool refuses(const struct blx__member *member, void *data)
 {
 	struct blx__group *group = data;
 
-	return blx__peers_refused_by(group->peers, member->id);
+	return blx__peers_refused_by(group->info.peers, member->id);
 }
 
 /* The other members refuse a certificate that they do not trust like the key of a removed member.
  */
 static const char *other_cause(struct blx__group *group)
 {
-	return group->env->net->has_ca && !is_left_out(group)
+	return group->info.env->net->has_ca && !is_left_out(group)
 		       ? ", or the others do not trust its certificate"
 		       : "";
 }
@@ -39,43 +39,43 @@ static const char *other_cause(struct blx__group *group)
 /* A removed member counts as leaderless, so a leader that was heard later still sends to it. */
 static bool is_refused(struct blx__group *group)
 {
-	bool is_led_again = atomic_load(&group->heard_ns) > group->leaderless_since_ns;
+	bool is_led_again = atomic_load(&group->heard_ns) > group->info.leaderless_since_ns;
 
-	return (group->removed && !is_led_again) ||
+	return (group->info.removed && !is_led_again) ||
 	       blx__members_majority(blx__group_members(group), refuses, group);
 }
 
 bool blx__removed_check(struct blx__group *group)
 {
-	bool removed = is_left_out(group) || (!group->lost_key && is_refused(group));
+	bool removed = is_left_out(group) || (!group->info.lost_key && is_refused(group));
 
-	if (removed == group->removed) {
+	if (removed == group->info.removed) {
 		return false;
 	}
-	group->removed = removed;
-	blx__peers_idle(group->peers, removed);
+	group->info.removed = removed;
+	blx__peers_idle(group->info.peers, removed);
 	if (removed) {
-		blx__log_event(BLX__LOGGED(REMOVED, group->identity->name),
+		blx__log_event(BLX__LOGGED(REMOVED, group->info.identity->name),
 			"%s was removed from the cluster%s: it idles, and may be stopped",
-			group->identity->name, other_cause(group));
+			group->info.identity->name, other_cause(group));
 	} else {
 		blx__log(BLX__LOG_WARN, "node", "%s is a member of the cluster again",
-			group->identity->name);
+			group->info.identity->name);
 	}
 	return true;
 }
 
 void blx__removed_refuse(struct blx__group *group, struct blx__request *request)
 {
-	PRE(group->removed);
+	PRE(group->info.removed);
 
 	/* The member that has forwarded it would take BLX_EREMOVED for its own removal. */
 	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
 		blx__request_fail(request, BLX_ENOTLEADER, "%s was removed from the cluster",
-			group->identity->name);
+			group->info.identity->name);
 		return;
 	}
 	blx__request_fail(request, BLX_EREMOVED,
-		"%s was removed from the cluster%s; ask another member", group->identity->name,
+		"%s was removed from the cluster%s; ask another member", group->info.identity->name,
 		other_cause(group));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/membership/tokens.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/pairs.h"
 #include "cluster/group/own_write.h"
 #include "core/base/assert.h"
@@ -65,8 +65,17 @@ uint64_t blx__joins_find(struct blx__joins *joins, int kind, const char *name, v
 	struct found found = {.kind = kind, .name = name, .record = record};
 
 	memset(record, 0, blx__record_of(kind)->size);
-	blx__machine_look(joins->group->machine, find_in, &found);
+	blx__machine_look(joins->group->info.machine, find_in, &found);
 	return found.revision;
+}
+
+bool blx__joins_has_token(struct blx__group *system, const char *name)
+{
+	struct blx__token token;
+	uint64_t revision = blx__joins_find(&system->joins, BLX_RECORD_TOKEN, name, &token);
+
+	blx__free(token.extra);
+	return revision != 0;
 }
 
 /* ---- writing ------------------------------------------------------------------------ */
@@ -137,7 +146,8 @@ void blx__token_finish(struct blx__joins *joins, const char *name, const struct 
 
 	PRE(token->state == BLX_TOKEN_JOINING);
 
-	blx__log(BLX__LOG_INFO, "joins", "%s: %s has joined", joins->group->identity->name, name);
+	blx__log(BLX__LOG_INFO, "joins", "%s: %s has joined", joins->group->info.identity->name,
+		name);
 	joined.state = BLX_TOKEN_JOINED;
 	if (token->role == BLX_TOKEN_VOTER) {
 		blx__token_put(joins, name, &joined, revision);
@@ -158,7 +168,7 @@ void blx__token_use_for_client(struct blx__joins *joins, const struct blx__join 
 
 	blx__free(before.extra);
 	(void)blx__pin_text(&join->pin, client.pins[0]);
-	client.trusted = token->trusted && !blx__machine_has_rules(joins->group->machine);
+	client.trusted = token->trusted && !blx__machine_has_rules(joins->group->info.machine);
 	blx__txn_init(&txn);
 	rv = token_remove(&txn, join->name, revision);
 	if (rv == 0) {

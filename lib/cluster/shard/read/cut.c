@@ -65,7 +65,7 @@ static struct blx__group *system_of(const struct blx__cuts *cuts)
 
 static uint64_t now_of(const struct blx__cuts *cuts)
 {
-	return blx__mono_ns(system_of(cuts)->env);
+	return blx__group_now_ns(system_of(cuts));
 }
 
 static void note_failure(struct blx__cut *cut, unsigned group, int code, const char *why)
@@ -137,7 +137,7 @@ static int take_pin(struct blx__cut *cut, unsigned group, const struct blx__resp
 	if (!blx__pinned_get(response->body, response->body_len, &pinned)) {
 		return BLX_EPROTO;
 	}
-	if (strcmp(pinned.member, system_of(cut->cuts)->identity->name) == 0) {
+	if (strcmp(pinned.member, blx__group_own_name(system_of(cut->cuts))) == 0) {
 		part->image = blx__cut_pins_take(&cut->cuts->pins, pinned.token);
 		return part->image != NULL ? 0 : BLX_ECANCELED;
 	}
@@ -190,7 +190,7 @@ static bool is_final(const struct blx__cut *cut, int code)
 	case BLX_EVERSION:
 		return true;
 	default:
-		return system_of(cut->cuts)->failed;
+		return blx__group_info(system_of(cut->cuts))->failed;
 	}
 }
 
@@ -233,7 +233,9 @@ static struct blx__errand_opts errand_of(struct blx__cut *cut, unsigned group)
 
 	return (struct blx__errand_opts){.owner = system,
 		.group = group,
-		.timeout_ms = is_gated ? GATE_TIMEOUTS * system->opts.election_timeout_ms : 0,
+		.timeout_ms =
+			is_gated ? GATE_TIMEOUTS * blx__group_info(system)->opts.election_timeout_ms
+				 : 0,
 		.cb = on_answer,
 		.data = cut,
 		.tag = group};
@@ -275,7 +277,7 @@ static void ask(struct blx__cut *cut, unsigned group)
 	if (send_step(cut, group)) {
 		cut->parts[group].is_awaited = true;
 		cut->waiting++;
-	} else if (system->closing || system->failed) {
+	} else if (blx__group_is_ending(system)) {
 		note_failure(cut, group, BLX_EUNAVAILABLE, "this member has stopped");
 	} else {
 		note_failure(cut, group, BLX_ENOMEM, "out of memory");
@@ -317,7 +319,7 @@ static void begin(struct blx__cuts *cuts);
 static void merge_run(struct blx__work *work)
 {
 	struct blx__cut *cut = work->data;
-	struct blx__merge_opts opts = {.hash_key = system_of(cut->cuts)->env->hash_key,
+	struct blx__merge_opts opts = {.hash_key = blx__group_env(system_of(cut->cuts))->hash_key,
 		.is_unsettled = cut->is_for_followers,
 		.cancel = &cut->cuts->cancel,
 		.yield = blx__fiber_yield};
@@ -371,8 +373,9 @@ static void on_merged(struct blx__work *work)
 	cuts->setback = cut->error;
 	cuts->cut = NULL;
 	blx__free(cut);
-	cuts->is_resting = !atomic_load(&cuts->cancel) &&
-			   blx__timer_start_ms(system_of(cuts)->env, &cuts->timer, rest_ms) == 0;
+	cuts->is_resting =
+		!atomic_load(&cuts->cancel) &&
+		blx__timer_start_ms(blx__group_env(system_of(cuts)), &cuts->timer, rest_ms) == 0;
 	begin(cuts);
 }
 
@@ -398,7 +401,7 @@ static void end(struct blx__cut *cut)
 	cut->step = STEP_MERGE;
 	cut->work = (struct blx__work){.run = merge_run, .done = on_merged, .data = cut};
 	blx__list_init(&cut->work.link);
-	blx__env_submit(system_of(cut->cuts)->env, BLX__QUEUE_READ, &cut->work);
+	blx__env_submit(blx__group_env(system_of(cut->cuts)), BLX__QUEUE_READ, &cut->work);
 }
 
 /* ---- steps ------------------------------------------------------------------------ */
@@ -491,7 +494,7 @@ static void begin(struct blx__cuts *cuts)
 	}
 	cuts->cut = cut;
 	cut->cuts = cuts;
-	cut->id = blx__random_u64(system_of(cuts)->env) | 1;
+	cut->id = blx__random_u64(blx__group_env(system_of(cuts))) | 1;
 	blx_error_init(&cut->error);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		cut->parts[i].is_needed = is_needed(cuts->shards->map, i);
@@ -524,7 +527,7 @@ void blx__cuts_init(struct blx__cuts *cuts, struct blx__shards *shards, struct b
 void blx__cuts_stop(struct blx__cuts *cuts)
 {
 	atomic_store(&cuts->cancel, true);
-	blx__timer_stop(system_of(cuts)->env, &cuts->timer);
+	blx__timer_stop(blx__group_env(system_of(cuts)), &cuts->timer);
 	blx__requests_fail(&cuts->wanted, BLX_ECANCELED, "the member is stopping");
 	blx__requests_fail(&cuts->round, BLX_ECANCELED, "the member is stopping");
 	blx__cut_pins_stop(&cuts->pins);
@@ -568,7 +571,7 @@ bool blx__cuts_expire(struct blx__cuts *cuts, struct blx__request *request)
 	unsigned timeout_ms = request->timeout_ms;
 	unsigned group;
 
-	if (request->holder != &holder || system_of(cuts)->leader == 0) {
+	if (request->holder != &holder || !blx__group_has_leader(system_of(cuts))) {
 		return false;
 	}
 	group = awaited_group(cuts->cut);

@@ -38,7 +38,7 @@ static struct pin *find(const struct blx__cut_pins *pins, uint64_t token)
 
 static void touch(struct blx__cut_pins *pins, struct pin *pin)
 {
-	pin->used_ns = blx__mono_ns(pins->system->env);
+	pin->used_ns = blx__group_now_ns(pins->system);
 	blx__list_remove(&pin->link);
 	blx__list_push_back(&pins->all, &pin->link);
 }
@@ -118,7 +118,7 @@ void blx__cut_pins_init(struct blx__cut_pins *pins, struct blx__group *system)
 void blx__cut_pins_tick(struct blx__cut_pins *pins)
 {
 	while (pins->count > 0 &&
-		blx__mono_ns(pins->system->env) - pin_of(pins->all.next)->used_ns >
+		blx__group_now_ns(pins->system) - pin_of(pins->all.next)->used_ns >
 			BLX__CUT_PIN_MS * BLX__NS_PER_MS) {
 		drop(pins, pin_of(pins->all.next));
 	}
@@ -135,14 +135,15 @@ void blx__cut_pins_stop(struct blx__cut_pins *pins)
 static struct pin *pin_create(struct blx__cut_pins *pins, struct blx__group *group)
 {
 	struct pin *pin = blx__malloc(sizeof *pin);
-	struct blx__image *image = pin != NULL ? blx__machine_pin(group->machine) : NULL;
+	struct blx__image *image = pin != NULL ? blx__machine_pin(blx__group_machine(group)) : NULL;
 
 	if (image == NULL) {
 		blx__free(pin);
 		return NULL;
 	}
-	*pin = (struct pin){
-		.token = blx__random_u64(group->env) | 1, .group = group->number, .image = image};
+	*pin = (struct pin){.token = blx__random_u64(blx__group_env(group)) | 1,
+		.group = blx__group_number(group),
+		.image = image};
 	blx__list_init(&pin->link);
 	touch(pins, pin);
 	pins->count++;
@@ -164,11 +165,11 @@ void blx__cut_pins_add(
 		answer(request, &body);
 	} else if (pins->count == BLX__CUT_PINS_MAX) {
 		blx__request_fail(request, BLX_EBUSY, "%s has pinned %d images already",
-			group->identity->name, BLX__CUT_PINS_MAX);
+			blx__group_own_name(group), BLX__CUT_PINS_MAX);
 	} else if ((pin = pin_create(pins, group)) == NULL) {
 		blx__request_fail(request, BLX_ENOMEM, "out of memory");
 	} else {
-		pinned_put(&body, group->identity->name, pin);
+		pinned_put(&body, blx__group_own_name(group), pin);
 		answer(request, &body);
 	}
 }

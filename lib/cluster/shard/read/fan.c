@@ -125,7 +125,7 @@ void blx__fan_ask(struct blx__fan *fan, unsigned i, uint8_t op, struct blx__buf 
 	if (blx__errand_start(&opts, op, body)) {
 		fan->parts[i].is_awaited = true;
 		fan->waiting++;
-	} else if (fan->shards->system->closing || fan->shards->system->failed) {
+	} else if (blx__group_is_ending(fan->shards->system)) {
 		blx__request_fail(fan->request, BLX_ECANCELED, "the member is stopping");
 	} else {
 		blx__request_fail(fan->request, BLX_ENOMEM, "out of memory");

@@ -96,7 +96,7 @@ static bool make_room(struct blx__shards *shards, const struct blx__subject *rea
 	if (oldest == NULL) {
 		return true;
 	}
-	if (!reader->is_admin && blx__mono_ns(shards->system->env) - oldest->used_ns <
+	if (!reader->is_admin && blx__group_now_ns(shards->system) - oldest->used_ns <
 					 BLX__LIST_CURSOR_STEAL_MS * BLX__NS_PER_MS) {
 		return false;
 	}
@@ -107,7 +107,7 @@ static bool make_room(struct blx__shards *shards, const struct blx__subject *rea
 static void park(struct gather *gather)
 {
 	struct blx__shards *shards = gather->merge.fan.shards;
-	struct blx__env *env = shards->system->env;
+	struct blx__env *env = blx__group_env(shards->system);
 
 	gather->cursor = blx__list_cursor_of(blx__random_u64(env), BLX__LIST_CURSOR_MERGED);
 	gather->used_ns = blx__mono_ns(env);
@@ -116,7 +116,7 @@ static void park(struct gather *gather)
 
 void blx__gathers_tick(struct blx__shards *shards)
 {
-	uint64_t now = blx__mono_ns(shards->system->env);
+	uint64_t now = blx__group_now_ns(shards->system);
 
 	while (!blx__list_empty(&shards->gathers) &&
 		now - parked_of(shards->gathers.next)->used_ns >

@@ -22,7 +22,7 @@ static struct known known_of(const struct blx__shards *shards, unsigned group)
 		(group != BLX__SYSTEM_GROUP && !atomic_load(&replica->is_readable))) {
 		return (struct known){report->term != 0, report->revision, report->done};
 	}
-	inside = blx__machine_inside(replica->group.machine);
+	inside = blx__group_inside(replica->group);
 	if (report->done > inside.holdings->done) {
 		return (struct known){true, report->revision, report->done};
 	}

@@ -32,7 +32,7 @@ static void add_key(struct choice *choice, const uint8_t *key, size_t len)
 static unsigned route_get(
 	struct blx__shards *shards, struct blx__request *request, struct choice *choice)
 {
-	const struct blx__tree *tree = blx__machine_inside(shards->system->machine).tree;
+	const struct blx__tree *tree = blx__group_inside(shards->system).tree;
 	struct blx__get get;
 
 	if (blx__get_get(request->body, request->body_len, &get) != 0) {
@@ -142,9 +142,10 @@ int blx__route_pin(struct blx__shards *shards, const struct blx__list_spec *spec
 	if (replica == NULL || !atomic_load(&replica->is_readable)) {
 		replica = shards->replicas[BLX__SYSTEM_GROUP];
 	}
-	pinned = (struct blx__pinned_here){.image = blx__machine_pin(replica->group.machine),
-		.group = replica->group.number,
-		.age_ms = blx__group_age_ms(&replica->group)};
+	pinned = (struct blx__pinned_here){
+		.image = blx__machine_pin(blx__group_machine(replica->group)),
+		.group = replica->number,
+		.age_ms = blx__group_age_ms(replica->group)};
 	blx__rwlock_read_end(slot);
 	if (pinned.image == NULL) {
 		return BLX_ENOMEM;

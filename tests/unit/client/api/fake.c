@@ -144,7 +144,7 @@ static void answer_write(struct fake *fake, struct blx__request *request)
 	blx__entry_end(&entry);
 	cr_assert(blx__buf_ok(&entry));
 	fake->entry_len = entry.len;
-	rv = blx__machine_apply(fake->node.group->machine, ++fake->index, 1, entry.data, entry.len,
+	rv = blx__machine_apply(fake->group.info.machine, ++fake->index, 1, entry.data, entry.len,
 		on_reply, &applied);
 	cr_assert_eq(rv, 0);
 	blx__buf_finish(&entry);
@@ -160,7 +160,7 @@ static void answer_get(struct fake *fake, struct blx__request *request)
 
 	cr_assert_eq(blx__get_get(request->body, request->body_len, &get), 0);
 	response.code = blx__machine_get(
-		fake->node.group->machine, get.key, get.key_len, &item, &got.revision);
+		fake->group.info.machine, get.key, get.key_len, &item, &got.revision);
 	if (response.code == 0) {
 		got.create_revision = item->create_revision;
 		got.mod_revision = item->mod_revision;
@@ -279,14 +279,14 @@ static int replica_get(blx_client *client, const struct blx__replica_get *get,
 	struct blx__item **ret_item, blx_read_info *ret_info)
 {
 	ret_info->age_ms = replica_age_ms(client);
-	return blx__machine_get(fake_of(client)->node.group->machine, get->key, get->key_len,
+	return blx__machine_get(fake_of(client)->group.info.machine, get->key, get->key_len,
 		ret_item, &ret_info->revision);
 }
 
 static int replica_list(blx_client *client, const struct blx__list_spec *spec,
 	struct blx__list_head *ret_head, struct blx__buf *buf)
 {
-	struct blx__image *image = blx__machine_pin(fake_of(client)->node.group->machine);
+	struct blx__image *image = blx__machine_pin(fake_of(client)->group.info.machine);
 	struct blx__list_page page = {0};
 	int rv;
 
@@ -338,10 +338,10 @@ void fake_init(struct fake *fake, bool remote)
 	fake->now_ns = UINT64_C(1000000000000);
 	fake->env = (struct blx__env){.ops = &env_ops, .impl = fake};
 	fake->node.env = &fake->env;
-	fake->node.group = &fake->node.system.group;
-	fake->node.group->env = &fake->env;
+	fake->node.group = &fake->group;
+	fake->group.info.env = &fake->env;
 	blx__list_init(&fake->held);
-	cr_assert_eq(blx__machine_create(cluster_id, &fake->node.group->machine), 0);
+	cr_assert_eq(blx__machine_create(cluster_id, &fake->group.info.machine), 0);
 	blx__lists_init(&fake->node.system.lists, fake->node.group);
 	fake->desk.env = &fake->env;
 	cr_assert_eq(blx__client_init(&fake->client, &fake_ops, &fake->desk, 0, NULL), 0);
@@ -352,7 +352,7 @@ void fake_finish(struct fake *fake)
 {
 	blx__lists_finish(&fake->node.system.lists);
 	blx__client_finish(&fake->client);
-	blx__machine_destroy(fake->node.group->machine);
+	blx__machine_destroy(fake->group.info.machine);
 }
 
 void fake_release(struct fake *fake)

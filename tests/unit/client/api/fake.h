@@ -9,11 +9,13 @@
 #define BLX_TESTS_API_FAKE_H
 
 #include "client/handle/client.h"
+#include "cluster/group/impl.h"
 #include "cluster/member/impl.h"
 
 struct fake {
 	blx_client client;
-	struct blx__node node; /* of it, what lists look at: env and machine */
+	struct blx__node node;
+	struct blx__group group; /* of it, what lists look at: env and machine */
 	struct blx__env env;
 	struct blx__desk desk; /* of it, the env */
 	uint64_t now_ns;

@@ -107,7 +107,7 @@ void __wrap_blx__cut_pins_add(
 void __wrap_blx__cut_pins_add(
 	struct blx__cut_pins *pins, struct blx__group *group, struct blx__request *request)
 {
-	if (group->number % 2 != 0 && request->tries < 3) {
+	if (blx__group_number(group) % 2 != 0 && request->tries < 3) {
 		blx__route_again(blx__replica_of(group)->shards, request, BLX__ELOCKED);
 	} else {
 		__real_blx__cut_pins_add(pins, group, request);
@@ -392,7 +392,7 @@ Test(cut, a_backup_after_the_last_rule_is_restored, .init = begin, .fini = end)
 static void save_group(unsigned group, char ret_file[256])
 {
 	struct blx__replica *replica = blx__node_shards(one.node->node)->replicas[group];
-	struct blx__image *image = blx__machine_pin(replica->group.machine);
+	struct blx__image *image = blx__machine_pin(blx__group_machine(replica->group));
 	struct blx__snapshot_write_opts opts = {
 		.ctl.files = &blx__files_posix, .path = ret_file, .image = image};
 

@@ -107,7 +107,7 @@ static void do_deed(void (*cb)(struct blx__post *post))
 {
 	cr_assert_eq(sem_init(&deed.done, 0, 0), 0);
 	blx__post_init(&deed.post, cb, NULL);
-	blx__env_post(sender_group()->env, &deed.post);
+	blx__env_post(blx__group_env(sender_group()), &deed.post);
 	while (sem_wait(&deed.done) != 0) {
 	}
 	cr_assert_eq(sem_destroy(&deed.done), 0);
@@ -162,7 +162,8 @@ static void send_beat(struct blx__post *post)
 	blx__buf_append(&beat, open, sizeof open);
 	blx__put_u8(&beat, 9);
 	blx__group_report_put(&beat, &report);
-	(void)blx__peers_send(group->peers, group->leader, BLX__KIND_BEAT, beat.data, beat.len);
+	(void)blx__peers_send(blx__group_info(group)->peers, blx__group_info(group)->leader,
+		BLX__KIND_BEAT, beat.data, beat.len);
 	blx__buf_finish(&beat);
 	deed.group = BLX__SYSTEM_GROUP;
 	deed.command = (struct blx__ledger_command){.verb = BLX__VERB_NOTHING};
@@ -245,7 +246,7 @@ Test(shard_abuse, a_learner_writes_as_its_agent_whichever_subject_it_names,
 
 static void look_at_catalog(struct blx__post *post)
 {
-	struct blx__catalog *catalog = sender_group()->catalog;
+	struct blx__catalog *catalog = blx__group_info(sender_group())->catalog;
 	struct blx__key key;
 
 	(void)post;
@@ -345,7 +346,8 @@ static void send_heartbeats(struct blx__post *post)
 	frame.payload = bytes.data;
 	frame.len = bytes.len;
 	for (frame.id = 0; frame.id <= 1; frame.id++) {
-		(void)blx__peers_send_frame(group->peers, group->leader, &frame);
+		(void)blx__peers_send_frame(
+			blx__group_info(group)->peers, blx__group_info(group)->leader, &frame);
 	}
 	blx__buf_finish(&bytes);
 	deed.group = BLX__SYSTEM_GROUP;
@@ -358,8 +360,8 @@ static void read_terms(struct blx__post *post)
 	struct blx__shards *shards = blx__node_shards(one.node->node);
 
 	(void)post;
-	deed.code = (int)(blx__raft_term(shards->system->raft) +
-			  blx__raft_term(shards->replicas[1]->group.raft));
+	deed.code = (int)(blx__group_term(shards->system) +
+			  blx__group_term(shards->replicas[1]->group));
 	(void)sem_post(&deed.done);
 }
 

@@ -126,7 +126,7 @@ static int puts_as(void (*who)(struct blx__post *post), const char *path, const 
 	deed.group = one_group_of(&one, path);
 	cr_assert_eq(sem_init(&deed.done, 0, 0), 0);
 	blx__post_init(&deed.post, who, NULL);
-	blx__env_post(system_group()->env, &deed.post);
+	blx__env_post(blx__group_env(system_group()), &deed.post);
 	while (sem_wait(&deed.done) != 0) {
 	}
 	cr_assert_eq(sem_destroy(&deed.done), 0);

@@ -5,7 +5,7 @@
 #include "support/test.h"
 
 #include "cluster/group/distance.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/raft/libraft.h"
 #include "store/request/update.h"
 #include "cluster/raft/guard_member.h"
@@ -226,9 +226,9 @@ static void begin(void)
 	world.leader = 1;
 	world.identity.id = 1;
 	(void)strcpy(world.identity.name, "n1");
-	world.group.env = &world.env;
-	world.group.desk = &world.desk;
-	world.group.identity = &world.identity;
+	world.group.info.env = &world.env;
+	world.group.info.desk = &world.desk;
+	world.group.info.identity = &world.identity;
 	blx__desk_init(&world.desk, &idle_desk_ops, &world.env, "n1");
 	blx__members_add(&world.group.members, 1, BLX__VOTER, "n1", "127.0.0.1:1");
 	blx__members_add(&world.group.members, 2, BLX__VOTER, "n2", "127.0.0.1:2");

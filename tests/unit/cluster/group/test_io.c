@@ -2,7 +2,7 @@
 /* Requests of a leader at a follower. The test plays raft, which answers each request at once. */
 #include "support/test.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/raft/wire.h"
 #include "core/base/format.h"
@@ -122,10 +122,10 @@ static void begin(void)
 
 	world.env.ops = &env_ops;
 	world.identity.id = 1;
-	world.group.ops = &group_ops;
-	world.group.env = &world.env;
-	world.group.identity = &world.identity;
-	cr_assert_eq(blx__raft_create(&world.group.raft), 0);
+	world.group.info.ops = &group_ops;
+	world.group.info.env = &world.env;
+	world.group.info.identity = &world.identity;
+	cr_assert_eq(blx__raft_create(&world.group.info.raft), 0);
 	cr_assert_eq(blx__io_create(&world.group, &world.io), 0);
 	world.io->recv_cb = on_recv;
 	world.io->started = true;
@@ -138,7 +138,7 @@ static void begin(void)
 static void end(void)
 {
 	blx__io_destroy(world.io);
-	blx__raft_destroy(world.group.raft);
+	blx__raft_destroy(world.group.info.raft);
 }
 
 static void receive(uint64_t prev, unsigned count, uint64_t commit)

@@ -2,7 +2,7 @@
 /* A follower that is far behind. The test plays raft, whose entries are all of term 1. */
 #include "support/test.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 
 #define LEADER 2
@@ -77,8 +77,8 @@ static void begin(void)
 	static const struct blx__group_ops group_ops = {.changed = on_changed};
 
 	world.env.ops = &env_ops;
-	world.group.ops = &group_ops;
-	world.group.env = &world.env;
+	world.group.info.ops = &group_ops;
+	world.group.info.env = &world.env;
 	world.io = (struct blx__io){.group = &world.group, .recv_cb = on_recv};
 	blx__timer_init(&world.io.pace.timer, blx__io_pace_slice, &world.io);
 	world.term = 2;

@@ -7,7 +7,7 @@
 #include "support/test.h"
 
 #include "unit/store/machine/entries.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/membership/join_step.h"
 #include "cluster/group/membership/tokens.h"
 #include "cluster/group/own_write.h"
@@ -83,11 +83,11 @@ static struct blx__member *find(const char *name)
 }
 
 void blx__changes_make(
-	struct blx__changes *changes, enum blx__own_change change, const struct blx__member *member)
+	struct blx__group *group, enum blx__own_change change, const struct blx__member *member)
 {
 	struct blx__member *there = find(member->name);
 
-	(void)changes;
+	(void)group;
 	switch (change) {
 	case BLX__CHANGE_ADD:
 		cr_assert_null(there);
@@ -218,13 +218,13 @@ static void begin(void)
 	entries_init(&world.entries);
 	blx__buf_init(&world.write.body);
 	blx__buf_init(&joiner.body);
-	world.group.env = &world.env;
-	world.group.desk = &world.desk;
-	world.group.identity = &world.identity;
-	world.group.machine = world.entries.machine;
-	world.group.caught_up = true;
-	world.group.opts.join_ms = 600000;
-	world.group.secret = (const uint8_t *)"0123456789abcdef0123456789abcdef";
+	world.group.info.env = &world.env;
+	world.group.info.desk = &world.desk;
+	world.group.info.identity = &world.identity;
+	world.group.info.machine = world.entries.machine;
+	world.group.info.caught_up = true;
+	world.group.info.opts.join_ms = 600000;
+	world.group.info.secret = (const uint8_t *)"0123456789abcdef0123456789abcdef";
 	blx__desk_init(&world.desk, &idle_desk_ops, &world.env, "n1");
 	blx__members_add(&world.group.members, 1, BLX__VOTER, "n1", "h:1");
 	blx__joins_init(&world.group.joins, &world.group);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 
 #include "support/test.h"
 
@@ -8,7 +8,7 @@ Test(members, the_pins_include_the_certified_key_however_many_the_configuration_
 	static struct blx__net net = {.has_key = true, .has_ca = true, .key = {{3}}};
 	static struct blx__env env = {.net = &net};
 	static struct blx__identity identity = {.id = 1};
-	static struct blx__group group = {.env = &env, .identity = &identity};
+	static struct blx__group group = {.info = {.env = &env, .identity = &identity}};
 	struct blx__member member = {.id = 1, .pins.list = {{{1}}, {{2}}}};
 
 	for (; member.pins.count <= BLX__PINS_MAX; member.pins.count++) {

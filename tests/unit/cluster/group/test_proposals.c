@@ -4,7 +4,7 @@
 #include "support/test.h"
 
 #include "store/machine/command.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "cluster/group/voter_clocks.h"
 #include "cluster/raft/libraft.h"
@@ -140,7 +140,7 @@ bool blx__group_version_is_due(struct blx__group *group)
 
 int64_t blx__voter_clocks_time_ms(struct blx__group *group)
 {
-	return blx__wall_ms(group->env);
+	return blx__wall_ms(group->info.env);
 }
 
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier)
@@ -163,11 +163,12 @@ int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
 	return 0;
 }
 
-int blx__disk_refusal(struct blx__disk *disk, const struct blx__request *request, blx_error *why)
+int blx__disk_refusal(struct blx__group *group, const struct blx__request *request, blx_error *why)
 {
 	(void)why;
-	return disk->full && !blx__command_frees(request->body, request->body_len) ? world.refusal
-										   : 0;
+	return group->disk.full && !blx__command_frees(request->body, request->body_len)
+		       ? world.refusal
+		       : 0;
 }
 
 static int64_t env_wall_ms(struct blx__env *env)
@@ -221,14 +222,14 @@ static void begin(void)
 	world.version = 1;
 	world.term = 1;
 	world.env.ops = &env_ops;
-	world.group.env = &world.env;
+	world.group.info.env = &world.env;
 	world.identity.id = 3;
 	strcpy(world.identity.name, "n3");
-	world.group.identity = &world.identity;
-	world.group.desk = &world.desk;
-	world.group.incarnation = 77;
+	world.group.info.identity = &world.identity;
+	world.group.info.desk = &world.desk;
+	world.group.info.incarnation = 77;
 	blx__desk_init(&world.desk, &idle_desk_ops, &world.env, "n3");
-	cr_assert_eq(blx__machine_create(body, &world.group.machine), 0);
+	cr_assert_eq(blx__machine_create(body, &world.group.info.machine), 0);
 	blx__proposals_init(&world.group.proposals, &world.group);
 	blx__buf_init(&command);
 }
@@ -249,7 +250,7 @@ static void end(void)
 	blx__proposals_fail(&world.group.proposals, BLX_ECANCELED, "the member is stopping");
 	lose_all(RAFT_LEADERSHIPLOST);
 	blx__proposals_finish(&world.group.proposals);
-	blx__machine_destroy(world.group.machine);
+	blx__machine_destroy(world.group.info.machine);
 	blx__buf_finish(&command);
 }
 
@@ -299,7 +300,7 @@ static void add(unsigned first, unsigned count)
 			.desk = &world.desk,
 			.subject = asks};
 		blx__list_init(&request->link);
-		blx__proposals_add(&world.group.proposals, request);
+		blx__group_propose(&world.group, request);
 	}
 	blx__proposals_pump(&world.group.proposals);
 }
@@ -429,8 +430,8 @@ static void enable_rules(void)
 	blx__entry_begin(&entry, &header);
 	blx__entry_add(&entry, own.data, own.len);
 	blx__entry_end(&entry);
-	cr_assert_eq(blx__machine_apply(
-			     world.group.machine, 1, 1, entry.data, entry.len, on_applied, NULL),
+	cr_assert_eq(blx__machine_apply(world.group.info.machine, 1, 1, entry.data, entry.len,
+			     on_applied, NULL),
 		0);
 	blx__buf_finish(&entry);
 	blx__buf_finish(&own);
@@ -581,7 +582,7 @@ static void refuse_session(int code)
 	add(1, 1);
 	lose_all(RAFT_LEADERSHIPLOST);
 	blx__list_remove(&writes[1].request.link);
-	blx__proposals_add(&world.group.proposals, &writes[1].request);
+	blx__group_propose(&world.group, &writes[1].request);
 	blx__proposals_pump(&world.group.proposals);
 	apply_first(code);
 	cr_assert_eq(writes[1].outcome, BLX_OUTCOME_UNKNOWN);
@@ -714,8 +715,8 @@ static void apply_first_there(void)
 {
 	static uint64_t index;
 
-	cr_assert_eq(blx__machine_apply(world.group.machine, ++index, 1, world.given[0].buf.base,
-			     world.given[0].buf.len, on_reply, NULL),
+	cr_assert_eq(blx__machine_apply(world.group.info.machine, ++index, 1,
+			     world.given[0].buf.base, world.given[0].buf.len, on_reply, NULL),
 		0);
 	apply_first(0);
 }
@@ -914,14 +915,14 @@ Test(proposals, a_write_to_a_shard_waits_until_the_access_rules_have_caught_up, 
 {
 	static struct blx__group system;
 
-	world.group.system = &system;
+	world.group.info.system = &system;
 
 	add(0, 1);
 
 	cr_assert_eq(writes[0].done, 0);
 	cr_assert_eq(world.desk.waiting.next, &writes[0].request.link);
 	cr_assert_eq(world.given_count, 0);
-	world.group.system = NULL;
+	world.group.info.system = NULL;
 }
 
 /* ---- a far majority ------------------------------------------------------------- */
@@ -929,7 +930,7 @@ Test(proposals, a_write_to_a_shard_waits_until_the_access_rules_have_caught_up, 
 static void begin_far(void)
 {
 	begin();
-	world.group.opts.election_timeout_ms = 1000;
+	world.group.info.opts.election_timeout_ms = 1000;
 	world.group.proposals.trip_ns = 80000000;
 }
 

@@ -3,7 +3,7 @@
  * tests/unit/client/api/test_channel.c. */
 #include "cluster/serve/channels.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/serve/forward.h"
 #include "core/base/log.h"
 #include "store.h"
@@ -96,7 +96,7 @@ static bool has_heard(const char *text)
 
 static void put(const char *path, const char *value)
 {
-	store_put(group.machine, path, value, NULL);
+	store_put(group.info.machine, path, value, NULL);
 	blx__channels_poll(&channels);
 	pipe_net_run(&net);
 }
@@ -116,11 +116,12 @@ static void begin(void)
 	static const uint8_t cluster_id[16] = {1};
 
 	pipe_net_init(&net, 1);
-	group = (struct blx__group){.env = &net.env, .identity = &identity, .caught_up = true};
+	group = (struct blx__group){
+		.info = {.env = &net.env, .identity = &identity, .caught_up = true}};
 	blx__desk_init(&desk, &idle_desk_ops, &net.env, "n1");
-	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
-	group.catalog = memset(&catalog, 0, sizeof catalog);
-	blx__catalog_add(&catalog, BLX__SYSTEM_GROUP, group.machine);
+	cr_assert_eq(blx__machine_create(cluster_id, &group.info.machine), 0);
+	group.info.catalog = memset(&catalog, 0, sizeof catalog);
+	blx__catalog_add(&catalog, BLX__SYSTEM_GROUP, group.info.machine);
 	blx__channels_init(&channels, &group);
 	cr_assert_eq(blx__channels_sockets(&channels, "/vm", "/logs"), 0);
 	cr_assert_eq(
@@ -148,7 +149,7 @@ static void end(void)
 	net.net.ops->listener_close(listeners[0]);
 	net.net.ops->listener_close(listeners[1]);
 	blx__buf_finish(&heard);
-	blx__machine_destroy(group.machine);
+	blx__machine_destroy(group.info.machine);
 	blx__desk_finish(&desk);
 	pipe_net_finish(&net);
 }
@@ -262,7 +263,7 @@ Test(channels, the_member_composes_the_request_from_the_record, .init = begin, .
 
 Test(channels, a_member_that_is_behind_does_not_deny_a_record, .init = begin, .fini = end)
 {
-	group.caught_up = false;
+	group.info.caught_up = false;
 
 	cr_assert_eq(OPEN(1, SERVICE_LOGS, "new"), BLX_EUNAVAILABLE);
 	cr_assert_eq(OPEN(1, SERVICE_LOGS, "web"), 0);

@@ -2,7 +2,7 @@
 /* Who gets which answer. The public functions are tested in tests/unit/client/api/test_call.c. */
 #include "cluster/serve/functions.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/serve/forward.h"
 #include "support/desk.h"
 #include "support/test.h"
@@ -70,7 +70,7 @@ static void begin(void)
 	static char keys[] = "keys";
 
 	env = (struct blx__env){.ops = &env_ops};
-	group = (struct blx__group){.env = &env, .identity = &identity};
+	group = (struct blx__group){.info = {.env = &env, .identity = &identity}};
 	posted = NULL;
 	runs = 0;
 	blx__desk_init(&desk, &idle_desk_ops, &env, "n1");

@@ -4,7 +4,7 @@
 #include "support/seed.h"
 #include "support/test.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "cluster/serve/list.h"
 #include "core/base/rng.h"
 #include "store/kv/path.h"
@@ -519,10 +519,11 @@ static void begin(void)
 	memset(&member, 0, sizeof member);
 	member.now_ns = 1000000000000;
 	member.env = (struct blx__env){.ops = &member_ops, .impl = &member};
-	member.group.env = &member.env;
+	member.group.info.env = &member.env;
 	blx__lists_init(&member.lists, &member.group);
 	cr_assert_eq(
-		blx__machine_create((const uint8_t *)"0123456789abcde", &member.group.machine), 0);
+		blx__machine_create((const uint8_t *)"0123456789abcde", &member.group.info.machine),
+		0);
 	keys.count = 0;
 	for (i = 0; i < 20; i++) {
 		char path[16];
@@ -533,14 +534,14 @@ static void begin(void)
 	keys_sort(&keys);
 	/* Ten to a page. */
 	image = image_of(&keys, BLX__LIST_PAGE_BYTES / 10 + 100);
-	cr_assert_eq(blx__machine_restore(member.group.machine, image), 0);
+	cr_assert_eq(blx__machine_restore(member.group.info.machine, image), 0);
 	blx__image_unref(image);
 }
 
 static void end(void)
 {
 	blx__lists_finish(&member.lists);
-	blx__machine_destroy(member.group.machine);
+	blx__machine_destroy(member.group.info.machine);
 }
 
 static void on_done(struct blx__request *request, const struct blx__response *response)
@@ -611,7 +612,7 @@ Test(pages, a_long_list_is_given_in_pages_of_one_revision, .init = begin, .fini 
 	cr_assert_neq(first.head.cursor, 0);
 	cr_assert_eq(first.head.age_ms, 3);
 	/* All is deleted meanwhile. */
-	cr_assert_eq(blx__machine_restore(member.group.machine, empty), 0);
+	cr_assert_eq(blx__machine_restore(member.group.info.machine, empty), 0);
 	blx__image_unref(empty);
 	second = ask_next(&first);
 	cr_assert_eq(second.code, 0);

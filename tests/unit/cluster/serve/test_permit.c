@@ -3,7 +3,7 @@
 #include "cluster/serve/permit.h"
 
 #include "core/base/mem.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "store/record/lease_record.h"
 #include "store/request/op.h"
 #include "store/request/update.h"
@@ -36,7 +36,7 @@ static const struct blx__env_ops env_ops = {.timer_stop = timer_stop};
 
 static void put(const char *path, const char *value, const char *keep_path)
 {
-	store_put(group.machine, path, value, keep_path);
+	store_put(group.info.machine, path, value, keep_path);
 }
 
 static void allow(const char *pattern, const char *rights)
@@ -56,7 +56,7 @@ static void begin(void)
 	memset(&group, 0, sizeof group);
 	env = (struct blx__env){.ops = &env_ops};
 	blx__desk_init(&desk, &idle_desk_ops, &env, "n1");
-	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
+	cr_assert_eq(blx__machine_create(cluster_id, &group.info.machine), 0);
 	put("/:config/version", "2", NULL);
 	put("/:config/acl.enabled", "1", NULL);
 	put("/app/x", "{\"n\":1}", NULL);
@@ -65,7 +65,7 @@ static void begin(void)
 
 static void end(void)
 {
-	blx__machine_destroy(group.machine);
+	blx__machine_destroy(group.info.machine);
 	blx__desk_finish(&desk);
 }
 
@@ -134,11 +134,11 @@ Test(permit, a_change_of_access_that_may_be_committed_keeps_all_but_administrato
 	static struct blx__identity identity = {.name = "n1"};
 
 	begin();
-	group.identity = &identity;
-	group.lacks_access = true;
+	group.info.identity = &identity;
+	group.info.lacks_access = true;
 	cr_assert_eq(ask(BLX__OP_STATUS, NULL), BLX_ENOQUORUM);
 	cr_assert_eq(ask_as(&root, BLX__OP_STATUS, NULL), 1);
-	group.caught_up = true;
+	group.info.caught_up = true;
 	cr_assert_eq(ask(BLX__OP_STATUS, NULL), 1);
 	end();
 }

@@ -2,7 +2,7 @@
 /* In which order statements run, and for how long. The test plays the thread that runs them. */
 #include "cluster/serve/queries.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "store.h"
 #include "store/request/account.h"
 #include "store/request/query.h"
@@ -77,9 +77,9 @@ static void begin(void)
 	struct blx__query query = {.sql = sql, .sql_len = sizeof sql - 1};
 
 	env = (struct blx__env){.ops = &env_ops};
-	group.env = &env;
+	group.info.env = &env;
 	blx__desk_init(&desk, &idle_desk_ops, &env, "n1");
-	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
+	cr_assert_eq(blx__machine_create(cluster_id, &group.info.machine), 0);
 	blx__queries_init(&queries, &group);
 	blx__buf_init(&body);
 	blx__query_put(&body, &query);
@@ -90,7 +90,7 @@ static void end(void)
 	cr_assert(blx__queries_idle(&queries));
 	cr_assert_null(started);
 	blx__buf_finish(&body);
-	blx__machine_destroy(group.machine);
+	blx__machine_destroy(group.info.machine);
 	blx__accounts_finish(&accounts);
 	blx__desk_finish(&desk);
 }
@@ -234,9 +234,9 @@ Test(queries, full_queue_has_room_for_those_who_ask_less, .init = begin, .fini =
 
 Test(queries, who_may_read_nothing_is_refused, .init = begin, .fini = end)
 {
-	store_put(group.machine, "/:config/version", "2", NULL);
-	store_put(group.machine, "/:config/acl.enabled", "1", NULL);
-	store_put(group.machine, "/:acl/bob",
+	store_put(group.info.machine, "/:config/version", "2", NULL);
+	store_put(group.info.machine, "/:config/acl.enabled", "1", NULL);
+	store_put(group.info.machine, "/:acl/bob",
 		"{\"subject\":\"client:bob\",\"pattern\":\"/app/"
 		"**\",\"rights\":[\"read\",\"list\"]}",
 		NULL);
@@ -256,8 +256,8 @@ Test(queries, those_that_wait_share_the_newest_cut, .init = begin, .fini = end)
 	for (i = 0; i < 4; i++) {
 		struct blx__image *cut;
 
-		store_put(group.machine, "/a", "1", NULL);
-		cut = blx__machine_pin(group.machine);
+		store_put(group.info.machine, "/a", "1", NULL);
+		cut = blx__machine_pin(group.info.machine);
 		(void)ask_with(&root, i != 2 ? cut : NULL);
 		blx__image_unref(cut);
 	}

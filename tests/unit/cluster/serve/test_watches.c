@@ -2,7 +2,7 @@
 /* Watches that wait at a member, and what wakes them. */
 #include "cluster/serve/watches.h"
 
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "store.h"
 #include "store/machine/access/rights_log.h"
 #include "store/request/op.h"
@@ -51,12 +51,12 @@ static void begin(void)
 	parts_max = UINT_MAX;
 	desk = (struct blx__desk){.env = &net.env};
 	memset(&group, 0, sizeof group);
-	group.env = &net.env;
-	group.identity = &identity;
+	group.info.env = &net.env;
+	group.info.identity = &identity;
 	atomic_store(&group.is_leader, true);
-	cr_assert_eq(blx__machine_create(cluster_id, &group.machine), 0);
+	cr_assert_eq(blx__machine_create(cluster_id, &group.info.machine), 0);
 	blx__watches_init(&watches, &group);
-	cr_assert_eq(blx__watches_begin(&watches, group.machine), 0);
+	cr_assert_eq(blx__watches_begin(&watches, group.info.machine), 0);
 	for (i = 0; i < WATCHES_COUNT; i++) {
 		asked[i] = (struct asked){0};
 		blx__buf_init(&asked[i].body);
@@ -74,7 +74,7 @@ static void end(void)
 		}
 		blx__buf_finish(&asked[i].body);
 	}
-	blx__machine_destroy(group.machine);
+	blx__machine_destroy(group.info.machine);
 	blx__watches_finish(&watches);
 	pipe_net_finish(&net);
 }
@@ -140,7 +140,7 @@ static void watch(unsigned i, const char *pattern)
 
 static void put(const char *path, const char *value)
 {
-	store_put(group.machine, path, value, NULL);
+	store_put(group.info.machine, path, value, NULL);
 }
 
 /* ---- what wakes a watch ------------------------------------------------------------- */
@@ -179,7 +179,7 @@ Test(watches, a_watch_that_merely_waited_has_seen_everything, .init = begin, .fi
 		put("/b", large);
 		blx__watches_poll(&watches);
 	}
-	last = blx__machine_revision(group.machine);
+	last = blx__machine_revision(group.info.machine);
 	cr_assert_gt(blx__history_floor(watches.history), 1, "changes were discarded");
 
 	pipe_net_pass(&net, WAIT_MS);
@@ -223,7 +223,7 @@ static void restore(unsigned revision)
 		store_put(leader, "/a", "1", NULL);
 	}
 	image = blx__machine_pin(leader);
-	cr_assert_eq(blx__machine_restore(group.machine, image), 0);
+	cr_assert_eq(blx__machine_restore(group.info.machine, image), 0);
 	blx__image_unref(image);
 	blx__machine_destroy(leader);
 }

@@ -7,7 +7,7 @@
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/machine.h"
 #include "store/machine/region/region.h"
-#include "cluster/group/group.h"
+#include "cluster/group/impl.h"
 #include "support/test.h"
 
 #include <stdlib.h>
@@ -74,9 +74,9 @@ bool blx__group_is_leader(const struct blx__group *group)
 	return world.leader;
 }
 
-void blx__reads_add(struct blx__reads *reads, struct blx__request *request)
+void blx__group_read(struct blx__group *group, struct blx__request *request)
 {
-	(void)reads;
+	(void)group;
 	(void)request;
 	world.kept++;
 }
@@ -110,13 +110,13 @@ static void begin(void)
 {
 	memset(&world, 0, sizeof world);
 	world.env.ops = &env_ops;
-	world.group.env = &world.env;
-	world.group.identity = &world.identity;
+	world.group.info.env = &world.env;
+	world.group.info.identity = &world.identity;
 	memcpy(world.identity.name, "a", 2);
 	world.term = 3;
 	world.leader = true;
 	feed_init(&world.feed, 1 << 16);
-	world.group.machine = world.feed.machine;
+	world.group.info.machine = world.feed.machine;
 	blx__hosts_init(&world.hosts, &world.group);
 }
 
