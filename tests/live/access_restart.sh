@@ -6,19 +6,14 @@
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
-declare -A pid_of
-run() {
-	member "$1"
-	pid_of[$1]=$pid
-}
 run_all_but() { # NAME
-	for name in "${names[@]}"; do [ "$name" = "$1" ] || run "$name"; done
+	for name in "${names[@]}"; do [ "$name" = "$1" ] || member "$name"; done
 	for name in "${names[@]}"; do ready "$name"; done
 }
 restart_alone() { # NAME
 	kill -9 "${pid_of[@]}"
 	wait "${pid_of[@]}" 2>/dev/null || true
-	run "$1"
+	member "$1"
 	until_true 20 on "$1" kv get /app/x
 }
 reads() { # CLIENT MEMBER

@@ -5,16 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 
 found a b c
-declare -A pid_of
-run() {
-	member "$1"
-	pid_of[$1]=$pid
-}
-for name in a b c; do run "$name"; done
+for name in a b c; do member "$name"; done
 for name in a b c; do ready "$name"; done
 for name in d e; do
 	join "$(invite a "$name")" "$name" >/dev/null
-	run "$name"
+	member "$name"
 done
 for name in d e; do ready "$name"; done
 on a --timeout 20s shard add s /s --groups 1 --wait >/dev/null

@@ -3,15 +3,6 @@
 # A backup is confirmed by a majority, or fails. A stale one must be asked for, and says so.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
-run() {
-	member "$1"
-	pid_of[$1]=$pid
-}
-crash() {
-	kill -9 "${pid_of[$1]}"
-	wait "${pid_of[$1]}" 2>/dev/null || true
-}
 is_marked() { # FILE CONSISTENCY
 	expect 0 "\"$2\"" "$BLIXARD" snapshot inspect "$dir/$1" -o json
 }
@@ -24,7 +15,7 @@ is_refused() { # NAME CODE TEXT
 }
 
 found a
-run a
+member a
 ready a
 on a kv put /z plain >/dev/null
 expect 0 saved on a snapshot save "$dir/first.db"
@@ -32,7 +23,7 @@ is_marked first.db confirmed
 
 echo "-- a follower that has no copy of its source refuses"
 found f
-run f
+member f
 ready f
 settled f
 settled a
@@ -51,7 +42,7 @@ echo "-- a member that has joined, and has never heard a leader, refuses"
 on a --timeout 30s shard add s /s --groups 2 --slots 4 --wait >/dev/null
 on a kv put /s/x sharded >/dev/null
 crash a
-run b
+member b
 until_true 20 status b name
 is_refused b 3 "no quorum"
 is_refused b 3 "--stale"
@@ -60,7 +51,7 @@ is_marked empty.db stale
 expect 0 "is stale" "$BLIXARD" snapshot verify "$dir/empty.db"
 
 echo "-- its first backup with a leader has all groups"
-run a
+member a
 until_true 30 on b snapshot save "$dir/cut.db"
 is_marked cut.db confirmed
 holds cut.db /s/x sharded

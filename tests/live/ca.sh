@@ -34,7 +34,6 @@ put() {
 member_uses=serverAuth,clientAuth
 
 names=(a b c)
-declare -A pid_of
 found "${names[@]}"
 ca_make old
 # certify NAME [KEY]: makes the files of a member.
@@ -43,18 +42,8 @@ certify() {
 	cert old "$1" $member_uses "${@:2}" | put "$1" key.pem
 	put "$1" ca.pem <"$pki/old.pem"
 }
-run() {
-	member "$1" --tls-dir "$pki/$1"
-	pid_of[$1]=$pid
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
-}
-for name in "${names[@]}"; do
-	member "$name"
-	pid_of[$name]=$pid
-done
+run() { member "$1" --tls-dir "$pki/$1"; }
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- a member with a new key is refused while the others have no CA, and says so"

@@ -5,16 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
-declare -A pid_of
 plain=(--insecure-transport)
 found "${names[@]}"
 for name in "${names[@]}"; do
 	[ ! -e "$dir/$name/key.pem" ] || fail "$name has a key already"
 done
-run() { # NAME OPTION...
-	member "$@"
-	pid_of[$1]=$pid
-}
 writes=0
 # works NAME: a write through the member arrives everywhere, and all are connected.
 works() {
@@ -33,7 +28,7 @@ works() {
 again() {
 	kill "${pid_of[$1]}"
 	wait "${pid_of[$1]}" || fail "$1 did not stop well"
-	run "$@"
+	member "$@"
 	works "$1"
 }
 all_connected() {
@@ -43,7 +38,7 @@ all_connected() {
 echo "-- without a secret no member gets a key"
 for name in "${names[@]}"; do
 	rm "$dir/$name/secret"
-	run "$name" --insecure-transport
+	member "$name" --insecure-transport
 done
 for name in "${names[@]}"; do ready "$name"; done
 expect 2 "the cluster has no secret" on a node rotate-key
@@ -54,7 +49,7 @@ done
 openssl rand -hex 32 >"$dir/new"
 for name in "${names[@]}"; do
 	install -m 600 "$dir/new" "$dir/$name/secret"
-	run "$name" --insecure-transport
+	member "$name" --insecure-transport
 done
 for name in "${names[@]}"; do ready "$name"; done
 

@@ -5,17 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
-declare -A pid_of
-run() {
-	member "$@"
-	pid_of[$1]=$pid
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
-}
 found "${names[@]}"
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do settled "$name"; done
 # applied NAME...: waits until these members have applied all that was committed.
 applied() {
@@ -78,7 +69,7 @@ threads=("/proc/${pid_of[a]}/task/"*)
 renice -n -10 -p "${threads[@]##*/}" &>/dev/null || true # only root may
 kill -CONT "${pid_of[a]}"
 for pid in "${crowd[@]}"; do wait "$pid" || fail "a client of the crowd has given up"; done
-for name in b c; do run "$name"; done
+for name in b c; do member "$name"; done
 applied a b c
 
 echo "-- it watches from another process, and is bound by rules as soon as they are enabled"
@@ -135,7 +126,7 @@ expect 2 "for a client" join "$(invite a ivan client)" ivan
 
 echo "-- it finds members that came after it"
 join "$(invite a e voter)" e >/dev/null 2>&1 || fail "e did not join"
-run e
+member e
 ready e
 until_true 20 status_is e role voter
 address=$(status e 'members[] | select(.name=="e") | .address')

@@ -9,10 +9,8 @@ export ASAN_OPTIONS="${ASAN_OPTIONS:-detect_leaks=1:abort_on_error=1:detect_stac
 export UBSAN_OPTIONS="${UBSAN_OPTIONS:-print_stacktrace=1:halt_on_error=1}"
 
 names=(a b c)
-declare -A pid_of
 up() { # NAME
 	member "$1" --election-timeout-ms 1000 --snapshot-entries 200
-	pid_of[$1]=$pid
 }
 
 # What a member that was asked to stop says in the end: 0, and nothing of a sanitizer.

@@ -3,12 +3,8 @@
 # SQL and backups over groups that the asked member does not have, and over one without a quorum.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 found a b c
-for name in a b c; do
-	member "$name"
-	pid_of[$name]=$pid
-done
+for name in a b c; do member "$name"; done
 ready a
 settled a
 

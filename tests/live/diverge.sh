@@ -4,11 +4,6 @@
 # of a sole voter. A replica that has diverged stops, is reported, and is rebuilt.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
-up() { # NAME ARGUMENT...
-	member "$@"
-	pid_of[$1]=$pid
-}
 down() { # SIGNAL NAME
 	kill "-$1" "${pid_of[$2]}"
 	wait "${pid_of[$2]}" 2>/dev/null || true
@@ -40,7 +35,7 @@ is_quiet() { ! grep -q 'diverged\|went back\|differs' "$dir/$1.log"; }
 
 echo "== replicas are compared, and nothing is reported"
 found a b c
-for name in a b c; do up "$name" --watermark none; done
+for name in a b c; do member "$name" --watermark none; done
 ready a
 settled a
 expect 0 "" on a --timeout 30s shard add s /s --groups 2
@@ -56,7 +51,7 @@ expect 5 "have not diverged" rebuild c
 
 echo "== a follower whose disk went back says so, and catches up without a write"
 keep_image c
-up c --watermark none
+member c --watermark none
 put a /early{1..3}
 until_true 20 has c /early3
 matches=$(on c metrics | sed -n 's/^blixard_replica_matches_total //p')
@@ -66,7 +61,7 @@ has_compared() { ! has_metric c "replica_matches_total $matches"; }
 until_true 20 has_compared
 down KILL c
 restore c
-up c --watermark none
+member c --watermark none
 diagnosed "the disk of c went back in time" on a
 has_metric c 'disk_went_back 1' || fail "no metric"
 until_true 20 has c /early4
@@ -74,7 +69,7 @@ until_true 20 has c /early4
 echo "== a voter with such a disk elects a leader that lacks writes: their replica stops"
 down TERM c
 keep_image c
-up c --watermark none
+member c --watermark none
 ready c
 until_true 20 leads a
 down TERM b
@@ -82,8 +77,8 @@ put a /lost{1..3}
 freeze "${pid_of[a]}"
 down KILL c
 restore c
-up b --watermark none
-up c --watermark none
+member b --watermark none
+member c --watermark none
 ready b
 serves b
 put b /second{1..6} /s/7
@@ -102,7 +97,7 @@ expect 1 "blixard node rebuild" "$BLIXARD" node run --data-dir "$dir/a" --socket
 echo "== one command rebuilds it, in all groups, and it can lead again"
 prints node-rebuild rebuild a -o json
 : >"$dir/a.log"
-up a --watermark none
+member a --watermark none
 ready a
 until_true 20 has_metric "$witness" 'peer_diverged{peer="a"} 0'
 until_true 20 leads a
@@ -119,19 +114,19 @@ down TERM b
 echo "== a sole voter learns from its watermark that its disk went back"
 found one
 echo precious >"$dir/notes"
-up one --watermark "$dir/notes"
+member one --watermark "$dir/notes"
 until_true 20 grep -q "notes is another kind of file" "$dir/one.log"
 down TERM one
 [ "$(cat "$dir/notes")" = precious ] || fail "the file at a mistyped path was replaced"
-up one
+member one
 ready one
 settled one
 join "$(invite one learner)" learner >/dev/null
-up learner
+member learner
 ready learner
 down TERM one
 keep_image one
-up one
+member one
 ready one
 put one /lost{1..3}
 until_true 20 has learner /lost3
@@ -140,16 +135,16 @@ down TERM learner
 down TERM one
 restore one
 expect 5 "no other voter" rebuild one --force
-up one
+member one
 ready one
 diagnosed "the disk of one went back in time" on one
 
 echo "== it uses the term again, so only the hash shows that its learner differs"
 put one /second{1..8}
-up learner
+member learner
 stops learner "and most voters"
 grep -qx "group 0" "$dir/learner/diverged" || fail "$(cat "$dir/learner/diverged")"
 expect 0 "start the member" rebuild learner
-up learner
+member learner
 until_true 20 has learner /second8
 until_true 20 same_status one learner hash

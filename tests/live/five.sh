@@ -4,7 +4,6 @@
 net=bls$$x
 . "$(dirname "$0")/rig/net.sh"
 
-declare -A pid_of
 has_net=false
 election_ms=1000
 trap 'cleanup; net_down' EXIT

@@ -14,11 +14,9 @@ fi
 
 SIZE=${SIZE:-24m}
 names=(a b c)
-declare -A pid_of
 
 run() { # NAME
 	member "$1" ${BLX_HAS_HTTP:+--http "unix:$dir/$1.http"}
-	pid_of[$1]=$pid
 }
 
 fill() { # NAME: to the last byte

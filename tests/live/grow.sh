@@ -8,13 +8,9 @@
 seed=${BLX_SEED:-$$}
 echo "BLX_SEED=$seed"
 RANDOM=$seed
-declare -A pid_of
 names=()
 
-run() {
-	member "$1" --snapshot-entries 300
-	pid_of[$1]=$pid
-}
+run() { member "$1" --snapshot-entries 300; }
 crash() { # NAME: at a random instant, and back a little later
 	sleep "0.$(printf %03d $((RANDOM % 250)))" # the random instant
 	kill -9 "${pid_of[$1]}"

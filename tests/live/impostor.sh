@@ -4,14 +4,8 @@
 # Without encryption, the secret of the cluster keeps him out.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 run() { # NAME
 	member "$1" --insecure-transport
-	pid_of[$1]=$pid
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
 }
 # pose NAME FILE REFUSAL: runs a copy of the member without the file. The others refuse it.
 pose() {
@@ -80,7 +74,6 @@ run p2
 ready p2
 for name in p1 p3; do until_true 20 knows_all "$name"; done # one without a connection lets any p2 in
 member copy --insecure-transport --listen "127.0.0.1:$(port)"
-pid_of[copy]=$pid
 until_true 20 grep -q "p2 runs already, and this is another process" "$dir/copy.log"
 expect 0 "revision" on p2 kv put /x 2
 expect 3 "" on copy kv get --consistent /x

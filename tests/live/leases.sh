@@ -6,11 +6,7 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
-for name in "${names[@]}"; do
-	member "$name"
-	pid_of[$name]=$pid
-done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 # As on(), for the background: the pid is the command's own.
 as() { # NAME COMMAND...

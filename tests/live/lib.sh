@@ -83,7 +83,8 @@ freeze() {
 	until_true 20 is_frozen "$1"
 }
 
-# member NAME ARGUMENT...: runs the member in $dir/NAME; its pid is in $pid.
+# member NAME ARGUMENT...: runs the member in $dir/NAME; its pid is in $pid and ${pid_of[NAME]}.
+declare -A pid_of
 member() {
 	local name=$1
 	shift
@@ -91,6 +92,20 @@ member() {
 		>>"$dir/$name.log" 2>&1 &
 	pid=$!
 	pids+=("$pid")
+	pid_of[$name]=$pid
+}
+
+# stop NAME: ends the member gracefully.
+stop() {
+	kill "${pid_of[$1]}"
+	wait "${pid_of[$1]}" || fail "$1 did not stop well"
+}
+
+# crash NAME...: kills the members at the same time.
+crash() {
+	local name
+	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
+	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
 }
 
 # found NAME...: makes their directories, all voters of one cluster on this machine. $at has their

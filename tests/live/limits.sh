@@ -6,11 +6,7 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
-for name in "${names[@]}"; do
-	member "$name" --lease-reads
-	pid_of[$name]=$pid
-done
+for name in "${names[@]}"; do member "$name" --lease-reads; done
 for name in "${names[@]}"; do settled "$name"; done
 find_leader() { leader=$(status a leader) && status_is "$leader" state leader; }
 

@@ -6,15 +6,7 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
-run() {
-	member "$@" --snapshot-entries 200 --log-bytes 200000 --segment-bytes 262144
-	pid_of[$1]=$pid
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
-}
+run() { member "$@" --snapshot-entries 200 --log-bytes 200000 --segment-bytes 262144; }
 run a
 run b --exit-when-removed
 run c

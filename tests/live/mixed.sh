@@ -23,19 +23,14 @@ sockets=()
 for name in "${names[@]}"; do
 	sockets+=(--socket "$dir/$name.sock")
 done
-declare -A pid_of build_of
+declare -A build_of
 run() { # NAME COMMAND: the member of this build or the other
 	BLIXARD=$2 member "$1" --election-timeout-ms 500 --snapshot-entries 500
-	pid_of[$1]=$pid
 	build_of[$1]=$2
 }
 works() { # NAME: until this mixture has applied writes of the load
 	ready "$1"
 	until_true 30 status_above "$1" revision $(($(status "$1" revision) + 50))
-}
-stop() { # NAME
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
 }
 change() { # NAME COMMAND
 	echo "-- $1 with $2 and $(library_of "$2" libraft)"

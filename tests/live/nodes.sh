@@ -6,11 +6,9 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
 for name in "${names[@]}"; do
 	# An election makes all nodes Healthy again and writes to the log, so none may come unasked.
 	member "$name" --election-timeout-ms 2000 --services --run-dir "$dir/run-$name"
-	pid_of[$name]=$pid
 done
 is_connected() { on "$1" cluster status -o json | jq -e '.caught_up and all(.members[]; .connected)'; }
 for name in "${names[@]}"; do until_true 30 is_connected "$name"; done

@@ -5,12 +5,10 @@
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 up() { # NAME...
 	local name
 	for name in "$@"; do
 		member "$name" --log-bytes 1073741824 # so that an idle member takes no snapshot
-		pid_of[$name]=$pid
 	done
 	for name in "$@"; do until_true 20 on "$name" cluster status; done
 }
@@ -110,7 +108,6 @@ mv "$dir/one.image" "$dir/one"
 up one
 for i in {1..4}; do ask one svc define "second$i"; done
 member learner
-pid_of[learner]=$pid
 until_true 30 has_ended learner
 grep -qx "group 1" "$dir/learner/diverged" || fail "$(cat "$dir/learner/diverged")"
 expect 0 emptied rebuild learner

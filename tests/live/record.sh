@@ -19,11 +19,7 @@ sockets=()
 for name in "${names[@]}"; do
 	sockets+=(--socket "$dir/$name.sock")
 done
-declare -A pid_of
-run() {
-	member "$1" --election-timeout-ms 500
-	pid_of[$1]=$pid
-}
+run() { member "$1" --election-timeout-ms 500; }
 for name in "${names[@]}"; do
 	run "$name"
 done

@@ -4,15 +4,9 @@
 # message says, and that works. damage.sh does the same for a damaged directory.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 run() {
 	member "$1" "${@:2}"
-	pid_of[$1]=$pid
 	ready "$1"
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}"
 }
 recover() { # SOURCE... [-- OPTION...]
 	local from=()

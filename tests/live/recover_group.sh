@@ -6,22 +6,12 @@
 
 replicas=${REPLICAS:-3}
 names=(a b c d e)
-declare -A pid_of
-run() {
-	member "$1"
-	pid_of[$1]=$pid
-}
-crash() {
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
-}
 shards() { on "$1" shard status -o json | jq -er "$2"; }
 recover() { "$BLIXARD" recover --group "$1" --data-dir "$dir/$2" "${@:3}"; }
 has() { [ "$(on "$1" kv get "${@:3}")" = "$2" ]; } # NAME VALUE PATH [OPTION]
 
 found "${names[@]}"
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 on a --timeout 20s config set groups.replicas "$replicas" >/dev/null
 on a --timeout 60s shard add s /s --groups 1 --slots 4 --wait >/dev/null
@@ -43,7 +33,7 @@ echo "-- the group takes a write that $last misses, and loses two voters"
 until_true 30 on "$outsider" kv get --consistent /s/kept
 lost_revision=$(on "$outsider" --timeout 30s kv put /s/lost 1 -o json | jq .revision)
 crash "${lost[@]}"
-run "$last"
+member "$last"
 until_true 30 on "$last" kv put /plain 1
 diagnosed "blixard recover --group" on "$last"
 
@@ -64,7 +54,7 @@ if chown 1 "$dir/$last" 2>/dev/null; then
 fi
 expect 0 "made: $last the only voter" recover 1 "$last" --i-understand
 expect 5 "its only voter already" recover 1 "$last" --i-understand
-run "$last"
+member "$last"
 
 echo "-- the group works, repeats no revision, and gets its replicas again"
 until_true 30 has "$outsider" 1 /s/kept --consistent
@@ -75,7 +65,7 @@ printf 'put /s/both 1\nput /both 1\n' | on "$outsider" --timeout 20s kv txn >/de
 until_true 60 shards "$outsider" '.groups[1].voters | length == 3'
 
 echo "-- the lost voters come back, and are refused; the others do without $last"
-for name in "${lost[@]}"; do run "$name"; done
+for name in "${lost[@]}"; do member "$name"; done
 for name in "${lost[@]}"; do until_true 30 status_is "$name" role removed; done
 crash "$last"
 until_true 30 has "$outsider" 1 /s/both --consistent

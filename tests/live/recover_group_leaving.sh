@@ -5,19 +5,12 @@
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 run() {
 	local name
 	for name in "$@"; do
 		member "$name"
-		pid_of[$name]=$pid
 	done
 	for name in "$@"; do ready "$name"; done
-}
-crash() {
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
 }
 shards() { on "$1" shard status -o json | jq -er "$2"; }
 recover() { "$BLIXARD" recover --group 1 --data-dir "$dir/$last" --i-understand; }

@@ -4,12 +4,10 @@
 # test does what the messages say.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 run() {
 	local name
 	for name in "$@"; do
 		member "$name" --election-timeout-ms 500
-		pid_of[$name]=$pid
 	done
 	for name in "$@"; do ready "$name"; done
 }
@@ -25,11 +23,6 @@ is_refused() { # GROUP NAME TEXT: and nothing is written
 	before=$(find "$dir/$2" -type f -printf '%p %T@\n' | sort)
 	expect 5 "$3" recover "$1" "$2" --i-understand
 	[ "$before" = "$(find "$dir/$2" -type f -printf '%p %T@\n' | sort)" ] || fail "$2 has changed"
-}
-crash() {
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
 }
 advice='stop all members, and run "blixard recover"'
 recover_all() { # NAME...: and the new cluster has the values

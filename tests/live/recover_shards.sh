@@ -6,16 +6,7 @@
 
 names=(a b c d e)
 users=$(seq 12)
-declare -A pid_of
-run() {
-	member "$1" --snapshot-entries 8
-	pid_of[$1]=$pid
-}
-crash() {
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
-}
+run() { member "$1" --snapshot-entries 8; }
 # each VERB VALUE: a line of a transaction for each account.
 each() { for i in $users; do echo "$1 /acct/u$i/balance $2"; done; }
 shards() { on "$1" shard status -o json | jq -e "$2"; }

@@ -6,15 +6,9 @@
 . "$(dirname "$0")/lib.sh"
 
 mode=$1
-declare -A pid_of
 up() {
 	member "$1"
-	pid_of[$1]=$pid
 	ready "$1"
-}
-down() {
-	kill -9 "${pid_of[$1]}"
-	wait "${pid_of[$1]}" 2>/dev/null || true
 }
 run() { on "$1" --timeout 60s "${@:2}" >/dev/null; }
 has() { [ "$(on "$1" kv get "$2" --consistent)" = "$3" ]; } # MEMBER PATH VALUE
@@ -57,7 +51,7 @@ run a kv rm /s/d
 run a kv rm /s/e
 run a kv put /s/e old
 run a kv put /u/b old
-down a
+crash a
 run b region promote --force
 run b kv rm /s/a
 run b kv rm /u/a
@@ -79,8 +73,8 @@ has b /s/new old
 has b /u/b old
 has b /s/d new
 run a region accept --wait
-down a
-down b
+crash a
+crash b
 
 echo "-- a recovery from a backup that lacks only a deletion, and then a write"
 pair c d
@@ -91,7 +85,7 @@ heartbeat=$(heartbeat_of c)
 run c kv rm /s/a
 run d region status --wait
 [ "$mode" = plain ] || until_true 20 has_later_heartbeat "$heartbeat"
-down c
+crash c
 "$BLIXARD" recover --from "$dir/c.db" --data-dir "$dir/r" --name r --i-understand \
 	--member "r=127.0.0.1:$(port)" >/dev/null 2>&1
 up r
@@ -101,8 +95,8 @@ diff_is d "lost /s/a"
 expect 0 "applied" on r region replay "$dir/diff"
 expect 4 "" on r kv get /s/a --consistent
 run d region accept --wait
-down d
-down r
+crash d
+crash r
 
 echo "-- the primary is started from a copy of its disk, and passes its follower"
 pair e f
@@ -114,7 +108,7 @@ run e kv put /s/a first
 run e kv rm /s/b
 run f region status --wait
 run f region pause
-down e
+crash e
 rm -r "$dir/e"
 mv "$dir/copy" "$dir/e"
 up e
@@ -135,12 +129,12 @@ run f region accept --wait
 has f /s/c second8
 
 echo "-- the primary goes back again, and its follower is promoted"
-down e
+crash e
 cp -a "$dir/e" "$dir/copy"
 up e
 run e kv put /s/forgotten 1
 run f region status --wait
-down e
+crash e
 rm -r "$dir/e"
 mv "$dir/copy" "$dir/e"
 up e

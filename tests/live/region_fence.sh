@@ -4,12 +4,10 @@
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 up() {
 	local name
 	for name in "$@"; do
 		member "$name"
-		pid_of[$name]=$pid
 	done
 }
 down() {

@@ -4,13 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
-declare -A pid_of
 found "${names[@]}"
-run() {
-	member "$@"
-	pid_of[$1]=$pid
-}
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 key_of() { "$BLIXARD" node key --data-dir "$dir/$1"; }
@@ -41,7 +36,7 @@ killed() {
 	*" $(key_of a) "*) ;;
 	*) fail "a has a key that the others do not accept" ;;
 	esac
-	run a
+	member a
 	ready a
 	until_true 20 is_over
 	[ "$(key_of a)" != "$old" ] || fail "a has its previous key"
@@ -61,10 +56,10 @@ expect_soon 6 "waits for c, which is not connected" on a --timeout 2s node rotat
 kill -9 "${pid_of[a]}"
 wait "${pid_of[a]}" 2>/dev/null || true
 cp "$dir/a/key.pem" "$dir/old.pem"
-run a
+member a
 ready a
 has_next || fail "a has forgotten the next key"
-run c
+member c
 expect 0 "the previous one is refused" on a node rotate-key
 is_over || fail "a is not done: $(pins_of a)"
 [ "$(key_of a)" != "$old" ] || fail "a has its previous key"

@@ -5,10 +5,8 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
 for name in "${names[@]}"; do
 	member "$name" --election-timeout-ms 300 --services --run-dir "$dir/run-$name"
-	pid_of[$name]=$pid
 done
 for name in "${names[@]}"; do until_true 20 on "$name" node show "$name"; done
 via=a

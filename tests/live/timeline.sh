@@ -3,12 +3,8 @@
 # The black boxes explain an election, also after all members were killed.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 found a b c
-for name in a b c; do
-	member $name --log-level error
-	pid_of[$name]=$pid
-done
+for name in a b c; do member $name --log-level error; done
 for name in a b c; do settled $name; done
 has() { jq -e "$1" <<<"$printed" >/dev/null || fail "not $1 in: $printed"; }
 

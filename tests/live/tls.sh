@@ -4,13 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)
-declare -A pid_of
 found "${names[@]}"
-run() {
-	member "$@"
-	pid_of[$1]=$pid
-}
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- members with keys work together"
@@ -72,7 +67,7 @@ pids+=("$!")
 until_true 20 test -e "$dir/silent"
 kill "${pid_of[b]}"
 wait "${pid_of[b]}" || fail "b did not stop well"
-run b
+member b
 ready b
 expect 0 "1" on b kv get --consistent /x
 
@@ -84,7 +79,7 @@ lost="put its former key.pem back, or remove it from the cluster"
 # refused_with WHAT: c runs without its own key, is not taken for one that was removed, and says why.
 refused_with() {
 	: >"$dir/c.log"
-	run c
+	member c
 	until_true 10 grep -q "$lost" "$dir/c.log"
 	until_true 10 status_is c state read-only
 	expect 3 "$lost" on c kv get --consistent /x
@@ -109,7 +104,7 @@ put_back() {
 	expect 0 "1" on c --timeout 20s kv get --consistent /x
 }
 : >"$dir/c.log"
-run c
+member c
 until_true 10 grep -q "does not know the key of this member" "$dir/c.log"
 put_back
 
@@ -118,7 +113,7 @@ kill "${pid_of[c]}"
 wait "${pid_of[c]}" || fail "c did not stop well"
 rm "$dir/c/key.pem"
 : >"$dir/c.log"
-run c
+member c
 until_true 10 grep -q "$lost" "$dir/c.log"
 put_back
 echo "tls: ok"

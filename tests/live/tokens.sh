@@ -4,20 +4,11 @@
 # nobody finishes is in the unit tests.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 names=(a b c)
 found "${names[@]}"
-run() {
-	member "$@"
-	pid_of[$1]=$pid
-}
-stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
-}
 is_voter() { status_is "$1" role voter; }
 has_no_token() { [ "$(on "$1" token ls -o json)" = "{}" ]; }
-for name in "${names[@]}"; do run "$name"; done
+for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- a voter joins through members that did not make the token"
@@ -25,11 +16,11 @@ token=$(invite a d voter)
 stop a
 for name in b c; do expect 0 "ready" on "$name" --timeout 20s cluster wait; done
 expect 0 "joined" join "$token" d
-run d
+member d
 ready d
 until_true 20 is_voter d
 until_true 10 has_no_token b
-run a
+member a
 ready a
 
 echo "-- the same token lets nobody else in"
@@ -58,7 +49,7 @@ invite a f >"$dir/token"
 address=127.0.0.1:$(port)
 "$BLIXARD" cluster join --data-dir "$dir/f" --token - --address "$address" --timeout 30s <"$dir/token" \
 	>/dev/null || fail "f did not join"
-run f
+member f
 ready f
 [ "$(status f role)" = learner ] || fail "f is a $(status f role)"
 

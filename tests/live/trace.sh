@@ -3,12 +3,8 @@
 # The steps of a write, by "debug trace" and in the log.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
 found a b c
-for name in a b c; do
-	member $name --log-level debug --election-timeout-ms 3000
-	pid_of[$name]=$pid
-done
+for name in a b c; do member $name --log-level debug --election-timeout-ms 3000; done
 for name in a b c; do settled $name; ready $name; done
 leader=$(status a leader)
 mapfile -t others < <(printf '%s\n' a b c | grep -vx "$leader")

@@ -7,11 +7,7 @@
 
 names=(a b c)
 found "${names[@]}"
-declare -A pid_of
-run() {
-	member "$1" --snapshot-entries 100 --segment-bytes 262144
-	pid_of[$1]=$pid
-}
+run() { member "$1" --snapshot-entries 100 --segment-bytes 262144; }
 for name in "${names[@]}"; do
 	run "$name"
 done

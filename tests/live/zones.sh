@@ -4,11 +4,7 @@
 # client that keeps near its zone.
 . "$(dirname "$0")/lib.sh"
 
-declare -A pid_of
-run() {
-	member "$@" --election-timeout-ms 600 --heartbeat-ms 30 --log-bytes 2000000
-	pid_of[$1]=$pid
-}
+run() { member "$@" --election-timeout-ms 600 --heartbeat-ms 30 --log-bytes 2000000; }
 stop() { kill -9 "${pid_of[$1]}" && wait "${pid_of[$1]}" 2>/dev/null || true; }
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 zones_are() { [ "$(on a cluster members -o json | jq -r '[.members[].zone] | join(" ")')" = "$1" ]; }

@@ -4,7 +4,7 @@
 # and continue after a kill.
 . "$(dirname "$0")/../lib.sh"
 program=$1
-declare -A input pid_of
+declare -A input
 
 start() { # NAME
 	local fd

@@ -3,7 +3,6 @@
 # tenants.sh PROGRAM: a tenant of the example moves between three processes, and survives a kill.
 . "$(dirname "$0")/../lib.sh"
 program=$1
-declare -A pid_of
 
 start() { # NAME [TENANT...]
 	"$program" "$dir/$1" "${@:2}" &>>"$dir/$1.log" &

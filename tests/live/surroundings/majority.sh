@@ -4,15 +4,6 @@
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-declare -A pid_of
-up() {
-	member "$1"
-	pid_of[$1]=$pid
-}
-down() {
-	kill -9 "${pid_of[$1]}"
-	wait "${pid_of[$1]}" 2>/dev/null || true
-}
 has_voters() { status_is a 'members | map(select(.role == "voter") | .name) | join(" ")' "$1"; }
 lead() { on a cluster transfer a && status_is a state leader; }
 # An election on a busy machine gives another error, and changes nothing either.
@@ -25,7 +16,7 @@ refused() {
 removes() { on "$@" || [ $? = 4 ]; }
 
 found a b c
-for name in a b c; do up "$name"; done
+for name in a b c; do member "$name"; done
 settled a
 until_true 30 lead
 
@@ -34,7 +25,7 @@ freeze "${pid_of[c]}"
 refused "1 of the 2 remaining voters available: c does not answer" a cluster remove b
 
 echo "-- nor does one that is down, whoever is asked about whom"
-down c
+crash c
 refused "the cluster would lose its majority" b cluster demote b
 refused "the cluster would lose its majority" a cluster remove a
 refused "b reaches 1 of the 2 remaining voters" b cluster leave
@@ -44,7 +35,7 @@ echo "-- a forced change is made, and the cluster continues when the voter is ba
 until_true 30 lead
 on a --timeout 2s cluster demote --force b && fail "a and b alone have committed it"
 has_voters "a c" || fail "the forced demotion is not in the log"
-up c
+member c
 until_true 30 on a kv put /k 2
 # b has never got the demotion, so it may have won the election and undone it.
 until_true 30 removes a cluster remove --force b
@@ -52,9 +43,9 @@ until_true 30 has_voters "a c"
 
 echo "-- the voter that is down can be removed"
 join "$(invite a d voter)" d >/dev/null
-up d
+member d
 until_true 30 has_voters "a c d"
-down c
+crash c
 until_true 30 removes a cluster remove c
 until_true 30 has_voters "a d"
 until_true 30 on a kv put /k 3

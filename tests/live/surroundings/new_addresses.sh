@@ -4,11 +4,9 @@
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-declare -A pid_of
 up() {
 	for name; do
 		member "$name"
-		pid_of[$name]=$pid
 	done
 }
 halt() {
