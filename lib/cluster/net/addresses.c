@@ -19,10 +19,10 @@ int blx__addresses_add(
 			"members",
 			name != NULL ? name : "", address != NULL ? address : "", BLX__MEMBERS_MAX);
 	}
-	if (!blx__address_is_unicast(address)) {
+	if (blx__address_fault(address) != NULL) {
 		return blx__error_set(error, BLX_EINVAL,
-			"set addresses: address \"%s\" of member %s: " BLX__NOT_UNICAST, address,
-			name);
+			"set addresses: address \"%s\" of member %s: %s", address, name,
+			blx__address_fault(address));
 	}
 	for (i = 0; i < list->count; i++) {
 		if (strcmp(list->list[i].name, name) == 0 ||

@@ -57,10 +57,10 @@ static int founder_check(const struct blx__founder *founder, blx_error *error)
 			"10.0.0.1:7400 or [::1]:7400",
 			founder->address != NULL ? founder->address : "", founder->name);
 	}
-	if (!blx__address_is_unicast(founder->address)) {
+	if (blx__address_fault(founder->address) != NULL) {
 		return blx__error_set(error, BLX_EINVAL,
-			"create a cluster: address \"%s\" of member %s: " BLX__NOT_UNICAST,
-			founder->address, founder->name);
+			"create a cluster: address \"%s\" of member %s: %s", founder->address,
+			founder->name, blx__address_fault(founder->address));
 	}
 	return 0;
 }

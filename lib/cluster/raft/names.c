@@ -85,8 +85,18 @@ static bool is_unicast_v4(uint32_t ip)
 	return ip != INADDR_ANY && ip != INADDR_BROADCAST && !IN_MULTICAST(ip);
 }
 
-bool blx__address_is_unicast(const char *address)
+/* No top-level domain is a number (RFC 1123, 2.1), so such a host is not a name. */
+static bool ends_in_number(const char *host)
 {
+	const char *dot = strrchr(host, '.');
+
+	return dot != NULL && dot[1] != '\0' && dot[1 + strspn(dot + 1, "0123456789")] == '\0';
+}
+
+const char *blx__address_fault(const char *address)
+{
+	static const char many[] = "must name one host, at which the others reach the member; a "
+				   "wildcard is for \"node run --listen\"";
 	char host[BLX__ADDRESS_LEN_MAX + 1];
 	struct in6_addr in6;
 	struct in_addr in;
@@ -95,12 +105,17 @@ bool blx__address_is_unicast(const char *address)
 	host[strcspn(host, address[0] == '[' ? "%]" : ":")] = '\0';
 	if (inet_pton(AF_INET6, host, &in6) != 1) {
 		/* Like the resolver, this also takes short forms such as "0". */
-		return inet_aton(host, &in) == 0 || is_unicast_v4(ntohl(in.s_addr));
+		if (inet_aton(host, &in) != 0) {
+			return is_unicast_v4(ntohl(in.s_addr)) ? NULL : many;
+		}
+		return ends_in_number(host) ? "an IPv4 address has four numbers from 0 to 255"
+					    : NULL;
 	}
 	memcpy(&in, &in6.s6_addr[12], sizeof in);
-	return IN6_IS_ADDR_V4MAPPED(&in6)
-		       ? is_unicast_v4(ntohl(in.s_addr))
-		       : !IN6_IS_ADDR_UNSPECIFIED(&in6) && !IN6_IS_ADDR_MULTICAST(&in6);
+	if (IN6_IS_ADDR_V4MAPPED(&in6)) {
+		return is_unicast_v4(ntohl(in.s_addr)) ? NULL : many;
+	}
+	return IN6_IS_ADDR_UNSPECIFIED(&in6) || IN6_IS_ADDR_MULTICAST(&in6) ? many : NULL;
 }
 
 /* A host name may also start with "127.", so parse the whole address. */

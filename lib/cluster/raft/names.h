@@ -25,14 +25,9 @@ bool blx__name_valid(const char *name);
 /* Returns whether address is "HOST:PORT" with a port from 1 to 65535. */
 bool blx__address_valid(const char *address);
 
-/* Returns false if the host of a valid address is a wildcard, multicast or broadcast address. A
- * member may listen at a wildcard, but nobody can reach it by one. */
-bool blx__address_is_unicast(const char *address);
-
-/* Says so, behind the address. */
-#define BLX__NOT_UNICAST                                                                           \
-	"must name one host, at which the others reach the member; a wildcard is for \"node run "  \
-	"--listen\""
+/* Returns why nobody can reach a member at this valid address; NULL: nothing is wrong. The host
+ * may be a wildcard, multicast or broadcast address, or a mistyped IPv4 address. */
+const char *blx__address_fault(const char *address);
 
 /* Returns whether the host is 127.0.0.0/8, [::1] or localhost. */
 bool blx__address_is_loopback(const char *address);

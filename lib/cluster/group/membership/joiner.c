@@ -137,9 +137,9 @@ static int address_check(struct blx__joins *joins, const struct blx__join *join,
 		return blx__error_set(
 			error, BLX_EINVAL, "address \"%s\": must be HOST:PORT", join->address);
 	}
-	if (!blx__address_is_unicast(join->address)) {
-		return blx__error_set(
-			error, BLX_EINVAL, "address \"%s\": " BLX__NOT_UNICAST, join->address);
+	if (blx__address_fault(join->address) != NULL) {
+		return blx__error_set(error, BLX_EINVAL, "address \"%s\": %s", join->address,
+			blx__address_fault(join->address));
 	}
 	for (i = 0; i < members->count; i++) {
 		if (strcmp(members->list[i].address, join->address) == 0) {

@@ -20,9 +20,9 @@ static int address_check(const struct blx__members *members, const struct blx__m
 			"[::1]:7400",
 			member->name, address);
 	}
-	if (!blx__address_is_unicast(address)) {
-		return blx__error_set(error, BLX_EINVAL, "%s: address \"%s\": " BLX__NOT_UNICAST,
-			member->name, address);
+	if (blx__address_fault(address) != NULL) {
+		return blx__error_set(error, BLX_EINVAL, "%s: address \"%s\": %s", member->name,
+			address, blx__address_fault(address));
 	}
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *other = &members->list[i];
