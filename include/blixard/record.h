@@ -263,6 +263,8 @@ enum blx_record_kind {
  *	capability       values: all of these capabilities
  *	label-in         key, values: the label is one of these
  *	label-not-in     key, values: the label is absent or none of these
+ *	label-exists     key: the node has this label; needs cluster version 4
+ *	label-absent     key: the node lacks this label; needs cluster version 4
  *	apart-from       values: none of these services or machines is on the node
  *	together-with    values: all of these services or machines are on the node
  *	max-per-node     key: a group; limit: how many of that group a node may have
@@ -521,10 +523,10 @@ BLX_API void blx_config_init(blx_config *config);
 BLX_API int blx_config_get(
 	blx_client *client, const blx_read_opts *opts, blx_config *ret_config, blx_error *error);
 /*
- * Changes a setting, such as "quota.keys". value NULL restores the default; BLX_ENOENT: the
- * setting already has it. BLX_EINVAL: the name is unknown or the value invalid.
- * ret_revision may be NULL. Each member uses the new value as soon as it has applied the
- * write.
+ * Changes a setting, such as "quota.keys". value has any spelling that blx_parse_setting() reads,
+ * such as "1GiB". value NULL restores the default; BLX_ENOENT: the setting already has it.
+ * BLX_EINVAL: the name is unknown or the value invalid. ret_revision may be NULL. Each member uses
+ * the new value as soon as it has applied the write.
  */
 BLX_API int blx_config_set(blx_client *client, const char *name, const char *value,
 	uint32_t timeout_ms, uint64_t *ret_revision, blx_error *error);

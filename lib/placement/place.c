@@ -93,6 +93,10 @@ static bool meets(const blx_place_plan *plan, const struct blx__plan_node *node,
 	case BLX__CONSTRAINT_LABEL_NOT_IN:
 		return !is_among(
 			blx__plan_label_of(node, asked->key), asked->values, asked->values_count);
+	case BLX__CONSTRAINT_LABEL_EXISTS:
+		return blx__plan_label_of(node, asked->key) != 0;
+	case BLX__CONSTRAINT_LABEL_ABSENT:
+		return blx__plan_label_of(node, asked->key) == 0;
 	case BLX__CONSTRAINT_APART_FROM:
 		return count_on(node, asked) == 0;
 	case BLX__CONSTRAINT_TOGETHER_WITH:

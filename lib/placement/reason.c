@@ -55,6 +55,14 @@ static void constraint_text(
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
 			"its label %s is \"%s\", one of: %s", constraint->key, label, values);
 		break;
+	case BLX__CONSTRAINT_LABEL_EXISTS:
+		(void)snprintf(
+			ret_text, BLX_PLACE_REASON_SIZE, "lacks the label %s", constraint->key);
+		break;
+	case BLX__CONSTRAINT_LABEL_ABSENT:
+		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
+			"has the label %s, which must be absent", constraint->key);
+		break;
 	case BLX__CONSTRAINT_APART_FROM:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
 			"runs a workload to keep apart from: %s", values);

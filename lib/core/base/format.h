@@ -30,6 +30,9 @@
 /* The first version with workloads of a program's own drivers: record/driver_name.h. */
 #define BLX__FORMAT_WORKLOADS 4
 
+/* The first version with the constraints "label-exists" and "label-absent". */
+#define BLX__FORMAT_SELECTORS 4
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

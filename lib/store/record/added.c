@@ -31,6 +31,21 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 	return NULL;
 }
 
+/* Like later_name(), and also for the items of a list of objects. */
+static const char *later_name_within(
+	const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const json_t *items = json_object_get(root, field->name);
+	const char *name = later_name(field, root, version);
+
+	for (size_t i = 0; field->of != NULL && i < json_array_size(items); i++) {
+		for (size_t k = 0; name == NULL && k < field->of->count; k++) {
+			name = later_name(&field->of->fields[k], json_array_get(items, i), version);
+		}
+	}
+	return name;
+}
+
 int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error)
 {
 	const uint8_t *own;
@@ -49,7 +64,7 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	record = blx__record_of(kind);
 	root = blx__json_parse(put->value, put->value_len, 0, &nomem);
 	for (i = 0; rv == 0 && i < record->count; i++) {
-		const char *name = later_name(&record->fields[i], root, version);
+		const char *name = later_name_within(&record->fields[i], root, version);
 
 		if (name != NULL) {
 			(void)blx__path_format(put->key, put->key_len, path);

@@ -17,7 +17,7 @@ static const char *kind_name(int kind)
 static bool has_kind(const struct blx__constraint *constraint)
 {
 	return constraint->kind >= BLX__CONSTRAINT_ON_NODE &&
-	       constraint->kind <= BLX__CONSTRAINT_TOLERATE;
+	       constraint->kind <= BLX__CONSTRAINT_LABEL_ABSENT;
 }
 
 /* Returns what the constraint lacks; NULL: nothing. */
@@ -25,7 +25,9 @@ static const char *constraint_lack(const struct blx__constraint *constraint)
 {
 	int kind = constraint->kind;
 	bool has_limit = kind == BLX__CONSTRAINT_MAX_PER_NODE || kind == BLX__CONSTRAINT_SPREAD;
-	bool has_key = has_limit || kind == BLX__CONSTRAINT_LABEL_IN ||
+	bool is_key_only =
+		kind == BLX__CONSTRAINT_LABEL_EXISTS || kind == BLX__CONSTRAINT_LABEL_ABSENT;
+	bool has_key = has_limit || is_key_only || kind == BLX__CONSTRAINT_LABEL_IN ||
 		       kind == BLX__CONSTRAINT_LABEL_NOT_IN;
 
 	if (!has_kind(constraint)) {
@@ -39,7 +41,7 @@ static const char *constraint_lack(const struct blx__constraint *constraint)
 		return "a \"limit\" of at least 1";
 	}
 	if (constraint->values_count > BLX__VALUES_MAX ||
-		(!has_limit && constraint->values_count == 0)) {
+		(!has_limit && !is_key_only && constraint->values_count == 0)) {
 		return "\"values\", a list of 1 to 8 names";
 	}
 	return NULL;

@@ -30,7 +30,7 @@ struct blx__label {
 };
 
 /* In JSON: "node", "not-node", "capability", "label-in", "label-not-in", "apart-from",
- * "together-with", "max-per-node", "spread", "tolerate". */
+ * "together-with", "max-per-node", "spread", "tolerate", "label-exists", "label-absent". */
 enum blx__constraint_kind {
 	BLX__CONSTRAINT_ON_NODE = 1,      /* values: one of these nodes */
 	BLX__CONSTRAINT_NOT_ON_NODE = 2,  /* values: none of these nodes */
@@ -47,7 +47,9 @@ enum blx__constraint_kind {
 	/* key: a label ("zone"); limit: the maximum difference between the fullest and the
 	 * emptiest value of that label, counting the members of the group */
 	BLX__CONSTRAINT_SPREAD = 9,
-	BLX__CONSTRAINT_TOLERATE = 10 /* values: taints to ignore */
+	BLX__CONSTRAINT_TOLERATE = 10,     /* values: taints to ignore */
+	BLX__CONSTRAINT_LABEL_EXISTS = 11, /* key: the label has any value */
+	BLX__CONSTRAINT_LABEL_ABSENT = 12  /* key: the label has none */
 };
 
 struct blx__constraint {

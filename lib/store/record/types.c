@@ -96,10 +96,17 @@
 /* ---- parts ---------------------------------------------------------------------- */
 
 static const char *const constraint_kinds[] = {"", "node", "not-node", "capability", "label-in",
-	"label-not-in", "apart-from", "together-with", "max-per-node", "spread", "tolerate", NULL};
+	"label-not-in", "apart-from", "together-with", "max-per-node", "spread", "tolerate",
+	"label-exists", "label-absent", NULL};
 
 static const struct blx__field constraint_fields[] = {
-	ENUM(struct blx__constraint, kind, constraint_kinds, true),
+	{.name = "kind",
+		.type = BLX__FIELD_ENUM,
+		.at = offsetof(struct blx__constraint, kind),
+		.names = constraint_kinds,
+		.always = true,
+		.since = BLX__FORMAT_SELECTORS,
+		.first_added = BLX__CONSTRAINT_LABEL_EXISTS},
 	TEXT(struct blx__constraint, key),
 	TEXTS(struct blx__constraint, values),
 	INTEGER(struct blx__constraint, limit, 0, AMOUNT_MAX),

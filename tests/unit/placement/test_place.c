@@ -207,6 +207,13 @@ Test(place, constraints_on_the_node_itself, .init = begin, .fini = end)
 	cr_assert_str_eq(place(), "b");
 	want(BLX__CONSTRAINT_LABEL_NOT_IN, "disk", "hdd ssd", 0);
 	cr_assert_str_eq(place(), "c", "one without the label does");
+	want(BLX__CONSTRAINT_LABEL_ABSENT, "disk", "", 0);
+	cr_assert_str_eq(place(), "c");
+	want(BLX__CONSTRAINT_LABEL_EXISTS, "disk", "", 0);
+	want(BLX__CONSTRAINT_LABEL_ABSENT, "disk", "", 0);
+	cr_assert_str_eq(place(),
+		"a: has the label disk, which must be absent. "
+		"b: has the label disk, which must be absent. c: lacks the label disk.");
 	want(BLX__CONSTRAINT_LABEL_IN, "zone", "z", 0);
 	cr_assert_str_eq(place(), "c");
 	want(BLX__CONSTRAINT_LABEL_IN, "disk", "tape", 0);

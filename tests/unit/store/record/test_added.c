@@ -89,7 +89,10 @@ Test(added, a_new_value_needs_its_version)
 	static const char *const puts[][2] = {{"/:services/web", "{\"reason\":\"GatePending\"}"},
 		{"/:vms/web", "{\"reason\":\"UnitActive\"}"},
 		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"},
-		{"/:services/acme", "{\"manager\":\"driver:tenants\"}"}};
+		{"/:services/acme", "{\"manager\":\"driver:tenants\"}"},
+		{"/:services/web",
+			"{\"constraints\":[{\"kind\":\"node\"},{\"kind\":\"label-exists\"}]}"},
+		{"/:vms/web", "{\"constraints\":[{\"kind\":\"label-absent\"}]}"}};
 	struct blx__txn_line line;
 	size_t i;
 
@@ -98,7 +101,8 @@ Test(added, a_new_value_needs_its_version)
 		cr_assert_eq(blx__added_check_put(&line, 3, NULL), BLX_EVERSION);
 		cr_assert_eq(blx__added_check_put(&line, 4, NULL), 0);
 	}
-	line = line_of("/:services/web", "{\"reason\":\"CopyFailed\"}");
+	line = line_of("/:services/web",
+		"{\"reason\":\"CopyFailed\",\"constraints\":[{\"kind\":\"tolerate\"}]}");
 	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
 	line = line_of("/data", puts[0][1]);
 	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
