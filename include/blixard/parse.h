@@ -4,8 +4,8 @@
  * selectors. The command reads its options, files and settings with these functions, so a program
  * that uses them accepts the same spellings. docs/values.md lists the spellings.
  *
- * Blanks around a value are ignored. The locale has no effect. The message of BLX_EINVAL begins
- * with the value in quotes, so put the name of the option, or the file and line, before it.
+ * Blanks around a value are ignored. The locale has no effect. The message about an invalid value
+ * begins with the value in quotes, so put the name of the option, or the file and line, before it.
  *
  * ret_warning receives a line for people if the value is valid but is probably not what they meant,
  * and otherwise the empty string. It also begins with the value. ret_warning may be NULL.
@@ -24,12 +24,13 @@ extern "C" {
 
 /* What a number counts. A number without a unit is taken as it is, in the unit named here. */
 enum blx_quantity {
-	BLX_QUANTITY_COUNT = 0,    /* a whole number, which takes no unit */
-	BLX_QUANTITY_MS = 1,       /* milliseconds: "1h30m", "7d", "1.5s", "5min", "250" */
-	BLX_QUANTITY_DURATION = 2, /* milliseconds too, but only 0 may lack a unit */
-	BLX_QUANTITY_BYTES = 3,    /* bytes: "64K", "1.5GiB". M, MB, Mi and MiB are all 2^20 */
-	BLX_QUANTITY_MIB = 4,      /* MiB: the spellings of bytes */
-	BLX_QUANTITY_MILLICPUS = 5 /* thousandths of a CPU: "500m", "0.5", "2.0", "2cpu", "500" */
+	BLX_QUANTITY_COUNT = 0,     /* a whole number, which takes no unit */
+	BLX_QUANTITY_MS = 1,        /* milliseconds: "1h30m", "7d", "1.5s", "5min", "250" */
+	BLX_QUANTITY_DURATION = 2,  /* milliseconds too, but only 0 may lack a unit */
+	BLX_QUANTITY_BYTES = 3,     /* bytes: "64K", "1.5GiB". M, MB, Mi and MiB are all 2^20 */
+	BLX_QUANTITY_MIB = 4,       /* MiB: the spellings of bytes */
+	BLX_QUANTITY_MILLICPUS = 5, /* thousandths of a CPU: "500m", "0.5", "2.0", "2cpu", "500" */
+	BLX_QUANTITY_RATE = 6       /* bytes a second: "10MiB/s", "10M" */
 };
 
 #define BLX_QUANTITY_SIZE 32 /* of a formatted quantity, including the NUL */
@@ -81,8 +82,8 @@ BLX_API int blx_parse_selector(const char *text, char **ret_json, blx_error *err
  * "labels" takes "a=1, b=2". "command" and lists of objects take JSON. The checks that need the
  * whole record, or the length of a string, follow when the field is set.
  *
- * BLX_ENOENT: there is no such field, and none with a similar name. If a name is similar, the code
- * is BLX_EINVAL and the message suggests it.
+ * BLX_ENOENT: there is no such field, and the name may be the program's own. If it is that of a
+ * field with one typing error, the code is BLX_EINVAL. The message suggests the nearest field.
  */
 BLX_API int blx_parse_field(int kind, const char *field, const char *text, char **ret_json,
 	char ret_warning[BLX_ERROR_MESSAGE_SIZE], blx_error *error);
@@ -93,7 +94,7 @@ BLX_API int blx_parse_field(int kind, const char *field, const char *text, char 
  * A value that has such a form stays as it is. Free *ret_value with blx_free().
  *
  * BLX_ENOENT: there is no such setting, and the name is free for other uses. If the name is
- * reserved, or similar to that of a setting, the code is BLX_EINVAL.
+ * reserved, or is that of a setting with one typing error, the code is BLX_EINVAL.
  */
 BLX_API int blx_parse_setting(const char *name, const char *text, char **ret_value,
 	char ret_warning[BLX_ERROR_MESSAGE_SIZE], blx_error *error);

@@ -3,7 +3,7 @@
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
-  'text', 'token', 'txnfile', 'wal', 'wire']
+  'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
   '../../cli/node/config.c', '../../cli/frame/opt.c', '../../cli/shell/words.c')

@@ -27,6 +27,7 @@ extern const struct fuzz_target fuzz_sql;      /* statements */
 extern const struct fuzz_target fuzz_text;     /* the reader of text */
 extern const struct fuzz_target fuzz_token;    /* what joiners have and send */
 extern const struct fuzz_target fuzz_txnfile;  /* files of "kv txn" */
+extern const struct fuzz_target fuzz_value;    /* durations, sizes, lists and selectors */
 extern const struct fuzz_target fuzz_wal;      /* recovery of the log */
 extern const struct fuzz_target fuzz_wire;     /* messages of raft */
 

@@ -63,6 +63,7 @@ static const struct kind kinds[] = {
 	[BLX_QUANTITY_MIB] = {sizes, MIB, "MiB", SIZE_FORM},
 	[BLX_QUANTITY_MILLICPUS] = {cpus, 1, "thousandths of a CPU",
 		"a number of CPUs such as 0.5, 2.0 or 500m"},
+	[BLX_QUANTITY_RATE] = {sizes, 1, "bytes a second", "a rate such as 100MiB/s"},
 };
 
 static bool is_kind(int kind)
@@ -135,6 +136,9 @@ int blx_format_quantity(uint64_t value, int kind, char ret_text[BLX_QUANTITY_SIZ
 		format_duration(value, ret_text);
 	} else if (kinds[kind].units == sizes) {
 		format_size(value, kind == BLX_QUANTITY_MIB ? 2 : 0, ret_text);
+		if (kind == BLX_QUANTITY_RATE) {
+			memcpy(ret_text + strlen(ret_text), "/s", sizeof "/s");
+		}
 	} else {
 		append(ret_text, value, 0, kind == BLX_QUANTITY_MILLICPUS ? "m" : "");
 	}
@@ -336,6 +340,7 @@ static void warn_bare(const struct reading *reading, char warning[BLX_ERROR_MESS
 		const char *suffix;
 	} doubts[] = {{BLX_QUANTITY_MS, 1, FEW_MS, "seconds", "s"},
 		{BLX_QUANTITY_BYTES, 1, FEW_BYTES, "MiB", "MiB"},
+		{BLX_QUANTITY_RATE, 1, FEW_BYTES, "MiB a second", "MiB/s"},
 		{BLX_QUANTITY_MIB, 1, FEW_MIB, "GiB", "GiB"},
 		{BLX_QUANTITY_MIB, MANY_MIB + 1, UINT64_MAX, "bytes", "B"},
 		{BLX_QUANTITY_MILLICPUS, 1, FEW_MILLICPUS, "whole CPUs", ".0"}};
@@ -383,6 +388,13 @@ static int read_text(struct reading *reading, uint64_t min, uint64_t max, blx_er
 
 	if (blx__span_begins(rest, '+')) {
 		rest = (struct blx__span){rest.at + 1, rest.len - 1};
+	}
+	if (reading->kind == BLX_QUANTITY_RATE && rest.len > 2 &&
+		blx__span_is((struct blx__span){rest.at + rest.len - 2, 2}, "/s")) {
+		if (rest.at[rest.len - 3] == 'b') {
+			return refuse_form(reading, "b/s could mean bits", error);
+		}
+		rest = blx__span_before(rest, rest.len - 2);
 	}
 	if (reading->kind != BLX_QUANTITY_COUNT) {
 		return read_terms(reading, rest, error);

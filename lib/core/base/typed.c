@@ -156,6 +156,19 @@ bool blx__guess_try(struct blx__guess *guess, const char *name)
 	return true;
 }
 
+int blx__guess_refuse(const struct blx__guess *guess, const char *what, struct blx__span word,
+	const char *otherwise, bool is_mistake, blx_error *error)
+{
+	int code = is_mistake ? BLX_EINVAL : BLX_ENOENT;
+
+	if (guess->name == NULL) {
+		return blx__error_set(error, code, "unknown %s \"%.*s\"%s", what,
+			blx__span_shown(word), word.at, otherwise);
+	}
+	return blx__error_set(error, code, "unknown %s \"%.*s\"; did you mean %s?", what,
+		blx__span_shown(word), word.at, guess->name);
+}
+
 int blx_parse_bool(const char *text, int *ret_value, blx_error *error)
 {
 	BLX__ENTER(error);

@@ -53,5 +53,9 @@ struct blx__guess {
 void blx__guess_begin(struct blx__guess *guess, struct blx__span word);
 /* Returns whether name is the nearest so far. */
 bool blx__guess_try(struct blx__guess *guess, const char *name);
+/* Says that the word is an unknown what, and adds the guess, or else otherwise. Returns BLX_EINVAL
+ * if is_mistake, and otherwise BLX_ENOENT. */
+int blx__guess_refuse(const struct blx__guess *guess, const char *what, struct blx__span word,
+	const char *otherwise, bool is_mistake, blx_error *error);
 
 #endif

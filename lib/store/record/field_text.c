@@ -15,7 +15,7 @@ static int quantity_of(const struct blx__field *field)
 		const char *name;
 		int kind;
 	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
-		{"bandwidth", BLX_QUANTITY_BYTES}, {"stop_timeout", BLX_QUANTITY_MS},
+		{"bandwidth", BLX_QUANTITY_RATE}, {"stop_timeout", BLX_QUANTITY_MS},
 		{"stop_agreed", BLX_QUANTITY_MS}, {"fenced_stop", BLX_QUANTITY_MS},
 		{"lease", BLX_QUANTITY_MS}, {"timeout", BLX_QUANTITY_MS},
 		{"downtime", BLX_QUANTITY_MS}, {"copy_timeout", BLX_QUANTITY_MS}};
@@ -134,17 +134,17 @@ static int refuse_field(const struct blx__record *record, const char *name, blx_
 {
 	struct blx__span span = {name, strlen(name)};
 	struct blx__guess guess;
+	bool is_word;
 
 	blx__guess_begin(&guess, span);
 	for (size_t i = 0; i < record->count; i++) {
 		(void)blx__guess_try(&guess, record->fields[i].name);
 	}
-	if (guess.name != NULL) {
-		return blx__typed_refuse(error, span, "%s has no such field; did you mean %s?",
-			record->what, guess.name);
-	}
-	return blx__error_set(error, BLX_ENOENT, "\"%.*s\": %s has no such field",
-		blx__span_shown(span), name, record->what);
+	/* "note" and "mode" are words of their own, and not "node". */
+	is_word = guess.name != NULL && guess.slips > 0 && span.len <= 4 &&
+		  strlen(guess.name) == span.len;
+	return blx__guess_refuse(&guess, "field", span, "",
+		guess.name != NULL && guess.slips <= 1 && !is_word, error);
 }
 
 /* Returns the record of the items if name is "LIST.FIELD", and moves *name to FIELD. */

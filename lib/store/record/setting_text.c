@@ -27,9 +27,10 @@ static int quantity_of(enum blx__setting setting)
 	switch (setting) {
 	case BLX__SETTING_QUOTA_BYTES:
 	case BLX__SETTING_GROUP_BYTES:
-	case BLX__SETTING_INSTALL_RATE:
 	case BLX__SETTING_HISTORY_BYTES:
 		return BLX_QUANTITY_BYTES;
+	case BLX__SETTING_INSTALL_RATE:
+		return BLX_QUANTITY_RATE;
 	default:
 		return blx__setting_row(setting)->duration ? BLX_QUANTITY_MS : BLX_QUANTITY_COUNT;
 	}
@@ -41,8 +42,6 @@ static int read_number(enum blx__setting setting, const char *text, uint64_t *re
 {
 	const struct blx__setting_row *row = blx__setting_row(setting);
 	uint64_t unit = row->duration ? BLX__NS_PER_MS : 1;
-	struct blx__span span = blx__span_of(text);
-	char size[BLX_QUANTITY_SIZE];
 	int is_on = 0;
 	int rv;
 
@@ -51,12 +50,6 @@ static int read_number(enum blx__setting setting, const char *text, uint64_t *re
 		rv = blx_parse_bool(text, &is_on, error);
 		*ret_number = (uint64_t)is_on;
 		return rv;
-	}
-	/* "Mb/s" would be bits. */
-	if (setting == BLX__SETTING_INSTALL_RATE && span.len > 3 && span.len < sizeof size &&
-		memcmp(span.at + span.len - 2, "/s", 2) == 0 && span.at[span.len - 3] != 'b') {
-		(void)snprintf(size, sizeof size, "%.*s", (int)span.len - 2, span.at);
-		text = size;
 	}
 	return blx_parse_quantity(text, quantity_of(setting), row->min / unit, row->max / unit,
 		ret_number, ret_warning, error);
@@ -124,7 +117,7 @@ static int parse_zones(bool is_preference, const char *text, char **ret_value, b
 static int refuse_name(const char *name, blx_error *error)
 {
 	struct blx__span span = {name, strlen(name)};
-	const char *family = blx__setting_family(span.at, span.len);
+	bool is_reserved = blx__setting_family(span.at, span.len) != NULL;
 	struct blx__guess guess;
 
 	blx__guess_begin(&guess, span);
@@ -133,20 +126,9 @@ static int refuse_name(const char *name, blx_error *error)
 	}
 	(void)blx__guess_try(&guess, "leader.prefer");
 	(void)blx__guess_try(&guess, BLX__EXEMPT_NAME);
-	if (guess.name != NULL) {
-		return blx__typed_refuse(
-			error, span, "there is no such setting; did you mean %s?", guess.name);
-	}
-	if (family != NULL) {
-		return blx__typed_refuse(error, span,
-			"there is no such setting, and names with \"%s\" are reserved; see "
-			"\"blixard "
-			"config ls\"",
-			family);
-	}
-	return blx__error_set(error, BLX_ENOENT,
-		"\"%.*s\": there is no such setting; see \"blixard config ls\"",
-		blx__span_shown(span), name);
+	/* Two errors away are names such as "app.enabled". */
+	return blx__guess_refuse(&guess, "setting", span, "; see \"blixard config ls\"",
+		is_reserved || (guess.name != NULL && guess.slips <= 1), error);
 }
 
 int blx_parse_setting(const char *name, const char *text, char **ret_value,

@@ -95,8 +95,9 @@ Test(config, each_setting_of_groups_has_its_field, .init = begin, .fini = end)
 Test(config, what_cannot_be_is_refused, .init = begin, .fini = end)
 {
 	cr_assert_eq(set("health.failed_after", "soon"), BLX_EINVAL);
-	cr_assert_not_null(strstr(one.error.message, "health.failed_after: must be a duration"),
-		"%s", one.error.message);
+	cr_assert_not_null(
+		strstr(one.error.message, "health.failed_after \"soon\": must be a duration"), "%s",
+		one.error.message);
 	cr_assert_eq(set("quota.keys", "many"), BLX_EINVAL);
 	cr_assert_eq(set("quota.kings", "1"), BLX_EINVAL);
 	cr_assert_eq(set(NULL, "1"), BLX_EINVAL);
