@@ -14,7 +14,7 @@ cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edi
 cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'cluster/cluster.c', 'cluster/cluster_make.c', 'cluster/status.c',
   'debug/debug.c', 'debug/trace.c', 'frame/colour.c', 'frame/command.c',
-  'frame/ctx.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
+  'frame/ctx.c', 'frame/ctx_value.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
   'frame/redact.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
   'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c',
   'main.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',

@@ -20,24 +20,31 @@ static int path_of(const struct ctx *ctx, char *ret_path, size_t size)
 
 /* ---- set, rm ------------------------------------------------------------------------ */
 
-/* Splits "read,write" into a list. */
-static json_t *rights_json(const char *text)
+/* Returns the name of the right in lower case. The member judges other words. */
+static const char *right_of(const char *word)
+{
+	static const char *const rights[] = {
+		"read", "list", "write", "watch", "svc", "vm", "node", "admin", NULL};
+	size_t i;
+
+	return blx_parse_name(word, rights, &i, NULL) == 0 ? rights[i] : word;
+}
+
+static json_t *rights_json(const json_t *words)
 {
 	json_t *rights = json_array();
 
-	do {
-		size_t len = strcspn(text, ",");
-
-		rights = out_json_append(rights, json_stringn(text, len));
-		text += len;
-	} while (*text++ == ',');
+	for (size_t i = 0; i < json_array_size(words); i++) {
+		rights = out_json_append(
+			rights, json_string(right_of(json_string_value(json_array_get(words, i)))));
+	}
 	return rights;
 }
 
-static char *rule_text(const struct ctx *ctx)
+static char *rule_text(const struct ctx *ctx, const json_t *rights)
 {
 	json_t *rule = json_pack("{s:s, s:s, s:o}", "subject", ctx->args.words[1], "pattern",
-		ctx->args.words[2], "rights", rights_json(ctx->args.words[3]));
+		ctx->args.words[2], "rights", rights_json(rights));
 	char *text;
 
 	if (rule != NULL && opt_flag(&ctx->args, "deny")) {
@@ -54,16 +61,17 @@ static int acl_set(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	char path[BLX_PATH_LEN_MAX + 1];
 	uint64_t revision = 0;
+	json_t *rights = NULL;
 	char *text;
 	int rv = path_of(ctx, path, sizeof path);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
+	rv = rv != 0 ? rv : ctx_items(ctx, "the rights", ctx->args.words[3], &rights);
+	rv = rv != 0 ? rv : ctx_connect(ctx);
+	text = rv == 0 ? rule_text(ctx, rights) : NULL;
+	json_decref(rights);
 	if (rv != 0) {
 		return rv;
 	}
-	text = rule_text(ctx);
 	if (text == NULL) {
 		return fail_with(ctx, BLX_EINVAL, "a rule must be UTF-8 text");
 	}
@@ -191,7 +199,8 @@ static int acl_test(struct ctx *ctx)
 	int rv;
 
 	opts = ctx_read_opts(ctx);
-	if (blx_acl_test(ctx->client, words[0], words[1], words[2], &opts, &verdict, &error) != 0) {
+	if (blx_acl_test(ctx->client, words[0], right_of(words[1]), words[2], &opts, &verdict,
+		    &error) != 0) {
 		return fail(ctx, &error);
 	}
 	rv = print_verdict(ctx, &verdict);

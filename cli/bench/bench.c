@@ -15,20 +15,6 @@ struct load_member {
 	bool leads;
 };
 
-static int load_duration(const struct ctx *ctx, blx_bench_opts *load)
-{
-	const char *text = opt_text(&ctx->args, "duration");
-
-	if (text != NULL && !opt_parse_duration(text, &load->duration_ms)) {
-		return fail_usage(ctx,
-			"--duration \"%.40s\": must be a whole number with its unit, like 5s, "
-			"500ms "
-			"or 2m, from 1ms to a day",
-			text);
-	}
-	return EXIT_OK;
-}
-
 static void warn_of_absent(const struct ctx *ctx, const json_t *status)
 {
 	const json_t *members = json_object_get(status, "members");
@@ -117,7 +103,7 @@ static int options(struct ctx *ctx, blx_bench_opts *load)
 	uint64_t fitting;
 	uint64_t writers;
 
-	if (ctx_number(ctx, "size", 0, BLX_VALUE_LEN_MAX, &size) != 0) {
+	if (ctx_quantity(ctx, "size", BLX_QUANTITY_BYTES, 0, BLX_VALUE_LEN_MAX, &size) != 0) {
 		return EXIT_USAGE;
 	}
 	fitting = size > 0 ? BLX_BENCH_BYTES_MAX / size : BLX_BENCH_WRITERS_MAX;
@@ -133,7 +119,7 @@ static int options(struct ctx *ctx, blx_bench_opts *load)
 	}
 	load->writers = (uint32_t)writers;
 	load->value_len = (uint32_t)size;
-	return load_duration(ctx, load);
+	return ctx_duration(ctx, "duration", 1, &load->duration_ms);
 }
 
 static int bench(struct ctx *ctx)
@@ -265,7 +251,7 @@ static int check_perf(struct ctx *ctx)
 	blx_bench_opts load = {sizeof load, .writers = 1, .value_len = 256,
 		.duration_ms = CHECK_DURATION_MS, .reads = 1};
 	struct load_member member;
-	int rv = load_duration(ctx, &load);
+	int rv = ctx_duration(ctx, "duration", 1, &load.duration_ms);
 
 	rv = rv != EXIT_OK ? rv : measure_disk(ctx, load.duration_ms, &checks[0].result);
 	if (rv != EXIT_OK || opt_flag(&ctx->args, "disk-only")) {

@@ -246,12 +246,11 @@ static int cluster_leave(struct ctx *ctx)
 {
 	struct leaving leaving = {.step = -1};
 	blx_leave_opts opts = {sizeof opts, 0, ctx_left_ms(ctx), is_forced(ctx), on_step, &leaving};
-	const char *text = opt_text(&ctx->args, "deadline");
 	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
-	if (text != NULL && !opts.force && !opt_parse_duration(text, &opts.drain_ms)) {
-		return fail_usage(ctx, "--deadline \"%.40s\": must be a time like 5m", text);
+	if (!opts.force && ctx_duration(ctx, "deadline", 1, &opts.drain_ms) != 0) {
+		return EXIT_USAGE;
 	}
 	progress_begin(ctx);
 	rv = blx_member_leave(ctx->client, &opts, &error);

@@ -440,9 +440,8 @@ static int recover_group(struct ctx *ctx)
 				others[i]);
 		}
 	}
-	if (!opt_parse_number(opt_text(&ctx->args, "group"), 0, UINT32_MAX, &group)) {
-		return fail_usage(
-			ctx, "--group must be the number of a group; see \"blixard shard status\"");
+	if (ctx_number(ctx, "group", 0, UINT32_MAX, &group) != 0) {
+		return EXIT_USAGE;
 	}
 	if (blx_shard_recover(ctx_data_dir(ctx), (uint32_t)group, is_confirmed, &plan, &error) !=
 		0) {

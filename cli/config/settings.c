@@ -3,13 +3,14 @@
 #include "settings.h"
 
 #include "ctx.h"
+#include "input.h"
 #include "kv_read.h"
-#include "near.h"
 #include "out.h"
 
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DIRECTORY "/:config"
@@ -120,21 +121,13 @@ static int print_setting(const struct ctx *ctx, const char *path, const char *ef
 
 void settings_hint_unknown(const struct ctx *ctx, const char *name)
 {
-	const char *meant;
-	struct near near;
-	size_t i;
+	blx_error error = BLX_ERROR_INIT;
+	char *value = NULL;
 
-	if (what_is(name) != NULL) {
-		return;
+	if (what_is(name) == NULL && blx_parse_setting(name, "", &value, NULL, &error) != 0) {
+		hint(ctx, "blixard: %s", error.message);
 	}
-	near_begin(&near, name, strlen(name));
-	for (i = 0; settings_name(i) != NULL; i++) {
-		near_try(&near, settings_name(i));
-	}
-	meant = near_best(&near);
-	hint(ctx, "blixard: unknown setting \"%s\"; %s%s%s", name,
-		meant != NULL ? "did you mean " : "see config ls", meant != NULL ? meant : "",
-		meant != NULL ? "?" : "");
+	blx_free(value);
 }
 
 /* Prints the effective value, also of a setting that is not set. */
@@ -175,21 +168,75 @@ static int config_get(struct ctx *ctx)
 const struct verb verb_config_get = {"config", "get", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "print a setting of the cluster", .opts = opts_get, .run = config_get};
 
-static int config_set(struct ctx *ctx)
+/* Sets *ret_value, to be freed with blx_free(), unless the value is to be stored as it is. */
+static int parse_setting(
+	const struct ctx *ctx, const char *name, const struct input *typed, char **ret_value)
 {
-	const char *name = ctx->args.words[0];
-	int rv = with_path(ctx, kv_put);
+	char warning[BLX_ERROR_MESSAGE_SIZE];
+	blx_error error = BLX_ERROR_INIT;
+	char *text = strndup(typed->len > 0 ? typed->bytes : "", typed->len);
+	bool is_known = what_is(name) != NULL;
+	bool is_text = text != NULL && strlen(text) == typed->len;
+	int code = is_text ? blx_parse_setting(name, text, ret_value, warning, &error) : BLX_ENOENT;
 
-	if (rv == EXIT_OK) {
+	free(text);
+	if (code == BLX_ENOENT) {
 		settings_hint_unknown(ctx, name);
+		return EXIT_OK;
 	}
+	return code == BLX_EINVAL && !is_known
+		       ? fail_usage(ctx, "%s (--force stores it)", error.message)
+		       : ctx_parsed(ctx, name, warning, &error);
+}
+
+static int put_setting(struct ctx *ctx)
+{
+	const char *path = ctx->args.words[0];
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t revision = 0;
+	char *value = NULL;
+	struct input typed;
+	int rv = input_value(ctx, ctx->args.words[1], &typed);
+
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	if (!opt_flag(&ctx->args, "force")) {
+		rv = parse_setting(ctx, path + sizeof DIRECTORY, &typed, &value);
+	}
+	ctx_restart(ctx);
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv == EXIT_OK) {
+		opts.timeout_ms = ctx_left_ms(ctx);
+		rv = blx_put(ctx->client, path, value != NULL ? value : typed.bytes,
+			     value != NULL ? strlen(value) : typed.len, &opts, &revision,
+			     &error) == 0
+			     ? out_revision(ctx, path, revision)
+			     : fail(ctx, &error);
+	}
+	blx_free(value);
+	input_finish(&typed);
 	return rv;
 }
 
+static int config_set(struct ctx *ctx)
+{
+	return with_path(ctx, put_setting);
+}
+
+static const struct opt opts_set[] = {
+	{"force", 0, NULL,
+		"store the name and the value as typed, such as those of a newer release"},
+	{0},
+};
+
 const struct verb verb_config_set = {"config", "set", "NAME VALUE", 2, 2, VERB_MEMBER,
 	.summary = "change a setting of the cluster",
-	.notes = "Each member uses the new value as soon as it has applied the change.\n",
-	.run = config_set};
+	.notes = "VALUE is like 90s, 1h30m, 1GiB, on, or eu/a,us. Each member uses the new value "
+		 "as\n"
+		 "soon as it has applied the change.\n",
+	.opts = opts_set, .run = config_set};
 
 static int config_unset(struct ctx *ctx)
 {

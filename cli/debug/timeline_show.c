@@ -6,25 +6,28 @@
 #include "utc.h"
 
 #include <blixard/blackbox.h>
+#include <limits.h>
 #include <string.h>
 
+/* Only commas separate them, because the name of a directory may have blanks. */
 static int add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *from)
 {
-	json_t *dirs = opt_parse_names(from);
-	int rv = dirs != NULL ? EXIT_OK : fail_usage(ctx, "--from: must be like DIR,DIR");
 	blx_error error = BLX_ERROR_INIT;
-	size_t i;
+	char dir[PATH_MAX];
 
-	for (i = 0; rv == EXIT_OK && i < json_array_size(dirs); i++) {
-		if (blx_timeline_add_dir(
-			    timeline, json_string_value(json_array_get(dirs, i)), &error) != 0) {
-			rv = fail_with(ctx, error.code,
+	for (size_t len; *from != '\0'; from += len + (from[len] == ',')) {
+		len = strcspn(from, ",");
+		if (len == 0 || len >= sizeof dir) {
+			return fail_usage(ctx, "--from: must be like DIR,DIR");
+		}
+		(void)snprintf(dir, sizeof dir, "%.*s", (int)len, from);
+		if (blx_timeline_add_dir(timeline, dir, &error) != 0) {
+			return fail_with(ctx, error.code,
 				"%s; --from takes the data directory of a member that has run",
 				error.message);
 		}
 	}
-	json_decref(dirs);
-	return rv;
+	return EXIT_OK;
 }
 
 static int print_table(const struct ctx *ctx, const json_t *events)
@@ -91,14 +94,14 @@ static int debug_timeline(struct ctx *ctx)
 	blx_timeline_opts opts = BLX_TIMELINE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_timeline *timeline = NULL;
-	uint32_t ago_ms = 0;
+	uint64_t ago_ms = 0;
 	int rv;
 
-	if (since != NULL && !opt_parse_duration(since, &ago_ms)) {
-		return fail_usage(
-			ctx, "--since \"%s\": must be like 90s or 10m, at most a day", since);
+	if (ctx_quantity(ctx, "since", BLX_QUANTITY_DURATION, 1, UINT64_C(365) * CTX_DAY_MS,
+		    &ago_ms) != 0) {
+		return EXIT_USAGE;
 	}
-	opts.since_us = since != NULL ? (utc_now_ms() - ago_ms) * 1000 : 0;
+	opts.since_us = since != NULL ? (utc_now_ms() - (int64_t)ago_ms) * 1000 : 0;
 	rv = from == NULL ? ctx_connect(ctx) : EXIT_OK;
 	if (rv != EXIT_OK) {
 		return rv;

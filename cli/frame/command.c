@@ -21,30 +21,38 @@ static int take_option(struct line *line, int argc, char **argv, int *i)
 {
 	const struct opt *tables[3] = {verb_opts_common};
 	char fault[OPT_FAULT_SIZE];
+	const char *meant;
+	int rv;
 
 	if (line->ctx->verb != NULL && line->ctx->verb->opts != NULL) {
 		tables[0] = line->ctx->verb->opts;
 		tables[1] = verb_opts_common;
 	}
-	if (opt_take(&line->ctx->args, argc, argv, i, tables, fault) != 0) {
-		return fail_usage(line->ctx, "%s", fault);
+	rv = opt_take(&line->ctx->args, argc, argv, i, tables, fault);
+	if (rv == 0) {
+		return 0;
 	}
-	return 0;
+	meant = suggest_option(line->ctx->verb, argv[*i]);
+	if (meant != NULL && rv == OPT_UNKNOWN) {
+		return fail_usage(
+			line->ctx, "unknown option %.100s; did you mean \"%s\"?", argv[*i], meant);
+	}
+	return fail_usage(line->ctx, "%s", fault);
 }
 
 /* Reports an unknown noun, or an unknown verb of a noun, with a suggestion. */
-static int unknown_word(const struct ctx *ctx, const char *noun, const char *word)
+static int unknown_word(const struct ctx *ctx, const char *noun, const char *word, const char *next)
 {
 	char meant[SUGGEST_SIZE] = "";
-	bool has = suggest_command(noun, word, meant);
+	bool has = suggest_command(noun, word, next, meant);
 
 	return fail_usage(ctx, "%s%sunknown command \"%.100s\"%s%s%s", noun != NULL ? noun : "",
 		noun != NULL ? ": " : "", word, has ? "; did you mean \"" : "", meant,
 		has ? "\"?" : "");
 }
 
-/* Takes the next word: the noun, the verb or an argument of the verb. */
-static int take_word(struct line *line, const char *word)
+/* Takes the next word: the noun, the verb or an argument of the verb. next may be NULL. */
+static int take_word(struct line *line, const char *word, const char *next)
 {
 	struct ctx *ctx = line->ctx;
 
@@ -52,9 +60,12 @@ static int take_word(struct line *line, const char *word)
 		line->has_help_word = true;
 		return 0;
 	}
+	if (ctx->verb == NULL) {
+		word = suggest_alias(line->noun, word);
+	}
 	if (line->noun == NULL) {
 		if (verb_first(word) == NULL) {
-			return unknown_word(ctx, NULL, word);
+			return unknown_word(ctx, NULL, word, next);
 		}
 		line->noun = word;
 		ctx->noun = word;
@@ -64,7 +75,7 @@ static int take_word(struct line *line, const char *word)
 	if (ctx->verb == NULL) {
 		ctx->verb = verb_find(line->noun, word);
 		if (ctx->verb == NULL) {
-			return unknown_word(ctx, line->noun, word);
+			return unknown_word(ctx, line->noun, word, next);
 		}
 		return 0;
 	}
@@ -84,13 +95,14 @@ static int read_line(struct line *line, int argc, char **argv)
 			i++;
 		} else if (!line->ended && line->noun == NULL &&
 			   strcmp(argv[i], "--version") == 0) {
-			rv = take_word(line, "version");
+			rv = take_word(line, "version", NULL);
 			i++;
 		} else if (!line->ended && argv[i][0] == '-' && argv[i][1] != '\0') {
 			rv = take_option(line, argc, argv, &i);
 			line->help = opt_flag(&line->ctx->args, "help");
 		} else {
-			rv = take_word(line, argv[i++]);
+			rv = take_word(line, argv[i], i + 1 < argc ? argv[i + 1] : NULL);
+			i++;
 		}
 	}
 	line->help = line->help || line->has_help_word;
@@ -139,7 +151,7 @@ static bool wants_json(int argc, char **argv)
 		if (strcmp(argv[i], "-ojson") == 0 || strcmp(argv[i], "--output=json") == 0) {
 			return true;
 		}
-		if (i + 1 < argc && strcmp(argv[i + 1], "json") == 0 &&
+		if (i + 1 < argc && strcasecmp(argv[i + 1], "json") == 0 &&
 			(strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0)) {
 			return true;
 		}

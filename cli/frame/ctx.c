@@ -75,55 +75,28 @@ static void take_address(struct ctx *ctx)
 	}
 }
 
-static bool is_format(const char *output, bool draws)
+/* Leaves the format in lower case for the verbs that look at the option. */
+static int take_format(struct ctx *ctx)
 {
-	return strcmp(output, "table") == 0 || strcmp(output, "json") == 0 ||
-	       (draws && (strcmp(output, "svg") == 0 || strcmp(output, "html") == 0));
-}
+	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
+	const char *const formats[] = {"table", "json", draws ? "svg" : NULL, "html", NULL};
+	int format;
+	int rv = ctx_name(ctx, "output", formats, &format);
 
-bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret_ms)
-{
-	const char *text = opt_text(&ctx->args, option);
-	uint64_t ms;
-
-	if (!opt_parse_number(text, 1, OPT_DURATION_MAX_MS, &ms)) {
-		return opt_parse_duration(text, ret_ms);
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
+		if (strcmp(ctx->args.given[i].opt->name, "output") == 0) {
+			ctx->args.given[i].value = formats[format];
+		}
 	}
-	if (ms < 1000) {
-		hint(ctx, "blixard: --%s %s means %sms; for seconds, write %ss", option, text, text,
-			text);
-	}
-	*ret_ms = (uint32_t)ms;
-	return true;
-}
-
-int ctx_number(
-	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t *ret_number)
-{
-	char fault[OPT_FAULT_SIZE];
-
-	return opt_number(&ctx->args, option, min, max, ret_number, fault) == 0
-		       ? 0
-		       : fail_usage(ctx, "%s", fault);
+	ctx->json = rv == EXIT_OK ? format == 1 : ctx->json;
+	return rv;
 }
 
 int ctx_settle(struct ctx *ctx)
 {
-	const char *timeout = opt_text(&ctx->args, "timeout");
-	const char *output = opt_text(&ctx->args, "output");
-	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
-
-	if (output != NULL && !is_format(output, draws)) {
-		return fail_usage(ctx, "--output \"%s\": must be %s", output,
-			draws ? "table, json, svg or html" : "table or json");
-	}
-	ctx->json = output != NULL && strcmp(output, "json") == 0;
 	ctx->timeout_ms = BLX_TIMEOUT_DEFAULT_MS;
-	if (timeout != NULL && !ctx_parse_duration(ctx, "timeout", &ctx->timeout_ms)) {
-		return fail_usage(ctx,
-			"--timeout \"%s\": must be a number with its unit, like 5s, 500ms or "
-			"2m, at most a day",
-			timeout);
+	if (take_format(ctx) != 0 || ctx_duration_or_ms(ctx, "timeout", 1, &ctx->timeout_ms) != 0) {
+		return EXIT_USAGE;
 	}
 	ctx_restart(ctx);
 	take_address(ctx);

@@ -30,16 +30,11 @@ struct ctx {
 };
 
 #define CTX_DATA_DIR "/var/lib/blixard"
+#define CTX_DAY_MS   86400000U
 #define CTX_SOCKET   "/run/blixard/blixard.sock"
 
 /* Reads --output, --socket, --credentials and --timeout. Returns 0 or the exit code. */
 int ctx_settle(struct ctx *ctx);
-/* opt_parse_duration() for the options that also take milliseconds without a unit, as scripts for
- * release 2efc159 give them. Warns of a number so small that it may be meant as seconds. */
-bool ctx_parse_duration(const struct ctx *ctx, const char *option, uint32_t *ret_ms);
-/* opt_number() that prints the error. Returns 0 or EXIT_USAGE. */
-int ctx_number(const struct ctx *ctx, const char *option, uint64_t min, uint64_t max,
-	uint64_t *ret_number);
 /* Restarts the timeout, after a wait that it does not cover. */
 void ctx_restart(struct ctx *ctx);
 /* Returns the options for a connection, with the time left. */
@@ -67,6 +62,38 @@ int64_t ctx_now_ms(void);
 uint32_t ctx_left_ms(const struct ctx *ctx);
 /* Returns --data-dir, else BLIXARD_DATA_DIR, else the default. */
 const char *ctx_data_dir(const struct ctx *ctx);
+
+/*
+ * These read values by blixard/parse.h. Each prints the error or the warning, and returns 0 or the
+ * exit code. label names the value in messages, and may be empty. Those with an option leave the
+ * result as it is if the option was not given. The caller owns the JSON that it gets.
+ */
+int ctx_parse(const struct ctx *ctx, const char *label, const char *text, int kind, uint64_t min,
+	uint64_t max, uint64_t *ret_value);
+int ctx_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min, uint64_t max,
+	uint64_t *ret_value);
+int ctx_number(const struct ctx *ctx, const char *option, uint64_t min, uint64_t max,
+	uint64_t *ret_number);
+/* Up to a day. The unit is required: people would mean seconds without it, programs milliseconds.
+ */
+int ctx_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms);
+/* For the options that also take milliseconds without a unit, as scripts for 2efc159 give them. */
+int ctx_duration_or_ms(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms);
+/* The first of the names is the default. */
+int ctx_name(const struct ctx *ctx, const char *option, const char *const *names, int *ret_index);
+/* "a, b" as a list, and "a=1, b=2" as an object of strings. */
+int ctx_items(const struct ctx *ctx, const char *label, const char *text, json_t **ret_list);
+int ctx_pairs(const struct ctx *ctx, const char *label, const char *text, json_t **ret_object);
+/* The value of a field of that kind of record. */
+int ctx_field(const struct ctx *ctx, const char *label, int kind, const char *field,
+	const char *text, json_t **ret_value);
+int ctx_set_field(const struct ctx *ctx, const char *label, blx_record *record, const char *field,
+	const char *text);
+/* Report the result of a parser that the caller has called. warning may be NULL. json is freed. */
+int ctx_parsed(
+	const struct ctx *ctx, const char *label, const char *warning, const blx_error *error);
+int ctx_parsed_json(const struct ctx *ctx, const char *label, char *json, const char *warning,
+	const blx_error *error, json_t **ret_value);
 
 /* Prints an error of the library. Returns the exit code. */
 int fail(const struct ctx *ctx, const blx_error *error);

@@ -17,10 +17,17 @@ void help_verb(FILE *to, const struct verb *verb);
  * NULL if out of memory. */
 json_t *help_json(const char *noun, const struct verb *verb);
 
-#define SUGGEST_SIZE 64
+#define SUGGEST_SIZE 128
 
-/* Finds the command that an unknown word probably means. noun NULL: the word stands in place of the
- * noun. Returns false without a good guess. */
-bool suggest_command(const char *noun, const char *word, char ret_text[SUGGEST_SIZE]);
+/* Returns our word for one of another tool, such as "rm" for "del", or else the word itself. noun
+ * NULL: the word stands in place of the noun. */
+const char *suggest_alias(const char *noun, const char *word);
+/* Finds the command that an unknown word probably means. next is the word after it, or NULL.
+ * Returns false without a good guess. */
+bool suggest_command(
+	const char *noun, const char *word, const char *next, char ret_text[SUGGEST_SIZE]);
+/* Returns what does here what the option of another tool does there; NULL: no advice. verb may be
+ * NULL. */
+const char *suggest_option(const struct verb *verb, const char *word);
 
 #endif

@@ -4,9 +4,7 @@
 #include "near.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <getopt.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -166,7 +164,7 @@ int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct 
 	key = getopt_long(line[2] != NULL ? 3 : 2, line, syntax.letters, syntax.longs, NULL);
 	opt = syntax_find(&syntax, key == '?' || key == ':' ? optopt : key);
 	if (check_spelling(tables, word, opt, fault) != 0) {
-		return -1;
+		return OPT_UNKNOWN;
 	}
 	if (key == '?') {
 		(void)snprintf(fault, OPT_FAULT_SIZE, "--%s takes no value", opt->name);
@@ -204,83 +202,4 @@ const char *opt_text(const struct opt_args *args, const char *name)
 bool opt_flag(const struct opt_args *args, const char *name)
 {
 	return find_given(args, name) != NULL;
-}
-
-bool opt_parse_number(const char *text, uint64_t min, uint64_t max, uint64_t *ret_number)
-{
-	unsigned long long number;
-	char *end;
-
-	if (text[0] < '0' || text[0] > '9') {
-		return false; /* strtoull() accepts spaces and signs */
-	}
-	errno = 0;
-	number = strtoull(text, &end, 10);
-	if (errno != 0 || *end != '\0' || number < min || number > max) {
-		return false;
-	}
-	*ret_number = number;
-	return true;
-}
-
-bool opt_parse_duration(const char *text, uint32_t *ret_ms)
-{
-	static const struct {
-		const char *unit;
-		uint32_t ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
-	size_t digits = strspn(text, "0123456789");
-	char number_text[12];
-	uint64_t number;
-	size_t i;
-
-	if (digits == 0 || digits >= sizeof number_text) {
-		return false;
-	}
-	memcpy(number_text, text, digits);
-	number_text[digits] = '\0';
-	for (i = 0; i < sizeof units / sizeof units[0]; i++) {
-		if (strcmp(text + digits, units[i].unit) == 0) {
-			if (!opt_parse_number(
-				    number_text, 1, OPT_DURATION_MAX_MS / units[i].ms, &number)) {
-				return false;
-			}
-			*ret_ms = (uint32_t)number * units[i].ms;
-			return true;
-		}
-	}
-	return false;
-}
-
-json_t *opt_parse_names(const char *text)
-{
-	json_t *names = json_array();
-
-	while (*text != '\0') {
-		size_t len = strcspn(text, ",");
-
-		if (len == 0 || json_array_append_new(names, json_stringn(text, len)) != 0) {
-			json_decref(names);
-			return NULL;
-		}
-		text += len + (text[len] == ',');
-	}
-	return names;
-}
-
-int opt_number(const struct opt_args *args, const char *name, uint64_t min, uint64_t max,
-	uint64_t *ret_number, char fault[OPT_FAULT_SIZE])
-{
-	const char *text = opt_text(args, name);
-
-	if (text == NULL) {
-		return 0;
-	}
-	if (!opt_parse_number(text, min, max, ret_number)) {
-		(void)snprintf(fault, OPT_FAULT_SIZE,
-			"--%s \"%s\": must be a number from %" PRIu64 " to %" PRIu64, name, text,
-			min, max);
-		return -1;
-	}
-	return 0;
 }

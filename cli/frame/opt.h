@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPT_FAULT_SIZE      320
-#define OPT_DURATION_MAX_MS (24u * 60 * 60 * 1000)
+#define OPT_UNKNOWN    (-2)
+#define OPT_FAULT_SIZE 320
 
 struct opt {
 	const char *name; /* name without dashes; NULL ends a table */
@@ -41,27 +41,13 @@ const struct opt *opt_find(const struct opt *table, const char *name, size_t len
 const struct opt *opt_find_letter(const struct opt *table, char letter);
 
 /* Takes the option at argv[*i], which begins with '-', from the first table that has it. Moves
- * *i past the option and its argument. Returns -1 and a fault otherwise. */
+ * *i past the option and its argument. Otherwise returns a fault, with OPT_UNKNOWN if no table has
+ * the option, or with -1. */
 int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct opt *const *tables,
 	char fault[OPT_FAULT_SIZE]);
 
 /* Returns the last given value, or NULL if the option was not given. */
 const char *opt_text(const struct opt_args *args, const char *name);
 bool opt_flag(const struct opt_args *args, const char *name);
-
-/* Parses the whole text as a decimal number from min to max. */
-bool opt_parse_number(const char *text, uint64_t min, uint64_t max, uint64_t *ret_number);
-/* Parses "500ms", "5s", "2m" or "1h", from 1 ms to one day. The unit is required: people would
- * mean seconds without it and programs milliseconds. */
-bool opt_parse_duration(const char *text, uint32_t *ret_ms);
-
-/* Splits "a,b,c" into a JSON list of names, which the caller owns. Returns NULL if a name is empty
- * or not UTF-8, or if out of memory. */
-json_t *opt_parse_names(const char *text);
-
-/* Reads a number. Keeps *ret_number if the option was not given. Returns -1 and a fault if the
- * value is invalid. */
-int opt_number(const struct opt_args *args, const char *name, uint64_t min, uint64_t max,
-	uint64_t *ret_number, char fault[OPT_FAULT_SIZE]);
 
 #endif

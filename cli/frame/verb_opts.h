@@ -20,8 +20,8 @@
 	{"on", 0, "NODE[,NODE ...]", "only on these nodes"}, \
 	{"not-on", 0, "NODE[,NODE ...]", "not on these nodes"}, \
 	{"needs", 0, "CAPABILITY[,...]", "only on nodes with all these capabilities"}, \
-	{"label", 0, "KEY=VALUE[,VALUE ...]", "the node's label has one of these values"}, \
-	{"not-label", 0, "KEY=VALUE[,VALUE ...]", "the node's label has none of these values"}, \
+	{"label", 0, "SELECTOR", "only on nodes that match: disk=ssd,nvme or 'rack!=r1, gpu'"}, \
+	{"not-label", 0, "SELECTOR", "not on nodes that match any term of the selector"}, \
 	{"apart-from", 0, "NAME[,NAME ...]", "not with any of these services or machines"}, \
 	{"together-with", 0, "NAME[,NAME ...]", "with all these services or machines"}, \
 	{"max-per-node", 0, "GROUP=N", "at most N of the group on one node"}, \
@@ -31,8 +31,8 @@
 	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \
 	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
 	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
-	{"cpu", 0, "N", "CPU in millicores"}, \
-	{"memory", 0, "N", "memory in MiB"}, \
+	{"cpu", 0, "CPUS", "CPU: 0.5, 2.0 or 500m; a whole number counts millicores"}, \
+	{"memory", 0, "SIZE", "memory: 512M or 1.5GiB; a bare number counts MiB"}, \
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
@@ -40,8 +40,8 @@
 	OPTS_CONSTRAINTS
 #define OPT_WAIT {"wait", 0, NULL, "show progress and wait until this is done or has failed"}
 #define OPTS_VM \
-	{"cpu", 0, "N", "CPU to reserve, in millicores"}, \
-	{"memory", 0, "N", "memory to reserve, in MiB"}, \
+	{"cpu", 0, "CPUS", "CPU to reserve: 0.5, 2.0 or 500m; a whole number counts millicores"}, \
+	{"memory", 0, "SIZE", "memory to reserve: 512M or 1.5GiB; a bare number counts MiB"}, \
 	{"config-hash", 0, "HASH", "only this runner may start (any)"}, \
 	{"disk", 0, "PATH[,shared|local]", "an image of the runner; once for each (local)"}, \
 	{"home", 0, "NODE", "the node that has the local disks"}, \

@@ -186,7 +186,7 @@ static int get_opts(const struct ctx *ctx, blx_read_opts *opts)
 	if (opt_flag(&ctx->args, "rev-info") && ctx->args.words_count > 1) {
 		return fail_usage(ctx, "--rev-info is for one path");
 	}
-	if (ctx_number(ctx, "max-age-ms", 1, UINT32_MAX, &max_age_ms) != 0 ||
+	if (ctx_quantity(ctx, "max-age-ms", BLX_QUANTITY_MS, 1, UINT32_MAX, &max_age_ms) != 0 ||
 		ctx_number(ctx, "min-revision", 1, UINT64_MAX, &opts->min_revision) != 0) {
 		return EXIT_USAGE;
 	}

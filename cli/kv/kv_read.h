@@ -7,7 +7,6 @@
 
 int kv_get(struct ctx *ctx);
 int kv_ls(struct ctx *ctx);
-int kv_put(struct ctx *ctx);
 int kv_rm(struct ctx *ctx);
 
 /* Reads the options of "kv get" and connects. Returns 0, or the exit code after printing the

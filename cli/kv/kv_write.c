@@ -21,11 +21,7 @@ static int binding_options(const struct ctx *ctx, blx_write_opts *ret_opts)
 	if (lease != NULL && !lease_parse_id(lease, &ret_opts->lease_id)) {
 		return fail_usage(ctx, "--lease \"%.40s\": must be 16 hexadecimal digits", lease);
 	}
-	if (ttl != NULL && (!opt_parse_duration(ttl, &ret_opts->ttl_ms) ||
-				   ret_opts->ttl_ms < BLX_LEASE_TTL_MIN_MS)) {
-		return fail_usage(ctx, "--ttl \"%.40s\": must be from 100ms to 24h", ttl);
-	}
-	return 0;
+	return ctx_duration(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, &ret_opts->ttl_ms);
 }
 
 static int put(struct ctx *ctx, const struct input *value, blx_write_opts *opts)
@@ -46,7 +42,7 @@ static int put(struct ctx *ctx, const struct input *value, blx_write_opts *opts)
 	return rv;
 }
 
-int kv_put(struct ctx *ctx)
+static int kv_put(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	struct input value;

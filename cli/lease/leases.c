@@ -21,14 +21,12 @@ bool lease_parse_id(const char *text, uint64_t *ret_id)
 
 int lease_options(const struct ctx *ctx, struct lease_options *ret_options)
 {
-	const char *ttl = opt_text(&ctx->args, "ttl");
 	const char *holder = opt_text(&ctx->args, "holder");
 	char host[HOST_NAME_MAX + 1] = "";
 
 	*ret_options = (struct lease_options){0};
-	if (ttl != NULL && (!ctx_parse_duration(ctx, "ttl", &ret_options->ttl_ms) ||
-				   ret_options->ttl_ms < BLX_LEASE_TTL_MIN_MS)) {
-		return fail_usage(ctx, "--ttl \"%.40s\": must be from 100ms to 24h", ttl);
+	if (ctx_duration_or_ms(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, &ret_options->ttl_ms) != 0) {
+		return EXIT_USAGE;
 	}
 	if (holder == NULL) {
 		(void)gethostname(host, sizeof host - 1);

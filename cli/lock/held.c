@@ -60,13 +60,10 @@ static int stay(const struct ctx *ctx, blx_lock *lock)
 /* Reads the options, and connects. opts borrows from lease. */
 static int begin(struct ctx *ctx, struct lease_options *lease, blx_lease_opts *opts)
 {
-	const char *wait = opt_text(&ctx->args, "wait");
 	int rv = lease_options(ctx, lease);
 
 	*opts = (blx_lease_opts){sizeof *opts, lease->ttl_ms, BLX_FOREVER, lease->holder, on_lost};
-	if (rv == 0 && wait != NULL && !ctx_parse_duration(ctx, "wait", &opts->timeout_ms)) {
-		return fail_usage(ctx, "--wait \"%.40s\": must be a time like 5s", wait);
-	}
+	rv = rv != 0 ? rv : ctx_duration_or_ms(ctx, "wait", 1, &opts->timeout_ms);
 	return rv != 0 ? rv : ctx_connect(ctx);
 }
 

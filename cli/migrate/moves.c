@@ -120,13 +120,12 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 
 static int node_drain(struct ctx *ctx)
 {
-	const char *deadline = opt_text(&ctx->args, "deadline");
 	blx_error error = BLX_ERROR_INIT;
 	uint32_t deadline_ms = 0;
 	int rv;
 
-	if (deadline != NULL && !ctx_parse_duration(ctx, "deadline", &deadline_ms)) {
-		return fail_usage(ctx, "--deadline \"%.40s\": must be a time like 5m", deadline);
+	if (ctx_duration_or_ms(ctx, "deadline", 1, &deadline_ms) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = ctx_connect(ctx);
 	if (rv == EXIT_OK && blx_host_drain(ctx->client, ctx->args.words[0], deadline_ms,

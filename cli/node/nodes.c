@@ -31,20 +31,35 @@ static int change_node(struct ctx *ctx, json_t *changes, take_word take)
 	return rv;
 }
 
+/* "KEY=" removes a label, and so does "KEY-". */
 static int take_label(const struct ctx *ctx, json_t *changes, const char *word)
 {
-	size_t len = strcspn(word, "=");
-	char key[BLX_NAME_SIZE];
+	char removal[BLX_NAME_SIZE + 1];
+	size_t len = strlen(word);
+	json_t *pairs = NULL;
+	const char *key;
+	json_t *value;
+	int rv;
 
-	if (word[len] != '=' || len == 0 || len >= sizeof key) {
-		return fail_usage(ctx, "\"%.80s\": must be KEY=VALUE, of at most %d bytes each",
-			word, BLX_NAME_SIZE - 1);
+	if (len > 1 && len < sizeof removal && word[len - 1] == '-' && strchr(word, '=') == NULL) {
+		(void)snprintf(removal, sizeof removal, "%.*s=", (int)len - 1, word);
+		word = removal;
 	}
-	(void)snprintf(key, sizeof key, "%.*s", (int)len, word);
-	return json_object_set_new(json_object_get(changes, "labels"), key,
-		       word[len + 1] != '\0' ? json_string(word + len + 1) : json_null()) == 0
-		       ? EXIT_OK
-		       : fail_usage(ctx, "\"%.80s\": must be text in UTF-8", word);
+	rv = ctx_pairs(ctx, "", word, &pairs);
+	if (rv == EXIT_OK && json_object_size(pairs) == 0) {
+		rv = fail_usage(ctx, "\"%.80s\": must be KEY=VALUE", word);
+	}
+	json_object_foreach(pairs, key, value)
+	{
+		bool is_empty = json_is_string(value) && json_string_length(value) == 0;
+
+		if (json_object_set(json_object_get(changes, "labels"), key,
+			    is_empty ? json_null() : value) != 0) {
+			rv = fail_with(ctx, BLX_ENOMEM, "change the node");
+		}
+	}
+	json_decref(pairs);
+	return rv;
 }
 
 static int node_label(struct ctx *ctx)
@@ -58,36 +73,35 @@ const struct verb verb_node_label = {"node", "label", "NAME KEY=VALUE [...]", 2,
 
 static int take_field(const struct ctx *ctx, json_t *changes, const char *word)
 {
-	size_t len = strcspn(word, "=");
-	const char *text = word + len + (word[len] == '=');
-	const char *must = "comma-separated names";
-	char field[16];
-	uint64_t amount;
-	json_t *value;
+	enum { CPU, MEMORY, CAPABILITIES };
+	static const char *const fields[] = {
+		"cpu", "memory", "capabilities", "taints", "zone", NULL};
+	const char *equals = strchr(word, '=');
+	blx_error error = BLX_ERROR_INIT;
+	json_t *value = json_null();
+	char name[BLX_NAME_SIZE];
+	uint64_t amount = 0;
+	size_t i;
+	int rv = EXIT_OK;
 
-	(void)snprintf(field, sizeof field, "%.*s", word[len] == '=' ? (int)len : 0, word);
-	if (strcmp(field, "cpu") == 0 || strcmp(field, "memory") == 0) {
-		if (text[0] != '\0' && !opt_parse_number(text, 0, INT32_MAX, &amount)) {
-			return fail_usage(
-				ctx, "%s=%.40s: must be a number up to %d", field, text, INT32_MAX);
-		}
-		value = text[0] != '\0' ? json_integer((json_int_t)amount) : json_null();
-	} else if (strcmp(field, "capabilities") == 0) {
-		value = text[0] != '\0' ? opt_parse_names(text) : json_null();
-	} else if (strcmp(field, "taints") == 0) {
-		value = opt_parse_names(text);
-	} else if (strcmp(field, "zone") == 0) {
-		value = json_string(text);
-		must = "text in UTF-8";
-	} else {
-		return fail_usage(ctx,
-			"\"%.80s\": must be FIELD=VALUE; the fields are cpu, memory, capabilities, "
-			"taints and zone",
-			word);
+	if (equals == NULL) {
+		return fail_usage(ctx, "\"%.80s\": must be FIELD=VALUE", word);
 	}
-	return json_object_set_new(changes, field, value) == 0
-		       ? EXIT_OK
-		       : fail_usage(ctx, "%s: must be %s", field, must);
+	(void)snprintf(name, sizeof name, "%.*s", (int)(equals - word), word);
+	if (blx_parse_name(name, fields, &i, &error) != 0) {
+		return ctx_parsed(ctx, "the field", NULL, &error);
+	}
+	if (i <= MEMORY && equals[1] != '\0') {
+		rv = ctx_parse(ctx, fields[i], equals + 1,
+			i == CPU ? BLX_QUANTITY_MILLICPUS : BLX_QUANTITY_MIB, 0, INT32_MAX,
+			&amount);
+		value = json_integer((json_int_t)amount);
+	} else if (i > CAPABILITIES || equals[1] != '\0') {
+		rv = ctx_field(ctx, fields[i], BLX_RECORD_HOST, fields[i], equals + 1, &value);
+	}
+	return json_object_set_new(changes, fields[i], value) == 0 || rv != EXIT_OK
+		       ? rv
+		       : fail_with(ctx, BLX_ENOMEM, "change the node");
 }
 
 static int node_set(struct ctx *ctx)
@@ -98,7 +112,7 @@ static int node_set(struct ctx *ctx)
 const struct verb verb_node_set = {"node", "set", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY,
 	VERB_CONNECTED, .summary = "set cpu, memory, capabilities, taints or zone of a node",
 	.notes = "cpu, memory and capabilities override the values of the host until they are set\n"
-		 "to nothing (cpu=). Lists are comma-separated: taints=gpu,old.\n"
+		 "to nothing (cpu=). For example: cpu=2.0 memory=16GiB taints=gpu,old.\n"
 		 "Any member can have a zone, also one that is no node: zone=REGION/ZONE. A "
 		 "member\n"
 		 "that runs with --zone restores that one.\n",

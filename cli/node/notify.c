@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "notify.h"
 
-#include "opt.h"
-
+#include <blixard/parse.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -82,11 +81,13 @@ uint64_t notify_watchdog_us(void)
 	const char *pid = getenv("WATCHDOG_PID");
 	uint64_t number;
 
-	if (pid != NULL &&
-		(!opt_parse_number(pid, 1, INT32_MAX, &number) || number != (uint64_t)getpid())) {
+	if (pid != NULL && (blx_parse_quantity(pid, BLX_QUANTITY_COUNT, 1, INT32_MAX, &number, NULL,
+				    NULL) != 0 ||
+				   number != (uint64_t)getpid())) {
 		return 0; /* meant for another process */
 	}
-	if (period == NULL || !opt_parse_number(period, 1, UINT64_MAX, &number)) {
+	if (blx_parse_quantity(period, BLX_QUANTITY_COUNT, 1, UINT64_MAX, &number, NULL, NULL) !=
+		0) {
 		return 0;
 	}
 	return number;

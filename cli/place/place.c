@@ -7,18 +7,9 @@
 
 static int strategy_of(const struct ctx *ctx, int *ret_strategy)
 {
-	static const char *const strategies[] = {"least-allocated", "bin-pack", "first-fit"};
-	const char *text = opt_text(&ctx->args, "strategy");
-	int i;
+	static const char *const strategies[] = {"least-allocated", "bin-pack", "first-fit", NULL};
 
-	*ret_strategy = BLX_PLACE_LEAST_ALLOCATED;
-	for (i = 0; text != NULL && i < 3 && strcmp(strategies[i], text) != 0; i++) {
-	}
-	if (i == 3) {
-		return fail_usage(ctx, "--strategy must be least-allocated, bin-pack or first-fit");
-	}
-	*ret_strategy = i;
-	return 0;
+	return ctx_name(ctx, "strategy", strategies, ret_strategy);
 }
 
 /* The request borrows *ret_constraints, which the caller frees with free(). */
@@ -28,8 +19,8 @@ static int request_of(const struct ctx *ctx, blx_place_request *request, char **
 	uint64_t memory = 0;
 	int rv;
 
-	if (ctx_number(ctx, "cpu", 0, INT32_MAX, &cpu) != 0 ||
-		ctx_number(ctx, "memory", 0, INT32_MAX, &memory) != 0) {
+	if (ctx_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 0, INT32_MAX, &cpu) != 0 ||
+		ctx_quantity(ctx, "memory", BLX_QUANTITY_MIB, 0, INT32_MAX, &memory) != 0) {
 		return EXIT_USAGE;
 	}
 	rv = strategy_of(ctx, &request->strategy);
@@ -248,8 +239,8 @@ static int place_plan(struct ctx *ctx)
 }
 
 static const struct opt opts_place[] = {
-	{"cpu", 0, "N", "CPU in millicores"},
-	{"memory", 0, "N", "memory in MiB"},
+	{"cpu", 0, "CPUS", "CPU: 0.5, 2.0 or 500m; a whole number counts millicores"},
+	{"memory", 0, "SIZE", "memory: 512M or 1.5GiB; a bare number counts MiB"},
 	{"name", 0, "NAME", "service or machine to place; its current use does not count"},
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"},
 	{"strategy", 0, "least-allocated|bin-pack|first-fit",

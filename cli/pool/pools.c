@@ -9,13 +9,12 @@ static int pool_set(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	blx_record *pool = NULL;
 	int code = blx_record_create(BLX_RECORD_POOL, NULL, 0, &pool, &error);
-	size_t i;
-	int rv;
+	int rv = code == 0 ? EXIT_OK : fail(ctx, &error);
 
-	for (i = 0; code == 0 && i < sizeof fields / sizeof fields[0]; i++) {
-		code = blx_record_set_text(pool, fields[i], ctx->args.words[1 + i], &error);
+	for (size_t i = 0; rv == EXIT_OK && i < sizeof fields / sizeof fields[0]; i++) {
+		rv = ctx_set_field(ctx, fields[i], pool, fields[i], ctx->args.words[1 + i]);
 	}
-	rv = code == 0 ? ctx_connect(ctx) : fail(ctx, &error);
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	if (rv == EXIT_OK &&
 		blx_record_put(ctx->client, ctx->args.words[0], pool, &opts, &error) != 0) {

@@ -52,10 +52,11 @@ struct groups {
 /* Returns the number at *text, and moves past it. 0: there is none. */
 static uint32_t take_number(const char **text)
 {
-	size_t digits = strspn(*text, "0123456789");
-	unsigned long number = digits > 0 && digits < 4 ? strtoul(*text, NULL, 10) : 0;
+	const char *at = *text + strspn(*text, " ");
+	size_t digits = strspn(at, "0123456789");
+	unsigned long number = digits > 0 && digits < 4 ? strtoul(at, NULL, 10) : 0;
 
-	*text += digits;
+	*text = at + digits + strspn(at + digits, " ");
 	return number <= BLX_SHARD_GROUP_MAX ? (uint32_t)number : 0;
 }
 
@@ -176,9 +177,9 @@ static int shard_move(struct ctx *ctx)
 	uint64_t group;
 	int rv;
 
-	if (!opt_parse_number(words[1], 0, UINT32_MAX, &slot) ||
-		!opt_parse_number(words[2], 0, UINT32_MAX, &group)) {
-		return fail_usage(ctx, "SLOT and GROUP must be numbers");
+	if (ctx_parse(ctx, "SLOT", words[1], BLX_QUANTITY_COUNT, 0, UINT32_MAX, &slot) != 0 ||
+		ctx_parse(ctx, "GROUP", words[2], BLX_QUANTITY_COUNT, 0, UINT32_MAX, &group) != 0) {
+		return EXIT_USAGE;
 	}
 	rv = ctx_connect(ctx);
 	if (rv != 0) {

@@ -8,20 +8,133 @@
 struct option {
 	const char *name;
 	const char *kind;
-	char form; /* v: values, k: key and values, n: key and number */
+	/* Appends the constraints of the option's value. */
+	int (*take)(
+		const struct ctx *ctx, const struct option *option, const char *text, json_t *list);
 };
 
+/* Each kind of constraint on a label, and its negation. */
+static const char *const opposites[][2] = {
+	{"label-in", "label-not-in"}, {"label-exists", "label-absent"}};
+
+const char *constraints_opposite(const char *kind)
+{
+	for (size_t i = 0; i < 2 * sizeof opposites / sizeof opposites[0]; i++) {
+		if (strcmp(opposites[i / 2][i % 2], kind) == 0) {
+			return opposites[i / 2][1 - i % 2];
+		}
+	}
+	return NULL;
+}
+
+static int added(const struct ctx *ctx, int rv)
+{
+	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "constraints");
+}
+
+static int take_names(
+	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
+{
+	json_t *names = NULL;
+	int rv = ctx_items(ctx, option->name, text, &names);
+
+	if (rv == EXIT_OK && json_array_size(names) == 0) {
+		rv = fail_usage(ctx, "%s \"%.60s\": must be NAME[,NAME ...]", option->name, text);
+	}
+	rv = rv != EXIT_OK ? rv
+			   : added(ctx, json_array_append_new(
+						list, json_pack("{s:s, s:O}", "kind", option->kind,
+							      "values", names)));
+	json_decref(names);
+	return rv;
+}
+
+/* --remove takes any name, so that a stored one can be removed. */
+static int take_nodes(
+	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+	size_t at = json_array_size(list);
+	int rv = take_names(ctx, option, text, list);
+	const json_t *names = json_object_get(json_array_get(list, at), "values");
+
+	for (size_t i = 0; i < json_array_size(names) && !opt_flag(&ctx->args, "remove"); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		if (name[strspn(name, allowed)] != '\0') {
+			return fail_usage(ctx,
+				"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
+				option->name, name);
+		}
+	}
+	return rv;
+}
+
+/* --not-label negates each term. */
+static int take_selector(
+	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
+{
+	bool negates = strcmp(option->kind, "label-not-in") == 0;
+	blx_error error = BLX_ERROR_INIT;
+	json_t *terms = NULL;
+	char *json = NULL;
+	int rv;
+
+	(void)blx_parse_selector(text, &json, &error);
+	rv = ctx_parsed_json(ctx, option->name, json, NULL, &error, &terms);
+	if (rv == EXIT_OK && json_array_size(terms) == 0) {
+		rv = fail_usage(ctx, "%s needs a selector, such as disk=ssd", option->name);
+	}
+	for (size_t i = 0; rv == EXIT_OK && negates && i < json_array_size(terms); i++) {
+		json_t *kind = json_object_get(json_array_get(terms, i), "kind");
+
+		rv = added(
+			ctx, json_string_set(kind, constraints_opposite(json_string_value(kind))));
+	}
+	rv = rv != EXIT_OK ? rv : added(ctx, json_array_extend(list, terms));
+	json_decref(terms);
+	return rv;
+}
+
+static int take_limits(
+	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
+{
+	json_t *pairs = NULL;
+	const char *key;
+	json_t *value;
+	int rv = strchr(text, '=') != NULL && text[0] != '{'
+			 ? ctx_pairs(ctx, option->name, text, &pairs)
+			 : fail_usage(ctx, "%s \"%.60s\": must be KEY=N", option->name, text);
+
+	json_object_foreach(pairs, key, value)
+	{
+		uint64_t limit = 0;
+
+		rv = rv != EXIT_OK ? rv
+				   : ctx_parse(ctx, option->name, json_string_value(value),
+					     BLX_QUANTITY_COUNT, 1, INT32_MAX, &limit);
+		rv = rv != EXIT_OK
+			     ? rv
+			     : added(ctx, json_array_append_new(list,
+						  json_pack("{s:s, s:s, s:I}", "kind", option->kind,
+							  "key", key, "limit", (json_int_t)limit)));
+	}
+	json_decref(pairs);
+	return rv;
+}
+
 static const struct option options[] = {
-	{"on", "node", 'v'},
-	{"not-on", "not-node", 'v'},
-	{"needs", "capability", 'v'},
-	{"label", "label-in", 'k'},
-	{"not-label", "label-not-in", 'k'},
-	{"apart-from", "apart-from", 'v'},
-	{"together-with", "together-with", 'v'},
-	{"max-per-node", "max-per-node", 'n'},
-	{"spread", "spread", 'n'},
-	{"tolerate", "tolerate", 'v'},
+	{"--on", "node", take_nodes},
+	{"--not-on", "not-node", take_nodes},
+	{"--needs", "capability", take_names},
+	{"--label", "label-in", take_selector},
+	{"--not-label", "label-not-in", take_selector},
+	{"--apart-from", "apart-from", take_names},
+	{"--together-with", "together-with", take_names},
+	{"--max-per-node", "max-per-node", take_limits},
+	{"--spread", "spread", take_limits},
+	{"--tolerate", "tolerate", take_names},
 };
 
 /* Returns NULL if the option is not about constraints. */
@@ -30,7 +143,7 @@ static const struct option *option_of(const char *name)
 	size_t i;
 
 	for (i = 0; i < sizeof options / sizeof options[0]; i++) {
-		if (strcmp(options[i].name, name) == 0) {
+		if (strcmp(options[i].name + strlen("--"), name) == 0) {
 			return &options[i];
 		}
 	}
@@ -44,48 +157,6 @@ const char *constraints_kind_of(const char *option)
 	return found != NULL ? found->kind : NULL;
 }
 
-/* Parses "VALUE[,VALUE ...]", "KEY=VALUE[,VALUE ...]" or "KEY=N". Returns NULL if text has another
- * form. */
-static json_t *constraint_of(const struct option *option, const char *text)
-{
-	const char *equals = option->form != 'v' ? strchr(text, '=') : NULL;
-	const char *rest = equals != NULL ? equals + 1 : text;
-	int key_len = equals != NULL ? (int)(equals - text) : 0;
-	json_t *values;
-	uint64_t limit;
-
-	if (option->form != 'v' && equals == NULL) {
-		return NULL;
-	}
-	if (option->form == 'n') {
-		return opt_parse_number(rest, 1, INT32_MAX, &limit)
-			       ? json_pack("{s:s, s:s%, s:I}", "kind", option->kind, "key", text,
-					 (size_t)key_len, "limit", (json_int_t)limit)
-			       : NULL;
-	}
-	values = opt_parse_names(rest);
-	if (json_array_size(values) == 0) {
-		json_decref(values);
-		return NULL;
-	}
-	return json_pack("{s:s, s:s%, s:o}", "kind", option->kind, "key", text, (size_t)key_len,
-		"values", values);
-}
-
-static int add_constraint(const struct ctx *ctx, json_t *list, const struct opt_given *given)
-{
-	const struct option *option = option_of(given->opt->name);
-
-	if (option == NULL ||
-		json_array_append_new(list, constraint_of(option, given->value)) == 0) {
-		return EXIT_OK;
-	}
-	return fail_usage(ctx, "--%s \"%.60s\": must be %s", given->opt->name, given->value,
-		option->form == 'n'   ? "KEY=N"
-		: option->form == 'k' ? "KEY=VALUE[,VALUE ...]"
-				      : "NAME[,NAME ...]");
-}
-
 int constraints_of(const struct ctx *ctx, char **ret_json)
 {
 	json_t *list = json_array();
@@ -94,7 +165,10 @@ int constraints_of(const struct ctx *ctx, char **ret_json)
 	int rv = EXIT_OK;
 
 	for (i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
-		rv = add_constraint(ctx, list, &ctx->args.given[i]);
+		const struct option *option = option_of(ctx->args.given[i].opt->name);
+
+		rv = option != NULL ? option->take(ctx, option, ctx->args.given[i].value, list)
+				    : EXIT_OK;
 	}
 	json = rv == EXIT_OK ? json_dumps(list, JSON_COMPACT) : NULL;
 	json_decref(list);

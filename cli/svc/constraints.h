@@ -12,4 +12,7 @@ int constraints_of(const struct ctx *ctx, char **ret_json);
  * option is not about constraints. */
 const char *constraints_kind_of(const char *option);
 
+/* Returns the negation of a kind of constraint on a label. NULL: it is another kind. */
+const char *constraints_opposite(const char *kind);
+
 #endif

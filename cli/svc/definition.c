@@ -3,7 +3,6 @@
 
 #include "constraints.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,48 +27,18 @@ const char *definition_option(const char *field, char ret_option[DEFINITION_OPTI
 	return ret_option;
 }
 
-static int parse_integer(const struct ctx *ctx, const char *option, int64_t *ret_value)
-{
-	const char *text = opt_text(&ctx->args, option);
-	const char *last = strrchr(option, '-');
-	char *end = NULL;
-	uint32_t ms;
-
-	if (last != NULL && strcmp(last, "-timeout") == 0) {
-		if (!ctx_parse_duration(ctx, option, &ms)) {
-			return fail_usage(
-				ctx, "--%s \"%.40s\": must be a time like 5s", option, text);
-		}
-		*ret_value = ms;
-		return EXIT_OK;
-	}
-	errno = 0;
-	*ret_value = strtoll(text, &end, 10);
-	return end == text || *end != '\0' || errno != 0
-		       ? fail_usage(ctx, "--%s \"%.40s\": must be a number", option, text)
-		       : EXIT_OK;
-}
-
-/* The type of the field is that of its default. */
+/* The type of the field is that of its default. A boolean is a flag. */
 static int set_field(
 	const struct ctx *ctx, blx_record *record, const char *field, const json_t *usual)
 {
-	char option[DEFINITION_OPTION_SIZE];
-	blx_error error = BLX_ERROR_INIT;
-	int64_t value = 1; /* of a flag */
-	int rv;
+	char label[sizeof "--" + DEFINITION_OPTION_SIZE] = "--";
+	const char *option = definition_option(field, label + strlen(label));
+	const char *text = opt_text(&ctx->args, option);
 
-	if (json_is_array(usual) || !opt_flag(&ctx->args, definition_option(field, option))) {
+	if (json_is_array(usual) || !opt_flag(&ctx->args, option)) {
 		return EXIT_OK;
 	}
-	rv = json_is_integer(usual) ? parse_integer(ctx, option, &value) : EXIT_OK;
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	rv = json_is_string(usual)
-		     ? blx_record_set_text(record, field, opt_text(&ctx->args, option), &error)
-		     : blx_record_set_integer(record, field, value, &error);
-	return rv == 0 ? EXIT_OK : fail(ctx, &error);
+	return ctx_set_field(ctx, label, record, field, text != NULL ? text : "true");
 }
 
 static int set_constraints(const struct ctx *ctx, blx_record *record)

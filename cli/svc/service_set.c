@@ -55,11 +55,20 @@ static int take_constraints(const struct ctx *ctx, json_t *given, json_t *add, j
 	}
 	json_array_foreach(given, i, constraint)
 	{
+		const char *kind = json_string_value(json_object_get(constraint, "kind"));
+		const char *opposite = constraints_opposite(kind);
+		json_t *key = json_object_get(constraint, "key");
+
 		rv |= json_array_append(removes ? remove : add, constraint);
 		if (!adds && !removes) {
-			rv |= json_array_append_new(remove,
-				json_pack("{s:O, s:O}", "kind", json_object_get(constraint, "kind"),
-					"key", json_object_get(constraint, "key")));
+			rv |= json_array_append_new(
+				remove, json_pack("{s:s, s:O}", "kind", kind, "key", key));
+		}
+		/* No node could both have and lack a label. */
+		if (!adds && !removes && opposite != NULL &&
+			json_array_size(json_object_get(constraint, "values")) == 0) {
+			rv |= json_array_append_new(
+				remove, json_pack("{s:s, s:O}", "kind", opposite, "key", key));
 		}
 	}
 	return added(ctx, rv);
@@ -73,7 +82,13 @@ static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, j
 	bool is_field;
 
 	if (kind != NULL) {
-		return added(ctx, json_array_append_new(remove, json_pack("{s:s}", "kind", kind)));
+		int rv = json_array_append_new(remove, json_pack("{s:s}", "kind", kind));
+
+		if (constraints_opposite(kind) != NULL) {
+			kind = strcmp(name, "label") == 0 ? "label-exists" : "label-absent";
+			rv |= json_array_append_new(remove, json_pack("{s:s}", "kind", kind));
+		}
+		return added(ctx, rv);
 	}
 	(void)snprintf(field, sizeof field, "%s", name);
 	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
@@ -108,8 +123,8 @@ static int take_resets(const struct ctx *ctx, json_t *changes, json_t *remove)
 		if (strcmp(given->opt->name, "reset") != 0) {
 			continue;
 		}
-		names = opt_parse_names(given->value);
-		if (json_array_size(names) == 0) {
+		rv = ctx_items(ctx, "--reset", given->value, &names);
+		if (rv == EXIT_OK && json_array_size(names) == 0) {
 			rv = fail_usage(
 				ctx, "--reset \"%.60s\": must be FIELD[,FIELD ...]", given->value);
 		}

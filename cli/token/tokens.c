@@ -32,17 +32,9 @@ int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
 
 static int role_of(const struct ctx *ctx, int *ret_role)
 {
-	static const char *const roles[] = {"voter", "learner", "client"};
-	const char *text = opt_text(&ctx->args, "role");
-	int i;
+	static const char *const roles[] = {"voter", "learner", "client", NULL};
 
-	for (i = 0; i < 3; i++) {
-		if (text == NULL || strcmp(text, roles[i]) == 0) {
-			*ret_role = i;
-			return 0;
-		}
-	}
-	return fail_usage(ctx, "--role \"%.40s\": must be voter, learner or client", text);
+	return ctx_name(ctx, "role", roles, ret_role);
 }
 
 static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const char *token)
@@ -68,14 +60,16 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 
 int token_make(struct ctx *ctx, blx_token_opts *opts)
 {
-	const char *ttl = opt_text(&ctx->args, "ttl");
+	uint64_t ttl_ms = 0;
 	blx_error error = BLX_ERROR_INIT;
 	char *token = NULL;
 	int rv;
 
-	if (ttl != NULL && (!opt_parse_duration(ttl, &opts->ttl_ms) || opts->ttl_ms == 0)) {
-		return fail_usage(ctx, "--ttl \"%.40s\": must be a time like 15m", ttl);
+	if (ctx_quantity(ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS,
+		    &ttl_ms) != 0) {
+		return EXIT_USAGE;
 	}
+	opts->ttl_ms = (uint32_t)ttl_ms;
 	rv = ctx_connect(ctx);
 	if (rv != 0) {
 		return rv;
@@ -105,7 +99,7 @@ static int token_create(struct ctx *ctx)
 static const struct opt opts_token[] = {
 	{"name", 0, "NAME", "name of the new member or client"},
 	{"role", 0, "voter|learner|client", "role of the new member or client (voter)"},
-	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
+	{"ttl", 0, "TIME", "how long the token can be used, up to 7d (15m)"},
 	{0},
 };
 

@@ -12,53 +12,56 @@
 
 /* ---- lists ---------------------------------------------------------------------- */
 
-/* Adds "KEY=VALUE" of that length. The record checks the keys and values. */
-static bool add_setting(json_t *network, const char *text, size_t len)
+static int network_set(const struct ctx *ctx, json_t *network, const char *key, const char *text)
 {
-	const char *equals = memchr(text, '=', len);
-	size_t key_len = equals != NULL ? (size_t)(equals - text) : 0;
-	char key[BLX_NAME_SIZE];
+	char field[sizeof "networks." + BLX_NAME_SIZE];
+	json_t *value = NULL;
+	int rv;
+
+	(void)snprintf(field, sizeof field, "networks.%s", key);
+	if (strchr(field, '-') != NULL) {
+		*strchr(field, '-') = '_';
+	}
+	if (text == NULL || strchr(text, ',') != NULL) {
+		return fail_usage(ctx, "--interface: must be KEY=VALUE[,KEY=VALUE ...]");
+	}
+	rv = ctx_field(ctx, "--interface:", BLX_RECORD_VM, field, text, &value);
+	return rv != EXIT_OK || json_object_set_new(network, strchr(field, '.') + 1, value) == 0
+		       ? rv
+		       : fail_with(ctx, BLX_ENOMEM, "networks");
+}
+
+static int network_of(const struct ctx *ctx, const char *text, json_t **ret_item)
+{
+	json_t *pairs = NULL;
+	const char *key;
 	json_t *value;
+	int rv = ctx_pairs(ctx, "--interface", text, &pairs);
 
-	if (key_len == 0 || key_len >= sizeof key) {
-		return false;
+	*ret_item = json_object();
+	json_object_foreach(pairs, key, value)
+	{
+		rv = rv != EXIT_OK ? rv
+				   : network_set(ctx, *ret_item, key, json_string_value(value));
 	}
-	(void)snprintf(key, sizeof key, "%.*s", (int)key_len, text);
-	if (strchr(key, '-') != NULL) {
-		*strchr(key, '-') = '_';
-	}
-	len -= key_len + 1;
-	value = strcmp(key, "vlan") == 0 ? json_loadb(equals + 1, len, JSON_DECODE_ANY, NULL)
-					 : json_stringn(equals + 1, len);
-	return json_object_set_new(network, key, value) == 0;
+	json_decref(pairs);
+	return rv;
 }
 
-static json_t *network_of(const char *text)
+static int disk_of(const struct ctx *ctx, const char *text, json_t **ret_item)
 {
-	json_t *network = json_object();
-
-	while (network != NULL && *text != '\0') {
-		size_t len = strcspn(text, ",");
-
-		if (!add_setting(network, text, len)) {
-			json_decref(network);
-			return NULL;
-		}
-		text += len + (text[len] == ',');
-	}
-	return network;
-}
-
-static json_t *disk_of(const char *text)
-{
+	static const char *const kinds[] = {"local", "shared", NULL};
 	const char *comma = strrchr(text, ',');
-	bool is_shared = comma != NULL && strcmp(comma, ",shared") == 0;
+	size_t is_shared = 0;
 
-	if (comma != NULL && !is_shared && strcmp(comma, ",local") != 0) {
-		return NULL;
+	if (comma == NULL || blx_parse_name(comma + 1, kinds, &is_shared, NULL) == 0) {
+		*ret_item = json_pack("{s:s%, s:b}", "path", text,
+			comma != NULL ? (size_t)(comma - text) : strlen(text), "shared",
+			(int)is_shared);
 	}
-	return json_pack("{s:s%, s:b}", "path", text,
-		comma != NULL ? (size_t)(comma - text) : strlen(text), "shared", is_shared);
+	return *ret_item != NULL
+		       ? EXIT_OK
+		       : fail_usage(ctx, "--disk \"%.80s\": must be PATH[,shared|local]", text);
 }
 
 /* Takes ownership of the list. An empty one leaves the field as it is. */
@@ -82,24 +85,28 @@ static int set_list(const struct ctx *ctx, blx_record *vm, const char *field, js
 struct list_option {
 	const char *name;
 	const char *field;
-	json_t *(*parse)(const char *text);
-	const char *form;
+	int (*parse)(const struct ctx *ctx, const char *text, json_t **ret_item);
 };
 
 static int set_items(const struct ctx *ctx, blx_record *vm, const struct list_option *option)
 {
 	json_t *list = json_array();
-	size_t i;
+	int rv = EXIT_OK;
 
-	for (i = 0; i < ctx->args.given_count; i++) {
-		const struct opt_given *given = &ctx->args.given[i];
+	for (size_t i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
+		json_t *item = NULL;
 
-		if (strcmp(given->opt->name, option->name) == 0 &&
-			json_array_append_new(list, option->parse(given->value)) != 0) {
-			json_decref(list);
-			return fail_usage(ctx, "--%s \"%.80s\": must be %s", option->name,
-				given->value, option->form);
+		if (strcmp(ctx->args.given[i].opt->name, option->name) != 0) {
+			continue;
 		}
+		rv = option->parse(ctx, ctx->args.given[i].value, &item);
+		if (json_array_append_new(list, item) != 0 && rv == EXIT_OK) {
+			rv = fail_with(ctx, BLX_ENOMEM, "%s", option->field);
+		}
+	}
+	if (rv != EXIT_OK) {
+		json_decref(list);
+		return rv;
 	}
 	return set_list(ctx, vm, option->field, list);
 }
@@ -166,9 +173,8 @@ static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 /* Adds the options to the record, and defines the VM by it. */
 static int define(struct ctx *ctx, blx_record *vm, const char *node)
 {
-	static const struct list_option networks = {
-		"interface", "networks", network_of, "KEY=VALUE[,KEY=VALUE ...]"};
-	static const struct list_option disks = {"disk", "disks", disk_of, "PATH[,shared|local]"};
+	static const struct list_option networks = {"interface", "networks", network_of};
+	static const struct list_option disks = {"disk", "disks", disk_of};
 	blx_error error = BLX_ERROR_INIT;
 	char *diff = NULL;
 	int rv;

@@ -13,8 +13,9 @@ static int vm_balloon(struct ctx *ctx)
 	uint64_t size;
 	int rv;
 
-	if (!opt_parse_number(ctx->args.words[1], 0, INT32_MAX, &size)) {
-		return fail_usage(ctx, "\"%.80s\": must be a number of MiB", ctx->args.words[1]);
+	if (ctx_parse(ctx, "SIZE", ctx->args.words[1], BLX_QUANTITY_MIB, 0, INT32_MAX, &size) !=
+		0) {
+		return EXIT_USAGE;
 	}
 	rv = ctx_connect(ctx);
 	if (rv != EXIT_OK) {
@@ -27,7 +28,9 @@ static int vm_balloon(struct ctx *ctx)
 
 const struct verb verb_vm_balloon = {"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER,
 	.summary = "set the memory balloon of a VM",
-	.notes = "SIZE is the memory that the guest is to have, in MiB.\n", .run = vm_balloon};
+	.notes =
+		"SIZE is the memory that the guest is to have: 512M, 1.5GiB, or a number of MiB.\n",
+	.run = vm_balloon};
 
 struct progress {
 	const struct ctx *ctx; /* borrowed */

@@ -55,14 +55,13 @@ static int vm_create(struct ctx *ctx)
 		collect_values(ctx, "net", networks)};
 	blx_runner runner = BLX_RUNNER_INIT;
 	blx_error error = BLX_ERROR_INIT;
-	char fault[OPT_FAULT_SIZE];
 	uint64_t memory = 0;
 	uint64_t cpu = 0;
 	mode_t mask;
 
-	if (opt_number(&ctx->args, "memory", 32, 1 << 22, &memory, fault) != 0 ||
-		opt_number(&ctx->args, "cpu", 1, 255000, &cpu, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
+	if (ctx_quantity(ctx, "memory", BLX_QUANTITY_MIB, 32, 1 << 22, &memory) != 0 ||
+		ctx_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 1, 255000, &cpu) != 0) {
+		return EXIT_USAGE;
 	}
 	opts.memory = (uint32_t)memory;
 	opts.cpu = (uint32_t)cpu;
@@ -76,8 +75,8 @@ static const struct opt opts_runner_create[] = {
 	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
 	{"initrd", 0, "FILE", "initial RAM disk"},
 	{"append", 0, "TEXT", "extra arguments for the kernel's command line"},
-	{"memory", 0, "N", "memory in MiB (512)"},
-	{"cpu", 0, "N", "CPU in millicores; the guest gets whole cores (1000)"},
+	{"memory", 0, "SIZE", "memory; a bare number counts MiB (512MiB)"},
+	{"cpu", 0, "CPUS", "CPU, such as 2.0 or 1500m; the guest gets whole cores (1.0)"},
 	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
 	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
 	{"notify", 0, NULL, "the guest reports when it is ready"},

@@ -111,14 +111,20 @@ const struct verb verb_vm_restart = {"vm", "restart", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- migrate -------------------------------------------------------------------- */
 
-static int take_time(const struct ctx *ctx, const char *option, uint32_t *ret_ms)
+/* A number without a unit counts MiB a second. */
+static int take_bandwidth(const struct ctx *ctx, uint64_t *ret_rate)
 {
-	const char *text = opt_text(&ctx->args, option);
+	const char *text = opt_text(&ctx->args, "bandwidth");
 
-	return text == NULL || opt_parse_duration(text, ret_ms)
-		       ? EXIT_OK
-		       : fail_usage(ctx, "--%s \"%.40s\": must be a time like 500ms or 5m", option,
-				 text);
+	if (text != NULL && blx_parse_quantity(text, BLX_QUANTITY_COUNT, 0, UINT64_MAX, ret_rate,
+				    NULL, NULL) == 0) {
+		int rv = ctx_number(ctx, "bandwidth", 1, MIB, ret_rate);
+
+		*ret_rate *= MIB;
+		return rv;
+	}
+	return ctx_quantity(
+		ctx, "bandwidth", BLX_QUANTITY_RATE, MIB, (uint64_t)MIB * MIB, ret_rate);
 }
 
 static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
@@ -130,17 +136,16 @@ static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
 	if (is_live && is_cold) {
 		return fail_usage(ctx, "--live and --cold exclude each other");
 	}
-	if (ctx_number(ctx, "bandwidth", 1, MIB, &how->bandwidth) != 0) {
+	if (take_bandwidth(ctx, &how->bandwidth) != 0) {
 		return EXIT_USAGE;
 	}
-	how->bandwidth *= MIB;
 	how->mode = is_live   ? BLX_MIGRATION_LIVE
 		    : is_cold ? BLX_MIGRATION_COLD
 			      : BLX_MIGRATION_AUTO;
 	how->copy_disks = opt_flag(&ctx->args, "copy-disks");
 	how->replace_disks = opt_flag(&ctx->args, "replace");
-	rv = take_time(ctx, "downtime", &how->downtime_ms);
-	return rv == EXIT_OK ? take_time(ctx, "copy-timeout", &how->copy_timeout_ms) : rv;
+	rv = ctx_duration(ctx, "downtime", 1, &how->downtime_ms);
+	return rv == EXIT_OK ? ctx_duration(ctx, "copy-timeout", 1, &how->copy_timeout_ms) : rv;
 }
 
 static int vm_migrate(struct ctx *ctx)
@@ -157,7 +162,7 @@ static const struct opt opts_vm_migrate[] = {
 	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
 	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
 	{"replace", 0, NULL, "let --copy-disks overwrite images on the target"},
-	{"bandwidth", 0, "N", "copy at most N MiB a second (no limit)"},
+	{"bandwidth", 0, "RATE", "copy at most this fast; a bare number counts MiB/s (no limit)"},
 	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
 	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},
 	OPT_WAIT,

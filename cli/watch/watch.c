@@ -28,13 +28,14 @@ static bool is_change(const blx_event *event)
 int watch_from(const struct ctx *ctx, blx_watch_opts *opts)
 {
 	const char *from = opt_text(&ctx->args, "from");
-	char fault[OPT_FAULT_SIZE];
+	blx_error error = BLX_ERROR_INIT;
 
 	if (from != NULL && strchr(from, ':') != NULL) {
 		opts->from_position = from;
-	} else if (opt_number(&ctx->args, "from", 1, UINT64_MAX, &opts->from_revision, fault) !=
-		   0) {
-		return fail_usage(ctx, "%s, or a position that --position has printed", fault);
+	} else if (from != NULL && blx_parse_quantity(from, BLX_QUANTITY_COUNT, 1, UINT64_MAX,
+					   &opts->from_revision, NULL, &error) != 0) {
+		return fail_usage(
+			ctx, "--from %s, or a position that --position has printed", error.message);
 	}
 	return 0;
 }

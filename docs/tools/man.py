@@ -22,6 +22,7 @@ GUIDES = {
     "tls.md": ("blixard-tls", "7", "keys, certificates and tokens"),
     "access.md": ("blixard-access", "7", "access rules and audit"),
     "privileges.md": ("blixard-privileges", "7", "what runs as root, and allowed units"),
+    "values.md": ("blixard-values", "7", "durations, sizes, CPUs, lists and label selectors"),
     "glossary.md": ("blixard-glossary", "7", "the words of this project"),
     "format-disk.md": ("blixard-disk", "5", "the files of a member"),
     "format-wire.md": ("blixard-wire", "5", "the protocol of members and clients"),

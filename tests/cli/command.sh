@@ -219,7 +219,7 @@ exec 9>&-
 run 2 node run --config "$dir/absent.conf" && err 'absent.conf: No such file'
 printf 'data-dir = /d\ncolour = red\n' >"$dir/conf"
 run 2 node run --config "$dir/conf" && err "$dir/conf:2: unknown key \"colour\""
-run 2 node run --election-timeout-ms 5 && err '--election-timeout-ms: "5": must be a number from 20'
+run 2 node run --election-timeout-ms 5 && err '--election-timeout-ms: "5": must be from 20ms to 1m'
 BLIXARD_LOG_LEVEL=loud run 2 node run && err 'BLIXARD_LOG_LEVEL: "loud"'
 run 2 node run now && err 'one argument too many'
 run 4 node run --data-dir "$dir/nothing" --socket none && no_out

@@ -23,6 +23,8 @@ test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixa
   suite: 'cli', timeout: 300)
 test('cli-text', find_program('python3'), args: ['-B', files('text.py'), blixard_exe],
   suite: 'cli', timeout: 300)
+test('cli-values', find_program('python3'), args: ['-B', files('values.py'), blixard_exe],
+  suite: 'cli', timeout: 300)
 test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), blixard_exe],
   suite: 'cli', timeout: 300)
 # This measures time, which a sanitizer would stretch.

@@ -105,7 +105,7 @@ class Terminals(WithMember):
             self.assertEqual((done.out.splitlines()[1:], done.err), ([], ""))
 
     def test_a_wrong_word_gets_a_suggestion(self):
-        for words, meant in (("service ls", '"svc"'), ("kv delete /a", '"rm"'), ("put /a 1", '"kv put"'),
+        for words, meant in (("machine ls", '"blixard vm"'), ("kv rn /a", '"rm"'), ("put /a 1", '"kv put"'),
                              ("drain n1", '"node drain"'), ("aply", '"apply"'), ("kv improt", '"import"'),
                              ("apply --prnue", "--prune"), ("status -socket x", "--socket")):
             self.assertIn(f"did you mean {meant}?", self.blixard(*words.split(), code=2).err)

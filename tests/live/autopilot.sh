@@ -22,8 +22,8 @@ has_verdict() { [[ $(verdicts) == *"$1"* ]]; }
 
 echo "-- autopilot is off, and then leaves a complete cluster alone"
 status_is e autopilot null || fail "autopilot is on"
-expect 2 "no such setting" on e config set autopilot.voter 3
-expect 2 "with commas" on e config set autopilot.exempt "d e"
+expect 2 "did you mean autopilot.voters" on e config set autopilot.voter 3
+expect 2 "list of members" on e config set autopilot.exempt "d;e"
 set_to exempt e
 set_to stable_after 300ms
 set_to voters 3

@@ -29,7 +29,7 @@ reaches() { [[ $(on c vm balloon web 65 2>&1) == *"exceeds the VM's memory"* ]];
 until_true 20 reaches
 "$here/console.py" "$dir/vms-a/web/console.sock" "$BLIXARD" --socket "$dir/c.sock" vm console web
 expect 0 "at c pid" grep "asked to open the console of web" "$dir/a.log"
-expect 2 "must be a number of MiB" on c vm balloon web lots
+expect 2 "must be a size" on c vm balloon web lots
 
 echo "-- disks are copied only from a stopped VM"
 from=$dir/vms-a/db

@@ -48,7 +48,7 @@ expect 0 "revision" on a --timeout 20s kv rm -r /many
 [ -z "$(on a kv ls /many --consistent)" ] || fail "something is left"
 
 echo "-- a quota"
-expect 2 "must be a decimal number" on a config set quota.keys many
+expect 2 "must be a number" on a config set quota.keys many
 expect 2 "a setting is a name" on a config set quota/keys 1
 expect 0 "0" on a config get quota.keys
 expect 4 "not found" on a config get quota.typo

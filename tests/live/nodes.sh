@@ -75,8 +75,8 @@ sleep 2.5 # the member looks at its record now and then
 expect 0 "" on a node set b cpu= taints= zone=
 until_field b cpu "$(($(nproc) * 1000))"
 until_field b taints '[]'
-expect 2 "must be a number" on a node set b memory=lots
-expect 2 "must be FIELD=VALUE" on a node set b color=red
+expect 2 "must be a size" on a node set b memory=lots
+expect 2 "must be cpu, memory" on a node set b color=red
 expect 0 "" on a node drain b
 until_field b status '"Draining"'
 expect 5 "is Draining" on a place why-not b

@@ -33,7 +33,7 @@ expect 5 'node is "n2", not "n1"' on a svc cas db --expect-state Running --expec
 expect 0 "revision" on a svc cas db --expect-state Running --expect-node n2 memory=600 shared=true
 [ "$(on a svc show db --consistent -o json | jq -c '[.state, .node, .shared, .later, (.timestamp | length)]')" = \
 	'["Running","n2",true,1,0]' ] || fail "svc cas: $(on a svc show db --consistent -o json)"
-expect 2 "must be one of" on a svc cas db state=Lost
+expect 2 "must be Unknown, Running" on a svc cas db state=Lost
 expect 2 "must be FIELD=VALUE" on a svc cas db Running
 expect 4 "not found" on a svc cas nothing state=Running
 expect 0 "revision" on a svc cas db --expect-node n2 memory=512
