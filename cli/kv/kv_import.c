@@ -142,12 +142,6 @@ static int kv_import(struct ctx *ctx)
 	progress_begin(ctx);
 	rv = blx_import_create(input.bytes, input.len, prefix, &import, &error);
 	input_finish(&input);
-	if (rv != 0 && strcmp(name, "-") != 0) {
-		blx_error why = error;
-
-		(void)snprintf(
-			error.message, sizeof error.message, "%.60s: %.190s", name, why.message);
-	}
 	skipped = json_array();
 	rv = rv == 0 ? skip_invalid(ctx, import, &skipped) : fail(ctx, &error);
 	rv = rv == EXIT_OK ? write_all(ctx, import, skipped) : rv;

@@ -142,6 +142,9 @@ static int check_entry(struct reader *reader, const char *path, size_t len)
 		return refuse(reader, BLX_ETOOBIG, "%.80s: the value has %zu bytes, more than %d",
 			path, len, BLX_VALUE_LEN_MAX);
 	}
+	if (earlier != NULL && (size_t)json_integer_value(earlier) == reader->line) {
+		return refuse(reader, BLX_EINVAL, "%.80s: an earlier key has the same path", path);
+	}
 	if (earlier != NULL) {
 		return refuse(reader, BLX_EINVAL, "%.80s: line %lld has the same path", path,
 			(long long)json_integer_value(earlier));
@@ -420,13 +423,43 @@ static void advance(struct reader *reader, size_t len)
 	}
 }
 
-/* Skips blanks. Returns the next byte, or -1 at the end. */
+static bool is_comment(const char *at, const char *end)
+{
+	return at < end && (*at == '#' || (end - at > 1 && at[0] == '/' && at[1] == '/'));
+}
+
+/* Skips blanks, and comments between objects. Returns the next byte, or -1 at the end. */
 static int peek(struct reader *reader)
 {
-	while (reader->at < reader->end && memchr(" \t\r\n", *reader->at, 4) != NULL) {
-		advance(reader, 1);
+	bool in_comment = false;
+
+	for (; reader->at < reader->end; advance(reader, 1)) {
+		in_comment =
+			*reader->at != '\n' && (in_comment || is_comment(reader->at, reader->end));
+		if (!in_comment && memchr(" \t\r\n", *reader->at, 4) == NULL) {
+			return (unsigned char)*reader->at;
+		}
 	}
-	return reader->at < reader->end ? (unsigned char)*reader->at : -1;
+	return -1;
+}
+
+/* Names the usual causes that the text of jansson does not. */
+static const char *cause_of(const struct reader *reader, const json_error_t *error)
+{
+	const char *last = reader->at + (error->position > 0 ? error->position - 1 : 0);
+	const char *before = last;
+
+	while (before > reader->at && memchr(" \t\r\n", *--before, 4) != NULL) {
+	}
+	if (json_error_code(error) != json_error_invalid_syntax) {
+		return error->text;
+	}
+	if (is_comment(last, reader->end)) {
+		return "a comment must stand between objects, not within one";
+	}
+	return *before == ',' && (*last == '}' || *last == ']')
+		       ? "JSON allows no comma before a closing bracket"
+		       : error->text;
 }
 
 /* Only a list may have keys of Consul: a lone "key" and "value" does not say that it is base64. */
@@ -465,9 +498,9 @@ static int read_object(struct reader *reader, bool is_in_list)
 
 		reader->line += error.line > 1 ? (size_t)error.line - 1 : 0;
 		return first == reader->line
-			       ? refuse(reader, BLX_EINVAL, "%s", error.text)
+			       ? refuse(reader, BLX_EINVAL, "%s", cause_of(reader, &error))
 			       : refuse(reader, BLX_EINVAL, "%s, in the object of line %zu",
-					 error.text, first);
+					 cause_of(reader, &error), first);
 	}
 	rv = take_object(reader, object, is_in_list);
 	json_decref(object);
@@ -486,7 +519,7 @@ static int read_list(struct reader *reader)
 	}
 	while (rv == 0 && peek(reader) == ',') {
 		advance(reader, 1);
-		rv = read_object(reader, true);
+		rv = peek(reader) != ']' ? read_object(reader, true) : 0;
 	}
 	if (rv == 0 && peek(reader) != ']') {
 		return refuse(reader, BLX_EINVAL, "expected \",\" or \"]\"");

@@ -54,6 +54,8 @@ Test(import_file, each_format_gives_its_paths_values_and_lines)
 	cr_assert_str_eq(read_as_text(etcd, ""), "0 1 0 1:/a/b=one 1:/c%2A= 1:/%2Ed/%00%25=two!");
 	cr_assert_str_eq(read_as_text(consul, "/old"), "1 0 1 7:/old/app/port=80");
 	cr_assert_str_eq(read_as_text(own, ""), "0 0 0 1:/a=x 3:/b=yz");
+	cr_assert_str_eq(read_as_text("# c\n[{\"path\":\"/a\",\"value\":\"#\"}, // c\n]", ""),
+		"0 0 0 2:/a=#");
 	cr_assert_str_eq(read_as_text("[] {\"header\":{}}", ""), "0 0 0");
 }
 
@@ -89,12 +91,16 @@ Test(import_file, a_fault_has_its_line)
 		{"{\"path\":\"/a\",\"value\":\"\",\"ttl\":1}", "line 1: unknown field \"ttl\""},
 		{"{\"path\":\"/a\",\"vlaue\":\"\"}",
 			"line 1: unknown field \"vlaue\"; did you mean value?"},
+		{"{\"path\":\"/a\",\"value\":\"\"}\n{\"path\":\"/a\",\"value\":\"\"}",
+			"line 2: /a: line 1 has"},
+		{"{\"path\":\"/a\",\"value\":\"\", }", "line 1: JSON allows no comma"},
+		{"{\n// c\n}", "line 2: a comment must stand between objects"},
 		{"{\"path\":\"/a\\u0000b\",\"value\":\"\"}", "line 1: \"path\" must"},
 		{"{\"path\":\"/a//b\",\"value\":\"\"}", "line 1: \"/a//b\" is not"},
 		{"{\"path\":\"/\",\"value\":\"\"}", "line 1: \"/\" is not"},
 		{"{\"key\":\"a\",\"value\":\"text\"}", "line 1: needs \"path\""},
 		{"{\"kvs\":[{\"key\":\"YQ==\"},{\"key\":\"L2E=\"}]}",
-			"0 0 0 1:/a= !line 1, key 2: /a: line 1 has"},
+			"0 0 0 1:/a= !line 1, key 2: /a: an earlier key has"},
 		{"{\"kvs\":[{\"key\":\"OmE=\"}]}", "0 0 0 !line 1, key 1: /:a would be"},
 		{"{\"kvs\":[],\"more\":true}", "line 1: this export of etcd lacks keys"},
 		{"[{\"key\":\"a\",\"flags\":0,\"value\":\"\"}\n", "line 2: expected \",\""},
