@@ -64,7 +64,6 @@ size_t blx_text_escape(const void *bytes, size_t len, char *ret_text, size_t siz
 	size_t written = 0;
 	size_t whole = 0;
 
-	size = ret_text != NULL ? size : 0;
 	for (size_t i = 0; bytes != NULL && i < len;) {
 		uint32_t point = 0;
 		size_t step = utf8_decode(at + i, len - i, &point);
@@ -83,14 +82,14 @@ size_t blx_text_escape(const void *bytes, size_t len, char *ret_text, size_t siz
 				point > 0xffff ? "\\U%08x" : "\\u%04x", point);
 		}
 		before = shown == escape ? 0 : point;
-		if (whole + shown_len < size) {
+		if (ret_text != NULL && whole + shown_len < size) {
 			memcpy(ret_text + whole, shown, shown_len);
 			written = whole + shown_len;
 		}
 		whole += shown_len;
 		i += step;
 	}
-	if (size > 0) {
+	if (ret_text != NULL && size > 0) {
 		ret_text[written] = '\0';
 	}
 	return whole;

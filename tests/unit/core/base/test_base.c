@@ -278,6 +278,18 @@ Test(log, a_token_is_hidden)
 	blx__log_set(NULL, 0, NULL);
 }
 
+Test(log, a_message_can_neither_forge_a_line_nor_steer_a_terminal)
+{
+	char message[BLX_ERROR_MESSAGE_SIZE];
+
+	blx__log_set(keep_message, BLX__LOG_INFO, message);
+	blx__log(BLX__LOG_WARN, "node", "%s\n", "a\n\xc2\x9b");
+	cr_assert_str_eq(message, "a\\x0a\\xc2\\x9b");
+	blx__log_event(BLX__LOGGED(ROLLBACK, "a", .group = 1), "%s", "\xe2\x80\xae\xe2\x80\xac");
+	cr_assert_str_eq(message, "\\u202e\\u202c");
+	blx__log_set(NULL, 0, NULL);
+}
+
 Test(error, a_message_is_never_cut_within_a_character)
 {
 	char word[601] = "";
