@@ -68,7 +68,7 @@ int input_text(const struct ctx *ctx, const char *name, size_t max, struct input
 		(blx_reader_load(name, max, &input.reader, &error) != 0 ||
 			blx_reader_all(input.reader, &input.bytes, &input.len, &error) != 0)) {
 		input_finish(&input);
-		rv = fail(ctx, &error);
+		rv = fail_with(ctx, error.code, "%s", error.message);
 	}
 	*ret_input = input;
 	return rv;

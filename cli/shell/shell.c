@@ -217,7 +217,7 @@ static int run_script(struct shell *shell, blx_reader *script)
 		int rv;
 
 		if (blx_reader_line(script, &line, NULL, &error) != 0) {
-			rv = fail(shell->ctx, &error);
+			rv = fail_with(shell->ctx, error.code, "%s", error.message);
 			goes_on = goes_on && error.code == BLX_EINVAL;
 		} else {
 			rv = line != NULL ? run_line(shell, line) : EXIT_OK;

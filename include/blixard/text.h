@@ -25,8 +25,8 @@ extern "C" {
 typedef struct blx_reader blx_reader;
 
 /* Reads a whole file, or standard input if path is "-". Free *ret_reader with blx_reader_free().
- * BLX_ETOOBIG: it has more than max_len bytes; a regular file is then not read. BLX_EINVAL: it is a
- * directory, or no text. BLX_ENOENT, BLX_EIO. */
+ * BLX_ETOOBIG: it has more than max_len bytes; a regular file is then not read. BLX_EINVAL: it is
+ * no text. BLX_EIO: it is a directory, or cannot be read. BLX_ENOENT. */
 BLX_API int blx_reader_load(
 	const char *path, size_t max_len, blx_reader **ret_reader, blx_error *error);
 /* Makes a reader of a copy of len bytes. name is for messages, and may be NULL. BLX_EINVAL: the

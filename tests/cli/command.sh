@@ -194,7 +194,7 @@ printf 'if-absent /x\nputt /x 1\n' >"$dir/txn"
 input=$dir/txn run 2 kv txn && err 'standard input: line 2: unknown word "putt"'
 run 2 kv txn "$dir/txn" && err "$dir/txn: line 2"
 run 4 kv txn "$dir/absent" && err 'No such file'
-run 1 kv txn "$dir" && err 'Is a directory'
+run 1 kv txn "$dir" && err 'is a directory'
 ! grep -q 'disk error' "$dir/err" || no "$what: blames the disk"
 printf 'put /x 1\n' >"$dir/txn"
 run 1 kv txn "$dir/txn" && err 'start the member'

@@ -91,7 +91,7 @@ class Text(WithMember):
         os.truncate(self.private("large", b""), 2**30 + 1)
         self.assertIn("more than 1073741824 bytes",
                       self.blixard("kv", "import", self.dir / "large", code=None).err)
-        self.assertIn("is a directory", self.blixard("kv", "txn", self.dir, code=2).err)
+        self.assertIn("is a directory", self.blixard("kv", "txn", self.dir, code=1).err)
 
     def test_the_shell_answers_a_line_before_the_next_one_arrives(self):
         with subprocess.Popen([BLIXARD, "shell", "--wait-ready", "-o", "json"], env=self.env, text=True,

@@ -81,7 +81,7 @@ static int fail_size(const blx_reader *reader, blx_error *error)
 static int fail_errno(const char *name, int errnum, blx_error *error)
 {
 	if (errnum == EISDIR) {
-		return blx__error_set(error, BLX_EINVAL, "%s is a directory; name a file", name);
+		return blx__error_set(error, BLX_EIO, "%s is a directory; name a file", name);
 	}
 	return blx__error_set(error, errnum == ENOENT ? BLX_ENOENT : BLX_EIO, "read %s: %s", name,
 		strerror(errnum));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "core/base/rng.h"
+#include "support/seeded.h"
 
 #include <blixard/text.h>
 #include <iconv.h>
@@ -101,7 +101,7 @@ Test(text, input_beyond_the_bound_is_refused)
 	cr_assert_eq(ftruncate(fd, 1 << 30), 0);
 	cr_assert_eq(blx_reader_load(path, 1 << 29, &text, &error), BLX_ETOOBIG);
 	cr_assert_eq(blx_reader_load("/dev/zero", SIZE_MAX, &text, &error), BLX_EINVAL);
-	cr_assert_eq(blx_reader_load("/", 10, &text, &error), BLX_EINVAL);
+	cr_assert_eq(blx_reader_load("/", 10, &text, &error), BLX_EIO);
 	cr_assert_str_eq(error.message, "/ is a directory; name a file");
 	cr_assert_eq(blx_reader_load("/dev/null-not", 10, &text, &error), BLX_ENOENT);
 	cr_assert_eq(blx_reader_load(NULL, 10, &text, &error), BLX_EINVAL);
@@ -231,12 +231,7 @@ static size_t pick(size_t count)
 
 static void seed_rng(void)
 {
-	const char *text =
-		getenv("BLX_SEED") != NULL ? getenv("BLX_SEED") : getenv("BLX_SEED_BASE");
-	unsigned long long seed = text != NULL ? strtoull(text, NULL, 10) : 1;
-
-	(void)fprintf(stderr, "BLX_SEED=%llu\n", seed);
-	blx__rng_init(&rng, seed);
+	rng = seeded_rng();
 }
 
 static void make_line(char *line)
