@@ -10,7 +10,7 @@
 #include "records.h"
 #include "status.h"
 #include "stopper.h"
-#include "utc.h"
+#include "../lib/ops/base/utc.h"
 #include "verb.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# The command sees the public headers only, and the inline functions of near.h.
+# The command sees the public headers only, and the inline functions of near.h and utc.h.
 inc_cli = include_directories('.', '../lib/core/base/spelling', 'config',
   'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
   'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status')
-cli_core = files('frame/exit.c', 'frame/journal.c', 'frame/opt.c', 'frame/utc.c',
-  'node/config.c', 'node/notify.c', 'node/trim.c', 'shell/words.c')
+cli_core = files('frame/exit.c', 'frame/opt.c',
+  'shell/words.c')
 
 completion_scripts = files('shell/blixard.bash', 'shell/blixard.zsh', 'shell/blixard.fish')
 cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
@@ -18,14 +18,14 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'frame/redact.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
   'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c',
   'main.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',
-  'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'node/watchdog.c',
+  'node/node_list.c', 'node/node_run.c', 'node/nodes.c',
   'place/place.c', 'place/reservation.c', 'pool/pools.c', 'region/region_pairs.c', 'region/regions.c',
   'shard/shard_status.c', 'shard/shards.c', 'shell/completion.c', 'snapshot/snapshot.c',
   'sql/sql.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/services.c', 'svc/stale.c', 'svc/svc.c',
   'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 
-cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c', 'node/recorder.c',
+cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c',
   'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
 
 cli_verbs += files('apply/apply.c', 'svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv_export.c',

@@ -40,6 +40,7 @@ ops_headers = files(
   'blixard/blackbox.h',
   'blixard/blixard-ops.h',
   'blixard/dashboard.h',
+  'blixard/daemon.h',
   'blixard/history.h',
   'blixard/admin.h',
   'blixard/bench.h',

@@ -15,7 +15,7 @@ THREADS_OF_HANDLE = {
         blx_txn blx_txn_result blx_watch
     """.split(), "one"),
     **dict.fromkeys(("blx_blackbox", "blx_doctor_agent", "blx_http", "blx_report"), "any"),
-    **dict.fromkeys(("blx_dashboard", "blx_reader", "blx_timeline"), "one"),
+    **dict.fromkeys(("blx_daemon", "blx_dashboard", "blx_reader", "blx_timeline"), "one"),
 }
 
 # Functions with another rule than their handles.
@@ -23,6 +23,7 @@ THREADS = {
     **dict.fromkeys(("blx_allocator_set", "blx_log_set", "blx_log_fields_set"), "setup"),
     **dict.fromkeys(("blx_node_fd", "blx_node_timeout_ms", "blx_node_process"), "loop"),
     **dict.fromkeys(("blx_blackbox_start", "blx_blackbox_stop"), "one"),
+    **dict.fromkeys(("blx_daemon_log_start", "blx_daemon_run"), "setup"),
     "blx_value_free": "any",  # it drops one reference
 }
 

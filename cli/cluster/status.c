@@ -165,7 +165,7 @@ static void add_stall(struct out_table *table, const json_t *stall)
 	out_table_add(table, status_text(stall, "doing"));
 	status_add_cell(table, json_object_get(stall, "count"));
 	out_table_addf(table, "%.1f ms", status_number(stall, "longest_ms"));
-	out_table_add(table, utc_text((int64_t)status_number(stall, "longest_at_ms"), text));
+	out_table_add(table, blx__utc_text((int64_t)status_number(stall, "longest_at_ms"), text));
 	out_table_addf(table, "%.1f ms", status_number(stall, "longest_cpu_ms"));
 }
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* debug timeline. */
-#include "ctx.h"
-#include "out.h"
-#include "status.h"
-#include "utc.h"
+#include "cli.h"
 
 #include <blixard/blackbox.h>
 #include <limits.h>
@@ -41,8 +38,8 @@ static int print_table(const struct ctx *ctx, const json_t *events)
 	for (i = 0; i < json_array_size(events); i++) {
 		const json_t *event = json_array_get(events, i);
 
-		out_table_add(
-			&table, utc_text((int64_t)status_number(event, "time_us") / 1000, time));
+		out_table_add(&table,
+			blx__utc_text((int64_t)status_number(event, "time_us") / 1000, time));
 		out_table_add(&table, status_text(event, "member"));
 		out_table_add(&table, status_text(event, "level"));
 		out_table_add(&table, status_text(event, "text"));
@@ -101,7 +98,7 @@ static int debug_timeline(struct ctx *ctx)
 		    &ago_ms) != 0) {
 		return EXIT_USAGE;
 	}
-	opts.since_us = since != NULL ? (utc_now_ms() - (int64_t)ago_ms) * 1000 : 0;
+	opts.since_us = since != NULL ? (blx__utc_now_ms() - (int64_t)ago_ms) * 1000 : 0;
 	rv = from == NULL ? ctx_connect(ctx) : EXIT_OK;
 	if (rv != EXIT_OK) {
 		return rv;

@@ -68,7 +68,7 @@ static void take_address(struct ctx *ctx)
 		usual = credentials; /* which name the members */
 	}
 	ctx->credentials = credentials;
-	ctx->socket = text_or(socket, text_or(usual, CTX_SOCKET));
+	ctx->socket = text_or(socket, text_or(usual, BLX_DAEMON_SOCKET));
 	if (begins(ctx->socket, ADDRESS_SCHEME)) {
 		ctx->socket +=
 			strlen(ADDRESS_SCHEME); /* messages name the path without the scheme */
@@ -120,7 +120,7 @@ uint32_t ctx_left_ms(const struct ctx *ctx)
 const char *ctx_data_dir(const struct ctx *ctx)
 {
 	return text_or(opt_text(&ctx->args, "data-dir"),
-		text_or(getenv("BLIXARD_DATA_DIR"), CTX_DATA_DIR));
+		text_or(getenv("BLIXARD_DATA_DIR"), BLX_DAEMON_DATA_DIR));
 }
 
 /* Builds the client's address, which needs an absolute path. */

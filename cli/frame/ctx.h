@@ -29,9 +29,7 @@ struct ctx {
 	bool is_quiet;   /* print no errors of the command line */
 };
 
-#define CTX_DATA_DIR "/var/lib/blixard"
-#define CTX_DAY_MS   86400000U
-#define CTX_SOCKET   "/run/blixard/blixard.sock"
+#define CTX_DAY_MS 86400000U
 
 /* Reads --output, --socket, --credentials and --timeout. Returns 0 or the exit code. */
 int ctx_settle(struct ctx *ctx);

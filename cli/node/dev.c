@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "dev.h"
 
-#include "journal.h"
-
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -181,7 +179,7 @@ static int reserve_port(struct dev *dev, const struct ctx *ctx, unsigned *ret_po
 	return 0;
 }
 
-static int create_cluster(struct dev *dev, const struct ctx *ctx, const char *data_dir)
+static int create_cluster(struct dev *dev, const struct ctx *ctx)
 {
 	char address[sizeof "127.0.0.1:4294967295"];
 	blx_member member = {.name = NAME, .address = address};
@@ -197,7 +195,7 @@ static int create_cluster(struct dev *dev, const struct ctx *ctx, const char *da
 		return fail_with(ctx, BLX_EIO, "empty %s: %s", dev->dir, strerror(errno));
 	}
 	(void)snprintf(address, sizeof address, "127.0.0.1:%u", port);
-	opts.data_dir = data_dir;
+	opts.data_dir = dev->data_dir;
 	opts.cluster = NAME;
 	opts.members = &member;
 	opts.members_count = 1;
@@ -224,7 +222,7 @@ static void defer_signals(void)
 	}
 }
 
-static int create_files(struct dev *dev, const struct ctx *ctx, const char *data_dir)
+static int create_files(struct dev *dev, const struct ctx *ctx)
 {
 	int rv = lock_dir(dev, ctx);
 
@@ -234,17 +232,15 @@ static int create_files(struct dev *dev, const struct ctx *ctx, const char *data
 		}
 		return rv;
 	}
-	rv = create_cluster(dev, ctx, data_dir);
+	rv = create_cluster(dev, ctx);
 	if (rv != 0) {
-		dev_finish(dev);
+		dev_finish(dev, ctx);
 	}
 	return rv;
 }
 
-int dev_init(struct dev *dev, const struct ctx *ctx, struct config *ret_config)
+int dev_init(struct dev *dev, const struct ctx *ctx)
 {
-	char fault[CONFIG_FAULT_SIZE];
-	char data[DEV_PATH_SIZE];
 	int rv = check_options(ctx);
 
 	rv = rv == 0 ? check_length(ctx) : rv;
@@ -253,16 +249,9 @@ int dev_init(struct dev *dev, const struct ctx *ctx, struct config *ret_config)
 	}
 	*dev = (struct dev){.dir_fd = -1, .port_fd = -1};
 	path_of("", dev->dir);
-	path_of(DATA, data);
-	if (config_load_options(&ctx->args, data, dev_socket(), ret_config, fault) != 0) {
-		return fail_usage(ctx, "%s", fault);
-	}
+	path_of(DATA, dev->data_dir);
 	defer_signals();
-	rv = create_files(dev, ctx, data);
-	if (rv != 0) {
-		config_finish(ret_config);
-	}
-	return rv;
+	return create_files(dev, ctx);
 }
 
 void dev_greet(const struct ctx *ctx)
@@ -277,10 +266,10 @@ void dev_greet(const struct ctx *ctx)
 	hint(ctx, "Programs connect to unix:%s", dev_socket());
 }
 
-void dev_finish(struct dev *dev)
+void dev_finish(struct dev *dev, const struct ctx *ctx)
 {
 	if (remove_files() != 0 || rmdir(dev->dir) != 0) {
-		journal(BLX_LOG_WARN, "remove %s: %s", dev->dir, strerror(errno));
+		hint(ctx, "blixard: remove %s: %s", dev->dir, strerror(errno));
 	}
 	if (dev->port_fd >= 0) {
 		(void)close(dev->port_fd);

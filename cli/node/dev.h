@@ -4,13 +4,13 @@
 #ifndef BLX_CLI_DEV_H
 #define BLX_CLI_DEV_H
 
-#include "config.h"
 #include "ctx.h"
 
 #define DEV_PATH_SIZE 128
 
 struct dev {
 	char dir[DEV_PATH_SIZE];
+	char data_dir[DEV_PATH_SIZE];
 	int dir_fd;  /* owned; its lock keeps a second member out */
 	int port_fd; /* owned; reserves the member's port */
 };
@@ -23,12 +23,12 @@ bool dev_is_foreign(void);
  * user could have made. Returns 0, or the exit code after printing the error. */
 int dev_check_client(const struct ctx *ctx);
 
-/* Creates the directory and the cluster, and fills config from the options alone. Returns 0, or the
+/* Creates the directory and the cluster. Returns 0, or the
  * exit code after printing the error; then there is nothing to finish. */
-int dev_init(struct dev *dev, const struct ctx *ctx, struct config *ret_config);
+int dev_init(struct dev *dev, const struct ctx *ctx);
 /* Prints the commands to type next. */
 void dev_greet(const struct ctx *ctx);
 /* Removes the directory. */
-void dev_finish(struct dev *dev);
+void dev_finish(struct dev *dev, const struct ctx *ctx);
 
 #endif

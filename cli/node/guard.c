@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guard, to which exclusive units are bound, and the gate, which they ask at each start. */
 #include "cli.h"
-#include "journal.h"
 
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -21,7 +20,7 @@ static int guard(struct ctx *ctx)
 			opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"), &error);
 		return rv != 0 ? fail(ctx, &error) : EXIT_OK;
 	}
-	journal_start(BLX_LOG_WARN);
+	blx_daemon_log_start(BLX_LOG_WARN);
 	(void)sigemptyset(&stop);
 	(void)sigaddset(&stop, SIGTERM);
 	(void)sigaddset(&stop, SIGINT);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "screen.h"
 
-#include "utc.h"
+#include "cli.h"
 
 #include <curses.h>
 #include <locale.h>
@@ -105,19 +105,19 @@ static bool terminal_is_gone(void)
 
 static void show_boards(blx_client *client, blx_dashboard *dashboard, json_t **board)
 {
-	int64_t taken_ms = utc_now_ms();
+	int64_t taken_ms = blx__utc_now_ms();
 	struct view view = {0};
 	int key = 0;
 
 	for (; key != 'q' && !terminal_is_gone(); key = getch()) {
-		bool is_due = key == ERR || utc_now_ms() - taken_ms >= 2 * BOARD_PAUSE_MS;
+		bool is_due = key == ERR || blx__utc_now_ms() - taken_ms >= 2 * BOARD_PAUSE_MS;
 		blx_error error = BLX_ERROR_INIT;
 		json_t *next = NULL;
 
 		take_key(&view, key, json_array_size(json_object_get(*board, "panels")));
 		if (is_due && !view.is_paused) {
 			view.code = board_take(dashboard, client, BOARD_PAUSE_MS, &next, &error);
-			taken_ms = utc_now_ms();
+			taken_ms = blx__utc_now_ms();
 		}
 		if (next != NULL) {
 			json_decref(*board);

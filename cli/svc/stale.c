@@ -4,8 +4,9 @@
 
 static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
 {
-	return state->age_ms != UINT64_MAX ? utc_text(utc_now_ms() - (int64_t)state->age_ms, text)
-					   : NULL;
+	return state->age_ms != UINT64_MAX
+		       ? blx__utc_text(blx__utc_now_ms() - (int64_t)state->age_ms, text)
+		       : NULL;
 }
 
 void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale)

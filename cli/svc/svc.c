@@ -133,7 +133,8 @@ static void stamp(json_t *root, const json_t *before)
 		json_equal(json_object_get(root, "node"), json_object_get(before, "node"))) {
 		return;
 	}
-	(void)json_object_set_new(root, "timestamp", json_string(utc_text(utc_now_ms(), text)));
+	(void)json_object_set_new(
+		root, "timestamp", json_string(blx__utc_text(blx__utc_now_ms(), text)));
 }
 
 static int change(const struct ctx *ctx, const struct wish *wish, json_t *root)

@@ -4,9 +4,8 @@
  * as root, has no network, and does only what the host's own list allows. What it serves is in
  * lib/systemd/agentd; the list, the drop-ins and the hold file are those of a member that is root.
  */
-#include "journal.h"
-
 #include "core/os/uv_env.h"
+#include "ops/daemon/journal.h"
 #include "systemd/agentd/server.h"
 #include "systemd/units/drivers.h"
 
@@ -109,7 +108,7 @@ static int address_of(const struct daemon *daemon, char *ret_address, size_t siz
 	int count = sd_listen_fds(1);
 
 	if (count > 1) {
-		journal(BLX_LOG_ERROR, "systemd passes %d sockets; one is expected", count);
+		blx__journal(BLX_LOG_ERROR, "systemd passes %d sockets; one is expected", count);
 		return -1;
 	}
 	if (count == 1) {
@@ -132,7 +131,7 @@ static int listen_for(struct daemon *daemon, uid_t uid)
 	}
 	opts.address = address;
 	if (blx__agentd_server_open(&opts, &daemon->server, &error) != 0) {
-		journal(BLX_LOG_ERROR, "%s", error.message);
+		blx__journal(BLX_LOG_ERROR, "%s", error.message);
 		return -1;
 	}
 	return 0;
@@ -144,7 +143,7 @@ static int serve(struct daemon *daemon)
 	int rv = pthread_create(&thread, NULL, signal_thread, daemon);
 
 	if (rv != 0) {
-		journal(BLX_LOG_ERROR, "start a thread for signals: %s", strerror(rv));
+		blx__journal(BLX_LOG_ERROR, "start a thread for signals: %s", strerror(rv));
 		return EXIT_FAILURE;
 	}
 	start_watchdog(daemon);
@@ -161,13 +160,13 @@ static int run(struct daemon *daemon)
 	int rv = EXIT_FAILURE;
 
 	if (user == NULL) {
-		journal(BLX_LOG_ERROR, "there is no user \"%s\", whom the member runs as",
+		blx__journal(BLX_LOG_ERROR, "there is no user \"%s\", whom the member runs as",
 			daemon->user);
 		return EXIT_USAGE;
 	}
 	block_signals(daemon);
 	if (blx__uv_env_create(&daemon->env, &error) != 0) {
-		journal(BLX_LOG_ERROR, "%s", error.message);
+		blx__journal(BLX_LOG_ERROR, "%s", error.message);
 		return EXIT_FAILURE;
 	}
 	blx__post_init(&daemon->stop, on_stop, daemon);
@@ -259,6 +258,6 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "blixard-agentd: unexpected argument \"%s\"\n", argv[optind]);
 		return EXIT_USAGE;
 	}
-	journal_start(BLX_LOG_INFO);
+	blx__journal_start(BLX_LOG_INFO);
 	return run(&daemon);
 }

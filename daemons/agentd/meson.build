@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # This program runs as root. It has the layers that it needs, and neither libraft nor SQLite.
 agentd_exe = executable('blixard-agentd',
-  files('agentd.c', '../../cli/frame/journal.c', '../../cli/frame/utc.c'),
-  include_directories: [inc_public, inc_lib, include_directories('../../cli/frame')],
+  files('agentd.c', '../../lib/ops/daemon/journal.c'),
+  include_directories: [inc_public, inc_lib],
   c_args: '-DBLIXARD_COMMAND="' + get_option('prefix') / get_option('bindir') / 'blixard"',
   link_with: [lib_agentd, lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_api, lib_base],
   dependencies: [dep_systemd, dep_uv, dep_jansson, dep_threads],

@@ -234,3 +234,15 @@ int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx
 	return blx_logs_read(
 		client, BLX_RECORD_SERVICE, name, &opts, stop_fd, write_entries, to, error);
 }
+
+/* Runs the member of a configuration file under systemd, until stop_fd is readable. */
+int run_member(const char *config_file, int stop_fd, blx_error *error)
+{
+	blx_daemon_opts opts = {.size = sizeof opts, .config_file = config_file};
+	blx_daemon *daemon = NULL;
+	int rv = blx_daemon_create(&opts, &daemon, error);
+
+	rv = rv != 0 ? rv : blx_daemon_run(daemon, stop_fd, error);
+	blx_daemon_free(daemon);
+	return rv;
+}

@@ -18,6 +18,7 @@
 #include <blixard/blackbox.h>
 #include <blixard/blixard.h>
 #include <blixard/command.h>
+#include <blixard/daemon.h>
 #include <blixard/dashboard.h>
 #include <blixard/doctor.h>
 #include <blixard/history.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-ops_sources = files('base/json.c', 'base/status.c', 'base/utc.c')
+ops_sources = files('base/json.c', 'base/status.c')
 ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
 ops_sources += files('command/child.c', 'command/command.c', 'command/process_tree.c', 'command/supervisor.c')
@@ -7,6 +7,8 @@ ops_sources += files('logs/logs.c')
 ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
+ops_sources += files('daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
+ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/trim.c', 'daemon/watchdog.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',

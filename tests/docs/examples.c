@@ -136,6 +136,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(print_logs, client, "absent", 0);
 	RUN(print_logs, client, "absent", 1);
 	RUN(follow_logs, client, "absent", -1, stdout);
+	RUN(run_member, "/nonexistent", -1);
 	RUN(press_return, client);
 	no_bus.bus_address = "unix:path=/nonexistent";
 	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);

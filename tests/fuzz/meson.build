@@ -6,7 +6,7 @@ fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', '
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
-  '../../cli/node/config.c', '../../cli/frame/opt.c', '../../cli/shell/words.c')
+  '../../cli/shell/words.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
@@ -18,7 +18,7 @@ fuzz_layers = [lib_ops, lib_sim, lib_region, lib_shard, lib_serve, lib_offline, 
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,
   include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../cli',
-    '../../cli/frame', '../../lib/core/base/spelling', '../../cli/node', '../../cli/shell')],
+    '../../cli/frame', '../../lib/core/base/spelling', '../../cli/shell')],
   dependencies: fuzz_deps)
 
 fuzz_replay = executable('fuzz-replay', files('replay.c'),

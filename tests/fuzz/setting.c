@@ -5,10 +5,9 @@
  */
 #include "targets.h"
 
+#include "ops/daemon/config.h"
 #include "store/kv/tree.h"
 #include "store/record/settings.h"
-
-#include "config.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,9 +16,7 @@
 
 static void run_file(const uint8_t *data, size_t len)
 {
-	struct opt options[] = {{.name = "config", .arg = "FILE"}, {.name = NULL}};
-	struct opt_given given = {.opt = &options[0]};
-	struct opt_args args = {.given = &given, .given_count = 1};
+	blx_daemon_opts opts = BLX_DAEMON_OPTS_INIT;
 	char fault[CONFIG_FAULT_SIZE] = "";
 	struct config config;
 	char path[64];
@@ -29,9 +26,9 @@ static void run_file(const uint8_t *data, size_t len)
 		fuzz_fail(__FILE__, __LINE__, "a file in memory can be written");
 	}
 	(void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-	given.value = path;
-	if (config_load(&args, &config, fault) == 0) {
-		config_finish(&config);
+	opts.config_file = path;
+	if (blx__daemon_config_load(&opts, &config, fault) == 0) {
+		blx__daemon_config_finish(&config);
 	} else {
 		FUZZ_HOLDS(fault[0] != '\0');
 	}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['blackbox', 'findings', 'http_tokens', 'import_file', 'plan', 'txn_file',
-  'panels', 'scrape', 'timeline']
+  'config', 'notify', 'trim', 'utc', 'panels', 'scrape', 'timeline']
   test('unit-ops-' + name,
     executable('test-ops-' + name, files('test_' + name + '.c'),
       include_directories: [inc_lib, inc_tests],

@@ -235,3 +235,65 @@ Test(calls, an_event_is_described_only_as_what_it_is)
 	has(json, "\"subject\":\"uid:7\",\"origin\":\"\",\"operation\":\"put\",\"allowed\":true");
 	blx_history_free(json);
 }
+
+/* ---- a daemon ---- */
+
+static char calls_seen[8];
+
+static void see(const char *letter)
+{
+	(void)strncat(calls_seen, letter, sizeof calls_seen - 1 - strlen(calls_seen));
+}
+
+static int on_open(blx_node *node, void *data, blx_error *ret_error)
+{
+	see("o");
+	return data != NULL ? BLX_EPERM : 0;
+}
+
+static void on_ready(blx_node *node, void *data)
+{
+	blx_value *value = NULL;
+
+	see(blx_get(blx_node_client(node), "/a", NULL, &value, NULL, NULL) == 0 ? "r" : "?");
+	blx_value_free(value);
+	send_byte(SIGTERM);
+}
+
+static void on_stop(blx_node *node, void *data)
+{
+	see("s");
+}
+
+static int run_daemon(void *data)
+{
+	const char *settings[] = {
+		"data-dir", one.data_dir, "socket", "none", "log-level", "error", NULL};
+	blx_daemon_opts opts = {sizeof opts, NULL, settings, NULL, BLX_DAEMON_NO_ENVIRONMENT,
+		on_open, on_ready, on_stop, data};
+	blx_daemon *daemon = NULL;
+	int rv;
+
+	cr_assert_eq(blx_daemon_create(&opts, &daemon, &error), 0, "%s", error.message);
+	rv = blx_daemon_run(daemon, ends[0], &error);
+	cr_assert_eq(error.code, rv);
+	blx_daemon_free(daemon);
+	return rv;
+}
+
+Test(calls, a_daemon_tells_its_program_of_each_step_and_runs_once)
+{
+	one_put(&one, "/a", "1");
+	one_stop(&one);
+	blx_daemon_log_start(BLX_LOG_ERROR);
+	cr_assert_eq(run_daemon(NULL), 0, "%s", error.message);
+	cr_assert_eq(run_daemon(NULL), BLX_EINUSE);
+	cr_assert_str_eq(calls_seen, "ors");
+}
+
+Test(calls, the_program_can_refuse_the_start_of_its_daemon)
+{
+	one_stop(&one);
+	cr_assert_eq(run_daemon(&one), BLX_EPERM);
+	cr_assert_str_eq(calls_seen, "o");
+}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "journal.h"
+#include "ops/daemon/journal.h"
 
-#include "utc.h"
+#include "ops/base/utc.h"
 
 #include <blixard/blixard.h>
 #include <stdarg.h>
@@ -44,7 +44,7 @@ static int prefix(char *line, size_t size, int level)
 	if (to_journal) {
 		return snprintf(line, size, "<%d>", priorities[i]);
 	}
-	return snprintf(line, size, "%s %s ", utc_text(utc_now_ms(), now), names[i]);
+	return snprintf(line, size, "%s %s ", blx__utc_text(blx__utc_now_ms(), now), names[i]);
 }
 
 /* Writes exactly one line. Control bytes are escaped, so that a peer's text cannot forge a line. */
@@ -52,17 +52,11 @@ static void write_line(int level, const char *component, const char *message)
 {
 	char line[LINE_SIZE];
 	int len = prefix(line, sizeof line - 1, level);
-	size_t i;
 
-	len += snprintf(line + len, sizeof line - 1 - (size_t)len, "%s: %s", component, message);
-	if ((size_t)len > sizeof line - 2) {
-		len = (int)sizeof line - 2;
-	}
-	for (i = 0; i < (size_t)len; i++) {
-		if ((unsigned char)line[i] < 0x20 || line[i] == 0x7f) {
-			line[i] = ' ';
-		}
-	}
+	len += snprintf(line + len, sizeof line - 1 - (size_t)len, "%.64s: ", component);
+	len += (int)blx_text_escape(
+		message, strlen(message), line + len, sizeof line - 1 - (size_t)len);
+	len = (int)strnlen(line, (size_t)len); /* a long one is cut */
 	line[len++] = '\n';
 	/* A failure to write the log cannot be reported anywhere. */
 	if (write(STDERR_FILENO, line, (size_t)len) < 0) {
@@ -92,14 +86,10 @@ static void journal_open(void)
 static void add_field(char *to, size_t size, const char *name, const char *value)
 {
 	size_t len = strlen(to);
-	size_t end = len;
+	char escaped[LINE_SIZE];
 
-	(void)snprintf(to + len, size - len, "%s=%s\n", name, value);
-	for (end += strlen(to + len); len + 1 < end; len++) {
-		if ((unsigned char)to[len] < 0x20 || to[len] == 0x7f) {
-			to[len] = ' ';
-		}
-	}
+	(void)blx_text_escape(value, strlen(value), escaped, sizeof escaped);
+	(void)snprintf(to + len, size - len, "%s=%s\n", name, escaped);
 }
 
 /* Sends the message to the journal with its fields. Never waits: the library's loop calls it. */
@@ -137,7 +127,7 @@ static void on_log(int level, const char *component, const char *message, void *
 	on_log_fields(level, component, message, NULL, 0, data);
 }
 
-void journal_start(int level_max)
+void blx__journal_start(int level_max)
 {
 	to_journal = is_journal();
 	level_limit = level_max;
@@ -148,13 +138,13 @@ void journal_start(int level_max)
 	blx_log_fields_set(on_log_fields);
 }
 
-void journal_copy_to(blx_log_fields_cb copy)
+void blx__journal_copy_to(blx_log_fields_cb copy)
 {
 	copy_cb = copy;
 	blx_log_set(level_limit > BLX_LOG_INFO ? level_limit : BLX_LOG_INFO, on_log, NULL);
 }
 
-void journal(int level, const char *format, ...)
+void blx__journal(int level, const char *format, ...)
 {
 	char message[LINE_SIZE];
 	va_list args;

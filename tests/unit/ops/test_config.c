@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "config.h"
+#include "ops/daemon/config.h"
 
 #include "support/test.h"
 
@@ -46,24 +46,14 @@ static void clean(void)
 	path[0] = '\0';
 }
 
-/* Loads with the file given as --config, and one option more, which may be NULL. */
-static int load(const char *file, const struct opt *opt, const char *value, struct config *config,
-	char *fault)
+/* Loads the file, and one setting. Both may be NULL. */
+static int load(
+	const char *file, const char *key, const char *value, struct config *config, char *fault)
 {
-	static const struct opt opt_config = {"config", 0, "FILE", ""};
-	struct opt_args args;
-	int rv;
+	const char *settings[] = {key, value, NULL};
+	blx_daemon_opts opts = {.size = sizeof opts, .config_file = file, .settings = settings};
 
-	cr_assert_eq(opt_args_init(&args, 2), 0);
-	if (file != NULL) {
-		args.given[args.given_count++] = (struct opt_given){&opt_config, file};
-	}
-	if (opt != NULL) {
-		args.given[args.given_count++] = (struct opt_given){opt, value};
-	}
-	rv = config_load(&args, config, fault);
-	opt_args_finish(&args);
-	return rv;
+	return blx__daemon_config_load(&opts, config, fault);
 }
 
 static int load_text(const char *text, struct config *config, char *fault)
@@ -88,7 +78,7 @@ Test(config, nothing_given_is_the_documented_defaults, .init = clean, .fini = cl
 	cr_assert_not(config.exit_when_removed);
 	cr_assert_not(config.services);
 	cr_assert_eq(config.log_level, BLX_LOG_INFO);
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, every_key_of_a_file_is_taken, .init = clean, .fini = clean)
@@ -122,14 +112,13 @@ Test(config, every_key_of_a_file_is_taken, .init = clean, .fini = clean)
 	cr_assert(config.exit_when_removed);
 	cr_assert(config.services);
 	cr_assert_eq(config.log_level, BLX_LOG_DEBUG);
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, an_option_counts_before_the_environment_and_that_before_the_file, .init = clean,
 	.fini = clean)
 {
 	static const char text[] = "data-dir = /file\nlisten = file:1\nheartbeat-ms = 30\n";
-	static const struct opt data_dir = {"data-dir", 0, "DIR", ""};
 	char fault[CONFIG_FAULT_SIZE];
 	struct config config;
 
@@ -137,12 +126,12 @@ Test(config, an_option_counts_before_the_environment_and_that_before_the_file, .
 	cr_assert_eq(setenv("BLIXARD_DATA_DIR", "/environment", 1), 0);
 	cr_assert_eq(setenv("BLIXARD_LISTEN", "environment:1", 1), 0);
 
-	cr_assert_eq(load(path, &data_dir, "/option", &config, fault), 0, "%s", fault);
+	cr_assert_eq(load(path, "data-dir", "/option", &config, fault), 0, "%s", fault);
 
 	cr_assert_str_eq(config.data_dir, "/option");
 	cr_assert_str_eq(config.listen, "environment:1");
 	cr_assert_eq(config.heartbeat_ms, 30);
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, the_file_may_be_named_by_the_environment_and_an_empty_variable_counts_as_none,
@@ -158,7 +147,7 @@ Test(config, the_file_may_be_named_by_the_environment_and_an_empty_variable_coun
 	cr_assert_eq(load(NULL, NULL, NULL, &config, fault), 0, "%s", fault);
 
 	cr_assert_str_eq(config.listen, "file:1");
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, a_fault_names_the_file_and_the_line, .init = clean, .fini = clean)
@@ -200,15 +189,13 @@ Test(config, a_fault_names_the_file_and_the_line, .init = clean, .fini = clean)
 
 Test(config, snapshot_bytes_is_half_of_the_log_unless_that_is_set, .init = clean, .fini = clean)
 {
-	static const struct opt snapshot = {"snapshot-bytes", 0, "N", ""};
-	static const struct opt log = {"log-bytes", 0, "N", ""};
 	static const char text[] = "snapshot-bytes = 1000\n";
 	static const struct {
-		const struct opt *opt;
+		const char *key;
 		const char *value;
 		uint64_t log_bytes;
-	} cases[] = {{NULL, NULL, 2000}, {&log, "500", 500},
-		{&snapshot, "9223372036854775808", UINT64_MAX}};
+	} cases[] = {{NULL, NULL, 2000}, {"log-bytes", "500", 500},
+		{"snapshot-bytes", "9223372036854775808", UINT64_MAX}};
 	char fault[CONFIG_FAULT_SIZE] = "";
 	struct config config;
 	size_t i;
@@ -216,9 +203,9 @@ Test(config, snapshot_bytes_is_half_of_the_log_unless_that_is_set, .init = clean
 	write_file(text, sizeof text - 1);
 	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		cr_assert_eq(
-			load(path, cases[i].opt, cases[i].value, &config, fault), 0, "%s", fault);
-		cr_assert_eq(config_log_bytes(&config), cases[i].log_bytes);
-		config_finish(&config);
+			load(path, cases[i].key, cases[i].value, &config, fault), 0, "%s", fault);
+		cr_assert_eq(blx__daemon_config_log_bytes(&config), cases[i].log_bytes);
+		blx__daemon_config_finish(&config);
 	}
 }
 
@@ -236,11 +223,10 @@ Test(config, a_nul_byte_in_a_file_hides_nothing, .init = clean, .fini = clean)
 
 Test(config, a_fault_names_the_variable_or_the_option, .init = clean, .fini = clean)
 {
-	static const struct opt level = {"log-level", 0, "LEVEL", ""};
 	char fault[CONFIG_FAULT_SIZE] = "";
 	struct config config;
 
-	cr_assert_eq(load(NULL, &level, "loud", &config, fault), -1);
+	cr_assert_eq(load(NULL, "log-level", "loud", &config, fault), -1);
 	cr_assert_not_null(strstr(fault, "--log-level: \"loud\""), "%s", fault);
 
 	cr_assert_eq(setenv("BLIXARD_HEARTBEAT_MS", "x", 1), 0);
@@ -282,7 +268,7 @@ Test(config, marks_comments_quotes_units_and_any_case_are_taken, .init = clean, 
 	cr_assert_eq(config.election_timeout_ms, 1500);
 	cr_assert_eq(config.backup_every_ms, 7 * 86400000);
 	cr_assert_not_null(strstr(config.warnings, ":9: segment-bytes: 8 "), "%s", config.warnings);
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, a_command_keeps_its_quotes_and_comments_for_sh, .init = clean, .fini = clean)
@@ -299,7 +285,7 @@ Test(config, a_command_keeps_its_quotes_and_comments_for_sh, .init = clean, .fin
 		(void)snprintf(text, sizeof text, "backup-command = %s \n", cases[i][0]);
 		cr_assert_eq(load_text(text, &config, fault), 0, "%s", fault);
 		cr_assert_str_eq(config.backup_command, cases[i][cases[i][1] != NULL]);
-		config_finish(&config);
+		blx__daemon_config_finish(&config);
 		clean();
 	}
 }
@@ -320,7 +306,7 @@ Test(config, a_directory_with_a_hash_in_its_name_stays_whole, .init = clean, .fi
 	cr_assert_eq(rv, 0, "%s", fault);
 	cr_assert_str_eq(config.data_dir, dir);
 	cr_assert_str_eq(config.socket + strlen(dir), "/s");
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
 }
 
 Test(config, a_later_failure_gets_the_line_of_its_value, .init = clean, .fini = clean)
@@ -330,18 +316,38 @@ Test(config, a_later_failure_gets_the_line_of_its_value, .init = clean, .fini = 
 		{"open /d/wal", ":2: data-dir: "},
 		{"heartbeat_ms is too long", ":4: heartbeat-ms: "}, {"listen at /s: in use", ""},
 		{"open /data", ""}};
-	static const struct opt socket = {"socket", 0, "PATH", ""};
 	static const char text[] = "zone = x y\ndata-dir = /d\ntls-dir = /d/tls\n"
 				   "heartbeat-ms = 900\nsocket = /f\nlisten = a:1\n";
 	char fault[CONFIG_FAULT_SIZE];
 	struct config config;
 
 	write_file(text, sizeof text - 1);
-	cr_assert_eq(load(path, &socket, "/s", &config, fault), 0, "%s", fault);
+	cr_assert_eq(load(path, "socket", "/s", &config, fault), 0, "%s", fault);
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		const char *origin = config_blame(&config, cases[i][0], fault);
+		const char *origin = blx__daemon_config_blame(&config, cases[i][0], fault);
 
 		cr_assert_str_eq(origin + (origin[0] != '\0' ? strlen(path) : 0), cases[i][1]);
 	}
-	config_finish(&config);
+	blx__daemon_config_finish(&config);
+}
+
+Test(config, settings_are_checked_and_the_environment_can_be_ignored, .init = clean, .fini = clean)
+{
+	const char *settings[] = {"log-level", "loud", "log-level", "warn", NULL};
+	blx_daemon_opts opts = {
+		.size = sizeof opts, .settings = settings, .flags = BLX_DAEMON_NO_ENVIRONMENT};
+	char fault[CONFIG_FAULT_SIZE] = "";
+	struct config config;
+
+	cr_assert_eq(load(NULL, "colour", "red", &config, fault), -1);
+	cr_assert_str_eq(fault, "--colour: unknown key");
+	cr_assert_eq(load(NULL, "zone", NULL, &config, fault), -1);
+	cr_assert_str_eq(fault, "--zone: has no value");
+
+	cr_assert_eq(setenv("BLIXARD_CONFIG", "/nonexistent", 1), 0);
+	cr_assert_eq(setenv("BLIXARD_LISTEN", "a:1", 1), 0);
+	cr_assert_eq(blx__daemon_config_load(&opts, &config, fault), 0, "%s", fault);
+	cr_assert_null(config.listen);
+	cr_assert_eq(config.log_level, BLX_LOG_WARN);
+	blx__daemon_config_finish(&config);
 }

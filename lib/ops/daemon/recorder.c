@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "recorder.h"
+#include "ops/daemon/recorder.h"
 
-#include "journal.h"
+#include "ops/daemon/journal.h"
 
 #include <blixard/blixard-ops.h>
 
@@ -15,30 +15,31 @@ static void on_log(int level, const char *component, const char *message,
 	blx_blackbox_add(box, level, component, message, fields, count);
 }
 
-void recorder_start(const char *data_dir)
+void blx__recorder_start(const char *data_dir)
 {
-	(void)blx_blackbox_open(data_dir, &box, NULL); /* recorder_attach() reports a failure */
-	journal_copy_to(on_log);
+	(void)blx_blackbox_open(
+		data_dir, &box, NULL); /* blx__recorder_attach() reports a failure */
+	blx__journal_copy_to(on_log);
 }
 
-void recorder_attach(blx_node *node, const struct config *config)
+void blx__recorder_attach(blx_node *node, const struct config *config)
 {
 	blx_units_opts opts = {
 		.size = sizeof opts, .manager = config->manager, .bus_address = config->bus};
 	blx_error error = BLX_ERROR_INIT;
 
 	if (box == NULL) {
-		journal(BLX_LOG_WARN, "there is no black box: out of memory");
+		blx__journal(BLX_LOG_WARN, "there is no black box: out of memory");
 	} else if (blx_blackbox_start(box, node, &error) != 0) {
-		journal(BLX_LOG_WARN, "%s", error.message);
+		blx__journal(BLX_LOG_WARN, "%s", error.message);
 	}
 	if (config->services && blx_doctor_agent_create(node, &opts, &agent, &error) != 0) {
-		journal(BLX_LOG_WARN, "the doctor cannot check the unit files here: %s",
+		blx__journal(BLX_LOG_WARN, "the doctor cannot check the unit files here: %s",
 			error.message);
 	}
 }
 
-void recorder_stop(void)
+void blx__recorder_stop(void)
 {
 	blx_blackbox_stop(box);
 }

@@ -2,8 +2,8 @@
 /* Sends WATCHDOG=1 only after the member's loop has answered a read. There is one read at a
  * time, and three in each watchdog period. A loop that hangs does not answer, so systemd
  * restarts the member. */
-#ifndef BLX_CLI_WATCHDOG_H
-#define BLX_CLI_WATCHDOG_H
+#ifndef BLX_OPS_DAEMON_WATCHDOG_H
+#define BLX_OPS_DAEMON_WATCHDOG_H
 
 #include <blixard/blixard.h>
 #include <stdatomic.h>
@@ -19,10 +19,10 @@ struct watchdog {
 	atomic_bool answered;
 };
 
-void watchdog_init(struct watchdog *watchdog, blx_client *client, int wake_fd);
+void blx__watchdog_init(struct watchdog *watchdog, blx_client *client, int wake_fd);
 /* Does what is due at now_ms of the monotonic clock. The watchdog must outlive the node. */
-void watchdog_tick(struct watchdog *watchdog, int64_t now_ms);
+void blx__watchdog_tick(struct watchdog *watchdog, int64_t now_ms);
 /* Returns the time until the next tick is due; -1: never. */
-int watchdog_wait_ms(const struct watchdog *watchdog, int64_t now_ms);
+int blx__watchdog_wait_ms(const struct watchdog *watchdog, int64_t now_ms);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "trim.h"
+#include "ops/daemon/trim.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -30,7 +30,7 @@ static uint64_t resident(void)
 	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-bool trim_is_due(struct trim *trim, uint64_t revision, int64_t now_ms)
+bool blx__trim_is_due(struct trim *trim, uint64_t revision, int64_t now_ms)
 {
 	if (trim->quiet_ms == 0 || revision != trim->revision) {
 		*trim = (struct trim){
@@ -43,9 +43,9 @@ bool trim_is_due(struct trim *trim, uint64_t revision, int64_t now_ms)
 	return true;
 }
 
-void trim_tick(struct trim *trim, uint64_t revision, int64_t now_ms)
+void blx__trim_tick(struct trim *trim, uint64_t revision, int64_t now_ms)
 {
-	if (trim_is_due(trim, revision, now_ms) && resident() <= RESIDENT_MAX) {
+	if (blx__trim_is_due(trim, revision, now_ms) && resident() <= RESIDENT_MAX) {
 #ifdef __GLIBC__
 		(void)malloc_trim(0);
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "notify.h"
+#include "ops/daemon/notify.h"
 
 #include "support/test.h"
 
@@ -48,9 +48,9 @@ static void expect(int fd, const char *want)
 
 Test(notify, nobody_asked_for_it_is_no_fault, .init = clean, .fini = clean)
 {
-	cr_assert_eq(notify("READY=1"), 0);
+	cr_assert_eq(blx__notify("READY=1"), 0);
 	cr_assert_eq(setenv("NOTIFY_SOCKET", "", 1), 0);
-	cr_assert_eq(notify("READY=1"), 0);
+	cr_assert_eq(blx__notify("READY=1"), 0);
 }
 
 Test(notify, a_message_arrives_at_a_path_as_one_datagram, .init = clean, .fini = clean)
@@ -63,13 +63,13 @@ Test(notify, a_message_arrives_at_a_path_as_one_datagram, .init = clean, .fini =
 	(void)snprintf(name, sizeof name, "%s/s", dir);
 	fd = listen_at(name);
 
-	cr_assert_eq(notify("STOPPING=1\nSTATUS=term %d", 7), 1);
+	cr_assert_eq(blx__notify("STOPPING=1\nSTATUS=term %d", 7), 1);
 	expect(fd, "STOPPING=1\nSTATUS=term 7");
 
 	(void)close(fd);
-	cr_assert_eq(notify("READY=1"), -ECONNREFUSED);
+	cr_assert_eq(blx__notify("READY=1"), -ECONNREFUSED);
 	(void)unlink(name);
-	cr_assert_eq(notify("READY=1"), -ENOENT);
+	cr_assert_eq(blx__notify("READY=1"), -ENOENT);
 	(void)rmdir(dir);
 }
 
@@ -81,7 +81,7 @@ Test(notify, a_message_arrives_at_an_abstract_name, .init = clean, .fini = clean
 	(void)snprintf(name, sizeof name, "@blx-notify-%ld", (long)getpid());
 	fd = listen_at(name);
 
-	cr_assert_eq(notify("READY=1"), 1);
+	cr_assert_eq(blx__notify("READY=1"), 1);
 	expect(fd, "READY=1");
 	(void)close(fd);
 }
@@ -95,28 +95,28 @@ Test(notify, an_address_that_is_no_unix_socket_is_refused, .init = clean, .fini 
 	longest[sizeof longest - 1] = '\0';
 
 	cr_assert_eq(setenv("NOTIFY_SOCKET", "vsock:2:1234", 1), 0);
-	cr_assert_eq(notify("READY=1"), -EAFNOSUPPORT);
+	cr_assert_eq(blx__notify("READY=1"), -EAFNOSUPPORT);
 	cr_assert_eq(setenv("NOTIFY_SOCKET", "@", 1), 0);
-	cr_assert_eq(notify("READY=1"), -EAFNOSUPPORT);
+	cr_assert_eq(blx__notify("READY=1"), -EAFNOSUPPORT);
 	cr_assert_eq(setenv("NOTIFY_SOCKET", longest, 1), 0);
-	cr_assert_eq(notify("READY=1"), -E2BIG);
+	cr_assert_eq(blx__notify("READY=1"), -E2BIG);
 }
 
 Test(notify, the_watchdog_is_meant_for_one_process, .init = clean, .fini = clean)
 {
 	char pid[24];
 
-	cr_assert_eq(notify_watchdog_us(), 0);
+	cr_assert_eq(blx__notify_watchdog_us(), 0);
 	cr_assert_eq(setenv("WATCHDOG_USEC", "30000000", 1), 0);
-	cr_assert_eq(notify_watchdog_us(), 30000000);
+	cr_assert_eq(blx__notify_watchdog_us(), 30000000);
 
 	(void)snprintf(pid, sizeof pid, "%ld", (long)getpid());
 	cr_assert_eq(setenv("WATCHDOG_PID", pid, 1), 0);
-	cr_assert_eq(notify_watchdog_us(), 30000000);
+	cr_assert_eq(blx__notify_watchdog_us(), 30000000);
 	cr_assert_eq(setenv("WATCHDOG_PID", "1", 1), 0);
-	cr_assert_eq(notify_watchdog_us(), 0);
+	cr_assert_eq(blx__notify_watchdog_us(), 0);
 
 	cr_assert_eq(unsetenv("WATCHDOG_PID"), 0);
 	cr_assert_eq(setenv("WATCHDOG_USEC", "soon", 1), 0);
-	cr_assert_eq(notify_watchdog_us(), 0);
+	cr_assert_eq(blx__notify_watchdog_us(), 0);
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "config.h"
-
-#include "ctx.h"
+#include "ops/daemon/config.h"
 
 #include <blixard/blixard.h>
 #include <ctype.h>
@@ -352,7 +350,7 @@ static size_t blame_of(
 			    : mention_len(cause, setting->name) + mention_len(cause, field) > 0;
 }
 
-const char *config_blame(
+const char *blx__daemon_config_blame(
 	const struct config *config, const char *cause, char ret_text[CONFIG_FAULT_SIZE])
 {
 	size_t most = 0;
@@ -406,75 +404,81 @@ static int apply_environment(struct config *config, char *fault)
 	return rv;
 }
 
-static int apply_options(struct config *config, const struct opt_args *args, char *fault)
+/* Returns the last value of the key; NULL: none. */
+static const char *last_value(const char *const *pairs, const char *key)
+{
+	const char *value = NULL;
+
+	for (; pairs != NULL && pairs[0] != NULL; pairs += 2) {
+		value = strcmp(pairs[0], key) == 0 ? pairs[1] : value;
+	}
+	return value;
+}
+
+static int apply_settings(struct config *config, const char *const *pairs, char *fault)
 {
 	struct origin origin = {.fault = fault};
 	int rv = 0;
-	size_t i;
 
-	for (i = 0; rv == 0 && i < SETTINGS; i++) {
-		if (opt_flag(args, settings[i].name)) {
-			const char *value = opt_text(args, settings[i].name);
+	for (const char *const *pair = pairs; pair != NULL && pair[0] != NULL; pair += 2) {
+		size_t i = 0;
 
-			(void)snprintf(origin.text, sizeof origin.text, "--%s", settings[i].name);
-			rv = set(config, &settings[i], value != NULL ? value : "yes", &origin);
+		while (i < SETTINGS && strcmp(settings[i].name, pair[0]) != 0) {
+			i++;
 		}
+		(void)snprintf(origin.text, sizeof origin.text, "--%.64s", pair[0]);
+		if (i == SETTINGS || pair[1] == NULL) {
+			return bad(&origin, i == SETTINGS ? "unknown key" : "has no value");
+		}
+	}
+	for (size_t i = 0; rv == 0 && i < SETTINGS; i++) {
+		const char *value = last_value(pairs, settings[i].name);
+
+		(void)snprintf(origin.text, sizeof origin.text, "--%s", settings[i].name);
+		rv = value != NULL ? set(config, &settings[i], value, &origin) : 0;
 	}
 	return rv;
 }
 
-static int apply_all(struct config *config, const struct opt_args *args, char *fault)
+static int apply_all(struct config *config, const blx_daemon_opts *opts, char *fault)
 {
+	bool has_environment = (opts->flags & BLX_DAEMON_NO_ENVIRONMENT) == 0;
 	struct origin origin = {.text = "default", .fault = fault};
+	const char *path = opts->config_file;
 	char name[VARIABLE_SIZE];
-	const char *path = opt_text(args, "config");
 
-	if (set_text(&config->data_dir, CTX_DATA_DIR, &origin) != 0 ||
-		set_text(&config->socket, CTX_SOCKET, &origin) != 0) {
+	if (set_text(&config->data_dir, BLX_DAEMON_DATA_DIR, &origin) != 0 ||
+		set_text(&config->socket, BLX_DAEMON_SOCKET, &origin) != 0 ||
+		(opts->guard_command != NULL &&
+			set_text(&config->guard, opts->guard_command, &origin) != 0)) {
 		return -1;
 	}
-	if (path == NULL) {
+	if (path == NULL && has_environment) {
 		path = variable("config", name);
 	}
 	if (path != NULL && apply_file(config, path, fault) != 0) {
 		return -1;
 	}
-	if (apply_environment(config, fault) != 0) {
+	if (has_environment && apply_environment(config, fault) != 0) {
 		return -1;
 	}
-	return apply_options(config, args, fault);
+	return apply_settings(config, opts->settings, fault);
 }
 
-int config_load(
-	const struct opt_args *args, struct config *ret_config, char fault[CONFIG_FAULT_SIZE])
+int blx__daemon_config_load(
+	const blx_daemon_opts *opts, struct config *ret_config, char fault[CONFIG_FAULT_SIZE])
 {
 	struct config config = {.log_level = BLX_LOG_INFO};
 
-	if (apply_all(&config, args, fault) != 0) {
-		config_finish(&config);
+	if (apply_all(&config, opts, fault) != 0) {
+		blx__daemon_config_finish(&config);
 		return -1;
 	}
 	*ret_config = config;
 	return 0;
 }
 
-int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
-	struct config *ret_config, char fault[CONFIG_FAULT_SIZE])
-{
-	struct origin origin = {.text = "default", .fault = fault};
-	struct config config = {.log_level = BLX_LOG_WARN};
-
-	if (set_text(&config.data_dir, data_dir, &origin) != 0 ||
-		set_text(&config.socket, socket, &origin) != 0 ||
-		apply_options(&config, args, fault) != 0) {
-		config_finish(&config);
-		return -1;
-	}
-	*ret_config = config;
-	return 0;
-}
-
-uint64_t config_log_bytes(const struct config *config)
+uint64_t blx__daemon_config_log_bytes(const struct config *config)
 {
 	if (config->log_bytes != 0) {
 		return config->log_bytes;
@@ -483,7 +487,7 @@ uint64_t config_log_bytes(const struct config *config)
 	return config->snapshot_bytes <= UINT64_MAX / 2 ? 2 * config->snapshot_bytes : UINT64_MAX;
 }
 
-void config_finish(struct config *config)
+void blx__daemon_config_finish(struct config *config)
 {
 	size_t i;
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The configuration of "node run". Options override the environment, which overrides the file of
+/* The configuration of a daemon. Settings override the environment, which overrides the file of
  * "key = value" lines. Every value is checked as it is read, so that the fault names the line,
  * the variable or the option. */
-#ifndef BLX_CLI_CONFIG_H
-#define BLX_CLI_CONFIG_H
+#ifndef BLX_OPS_DAEMON_CONFIG_H
+#define BLX_OPS_DAEMON_CONFIG_H
 
-#include "opt.h"
-
+#include <blixard/daemon.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -54,18 +53,14 @@ struct config {
 };
 
 /* Returns 0, or -1 with a fault. After -1 there is nothing to finish. */
-int config_load(
-	const struct opt_args *args, struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
-/* config_load() for a development member: reads neither the file nor the environment, which
- * describe the host's own member, and logs only warnings by default. */
-int config_load_options(const struct opt_args *args, const char *data_dir, const char *socket,
-	struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
+int blx__daemon_config_load(
+	const blx_daemon_opts *opts, struct config *ret_config, char fault[CONFIG_FAULT_SIZE]);
 /* For a value that fails later: returns "FILE:LINE: key: " if the cause mentions a value or key of
  * the file, and the empty string otherwise. It is for wording only. */
-const char *config_blame(
+const char *blx__daemon_config_blame(
 	const struct config *config, const char *cause, char ret_text[CONFIG_FAULT_SIZE]);
 /* Returns the limit of the log: log-bytes, else twice snapshot-bytes. */
-uint64_t config_log_bytes(const struct config *config);
-void config_finish(struct config *config);
+uint64_t blx__daemon_config_log_bytes(const struct config *config);
+void blx__daemon_config_finish(struct config *config);
 
 #endif

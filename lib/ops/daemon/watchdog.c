@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "watchdog.h"
+#include "ops/daemon/watchdog.h"
 
-#include "notify.h"
+#include "ops/daemon/notify.h"
 
 #include <unistd.h>
 
 /* A path of the system's namespace, so that no user rule applies to it. */
 #define PROBE_PATH "/:blixard/alive"
 
-void watchdog_init(struct watchdog *watchdog, blx_client *client, int wake_fd)
+void blx__watchdog_init(struct watchdog *watchdog, blx_client *client, int wake_fd)
 {
-	uint64_t us = notify_watchdog_us();
+	uint64_t us = blx__notify_watchdog_us();
 
 	*watchdog = (struct watchdog){.client = client, .wake_fd = wake_fd};
 	watchdog->period_ms = us / 3000;
@@ -40,21 +40,21 @@ static void ask(struct watchdog *watchdog, int64_t now_ms)
 				   NULL, NULL) == 0;
 }
 
-void watchdog_tick(struct watchdog *watchdog, int64_t now_ms)
+void blx__watchdog_tick(struct watchdog *watchdog, int64_t now_ms)
 {
 	if (watchdog->period_ms == 0) {
 		return;
 	}
 	if (watchdog->asking && atomic_exchange(&watchdog->answered, false)) {
 		watchdog->asking = false;
-		(void)notify("WATCHDOG=1");
+		(void)blx__notify("WATCHDOG=1");
 	}
 	if (!watchdog->asking && now_ms >= watchdog->next_ms) {
 		ask(watchdog, now_ms);
 	}
 }
 
-int watchdog_wait_ms(const struct watchdog *watchdog, int64_t now_ms)
+int blx__watchdog_wait_ms(const struct watchdog *watchdog, int64_t now_ms)
 {
 	if (watchdog->period_ms == 0 || watchdog->asking) {
 		return -1; /* the answer wakes the caller */

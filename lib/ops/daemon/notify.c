@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "notify.h"
+#include "ops/daemon/notify.h"
 
 #include <blixard/parse.h>
 #include <errno.h>
@@ -53,7 +53,7 @@ static int send_to(const struct sockaddr_un *address, socklen_t address_len, con
 	return n < 0 ? -saved : 1;
 }
 
-int notify(const char *format, ...)
+int blx__notify(const char *format, ...)
 {
 	const char *name = getenv("NOTIFY_SOCKET");
 	struct sockaddr_un address;
@@ -75,20 +75,21 @@ int notify(const char *format, ...)
 	return send_to(&address, address_len, message);
 }
 
-uint64_t notify_watchdog_us(void)
+/* Returns 0 if text is NULL or no number. */
+static uint64_t number_of(const char *text)
 {
-	const char *period = getenv("WATCHDOG_USEC");
-	const char *pid = getenv("WATCHDOG_PID");
-	uint64_t number;
+	uint64_t number = 0;
 
-	if (pid != NULL && (blx_parse_quantity(pid, BLX_QUANTITY_COUNT, 1, INT32_MAX, &number, NULL,
-				    NULL) != 0 ||
-				   number != (uint64_t)getpid())) {
+	(void)blx_parse_quantity(text, BLX_QUANTITY_COUNT, 1, UINT64_MAX, &number, NULL, NULL);
+	return number;
+}
+
+uint64_t blx__notify_watchdog_us(void)
+{
+	const char *pid = getenv("WATCHDOG_PID");
+
+	if (pid != NULL && number_of(pid) != (uint64_t)getpid()) {
 		return 0; /* meant for another process */
 	}
-	if (blx_parse_quantity(period, BLX_QUANTITY_COUNT, 1, UINT64_MAX, &number, NULL, NULL) !=
-		0) {
-		return 0;
-	}
-	return number;
+	return number_of(getenv("WATCHDOG_USEC"));
 }

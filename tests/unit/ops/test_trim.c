@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "trim.h"
+#include "ops/daemon/trim.h"
 
 #include "support/test.h"
 
@@ -11,7 +11,7 @@ Test(trim, memory_that_a_slow_snapshot_frees_is_returned_too)
 	int64_t s;
 
 	for (s = 0; s < 3600; s++) {
-		if (trim_is_due(&trim, 7, 1000 * s)) {
+		if (blx__trim_is_due(&trim, 7, 1000 * s)) {
 			cr_assert_lt(count, sizeof expected_s / sizeof expected_s[0]);
 			cr_assert_eq(s, expected_s[count++]);
 		}
@@ -23,10 +23,10 @@ Test(trim, a_write_starts_the_wait_again)
 {
 	struct trim trim = {0};
 
-	cr_assert_not(trim_is_due(&trim, 7, 1000));
-	cr_assert(trim_is_due(&trim, 7, 16000));
+	cr_assert_not(blx__trim_is_due(&trim, 7, 1000));
+	cr_assert(blx__trim_is_due(&trim, 7, 16000));
 
-	cr_assert_not(trim_is_due(&trim, 8, 40000));
-	cr_assert_not(trim_is_due(&trim, 8, 54999));
-	cr_assert(trim_is_due(&trim, 8, 55000));
+	cr_assert_not(blx__trim_is_due(&trim, 8, 40000));
+	cr_assert_not(blx__trim_is_due(&trim, 8, 54999));
+	cr_assert(blx__trim_is_due(&trim, 8, 55000));
 }
