@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/array.h"
 #include "placement/model_impl.h"
 
 #include "core/base/assert.h"
@@ -188,32 +189,14 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		       &node->taints);
 }
 
-static bool nodes_room(blx_place_model *model)
-{
-	size_t room = model->nodes_room == 0 ? 16 : 2 * model->nodes_room;
-	struct blx__plan_node *grown;
-
-	PRE(model->nodes_count <= model->nodes_room);
-
-	if (model->nodes_count < model->nodes_room) {
-		return true;
-	}
-	grown = blx__realloc(model->nodes, room * sizeof *grown);
-	if (grown == NULL) {
-		return false;
-	}
-	model->nodes = grown;
-	model->nodes_room = room;
-	return true;
-}
-
 int blx__model_set_node(blx_place_model *model, const char *name, const struct blx__host *info)
 {
 	struct blx__plan_node node = {0};
 	bool there;
 	size_t at;
 
-	if (!nodes_room(model) || !node_fill(model, &node, name, info)) {
+	if (!BLX__ARRAY_RESERVE(model->nodes, model->nodes_count, model->nodes_room, 16) ||
+		!node_fill(model, &node, name, info)) {
 		node_finish(&node);
 		return BLX_ENOMEM;
 	}
@@ -267,18 +250,10 @@ int blx_place_model_remove_node(blx_place_model *model, const char *name)
 
 struct blx__plan_use *blx__plan_use_append(struct blx__plan_node *node, blx__word name)
 {
-	size_t room = node->uses_room == 0 ? 4 : 2 * node->uses_room;
-	struct blx__plan_use *grown;
-
 	INVARIANT(node->uses_count <= node->uses_room);
 
-	if (node->uses_count == node->uses_room) {
-		grown = blx__realloc(node->uses, room * sizeof *grown);
-		if (grown == NULL) {
-			return NULL;
-		}
-		node->uses = grown;
-		node->uses_room = room;
+	if (!BLX__ARRAY_RESERVE(node->uses, node->uses_count, node->uses_room, 4)) {
+		return NULL;
 	}
 	node->uses[node->uses_count] = (struct blx__plan_use){.name = name};
 	return &node->uses[node->uses_count++];

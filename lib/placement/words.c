@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "placement/words.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
@@ -37,25 +38,6 @@ const char *blx__word_text(const struct blx__words *words, blx__word word)
 	return word != 0 ? words->list[word - 1]->text : "";
 }
 
-static bool words_room(struct blx__words *words)
-{
-	size_t room = words->room == 0 ? 64 : 2 * words->room;
-	struct blx__word_entry **grown;
-
-	INVARIANT(words->count <= words->room);
-
-	if (words->count < words->room) {
-		return true;
-	}
-	grown = blx__realloc(words->list, room * sizeof(struct blx__word_entry *));
-	if (grown == NULL) {
-		return false;
-	}
-	words->list = grown;
-	words->room = room;
-	return true;
-}
-
 /* Returns the lowest free index of the list. */
 static size_t next_index(struct blx__words *words)
 {
@@ -72,7 +54,8 @@ blx__word blx__word_of(struct blx__words *words, const char *text)
 	size_t size = strlen(text) + 1;
 	struct blx__word_entry *entry;
 
-	if (word != 0 || size == 1 || !words_room(words)) {
+	if (word != 0 || size == 1 ||
+		!BLX__ARRAY_RESERVE(words->list, words->count, words->room, 64)) {
 		return word;
 	}
 	entry = blx__calloc(1, sizeof *entry + size);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/raft/conf.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
@@ -191,21 +192,8 @@ void blx__conf_history_truncate(struct blx__conf_history *history, raft_index in
 
 static int history_reserve(struct blx__conf_history *history)
 {
-	size_t cap = history->cap == 0 ? 4 : 2 * history->cap;
-	struct blx__conf_version *versions;
-
-	PRE(history->count <= history->cap);
-
-	if (history->count < history->cap) {
-		return 0;
-	}
-	versions = blx__realloc(history->versions, cap * sizeof *versions);
-	if (versions == NULL) {
-		return BLX_ENOMEM;
-	}
-	history->versions = versions;
-	history->cap = cap;
-	return 0;
+	return BLX__ARRAY_RESERVE(history->versions, history->count, history->cap, 4) ? 0
+										      : BLX_ENOMEM;
 }
 
 /* Takes ownership of conf. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/snapshot/dir.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -138,16 +139,9 @@ static void on_name(const char *name, void *data)
 	if (names->failed || !names->want(name, &index, &term)) {
 		return;
 	}
-	if (names->count == names->cap) {
-		size_t cap = names->cap == 0 ? 8 : 2 * names->cap;
-		void *entries = blx__realloc(names->entries, cap * sizeof *names->entries);
-
-		if (entries == NULL) {
-			names->failed = true;
-			return;
-		}
-		names->entries = entries;
-		names->cap = cap;
+	if (!BLX__ARRAY_RESERVE(names->entries, names->count, names->cap, 8)) {
+		names->failed = true;
+		return;
 	}
 	INVARIANT(strlen(name) < sizeof entry->name);
 	entry = &names->entries[names->count++];

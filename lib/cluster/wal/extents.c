@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/wal/extents.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -11,15 +12,8 @@ int blx__wal_extents_push(struct blx__wal_extents *extents, uint64_t size)
 {
 	PRE(size > 0); /* 0 would count a segment on disk as none */
 
-	if (extents->count == extents->cap) {
-		size_t cap = extents->cap == 0 ? 16 : 2 * extents->cap;
-		uint64_t *sizes = blx__realloc(extents->sizes, cap * sizeof *sizes);
-
-		if (sizes == NULL) {
-			return BLX_ENOMEM;
-		}
-		extents->sizes = sizes;
-		extents->cap = cap;
+	if (!BLX__ARRAY_RESERVE(extents->sizes, extents->count, extents->cap, 16)) {
+		return BLX_ENOMEM;
 	}
 	extents->sizes[extents->count++] = size;
 	extents->total += size;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/wal/group.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
@@ -26,15 +27,8 @@ int blx__wal_group_append(struct blx__wal_group *group, uint64_t index, uint64_t
 	PRE(index == group->next);
 
 	if (count == 0 || group->runs[count - 1].seq != seq) {
-		if (count == group->runs_cap) {
-			size_t cap = count == 0 ? 8 : 2 * count;
-			struct blx__wal_run *runs = blx__realloc(group->runs, cap * sizeof *runs);
-
-			if (runs == NULL) {
-				return BLX_ENOMEM;
-			}
-			group->runs = runs;
-			group->runs_cap = cap;
+		if (!BLX__ARRAY_RESERVE(group->runs, count, group->runs_cap, 8)) {
+			return BLX_ENOMEM;
 		}
 		INVARIANT(count == 0 || group->runs[count - 1].seq < seq);
 		group->runs[count] = (struct blx__wal_run){.index = index, .seq = seq};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/wal/loaded.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -32,16 +33,8 @@ int blx__wal_loaded_append(struct blx__wal_loaded *loaded, const struct blx__wal
 	PRE(entry->index == loaded->first + loaded->count);
 	INVARIANT(at <= loaded->cap);
 
-	if (at == loaded->cap) {
-		size_t cap = at == 0 ? 256 : 2 * at;
-		struct blx__wal_entry *entries =
-			blx__realloc(loaded->entries, cap * sizeof *entries);
-
-		if (entries == NULL) {
-			return BLX_ENOMEM;
-		}
-		loaded->entries = entries;
-		loaded->cap = cap;
+	if (!BLX__ARRAY_RESERVE(loaded->entries, at, loaded->cap, 256)) {
+		return BLX_ENOMEM;
 	}
 	copy.data = entry->data != NULL ? blx__memdup(entry->data, entry->len) : NULL;
 	if (copy.data == NULL && entry->data != NULL) {

@@ -2,6 +2,7 @@
 /* The log before the loop runs: made or recovered, and written by calls that block. */
 #include "cluster/wal/recover.h"
 #include "cluster/wal/wal_impl.h"
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -34,16 +35,9 @@ static void on_name(const char *name, void *data)
 	if (names->failed || !blx__wal_segment_parse(name, &seq)) {
 		return;
 	}
-	if (names->count == names->cap) {
-		size_t cap = names->cap == 0 ? 64 : 2 * names->cap;
-		uint64_t *seqs = blx__realloc(names->seqs, cap * sizeof *seqs);
-
-		if (seqs == NULL) {
-			names->failed = true;
-			return;
-		}
-		names->seqs = seqs;
-		names->cap = cap;
+	if (!BLX__ARRAY_RESERVE(names->seqs, names->count, names->cap, 64)) {
+		names->failed = true;
+		return;
 	}
 	names->seqs[names->count++] = seq; /* names come in order, so the numbers do too */
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/wal/places.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -11,7 +12,6 @@
 /* Makes room for one more place at the end. Moves the others only if that frees half the list. */
 static int make_room(struct blx__wal_places *places)
 {
-	size_t cap = places->cap == 0 ? CAP_MIN : 2 * places->cap;
 	struct blx__wal_place *list = places->list;
 
 	if (places->gone + places->count < places->cap) {
@@ -22,13 +22,7 @@ static int make_room(struct blx__wal_places *places)
 		places->gone = 0;
 		return 0;
 	}
-	list = blx__realloc(list, cap * sizeof *list);
-	if (list == NULL) {
-		return BLX_ENOMEM;
-	}
-	places->list = list;
-	places->cap = cap;
-	return 0;
+	return blx__array_grow(&places->list, &places->cap, sizeof *list, CAP_MIN) ? 0 : BLX_ENOMEM;
 }
 
 int blx__wal_places_add(

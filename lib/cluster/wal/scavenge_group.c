@@ -2,6 +2,7 @@
 /* Builds the logs of the groups from records of which some may be missing. */
 #include "cluster/wal/group.h"
 #include "cluster/wal/scavenge.h"
+#include "core/base/array.h"
 #include "core/base/mem.h"
 
 static void group_truncate(struct blx__scavenged_group *group, uint64_t index)
@@ -38,16 +39,8 @@ static int add_entry(struct blx__scavenged *log, struct blx__scavenged_group *gr
 		group->seam = entry.index;
 	}
 	group_end_at(log, group, entry.index);
-	if (group->count == group->cap) {
-		size_t cap = group->cap == 0 ? 256 : 2 * group->cap;
-		struct blx__wal_entry *entries =
-			blx__realloc(group->entries, cap * sizeof *entries);
-
-		if (entries == NULL) {
-			return BLX_ENOMEM;
-		}
-		group->entries = entries;
-		group->cap = cap;
+	if (!BLX__ARRAY_RESERVE(group->entries, group->count, group->cap, 256)) {
+		return BLX_ENOMEM;
 	}
 	entry.data = blx__memdup(entry.data, entry.len);
 	if (entry.data == NULL) {

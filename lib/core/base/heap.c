@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/heap.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -66,15 +67,8 @@ bool blx__heap_insert(struct blx__heap *heap, struct blx__heap_item *item, uint6
 	PRE(item->at == 0);
 	INVARIANT(heap->count <= heap->cap);
 
-	if (heap->count == heap->cap) {
-		size_t cap = heap->cap > 0 ? heap->cap * 2 : 16;
-		void *items = blx__realloc(heap->items, cap * sizeof *heap->items);
-
-		if (items == NULL) {
-			return false;
-		}
-		heap->items = items;
-		heap->cap = cap;
+	if (!BLX__ARRAY_RESERVE(heap->items, heap->count, heap->cap, 16)) {
+		return false;
 	}
 	item->key = key;
 	item->seq = heap->seq++;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/array.h"
 #include "core/os/files.h"
 
 #include "core/base/assert.h"
@@ -340,15 +341,8 @@ static void names_finish(struct names *names)
 
 static int names_add(struct names *names, const char *name)
 {
-	if (names->count == names->cap) {
-		size_t cap = names->cap > 0 ? names->cap * 2 : 32;
-		char **list = blx__realloc(names->list, cap * sizeof *list);
-
-		if (list == NULL) {
-			return BLX_ENOMEM;
-		}
-		names->list = list;
-		names->cap = cap;
+	if (!BLX__ARRAY_RESERVE(names->list, names->count, names->cap, 32)) {
+		return BLX_ENOMEM;
 	}
 	names->list[names->count] = blx__strdup(name);
 	if (names->list[names->count] == NULL) {

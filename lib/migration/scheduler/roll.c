@@ -5,6 +5,7 @@
  */
 #include "migration/scheduler/roll.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
@@ -46,15 +47,9 @@ static void *append(const struct update *update)
 {
 	struct blx__roll *roll = update->roll;
 
-	if (roll->count == roll->room) {
-		size_t room = roll->room == 0 ? 16 : 2 * roll->room;
-		void *grown = blx__realloc(roll->list, room * update->kind->size);
-
-		if (grown == NULL) {
-			return NULL;
-		}
-		roll->list = grown;
-		roll->room = room;
+	if (roll->count == roll->room &&
+		!blx__array_grow(&roll->list, &roll->room, update->kind->size, 16)) {
+		return NULL;
 	}
 	roll->count++;
 	return entry_at(update, roll->count - 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/kv/mark.h"
 
+#include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/tnode.h"
@@ -17,23 +18,6 @@ void blx__mark_finish(struct blx__mark *mark)
 }
 
 /* ---- setting a mark ------------------------------------------------------------- */
-
-static bool make_room(struct blx__mark *mark)
-{
-	size_t room = mark->room == 0 ? 16 : 2 * mark->room;
-	struct blx__tree **grown;
-
-	if (mark->count < mark->room) {
-		return true;
-	}
-	grown = blx__realloc(mark->leaves, room * sizeof(struct blx__tree *));
-	if (grown == NULL) {
-		return false;
-	}
-	mark->leaves = grown;
-	mark->room = room;
-	return true;
-}
 
 /* Returns a reference to a leaf with just these items. A leaf at an end of the directory is copied,
  * because its other items may be large. Nothing searches the copy. NULL: out of memory. */
@@ -63,7 +47,8 @@ static bool gather(
 
 	if (node->leaf) {
 		unsigned count = node->count - i < *left ? node->count - i : (unsigned)*left;
-		struct blx__tree *part = make_room(mark) ? part_of(node, i, count) : NULL;
+		bool fits = BLX__ARRAY_RESERVE(mark->leaves, mark->count, mark->room, 16);
+		struct blx__tree *part = fits ? part_of(node, i, count) : NULL;
 
 		if (part != NULL) {
 			mark->leaves[mark->count++] = part;

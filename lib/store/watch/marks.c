@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/watch/marks.h"
 
+#include "core/base/array.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -30,18 +31,6 @@ size_t blx__marks_find(const struct blx__marks *marks, uint64_t revision)
 	return low;
 }
 
-static bool grow(struct blx__marks *marks)
-{
-	size_t room = marks->room == 0 ? ROOM_MIN : 2 * marks->room;
-	struct blx__machine_mark *list = blx__realloc(marks->list, room * sizeof *list);
-
-	if (list != NULL) {
-		marks->list = list;
-		marks->room = room;
-	}
-	return list != NULL;
-}
-
 /* Drops at least half or none, so that a mark is seldom copied. */
 static bool make_room(struct blx__marks *marks, uint64_t revision)
 {
@@ -49,7 +38,8 @@ static bool make_room(struct blx__marks *marks, uint64_t revision)
 
 	if (old <= marks->count / 2) {
 		if (marks->room < BLX__MARKS_MAX) {
-			return grow(marks);
+			return blx__array_grow(
+				&marks->list, &marks->room, sizeof *marks->list, ROOM_MIN);
 		}
 		old = marks->count / 2;
 		marks->floor = marks->list[old - 1].ticket + 1;

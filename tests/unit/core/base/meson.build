@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['base', 'base64', 'cluster_id', 'ext', 'hash', 'metric', 'pin', 'pool', 'quantity', 'rwlock', 'subject', 'table',
+foreach name : ['array', 'base', 'base64', 'cluster_id', 'ext', 'hash', 'metric', 'pin', 'pool', 'quantity', 'rwlock', 'subject', 'table',
   'text', 'typed', 'wide']
   test('unit-base-' + name,
     executable('test-base-' + name, files('test_' + name + '.c'),
