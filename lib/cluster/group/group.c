@@ -376,6 +376,9 @@ void blx__group_destroy(struct blx__group *group)
 	blx__raft_destroy(group->info.raft);
 	blx__proposals_finish(&group->proposals);
 	blx__machine_destroy(group->info.machine);
+	if (blx__group_is_system(group)) {
+		blx__wal_close_sync(group->info.wal); /* open only if the member never began */
+	}
 	blx__free(group);
 }
 

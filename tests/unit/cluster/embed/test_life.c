@@ -723,3 +723,36 @@ Test(life, files_made_for_clients_do_not_outlive_a_killed_member, .init = begin,
 	one_start(&one);
 	cr_assert(!has_saves());
 }
+
+static unsigned count_descriptors(void)
+{
+	DIR *dir = opendir("/proc/self/fd");
+	unsigned count = 0;
+
+	cr_assert_not_null(dir);
+	while (readdir(dir) != NULL) {
+		count++;
+	}
+	(void)closedir(dir);
+	return count;
+}
+
+Test(life, a_member_that_fails_after_it_has_opened_its_log_closes_it, .init = begin, .fini = end)
+{
+	blx_node_opts opts = BLX_NODE_OPTS_INIT;
+	blx_node *node = NULL;
+	char path[512];
+	char moved[512];
+	unsigned before;
+
+	one_stop(&one);
+	(void)snprintf(path, sizeof path, "%s/snapshots", one.data_dir);
+	(void)snprintf(moved, sizeof moved, "%s/moved", one.data_dir);
+	cr_assert_eq(rename(path, moved), 0);
+	cr_assert_eq(symlink("nowhere", path), 0);
+	opts.data_dir = one.data_dir;
+	before = count_descriptors();
+	cr_assert_neq(blx_node_create(&opts, &node, &one.error), 0);
+	cr_assert_not_null(strstr(one.error.message, "snapshots"), "%s", one.error.message);
+	cr_assert_eq(count_descriptors(), before);
+}
