@@ -96,18 +96,18 @@ static void on_confirmed(const struct blx__response *response, void *data, uint6
  * that has failed is repeated after the next tick. */
 static void confirm(struct blx__replica *replica)
 {
+	struct blx__catalog *catalog = &replica->shards->catalog;
 	struct blx__group *group = replica->group;
 	struct blx__errand_opts opts = {.owner = group,
 		.group = replica->number,
 		.here_only = true,
 		.cb = on_confirmed,
 		.data = replica,
-		.tag = blx__group_info(group)->catalog->doubts};
+		.tag = catalog->doubts};
 	struct blx__buf body = {0};
 
-	if (blx__group_info(group)->catalog->sources[replica->number].is_confirmed ||
-		!blx__group_has_leader(group) || replica->confirm != BLX__CONFIRM_DUE ||
-		!blx__catalog_is_sharded(blx__group_info(group)->catalog)) {
+	if (catalog->sources[replica->number].is_confirmed || !blx__group_has_leader(group) ||
+		replica->confirm != BLX__CONFIRM_DUE || !blx__catalog_is_sharded(catalog)) {
 		return;
 	}
 	blx__fresh_put(&body, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
@@ -148,6 +148,7 @@ void blx__shards_poll(struct blx__shards *shards)
 
 static void poll_replica(struct blx__replica *replica)
 {
+	struct blx__catalog *catalog = &replica->shards->catalog;
 	struct blx__group *group = replica->group;
 	bool changed;
 
@@ -172,9 +173,8 @@ static void poll_replica(struct blx__replica *replica)
 	blx__group_pump_reads(group);
 	blx__group_pump_writes(group);
 	blx__planner_poll(replica->shards);
-	if (blx__catalog_is_sharded(blx__group_info(group)->catalog) &&
-		(changed || blx__group_info(group)->catalog->has_changed)) {
-		blx__group_info(group)->catalog->has_changed = false;
+	if (blx__catalog_is_sharded(catalog) && (changed || catalog->has_changed)) {
+		catalog->has_changed = false;
 		replica->shards->on_services(replica->shards);
 	}
 }
