@@ -365,7 +365,7 @@ void blx__group_close_log(struct blx__group *system, void (*cb)(void *data), voi
 	blx__wal_close(system->info.wal, on_wal_closed, system);
 }
 
-void blx__group_destroy(struct blx__group *group)
+void blx__group_finish(struct blx__group *group)
 {
 	PRE(!group->info.raft_started);
 	PRE(group->releases == 0);
@@ -379,6 +379,10 @@ void blx__group_destroy(struct blx__group *group)
 	if (blx__group_is_system(group)) {
 		blx__wal_close_sync(group->info.wal); /* open only if the member never began */
 	}
+}
+
+void blx__group_destroy(struct blx__group *group)
+{
 	blx__free(group);
 }
 

@@ -156,7 +156,10 @@ void blx__group_close(struct blx__group *group, void (*cb)(void *data), void *da
 /* Closes the log, after all groups have closed. */
 void blx__group_close_log(struct blx__group *system, void (*cb)(void *data), void *data);
 
-/* Call after the group has closed, or if it never began. */
+/* Frees its parts and its machine. Call after the group has closed, or if it never began. */
+void blx__group_finish(struct blx__group *group);
+
+/* Frees the rest. Call it last: until then, the member's parts may ask for the group's context. */
 void blx__group_destroy(struct blx__group *group);
 
 /* At any time: asks the member to stop. */

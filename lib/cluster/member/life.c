@@ -395,6 +395,7 @@ void blx__node_free(struct blx__node *node)
 		node->lock->files->ops->close(node->lock);
 	}
 	blx__secret_free(node->secret, BLX__SECRET_LEN);
+	blx__group_destroy(node->group);
 	blx__free(node->pilot);
 	blx__free(node->status);
 	blx__free(node->data_dir);

@@ -35,6 +35,7 @@ static void replica_free(struct blx__replica *replica)
 	publish(replica->shards, replica->number, NULL);
 	blx__catalog_remove(&replica->shards->catalog, replica->number);
 	blx__replica_finish(replica);
+	blx__group_destroy(replica->group);
 	blx__free(replica);
 }
 

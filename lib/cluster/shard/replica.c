@@ -54,7 +54,7 @@ bool blx__replica_is_idle(const struct blx__replica *replica)
 
 void blx__replica_finish(struct blx__replica *replica)
 {
-	blx__group_destroy(replica->group);
+	blx__group_finish(replica->group);
 	blx__watches_finish(&replica->watches);
 	blx__refresh_finish(&replica->refresh);
 	blx__wal_state_finish(&replica->stored);

@@ -75,7 +75,6 @@ struct blx__replica {
 	blx_error error; /* of the work */
 };
 
-/* Takes over the group. */
 void blx__replica_init(
 	struct blx__replica *replica, struct blx__shards *shards, struct blx__group *group);
 
@@ -91,7 +90,7 @@ void blx__replica_stop(struct blx__replica *replica);
 /* Returns whether nothing refers to it any more but raft, and calls to other members. */
 bool blx__replica_is_idle(const struct blx__replica *replica);
 
-/* Frees its parts. */
+/* Frees its parts. The caller destroys the group afterwards. */
 void blx__replica_finish(struct blx__replica *replica);
 
 static inline struct blx__replica *blx__replica_of(struct blx__group *group)
