@@ -31,7 +31,9 @@
 /* ---- functions ------------------------------------------------------------------------ */
 
 #undef blx_node_destroy
+#undef blx_node_opts_init
 #undef blx_recover
+#undef blx_service_opts_init
 #undef blx_set_allocator
 
 #define blx_cache_stats_get          blx_compat_cache_stats_get

@@ -43,6 +43,18 @@ extern "C" {
 #define BLX_DEPRECATED(text)
 #endif
 
+/* A function blx_NOUN_init() does not know the size of its caller's struct. If the struct has grown
+ * since a release, the function therefore fills only the fields of that release, and sets size to
+ * their end. A macro of the same name fills all fields. Bindings set size themselves. */
+#define BLX_GROWN_INIT(type, init, pointer)                                                        \
+	do {                                                                                       \
+		type *blx_to_ = (pointer);                                                         \
+		const type blx_from_ = init;                                                       \
+		if (blx_to_ != NULL) {                                                             \
+			*blx_to_ = blx_from_;                                                      \
+		}                                                                                  \
+	} while (0)
+
 /* Result codes. BLX_OK is 0; all others are negative. */
 enum blx_code {
 	BLX_OK = 0,

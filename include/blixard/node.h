@@ -266,6 +266,7 @@ typedef struct blx_node_opts {
 			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL           \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
+#define blx_node_opts_init(opts) BLX_GROWN_INIT(blx_node_opts, BLX_NODE_OPTS_INIT, opts)
 
 /*
  * Opens the data directory: locks it and recovers the snapshot and the log. Blocks until

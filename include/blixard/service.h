@@ -134,6 +134,7 @@ typedef struct blx_service_opts {
 		sizeof(blx_service_opts), 0, 0, NULL, NULL, NULL, 0                                \
 	}
 BLX_API void blx_service_opts_init(blx_service_opts *opts);
+#define blx_service_opts_init(opts) BLX_GROWN_INIT(blx_service_opts, BLX_SERVICE_OPTS_INIT, opts)
 
 /*
  * Set the wanted state: running, stopped, or restarted on the same node. opts may be NULL.

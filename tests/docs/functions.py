@@ -34,6 +34,10 @@ BY_COMMAND = {
     "blx_vm_copy_disks": ("tests/live/channels.sh", "vm copy-disks"),
 }
 
+# Structs that have grown since their first release, and the first field that they have gained.
+FIRST_ADDED = {"blx_lease_opts": "flags", "blx_node_opts": "watermark_path",
+               "blx_service_opts": "force", "blx_trigger_opts": "stop_fd"}
+
 
 def names_in(*patterns):
     return {name for pattern in patterns for path in root.glob(pattern)
@@ -79,18 +83,33 @@ def c_type(field):
     return found * field["array"] if "array" in field else found
 
 
+def first_size(struct, layout):
+    """The size that its init function must fill: see BLX_GROWN_INIT."""
+    header = (root / "include/blixard" / struct["header"]).read_text()
+    if f"#define {struct['init']}(" not in header:
+        return ctypes.sizeof(layout)
+    return getattr(layout, FIRST_ADDED[struct["name"]]).offset
+
+
 def inits(ref, path):
-    """Their entries promise the size, and zero in all other fields."""
+    """Their entries promise the size, and zero in all other fields. None writes beyond the struct
+    of a program that was built with release 3565d22b."""
     library = ctypes.CDLL(path)
+    sizes = (root / "tests/abi/sizes-3565d22b.txt").read_text()
+    released = dict(line.split() for line in sizes.splitlines())
     for struct in ref.api["structs"]:
         if struct["init"] and hasattr(library, struct["init"]):
             fields = [(field["name"], c_type(field)) for field in struct["fields"]]
-            value = type("Struct", (ctypes.Structure,), {"_fields_": fields})()
+            layout = type("Struct", (ctypes.Structure,), {"_fields_": fields})
+            value, size = layout(), first_size(struct, layout)
             ctypes.memset(ctypes.byref(value), 0xff, ctypes.sizeof(value))
             getattr(library, struct["init"])(ctypes.byref(value))
-            if value.size != ctypes.sizeof(value) or any(getattr(value, name)
-                                                         for name, _ in fields[1:]):
+            if value.size != size or set(bytes(value)[size:]) - {0xff} or any(
+                    getattr(value, name) for name, _ in fields[1:]
+                    if getattr(layout, name).offset < size):
                 yield f"{struct['init']} does not do what its entry says"
+            if size > int(released.get(struct["name"], size)):
+                yield f"{struct['init']} overflows the struct of an old program: see BLX_GROWN_INIT"
 
 
 def examples(program):

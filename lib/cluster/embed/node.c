@@ -23,11 +23,9 @@
 #include <stdio.h>
 #include <string.h>
 
-void blx_node_opts_init(blx_node_opts *opts)
+void(blx_node_opts_init)(blx_node_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_node_opts)BLX_NODE_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_node_opts, watermark_path));
 }
 
 void blx_node_state_init(blx_node_state *state)

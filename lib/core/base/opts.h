@@ -53,6 +53,16 @@ int blx__opts_take(
 #define BLX__WRITE_OPTS(to, from, init, error)                                                     \
 	blx__opts_take((to), sizeof *(to), (from), #init, BLX_OUTCOME_NOT_APPLIED, (error))
 
+/* For the function that initializes a struct which has grown: see BLX_GROWN_INIT. size is that of
+ * the struct in its first release. to may be NULL. */
+static inline void blx__opts_init_first(void *to, size_t size)
+{
+	if (to != NULL) {
+		memset(to, 0, size);
+		memcpy(to, &size, sizeof size);
+	}
+}
+
 /* Refuses flags other than the known ones. what names the struct in the message. */
 int blx__flags_check(
 	uint32_t flags, uint32_t known, const char *what, int outcome, blx_error *error);

@@ -16,11 +16,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-void blx_service_opts_init(blx_service_opts *opts)
+void(blx_service_opts_init)(blx_service_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_service_opts)BLX_SERVICE_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_service_opts, force));
 }
 
 int blx__service_absent(blx_error *error, const char *name)
