@@ -16,16 +16,13 @@
  * leader and a restart of the member, and continues where it was.
  *
  * If the reader falls so far behind that unread changes have been discarded, the watch ends
- * with BLX_EVENT_COMPACTED. Then read the current state with blx_list_children(), which
- * shows one revision, and open a new watch from the revision after it. A watch never skips a
- * change silently.
+ * with BLX_EVENT_COMPACTED. Then open a new watch with BLX_WATCH_INITIAL, which begins with the
+ * current state. A watch never skips a change silently.
  *
  * With shards (docs/shards.md) the keys of a pattern may be in several groups, each with revisions
  * of its own. The events of each path are still complete and in order, with growing revisions, also
  * when its slot moves. A move itself makes no events. Events of different groups come in no
- * certain order. Such a watch resumes from blx_watch_position(), not from a revision. To catch up
- * with the current state, open it first, then read, and skip each event whose revision is not
- * above that of the value read.
+ * certain order. Such a watch resumes from blx_watch_position(), not from a revision.
  *
  * A program takes the events with blx_watch_next(), or receives them in a callback
  * (blx_watch_opts.on_event). One thread at a time may use a watch. Close it before its
@@ -54,7 +51,17 @@ enum blx_watch_flags {
 	BLX_WATCH_NO_VALUES = 2,  /* omit the new value */
 	/* Say who made each change, and report requests that this member refused for want of
 	 * rights. Takes the right "admin" to everything. */
-	BLX_WATCH_AUDIT = 4
+	BLX_WATCH_AUDIT = 4,
+	/*
+	 * List, then watch: begin with a BLX_EVENT_PUT for each present value that matches, in the
+	 * order of a list, and then BLX_EVENT_SYNCED. Exactly the later changes follow, also with
+	 * shards. These first events have no previous value, no group and no `more`.
+	 *
+	 * blx_watch_open() reads the values into memory by linearizable reads, so it blocks, needs
+	 * a quorum, and takes the rights "list" and "read". timeout_ms counts for each of its
+	 * steps. Not with a start, nor with BLX_WATCH_AUDIT.
+	 */
+	BLX_WATCH_INITIAL = 8
 };
 
 enum blx_event_kind {
@@ -66,7 +73,10 @@ enum blx_event_kind {
 	BLX_EVENT_COMPACTED = 4,
 	/* With BLX_WATCH_AUDIT: a request was refused with BLX_EPERM. The watch first reports up to
 	 * 256 earlier refusals. After a change to another member, it may repeat some. */
-	BLX_EVENT_REFUSED = 5
+	BLX_EVENT_REFUSED = 5,
+	/* With BLX_WATCH_INITIAL: the events so far are the state at this revision. If the watch
+	 * reads several groups, the revision is that of group 0. */
+	BLX_EVENT_SYNCED = 6
 };
 
 typedef struct blx_event {
@@ -82,7 +92,7 @@ typedef struct blx_event {
 	const void *prev_value; /* with BLX_WATCH_PREV_VALUE; NULL: none */
 	size_t prev_value_len;
 	/* PUT, DELETE: of the transaction that made the change. REFUSED: of the store at that
-	 * time. PROGRESS, COMPACTED: see enum blx_event_kind. */
+	 * time. PROGRESS, COMPACTED, SYNCED: see enum blx_event_kind. */
 	uint64_t revision;
 	uint64_t create_revision; /* of the new value; DELETE: of the removed value */
 	uint64_t version;         /* of the same value */
@@ -172,7 +182,9 @@ BLX_API void blx_watch_opts_init(blx_watch_opts *opts);
  *
  * BLX_EINVAL: the pattern or an option is invalid. BLX_ETIMEOUT, BLX_ECONNECT. With
  * on_event also BLX_EUNAVAILABLE: the member in this process does not run. With shards also
- * BLX_ENOQUORUM and BLX_EBUSY: a group cannot be reached, or a slot is just moving.
+ * BLX_ENOQUORUM and BLX_EBUSY: a group cannot be reached, or a slot is just moving. With
+ * BLX_WATCH_INITIAL also the errors of blx_list_children(), and BLX_ECOMPACTED: the store changes
+ * faster than this handle reads.
  */
 BLX_API int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts *opts,
 	blx_watch **ret_watch, blx_error *error);
@@ -202,7 +214,8 @@ BLX_API int blx_watch_next(
  * any member. If the last event has `more` set, it repeats the changes of that transaction. Does
  * not wait, and is allowed in on_event.
  *
- * BLX_ETOOBIG: size is too small; BLX_WATCH_POSITION_SIZE never is. BLX_EFORK.
+ * BLX_ETOOBIG: size is too small; BLX_WATCH_POSITION_SIZE never is. BLX_EBUSY: the watch has
+ * BLX_WATCH_INITIAL, and has not reported BLX_EVENT_SYNCED yet. BLX_EFORK.
  */
 BLX_API int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error *error);
 

@@ -11,9 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FLAGS_KNOWN     (BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES | BLX_WATCH_AUDIT)
+#define FLAGS_KNOWN                                                                                \
+	(BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES | BLX_WATCH_AUDIT | BLX_WATCH_INITIAL)
 
-#define BUFFER_BYTES    ((size_t)1024 * 1024)
+#define BUFFER_BYTES ((size_t)1024 * 1024)
+
+/* A member that installs a snapshot discards its history, also while a watch loads. */
+#define LOADS_MAX       3
 
 #define PROGRESS_MIN_MS 100
 #define PROGRESS_MAX_MS (5 * 60 * 1000)
@@ -67,6 +71,7 @@ static void watch_free(blx_watch *watch)
 	while ((link = blx__list_pop_front(&watch->batches)) != NULL) {
 		blx__free(blx__container_of(link, struct blx__batch, link));
 	}
+	blx__initial_destroy(watch->initial);
 	blx__free(watch->reading);
 	if (watch->lanes != &watch->only) {
 		blx__free(watch->lanes);
@@ -103,6 +108,14 @@ static int opts_check(const char *pattern, const blx_watch_opts *opts, blx_error
 			"watch %.100s: give a revision or a position to start from, not both",
 			pattern);
 	}
+	if ((opts->flags & BLX_WATCH_INITIAL) != 0 &&
+		(opts->from_revision != 0 || opts->from_position != NULL ||
+			(opts->flags & BLX_WATCH_AUDIT) != 0)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"watch %.100s: a watch that begins with the present values takes no "
+			"revision, no position and no audit",
+			pattern);
+	}
 	if (opts->progress_ms != 0 &&
 		(opts->progress_ms < PROGRESS_MIN_MS || opts->progress_ms > PROGRESS_MAX_MS)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -120,8 +133,6 @@ static void watch_set(blx_watch *watch, blx_client *client, const blx_watch_opts
 	watch->forks = blx__forks();
 	watch->spec.wait_ms = opts->progress_ms; /* 0: blx__watch_ask() decides */
 	watch->want_progress = opts->progress_ms != 0;
-	watch->on_event = opts->on_event;
-	watch->data = opts->data;
 	watch->buffer_bytes = opts->buffer_bytes != 0 ? opts->buffer_bytes : BUFFER_BYTES;
 	if ((opts->flags & BLX_WATCH_PREV_VALUE) != 0) {
 		watch->spec.flags |= BLX__WATCH_PREV;
@@ -134,13 +145,15 @@ static void watch_set(blx_watch *watch, blx_client *client, const blx_watch_opts
 	}
 }
 
-/* Sends the first request. The callback of a watch waits for the lock, so it runs after
- * *ret_watch is set. */
-static int begin(blx_watch *watch, blx_watch **ret_watch, blx_error *error)
+/* Sends the first request. Call with the lock held; releases it. The callback of a watch waits for
+ * the lock, so it runs after *ret_watch is set. */
+static int begin(
+	blx_watch *watch, const blx_watch_opts *opts, blx_watch **ret_watch, blx_error *error)
 {
 	int rv;
 
-	(void)pthread_mutex_lock(&watch->lock);
+	watch->on_event = opts->on_event;
+	watch->data = opts->data;
 	rv = blx__watch_ask(watch);
 	if (rv != 0 && watch->on_event != NULL) {
 		/* No answer will come, so report the end here. */
@@ -154,6 +167,30 @@ static int begin(blx_watch *watch, blx_watch **ret_watch, blx_error *error)
 	return 0;
 }
 
+/* text is the pattern below the root of the client. */
+static int open_once(blx_client *client, const char *pattern, const char *text,
+	const blx_watch_opts *opts, blx_watch **ret_watch, blx_error *error)
+{
+	blx_watch *watch = watch_create(text);
+	int rv;
+
+	if (watch == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "watch %.100s: out of memory", pattern);
+	}
+	watch_set(watch, client, opts);
+	rv = blx__watch_start(watch, opts, error);
+	if (rv == 0 && (opts->flags & BLX_WATCH_INITIAL) != 0) {
+		rv = blx__watch_load(watch, pattern, opts->timeout_ms, error);
+	} else if (rv == 0) {
+		(void)pthread_mutex_lock(&watch->lock);
+	}
+	if (rv != 0) {
+		blx_watch_free(watch);
+		return rv;
+	}
+	return begin(watch, opts, ret_watch, error);
+}
+
 int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts *user_opts,
 	blx_watch **ret_watch, blx_error *error)
 {
@@ -161,7 +198,7 @@ int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts
 
 	char text[BLX__PATTERN_LEN_MAX + 1];
 	blx_watch_opts opts;
-	blx_watch *watch;
+	unsigned loads = 0;
 	int rv;
 
 	if (client == NULL || pattern == NULL || ret_watch == NULL) {
@@ -187,17 +224,10 @@ int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts
 	if (rv != 0) {
 		return rv;
 	}
-	watch = watch_create(text);
-	if (watch == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "watch %.100s: out of memory", pattern);
-	}
-	watch_set(watch, client, &opts);
-	rv = blx__watch_start(watch, &opts, error);
-	if (rv != 0) {
-		watch_free(watch);
-		return rv;
-	}
-	return begin(watch, ret_watch, error);
+	do {
+		rv = open_once(client, pattern, text, &opts, ret_watch, error);
+	} while (rv == BLX_ECOMPACTED && ++loads < LOADS_MAX);
+	return blx__error_leave(rv, error);
 }
 
 /*

@@ -18,6 +18,9 @@
 #define WAIT_MS      10000
 #define WAIT_LONG_MS (2 * 60 * 1000)
 
+/* The same while the watch loads. It learns how far a lane has got only from an answer. */
+#define WAIT_LOADING_MS 10
+
 /* Pause after a temporary failure. */
 #define RETRY_MS 200
 
@@ -43,11 +46,19 @@ static bool knows_groups(const blx_watch *watch)
 	return (watch->spec.flags & BLX__WATCH_GROUPS) != 0;
 }
 
+/* on_event gets a portion of the present values after each answer. So the watch keeps asking, even
+ * if its buffer is full. */
+static bool calls_for_initial(const blx_watch *watch)
+{
+	return watch->initial != NULL && watch->on_event != NULL;
+}
+
 /* A wide watch must learn at once which groups its position lacks. */
 static bool is_in_a_hurry(const struct blx__lane *lane)
 {
-	return lane->watch->kind == BLX__POSITION_WIDE && !lane->watch->has_groups &&
-	       lane->group == BLX__SYSTEM_GROUP;
+	return calls_for_initial(lane->watch) ||
+	       (lane->watch->kind == BLX__POSITION_WIDE && !lane->watch->has_groups &&
+		       lane->group == BLX__SYSTEM_GROUP);
 }
 
 /* Returns how long a request waits at the member. The answer updates the position of the watch,
@@ -57,6 +68,9 @@ static uint32_t wait_ms(const blx_watch *watch)
 {
 	const blx_client *client = watch->client;
 
+	if (watch->is_loading) {
+		return WAIT_LOADING_MS;
+	}
 	if (watch->want_progress) {
 		return watch->spec.wait_ms;
 	}
@@ -100,7 +114,9 @@ static int lane_ask(struct blx__lane *lane)
 	spec.rules = lane->rules;
 	spec.wait_ms = is_in_a_hurry(lane) ? 0 : wait_ms(watch);
 	ask.timeout_ms = spec.wait_ms + SLACK_MS;
-	take_parts(watch, &ask);
+	if (!watch->is_loading && !calls_for_initial(watch)) {
+		take_parts(watch, &ask);
+	}
 	blx__buf_init(&body);
 	blx__watch_spec_put(&body, &spec);
 	rv = blx__client_start(watch->client, &ask, on_answer, lane, &why);
@@ -121,8 +137,8 @@ int blx__watch_ask(blx_watch *watch)
 	unsigned i;
 	int rv = 0;
 
-	for (i = 0;
-		i < watch->lanes_count && is_open(watch) && watch->batched < watch->buffer_bytes;
+	for (i = 0; i < watch->lanes_count && is_open(watch) &&
+		    (watch->batched < watch->buffer_bytes || calls_for_initial(watch));
 		i++) {
 		struct blx__lane *lane = &watch->lanes[i];
 

@@ -3,8 +3,9 @@
  * The reader's side of a watch: a lane for each group that it reads, and the events fetched ahead
  * of the reader. A lane has a position, and at most one request for more. watch.c opens and closes
  * the watch, watch_start.c finds its position, watch_fetch.c requests the events, watch_lanes.c
- * follows moves of slots, watch_read.c hands the events out. While the buffer is full no request is
- * sent, and the member keeps no state of the watch.
+ * follows moves of slots, watch_initial.c reads the state that it may begin with, watch_read.c
+ * hands the events out. While the buffer is full no request is sent, and the member keeps no state
+ * of the watch.
  *
  * The library's loop thread handles the answers. The events are read by the reader's thread,
  * or in callbacks on the loop thread. The lock protects what they share.
@@ -63,6 +64,9 @@ struct blx__batch {
 	uint64_t revisions[];  /* of the mark */
 };
 
+/* The present values of a watch with BLX_WATCH_INITIAL. */
+struct blx__initial;
+
 /* "SESSION-NUMBER" */
 #define BLX__WATCH_REQUEST_SIZE 40
 
@@ -83,6 +87,9 @@ struct blx_watch {
 	struct blx__lane *lanes; /* only, or for a wide watch one for each group, owned */
 	unsigned lanes_count;
 	bool has_groups; /* an answer has said which groups exist */
+
+	bool is_loading; /* the lanes must get as far as the reads of the present values */
+	struct blx__initial *initial; /* owned; reported before all else. NULL: nothing is left */
 
 	struct blx__list batches; /* each has at least one event */
 	size_t batched;           /* total bytes of the batches */
@@ -117,6 +124,13 @@ struct blx_watch {
 /* Sets the start position by the options. Without one there, it may block to ask the member. */
 int blx__watch_start(blx_watch *watch, const blx_watch_opts *opts, blx_error *error);
 
+/* Reads the present values for a new watch that has a position and no on_event yet. Blocks. After
+ * success, the lock is held, and the watch has nothing else to report. After a failure, requests
+ * may be in flight. */
+int blx__watch_load(blx_watch *watch, const char *pattern, uint32_t timeout_ms, blx_error *error);
+
+void blx__initial_destroy(struct blx__initial *initial);
+
 /* Makes the lanes of a new watch. BLX_ENOMEM. */
 int blx__watch_set_position(blx_watch *watch, const struct blx__position *position);
 
@@ -143,6 +157,9 @@ void blx__lane_turn(struct blx__lane *lane, const struct blx__watch_tail *tail);
  * blx__mark_count(). */
 size_t blx__mark_count(const blx_watch *watch);
 struct blx__mark blx__mark_of(const struct blx__lane *lane, uint64_t *revisions);
+
+/* Takes the next present value, or after the last one BLX_EVENT_SYNCED. */
+void blx__initial_take(blx_watch *watch, blx_event *event);
 
 /* Ends the watch after the events that are there. */
 void blx__watch_end(blx_watch *watch, int code, const char *why);

@@ -9,6 +9,7 @@
  */
 #include "client/api/watch_impl.h"
 
+#include "client/api/watch.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -253,12 +254,22 @@ static void position_of(const blx_watch *watch, struct blx__position *position)
 	position->revisions[mark.group] = mark.revision;
 }
 
+void blx__watch_position(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
+{
+	struct blx__position position;
+
+	(void)pthread_mutex_lock(&watch->lock);
+	position_of(watch, &position);
+	(void)pthread_mutex_unlock(&watch->lock);
+	blx__position_format(&position, ret_text);
+}
+
 int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error *error)
 {
 	BLX__ENTER(error);
 
 	char text[BLX_WATCH_POSITION_SIZE];
-	struct blx__position position;
+	bool is_early;
 
 	if (watch == NULL || ret_text == NULL) {
 		return blx__error_set(
@@ -269,9 +280,14 @@ int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error 
 			"this watch was opened before a fork(); open another one in the child");
 	}
 	(void)pthread_mutex_lock(&watch->lock);
-	position_of(watch, &position);
+	is_early = watch->initial != NULL;
 	(void)pthread_mutex_unlock(&watch->lock);
-	blx__position_format(&position, text);
+	if (is_early) {
+		return blx__error_set(error, BLX_EBUSY,
+			"watch %.100s: has no position until it has reported all present values",
+			watch->spec.text);
+	}
+	blx__watch_position(watch, text);
 	if (strlen(text) >= size) {
 		return blx__error_set(error, BLX_ETOOBIG,
 			"watch %.100s: its position needs a buffer of %zu bytes", watch->spec.text,

@@ -17,6 +17,11 @@
 
 #define NEVER UINT64_MAX
 
+/* The present values that on_event gets in one turn of the loop. An event counts as its value and
+ * EVENT_BYTES. */
+#define PORTION_BYTES ((size_t)256 * 1024)
+#define EVENT_BYTES   128
+
 /* ---- the next event ---------------------------------------------------------------- */
 
 static void reading_next(blx_watch *watch)
@@ -102,7 +107,9 @@ static void event_take(blx_watch *watch, blx_event *event)
 static bool take(blx_watch *watch, blx_event *event)
 {
 	reading_next(watch);
-	if (watch->reading != NULL) {
+	if (watch->initial != NULL) {
+		blx__initial_take(watch, event);
+	} else if (watch->reading != NULL) {
 		event_take(watch, event);
 	} else if (watch->progress != 0) {
 		event->kind = BLX_EVENT_PROGRESS;
@@ -135,15 +142,35 @@ static void call(blx_watch *watch, const blx_error *error, const blx_event *even
 	(void)pthread_cond_broadcast(&watch->changed);
 }
 
+/* Returns whether another answer is sure to come, after which the delivery continues. */
+static bool may_yield(blx_watch *watch)
+{
+	unsigned i;
+
+	(void)blx__watch_ask(watch);
+	for (i = 0; i < watch->lanes_count; i++) {
+		if (watch->lanes[i].asking) {
+			return watch->end.code == 0 && watch->compacted == 0;
+		}
+	}
+	return false;
+}
+
 void blx__watch_deliver(blx_watch *watch)
 {
+	size_t bytes = 0;
+
 	/* The callback may free the watch. The request whose answer is being handled still
 	 * holds a reference. */
 	while (!watch->closed && !watch->has_told_end) {
 		blx_event event = BLX_EVENT_INIT;
 		blx_error none = BLX_ERROR_INIT;
 
+		if (watch->initial != NULL && bytes >= PORTION_BYTES && may_yield(watch)) {
+			return;
+		}
 		if (take(watch, &event)) {
+			bytes += EVENT_BYTES + event.value_len;
 			call(watch, &none, &event);
 		} else if (watch->end.code != 0) {
 			watch->has_told_end = true; /* other lanes may still get answers */
@@ -158,8 +185,9 @@ void blx__watch_deliver(blx_watch *watch)
 
 static bool has_something(const blx_watch *watch)
 {
-	return !blx__list_empty(&watch->batches) || watch->progress != 0 || watch->compacted != 0 ||
-	       watch->end.code != 0 || (watch->reading != NULL && watch->reading->left > 0);
+	return watch->initial != NULL || !blx__list_empty(&watch->batches) ||
+	       watch->progress != 0 || watch->compacted != 0 || watch->end.code != 0 ||
+	       (watch->reading != NULL && watch->reading->left > 0);
 }
 
 /* The descriptor is a timer, which has expired while there is something to read. */

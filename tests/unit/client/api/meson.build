@@ -28,7 +28,8 @@ test('unit-api-watch',
   suite: 'unit', timeout: 120)
 foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
   'root', 'save', 'shard_abuse',
-  'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call']
+  'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call',
+  'watch_initial']
   test('unit-api-' + name.replace('_', '-'),
     executable('test-api-' + name, files('test_' + name + '.c'),
       link_whole: fixtures['one'],
