@@ -6,7 +6,7 @@
  *	config_store DIR
  *
  * DIR is the member's data directory, made by "blixard cluster init". The program reads commands
- * from its standard input until that ends:
+ * from its standard input until that ends, or until SIGTERM:
  *
  *	get NAME                  prints the value and its revision
  *	set NAME REVISION VALUE   writes the value if it still has that revision; 0: it is new
@@ -20,9 +20,11 @@
 
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #define ROOT      "/settings"
@@ -137,17 +139,32 @@ static void run_command(blx_client *client, char *line)
 
 /* ---- the program ----------------------------------------------------------------------- */
 
+/* Returns a descriptor that SIGTERM makes readable. The signal then no longer ends the process. */
+static int take_sigterm(void)
+{
+	sigset_t signals;
+
+	(void)sigemptyset(&signals);
+	(void)sigaddset(&signals, SIGTERM);
+	(void)sigprocmask(SIG_BLOCK, &signals, NULL);
+	return signalfd(-1, &signals, SFD_CLOEXEC);
+}
+
 static int serve(blx_client *client, blx_error *error)
 {
 	struct config config = {.client = client};
 	char line[LINE_SIZE];
+	int stop_fd = take_sigterm();
 	int rv = reload(&config, error);
 
 	while (rv == 0) {
-		struct pollfd fds[] = {
-			{STDIN_FILENO, POLLIN, 0}, {blx_watch_fd(config.watch), POLLIN, 0}};
+		struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0},
+			{blx_watch_fd(config.watch), POLLIN, 0}, {stop_fd, POLLIN, 0}};
 
-		if (poll(fds, 2, -1) > 0 && fds[0].revents != 0) {
+		if (poll(fds, 3, -1) > 0 && fds[2].revents != 0) {
+			break;
+		}
+		if (fds[0].revents != 0) {
 			if (fgets(line, sizeof line, stdin) == NULL) {
 				break;
 			}
@@ -157,6 +174,7 @@ static int serve(blx_client *client, blx_error *error)
 	}
 	blx_watch_free(config.watch);
 	blx_list_free(config.settings);
+	(void)close(stop_fd);
 	return rv;
 }
 

@@ -35,6 +35,7 @@ ENDED_BY = {"blx_incoming": ["blx_incoming_answer", "blx_incoming_refuse"]}
 INT_RESULTS = {
     **dict.fromkeys(("blx_allocator_set", "blx_place_model_remove_node"), "code"),
     **dict.fromkeys(("blx_node_fd", "blx_node_process", "blx_watch_fd"), "value_or_code"),
+    **dict.fromkeys(("blx_lease_fd", "blx_lock_fd"), "value_or_code"),
     **dict.fromkeys("""
         blx_err_is_temporary blx_list_more blx_node_timeout_ms blx_record_kind_at
         blx_record_kind_of blx_sql_next blx_sql_type blx_sim_continues blx_txn_result_succeeded

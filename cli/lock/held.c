@@ -3,58 +3,44 @@
 #include "cli.h"
 #include "leases.h"
 
+#include <poll.h>
 #include <signal.h>
 
-struct held {
-	const char *name;
-	const char *value; /* NULL: a lock */
-	blx_lease_opts opts;
-	blx_lock *lock;
-};
-
-static void on_lost(void *data)
-{
-	stopper_wake();
-}
-
-static int acquire(blx_client *client, void *data, blx_error *error)
-{
-	struct held *held = data;
-
-	return held->value == NULL
-		       ? blx_lock_acquire(client, held->name, &held->opts, &held->lock, error)
-		       : blx_elect(client, held->name, held->value, strlen(held->value),
-				 &held->opts, &held->lock, error);
-}
-
-static int run(const struct ctx *ctx, const struct held *held, const char *const *argv)
+static int run(const struct ctx *ctx, blx_lock *lock, uint32_t ttl_ms, const char *const *argv)
 {
 	blx_error error = BLX_ERROR_INIT;
 	int status = 0;
 
 	(void)fflush(stdout);
 	(void)signal(SIGCHLD, SIG_DFL); /* it may be ignored by inheritance */
-	return blx_command_run_locked(held->lock, held->opts.ttl_ms, argv, BLX_COMMAND_SUBREAPER,
-		       stopper_fd(), &status, &error) == 0
+	return blx_command_run_locked(lock, ttl_ms, argv, BLX_COMMAND_SUBREAPER, stopper_fd(),
+		       &status, &error) == 0
 		       ? status
 		       : fail_with(ctx, error.code, "%s", error.message);
 }
 
-/* Stays elected, without a command, until a signal or until the lease is lost. */
+/* Stays elected, without a command, until a signal or until the election is lost. */
 static int stay(const struct ctx *ctx, blx_lock *lock)
 {
+	struct pollfd fds[] = {{.fd = blx_lock_fd(lock), .events = POLLIN},
+		{.fd = stopper_fd(), .events = POLLIN}};
 	uint64_t fence = blx_lock_fence(lock);
 
+	if (fds[0].fd < 0) {
+		return fail_with(
+			ctx, fds[0].fd, "%s: out of file descriptors", blx_lock_path(lock));
+	}
 	(void)out_result(
 		ctx, json_pack("{s:I}", "fence", (json_int_t)fence), "%" PRIu64 "\n", fence);
 	(void)fflush(stdout); /* out_finish() reports a failure */
-	while (blx_lock_left_ms(lock) > 0) {
-		if (stopper_signal() != 0) {
-			return EXIT_OK;
-		}
-		stopper_wait();
+	while (poll(fds, 2, -1) < 0 && errno == EINTR) {
 	}
-	return fail_with(ctx, BLX_ECANCELED, "%s: the lease was lost", blx_lock_path(lock));
+	if (fds[0].revents == 0) {
+		return EXIT_OK;
+	}
+	return fail_with(ctx, BLX_ECANCELED,
+		"%s: the lease was lost, or the value was deleted or overwritten",
+		blx_lock_path(lock));
 }
 
 /* Reads the options, and connects. opts borrows from lease. */
@@ -62,7 +48,8 @@ static int begin(struct ctx *ctx, struct lease_options *lease, blx_lease_opts *o
 {
 	int rv = lease_options(ctx, lease);
 
-	*opts = (blx_lease_opts){sizeof *opts, lease->ttl_ms, BLX_FOREVER, lease->holder, on_lost};
+	*opts = (blx_lease_opts){sizeof *opts, lease->ttl_ms, BLX_FOREVER, lease->holder};
+	opts->flags = opt_flag(&ctx->args, "fair") ? BLX_LOCK_FAIR : 0;
 	rv = rv != 0 ? rv : ctx_duration_or_ms(ctx, "wait", 1, &opts->timeout_ms);
 	return rv != 0 ? rv : ctx_connect(ctx);
 }
@@ -70,24 +57,29 @@ static int begin(struct ctx *ctx, struct lease_options *lease, blx_lease_opts *o
 /* A signal ends the attempt, and leaves no lease behind. argv may be empty. */
 static int hold(struct ctx *ctx, const char *value, const char *const *argv)
 {
-	struct held held = {.name = ctx->args.words[0], .value = value};
+	const char *name = ctx->args.words[0];
 	blx_error error = BLX_ERROR_INIT;
 	struct lease_options lease;
-	int rv = begin(ctx, &lease, &held.opts);
+	blx_lock *lock = NULL;
+	blx_lease_opts opts;
+	int rv = begin(ctx, &lease, &opts);
 
 	rv = rv != 0 ? rv : stopper_start(ctx);
 	if (rv != 0) {
 		return rv;
 	}
-	rv = stopper_run(ctx->client, acquire, &held, &error);
+	opts.stop_fd = stopper_fd();
+	rv = value == NULL
+		     ? blx_lock_acquire(ctx->client, name, &opts, &lock, &error)
+		     : blx_elect(ctx->client, name, value, strlen(value), &opts, &lock, &error);
 	if (stopper_signal() != 0) {
 		rv = EXIT_BY_SIGNAL + stopper_signal();
 	} else if (rv != 0) {
 		rv = fail(ctx, &error);
 	} else {
-		rv = argv[0] != NULL ? run(ctx, &held, argv) : stay(ctx, held.lock);
+		rv = argv[0] != NULL ? run(ctx, lock, opts.ttl_ms, argv) : stay(ctx, lock);
 	}
-	blx_lock_free(held.lock);
+	blx_lock_free(lock);
 	return rv;
 }
 
@@ -100,6 +92,7 @@ static const struct opt opts_held[] = {
 	OPT_TTL,
 	OPT_HOLDER,
 	{"wait", 0, "TIME", "wait at most this long, then exit 6 (no limit)"},
+	{"fair", 0, NULL, "wait in a queue: first come, first served"},
 	{0},
 };
 
@@ -109,7 +102,7 @@ const struct verb verb_lock = {"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, V
 		 "fencing\n"
 		 "token in BLX_FENCE and the path of the lock in BLX_LOCK_PATH. In a transaction,\n"
 		 "\"if-rev $BLX_LOCK_PATH $BLX_FENCE\" refuses writes that come too late. If the\n"
-		 "lease is lost, the command receives SIGTERM, and SIGKILL 5 s later. The exit "
+		 "lock is lost, the command receives SIGTERM, and SIGKILL 5 s later. The exit "
 		 "code\n"
 		 "is that of the command. --timeout applies to the connection only.\n",
 	.opts = opts_held, .run = lock};

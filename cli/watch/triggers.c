@@ -33,7 +33,7 @@ static int add_trigger(struct ctx *ctx, json_t *root, const blx_list_entry *entr
 
 	(void)snprintf(path, sizeof path, "/:locks/trigger:%s", entry->name);
 	rv = blx_get(ctx->client, path, &opts, &lock, NULL, &error);
-	if (rv != 0 && rv != BLX_ENOENT) {
+	if (rv != 0 && rv != BLX_ENOENT && rv != BLX_ENOVALUE) {
 		return fail(ctx, &error);
 	}
 	rv = out_json_set(root, entry->name, trigger_json(entry, lock));

@@ -13,6 +13,8 @@ static const char *kind_text(const blx_event *event)
 		return "delete";
 	case BLX_EVENT_COMPACTED:
 		return "compacted";
+	case BLX_EVENT_SYNCED:
+		return "synced";
 	default:
 		return "progress";
 	}
@@ -40,9 +42,10 @@ int watch_from(const struct ctx *ctx, blx_watch_opts *opts)
 	return 0;
 }
 
-/* Cannot fail: the buffer is large enough. */
+/* The text is empty while the watch reports its present values. */
 static const char *position_of(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
 {
+	ret_text[0] = '\0';
 	(void)blx_watch_position(watch, ret_text, BLX_WATCH_POSITION_SIZE, NULL);
 	return ret_text;
 }
@@ -50,7 +53,13 @@ static const char *position_of(blx_watch *watch, char ret_text[BLX_WATCH_POSITIO
 const char *watch_position(
 	const struct ctx *ctx, blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
 {
-	return opt_flag(&ctx->args, "position") ? position_of(watch, ret_text) : NULL;
+	if (!opt_flag(&ctx->args, "position")) {
+		return NULL;
+	}
+	if (position_of(watch, ret_text)[0] == '\0') {
+		return ctx->json ? NULL : "-";
+	}
+	return ret_text;
 }
 
 json_t *watch_json_place(json_t *root, const blx_event *event, const char *position)
@@ -124,6 +133,11 @@ static int print_event(const struct ctx *ctx, const blx_event *event, const char
 /* before: the position before the event. A message must not cut it off. */
 static int fail_run(const struct ctx *ctx, const blx_event *event, int status, const char *before)
 {
+	if (before[0] == '\0') {
+		return fail_with(ctx, BLX_ECANCELED,
+			"%.40s: exit code %d for %.80s; start again with --initial",
+			ctx->args.words[1], status, event->path);
+	}
 	if (before[0] == 'w') { /* in several groups, so no revision can stand for it */
 		return fail_with(ctx, BLX_ECANCELED,
 			"%.40s: exit code %d for %.60s; resume with --from %s", ctx->args.words[1],
@@ -305,6 +319,13 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 	if (opt_flag(&ctx->args, "no-values")) {
 		opts->flags |= BLX_WATCH_NO_VALUES;
 	}
+	if (opt_flag(&ctx->args, "initial")) {
+		opts->flags |= BLX_WATCH_INITIAL;
+		if (opt_text(&ctx->args, "from") != NULL) {
+			return fail_usage(ctx,
+				"--initial begins with the present values, and takes no --from");
+		}
+	}
 	return watch_from(ctx, opts);
 }
 
@@ -336,6 +357,7 @@ static int watch(struct ctx *ctx)
 
 static const struct opt opts_watch[] = {
 	OPT_FROM,
+	{"initial", 0, NULL, "begin with a put for each present value"},
 	{"prev", 0, NULL, "add the previous value"},
 	{"no-values", 0, NULL, "omit the values"},
 	{"position", 0, NULL, "add the position after each event, for --from"},

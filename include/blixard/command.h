@@ -38,10 +38,9 @@ enum blx_command_flags {
  * SIGKILL before the lease ends, also if this process is paused or dead.
  *
  * signal_fd is the reading end of a pipe, or -1. Each byte in it is the number of a signal for the
- * command's first process. The byte 0 makes the call check the lock: write it from the lock's
- * on_lost, so that a revocation is noticed at once.
+ * command's first process. The byte 0 is ignored.
  *
- * BLX_ECANCELED: the lease was lost, or the supervisor was killed. BLX_EIO: the command cannot run.
+ * BLX_ECANCELED: the lock was lost, or the supervisor was killed. BLX_EIO: the command cannot run.
  */
 BLX_API int blx_command_run_locked(blx_lock *lock, uint32_t ttl_ms, const char *const *argv,
 	uint32_t flags, int signal_fd, int *ret_status, blx_error *error);

@@ -84,6 +84,11 @@ BLX_API int blx_txn_put_leased(
  * blx_lease_free() only once. The client must outlive the lease. */
 typedef struct blx_lease blx_lease;
 
+enum blx_lock_flags {
+	/* Wait in a queue: first come, first served. See "locks and elections" below. */
+	BLX_LOCK_FAIR = 1
+};
+
 typedef struct blx_lease_opts {
 	size_t size;
 	uint32_t ttl_ms; /* default BLX_LEASE_TTL_DEFAULT_MS */
@@ -92,16 +97,26 @@ typedef struct blx_lease_opts {
 	uint32_t timeout_ms;
 	const char *holder; /* as in blx_lease_grant() */
 	/* Called once when the lease can no longer be relied on: it has ended, or could not
-	 * be renewed in time. Runs on the library's own thread. Must not release the lease. */
+	 * be renewed in time. For a lock or an election also when its value was deleted or
+	 * overwritten. Runs on the library's own thread. Must not release the lease. */
 	void (*on_lost)(void *data);
 	void *data;
+	uint32_t flags; /* for a lock or an election: enum blx_lock_flags */
+	/*
+	 * For a lock or an election: a descriptor that ends the wait when it is readable, such as
+	 * a signalfd, or an eventfd or a pipe to which a signal handler writes. The call then
+	 * revokes its lease and fails with BLX_ECANCELED. The library never reads or closes the
+	 * descriptor, and ignores it after the call. 0 or less: none.
+	 */
+	int stop_fd;
 } blx_lease_opts;
 
 #define BLX_LEASE_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_lease_opts), 0, 0, NULL, NULL, NULL                                     \
+		sizeof(blx_lease_opts), 0, 0, NULL, NULL, NULL, 0, 0                               \
 	}
 BLX_API void blx_lease_opts_init(blx_lease_opts *opts);
+#define blx_lease_opts_init(opts) BLX_GROWN_INIT(blx_lease_opts, BLX_LEASE_OPTS_INIT, opts)
 
 /* Grants a lease and renews it in the background until blx_lease_free(). opts may be
  * NULL. */
@@ -115,6 +130,11 @@ BLX_API uint64_t blx_lease_id(const blx_lease *lease);
  * clock. 0: the lease is lost, or was acquired by the parent of this forked child. */
 BLX_API uint32_t blx_lease_left_ms(blx_lease *lease);
 
+/* Returns a descriptor for poll(). It becomes readable when the lease is lost, before on_lost is
+ * called, and stays so. The lease owns the descriptor: neither read nor close it. BLX_EBUSY: out of
+ * file descriptors. BLX_EFORK: the lease was granted before a fork(). */
+BLX_API int blx_lease_fd(blx_lease *lease);
+
 /* Revokes the lease and frees the handle. NULL is allowed. If the cluster is unreachable,
  * the lease expires after its time to live. */
 BLX_API void blx_lease_free(blx_lease *lease);
@@ -123,8 +143,14 @@ BLX_API void blx_lease_free(blx_lease *lease);
 
 /*
  * A lock is a value at /:locks/<name> that is bound to its holder's lease. An election is a
- * value at /:elections/<name> that the winner chooses. When the value is removed, all
- * waiters race to put their own; there is no queue.
+ * value at /:elections/<name> that the winner chooses. When the value is removed, the
+ * waiters race to put their own. The holder watches its value, and has lost the lock as soon as
+ * anybody deletes or overwrites it.
+ *
+ * Waiters with BLX_LOCK_FAIR get the lock in the order of their arrival, and a release wakes only
+ * the first of them. Each has a value below the lock's path that is bound to its lease, so a dead
+ * waiter leaves the queue when that lease expires. A waiter without the flag may overtake the
+ * queue, but the lock still has one holder at a time.
  *
  * A holder may be paused for longer than its lease and not notice that another holder has
  * the lock. Everything it does under the lock must therefore carry the fencing token. The
@@ -135,7 +161,8 @@ typedef struct blx_lock blx_lock;
 
 /* Waits for the lock and holds it until blx_lock_free(). The value of the lock is opts->holder.
  * name must not contain "/". opts may be NULL. BLX_ETIMEOUT: another holder has the lock; the
- * message names it. BLX_ENOENT: the lease ended while waiting. */
+ * message names it. BLX_ENOENT: the lease ended while waiting. BLX_ECANCELED: opts->stop_fd is
+ * readable. */
 BLX_API int blx_lock_acquire(blx_client *client, const char *name, const blx_lease_opts *opts,
 	blx_lock **ret_lock, blx_error *error);
 
@@ -155,6 +182,8 @@ BLX_API uint64_t blx_lock_fence(const blx_lock *lock);
 BLX_API const char *blx_lock_path(const blx_lock *lock);
 /* Returns how long the lock can still be relied on, as blx_lease_left_ms() does. */
 BLX_API uint32_t blx_lock_left_ms(blx_lock *lock);
+/* Returns a descriptor that becomes readable when the lock is lost, as blx_lease_fd() does. */
+BLX_API int blx_lock_fd(blx_lock *lock);
 
 /* Adds a guard that this holder still has the lock. */
 BLX_API int blx_txn_if_held(blx_txn *txn, const blx_lock *lock);

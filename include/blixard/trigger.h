@@ -47,7 +47,10 @@ typedef int (*blx_trigger_cb)(const blx_event *event, void *data);
 /* Options of blx_trigger_run(). Zero means the default. */
 typedef struct blx_trigger_opts {
 	size_t size;
-	uint32_t flags; /* BLX_WATCH_PREV_VALUE, BLX_WATCH_NO_VALUES */
+	/* BLX_WATCH_PREV_VALUE, BLX_WATCH_NO_VALUES. With BLX_WATCH_INITIAL, a trigger that this
+	 * run creates begins with a BLX_EVENT_PUT for each present value. Each of these events is
+	 * acknowledged on its own, and the next consumer continues with the rest. */
+	uint32_t flags;
 	/* Another consumer takes over about this long after this one has died. Default
 	 * BLX_LEASE_TTL_DEFAULT_MS. */
 	uint32_t ttl_ms;
@@ -56,19 +59,23 @@ typedef struct blx_trigger_opts {
 	uint32_t wait_ms;
 	uint32_t idle_ms;   /* end the run after this long without an event; default: never */
 	const char *holder; /* describes this consumer, as in blx_lease_grant() */
+	/* Ends the run with BLX_ECANCELED when it is readable, as in blx_lease_opts. A handler that
+	 * runs may finish, and its event is acknowledged. 0 or less: none. */
+	int stop_fd;
 } blx_trigger_opts;
 
 #define BLX_TRIGGER_OPTS_INIT                                                                      \
 	{                                                                                          \
-		sizeof(blx_trigger_opts), 0, 0, 0, 0, NULL                                         \
+		sizeof(blx_trigger_opts), 0, 0, 0, 0, NULL, 0                                      \
 	}
 BLX_API void blx_trigger_opts_init(blx_trigger_opts *opts);
+#define blx_trigger_opts_init(opts) BLX_GROWN_INIT(blx_trigger_opts, BLX_TRIGGER_OPTS_INIT, opts)
 
 /*
  * Becomes the consumer of the trigger, and calls cb for each event that is not acknowledged, one at
- * a time. The first run creates the trigger, which then begins with the next change. Arguments are
- * borrowed until return; opts may be NULL. Safe from any thread. It blocks: to run it in the
- * background and to stop it, use blx_async() and blx_op_cancel().
+ * a time. The first run creates the trigger, which by default begins with the next change.
+ * Arguments are borrowed until return; opts may be NULL. Safe from any thread. It blocks: to stop
+ * it, use opts->stop_fd, or blx_async() and blx_op_cancel().
  *
  * A consumer that is paused for longer than ttl_ms may still be in cb when the next one begins. It
  * cannot acknowledge anything then.

@@ -3,10 +3,18 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 blx_error error = BLX_ERROR_INIT;
 blx_testcluster *cluster;
+
+uint64_t rig_first_seed(void)
+{
+	const char *text = getenv("BLX_SEED");
+
+	return text != NULL ? strtoull(text, NULL, 0) : 1;
+}
 
 void rig_begin(uint32_t members, uint64_t seed)
 {

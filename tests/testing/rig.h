@@ -16,6 +16,9 @@
 extern blx_error error;
 extern blx_testcluster *cluster;
 
+/* Returns BLX_SEED, or 1. A test with several schedules counts up from it. */
+uint64_t rig_first_seed(void);
+
 void rig_begin(uint32_t members, uint64_t seed);
 void rig_end(void);
 

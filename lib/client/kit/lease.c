@@ -16,6 +16,7 @@
 #include "core/base/opts.h"
 #include "core/base/time.h"
 #include "core/os/cancel.h"
+#include "core/os/fd.h"
 #include "client/handle/client.h"
 #include "store/kv/json.h"
 #include "core/os/thread.h"
@@ -27,8 +28,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <time.h>
+#include <unistd.h>
 
 /* Number of renewals within the time to live. */
 #define KEEPS_PER_TTL 3
@@ -184,7 +187,7 @@ int blx_lease_revoke(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_e
 	return blx_delete(client, path, &opts, NULL, error);
 }
 
-int blx_txn_put_leased(
+int blx__txn_put_bound(
 	blx_txn *txn, const char *path, const void *value, size_t len, uint64_t lease_id)
 {
 	blx_error fault = BLX_ERROR_INIT;
@@ -192,9 +195,6 @@ int blx_txn_put_leased(
 	blx_txn *conditions;
 	int rv;
 
-	if (txn == NULL) {
-		return BLX_EINVAL;
-	}
 	rv = blx_txn_create(&conditions);
 	if (rv != 0) {
 		(void)blx__error_set(&fault, rv, "transaction: put %s: %s",
@@ -203,12 +203,31 @@ int blx_txn_put_leased(
 	}
 	path_of(lease_id, lease);
 	(void)blx_txn_if_exists(conditions, lease);
-	rv = blx_txn_if_exists(txn, lease);
-	if (rv == 0) {
-		rv = blx_txn_put_while(txn, path, value, len, conditions);
-	}
+	rv = blx_txn_put_while(txn, path, value, len, conditions);
 	blx_txn_free(conditions);
 	return rv;
+}
+
+int blx_txn_put_leased(
+	blx_txn *txn, const char *path, const void *value, size_t len, uint64_t lease_id)
+{
+	char lease[PATH_SIZE];
+	int rv;
+
+	if (txn == NULL) {
+		return BLX_EINVAL;
+	}
+	path_of(lease_id, lease);
+	rv = blx_txn_if_exists(txn, lease);
+	return rv != 0 ? rv : blx__txn_put_bound(txn, path, value, len, lease_id);
+}
+
+int blx__txn_get_lease(blx_txn *txn, uint64_t lease_id)
+{
+	char lease[PATH_SIZE];
+
+	path_of(lease_id, lease);
+	return blx_txn_get(txn, lease);
 }
 
 /* ---- asynchronous forms ---------------------------------------------------------- */
@@ -331,40 +350,59 @@ struct blx_lease {
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
-	bool releasing;    /* under lock */
-	bool lost;         /* under lock */
-	uint64_t until_ns; /* under lock: until when the lease can be relied on */
+	/* All that follows is under lock. */
+	bool releasing;
+	bool lost;
+	bool is_abandoned; /* it counts as lost, but may still be in the store */
+	bool is_due;       /* the next renewal does not wait for its time */
+	uint64_t until_ns; /* until when the lease can be relied on */
+	int fd;            /* owned; -1: never requested */
+	blx__lease_renewed_cb on_renewed;
+	void *on_renewed_data;
 };
 
-void blx_lease_opts_init(blx_lease_opts *opts)
+void(blx_lease_opts_init)(blx_lease_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_lease_opts)BLX_LEASE_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_lease_opts, flags));
 }
 
 /* A promoted cluster may have the lease, but not the locks that were bound to it. */
-static uint32_t left_ms(const blx_lease *lease)
+static uint32_t renewed_for_ms(const blx_lease *lease)
 {
 	uint64_t now = blx__client_now_ns();
 
-	return lease->lost || now >= lease->until_ns ||
-			       atomic_load(&lease->client->moves) != lease->moves
+	return now >= lease->until_ns || atomic_load(&lease->client->moves) != lease->moves
 		       ? 0
 		       : (uint32_t)((lease->until_ns - now) / BLX__NS_PER_MS);
 }
 
-/* Call with the lock held; releases it while waiting. Returns whether the lease is being
- * released. */
+static uint32_t left_ms(const blx_lease *lease)
+{
+	return lease->lost ? 0 : renewed_for_ms(lease);
+}
+
+/* Call with the lock held. */
+static void lose(blx_lease *lease)
+{
+	lease->lost = true;
+	if (lease->fd >= 0) {
+		(void)eventfd_write(lease->fd, 1);
+	}
+	(void)pthread_cond_broadcast(&lease->changed);
+}
+
+/* Call with the lock held; releases it while waiting. Returns whether the renewals have ended. */
 static bool sleep_for(blx_lease *lease, uint32_t ms)
 {
 	uint64_t until_ns = blx__client_now_ns() + ms * BLX__NS_PER_MS;
 	struct timespec until = blx__deadline(until_ns);
 
-	while (!lease->releasing && blx__client_now_ns() < until_ns) {
+	while (!lease->releasing && !lease->lost && !lease->is_due &&
+		blx__client_now_ns() < until_ns) {
 		(void)pthread_cond_timedwait(&lease->changed, &lease->lock, &until);
 	}
-	return lease->releasing;
+	lease->is_due = false;
+	return lease->releasing || lease->lost;
 }
 
 /* Renews the lease. Call with the lock held; releases it during the call. The timeout is at
@@ -389,16 +427,34 @@ static int keep_once(blx_lease *lease)
 	return rv;
 }
 
+/* Call with the lock held; releases it during the call. The next renewal may be late by the
+ * timeout. */
+static void tell_renewed(blx_lease *lease)
+{
+	blx__lease_renewed_cb cb = lease->on_renewed;
+	void *data = lease->on_renewed_data;
+
+	if (cb != NULL && !lease->releasing && !lease->lost) {
+		(void)pthread_mutex_unlock(&lease->lock);
+		cb(data, lease->ttl_ms / KEEPS_PER_TTL / 2);
+		(void)pthread_mutex_lock(&lease->lock);
+	}
+}
+
 static void *lease_run(void *data)
 {
 	blx_lease *lease = data;
 	uint32_t wait_ms = lease->ttl_ms / KEEPS_PER_TTL;
 
 	(void)pthread_mutex_lock(&lease->lock);
-	while (!lease->lost && !sleep_for(lease, wait_ms)) {
+	while (!sleep_for(lease, wait_ms)) {
 		int rv = keep_once(lease);
 
-		lease->lost = rv == BLX_ENOENT || left_ms(lease) == 0;
+		if (rv == BLX_ENOENT || left_ms(lease) == 0) {
+			lose(lease);
+		} else if (rv == 0) {
+			tell_renewed(lease);
+		}
 		wait_ms = rv == 0 ? lease->ttl_ms / KEEPS_PER_TTL : RETRY_MS;
 		if (rv != 0 && left_ms(lease) < wait_ms) {
 			wait_ms = left_ms(lease) / 2 + 1;
@@ -415,6 +471,9 @@ static void *lease_run(void *data)
 
 static void lease_free(blx_lease *lease)
 {
+	if (lease->fd >= 0) {
+		(void)close(lease->fd);
+	}
 	(void)pthread_mutex_destroy(&lease->lock);
 	(void)pthread_cond_destroy(&lease->changed);
 	blx__free(lease);
@@ -428,6 +487,7 @@ static blx_lease *lease_create(blx_client *client, const blx_lease_opts *opts)
 		return NULL;
 	}
 	lease->client = client;
+	lease->fd = -1;
 	lease->ttl_ms = opts->ttl_ms != 0 ? opts->ttl_ms : BLX_LEASE_TTL_DEFAULT_MS;
 	lease->on_lost = opts->on_lost;
 	lease->data = opts->data;
@@ -477,7 +537,9 @@ int blx_lease_hold(blx_client *client, const blx_lease_opts *user_opts, blx_leas
 
 	blx_lease_opts opts;
 
-	if (BLX__WRITE_OPTS(&opts, user_opts, BLX_LEASE_OPTS_INIT, error) != 0) {
+	if (BLX__WRITE_OPTS(&opts, user_opts, BLX_LEASE_OPTS_INIT, error) != 0 ||
+		blx__flags_check(opts.flags, BLX_LOCK_FAIR, "blx_lease_opts",
+			BLX_OUTCOME_NOT_APPLIED, error) != 0) {
 		return BLX_EINVAL;
 	}
 	if (client == NULL || ret_lease == NULL || opts.timeout_ms == BLX_FOREVER) {
@@ -507,6 +569,77 @@ uint32_t blx_lease_left_ms(blx_lease *lease)
 	return left;
 }
 
+int blx_lease_fd(blx_lease *lease)
+{
+	int fd;
+
+	if (lease == NULL) {
+		return BLX_EINVAL;
+	}
+	if (blx__client_forked(lease->client)) {
+		return BLX_EFORK;
+	}
+	(void)pthread_mutex_lock(&lease->lock);
+	if (lease->fd < 0) {
+		BLX__RESERVE_STDIO;
+
+		lease->fd = blx__fd_raise(eventfd(lease->lost, EFD_NONBLOCK | EFD_CLOEXEC));
+	}
+	fd = lease->fd;
+	(void)pthread_mutex_unlock(&lease->lock);
+	return fd >= 0 ? fd : BLX_EBUSY;
+}
+
+bool blx__lease_is_lost(blx_lease *lease)
+{
+	bool lost;
+
+	(void)pthread_mutex_lock(&lease->lock);
+	lost = lease->lost;
+	(void)pthread_mutex_unlock(&lease->lock);
+	return lost;
+}
+
+void blx__lease_abandon(blx_lease *lease)
+{
+	(void)pthread_mutex_lock(&lease->lock);
+	if (!lease->lost) {
+		lease->is_abandoned = true;
+		lose(lease);
+	}
+	(void)pthread_mutex_unlock(&lease->lock);
+}
+
+void blx__lease_on_renewed(blx_lease *lease, blx__lease_renewed_cb cb, void *data)
+{
+	(void)pthread_mutex_lock(&lease->lock);
+	lease->on_renewed = cb;
+	lease->on_renewed_data = data;
+	(void)pthread_mutex_unlock(&lease->lock);
+}
+
+void blx__lease_renew_now(blx_lease *lease)
+{
+	(void)pthread_mutex_lock(&lease->lock);
+	lease->is_due = true;
+	(void)pthread_cond_broadcast(&lease->changed);
+	(void)pthread_mutex_unlock(&lease->lock);
+}
+
+void blx__lease_stop(blx_lease *lease)
+{
+	bool was_stopped;
+
+	(void)pthread_mutex_lock(&lease->lock);
+	was_stopped = lease->releasing;
+	lease->releasing = true;
+	(void)pthread_cond_broadcast(&lease->changed);
+	(void)pthread_mutex_unlock(&lease->lock);
+	if (!was_stopped) {
+		(void)pthread_join(lease->thread, NULL);
+	}
+}
+
 void blx_lease_free(blx_lease *lease)
 {
 	uint32_t left;
@@ -515,12 +648,8 @@ void blx_lease_free(blx_lease *lease)
 		/* a child does not have the thread, and must not revoke the parent's lease */
 		return;
 	}
-	(void)pthread_mutex_lock(&lease->lock);
-	lease->releasing = true;
-	left = left_ms(lease);
-	(void)pthread_cond_broadcast(&lease->changed);
-	(void)pthread_mutex_unlock(&lease->lock);
-	(void)pthread_join(lease->thread, NULL);
+	blx__lease_stop(lease);
+	left = lease->is_abandoned ? renewed_for_ms(lease) : left_ms(lease);
 	if (left > 0) { /* otherwise the lease has already expired */
 		revoke_quietly(lease->client, lease->id,
 			left < BLX_TIMEOUT_DEFAULT_MS ? left : BLX_TIMEOUT_DEFAULT_MS);

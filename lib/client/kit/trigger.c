@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The consumer of a trigger: a watch under a lock, which saves its position after each event. */
 #include "core/os/cancel.h"
+#include "client/api/watch.h"
 #include "client/handle/client.h"
+#include "client/kit/stop.h"
 #include "client/kit/trigger_mark.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
@@ -24,7 +26,9 @@
 #define IDLE_REVISIONS 256
 
 /* Values in one read of the present state. */
-#define PAGE 64
+#define PAGE           64
+
+#define FLAGS_OF_WATCH (BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES)
 
 struct run {
 	blx_client *client; /* borrowed */
@@ -33,6 +37,7 @@ struct run {
 	void *data;
 	struct blx__pattern pattern;
 	struct blx__trigger_mark mark;
+	struct blx__stop stop;
 	blx_lock *lock;                /* owned */
 	blx_watch *watch;              /* owned */
 	struct blx__trigger_part skip; /* the watch will repeat these acknowledged events */
@@ -41,11 +46,9 @@ struct run {
 	blx_error error;
 };
 
-void blx_trigger_opts_init(blx_trigger_opts *opts)
+void(blx_trigger_opts_init)(blx_trigger_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_trigger_opts)BLX_TRIGGER_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_trigger_opts, stop_fd));
 }
 
 /* A member in this process does not return. */
@@ -69,7 +72,7 @@ static int save(struct run *run)
 {
 	int rv;
 
-	(void)blx_watch_position(run->watch, run->mark.position, sizeof run->mark.position, NULL);
+	blx__watch_position(run->watch, run->mark.position);
 	for (;;) {
 		blx__cancel_hold();
 		rv = blx__trigger_mark_save(&run->mark, run->client, run->lock, &run->error);
@@ -123,15 +126,18 @@ static bool is_of_trigger(const char *path)
 
 static int deliver(struct run *run, const blx_event *event)
 {
+	const atomic_bool *stop;
 	int verdict;
 
-	if (blx__cancel_take()) {
+	if (blx__cancel_take() || blx__stop_is_due(&run->stop)) {
 		return blx__error_set(&run->error, BLX_ECANCELED, "%s: canceled", run->mark.path);
 	}
 	if (blx_lock_left_ms(run->lock) == 0) {
 		return fail_lost(run);
 	}
+	stop = blx__cancel_swap_stop(NULL); /* the handler may finish its calls */
 	verdict = run->cb(event, run->data);
+	(void)blx__cancel_swap_stop(stop);
 	if (verdict != BLX_TRIGGER_ACK && verdict != BLX_TRIGGER_LAST) {
 		return blx__error_set(&run->error, BLX_ECANCELED,
 			"%s: the handler failed; the next consumer gets the event again",
@@ -141,6 +147,28 @@ static int deliver(struct run *run, const blx_event *event)
 	run->event_ns = blx__client_now_ns();
 	run->mark.acked++;
 	return 0;
+}
+
+/* Delivers a value from before the first position. */
+static int on_present(struct run *run, const blx_event *event)
+{
+	int rv;
+
+	if (is_of_trigger(event->path)) {
+		return 0;
+	}
+	rv = deliver(run, event);
+	if (rv != 0) {
+		return rv;
+	}
+	(void)snprintf(run->mark.listed, sizeof run->mark.listed, "%s", event->path);
+	return save(run);
+}
+
+static int on_synced(struct run *run)
+{
+	run->mark.is_listing = false;
+	return save(run);
 }
 
 static bool is_in(const struct blx__trigger_part *part, const blx_event *event)
@@ -169,7 +197,18 @@ static int on_change(struct run *run, const blx_event *event)
 	return rv != 0 ? rv : save(run);
 }
 
-/* ---- the present state, instead of discarded changes -------------------------------- */
+/* ---- the present state: for discarded changes, and the rest of the first values ----- */
+
+/* The revisions of the values to deliver, from the first to the last. */
+struct span {
+	uint64_t first;
+	uint64_t last;
+};
+
+static bool is_cut_short(const struct run *run)
+{
+	return run->is_done && run->mark.is_listing;
+}
 
 static bool matches(const struct run *run, const char *path)
 {
@@ -180,8 +219,8 @@ static bool matches(const struct run *run, const char *path)
 	       blx__pattern_matches(&run->pattern, key.bytes, key.len);
 }
 
-/* Delivers the matching values from the revision on. Their paths are the prefix and their names. */
-static int deliver_list(struct run *run, const blx_list *list, const char *prefix, uint64_t from)
+/* Delivers the matching values. Their paths are the prefix and their names. */
+static int deliver_list(struct run *run, const blx_list *list, const char *prefix, struct span span)
 {
 	bool has_values = (run->opts.flags & BLX_WATCH_NO_VALUES) == 0;
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
@@ -189,7 +228,7 @@ static int deliver_list(struct run *run, const blx_list *list, const char *prefi
 	int rv = 0;
 	size_t i;
 
-	for (i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
+	for (i = 0; rv == 0 && !is_cut_short(run) && blx_list_at(list, i, &entry) == 0; i++) {
 		blx_event event = {.size = sizeof event,
 			.kind = BLX_EVENT_PUT,
 			.path = path,
@@ -200,42 +239,45 @@ static int deliver_list(struct run *run, const blx_list *list, const char *prefi
 			.version = entry.version};
 
 		(void)snprintf(path, sizeof path, "%s%s", prefix, entry.name);
-		if (entry.has_value && entry.revision >= from && matches(run, path)) {
-			rv = deliver(run, &event);
+		if (entry.has_value && entry.revision >= span.first &&
+			entry.revision <= span.last && matches(run, path)) {
+			rv = run->mark.is_listing ? on_present(run, &event) : deliver(run, &event);
 		}
 	}
 	return rv;
 }
 
-static int deliver_value(struct run *run, const char *path, uint64_t from)
+static int deliver_value(struct run *run, const char *path, struct span span)
 {
 	blx_read_opts opts = {.size = sizeof opts, .consistency = BLX_READ_LINEARIZABLE};
 	blx_list *list = NULL;
 	int rv = blx_get_many(run->client, &path, 1, &opts, &list, &run->error);
 
-	rv = rv != 0 ? rv : deliver_list(run, list, "", from);
+	rv = rv != 0 ? rv : deliver_list(run, list, "", span);
 	blx_list_free(list);
 	return rv;
 }
 
-/* dir ends in "/". */
-static int deliver_tree(struct run *run, const char *dir, uint64_t from)
+/* dir ends in "/". Begins after the name, which may be empty. */
+static int deliver_tree(struct run *run, const char *dir, const char *name, struct span span)
 {
+	char after[BLX__PATH_TEXT_SIZE];
 	blx_list_opts opts = {.size = sizeof opts,
 		.consistency = BLX_READ_LINEARIZABLE,
 		.flags = BLX_LIST_TREE,
-		.limit = PAGE};
+		.limit = PAGE,
+		.after = after};
 	blx_list_entry last = BLX_LIST_ENTRY_INIT;
-	char after[BLX__PATH_TEXT_SIZE];
 	int rv;
 
+	(void)snprintf(after, sizeof after, "%s", name);
 	do {
 		blx_list *list = NULL;
 
 		rv = blx_list_children(run->client, dir, &opts, &list, &run->error);
-		rv = rv != 0 ? rv : deliver_list(run, list, dir, from);
+		rv = rv != 0 ? rv : deliver_list(run, list, dir, span);
 		opts.after = NULL;
-		if (rv == 0 && blx_list_more(list) &&
+		if (rv == 0 && !is_cut_short(run) && blx_list_more(list) &&
 			blx_list_at(list, blx_list_count(list) - 1, &last) == 0) {
 			(void)snprintf(after, sizeof after, "%s", last.name);
 			opts.after = after;
@@ -245,26 +287,42 @@ static int deliver_tree(struct run *run, const char *dir, uint64_t from)
 	return rv;
 }
 
-static int deliver_state(struct run *run, uint64_t from)
+/* Begins after the path, which may be empty. */
+static int deliver_state(struct run *run, const char *after, struct span span)
 {
 	char dir[BLX__PATH_TEXT_SIZE + 1];
 	size_t key_len;
 	bool is_tree = blx__pattern_dir(&run->pattern, &key_len);
 	size_t len = blx__path_format(run->pattern.key, key_len, dir);
-	int rv = 0;
+	int rv = after[0] == '\0' && matches(run, dir) ? deliver_value(run, dir, span) : 0;
 
 	if (key_len > 0) {
-		rv = matches(run, dir) ? deliver_value(run, dir, from) : 0;
 		memcpy(dir + len, "/", 2);
 	}
-	return rv == 0 && is_tree ? deliver_tree(run, dir, from) : rv;
+	after = strlen(after) > strlen(dir) ? after + strlen(dir) : "";
+	return rv == 0 && is_tree ? deliver_tree(run, dir, after, span) : rv;
+}
+
+/* Continues where another consumer has stopped among the first values. The watch reports those that
+ * have changed since. Revisions of several groups do not tell which these are, so they may then
+ * come twice. */
+static int resume_listing(struct run *run)
+{
+	char after[BLX__PATH_TEXT_SIZE];
+	bool is_wide;
+	uint64_t next = revisions_of(run->mark.position, &is_wide);
+	int rv;
+
+	memcpy(after, run->mark.listed, sizeof after);
+	rv = deliver_state(run, after, (struct span){0, is_wide ? UINT64_MAX : next - 1});
+	return rv != 0 || run->is_done ? rv : on_synced(run);
 }
 
 /* position NULL: from now on. */
-static int watch_open(struct run *run, const char *position)
+static int watch_open(struct run *run, const char *position, uint32_t flags)
 {
 	blx_watch_opts opts = {.size = sizeof opts,
-		.flags = run->opts.flags,
+		.flags = (run->opts.flags & FLAGS_OF_WATCH) | flags,
 		.progress_ms = PROGRESS_MS,
 		.from_position = position};
 
@@ -287,9 +345,9 @@ static int bridge_gap(struct run *run)
 
 	run->mark.part.count = 0;
 	run->mark.gaps++;
-	rv = watch_open(run, NULL);
+	rv = watch_open(run, NULL, 0);
 	rv = rv != 0 ? rv : deliver(run, &event);
-	rv = rv != 0 ? rv : deliver_state(run, event.revision);
+	rv = rv != 0 ? rv : deliver_state(run, "", (struct span){event.revision, UINT64_MAX});
 	return rv != 0 ? rv : save(run);
 }
 
@@ -313,19 +371,36 @@ static int step(struct run *run)
 	if (event.kind == BLX_EVENT_COMPACTED) {
 		return bridge_gap(run);
 	}
+	if (run->mark.is_listing) {
+		return event.kind == BLX_EVENT_SYNCED ? on_synced(run) : on_present(run, &event);
+	}
 	return event.kind == BLX_EVENT_PROGRESS ? save_if_old(run) : on_change(run, &event);
+}
+
+static int create(struct run *run)
+{
+	uint32_t initial = run->opts.flags & BLX_WATCH_INITIAL;
+	int rv = watch_open(run, NULL, initial);
+
+	run->mark.is_listing = initial != 0;
+	return rv != 0 ? rv : save(run);
+}
+
+static int resume(struct run *run)
+{
+	int rv = watch_open(run, run->mark.position, 0);
+
+	return rv == 0 && run->mark.is_listing ? resume_listing(run) : rv;
 }
 
 static int consume(struct run *run)
 {
 	int rv = blx__trigger_mark_load(&run->mark, run->client, &run->error);
-	bool is_new = run->mark.position[0] == '\0';
 
 	PRE(run->lock != NULL);
 
-	rv = rv != 0 ? rv : watch_open(run, is_new ? NULL : run->mark.position);
-	if (rv == 0 && is_new) {
-		rv = save(run);
+	if (rv == 0) {
+		rv = run->mark.position[0] == '\0' ? create(run) : resume(run);
 	}
 	run->event_ns = blx__client_now_ns();
 	while (rv == 0 && !run->is_done) {
@@ -372,9 +447,10 @@ static int check(struct run *run, const char *pattern, blx_error *error)
 		return blx__error_set(
 			error, BLX_EINVAL, "trigger: client, pattern and cb must not be NULL");
 	}
-	if ((run->opts.flags & ~(uint32_t)(BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES)) != 0) {
+	if ((run->opts.flags & ~(uint32_t)(FLAGS_OF_WATCH | BLX_WATCH_INITIAL)) != 0) {
 		return blx__error_set(error, BLX_EINVAL,
-			"trigger: flags may be BLX_WATCH_PREV_VALUE and BLX_WATCH_NO_VALUES only");
+			"trigger: flags may be BLX_WATCH_PREV_VALUE, BLX_WATCH_NO_VALUES and "
+			"BLX_WATCH_INITIAL only");
 	}
 	text = json_string(pattern);
 	json_decref(text);
@@ -395,10 +471,12 @@ int blx_trigger_run(blx_client *client, const char *name, const char *pattern,
 
 	rv = rv != 0 ? rv : check(&run, pattern, error);
 	rv = rv != 0 ? rv : blx__trigger_mark_init(&run.mark, name, pattern, error);
+	rv = rv != 0 ? rv : blx__stop_begin(&run.stop, run.opts.stop_fd, error);
 	if (rv != 0) {
 		return rv;
 	}
 	rv = run_all(&run);
+	blx__stop_end(&run.stop);
 	if (rv != 0) {
 		blx__error_copy(error, &run.error);
 	}

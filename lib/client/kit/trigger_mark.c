@@ -2,6 +2,7 @@
 #include "client/kit/trigger_mark.h"
 
 #include "core/base/error.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
@@ -31,16 +32,31 @@ int blx__trigger_mark_init(
 	return 0;
 }
 
+/* A path need not be UTF-8, so it is stored as hexadecimal digits. digits may be NULL. */
+static bool take_listed(struct blx__trigger_mark *mark, const char *digits)
+{
+	size_t len = digits != NULL ? strlen(digits) / 2 : 0;
+
+	if (len >= sizeof mark->listed || !blx__hex_decode(digits, (uint8_t *)mark->listed, len)) {
+		return false;
+	}
+	mark->listed[len] = '\0';
+	mark->is_listing = digits != NULL;
+	return true;
+}
+
 static int take(struct blx__trigger_mark *mark, json_t *root, blx_error *error)
 {
 	json_int_t numbers[5];
 	const char *pattern;
 	const char *position;
+	const char *listed = NULL;
 
-	if (json_unpack(root, "{s:s, s:s, s:I, s:I, s:[III]}", "pattern", &pattern, "position",
+	if (json_unpack(root, "{s:s, s:s, s:I, s:I, s:[III], s?s}", "pattern", &pattern, "position",
 		    &position, "acked", &numbers[0], "gaps", &numbers[1], "part", &numbers[2],
-		    &numbers[3], &numbers[4]) != 0 ||
-		position[0] == '\0' || strlen(position) >= sizeof mark->position) {
+		    &numbers[3], &numbers[4], "listed", &listed) != 0 ||
+		!take_listed(mark, listed) || position[0] == '\0' ||
+		strlen(position) >= sizeof mark->position) {
 		return blx__error_set(error, BLX_ECORRUPT,
 			"%s: not the value of a trigger; remove it to start again", mark->path);
 	}
@@ -70,6 +86,8 @@ int blx__trigger_mark_load(struct blx__trigger_mark *mark, blx_client *client, b
 		mark->part = (struct blx__trigger_part){.count = 0};
 		mark->acked = 0;
 		mark->gaps = 0;
+		mark->is_listing = false;
+		mark->listed[0] = '\0';
 		return blx__error_leave(0, error);
 	}
 	if (rv != 0) {
@@ -83,18 +101,34 @@ int blx__trigger_mark_load(struct blx__trigger_mark *mark, blx_client *client, b
 	return rv;
 }
 
+/* NULL: out of memory. */
+static char *text_of(const struct blx__trigger_mark *mark)
+{
+	char listed[2 * sizeof mark->listed];
+	json_t *root;
+	char *text;
+
+	blx__hex_encode((const uint8_t *)mark->listed, strlen(mark->listed), listed);
+	root = json_pack("{s:s, s:s, s:I, s:I, s:[III], s:s*}", "pattern", mark->pattern,
+		"position", mark->position, "acked", (json_int_t)mark->acked, "gaps",
+		(json_int_t)mark->gaps, "part", (json_int_t)mark->part.group,
+		(json_int_t)mark->part.revision, (json_int_t)mark->part.count, "listed",
+		mark->is_listing ? listed : NULL);
+	/* For want of memory, "s*" leaves the field out. */
+	text = root != NULL && (json_object_get(root, "listed") != NULL) == mark->is_listing
+		       ? blx__json_text(root, JSON_COMPACT)
+		       : NULL;
+	json_decref(root);
+	return text;
+}
+
 int blx__trigger_mark_save(const struct blx__trigger_mark *mark, blx_client *client,
 	const blx_lock *lock, blx_error *error)
 {
-	json_t *root = json_pack("{s:s, s:s, s:I, s:I, s:[III]}", "pattern", mark->pattern,
-		"position", mark->position, "acked", (json_int_t)mark->acked, "gaps",
-		(json_int_t)mark->gaps, "part", (json_int_t)mark->part.group,
-		(json_int_t)mark->part.revision, (json_int_t)mark->part.count);
-	BLX__CLEANUP_FREE char *text = root != NULL ? blx__json_text(root, JSON_COMPACT) : NULL;
+	BLX__CLEANUP_FREE char *text = text_of(mark);
 	blx_txn *txn;
 	int rv;
 
-	json_decref(root);
 	if (text == NULL || blx_txn_create(&txn) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", mark->path);
 	}

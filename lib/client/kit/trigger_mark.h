@@ -3,8 +3,11 @@
 #ifndef BLX_KIT_TRIGGER_MARK_H
 #define BLX_KIT_TRIGGER_MARK_H
 
+#include "store/kv/path.h"
+
 #include <blixard/lease.h>
 #include <blixard/trigger.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define BLX__TRIGGERS_DIR "/:triggers/"
@@ -25,6 +28,9 @@ struct blx__trigger_mark {
 	struct blx__trigger_part part;
 	uint64_t acked; /* events so far */
 	uint64_t gaps;  /* how often changes were discarded before their delivery */
+	/* The values from before the position are being delivered, in the order of their keys. */
+	bool is_listing;
+	char listed[BLX__PATH_TEXT_SIZE]; /* the path of the last one so far; empty: none */
 };
 
 /* BLX_EINVAL: the name is invalid. */

@@ -36,10 +36,31 @@ void blx__cancel_use(struct blx__cancel *cancel)
 	of_thread = cancel;
 }
 
+struct blx__cancel *blx__cancel_current(void)
+{
+	return mine();
+}
+
+const atomic_bool *blx__cancel_swap_stop(const atomic_bool *stop)
+{
+	struct blx__cancel *cancel = mine();
+	const atomic_bool *before = NULL;
+
+	if (cancel != NULL) {
+		(void)pthread_mutex_lock(&cancel->lock);
+		before = cancel->stop;
+		cancel->stop = stop;
+		(void)pthread_mutex_unlock(&cancel->lock);
+	}
+	return before;
+}
+
 /* Call with the lock held. */
 static bool is_due(const struct blx__cancel *cancel)
 {
-	return cancel->state != BLX__CANCEL_NONE && cancel->held == 0;
+	bool is_stopped = cancel->stop != NULL && atomic_load(cancel->stop);
+
+	return (cancel->state != BLX__CANCEL_NONE || is_stopped) && cancel->held == 0;
 }
 
 /* Call with the lock held. */

@@ -2,8 +2,8 @@
 /*
  * Waits that a cancel ends. A thread that runs a function of blx_async() has a struct
  * blx__cancel, which this file finds by itself. Each wait of the library on such a thread is
- * announced here, so that blx_op_cancel() can end it. On other threads nothing is canceled, and
- * blx__pause() only waits.
+ * announced here, so that blx_op_cancel() can end it. So has a call with a stop descriptor. On
+ * other threads nothing is canceled, and blx__pause() only waits.
  */
 #ifndef BLX_CLIENT_CANCEL_H
 #define BLX_CLIENT_CANCEL_H
@@ -11,6 +11,7 @@
 #include "core/base/error.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -31,9 +32,10 @@ struct blx__cancel {
 	unsigned forks; /* as in struct blx_client */
 	pthread_mutex_t lock;
 	pthread_cond_t changed;       /* uses the monotonic clock */
-	enum blx__cancel_state state; /* under lock, like the next two */
+	enum blx__cancel_state state; /* under lock, like the next three */
 	unsigned held;
-	struct blx__wait *wait; /* borrowed; NULL: the thread does not wait */
+	struct blx__wait *wait;  /* borrowed; NULL: the thread does not wait */
+	const atomic_bool *stop; /* borrowed; all waits end while it is true. May be NULL */
 };
 
 void blx__cancel_init(struct blx__cancel *cancel);
@@ -41,6 +43,13 @@ void blx__cancel_finish(struct blx__cancel *cancel);
 
 /* Lets cancels end the waits of this thread, until it is called with NULL. */
 void blx__cancel_use(struct blx__cancel *cancel);
+
+/* Returns what the calling thread uses. NULL: nothing. */
+struct blx__cancel *blx__cancel_current(void);
+
+/* Replaces the stop flag of the calling thread, and returns the previous one. The thread that sets
+ * the flag then requests BLX__CANCEL_NONE, which wakes the thread. */
+const atomic_bool *blx__cancel_swap_stop(const atomic_bool *stop);
 
 /* ANY THREAD. */
 void blx__cancel_request(struct blx__cancel *cancel, enum blx__cancel_state state);

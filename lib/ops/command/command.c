@@ -24,6 +24,7 @@ struct held {
 	blx_lock *lock;
 	uint32_t ttl_ms;
 	int signal_fd;
+	int lost_fd; /* borrowed from the lock */
 };
 
 static int64_t min_of(int64_t a, int64_t b)
@@ -53,7 +54,8 @@ static struct supervisor_deadline deadline_of(const struct held *held)
 		.term_ms = end_ms - lead.term_ms, .kill_ms = end_ms - lead.kill_ms};
 }
 
-/* A revoked lease ends without warning. The command gets the same time between the signals. */
+/* A revoked lease or a deleted lock ends without warning. The command gets the same time between
+ * the signals. */
 static struct supervisor_deadline deadline_after_loss(
 	const struct held *held, struct supervisor_deadline before)
 {
@@ -82,15 +84,15 @@ static bool wait_for_end(const struct held *held, const struct supervisor *super
 	struct supervisor_deadline deadline)
 {
 	struct pollfd fds[] = {{.fd = supervisor->fd, .events = POLLIN},
-		{.fd = held->signal_fd, .events = POLLIN}};
+		{.fd = held->signal_fd, .events = POLLIN}, {.fd = held->lost_fd, .events = POLLIN}};
 	bool is_lost = false;
 
 	while (fds[0].revents == 0) {
 		int64_t wait_ms = (deadline.term_ms - blx__timeout_clock_ms()) / 2;
 
 		wait_ms = wait_ms > REFRESH_MIN_MS ? wait_ms : REFRESH_MIN_MS;
-		if (poll(fds, 2, is_lost ? -1 : (int)wait_ms) > 0 && fds[1].revents != 0 &&
-			!forward_signal(held->signal_fd, supervisor)) {
+		if (poll(fds, is_lost ? 2 : 3, is_lost ? -1 : (int)wait_ms) > 0 &&
+			fds[1].revents != 0 && !forward_signal(held->signal_fd, supervisor)) {
 			fds[1].fd = -1;
 		}
 		if (!is_lost) {
@@ -106,7 +108,9 @@ static bool wait_for_end(const struct held *held, const struct supervisor *super
 
 static int fail_lost(const blx_lock *lock, blx_error *error)
 {
-	return blx__error_set(error, BLX_ECANCELED, "%s: the lease was lost", blx_lock_path(lock));
+	return blx__error_set(error, BLX_ECANCELED,
+		"%s: the lease was lost, or the value was deleted or overwritten",
+		blx_lock_path(lock));
 }
 
 static int fail_start(const char *program, int errnum, blx_error *error)
@@ -163,6 +167,11 @@ int blx_command_run_locked(blx_lock *lock, uint32_t ttl_ms, const char *const *a
 	}
 	if (blx__flags_check(flags, BLX_COMMAND_SUBREAPER, "run a command", 0, error) != 0) {
 		return BLX_EINVAL;
+	}
+	held.lost_fd = blx_lock_fd(lock);
+	if (held.lost_fd < 0) {
+		return blx__error_set(error, held.lost_fd, "run %s: poll the lock: %s", argv[0],
+			blx_strerror(held.lost_fd));
 	}
 	return run_held(&held, argv, flags != 0, ret_status, error);
 }

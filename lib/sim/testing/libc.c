@@ -7,11 +7,15 @@
 #include "sim/testing/scheduler.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <sys/types.h>
 #include <time.h>
 
 /* The monotonic clock at the beginning of a world. 0 often means "never". */
 #define MONO_BASE_NS (1000 * SIM_S)
+
+/* How often a thread checks descriptors for which it waits. */
+#define POLL_NS (5 * SIM_MS)
 
 #define WRAP(type, name, ...)                                                                      \
 	type __real_##name(__VA_ARGS__);                                                           \
@@ -71,6 +75,21 @@ WRAP(int, clock_nanosleep, clockid_t clock, int flags, const struct timespec *ti
 		blx__scheduler_sleep(ns_of(time));
 	}
 	return 0;
+}
+
+/* Descriptors are real, and make no event of the world. A wait without limit would keep the turn.
+ */
+WRAP(int, poll, struct pollfd *fds, nfds_t count, int timeout_ms)
+{
+	int rv;
+
+	if (is_real() || timeout_ms >= 0) {
+		return __real_poll(fds, count, timeout_ms);
+	}
+	while ((rv = __real_poll(fds, count, 0)) == 0) {
+		blx__scheduler_sleep(POLL_NS);
+	}
+	return rv;
 }
 
 /* ---- mutexes and conditions ---- */

@@ -7,7 +7,7 @@ lib_testing = static_library('blx-testing',
 
 # libc.c has these functions for threads in virtual time.
 testing_link_args = []
-foreach name : ['clock_gettime', 'clock_nanosleep', 'getentropy', 'getrandom', 'nanosleep',
+foreach name : ['clock_gettime', 'clock_nanosleep', 'getentropy', 'getrandom', 'nanosleep', 'poll',
     'pthread_cond_broadcast', 'pthread_cond_signal', 'pthread_cond_timedwait', 'pthread_cond_wait',
     'pthread_create', 'pthread_join', 'pthread_mutex_lock', 'uv_loop_init']
   testing_link_args += '-Wl,--wrap=' + name

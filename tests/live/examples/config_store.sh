@@ -54,3 +54,7 @@ echo "-- a copy stops at the end of its input"
 fd=${input[c]}
 exec {fd}>&-
 wait "${pid_of[c]}" || fail "c exits with $?"
+
+echo "-- and at SIGTERM"
+kill -TERM "${pid_of[b]}"
+wait "${pid_of[b]}" || fail "b exits with $?"

@@ -7,17 +7,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 static struct one one;
 static char seen[8192];     /* a word for each event */
 static const char *fail_at; /* the handler fails at this path */
 static const char *last_at;
+static uint32_t flags;
 static sem_t handled;
 static sem_t ended;
 
 static void begin(void)
 {
 	one_init(&one, true);
+	flags = 0;
 	(void)sem_init(&handled, 0, 0);
 	(void)sem_init(&ended, 0, 0);
 }
@@ -54,6 +58,7 @@ static int run(const char *pattern, const char *fail, const char *last)
 	seen[0] = '\0';
 	fail_at = fail;
 	last_at = last;
+	opts.flags = flags;
 	opts.idle_ms = fail == NULL && last == NULL ? 1 : 10000;
 	return blx_trigger_run(one.client, "t", pattern, &opts, on_event, NULL, &one.error);
 }
@@ -158,6 +163,80 @@ Test(trigger, resumes_in_each_group_and_reads_all_pages_after_a_gap, .init = beg
 	cr_assert_eq(run("/s/*", NULL, "gap"), 0, "%s", one.error.message);
 	cr_assert(strstr(seen, "/s/0 ") != NULL && strstr(seen, "/s/99 ") != NULL, "%s", seen);
 	cr_assert_null(strstr(seen, "below"));
+}
+
+static void begin_with_what_is_there(void)
+{
+	one_put(&one, "/a", "1");
+	one_put(&one, "/a/1", "1");
+	one_put(&one, "/a/2\xff", "1");
+	one_put(&one, "/a/3", "1");
+	one_put(&one, "/a/4", "1");
+	flags = BLX_WATCH_INITIAL;
+	cr_assert_eq(run("/a/**", "/a", NULL), BLX_ECANCELED);
+	cr_assert_eq(run("/a/**", "/a/1", NULL), BLX_ECANCELED);
+	cr_assert_str_eq(seen, "/a /a/1 ");
+	flags = 0; /* the trigger remembers */
+	cr_assert_eq(run("/a/**", NULL, "/a/2\xff"), 0, "%s", one.error.message);
+	cr_assert_str_eq(seen, "/a/1 /a/2\xff ");
+}
+
+Test(trigger, may_begin_with_the_present_values, .init = begin, .fini = end)
+{
+	begin_with_what_is_there();
+	one_put(&one, "/a/3", "2");
+	one_put(&one, "/a/0", "1");
+	cr_assert_eq(run("/a/**", NULL, "/a/0"), 0);
+	cr_assert_str_eq(seen, "/a/4 /a/3 /a/0 ");
+	flags = BLX_WATCH_INITIAL;
+	cr_assert_eq(run("/a/**", NULL, NULL), 0);
+	cr_assert_str_eq(seen, "");
+
+	cr_assert_eq(blx_trigger_remove(one.client, "t", 0, NULL), 0);
+	cr_assert_eq(run("/a/*", NULL, NULL), 0);
+	cr_assert_str_eq(seen, "/a/0 /a/1 /a/2\xff /a/3 /a/4 ");
+	one_put(&one, "/a/1", "2");
+	cr_assert_eq(run("/a/*", NULL, "/a/1"), 0);
+	cr_assert_str_eq(seen, "/a/1 ");
+}
+
+Test(trigger, begins_with_the_present_values_of_all_groups, .init = begin, .fini = end)
+{
+	one_shard(&one, "/a", "1,2");
+	begin_with_what_is_there();
+	one_put(&one, "/a/0", "1");
+	cr_assert_eq(run("/a/**", NULL, "/a/0"), 0);
+	cr_assert_str_eq(seen, "/a/3 /a/4 /a/0 ");
+}
+
+static int stop_and_work(const blx_event *event, void *data)
+{
+	(void)on_event(event, NULL);
+	(void)eventfd_write(*(int *)data, 1);
+	for (int i = 0; i < 20; i++) {
+		if (blx_put(one.client, "/work", "", 0, NULL, NULL, NULL) != 0) {
+			return BLX_TRIGGER_FAIL;
+		}
+	}
+	return BLX_TRIGGER_ACK;
+}
+
+Test(trigger, lets_its_handler_finish_after_a_stop, .init = begin, .fini = end)
+{
+	blx_trigger_opts opts = {
+		.size = sizeof opts, .flags = BLX_WATCH_INITIAL, .stop_fd = eventfd(0, 0)};
+
+	one_put(&one, "/a/1", "1");
+	one_put(&one, "/a/2", "1");
+	seen[0] = '\0';
+	fail_at = last_at = NULL;
+	cr_assert_eq(
+		blx_trigger_run(one.client, "t", "/a/*", &opts, stop_and_work, &opts.stop_fd, NULL),
+		BLX_ECANCELED);
+	cr_assert_str_eq(seen, "/a/1 ");
+	cr_assert_eq(run("/a/*", NULL, "/a/2"), 0);
+	cr_assert_str_eq(seen, "/a/2 ");
+	(void)close(opts.stop_fd);
 }
 
 static int consume(blx_client *client, void *data, blx_error *error)
