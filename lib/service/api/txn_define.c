@@ -12,6 +12,8 @@
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/rule.h"
+#include "store/record/same.h"
+#include "store/record/unit_of.h"
 #include "store/record/vm.h"
 
 #include <string.h>
@@ -187,41 +189,51 @@ static int define_vm(struct change *change, bool has_home)
 	return rv == 0 ? 0 : refuse(change, rv, why);
 }
 
+/* Returns a field with the defaults of its items; NULL: out of memory. */
+static json_t *field_whole(const struct blx__field *field, const union record *record)
+{
+	json_t *value = blx__field_write(field, record);
+
+	for (size_t i = 0; field->type == BLX__FIELD_OBJECTS && i < json_array_size(value); i++) {
+		const char *item = (const char *)record + field->at + i * field->size;
+
+		if (json_array_set_new(value, i, blx__record_write_whole(field->of, item, NULL)) !=
+			0) {
+			json_decref(value);
+			return NULL;
+		}
+	}
+	return value;
+}
+
 /* Adds the field if it differs. A missing record shows as null, and compares as zero. Returns -1
  * if out of memory. */
-static int compare_field(
-	struct change *change, const char *name, json_t *before, json_t *after, json_t *zero)
+static int compare_field(struct change *change, const char *name)
 {
-	json_t *from = json_object_get(before, name);
-	json_t *to = json_object_get(after, name);
+	const struct blx__record *table = blx__record_of(change->kind);
+	const struct blx__field *field = blx__field_find(table, name);
+	const union record *before = change->exists ? &change->before : &change->zero;
+	const union record *after = change->given != NULL ? &change->after : &change->zero;
 
-	zero = json_object_get(zero, name);
-	return json_equal(from != NULL ? from : zero, to != NULL ? to : zero)
-		       ? 0
-		       : json_object_set_new(change->fields, name,
-				 json_pack("{s:O?, s:O?}", "from", from, "to", to));
+	if (blx__record_same_in(table, before, after, (const char *const[]){name, NULL})) {
+		return 0;
+	}
+	return json_object_set_new(change->fields, name,
+		json_pack("{s:o, s:o}", "from",
+			change->exists ? field_whole(field, before) : json_null(), "to",
+			change->given != NULL ? field_whole(field, after) : json_null()));
 }
 
 static int compare_records(struct change *change)
 {
-	const struct blx__record *table = blx__record_of(change->kind);
-	json_t *zero = blx__record_write_whole(table, &change->zero, NULL);
-	json_t *before = change->exists ? blx__record_write_whole(table, &change->before, NULL)
-					: json_null();
-	json_t *after = change->given != NULL ? blx__record_write_whole(table, &change->after, NULL)
-					      : json_null();
 	int rv;
 
 	change->fields = json_object();
-	rv = zero == NULL || before == NULL || after == NULL || change->fields == NULL;
-	rv |= compare_field(change, "wanted", before, after, zero);
-	for (const char *const *name = blx__definition_fields(change->kind); *name != NULL;
-		name++) {
-		rv |= compare_field(change, *name, before, after, zero);
+	rv = change->fields == NULL ? -1 : compare_field(change, "wanted");
+	for (const char *const *name = blx__definition_fields(change->kind);
+		rv == 0 && *name != NULL; name++) {
+		rv = compare_field(change, *name);
 	}
-	json_decref(zero);
-	json_decref(before);
-	json_decref(after);
 	return rv == 0 ? 0 : refuse(change, BLX_ENOMEM, "out of memory");
 }
 
@@ -325,6 +337,11 @@ static int plan_change(struct change *change, const char *definition)
 	}
 	change->exists = change->kind == BLX_RECORD_VM ? blx__vm_is_managed(&change->before.vm)
 						       : stored != NULL;
+	/* A record that a plain put has made may lack its unit, which a definition spells out. */
+	if (change->kind == BLX_RECORD_SERVICE && change->exists && definition != NULL &&
+		change->before.service.unit[0] == '\0') {
+		blx__unit_of(change->name, &change->zero.service, change->before.service.unit);
+	}
 	return definition != NULL ? plan_definition(change, definition) : plan_removal(change);
 }
 
