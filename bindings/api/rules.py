@@ -5,7 +5,7 @@ repeat what the comments say about each handle and each exception.
 
 # Which threads may use a handle: "any", or "one" at a time. README.md explains the words.
 THREADS_OF_HANDLE = {
-    **dict.fromkeys(("blx_apply", "blx_export", "blx_import", "blx_replay", "blx_txnfile"), "one"),
+    **dict.fromkeys(("blx_apply", "blx_checker", "blx_export", "blx_import", "blx_replay", "blx_txnfile"), "one"),
     **dict.fromkeys("""
         blx_cache blx_client blx_incoming blx_lease blx_list blx_lock blx_node blx_op blx_unit_watch
         blx_testcluster blx_units blx_value

@@ -62,6 +62,29 @@ BLX_API void blx_define_opts_init(blx_define_opts *opts);
 BLX_API int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definition,
 	const blx_define_opts *opts, char **ret_change, blx_error *error);
 
+/*
+ * A checker tries transactions on settings, services and VMs without a cluster. It holds a private
+ * copy of some values, and applies the code by which members refuse an administrator's transaction.
+ * It does not know access rules, shards, regions or the leader's election timeout.
+ */
+typedef struct blx_checker blx_checker;
+
+/* Creates a checker without values, at the newest cluster version. store_bytes and store_keys are
+ * the size of the whole store, which counts against its quota; 0: it has only the loaded values.
+ * Free *ret_checker with blx_checker_free(). */
+BLX_API int blx_checker_create(
+	uint64_t store_bytes, uint64_t store_keys, blx_checker **ret_checker, blx_error *error);
+BLX_API void blx_checker_free(blx_checker *checker); /* Frees the checker. NULL is allowed. */
+
+/* Copies a value of the cluster into the checker, without any check. Load the children of
+ * /:config, /:nodes, /:services and /:vms before the first transaction. */
+BLX_API int blx_checker_load(
+	blx_checker *checker, const char *path, const void *value, size_t len, blx_error *error);
+
+/* Applies a transaction to the checker's values, as if all of its guards held. Returns 0, or the
+ * error that its commit would have; the values are then unchanged. */
+BLX_API int blx_checker_try(blx_checker *checker, const blx_txn *txn, blx_error *error);
+
 #ifdef __cplusplus
 }
 #endif

@@ -341,19 +341,11 @@ static int encode_below(
 	return rv;
 }
 
-static int txn_encode(
-	blx_client *client, const blx_txn *txn, struct blx__buf *buf, blx_error *error)
+int blx__txn_bytes(const blx_txn *txn, struct blx__buf *buf, blx_error *error)
 {
-	if (client == NULL || txn == NULL) {
-		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
-			"transaction: client and txn must not be NULL");
-	}
 	if (txn->fault.code != 0) {
 		blx__error_copy(error, &txn->fault);
 		return txn->fault.code;
-	}
-	if (client->root.len > 0) {
-		return encode_below(client, txn, buf, error);
 	}
 	blx__txn_encode(&txn->inner, buf);
 	if (!blx__buf_ok(buf)) {
@@ -361,6 +353,17 @@ static int txn_encode(
 			error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED, "transaction: out of memory");
 	}
 	return 0;
+}
+
+static int txn_encode(
+	blx_client *client, const blx_txn *txn, struct blx__buf *buf, blx_error *error)
+{
+	if (client == NULL || txn == NULL) {
+		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
+			"transaction: client and txn must not be NULL");
+	}
+	return client->root.len > 0 && txn->fault.code == 0 ? encode_below(client, txn, buf, error)
+							    : blx__txn_bytes(txn, buf, error);
 }
 
 static int commit(blx_client *client, const blx_txn *txn, const struct blx__ask *ask,

@@ -30,6 +30,8 @@ SKIPPED = {
         blx_reader_all blx_reader_create blx_reader_fail blx_reader_free blx_reader_line blx_reader_open
         blx_reader_load blx_reader_word
     """.split(), "needs no member; tests/unit/core/base/test_text.c does it"),
+    **dict.fromkeys(("blx_checker_create", "blx_checker_free", "blx_checker_load", "blx_checker_try"),
+                    "needs no member; tests/unit/ops/test_apply.c does it"),
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",
