@@ -232,5 +232,6 @@ if is_alone
     description: 'The tools of an operator of blixard clusters, as calls for daemons',
     libraries: ['-L${libdir}', '-lblixard-ops'],
     requires: ['libblixard'],
-    requires_private: ['jansson', 'openssl', 'sqlite3'] + (dep_http.found() ? ['libmicrohttpd'] : []))
+    requires_private: ['jansson', 'openssl', 'sqlite3'] + (dep_http.found() ? ['libmicrohttpd'] : []) +
+      (dep_yaml.found() ? ['yaml-0.1'] : []))
 endif

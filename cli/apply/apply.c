@@ -1,131 +1,137 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply: makes the services, VMs and settings those of a file, by one guarded transaction. */
-#include "colour.h"
+/* apply: applies the services, VMs and settings in files. */
 #include "ctx.h"
-#include "diff.h"
 #include "input.h"
-#include "out.h"
-#include "settings.h"
+#include "plan_print.h"
+#include "stopper.h"
 
 #include <blixard/apply.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define FILE_MAX (16u << 20)
-
-static const char *text_at(const json_t *object, const char *field)
+/* Keeps the first error in *first, and goes on to find those of the other files. */
+static int add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
 {
-	return json_string_value(json_object_get(object, field));
+	blx_error *error = first->code == 0 ? first : NULL;
+	struct input input = {0};
+	int rv;
+
+	if (strcmp(name, "-") != 0) {
+		(void)blx_apply_add_path(apply, name, error);
+		return EXIT_OK;
+	}
+	rv = input_text(ctx, name, BLX_APPLY_FILE_MAX, &input);
+	if (rv == EXIT_OK) {
+		(void)blx_apply_add_text(apply, input_name(name), input.bytes, input.len, error);
+	}
+	input_finish(&input);
+	return rv;
 }
 
-static void print_change(const json_t *change)
+static int add_files(const struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
-	bool adds = strcmp(text_at(change, "action"), "add") == 0;
-	bool removes = strcmp(text_at(change, "action"), "remove") == 0;
-	json_t *fields = json_object_get(change, "fields");
+	const struct opt_args *args = &ctx->args;
+	int rv = EXIT_OK;
 
-	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
-	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), text_at(change, "kind"));
-	out_text(stdout, text_at(change, "name"));
-	colour_set(stdout, COLOUR_NONE);
-	if (strcmp(text_at(change, "kind"), "setting") == 0) {
-		printf(": ");
-		diff_print_field(stdout, json_object_get(fields, "value"));
-		return;
+	for (size_t i = 0; rv == EXIT_OK && i < args->given_count; i++) {
+		if (strcmp(args->given[i].opt->name, "file") == 0) {
+			rv = add_file(ctx, apply, args->given[i].value, error);
+		}
 	}
-	printf("\n");
-	diff_print_fields(stdout, fields);
+	for (size_t i = 0; rv == EXIT_OK && i < args->words_count; i++) {
+		rv = add_file(ctx, apply, args->words[i], error);
+	}
+	return rv;
 }
 
-static int print_plan(const struct ctx *ctx, const char *result)
+struct job {
+	blx_apply *apply;
+	blx_apply_opts opts;
+};
+
+static int job_run(blx_client *client, void *data, blx_error *error)
 {
-	json_t *plan = json_loads(result, 0, NULL);
-	const json_t *changes = json_object_get(plan, "changes");
-	long long revision = json_integer_value(json_object_get(plan, "revision"));
-	size_t count = json_array_size(changes);
-	bool leaves_gates = false;
+	struct job *job = data;
 
-	if (ctx->json || plan == NULL) {
-		return out_json(ctx, plan);
-	}
-	for (size_t i = 0; i < count; i++) {
-		const json_t *change = json_array_get(changes, i);
+	return blx_apply_run(client, job->apply, &job->opts, error);
+}
 
-		print_change(change);
-		leaves_gates |= strcmp(text_at(change, "action"), "remove") == 0 &&
-				strcmp(text_at(change, "kind"), "setting") != 0;
+/* A signal cancels the run, so that the command can still say which changes are applied. */
+static int run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
+{
+	struct job job = {apply, BLX_APPLY_OPTS_INIT};
+	int rv;
+
+	ctx_restart(ctx);
+	rv = ctx_connect_stoppable(ctx);
+	job.opts.timeout_ms = ctx_left_ms(ctx);
+	job.opts.dry_run = opt_flag(&ctx->args, "dry-run");
+	job.opts.prune = opt_flag(&ctx->args, "prune");
+	job.opts.plan = opt_text(&ctx->args, "plan");
+	job.opts.atomic = opt_flag(&ctx->args, "atomic");
+	if (rv == EXIT_OK) {
+		(void)stopper_run(ctx->client, job_run, &job, error);
 	}
-	if (count == 0) {
-		printf("no changes\n");
-	} else if (revision > 0) {
-		printf("applied %zu change%s at revision %lld\n", count, count > 1 ? "s" : "",
-			revision);
-	} else {
-		printf("%zu change%s, not applied; to apply exactly this, use --plan %s\n", count,
-			count > 1 ? "s" : "", text_at(plan, "plan"));
+	return rv;
+}
+
+static int check_usage(const struct ctx *ctx)
+{
+	const char *plan = opt_text(&ctx->args, "plan");
+
+	if (!opt_flag(&ctx->args, "file") && ctx->args.words_count == 0) {
+		return fail_usage(ctx, "needs a FILE or a directory, or - for standard input");
 	}
-	if (revision > 0 && leaves_gates) {
-		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
-			  "the hosts: blixard svc release UNIT");
+	if (plan != NULL && opt_flag(&ctx->args, "check")) {
+		return fail_usage(ctx, "--plan needs the cluster, and --check does not ask it");
 	}
-	json_decref(plan);
+	if (plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1) {
+		return fail_usage(
+			ctx, "--plan \"%.40s\": must be an id that --dry-run prints", plan);
+	}
 	return EXIT_OK;
 }
 
 static int apply_run(struct ctx *ctx)
 {
-	blx_apply_opts opts = {sizeof opts, 0, opt_flag(&ctx->args, "dry-run"),
-		opt_flag(&ctx->args, "prune"), opt_text(&ctx->args, "plan")};
-	const char *name = opt_text(&ctx->args, "file");
 	blx_error error = BLX_ERROR_INIT;
-	struct input input = {0};
 	blx_apply *apply = NULL;
-	int rv;
+	int rv = check_usage(ctx);
 
-	if (name == NULL) {
-		return fail_usage(ctx, "needs -f FILE");
+	if (rv == EXIT_OK && blx_apply_create("{}", 2, &apply, &error) != 0) {
+		return fail(ctx, &error);
 	}
-	if (opts.plan != NULL && strlen(opts.plan) != BLX_APPLY_PLAN_SIZE - 1) {
-		return fail_usage(
-			ctx, "--plan \"%.40s\": must be an id that --dry-run prints", opts.plan);
+	rv = rv != EXIT_OK ? rv : add_files(ctx, apply, &error);
+	if (rv == EXIT_OK && opt_flag(&ctx->args, "check")) {
+		(void)blx_apply_check(apply, &error);
+	} else if (rv == EXIT_OK && error.code == 0) {
+		rv = run_stoppable(ctx, apply, &error);
 	}
-	rv = input_read(ctx, name, FILE_MAX, &input);
-	if (rv == EXIT_OK && blx_apply_create(input.bytes, input.len, &apply, &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	input_finish(&input);
-	for (size_t i = 0; blx_apply_setting(apply, i) != NULL; i++) {
-		settings_hint_unknown(ctx, blx_apply_setting(apply, i));
-	}
-	ctx_restart(ctx);
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (rv == EXIT_OK && blx_apply_run(ctx->client, apply, &opts, &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	if (blx_apply_result(apply) != NULL) {
-		int printed = print_plan(ctx, blx_apply_result(apply));
-
-		rv = rv != EXIT_OK ? rv : printed;
-	}
+	rv = rv != EXIT_OK ? rv : plan_print(ctx, apply, &error);
 	blx_apply_free(apply);
-	return rv;
+	return error.code == BLX_ECANCELED && stopper_signal() != 0
+		       ? EXIT_BY_SIGNAL + stopper_signal()
+		       : rv;
 }
 
 static const struct opt opts_apply[] = {
-	{"file", 'f', "FILE|-", "the desired state"},
-	{"dry-run", 0, NULL, "change nothing; print the difference and the id of this plan"},
+	{"file", 'f', "FILE|-", "the same as an argument; may be repeated"},
+	{"check", 0, NULL, "only check the files, without a cluster"},
+	{"dry-run", 0, NULL,
+		"change nothing; check, and print the difference and the id of this plan"},
 	{"plan", 0, "ID", "apply only if the difference is still that of this --dry-run"},
-	{"prune", 0, NULL, "in each section of the file, remove what it does not name"},
+	{"prune", 0, NULL, "in each section of the files, remove what they do not name"},
+	{"atomic", 0, NULL, "fail if one transaction cannot hold the difference"},
 	{0},
 };
 
-const struct verb verb_apply = {"apply", NULL, "", 0, 0, VERB_MEMBER,
-	.summary = "apply the services, VMs and settings in a file",
-	.notes = "The file is JSON: {\"services\": {NAME: {FIELD: VALUE}}, \"vms\": ..., "
-		 "\"settings\":\n"
-		 "{NAME: VALUE}}. Prints the difference, and writes it in one transaction. Exit "
-		 "5:\n"
-		 "the difference is no longer that of the plan, or something must be stopped "
-		 "first. A field that the file lacks returns to its default.\n",
+const struct verb verb_apply = {"apply", NULL, "[FILE ...]", 0, VERB_WORDS_ANY,
+	VERB_MEMBER | VERB_LONG, .summary = "apply the services, VMs and settings in files",
+	.notes = "A FILE is YAML or JSON, a directory of such files, or - for standard input:\n"
+		 "  services:\n"
+		 "    web: {wanted: running, command: [/usr/bin/web], cpu: 0.5, memory: 512MiB}\n"
+		 "  settings:\n"
+		 "    host.lease: 8s\n"
+		 "A field that the file lacks returns to its default. Up to some 400 changes are\n"
+		 "one transaction; beyond that, only each service changes atomically. Exit 5: the\n"
+		 "difference is no longer that of the plan, or something must be stopped first.\n",
 	.opts = opts_apply, .run = apply_run};

@@ -91,6 +91,54 @@ int apply_file(blx_client *client, const char *text, blx_error *error)
 	return rv;
 }
 
+/* Checks the files of a directory without a cluster, and prints their errors and warnings. */
+int check_files(const char *directory, blx_error *error)
+{
+	blx_apply *apply = NULL;
+	int rv = blx_apply_create("{}", 2, &apply, error);
+
+	if (rv == 0) {
+		(void)blx_apply_add_path(apply, directory, NULL); /* the check repeats its error */
+		rv = blx_apply_check(apply, error);
+		puts(blx_apply_problems(apply));
+	}
+	blx_apply_free(apply);
+	return rv;
+}
+
+/* Saves the services, VMs and settings of the cluster as a file. */
+int dump_cluster(blx_client *client, FILE *to, blx_error *error)
+{
+	blx_apply *apply = NULL;
+	const char *text = NULL;
+	int rv = blx_apply_create("{}", 2, &apply, error);
+
+	rv = rv != 0 ? rv : blx_apply_add_cluster(apply, client, 0, error);
+	rv = rv != 0 ? rv : blx_apply_format(apply, BLX_APPLY_JSON, &text, error);
+	if (rv == 0) {
+		(void)fputs(text, to);
+	}
+	blx_apply_free(apply);
+	return rv;
+}
+
+/* Finds out whether members would take a second service for the unit of a first. */
+int try_same_unit(blx_error *error)
+{
+	static const char web[] = "{\"unit\": \"web.service\"}";
+	blx_checker *checker = NULL;
+	blx_txn *txn = NULL;
+	int rv = blx_checker_create(0, 0, &checker, error);
+
+	rv = rv != 0 ? rv : blx_checker_load(checker, "/:services/web", web, strlen(web), error);
+	rv = rv != 0 ? rv : blx_txn_create(&txn);
+	rv = rv != 0 ? rv : blx_txn_define(txn, BLX_RECORD_SERVICE, "www", web, NULL, NULL, error);
+	rv = rv != 0 ? rv : blx_checker_try(checker, txn, error);
+	blx_txn_free(txn);
+	blx_checker_free(checker);
+	return rv;
+}
+
 /* Writes the values at and below a path to a file. */
 int export_values(blx_client *client, const char *path, FILE *to, blx_error *error)
 {

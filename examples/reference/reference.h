@@ -32,6 +32,9 @@ int add_learner(blx_client *client, const char *dir, const char *address, blx_er
 void log_to_stderr(void);
 
 int apply_file(blx_client *client, const char *text, blx_error *error);
+int check_files(const char *directory, blx_error *error);
+int dump_cluster(blx_client *client, FILE *to, blx_error *error);
+int try_same_unit(blx_error *error);
 int export_values(blx_client *client, const char *path, FILE *to, blx_error *error);
 int import_values(blx_client *client, const char *text, blx_error *error);
 int replay_lost(blx_client *client, const char *text, blx_error *error);

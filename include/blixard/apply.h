@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Applies the services, VMs and settings in a JSON file by one transaction. blixard-apply(1)
- * describes the file. These functions are in libblixard-ops.
+ * Applies the services, VMs and settings in YAML and JSON files, and prints a cluster as such a
+ * file. blixard-apply(1) describes the files. These functions are in libblixard-ops.
  */
 #ifndef BLIXARD_APPLY_H
 #define BLIXARD_APPLY_H
@@ -16,47 +16,88 @@
 extern "C" {
 #endif
 
+/* The desired state: what one or more files define. */
 typedef struct blx_apply blx_apply;
 
-/* Parses a file of len bytes. Free *ret_apply with blx_apply_free(). BLX_EINVAL: the message names
- * the line, or the service, VM or setting. */
-BLX_API int blx_apply_create(const void *text, size_t len, blx_apply **ret_apply, blx_error *error);
-BLX_API void blx_apply_free(blx_apply *apply); /* Frees the file. NULL is allowed. */
+#define BLX_APPLY_FILE_MAX (64 * 1024 * 1024) /* bytes of one file */
 
-/* Returns the name of setting number i of the file, in alphabetical order. NULL: there is none. */
+/* Parses a file of len bytes; "{}" begins with nothing. Free *ret_apply with blx_apply_free().
+ * BLX_EINVAL: the message names the line and the cause of the first error. */
+BLX_API int blx_apply_create(const void *text, size_t len, blx_apply **ret_apply, blx_error *error);
+BLX_API void blx_apply_free(blx_apply *apply); /* Frees the desired state. NULL is allowed. */
+
+/* Adds a file of len bytes. name is for messages, and may be NULL. A name that two files define is
+ * an error. After an error, further files can be added to find their errors too, but error
+ * describes the first of all, and blx_apply_run() refuses to run. BLX_EINVAL, BLX_ETOOBIG.
+ * BLX_ECONFLICT: a service and a VM have the same name. */
+BLX_API int blx_apply_add_text(
+	blx_apply *apply, const char *name, const void *text, size_t len, blx_error *error);
+/* Adds a file, standard input if path is "-", or the files below a directory that end in .yaml,
+ * .yml, .json or .jsonc and are not hidden. Errors are handled as by blx_apply_add_text().
+ * BLX_ENOENT: there is no such file. BLX_EIO. */
+BLX_API int blx_apply_add_path(blx_apply *apply, const char *path, blx_error *error);
+/* Adds the settings, services and VMs of the cluster that no file has defined yet. timeout_ms
+ * limits each of three reads; 0 is the default. What a file cannot express is left out, with a
+ * warning. */
+BLX_API int blx_apply_add_cluster(
+	blx_apply *apply, blx_client *client, uint32_t timeout_ms, blx_error *error);
+
+enum blx_apply_syntax { BLX_APPLY_YAML = 0, BLX_APPLY_JSON = 1 };
+
+/* Formats the desired state as one file. format is an enum blx_apply_syntax. *ret_text is borrowed
+ * from apply until the next such call. BLX_ENOSYS: the library was built without libyaml. */
+BLX_API int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_error *error);
+
+/* Returns the name of setting number i of the files, in alphabetical order. NULL: there is none. */
 BLX_API const char *blx_apply_setting(const blx_apply *apply, size_t i);
 
 #define BLX_APPLY_PLAN_SIZE 17 /* of the id of a plan, including the NUL */
 
 typedef struct blx_apply_opts {
 	size_t size;
-	uint32_t timeout_ms; /* default BLX_TIMEOUT_DEFAULT_MS */
-	int dry_run;         /* 1: plan, and write nothing */
-	int prune;           /* 1: in each section of the file, remove what it does not name */
+	uint32_t timeout_ms; /* of each request; default BLX_TIMEOUT_DEFAULT_MS */
+	int dry_run;         /* 1: plan and check, and change nothing */
+	int prune;           /* 1: in each section of the files, remove what they do not name */
 	const char *plan;    /* the id of the only plan that may be applied; NULL: any */
+	int atomic;          /* 1: fail rather than use several transactions */
 } blx_apply_opts;
 
 #define BLX_APPLY_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_apply_opts), 0, 0, 0, NULL                                              \
+		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0                                           \
 	}
 BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
 
 /*
- * Compares the file with the cluster, and writes the whole difference or nothing. The call is
- * idempotent, and does not wait for services to start or stop. opts may be NULL.
+ * Compares the files with the cluster, and writes the difference. The call is idempotent, and does
+ * not wait for services to start or stop. opts may be NULL.
+ *
+ * A difference that fits one transaction is written whole or not at all. A larger one is checked
+ * whole, and then written in several transactions, with each service, VM and setting in one of
+ * them. If such a run stops halfway, the outcome of the error is not BLX_OUTCOME_NOT_APPLIED, and
+ * the result says which changes are applied.
  *
  * BLX_ECONFLICT: a service or VM must be stopped first; or the difference has changed since
  * opts->plan or before the commit, and the result has the new one. BLX_EBUSY: the records keep
- * changing. BLX_ETOOBIG: one transaction cannot hold the difference. BLX_ECORRUPT: a stored record
- * is not JSON.
+ * changing. BLX_ETOOBIG: opts->atomic is set, and one transaction cannot hold the difference.
+ * BLX_ECORRUPT: a stored value is not UTF-8.
  */
 BLX_API int blx_apply_run(
 	blx_client *client, blx_apply *apply, const blx_apply_opts *opts, blx_error *error);
 
-/* Returns the plan of the last run as JSON: {"plan": ID, "applied": true, "revision": 7, "changes":
- * [...]}, as in docs/schema/apply.json. It is valid until the next run. NULL: there is none. */
+/* Checks the files without a cluster, by a dry run against an empty one that has every node that
+ * they name. It also checks the valid entries of files with errors. */
+BLX_API int blx_apply_check(blx_apply *apply, blx_error *error);
+
+/* Returns the plan of the last run or check as JSON: {"plan": ID, "applied": true, "revision": 7,
+ * "changes": [...], ...}, as in docs/schema/apply.json. It is valid until the next one. NULL: there
+ * is none. */
 BLX_API const char *blx_apply_result(const blx_apply *apply);
+
+/* Returns the errors and warnings of the files, and of the last run or check, as JSON:
+ * [{"severity": "error", "file": "web.yaml", "line": 3, "message": "..."}]. It is valid until the
+ * next such call. NULL: out of memory. */
+BLX_API const char *blx_apply_problems(blx_apply *apply);
 
 #ifdef __cplusplus
 }

@@ -24,13 +24,21 @@ if dep_http.found()
 else
   ops_sources += files('http/http_none.c')
 endif
-ops_sources += files('apply/apply.c', 'apply/desired.c', 'apply/plan.c', 'base/json_text.c',
+ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
+  'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
+  'apply/stored.c', 'apply/syntax.c', 'apply/syntax_json.c')
+if dep_yaml.found()
+  ops_sources += files('apply/syntax_yaml.c', 'apply/yaml_write.c')
+else
+  ops_sources += files('apply/yaml_none.c')
+endif
+ops_sources += files('base/json_text.c',
   'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c',
   'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh',
     'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
 
-ops_deps = [dep_sqlite, dep_http, dep_jansson, dep_openssl, dep_threads]
+ops_deps = [dep_sqlite, dep_http, dep_yaml, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

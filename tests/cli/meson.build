@@ -25,6 +25,12 @@ test('cli-text', find_program('python3'), args: ['-B', files('text.py'), blixard
   suite: 'cli', timeout: 300)
 test('cli-values', find_program('python3'), args: ['-B', files('values.py'), blixard_exe],
   suite: 'cli', timeout: 300)
+if dep_yaml.found()
+  test('cli-apply', find_program('python3'),
+    args: ['-B', files('apply.py'), blixard_exe], suite: 'cli', timeout: 300)
+  test('cli-dump', find_program('python3'),
+    args: ['-B', files('dump.py'), blixard_exe], suite: 'cli', timeout: 300)
+endif
 test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), blixard_exe],
   suite: 'cli', timeout: 300)
 # This measures time, which a sanitizer would stretch.

@@ -257,8 +257,13 @@ static void run_files(blx_client *client, const char *dir)
 	char *text = NULL;
 	size_t len;
 	FILE *to = open_memstream(&text, &len);
+	FILE *null = fopen("/dev/null", "w");
 
 	RUN(apply_file, client, "{\"settings\": {\"note\": \"x\"}}");
+	RUN(check_files, "/nonexistent");
+	RUN(dump_cluster, client, null);
+	(void)fclose(null);
+	printf("- try_same_unit: %s\n", blx_err_name(try_same_unit(&error)));
 	run_text();
 	RUN(commit_text, client, "if-exists /moved\nrm /moved\nelse\nput /moved/a 1\n");
 	RUN(export_values, client, "/moved", to);

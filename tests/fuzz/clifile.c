@@ -2,11 +2,11 @@
 /* Texts that the command reads: u8 which reader (enum reader), then the text. */
 #include "targets.h"
 
-#include "ops/apply/desired.h"
 #include "ops/transfer/import_file.h"
 #include "words.h"
 
 #include <blixard/blixard.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,29 +49,6 @@ static void run_import(const char *text, size_t len, const char *prefix)
 	}
 	FUZZ_ALWAYS(filled == file.filled && file.bare + filled <= file.count);
 	blx__import_file_finish(&file);
-}
-
-/* ---- apply ---- */
-
-/* The result is a valid file itself, and means the same. */
-static void run_apply(const char *text, size_t len)
-{
-	char fault[DESIRED_FAULT_SIZE] = "";
-	json_t *desired = NULL;
-	json_t *again = NULL;
-	int rv = blx__desired_parse(text, len, &desired, fault);
-	char *dump;
-
-	if (rv != 0) {
-		FUZZ_HOLDS(fault[0] != '\0' && rv != BLX_ENOMEM);
-		return;
-	}
-	dump = json_dumps(desired, JSON_COMPACT);
-	FUZZ_HOLDS(dump != NULL && blx__desired_parse(dump, strlen(dump), &again, fault) == 0);
-	FUZZ_HOLDS(json_equal(desired, again));
-	free(dump);
-	json_decref(again);
-	json_decref(desired);
 }
 
 /* ---- shell ---- */
@@ -123,7 +100,7 @@ static void run(const uint8_t *data, size_t len)
 	json_get_alloc_funcs(&allocate, &release);
 	json_set_alloc_funcs(malloc, free);
 	if (reader == APPLY) {
-		run_apply((const char *)data + 1, len - 1);
+		fuzz_applyfile.run(data + 1, len - 1);
 	} else if (reader == SHELL) {
 		run_shell((const char *)data + 1, len - 1);
 	} else if (reader != READERS) {
@@ -156,13 +133,6 @@ static void seed(void)
 	seed_text("slashes", IMPORT,
 		"[{\"Key\":\"a//b\",\"Flags\":0,\"Value\":null},{\"Key\":\":c\",\"Flags\":0,"
 		"\"Value\":\"\"},{\"Key\":\"/a//b\",\"Flags\":0,\"Value\":null}]");
-	seed_text("services", APPLY,
-		"{\"settings\":{\"quota.keys\":5,\"a\":null,\"b\":\"x\"},\"services\":{\"web\":{"
-		"\"wanted\":\"Running\",\"command\":[\"/bin/true\"],\"cpu\":1,\"shared\":true,"
-		"\"constraints\":[]}}}");
-	seed_text("vms", APPLY,
-		"{\"vms\":{\"guest\":{\"wanted\":\"Stopped\",\"memory\":512,\"disks\":[{\"path\":"
-		"\"/d\",\"shared\":true}],\"networks\":[{\"vlan\":7,\"tap\":\"t0\"}]}}}");
 	seed_text("words", SHELL, "kv put /a\\ b 'c \"d'\"e\\\"\\f!$\" '' # rest");
 	seed_text("open", SHELL, "kv get \"/a\\");
 }

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
-fuzz_names = ['agentd', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
+fuzz_names = ['agentd', 'applyfile',
+  'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',

@@ -423,6 +423,8 @@ def of_others():
     desired = b'{"settings": {"a": "\\u001b"}, "services": {"applied": {"cpu": 1}}}'
     json_run("apply", "-f", "-", "--dry-run", stdin=desired)
     text_run("apply", "-f", "-", "--dry-run", stdin=desired)
+    json_run("apply", "-", "--check", stdin=desired)
+    json_run("dump")
     both("node", "run", "--data-dir", f"{DIR}/none{ESC}", code=4, lines=0)
     both("gate", f"{ESC}.service", "--run-dir", f"{DIR}/none{ESC}", code=1, lines=0)
     both("guard", "--run-dir", f"{DIR}/none{ESC}", code=None, lines=0)
@@ -480,7 +482,7 @@ def main():
         faults.append(f"verbs of which nothing was seen: {unseen}")
     failures()
     files = {path.stem for path in pathlib.Path(SCHEMAS).glob("*.json")}
-    files -= {"common", "error", "help"}
+    files -= {"apply-file", "common", "error", "help"}
     if files != set(TABLE):
         faults.append(f"schemas and verbs differ: {sorted(files ^ set(TABLE))}")
 

@@ -17,6 +17,7 @@ NAMES = {
     "openssl": ("libssl-dev", "pkgconfig(openssl)", "openssl", "openssl-dev"),
     "libmicrohttpd": ("libmicrohttpd-dev", "pkgconfig(libmicrohttpd)", "libmicrohttpd",
                       "libmicrohttpd-dev"),
+    "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
@@ -38,7 +39,7 @@ VERSIONS = {
 
 def faults(root):
     build = (root / "meson.build").read_text()
-    needed = dict(re.findall(r"dependency\('([\w-]+)', version: '>= ([\d.]+)'", build))
+    needed = dict(re.findall(r"dependency\('([\w.-]+)', version: '>= ([\d.]+)'", build))
     if needed.keys() != NAMES.keys():
         yield f"meson.build: needs {sorted(needed)}, but {__file__} knows {sorted(NAMES)}"
         return

@@ -1,59 +1,129 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the store, plans, and commits; again if a guard fails. */
+/* The public calls of "apply". */
 #include <blixard/apply.h>
 
 #include "core/base/opts.h"
-#include "ops/apply/plan.h"
-#include "ops/base/json.h"
+#include "ops/apply/dump.h"
+#include "ops/apply/run.h"
+#include "ops/apply/yaml_write.h"
 #include "ops/base/json_text.h"
-#include "ops/base/timeout.h"
 
-#include <blixard/blixard.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Members write the state of a service into its record, which fails a guard but changes no plan. */
-#define TRIES_MAX 16
-#define TRY_AGAIN 1
-
+/* All pointers are owned, and may be NULL. */
 struct blx_apply {
-	json_t *desired; /* owned */
-	char *result;    /* owned; NULL: none */
+	struct desired desired;
+	struct problems of_run; /* the last one */
+	char *result;
+	char *problems;
+	char *text;
+	const char **settings; /* their names, sorted */
 };
 
-struct run {
-	blx_client *client;
-	blx_apply *apply;
-	blx_apply_opts opts;
-	int64_t deadline_ms;
-	char id[PLAN_ID_SIZE]; /* of the only plan that may be applied; empty: any */
-	blx_error *error;
-};
-
-static int refuse(blx_error *error, int code, const char *why)
+static int apply_refuse(blx_error *error, int code, const char *why)
 {
-	return blx__error_set_write(error, code, BLX_OUTCOME_NOT_APPLIED, "%s", why);
+	return blx__error_set_write(error, code, BLX_OUTCOME_NOT_APPLIED, "apply: %s", why);
+}
+
+/* ---- files ------------------------------------------------------------------------ */
+
+/* Fails if a file has brought more errors than there were before. */
+static int apply_added(blx_apply *apply, size_t errors, blx_error *error)
+{
+	free(apply->settings);
+	apply->settings = blx__names_sorted(apply->desired.entries[SECTION_SETTINGS]);
+	if (apply->settings == NULL) {
+		(void)blx__problems_no_memory(&apply->desired.problems);
+	}
+	return apply->desired.problems.errors > errors
+		       ? blx__problems_error(&apply->desired.problems, error)
+		       : 0;
+}
+
+int blx_apply_add_text(
+	blx_apply *apply, const char *name, const void *text, size_t len, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	blx_error why = BLX_ERROR_INIT;
+	blx_reader *reader = NULL;
+	size_t errors;
+
+	if (apply == NULL || (text == NULL && len > 0)) {
+		return apply_refuse(error, BLX_EINVAL, "apply and text must not be NULL");
+	}
+	errors = apply->desired.problems.errors;
+	if (len > BLX_APPLY_FILE_MAX) {
+		(void)blx__problems_add(&apply->desired.problems, (struct place){name, 0},
+			BLX_ETOOBIG, "more than %d bytes", BLX_APPLY_FILE_MAX);
+	} else if (blx_reader_create(text, len, name, &reader, &why) != 0) {
+		(void)blx__problems_add(
+			&apply->desired.problems, (struct place){0}, why.code, "%s", why.message);
+	} else {
+		blx__desired_read(&apply->desired, name, reader);
+	}
+	blx_reader_free(reader);
+	return apply_added(apply, errors, error);
+}
+
+int blx_apply_add_path(blx_apply *apply, const char *path, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	size_t errors;
+
+	if (apply == NULL || path == NULL) {
+		return apply_refuse(error, BLX_EINVAL, "apply and path must not be NULL");
+	}
+	errors = apply->desired.problems.errors;
+	blx__desired_read_path(&apply->desired, path);
+	return apply_added(apply, errors, error);
+}
+
+int blx_apply_add_cluster(
+	blx_apply *apply, blx_client *client, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	struct stored stored = {0};
+	size_t errors;
+	int rv = 0;
+
+	if (apply == NULL || client == NULL) {
+		return apply_refuse(error, BLX_EINVAL, "apply and client must not be NULL");
+	}
+	errors = apply->desired.problems.errors;
+	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
+		rv = blx__stored_read(&stored, client, &blx__apply_sections[i], timeout_ms, error);
+	}
+	if (rv == 0) {
+		blx__dump_add(&apply->desired, &stored);
+		rv = apply_added(apply, errors, error);
+	}
+	blx__stored_finish(&stored);
+	return rv;
 }
 
 int blx_apply_create(const void *text, size_t len, blx_apply **ret_apply, blx_error *error)
 {
 	BLX__ENTER(error);
-	BLX__JSON_LOCALE;
 
-	char fault[DESIRED_FAULT_SIZE] = "read the file";
 	blx_apply *apply;
 	int rv;
 
-	if ((text == NULL && len > 0) || ret_apply == NULL) {
-		return refuse(error, BLX_EINVAL, "apply: text and ret_apply must not be NULL");
+	if (ret_apply == NULL) {
+		return apply_refuse(error, BLX_EINVAL, "ret_apply must not be NULL");
 	}
 	apply = calloc(1, sizeof *apply);
-	rv = apply != NULL ? blx__desired_parse(len > 0 ? text : "", len, &apply->desired, fault)
-			   : BLX_ENOMEM;
+	rv = apply != NULL ? blx_apply_add_text(apply, NULL, text, len, error)
+			   : apply_refuse(error, BLX_ENOMEM, "out of memory");
 	if (rv != 0) {
-		free(apply);
-		return refuse(error, rv, fault);
+		blx_apply_free(apply);
+		return rv;
 	}
 	*ret_apply = apply;
 	return 0;
@@ -62,21 +132,86 @@ int blx_apply_create(const void *text, size_t len, blx_apply **ret_apply, blx_er
 void blx_apply_free(blx_apply *apply)
 {
 	if (apply != NULL) {
-		json_decref(apply->desired);
+		blx__desired_finish(&apply->desired);
+		blx__problems_finish(&apply->of_run);
 		free(apply->result);
+		free(apply->problems);
+		free(apply->text);
+		free(apply->settings);
 		free(apply);
 	}
 }
 
 const char *blx_apply_setting(const blx_apply *apply, size_t i)
 {
-	json_t *settings = apply != NULL ? json_object_get(apply->desired, "settings") : NULL;
-	void *at = json_object_iter(settings);
+	return apply != NULL && apply->settings != NULL &&
+			       i < json_object_size(apply->desired.entries[SECTION_SETTINGS])
+		       ? apply->settings[i]
+		       : NULL;
+}
 
-	for (; at != NULL && i > 0; i--) {
-		at = json_object_iter_next(settings, at);
+int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	json_t *document;
+	int rv = 0;
+
+	if (apply == NULL || ret_text == NULL ||
+		(format != BLX_APPLY_YAML && format != BLX_APPLY_JSON)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"apply: needs apply, an enum blx_apply_syntax, and ret_text");
 	}
-	return json_object_iter_key(at);
+	if (apply->desired.problems.errors > 0) {
+		return blx__problems_error(&apply->desired.problems, error);
+	}
+	free(apply->text);
+	apply->text = NULL;
+	document = blx__dump_document(&apply->desired);
+	if (document != NULL && format == BLX_APPLY_YAML) {
+		rv = blx__yaml_write(document, &apply->text, error);
+	} else {
+		apply->text = blx__json_text_dump(document, JSON_INDENT(2));
+	}
+	json_decref(document);
+	if (apply->text == NULL) {
+		return rv != 0 ? rv : blx__error_set(error, BLX_ENOMEM, "apply: out of memory");
+	}
+	*ret_text = apply->text;
+	return 0;
+}
+
+/* ---- runs ------------------------------------------------------------------------- */
+
+/* A run reports the faults of the settings. If errors prevent it, they are listed nevertheless. */
+static json_t *apply_list_problems(const blx_apply *apply)
+{
+	const struct desired *desired = &apply->desired;
+	bool lacks_run = desired->problems.errors > 0 && apply->of_run.errors == 0;
+	json_t *list = json_array();
+
+	if (list == NULL || blx__problems_list(&desired->problems, list) != 0 ||
+		blx__problems_list(lacks_run ? &desired->faults : &apply->of_run, list) != 0) {
+		json_decref(list);
+		return NULL;
+	}
+	blx__problems_sort(list);
+	return list;
+}
+
+const char *blx_apply_problems(blx_apply *apply)
+{
+	json_t *list;
+
+	if (apply == NULL) {
+		return NULL;
+	}
+	list = apply_list_problems(apply);
+	free(apply->problems);
+	apply->problems = blx__json_text_dump(list, JSON_COMPACT);
+	json_decref(list);
+	return apply->problems;
 }
 
 const char *blx_apply_result(const blx_apply *apply)
@@ -91,130 +226,62 @@ void blx_apply_opts_init(blx_apply_opts *opts)
 	}
 }
 
-/* Returns NULL if the value is not UTF-8, or a record is not JSON. */
-static json_t *thing_of(const struct section *section, const blx_list_entry *entry)
+static void apply_forget_run(blx_apply *apply)
 {
-	const char *bytes = entry->value_len > 0 ? entry->value : "";
-
-	if (!entry->has_value) {
-		return json_object();
-	}
-	return json_pack("{s:I, s:o}", "revision", (json_int_t)entry->revision, "value",
-		section->record < 0 ? json_stringn(bytes, entry->value_len)
-				    : json_loadb(bytes, entry->value_len, 0, NULL));
+	blx__problems_finish(&apply->of_run);
+	free(apply->result);
+	apply->result = NULL;
 }
 
-static int read_section(const struct run *run, const struct section *section, json_t *stored)
+/* client NULL: checks the files alone. */
+static int apply_perform(
+	blx_client *client, blx_apply *apply, const blx_apply_opts *opts, blx_error *error)
 {
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	json_t *things = json_object();
-	blx_list *list = NULL;
-	int rv;
+	blx_error why = BLX_ERROR_INIT;
+	struct run run = {.client = client,
+		.desired = &apply->desired,
+		.opts = *opts,
+		.problems = &apply->of_run,
+		.error = &why};
+	int rv = blx__run(&run);
+	json_t *result = run.has_result ? blx__run_result(&run) : NULL;
 
-	if (json_object_set_new(stored, section->name, things) != 0) {
-		return refuse(run->error, BLX_ENOMEM, "read the store");
+	if (result != NULL &&
+		json_object_set_new(result, "problems", apply_list_problems(apply)) == 0) {
+		apply->result = blx__json_text_dump(result, JSON_COMPACT);
 	}
-	opts.timeout_ms = blx__timeout_left(run->deadline_ms);
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_list_children(run->client, section->directory, &opts, &list, run->error);
-	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
-		if (blx__field_set(things, entry.name, thing_of(section, &entry)) != 0) {
-			rv = blx__error_set(run->error, BLX_ECORRUPT,
-				"%s/%s: the value is no text; remove it", section->directory,
-				entry.name);
-		}
-	}
-	blx_list_free(list);
-	return rv;
-}
-
-/* After an error the plan has the guard, and a cluster with shards refuses it. */
-static bool are_services_sharded(const struct run *run)
-{
-	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-
-	opts.timeout_ms = blx__timeout_left(run->deadline_ms);
-	return blx_shard_locate(run->client, "/:services/any", &opts, &at, NULL) == 0 &&
-	       at.slots > 0;
-}
-
-static int read_plan(const struct run *run, struct plan *ret_plan)
-{
-	struct plan_input input = {.desired = run->apply->desired,
-		.stored = json_object(),
-		.prunes = run->opts.prune != 0};
-	char fault[DESIRED_FAULT_SIZE];
-	int rv = 0;
-
-	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
-		if (json_object_get(input.desired, blx__apply_sections[i].name) != NULL) {
-			rv = read_section(run, &blx__apply_sections[i], input.stored);
-		}
-	}
-	if (rv == 0) {
-		input.is_sharded = input.prunes && are_services_sharded(run);
-		rv = blx__apply_plan_make(&input, ret_plan, fault);
-		rv = rv == 0 ? 0 : refuse(run->error, rv, fault);
-	}
-	json_decref(input.stored);
-	return rv;
-}
-
-/* revision 0: the plan was not applied. */
-static int set_result(const struct run *run, const struct plan *plan, uint64_t revision)
-{
-	json_t *root = json_pack("{s:s, s:b, s:o, s:O}", "plan", plan->id, "applied", revision > 0,
-		"revision", revision > 0 ? json_integer((json_int_t)revision) : json_null(),
-		"changes", plan->changes);
-
-	run->apply->result = blx__json_text_dump(root, JSON_COMPACT);
-	json_decref(root);
-	return run->apply->result != NULL
-		       ? 0
-		       : blx__error_set_write(run->error, BLX_ENOMEM,
-				 revision > 0 ? BLX_OUTCOME_UNKNOWN : BLX_OUTCOME_NOT_APPLIED,
-				 "apply: describe the plan");
-}
-
-static int commit_plan(const struct run *run, const struct plan *plan)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_txn_result *result = NULL;
-	int rv;
-
-	opts.timeout_ms = blx__timeout_left(run->deadline_ms);
-	rv = blx_txn_commit(run->client, plan->txn, &opts, &result, run->error);
-	if (rv == 0) {
-		rv = blx_txn_result_succeeded(result)
-			     ? set_result(run, plan, blx_txn_result_revision(result))
-			     : TRY_AGAIN;
-	}
-	blx_txn_result_free(result);
-	return rv;
-}
-
-static int attempt_plan(struct run *run)
-{
-	struct plan plan = {0};
-	int rv = read_plan(run, &plan);
-
 	if (rv != 0) {
-		return rv;
+		if (run.applied == 0) {
+			blx__error_outcome(&why, BLX_OUTCOME_NOT_APPLIED);
+		}
+		blx__error_copy(error, &why);
+	} else if (apply->result == NULL) {
+		rv = blx__error_set_write(error, BLX_ENOMEM,
+			run.applied > 0 ? BLX_OUTCOME_UNKNOWN : BLX_OUTCOME_NOT_APPLIED,
+			"apply: describe the plan");
 	}
-	if (run->id[0] != '\0' && strcmp(run->id, plan.id) != 0) {
-		(void)set_result(run, &plan, 0);
-		rv = refuse(run->error, BLX_ECONFLICT,
-			"the cluster or the file has changed since the plan; check the new diff");
-	} else if (run->opts.dry_run || json_array_size(plan.changes) == 0) {
-		rv = set_result(run, &plan, 0);
-	} else {
-		memcpy(run->id, plan.id, PLAN_ID_SIZE);
-		rv = commit_plan(run, &plan);
-	}
-	blx__apply_plan_finish(&plan);
+	json_decref(result);
+	blx__run_finish(&run);
 	return rv;
+}
+
+int blx_apply_check(blx_apply *apply, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	blx_apply_opts opts = BLX_APPLY_OPTS_INIT;
+	int rv;
+
+	if (apply == NULL) {
+		return apply_refuse(error, BLX_EINVAL, "apply must not be NULL");
+	}
+	apply_forget_run(apply);
+	opts.dry_run = 1;
+	rv = apply_perform(NULL, apply, &opts, error);
+	return apply->desired.problems.errors > 0
+		       ? blx__problems_error(&apply->desired.problems, error)
+		       : rv;
 }
 
 int blx_apply_run(
@@ -223,27 +290,20 @@ int blx_apply_run(
 	BLX__ENTER(error);
 	BLX__JSON_LOCALE;
 
-	struct run run = {.client = client, .apply = apply, .error = error};
-	int rv = TRY_AGAIN;
+	blx_apply_opts taken;
 
 	if (client == NULL || apply == NULL) {
-		return refuse(error, BLX_EINVAL, "apply: client and apply must not be NULL");
+		return apply_refuse(error, BLX_EINVAL, "client and apply must not be NULL");
 	}
-	free(apply->result);
-	apply->result = NULL;
-	if (BLX__WRITE_OPTS(&run.opts, opts, BLX_APPLY_OPTS_INIT, error) != 0) {
+	apply_forget_run(apply);
+	if (BLX__WRITE_OPTS(&taken, opts, BLX_APPLY_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	if (run.opts.plan != NULL && strlen(run.opts.plan) != PLAN_ID_SIZE - 1) {
-		return refuse(error, BLX_EINVAL, "apply: plan must be the id of an earlier result");
+	if (taken.plan != NULL && strlen(taken.plan) != PLAN_ID_SIZE - 1) {
+		return apply_refuse(error, BLX_EINVAL, "plan must be the id of an earlier result");
 	}
-	(void)snprintf(run.id, sizeof run.id, "%s", run.opts.plan != NULL ? run.opts.plan : "");
-	run.deadline_ms = blx__timeout_begin(run.opts.timeout_ms);
-	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
-		rv = attempt_plan(&run);
-	}
-	return rv != TRY_AGAIN ? rv
-			       : refuse(error, BLX_EBUSY,
-					 "the records keep changing, or access rules hide some of "
-					 "them; try again");
+	/* What could not be read is missing, and would be pruned. */
+	return apply->desired.problems.errors > 0
+		       ? blx__problems_error(&apply->desired.problems, error)
+		       : apply_perform(client, apply, &taken, error);
 }

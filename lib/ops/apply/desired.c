@@ -1,130 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/desired.h"
 
-#include "ops/base/json_text.h"
-#include "core/base/spelling/near.h"
+#include "ops/apply/definition.h"
+#include "ops/base/json.h"
 
 #include <blixard/blixard.h>
-#include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 const struct section blx__apply_sections[SECTIONS] = {
-	{"settings", "setting", "/:config", -1},
-	{"services", "service", "/:services", BLX_RECORD_SERVICE},
-	{"vms", "vm", "/:vms", BLX_RECORD_VM},
+	[SECTION_SETTINGS] = {"settings", "setting", "/:config", -1},
+	[SECTION_SERVICES] = {"services", "service", "/:services", BLX_RECORD_SERVICE},
+	[SECTION_VMS] = {"vms", "vm", "/:vms", BLX_RECORD_VM},
 };
 
-int blx__desired_refuse(char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...)
-{
-	char text[DESIRED_FAULT_SIZE]; /* the fault itself may be an argument */
-	va_list args;
+/* The reading of one file. */
+struct reading {
+	struct desired *desired;
+	struct syntax syntax;
+	json_t *file; /* owned: its name, or null */
+};
 
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	memcpy(fault, text, sizeof text);
-	return code;
+json_t *blx__desired_section(struct desired *desired, const struct section *section)
+{
+	json_t **entries = &desired->entries[section - blx__apply_sections];
+
+	if (*entries == NULL) {
+		*entries = json_object();
+	}
+	return *entries;
 }
 
-static json_t *desired_defaults(int kind, const char *field)
+json_t *blx__desired_shape(struct desired *desired, const struct section *section)
 {
-	char *text = NULL;
-	json_t *defaults = blx_definition_defaults(kind, field, &text, NULL) == 0
-				   ? json_loads(text, 0, NULL)
-				   : NULL;
+	json_t **shape = &desired->shapes[section - blx__apply_sections];
 
-	blx_free(text);
-	return defaults;
-}
-
-/* Suggests the field of known that a typing error means. */
-static int check_names(json_t *object, json_t *known, char fault[DESIRED_FAULT_SIZE])
-{
-	const char *name;
-	json_t *value;
-
-	if (known == NULL) {
-		return blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
+	if (*shape == NULL) {
+		*shape = blx__shape_create(section->record);
 	}
-	if (!json_is_object(object)) {
-		return blx__desired_refuse(fault, BLX_EINVAL, "must be a JSON object");
-	}
-	json_object_foreach(object, name, value)
-	{
-		const char *meant;
-		struct near near;
-
-		if (json_object_get(known, name) != NULL) {
-			continue;
-		}
-		near_begin(&near, name, strlen(name));
-		json_object_foreach(known, meant, value)
-		{
-			near_try(&near, meant);
-		}
-		meant = near_best(&near);
-		return blx__desired_refuse(fault, BLX_EINVAL, "unknown field \"%.40s\"%s%s%s", name,
-			meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
-			meant != NULL ? "\"?" : "");
-	}
-	return 0;
-}
-
-static int check_items(
-	int kind, const char *field, const json_t *list, char fault[DESIRED_FAULT_SIZE])
-{
-	json_t *known = json_array_size(list) > 0 ? desired_defaults(kind, field) : NULL;
-	int rv = 0;
-
-	/* The library refuses all that passes here. */
-	for (size_t i = 0; rv == 0 && known != NULL && i < json_array_size(list); i++) {
-		rv = check_names(json_array_get(list, i), known, fault);
-	}
-	json_decref(known);
-	return rv == 0 ? 0 : blx__desired_refuse(fault, rv, "%s: %s", field, fault);
-}
-
-static int take_record(
-	const struct section *section, json_t *record, char fault[DESIRED_FAULT_SIZE])
-{
-	json_t *known = desired_defaults(section->record, NULL);
-	int rv = check_names(record,
-		json_object_set_new(known, "wanted", json_null()) == 0 ? known : NULL, fault);
-	const char *name;
-	json_t *value;
-
-	json_decref(known);
-	json_object_foreach(record, name, value)
-	{
-		rv = rv != 0 ? rv : check_items(section->record, name, value, fault);
-	}
-	return rv;
-}
-
-static int take_setting(json_t *settings, const char *name, char fault[DESIRED_FAULT_SIZE])
-{
-	const json_t *value = json_object_get(settings, name);
-
-	if (strcmp(name, "version") == 0) {
-		return blx__desired_refuse(fault, BLX_EINVAL, "only members write it");
-	}
-	if (json_is_integer(value) &&
-		json_object_set_new(settings, name,
-			json_sprintf("%lld", (long long)json_integer_value(value))) != 0) {
-		return blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
-	}
-	value = json_object_get(settings, name);
-	return json_is_string(value) || json_is_null(value)
-		       ? 0
-		       : blx__desired_refuse(
-				 fault, BLX_EINVAL, "must be a text, an integer or null");
+	return *shape;
 }
 
 /* Such a name needs no escape in a path, and is valid in a unit's name. */
-static bool is_name(const char *name)
+bool blx__desired_is_name(const char *name)
 {
 	size_t len =
 		strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@:");
@@ -132,75 +51,327 @@ static bool is_name(const char *name)
 	return len > 0 && len < BLX_NAME_SIZE && name[len] == '\0' && name[0] != '.';
 }
 
-static int take_section(
-	const struct section *section, json_t *things, char fault[DESIRED_FAULT_SIZE])
+struct place blx__entry_place(const json_t *entry)
 {
-	const char *name;
-	json_t *thing;
+	return (struct place){json_string_value(json_object_get(entry, "file")),
+		(size_t)json_integer_value(json_object_get(entry, "line"))};
+}
 
-	if (things != NULL && !json_is_object(things)) {
-		return blx__desired_refuse(fault, BLX_EINVAL,
-			"\"%s\" must be a JSON object, with a field for each name", section->name);
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+const char **blx__names_sorted(json_t *object)
+{
+	const char **names = calloc(json_object_size(object) + 1, sizeof *names);
+	size_t count = 0;
+
+	if (names == NULL) {
+		return NULL;
 	}
-	json_object_foreach(things, name, thing)
-	{
-		int rv = section->record < 0 ? take_setting(things, name, fault)
-					     : take_record(section, thing, fault);
+	for (void *at = json_object_iter(object); at != NULL;
+		at = json_object_iter_next(object, at)) {
+		names[count++] = json_object_iter_key(at);
+	}
+	qsort(names, count, sizeof *names, compare_names);
+	return names;
+}
 
-		if (!is_name(name)) {
-			rv = blx__desired_refuse(fault, BLX_EINVAL,
-				"a name has 1 to 63 letters, digits and \"_.-@:\", and no leading "
-				"dot");
+/* ---- settings --------------------------------------------------------------------- */
+
+/* Returns the enum blx_setting_kind; -1: there is no such setting. */
+static int setting_kind(const char *name)
+{
+	blx_setting setting = BLX_SETTING_INIT;
+
+	for (size_t i = 0; blx_setting_at(NULL, i, &setting, NULL) == 0; i++) {
+		size_t len = strlen(setting.name);
+
+		/* A group has its own leader.prefer, with its number at the end. */
+		if (strncmp(name, setting.name, len) == 0 &&
+			(name[len] == '\0' ||
+				(name[len] == '.' && setting.kind == BLX_SETTING_NAMES))) {
+			return setting.kind;
 		}
-		if (rv != 0) {
-			return blx__desired_refuse(
-				fault, rv, "%s %.64s: %s", section->kind, name, fault);
+	}
+	return -1;
+}
+
+/* Returns the items with commas between them. NULL: one is no scalar, or out of memory. */
+static json_t *list_joined(const struct node *list)
+{
+	char *text = calloc(1, list->weight); /* each item weighs more than its text and a comma */
+	char *end = text;
+	json_t *joined;
+
+	for (size_t i = 0; end != NULL && i < list->count; i++) {
+		const char *item = blx__node_text(list->items[i]);
+
+		end = item != NULL ? stpcpy(stpcpy(end, i > 0 ? "," : ""), item) : NULL;
+	}
+	joined = end != NULL ? json_string(text) : NULL;
+	free(text);
+	return joined;
+}
+
+static json_t *setting_parse(struct reading *reading, const struct node *key, json_t *typed)
+{
+	struct place at = {reading->syntax.file, key->line};
+	char warning[BLX_ERROR_MESSAGE_SIZE] = "";
+	blx_error why = BLX_ERROR_INIT;
+	char *value = NULL;
+	int rv = blx_parse_setting(key->text, json_string_value(typed), &value, warning, &why);
+	json_t *entry = json_pack(
+		"{s:s, s:o}", "value", rv == 0 ? value : json_string_value(typed), "typed", typed);
+
+	blx_free(value);
+	if (rv == BLX_ENOENT || warning[0] != '\0') {
+		blx__problems_warn(reading->syntax.problems, at, "setting %s: %s", key->text,
+			rv == 0 ? warning
+				: "there is no such setting, so the value is only stored; see "
+				  "\"blixard config ls\"");
+	}
+	if (rv == BLX_EINVAL) {
+		bool is_known = setting_kind(key->text) >= 0; /* or the message has the name */
+		char fault[2 * BLX_ERROR_MESSAGE_SIZE];
+
+		(void)snprintf(fault, sizeof fault, "setting %.64s%s%s", is_known ? key->text : "",
+			is_known ? ": " : "", why.message);
+		(void)blx__problems_add(&reading->desired->faults, at, rv, "%s", fault);
+		rv = json_object_set_new(entry, "fault", blx__json_escaped(fault));
+	}
+	if (entry == NULL || (rv != 0 && rv != BLX_ENOENT)) {
+		json_decref(entry);
+		(void)blx__problems_no_memory(reading->syntax.problems);
+		return NULL;
+	}
+	return entry;
+}
+
+/* Returns the entry; NULL after an error. */
+static json_t *setting_read(
+	struct reading *reading, const struct node *key, const struct node *value)
+{
+	json_t *typed = NULL;
+
+	if (strcmp(key->text, "version") == 0) {
+		(void)blx__syntax_refuse(
+			&reading->syntax, key->line, "setting version: only members write it");
+		return NULL;
+	}
+	if (blx__node_is_null(value)) {
+		typed = json_pack("{s:n}", "value");
+		if (typed == NULL) {
+			(void)blx__problems_no_memory(reading->syntax.problems);
+		}
+		return typed;
+	}
+	if (value->kind == NODE_MAP && value->count > 0) {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"setting %s: must be a single value; write a name whole, as in %s.%.64s: "
+			"VALUE",
+			key->text, key->text, value->items[0]->text);
+		return NULL;
+	}
+	typed = value->kind == NODE_LIST && setting_kind(key->text) == BLX_SETTING_NAMES
+			? list_joined(value)
+			: json_string(blx__node_text(value));
+	if (typed == NULL) {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"setting %s: must be a single value or null, but is %s", key->text,
+			blx__node_what(value));
+		return NULL;
+	}
+	return setting_parse(reading, key, typed);
+}
+
+/* ---- sections --------------------------------------------------------------------- */
+
+/* Returns the entry; NULL after an error. */
+static json_t *record_read(struct reading *reading, const struct section *section,
+	const struct node *key, const struct node *value)
+{
+	json_t *shape = blx__desired_shape(reading->desired, section);
+	char *text = NULL;
+	json_t *entry;
+
+	if (shape != NULL && blx__definition_read(&reading->syntax, section, shape,
+				     (const struct node *[]){key, value}, &text) != 0) {
+		return NULL;
+	}
+	entry = json_pack("{s:s}", "value", text);
+	free(text);
+	if (entry == NULL) {
+		(void)blx__problems_no_memory(reading->syntax.problems);
+	}
+	return entry;
+}
+
+/* A VM runs as the service of its name, so the two sections share their names. */
+static int check_unique(
+	struct reading *reading, const struct section *section, const struct node *key)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		const struct section *other = &blx__apply_sections[i];
+		const json_t *first = json_object_get(reading->desired->entries[i], key->text);
+		struct place at = blx__entry_place(first);
+
+		if (first != NULL && (other->record < 0) == (section->record < 0)) {
+			return blx__problems_add(reading->syntax.problems,
+				(struct place){reading->syntax.file, key->line},
+				other == section ? BLX_EINVAL : BLX_ECONFLICT,
+				"%s %s: a %s of this name is also at %s%s%zu", section->kind,
+				key->text, other->kind, at.file != NULL ? at.file : "line ",
+				at.file != NULL ? ":" : "", at.line);
 		}
 	}
 	return 0;
 }
 
-/* The order of a file changes neither the diff nor the id of its plan. Takes ownership of desired.
- */
-static int sort(json_t *desired, json_t **ret_sorted, char fault[DESIRED_FAULT_SIZE])
+static void entry_read(struct reading *reading, const struct section *section,
+	const struct node *key, const struct node *value)
 {
-	char *text = blx__json_text_dump(desired, JSON_COMPACT | JSON_SORT_KEYS);
+	json_t *entry;
 
-	json_decref(desired);
-	*ret_sorted = text != NULL ? json_loads(text, 0, NULL) : NULL;
-	free(text);
-	return *ret_sorted != NULL ? 0 : blx__desired_refuse(fault, BLX_ENOMEM, "out of memory");
+	if (!blx__desired_is_name(key->text)) {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"%s \"%.64s\": a name has 1 to 63 letters, digits and \"_.-@:\", and no "
+			"leading dot",
+			section->kind, key->text);
+		return;
+	}
+	if (check_unique(reading, section, key) != 0) {
+		return;
+	}
+	entry = section->record < 0 ? setting_read(reading, key, value)
+				    : record_read(reading, section, key, value);
+	if (entry != NULL &&
+		(json_object_set(entry, "file", reading->file) != 0 ||
+			json_object_set_new(entry, "line", json_integer((json_int_t)key->line)) !=
+				0 ||
+			json_object_set(blx__desired_section(reading->desired, section), key->text,
+				entry) != 0)) {
+		(void)blx__problems_no_memory(reading->syntax.problems);
+	}
+	json_decref(entry);
 }
 
-int blx__desired_parse(
-	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE])
+static void section_read(struct reading *reading, const struct section *section,
+	const struct node *key, const struct node *map)
 {
-	const char *why = blx__json_text_begin(&text, &len);
-	json_error_t error;
-	json_t *desired;
-	json_t *names;
-	size_t i;
-	int rv;
+	if (map->kind == NODE_EMPTY) { /* also if a file was cut off there */
+		blx__problems_warn(reading->syntax.problems,
+			(struct place){reading->syntax.file, key->line},
+			"\"%s\" is empty and is ignored; to prune all of them, write %s: {}",
+			section->name, section->name);
+	} else if (map->kind != NODE_MAP) {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"\"%s\" must be a mapping with a key for each name, but is %s",
+			section->name, blx__node_what(map));
+	} else if (blx__desired_section(reading->desired, section) == NULL) {
+		(void)blx__problems_no_memory(reading->syntax.problems);
+	} else {
+		for (size_t i = 0; i < map->count; i += 2) {
+			entry_read(reading, section, map->items[i], map->items[i + 1]);
+		}
+	}
+}
 
-	if (why != NULL) {
-		return blx__desired_refuse(fault, BLX_EINVAL, "line 1: %s", why);
+static void refuse_section(struct reading *reading, const struct node *key)
+{
+	const char *names[SECTIONS + 1] = {NULL};
+	const char *meant;
+
+	for (size_t i = 0; i < SECTIONS; i++) {
+		names[i] = blx__apply_sections[i].name;
 	}
-	desired = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
-	if (desired == NULL) {
-		return blx__desired_refuse(
-			fault, BLX_EINVAL, "line %d: invalid JSON: %s", error.line, error.text);
+	meant = blx__name_meant(key->text, names);
+	if (meant != NULL) {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"unknown section \"%.40s\"; did you mean \"%s\"?", key->text, meant);
+	} else {
+		(void)blx__syntax_refuse(&reading->syntax, key->line,
+			"unknown section \"%.40s\"; a file has services, vms and settings, and "
+			"keys "
+			"that begin with x- for anchors",
+			key->text);
 	}
-	names = json_pack("{s:n, s:n, s:n}", blx__apply_sections[0].name,
-		blx__apply_sections[1].name, blx__apply_sections[2].name);
-	rv = check_names(desired, names, fault);
-	json_decref(names);
-	for (i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = take_section(&blx__apply_sections[i],
-			json_object_get(desired, blx__apply_sections[i].name), fault);
+}
+
+static void document_read(struct reading *reading, const struct node *root)
+{
+	if (root->kind != NODE_MAP && root->kind != NODE_EMPTY) {
+		(void)blx__syntax_refuse(&reading->syntax, root->line,
+			"must be a mapping with services, vms or settings, but is %s",
+			blx__node_what(root));
+		return;
 	}
-	if (rv != 0) {
-		json_decref(desired);
-		return rv;
+	for (size_t i = 0; i < root->count; i += 2) {
+		const struct node *key = root->items[i];
+		size_t k = 0;
+
+		while (k < SECTIONS && strcmp(key->text, blx__apply_sections[k].name) != 0) {
+			k++;
+		}
+		if (k < SECTIONS) {
+			section_read(reading, &blx__apply_sections[k], key, root->items[i + 1]);
+		} else if (strcmp(key->text, "apiVersion") == 0) {
+			(void)blx__syntax_refuse(&reading->syntax, key->line,
+				"this looks like a manifest of Kubernetes; see blixard-apply(1)");
+			return;
+		} else if (strcmp(key->text, "$schema") != 0 && strncmp(key->text, "x-", 2) != 0) {
+			refuse_section(reading, key);
+		}
 	}
-	return sort(desired, ret_desired, fault);
+}
+
+/* A file with only comments may be meant so. One with nothing is what a failed generator leaves. */
+static void text_read(struct reading *reading, const char *text, size_t len)
+{
+	if (strspn(text, " \t\r\n") == len) {
+		(void)blx__syntax_refuse(&reading->syntax, 1, "the file is empty");
+	} else if (blx__syntax_read(&reading->syntax, text, len) == 0) {
+		const struct node *documents = reading->syntax.documents;
+
+		for (size_t i = 0; i < documents->count; i++) {
+			document_read(reading, documents->items[i]);
+		}
+		if (documents->count == 0) {
+			blx__problems_warn(reading->syntax.problems,
+				(struct place){reading->syntax.file, 1},
+				"the file has only comments");
+		}
+	}
+}
+
+void blx__desired_read(struct desired *desired, const char *name, blx_reader *reader)
+{
+	struct reading reading = {.desired = desired,
+		.syntax = {.file = name, .problems = &desired->problems},
+		.file = name != NULL ? blx__json_escaped(name) : json_null()};
+	blx_error why = BLX_ERROR_INIT;
+	const char *text = "";
+	size_t len = 0;
+
+	if (blx_reader_all(reader, &text, &len, &why) != 0) {
+		(void)blx__problems_add(
+			&desired->problems, (struct place){0}, why.code, "%s", why.message);
+	} else {
+		text_read(&reading, text, len);
+	}
+	blx__syntax_finish(&reading.syntax);
+	json_decref(reading.file);
+}
+
+void blx__desired_finish(struct desired *desired)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		json_decref(desired->entries[i]);
+		json_decref(desired->shapes[i]);
+	}
+	json_decref(desired->left_out);
+	blx__problems_finish(&desired->problems);
+	blx__problems_finish(&desired->faults);
+	*desired = (struct desired){0};
 }

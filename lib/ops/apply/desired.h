@@ -1,35 +1,57 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The file of "apply": the services, VMs and settings as they are to be. Pure. */
+/* The files of "apply": the services, VMs and settings as they are to be. */
 #ifndef BLX_DESIRED_H
 #define BLX_DESIRED_H
 
-#include <jansson.h>
-#include <stddef.h>
+#include "ops/apply/problems.h"
 
-#define DESIRED_FAULT_SIZE 256
+#include <blixard/text.h>
 
-/* A part of the file. */
+/* A part of a file. */
 struct section {
 	const char *name;
-	const char *kind;      /* one of its things, in a plan */
+	const char *kind;      /* one of its entries, in a plan */
 	const char *directory; /* where the store has them */
 	int record;            /* enum blx_record_kind; -1: plain values */
 };
 
-#define SECTIONS 3
+enum { SECTION_SETTINGS, SECTION_SERVICES, SECTION_VMS, SECTIONS };
 extern const struct section blx__apply_sections[SECTIONS];
 
-/*
- * Reads and checks the file. *ret_desired has the same form, and the caller owns it. A setting is a
- * text or null. Of a record only the names of the fields are checked.
- *
- * Returns 0, or BLX_EINVAL or BLX_ENOMEM and a fault that names the line or the thing.
- */
-int blx__desired_parse(
-	const char *text, size_t len, json_t **ret_desired, char fault[DESIRED_FAULT_SIZE]);
+/* Zeroed memory has no files. All pointers are owned. */
+struct desired {
+	/*
+	 * For each section, {NAME: ENTRY}; NULL: no file has the section. An entry has "file",
+	 * "line" and "value": a definition as JSON text, the text of a setting, or null, which
+	 * unsets it. A setting also has "typed", and "fault" if that text is invalid.
+	 */
+	json_t *entries[SECTIONS];
+	json_t *shapes[SECTIONS]; /* of blx__shape_create(), once needed */
+	json_t *left_out;         /* what the cluster has and no entry can express; NULL: nothing */
+	struct problems problems;
+	/* The faults of the settings. They are errors unless the cluster has these very values. */
+	struct problems faults;
+};
 
-/* Writes a fault, and returns the code. */
-__attribute__((format(printf, 3, 4))) int blx__desired_refuse(
-	char fault[DESIRED_FAULT_SIZE], int code, const char *format, ...);
+/* Adds the documents of a file. name may be NULL. Errors are only reported, in desired->problems.
+ */
+void blx__desired_read(struct desired *desired, const char *name, blx_reader *reader);
+/* Likewise for a file, "-", or the files below a directory. */
+void blx__desired_read_path(struct desired *desired, const char *path);
+void blx__desired_finish(struct desired *desired);
+
+/* Returns the entries of a section, and makes the section exist. NULL: out of memory. */
+json_t *blx__desired_section(struct desired *desired, const struct section *section);
+/* Returns the shape of the section's definitions, which desired owns. NULL: out of memory. */
+json_t *blx__desired_shape(struct desired *desired, const struct section *section);
+/* Returns whether a file can have an entry of this name. */
+bool blx__desired_is_name(const char *name);
+
+/* Returns where an entry stands. entry may be NULL. */
+struct place blx__entry_place(const json_t *entry);
+
+/* Returns the keys of an object in the order of strcmp(), and then NULL. Free the array with
+ * free(). NULL: out of memory. */
+const char **blx__names_sorted(json_t *object);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/plan.h"
 
+#include "core/base/error.h"
+#include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
 #include <blixard/blixard.h>
@@ -9,86 +11,98 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATH_SIZE (BLX_PATH_LEN_MAX + 32)
+/* ---- one entry -------------------------------------------------------------------- */
 
-struct planner {
-	const struct plan_input *input;
-	const struct section *section;
-	size_t bytes; /* of the values to put */
-	struct plan plan;
-	char *fault;
-};
-
-static int no_memory(const struct planner *planner)
+static int no_memory(blx_error *error)
 {
-	return blx__desired_refuse(planner->fault, BLX_ENOMEM, "out of memory");
+	return blx__error_set(error, BLX_ENOMEM, "out of memory");
 }
 
-/* before or after is NULL if the setting is not set. */
-static int plan_setting(
-	struct planner *planner, const char *name, uint64_t revision, json_t *before, json_t *after)
-{
-	blx_txn *txn = planner->plan.txn;
-	char path[PATH_SIZE];
-
-	(void)snprintf(path, sizeof path, "%s/%s", planner->section->directory, name);
-	(void)(revision > 0 ? blx_txn_if_revision(txn, path, revision)
-			    : blx_txn_if_absent(txn, path));
-	if (before == after || json_equal(before, after)) {
-		return 0;
-	}
-	planner->bytes += json_string_length(after);
-	(void)(after != NULL ? blx_txn_put(txn, path, json_string_value(after),
-				       json_string_length(after))
-			     : blx_txn_delete(txn, path));
-	return json_array_append_new(planner->plan.changes,
-		       json_pack("{s:s, s:s, s:s, s:{s:{s:O?, s:O?}}}", "action",
-			       before == NULL ? "add" : (after == NULL ? "remove" : "change"),
-			       "kind", planner->section->kind, "name", name, "fields", "value",
-			       "from", before, "to", after)) == 0
-		       ? 0
-		       : no_memory(planner);
-}
-
-/* given NULL: the record is to be pruned. */
-static int plan_record(
-	struct planner *planner, const char *name, uint64_t revision, json_t *stored, json_t *given)
-{
-	char *before = blx__json_text_dump(stored, JSON_COMPACT);
-	char *definition = blx__json_text_dump(given, JSON_COMPACT);
-	blx_define_opts opts = {sizeof opts, before, revision, "blixard apply"};
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	int rv = 0;
-
-	if ((stored != NULL && before == NULL) || (given != NULL && definition == NULL)) {
-		rv = no_memory(planner);
-	} else if (blx_txn_define(planner->plan.txn, planner->section->record, name, definition,
-			   &opts, &text, &error) != 0) {
-		rv = blx__desired_refuse(planner->fault, error.code, "%s", error.message);
-	} else if (text != NULL) {
-		json_t *change = json_loads(text, 0, NULL);
-
-		planner->bytes += (size_t)json_integer_value(json_object_get(change, "bytes"));
-		(void)json_object_del(change, "bytes");
-		rv = json_array_append_new(planner->plan.changes, change) == 0 ? 0
-									       : no_memory(planner);
-	}
-	blx_free(text);
-	free(definition);
-	free(before);
-	return rv;
-}
-
-/* Things without a change get a guard, too: the whole file holds at the revision of the commit. */
-static int plan_thing(struct planner *planner, const char *name, json_t *stored, json_t *given)
+static int setting_add(blx_txn *txn, struct step *step, const json_t *stored, json_t **ret_change,
+	blx_error *error)
 {
 	uint64_t revision = (uint64_t)json_integer_value(json_object_get(stored, "revision"));
-	json_t *value = json_object_get(stored, "value");
+	json_t *before = json_object_get(stored, "value");
+	json_t *after = json_object_get(step->entry, "value");
+	char path[PLAN_PATH_SIZE];
 
-	return planner->section->record < 0 ? plan_setting(planner, name, revision, value,
-						      json_is_null(given) ? NULL : given)
-					    : plan_record(planner, name, revision, value, given);
+	after = json_is_string(after) ? after : NULL;
+	(void)snprintf(path, sizeof path, "%s/%s", step->section->directory, step->name);
+	(void)(revision > 0 ? blx_txn_if_revision(txn, path, revision)
+			    : blx_txn_if_absent(txn, path));
+	if (before == after || json_equal(before, after) ||
+		json_equal(before, json_object_get(step->entry, "typed"))) {
+		return 0;
+	}
+	if (json_object_get(step->entry, "fault") != NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "%s", blx__field_string(step->entry, "fault"));
+	}
+	step->bytes = json_string_length(after);
+	(void)(after != NULL ? blx_txn_put(txn, path, json_string_value(after), step->bytes)
+			     : blx_txn_delete(txn, path));
+	*ret_change = json_pack("{s:s, s:s, s:s, s:{s:{s:O?, s:O?}}}", "action",
+		before == NULL ? "add" : (after == NULL ? "remove" : "change"), "kind",
+		step->section->kind, "name", step->name, "fields", "value", "from", before, "to",
+		after);
+	return *ret_change != NULL ? 0 : no_memory(error);
+}
+
+static int record_add(blx_txn *txn, struct step *step, const json_t *stored, json_t **ret_change,
+	blx_error *error)
+{
+	blx_define_opts opts = {sizeof opts, json_string_value(json_object_get(stored, "value")),
+		(uint64_t)json_integer_value(json_object_get(stored, "revision")), "blixard apply"};
+	char *text = NULL;
+	int rv = blx_txn_define(txn, step->section->record, step->name,
+		json_string_value(json_object_get(step->entry, "value")), &opts, &text, error);
+
+	if (rv != 0 || text == NULL) {
+		return rv;
+	}
+	*ret_change = json_loads(text, 0, NULL);
+	blx_free(text);
+	step->bytes = (size_t)json_integer_value(json_object_get(*ret_change, "bytes"));
+	(void)json_object_del(*ret_change, "bytes");
+	return *ret_change != NULL ? 0 : no_memory(error);
+}
+
+/* Adds the guard, and the write if there is a change. *ret_change stays NULL if there is none. */
+static int step_add(const struct plan *plan, blx_txn *txn, struct step *step, json_t **ret_change,
+	blx_error *error)
+{
+	const json_t *stored = json_object_get(
+		plan->stored->values[step->section - blx__apply_sections], step->name);
+
+	return step->section->record < 0 ? setting_add(txn, step, stored, ret_change, error)
+					 : record_add(txn, step, stored, ret_change, error);
+}
+
+/* The else-branch tells a failed guard from a write that the store refuses. Returns the first error
+ * of the transaction's lines. */
+static int txn_end(blx_txn *txn)
+{
+	(void)blx_txn_else(txn);
+	return blx_txn_get(txn, "/:config/version");
+}
+
+/* ---- the plan --------------------------------------------------------------------- */
+
+/* Entries without a change get a guard, too: all files hold at the revision of the commit. */
+static void plan_entry(struct plan *plan, struct step step, struct problems *problems)
+{
+	blx_error why = BLX_ERROR_INIT;
+	json_t *change = NULL;
+
+	if (step_add(plan, plan->whole, &step, &change, &why) != 0) {
+		(void)blx__problems_add(
+			problems, blx__entry_place(step.entry), why.code, "%s", why.message);
+	} else if (change != NULL && json_array_append_new(plan->changes, change) != 0) {
+		(void)blx__problems_no_memory(problems);
+	} else if (change != NULL) {
+		step.name = blx__field_string(change, "name");
+		plan->steps[plan->count++] = step;
+	}
 }
 
 /* Members own the version. And a file that forgets the access rules must not turn them off. */
@@ -98,108 +112,168 @@ static bool is_spared(const struct section *section, const char *name)
 	       (strcmp(name, "version") == 0 || strcmp(name, "acl.enabled") == 0);
 }
 
-static int prune(struct planner *planner, json_t *stored, const json_t *given)
+static void plan_removals(struct plan *plan, size_t index, struct problems *problems)
 {
-	const char *name;
-	json_t *thing;
-	int rv = 0;
+	const struct section *section = &blx__apply_sections[index];
+	json_t *stored = plan->stored->values[index];
 
-	/* A new thing would have to be pruned as well. */
-	if (planner->section->record < 0 || !planner->input->is_sharded) {
-		(void)blx_txn_if_children(planner->plan.txn, planner->section->directory,
-			BLX_COMPARE_EQUAL, json_object_size(stored));
+	/* A new entry would have to be pruned as well. */
+	if ((section->record < 0 || !plan->is_sharded) &&
+		json_object_size(stored) <= BLX_TXN_OPS_MAX) {
+		(void)blx_txn_if_children(plan->whole, section->directory, BLX_COMPARE_EQUAL,
+			json_object_size(stored));
 	}
-	json_object_foreach(stored, name, thing)
-	{
-		if (rv == 0 && json_object_get(given, name) == NULL &&
-			!is_spared(planner->section, name)) {
-			rv = plan_thing(planner, name, thing, NULL);
+	for (void *at = json_object_iter(stored); at != NULL;
+		at = json_object_iter_next(stored, at)) {
+		const char *name = json_object_iter_key(at);
+
+		if (json_object_get(plan->desired->entries[index], name) == NULL &&
+			!is_spared(section, name)) {
+			plan_entry(plan, (struct step){.section = section, .name = name}, problems);
 		}
 	}
-	return rv;
 }
 
-/* Removals come first, so that a new service can take the unit of a pruned one. */
-static int plan_section(struct planner *planner, const struct section *section)
+/* Removals come first, so that a new service can take the unit of a pruned one. The order of the
+ * files changes neither the diff nor the id of the plan. */
+static void plan_section(struct plan *plan, size_t index, struct problems *problems)
 {
-	json_t *given = json_object_get(planner->input->desired, section->name);
-	json_t *stored = json_object_get(planner->input->stored, section->name);
-	const char *name;
-	json_t *thing;
-	int rv = 0;
+	json_t *entries = plan->desired->entries[index];
+	const char **names = blx__names_sorted(entries);
 
-	planner->section = section;
-	if (given != NULL && planner->input->prunes) {
-		rv = prune(planner, stored, given);
+	if (names == NULL) {
+		(void)blx__problems_no_memory(problems);
+		return;
 	}
-	json_object_foreach(given, name, thing)
-	{
-		rv = rv != 0 ? rv : plan_thing(planner, name, json_object_get(stored, name), thing);
+	if (entries != NULL && plan->prunes) {
+		plan_removals(plan, index, problems);
 	}
-	return rv;
+	for (size_t i = 0; names[i] != NULL; i++) {
+		plan_entry(plan,
+			(struct step){&blx__apply_sections[index], names[i],
+				json_object_get(entries, names[i]), 0},
+			problems);
+	}
+	free(names);
 }
 
-/* ---- the transaction ------------------------------------------------------------ */
-
-static int end_txn(struct planner *planner)
+static bool plan_name(struct plan *plan)
 {
-	blx_txn *txn = planner->plan.txn;
-	int rv;
-
-	/* The else-branch tells a failed guard from a write that the store refuses. This call also
-	 * returns the first error of the earlier ones. */
-	(void)blx_txn_else(txn);
-	rv = blx_txn_get(txn, "/:config/version");
-	if (json_array_size(planner->plan.changes) == 0) {
-		return 0; /* nothing will be committed */
-	}
-	if (rv == BLX_ETOOBIG || planner->bytes > BLX_TXN_RECORDS_MAX) {
-		return blx__desired_refuse(planner->fault, BLX_ETOOBIG,
-			"one transaction has at most %d guards and writes, and %d bytes of "
-			"records; "
-			"split the file",
-			BLX_TXN_OPS_MAX, BLX_TXN_RECORDS_MAX);
-	}
-	return rv == 0 ? 0 : blx__desired_refuse(planner->fault, rv, "build the transaction");
-}
-
-static int name_plan(struct planner *planner)
-{
-	char *text = blx__json_text_dump(planner->plan.changes, JSON_COMPACT | JSON_SORT_KEYS);
+	char *text = blx__json_text_dump(plan->changes, JSON_COMPACT | JSON_SORT_KEYS);
 	unsigned char hash[SHA256_DIGEST_LENGTH];
 	bool is_hashed = text != NULL && SHA256((unsigned char *)text, strlen(text), hash) != NULL;
-	size_t i;
 
 	free(text);
-	for (i = 0; is_hashed && i < PLAN_ID_SIZE / 2; i++) {
-		(void)snprintf(planner->plan.id + 2 * i, 3, "%02x", hash[i]);
+	for (size_t i = 0; is_hashed && i < PLAN_ID_SIZE / 2; i++) {
+		(void)snprintf(plan->id + 2 * i, 3, "%02x", hash[i]);
 	}
-	return is_hashed ? 0 : no_memory(planner);
+	return is_hashed;
 }
 
-int blx__apply_plan_make(
-	const struct plan_input *input, struct plan *ret_plan, char fault[DESIRED_FAULT_SIZE])
+int blx__plan_make(struct plan *plan, struct problems *problems)
 {
-	struct planner planner = {.input = input, .plan.changes = json_array(), .fault = fault};
-	int rv = blx_txn_create(&planner.plan.txn) == 0 ? 0 : no_memory(&planner);
-	size_t i;
+	struct batch all = {0};
+	size_t most = 1;
 
-	for (i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = plan_section(&planner, &blx__apply_sections[i]);
+	for (size_t i = 0; i < SECTIONS; i++) {
+		most += json_object_size(plan->desired->entries[i]) +
+			json_object_size(plan->stored->values[i]);
 	}
-	rv = rv != 0 ? rv : end_txn(&planner);
-	rv = rv != 0 ? rv : name_plan(&planner);
-	if (rv != 0) {
-		blx__apply_plan_finish(&planner.plan);
-		return rv;
+	plan->changes = json_array();
+	plan->steps = calloc(most, sizeof *plan->steps);
+	if (plan->changes == NULL || plan->steps == NULL || blx_txn_create(&plan->whole) != 0) {
+		return blx__problems_no_memory(problems);
 	}
-	*ret_plan = planner.plan;
-	return 0;
+	for (size_t i = 0; i < SECTIONS; i++) {
+		plan_section(plan, i, problems);
+	}
+	all.end = plan->count;
+	blx__plan_fit(plan, &all);
+	if (txn_end(plan->whole) != 0 || all.end < plan->count) {
+		blx_txn_free(plan->whole);
+		plan->whole = NULL;
+	}
+	if (!plan_name(plan)) {
+		(void)blx__problems_no_memory(problems);
+	}
+	return problems->first.code;
 }
 
-void blx__apply_plan_finish(struct plan *plan)
+void blx__plan_finish(struct plan *plan)
 {
 	json_decref(plan->changes);
-	blx_txn_free(plan->txn);
-	*plan = (struct plan){0};
+	free(plan->steps);
+	blx_txn_free(plan->whole);
+	plan->changes = NULL;
+	plan->steps = NULL;
+	plan->whole = NULL;
+	plan->count = 0;
+}
+
+/* ---- batches ---------------------------------------------------------------------- */
+
+void blx__plan_fit(const struct plan *plan, struct batch *batch)
+{
+	size_t lines = batch->is_probe ? 3 : 1;
+	size_t bytes = 0;
+
+	for (size_t i = batch->first; i < batch->end; i++) {
+		const struct step *step = &plan->steps[i];
+
+		/* A guard and a write. A pruned service takes its placement along. */
+		lines += step->entry == NULL && step->section->record == BLX_RECORD_SERVICE ? 3 : 2;
+		bytes += step->bytes;
+		if (i > batch->first && (lines > BLX_TXN_OPS_MAX || bytes > BLX_TXN_RECORDS_MAX)) {
+			batch->end = i;
+		}
+	}
+}
+
+static int batch_fill(struct plan *plan, const struct batch *batch, blx_txn *txn, blx_error *error)
+{
+	int rv = 0;
+
+	if (batch->is_probe) {
+		const struct step *step = &plan->steps[batch->first];
+		char path[PLAN_PATH_SIZE];
+
+		(void)snprintf(path, sizeof path, "%s/%s", step->section->directory, step->name);
+		(void)blx_txn_if_absent(txn, path);
+		(void)blx_txn_if_exists(txn, path);
+	}
+	for (size_t i = batch->first; rv == 0 && i < batch->end; i++) {
+		struct step *step = &plan->steps[i];
+		json_t *change = NULL;
+
+		rv = step_add(plan, txn, step, &change, error);
+		if (rv == 0 && !json_equal(change, json_array_get(plan->changes, i))) {
+			rv = blx__error_set(error, BLX_ECONFLICT,
+				"%s %s has changed since the plan", step->section->kind,
+				step->name);
+		}
+		json_decref(change);
+	}
+	(void)txn_end(txn); /* the commit reports its errors */
+	return rv;
+}
+
+int blx__plan_txn(struct plan *plan, struct batch *batch, blx_txn **ret_txn, blx_error *error)
+{
+	blx__plan_fit(plan, batch);
+	for (;;) {
+		size_t end = batch->end;
+		blx_txn *txn = NULL;
+		int rv = blx_txn_create(&txn) == 0 ? batch_fill(plan, batch, txn, error)
+						   : no_memory(error);
+
+		blx__plan_fit(plan, batch); /* members may have added to the records */
+		if (rv == 0 && batch->end == end) {
+			*ret_txn = txn;
+			return 0;
+		}
+		blx_txn_free(txn);
+		if (rv != 0) {
+			return rv;
+		}
+	}
 }

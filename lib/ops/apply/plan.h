@@ -1,39 +1,59 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The plan of "apply": what differs between a file and the store, and the one transaction that
- * removes the difference. Reads nothing and writes nothing. */
+/* The plan of "apply": what differs between the files and the store, and the transactions that
+ * remove the difference. Reads nothing and writes nothing. */
 #ifndef BLX_PLAN_H
 #define BLX_PLAN_H
 
-#include "ops/apply/desired.h"
+#include "ops/apply/stored.h"
 
 #include <blixard/apply.h>
 #include <blixard/txn.h>
-#include <stdbool.h>
 
-#define PLAN_ID_SIZE BLX_APPLY_PLAN_SIZE
+#define PLAN_ID_SIZE   BLX_APPLY_PLAN_SIZE
+#define PLAN_PATH_SIZE (BLX_PATH_LEN_MAX + 32)
 
-/* What a plan is made from. All is borrowed. */
-struct plan_input {
-	json_t *desired; /* of blx__desired_parse() */
-	/* For each section of the file: {NAME: {"revision", "value"}}, with all children of its
-	 * directory. The value of a setting is a text, and that of a record is its JSON. */
-	json_t *stored;
-	bool prunes;
-	bool is_sharded; /* services and VMs are, so no transaction can count them */
+/* The change of one service, VM or setting. */
+struct step {
+	const struct section *section;
+	const char *name;    /* borrowed from its change */
+	const json_t *entry; /* borrowed from the files; NULL: it is pruned */
+	size_t bytes;        /* of the value to put */
 };
 
 struct plan {
-	json_t *changes; /* owned; as docs/schema/apply.json has them */
-	/* Owned. Its guards hold while all that the plan has read stays the same. Otherwise it
-	 * takes its else-branch. */
-	blx_txn *txn;
+	/* The input, which is borrowed. */
+	const struct desired *desired;
+	const struct stored *stored;
+	bool prunes;
+	bool is_sharded; /* services and VMs are, so no transaction can count them */
+
+	json_t *changes;    /* owned; as docs/schema/apply.json has them */
+	struct step *steps; /* owned; one for each change */
+	size_t count;
+	/* Owned. All steps, guarded by all that the plan has read; if a guard fails, it takes its
+	 * else-branch. NULL: one transaction cannot hold that. */
+	blx_txn *whole;
 	char id[PLAN_ID_SIZE]; /* a hash of the changes */
 };
 
-/* Returns 0, or a code and a fault that names the thing. BLX_ECONFLICT: the state of a service or a
- * VM forbids its change. BLX_ETOOBIG: one transaction cannot hold the plan. */
-int blx__apply_plan_make(
-	const struct plan_input *input, struct plan *ret_plan, char fault[DESIRED_FAULT_SIZE]);
-void blx__apply_plan_finish(struct plan *plan);
+/* Fills a plan that has its input. Reports each entry that cannot be planned, leaves it out, and
+ * returns the first such code. BLX_ECONFLICT: the state of a service or VM forbids its change. */
+int blx__plan_make(struct plan *plan, struct problems *problems);
+/* Frees all but the input. */
+void blx__plan_finish(struct plan *plan);
+
+/* The steps from first on, and before end. */
+struct batch {
+	size_t first;
+	size_t end;
+	bool is_probe; /* its guards contradict each other, so members check it and write nothing */
+};
+
+/* Lowers batch->end until one transaction holds the steps. One step remains. */
+void blx__plan_fit(const struct plan *plan, struct batch *batch);
+
+/* Makes the transaction of a batch, with an else-branch, from what is stored now. That may be newer
+ * than the plan, so the batch may shrink. BLX_ECONFLICT: a change is no longer that of the plan. */
+int blx__plan_txn(struct plan *plan, struct batch *batch, blx_txn **ret_txn, blx_error *error);
 
 #endif

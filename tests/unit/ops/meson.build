@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['blackbox', 'findings', 'http_tokens', 'import_file', 'plan', 'txn_file',
+foreach name : ['apply', 'blackbox', 'findings', 'http_tokens', 'import_file', 'plan', 'txn_file',
   'config', 'notify', 'trim', 'utc', 'panels', 'scrape', 'timeline']
   test('unit-ops-' + name,
     executable('test-ops-' + name, files('test_' + name + '.c'),

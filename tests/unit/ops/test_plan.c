@@ -24,49 +24,76 @@ static void swap_quotes(char *text, char from, char to)
 	}
 }
 
-/* Checks that the changes, or the fault, have the expected text. JSON has single quotes here. */
-static void expect(const char *file, const char *stored, bool prunes, int code, const char *part)
+static struct stored stored_of(const char *quoted)
 {
-	struct plan_input input = {.prunes = prunes};
-	struct plan plan = {0};
-	char got[1024];
+	struct stored stored = {0};
 	char text[1024];
+	const char *name;
+	json_t *root;
+	json_t *one;
+
+	(void)snprintf(text, sizeof text, "%s", quoted);
+	swap_quotes(text, '\'', '"');
+	root = json_loads(text, 0, NULL);
+	cr_assert_not_null(root);
+	for (size_t i = 0; i < SECTIONS; i++) {
+		stored.values[i] = json_incref(json_object_get(root, blx__apply_sections[i].name));
+		json_object_foreach(stored.values[i], name, one)
+		{
+			size_t len =
+				json_dumpb(json_object_get(one, "value"), text, sizeof text, 0);
+
+			(void)json_object_set_new(one, "value", json_stringn(text, len));
+		}
+	}
+	json_decref(root);
+	return stored;
+}
+
+/* Checks that the changes, or the error, have the expected text. JSON has single quotes here. */
+static void expect(const char *file, const char *values, bool prunes, int code, const char *part)
+{
+	struct stored stored = stored_of(values);
+	struct desired desired = {0};
+	struct plan plan = {.desired = &desired, .stored = &stored, .prunes = prunes};
+	blx_reader *reader = NULL;
+	char got[1024];
 	int rv;
 
-	(void)snprintf(text, sizeof text, "%s", stored);
-	swap_quotes(text, '\'', '"');
-	input.stored = json_loads(text, 0, NULL);
-	cr_assert_not_null(input.stored);
-	(void)snprintf(text, sizeof text, "%s", file);
-	swap_quotes(text, '\'', '"');
-	rv = blx__desired_parse(text, strlen(text), &input.desired, got);
-	rv = rv != 0 ? rv : blx__apply_plan_make(&input, &plan, got);
+	(void)snprintf(got, sizeof got, "%s", file);
+	swap_quotes(got, '\'', '"');
+	cr_assert_eq(blx_reader_create(got, strlen(got), NULL, &reader, NULL), 0);
+	blx__desired_read(&desired, NULL, reader);
+	rv = blx__plan_make(&plan, &desired.problems);
 	if (rv == 0) {
 		got[json_dumpb(plan.changes, got, sizeof got - 1, JSON_COMPACT)] = '\0';
+	} else {
+		(void)snprintf(got, sizeof got, "%s", desired.problems.first.message);
 	}
 	swap_quotes(got, '"', '\'');
 	cr_assert(rv == code && strstr(got, part) != NULL, "%s: %d %s", file, rv, got);
-	blx__apply_plan_finish(&plan);
-	json_decref(input.desired);
-	json_decref(input.stored);
+	blx__plan_finish(&plan);
+	blx__desired_finish(&desired);
+	blx__stored_finish(&stored);
+	blx_reader_free(reader);
 }
 
 Test(plan, a_wrong_file_names_the_place)
 {
 	static const char *const cases[][2] = {{"{\n'vms':", "line 2: invalid JSON"},
-		{"{'vms':{'a':{},'a':{}}}", "duplicate"}, {"[]", "must be a JSON object"},
+		{"{'vms':{'a':{},'a':{}}}", "duplicate"}, {"[]", "must be a mapping"},
 		{"{'service':{}}", "did you mean 'services'?"}, {"{'vms':[]}", "'vms' must be"},
 		{"{'vms':{'a':{'memroy':1}}}",
 			"vm a: unknown field 'memroy'; did you mean 'memory'?"},
 		{"{'vms':{'a':{'disks':[{'path':'a','shard':true}]}}}", "disks: unknown field"},
 		{"{'vms':{'a':{'disks':[{'path':'a'}]}}}", "'home' must name a node"},
 		{"{'services':{'a':{'owner':'n1'}}}", "unknown field 'owner'"},
-		{"{'services':{'a':{'cpu':'1'}}}", "cpu"},
+		{"{'services':{'a':{'cpu':'one'}}}", "cpu"},
 		{"{'services':{'a':{'unit':'a b'}}}", "unit"},
 		{"{'services':{'a':{'wanted':'Failed'}}}", "Running or Stopped"},
 		{"{'services':{'a':{'command':['sh']}}}", "absolute"},
 		{"{'services':{'a/b':{}}}", "a name has"},
-		{"{'settings':{'a':1.5}}", "setting a: must"},
+		{"{'settings':{'a':[1]}}", "setting a: must"},
 		{"{'settings':{'version':1}}", "only members"}};
 	size_t i;
 
@@ -83,6 +110,13 @@ Test(plan, a_running_service_keeps_its_unit_and_is_not_pruned)
 	expect("{'services':{'web':{'shared':true}}}", RUNNING_WEB, false, BLX_ECONFLICT,
 		"svc stop");
 	expect("{'services':{}}", RUNNING_WEB, true, BLX_ECONFLICT, "service web: it can only be");
+}
+
+Test(plan, a_record_without_a_unit_has_the_unit_of_its_name)
+{
+	expect("{'services':{'web':{}}}",
+		"{'services':{'web':{'revision':5,'value':{'state':'Running','owner':'n1'}}}}",
+		false, 0, "[]");
 }
 
 Test(plan, a_running_vm_keeps_its_home_and_the_values_of_its_pools)

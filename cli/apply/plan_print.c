@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "plan_print.h"
+
+#include "colour.h"
+#include "ctx.h"
+#include "diff.h"
+#include "out.h"
+
+#include <string.h>
+
+static const char *text_at(const json_t *object, const char *field)
+{
+	return json_string_value(json_object_get(object, field));
+}
+
+static size_t number_at(const json_t *object, const char *field)
+{
+	return (size_t)json_integer_value(json_object_get(object, field));
+}
+
+static const char *plural(size_t count)
+{
+	return count != 1 ? "s" : "";
+}
+
+size_t plan_print_problems(const struct ctx *ctx, blx_apply *apply)
+{
+	json_t *problems = json_loads(blx_apply_problems(apply), 0, NULL);
+	size_t errors = 0;
+
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		const json_t *problem = json_array_get(problems, i);
+		const char *file = text_at(problem, "file");
+		char line[32] = "";
+
+		if (number_at(problem, "line") > 0) {
+			(void)snprintf(line, sizeof line, ":%zu", number_at(problem, "line"));
+		}
+		hint(ctx, "%s%s: %s: %s", file != NULL ? file : "blixard", line,
+			text_at(problem, "severity"), text_at(problem, "message"));
+		errors += strcmp(text_at(problem, "severity"), "error") == 0;
+	}
+	json_decref(problems);
+	return errors;
+}
+
+/* Returns whether the change leaves a gated unit behind. */
+static bool print_change(const json_t *change)
+{
+	bool adds = strcmp(text_at(change, "action"), "add") == 0;
+	bool removes = strcmp(text_at(change, "action"), "remove") == 0;
+	json_t *fields = json_object_get(change, "fields");
+
+	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
+	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), text_at(change, "kind"));
+	out_text(stdout, text_at(change, "name"));
+	colour_set(stdout, COLOUR_NONE);
+	if (strcmp(text_at(change, "kind"), "setting") == 0) {
+		printf(": ");
+		diff_print_field(stdout, json_object_get(fields, "value"));
+		return false;
+	}
+	printf("\n");
+	diff_print_fields(stdout, fields);
+	return removes;
+}
+
+static void print_stopped(const json_t *plan)
+{
+	const json_t *changes = json_object_get(plan, "changes");
+	size_t applied = number_at(plan, "changes_applied");
+	size_t unknown = number_at(plan, "changes_unknown");
+	const json_t *next = json_array_get(changes, applied);
+
+	printf("applied %zu of %zu changes, which are listed above\n", applied,
+		json_array_size(changes));
+	if (unknown > 0) {
+		out_printf("the next %zu, from %s %s on, are either all applied or none of them\n",
+			unknown, text_at(next, "kind"), text_at(next, "name"));
+	}
+	printf("%zu are not applied; to apply the rest, run the command again without --plan\n",
+		json_array_size(changes) - applied - unknown);
+}
+
+static void print_summary(const json_t *plan, size_t count)
+{
+	size_t transactions = number_at(plan, "transactions");
+	long long revision = json_integer_value(json_object_get(plan, "revision"));
+
+	if (transactions > 1) {
+		printf("%zu transactions: each service, VM and setting changes atomically, but the "
+		       "whole does not\n",
+			transactions);
+	}
+	if (count == 0) {
+		printf("no changes\n");
+	} else if (revision > 0) {
+		printf("applied %zu change%s %s revision %lld\n", count, plural(count),
+			transactions > 1 ? "up to" : "at", revision);
+	} else {
+		printf("%zu change%s, not applied; to apply exactly this, use --plan %s\n", count,
+			plural(count), text_at(plan, "plan"));
+	}
+}
+
+static int print_plan(const struct ctx *ctx, const json_t *plan)
+{
+	const json_t *changes = json_object_get(plan, "changes");
+	size_t applied = number_at(plan, "changes_applied");
+	size_t count = json_array_size(changes);
+	bool has_stopped = applied < count && applied + number_at(plan, "changes_unknown") > 0;
+	bool leaves_gates = false;
+
+	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
+		leaves_gates |= print_change(json_array_get(changes, i));
+	}
+	if (has_stopped) {
+		print_stopped(plan);
+	} else {
+		print_summary(plan, count);
+	}
+	if (applied > 0 && leaves_gates) {
+		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
+			  "the hosts: blixard svc release UNIT");
+	}
+	return EXIT_OK;
+}
+
+static int print_checked(const struct ctx *ctx, const json_t *plan)
+{
+	size_t count = json_array_size(json_object_get(plan, "changes"));
+
+	(void)ctx;
+	printf("no errors in %zu definition%s\n", count, plural(count));
+	return EXIT_OK;
+}
+
+int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
+{
+	bool is_check = opt_flag(&ctx->args, "check");
+	size_t errors = plan_print_problems(ctx, apply);
+	int rv = EXIT_OK;
+
+	if (blx_apply_result(apply) != NULL && (ctx->json || !is_check || error->code == 0)) {
+		rv = out_show(ctx, json_loads(blx_apply_result(apply), 0, NULL),
+			is_check ? print_checked : print_plan);
+	}
+	if (error->code == 0) {
+		return rv;
+	}
+	if (errors == 0 || ctx->json) {
+		return fail(ctx, error);
+	}
+	hint(ctx, "blixard: apply: %s%s",
+		is_check ? "the files have errors" : "nothing was applied",
+		error->code == BLX_ENOENT ? "; each argument and each --file must be a file, a "
+					    "directory or -"
+					  : "");
+	return exit_code_of(error->code, error->outcome);
+}

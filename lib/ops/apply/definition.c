@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/definition.h"
+
+#include "core/base/spelling/near.h"
+#include "ops/base/json_text.h"
+
+#include <blixard/blixard.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* More than any list of a record takes. It bounds what aliases can make of one definition. */
+#define ITEMS_MAX 256
+
+#define BLANKS    " \t\n"
+
+struct reading {
+	struct syntax *syntax;
+	const struct section *section;
+	const char *name;
+	const char *list; /* the field whose item is being read; NULL: none */
+	/* The second reading of a definition that is no valid record. It has the library check
+	 * each field alone, to find the line. */
+	bool is_searching;
+	int code; /* of the first error */
+};
+
+/* ---- shapes ----------------------------------------------------------------------- */
+
+/* Returns 0, or a code that may mean that field is no list of objects. */
+static int defaults_read(int kind, const char *field, json_t **ret_defaults)
+{
+	char *text = NULL;
+	int rv = blx_definition_defaults(kind, field, &text, NULL);
+
+	*ret_defaults = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	blx_free(text);
+	return rv;
+}
+
+json_t *blx__shape_create(int kind)
+{
+	json_t *shape = json_pack("{s:s}", "wanted", "Unknown");
+	json_t *defaults = NULL;
+	const char *name;
+	json_t *value;
+	bool ok = defaults_read(kind, NULL, &defaults) == 0 &&
+		  json_object_update(shape, defaults) == 0;
+
+	json_object_foreach(defaults, name, value)
+	{
+		json_t *item = NULL;
+
+		if (ok && json_is_array(value) && defaults_read(kind, name, &item) != BLX_ENOENT) {
+			ok = json_array_append_new(value, item) == 0;
+		}
+	}
+	json_decref(defaults);
+	if (!ok) {
+		json_decref(shape);
+		return NULL;
+	}
+	return shape;
+}
+
+/* ---- messages --------------------------------------------------------------------- */
+
+/* code 0: a warning. field may be NULL. Returns NULL. */
+__attribute__((format(printf, 5, 6))) static json_t *reading_say(struct reading *reading, int code,
+	const struct node *node, const char *field, const char *format, ...)
+{
+	struct place at = {reading->syntax->file, node->line};
+	char message[2 * BLX_ERROR_MESSAGE_SIZE];
+	va_list args;
+	int len = snprintf(message, sizeof message, "%s %.64s: %.32s%s%.32s%s",
+		reading->section->kind, reading->name, reading->list != NULL ? reading->list : "",
+		reading->list != NULL ? ": " : "", field != NULL ? field : "",
+		field != NULL ? ": " : "");
+
+	va_start(args, format);
+	(void)vsnprintf(message + len, sizeof message - (size_t)len, format, args);
+	va_end(args);
+	if (code != 0) {
+		(void)blx__problems_add(reading->syntax->problems, at, code, "%s", message);
+		reading->code = reading->code != 0 ? reading->code : code;
+	} else if (!reading->is_searching) {
+		blx__problems_warn(reading->syntax->problems, at, "%s", message);
+	}
+	return NULL;
+}
+
+/* Returns the value. */
+static json_t *reading_made(struct reading *reading, json_t *value)
+{
+	if (value == NULL && reading->code == 0) {
+		reading->code = blx__problems_no_memory(reading->syntax->problems);
+	}
+	return value;
+}
+
+const char *blx__name_meant(const char *word, const char *const *names)
+{
+	/* The words of Compose, Kubernetes and Nomad, and of the command's options. */
+	static const char *const synonyms[][2] = {{"args", "command"}, {"cmd", "command"},
+		{"entrypoint", "command"}, {"exec", "command"}, {"cores", "cpu"}, {"vcpus", "cpu"},
+		{"mem", "memory"}, {"mem_limit", "memory"}, {"ram", "memory"},
+		{"stop_grace_period", "stop_timeout"}, {"kill_timeout", "stop_timeout"},
+		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
+		{"config", "settings"}};
+	struct near near;
+	size_t index;
+
+	for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++) {
+		word = strcmp(word, synonyms[i][0]) == 0 ? synonyms[i][1] : word;
+	}
+	if (blx_parse_name(word, names, &index, NULL) == 0) {
+		return names[index];
+	}
+	near_begin(&near, word, strlen(word));
+	for (; *names != NULL; names++) {
+		near_try(&near, *names);
+	}
+	return near_best(&near);
+}
+
+static bool is_field_of_record(int kind, const char *name)
+{
+	blx_record *record = NULL;
+	char *text = NULL;
+	bool is = blx_record_create(kind, NULL, 0, &record, NULL) == 0 &&
+		  blx_record_json(record, name, &text, NULL) == 0;
+
+	blx_free(text);
+	blx_record_free(record);
+	return is;
+}
+
+static void refuse_field(struct reading *reading, json_t *shape, const struct node *key)
+{
+	const char **names = blx__names_sorted(shape);
+	const char *meant = names != NULL ? blx__name_meant(key->text, names) : NULL;
+	char advice[BLX_ERROR_MESSAGE_SIZE] = "the fields are";
+
+	for (size_t i = 0; names != NULL && names[i] != NULL; i++) {
+		size_t len = strlen(advice);
+
+		(void)snprintf(
+			advice + len, sizeof advice - len, "%s %s", i > 0 ? "," : "", names[i]);
+	}
+	if (meant != NULL) {
+		(void)snprintf(advice, sizeof advice, "did you mean \"%s\"?", meant);
+	} else if (reading->list == NULL &&
+		   is_field_of_record(reading->section->record, key->text)) {
+		(void)snprintf(advice, sizeof advice, "it is no part of a definition%s",
+			strcmp(key->text, "state") == 0 ? "; did you mean \"wanted\"?"
+							: "; \"blixard dump\" prints definitions");
+	}
+	(void)reading_say(
+		reading, BLX_EINVAL, key, NULL, "unknown field \"%.40s\"; %s", key->text, advice);
+	free(names);
+}
+
+/* ---- values: each function returns NULL after an error ---------------------------- */
+
+static json_t *typed_read(struct reading *reading, const char *field, const struct node *node)
+{
+	char warning[BLX_ERROR_MESSAGE_SIZE] = "";
+	blx_error why = BLX_ERROR_INIT;
+	char *text = NULL;
+	char name[80];
+	json_t *value;
+
+	(void)snprintf(name, sizeof name, "%.32s%s%.32s",
+		reading->list != NULL ? reading->list : "", reading->list != NULL ? "." : "",
+		field);
+	if (blx_parse_field(reading->section->record, name, node->text, &text, warning, &why) !=
+		0) {
+		return reading_say(reading, why.code, node, field, "%s", why.message);
+	}
+	value = json_loads(text, JSON_DECODE_ANY, NULL);
+	if (node->kind == NODE_PLAIN && node->text[0] == '0' && json_integer_value(value) > 7 &&
+		node->text[strspn(node->text, "01234567")] == '\0') {
+		(void)reading_say(reading, 0, node, field,
+			"%.40s is read as decimal %s, but as octal by YAML 1.1; drop the leading "
+			"zero",
+			node->text, text);
+	} else if (warning[0] != '\0') {
+		(void)reading_say(reading, 0, node, field, "%s", warning);
+	}
+	blx_free(text);
+	return reading_made(reading, value);
+}
+
+static json_t *wanted_read(struct reading *reading, const struct node *node)
+{
+	static const char *const states[] = {"Running", "Stopped", NULL};
+	size_t index;
+
+	return blx_parse_name(node->text, states, &index, NULL) == 0
+		       ? reading_made(reading, json_string(states[index]))
+		       : reading_say(reading, BLX_EINVAL, node, "wanted",
+				 "\"%.40s\": must be Running or Stopped", node->text);
+}
+
+/* Only the words of a command may span lines. */
+static json_t *string_read(struct reading *reading, const char *field, const struct node *node)
+{
+	if (node->kind == NODE_BLOCK && strchr(node->text, '\n') != NULL &&
+		strcmp(field, "command") != 0) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"the block scalar keeps its line ends; write the value on the line of its "
+			"key");
+	}
+	return reading_made(reading, json_string(node->text));
+}
+
+static json_t *word_read(
+	struct reading *reading, const char *field, const struct node *list, size_t i)
+{
+	const struct node *node = list->items[i];
+	bool is_command = strcmp(field, "command") == 0;
+
+	if (blx__node_text(node) == NULL) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"item %zu must be a string, but is %s%s", i + 1, blx__node_what(node),
+			node->kind == NODE_MAP ? "; quote an item that contains \": \"" : "");
+	}
+	if (is_command && i == 0 && strpbrk(node->text, BLANKS) != NULL) {
+		(void)reading_say(reading, 0, node, field,
+			"\"%.80s\" is taken as the name of one program; give each argument as an "
+			"item of its own",
+			node->text);
+	} else if (!is_command && strpbrk(node->text, BLANKS ",") != NULL) {
+		(void)reading_say(reading, 0, node, field,
+			"\"%.80s\" is taken as one name; give each name as an item of its own",
+			node->text);
+	}
+	return string_read(reading, field, node);
+}
+
+/* No shell runs the command, so splitting it would only look like one. */
+static json_t *program_read(struct reading *reading, const struct node *node)
+{
+	if (strpbrk(node->text, BLANKS) != NULL) {
+		return reading_say(reading, BLX_EINVAL, node, "command",
+			"must be a list with an item for each argument, such as [/usr/bin/web, "
+			"--port, 80]; for a shell, write [/bin/sh, -c, \"...\"]");
+	}
+	return reading_made(reading, json_pack("[s]", node->text));
+}
+
+static json_t *map_read(struct reading *reading, json_t *shape, const struct node *map);
+
+static json_t *item_read(
+	struct reading *reading, const char *field, json_t *shape, const struct node *node)
+{
+	json_t *item;
+
+	if (node->kind != NODE_MAP) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"an item must be a mapping such as {%s: ...}, but is %s",
+			json_object_iter_key(json_object_iter(shape)), blx__node_what(node));
+	}
+	reading->list = field;
+	item = map_read(reading, shape, node);
+	reading->list = NULL;
+	return item;
+}
+
+/* item_shape NULL: a list of strings. */
+static json_t *list_read(
+	struct reading *reading, const char *field, json_t *item_shape, const struct node *node)
+{
+	json_t *list;
+
+	if (item_shape == NULL && blx__node_text(node) != NULL) {
+		return strcmp(field, "command") == 0 ? program_read(reading, node)
+						     : typed_read(reading, field, node);
+	}
+	if (node->kind != NODE_LIST) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"must be a list, but is %s; put it in [ ], or begin each item with \"- \"",
+			blx__node_what(node));
+	}
+	if (node->count > ITEMS_MAX) {
+		return reading_say(
+			reading, BLX_EINVAL, node, field, "%zu items are too many", node->count);
+	}
+	list = reading_made(reading, json_array());
+	for (size_t i = 0; i < node->count; i++) {
+		json_t *item = item_shape != NULL
+				       ? item_read(reading, field, item_shape, node->items[i])
+				       : word_read(reading, field, node, i);
+
+		if (item != NULL && json_array_append_new(list, item) != 0) {
+			(void)reading_made(reading, NULL);
+		}
+	}
+	return list;
+}
+
+static json_t *value_read(
+	struct reading *reading, const char *field, const json_t *shape, const struct node *node)
+{
+	if (json_is_array(shape)) {
+		return list_read(reading, field, json_array_get(shape, 0), node);
+	}
+	if (blx__node_text(node) == NULL) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"must be a single value, but is %s", blx__node_what(node));
+	}
+	if (strcmp(field, "wanted") == 0) {
+		return wanted_read(reading, node);
+	}
+	/* Free strings stay as they are, with their blanks and quotes. */
+	if (json_is_string(shape) && strcmp(field, "kind") != 0 && strcmp(field, "mac") != 0) {
+		return string_read(reading, field, node);
+	}
+	return typed_read(reading, field, node);
+}
+
+/* ---- definitions ------------------------------------------------------------------ */
+
+/* Takes the fields. *ret_text is for free(), and may be set after an error too. */
+static int record_check(int kind, json_t *fields, char **ret_text, blx_error *error)
+{
+	blx_record *record = NULL;
+	int rv = BLX_ENOMEM;
+
+	*ret_text = blx__json_text_dump(fields, JSON_COMPACT);
+	json_decref(fields);
+	if (*ret_text != NULL) {
+		rv = blx_record_create(kind, *ret_text, strlen(*ret_text), &record, error);
+	}
+	blx_record_free(record);
+	return rv;
+}
+
+static void field_check(struct reading *reading, const struct node *key, json_t *value)
+{
+	json_t *fields = reading->list != NULL
+				 ? json_pack("{s:[{s:O}]}", reading->list, key->text, value)
+				 : json_pack("{s:O}", key->text, value);
+	blx_error why = BLX_ERROR_INIT;
+	char *text = NULL;
+
+	if (record_check(reading->section->record, fields, &text, &why) == BLX_EINVAL) {
+		const char *cause = strchr(why.message, '"'); /* behind "a service: " */
+
+		(void)reading_say(
+			reading, BLX_EINVAL, key, NULL, "%s", cause != NULL ? cause : why.message);
+	}
+	free(text);
+}
+
+static json_t *map_read(struct reading *reading, json_t *shape, const struct node *map)
+{
+	json_t *fields = reading_made(reading, json_object());
+
+	for (size_t i = 0; i < map->count; i += 2) {
+		const struct node *key = map->items[i];
+		const json_t *field_shape = json_object_get(shape, key->text);
+		size_t errors = reading->syntax->problems->errors;
+		json_t *value = NULL;
+
+		if (field_shape == NULL) {
+			refuse_field(reading, shape, key);
+		} else if (!blx__node_is_null(map->items[i + 1])) {
+			value = value_read(reading, key->text, field_shape, map->items[i + 1]);
+		}
+		if (value != NULL && reading->is_searching &&
+			reading->syntax->problems->errors == errors) {
+			field_check(reading, key, value);
+		}
+		if (value != NULL && json_object_set_new(fields, key->text, value) != 0) {
+			(void)reading_made(reading, NULL);
+		}
+	}
+	return fields;
+}
+
+int blx__definition_read(struct syntax *syntax, const struct section *section, json_t *shape,
+	const struct node *const pair[2], char **ret_text)
+{
+	struct reading reading = {.syntax = syntax, .section = section, .name = pair[0]->text};
+	blx_error why = BLX_ERROR_INIT;
+	char *text = NULL;
+	int rv;
+
+	if (pair[1]->kind != NODE_MAP && pair[1]->kind != NODE_EMPTY) {
+		(void)reading_say(&reading, BLX_EINVAL, pair[0], NULL,
+			"must be a mapping of fields, but is %s; %s", blx__node_what(pair[1]),
+			blx__node_is_null(pair[1])
+				? "write {} for the defaults; only --prune removes"
+				: "check the indentation, and the blank after each colon");
+		return BLX_EINVAL;
+	}
+	rv = record_check(section->record, map_read(&reading, shape, pair[1]), &text, &why);
+	if (rv == BLX_EINVAL && reading.code == 0) {
+		reading.is_searching = true;
+		json_decref(map_read(&reading, shape, pair[1]));
+	}
+	if (rv != 0 && reading.code == 0) {
+		(void)reading_say(&reading, rv, pair[0], NULL, "%s",
+			rv == BLX_ENOMEM ? "out of memory" : why.message);
+	}
+	if (reading.code != 0) {
+		free(text);
+		return reading.code;
+	}
+	*ret_text = text;
+	return 0;
+}

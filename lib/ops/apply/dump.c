@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/dump.h"
+
+#include "ops/base/json.h"
+#include "ops/base/json_text.h"
+
+#include <blixard/blixard.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- from the cluster ------------------------------------------------------------- */
+
+static bool is_wanted(const json_t *record)
+{
+	const char *wanted = blx__field_string(record, "wanted");
+
+	return strcmp(wanted, "Running") == 0 || strcmp(wanted, "Stopped") == 0;
+}
+
+/* The leader derives the service of a VM, and a VM without "wanted" is a record of some program. */
+static bool is_defined(const struct section *section, const json_t *record)
+{
+	return section->record == BLX_RECORD_VM ? is_wanted(record)
+						: !json_is_true(json_object_get(record, "vm"));
+}
+
+/* Returns the record with all of its fields. */
+static int record_whole(int kind, const json_t *value, json_t **ret_record, blx_error *error)
+{
+	blx_record *record = NULL;
+	char *text = NULL;
+	int rv = blx_record_create(
+		kind, json_string_value(value), json_string_length(value), &record, error);
+
+	rv = rv != 0 ? rv : blx_record_json(record, NULL, &text, error);
+	*ret_record = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	blx_free(text);
+	blx_record_free(record);
+	return rv == 0 && *ret_record == NULL ? BLX_ENOMEM : rv;
+}
+
+/* Returns the text for free(); NULL: out of memory. */
+static char *definition_of(json_t *shape, const json_t *record)
+{
+	json_t *fields = json_object();
+	char *text;
+	int rv = 0;
+
+	for (void *at = json_object_iter(shape); at != NULL;
+		at = json_object_iter_next(shape, at)) {
+		const char *name = json_object_iter_key(at);
+
+		if (strcmp(name, "wanted") != 0 || is_wanted(record)) {
+			rv |= json_object_set(fields, name, json_object_get(record, name));
+		}
+	}
+	text = rv == 0 ? blx__json_text_dump(fields, JSON_COMPACT) : NULL;
+	json_decref(fields);
+	return text;
+}
+
+/* A plain put can store what no definition may have, such as a command with a relative path. */
+static int definition_try(const struct section *section, const char *name, const char *definition,
+	const json_t *value, blx_error *error)
+{
+	blx_define_opts opts = {sizeof opts, json_string_value(value), 1, NULL};
+	blx_txn *txn = NULL;
+	int rv = blx_txn_create(&txn);
+
+	rv = rv != 0 ? rv
+		     : blx_txn_define(txn, section->record, name, definition, &opts, NULL, error);
+	blx_txn_free(txn);
+	return rv;
+}
+
+/* *ret_entry stays NULL if the record is not one for files. */
+static int record_entry(struct desired *desired, const struct section *section, const char *name,
+	const json_t *value, json_t **ret_entry, blx_error *error)
+{
+	json_t *shape = blx__desired_shape(desired, section);
+	json_t *record = NULL;
+	char *text = NULL;
+	int rv = shape != NULL ? record_whole(section->record, value, &record, error) : BLX_ENOMEM;
+
+	if (rv == 0 && is_defined(section, record)) {
+		text = definition_of(shape, record);
+		rv = text != NULL ? definition_try(section, name, text, value, error) : BLX_ENOMEM;
+		*ret_entry = rv == 0 ? json_pack("{s:s}", "value", text) : NULL;
+		rv = rv == 0 && *ret_entry == NULL ? BLX_ENOMEM : rv;
+	}
+	free(text);
+	json_decref(record);
+	return rv;
+}
+
+static int leave_out(
+	struct desired *desired, const struct section *section, const char *name, const char *why)
+{
+	blx__problems_warn(&desired->problems, (struct place){0},
+		"%s %.64s is left out, so --prune would remove it: %s", section->kind, name, why);
+	if (desired->left_out == NULL) {
+		desired->left_out = json_array();
+	}
+	return json_array_append_new(desired->left_out, json_sprintf("%s %s", section->kind, name));
+}
+
+static int dump_add_one(
+	struct desired *desired, const struct section *section, const char *name, json_t *value)
+{
+	json_t *entries = blx__desired_section(desired, section);
+	blx_error why = BLX_ERROR_INIT;
+	json_t *entry = NULL;
+	int rv;
+
+	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0)) {
+		return 0;
+	}
+	if (!blx__desired_is_name(name) ||
+		strlen(json_string_value(value)) != json_string_length(value)) {
+		return leave_out(
+			desired, section, name, "a file cannot have its name or its value");
+	}
+	if (json_object_get(entries, name) != NULL) {
+		return 0;
+	}
+	if (section->record < 0) {
+		entry = json_pack("{s:O, s:O}", "value", value, "typed", value);
+		return json_object_set_new(entries, name, entry);
+	}
+	rv = record_entry(desired, section, name, value, &entry, &why);
+	if (rv != 0 && rv != BLX_ENOMEM) {
+		return leave_out(desired, section, name, why.message);
+	}
+	return entry != NULL ? json_object_set_new(entries, name, entry) : rv;
+}
+
+void blx__dump_add(struct desired *desired, const struct stored *stored)
+{
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
+		const char *name;
+		json_t *one;
+
+		rv = blx__desired_section(desired, &blx__apply_sections[i]) == NULL;
+		json_object_foreach(stored->values[i], name, one)
+		{
+			rv = rv != 0 ? rv
+				     : dump_add_one(desired, &blx__apply_sections[i], name,
+					       json_object_get(one, "value"));
+		}
+	}
+	if (rv != 0) {
+		(void)blx__problems_no_memory(&desired->problems);
+	}
+}
+
+/* ---- to a file -------------------------------------------------------------------- */
+
+static json_t *fields_shown(json_t *shape, const json_t *fields);
+
+/* A bare number is valid too, but is easily misread, and a small one gets a warning. */
+static json_t *number_shown(const char *name, json_t *number)
+{
+	static const struct {
+		const char *name;
+		int kind;
+	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
+		{"stop_timeout", BLX_QUANTITY_MS}};
+	char text[BLX_QUANTITY_SIZE];
+
+	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+		if (strcmp(name, units[i].name) == 0 &&
+			blx_format_quantity(
+				(uint64_t)json_integer_value(number), units[i].kind, text) == 0) {
+			return json_string(text);
+		}
+	}
+	return json_incref(number);
+}
+
+static json_t *value_shown(const char *name, const json_t *shape, json_t *value)
+{
+	json_t *item_shape = json_array_get(shape, 0);
+	json_t *list;
+
+	if (item_shape == NULL) {
+		return json_is_integer(value) ? number_shown(name, value) : json_incref(value);
+	}
+	list = json_array();
+	for (size_t i = 0; i < json_array_size(value); i++) {
+		if (json_array_append_new(
+			    list, fields_shown(item_shape, json_array_get(value, i))) != 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
+static json_t *fields_shown(json_t *shape, const json_t *fields)
+{
+	json_t *shown = json_object();
+	const char *name;
+	json_t *otherwise;
+
+	json_object_foreach(shape, name, otherwise)
+	{
+		json_t *value = json_object_get(fields, name);
+		bool is_default = json_is_array(value)
+					  ? json_array_size(value) == 0
+					  : value == NULL || json_equal(value, otherwise);
+
+		if (!is_default && json_object_set_new(
+					   shown, name, value_shown(name, otherwise, value)) != 0) {
+			json_decref(shown);
+			return NULL;
+		}
+	}
+	return shown;
+}
+
+static json_t *entry_shown(struct desired *desired, const struct section *section, const char *name)
+{
+	const json_t *entry = json_object_get(blx__desired_section(desired, section), name);
+	json_t *typed = json_object_get(entry, "typed");
+	json_t *shape;
+	json_t *fields;
+	json_t *shown;
+	const char *unit;
+
+	if (section->record < 0) {
+		return typed != NULL ? json_incref(typed) : json_null();
+	}
+	shape = blx__desired_shape(desired, section);
+	fields = json_loads(blx__field_string(entry, "value"), 0, NULL);
+	unit = blx__field_string(fields, "unit");
+	if (strncmp(unit, name, strlen(name)) == 0 &&
+		strcmp(unit + strlen(name), ".service") == 0) {
+		(void)json_object_del(fields, "unit");
+	}
+	shown = shape != NULL && fields != NULL ? fields_shown(shape, fields) : NULL;
+	json_decref(fields);
+	return shown;
+}
+
+static json_t *section_shown(struct desired *desired, const struct section *section)
+{
+	const char **names = blx__names_sorted(blx__desired_section(desired, section));
+	json_t *shown = names != NULL ? json_object() : NULL;
+
+	for (size_t i = 0; shown != NULL && names[i] != NULL; i++) {
+		if (json_object_set_new(shown, names[i], entry_shown(desired, section, names[i])) !=
+			0) {
+			json_decref(shown);
+			shown = NULL;
+		}
+	}
+	free(names);
+	return shown;
+}
+
+json_t *blx__dump_document(struct desired *desired)
+{
+	json_t *document = json_pack("{s:O*}", "x-left-out", desired->left_out);
+
+	for (size_t i = 0; i < SECTIONS; i++) {
+		const struct section *section = &blx__apply_sections[i];
+
+		if (desired->entries[i] != NULL && json_object_set_new(document, section->name,
+							   section_shown(desired, section)) != 0) {
+			json_decref(document);
+			return NULL;
+		}
+	}
+	return document;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The way back: from a cluster to entries, and from entries to a file. */
+#ifndef BLX_APPLY_DUMP_H
+#define BLX_APPLY_DUMP_H
+
+#include "ops/apply/stored.h"
+
+/* Adds an entry for each stored setting, service and VM that a file can define. Warns of those that
+ * a file cannot repeat. Errors are only reported, in desired->problems. */
+void blx__dump_add(struct desired *desired, const struct stored *stored);
+
+/* Returns the entries as a document: sorted, with units, and without fields that have their
+ * default. NULL: out of memory. */
+json_t *blx__dump_document(struct desired *desired);
+
+#endif

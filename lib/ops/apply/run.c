@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/run.h"
+
+#include "core/base/error.h"
+
+#include <blixard/blixard.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Members write the state of a service into its record, which fails a guard but changes no plan. */
+#define TRIES_MAX 16
+#define TRY_AGAIN 1
+
+static int run_refuse(const struct run *run, int code, const char *why)
+{
+	return blx__error_set_write(run->error, code, BLX_OUTCOME_NOT_APPLIED, "%s", why);
+}
+
+/* ---- planning --------------------------------------------------------------------- */
+
+/* Reads the sections that the files have. */
+static int run_read(struct run *run)
+{
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && run->client != NULL && i < SECTIONS; i++) {
+		if (run->desired->entries[i] != NULL) {
+			rv = blx__stored_read(&run->stored, run->client, &blx__apply_sections[i],
+				run->opts.timeout_ms, run->error);
+		}
+	}
+	return rv;
+}
+
+/* After an error the plan has the guard on children, and a cluster with shards refuses it. */
+static int run_locate(struct run *run)
+{
+	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	int rv;
+
+	opts.timeout_ms = run->opts.timeout_ms;
+	rv = blx_shard_locate(run->client, "/:services/any", &opts, &at, run->error);
+	run->plan.is_sharded = rv == 0 && at.slots > 0;
+	return rv == BLX_ECANCELED ? rv : 0;
+}
+
+static int run_plan(struct run *run)
+{
+	int rv;
+
+	blx__plan_finish(&run->plan);
+	blx__stored_finish(&run->stored);
+	run->plan = (struct plan){
+		.desired = run->desired, .stored = &run->stored, .prunes = run->opts.prune != 0};
+	rv = run_read(run);
+	if (rv == 0 && run->client != NULL) {
+		rv = run_locate(run);
+	}
+	if (rv != 0 || blx__plan_make(&run->plan, run->problems) == 0) {
+		return rv;
+	}
+	if (run->problems->first.code != BLX_ENOMEM && run->client == NULL) {
+		run->has_result = true;
+		(void)blx__run_check(run, run->error); /* finds the errors of the other entries */
+	}
+	return blx__problems_error(run->problems, run->error);
+}
+
+static size_t run_count_batches(const struct run *run)
+{
+	struct batch batch = {0};
+	size_t count = 0;
+
+	for (; batch.first < run->plan.count; batch.first = batch.end) {
+		batch.end = run->plan.count;
+		blx__plan_fit(&run->plan, &batch);
+		count++;
+	}
+	return count;
+}
+
+/* ---- committing ------------------------------------------------------------------- */
+
+/* Commits the next count steps. Returns TRY_AGAIN if a guard fails. */
+static int run_commit(struct run *run, const blx_txn *txn, size_t count)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	blx_txn_result *result = NULL;
+	int rv;
+
+	opts.timeout_ms = run->opts.timeout_ms;
+	rv = blx_txn_commit(run->client, txn, &opts, &result, run->error);
+	if (rv != 0) {
+		run->unknown = run->error->outcome == BLX_OUTCOME_UNKNOWN ? count : 0;
+	} else if (blx_txn_result_succeeded(result)) {
+		run->revision = blx_txn_result_revision(result);
+		run->applied += count;
+		run->transactions++;
+	} else {
+		rv = TRY_AGAIN;
+	}
+	blx_txn_result_free(result);
+	return rv;
+}
+
+static int run_commit_batch(struct run *run, struct batch *batch)
+{
+	blx_txn *txn = NULL;
+	int rv = blx__plan_txn(&run->plan, batch, &txn, run->error);
+
+	rv = rv != 0 ? rv : run_commit(run, txn, batch->end - batch->first);
+	blx_txn_free(txn);
+	return rv;
+}
+
+/* A member names only the first refused record, and no file. The checks name all, with lines. */
+static int run_explain(struct run *run, int code)
+{
+	blx_error why = BLX_ERROR_INIT;
+
+	if (run->error->outcome != BLX_OUTCOME_UNKNOWN &&
+		(code == BLX_EINVAL || code == BLX_ECONFLICT || code == BLX_EPERM) &&
+		blx__run_check(run, &why) == code && run->problems->errors > 0) {
+		blx__error_copy(run->error, &why);
+	} else {
+		blx__problems_finish(run->problems);
+	}
+	return code;
+}
+
+/* If the guards of the unchanged entries do not fit, only the changes have guards. */
+static int run_commit_one(struct run *run)
+{
+	struct batch all = {.end = run->plan.count};
+	int rv = run->plan.whole != NULL ? run_commit(run, run->plan.whole, all.end)
+					 : run_commit_batch(run, &all);
+
+	return rv < 0 ? run_explain(run, rv) : rv;
+}
+
+static int run_say_stopped(struct run *run, int code)
+{
+	blx_error why = *run->error;
+
+	run->has_result = run->applied + run->unknown > 0;
+	if (run->applied == 0) {
+		return code;
+	}
+	return blx__error_set_write(run->error, code,
+		run->unknown > 0 ? BLX_OUTCOME_UNKNOWN : BLX_OUTCOME_NONE,
+		"stopped after %zu of %zu changes, which stay applied: %s", run->applied,
+		run->plan.count, why.message);
+}
+
+/* A smaller batch is less likely to meet a write of a member, so a busy cluster still progresses.
+ */
+static int run_commit_many(struct run *run)
+{
+	size_t most = run->plan.count;
+	int tries = 0;
+	int rv = 0;
+
+	while (rv == 0 && run->applied < run->plan.count) {
+		size_t left = run->plan.count - run->applied;
+		struct batch batch = {
+			run->applied, run->applied + (most < left ? most : left), false};
+
+		rv = run_commit_batch(run, &batch);
+		if (rv != TRY_AGAIN) {
+			most = 2 * (batch.end - batch.first);
+			tries = 0;
+		} else if (++tries == TRIES_MAX) {
+			rv = run_refuse(run, BLX_EBUSY, "the records keep changing");
+		} else {
+			most = (batch.end - batch.first + 1) / 2;
+			rv = run_read(run);
+		}
+	}
+	if (rv == BLX_ECONFLICT && tries > 0 && run->applied == 0) {
+		return TRY_AGAIN; /* which finds the new difference */
+	}
+	return rv == 0 ? 0 : run_say_stopped(run, rv);
+}
+
+/* ---- a run ------------------------------------------------------------------------ */
+
+static int run_attempt(struct run *run)
+{
+	int rv = run_plan(run);
+	size_t batches = rv == 0 ? run_count_batches(run) : 0;
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (run->id[0] != '\0' && strcmp(run->id, run->plan.id) != 0) {
+		run->has_result = true;
+		return run_refuse(run, BLX_ECONFLICT,
+			"the cluster or the file has changed since the plan; check the new diff");
+	}
+	if (batches > 1 && run->opts.atomic) {
+		return blx__error_set_write(run->error, BLX_ETOOBIG, BLX_OUTCOME_NOT_APPLIED,
+			"the %zu changes need %zu transactions, so they cannot be atomic; one has "
+			"at "
+			"most %d guards and writes, and %d bytes of records",
+			run->plan.count, batches, BLX_TXN_OPS_MAX, BLX_TXN_RECORDS_MAX);
+	}
+	if (batches > 1 || (batches == 1 && run->opts.dry_run)) {
+		rv = blx__run_check(run, run->error);
+		/* Who may only read can still see the difference, and pass its id on. */
+		run->has_result = run->client == NULL ||
+				  (run->opts.dry_run && (rv == BLX_EPERM || rv == BLX_EREADONLY));
+	}
+	if (rv != 0 || batches == 0 || run->opts.dry_run) {
+		return rv;
+	}
+	memcpy(run->id, run->plan.id, PLAN_ID_SIZE);
+	return batches == 1 ? run_commit_one(run) : run_commit_many(run);
+}
+
+int blx__run(struct run *run)
+{
+	int rv = TRY_AGAIN;
+
+	(void)snprintf(run->id, sizeof run->id, "%s", run->opts.plan != NULL ? run->opts.plan : "");
+	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
+		rv = run_attempt(run);
+	}
+	run->has_result = run->has_result || rv == 0;
+	return rv != TRY_AGAIN ? rv
+			       : run_refuse(run, BLX_EBUSY,
+					 "the records keep changing, or access rules hide some of "
+					 "them; try again");
+}
+
+json_t *blx__run_result(const struct run *run)
+{
+	bool has_begun = run->applied + run->unknown > 0;
+
+	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:O}", "plan", run->plan.id,
+		"applied", run->applied > 0 && run->applied == run->plan.count, "revision",
+		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
+		"transactions",
+		(json_int_t)(has_begun ? run->transactions : run_count_batches(run)),
+		"changes_applied", (json_int_t)run->applied, "changes_unknown",
+		(json_int_t)run->unknown, "problems", "changes", run->plan.changes);
+}
+
+void blx__run_finish(struct run *run)
+{
+	blx__plan_finish(&run->plan);
+	blx__stored_finish(&run->stored);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One run of "apply": it reads the store, plans, checks and commits. */
+#ifndef BLX_APPLY_RUN_H
+#define BLX_APPLY_RUN_H
+
+#include "ops/apply/plan.h"
+
+struct run {
+	/* The caller sets these. All is borrowed. */
+	blx_client *client; /* NULL: the files are checked against an empty cluster */
+	const struct desired *desired;
+	blx_apply_opts opts;
+	struct problems *problems; /* empty at first */
+	blx_error *error;          /* not NULL */
+
+	struct stored stored;
+	struct plan plan;
+	char id[PLAN_ID_SIZE]; /* of the only plan that may be applied; empty: any */
+	bool has_result;       /* the plan is to be shown, also after an error */
+	size_t applied;        /* the first steps, which are committed */
+	size_t unknown;        /* the next steps, which may have been */
+	size_t transactions;   /* that are committed */
+	uint64_t revision;     /* of the last one */
+};
+
+/* Returns 0, or a code and run->error. */
+int blx__run(struct run *run);
+/* Returns the plan and what became of it, as docs/schema/apply.json has it, with no "problems".
+ * NULL: out of memory. */
+json_t *blx__run_result(const struct run *run);
+void blx__run_finish(struct run *run);
+
+/* Makes the members' checks of each step, and changes nothing. Reports each refused step as a
+ * problem. Returns 0, or a code and *error. */
+int blx__run_check(struct run *run, blx_error *error);
+
+#endif

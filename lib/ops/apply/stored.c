@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/stored.h"
+
+#include "core/base/error.h"
+#include "ops/base/json.h"
+
+#include <blixard/blixard.h>
+
+/* Returns NULL if the value is not UTF-8. */
+static json_t *stored_value(const blx_list_entry *entry)
+{
+	return !entry->has_value
+		       ? json_object()
+		       : json_pack("{s:I, s:s%}", "revision", (json_int_t)entry->revision, "value",
+				 entry->value_len > 0 ? (const char *)entry->value : "",
+				 entry->value_len);
+}
+
+int blx__stored_read(struct stored *stored, blx_client *client, const struct section *section,
+	uint32_t timeout_ms, blx_error *error)
+{
+	json_t **values = &stored->values[section - blx__apply_sections];
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	blx_list *list = NULL;
+	int rv;
+
+	json_decref(*values);
+	*values = json_object();
+	if (*values == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "read %s: out of memory", section->directory);
+	}
+	opts.timeout_ms = timeout_ms;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx_list_children(client, section->directory, &opts, &list, error);
+	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
+		if (blx__field_set(*values, entry.name, stored_value(&entry)) != 0) {
+			rv = blx__error_set(error, BLX_ECORRUPT,
+				"%s/%s: the value is no text; remove it", section->directory,
+				entry.name);
+		}
+	}
+	blx_list_free(list);
+	return rv;
+}
+
+void blx__stored_finish(struct stored *stored)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		json_decref(stored->values[i]);
+		stored->values[i] = NULL;
+	}
+}

@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""dump.py BLIXARD: what dump prints applies to no change, and the schema of such files is in step."""
+import json
+import os
+import pathlib
+import random
+import re
+import unittest
+
+import jsonschema
+import yaml
+
+from member import WithMember
+
+SCHEMAS = pathlib.Path(__file__).parent / "../../docs/schema"
+SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
+FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
+          for name in ("service", "vm", "constraint", "network", "disk")}
+KINDS = SCHEMA["definitions"]["constraint"]["properties"]["kind"]["enum"]
+SETTINGS = set(SCHEMA["properties"]["settings"]["properties"]) - {"version"}
+VALIDATOR = jsonschema.Draft7Validator(SCHEMA)
+SEED = int(os.environ.get("BLX_SEED", random.getrandbits(32)))
+print(f"BLX_SEED={SEED}", flush=True)
+
+NAMES = "no on y null true 1.10 0755 1e3 0x1f 2026-01-01 1_000 30s web".split()
+WORDS = NAMES + ["", " ", "~", "<<", "=", "-", "---", "--port=80", "12:30", ".inf", "a: b", "a #b", "*a", "&a", "!a",
+                 "[a, b]", "{a}", "'a'", '"a"', "a\\n", " a ", "a\nb\n", "\t", "a\r\n", "\x1b[31m", "\x85", "\u2028",
+                 "\ufeff", "é😀", "@a", "%a", "`a`", "|", ">", "a,b", "x" * 63]
+
+
+class Maker(random.Random):
+    """Makes definitions as a program writes them, each field with a chance of being there."""
+
+    def some(self, fields):
+        return {name: value for name, value in fields.items() if self.random() < 0.7}
+
+    def amount(self, most):
+        return self.choice([0, 1, 2, 30, 1000, 1536, most, self.randrange(most)]) % (most + 1)
+
+    def constraint(self):
+        return {"kind": self.choice(KINDS), "key": self.choice(NAMES), "limit": self.randint(1, 9),
+                "values": self.choices(WORDS, k=self.randint(1, 8))}
+
+    def common(self):
+        return {"cpu": self.amount(2**40), "memory": self.amount(2**40), "group": self.choice(WORDS),
+                "priority": self.randint(-10**6, 10**6), "stop_timeout": self.amount(86400000),
+                "failures_max": self.amount(10**6), "wanted": "Stopped",
+                "constraints": [self.constraint() for _ in range(self.randint(0, 3))]}
+
+    def service(self, i):
+        return self.common() | {
+            "unit": f"u@{i}.socket", "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 15))],
+            "manager": self.choice(["system", "user", "user:7"]), "shared": self.random() < 0.5,
+            "wanted": self.choice(["Running", "Stopped"])}
+
+    def network(self, i):
+        return {"address": self.choice([f"10.0.{i}.5/24", f"fd00::{i + 1}:5/64"]), "vlan": self.amount(4094),
+                "mac": f"52:54:00:12:34:{i:02}", "tap": self.choice(NAMES), "address_pool": self.choice(WORDS),
+                "vlan_pool": self.choice(WORDS), "mac_pool": self.choice(WORDS)}
+
+    def disk(self):
+        return {"path": self.choice(WORDS) + self.choice(NAMES), "shared": self.random() < 0.5}
+
+    def vm(self, i):
+        return self.common() | {
+            "config_hash": self.choice(WORDS), "vsock_cid": 3 + i, "cid_pool": self.choice(WORDS),
+            "networks": [self.some(self.network(2 * i + k)) for k in range(self.randint(0, 2))],
+            "disks": [self.disk() for _ in range(self.randint(0, 2))], "home": "h1"}
+
+    def whole_vm(self, i):
+        vm = self.some(self.vm(i))
+        vm.pop("home", None)
+        return vm if all(disk["shared"] for disk in vm.get("disks", [])) else vm | {"home": "h1"}
+
+    def settings(self):
+        durations = ("fence.margin groups.repair_after leader.stable_after autopilot.stable_after "
+                     "autopilot.demote_after autopilot.remove_after health.failed_after").split()
+        sizes = "quota.bytes quota.keys groups.quota_bytes groups.quota_keys snapshot.install_rate history.bytes"
+        return {**{name: self.choice(["90s", "60000", "2h", "45500ms"]) for name in durations},
+                **{name: str(self.randrange(2**30, 2**31)) for name in sizes.split()},
+                "health.degraded_after": "6s", "host.lease": "9000\n", "drain.parallel": "010", "acl.enabled": "0",
+                "groups.replicas": "1", "groups.learners": "1", "autopilot.voters": "0", "autopilot.min_voters": "2",
+                "leader.prefer": "no,eu/a", "autopilot.exempt": "1.10"}
+
+
+class Dump(WithMember):
+    def apply(self, text, *words, code=0):
+        return self.json("apply", "-", "--timeout", "1m", *words, stdin=text, code=code)
+
+    def test_the_maker_has_every_field(self):
+        maker = Maker(SEED)
+        self.assertEqual({"service": set(maker.service(0)), "vm": set(maker.vm(0)), "disk": set(maker.disk()),
+                          "constraint": set(maker.constraint()), "network": set(maker.network(0))}, FIELDS)
+        self.assertEqual(set(maker.settings()), SETTINGS)
+
+    def test_a_dump_applies_to_no_change_and_holds_all_that_was_applied(self):
+        maker = Maker(SEED)
+        names = maker.sample(NAMES + [f"n{i}" for i in range(80)], 90)
+        state = {"services": {name: maker.some(maker.service(i)) for i, name in enumerate(names[:50])},
+                 "vms": {name: maker.whole_vm(i) for i, name in enumerate(names[50:])}}
+        self.blixard("kv", "put", "/:nodes/h1", "{}")
+        self.apply(json.dumps(state))
+        # A plain put stores each spelling as it is, and names that no file could add.
+        state["settings"] = maker.settings() | {"host_lease": "x"} | {
+            f"free{i}": word for i, word in enumerate(WORDS)}
+        for name, value in state["settings"].items():
+            self.blixard("kv", "put", f"/:config/{name}", "-", stdin=value)
+        self.blixard("kv", "put", "/:services/plain", '{"cpu": 5}')
+        self.blixard("kv", "put", "/:vms/foreign", '{"state": "Running"}')
+        state["services"]["plain"] = {"cpu": 5}
+
+        text, document = self.blixard("dump").out, self.json("dump")
+        self.assertEqual(yaml.safe_load(text), document)
+        VALIDATOR.validate(document)
+        self.assertEqual({part: set(entries) for part, entries in document.items()},
+                         {part: set(entries) for part, entries in state.items()})
+        for file in (text, json.dumps(document)):
+            self.assertEqual(self.apply(file, "--prune")["changes"], [])
+        del state["settings"], document["settings"]
+        self.assertEqual(self.apply(json.dumps(document), "--check")["changes"],
+                         self.apply(json.dumps(state), "--check")["changes"])
+
+    def test_what_a_file_cannot_have_is_named(self):
+        self.blixard("kv", "put", "/:services/relative", '{"command": ["sh"]}')
+        self.addCleanup(self.blixard, "kv", "rm", "/:services/relative")
+        done = self.blixard("dump")
+        document = yaml.safe_load(done.out)
+        self.assertEqual((document["x-left-out"], "relative" in document["services"]), (["service relative"], False))
+        self.assertEqual(self.apply(done.out)["changes"], [])
+        self.assertIn("service relative is left out", done.err)
+
+    def test_the_schema_has_the_fields_of_the_reader(self):
+        jsonschema.Draft7Validator.check_schema(SCHEMA)
+        odd = {"unheard-of": 1}
+        for name, file in (("service", {"services": {"a": odd}}), ("vm", {"vms": {"a": odd}}),
+                           *((item, {"vms": {"a": {item + "s": [odd]}}})
+                             for item in ("constraint", "network", "disk"))):
+            message = self.apply(json.dumps(file), "--check", code=2)["problems"][0]["message"]
+            self.assertEqual(set(re.search("the fields are (.*)", message)[1].split(", ")), FIELDS[name])
+        common = json.loads((SCHEMAS / "common.json").read_text())
+        self.assertEqual(KINDS, common["definitions"]["constraint"]["properties"]["kind"]["enum"])
+        numbers = {name for name in self.json("config", "ls") if "." in name}
+        self.assertLessEqual(numbers, SETTINGS)
+        self.assertEqual(self.apply(json.dumps({"settings": Maker(SEED).settings()}), "--check")["problems"], [])
+
+    def test_the_schema_and_the_reader_agree(self):
+        def of(section, field, *values):
+            return [{section: {"a": {field: value}}} for value in values]
+
+        good = [{}, {"$schema": "s", "x-a": [1]}, {"settings": {"quota.keys": 5, "a": None, "leader.prefer.2": ["a"]}},
+                *of("services", "cpu", 500, 0.5, "500m", "2.0", "2 cores", None),
+                *of("services", "memory", 512, "512M", "1.5 GiB", "2gb"),
+                *of("services", "stop_timeout", 5000, "30s", "1m 30s", "1.5min", 86400000),
+                *of("services", "wanted", "Running", "stopped"), *of("services", "shared", True, "yes", 0),
+                *of("services", "command", "/a", ["/a", 80, True], ["/a"] * 16), *of("services", "priority", -5, "5"),
+                *of("services", "unit", "a@b.timer", ""), *of("services", "manager", "user:7", "driver:d"),
+                *of("services", "group", "x" * 63, 1.5),
+                *of("services", "constraints",
+                    *([{"kind": kind, "key": "k", "values": ["v"], "limit": 1}] for kind in KINDS),
+                    [{"kind": "node", "values": "a, b"}], [{"kind": "spread", "key": "zone", "limit": 1}],
+                    [{"kind": "label-exists", "key": "gpu"}]),
+                *of("vms", "networks", [{"mac": "02:00:5E:00:00:01", "vlan": 4094, "address": "fd00::5/64"}], [{}] * 8),
+                *of("vms", "disks", [{"path": "a", "shared": True}])]
+        bad = [[], {"service": {}}, {"services": []}, {"services": {"a": 1}}, {"services": {"a/b": {}}},
+               {"services": {"x" * 64: {}}}, {"vms": {"a@b": {}}},
+               {"settings": {"version": 4}}, {"settings": {"a": [1]}},
+               *of("services", "cpu", -1, "many", "1G", [1]), *of("services", "memory", 1.5, "1.5", "1X", True),
+               *of("services", "stop_timeout", "s", "1m30", 86400001), *of("services", "wanted", "Failed", True),
+               *of("services", "shared", "maybe", 2), *of("services", "priority", 1000001, 1.5),
+               *of("services", "command", "/a b", ["/a", None], ["/a"] * 17, ["/" + "a" * 255], {}),
+               *of("services", "unit", "a", "a b.service"), *of("services", "manager", "root"),
+               *of("services", "group", "x" * 64, []), *of("services", "owner", "a"), *of("services", "home", "a"),
+               *of("services", "failures_max", -1, 1000001),
+               *of("services", "constraints", {"kind": "node", "values": ["a"]}, ["a"], [{"values": ["a"]}],
+                   *([{"kind": kind}] for kind in KINDS), [{"kind": "x", "values": ["a"]}],
+                   [{"kind": "node", "values": []}], [{"kind": "node", "values": ["a"] * 9}],
+                   [{"kind": "spread", "key": "z", "limit": 0}], [{"kind": "node", "values": ["a"]}] * 33),
+               *of("vms", "networks", [{"mac": "02:00"}], [{"vlan": 4095}], [{"tap": "x" * 16}], [{}] * 9,
+                   [{"address": "host"}]),
+               *of("vms", "disks", [{"shared": True}], ["a"]), *of("vms", "command", ["/a"])]
+        for file in good + bad:
+            with self.subTest(file=file):
+                code = self.blixard("apply", "--check", "-", stdin=json.dumps(file), code=None).returncode
+                is_good = any(file is one for one in good)
+                self.assertEqual((VALIDATOR.is_valid(file), code), (is_good, 0 if is_good else 2))
+
+
+unittest.main()
