@@ -62,22 +62,35 @@ static void hint_definition(struct ctx *ctx, const char *name)
 	blx_record_free(service);
 }
 
+static int remove_nodes(const struct ctx *ctx, blx_place_model *model, const char *text)
+{
+	json_t *names = NULL;
+	int rv = ctx_items(ctx, "--without", text, &names);
+
+	for (size_t i = 0; rv == EXIT_OK && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		if (blx_place_model_remove_node(model, name) != 0) {
+			rv = fail_with(ctx, BLX_ENOENT, "there is no node %s", name);
+		}
+	}
+	json_decref(names);
+	return rv;
+}
+
 /* Reads the model, removes the nodes of --without, and plans. Returns 0 even if no node fits. */
 static int plan_of(struct ctx *ctx, const blx_place_request *request, blx_place_model **ret_model,
 	blx_place_plan **ret_plan, blx_error *error)
 {
-	size_t i;
-	int rv = read_model(ctx, ret_model, error);
+	int rv = read_model(ctx, ret_model, error) == 0 ? EXIT_OK : fail(ctx, error);
 
-	for (i = 0; rv == 0 && i < ctx->args.given_count; i++) {
-		if (strcmp(ctx->args.given[i].opt->name, "without") == 0 &&
-			blx_place_model_remove_node(*ret_model, ctx->args.given[i].value) != 0) {
-			return fail_with(
-				ctx, BLX_ENOENT, "there is no node %s", ctx->args.given[i].value);
+	for (size_t i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
+		if (strcmp(ctx->args.given[i].opt->name, "without") == 0) {
+			rv = remove_nodes(ctx, *ret_model, ctx->args.given[i].value);
 		}
 	}
-	if (rv != 0) {
-		return fail(ctx, error);
+	if (rv != EXIT_OK) {
+		return rv;
 	}
 	hint_definition(ctx, request->name);
 	rv = blx_place(*ret_model, request, ret_plan, error);
@@ -246,7 +259,7 @@ static const struct opt opts_place[] = {
 	{"strategy", 0, "least-allocated|bin-pack|first-fit",
 		"how to choose among nodes that fit (least-allocated)"},
 	OPTS_CONSTRAINTS,
-	{"without", 0, "NODE", "plan as if this node did not exist; may be repeated"},
+	{"without", 0, "NODE[,NODE ...]", "plan as if these nodes did not exist"},
 	{0},
 };
 

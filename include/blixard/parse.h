@@ -50,8 +50,8 @@ BLX_API int blx_parse_quantity(const char *text, int kind, uint64_t min, uint64_
  * the kind is unknown. */
 BLX_API int blx_format_quantity(uint64_t value, int kind, char ret_text[BLX_QUANTITY_SIZE]);
 
-/* Parses true, yes, on and 1 as 1, and false, no, off and 0 as 0, in any case. t, y, f and n are
- * accepted too. */
+/* Parses a boolean in any case. *ret_value is 1 for true, yes, on, 1, t and y, and 0 for false, no,
+ * off, 0, f and n. */
 BLX_API int blx_parse_bool(const char *text, int *ret_value, blx_error *error);
 
 /* Finds the text in names, a list that is terminated by NULL, and sets *ret_index to its position

@@ -93,7 +93,8 @@ class Values(WithMember):
         self.say("svc cas c cpus=[1] --force")
         stored = json.loads(self.say("kv get /:services/c --consistent").out)
         wanted = {"note": "hello", "memory": 1024, "shared": True, "group": "5", "unit": "u.service", "cpus": [1]}
-        self.assertEqual({k: v for k, v in stored.items() if k not in ("state", "node", "timestamp", "wanted")}, wanted)
+        usual = ("state", "node", "timestamp", "wanted")
+        self.assertEqual({k: v for k, v in stored.items() if k not in usual}, wanted)
 
     def test_a_second_definition_says_what_it_drops(self):
         self.say("svc define w --cpu 100 --not-on n2 --stop-timeout 60s -- /usr/bin/web --port 80")
@@ -122,7 +123,8 @@ class Values(WithMember):
                                ("--label disk", "n1 n2"), ("--label '!gpu'", "n2 n3"),
                                ("--label 'disk in (ssd, hdd), !gpu'", "n2"),
                                ("--label 'disk notin (ssd,hdd)'", "n3"),
-                               ("--not-label disk=hdd,gpu=a", "n3"), ("--not-label gpu", "n2 n3")):
+                               ("--not-label disk=hdd,gpu=a", "n3"), ("--not-label gpu", "n2 n3"),
+                               ("--without 'n1, n3'", "n2")):
             # No member runs on these nodes, so each has that one reason against it.
             out = self.say(f"place explain {options}", code=5).out
             chosen = re.findall(r"(n\d): does not fit\n +runs no services\n(?! )", out)
@@ -159,7 +161,8 @@ class Values(WithMember):
         for _ in range(5):
             before = self.defined(f"--cpu {rng.randrange(1, 9000) / 1000} --memory {rng.randrange(1, 99) / 4}G "
                                   f"--stop-timeout {rng.randrange(9)}m{rng.randrange(1, 600) / 10}s "
-                                  f"--priority {rng.randrange(-99, 0)} --shared --label 'a in (b,c)' -- /bin/sh -c 'a b'")
+                                  f"--priority {rng.randrange(-99, 0)} --shared "
+                                  "--label 'a in (b,c)' -- /bin/sh -c 'a b'")
             rows = dict(re.findall(r"(?m)^(\w+) +(.+)$", self.say("svc show x --consistent").out))
             fields = ("cpu", "memory", "stop_timeout", "priority", "shared", "constraints", "command")
             self.say("svc define x")

@@ -23,8 +23,9 @@ def plain(path):
 
 
 def referred(entry):
+    """Options may be described on another page of a command or a file. Section 7 is generated."""
     return "".join(plain(manual / f"man{section}/{name}.{section}")
-                   for name, section in re.findall(r"(blixard-[a-z]+) \((\d)\)", entry))
+                   for name, section in re.findall(r"(blixard-[a-z]+) \(([1-68])\)", entry))
 
 
 def faults(verbs):
