@@ -186,7 +186,7 @@ static int parse_setting(
 	}
 	return code == BLX_EINVAL && !is_known
 		       ? fail_usage(ctx, "%s (--force stores it)", error.message)
-		       : ctx_parsed(ctx, name, warning, &error);
+		       : ctx_parsed(ctx, code == 0 ? name : "", warning, &error);
 }
 
 static int put_setting(struct ctx *ctx)
