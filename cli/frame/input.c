@@ -9,40 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CHUNK 65536
-
-/* Reads to the end, but at most max + 1 bytes. The extra byte shows that the input is too large. */
-static int read_fd(int fd, size_t max, struct input *input)
-{
-	size_t room = 0;
-
-	for (;;) {
-		ssize_t n;
-
-		if (input->len == room) {
-			size_t more = room < CHUNK ? CHUNK : 2 * room;
-			char *grown = realloc(input->owned, more < max + 1 ? more : max + 1);
-
-			if (grown == NULL) {
-				return BLX_ENOMEM;
-			}
-			input->owned = grown;
-			room = more < max + 1 ? more : max + 1;
-		}
-		n = read(fd, input->owned + input->len, room - input->len);
-		if (n < 0 && errno == EINTR) {
-			continue;
-		}
-		if (n <= 0) {
-			return n == 0 ? 0 : BLX_EIO;
-		}
-		input->len += (size_t)n;
-		if (input->len > max) {
-			return BLX_ETOOBIG;
-		}
-	}
-}
-
 const char *input_name(const char *name)
 {
 	return strcmp(name, "-") == 0 ? "standard input" : name;
@@ -74,43 +40,43 @@ int input_text(const struct ctx *ctx, const char *name, size_t max, struct input
 	return rv;
 }
 
-int input_read(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input)
+/* One byte more than the limit shows that the value is too large. */
+static int read_value(const struct ctx *ctx, struct input *input)
 {
-	struct input input = {0};
-	bool is_stdin = strcmp(name, "-") == 0;
-	int fd = is_stdin ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC);
-	int rv = fd < 0 ? (errno == ENOENT ? BLX_ENOENT : BLX_EIO) : read_fd(fd, max, &input);
-	int saved = errno;
+	ssize_t n = 1;
 
-	if (!is_stdin && fd >= 0) {
-		(void)close(fd);
+	input->bytes = input->owned = malloc(BLX_VALUE_LEN_MAX + 1);
+	if (input->owned == NULL) {
+		return fail_with(ctx, BLX_ENOMEM, "read standard input: out of memory");
 	}
-	if (rv != 0) {
-		free(input.owned);
-		if (rv == BLX_EIO && is_stdin && saved == EBADF && ctx->shared != NULL) {
-			return fail_usage(ctx,
-				"standard input is the script of the shell; give the "
-				"value as an argument, or name a file");
+	while (n != 0 && input->len <= BLX_VALUE_LEN_MAX) {
+		n = read(STDIN_FILENO, input->owned + input->len,
+			BLX_VALUE_LEN_MAX + 1 - input->len);
+		if (n < 0 && errno != EINTR) {
+			return fail_with(ctx, BLX_EIO, "read standard input: %s", strerror(errno));
 		}
-		if (rv == BLX_ETOOBIG) {
-			return fail_with(ctx, rv, "%s: more than %zu bytes",
-				is_stdin ? "standard input" : name, max);
-		}
-		return fail_with(ctx, rv, "read %s: %s", is_stdin ? "standard input" : name,
-			rv == BLX_ENOMEM ? "out of memory" : strerror(saved));
+		input->len += n > 0 ? (size_t)n : 0;
 	}
-	input.bytes = input.owned;
-	*ret_input = input;
-	return 0;
+	return n == 0 ? 0
+		      : fail_with(ctx, BLX_ETOOBIG, "standard input: more than %d bytes",
+				BLX_VALUE_LEN_MAX);
 }
 
 int input_value(const struct ctx *ctx, const char *word, struct input *ret_input)
 {
-	if (word == NULL || strcmp(word, "-") == 0) {
-		return input_read(ctx, "-", BLX_VALUE_LEN_MAX, ret_input);
+	int rv;
+
+	if (word != NULL && strcmp(word, "-") != 0) {
+		*ret_input = (struct input){.bytes = word, .len = strlen(word)};
+		return 0;
 	}
-	*ret_input = (struct input){.bytes = word, .len = strlen(word)};
-	return 0;
+	*ret_input = (struct input){0};
+	rv = check_shell(ctx, "-");
+	rv = rv != 0 ? rv : read_value(ctx, ret_input);
+	if (rv != 0) {
+		input_finish(ret_input);
+	}
+	return rv;
 }
 
 void input_finish(struct input *input)

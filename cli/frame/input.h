@@ -20,9 +20,7 @@ struct input {
 int input_text(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input);
 /* Returns the name of that input for messages. */
 const char *input_name(const char *name);
-/* Reads a file, or standard input ("-"), of at most max bytes. Returns 0 or the exit code. */
-int input_read(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input);
-/* Returns the argument itself, or standard input if the argument is "-" or NULL. */
+/* Returns the argument itself, or the bytes of standard input if the argument is "-" or NULL. */
 int input_value(const struct ctx *ctx, const char *word, struct input *ret_input);
 void input_finish(struct input *input);
 
