@@ -329,6 +329,22 @@ static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *cou
 	return watch_from(ctx, opts);
 }
 
+/* Other tools watch a prefix, so say that the path of a directory does not. */
+static void hint_children(const struct ctx *ctx, const char *pattern)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
+	blx_value *value = NULL;
+
+	if (strchr(pattern, '*') == NULL &&
+		blx_get(ctx->client, pattern, &opts, &value, NULL, NULL) == BLX_ENOVALUE) {
+		hint(ctx,
+			"blixard: %s has only children, which this does not watch; did you mean "
+			"'%s%s**'?",
+			pattern, pattern, strchr(pattern, '\0')[-1] == '/' ? "" : "/");
+	}
+	blx_value_free(value);
+}
+
 static int watch(struct ctx *ctx)
 {
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
@@ -350,6 +366,7 @@ static int watch(struct ctx *ctx)
 	if (blx_watch_open(ctx->client, ctx->args.words[0], &opts, &handle, &error) != 0) {
 		return fail(ctx, &error);
 	}
+	hint_children(ctx, ctx->args.words[0]);
 	rv = watch_all(ctx, handle, count);
 	blx_watch_free(handle);
 	return rv;

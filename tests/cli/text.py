@@ -111,6 +111,12 @@ class Text(WithMember):
         self.blixard("kv", "put", "/app/a", "1")
         self.assertIn("only children; -r", self.blixard("kv", "rm", "/app", code=4).err)
         self.assertIn("nothing there", self.blixard("kv", "rm", "/app/b", code=4).err)
+        with subprocess.Popen([BLIXARD, "watch", "/app", "--count", "1"], env=self.env, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:
+            hint = watch.stderr.readline()
+            self.blixard("kv", "put", "/app", "own")
+            self.assertIn("put /app own", watch.stdout.read())
+        self.assertIn("did you mean '/app/**'?", hint)
 
     def test_a_view_says_that_it_sums_integers_only(self):
         self.blixard("view", "declare", "v", "/sums/*", "--by", "g", "--sum", "n")
