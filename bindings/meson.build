@@ -11,8 +11,10 @@ api_json = custom_target('api.json', output: 'api.json',
 
 # The package for Python, which pip installs: see python/README.md.
 python_sources = []
-foreach name : ['__init__', '_convert', '_handle', '_library', '_opening', '_pending', '_requests',
-  'aio', 'client', 'errors', 'held', 'node', 'results', 'testing', 'txn']
+foreach name : ['__init__', '_convert', '_group', '_handle', '_library', '_listed', '_log',
+  '_opening', '_pending', '_record_json', '_requests', '_trigger', 'aio', 'client', 'errors', 'held',
+  'members', 'node', 'placement', 'records', 'results', 'services', 'testing', 'txn', 'views',
+  'vms', 'workloads']
   python_sources += files('python/blixard' / name + '.py')
 endforeach
 python_wheel = custom_target('python-wheel',

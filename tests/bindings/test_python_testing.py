@@ -21,6 +21,29 @@ class Virtual(unittest.TestCase):
         self.cluster = Cluster(virtual_time=True)
         self.addCleanup(self.cluster.close)
 
+    def test_a_workload_fails_over_after_its_lease_has_ended(self):
+        class Driver(blixard.Driver):
+            def start(self, workload):
+                runs.append((workload, [earlier.left for earlier, _ in runs]))
+
+            def stop(self, workload):
+                pass
+
+        runs, services = [], self.cluster.client(3).services
+        for member in 1, 2:
+            self.cluster.add_driver(member, "tenant", Driver())
+        self.cluster.sleep("5s")
+        services.define_workload("acme", "tenant")
+        services.start("acme", node="n1", wait=True, timeout="1m")
+
+        self.cluster.cut(1)
+        self.cluster.sleep("1m")
+
+        (old, _), (new, others) = runs
+        self.assertEqual((services.get("acme").node, others, new.token > old.token), ("n2", [0], True))
+        self.cluster.close()
+        self.assertEqual(new.left, 0)
+
     def test_values_survive_each_fault(self):
         cluster, client = self.cluster, self.cluster.client(root="/app")
         client.put("/a", b"1")

@@ -4,20 +4,33 @@
 connect() and Node block, and blixard.aio has both for asyncio. blixard.ffi is the C interface.
 """
 from . import ffi
-from .client import Client, Lease, Lock, Watch, connect
-from .errors import (Busy, Closed, Compacted, Conflict, Denied, Error, Exists, Forked, InUse,
-                     Invalid, NoQuorum, NotConnected, NotFound, NoValue, Outcome, QuotaExceeded,
-                     ReadOnly, Timeout, TooBig, Unavailable)
-from .node import Node, NodeState, found, found_from, join, make_bundles
-from .results import (Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult,
-                      Value)
+from ._convert import Cpu, Duration, Memory
+from .client import Client, Lease, Lock, Trigger, Watch, connect
+from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error, Exists, Failed,
+                     Forked, InUse, Invalid, MigrationFailed, NoPlace, NoQuorum, NotConnected,
+                     NotFound, NotMember, NoValue, Outcome, QuotaExceeded, ReadOnly, Reserved,
+                     Timeout, TooBig, Unavailable)
+from .members import Member, enroll
+from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
+from .placement import Capacity, Demand, Model, Move, Plan, Strategy
+from .records import (Change, Constraint, Disk, Health, Host, HostStatus, Interface, Migration,
+                      Service, State, Vm)
+from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
+from .services import CanRun
 from .txn import Txn
+from .views import ViewGroup, ViewGroups
+from .workloads import Driver, TaskDriver, ThreadDriver, Workload
 
 __version__ = ffi.BLX_VERSION_STRING
 __all__ = [
-    "Busy", "Client", "Closed", "Compacted", "Conflict", "Consistency", "Denied", "Entry", "Error",
-    "Event", "EventKind", "Exists", "Forked", "InUse", "Invalid", "Lease", "Listing", "Lock",
-    "NoQuorum", "NoValue", "Node", "NodeState", "NotConnected", "NotFound", "OpResult", "Outcome",
-    "QuotaExceeded", "ReadOnly", "Rows", "Timeout", "TooBig", "Txn", "TxnResult", "Unavailable",
-    "Value", "Watch", "connect", "found", "found_from", "join", "make_bundles",
+    "Busy", "CanRun", "Capacity", "Change", "Changing", "Client", "Closed", "Compacted", "Conflict",
+    "Consistency", "Constraint", "Cpu", "Demand", "Denied", "Disk", "Driver", "Duration", "Entry",
+    "Error", "Event", "EventKind", "Exists", "Failed", "Forked", "Health", "Host", "HostStatus",
+    "InUse", "Interface", "Invalid", "Lease", "Listing", "Lock", "Member", "Memory", "Migration",
+    "MigrationFailed", "Model", "Move", "NoPlace", "NoQuorum", "NoValue", "Node", "NodeState",
+    "NotConnected", "NotFound", "NotMember", "OpResult", "Outcome", "Plan", "QuotaExceeded",
+    "ReadOnly", "Reserved", "Rows", "Service", "ServiceHost", "State", "Strategy", "TaskDriver",
+    "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
+    "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
+    "found_from", "join", "make_bundles",
 ]

@@ -47,7 +47,16 @@ class Library:
     def __dir__(self) -> list[str]:
         return list(self._signatures)
 
+    def is_used(self, name: str) -> bool:
+        """Whether the function was taken as an attribute."""
+        return name in self.__dict__
+
     def __getattr__(self, name: str) -> Any:
+        function = self.look_up(name)
+        setattr(self, name, function)
+        return function
+
+    def look_up(self, name: str) -> Any:
         if name not in self._signatures:
             raise AttributeError(f"libblixard has no function {name}")
         try:
@@ -57,5 +66,4 @@ class Library:
                                  "package, for clients only, or not for tests") from None
         function.restype, *arguments = self._signatures[name]
         function.argtypes = arguments
-        setattr(self, name, function)
         return function

@@ -3,8 +3,8 @@
 import ctypes
 import threading
 
-from . import ffi
-from ._convert import Data, File, data, ms, optional, string, text, unsigned
+from . import _log, ffi
+from ._convert import Data, Duration, File, data, ms, optional, string, text, unsigned
 from ._handle import Handle, check_time
 from ._requests import WRITE, Request
 from .errors import checked, error_of
@@ -14,27 +14,28 @@ from .results import Event, event_of
 
 
 def client(address: str | None, root: str | None, credentials: File | None, zone: str | None,
-           timeout: float | None, other_credentials: File | None) -> Handle:
+           timeout: Duration | None, other_credentials: File | None) -> Handle:
     opts = ffi.blx_client_opts(root=optional(root), credentials=optional(credentials),
                                zone=optional(zone), connect_timeout_ms=ms(timeout),
                                other_credentials=optional(other_credentials))
     pointer = ctypes.c_void_p()
     check_time(None)
+    _log.attach()
     checked(lib.blx_client_open, optional(address), opts, pointer)
     return Handle("client", pointer.value, lib.blx_client_free)
 
 
-def lease(parent: Handle, ttl: float | None, holder: str | None,
-          timeout: float | None) -> Request[Grant]:
+def lease(parent: Handle, ttl: Duration | None, holder: str | None,
+          timeout: Duration | None) -> Request[Grant]:
     opts = grant_opts(ttl, holder, timeout)
     return Request(lambda pointer: Grant(parent, "lease", lib.blx_lease_hold, (pointer,), opts),
                    refused=WRITE)
 
 
-def lock(parent: Handle, name: str, value: Data | None, ttl: float | None, holder: str | None,
-         timeout: float | None) -> Request[Grant]:
+def lock(parent: Handle, name: str, value: Data | None, ttl: Duration | None, holder: str | None,
+         timeout: Duration | None, fair: bool) -> Request[Grant]:
     """With a value it is an election."""
-    opts = grant_opts(ttl, holder, timeout)
+    opts = grant_opts(ttl, holder, timeout, fair)
     function = lib.blx_lock_acquire if value is None else lib.blx_elect
     arguments = text(name), *(() if value is None else data(value))
     return Request(lambda pointer: Grant(parent, "lock", function, (pointer, *arguments), opts),
@@ -68,9 +69,14 @@ class Stream:
         return string(buffer.value)
 
 
+def watch_flags(existing: bool, previous: bool) -> int:
+    return int((ffi.BLX_WATCH_INITIAL if existing else 0) |
+               (ffi.BLX_WATCH_PREV_VALUE if previous else 0))
+
+
 def watch(parent: Handle, pattern: str, start: int | str | None, previous: bool,
-          progress: float | None, timeout: float | None) -> Request[Stream]:
-    opts = ffi.blx_watch_opts(flags=ffi.BLX_WATCH_PREV_VALUE if previous else 0,
+          progress: Duration | None, timeout: Duration | None, existing: bool) -> Request[Stream]:
+    opts = ffi.blx_watch_opts(flags=watch_flags(existing, previous),
                               progress_ms=ms(progress), timeout_ms=ms(timeout))
     if isinstance(start, str):
         opts.from_position = text(start)

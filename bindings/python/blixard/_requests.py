@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
 from . import _pending, ffi, results
-from ._convert import Data, copied, data, ms, optional, string, text, texts, unsigned
+from ._convert import Data, Duration, copied, data, ms, optional, string, text, texts, unsigned
 from ._handle import Handle
 from ._pending import Pending
-from .errors import Outcome, checked
+from .errors import NotFound, Outcome, checked
 from .ffi import lib
 from .results import Consistency, Listing, Rows, TxnResult, Value
 from .txn import Txn
@@ -27,6 +27,7 @@ class Request(Generic[T]):
     run: Callable[[int], T]  #: the blocking form, on the pointer of a client
     start: Callable[[Handle, int], Pending[T]] | None = None  #: the asynchronous form, if C has one
     refused: Outcome = Outcome.NONE  #: the outcome if it is never sent
+    waits: bool = False  #: it may take long, so a signal or a close() must be able to end it
 
     def wait(self, client: Handle) -> T:
         with client.hold(self.refused) as pointer:
@@ -77,20 +78,24 @@ def _both(name: str, arguments: AbstractContextManager[tuple[object, ...]], call
 
 # ---- reading ----
 
-def _reading(consistency: Consistency | None, max_age: float | None, min_revision: int,
-             timeout: float | None) -> dict[str, int]:
+def _reading(consistency: Consistency | None, max_age: Duration | None, min_revision: int,
+             timeout: Duration | None) -> dict[str, int]:
     default = Consistency.LINEARIZABLE if max_age is None else Consistency.LOCAL
     return {"consistency": (consistency or default).value, "max_age_ms": ms(max_age),
             "min_revision": unsigned(min_revision), "timeout_ms": ms(timeout)}
 
 
-def _list(name: str, *arguments: object) -> Request[Listing]:
+def list_as(convert: Callable[[int], T], name: str, *arguments: object) -> Request[T]:
     return _both(name, contextlib.nullcontext(arguments), _pending.ON_LIST,
-                 _taking(results.listing_of, lib.blx_list_free))
+                 _taking(convert, lib.blx_list_free))
 
 
-def get(path: str, *, consistency: Consistency | None = None, max_age: float | None = None,
-        min_revision: int = 0, timeout: float | None = None) -> Request[Value]:
+def _list(name: str, *arguments: object) -> Request[Listing]:
+    return list_as(results.listing_of, name, *arguments)
+
+
+def get(path: str, *, consistency: Consistency | None = None, max_age: Duration | None = None,
+        min_revision: int = 0, timeout: Duration | None = None) -> Request[Value]:
     """Reads a value. Raises NotFound, or NoValue if the path has only children.
 
     The read is linearizable, unless it has another consistency or may be max_age seconds old. With
@@ -110,16 +115,16 @@ def get(path: str, *, consistency: Consistency | None = None, max_age: float | N
 
 
 def get_many(paths: Sequence[str], *, consistency: Consistency | None = None,
-             max_age: float | None = None, min_revision: int = 0,
-             timeout: float | None = None) -> Request[Listing]:
+             max_age: Duration | None = None, min_revision: int = 0,
+             timeout: Duration | None = None) -> Request[Listing]:
     """Reads several values at one revision. There is an entry for each path, in the same order."""
     return _list("blx_get_many", texts(paths), len(paths),
                  ffi.blx_read_opts(**_reading(consistency, max_age, min_revision, timeout)))
 
 
 def children(path: str, *, tree: bool = False, limit: int = 0, after: str | None = None,
-             consistency: Consistency | None = None, max_age: float | None = None,
-             min_revision: int = 0, timeout: float | None = None) -> Request[Listing]:
+             consistency: Consistency | None = None, max_age: Duration | None = None,
+             min_revision: int = 0, timeout: Duration | None = None) -> Request[Listing]:
     """Lists the children of a path by name, or with tree everything below it. To read in pages,
     set limit, and set after to the last name of the previous page."""
     return _list("blx_list_children", text(path), ffi.blx_list_opts(
@@ -128,8 +133,8 @@ def children(path: str, *, tree: bool = False, limit: int = 0, after: str | None
 
 
 def sql(statement: str, params: Sequence[str | None] = (), *,
-        consistency: Consistency | None = None, max_age: float | None = None, min_revision: int = 0,
-        timeout: float | None = None) -> Request[Rows]:
+        consistency: Consistency | None = None, max_age: Duration | None = None,
+        min_revision: int = 0, timeout: Duration | None = None) -> Request[Rows]:
     """Runs a statement that reads the table kv(path, value, create_revision, revision, version)."""
     opts = ffi.blx_sql_opts(params=texts(params), params_count=len(params),
                             **_reading(consistency, max_age, min_revision, timeout))
@@ -137,16 +142,23 @@ def sql(statement: str, params: Sequence[str | None] = (), *,
                  _taking(results.rows_of, lib.blx_sql_free))
 
 
-def elected(name: str, *, timeout: float | None = None) -> Request[Value]:
+def elected(name: str, *, timeout: Duration | None = None) -> Request[Value]:
     """Reads the value of the winner of an election. Its create_revision is the fencing token.
     Raises NotFound if nobody is elected."""
-    return get(f"/:elections/{name}", timeout=timeout)
+    def winner(items: int) -> Value:  # get() would raise NoValue while only fair waiters are there
+        value = results.listing_of(items).entries[0].value
+        if value is None:
+            raise NotFound(ffi.BLX_ENOENT, f"elected {name}: nobody is elected")
+        return value
+
+    return list_as(winner, "blx_get_many", texts([f"/:elections/{name}"]), 1,
+                   ffi.blx_read_opts(**_reading(None, None, 0, timeout)))
 
 
 # ---- writing ----
 
-def _write(name: str, *arguments: object, lease: int | None = None, ttl: float | None = None,
-           flags: int = 0, timeout: float | None) -> Request[int]:
+def _write(name: str, *arguments: object, lease: int | None = None, ttl: Duration | None = None,
+           flags: int = 0, timeout: Duration | None) -> Request[int]:
     opts = ffi.blx_write_opts(lease_id=unsigned(lease or 0), ttl_ms=ms(ttl), flags=flags,
                               timeout_ms=ms(timeout))
 
@@ -159,42 +171,42 @@ def _write(name: str, *arguments: object, lease: int | None = None, ttl: float |
         getattr(lib, name + "_async"), client, *arguments, opts, _pending.ON_WRITE), WRITE)
 
 
-def put(path: str, value: Data, *, lease: int | None = None, ttl: float | None = None,
-        timeout: float | None = None) -> Request[int]:
+def put(path: str, value: Data, *, lease: int | None = None, ttl: Duration | None = None,
+        timeout: Duration | None = None) -> Request[int]:
     """Sets a value, and returns the revision. The value is removed when the lease of that id ends,
     or after ttl seconds."""
     return _write("blx_put", text(path), *data(value), lease=lease, ttl=ttl, timeout=timeout)
 
 
-def put_if_absent(path: str, value: Data, *, lease: int | None = None, ttl: float | None = None,
-                  timeout: float | None = None) -> Request[int]:
+def put_if_absent(path: str, value: Data, *, lease: int | None = None, ttl: Duration | None = None,
+                  timeout: Duration | None = None) -> Request[int]:
     """Like put(), but raises Exists if the path has a value."""
     return _write("blx_put_if_absent", text(path), *data(value), lease=lease, ttl=ttl,
                   timeout=timeout)
 
 
-def cas(path: str, expect: Data, value: Data, *, lease: int | None = None, ttl: float | None = None,
-        timeout: float | None = None) -> Request[int]:
+def cas(path: str, expect: Data, value: Data, *, lease: int | None = None,
+        ttl: Duration | None = None, timeout: Duration | None = None) -> Request[int]:
     """Like put(), but raises Conflict unless the current value is expect."""
     return _write("blx_cas", text(path), *data(expect), *data(value), lease=lease, ttl=ttl,
                   timeout=timeout)
 
 
 def cas_revision(path: str, revision: int, value: Data, *, lease: int | None = None,
-                 ttl: float | None = None, timeout: float | None = None) -> Request[int]:
+                 ttl: Duration | None = None, timeout: Duration | None = None) -> Request[int]:
     """Like put(), but raises Conflict unless the last change was at revision. 0: no value."""
     return _write("blx_cas_revision", text(path), unsigned(revision), *data(value), lease=lease,
                   ttl=ttl, timeout=timeout)
 
 
-def delete(path: str, *, tree: bool = False, timeout: float | None = None) -> Request[int]:
+def delete(path: str, *, tree: bool = False, timeout: Duration | None = None) -> Request[int]:
     """Removes a value, or with tree also everything below it. Returns the revision. Raises
     NotFound if there is nothing to remove."""
     return _write("blx_delete", text(path), flags=ffi.BLX_DELETE_TREE if tree else 0,
                   timeout=timeout)
 
 
-def commit(txn: Txn, *, timeout: float | None = None) -> Request[TxnResult]:
+def commit(txn: Txn, *, timeout: Duration | None = None) -> Request[TxnResult]:
     """Commits a transaction. Raises Conflict if a guard does not hold, unless the transaction has
     operations for that case."""
     opts = ffi.blx_write_opts(timeout_ms=ms(timeout))
@@ -209,8 +221,8 @@ def commit(txn: Txn, *, timeout: float | None = None) -> Request[TxnResult]:
 
 # ---- leases by id ----
 
-def lease_grant(ttl: float | None = None, *, holder: str | None = None,
-                timeout: float | None = None) -> Request[int]:
+def lease_grant(ttl: Duration | None = None, *, holder: str | None = None,
+                timeout: Duration | None = None) -> Request[int]:
     """Grants a lease for ttl seconds, 10 by default, and returns its id. The caller renews it."""
     arguments = ms(ttl), optional(holder), ms(timeout)
 
@@ -222,13 +234,13 @@ def lease_grant(ttl: float | None = None, *, holder: str | None = None,
     return Request(run, refused=WRITE)
 
 
-def lease_renew(lease: int, *, timeout: float | None = None) -> Request[None]:
+def lease_renew(lease: int, *, timeout: Duration | None = None) -> Request[None]:
     """Renews a lease. Raises NotFound if it has ended."""
     return Request(
         lambda client: checked(lib.blx_lease_renew, client, unsigned(lease), ms(timeout)))
 
 
-def lease_revoke(lease: int, *, timeout: float | None = None) -> Request[None]:
+def lease_revoke(lease: int, *, timeout: Duration | None = None) -> Request[None]:
     """Ends a lease, and removes its values. Raises NotFound if it has ended."""
     return Request(
         lambda client: checked(lib.blx_lease_revoke, client, unsigned(lease), ms(timeout)),
@@ -237,7 +249,7 @@ def lease_revoke(lease: int, *, timeout: float | None = None) -> Request[None]:
 
 # ---- the cluster ----
 
-def _json(name: str, timeout: float | None) -> Request[dict[str, Any]]:
+def _json(name: str, timeout: Duration | None) -> Request[dict[str, Any]]:
     def parse(content: bytes) -> dict[str, Any]:
         return dict(json.loads(string(content)))
 
@@ -250,23 +262,23 @@ def _json(name: str, timeout: float | None) -> Request[dict[str, Any]]:
         getattr(lib, name + "_async"), client, ms(timeout), _pending.ON_JSON))
 
 
-def status(*, timeout: float | None = None) -> Request[dict[str, Any]]:
+def status(*, timeout: Duration | None = None) -> Request[dict[str, Any]]:
     """Returns the state of the member, as blx_status() describes it. Needs no quorum."""
     return _json("blx_status", timeout)
 
 
-def health(*, timeout: float | None = None) -> Request[dict[str, Any]]:
+def health(*, timeout: Duration | None = None) -> Request[dict[str, Any]]:
     """Returns the health of all members, as blx_health_get() describes it."""
     return _json("blx_health_get", timeout)
 
 
-def wait_ready(*, timeout: float | None = None) -> Request[None]:
+def wait_ready(*, timeout: Duration | None = None) -> Request[None]:
     """Waits until the member has a leader, and has caught up with it."""
     return Request(lambda client: checked(lib.blx_ready_wait, client, ms(timeout)))
 
 
 def call(member: str, function: str, args: Data = b"", *,
-         timeout: float | None = None) -> Request[bytes]:
+         timeout: Duration | None = None) -> Request[bytes]:
     """Calls a function that a member serves, at most once, and returns its answer."""
     arguments = text(member), text(function), *data(args), ffi.blx_call_opts(timeout_ms=ms(timeout))
 

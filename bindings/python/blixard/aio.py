@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The same interface for asyncio. Each object belongs to the loop in which it was created.
 
-Reads, writes, transactions and watches need no thread. Leases, locks and wait_ready() have only a
-blocking form in C, so each of these calls waits on a thread of the library. Connecting and
-releasing use the loop's executor.
+Reads, writes, transactions and watches need no thread. Most other calls have only a blocking form
+in C, so each of them waits on a thread of the library. Connecting and releasing use the loop's
+executor.
 
 Canceling a task cancels its call. A canceled write may still be applied. A canceled wait for a lock
 never keeps the lock, and a canceled wait for an event loses no event.
@@ -13,21 +13,29 @@ import concurrent.futures
 import contextlib
 import math
 import os
-from collections.abc import Awaitable, Callable, Coroutine, Generator
+import weakref
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
-from . import _opening, _requests, ffi
-from ._convert import Data, File, ms
+from . import _listed, _opening, _requests, _trigger, ffi
+from ._convert import Data, Duration, File, ms
+from ._group import Awaits
 from ._handle import Handle
 from ._requests import Request
-from .errors import Closed, NoQuorum, NotFound, NoValue, Timeout, checked, error_of
+from .errors import Closed, Error, NoQuorum, NotFound, NoValue, Timeout, checked, error_of
 from .ffi import lib
 from .held import Grant, Held, HeldLease, HeldLock
-from .node import BaseNode
+from .members import Members
+from .node import LEAVE_POLL_S, BaseNode, ServiceHost
+from .placement import Placement
 from .results import Event
+from .services import Migrations, Nodes, Services
+from .views import Views
+from .vms import Vms
+from .workloads import AnyDriver
 
-__all__ = ["Client", "Lease", "Lock", "Node", "Opening", "Watch", "connect"]
+__all__ = ["Client", "Lease", "Lock", "Node", "Opening", "Trigger", "Watch", "connect"]
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -35,6 +43,7 @@ C = TypeVar("C", bound=AbstractAsyncContextManager[Any])
 H = TypeVar("H", bound="_Releasing")
 
 _RETRY_S = 0.02
+_GROUP_THREADS = 32  # of the BLX_ASYNC_MAX threads of a client; the rest is for locks and triggers
 
 
 def _waker(woken: asyncio.Event) -> Callable[..., None]:
@@ -90,8 +99,8 @@ class Opening(Generic[C]):
         self._opened = await self._begin()
         return self._opened
 
-    async def __aexit__(self, *_: object) -> None:
-        await self._opened.__aexit__(None, None, None)
+    async def __aexit__(self, *failure: Any) -> None:
+        await self._opened.__aexit__(*failure)
 
 
 class Watch:
@@ -147,6 +156,36 @@ class Watch:
         await self.close()
 
 
+class Trigger:
+    """As blixard.Trigger, for "async for". A canceled wait loses no event."""
+
+    def __init__(self, consumer: _trigger.Consumer) -> None:
+        self._consumer = consumer
+
+    async def next(self) -> Event:
+        return self._consumer.take(await _result(self._consumer.offer()))
+
+    async def close(self, *, acknowledge: bool = False) -> None:
+        self._consumer.close(acknowledge)
+        with contextlib.suppress(Closed if acknowledge else Error):
+            await _result(self._consumer.ended)
+
+    def __aiter__(self) -> "Trigger":
+        return self
+
+    async def __anext__(self) -> Event:
+        try:
+            return await self.next()
+        except Closed:
+            raise StopAsyncIteration from None
+
+    async def __aenter__(self) -> "Trigger":
+        return self
+
+    async def __aexit__(self, kind: object, *_: object) -> None:
+        await self.close(acknowledge=kind is None)
+
+
 class _Releasing(Held):
     _ended: asyncio.Event | None = None
 
@@ -189,9 +228,20 @@ def _awaiting(make: Callable[P, Request[T]]
 class Client:
     """As blixard.Client, by connect() or from a Node."""
 
-    def __init__(self, handle: Handle, is_hosted: bool = False) -> None:
-        self._handle = handle
+    def __init__(self, handle: Handle, is_hosted: bool = False,
+                 node: _listed.OwnNode | None = None) -> None:
+        self._handle, self._node = handle, node
         self._is_hosted = is_hosted  # its member runs in this loop
+        self._threads = asyncio.Semaphore(_GROUP_THREADS)
+        self._queues: weakref.WeakValueDictionary[object, asyncio.Lock] = (
+            weakref.WeakValueDictionary())
+        self.services: Services[Awaits] = Services(self._perform)
+        self.migrations: Migrations[Awaits] = Migrations(self._perform)
+        self.nodes: Nodes[Awaits] = Nodes(self._perform)
+        self.vms: Vms[Awaits] = Vms(self._perform)
+        self.placement: Placement[Awaits] = Placement(self._perform)
+        self.members: Members[Awaits] = Members(self._perform)
+        self.views: Views[Awaits] = Views(self._perform)
 
     get = _awaiting(_requests.get)
     get_many = _awaiting(_requests.get_many)
@@ -210,9 +260,16 @@ class Client:
     status = _awaiting(_requests.status)
     health = _awaiting(_requests.health)
     call = _awaiting(_requests.call)
+    remove_trigger = _awaiting(_trigger.remove_trigger)
 
-    async def wait_ready(self, *, timeout: float | None = None) -> None:
-        """Waits until the member has a leader, and has caught up with it."""
+    async def wait_ready(self, *, timeout: Duration | None = None) -> None:
+        """As blixard.Client.wait_ready()."""
+        until = _listed.deadline(timeout)
+        await self._wait_caught_up(timeout)
+        while self._node and not self._node.is_in(await self.get_many([self._node.path]), until):
+            await asyncio.sleep(_listed.POLL_S)
+
+    async def _wait_caught_up(self, timeout: Duration | None) -> None:
         if not self._is_hosted:
             return await self._run(_requests.wait_ready(timeout=timeout))
         # A member's own client may read everything, and a read needs no thread.
@@ -229,36 +286,65 @@ class Client:
             await asyncio.sleep(_RETRY_S)
 
     def watch(self, pattern: str, *, start: int | str | None = None, previous: bool = False,
-              progress: float | None = None, timeout: float | None = None) -> Opening[Watch]:
+              existing: bool = False, progress: Duration | None = None,
+              timeout: Duration | None = None) -> Opening[Watch]:
         """As blixard.Client.watch()."""
         async def begin() -> Watch:
-            request = _opening.watch(self._handle, pattern, start, previous, progress, timeout)
-            if start or self._is_hosted:  # then it returns at once
+            request = _opening.watch(self._handle, pattern, start, previous, progress, timeout,
+                                     existing)
+            if (start or self._is_hosted) and not existing:  # then it returns at once
                 return Watch(request.wait(self._handle))
             return Watch(await self._open(request, lambda stream: stream.handle))
 
         return Opening(begin)
 
-    def lease(self, ttl: float | None = None, *, holder: str | None = None,
-              timeout: float | None = None) -> Opening[Lease]:
+    def trigger(self, name: str, pattern: str, *, existing: bool = False, previous: bool = False,
+                ttl: Duration | None = None, holder: str | None = None,
+                wait: Duration | None = None, idle: Duration | None = None) -> Opening[Trigger]:
+        """As blixard.Client.trigger()."""
+        async def begin() -> Trigger:
+            return Trigger(_trigger.Consumer(
+                self._handle, name, pattern, existing=existing, previous=previous, ttl=ttl,
+                holder=holder, wait=wait, idle=idle))
+
+        return Opening(begin)
+
+    def lease(self, ttl: Duration | None = None, *, holder: str | None = None,
+              timeout: Duration | None = None) -> Opening[Lease]:
         """As blixard.Client.lease()."""
         return Opening(lambda: self._acquire(
             Lease, _opening.lease(self._handle, ttl, holder, timeout)))
 
-    def lock(self, name: str, *, ttl: float | None = None, holder: str | None = None,
-             timeout: float | None = math.inf) -> Opening[Lock]:
+    def lock(self, name: str, *, ttl: Duration | None = None, holder: str | None = None,
+             timeout: Duration | None = math.inf, fair: bool = False) -> Opening[Lock]:
         """As blixard.Client.lock()."""
-        return Opening(lambda: self._acquire(
-            Lock, _opening.lock(self._handle, name, None, ttl, holder, timeout)))
+        return Opening(lambda: self._lock(name, None, ttl, holder, timeout, fair))
 
-    def elect(self, name: str, value: Data, *, ttl: float | None = None, holder: str | None = None,
-              timeout: float | None = math.inf) -> Opening[Lock]:
+    def elect(self, name: str, value: Data, *, ttl: Duration | None = None,
+              holder: str | None = None, timeout: Duration | None = math.inf,
+              fair: bool = False) -> Opening[Lock]:
         """As blixard.Client.elect()."""
-        return Opening(lambda: self._acquire(
-            Lock, _opening.lock(self._handle, name, value, ttl, holder, timeout)))
+        return Opening(lambda: self._lock(name, value, ttl, holder, timeout, fair))
+
+    async def _lock(self, name: str, value: Data | None, ttl: Duration | None, holder: str | None,
+                    timeout: Duration | None, fair: bool) -> Lock:
+        """Tasks that wait for one lock without limit share one thread, in turn. A fair waiter needs
+        its own place in the cluster's queue."""
+        request = _opening.lock(self._handle, name, value, ttl, holder, timeout, fair)
+        if fair or timeout != math.inf:
+            return await self._acquire(Lock, request)
+        queue = self._queues.setdefault((name, value is None), asyncio.Lock())
+        async with queue:
+            return await self._acquire(Lock, request)
 
     async def _acquire(self, kind: type[H], request: Request[Grant]) -> H:
         return kind(await self._open(request, lambda grant: grant.handle))
+
+    async def _perform(self, request: Request[T]) -> T:
+        if request.start is not None:
+            return await self._run(request)
+        async with self._threads:
+            return await self._run(request)
 
     async def _run(self, request: Request[T]) -> T:
         pending = request.begin(self._handle)
@@ -293,7 +379,7 @@ class Client:
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
             other_credentials: File | None = None, zone: str | None = None,
-            timeout: float | None = None) -> Opening[Client]:
+            timeout: Duration | None = None) -> Opening[Client]:
     """As blixard.connect()."""
     async def begin() -> Client:
         opening = asyncio.get_running_loop().run_in_executor(
@@ -311,17 +397,21 @@ class Node(BaseNode):
     others choose another leader.
 
     Threads of the library write to the disk. With threads=False there is none: the loop itself
-    waits for the disk, and the calls for leases and locks raise Invalid.
+    waits for the disk, and the calls that need a thread raise Invalid.
+
+    A driver may also be a coroutine function, whose task is canceled to stop the workload.
     """
 
     def __init__(self, data_dir: File, *, socket: File | None = None, listen: str | None = None,
-                 zone: str | None = None, election_timeout: float | None = None,
-                 threads: bool = True) -> None:
+                 zone: str | None = None, election_timeout: Duration | None = None,
+                 threads: bool = True, services: bool | ServiceHost = False,
+                 drivers: Mapping[str, AnyDriver] | None = None) -> None:
         self._loop = asyncio.get_running_loop()
         super().__init__(data_dir, socket, listen, zone, election_timeout,
-                         ffi.BLX_NODE_HOST_LOOP if threads else ffi.BLX_NODE_NO_THREADS)
+                         ffi.BLX_NODE_HOST_LOOP if threads else ffi.BLX_NODE_NO_THREADS,
+                         services, drivers)
         self._start()
-        self.client = Client(self._client, is_hosted=True)
+        self.client = Client(self._client, is_hosted=True, node=self._own_node)
         self._ended = asyncio.Event()
         self._closing: asyncio.Task[None] | None = None
         with self._handle.hold() as pointer:
@@ -340,15 +430,18 @@ class Node(BaseNode):
         elif timeout_ms >= 0:
             self._timer = self._loop.call_later(timeout_ms / 1000, self._process)
 
-    async def _stop(self, timeout: float | None) -> None:
+    async def _stop(self, timeout: Duration | None) -> None:
+        until = self._leave()
+        while self._is_leaving(until):
+            await asyncio.sleep(LEAVE_POLL_S)
         await self.client.close()
         with self._handle.hold() as pointer:
             checked(lib.blx_node_stop_begin, pointer, ms(timeout))
         await self._ended.wait()
         self._finish(timeout)
 
-    async def close(self, timeout: float | None = None) -> None:
-        """Closes the client, hands over leadership, and stops the member. The loop runs on."""
+    async def close(self, timeout: Duration | None = None) -> None:
+        """As blixard.Node.close(). The loop runs on."""
         if not self._handle.is_inherited:
             self._closing = self._closing or self._loop.create_task(self._stop(timeout))
             await asyncio.shield(self._closing)

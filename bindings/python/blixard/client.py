@@ -1,18 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
 """The blocking client. Any number of threads may use one."""
 import concurrent.futures
+import contextlib
 import math
+import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Concatenate, ParamSpec, TypeVar
 
-from . import _opening, _requests, ffi
-from ._convert import Data, File, ms
+from . import _listed, _opening, _requests, _trigger, ffi
+from ._convert import Data, Duration, File, ms, seconds
+from ._group import Blocks
 from ._handle import Handle
 from ._requests import Request
-from .errors import Closed, Timeout
+from .errors import Closed, Error, Timeout
 from .held import Grant, Held, HeldLease, HeldLock
+from .members import Members
+from .placement import Placement
 from .results import Event
+from .services import Migrations, Nodes, Services
+from .views import Views
+from .vms import Vms
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -29,8 +37,9 @@ class Watch:
     def __init__(self, stream: _opening.Stream) -> None:
         self._stream = stream
 
-    def next(self, timeout: float = math.inf) -> Event:
+    def next(self, timeout: Duration = math.inf) -> Event:
         """Waits for an event. After Timeout the watch continues. Compacted ends it."""
+        timeout = seconds(timeout)
         left_ms = ms(timeout)
         while left_ms > 0:
             event = self._stream.take(min(left_ms, _SLICE_MS))
@@ -63,10 +72,48 @@ class Watch:
         self.close()
 
 
+class Trigger:
+    """The consumer of a trigger. Asking for the next event acknowledges the previous one, and so
+    does leaving the with statement without an exception. After an exception or a crash, the next
+    consumer gets that event again."""
+
+    def __init__(self, consumer: _trigger.Consumer) -> None:
+        self._consumer = consumer
+
+    def next(self, timeout: Duration = math.inf) -> Event:
+        """Waits for an event. After Timeout the consumer continues. Closed is its end."""
+        offer, limit = self._consumer.offer(), seconds(timeout)
+        if not concurrent.futures.wait([offer], None if limit == math.inf else limit).done:
+            raise Timeout(ffi.BLX_ETIMEOUT, f"trigger: no event within {limit} s")
+        return self._consumer.take(offer.result())
+
+    def close(self, *, acknowledge: bool = False) -> None:
+        """Lets the next consumer take over. acknowledge: the last event is handled."""
+        self._consumer.close(acknowledge)
+        with contextlib.suppress(Closed if acknowledge else Error):
+            self._consumer.ended.result()
+
+    def __iter__(self) -> "Trigger":
+        return self
+
+    def __next__(self) -> Event:
+        try:
+            return self.next()
+        except Closed:
+            raise StopIteration from None
+
+    def __enter__(self) -> "Trigger":
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self.close(acknowledge=kind is None)
+
+
 class _Releasing(Held):
-    def wait_lost(self, timeout: float = math.inf) -> bool:
+    def wait_lost(self, timeout: Duration = math.inf) -> bool:
         """Waits until it is lost or released. False: it is still held after the timeout."""
         handle, ended = self._grant.handle, self._grant.ended
+        timeout = seconds(timeout)
         if handle.is_inherited:
             return True
         if handle.virtual is None:
@@ -105,11 +152,18 @@ def _blocking(make: Callable[P, Request[T]]) -> Callable[Concatenate["Client", P
 
 
 class Client:
-    """A connection to a cluster, by connect() or from a Node. Durations are seconds, and a timeout
-    of None is 5 s."""
+    """A connection to a cluster, by connect() or from a Node. A duration is a number of seconds, a
+    timedelta or a text such as "1h30m". A timeout of None is 5 s."""
 
-    def __init__(self, handle: Handle) -> None:
-        self._handle = handle
+    def __init__(self, handle: Handle, node: _listed.OwnNode | None = None) -> None:
+        self._handle, self._node = handle, node
+        self.services: Services[Blocks] = Services(self._perform)
+        self.migrations: Migrations[Blocks] = Migrations(self._perform)
+        self.nodes: Nodes[Blocks] = Nodes(self._perform)
+        self.vms: Vms[Blocks] = Vms(self._perform)
+        self.placement: Placement[Blocks] = Placement(self._perform)
+        self.members: Members[Blocks] = Members(self._perform)
+        self.views: Views[Blocks] = Views(self._perform)
 
     get = _blocking(_requests.get)
     get_many = _blocking(_requests.get_many)
@@ -128,32 +182,65 @@ class Client:
     status = _blocking(_requests.status)
     health = _blocking(_requests.health)
     call = _blocking(_requests.call)
-    wait_ready = _blocking(_requests.wait_ready)
+    remove_trigger = _blocking(_trigger.remove_trigger)
+
+    def wait_ready(self, *, timeout: Duration | None = None) -> None:
+        """Waits until the member has a leader, and has caught up with it. The client of a Node with
+        services or drivers also waits until the cluster can place work there."""
+        until = _listed.deadline(timeout)
+        _requests.wait_ready(timeout=timeout).wait(self._handle)
+        while self._node and not self._node.is_in(self.get_many([self._node.path]), until):
+            time.sleep(_listed.POLL_S)
 
     def watch(self, pattern: str, *, start: int | str | None = None, previous: bool = False,
-              progress: float | None = None, timeout: float | None = None) -> Watch:
+              existing: bool = False, progress: Duration | None = None,
+              timeout: Duration | None = None) -> Watch:
         """Watches a path or a pattern, such as "/app/**". start is the first revision to report, or
         the position of an earlier watch; None: from now on. With previous, events have the previous
-        value. With progress, an event of that kind follows after these seconds without a change."""
-        return Watch(_opening.watch(self._handle, pattern, start, previous, progress,
-                                    timeout).wait(self._handle))
+        value. With progress, an event of that kind follows after that time without a change.
 
-    def lease(self, ttl: float | None = None, *, holder: str | None = None,
-              timeout: float | None = None) -> Lease:
+        With existing, it begins with a PUT for each present value, and then reports SYNCED."""
+        return Watch(_opening.watch(self._handle, pattern, start, previous, progress,
+                                    timeout, existing).wait(self._handle))
+
+    def trigger(self, name: str, pattern: str, *, existing: bool = False, previous: bool = False,
+                ttl: Duration | None = None, holder: str | None = None,
+                wait: Duration | None = None, idle: Duration | None = None) -> Trigger:
+        """Consumes each change of a pattern at least once, also across restarts. Returns at once.
+
+        One consumer of a name runs at a time; the others wait, for at most wait if it is given. The
+        first one creates the trigger, which begins with the next change after that, or with
+        existing with the present values. The events end after idle without a change."""
+        return Trigger(_trigger.Consumer(
+            self._handle, name, pattern, existing=existing, previous=previous, ttl=ttl,
+            holder=holder, wait=wait, idle=idle))
+
+    def lease(self, ttl: Duration | None = None, *, holder: str | None = None,
+              timeout: Duration | None = None) -> Lease:
         """Grants a lease for ttl seconds, 10 by default, and renews it in the background."""
         return Lease(self._acquire(_opening.lease(self._handle, ttl, holder, timeout)))
 
-    def lock(self, name: str, *, ttl: float | None = None, holder: str | None = None,
-             timeout: float | None = math.inf) -> Lock:
-        """Waits for a lock. Raises Timeout if another holder keeps it."""
-        return Lock(self._acquire(_opening.lock(self._handle, name, None, ttl, holder, timeout)))
+    def lock(self, name: str, *, ttl: Duration | None = None, holder: str | None = None,
+             timeout: Duration | None = math.inf, fair: bool = False) -> Lock:
+        """Waits for a lock. Raises Timeout if another holder keeps it. Fair waiters get it in the
+        order of their arrival."""
+        return Lock(self._acquire(
+            _opening.lock(self._handle, name, None, ttl, holder, timeout, fair)))
 
-    def elect(self, name: str, value: Data, *, ttl: float | None = None, holder: str | None = None,
-              timeout: float | None = math.inf) -> Lock:
+    def elect(self, name: str, value: Data, *, ttl: Duration | None = None,
+              holder: str | None = None, timeout: Duration | None = math.inf,
+              fair: bool = False) -> Lock:
         """Waits to win an election. elected() then returns value to everyone."""
-        return Lock(self._acquire(_opening.lock(self._handle, name, value, ttl, holder, timeout)))
+        return Lock(self._acquire(
+            _opening.lock(self._handle, name, value, ttl, holder, timeout, fair)))
+
+    def _perform(self, request: Request[T]) -> T:
+        return self._wait(request, lambda _: None) if request.waits else request.wait(self._handle)
 
     def _acquire(self, request: Request[Grant]) -> Grant:
+        return self._wait(request, lambda grant: grant.handle.close())
+
+    def _wait(self, request: Request[T], discard: Callable[[T], None]) -> T:
         """Waits in Python, where a signal or a close() can end the wait."""
         if self._handle.virtual:  # its time passes only in the library
             return request.wait(self._handle)
@@ -163,7 +250,7 @@ class Client:
         except BaseException:
             pending.cancel()
             if pending.future.exception() is None:
-                pending.future.result().handle.close()
+                discard(pending.future.result())
             raise
 
     def pointer(self) -> AbstractContextManager[int]:
@@ -183,7 +270,7 @@ class Client:
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
             other_credentials: File | None = None, zone: str | None = None,
-            timeout: float | None = None) -> Client:
+            timeout: Duration | None = None) -> Client:
     """Connects to a member: "unix:PATH", or "tls://HOST:PORT" with credentials. Several addresses
     have commas between them; None: those in the credentials. With a root, the client sees only what
     is below that path. With other_credentials, those for a paired cluster, and no address, the

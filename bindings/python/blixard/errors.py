@@ -118,6 +118,30 @@ class ReadOnly(Error, code=ffi.BLX_EREADONLY):
     """The cluster is a follower of another one, or was demoted."""
 
 
+class NotMember(Error, code=ffi.BLX_ENOTMEMBER):
+    """No member has that name."""
+
+
+class Changing(Error, code=ffi.BLX_ECHANGING):
+    """Another change of the members is in progress."""
+
+
+class NoPlace(Error, code=ffi.BLX_ENOPLACE):
+    """No node fits."""
+
+
+class Reserved(Error, code=ffi.BLX_ERESERVED):
+    """A reservation of that name exists, or the VM is started already."""
+
+
+class Failed(Error, code=ffi.BLX_EFAILED):
+    """A service, a workload or a VM has failed."""
+
+
+class MigrationFailed(Error, code=ffi.BLX_EMIGRATION):
+    """A migration has failed. The service is on its source node."""
+
+
 def error_of(code: int, error: ffi.blx_error | None = None) -> Error:
     """Returns the exception for a negative code of a function of blixard.ffi."""
     kind = Error._classes.get(code, Error)

@@ -6,7 +6,7 @@ from concurrent.futures import Future
 from typing import Any
 
 from . import ffi
-from ._convert import ms, optional, string
+from ._convert import Duration, ms, optional, string
 from ._handle import Handle
 from .errors import Closed, Forked, checked
 from .ffi import lib
@@ -49,8 +49,10 @@ class Grant:
         self.left_ms = getattr(lib, f"blx_{kind}_left_ms")
 
 
-def grant_opts(ttl: float | None, holder: str | None, timeout: float | None) -> ffi.blx_lease_opts:
-    return ffi.blx_lease_opts(ttl_ms=ms(ttl), holder=optional(holder), timeout_ms=ms(timeout))
+def grant_opts(ttl: Duration | None, holder: str | None, timeout: Duration | None,
+               fair: bool = False) -> ffi.blx_lease_opts:
+    return ffi.blx_lease_opts(ttl_ms=ms(ttl), holder=optional(holder), timeout_ms=ms(timeout),
+                              flags=ffi.BLX_LOCK_FAIR if fair else 0)
 
 
 class Held:

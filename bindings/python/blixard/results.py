@@ -73,12 +73,15 @@ class EventKind(enum.Enum):
     PUT = ffi.BLX_EVENT_PUT
     DELETE = ffi.BLX_EVENT_DELETE
     PROGRESS = ffi.BLX_EVENT_PROGRESS  #: all changes up to the revision were reported
+    #: of a trigger: changes were discarded, and a PUT follows for each value that may have changed
+    COMPACTED = ffi.BLX_EVENT_COMPACTED
+    SYNCED = ffi.BLX_EVENT_SYNCED  #: all existing values were reported; the changes follow
 
 
 @dataclass(frozen=True)
 class Event:
     kind: EventKind
-    path: str  #: empty for PROGRESS
+    path: str  #: of a PUT or a DELETE; otherwise empty
     data: bytes | None  #: the new value of a PUT
     previous: bytes | None  #: if the watch asks for it, and there is one
     revision: int

@@ -8,12 +8,13 @@ import ctypes
 import enum
 from typing import Any
 
-from . import _handle, aio, ffi
-from ._convert import ms, optional, unsigned
+from . import _handle, _log, aio, ffi
+from ._convert import Duration, ms, optional, unsigned
 from ._handle import Handle, VirtualTime
 from .client import Client
 from .errors import Invalid, checked
 from .ffi import lib
+from .workloads import Adapter, AnyDriver, ThreadDriver
 
 __all__ = ["ALL", "Cluster", "DiskFault"]
 
@@ -41,15 +42,23 @@ class Cluster:
     """
 
     def __init__(self, members: int = 3, *, virtual_time: bool = False, seed: int = 0,
-                 election_timeout: float | None = None) -> None:
+                 election_timeout: Duration | None = None) -> None:
         opts = ffi.blx_testcluster_opts(
             members=unsigned(members, 32), seed=unsigned(seed),
             flags=ffi.BLX_TESTCLUSTER_VIRTUAL_TIME if virtual_time else 0,
             election_timeout_ms=ms(election_timeout))
         pointer = ctypes.c_void_p()
         _handle.check_time(None)
+        _log.attach()
         checked(lib.blx_testcluster_create, opts, pointer)
-        self._handle = Handle("test cluster", pointer.value, lib.blx_testcluster_free,
+        adapters: list[Adapter] = []
+        self._adapters = adapters
+
+        def free(cluster: int) -> None:
+            lib.blx_testcluster_free(cluster)
+            adapters.clear()  # the library has called them until now
+
+        self._handle = Handle("test cluster", pointer.value, free,
                               virtual=VirtualTime(self.sleep) if virtual_time else None)
 
     def _call(self, function: Any, *numbers: int) -> None:
@@ -73,7 +82,17 @@ class Cluster:
             raise Invalid(ffi.BLX_EINVAL, "asyncio waits in real time; omit virtual_time")
         return aio.Client(self._open(member, root))
 
-    def leader(self, timeout: float | None = None) -> int:
+    def add_driver(self, member: int, name: str, driver: AnyDriver) -> None:
+        """Gives a member a driver, as Node does, also for its restarts. Its node has 8 CPUs and 16
+        GiB. Threads do not follow virtual time, so there it must be a Driver of your own."""
+        adapter = Adapter(name, driver, in_loop=False)
+        if self._handle.virtual and isinstance(adapter.driver, ThreadDriver):
+            raise Invalid(ffi.BLX_EINVAL, "threads run in real time; omit virtual_time")
+        with self._handle.hold() as pointer:
+            self._adapters.append(adapter)
+            checked(lib.blx_testcluster_add_driver, pointer, unsigned(member, 32), adapter.opts)
+
+    def leader(self, timeout: Duration | None = None) -> int:
         """Waits for a leader that a majority follows. Raises NoQuorum."""
         member = ctypes.c_uint32()
         with self._handle.hold() as pointer:
@@ -88,7 +107,7 @@ class Cluster:
             checked(lib.blx_testcluster_now_ms, pointer, now_ms)
         return now_ms.value / 1000
 
-    def sleep(self, seconds: float) -> None:
+    def sleep(self, seconds: Duration) -> None:
         """Waits by the cluster's clock."""
         self._call(lib.blx_testcluster_sleep, ms(seconds))
 
@@ -100,7 +119,7 @@ class Cluster:
         """Restores all links."""
         self._call(lib.blx_testcluster_heal)
 
-    def pause(self, member: int, seconds: float) -> None:
+    def pause(self, member: int, seconds: Duration) -> None:
         """Freezes a member, like SIGSTOP. Returns at once."""
         self._call(lib.blx_testcluster_pause, member, ms(seconds))
 
@@ -123,7 +142,7 @@ class Cluster:
     def disk_fault(self, member: int, fault: DiskFault) -> None:
         self._call(lib.blx_testcluster_disk_fault, member, fault.value)
 
-    def disk_stall(self, member: int, seconds: float) -> None:
+    def disk_stall(self, member: int, seconds: Duration) -> None:
         """Keeps a disk from finishing writes. Returns at once."""
         self._call(lib.blx_testcluster_disk_stall, member, ms(seconds))
 

@@ -11,6 +11,7 @@ from ._convert import Data, data, text, unsigned
 from .errors import Outcome, error_of
 from .ffi import lib
 from .held import HeldLock
+from .workloads import Workload
 
 
 class Txn:
@@ -51,6 +52,10 @@ class Txn:
     def if_held(self, lock: HeldLock) -> "Txn":
         """This holder still has the lock, by its fencing token."""
         return self.if_revision(lock.path, lock.fence)
+
+    def if_owner(self, workload: Workload) -> "Txn":
+        """No other member has got the workload since this run began, by its fencing token."""
+        return self.if_fields(f"/:services/{workload.name}", {"epoch": workload.token})
 
     def if_any(self, guards: "Txn") -> "Txn":
         """At least one guard of another transaction holds."""

@@ -1,0 +1,364 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""test_python_cluster.py WHEEL LIBRARY [TEST...]: workloads, VMs, placement, members, views, triggers, the log."""
+import asyncio
+import contextlib
+import os
+import pathlib
+import queue
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+WHEEL, LIBRARY = map(os.path.abspath, sys.argv[1:3])
+os.environ.update(BLIXARD_LIBRARY=LIBRARY)
+sys.path.insert(0, WHEEL)
+import blixard
+from blixard import Constraint, Demand, EventKind, State, Txn, aio
+
+WAIT_S = 30
+stack = contextlib.ExitStack()
+work = stack.enter_context(tempfile.TemporaryDirectory(prefix="blixard-python."))
+ADDRESS = f"unix:{work}/socket"
+runs = queue.Queue()  # (member, workload) of each start
+
+
+def address():
+    return "127.0.0.1:" + subprocess.check_output([sys.executable, ROOT / "tests/support/port.py"], text=True).strip()
+
+
+def founded(name):
+    blixard.found(f"{work}/{name}", name, address())
+    return f"{work}/{name}"
+
+
+def until(is_so):
+    deadline = time.monotonic() + WAIT_S
+    while not is_so():
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+
+
+class Picky(blixard.Driver):
+    """It has no observe(). The arguments of a workload choose its faults at n2."""
+
+    def __init__(self, member):
+        self.member = member
+
+    def can_accept(self, workload):
+        if self.member == "n2" and workload.args == ("refuse",):
+            raise ValueError("no room for ü")
+
+    def start(self, workload):
+        if self.member == "n2" and workload.args == ("fail",):
+            raise OSError("no disk")
+
+    def stop(self, workload):
+        pass
+
+
+def drivers(member):
+    def run(workload):
+        runs.put((member, workload))
+        if workload.args == ("crash",):
+            raise KeyError("planted")
+        workload.wait_stop()
+
+    return {"thread": run, "picky": Picky(member)}
+
+
+def setUpModule():
+    """n2 is a learner, so a slow machine holds no elections."""
+    global client
+    unittest.addModuleCleanup(stack.close)
+    client = stack.enter_context(blixard.Node(
+        founded("n1"), socket=f"{work}/socket", election_timeout="200ms", drivers=drivers("n1"))).client
+    client.wait_ready(timeout=WAIT_S)
+    blixard.join(f"{work}/n2", client.members.create_token("n2", "learner"), address(), timeout=WAIT_S)
+    stack.enter_context(blixard.Node(f"{work}/n2", drivers=drivers("n2")))
+    until(lambda: [bool(node.drivers) for node in client.nodes.list().values()] == [True, True])
+
+
+class Workloads(unittest.TestCase):
+    def define(self, name, *arguments, **fields):
+        client.services.define_workload(name, *arguments, **fields)
+        self.addCleanup(client.services.remove, name)
+        self.addCleanup(client.services.stop, name, wait=True, timeout=WAIT_S)
+
+    def test_a_workload_migrates_and_its_old_run_is_fenced(self):
+        self.define("acme", "thread", ["a", "b"], cpu=0.01, memory="1MiB", stop_timeout=timedelta(seconds=20))
+        client.services.start("acme", node="n1", wait=True, timeout=WAIT_S)
+        member, old = runs.get(timeout=WAIT_S)
+        self.assertEqual((member, old.name, old.args, old.stop_timeout), ("n1", "acme", ("a", "b"), 20))
+        self.assertFalse(old.wait_stop(0))
+        client.commit(Txn().if_owner(old).put("/acme", "old"))
+        self.assertEqual([(m.name, m.target) for m in client.placement.what_if("n1")], [("acme", "n2")])
+        self.assertTrue(client.services.can_run("acme", "n2"))
+
+        client.migrations.wait(client.services.migrate("acme", "n2"), timeout=WAIT_S)
+
+        member, new = runs.get(timeout=WAIT_S)
+        service = client.services.get("acme")
+        self.assertEqual((member, old.left, old.stopping), ("n2", 0, True))
+        self.assertEqual((service.state, service.node, service.driver, service.epoch, service.cpu),
+                         (State.RUNNING, "n2", "thread", new.token, 10))
+        self.assertRaises(blixard.Conflict, client.commit, Txn().if_owner(old).put("/acme", "old"))
+
+        client.nodes.drain("n2", wait=True, timeout=WAIT_S)
+        self.assertEqual(client.nodes.get("n2").status, "Draining")
+        self.assertFalse(client.services.can_run("acme", "n2"))
+        client.nodes.undrain("n2")
+        self.assertEqual(runs.get(timeout=WAIT_S)[0], "n1")
+
+    def test_the_exceptions_of_a_driver_reach_the_caller(self):
+        for fault, cause in ("refuse", r"ValueError: no room for \?"), ("fail", "OSError: no disk"):
+            self.define(fault, "picky", [fault])
+            client.services.start(fault, node="n1", wait=True, timeout=WAIT_S)
+            with self.assertRaisesRegex(blixard.MigrationFailed, cause):
+                client.services.migrate(fault, "n2", wait=True, timeout=WAIT_S)
+            self.assertEqual(client.services.get(fault).node, "n1")
+
+    def test_a_function_that_raises_is_logged_and_started_again(self):
+        with self.assertLogs("blixard.workloads", "ERROR") as log:
+            client.services.define_workload("crash", "thread", ["crash"])
+            client.services.start("crash")
+            runs.get(timeout=WAIT_S)
+            runs.get(timeout=WAIT_S)
+        client.services.stop("crash", wait=True, timeout=WAIT_S)
+        client.services.remove("crash")
+        while not runs.empty():
+            runs.get()
+        self.assertIn("KeyError: 'planted'", log.output[0])
+
+    def test_a_member_that_closes_lets_its_workloads_use_its_client(self):
+        def run(workload):
+            workload.wait_stop()
+            revisions.append(node.client.put("/goodbye", workload.name))
+
+        revisions = []
+        with self.assertLogs("blixard", "INFO") as log, blixard.Node(
+                founded("alone"), election_timeout=0.2, drivers={"d": run}) as node:
+            node.client.wait_ready(timeout=WAIT_S)
+            node.client.services.define_workload("w", "d", stop_timeout="30s")
+            node.client.services.start("w", wait=True, timeout=WAIT_S)
+
+        self.assertEqual(len(revisions), 1)
+        self.assertIn("alone", [record.fields.get("BLX_MEMBER") for record in log.records])
+
+    def test_a_wrong_driver_is_refused(self):
+        async def run(workload):
+            pass
+
+        for wrong in run, Picky, "text":
+            self.assertRaises(TypeError, blixard.Node, f"{work}/none", drivers={"d": wrong})
+
+
+class Definitions(unittest.TestCase):
+    def test_an_update_keeps_the_other_fields(self):
+        self.addCleanup(client.services.remove, "web")
+        client.services.define("web", ["/bin/sleep", "9"], cpu="500m", memory="1.5GiB", stop_timeout="1m30s",
+                               constraints=["disk in (ssd, nvme)", Constraint.not_on("n2")])
+
+        changes = client.services.update("web", cpu=2.0, remove_constraints=Constraint.not_on("n2"))
+
+        web = client.services.list()["web"]
+        self.assertEqual(changes["cpu"], (500, 2000))
+        self.assertEqual((web.command, web.memory, web.stop_timeout, web.state, web.node, web.reason),
+                         (("/bin/sleep", "9"), 1536, timedelta(seconds=90), State.STOPPED, None, None))
+        self.assertEqual(web.constraints, (Constraint("label-in", "disk", ("ssd", "nvme")),))
+
+    def test_bad_values_name_their_cause(self):
+        for fields, kind, cause in (
+                ({"cpu": "lots"}, ValueError, 'cpu "lots"'), ({"memory": -1}, ValueError, 'memory "-1"'),
+                ({"stop_timeout": "30"}, ValueError, 'duration "30"'), ({"command": "/bin/true"}, TypeError, "not one"),
+                ({"constraints": Constraint.apart_from()}, blixard.Invalid, "apart-from")):
+            with self.subTest(fields), self.assertRaisesRegex(kind, cause):
+                client.services.define("bad", **fields)
+        self.assertRaises(blixard.NotFound, client.services.get, "bad")
+        with self.assertWarnsRegex(UserWarning, "cpu 2 .*thousandths") as caught:
+            blixard.Model().add_node("n", cpu=2, memory="1GiB")
+        self.assertEqual(caught.filename, __file__)
+
+    def test_a_vm_is_defined_and_finds_no_host(self):
+        disk = blixard.Disk("/images/a", shared=True)
+        client.vms.define_pool("lan", "ip", "10.0.0.10/24", "10.0.0.20")
+        client.vms.define("guest", memory="128M", disks=[disk],
+                          networks=[blixard.Interface(address_pool="lan", mac="02-00-5E-10-00-01")])
+        vm = client.vms.list()["guest"]
+        self.assertEqual((vm.memory, vm.failures_max, vm.disks, vm.networks[0].mac),
+                         (128, 3, (disk,), "02:00:5e:10:00:01"))
+
+        self.assertRaises(blixard.NoPlace, client.vms.start, "guest", wait=True, timeout=WAIT_S)
+        self.assertEqual(client.vms.get("guest").reason, "NoPlace")
+        for call in (client.vms.restart, client.vms.inspect, client.vms.logs, lambda n: client.vms.balloon(n, "64M"),
+                     lambda n: client.vms.copy_disks(n, "n2"),
+                     lambda n: client.vms.migrate(n, "n2", live=True, bandwidth="10MiB/s", downtime="1s")):
+            self.assertRaises(blixard.NotFound, call, "absent")
+        client.vms.stop("guest", wait=True, timeout=WAIT_S)
+        client.vms.remove("guest")
+
+
+class Placement(unittest.TestCase):
+    def test_a_model_needs_no_cluster(self):
+        model = blixard.Model()
+        model.add_node("a", cpu=4.0, memory="8GiB", labels={"disk": "ssd"})
+        model.add_node("b", cpu=2.0, memory="8GiB")
+        model.add_use("a", Demand("db", cpu=3.0))
+
+        self.assertEqual(model.nodes["a"], blixard.Capacity(4000, 8192, 1000, 8192))
+        self.assertEqual(model.place(Demand("x", cpu=0.5)).node, "b")
+        self.assertEqual(model.place(Demand("x", cpu=0.5), blixard.Strategy.BIN_PACK).node, "a")
+        plan = model.place(Demand("x", cpu=3.0, constraints="disk=ssd"))
+        self.assertEqual((plan.node, {node: len(why) for node, why in plan.rejected.items()}), (None, {"a": 1, "b": 2}))
+        self.assertEqual([(m.name, m.target, m.nearest) for m in model.lose("a")], [("db", None, "b")])
+
+    def test_a_reservation_follows_labels_and_takes_resources(self):
+        client.nodes.update("n2", labels={"rack": "r2", "old": "1"})
+        client.nodes.update("n2", labels={"old": None})
+        self.assertEqual(client.nodes.get("n2").labels, {"rack": "r2"})
+        demand = Demand("room", memory="3MiB", constraints="rack=r2")
+
+        with client.lease() as lease:
+            self.assertEqual(client.placement.reserve(demand, lease=lease.id), "n2")
+            self.assertRaises(blixard.Reserved, client.placement.reserve, demand, lease=lease.id)
+            client.placement.bind("room", lease=lease.id)
+
+        node = client.placement.model().nodes["n2"]
+        self.assertEqual(node.memory - node.memory_free, 3)
+        client.placement.release("room")
+
+
+class Members(unittest.TestCase):
+    def test_a_client_enrolls_and_a_token_is_revoked(self):
+        blixard.enroll(client.members.create_token("app", "client", ttl="5min"), f"{work}/app")
+        with blixard.connect(None, credentials=f"{work}/app") as app:
+            self.assertEqual([(m.name, m.role, m.is_leader) for m in app.members.list().values()],
+                             [("n1", "voter", True), ("n2", "learner", False)])
+        client.members.revoke_client("app")
+
+        token = client.members.create_token("late")
+        client.members.revoke_token("late")
+        self.assertRaises(blixard.Denied, blixard.join, f"{work}/late", token, address())
+        self.assertRaisesRegex(ValueError, "did you mean learner", client.members.create_token, "x", "lerner")
+        for change in client.members.promote, client.members.demote, client.members.remove:
+            self.assertRaises(blixard.NotMember, change, "nobody")
+
+
+class Events(unittest.TestCase):
+    def test_a_view_counts_and_sums(self):
+        client.views.declare("shops", "/orders/*", by="shop", sums=["n"])
+        for i, shop in enumerate("aab"):
+            client.put(f"/orders/{i}", f'{{"shop": "{shop}", "n": {i}}}')
+
+        self.assertEqual(list(client.views.groups("shops")),
+                         [blixard.ViewGroup("a", 2, (1,)), blixard.ViewGroup("b", 1, (2,))])
+        self.assertEqual([entry.name for entry in client.views.values("shops", "b")], ["/orders/2"])
+        client.views.drop("shops")
+        self.assertRaises(blixard.NotFound, client.views.groups, "shops")
+
+    def test_a_trigger_repeats_only_what_was_not_handled(self):
+        client.put("/jobs/0", "")
+        with client.trigger("jobs", "/jobs/*", existing=True) as events:
+            self.assertEqual(events.next(WAIT_S).path, "/jobs/0")
+        for i in 1, 2, 3:
+            client.put(f"/jobs/{i}", "")
+
+        with self.assertRaises(ZeroDivisionError), client.trigger("jobs", "/jobs/*") as events:
+            for event in events:
+                _ = 1 / (event.path != "/jobs/2")
+
+        with client.trigger("jobs", "/jobs/*") as events:
+            self.assertEqual([events.next(WAIT_S).path for _ in range(2)], ["/jobs/2", "/jobs/3"])
+            self.assertRaises(blixard.Timeout, events.next, "10ms")
+            self.assertRaises(blixard.Busy, client.remove_trigger, "jobs")
+        self.assertRaises(blixard.Exists, list, client.trigger("jobs", "/other"))
+        self.assertEqual(list(client.trigger("jobs", "/jobs/*", idle=0.05)), [])
+        client.remove_trigger("jobs")
+
+    def test_closing_a_client_ends_its_trigger(self):
+        client.put("/kept", "")
+        with blixard.connect(ADDRESS) as other:
+            events = other.trigger("kept", "/kept", existing=True)
+            events.next(WAIT_S)
+        self.assertEqual(list(events), [])
+        with client.trigger("kept", "/kept", existing=True) as events:
+            self.assertEqual(events.next(WAIT_S).path, "/kept")
+
+    def test_a_watch_begins_with_what_exists(self):
+        client.put("/listed/a", "1")
+        with client.watch("/listed/*", existing=True) as watch:
+            events = [watch.next(WAIT_S), watch.next(WAIT_S)]
+            client.delete("/listed/a")
+            events.append(watch.next(WAIT_S))
+        self.assertEqual([event.kind for event in events], [EventKind.PUT, EventKind.SYNCED, EventKind.DELETE])
+
+    def test_fair_waiters_keep_their_order_and_a_holder_learns_of_a_deletion(self):
+        def wait(i):
+            with client.lock("fair", fair=True):
+                order.append(i)
+
+        order = []
+        with ThreadPoolExecutor(4) as pool, client.lock("fair", fair=True) as first:
+            for i in range(4):
+                waiters = len(client.children(first.path))
+                pool.submit(wait, i)
+                until(lambda waiters=waiters: len(client.children(first.path)) > waiters)
+        self.assertEqual(order, [0, 1, 2, 3])
+
+        with client.lock("deleted", ttl="10min") as lock:
+            client.delete(lock.path)
+            self.assertTrue(lock.wait_lost("30s"))
+
+
+class Async(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        self.client = await aio.connect(ADDRESS)
+        self.addAsyncCleanup(self.client.close)
+
+    async def test_more_tasks_than_threads_take_a_lock_and_read_records(self):
+        async def count():
+            async with self.client.lock("counter") as lock:
+                return lock.fence
+
+        self.assertEqual(len(set(await asyncio.gather(*(count() for _ in range(70))))), 70)
+        nodes = await asyncio.gather(*(self.client.nodes.get("n1") for _ in range(200)))
+        self.assertEqual({node.name for node in nodes}, {"n1"})
+
+    async def test_a_trigger_survives_a_cancel_and_repeats_after_an_exception(self):
+        with self.assertRaises(KeyError):
+            async with self.client.trigger("mail", "/mail/*", existing=True) as events:
+                with self.assertRaises(asyncio.TimeoutError):
+                    await asyncio.wait_for(events.next(), 0.01)
+                await self.client.put("/mail/1", "")
+                raise KeyError(await events.next())
+
+        async with self.client.trigger("mail", "/mail/*", existing=True) as events:
+            self.assertEqual((await events.next()).path, "/mail/1")
+
+    async def test_a_coroutine_is_a_workload_until_it_is_canceled(self):
+        async def run(workload):
+            try:
+                await asyncio.Event().wait()
+            finally:
+                ends.append(await node.client.put("/ended", workload.name))
+
+        ends = []
+        async with aio.Node(founded("hosted"), election_timeout=0.2, drivers={"task": run}) as node:
+            services = node.client.services
+            await node.client.wait_ready(timeout=WAIT_S)
+            await services.define_workload("w", "task", stop_timeout=WAIT_S)
+            await services.start("w", wait=True, timeout=WAIT_S)
+            await services.restart("w", wait=True, timeout=WAIT_S)
+            self.assertEqual(len(ends), 1)
+            async with node.client.watch("/ended", existing=True) as watch:
+                self.assertEqual((await watch.next()).data, b"w")
+        self.assertEqual(len(ends), 2)
+
+
+unittest.main(argv=sys.argv[:1] + sys.argv[3:])
