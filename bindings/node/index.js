@@ -1,65 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // libblixard for Node.js. Calls that wait return promises. README.md lists them.
 'use strict';
-const {promisify} = require('util');
 const native = require('./native');
-const {C, constants, struct, copyBytes, copyText, koffi} = native;
+const {text, optionalText, bytes, milliseconds, options: known} = require('./arguments');
+const {BlixardError, checked} = require('./error');
+const {Handle} = require('./handle');
+const {Lock, Waiters} = require('./lock');
+const {block, lanes, prepare, request} = require('./threads');
+const {runTrigger} = require('./trigger');
+const {Lane} = require('./waiting');
+const {Watch} = require('./watch');
+const {C, constants, struct, copyBytes, copyText} = native;
 
-const LOCK_TURN_MS = 5000;
-const WORKER_CALLS_MAX = 128; // half of koffi's limit
+const REQUESTS_MAX = 256; // of one client; the library refuses too many, so further ones queue here
 
-class BlixardError extends Error {
-  constructor(code, {outcome = 0, revision = 0, message} = {}) {
-    super(message || copyText(C.blx_strerror(code)));
-    this.name = 'BlixardError';
-    this.code = copyText(C.blx_err_name(code));
-    this.outcome = ['none', 'not_applied'][outcome] ?? 'unknown';
-    this.revision = BigInt(revision);
-  }
-}
-
-// C would end the text at a NUL, and then act on another path.
-function text(value) {
-  if (typeof value !== 'string' || value.includes('\0')) {
-    throw new TypeError('blixard: a text must be a string without NUL');
-  }
-  return value;
-}
-
-// A copy, because the caller may change its buffer while a worker thread reads it.
-function bytes(value) {
-  const copy = Buffer.from(value);
-  return [copy, copy.length];
-}
-
-function milliseconds(ms = 0) {
-  return Math.max(0, Math.min(Math.ceil(ms), constants.BLX_FOREVER));
-}
-
-let running = 0;
-const queued = [];
-
-/** Runs a function on a worker thread. koffi refuses too many calls at once, so these queue here. */
-async function onWorker(cFunction, ...args) {
-  if (running++ >= WORKER_CALLS_MAX) {
-    await new Promise((resolve) => queued.push(resolve));
-  }
-  try {
-    return await promisify(cFunction.async)(...args);
-  } finally {
-    running--;
-    queued.shift()?.();
-  }
-}
-
-/** Runs a function that takes a blx_error. */
-async function call(name, ...args) {
-  const error = struct('blx_error');
-  const code = await onWorker(C[name], ...args, error);
-  if (code < 0) {
-    throw new BlixardError(code, error);
-  }
-}
+const READ = ['timeoutMs', 'local'];
+const PUT = ['timeoutMs', 'lease', 'ttlMs'];
+const LOCK = ['timeoutMs', 'ttlMs', 'holder', 'fair', 'signal'];
+const TRIGGER = ['existing', 'ttlMs', 'waitMs', 'idleMs', 'holder', 'signal'];
+const OPEN = ['timeoutMs', 'credentials', 'otherCredentials', 'root', 'zone'];
 
 /** Copies a result, and frees it. */
 function consume(result, free, copy) {
@@ -98,285 +57,184 @@ class Txn {
   }
 }
 
-/** Owns a pointer. It is freed once, after everything that depends on it. */
-class Handle {
-  #pointer;
-  #free;
-  #parent;
-  #closing;
-  #children = new Set();
-  #calls = new Set();
-
-  constructor(pointer, free, parent) {
-    [this.#pointer, this.#free, this.#parent] = [pointer, free, parent];
-    parent?.#children.add(this);
-  }
-
-  get isClosed() {
-    return this.#closing !== undefined;
-  }
-
-  get handle() {
-    if (this.isClosed) {
-      throw new BlixardError(constants.BLX_ECANCELED, {message: 'the handle is closed'});
-    }
-    return this.#pointer;
-  }
-
-  /** Runs work(pointer), and keeps the pointer valid until that has settled. */
-  async use(work) {
-    const result = work(this.handle);
-    this.#calls.add(result);
-    try {
-      return await result;
-    } finally {
-      this.#calls.delete(result);
-    }
-  }
-
-  close() {
-    return (this.#closing ??= this.#end());
-  }
-
-  async #end() {
-    // The first round releases locks that a running call may wait for. The second one closes what
-    // such a call has opened.
-    const closeChildren = () => Promise.all([...this.#children].map((child) => child.close()));
-    await closeChildren();
-    await Promise.allSettled(this.#calls);
-    await closeChildren();
-    await onWorker(this.#free, this.#pointer);
-    this.#parent?.#children.delete(this);
-  }
-}
-
-class Lock extends Handle {
-  constructor(pointer, client) {
-    super(pointer, C.blx_lock_free, client);
-    this.fence = BigInt(C.blx_lock_fence(pointer));
-  }
-
-  get leftMs() {
-    return this.isClosed ? 0 : C.blx_lock_left_ms(this.handle);
-  }
-}
-
-/** Waits for its descriptor in node's loop, so that it occupies no worker thread. */
-class Watch extends Handle {
-  #poll;
-  #waiters = new Set();
-
-  constructor(pointer, client) {
-    super(pointer, C.blx_watch_free, client);
-  }
-
-  #wake = () => {
-    this.#poll?.stop();
-    this.#waiters.forEach((wake) => wake());
-  };
-
-  #wait(ms) {
-    if (this.#poll === undefined) {
-      const fd = C.blx_watch_fd(this.handle);
-      if (fd < 0) {
-        throw new BlixardError(fd);
-      }
-      this.#poll = koffi.node.poll(fd, {readable: true}, this.#wake);
-    } else {
-      this.#poll.start({readable: true}, this.#wake);
-    }
-    return new Promise((resolve) => {
-      const wake = () => {
-        clearTimeout(timer);
-        this.#waiters.delete(wake);
-        resolve();
-      };
-      const timer = setTimeout(this.#wake, Math.min(ms, 2 ** 31 - 1));
-      this.#waiters.add(wake);
-    });
-  }
-
-  async next(timeoutMs = Infinity) {
-    const deadline = performance.now() + timeoutMs;
-    for (;;) {
-      const [event, error] = [struct('blx_event'), struct('blx_error')];
-      const code = C.blx_watch_next(this.handle, 0, event, error);
-      if (code === 0) {
-        return copyEvent(event);
-      }
-      if (code !== constants.BLX_ETIMEOUT || performance.now() >= deadline) {
-        throw new BlixardError(code, error);
-      }
-      await this.#wait(deadline - performance.now());
-    }
-  }
-
-  async *[Symbol.asyncIterator]() {
-    try {
-      for (;;) {
-        yield await this.next();
-      }
-    } catch (error) {
-      if (!this.isClosed) {
-        throw error;
-      }
-    } finally {
-      await this.close();
-    }
-  }
-
-  close() {
-    this.#wake();
-    this.#poll?.close();
-    this.#poll = undefined;
-    return super.close();
-  }
-}
-
-function copyEvent({kind, path, value, value_len: len, revision}) {
-  if (kind === constants.BLX_EVENT_COMPACTED) {
-    throw new BlixardError(constants.BLX_ECOMPACTED, {revision});
-  }
-  const isPut = kind === constants.BLX_EVENT_PUT;
-  const data = isPut ? copyBytes(value, len) : null;
-  return {kind: isPut ? 'put' : 'delete', path: copyText(path), data, revision: BigInt(revision)};
-}
-
 /** Copies the items of a list or of a transaction's result. */
 function items(result, prefix, type, copy) {
   return Array.from({length: Number(C[`${prefix}_count`](result))}, (_, i) => {
     const item = struct(type);
-    const code = C[`${prefix}_at`](result, i, item);
-    if (code < 0) {
-      throw new BlixardError(code);
-    }
+    checked(C[`${prefix}_at`](result, i, item));
     return copy(item);
   });
 }
 
-function optionsOf(name, options, fields) {
-  return struct(name, {timeout_ms: milliseconds(options?.timeoutMs), ...fields});
+/** For calls whose only option is the timeout. */
+function timeoutOf(call, options) {
+  return milliseconds(known(call, options, ['timeoutMs']).timeoutMs);
 }
 
-function readOptionsOf(name, options) {
-  const consistency = options?.local ? constants.BLX_READ_LOCAL : constants.BLX_READ_LINEARIZABLE;
-  return optionsOf(name, options, {consistency});
+function readOptionsOf(type, call, options) {
+  const {timeoutMs, local} = known(call, options, READ);
+  const consistency = local ? constants.BLX_READ_LOCAL : constants.BLX_READ_LINEARIZABLE;
+  return struct(type, {timeout_ms: milliseconds(timeoutMs), consistency});
+}
+
+function putOptionsOf(call, options) {
+  const {timeoutMs, lease, ttlMs} = known(call, options, PUT);
+  return struct('blx_write_opts', {
+    timeout_ms: milliseconds(timeoutMs), lease_id: lease ?? 0, ttl_ms: milliseconds(ttlMs),
+  });
 }
 
 class Client extends Handle {
-  /** For functions that end with one output and the error. */
-  #ask(name, args, convert) {
-    return this.use(async (client) => {
-      const ret = [null];
-      await call(name, client, ...args, ret);
-      return convert(ret[0]);
-    });
+  #requests = new Lane(REQUESTS_MAX);
+  #waiters = new Waiters();
+
+  constructor(pointer) {
+    super(pointer, (client) => lanes.free.run(() => block('blx_client_free', client)));
   }
 
-  #write(name, args, options, flags = 0) {
-    const opts = optionsOf('blx_write_opts', options, {flags, lease_id: options?.lease ?? 0});
-    return this.#ask(name, [...args, opts], BigInt);
+  #ask(name, args, convert = () => {}) {
+    return this.use(async (client) => convert(await this.#requests.run(() => request(name, client, ...args))));
   }
 
-  get(path, options) {
-    return this.use(async (client) => {
-      const ret = [null];
-      await call('blx_get', client, text(path), readOptionsOf('blx_read_opts', options), ret, null);
-      const [value] = ret;
-      return consume(value, C.blx_value_free, () => ({
-        data: copyBytes(C.blx_value_data(value), C.blx_value_len(value)),
-        revision: BigInt(C.blx_value_revision(value)),
-        version: BigInt(C.blx_value_version(value)),
-      }));
-    });
+  async get(path, options) {
+    return this.#ask('blx_get', [text(path), readOptionsOf('blx_read_opts', 'get', options)], copyValue);
   }
 
   async list(path, options) {
-    const args = [text(path), readOptionsOf('blx_list_opts', options)];
-    return this.#ask('blx_list_children', args, (list) => consume(list, C.blx_list_free, () => ({
-      revision: BigInt(C.blx_list_revision(list)),
-      entries: items(list, 'blx_list', 'blx_list_entry', (entry) => ({
-        name: copyText(entry.name),
-        data: entry.has_value ? copyBytes(entry.value, entry.value_len) : null,
-        revision: BigInt(entry.revision),
-      })),
-    })));
+    const args = [text(path), readOptionsOf('blx_list_opts', 'list', options)];
+    return this.#ask('blx_list_children', args, copyList);
   }
 
   async put(path, data, options) {
-    return this.#write('blx_put', [text(path), ...bytes(data)], options);
+    return this.#ask('blx_put', [text(path), ...bytes(data), putOptionsOf('put', options)], BigInt);
   }
 
   async putIfAbsent(path, data, options) {
-    return this.#write('blx_put_if_absent', [text(path), ...bytes(data)], options);
+    const args = [text(path), ...bytes(data), putOptionsOf('putIfAbsent', options)];
+    return this.#ask('blx_put_if_absent', args, BigInt);
   }
 
   async cas(path, expect, data, options) {
-    return this.#write('blx_cas', [text(path), ...bytes(expect), ...bytes(data)], options);
+    const args = [text(path), ...bytes(expect), ...bytes(data), putOptionsOf('cas', options)];
+    return this.#ask('blx_cas', args, BigInt);
   }
 
   async casRevision(path, revision, data, options) {
-    return this.#write('blx_cas_revision', [text(path), revision, ...bytes(data)], options);
+    const args = [text(path), revision, ...bytes(data), putOptionsOf('casRevision', options)];
+    return this.#ask('blx_cas_revision', args, BigInt);
+  }
+
+  #delete(call, path, options, flags) {
+    const opts = struct('blx_write_opts', {timeout_ms: timeoutOf(call, options), flags});
+    return this.#ask('blx_delete', [text(path), opts], BigInt);
   }
 
   async delete(path, options) {
-    return this.#write('blx_delete', [text(path)], options);
+    return this.#delete('delete', path, options, 0);
   }
 
   async deleteTree(path, options) {
-    return this.#write('blx_delete', [text(path)], options, constants.BLX_DELETE_TREE);
+    return this.#delete('deleteTree', path, options, constants.BLX_DELETE_TREE);
   }
 
   async commit({steps}, options) {
+    const opts = struct('blx_write_opts', {timeout_ms: timeoutOf('commit', options)});
     const ret = [null];
-    const code = C.blx_txn_create(ret);
-    if (code < 0) {
-      throw new BlixardError(code, {outcome: constants.BLX_OUTCOME_NOT_APPLIED});
-    }
+    checked(C.blx_txn_create(ret), {outcome: constants.BLX_OUTCOME_NOT_APPLIED});
     const [txn] = ret;
     try {
       // The library remembers an error while building, and the commit returns it.
       steps.forEach((step) => step(txn));
-      const args = [txn, optionsOf('blx_write_opts', options)];
-      return await this.#ask('blx_txn_commit', args, copyTxnResult);
+      return await this.#ask('blx_txn_commit', [txn, opts], copyTxnResult);
     } finally {
       C.blx_txn_free(txn);
     }
   }
 
   async watch(pattern, options) {
-    const opts = optionsOf('blx_watch_opts', options, {from_revision: options?.from ?? 0});
-    return this.#ask('blx_watch_open', [text(pattern), opts], (made) => new Watch(made, this));
+    const {timeoutMs, from, existing} = known('watch', options, ['timeoutMs', 'from', 'existing']);
+    const args = [text(pattern), struct('blx_watch_opts', {
+      timeout_ms: milliseconds(timeoutMs), from_revision: from ?? 0,
+      flags: existing ? constants.BLX_WATCH_INITIAL : 0,
+    })];
+    return this.use(async (client) =>
+      new Watch(await lanes.open.run(() => block('blx_watch_open', client, ...args)), this));
   }
 
-  grant(ttlMs, options) {
-    const args = [milliseconds(ttlMs), null, milliseconds(options?.timeoutMs)];
-    return this.#ask('blx_lease_grant', args, BigInt);
-  }
-
-  renew(lease, options) {
-    return this.use((client) => call('blx_lease_renew', client, lease, milliseconds(options?.timeoutMs)));
-  }
-
-  revoke(lease, options) {
-    return this.use((client) => call('blx_lease_revoke', client, lease, milliseconds(options?.timeoutMs)));
-  }
-
-  // A wait takes a worker thread, and close() cannot end it. So a long wait is made in turns.
-  async lock(name, options) {
-    const deadline = performance.now() + (options?.timeoutMs || constants.BLX_TIMEOUT_DEFAULT_MS);
-    for (;;) {
-      const timeoutMs = Math.max(1, Math.min(deadline - performance.now(), LOCK_TURN_MS));
-      const opts = optionsOf('blx_lease_opts', {timeoutMs}, {ttl_ms: milliseconds(options?.ttlMs)});
-      try {
-        return await this.#ask('blx_lock_acquire', [text(name), opts], (made) => new Lock(made, this));
-      } catch (error) {
-        if (error.code !== 'BLX_ETIMEOUT' || performance.now() >= deadline) {
-          throw error;
-        }
-      }
+  async trigger(name, pattern, handler, options) {
+    const {existing, ttlMs, waitMs, idleMs, holder, signal} = known('trigger', options, TRIGGER);
+    if (typeof handler !== 'function') {
+      throw new TypeError('blixard: trigger(): the handler must be a function');
     }
+    const fields = {
+      flags: existing ? constants.BLX_WATCH_INITIAL : 0, ttl_ms: milliseconds(ttlMs),
+      wait_ms: milliseconds(waitMs), idle_ms: milliseconds(idleMs), holder: optionalText(holder),
+    };
+    return this.use((client, closing) =>
+      runTrigger(client, text(name), text(pattern), handler, fields, signal, closing));
   }
+
+  async removeTrigger(name, options) {
+    const args = [text(name), timeoutOf('removeTrigger', options)];
+    await this.use((client) => lanes.open.run(() => block('blx_trigger_remove', client, ...args)));
+  }
+
+  async grant(ttlMs, options) {
+    return this.#ask('blx_lease_grant', [milliseconds(ttlMs), null, timeoutOf('grant', options)], BigInt);
+  }
+
+  async renew(lease, options) {
+    return this.#ask('blx_lease_renew', [lease, timeoutOf('renew', options)]);
+  }
+
+  async revoke(lease, options) {
+    return this.#ask('blx_lease_revoke', [lease, timeoutOf('revoke', options)]);
+  }
+
+  #acquire(path, call, options) {
+    return this.use(async (client, closing) =>
+      new Lock(await this.#waiters.acquire(client, path, call, options, closing), this));
+  }
+
+  async lock(name, options) {
+    return this.#acquire(`/:locks/${text(name)}`, ['blx_lock_acquire', name], known('lock', options, LOCK));
+  }
+
+  async elect(name, data, options) {
+    const call = ['blx_elect', text(name), ...bytes(data)];
+    return this.#acquire(`/:elections/${name}`, call, known('elect', options, LOCK));
+  }
+
+  async elected(name, options) {
+    const args = [`/:elections/${text(name)}`, readOptionsOf('blx_read_opts', 'elected', options)];
+    return this.#ask('blx_get', args, copyValue).catch((error) => {
+      const hasOnlyWaiters = error.code === 'BLX_ENOVALUE';
+      throw hasOnlyWaiters ? new BlixardError(constants.BLX_ENOENT, {message: `${name}: nobody is elected`}) : error;
+    });
+  }
+
+  async status(options) {
+    return this.#ask('blx_status', [timeoutOf('status', options)], JSON.parse);
+  }
+}
+
+function copyValue(value) {
+  return consume(value, C.blx_value_free, () => ({
+    data: copyBytes(C.blx_value_data(value), C.blx_value_len(value)),
+    revision: BigInt(C.blx_value_revision(value)),
+    version: BigInt(C.blx_value_version(value)),
+  }));
+}
+
+function copyList(list) {
+  return consume(list, C.blx_list_free, () => ({
+    revision: BigInt(C.blx_list_revision(list)),
+    entries: items(list, 'blx_list', 'blx_list_entry', (entry) => ({
+      name: copyText(entry.name),
+      data: entry.has_value ? copyBytes(entry.value, entry.value_len) : null,
+      revision: BigInt(entry.revision),
+    })),
+  }));
 }
 
 function copyTxnResult(result) {
@@ -390,12 +248,14 @@ function copyTxnResult(result) {
   }));
 }
 
-async function open(address, {credentials, root} = {}) {
-  const optional = (value) => (value === undefined || value === null ? null : text(value));
-  const opts = struct('blx_client_opts', {credentials: optional(credentials), root: optional(root)});
-  const ret = [null];
-  await call('blx_client_open', optional(address), opts, ret);
-  return new Client(ret[0], C.blx_client_free);
+async function open(address, options) {
+  const {timeoutMs, credentials, otherCredentials, root, zone} = known('open', options, OPEN);
+  const args = [optionalText(address), struct('blx_client_opts', {
+    connect_timeout_ms: milliseconds(timeoutMs), credentials: optionalText(credentials),
+    other_credentials: optionalText(otherCredentials), root: optionalText(root), zone: optionalText(zone),
+  })];
+  prepare();
+  return new Client(await lanes.open.run(() => block('blx_client_open', ...args)));
 }
 
 module.exports = {open, Txn, BlixardError, native};

@@ -4,10 +4,12 @@
 const fs = require('fs');
 const koffi = require('koffi');
 
-const places = ['/usr/local/share/blixard/api.json', '/usr/share/blixard/api.json'];
+// A package has its own file, from its script "prepare". The others are of the development package.
+const places = [`${__dirname}/api.json`, '/usr/local/share/blixard/api.json', '/usr/share/blixard/api.json'];
 const source = process.env.BLIXARD_API_JSON ?? places.find(fs.existsSync);
 if (source === undefined) {
-  throw new Error(`blixard: api.json is not at ${places.join(' or ')}; set BLIXARD_API_JSON`);
+  throw new Error(`blixard: api.json is not at ${places.join(' or ')}; ` +
+    'let npm run the script "prepare" of this package, or set BLIXARD_API_JSON');
 }
 const api = JSON.parse(fs.readFileSync(source, 'utf8'));
 const structs = new Map(api.structs.map((item) => [item.name, item]));
@@ -80,4 +82,11 @@ function copyText(pointer) {
   return escaped;
 }
 
-module.exports = {C, constants, struct, copyBytes, copyText, koffi};
+function copyEvent({kind, path, value, value_len: len, revision}) {
+  const name = ['put', 'delete', 'synced', 'compacted'].find(
+    (other) => constants[`BLX_EVENT_${other.toUpperCase()}`] === kind);
+  const data = name === 'put' ? copyBytes(value, len) : null;
+  return {kind: name, path: path ? copyText(path) : '', data, revision: BigInt(revision)};
+}
+
+module.exports = {C, api, constants, library, struct, copyBytes, copyEvent, copyText, koffi};
