@@ -9,8 +9,8 @@ crates=$here/../../bindings/rust
 out=$(realpath "$2")
 test_library=$4
 rustc=("$1" --edition 2021 -C strip=debuginfo -L "$out/rust.p" -L "$3" "${@:5}")
-features=()
-[ "$test_library" = blixard ] || features=(--cfg 'feature="sim"')
+features=(--cfg 'feature="member"')
+[ "$test_library" = blixard ] || features+=(--cfg 'feature="sim"')
 
 export OUT_DIR=$out/rust.p
 mkdir -p "$OUT_DIR"

@@ -18,13 +18,17 @@ fn main() {
     let status = Command::new("python3").arg("generate.py").arg(out).status();
     assert!(status.expect("blixard-sys needs python3").success(), "generate.py failed");
 
-    let has_sim = env::var_os("CARGO_FEATURE_SIM").is_some();
-    let library = if has_sim { "blixard-sim" } else { "blixard" };
+    let has = |feature| env::var_os(format!("CARGO_FEATURE_{feature}")).is_some();
+    let library = match (has("SIM"), has("MEMBER")) {
+        (true, _) => "blixard-sim",
+        (false, true) => "blixard",
+        (false, false) => "blixard-client",
+    };
     if let Some(dir) = library_dir(library) {
         println!("cargo:rustc-link-search=native={dir}");
     }
     println!("cargo:rustc-link-lib={library}");
-    for path in ["generate.py", "../../api", "../../../include/blixard"] {
+    for path in ["generate.py", "tree/bindings/api", "tree/include/blixard"] {
         println!("cargo:rerun-if-changed={path}");
     }
     for name in ["BLIXARD_LIB_DIR", "CC", "PKG_CONFIG_PATH"] {

@@ -12,7 +12,8 @@ import shlex
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+# Links into the tree of libblixard. "cargo vendor" and "cargo package" replace them by copies.
+ROOT = pathlib.Path(__file__).resolve().parent / "tree"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "bindings/api"))
 import api_json

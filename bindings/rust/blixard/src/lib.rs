@@ -17,7 +17,9 @@
 mod client;
 mod error;
 mod lease;
+#[cfg(feature = "member")]
 mod node;
+pub mod parse;
 mod raw;
 mod store;
 #[cfg(feature = "sim")]
@@ -29,6 +31,7 @@ pub use blixard_sys as sys;
 pub use client::{Client, ClientOptions, Consistency};
 pub use error::{Code, Error, Outcome, Result};
 pub use lease::{Lease, LeaseId, LeaseOptions, Lock};
+#[cfg(feature = "member")]
 pub use node::{Node, NodeOptions, NodeState};
 pub use store::{Entry, Value};
 #[cfg(feature = "sim")]

@@ -166,3 +166,12 @@ fn a_test_cluster_has_faults_in_virtual_time() -> Result<()> {
     assert_eq!(&*client.get("/a")?, b"one");
     Ok(())
 }
+
+#[test]
+fn values_are_read_as_by_the_command() -> blixard::Result<()> {
+    use blixard::parse;
+    assert_eq!(parse::duration("1h30m")?.as_secs(), 5400);
+    assert_eq!((parse::bytes("1.5KiB")?, parse::millicpus("0.5")?), (1536, 500));
+    assert_eq!(parse::duration("30").unwrap_err().code, blixard::Code::EINVAL);
+    Ok(())
+}
