@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package blixard shows how to use libblixard by cgo. Copy it, and add the calls that you need.
+// Package blixard is a client of libblixard: its store, transactions, watches, leases and locks.
 //
-// Calls block their goroutine. Nothing is freed by the garbage collector: close each handle once,
+// Calls block their goroutine. Those that end in Context also end with their context; a canceled
+// write may still be applied, which Error.Outcome tells.
+//
+// Nothing is freed by the garbage collector: close each handle once,
 // when no call uses it, and close watches and locks before their client.
 package blixard
 
-// #cgo LDFLAGS: -lblixard-client
+// #cgo !nopkgconfig pkg-config: libblixard-client
+// #cgo nopkgconfig LDFLAGS: -lblixard-client
 // #include <blixard/blixard-client.h>
 import "C"
 
@@ -88,14 +92,16 @@ func ms(d time.Duration) C.uint32_t {
 // connection, and may have another Timeout.
 type Client struct {
 	handle  *C.blx_client
-	Timeout time.Duration // 0: 5 s
+	tasks   chan struct{} // limits the calls with a context, each of which has a thread of the library
+	Timeout time.Duration // 0: 5 s, or until the deadline of the call's context
 }
 
 // Open connects to "unix:PATH".
 func Open(address string) (Client, error) {
 	var handle *C.blx_client
 	err := call(func(e *C.blx_error) C.int { return C.blx_client_open(text(address), nil, &handle, e) })
-	return Client{handle: handle}, err
+	// A thread counts for a moment after its call, so half of them stay in reserve.
+	return Client{handle: handle, tasks: make(chan struct{}, C.BLX_ASYNC_MAX/2)}, err
 }
 
 // Close ends the connection, also for the copies.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# build_go.sh GO OUT_DIR LIBRARY_DIR: builds the interpreter and the example.
+# build_go.sh GO OUT_DIR LIBRARY_DIR: builds the interpreter, the example and the tests.
 set -euo pipefail
 go=$1
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -11,10 +11,11 @@ out=$(realpath "$2")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 LIBRARY_PATH=$(realpath "$3")
-export GOCACHE=$work/cache GOPATH=$work/path GOPROXY=off GOFLAGS=-buildvcs=false CGO_ENABLED=1 \
-	CPATH=$root/include LIBRARY_PATH
+export GOCACHE=$work/cache GOPATH=$work/path GOPROXY=off GOFLAGS='-buildvcs=false -tags=nopkgconfig' \
+	CGO_ENABLED=1 CPATH=$root/include LIBRARY_PATH
 
-rm -f "$out/go-interpreter" "$out/go-example"
+rm -f "$out/go-interpreter" "$out/go-example" "$out/go-tests"
 cd "$root/tests/bindings/go"
 "$go" build -o "$out/go-interpreter" .
 "$go" build -o "$out/go-example" blixard/example
+"$go" test -c -vet=off -o "$out/go-tests" .
