@@ -35,7 +35,15 @@ local function bytes(data, len)
 	return data ~= nil and ffi.string(data, len) or nil
 end
 
+-- Takes a number, or a text for the parser of the library.
 local function milliseconds(ms)
+	if type(ms) == "string" and not tonumber(ms) then
+		local value, why = ffi.new("uint64_t[1]"), struct("blx_error")
+		if C.blx_parse_quantity(text(ms), api.BLX_QUANTITY_MS, 0, api.BLX_FOREVER, value, nil, why) < 0 then
+			error("blixard: the duration " .. ffi.string(why.message))
+		end
+		return tonumber(value[0])
+	end
 	return math.max(0, math.min(math.ceil(ms or 0), api.BLX_FOREVER))
 end
 
