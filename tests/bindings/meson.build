@@ -9,6 +9,13 @@ foreach mode : ['blocking', 'asyncio']
 endforeach
 test('bindings-python', python3, args: [files('test_python.py'), python_wheel, link_blixard],
   depends: link_blixard_client, suite: 'bindings', timeout: 120)
+test('bindings-python-cluster', python3,
+  args: [files('test_python_cluster.py'), python_wheel, link_blixard], suite: 'bindings', timeout: 180)
+if dep_systemd.found()
+  test('bindings-python-services', find_program('python_services.sh'), args: [python_wheel, link_blixard],
+    env: {'BLIXARD': blixard_exe.full_path()}, depends: blixard_exe, suite: ['bindings', 'all'],
+    is_parallel: false, timeout: 180)
+endif
 if with_sim
   test('bindings-python-testing', python3,
     args: [files('test_python_testing.py'), python_wheel, link_blixard], depends: lib_blixard_sim,
@@ -23,13 +30,20 @@ library_dir = meson.project_build_root() / 'lib'
 with_member = find_program('with_member.sh')
 member_args = [blixard_exe, link_blixard_client]
 
+foreach language : ['python', 'node', 'rust', 'go', 'lua']
+  test('bindings-installed-' + language, with_member,
+    args: [member_args, python3.full_path(), files('installed.py'), language, meson.project_build_root()],
+    depends: [link_blixard, api_json, with_sim ? lib_blixard_sim : []],
+    suite: language == 'python' ? 'bindings' : ['bindings', 'all'], timeout: 300)
+endforeach
+
 # The distribution's compiler comes first, because the crates must build with it.
 rustc = find_program('/usr/bin/rustc', 'rustc', version: '>= 1.63', required: false)
 if rustc.found() and not meson.is_cross_build()
   rust_sources = files('interpreter.rs', '../../bindings/rust/blixard-sys/generate.py')
   foreach name : ['-sys/src/lib', '/examples/daemon', '/tests/api', '/src/client', '/src/error',
-    '/src/lease', '/src/lib', '/src/node', '/src/raw', '/src/store', '/src/testcluster', '/src/txn',
-    '/src/watch']
+    '/src/lease', '/src/lib', '/src/node', '/src/parse',
+    '/src/raw', '/src/store', '/src/testcluster', '/src/txn', '/src/watch']
     rust_sources += files(bindings_dir / 'rust/blixard' + name + '.rs')
   endforeach
   rust = custom_target('rust', output: ['rust-interpreter', 'rust-layout', 'rust-api', 'rust-daemon'],
@@ -55,17 +69,22 @@ node = [files('node.sh'), api_json]
 interpreters += ['--', 'node', node, files('interpreter.js')]
 test('bindings-node', with_member, args: [member_args, node, files('handles.js')],
   suite: ['bindings', 'all'], timeout: 120)
+test('bindings-node-waiting', with_member, args: [member_args, node, files('waiting.js')],
+  suite: ['bindings', 'all'], is_parallel: false, timeout: 180)
 
 go = find_program('go', required: false)
 if go.found() and not meson.is_cross_build()
-  go_programs = custom_target('go', output: ['go-interpreter', 'go-example'],
+  go_programs = custom_target('go', output: ['go-interpreter', 'go-example', 'go-tests'],
     command: [find_program('build_go.sh'), go, '@OUTDIR@', library_dir],
-    depend_files: files('go/interpreter.go', bindings_dir / 'go/blixard.go',
+    depend_files: files('go/interpreter.go', 'go/context_test.go', bindings_dir / 'go/blixard.go',
+      bindings_dir / 'go/context.go', bindings_dir / 'go/parse.go',
       bindings_dir / 'go/example/main.go'),
     depends: [api_json, link_blixard_client], build_by_default: false)
   interpreters += ['--', 'go', go_programs[0]]
   test('bindings-go', with_member,
     args: [member_args, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
+    suite: ['bindings', 'all'], timeout: 120)
+  test('bindings-go-context', with_member, args: [member_args, go_programs[2]],
     suite: ['bindings', 'all'], timeout: 120)
 endif
 
