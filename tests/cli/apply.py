@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """apply.py BLIXARD: the files of apply, its checks, and runs of several transactions."""
+import contextlib
 import json
 import signal
 import socket
@@ -128,6 +129,7 @@ class Files(Applying):
                 ("settings:\n  host:\n    lease: 8s", 2, "host.lease: VALUE"),
                 ('# a\njob "web" {\n}', 2, "HCL"), ("[services.web]\ncpu = 1", 1, "TOML"),
                 ("apiVersion: v1\nkind: Pod", 1, "Kubernetes"), ("// a\nservices: {}", 2, "begins with #"),
+                ("```yaml\nservices: {}\n```", 1, "Markdown"),
                 ("\n", 1, "empty"), (b"services:\n  w\xe9b: {}", 2, "save the file as UTF-8"),
                 ('{"services": {\n"a": {}\n"b": {}}}', 3, "expected a comma"),
                 ('{"services": {"a": {"group": nul}}}', 1, "found nul"),
@@ -141,12 +143,17 @@ class Files(Applying):
         for field, typed, value, advice in (
                 ("cpu", "2", 2, "write 2.0"), ("stop_timeout", "30", 30, "write 30s"),
                 ("memory", "536870912", 536870912, "for bytes"), ("priority", "010", 10, "octal"),
+                ("cpu", "500.0", 500000, "write 500m"), ("group", "“a”", "“a”", "curly quote"),
                 ("command", '["/bin/web --port 80"]', ["/bin/web --port 80"], "one program")):
             found = self.check(f"services:\n  a:\n    {field}: {typed}")
             problem, = found["problems"]
             self.assertEqual((problem["severity"], problem["line"]), ("warning", 3))
             self.assertIn(advice, problem["message"])
             self.assertEqual(found["changes"][0]["fields"][field]["to"], value)
+
+    def test_a_no_break_space_is_named_beside_the_error_that_it_causes(self):
+        said = self.apply("services:\n  a:\n    cpu:\xa0500\n    memory: 1G", "--check", code=2).err
+        self.assertRegex(said, r":3: warning: .*no-break space.*\n.*:4: error: ")
 
     def test_all_errors_are_listed_in_the_order_of_their_lines(self):
         text = ("services:\n  z: {unit: a.service}\n  y: {command: [sh]}\n  a: {cpus: 1, memory: x}\n"
@@ -242,25 +249,23 @@ class Many(Applying):
         self.assertEqual(self.result(services(1199, s0007={"cpu": 200}), "--prune")["changes"], [])
 
     def meddled(self, meddle):
-        """A relay holds the commit of the second transaction back. Its probe comes first."""
+        """A relay holds the commit of the last transaction back, and drops it if the command has
+        ended meanwhile. The probe of that transaction comes first."""
         (self.dir / "file").write_text(services(700))
         (self.dir / "relay").unlink(missing_ok=True)
 
         def pump(source, sink, meddle):
             seen = b""
-            while data := source.recv(1 << 20):
-                seen += data
-                if meddle and seen.count(b"marker699.") == 2:
-                    meddle(run)
-                    meddle = None
-                sink.sendall(data)
+            with contextlib.suppress(ConnectionError):
+                while data := source.recv(1 << 20):
+                    seen += data
+                    if meddle and seen.count(b"marker699.") == 2:
+                        meddle(run)
+                        meddle = None
+                        if run.returncode is not None:
+                            break
+                    sink.sendall(data)
             sink.shutdown(socket.SHUT_WR)
-
-        def pump_back():
-            try:
-                pump(member, client, None)
-            except OSError:
-                pass  # the command has ended without its answer
 
         with socket.socket(socket.AF_UNIX) as relay, socket.socket(socket.AF_UNIX) as member, \
                 open(self.dir / "out", "w+") as out:
@@ -271,7 +276,7 @@ class Many(Applying):
             with subprocess.Popen([BLIXARD, "apply", self.dir / "file", "--socket", self.dir / "relay",
                                    "--timeout", "1m"], stdout=out, stderr=out, env=self.env) as run, \
                     relay.accept()[0] as client:
-                back = threading.Thread(target=pump_back)
+                back = threading.Thread(target=pump, args=(member, client, None))
                 back.start()
                 pump(client, member, meddle)
                 back.join()
@@ -300,9 +305,9 @@ class Many(Applying):
 
         code, said = self.meddled(interrupt)
         self.assertEqual(code, 128 + signal.SIGINT, said[-500:])
-        self.assertRegex(said, r"applied \d+ of 700 changes.*\nthe next \d+, from service s\d+ on, are either")
-        self.apply(services(700))
-        self.assertEqual(len(self.names()), 700)
+        applied = len(self.names())
+        self.assertRegex(said, f"applied {applied} of 700 changes.*\nthe next {700 - applied}, from service "
+                               f"s{applied:04} on, are either")
 
     def test_with_sharded_services_too(self):
         self.blixard("shard", "add", "svc", "/:services", "--groups", "2", "--slots", "4", "--wait")

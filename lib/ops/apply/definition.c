@@ -12,7 +12,10 @@
 /* More than any list of a record takes. It bounds what aliases can make of one definition. */
 #define ITEMS_MAX 256
 
-#define BLANKS    " \t\n"
+/* Some generators write each number with a decimal point, and so turn 500 into 500 CPUs. */
+#define MANY_MILLICPUS 100000
+
+#define BLANKS         " \t\n"
 
 struct reading {
 	struct syntax *syntax;
@@ -184,6 +187,11 @@ static json_t *typed_read(struct reading *reading, const char *field, const stru
 			"%.40s is read as decimal %s, but as octal by YAML 1.1; drop the leading "
 			"zero",
 			node->text, text);
+	} else if (strcmp(field, "cpu") == 0 && json_integer_value(value) >= MANY_MILLICPUS &&
+		   node->kind == NODE_PLAIN && strchr(node->text, '.') != NULL) {
+		(void)reading_say(reading, 0, node, field,
+			"%.40s counts whole CPUs; for thousandths of a CPU, write %lldm",
+			node->text, (long long)json_integer_value(value) / 1000);
 	} else if (warning[0] != '\0') {
 		(void)reading_say(reading, 0, node, field, "%s", warning);
 	}

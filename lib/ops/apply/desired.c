@@ -358,7 +358,12 @@ void blx__desired_read(struct desired *desired, const char *name, blx_reader *re
 		(void)blx__problems_add(
 			&desired->problems, (struct place){0}, why.code, "%s", why.message);
 	} else {
+		size_t errors = desired->problems.errors;
+
 		text_read(&reading, text, len);
+		if (desired->problems.errors > errors) {
+			blx__syntax_warn_of_spaces(&reading.syntax, text);
+		}
 	}
 	blx__syntax_finish(&reading.syntax);
 	json_decref(reading.file);

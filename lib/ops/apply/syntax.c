@@ -189,6 +189,9 @@ static const char *foreign_format(const char *at)
 	size_t len = strspn(word, letters);
 	const char *next = word + len + strspn(word + len, " \t");
 
+	if (strncmp(at, "```", 3) == 0) {
+		return "a code fence of Markdown";
+	}
 	if (at[0] == '<' && at[1] != '<') {
 		return "XML";
 	}
@@ -215,17 +218,34 @@ static bool is_json(const char *at)
 	return at[0] == '[' || at[0] == '/' || at[0] == '\0';
 }
 
+static size_t line_at(const char *text, const char *at)
+{
+	size_t line = 1;
+
+	for (; text < at; text++) {
+		line += *text == '\n';
+	}
+	return line;
+}
+
+void blx__syntax_warn_of_spaces(struct syntax *syntax, const char *text)
+{
+	const char *at = strstr(text, NO_BREAK_SPACE);
+
+	if (at != NULL) {
+		blx__problems_warn(syntax->problems,
+			(struct place){syntax->file, line_at(text, at)},
+			"the line has a no-break space (U+00A0), which is not a blank");
+	}
+}
+
 int blx__syntax_read(struct syntax *syntax, const char *text, size_t len)
 {
 	const char *first = skip_comments(text);
 	const char *foreign = foreign_format(first);
-	size_t line = 1;
 
 	if (foreign != NULL) {
-		for (const char *at = text; at < first; at++) {
-			line += *at == '\n';
-		}
-		return blx__syntax_refuse(syntax, line,
+		return blx__syntax_refuse(syntax, line_at(text, first),
 			"this looks like %s; the file must be YAML or JSON, see blixard-apply(1)",
 			foreign);
 	}

@@ -10,6 +10,8 @@
 
 #define SYNTAX_DEPTH_MAX 32
 
+#define NO_BREAK_SPACE   "\xc2\xa0"
+
 enum node_kind {
 	NODE_EMPTY,  /* YAML: nothing follows the colon or the dash */
 	NODE_NULL,   /* JSON's null */
@@ -43,6 +45,10 @@ struct syntax {
  * Returns 0 if there are documents to look at, although they may have had duplicate keys. */
 int blx__syntax_read(struct syntax *syntax, const char *text, size_t len);
 void blx__syntax_finish(struct syntax *syntax);
+
+/* Names the first no-break space. Text from a web page has them, and they cause errors elsewhere.
+ */
+void blx__syntax_warn_of_spaces(struct syntax *syntax, const char *text);
 
 /* Returns whether the node stands for no value: nothing, null or ~. */
 bool blx__node_is_null(const struct node *node);

@@ -162,6 +162,13 @@ static enum node_kind kind_of_scalar(const yaml_event_t *event)
 	return event->data.scalar.length > 0 ? NODE_PLAIN : NODE_EMPTY;
 }
 
+/* Word processors and web pages put such characters where quotes and blanks were. */
+static bool has_typography(const char *text)
+{
+	return strncmp(text, "\xe2\x80\x9c", 3) == 0 || strncmp(text, "\xe2\x80\x98", 3) == 0 ||
+	       strncmp(text, "\xe2\x80\x93", 3) == 0 || strstr(text, NO_BREAK_SPACE) != NULL;
+}
+
 static int reader_scalar(struct reader *reader, const yaml_event_t *event, struct node **ret_node)
 {
 	const char *text = (const char *)event->data.scalar.value;
@@ -178,6 +185,14 @@ static int reader_scalar(struct reader *reader, const yaml_event_t *event, struc
 	}
 	if (reader_check_tag(reader, line_of(event), event->data.scalar.tag) != 0) {
 		return BLX_EINVAL;
+	}
+	if (kind_of_scalar(event) == NODE_PLAIN && has_typography(text)) {
+		blx__problems_warn(reader->syntax->problems,
+			(struct place){reader->syntax->file, line_of(event)},
+			"\"%.64s\" keeps its curly quote, long dash or no-break space; quote the "
+			"value "
+			"if that is meant",
+			text);
 	}
 	*ret_node =
 		blx__node_create(reader->syntax, kind_of_scalar(event), line_of(event), text, len);
