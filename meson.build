@@ -64,6 +64,7 @@ subdir('lib')
 if is_alone
   subdir('bindings')
   subdir('compat')
+  subdir('data/cmake')
 endif
 if with_cli
   dep_curses = dependency('ncursesw', version: '>= 6.0', required: get_option('curses'))

@@ -90,6 +90,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_libdir}/libblixard*.so
 %{_libdir}/libblixard*.a
 %{_libdir}/pkgconfig/libblixard*.pc
+%{_libdir}/cmake/blixard
 %{_datadir}/blixard
 %{_mandir}/man3/*
 

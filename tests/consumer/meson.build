@@ -10,6 +10,10 @@ if get_option('b_sanitize') == 'none'
   test('consumer-modules', find_program('modules.py'),
     args: [meson.project_source_root(), meson.project_build_root(), cc.cmd_array()],
     suite: 'consumer', timeout: 120)
+  if with_cli and find_program('cmake', required: false).found()
+    test('consumer-linking', find_program('linking.py'),
+      args: [meson.project_source_root(), meson.project_build_root()], suite: 'consumer', timeout: 180)
+  endif
   test('consumer-subproject', find_program('subproject.py'),
     args: [meson.project_source_root(), cc.cmd_array()], suite: 'consumer', timeout: 120)
   raft_archive = meson.project_source_root() / 'build-tools/raft/raft_0.22.1.orig.tar.gz'
