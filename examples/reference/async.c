@@ -55,6 +55,24 @@ int print_change(blx_client *client, uint64_t revision, blx_error *error)
 	return rv;
 }
 
+/* Prints the present values. A daemon would continue with the changes that follow. */
+int print_present(blx_client *client, blx_error *error)
+{
+	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
+	blx_event event = BLX_EVENT_INIT;
+	blx_watch *watch = NULL;
+	int rv;
+
+	opts.flags = BLX_WATCH_INITIAL;
+	rv = blx_watch_open(client, "/parcels/*", &opts, &watch, error);
+	while (rv == 0 && (rv = blx_watch_next(watch, BLX_FOREVER, &event, error)) == 0 &&
+		event.kind != BLX_EVENT_SYNCED) {
+		puts(event.path);
+	}
+	blx_watch_free(watch);
+	return rv;
+}
+
 /* Serves a function at this member. */
 static void on_greet(blx_incoming *request, void *data)
 {

@@ -3,6 +3,7 @@
 #include "reference.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,6 +52,26 @@ int campaign(blx_client *client, blx_error *error)
 			(const char *)blx_value_data(value));
 	}
 	blx_value_free(value);
+	blx_lock_free(lock);
+	return rv;
+}
+
+/* Waits for its turn, and leads until the lock is lost or a signal handler writes to stop_fd. */
+int lead_in_turn(blx_client *client, int stop_fd, int work_ms, blx_error *error)
+{
+	blx_lease_opts opts = BLX_LEASE_OPTS_INIT;
+	blx_lock *lock = NULL;
+	int rv;
+
+	opts.timeout_ms = BLX_FOREVER;
+	opts.flags = BLX_LOCK_FAIR;
+	opts.stop_fd = stop_fd;
+	rv = blx_lock_acquire(client, "leader", &opts, &lock, error);
+	if (rv == 0) {
+		struct pollfd fds[] = {{blx_lock_fd(lock), POLLIN, 0}, {stop_fd, POLLIN, 0}};
+
+		puts(poll(fds, 2, work_ms) == 0 ? "done" : "lost or stopped");
+	}
 	blx_lock_free(lock);
 	return rv;
 }

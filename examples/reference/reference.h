@@ -16,12 +16,14 @@
 int put_later(blx_client *client, sem_t *done, blx_error *error);
 int tell_when_ready(blx_client *client, sem_t *done, blx_op **ret_op, blx_error *error);
 int print_change(blx_client *client, uint64_t revision, blx_error *error);
+int print_present(blx_client *client, blx_error *error);
 int serve_greet(blx_node *node, blx_error *error);
 int call_greet(blx_client *client, blx_error *error);
 
 int announce(blx_client *client, blx_lease **ret_lease, blx_error *error);
 int write_locked(blx_client *client, blx_error *error);
 int campaign(blx_client *client, blx_error *error);
+int lead_in_turn(blx_client *client, int stop_fd, int work_ms, blx_error *error);
 int ship_parcels(blx_client *client, blx_error *error);
 
 int run_alone(const char *dir, const char *address, const char *socket_path, blx_node **ret_node,

@@ -93,6 +93,8 @@ static void run_leases_and_calls(blx_node *node, blx_client *client, sem_t *done
 	RUN(write_locked, client);
 	show(client, "/report");
 	RUN(campaign, client);
+	RUN(lead_in_turn, client, -1, 1);
+	RUN(print_present, client);
 	RUN(serve_greet, node);
 	RUN(call_greet, client);
 	if (put_later(client, done, &error) == 0) {

@@ -1,8 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # The command's fair waiters, a lock that is deleted under its holder, and watches that begin with
-# the present values. The waiter without --fair is $OLD_BLIXARD, if that is set.
+# the present values. An argument names the release whose command is the waiter without --fair.
 . "$(dirname "$0")/lib.sh"
+
+plain=("$BLIXARD")
+if [ $# -gt 0 ]; then
+	# Meson points the variable at this build's library, which the other command would load.
+	plain=(env -u LD_LIBRARY_PATH "$("$(dirname "$0")/../releases/build.sh" "$1")")
+fi
 
 found a
 member a
@@ -27,9 +33,10 @@ for i in 1 2 3 4; do
 	until_true 20 has "$i" /:locks/l
 done
 # shellcheck disable=SC2016 # likewise
-"${OLD_BLIXARD:-$BLIXARD}" lock l -- sh -c 'echo "plain $BLX_FENCE"' >>"$dir/grants" &
+"${plain[@]}" lock l -- sh -c 'echo "plain $BLX_FENCE"' >>"$dir/grants" &
 waiters+=("$!")
 pids+=("$!")
+until_true 20 has 6 /:leases
 
 status=0
 kill -TERM "${waiters[1]}"

@@ -73,6 +73,7 @@ def of_the_store():
     both("sql", f"select {ESC}", code=2, lines=0)
     both("watch", "/a/**", "--from", "1", "--count", "4", "--prev", lines=None)
     json_run("watch", "/a/**", "--from", "1", "--count", "1", "--no-values", "--position")
+    json_run("watch", "/a/**", "--initial", "--count", "1", "--position")
     json_run("kv", "put", "/:triggers/odd", ESC)
     both("watch", "/a/**", "--ack", "odd", code=None, lines=0)
     both("trigger", "ls")

@@ -43,6 +43,8 @@ if releases_has_all_verbs and releases_are_shared
     args: ['old-command', '3565d22b', releases_library_dir], depends: link_blixard,
     suite: ['live', 'all'], timeout: 900)
 endif
+test('releases-locks', find_program('../live/locks.sh'), args: '3565d22b', env: releases_env,
+  depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)
 if with_bench

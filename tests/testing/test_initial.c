@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #define ALL     BLX_TESTCLUSTER_ALL
 #define DIRS    6
@@ -209,4 +211,55 @@ Test(initial, joins_pages_of_different_revisions)
 {
 	seed = rig_first_seed();
 	run(FILLERS, 6);
+}
+
+/* ---- triggers ------------------------------------------------------------------------ */
+
+struct consumer {
+	blx_trigger_opts opts;
+	unsigned counts[KEYS];
+	unsigned count;
+};
+
+/* The leader dies in every third event, and the consumer is stopped in every fifth. */
+static int on_job(const blx_event *event, void *data)
+{
+	struct consumer *consumer = data;
+
+	consumer->counts[2 * (event->path[3] - '0') + (event->path[5] - '0')]++;
+	if (++consumer->count % 3 == 0) {
+		OK(blx_testcluster_restart(cluster, rig_leader(), &error));
+	}
+	if (consumer->count % 5 == 0) {
+		cr_assert_eq(eventfd_write(consumer->opts.stop_fd, 1), 0);
+	}
+	return BLX_TRIGGER_ACK;
+}
+
+Test(initial, a_trigger_delivers_each_present_value_once_across_stops_and_leaders, .fini = rig_end)
+{
+	struct consumer consumer = {.opts = {.size = sizeof consumer.opts,
+					    .flags = BLX_WATCH_INITIAL,
+					    .idle_ms = 1000,
+					    .stop_fd = eventfd(0, EFD_NONBLOCK)}};
+	char path[RIG_PATH_SIZE];
+	blx_client *client;
+	eventfd_t stops;
+	int rv;
+
+	rig_begin(3, rig_first_seed());
+	client = rig_open(ALL);
+	rig_shard(client, 2, 8);
+	for (unsigned key = 0; key < KEYS; key++) {
+		OK(rig_put(client, path_of(key, path), "v"));
+	}
+	do {
+		rv = blx_trigger_run(
+			client, "t", "/a/**", &consumer.opts, on_job, &consumer, &error);
+	} while (rv == BLX_ECANCELED && eventfd_read(consumer.opts.stop_fd, &stops) == 0);
+	OK(rv);
+	for (unsigned key = 0; key < KEYS; key++) {
+		cr_assert_eq(consumer.counts[key], 1, "key %u", key);
+	}
+	(void)close(consumer.opts.stop_fd);
 }
