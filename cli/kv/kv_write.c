@@ -143,75 +143,6 @@ const struct verb verb_kv_cas = {"kv", "cas", "PATH NEW|-", 2, 2, VERB_MEMBER,
 	.notes = "Needs one of --expect and --rev. Exit 5: another value or revision.\n",
 	.opts = opts_cas, .run = kv_cas};
 
-/* The number of keys per transaction when a subtree is too large for one transaction. */
-#define RM_PART 1000
-
-/* Adds the removal of a list entry below path to the batch. */
-static int batch_remove(
-	blx_batch *batch, const char *path, const blx_list *list, size_t i, size_t *ret_count)
-{
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	char full[BLX_PATH_LEN_MAX + 2];
-
-	(void)blx_list_at(list, i, &entry);
-	if (!entry.has_value) {
-		return 0;
-	}
-	(void)snprintf(full, sizeof full, "%s%s%s", path,
-		path[0] != '\0' && path[strlen(path) - 1] == '/' ? "" : "/", entry.name);
-	*ret_count += 1;
-	return blx_batch_delete(batch, full);
-}
-
-/* Removes the next part of the subtree. *ret_count is the number of removed keys. */
-static int rm_part(struct ctx *ctx, const char *path, size_t *ret_count, uint64_t *ret_revision,
-	blx_error *error)
-{
-	blx_list_opts list_opts = BLX_LIST_OPTS_INIT;
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_batch *batch = NULL;
-	blx_list *list = NULL;
-	size_t i;
-	int rv;
-
-	*ret_count = 0;
-	list_opts.flags = BLX_LIST_TREE | BLX_LIST_NO_VALUES;
-	list_opts.limit = RM_PART;
-	list_opts.timeout_ms = opts.timeout_ms = ctx_left_ms(ctx);
-	list_opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_list_children(ctx->client, path, &list_opts, &list, error);
-	if (rv == 0) {
-		rv = blx_batch_create(&batch);
-	}
-	for (i = 0; rv == 0 && i < blx_list_count(list); i++) {
-		rv = batch_remove(batch, path, list, i, ret_count);
-	}
-	if (rv == 0 && *ret_count > 0) {
-		rv = blx_batch_commit(ctx->client, batch, &opts, ret_revision, error);
-	}
-	blx_batch_free(batch);
-	blx_list_free(list);
-	return rv;
-}
-
-/* Removes a subtree in several transactions, each of which is atomic. */
-static int rm_in_parts(struct ctx *ctx, const char *path, uint64_t *ret_revision, blx_error *error)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	size_t count = 1;
-	int rv = 0;
-
-	while (rv == 0 && count > 0) {
-		rv = rm_part(ctx, path, &count, ret_revision, error);
-	}
-	if (rv == 0 && strcmp(path, "/") != 0) {
-		opts.timeout_ms = ctx_left_ms(ctx);
-		rv = blx_delete(ctx->client, path, &opts, ret_revision, error);
-		rv = rv == BLX_ENOENT || rv == BLX_ENOVALUE ? 0 : rv;
-	}
-	return rv;
-}
-
 /* Returns whether the subtree is in several groups, and is to be removed in parts. */
 static bool is_sharded(const struct ctx *ctx, const char *path)
 {
@@ -263,7 +194,8 @@ int kv_rm(struct ctx *ctx)
 		hint(ctx, "blixard: %s %s; removing it in parts", ctx->args.words[0],
 			rv == BLX_ETOOBIG ? "has more keys than one transaction may remove"
 					  : "is in several groups");
-		rv = rm_in_parts(ctx, ctx->args.words[0], &revision, &error);
+		rv = blx_delete_in_parts(
+			ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &revision, &error);
 	}
 	if (!tree && rv == BLX_ENOENT && has_only_children(ctx, ctx->args.words[0])) {
 		(void)snprintf(error.message, sizeof error.message,

@@ -67,6 +67,15 @@ BLX_API int blx_host_set(blx_client *client, const char *node, const char *chang
 	uint32_t timeout_ms, blx_error *error);
 
 /*
+ * Removes a path and all below it, in transactions of 1000 keys. Use it where BLX_DELETE_TREE fails
+ * because the subtree is too large, or in several groups of shards. Readers may see a part of the
+ * subtree, and a failure leaves a part. *ret_revision is that of the last removal, or 0 without
+ * one; ret_revision may be NULL.
+ */
+BLX_API int blx_delete_in_parts(blx_client *client, const char *path, uint32_t timeout_ms,
+	uint64_t *ret_revision, blx_error *error);
+
+/*
  * Waits for at most wait_ms until an order of region.h is carried out: the cluster is "writable" or
  * "read-only", or it follows and has all that its source had when the call began. timeout_ms is for
  * each request. BLX_ECONFLICT: the state is "diverged", "paused" or "conflict", which only an

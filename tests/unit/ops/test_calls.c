@@ -177,6 +177,31 @@ Test(calls, a_member_that_is_no_node_has_only_a_zone)
 	one_wait_for(&one, "/:zones/a", "eu");
 }
 
+Test(calls, a_subtree_is_removed_in_parts_and_its_neighbour_stays)
+{
+	blx_batch *batch = NULL;
+	blx_value *value = NULL;
+	uint64_t revision = 0;
+	uint64_t before;
+
+	cr_assert_eq(blx_batch_create(&batch), 0);
+	for (int i = 0; i < 1001; i++) {
+		char path[32];
+
+		(void)snprintf(path, sizeof path, "/t/%d/k", i);
+		cr_assert_eq(blx_batch_put(batch, path, "", 0), 0);
+	}
+	cr_assert_eq(
+		blx_batch_commit(one.client, batch, NULL, NULL, &error), 0, "%s", error.message);
+	blx_batch_free(batch);
+	before = one_put(&one, "/tt", "stays");
+	cr_assert_eq(blx_delete_in_parts(one.client, "/t", ONE_LONG_MS, &revision, &error), 0);
+	cr_assert_eq(revision, before + 2);
+	cr_assert_eq(blx_get(one.client, "/t", NULL, &value, NULL, NULL), BLX_ENOENT);
+	one_wait_for(&one, "/tt", "stays");
+	cr_assert_eq(blx_delete_in_parts(one.client, NULL, 0, NULL, &error), BLX_EINVAL);
+}
+
 static void on_step(int step, const char *name, void *data)
 {
 	cr_assert_str_eq(name, "a");
