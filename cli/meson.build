@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The command sees the public headers only, and the inline functions of near.h and utc.h.
+# The command sees the public headers only, and the inline functions of near.h, redact.h and utc.h.
 inc_cli = include_directories('.', '../lib/core/base/spelling', 'config',
   'cluster', 'frame', 'lease', 'node', 'place', 'region', 'shard',
   'svc', 'token', 'vm', 'watch', 'kv', 'shell', 'status')
@@ -15,7 +15,7 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'cluster/cluster.c', 'cluster/cluster_make.c', 'cluster/status.c',
   'debug/debug.c', 'debug/trace.c', 'frame/colour.c', 'frame/command.c',
   'frame/ctx.c', 'frame/ctx_value.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
-  'frame/redact.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
+  'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
   'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c',
   'main.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c',
@@ -25,7 +25,7 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 
-cli_verbs += files('cluster/status_read.c', 'debug/timeline_show.c',
+cli_verbs += files('debug/timeline_show.c',
   'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
 
 cli_verbs += files('apply/apply.c', 'apply/dump.c', 'apply/plan_print.c')

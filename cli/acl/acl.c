@@ -96,22 +96,12 @@ const struct verb verb_acl_set = {"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...
 
 static int acl_rm(struct ctx *ctx)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	char path[BLX_PATH_LEN_MAX + 1];
 	uint64_t revision = 0;
 	int rv = path_of(ctx, path, sizeof path);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	return blx_delete(ctx->client, path, &opts, &revision, &error) == 0
-		       ? out_revision(ctx, path, revision)
-		       : fail(ctx, &error);
+	rv = rv != 0 ? rv : ctx_delete(ctx, path, &revision);
+	return rv != 0 ? rv : out_revision(ctx, path, revision);
 }
 
 const struct verb verb_acl_rm = {

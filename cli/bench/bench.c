@@ -23,7 +23,7 @@ static void warn_of_absent(const struct ctx *ctx, const json_t *status)
 	for (i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (strcmp(status_text(member, "role"), "voter") == 0 &&
+		if (status_is(member, "role", "voter") &&
 			json_is_false(json_object_get(member, "connected"))) {
 			hint(ctx, "%s does not reach the voter %s, so the figures are without it",
 				status_text(status, "name"), status_text(member, "name"));
@@ -162,52 +162,47 @@ static bool is_ok(const struct check *check)
 	return check->result.p99_us <= check->result.limit_us;
 }
 
-static int tell_json(const struct ctx *ctx, const struct check *checks, size_t count, bool ok)
+static void add_ms(struct out_table *table, const json_t *us)
 {
-	json_t *list = json_array();
-	size_t i;
-
-	for (i = 0; i < count; i++) {
-		const struct check *check = &checks[i];
-
-		(void)json_array_append_new(
-			list, json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:I}", "name", check->name,
-				      "ok", is_ok(check), "done", (json_int_t)check->result.done,
-				      "p50_us", (json_int_t)check->result.p50_us, "p99_us",
-				      (json_int_t)check->result.p99_us, "max_us",
-				      (json_int_t)check->result.max_us, "limit_us",
-				      (json_int_t)check->result.limit_us));
-	}
-	return out_json(ctx, json_pack("{s:b, s:o}", "ok", ok, "checks", list));
+	out_table_addf(table, "%.2f", json_number_value(us) / 1000);
 }
 
-static int tell_table(const struct ctx *ctx, const struct check *checks, size_t count)
+static void add_verdict(struct out_table *table, const json_t *is_ok)
 {
-	static const char *const heads[] = {"CHECK", "P50 MS", "P99 MS", "LIMIT MS", "RESULT"};
-	struct out_table table;
-	size_t i;
+	out_table_add(table, json_is_true(is_ok) ? "ok" : "slow");
+}
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < count; i++) {
-		out_table_add(&table, checks[i].name);
-		out_table_addf(&table, "%.2f", checks[i].result.p50_us / 1000.0);
-		out_table_addf(&table, "%.2f", checks[i].result.p99_us / 1000.0);
-		out_table_addf(&table, "%.2f", checks[i].result.limit_us / 1000.0);
-		out_table_add(&table, is_ok(&checks[i]) ? "ok" : "slow");
-	}
-	return out_table_finish(ctx, &table);
+static int print_checks(const struct ctx *ctx, const json_t *root)
+{
+	static const struct status_column columns[] = {{"CHECK", "name"},
+		{"P50 MS", "p50_us", add_ms}, {"P99 MS", "p99_us", add_ms},
+		{"LIMIT MS", "limit_us", add_ms}, {"RESULT", "ok", add_verdict}, {0}};
+
+	return status_print_rows(ctx, json_object_get(root, "checks"), columns);
+}
+
+static json_t *check_json(const struct check *check)
+{
+	const blx_bench_result *result = &check->result;
+
+	return json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:I}", "name", check->name, "ok",
+		is_ok(check), "done", (json_int_t)result->done, "p50_us",
+		(json_int_t)result->p50_us, "p99_us", (json_int_t)result->p99_us, "max_us",
+		(json_int_t)result->max_us, "limit_us", (json_int_t)result->limit_us);
 }
 
 static int tell_checks(const struct ctx *ctx, const struct check *checks, size_t count)
 {
+	json_t *list = json_array();
 	size_t slow = 0;
 	size_t i;
 	int rv;
 
 	for (i = 0; i < count; i++) {
 		slow += !is_ok(&checks[i]);
+		list = out_json_append(list, check_json(&checks[i]));
 	}
-	rv = ctx->json ? tell_json(ctx, checks, count, slow == 0) : tell_table(ctx, checks, count);
+	rv = out_show(ctx, json_pack("{s:b, s:o}", "ok", slow == 0, "checks", list), print_checks);
 	for (i = 0; i < count; i++) {
 		if (!is_ok(&checks[i])) {
 			hint(ctx, "slow %s: %s", checks[i].name, checks[i].remedy);

@@ -204,11 +204,7 @@ static int node_rotate_key(struct ctx *ctx)
 	uint32_t timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : 0;
 	blx_error error = BLX_ERROR_INIT;
 	char pin[BLX_PIN_SIZE];
-	int rv = ctx_connect(ctx);
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (blx_member_rotate_key(ctx->client, pin, timeout_ms, &error) != 0) {
 		return fail(ctx, &error);
 	}
@@ -220,8 +216,8 @@ static int node_rotate_key(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-const struct verb verb_node_rotate_key = {"node", "rotate-key", "", 0, 0, VERB_MEMBER | VERB_HERE,
-	.summary = "replace the key of this member while it runs",
+const struct verb verb_node_rotate_key = {"node", "rotate-key", "", 0, 0,
+	VERB_CONNECTED | VERB_HERE, .summary = "replace the key of this member while it runs",
 	.notes = "Prints the pin of the new key when the previous one is no longer accepted. All\n"
 		 "members must be connected. Waits up to 30s unless --timeout says otherwise; the\n"
 		 "rotation continues after that, and the same command waits for its end.\n",

@@ -126,15 +126,14 @@ static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 
 static int print_bundles(const struct ctx *ctx, const blx_bundle_opts *opts)
 {
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:o, s:s, s:o}", "name", json_null(), "cluster",
-					     opts->cluster, "data_dir", out_json_text(opts->dir)));
-	}
-	out_printf(
+	int rv = out_result(ctx,
+		json_pack("{s:n, s:s, s:o}", "name", "cluster", opts->cluster, "data_dir",
+			out_json_text(opts->dir)),
 		"wrote a bundle for each of %zu members to %s\n", opts->members_count, opts->dir);
+
 	hint(ctx, "next, on each host: blixard cluster init --from NAME.bundle; keep the files "
 		  "secret, because with one anybody can pose as a member");
-	return EXIT_OK;
+	return rv;
 }
 
 static int init_bundles(struct ctx *ctx, const struct members *members)
@@ -254,13 +253,11 @@ static int cluster_set_addresses(struct ctx *ctx)
 	if (rv != 0) {
 		return fail(ctx, &error);
 	}
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)));
-	}
-	printf("done: set-addresses\n");
+	rv = out_result(
+		ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)), "done: set-addresses\n");
 	hint(ctx, "do the same on the other hosts, adapt any \"listen\" option, and start the "
 		  "members");
-	return EXIT_OK;
+	return rv;
 }
 
 const struct verb verb_cluster_set_addresses = {"cluster", "set-addresses", "NAME=HOST:PORT [...]",
@@ -377,33 +374,19 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 	return EXIT_FAILED;
 }
 
-/* Takes each --from. One more than the library allows is enough for its error. */
-static void take_sources(const struct opt_args *args, blx_recover_opts *opts, const char **more)
-{
-	size_t i;
-
-	opts->more = more;
-	for (i = 0; i < args->given_count && opts->more_count <= BLX_RECOVER_MORE_MAX; i++) {
-		if (strcmp(args->given[i].opt->name, "from") != 0) {
-			continue;
-		}
-		if (opts->from == NULL) {
-			opts->from = args->given[i].value;
-		} else {
-			more[opts->more_count++] = args->given[i].value;
-		}
-	}
-}
-
 static int recover_members(struct ctx *ctx, const struct members *members)
 {
 	blx_recover_opts opts = BLX_RECOVER_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
-	const char *more[BLX_RECOVER_MORE_MAX + 1];
+	const char *from[BLX_RECOVER_MORE_MAX + 2] = {
+		NULL}; /* one too many, for the error of the library */
 	char *plan = NULL;
 	int rv;
 
-	take_sources(&ctx->args, &opts, more);
+	opts.more_count =
+		(uint32_t)opt_values(&ctx->args, "from", from, BLX_RECOVER_MORE_MAX + 2) - 1;
+	opts.from = from[0];
+	opts.more = from + 1;
 	opts.accept_loss = opt_flag(&ctx->args, "accept-loss");
 	opts.data_dir = ctx_data_dir(ctx);
 	opts.name = opt_text(&ctx->args, "name");

@@ -21,6 +21,27 @@ int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json)
 	return 0;
 }
 
+json_t *status_take(char *text)
+{
+	json_t *json = text != NULL ? json_loads(text, 0, NULL) : NULL;
+
+	blx_free(text);
+	return json;
+}
+
+int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_status(client, timeout_ms, &text, error);
+
+	*ret_status = status_take(text);
+	if (rv == 0 && *ret_status == NULL && error != NULL) {
+		*error = (blx_error){
+			sizeof *error, BLX_EPROTO, .message = "the status cannot be read as JSON"};
+	}
+	return rv == 0 && *ret_status == NULL ? BLX_EPROTO : rv;
+}
+
 int status_get(const struct ctx *ctx, json_t **ret_status)
 {
 	blx_error error = BLX_ERROR_INIT;

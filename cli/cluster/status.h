@@ -5,6 +5,8 @@
 
 #include <blixard/blixard.h>
 #include <jansson.h>
+#include <stdbool.h>
+#include <string.h>
 
 struct ctx;
 struct out_table;
@@ -13,11 +15,23 @@ struct out_table;
 int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error);
 /* Does the same, but prints the error and returns the exit code. */
 int status_get(const struct ctx *ctx, json_t **ret_status);
+/* Parses a result of the library, and frees it. NULL: text is NULL, or no memory. */
+json_t *status_take(char *text);
 /* Parses JSON text of the library. The caller releases the result. Returns 0 or the exit code. */
 int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json);
 
 /* Returns a text field, or "" if it is null or absent. Borrowed from the status. */
 const char *status_text(const json_t *status, const char *key);
+
+static inline bool status_is(const json_t *status, const char *key, const char *text)
+{
+	return strcmp(status_text(status, key), text) == 0;
+}
+
+static inline bool status_flag(const json_t *status, const char *key)
+{
+	return json_is_true(json_object_get(status, key));
+}
 
 /* Returns a number field, or 0 if it is null or absent. */
 static inline double status_number(const json_t *status, const char *key)

@@ -2,7 +2,6 @@
 /* debug rpc. */
 #include "cli.h"
 
-#include <blixard/call.h>
 #include <unistd.h>
 
 static int debug_rpc(struct ctx *ctx)

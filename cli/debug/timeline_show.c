@@ -2,9 +2,7 @@
 /* debug timeline. */
 #include "cli.h"
 
-#include <blixard/blackbox.h>
 #include <limits.h>
-#include <string.h>
 
 /* Only commas separate them, because the name of a directory may have blanks. */
 static int add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *from)
@@ -27,25 +25,15 @@ static int add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *f
 	return EXIT_OK;
 }
 
-static int print_table(const struct ctx *ctx, const json_t *events)
+static void add_time(struct out_table *table, const json_t *time_us)
 {
-	static const char *const heads[] = {"TIME", "MEMBER", "LEVEL", "EVENT"};
-	struct out_table table;
 	char time[UTC_SIZE];
-	size_t i;
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(events); i++) {
-		const json_t *event = json_array_get(events, i);
-
-		out_table_add(&table,
-			blx__utc_text((int64_t)status_number(event, "time_us") / 1000, time));
-		out_table_add(&table, status_text(event, "member"));
-		out_table_add(&table, status_text(event, "level"));
-		out_table_add(&table, status_text(event, "text"));
-	}
-	return out_table_finish(ctx, &table);
+	out_table_add(table, blx__utc_text(json_integer_value(time_us) / 1000, time));
 }
+
+static const struct status_column columns[] = {{"TIME", "time_us", add_time}, {"MEMBER", "member"},
+	{"LEVEL", "level"}, {"EVENT", "text"}, {0}};
 
 static int print(const struct ctx *ctx, blx_timeline *timeline)
 {
@@ -72,7 +60,7 @@ static int print(const struct ctx *ctx, blx_timeline *timeline)
 	if (ctx->json) {
 		puts(text);
 	} else if (output == NULL || strcmp(output, "table") == 0) {
-		rv = print_table(ctx, json_object_get(root, "events"));
+		rv = status_print_rows(ctx, json_object_get(root, "events"), columns);
 	} else if (blx_timeline_render(timeline,
 			   strcmp(output, "svg") == 0 ? BLX_TIMELINE_SVG : BLX_TIMELINE_HTML, &text,
 			   &error) == 0) {

@@ -5,7 +5,7 @@
 #include "dev.h"
 #include "out.h"
 #include "progress.h"
-#include "redact.h"
+#include "../../lib/core/base/redact.h"
 #include "stopper.h"
 
 #include <errno.h>
@@ -270,6 +270,22 @@ blx_read_opts ctx_read_opts(const struct ctx *ctx)
 	return opts;
 }
 
+blx_write_opts ctx_write_opts(const struct ctx *ctx)
+{
+	return (blx_write_opts){.size = sizeof(blx_write_opts), .timeout_ms = ctx_left_ms(ctx)};
+}
+
+int ctx_delete(struct ctx *ctx, const char *path, uint64_t *ret_revision)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect(ctx);
+	blx_write_opts opts = ctx_write_opts(ctx);
+
+	return rv != 0 || blx_delete(ctx->client, path, &opts, ret_revision, &error) == 0
+		       ? rv
+		       : fail(ctx, &error);
+}
+
 int ctx_call(struct ctx *ctx, verb_call call)
 {
 	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
@@ -405,7 +421,8 @@ static void print_where(const struct ctx *ctx, struct said *said, FILE *to)
 
 		(void)snprintf(object, sizeof object, "%s", ctx->args.words[0]);
 		fprintf(to, " ");
-		out_printable(to, object, strlen(redact_tokens(object)));
+		blx__redact_tokens(object);
+		out_text(to, object);
 		remember(said, ctx->args.words[0], strlen(ctx->args.words[0]));
 		if (verb->name != NULL &&
 			(size_t)snprintf(said->both, sizeof said->both, "%s %s", verb->name,
@@ -503,7 +520,7 @@ static int print_failure(const struct ctx *ctx, const blx_error *error, const ch
 {
 	struct said said = {.count = 0};
 
-	redact_tokens(message);
+	blx__redact_tokens(message);
 	if (ctx->json) {
 		print_json(error, message, met);
 		return exit_code_of(error->code, error->outcome);
@@ -570,7 +587,7 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
-	redact_tokens(message);
+	blx__redact_tokens(message);
 	if (ctx->json) {
 		print_json(&error, message, NULL);
 		return EXIT_USAGE;

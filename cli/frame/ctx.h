@@ -46,7 +46,11 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);
 int ctx_connect_stoppable(struct ctx *ctx);
 /* Returns the options for a read: with the time left, and linearizable with --consistent. */
 blx_read_opts ctx_read_opts(const struct ctx *ctx);
+/* Returns the options for a write, with the time left. */
+blx_write_opts ctx_write_opts(const struct ctx *ctx);
 
+/* Connects, and deletes a value. ret_revision may be NULL. Returns 0 or the exit code. */
+int ctx_delete(struct ctx *ctx, const char *path, uint64_t *ret_revision);
 /* Connects, and makes the call with the first argument, or NULL. Returns 0 or the exit code. */
 int ctx_call(struct ctx *ctx, verb_call call);
 /* Connects and lists the children of a path; with --consistent by a linearizable read. Returns 0

@@ -203,3 +203,15 @@ bool opt_flag(const struct opt_args *args, const char *name)
 {
 	return find_given(args, name) != NULL;
 }
+
+size_t opt_values(const struct opt_args *args, const char *name, const char **values, size_t max)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < args->given_count && count < max; i++) {
+		if (strcmp(args->given[i].opt->name, name) == 0) {
+			values[count++] = args->given[i].value;
+		}
+	}
+	return count;
+}

@@ -4,7 +4,7 @@
 #include "colour.h"
 #include "ctx.h"
 #include "progress.h"
-#include "redact.h"
+#include "../../lib/core/base/redact.h"
 
 #include <blixard/text.h>
 #include <errno.h>
@@ -100,7 +100,10 @@ int out_done(const struct ctx *ctx)
 	if (ctx->args.words_count > 0) {
 		char *word = strdup(ctx->args.words[0]);
 
-		name = word != NULL ? out_json_text(redact_tokens(word)) : NULL;
+		if (word != NULL) {
+			blx__redact_tokens(word);
+		}
+		name = word != NULL ? out_json_text(word) : NULL;
 		free(word);
 	}
 	return out_json(ctx, json_pack("{s:s, s:o}", "done",
@@ -124,49 +127,6 @@ int out_finish(const struct ctx *ctx, int exit_code)
 }
 
 /* ---- bytes as text ----------------------------------------------------------- */
-
-/* Returns the length of the UTF-8 sequence at the start, or 0 if it is invalid. Overlong forms
- * and surrogates are invalid, as for jansson. */
-static size_t utf8_len(const unsigned char *p, size_t len)
-{
-	size_t want = p[0] < 0x80 ? 1 : (p[0] >= 0xf0 ? 4 : (p[0] >= 0xe0 ? 3 : 2));
-	uint32_t point;
-	size_t i;
-
-	if (want == 1) {
-		return 1;
-	}
-	if (p[0] < 0xc2 || p[0] > 0xf4 || want > len) {
-		return 0;
-	}
-	point = p[0] & (0xffu >> (want + 1));
-	for (i = 1; i < want; i++) {
-		if ((p[i] & 0xc0) != 0x80) {
-			return 0;
-		}
-		point = point << 6 | (p[i] & 0x3fu);
-	}
-	if ((want == 3 && (point < 0x800 || (point >= 0xd800 && point < 0xe000))) ||
-		(want == 4 && (point < 0x10000 || point > 0x10ffff))) {
-		return 0;
-	}
-	return want;
-}
-
-static bool is_utf8(const unsigned char *p, size_t len)
-{
-	size_t i = 0;
-
-	while (i < len) {
-		size_t step = utf8_len(p + i, len - i);
-
-		if (step == 0) {
-			return false;
-		}
-		i += step;
-	}
-	return true;
-}
 
 bool out_says(const char *text, const char *part)
 {
@@ -209,10 +169,10 @@ json_t *out_json_text(const char *text)
 	char *escaped;
 	size_t used = 0;
 	size_t i;
-	json_t *json;
+	json_t *json = json_string(text); /* jansson refuses invalid UTF-8 */
 
-	if (is_utf8((const unsigned char *)text, len)) {
-		return json_string(text);
+	if (json != NULL) {
+		return json;
 	}
 	escaped = malloc(3 * len + 1);
 	if (escaped == NULL) {
@@ -299,12 +259,12 @@ int out_json_set(json_t *object, const char *name, json_t *value)
 
 int out_json_value(json_t *object, const void *bytes, size_t len)
 {
+	json_t *string = json_stringn(len > 0 ? bytes : "", len);
 	char *text;
 	int rv;
 
-	if (is_utf8(bytes, len)) {
-		return json_object_set_new(
-			object, "value", json_stringn(len > 0 ? bytes : "", len));
+	if (string != NULL) {
+		return json_object_set_new(object, "value", string);
 	}
 	text = malloc((len + 2) / 3 * 4 + 1);
 	if (text == NULL) {

@@ -32,7 +32,8 @@ static const struct {
 	[BLX_RECORD_POOL] = {"/:pools", {"kind", "first", "last", NULL}},
 };
 
-json_t *record_json(int kind, const void *value, size_t len)
+/* A placement may be a plain name. NULL: there is no value, or it is not JSON. */
+static json_t *record_json(int kind, const void *value, size_t len)
 {
 	json_t *root = value != NULL ? json_loadb(value, len, 0, NULL) : NULL;
 
@@ -46,13 +47,9 @@ json_t *record_json(int kind, const void *value, size_t len)
 json_t *record_whole(const blx_record *record)
 {
 	char *text = NULL;
-	json_t *root = NULL;
 
-	if (blx_record_json(record, NULL, &text, NULL) == 0) {
-		root = json_loads(text, 0, NULL);
-		blx_free(text);
-	}
-	return root;
+	(void)blx_record_json(record, NULL, &text, NULL);
+	return status_take(text);
 }
 
 json_t *record_service_json(const blx_record *service)
@@ -116,9 +113,9 @@ static json_t *entry_json(const struct ctx *ctx, int kind, const struct record_m
 /* Returns what the column NOTE says of a record. */
 static const char *note_of(const json_t *root)
 {
-	return json_is_true(json_object_get(root, "restart_pending")) ? "restart pending"
-	       : json_is_true(json_object_get(root, "shutting_down")) ? "shutting down"
-								      : "";
+	return status_flag(root, "restart_pending") ? "restart pending"
+	       : status_flag(root, "shutting_down") ? "shutting down"
+						    : "";
 }
 
 static void add_heads(struct out_table *table, const char *const *column, bool has_notes)

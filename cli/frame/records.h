@@ -10,9 +10,6 @@
 
 struct ctx;
 
-/* Returns a value as JSON. A placement may be a plain name. Returns NULL if there is no value or
- * if it is not JSON. */
-json_t *record_json(int kind, const void *value, size_t len);
 /* Returns a record with all its fields as JSON. NULL: out of memory. */
 json_t *record_whole(const blx_record *record);
 /* The same for a service, with the computed field "restart_pending". */

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv export: prints the values at and below a path, as they were at one moment. */
-#include "ctx.h"
-#include "progress.h"
+#include "cli.h"
 
-#include <blixard/transfer.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 /* The default of --timeout: a large store takes longer than other reads. */

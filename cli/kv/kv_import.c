@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv import: checks the whole input, then writes it in batches. */
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
-#include "progress.h"
-
-#include <blixard/transfer.h>
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 #define INPUT_MAX (1u << 30)
 

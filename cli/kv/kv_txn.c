@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv txn. */
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
-
-#include <blixard/txnfile.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* 4 MiB of values as JSON strings, each byte as \u00NN, and lines of comments. */
 #define FILE_SIZE_MAX (32u << 20)

@@ -42,25 +42,26 @@ static int put(struct ctx *ctx, const struct input *value, blx_write_opts *opts)
 	return rv;
 }
 
+/* Reads the options and the value, and connects. Returns 0 or the exit code. */
+static int write_begin(struct ctx *ctx, blx_write_opts *opts, struct input *ret_value)
+{
+	int rv = binding_options(ctx, opts);
+
+	/* Read the value before the timeout starts: typing may take longer. */
+	rv = rv != 0 ? rv
+		     : input_value(ctx, ctx->args.words_count > 1 ? ctx->args.words[1] : NULL,
+			       ret_value);
+	ctx_restart(ctx);
+	return rv != 0 ? rv : ctx_connect(ctx);
+}
+
 static int kv_put(struct ctx *ctx)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	struct input value;
-	int rv = binding_options(ctx, &opts);
+	struct input value = {0};
+	int rv = write_begin(ctx, &opts, &value);
 
-	if (rv != 0) {
-		return rv;
-	}
-	/* Read the value before the timeout starts: typing may take longer. */
-	rv = input_value(ctx, ctx->args.words_count > 1 ? ctx->args.words[1] : NULL, &value);
-	if (rv != 0) {
-		return rv;
-	}
-	ctx_restart(ctx);
-	rv = ctx_connect(ctx);
-	if (rv == 0) {
-		rv = put(ctx, &value, &opts);
-	}
+	rv = rv != 0 ? rv : put(ctx, &value, &opts);
 	input_finish(&value);
 	return rv;
 }
@@ -105,27 +106,15 @@ static int kv_cas(struct ctx *ctx)
 	const char *expect = opt_text(&ctx->args, "expect");
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	uint64_t expect_revision = 0;
-	struct input value;
+	struct input value = {0};
 	int rv;
 
 	if ((expect != NULL) == opt_flag(&ctx->args, "rev")) {
 		return fail_usage(ctx, "needs one of --expect VALUE and --rev N");
 	}
-	if (ctx_number(ctx, "rev", 0, UINT64_MAX, &expect_revision) != 0) {
-		return EXIT_USAGE;
-	}
-	rv = binding_options(ctx, &opts);
-	if (rv == 0) {
-		rv = input_value(ctx, ctx->args.words[1], &value);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	ctx_restart(ctx);
-	rv = ctx_connect(ctx);
-	if (rv == 0) {
-		rv = cas(ctx, expect, expect_revision, &value, &opts);
-	}
+	rv = ctx_number(ctx, "rev", 0, UINT64_MAX, &expect_revision);
+	rv = rv != 0 ? rv : write_begin(ctx, &opts, &value);
+	rv = rv != 0 ? rv : cas(ctx, expect, expect_revision, &value, &opts);
 	input_finish(&value);
 	return rv;
 }
@@ -177,16 +166,15 @@ static bool has_only_children(const struct ctx *ctx, const char *path)
 
 int kv_rm(struct ctx *ctx)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	bool tree = opt_flag(&ctx->args, "recursive");
 	uint64_t revision = 0;
 	int rv = ctx_connect(ctx);
+	blx_write_opts opts = ctx_write_opts(ctx);
 
 	if (rv != 0) {
 		return rv;
 	}
-	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.flags = tree ? (uint32_t)BLX_DELETE_TREE : 0u;
 	rv = blx_delete(ctx->client, ctx->args.words[0], &opts, &revision, &error);
 	if (tree &&

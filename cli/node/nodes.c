@@ -169,9 +169,8 @@ static int health(struct ctx *ctx)
 	if (blx_health_get(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	root = json_loads(text, 0, NULL);
-	blx_free(text);
-	healthy = strcmp(status_text(root, "health"), "Healthy") == 0;
+	root = status_take(text);
+	healthy = status_is(root, "health", "Healthy");
 	rv = out_show(ctx, root, print_health);
 	return rv == EXIT_OK && !healthy ? EXIT_FAILED : rv;
 }

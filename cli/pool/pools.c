@@ -30,17 +30,11 @@ const struct verb verb_pool_set = {"pool", "set", "NAME ip|mac|vlan|cid FIRST LA
 
 static int pool_rm(struct ctx *ctx)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
 	char path[BLX_PATH_LEN_MAX + 1];
-	blx_error error = BLX_ERROR_INIT;
 	int rv = record_path(ctx, BLX_RECORD_POOL, path);
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (rv == EXIT_OK && blx_delete(ctx->client, path, &opts, NULL, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	rv = rv != 0 ? rv : ctx_delete(ctx, path, NULL);
+	return rv != 0 ? rv : out_done(ctx);
 }
 
 const struct verb verb_pool_rm = {"pool", "rm", "NAME", 1, 1, VERB_MEMBER,

@@ -1,22 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* region diff, replay: the writes that an old primary has and its successor lacks. */
-#include "ctx.h"
-#include "input.h"
-#include "out.h"
-#include "status.h"
-
-#include <blixard/transfer.h>
-#include <string.h>
+#include "cli.h"
 
 #define FILE_SIZE_MAX ((size_t)1 << 30)
 
 /* The table shows this many bytes of a value. */
 #define SHOWN_BYTES 60
-
-static bool has(const json_t *entry, const char *flag)
-{
-	return json_is_true(json_object_get(entry, flag));
-}
 
 /* ---- diff ------------------------------------------------------------------------- */
 
@@ -25,19 +14,19 @@ static void add_row(struct out_table *table, const json_t *entry)
 	const json_t *value = json_object_get(entry, "value");
 	size_t len = json_string_length(value);
 
-	out_table_add(table, has(entry, "kept")         ? "kept"
-			     : has(entry, "uncertain")  ? "unknown"
-			     : has(entry, "superseded") ? "superseded"
-							: "lost");
+	out_table_add(table, status_flag(entry, "kept")         ? "kept"
+			     : status_flag(entry, "uncertain")  ? "unknown"
+			     : status_flag(entry, "superseded") ? "superseded"
+								: "lost");
 	status_add_cell(table, json_object_get(entry, "path"));
 	status_add_cell(table, json_object_get(entry, "revision"));
 	if (value != NULL) {
 		out_table_add_bytes(
 			table, json_string_value(value), len < SHOWN_BYTES ? len : SHOWN_BYTES);
 	} else {
-		out_table_add(table, has(entry, "removed") ? "(removed)"
-				     : has(entry, "kept")  ? "-"
-							   : "(binary)");
+		out_table_add(table, status_flag(entry, "removed") ? "(removed)"
+				     : status_flag(entry, "kept")  ? "-"
+								   : "(binary)");
 	}
 }
 
@@ -92,7 +81,7 @@ static int region_diff(struct ctx *ctx)
 	if (rv != 0) {
 		return rv;
 	}
-	if (!has(page, "exact")) {
+	if (!status_flag(page, "exact")) {
 		hint(ctx, "the state at which the clusters parted is not fully known, so this "
 			  "lists all that may be lost; check each line");
 	}

@@ -77,7 +77,7 @@ static json_t *pairs_of(const blx_list *list)
 	return pairs;
 }
 
-static int print_pairs(const struct ctx *ctx, json_t *pairs)
+static int print_pairs(const struct ctx *ctx, const json_t *root)
 {
 	static const char *const heads[] = {"CLUSTER", "NAME", "VOTER", "KEY"};
 	struct out_table table;
@@ -87,7 +87,7 @@ static int print_pairs(const struct ctx *ctx, json_t *pairs)
 	size_t k;
 
 	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	json_array_foreach(pairs, i, pair)
+	json_array_foreach(json_object_get(root, "pairs"), i, pair)
 	{
 		json_array_foreach(json_object_get(pair, "members"), k, member)
 		{
@@ -97,26 +97,17 @@ static int print_pairs(const struct ctx *ctx, json_t *pairs)
 			status_add_cell(&table, json_array_get(json_object_get(member, "pins"), 0));
 		}
 	}
-	json_decref(pairs);
 	return out_table_finish(ctx, &table);
 }
 
 static int region_pairs(struct ctx *ctx)
 {
 	blx_list *list = NULL;
-	json_t *pairs;
 	int rv = ctx_list(ctx, DIR, &list);
 
-	if (rv != 0) {
-		return rv;
-	}
-	pairs = pairs_of(list);
+	rv = rv != 0 ? rv : out_show(ctx, json_pack("{s:o}", "pairs", pairs_of(list)), print_pairs);
 	blx_list_free(list);
-	if (pairs == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "out of memory");
-	}
-	return ctx->json ? out_json(ctx, json_pack("{s:o}", "pairs", pairs))
-			 : print_pairs(ctx, pairs);
+	return rv;
 }
 
 const struct verb verb_region_pairs = {"region", "pairs", "", 0, 0, VERB_MEMBER,

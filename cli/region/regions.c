@@ -14,22 +14,13 @@
 /* "cluster status" works without a quorum, so it waits no longer for the leader. */
 #define SUMMARY_MS 1000
 
-/* Returns NULL after an error. */
-static json_t *read_status(const struct ctx *ctx, uint32_t timeout_ms, blx_error *error)
+/* NULL: the leader does not answer in time. */
+static json_t *read_briefly(const struct ctx *ctx)
 {
-	json_t *status;
-	char *text;
+	char *text = NULL;
 
-	if (blx_region_status(ctx->client, timeout_ms, &text, error) != 0) {
-		return NULL;
-	}
-	status = json_loads(text, 0, NULL);
-	blx_free(text);
-	if (status == NULL) {
-		error->code = BLX_EPROTO;
-		(void)snprintf(error->message, sizeof error->message, "the answer is not JSON");
-	}
-	return status;
+	(void)blx_region_status(ctx->client, SUMMARY_MS, &text, NULL);
+	return status_take(text);
 }
 
 /* With --wait, waits until the region has nothing left to do. Returns 0 or the exit code. */
@@ -63,9 +54,8 @@ static int finish(struct ctx *ctx, int code, const blx_error *error)
 static int order(struct ctx *ctx, int (*give)(blx_client *, uint32_t, blx_error *))
 {
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
 
-	return rv != 0 ? rv : finish(ctx, give(ctx->client, ctx_left_ms(ctx), &error), &error);
+	return finish(ctx, give(ctx->client, ctx_left_ms(ctx), &error), &error);
 }
 
 static int region_pause(struct ctx *ctx)
@@ -73,7 +63,7 @@ static int region_pause(struct ctx *ctx)
 	return order(ctx, blx_region_pause);
 }
 
-const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_CONNECTED,
 	.summary = "stop applying the changes of the source", .run = region_pause};
 
 static int region_resume(struct ctx *ctx)
@@ -83,15 +73,14 @@ static int region_resume(struct ctx *ctx)
 
 static const struct opt opts_region_wait[] = {OPT_REGION_WAIT, {0}};
 
-const struct verb verb_region_resume = {"region", "resume", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_resume = {"region", "resume", "", 0, 0, VERB_CONNECTED,
 	.summary = "apply the changes of the source again", .opts = opts_region_wait,
 	.run = region_resume};
 
 static bool has_state(struct ctx *ctx, const char *state)
 {
-	blx_error error = BLX_ERROR_INIT;
-	json_t *status = read_status(ctx, SUMMARY_MS, &error);
-	bool has = strcmp(status_text(status, "state"), state) == 0;
+	json_t *status = read_briefly(ctx);
+	bool has = status_is(status, "state", state);
 
 	json_decref(status);
 	return has;
@@ -102,11 +91,8 @@ static int region_demote(struct ctx *ctx)
 {
 	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
 	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	progress_begin(ctx);
 	while ((rv = blx_region_demote(ctx->client, ctx_left_ms(ctx), &error)) == BLX_ETIMEOUT &&
 		ctx_now_ms() < until_ms &&
@@ -117,7 +103,7 @@ static int region_demote(struct ctx *ctx)
 	return finish(ctx, rv, &error);
 }
 
-const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_CONNECTED,
 	.summary = "make this cluster refuse writes", .opts = opts_region_wait,
 	.run = region_demote};
 
@@ -126,7 +112,7 @@ static int region_accept(struct ctx *ctx)
 	return order(ctx, blx_region_accept);
 }
 
-const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_CONNECTED,
 	.summary = "drop the writes of \"region diff\", and follow", .opts = opts_region_wait,
 	.run = region_accept};
 
@@ -186,19 +172,19 @@ const struct verb verb_region_promote = {"region", "promote", "", 0, 0, VERB_CON
 static void add_position(struct out_table *table, const json_t *position)
 {
 	out_table_addf(table, "%s %.0f of cluster %s, epoch %.0f",
-		json_is_true(json_object_get(position, "cut")) ? "a cut at revision" : "revision",
+		status_flag(position, "cut") ? "a cut at revision" : "revision",
 		status_number(position, "revision"), status_text(position, "cluster"),
 		status_number(position, "epoch"));
 }
 
-static int print_status(const struct ctx *ctx, json_t *status)
+static int print_status(const struct ctx *ctx, const json_t *status)
 {
 	struct out_table table;
 	const char *key;
 	json_t *value;
 
 	out_table_init(&table, 2);
-	json_object_foreach(status, key, value)
+	json_object_foreach((json_t *)(uintptr_t)status, key, value)
 	{
 		if (json_is_array(value)) {
 			continue; /* the error names the unfenced groups */
@@ -210,28 +196,22 @@ static int print_status(const struct ctx *ctx, json_t *status)
 			status_add_cell(&table, value);
 		}
 	}
-	json_decref(status);
 	return out_table_finish(ctx, &table);
 }
 
 static int region_status(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
-	json_t *status;
-	int rv = ctx_connect(ctx);
+	char *text = NULL;
+	int rv = settle(ctx);
 
-	rv = rv != 0 ? rv : settle(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	status = read_status(ctx, ctx_left_ms(ctx), &error);
-	if (status == NULL) {
+	if (rv == 0 && blx_region_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	return ctx->json ? out_json(ctx, status) : print_status(ctx, status);
+	return rv != 0 ? rv : out_show(ctx, status_take(text), print_status);
 }
 
-const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_CONNECTED,
 	.summary = "show the role of this cluster, and its lag",
 	.notes = "With --wait, exit 5: the state is diverged, paused or conflict.\n",
 	.opts = opts_region_wait, .run = region_status};
@@ -239,13 +219,12 @@ const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_MEMBE
 void regions_print_summary(const struct ctx *ctx, const json_t *status)
 {
 	const json_t *own = json_object_get(status, "region");
-	blx_error error = BLX_ERROR_INIT;
 	json_t *region;
 
 	if (own == NULL) {
 		return;
 	}
-	region = read_status(ctx, SUMMARY_MS, &error);
+	region = read_briefly(ctx);
 	printf("\nregion: %s, epoch %.0f, %s", status_text(own, "role"),
 		status_number(own, "epoch"),
 		region != NULL ? status_text(region, "state") : "the leader does not answer");

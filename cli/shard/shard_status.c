@@ -22,9 +22,8 @@ static int ask(struct ctx *ctx, json_t **ret_status)
 	if (blx_shard_status(ctx->client, &opts, &text, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	rv = status_parse(ctx, text, ret_status);
-	blx_free(text);
-	return rv;
+	*ret_status = status_take(text);
+	return *ret_status != NULL ? 0 : fail_with(ctx, BLX_EPROTO, "the answer is not JSON");
 }
 
 /* ---- cells ---------------------------------------------------------------------- */
@@ -120,7 +119,7 @@ static void print_state(const json_t *status)
 	const json_t *move = json_object_get(status, "move");
 
 	printf("map version %.0f, %s\n", status_number(status, "map_version"),
-		json_is_true(json_object_get(status, "settled")) ? "settled" : "not settled");
+		status_flag(status, "settled") ? "settled" : "not settled");
 	if (json_is_object(move)) {
 		out_printf("moving: %zu slots of %s",
 			json_array_size(json_object_get(move, "slots")),
@@ -173,8 +172,7 @@ void shards_print_summary(const json_t *status)
 		       "leads %.0f%s\n",
 			status_number(shards, "groups"), status_number(shards, "leaderless"),
 			status_number(shards, "replicas"), status_number(shards, "led"),
-			json_is_true(json_object_get(shards, "moving")) ? "; slots are moving"
-									: "");
+			status_flag(shards, "moving") ? "; slots are moving" : "");
 	}
 }
 

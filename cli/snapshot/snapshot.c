@@ -6,8 +6,7 @@
 static void warn_if_not_current(const struct ctx *ctx, const char *path)
 {
 	char *text = NULL;
-	json_t *info =
-		blx_snapshot_inspect(path, &text, NULL) == 0 ? json_loads(text, 0, NULL) : NULL;
+	json_t *info = blx_snapshot_inspect(path, &text, NULL) == 0 ? status_take(text) : NULL;
 	const char *consistency = status_text(info, "consistency");
 
 	if (strcmp(consistency, "stale") == 0) {
@@ -17,7 +16,6 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 			  "lack the primary's latest writes");
 	}
 	json_decref(info);
-	blx_free(text);
 }
 
 static int snapshot_save(struct ctx *ctx)
@@ -71,31 +69,25 @@ static int snapshot_verify(struct ctx *ctx)
 const struct verb verb_snapshot_verify = {"snapshot", "verify", "FILE", 1, 1, 0,
 	.summary = "verify a snapshot file completely", .run = snapshot_verify};
 
-static int snapshot_inspect(struct ctx *ctx)
+static int print_info(const struct ctx *ctx, const json_t *info)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	json_t *info;
-	int rv;
+	int rv = status_print_fields(ctx, info);
 
-	if (blx_snapshot_inspect(ctx->args.words[0], &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = status_parse(ctx, text, &info);
-	blx_free(text);
-	if (rv != 0) {
-		return rv;
-	}
-	if (ctx->json) {
-		return out_json(ctx, info);
-	}
-	rv = status_print_fields(ctx, info);
 	if (rv == EXIT_OK && json_array_size(json_object_get(info, "members")) > 0) {
 		printf("\n");
 		rv = status_print_members(ctx, info);
 	}
-	json_decref(info);
 	return rv;
+}
+
+static int snapshot_inspect(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+
+	return blx_snapshot_inspect(ctx->args.words[0], &text, &error) == 0
+		       ? out_show(ctx, status_take(text), print_info)
+		       : fail(ctx, &error);
 }
 
 const struct verb verb_snapshot_inspect = {"snapshot", "inspect", "FILE", 1, 1, 0,

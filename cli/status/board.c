@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "board.h"
 
-#include "out.h"
-#include "status.h"
+#include "cli.h"
 
 #define BAR_WIDTH 10
 

@@ -2,9 +2,7 @@
 /* doctor, status. */
 #include "board.h"
 #include "colour.h"
-#include "ctx.h"
-#include "out.h"
-#include "status.h"
+#include "cli.h"
 
 /* "status" shows this many findings, so that it fits on a screen. */
 #define SHOWN_MAX 8
@@ -15,11 +13,8 @@ static int overview_get(struct ctx *ctx, json_t **ret_overview, json_t **ret_mem
 	blx_doctor_opts opts = {.size = sizeof opts, .flags = BLX_DOCTOR_UNIT_FILES};
 	blx_error error = BLX_ERROR_INIT;
 	blx_report *report = NULL;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	opts.timeout_ms = ctx_left_ms(ctx);
 	if (blx_doctor_run(ctx->client, &opts, &report, &error) != 0) {
 		return fail(ctx, &error);
@@ -79,7 +74,7 @@ static int doctor(struct ctx *ctx)
 	return is_well ? rv : EXIT_FAILED;
 }
 
-const struct verb verb_doctor = {"doctor", NULL, "", 0, 0, VERB_MEMBER,
+const struct verb verb_doctor = {"doctor", NULL, "", 0, 0, VERB_CONNECTED,
 	.summary = "find what is wrong, and say what to do",
 	.notes = "Examines all members that the asked one reaches, also without a quorum.\n"
 		 "Exit 1: it has found something.\n",
@@ -130,6 +125,6 @@ static int status_show(struct ctx *ctx)
 	return rv;
 }
 
-const struct verb verb_status = {"status", NULL, "", 0, 0, VERB_MEMBER,
+const struct verb verb_status = {"status", NULL, "", 0, 0, VERB_CONNECTED,
 	.summary = "show what is wrong, and the state of all members",
 	.notes = "Works without a quorum.\n", .run = status_show};

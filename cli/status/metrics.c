@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metrics. */
-#include "ctx.h"
-#include "out.h"
-
-#include <blixard/dashboard.h>
+#include "cli.h"
 
 static int metrics_show(struct ctx *ctx)
 {
 	const char *member = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
 	blx_error error = BLX_ERROR_INIT;
 	char *text;
-	int rv = ctx_connect(ctx);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	if ((ctx->json ? blx_metrics_json : blx_metrics_text)(
 		    ctx->client, member, ctx_left_ms(ctx), &text, &error) != 0) {
 		return fail(ctx, &error);
@@ -29,5 +22,5 @@ static int metrics_show(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-const struct verb verb_metrics = {"metrics", NULL, "[MEMBER]", 0, 1, VERB_MEMBER,
+const struct verb verb_metrics = {"metrics", NULL, "[MEMBER]", 0, 1, VERB_CONNECTED,
 	.summary = "print the metrics of a member, for Prometheus", .run = metrics_show};

@@ -6,8 +6,6 @@
 #include <curses.h>
 #include <locale.h>
 #include <poll.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define KEYS "q quit  0 all  1-6, Tab one panel  arrows, PgUp, PgDn scroll  p pause"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* top. */
-#include "ctx.h"
-#include "out.h"
+#include "cli.h"
 #include "screen.h"
 
 #include <unistd.h>
@@ -29,11 +28,8 @@ static int top_show(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	blx_dashboard *dashboard = NULL;
 	json_t *board = NULL;
-	int rv = ctx_connect(ctx);
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	rv = blx_dashboard_create(&dashboard, &error) == 0 &&
 			     board_take(dashboard, ctx->client, ctx_left_ms(ctx), &board, &error) ==
 				     0
@@ -44,7 +40,7 @@ static int top_show(struct ctx *ctx)
 	return rv;
 }
 
-const struct verb verb_top = {"top", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
+const struct verb verb_top = {"top", NULL, "", 0, 0, VERB_CONNECTED | VERB_LONG,
 	.summary = "follow members, nodes, services and events",
 	.notes = "Updates the terminal every second; q quits. To a pipe it prints once.\n",
 	.run = top_show};

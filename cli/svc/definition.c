@@ -2,6 +2,7 @@
 #include "definition.h"
 
 #include "constraints.h"
+#include "status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,12 +11,9 @@
 json_t *definition_defaults(int kind)
 {
 	char *text = NULL;
-	json_t *defaults = blx_definition_defaults(kind, NULL, &text, NULL) == 0
-				   ? json_loads(text, 0, NULL)
-				   : NULL;
 
-	blx_free(text);
-	return defaults;
+	(void)blx_definition_defaults(kind, NULL, &text, NULL);
+	return status_take(text);
 }
 
 const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE])

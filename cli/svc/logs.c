@@ -49,7 +49,7 @@ static bool is_this_host(const struct ctx *ctx, const char *node)
 		status_read(ctx->client, ctx->timeout_ms, &status, NULL) != 0) {
 		return false;
 	}
-	is = strcmp(status_text(status, "name"), node) == 0;
+	is = status_is(status, "name", node);
 	json_decref(status);
 	return is;
 }

@@ -64,9 +64,8 @@ static int release(struct ctx *ctx, const char *name, const char *manager)
 
 static int svc_release(struct ctx *ctx)
 {
-	int rv = ctx_connect(ctx);
+	int rv = release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
 
-	rv = rv != EXIT_OK ? rv : release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
 	return rv == EXIT_OK ? out_done(ctx) : rv;
 }
 
@@ -76,7 +75,7 @@ static const struct opt opts_release[] = {
 	{0},
 };
 
-const struct verb verb_svc_release = {"svc", "release", "NAME|UNIT", 1, 1, VERB_MEMBER,
+const struct verb verb_svc_release = {"svc", "release", "NAME|UNIT", 1, 1, VERB_CONNECTED,
 	.summary = "give the unit of a removed service back to the hosts",
 	.notes = "The opposite of \"svc adopt\": each node removes the unit's gate. NAME stands "
 		 "for\n"
@@ -147,12 +146,8 @@ static int svc_rm(struct ctx *ctx)
 	blx_error error = BLX_ERROR_INIT;
 	struct gated gated = {.unit = ""};
 	blx_record *service = NULL;
-	int rv = ctx_connect(ctx);
 	blx_read_opts opts = ctx_read_opts(ctx);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	/* Only --release depends on this read. Otherwise the removal reports what is wrong. */
 	opts.consistency = opt_flag(&ctx->args, "release") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
 	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, &service, &error) == 0) {
@@ -171,7 +166,7 @@ static const struct opt opts_svc_rm[] = {
 	{0},
 };
 
-const struct verb verb_svc_rm = {"svc", "rm", "NAME", 1, 1, VERB_MEMBER,
+const struct verb verb_svc_rm = {"svc", "rm", "NAME", 1, 1, VERB_CONNECTED,
 	.summary = "remove a stopped service",
 	.notes = "Its unit stays gated, and starts on no host until it is released.\n",
 	.opts = opts_svc_rm, .run = svc_rm};

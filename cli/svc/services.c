@@ -233,8 +233,8 @@ static int fail_absent(struct ctx *ctx, const char *name, const blx_read_opts *o
 static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale *ret_stale)
 {
 	const char *name = ctx->args.words[0];
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
+	blx_read_opts opts;
 	char path[BLX_PATH_LEN_MAX + 1];
 	int rv = ctx_connect(ctx);
 
@@ -243,9 +243,7 @@ static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale 
 	}
 	(void)snprintf(path, sizeof path, "/:services/%s", name);
 	stale_check(ctx, path, ret_stale);
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency =
-		opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
+	opts = ctx_read_opts(ctx);
 	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, ret_service, &error) ==
 		0) {
 		return EXIT_OK;

@@ -191,7 +191,6 @@ static int cas_once(struct ctx *ctx, const char *path, const struct wish *wish, 
 
 static int svc_cas(struct ctx *ctx)
 {
-	const char *name = ctx->args.words[0];
 	char path[BLX_PATH_LEN_MAX + 1];
 	uint64_t revision = 0;
 	int code = BLX_ECONFLICT;
@@ -199,12 +198,9 @@ static int svc_cas(struct ctx *ctx)
 	int tries;
 	int rv;
 
-	if (name[0] == '\0' || strchr(name, '/') != NULL ||
-		(size_t)snprintf(path, sizeof path, "/:services/%s", name) >= sizeof path) {
-		return fail_usage(ctx, "\"%.80s\": must be a name, without \"/\"", name);
-	}
 	wish = (struct wish){json_object(), json_object()};
-	rv = take_wish(ctx, &wish);
+	rv = record_path(ctx, BLX_RECORD_SERVICE, path);
+	rv = rv != EXIT_OK ? rv : take_wish(ctx, &wish);
 	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
 	for (tries = 0; rv == EXIT_OK && code == BLX_ECONFLICT && tries < TRIES_MAX; tries++) {
 		rv = cas_once(ctx, path, &wish, &code, &revision);
@@ -213,7 +209,8 @@ static int svc_cas(struct ctx *ctx)
 	json_decref(wish.changes);
 	if (rv == EXIT_OK && code == BLX_ECONFLICT) {
 		rv = fail_with(ctx, code,
-			"%s: too many concurrent changes; nothing was changed, try again", name);
+			"%s: too many concurrent changes; nothing was changed, try again",
+			ctx->args.words[0]);
 	}
 	return rv == EXIT_OK ? out_revision(ctx, path, revision) : rv;
 }

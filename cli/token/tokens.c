@@ -30,13 +30,6 @@ int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
 	return 0;
 }
 
-static int role_of(const struct ctx *ctx, int *ret_role)
-{
-	static const char *const roles[] = {"voter", "learner", "client", NULL};
-
-	return ctx_name(ctx, "role", roles, ret_role);
-}
-
 static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const char *token)
 {
 	if (ctx->json) {
@@ -85,6 +78,7 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 
 static int token_create(struct ctx *ctx)
 {
+	static const char *const roles[] = {"voter", "learner", "client", NULL};
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
 	int rv;
 
@@ -92,7 +86,7 @@ static int token_create(struct ctx *ctx)
 	if (opts.name == NULL) {
 		return fail_usage(ctx, "needs --name");
 	}
-	rv = role_of(ctx, &opts.role);
+	rv = ctx_name(ctx, "role", roles, &opts.role);
 	return rv != 0 ? rv : token_make(ctx, &opts);
 }
 
@@ -150,20 +144,12 @@ const struct verb verb_client_enroll = {"client", "enroll", "", 0, 0, VERB_TIMEO
 
 int tokens_remove_below(struct ctx *ctx, const char *dir)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	char path[128];
-	int rv = ctx_connect(ctx);
+	int rv = (size_t)snprintf(path, sizeof path, "%s/%s", dir, ctx->args.words[0]) < sizeof path
+			 ? ctx_delete(ctx, path, NULL)
+			 : fail_usage(ctx, "\"%.40s...\": too long", ctx->args.words[0]);
 
-	if (rv != 0) {
-		return rv;
-	}
-	if ((size_t)snprintf(path, sizeof path, "%s/%s", dir, ctx->args.words[0]) >= sizeof path) {
-		return fail_usage(ctx, "\"%.40s...\": too long", ctx->args.words[0]);
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	rv = blx_delete(ctx->client, path, &opts, NULL, &error);
-	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
+	return rv != 0 ? rv : out_done(ctx);
 }
 
 static int token_rm(struct ctx *ctx)

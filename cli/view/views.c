@@ -8,19 +8,13 @@
 static int view_declare(struct ctx *ctx)
 {
 	blx_view_declare_opts opts = BLX_VIEW_DECLARE_OPTS_INIT;
-	const char *sums[BLX_VIEW_SUMS_MAX];
+	const char *sums[BLX_VIEW_SUMS_MAX + 1];
 	blx_error error = BLX_ERROR_INIT;
-	size_t i;
 	int rv;
 
-	for (i = 0; i < ctx->args.given_count; i++) {
-		if (strcmp(ctx->args.given[i].opt->name, "sum") != 0) {
-			continue;
-		}
-		if (opts.sums_count == BLX_VIEW_SUMS_MAX) {
-			return fail_usage(ctx, "--sum: at most %d times", BLX_VIEW_SUMS_MAX);
-		}
-		sums[opts.sums_count++] = ctx->args.given[i].value;
+	opts.sums_count = opt_values(&ctx->args, "sum", sums, BLX_VIEW_SUMS_MAX + 1);
+	if (opts.sums_count > BLX_VIEW_SUMS_MAX) {
+		return fail_usage(ctx, "--sum: at most %d times", BLX_VIEW_SUMS_MAX);
 	}
 	opts.sums = sums;
 	rv = ctx_connect(ctx);

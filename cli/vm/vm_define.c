@@ -2,13 +2,9 @@
 /* vm define and import. */
 #include "definition.h"
 #include "diff.h"
-#include "out.h"
+#include "cli.h"
 #include "unknown.h"
 #include "vms.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* ---- lists ---------------------------------------------------------------------- */
 
@@ -116,8 +112,7 @@ static int set_items(const struct ctx *ctx, blx_record *vm, const struct list_op
 static bool has_local_disks(const blx_record *vm)
 {
 	char *text = NULL;
-	json_t *disks =
-		blx_record_json(vm, "disks", &text, NULL) == 0 ? json_loads(text, 0, NULL) : NULL;
+	json_t *disks = blx_record_json(vm, "disks", &text, NULL) == 0 ? status_take(text) : NULL;
 	bool has = false;
 	size_t i;
 
@@ -125,7 +120,6 @@ static bool has_local_disks(const blx_record *vm)
 		has = has || !json_is_true(json_object_get(json_array_get(disks, i), "shared"));
 	}
 	json_decref(disks);
-	blx_free(text);
 	return has;
 }
 

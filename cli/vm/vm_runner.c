@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm create and import-runner. */
-#include "ctx.h"
-#include "out.h"
+#include "cli.h"
 
-#include <blixard/runner.h>
-#include <string.h>
 #include <sys/stat.h>
 
 /* One more than the library takes, so that it refuses too many. */
@@ -31,19 +28,6 @@ static int print_runner(const struct ctx *ctx, const blx_runner *runner, const b
 	return EXIT_OK;
 }
 
-static size_t collect_values(
-	const struct ctx *ctx, const char *option, const char *values[DEVICES_MAX])
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < ctx->args.given_count && count < DEVICES_MAX; i++) {
-		if (strcmp(ctx->args.given[i].opt->name, option) == 0) {
-			values[count++] = ctx->args.given[i].value;
-		}
-	}
-	return count;
-}
-
 static int vm_create(struct ctx *ctx)
 {
 	const char *images[DEVICES_MAX];
@@ -51,8 +35,8 @@ static int vm_create(struct ctx *ctx)
 	blx_runner_opts opts = {sizeof opts, opt_text(&ctx->args, "dir"),
 		opt_text(&ctx->args, "kernel"), opt_text(&ctx->args, "initrd"),
 		opt_text(&ctx->args, "append"), 0, 0, opt_flag(&ctx->args, "notify"), images,
-		collect_values(ctx, "image", images), networks,
-		collect_values(ctx, "net", networks)};
+		opt_values(&ctx->args, "image", images, DEVICES_MAX), networks,
+		opt_values(&ctx->args, "net", networks, DEVICES_MAX)};
 	blx_runner runner = BLX_RUNNER_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	uint64_t memory = 0;

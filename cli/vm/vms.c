@@ -29,8 +29,7 @@ json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error
 	if (blx_vm_inspect(ctx->client, name, node, ctx_left_ms(ctx), &text, error) != 0) {
 		return NULL;
 	}
-	runner = json_loads(text, 0, NULL);
-	blx_free(text);
+	runner = status_take(text);
 	if (runner == NULL) {
 		error->code = BLX_ENOMEM;
 	}
@@ -201,8 +200,7 @@ static void add_runner(const char *name, json_t *vm, void *data)
 	json_t *runner;
 	const char *booted;
 
-	if (strcmp(status_text(vm, "wanted"), "Running") != 0 &&
-		strcmp(status_text(vm, "wanted"), "Stopped") != 0) {
+	if (!status_is(vm, "wanted", "Running") && !status_is(vm, "wanted", "Stopped")) {
 		return; /* the cluster does not run it */
 	}
 	runner = runner_of(data, name, vm, &error);
@@ -246,11 +244,11 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 			"not the runner of its definition: it needs \"vm import\", or \"vm start "
 			"--force\"");
 	}
-	if (json_is_true(json_object_get(vm, "restart_pending"))) {
+	if (status_flag(vm, "restart_pending")) {
 		out_table_add_field(table, "", "restart pending: the guest runs on an older one");
 	}
-	out_table_add_field(table, "stops",
-		json_is_true(json_object_get(runner, "shutdown")) ? "by a shutdown" : "by a kill");
+	out_table_add_field(
+		table, "stops", status_flag(runner, "shutdown") ? "by a shutdown" : "by a kill");
 	if (status_text(vm, "home")[0] != '\0') {
 		out_table_add_field(table, "moves",
 			cold[0] != '\0' ? "only while stopped, by \"vm copy-disks\""

@@ -26,8 +26,7 @@ static void print_changes(const json_t *changes)
 		print_field("\n  ", change, "operation");
 		print_field(" ", change, "path");
 		print_field(" because of ", change, "cause");
-		changes_print(json_object_get(change, "fields"),
-			json_is_true(json_object_get(change, "created")));
+		changes_print(json_object_get(change, "fields"), status_flag(change, "created"));
 		printf("\n");
 	}
 }
