@@ -8,13 +8,6 @@
 
 #define DEV_PATH_SIZE 128
 
-struct dev {
-	char dir[DEV_PATH_SIZE];
-	char data_dir[DEV_PATH_SIZE];
-	int dir_fd;  /* owned; its lock keeps a second member out */
-	int port_fd; /* owned; reserves the member's port */
-};
-
 /* Returns the socket of this user's development member. The string is static. */
 const char *dev_socket(void);
 /* Returns whether the directory of that socket exists, and another user could have made it. */
@@ -23,12 +16,10 @@ bool dev_is_foreign(void);
  * user could have made. Returns 0, or the exit code after printing the error. */
 int dev_check_client(const struct ctx *ctx);
 
-/* Creates the directory and the cluster. Returns 0, or the
- * exit code after printing the error; then there is nothing to finish. */
-int dev_init(struct dev *dev, const struct ctx *ctx);
+/* For the member: checks the options, finds its directory, and defers signals. Returns 0, or the
+ * exit code after printing the error. */
+int dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE]);
 /* Prints the commands to type next. */
 void dev_greet(const struct ctx *ctx);
-/* Removes the directory. */
-void dev_finish(struct dev *dev, const struct ctx *ctx);
 
 #endif

@@ -49,8 +49,8 @@ static const struct opt opts_run[] = {
 	{0},
 };
 
-/* For a key and a value of each option, those of a development member, and NULL. */
-#define SETTINGS_SIZE (2 * (sizeof opts_run / sizeof opts_run[0]) + 8)
+/* For a key and a value of each option, the log level of a development member, and NULL. */
+#define SETTINGS_SIZE (2 * (sizeof opts_run / sizeof opts_run[0]) + 2)
 
 /* Appends the options that are keys of the configuration. */
 static void add_settings(const struct opt_args *args, const char **settings)
@@ -81,7 +81,11 @@ static int run(const struct ctx *ctx, blx_daemon_opts opts, const char *settings
 		readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0 ? own_path : NULL;
 	opts.flags |= BLX_DAEMON_TRIM;
 	if (blx_daemon_create(&opts, &daemon, &error) != 0) {
-		return fail_usage(ctx, "%s", error.message);
+		return error.code == BLX_EINVAL
+			       ? fail_usage(ctx, "%s", error.message)
+			       : fail_with(ctx, error.code, "%s%s", error.message,
+					 opts.temporary_dir != NULL ? ", or set another TMPDIR"
+								    : "");
 	}
 	rv = stopper_start(ctx);
 	if (rv == 0 && blx_daemon_run(daemon, stopper_fd(), &error) != 0) {
@@ -98,23 +102,19 @@ static void on_ready(blx_node *node, void *data)
 	dev_greet(data);
 }
 
-/* The file and the environment describe the host's own member. This one leaves no file behind. */
+/* The file and the environment describe the host's own member. */
 static int run_dev(struct ctx *ctx)
 {
+	const char *settings[SETTINGS_SIZE] = {"log-level", "warn"};
+	char dir[DEV_PATH_SIZE];
 	blx_daemon_opts opts = {.size = sizeof opts,
 		.flags = BLX_DAEMON_NO_ENVIRONMENT,
 		.on_ready = on_ready,
-		.data = ctx};
-	struct dev dev;
-	const char *settings[SETTINGS_SIZE] = {"data-dir", dev.data_dir, "socket", dev_socket(),
-		"watermark", "none", "log-level", "warn"};
-	int rv = dev_init(&dev, ctx);
+		.data = ctx,
+		.temporary_dir = dir};
+	int rv = dev_prepare(ctx, dir);
 
-	if (rv == 0) {
-		rv = run(ctx, opts, settings);
-		dev_finish(&dev, ctx);
-	}
-	return rv;
+	return rv != 0 ? rv : run(ctx, opts, settings);
 }
 
 static int node_run(struct ctx *ctx)

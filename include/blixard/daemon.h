@@ -49,16 +49,21 @@ typedef struct blx_daemon_opts {
 	void (*on_ready)(blx_node *node, void *data); /* the member has caught up; at most once */
 	void (*on_stop)(blx_node *node, void *data);  /* the member has stopped, or did not start */
 	void *data;
+	/* For trying things out: blx_daemon_create() bootstraps a cluster of one in this directory,
+	 * and blx_daemon_free() removes it with all its data. The member listens on loopback, and
+	 * at the socket "socket" in the directory. NULL: data-dir has the member. */
+	const char *temporary_dir;
 } blx_daemon_opts;
 
 #define BLX_DAEMON_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_daemon_opts), NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL               \
+		sizeof(blx_daemon_opts), NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL         \
 	}
 BLX_API void blx_daemon_opts_init(blx_daemon_opts *opts);
 
 /* Reads and checks the configuration, and starts nothing. opts may be NULL, and is borrowed until
- * return. BLX_EINVAL: the message names the line, the variable or the setting that is wrong. */
+ * return. BLX_EINVAL: the message names the line, the variable or the setting that is wrong. With a
+ * temporary_dir, BLX_EPERM: it is not private to this user; BLX_EINUSE: another daemon has it. */
 BLX_API int blx_daemon_create(
 	const blx_daemon_opts *opts, blx_daemon **ret_daemon, blx_error *error);
 

@@ -8,7 +8,7 @@ ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
 ops_sources += files('daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
-ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/trim.c', 'daemon/watchdog.c')
+ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',

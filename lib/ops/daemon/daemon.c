@@ -7,6 +7,7 @@
 #include "ops/daemon/journal.h"
 #include "ops/daemon/notify.h"
 #include "ops/daemon/recorder.h"
+#include "ops/daemon/temporary.h"
 #include "ops/daemon/trim.h"
 #include "ops/daemon/watchdog.h"
 
@@ -36,6 +37,7 @@
 struct blx_daemon {
 	blx_daemon_opts opts; /* its strings are no longer valid */
 	struct config config;
+	struct temporary temporary;
 };
 
 struct run {
@@ -413,6 +415,7 @@ int blx_daemon_create(const blx_daemon_opts *opts, blx_daemon **ret_daemon, blx_
 	const char *wrong;
 	blx_daemon_opts how;
 	blx_daemon *daemon;
+	int rv;
 
 	BLX__ENTER(error);
 	if (ret_daemon == NULL) {
@@ -431,9 +434,14 @@ int blx_daemon_create(const blx_daemon_opts *opts, blx_daemon **ret_daemon, blx_
 	wrong = blx__daemon_config_load(&how, &daemon->config, fault) != 0
 			? fault
 			: conflict_of(&daemon->config);
-	if (wrong != NULL) {
+	rv = wrong != NULL ? blx__error_set(error, BLX_EINVAL, "%s", wrong) : 0;
+	if (rv == 0 && how.temporary_dir != NULL) {
+		rv = blx__temporary_init(
+			&daemon->temporary, how.temporary_dir, &daemon->config, error);
+	}
+	if (rv != 0) {
 		blx_daemon_free(daemon);
-		return blx__error_set(error, BLX_EINVAL, "%s", wrong);
+		return rv;
 	}
 	*ret_daemon = daemon;
 	return 0;
@@ -442,6 +450,7 @@ int blx_daemon_create(const blx_daemon_opts *opts, blx_daemon **ret_daemon, blx_
 void blx_daemon_free(blx_daemon *daemon)
 {
 	if (daemon != NULL) {
+		blx__temporary_finish(&daemon->temporary, &daemon->config);
 		blx__daemon_config_finish(&daemon->config);
 		free(daemon);
 	}

@@ -322,3 +322,20 @@ Test(calls, the_program_can_refuse_the_start_of_its_daemon)
 	cr_assert_eq(run_daemon(&one), BLX_EPERM);
 	cr_assert_str_eq(calls_seen, "o");
 }
+
+Test(calls, a_temporary_cluster_has_one_daemon_and_goes_with_it)
+{
+	blx_daemon_opts opts = {.size = sizeof opts,
+		.flags = BLX_DAEMON_NO_ENVIRONMENT,
+		.temporary_dir = dirs_path(&one.dirs, "try")};
+	blx_daemon *daemon = NULL;
+	blx_daemon *second = NULL;
+
+	cr_assert_eq(blx_daemon_create(&opts, &daemon, &error), 0, "%s", error.message);
+	cr_assert_eq(blx_daemon_create(&opts, &second, NULL), BLX_EINUSE);
+	cr_assert_eq(access(dirs_path(&one.dirs, "try/data/member.json"), F_OK), 0);
+	blx_daemon_free(daemon);
+	cr_assert_neq(access(dirs_path(&one.dirs, "try"), F_OK), 0);
+	opts.temporary_dir = "relative";
+	cr_assert_eq(blx_daemon_create(&opts, &second, NULL), BLX_EINVAL);
+}
