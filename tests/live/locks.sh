@@ -4,10 +4,10 @@
 # the present values. An argument names the release whose command is the waiter without --fair.
 . "$(dirname "$0")/lib.sh"
 
-plain=("$BLIXARD")
+racer=("$BLIXARD")
 if [ $# -gt 0 ]; then
 	# Meson points the variable at this build's library, which the other command would load.
-	plain=(env -u LD_LIBRARY_PATH "$("$(dirname "$0")/../releases/build.sh" "$1")")
+	racer=(env -u LD_LIBRARY_PATH "$("$(dirname "$0")/../releases/build.sh" "$1")")
 fi
 
 found a
@@ -33,7 +33,7 @@ for i in 1 2 3 4; do
 	until_true 20 has "$i" /:locks/l
 done
 # shellcheck disable=SC2016 # likewise
-"${plain[@]}" lock l -- sh -c 'echo "plain $BLX_FENCE"' >>"$dir/grants" &
+"${racer[@]}" lock l -- sh -c 'echo "plain $BLX_FENCE"' >>"$dir/grants" &
 waiters+=("$!")
 pids+=("$!")
 until_true 20 has 6 /:leases
