@@ -98,6 +98,10 @@ enum blx_record_kind {
 	 *	receiver, receiver_epoch
 	 *	                 during a live migration: the node that may hold a paused copy, and
 	 *	                 the token under which that copy may continue
+	 *	copy_of          the deployment (deployment.h) that the leader has made this service
+	 *	                 for; empty: none
+	 *	copy_digest      integer: stands for the definition that this copy was made from
+	 *	withdrawn        boolean: this copy is about to stop, and should get no requests
 	 */
 	BLX_RECORD_SERVICE = 0,
 	/*

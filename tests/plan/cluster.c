@@ -97,7 +97,10 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	if (unit->fault == CLUSTER_IS_FORBIDDEN && !watch->is_probe) {
 		return blx__error_set(error, BLX_EPERM, "%s is not allowed", unit->name);
 	}
-	*(unit->watch == NULL ? &unit->watch : &unit->twin) = watch;
+	if (unit->twins_count == HOSTS_MAX) {
+		abort();
+	}
+	*(unit->watch == NULL ? &unit->watch : &unit->twins[unit->twins_count++]) = watch;
 	unit->changed = true;
 	return 0;
 }
@@ -105,12 +108,18 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 {
 	struct unit *unit = unit_of((struct host *)units, watch->unit);
+	unsigned kept = 0;
 
 	if (unit->watch == watch) {
-		unit->watch = unit->twin;
+		unit->watch = unit->twins_count > 0 ? unit->twins[0] : NULL;
 		unit->changed = true;
 	}
-	unit->twin = NULL;
+	for (unsigned i = 0; i < unit->twins_count; i++) {
+		if (unit->twins[i] != watch && unit->twins[i] != unit->watch) {
+			unit->twins[kept++] = unit->twins[i];
+		}
+	}
+	unit->twins_count = kept;
 }
 
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
@@ -147,22 +156,24 @@ static const struct blx__units_ops units_ops = {.call = op_call,
 	.hold = op_hold,
 	.found = op_found};
 
+/* The program /crash fails at its start, and /hang never gets beyond it. */
 static int start(struct unit *unit, const struct blx__unit_call *call)
 {
+	const char *program =
+		call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0] : "";
+
 	if (unit->fault == CLUSTER_IS_NOT_INSTALLED) {
 		return BLX_EFAILED; /* a copy that has lost its file runs on */
 	}
 	unit->has_tap = strncmp(unit->name, "microvm@", strlen("microvm@")) == 0;
-	if (unit->fault == CLUSTER_STARTS_NOT) {
+	if (unit->fault == CLUSTER_STARTS_NOT || strcmp(program, "/crash") == 0) {
 		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
 	unit->is_marked = call->setup != NULL && !call->setup->exclusive;
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
-		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u",
-			call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0]
-									 : "",
+		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u", program,
 			call->setup != NULL ? call->setup->stop_timeout_ms : 0);
 		unit->paused = unit->incoming;
 		unit->boots += !unit->incoming;
@@ -170,7 +181,7 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 		unit->has_copy = false;
 	}
 	unit->status.main_pid++;
-	set(unit, BLX_UNIT_ACTIVE);
+	set(unit, strcmp(program, "/hang") == 0 ? BLX_UNIT_ACTIVATING : BLX_UNIT_ACTIVE);
 	return 0;
 }
 
@@ -425,7 +436,7 @@ void host_finish(struct host *host)
 		}
 		host->list[i].calls_count = 0;
 		host->list[i].watch = NULL;
-		host->list[i].twin = NULL;
+		host->list[i].twins_count = 0;
 	}
 	fleet_host_finish(&host->base);
 	blx__image_unref(host->old);

@@ -19,7 +19,9 @@
 struct unit {
 	char name[BLX_UNIT_NAME_SIZE];
 	struct blx__unit_watch *watch;
-	struct blx__unit_watch *twin; /* of another service; waits until the first has ended */
+	/* Of other services. Each waits until those before it have ended. */
+	struct blx__unit_watch *twins[HOSTS_MAX];
+	unsigned twins_count;
 	struct blx__unit_call *calls[CALLS_MAX]; /* to be done at the next step */
 	unsigned calls_count;
 	blx_unit_status status;

@@ -2,8 +2,10 @@
 /* What a story may say after "then". */
 #include "story.h"
 
+#include "copies.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "unit/migration/host/fleet.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -255,7 +257,65 @@ static bool host_has_no_tap(char **args)
 	return !host_has_tap(args);
 }
 
+static bool copies_are(char **args)
+{
+	char wanted[TEXT_SIZE] = "";
+	char text[TEXT_SIZE];
+
+	for (size_t i = 1; args[i] != NULL; i++) {
+		size_t len = strlen(wanted);
+
+		(void)snprintf(
+			wanted + len, sizeof wanted - len, "%s%s", i > 1 ? " " : "", args[i]);
+	}
+	copies_running(args[0], text, sizeof text);
+	return strcmp(text, wanted) == 0;
+}
+
+static bool has_records(char **args)
+{
+	return copies_records(args[0]) == strtoul(args[1], NULL, 10);
+}
+
+static bool version_is(char **args)
+{
+	json_t *record = record_of("deployments", args[1]);
+	json_t *version =
+		json_array_get(json_object_get(record, "versions"), strtoul(args[0], NULL, 10) - 1);
+	bool is = has_text(json_incref(version), "state", args[2]);
+
+	json_decref(record);
+	return is;
+}
+
+static bool waits_for(char **args)
+{
+	return has_text(record_of("deployments", args[0]), "waits_for",
+		strcmp(args[1], "Nothing") == 0 ? "" : args[1]);
+}
+
+static bool is_withdrawn(char **args)
+{
+	json_t *record = record_of("services", args[0]);
+	bool is = json_is_true(json_object_get(record, "withdrawn"));
+
+	json_decref(record);
+	return is;
+}
+
+static bool is_unwritten(char **args)
+{
+	(void)args;
+	return blx__machine_revision(fleet.feed.machine) == story.revision;
+}
+
 const struct fact facts[] = {
+	{"the copies of * are ...", copies_are}, /* as copies_running() */
+	{"* has * records", has_records},
+	{"version * of * is *", version_is},
+	{"* waits for *", waits_for},
+	{"* is withdrawn", is_withdrawn},
+	{"nothing is written", is_unwritten},
 	{"* runs on *", runs_on},
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
 	{"* needs a restart", is_restart_pending},

@@ -10,7 +10,7 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
   test('plan-' + name, plan_scenario, args: [files(name + '.scn')], suite: 'unit')
 endforeach
 
-plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'lag.c', 'regions.c'),
+plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'regions.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with': member_libs,
   'dependencies': member_deps}
@@ -28,6 +28,8 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
+    'copies', 'copies-drain', 'copies-each-node', 'copies-units',
+    'rollout', 'rollout-canaries', 'rollout-reverted',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
@@ -39,13 +41,17 @@ foreach name : [
   endif
 endforeach
 foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room',
-    'stale-claim', 'stale-fence', 'twins', 'twins-recovered']
+    'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 
 plan_operator = executable('plan-operator', files('operator.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 test('plan-operator', plan_operator, suite: 'unit')
+
+plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
+  link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
+test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
 # With no arguments it is small. CONTRIBUTING.md has the full size.
 plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: plan_args)

@@ -9,7 +9,9 @@
  */
 #include "story.h"
 
+#include "copies.h"
 #include "store/record/unit_report.h"
+#include "unit/migration/host/fleet.h"
 
 #include <blixard/error.h>
 #include <stdio.h>
@@ -488,6 +490,39 @@ static void release(char **args)
 	cluster_release();
 }
 
+static void deploy(char **args)
+{
+	json_t *fields = json_object();
+
+	add_fields(fields, args + 1);
+	copies_judge();
+	if (!copies_set(args[0], fields)) {
+		script_fail("the store refuses the deployment");
+	}
+	json_decref(fields);
+}
+
+static void promote_canaries(char **args)
+{
+	copies_promote(args[0]);
+}
+
+static void forbid_text(char **args)
+{
+	int code = cluster_write(args[1], args[0]);
+
+	if (code != BLX_EPERM && code != BLX_ECONFLICT) {
+		script_fail("%s: no rule forbids it", args[1]);
+	}
+	story.checks++;
+}
+
+static void restart_leaders(char **args)
+{
+	(void)args;
+	fleet_restart_leaders();
+}
+
 static void pass(char **args)
 {
 	uint64_t until = cluster_now_ns() + strtoull(args[0], NULL, 10) * CLUSTER_S;
@@ -523,6 +558,7 @@ static const struct script_command phrases[] = {
 	{"given an empty object at *", make_value},
 	{"when a client puts * at *", make_text},
 	{"when a client is refused * at *", refuse_text},
+	{"when a client may not put * at *", forbid_text},
 	{"when a client sets * of * to *", set_field},
 	{"when a client deletes *", delete_path},
 	{"given the pool * has * * to *", make_pool},
@@ -548,6 +584,9 @@ static const struct script_command phrases[] = {
 	{"when an operator defines the VM * with ...", redefine_vm},
 	{"when an operator removes the VM *", remove_vm},
 	{"when an operator aborts the migration", abort_migration},
+	{"when an operator deploys * with ...", deploy},
+	{"when an operator promotes *", promote_canaries},
+	{"when all leaders restart", restart_leaders},
 	{"when an operator drains *", drain},
 	{"when an operator drains * within * s", drain_within},
 	{"when an operator undrains *", undrain},
@@ -617,6 +656,7 @@ static void check(char **words, size_t count)
 	bool wanted = how == NULL || how[0] == 'f';
 	size_t i = 0;
 
+	story.revision = blx__machine_revision(fleet.feed.machine);
 	while (i < facts_count && !script_matches(facts[i].words, words, args)) {
 		i++;
 	}
@@ -626,10 +666,17 @@ static void check(char **words, size_t count)
 	while (facts[i].is_so(args) == wanted && cluster_now_ns() < until) {
 		step();
 	}
+	if (!facts[i].is_so(args) && args[0] == NULL) {
+		script_fail("it is not so");
+	}
 	if (!facts[i].is_so(args)) {
 		json_t *record = record_of("services", args[0]);
 		char *text = record != NULL ? json_dumps(record, JSON_COMPACT) : NULL;
 
+		char copies[TEXT_SIZE];
+
+		copies_running(args[0], copies, sizeof copies);
+		fprintf(stderr, "It runs as: %s\n", copies);
 		record = cluster_migrated(args[0]);
 		script_fail("it is not so. The service: %s. Its last migration: %s",
 			text != NULL ? text : "none",

@@ -11,6 +11,7 @@
 struct story {
 	unsigned checks;
 	unsigned migrations;
+	uint64_t revision; /* when the present check began */
 };
 
 struct fact {

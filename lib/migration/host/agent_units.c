@@ -163,6 +163,9 @@ static int rank_of(const struct blx__agent_entry *entry)
 	if (entry->wish.has_ended || entry->wish.epoch == 0) {
 		return 2;
 	}
+	if (entry->wish.is_copy && !entry->wish.here) {
+		return 2; /* it is pinned to another node */
+	}
 	if (!entry->agent->shards.is_sharded) {
 		return 1;
 	}
@@ -220,8 +223,8 @@ static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_en
 	entry->known = false;
 	(void)blx__error_set(&entry->refused, BLX_ECONFLICT, "%.100s belongs to service %s",
 		entry->unit, to->service);
-	blx__log(BLX__LOG_WARN, "agent", "%s: %s: %s", agent->node, entry->service,
-		entry->refused.message);
+	blx__log(entry->wish.is_copy && to->wish.is_copy ? BLX__LOG_DEBUG : BLX__LOG_WARN, "agent",
+		"%s: %s: %s", agent->node, entry->service, entry->refused.message);
 	return true;
 }
 

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
+#include "store/record/copy.h"
 #include "store/record/driver_name.h"
 #include "store/record/on_node.h"
 #include "store/record/rule.h"
@@ -55,6 +56,7 @@ void blx__agent_wish_of(
 		.failed_at = service->failed_at,
 		.migrating = service->migration[0] != '\0',
 		.vm = service->vm != 0,
+		.is_copy = blx__service_is_copy(service),
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),

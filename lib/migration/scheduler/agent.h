@@ -41,6 +41,7 @@ struct blx__agent_wish {
 	bool migrating;
 	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
+	bool is_copy;     /* of a deployment, whose copies on other hosts may have the same unit */
 	bool is_workload; /* of a driver, so it runs only where the cluster starts it */
 	bool sending;     /* this host owns the VM, and another one may have a copy of its guest */
 	bool receiving;   /* this host may hold that copy, which is paused */

@@ -28,6 +28,9 @@ void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves);
 /* Moves services whose constraints no longer hold where they are, one at a time. */
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Creates, replaces and ends the copies of deployments (scheduler/copies/copies.h). */
+void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Cleans up after nodes whose member left or was removed. */
 void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -69,6 +72,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 		blx__plan_drain(scene, moves);
 		blx__plan_companions(scene, moves);
 		blx__plan_rebalance(scene, moves);
+		blx__plan_deployments(scene, moves);
 	}
 	blx__plan_departed(scene, moves);
 	blx__plan_recovered(scene, moves);

@@ -31,6 +31,8 @@ struct blx__scene_service {
 	int seen;
 	bool shared;
 	bool vm;
+	bool is_ready; /* record/ready.h */
+	bool is_withdrawn;
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	int64_t priority;
 	int64_t stop_agreed;
@@ -57,7 +59,10 @@ struct blx__scene_service {
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
 	char migration[BLX_NAME_SIZE];
-	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
+	char partner[BLX_NAME_SIZE];   /* the first service that it must be together with, if any */
+	int64_t copy_digest;           /* 0: it is no copy (record/copy.h) */
+	int64_t copy_seen_ns;          /* by mono_ns, with this record; 0: not yet */
+	char copy_node[BLX_NAME_SIZE]; /* that it is pinned to */
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;
 	size_t last_hint;
@@ -121,6 +126,16 @@ struct blx__scene_vm {
 	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
 };
 
+/* What scheduler/copies remembers while the record stays as it is. Times are by mono_ns. */
+struct blx__scene_deployment {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	uint64_t digest;     /* of its copies and of the nodes, at the last decision */
+	int64_t recheck_ns;  /* until then, only another digest needs a decision */
+	int64_t progress_ns; /* from when the deadline of its rollout counts; 0: it does not */
+	size_t healthy_max;  /* the most copies of the target that were healthy so far */
+};
+
 /* record/use.h */
 struct blx__scene_use {
 	char name[BLX_NAME_SIZE];
@@ -154,7 +169,7 @@ struct blx__scene_share {
 	void *data;
 };
 
-#define BLX__SCENE_ROLLS 8
+#define BLX__SCENE_ROLLS 9
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
@@ -184,7 +199,10 @@ struct blx__scene {
 	size_t uses_count;
 	struct blx__scene_claim *claims;
 	size_t claims_count;
-	uint32_t *units; /* owned; of this look, for scheduler/uses.c; NULL: not needed yet */
+	struct blx__scene_deployment *deployments;
+	size_t deployments_count;
+	size_t copies_count; /* among the services */
+	uint32_t *units;     /* owned; of this look, for scheduler/uses.c; NULL: not needed yet */
 	struct blx__scene_migrated *migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
@@ -196,9 +214,12 @@ struct blx__scene {
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
-	bool has_unit_reports; /* the cluster version allows them */
-	size_t next_explained; /* index of the service at which scheduler/gates.c continues */
-	size_t next_checked;   /* index of the next service whose constraints are checked */
+	bool has_unit_reports;  /* the cluster version allows them */
+	size_t next_explained;  /* index of the service at which scheduler/gates.c continues */
+	size_t next_checked;    /* index of the next service whose constraints are checked */
+	size_t next_deployment; /* index of the next one to decide for */
+	int64_t deployments_looked_ns; /* by mono_ns: the last look at them */
+	int64_t deployments_since_ns;  /* and the first one since a pause */
 };
 
 void blx__scene_init(struct blx__scene *scene);

@@ -4,7 +4,10 @@
 #include "core/base/mem.h"
 #include "migration/scheduler/health.h"
 #include "store/kv/path.h"
+#include "store/record/copy.h"
+#include "store/record/deployment.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_of.h"
 #include "store/record/use.h"
@@ -42,6 +45,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->seen = from->seen;
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
+	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
@@ -61,6 +65,22 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	copy_name(to->migration, from->migration);
 }
 
+static void note_copy(
+	const char *name, const struct blx__service *from, struct blx__scene_service *to)
+{
+	if (blx__service_is_copy(from) && blx__copy_name_is_of(name, from->copy_of) &&
+		blx__deployment_name_check(from->copy_of, NULL) == 0) {
+		to->copy_digest = from->copy_digest;
+		to->is_withdrawn = from->withdrawn != 0;
+		memcpy(to->copy_node, blx__copy_node(from), strlen(blx__copy_node(from)));
+	}
+}
+
+static bool is_copy(const void *entry)
+{
+	return ((const struct blx__scene_service *)entry)->copy_digest != 0;
+}
+
 static void note_use(const struct blx__item *item, const struct blx__service *from,
 	struct blx__scene_service *to)
 {
@@ -77,6 +97,7 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	to->gate_digest_due = blx__gate_digest_due(name, from);
 	to->is_unfenced = from->gate_digest == BLX__GATE_DIGEST_STALE && to->gate_digest_due == 0;
 	to->has_unit = from->epoch != 0 && !blx__service_has_ended(from);
+	note_copy(name, from, to);
 }
 
 static int take_service(const struct blx__item *item, void *entry)
@@ -218,8 +239,19 @@ static int take_claim(const struct blx__item *item, void *entry)
 	return blx__key_child("a vm", ":vms", claim->vm, &vm, NULL) == 0 ? 0 : BLX_EINVAL;
 }
 
+/* The decider decodes the record when it needs it. */
+static int take_deployment(const struct blx__item *item, void *entry)
+{
+	size_t at = sizeof BLX__DEPLOYMENTS_DIR;
+	char name[BLX__PATH_TEXT_SIZE];
+
+	(void)entry;
+	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
+	return blx__deployment_name_check(name, NULL);
+}
+
 const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
-	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service},
+	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service, is_copy},
 	[PLACEMENTS] = {":placement", sizeof(struct blx__scene_placement), take_placement},
 	[NODES] = {":nodes", sizeof(struct blx__scene_node), take_node, is_unusual},
 	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
@@ -227,6 +259,8 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
 	[USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
 	[CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
+	[DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
+		take_deployment},
 };
 
 #define HAS_HEAD(type)                                                                             \
@@ -234,5 +268,6 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 _Static_assert(HAS_HEAD(blx__scene_service) && HAS_HEAD(blx__scene_placement) &&
 		       HAS_HEAD(blx__scene_node) && HAS_HEAD(blx__scene_migration) &&
 		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm) &&
-		       HAS_HEAD(blx__scene_use) && HAS_HEAD(blx__scene_claim),
+		       HAS_HEAD(blx__scene_use) && HAS_HEAD(blx__scene_claim) &&
+		       HAS_HEAD(blx__scene_deployment),
 	"each entry begins with its name and its revision");

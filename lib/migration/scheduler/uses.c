@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
 #include "store/kv/path.h"
+#include "store/record/copy.h"
 #include "store/record/unit_of.h"
 #include "store/record/use.h"
 
@@ -109,6 +110,16 @@ static int read_use(
 	return rv;
 }
 
+/* The copies of a deployment may have one unit, each on its own node. */
+static bool is_sibling(const struct blx__hand *hand, const char *name)
+{
+	const struct blx__scene_service *other = blx__scene_service_of(hand->scene, name);
+
+	return blx__service_is_copy(hand->service) &&
+	       blx__copy_name_is_of(name, hand->service->copy_of) &&
+	       (other == NULL || other->copy_digest != 0);
+}
+
 /* Returns the name of another service that may have the unit. NULL: there is none. Services from
  * before the rule may not have a use yet, so their own records count, too. Sets *ret_is_contested
  * if another service names the unit at all. */
@@ -129,7 +140,7 @@ static const char *find_holder(struct blx__hand *hand, const char *unit, bool *r
 			continue;
 		}
 		name = i < count ? scene->services[i].name : scene->uses[i - count].name;
-		if (strcmp(name, hand->name) == 0) {
+		if (strcmp(name, hand->name) == 0 || is_sibling(hand, name)) {
 			continue;
 		}
 		blx__hand_note(hand, (i < count ? read_service : read_use)(scene, name, &use));

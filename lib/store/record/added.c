@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/kv/path.h"
+#include "store/record/deployment.h"
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
@@ -58,6 +59,12 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	size_t i;
 	int rv = 0;
 
+	/* Earlier members also ask for another right there, so a removal is refused too. */
+	if (version < BLX__FORMAT_DEPLOYMENTS && put->kind >= BLX__TXN_PUT &&
+		put->kind != BLX__TXN_GET && blx__deployment_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for deployments; upgrade all members");
+	}
 	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
 		return 0;
 	}

@@ -193,7 +193,7 @@ static int read_field(const struct read *read, const json_t *json, void *base)
 	IMPOSSIBLE("a field of no known type");
 }
 
-/* The most bytes that an added list takes in its struct. */
+/* The most bytes that an added text or list takes in its struct. */
 #define BLX__ADDED_TEXTS_SIZE 256
 
 /* Returns whether the value of an added field belongs to the unknown ones. */
@@ -201,13 +201,17 @@ static bool is_foreign(
 	const struct blx__record *record, const struct blx__field *field, const json_t *json)
 {
 	const struct read read = {.record = record, .field = field};
+	char texts[BLX__ADDED_TEXTS_SIZE];
 	int64_t number;
 
 	if (!field->is_added || json == NULL) {
 		return false;
 	}
+	if (field->type == BLX__FIELD_TEXT) {
+		PRE(field->size <= sizeof texts);
+		return read_text(&read, json, texts) != 0;
+	}
 	if (field->type == BLX__FIELD_TEXTS) {
-		char texts[BLX__ADDED_TEXTS_SIZE];
 		size_t count;
 
 		PRE((size_t)field->max * field->size <= sizeof texts);

@@ -6,5 +6,6 @@ lib_record = static_library('blx-record',
     'promote.c', 'public.c', 'recover.c', 'replace.c', 'rule.c', 'rule_item.c', 'same.c',
     'settings.c', 'time.c', 'together.c', 'types.c', 'unit_filter.c', 'unit_of.c',
     'unit_report.c', 'use.c', 'value.c', 'vm.c', 'zone.c',
+    'copy.c', 'deployment.c', 'ready.c', 'rule_copy.c',
     'driver_name.c', 'field_text.c', 'lists.c', 'setting_text.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson], pic: true, install: false)

@@ -7,6 +7,7 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/definition.h"
+#include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/on_node.h"
 #include "store/record/same.h"
@@ -24,7 +25,8 @@ static const struct {
 	const char *key;
 	size_t len;
 } places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4}, {BLX__USES_DIR, 5},
-	{BLX__UNITS_DIR, 6}, {BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
+	{BLX__UNITS_DIR, 6}, {BLX__DEPLOYMENTS_DIR, 12},
+	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
 /* Returns whether key is at or below with. */
 static bool begins(const uint8_t *key, size_t key_len, const void *with, size_t with_len)
@@ -569,12 +571,15 @@ static int check_items(
 			return refuse_conditions(&change);
 		}
 	} else if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_VM) {
-		return 0;
+		return old_item == NULL ? blx__rule_check_deployment(&change) : 0;
 	}
 	(void)blx__path_format_name(own, own_len, change.name);
 	rv = old_item != NULL ? blx__rule_decode(kind, old_item, &before) : 0;
 	if (rv == 0 && new_item != NULL) {
 		rv = blx__rule_decode(kind, new_item, &after);
+	}
+	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
+		rv = blx__rule_check_copy(&change, before, after);
 	}
 	if (rv == 0) {
 		rv = check(&change, kind, before, after);

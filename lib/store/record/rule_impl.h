@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What rule.c and rule_item.c share. */
+/* What rule.c, rule_copy.c and rule_item.c share. */
 #ifndef BLX_RECORD_RULE_IMPL_H
 #define BLX_RECORD_RULE_IMPL_H
 
@@ -29,5 +29,12 @@ void blx__rule_free(int kind, void *record);
 
 /* Returns NULL if there is no such record. */
 const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name);
+
+/* before and after are NULL where there is no record. */
+int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+/* For any new item. */
+int blx__rule_check_deployment(const struct change *change);
 
 #endif

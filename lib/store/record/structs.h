@@ -99,6 +99,10 @@ struct blx__service {
 	 * that copy may continue. Empty and 0: none. */
 	char receiver[BLX_NAME_SIZE];
 	int64_t receiver_epoch;
+	/* Of a copy (record/copy.h). */
+	char copy_of[BLX_NAME_SIZE]; /* its deployment */
+	int64_t copy_digest;         /* of its template */
+	int withdrawn;               /* 1: it is about to be stopped, and should get no requests */
 
 	/* Unit state last reported by the current owner, or by the previous one if there is
 	 * none. */

@@ -57,7 +57,7 @@
 #define ADDED(of_, field, type_, high, version)                                                    \
 	{                                                                                          \
 		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = (high),        \
-		.is_added = true, .since = (version)                                               \
+		.size = sizeof(((of_ *)0)->field), .is_added = true, .since = (version)            \
 	}
 #define REASON(of_, field)                                                                         \
 	{                                                                                          \
@@ -191,6 +191,10 @@ static const struct blx__field service_fields[] = {
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
 	INTEGER(struct blx__service, receiver_epoch, 0, COUNTER_MAX),
+	ADDED(struct blx__service, copy_of, BLX__FIELD_TEXT, 0, BLX__FORMAT_DEPLOYMENTS),
+	ADDED(struct blx__service, copy_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_DEPLOYMENTS),
+	ADDED(struct blx__service, withdrawn, BLX__FIELD_BOOL, 1, BLX__FORMAT_DEPLOYMENTS),
 	TEXT(struct blx__service, seen_node),
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),

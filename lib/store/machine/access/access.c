@@ -12,6 +12,7 @@ static const struct {
 	const char *dir;
 	enum blx__right right;
 } dirs[] = {
+	{":deployments", BLX__RIGHT_SVC},
 	{":elections", BLX__RIGHT_WRITE},
 	{":leases", BLX__RIGHT_WRITE},
 	{":locks", BLX__RIGHT_WRITE},

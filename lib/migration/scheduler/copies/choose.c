@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/copies/copies.h"
+
+#include "placement/place.h"
+#include "store/record/copy.h"
+
+#include <stdio.h>
+
+int blx__copies_compare_nodes(const struct blx__copies *copies, size_t a, size_t b)
+{
+	const struct blx__copies_node *nodes = copies->nodes;
+
+	if (nodes[a].copies != nodes[b].copies) {
+		return (int)nodes[a].copies - (int)nodes[b].copies;
+	}
+	return (int)nodes[nodes[a].zone].zone_copies - (int)nodes[nodes[b].zone].zone_copies;
+}
+
+/* A copy that has stopped still names the unit, so its record must be gone too. */
+static bool is_open(
+	const struct blx__copies *copies, int role, size_t node, const struct blx__copy *replaced)
+{
+	unsigned freed = replaced != NULL && replaced->node == node;
+
+	if (copies->nodes[node].lacks_unit[role]) {
+		return false;
+	}
+	if (copies->record.is_on_each_node && replaced != NULL) {
+		return freed > 0;
+	}
+	return copies->nodes[node].records == freed ||
+	       !(copies->record.is_on_each_node ||
+		       blx__template_has_one_unit(&copies->templates[role]));
+}
+
+static size_t best_of(const struct blx__copies *copies, const blx_place_plan *plan, int role,
+	const struct blx__copy *replaced)
+{
+	blx_place_verdict verdict = {.size = sizeof verdict};
+	size_t best = BLX__NO_NODE;
+	int64_t score = 0;
+
+	for (size_t i = 0; i < copies->model->nodes_count; i++) {
+		int order = best == BLX__NO_NODE ? -1 : blx__copies_compare_nodes(copies, i, best);
+
+		if (order <= 0 && is_open(copies, role, i, replaced) &&
+			blx_place_plan_at(plan, i, &verdict) == 0 && verdict.fits &&
+			(order < 0 || verdict.score > score)) {
+			best = i;
+			score = verdict.score;
+		}
+	}
+	return best;
+}
+
+size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct blx__copy *replaced)
+{
+	struct blx__place_request request = blx__place_request_of(
+		replaced != NULL ? replaced->service->name : NULL, &copies->templates[role]);
+	blx_place_plan *plan = NULL;
+	size_t node = BLX__NO_NODE;
+
+	request.ignores_units = true;
+	if (replaced != NULL) {
+		blx__copies_count_on(copies, replaced->node, -1);
+	}
+	if (blx__place(copies->model, &request, &plan, NULL) == 0) {
+		node = best_of(copies, plan, role, replaced);
+	}
+	if (replaced != NULL) {
+		blx__copies_count_on(copies, replaced->node, 1);
+	}
+	blx_place_plan_free(plan);
+	return node;
+}
+
+void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
+{
+	struct blx__hand hand = {
+		.scene = copies->scene, .service = &copies->templates[role], .ignores_units = true};
+	char node[BLX_NAME_SIZE];
+
+	copies->waits_for = BLX__WAITS_FOR_CAPACITY;
+	if (blx__hand_choose(&hand, NULL, node, &copies->why)) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text,
+			"each node that fits has a copy already, or cannot run the unit");
+	}
+}

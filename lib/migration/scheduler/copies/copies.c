@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/copies/copies.h"
+
+#include "store/record/copy.h"
+
+#include <stdio.h>
+
+void blx__copies_wait_for_minimum(
+	struct blx__copies *copies, const struct blx__copy *copy, size_t minimum)
+{
+	copies->waits_for = BLX__WAITS_FOR_MINIMUM;
+	(void)snprintf(copies->why.text, sizeof copies->why.text,
+		"%s on %s stops only when %zu other %s healthy", copy->service->name,
+		copy->service->copy_node, minimum, minimum == 1 ? "copy is" : "copies are");
+}
+
+static size_t minimum_of(const struct blx__copies *copies)
+{
+	const struct blx__update *update = &copies->record.update;
+	int64_t all = copies->record.is_on_each_node
+			      ? (int64_t)(copies->staying + copies->leaving + copies->ending)
+			      : copies->record.copies;
+	int64_t minimum = update->min_healthy >= 0 ? update->min_healthy : all - update->parallel;
+
+	return minimum < 0 ? 0 : (size_t)(minimum < all ? minimum : all);
+}
+
+/* ---- too few -------------------------------------------------------------------- */
+
+/* A template on trial gets only its share of the missing copies. On each node, the others wait for
+ * the rollout: it may have removed a copy on purpose. */
+static bool create_one(struct blx__copies *copies)
+{
+	bool is_on_each_node = copies->record.is_on_each_node;
+	int role = blx__rollout_admits(copies) ? BLX__TARGET : BLX__STABLE;
+	size_t node =
+		role == BLX__TARGET ? blx__copies_find_node(copies, role, NULL) : BLX__NO_NODE;
+
+	if (node == BLX__NO_NODE && copies->has_stable &&
+		!(is_on_each_node && blx__rollout_is_on(copies))) {
+		role = BLX__STABLE;
+		node = blx__copies_find_node(copies, role, NULL);
+	}
+	if (node != BLX__NO_NODE) {
+		return blx__copies_create(copies, role, node);
+	}
+	if (!is_on_each_node || copies->staying + copies->ending == 0) {
+		blx__copies_wait_for_capacity(copies, role);
+	}
+	return false;
+}
+
+static bool lacks_copy(const struct blx__copies *copies)
+{
+	return copies->record.is_on_each_node ||
+	       copies->staying + copies->ending < (size_t)copies->record.copies;
+}
+
+/* ---- too many ------------------------------------------------------------------- */
+
+/* True if a is the one to lose. */
+static bool is_worse(
+	const struct blx__copies *copies, const struct blx__copy *a, const struct blx__copy *b)
+{
+	int order = blx__copies_compare_nodes(copies, a->node, b->node);
+
+	if (a->is_ready != b->is_ready) {
+		return !a->is_ready;
+	}
+	return order != 0 ? order > 0
+			  : blx__copy_number(a->service->name) > blx__copy_number(b->service->name);
+}
+
+/* Returns NULL if there is none. */
+static struct blx__copy *find_worst(struct blx__copies *copies, bool is_outdated)
+{
+	struct blx__copy *worst = NULL;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase == BLX__COPY_STAYING &&
+			!(is_outdated && copy->role == BLX__TARGET) &&
+			(worst == NULL || is_worse(copies, copy, worst))) {
+			worst = copy;
+		}
+	}
+	return worst;
+}
+
+static void scale_down(struct blx__copies *copies)
+{
+	size_t left = BLX__MOVES_MAX;
+
+	for (; left > 0 && copies->staying > (size_t)copies->record.copies; left--) {
+		/* Also keeps the canary that a surge has added. */
+		bool keeps_updated = copies->staying > copies->updated &&
+				     (blx__rollout_is_on(copies) || copies->unproven == 0);
+		struct blx__copy *copy = find_worst(copies, keeps_updated);
+
+		if (copy == NULL) {
+			return;
+		}
+		if (!blx__copies_can_spare(copies, copy, copies->minimum)) {
+			if (copies->starting == 0) {
+				blx__copies_wait_for_minimum(copies, copy, copies->minimum);
+			}
+			return;
+		}
+		blx__copies_choose(copies, copy);
+	}
+}
+
+/* ---- in the wrong place --------------------------------------------------------- */
+
+/* A leaving copy waits for its replacement. If none is coming, it goes as far as the minimum lets
+ * it, but never as the last one. */
+static void evacuate(struct blx__copies *copies)
+{
+	size_t minimum = copies->minimum > 0 ? copies->minimum : 1;
+	bool is_awaiting = !copies->record.is_on_each_node && copies->starting + copies->ending > 0;
+
+	for (size_t i = 0; copies->leaving > 0 && i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase != BLX__COPY_LEAVING) {
+			continue;
+		}
+		if (blx__copies_can_spare(
+			    copies, copy, is_awaiting ? (size_t)copies->record.copies : minimum)) {
+			blx__copies_choose(copies, copy);
+		} else if (copies->starting + copies->ending == 0) {
+			blx__copies_wait_for_minimum(copies, copy, minimum);
+		}
+	}
+}
+
+static struct blx__copy *find_most_crowded(struct blx__copies *copies)
+{
+	struct blx__copy *found = NULL;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		int order;
+
+		if (copy->phase != BLX__COPY_STAYING) {
+			continue;
+		}
+		order = found == NULL ? 1
+				      : blx__copies_compare_nodes(copies, copy->node, found->node);
+		if (order > 0 || (order == 0 && is_worse(copies, copy, found))) {
+			found = copy;
+		}
+	}
+	return found;
+}
+
+/* Moves one copy if that spreads the copies better, as after the return of a node. Each move makes
+ * the spread strictly better, so the moves end. */
+static void spread(struct blx__copies *copies)
+{
+	struct blx__copy *copy = find_most_crowded(copies);
+	size_t node;
+	bool is_better;
+
+	if (copy == NULL ||
+		!blx__copies_can_spare(copies, copy, copies->minimum > 0 ? copies->minimum : 1)) {
+		return;
+	}
+	node = blx__copies_find_node(copies, BLX__TARGET, copy);
+	blx__copies_count_on(copies, copy->node, -1);
+	is_better = node != BLX__NO_NODE && blx__copies_compare_nodes(copies, node, copy->node) < 0;
+	blx__copies_count_on(copies, copy->node, 1);
+	if (is_better) {
+		blx__copies_choose(copies, copy);
+	}
+}
+
+/* ---- all of it ------------------------------------------------------------------ */
+
+static void run_copies(struct blx__copies *copies)
+{
+	const struct blx__deployment *record = &copies->record;
+
+	while (lacks_copy(copies) && create_one(copies)) {
+	}
+	if (blx__moves_full(copies->moves)) {
+		return; /* the counts lack some copies */
+	}
+	copies->minimum = minimum_of(copies);
+	if (!record->is_on_each_node) {
+		scale_down(copies);
+	}
+	evacuate(copies);
+	blx__rollout_continue(copies);
+	if (!record->is_on_each_node && !record->paused &&
+		copies->staying == (size_t)record->copies &&
+		copies->outdated + copies->leaving + copies->ending + copies->starting == 0) {
+		spread(copies);
+	}
+}
+
+void blx__copies_decide(struct blx__copies *copies)
+{
+	struct blx__deployment *record = &copies->record;
+	bool is_idle = copies->versions[BLX__TARGET] == NULL;
+	bool is_changed;
+
+	for (size_t i = 0; is_idle && i < copies->count; i++) {
+		if (blx__copy_is_active(&copies->list[i])) {
+			blx__copies_choose(copies, &copies->list[i]);
+		}
+	}
+	if (!is_idle) {
+		run_copies(copies);
+	}
+	blx__copies_end(copies);
+	if (copies->entry == NULL || blx__moves_full(copies->moves)) {
+		return;
+	}
+	/* The text may have figures that keep changing, so only a new reason is written. */
+	is_changed = copies->waits_for != record->waits_for;
+	if (is_changed &&
+		blx__deployment_set_wait(record, copies->waits_for, copies->why.text) != 0) {
+		return;
+	}
+	if ((!is_idle && blx__rollout_judge(copies)) || is_changed) {
+		blx__copies_write_record(copies); /* last, because the other moves depend on it */
+	}
+}

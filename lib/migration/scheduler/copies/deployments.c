@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the deployments that need a decision, and the copies of each. */
+#include "migration/scheduler/copies/copies.h"
+
+#include "core/base/mem.h"
+#include "migration/scheduler/deciders.h"
+#include "store/kv/path.h"
+#include "store/record/copy.h"
+
+#include <string.h>
+
+/* The most deployments that one look decodes. The next look continues behind them. */
+#define DECIDED_MAX 64
+
+/* A deployment at rest is still checked this often: other services may have freed capacity. */
+#define RECHECK_NS (5 * BLX__NS_PER_S)
+
+/* After such a pause between two looks, another member may have led. */
+#define PAUSE_NS (10 * BLX__NS_PER_S)
+
+/* The services whose names begin like those of a deployment's copies. */
+struct range {
+	struct blx__scene_service *first;
+	size_t count;
+};
+
+static struct range range_of(const struct blx__scene *scene, const char *name)
+{
+	size_t len = strlen(name);
+	size_t low = 0;
+	size_t high = scene->services_count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		const char *service = scene->services[middle].name;
+		int order = strncmp(service, name, len);
+
+		if (order < 0 || (order == 0 && (unsigned char)service[len] < '.')) {
+			low = middle + 1;
+		} else {
+			high = middle;
+		}
+	}
+	while (high < scene->services_count &&
+		blx__copy_name_is_of(scene->services[high].name, name)) {
+		high++;
+	}
+	return (struct range){high > low ? &scene->services[low] : NULL, high - low};
+}
+
+static uint64_t mix(uint64_t digest, uint64_t number)
+{
+	digest = (digest ^ number) * UINT64_C(0x9e3779b97f4a7c15);
+	return digest ^ digest >> 29;
+}
+
+static uint64_t digest_of_nodes(const struct blx__scene *scene)
+{
+	uint64_t digest = 1;
+
+	for (size_t i = 0; i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = &scene->nodes[i];
+
+		digest = mix(digest, 2 * node->revision + blx__scene_node_is_lost(scene, node));
+	}
+	return digest;
+}
+
+/* Starts the clock of each copy whose record is new. Returns the number of copies. */
+static size_t note_copies(const struct blx__scene *scene, struct range range, uint64_t *digest)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < range.count; i++) {
+		struct blx__scene_service *service = &range.first[i];
+
+		if (service->copy_digest != 0) {
+			service->copy_seen_ns =
+				service->copy_seen_ns != 0 ? service->copy_seen_ns : scene->mono_ns;
+			*digest = mix(*digest, service->revision);
+			count++;
+		}
+	}
+	return count;
+}
+
+/* ---- one deployment ------------------------------------------------------------- */
+
+static bool read_record(struct blx__copies *copies)
+{
+	struct blx__deployment *record = &copies->record;
+	const struct blx__item *item = NULL;
+	const struct blx__version *stable;
+	struct blx__key key;
+
+	if (blx__key_child("a deployment", BLX__DEPLOYMENTS_DIR, copies->name, &key, NULL) == 0) {
+		item = blx__tree_get(copies->scene->tree, key.bytes, key.len);
+	}
+	if (item == NULL ||
+		blx__deployment_decode(blx__item_value(item), item->value_len, record, NULL) != 0) {
+		return false;
+	}
+	if (!blx__deployment_is_idle(record)) {
+		stable = blx__deployment_stable(record, 0);
+		copies->versions[BLX__TARGET] = blx__deployment_target(record);
+		if (stable != NULL && stable->digest != copies->versions[BLX__TARGET]->digest) {
+			copies->versions[BLX__STABLE] = stable;
+		}
+	}
+	for (int role = 0; role < BLX__TEMPLATE_ROLES; role++) {
+		if (copies->versions[role] != NULL &&
+			blx__deployment_template(copies->name, copies->versions[role],
+				&copies->templates[role], NULL) != 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* True if only a change of some record can give the decider something to do. */
+static bool is_at_rest(const struct blx__copies *copies)
+{
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (blx__copy_is_active(copy) ? !copy->is_healthy
+					      : copy->service->wanted != BLX_SERVICE_STOPPED) {
+			return false;
+		}
+	}
+	return !copies->is_blocked;
+}
+
+/* entry NULL: the deployment was removed. Returns whether it is at rest. An unreadable record
+ * leaves the copies as they are. */
+static bool decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
+	struct blx__scene_deployment *entry)
+{
+	BLX__CLEANUP_FREE struct blx__copies *copies = blx__calloc(1, sizeof *copies);
+	struct range range = range_of(scene, name);
+	size_t before = moves->count;
+	bool is_quiet = false;
+
+	if (copies == NULL) {
+		return false;
+	}
+	copies->scene = scene;
+	copies->moves = moves;
+	copies->name = name;
+	copies->entry = entry;
+	copies->record.update = blx__update_defaults;
+	copies->list = blx__calloc(range.count + 1, sizeof *copies->list);
+	for (size_t i = 0; copies->list != NULL && i < range.count; i++) {
+		if (range.first[i].copy_digest != 0) {
+			copies->list[copies->count++].service = &range.first[i];
+		}
+	}
+	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
+		blx__copies_take_census(copies)) {
+		blx__copies_decide(copies);
+		is_quiet = moves->count == before && is_at_rest(copies);
+	}
+	blx__deployment_finish(&copies->record);
+	blx__free(copies->nodes);
+	blx__free(copies->list);
+	return is_quiet;
+}
+
+/* ---- all deployments ------------------------------------------------------------ */
+
+static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
+{
+	char name[BLX_NAME_SIZE] = "";
+	uint64_t digest = 0;
+
+	for (size_t i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
+		const struct blx__scene_service *service = &scene->services[i];
+
+		if (service->copy_digest == 0 || blx__copy_name_is_of(service->name, name)) {
+			continue;
+		}
+		memcpy(name, service->name, sizeof name);
+		name[strcspn(name, ".")] = '\0';
+		if (blx__roll_find(scene->deployments, scene->deployments_count,
+			    sizeof *scene->deployments, name) == NULL) {
+			(void)note_copies(scene, range_of(scene, name), &digest);
+			(void)decide(scene, moves, name, NULL);
+		}
+	}
+}
+
+void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t first = scene->next_deployment;
+	size_t left = DECIDED_MAX;
+	size_t copies = 0;
+	uint64_t nodes;
+
+	if (scene->deployments_count + scene->copies_count == 0 ||
+		!blx__deployments_are_allowed(scene->tree)) {
+		return;
+	}
+	if (scene->deployments_since_ns == 0 ||
+		scene->mono_ns - scene->deployments_looked_ns > PAUSE_NS) {
+		scene->deployments_since_ns = scene->mono_ns;
+	}
+	scene->deployments_looked_ns = scene->mono_ns;
+	nodes = digest_of_nodes(scene);
+	for (size_t i = 0; i < scene->deployments_count; i++) {
+		size_t at = (first + i) % scene->deployments_count;
+		struct blx__scene_deployment *entry = &scene->deployments[at];
+		uint64_t digest = nodes;
+
+		copies += note_copies(scene, range_of(scene, entry->name), &digest);
+		if (left > 0 && !blx__moves_full(moves) &&
+			(digest != entry->digest || scene->mono_ns >= entry->recheck_ns)) {
+			left--;
+			scene->next_deployment = at + 1;
+			entry->digest = digest;
+			entry->recheck_ns = decide(scene, moves, entry->name, entry)
+						    ? scene->mono_ns + RECHECK_NS
+						    : 0;
+		}
+	}
+	if (copies < scene->copies_count) {
+		end_orphans(scene, moves);
+	}
+}

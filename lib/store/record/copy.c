@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/copy.h"
+
+#include "core/base/assert.h"
+#include "store/record/deployment.h"
+#include "store/record/driver_name.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool blx__copy_name_is_of(const char *service, const char *deployment)
+{
+	size_t len = strlen(deployment);
+
+	return strncmp(service, deployment, len) == 0 && service[len] == '.';
+}
+
+void blx__copy_name(const char *deployment, unsigned number, char ret_name[BLX_NAME_SIZE])
+{
+	PRE(strlen(deployment) <= BLX__DEPLOYMENT_NAME_MAX);
+
+	(void)snprintf(
+		ret_name, BLX_NAME_SIZE, "%.*s.%u", BLX__DEPLOYMENT_NAME_MAX, deployment, number);
+}
+
+unsigned long blx__copy_number(const char *name)
+{
+	const char *dot = strchr(name, '.');
+
+	return dot != NULL ? strtoul(dot + 1, NULL, 10) : 0;
+}
+
+const char *blx__copy_node(const struct blx__service *copy)
+{
+	size_t count = copy->constraints_count;
+
+	return count > 0 && copy->constraints[count - 1].kind == BLX__CONSTRAINT_ON_NODE
+		       ? copy->constraints[count - 1].values[0]
+		       : "";
+}
+
+/* Returns the suffix of a template unit such as "web@.service"; NULL: the unit is none. */
+static const char *template_suffix(const char *unit)
+{
+	const char *dot = strrchr(unit, '.');
+
+	return dot != NULL && dot != unit && dot - 1 == strchr(unit, '@') ? dot : NULL;
+}
+
+bool blx__template_has_one_unit(const struct blx__service *template)
+{
+	return template->unit[0] != '\0' && template_suffix(template->unit) == NULL;
+}
+
+bool blx__template_runs_same(const struct blx__service *a, const struct blx__service *b)
+{
+	return strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
+	       strcmp(a->command[0], b->command[0]) == 0;
+}
+
+static void name_unit(struct blx__service *service, unsigned number)
+{
+	const char *suffix = template_suffix(service->unit);
+	char unit[sizeof service->unit];
+	char name[BLX_NAME_SIZE];
+
+	if (suffix != NULL) {
+		(void)snprintf(unit, sizeof unit, "%.*s%u%.16s", (int)(suffix - service->unit),
+			service->unit, number, suffix);
+		memcpy(service->unit, unit, strlen(unit) + 1);
+	} else if (service->unit[0] == '\0') {
+		blx__copy_name(service->copy_of, number, name);
+		(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
+	}
+}
+
+void blx__copy_make(
+	struct blx__service *service, unsigned number, const char *node, int64_t time_ns)
+{
+	struct blx__constraint *pin = &service->constraints[service->constraints_count];
+
+	PRE(blx__service_is_copy(service));
+	PRE(service->constraints_count < BLX__CONSTRAINTS_MAX);
+
+	service->constraints_count++;
+	*pin = (struct blx__constraint){.kind = BLX__CONSTRAINT_ON_NODE, .values_count = 1};
+	(void)snprintf(pin->values[0], sizeof pin->values[0], "%s", node);
+	name_unit(service, number);
+	/* A copy needs no fence, so it outlasts a lost quorum. Only drivers know no such service.
+	 */
+	service->shared = blx__manager_driver(service->manager) == NULL;
+	service->failures_max = 0; /* no other node fits it */
+	service->state = BLX_SERVICE_STOPPED;
+	service->wanted = BLX_SERVICE_RUNNING;
+	service->timestamp = time_ns;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a service may get requests, and lets a rollout or a drain continue. Pure. */
+#ifndef BLX_RECORD_READY_H
+#define BLX_RECORD_READY_H
+
+#include "store/record/structs.h"
+
+#include <stdbool.h>
+
+/* Returns whether the service runs, and is not about to be stopped or restarted. */
+bool blx__service_is_ready(const struct blx__service *service);
+
+#endif
