@@ -9,6 +9,7 @@ public_headers = files(
   'blixard/channel.h',
   'blixard/client.h',
   'blixard/definition.h',
+  'blixard/deployment.h',
   'blixard/error.h',
   'blixard/lease.h',
   'blixard/library.h',

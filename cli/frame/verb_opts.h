@@ -27,17 +27,24 @@
 	{"max-per-node", 0, "GROUP=N", "at most N of the group on one node"}, \
 	{"spread", 0, "LABEL=N", "spread --group over the label's values, skew at most N"}, \
 	{"tolerate", 0, "TAINT[,TAINT ...]", "also on nodes with these taints"}
-#define OPTS_DEFINE \
-	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \
-	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
-	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
+/* The same for a service and for the copies of a deployment. */
+#define OPTS_SERVICE \
 	{"cpu", 0, "CPUS", "CPU: 0.5, 2.0 or 500m; a whole number counts millicores"}, \
 	{"memory", 0, "SIZE", "memory: 512M or 1.5GiB; a bare number counts MiB"}, \
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
-	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
 	OPTS_CONSTRAINTS
+#define OPTS_DEFINE \
+	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \
+	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
+	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
+	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
+	OPTS_SERVICE
+#define OPTS_SET \
+	{"add", 0, NULL, "add the given values to the existing constraints"}, \
+	{"remove", 0, NULL, "remove the given values from the existing constraints"}, \
+	{"reset", 0, "FIELD[,FIELD ...]", "reset command, constraints or an option to its default"}
 #define OPT_WAIT {"wait", 0, NULL, "show progress and wait until this is done or has failed"}
 #define OPTS_VM \
 	{"cpu", 0, "CPUS", "CPU to reserve: 0.5, 2.0 or 500m; a whole number counts millicores"}, \

@@ -50,11 +50,11 @@ static void offer_options(struct offer *offer, const struct verb *verb, const st
 static void offer_named(struct offer *offer, const char *noun)
 {
 	static const char *const directories[][2] = {{"svc", "/:services"}, {"vm", "/:vms"},
-		{"node", "/:nodes"}, {"config", "/:config"}, {"acl", "/:acl"}, {"view", "/:views"},
-		{"trigger", "/:triggers"}, {"pool", "/:pools"}, {"token", "/:tokens"},
-		{"client", "/:clients"}, {"place", "/:placement"},
-		{"reservation", "/:reservations"}, {"migrate", "/:migrations"},
-		{"lease", "/:leases"}};
+		{"deploy", "/:deployments"}, {"node", "/:nodes"}, {"config", "/:config"},
+		{"acl", "/:acl"}, {"view", "/:views"}, {"trigger", "/:triggers"},
+		{"pool", "/:pools"}, {"token", "/:tokens"}, {"client", "/:clients"},
+		{"place", "/:placement"}, {"reservation", "/:reservations"},
+		{"migrate", "/:migrations"}, {"lease", "/:leases"}};
 	size_t i;
 
 	if (strcmp(noun, "config") == 0) {

@@ -25,4 +25,9 @@ int definition_create(const struct ctx *ctx, int kind, blx_record **ret_record);
  * also after an error. */
 int definition_of_service(const struct ctx *ctx, blx_record **ret_service);
 
+/* Turns the options of "set" into the changes of blx_service_set(). service is the result of
+ * definition_of_service(). Takes ownership of others, an object of further changes. */
+int definition_changes(
+	const struct ctx *ctx, const blx_record *service, json_t *others, json_t **ret_changes);
+
 #endif

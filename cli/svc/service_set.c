@@ -137,14 +137,14 @@ static int take_resets(const struct ctx *ctx, json_t *changes, json_t *remove)
 	return rv;
 }
 
-/* Free *ret_text with free(). */
-static int changes_of(const struct ctx *ctx, const blx_record *service, char **ret_text)
+int definition_changes(
+	const struct ctx *ctx, const blx_record *service, json_t *others, json_t **ret_changes)
 {
 	json_t *given = record_whole(service);
 	json_t *changes = json_pack("{s:[], s:[]}", "add_constraints", "remove_constraints");
 	json_t *add = json_object_get(changes, "add_constraints");
 	json_t *remove = json_object_get(changes, "remove_constraints");
-	int rv = added(ctx, given == NULL || changes == NULL);
+	int rv = added(ctx, given == NULL || json_object_update(changes, others) != 0);
 
 	rv = rv != EXIT_OK ? rv : take_fields(ctx, given, changes);
 	rv = rv != EXIT_OK
@@ -156,10 +156,24 @@ static int changes_of(const struct ctx *ctx, const blx_record *service, char **r
 		rv = fail_usage(ctx, "needs an option or a command to set");
 	}
 	if (rv == EXIT_OK) {
+		*ret_changes = json_incref(changes);
+	}
+	json_decref(given);
+	json_decref(others);
+	json_decref(changes);
+	return rv;
+}
+
+/* Free *ret_text with free(). */
+static int changes_of(const struct ctx *ctx, const blx_record *service, char **ret_text)
+{
+	json_t *changes = NULL;
+	int rv = definition_changes(ctx, service, json_object(), &changes);
+
+	if (rv == EXIT_OK) {
 		*ret_text = json_dumps(changes, JSON_COMPACT);
 		rv = added(ctx, *ret_text == NULL);
 	}
-	json_decref(given);
 	json_decref(changes);
 	return rv;
 }
@@ -189,13 +203,7 @@ static int svc_set(struct ctx *ctx)
 	return rv;
 }
 
-static const struct opt opts_set[] = {
-	OPTS_DEFINE,
-	{"add", 0, NULL, "add the given values to the existing constraints"},
-	{"remove", 0, NULL, "remove the given values from the existing constraints"},
-	{"reset", 0, "FIELD[,FIELD ...]", "reset command, constraints or an option to its default"},
-	{0},
-};
+static const struct opt opts_set[] = {OPTS_DEFINE, OPTS_SET, {0}};
 
 const struct verb verb_svc_set = {"svc", "set", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
 	VERB_WORDS_ANY, VERB_MEMBER,

@@ -16,6 +16,7 @@
 #include <blixard/channel.h>
 #include <blixard/client.h>
 #include <blixard/definition.h>
+#include <blixard/deployment.h>
 #include <blixard/error.h>
 #include <blixard/lease.h>
 #include <blixard/library.h>

@@ -245,6 +245,17 @@ def of_services_that_change():
     both("svc", "release", f"w{ESC}", code=2, lines=0)
     json_run("svc", "reassign", "there", "--from", "a")
     both("migrate", "abort", "7", code=4, lines=0)
+    json_run("deploy", "define", "app", "--copies", "2", "--on", "nowhere", "--", f"/bin/{ESC}")
+    both("deploy", "set", "app", "--group", ESC, "--canaries", "1")
+    both("deploy", "set", "app", "--healthy-for", ESC, code=2, lines=0)
+    for verb in ("pause", "resume", "promote", "restart", "start", "stop", "wait"):
+        json_run("deploy", verb, "app")
+    json_run("deploy", "scale", "app", "each-node")
+    json_run("deploy", "rollback", "app", "--to", "1")
+    both("deploy", "ls")
+    both("deploy", "status", "app")
+    both("deploy", "history", "app")
+    json_run("deploy", "rm", "app")
 
 
 def second_member():

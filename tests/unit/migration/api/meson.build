@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name, extra : {'place-model': ['../scheduler/churn.c'], 'reserve': []}
+foreach name, extra : {'deployment': [], 'place-model': ['../scheduler/churn.c'], 'reserve': []}
   test('unit-kit-' + name,
     executable('test-kit-' + name, files('test_' + name.underscorify() + '.c', extra),
       link_whole: fixtures['one'],
