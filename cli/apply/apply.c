@@ -84,6 +84,10 @@ static int check_usage(const struct ctx *ctx)
 	if (plan != NULL && opt_flag(&ctx->args, "check")) {
 		return fail_usage(ctx, "--plan needs the cluster, and --check does not ask it");
 	}
+	if (opt_flag(&ctx->args, "strict") && !opt_flag(&ctx->args, "check") &&
+		!opt_flag(&ctx->args, "dry-run")) {
+		return fail_usage(ctx, "--strict needs --check or --dry-run");
+	}
 	if (plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1) {
 		return fail_usage(
 			ctx, "--plan \"%.40s\": must be an id that --dry-run prints", plan);
@@ -118,6 +122,7 @@ static const struct opt opts_apply[] = {
 	{"check", 0, NULL, "only check the files, without a cluster"},
 	{"dry-run", 0, NULL,
 		"change nothing; check, and print the difference and the id of this plan"},
+	{"strict", 0, NULL, "with --check or --dry-run: fail on warnings, and on missing rights"},
 	{"plan", 0, "ID", "apply only if the difference is still that of this --dry-run"},
 	{"prune", 0, NULL, "in each section of the files, remove what they do not name"},
 	{"atomic", 0, NULL, "fail if one transaction cannot hold the difference"},

@@ -17,7 +17,7 @@ static int dump_run(struct ctx *ctx)
 			apply, ctx->json ? BLX_APPLY_JSON : BLX_APPLY_YAML, &text, &error) != 0) {
 		rv = fail(ctx, &error);
 	} else {
-		(void)plan_print_problems(ctx, apply);
+		plan_print_problems(ctx, apply);
 		rv = ctx->json ? out_json(ctx, json_loads(text, 0, NULL)) : fputs(text, stdout) < 0;
 	}
 	blx_apply_free(apply);

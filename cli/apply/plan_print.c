@@ -23,9 +23,9 @@ static const char *plural(size_t count)
 	return count != 1 ? "s" : "";
 }
 
-size_t plan_print_problems(const struct ctx *ctx, blx_apply *apply)
+/* Returns the number of errors among them. */
+static size_t print_problems(const struct ctx *ctx, const json_t *problems)
 {
-	json_t *problems = json_loads(blx_apply_problems(apply), 0, NULL);
 	size_t errors = 0;
 
 	for (size_t i = 0; i < json_array_size(problems); i++) {
@@ -40,8 +40,15 @@ size_t plan_print_problems(const struct ctx *ctx, blx_apply *apply)
 			text_at(problem, "severity"), text_at(problem, "message"));
 		errors += strcmp(text_at(problem, "severity"), "error") == 0;
 	}
-	json_decref(problems);
 	return errors;
+}
+
+void plan_print_problems(const struct ctx *ctx, blx_apply *apply)
+{
+	json_t *problems = json_loads(blx_apply_problems(apply), 0, NULL);
+
+	(void)print_problems(ctx, problems);
+	json_decref(problems);
 }
 
 /* Returns whether the change leaves a gated unit behind. */
@@ -135,18 +142,54 @@ static int print_checked(const struct ctx *ctx, const json_t *plan)
 	return EXIT_OK;
 }
 
+/* Turns the refusal of a dry run into warnings. Returns false if out of memory. */
+static bool excuse(json_t *problems, const blx_error *error)
+{
+	int rv = error->code == BLX_EREADONLY
+			 ? json_array_append_new(
+				   problems, json_pack("{s:s, s:n, s:n, s:s}", "severity", "error",
+						     "file", "line", "message", error->message))
+			 : 0;
+
+	for (size_t i = 0; rv == 0 && i < json_array_size(problems); i++) {
+		json_t *problem = json_array_get(problems, i);
+
+		if (strcmp(text_at(problem, "severity"), "error") == 0) {
+			rv = json_object_update_new(
+				problem, json_pack("{s:s, s:s+}", "severity", "warning", "message",
+						 "the real run would be refused: ",
+						 text_at(problem, "message")));
+		}
+	}
+	return rv == 0;
+}
+
 int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
 {
 	bool is_check = opt_flag(&ctx->args, "check");
-	size_t errors = plan_print_problems(ctx, apply);
+	bool is_strict = opt_flag(&ctx->args, "strict");
+	const char *text = blx_apply_result(apply);
+	json_t *result = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_t *problems = result != NULL ? json_incref(json_object_get(result, "problems"))
+					  : json_loads(blx_apply_problems(apply), 0, NULL);
+	/* The reviewer of a plan often may only read, and someone else applies it. */
+	bool is_excused = result != NULL && opt_flag(&ctx->args, "dry-run") && !is_strict &&
+			  (error->code == BLX_EPERM || error->code == BLX_EREADONLY) &&
+			  excuse(problems, error);
+	size_t errors = print_problems(ctx, problems);
+	size_t warnings = json_array_size(problems) - errors;
 	int rv = EXIT_OK;
 
-	if (blx_apply_result(apply) != NULL && (ctx->json || !is_check || error->code == 0)) {
-		rv = out_show(ctx, json_loads(blx_apply_result(apply), 0, NULL),
-			is_check ? print_checked : print_plan);
+	json_decref(problems);
+	if (text != NULL && (ctx->json || !is_check || error->code == 0)) {
+		rv = out_show(ctx, result, is_check ? print_checked : print_plan);
+	} else {
+		json_decref(result);
 	}
-	if (error->code == 0) {
-		return rv;
+	if (error->code == 0 || is_excused) {
+		return rv == EXIT_OK && is_strict && warnings > 0
+			       ? fail_with(ctx, BLX_EINVAL, "--strict allows no warnings")
+			       : rv;
 	}
 	if (errors == 0 || ctx->json) {
 		return fail(ctx, error);

@@ -11,8 +11,7 @@ struct ctx;
  * code. */
 int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error);
 
-/* Prints the errors and warnings on standard error, as compilers do. Returns the number of errors.
- */
-size_t plan_print_problems(const struct ctx *ctx, blx_apply *apply);
+/* Prints the errors and warnings on standard error, as compilers do. */
+void plan_print_problems(const struct ctx *ctx, blx_apply *apply);
 
 #endif

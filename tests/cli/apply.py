@@ -228,11 +228,60 @@ class Files(Applying):
         self.blixard("config", "set", "acl.enabled", "1")
         self.addCleanup(self.blixard, "config", "unset", "acl.enabled")
         text = "services:\n  own:\n  other:\n"
-        for words in ([], ["--dry-run"]):
+        for words in ([], ["--dry-run", "--strict"]):
             done = self.apply(text, *alice, *words, code=7)
             self.assertRegex(done.err, r"\Astandard input:3: error: .*other.*\nblixard")
         self.assertIn("+ service other", done.out)
-        self.apply("services: {own: {}}", *alice, "--dry-run")
+        self.apply("services: {own: {}}", *alice, "--dry-run", "--strict")
+        self.assertRegex(self.apply(text, *alice, "--dry-run").err,
+                         r"\Astandard input:3: warning: the real run would be refused: .*other.*\n\Z")
+        reviewed = self.result(text, *alice, "--dry-run")
+        self.assertEqual([problem["severity"] for problem in reviewed["problems"]], ["warning"])
+        self.apply(text, "--plan", reviewed["plan"])
+
+    def test_strict_makes_a_warning_fail(self):
+        for mode in ("--check", "--dry-run"):
+            self.apply("services: {a: {cpu: 2.0}}", mode, "--strict")
+            self.assertIn("write 2.0", self.apply("services: {a: {cpu: 2}}", mode, "--strict", code=2).err)
+        self.apply("services: {a: {}}", "--strict", code=2)
+        self.assertEqual(self.names(), [])
+
+    def test_a_slip_that_leaves_valid_yaml_gets_a_warning(self):
+        web = "services:\n  web:\n    "
+        command = web + "command:\n    - /bin/web\n    "
+        for text, line, advice in (
+                (command + "- --port 80", 5, "one argument"), (command + "- -p\n      - 80", 5, "indented further"),
+                (web + "command: [/bin/web, --hosts=a,b]", 3, 'comma splits "--hosts=a" from "b"'),
+                (web + "cpu: 0.5\n  constraints:", 4, "indent it further"),
+                ("services:\n  web.service:", 2, "web.service.service"),
+                (web + "constraints:\n    - {kind: label-exists, key: disk, values: [ssd]}", 4, 'ignores "values"'),
+                (web + "constraints:\n    - {kind: NotNode, key: zone, values: [a]}", 4, 'ignores "key"'),
+                (web + "constraints:\n    - {kind: label-absent, key: disk=hdd}", 4, 'no label has "="')):
+            with self.subTest(text=text):
+                problem, = self.check(text)["problems"]
+                self.assertEqual((problem["severity"], problem["line"]), ("warning", line), problem)
+                self.assertIn(advice, problem["message"])
+        for text in (command + '- "--port 80"\n    - --motd=a b\n    - a - b', web + "command: [/bin/web,-p,80]",
+                     web + "command: [/bin/web, '-h=a,b']", "services: {memory: {}, a.service: {unit: a.service}}",
+                     web + "constraints: [{kind: spread, key: zone, limit: 1, values: []}]"):
+            self.assertEqual(self.check(text)["problems"], [], text)
+
+    def test_a_constraint_that_names_nothing_gets_a_warning(self):
+        self.blixard("kv", "put", "/:nodes/n1", "{}")
+        self.addCleanup(self.blixard, "kv", "rm", "/:nodes/n1")
+        self.apply("{services: {old: {}}, vms: {guest: {}}}")
+        text = ("services:\n  db:\n  web:\n    constraints:\n    - {kind: not-node, values: [n1, N1]}\n"
+                "    - {kind: apart-from, values: [db, old, guest, dbb]}\n")
+
+        def missing(*words):
+            return [problem["message"].removeprefix("service web: ")
+                    for problem in self.result(text, *words)["problems"] if problem["line"] == 3]
+
+        node, service = "not-node: there is no node N1", "apart-from: there is no service or VM "
+        self.assertEqual(missing("--check"), [])
+        self.assertCountEqual(missing("--dry-run", "--prune"), [node, service + "old", service + "dbb"])
+        self.assertCountEqual(missing(), [node, service + "dbb"])
+        self.assertEqual(missing(), [])
 
 
 class Many(Applying):

@@ -2,6 +2,7 @@
 #include "ops/apply/desired.h"
 
 #include "ops/apply/definition.h"
+#include "ops/apply/slips.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
@@ -136,8 +137,8 @@ static json_t *setting_parse(struct reading *reading, const struct node *key, js
 		bool is_known = setting_kind(key->text) >= 0; /* or the message has the name */
 		char fault[2 * BLX_ERROR_MESSAGE_SIZE];
 
-		(void)snprintf(fault, sizeof fault, "setting %.64s%s%s", is_known ? key->text : "",
-			is_known ? ": " : "", why.message);
+		(void)snprintf(fault, sizeof fault, "%s%.64s%s%s", is_known ? "setting " : "",
+			is_known ? key->text : "", is_known ? ": " : "", why.message);
 		(void)blx__problems_add(&reading->desired->faults, at, rv, "%s", fault);
 		rv = json_object_set_new(entry, "fault", blx__json_escaped(fault));
 	}
@@ -199,6 +200,9 @@ static json_t *record_read(struct reading *reading, const struct section *sectio
 	if (shape != NULL && blx__definition_read(&reading->syntax, section, shape,
 				     (const struct node *[]){key, value}, &text) != 0) {
 		return NULL;
+	}
+	if (text != NULL) {
+		blx__slips_warn(&reading->syntax, section, shape, key, value);
 	}
 	entry = json_pack("{s:s}", "value", text);
 	free(text);

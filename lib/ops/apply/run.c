@@ -227,6 +227,9 @@ int blx__run(struct run *run)
 		rv = run_attempt(run);
 	}
 	run->has_result = run->has_result || rv == 0;
+	if (run->client != NULL && (rv == 0 || (run->has_result && run->opts.dry_run))) {
+		blx__run_warn_of_names(run);
+	}
 	return rv != TRY_AGAIN ? rv
 			       : run_refuse(run, BLX_EBUSY,
 					 "the records keep changing, or access rules hide some of "

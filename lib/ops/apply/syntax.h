@@ -25,7 +25,9 @@ enum node_kind {
 struct node {
 	enum node_kind kind;
 	size_t line;
-	size_t weight; /* about its bytes if all aliases in it were spelled out */
+	bool is_folded; /* YAML: a plain scalar that spans lines */
+	bool is_tight;  /* YAML: only a comma is between this scalar and the one before it */
+	size_t weight;  /* about its bytes if all aliases in it were spelled out */
 	size_t count;
 	/* Of a list; of a map, each key followed by its value. The array is owned, the nodes are
 	 * borrowed. Aliases make one node an item of several. */

@@ -18,6 +18,7 @@ struct reader {
 	struct node *anchored; /* a list of the nodes with an anchor */
 	json_t *anchors;       /* owned: the index in that list of each name */
 	size_t aliased;
+	size_t scalar_end; /* the index behind the latest scalar */
 };
 
 /* ---- errors ----------------------------------------------------------------------- */
@@ -196,8 +197,14 @@ static int reader_scalar(struct reader *reader, const yaml_event_t *event, struc
 	}
 	*ret_node =
 		blx__node_create(reader->syntax, kind_of_scalar(event), line_of(event), text, len);
-	return *ret_node != NULL ? reader_anchor(reader, event->data.scalar.anchor, *ret_node)
-				 : BLX_ENOMEM;
+	if (*ret_node == NULL) {
+		return BLX_ENOMEM;
+	}
+	(*ret_node)->is_folded =
+		(*ret_node)->kind == NODE_PLAIN && event->end_mark.line > event->start_mark.line;
+	(*ret_node)->is_tight = event->start_mark.index == reader->scalar_end + 1;
+	reader->scalar_end = event->end_mark.index;
+	return reader_anchor(reader, event->data.scalar.anchor, *ret_node);
 }
 
 static int reader_items(struct reader *reader, struct node *parent, unsigned depth);

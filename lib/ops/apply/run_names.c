@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the names in constraints that stand for nothing. Members store such a constraint, because
+ * the node or service may come later. Until then, "not-node: [N1]" keeps nothing off n1. */
+#include "ops/apply/run.h"
+
+#include "ops/base/json.h"
+
+#include <blixard/blixard.h>
+
+struct search {
+	struct run *run;
+	json_t *nodes;    /* owned: the set of the names that were looked up */
+	json_t *services; /* owned: likewise */
+	bool has_failed;
+};
+
+static bool search_lacks(struct search *search, int kind, const char *name)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_record *record = NULL;
+	int rv;
+
+	opts.timeout_ms = search->run->opts.timeout_ms;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx_record_get(search->run->client, kind, name, &opts, &record, NULL);
+	blx_record_free(record);
+	search->has_failed = rv != 0 && rv != BLX_ENOENT && rv != BLX_EPERM && rv != BLX_EINVAL;
+	return rv == BLX_ENOENT;
+}
+
+/* Returns whether the section lacks the name after the run. */
+static bool search_section_lacks(struct search *search, size_t index, const char *name)
+{
+	const struct run *run = search->run;
+	const json_t *entries = run->desired->entries[index];
+
+	if (entries == NULL) {
+		return search_lacks(search, blx__apply_sections[index].record, name);
+	}
+	return json_object_get(entries, name) == NULL &&
+	       (run->opts.prune || json_object_get(run->stored.values[index], name) == NULL);
+}
+
+/* For placement, a VM or a reservation is on a node as a service is. */
+static bool search_lacks_service(struct search *search, const char *name)
+{
+	return search_section_lacks(search, SECTION_SERVICES, name) &&
+	       search_section_lacks(search, SECTION_VMS, name) &&
+	       search_lacks(search, BLX_RECORD_RESERVATION, name);
+}
+
+static void search_constraint(
+	struct search *search, const struct step *step, const json_t *constraint)
+{
+	const char *kind = blx__field_string(constraint, "kind");
+	const json_t *values = json_object_get(constraint, "values");
+	bool is_of_nodes = strcmp(kind, "node") == 0 || strcmp(kind, "not-node") == 0;
+	json_t *seen = is_of_nodes ? search->nodes : search->services;
+
+	if (!is_of_nodes && strcmp(kind, "apart-from") != 0 && strcmp(kind, "together-with") != 0) {
+		return;
+	}
+	for (size_t i = 0; i < json_array_size(values) && !search->has_failed; i++) {
+		const char *name = json_string_value(json_array_get(values, i));
+
+		if (json_object_get(seen, name) == NULL &&
+			json_object_set_new(seen, name, json_true()) == 0 &&
+			(is_of_nodes ? search_lacks(search, BLX_RECORD_HOST, name)
+				     : search_lacks_service(search, name))) {
+			blx__problems_warn(search->run->problems, blx__entry_place(step->entry),
+				"%s %s: %s: there is no %s %s", step->section->kind, step->name,
+				kind, is_of_nodes ? "node" : "service or VM", name);
+		}
+	}
+}
+
+void blx__run_warn_of_names(struct run *run)
+{
+	struct search search = {.run = run, .nodes = json_object(), .services = json_object()};
+
+	for (size_t i = 0; i < run->plan.count && run->problems->warnings < PROBLEMS_MAX; i++) {
+		const json_t *fields =
+			json_object_get(json_array_get(run->plan.changes, i), "fields");
+		const json_t *constraints =
+			json_object_get(json_object_get(fields, "constraints"), "to");
+
+		for (size_t k = 0; k < json_array_size(constraints); k++) {
+			search_constraint(
+				&search, &run->plan.steps[i], json_array_get(constraints, k));
+		}
+	}
+	json_decref(search.nodes);
+	json_decref(search.services);
+}
