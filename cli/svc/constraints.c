@@ -49,7 +49,8 @@ static int take_names(
 	return rv;
 }
 
-/* --remove takes any name, so that a stored one can be removed. */
+/* --remove takes any name, so that a stored one can be removed. A question about a placement
+ * stores nothing, so it has its answer for any name. */
 static int take_nodes(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
@@ -61,12 +62,18 @@ static int take_nodes(
 
 	for (size_t i = 0; i < json_array_size(names) && !opt_flag(&ctx->args, "remove"); i++) {
 		const char *name = json_string_value(json_array_get(names, i));
+		char fault[BLX_ERROR_MESSAGE_SIZE];
 
-		if (name[strspn(name, allowed)] != '\0') {
-			return fail_usage(ctx,
-				"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
-				option->name, name);
+		if (name[strspn(name, allowed)] == '\0') {
+			continue;
 		}
+		(void)snprintf(fault, sizeof fault,
+			"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
+			option->name, name);
+		if (strcmp(ctx->verb->noun, "place") != 0) {
+			return fail_usage(ctx, "%s", fault);
+		}
+		hint(ctx, "blixard: warning: %s", fault);
 	}
 	return rv;
 }

@@ -69,6 +69,28 @@ static bool is_field(const char *name)
 	return is;
 }
 
+/* Returns whether a name that is one slip from a field is a word of its own, which scripts may
+ * have stored for years: a plural, a singular, a numbered name, or another English word. */
+static bool is_word(const char *name)
+{
+	static const char *const words[] = {"stage", "shard", "share", "shares", "managed"};
+	size_t len = strlen(name);
+	char stem[BLX_NAME_SIZE];
+	char plural[BLX_NAME_SIZE + 1];
+
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+		if (strcmp(name, words[i]) == 0) {
+			return true;
+		}
+	}
+	if (strcmp(name, "cpus") == 0 || strcmp(name, "constraint") == 0) {
+		return false; /* these mean the field */
+	}
+	(void)snprintf(stem, sizeof stem, "%.*s", (int)len - 1, name);
+	(void)snprintf(plural, sizeof plural, "%.63ss", name);
+	return is_field(plural) || (strchr("s0123456789", name[len - 1]) != NULL && is_field(stem));
+}
+
 /* Reads the value of a known field in any spelling. An unknown field is stored literally, unless
  * its name is mistyped. */
 static int value_of(const struct ctx *ctx, const char *field, const char *text, json_t **ret_value)
@@ -83,7 +105,7 @@ static int value_of(const struct ctx *ctx, const char *field, const char *text, 
 		return EXIT_OK;
 	}
 	code = blx_parse_field(BLX_RECORD_SERVICE, field, text, &json, warning, &error);
-	if (code == BLX_ENOENT) {
+	if (code == BLX_ENOENT || (code == BLX_EINVAL && !is_field(field) && is_word(field))) {
 		hint(ctx, "blixard: warning: members ignore the %s", error.message);
 	} else if (code != 0 && !is_field(field)) {
 		return fail_usage(ctx, "%s (--force stores it)", error.message);

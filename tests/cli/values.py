@@ -96,6 +96,16 @@ class Values(WithMember):
         usual = ("state", "node", "timestamp", "wanted")
         self.assertEqual({k: v for k, v in stored.items() if k not in usual}, wanted)
 
+    def test_a_word_of_its_own_is_stored_however_near_a_known_name(self):
+        self.say("svc define own")
+        own = {"stage": "prod", "shard": 1, "managed": True, "details": "x", "nodes": "a", "node2": "b"}
+        for name, value in own.items():
+            self.assertIn("members ignore", self.blixard("svc", "cas", "own", f"{name}={json.dumps(value)}").err)
+        self.assertLessEqual(own.items(), json.loads(self.say("kv get /:services/own --consistent").out).items())
+        self.assertIn("did you mean cpu?", self.say("svc cas own cpus=4", code=2).err)
+        self.assertIn("unknown setting", self.say("config set versions 2").err)
+        self.say("config unset versions")
+
     def test_a_second_definition_says_what_it_drops(self):
         self.say("svc define w --cpu 100 --not-on n2 --stop-timeout 60s -- /usr/bin/web --port 80")
         done = self.say("svc define w --memory 400")
@@ -106,6 +116,7 @@ class Values(WithMember):
         for text in ("n1, n2, n3", "n1 n2 n3", '["n1","n2","n3"]'):
             self.assertEqual(self.constraints(f"--not-on '{text}'"), [("not-node", "", "n1", "n2", "n3")])
         self.assertIn("the name of a node consists of", self.say("svc define x --on 'n1;n2'", code=2).err)
+        self.assertIn("warning: --on", self.say("place plan --on 'n1;n2'", code=5).err)
         self.assertIn("there is no node N1", self.say("svc define x --not-on N1").err)
         self.say("node set n3 'taints=a, b' Memory=4GiB cpu=2.0")
         self.say("node label n3 'a=1, b=2' c=3,4")

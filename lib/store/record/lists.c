@@ -145,8 +145,9 @@ static bool lacks_comma(struct blx__span value)
 	return blx__span_find(rest, "=") < rest.len;
 }
 
-/* Returns the length of the value at the beginning of rest. */
-static size_t label_value_len(struct blx__span rest)
+/* Returns the length of the value at the beginning of rest. A first value with "=" in it, such as
+ * a URL or "cn=a,dc=b", shows that the text is no list of labels. */
+static size_t label_value_len(struct blx__span rest, bool is_first)
 {
 	size_t len = blx__span_find(rest, "=");
 
@@ -158,7 +159,9 @@ static size_t label_value_len(struct blx__span rest)
 			return comma;
 		}
 	}
-	return len + blx__span_find((struct blx__span){rest.at + len, rest.len - len}, ",");
+	return is_first ? rest.len
+			: len + blx__span_find(
+					(struct blx__span){rest.at + len, rest.len - len}, ",");
 }
 
 static int take_label(
@@ -175,7 +178,7 @@ static int take_label(
 		return blx__typed_refuse(error, text, "must be KEY=VALUE[,KEY=VALUE ...]");
 	}
 	*rest = blx__span_after(*rest, at + 1);
-	at = label_value_len(*rest);
+	at = label_value_len(*rest, json_object_size(labels) == 0);
 	value = blx__span_before(*rest, at);
 	*rest = blx__span_after(*rest, at + (at < rest->len));
 	if (lacks_comma(value)) {

@@ -122,7 +122,10 @@ static int refuse_name(const char *name, blx_error *error)
 
 	blx__guess_begin(&guess, span);
 	for (int i = 0; i < BLX__SETTINGS; i++) {
-		(void)blx__guess_try(&guess, blx__setting_name(i));
+		/* Only members write the version, so "versions" is no attempt to set it. */
+		if (strcmp(blx__setting_name(i), "version") != 0) {
+			(void)blx__guess_try(&guess, blx__setting_name(i));
+		}
 	}
 	(void)blx__guess_try(&guess, "leader.prefer");
 	(void)blx__guess_try(&guess, BLX__EXEMPT_NAME);

@@ -49,6 +49,8 @@ Test(field_text, a_field_is_read_by_its_type_and_unit)
 		{HOST, 0, "taints", "a, b", "['a','b']"},
 		{HOST, 0, "labels", "a=1, b = x y,", "{'a':'1','b':'x y'}"},
 		{HOST, 0, "labels", "a=1,2,b=c=d,e=", "{'a':'1,2','b':'c=d','e':''}"},
+		{HOST, 0, "labels", "url=http://a/?b=1,2", "{'url':'http://a/?b=1,2'}"},
+		{HOST, 0, "labels", "dn=cn=a,dc=b", "{'dn':'cn=a,dc=b'}"},
 		{HOST, 0, "labels", "{\"a\":\"1,b=2\"}", "{'a':'1,b=2'}"},
 		{HOST, BLX_EINVAL, "labels", "a=1 b=2",
 			"'a=1 b=2': needs a comma between the labels"},
