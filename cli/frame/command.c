@@ -33,7 +33,7 @@ static int take_option(struct line *line, int argc, char **argv, int *i)
 		return 0;
 	}
 	meant = suggest_option(line->ctx->verb, argv[*i]);
-	if (meant != NULL && rv == OPT_UNKNOWN) {
+	if (meant != NULL && (rv == OPT_UNKNOWN || strchr(argv[*i], '=') != NULL)) {
 		return fail_usage(
 			line->ctx, "unknown option %.100s; did you mean \"%s\"?", argv[*i], meant);
 	}
@@ -136,8 +136,12 @@ static int check_line(const struct ctx *ctx)
 		return fail_usage(ctx, "needs %s", verb->words);
 	}
 	if (ctx->args.words_count > verb->words_max) {
-		return fail_usage(
-			ctx, "one argument too many: \"%s\"", ctx->args.words[verb->words_max]);
+		const char *meant = suggest_arguments(verb);
+
+		return fail_usage(ctx, "one argument too many: \"%s\"%s%s%s",
+			ctx->args.words[verb->words_max],
+			meant != NULL ? "; did you mean \"blixard " : "",
+			meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
 	}
 	return 0;
 }
@@ -148,7 +152,8 @@ static bool wants_json(int argc, char **argv)
 	int i;
 
 	for (i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-		if (strcmp(argv[i], "-ojson") == 0 || strcmp(argv[i], "--output=json") == 0) {
+		if (strcmp(argv[i], "-ojson") == 0 || strcmp(argv[i], "-o=json") == 0 ||
+			strcmp(argv[i], "--output=json") == 0) {
 			return true;
 		}
 		if (i + 1 < argc && strcasecmp(argv[i + 1], "json") == 0 &&
@@ -169,6 +174,19 @@ static int run_verb(struct ctx *ctx)
 	}
 	rv = ctx_call(ctx, verb->call);
 	return rv != 0 ? rv : out_done(ctx);
+}
+
+/* systemctl takes the name of the unit. */
+static void hint_unit(const struct ctx *ctx)
+{
+	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : "";
+	const char *suffix = strrchr(name, '.');
+
+	if (strcmp(ctx->verb->noun, "svc") == 0 && strcmp(ctx->verb->words, "NAME") == 0 &&
+		suffix != NULL && strcmp(suffix, ".service") == 0) {
+		hint(ctx, "blixard: %s names a unit; did you mean the service \"%.*s\"?", name,
+			(int)(suffix - name), name);
+	}
 }
 
 static int run(struct ctx *ctx, int argc, char **argv)
@@ -199,7 +217,11 @@ static int run(struct ctx *ctx, int argc, char **argv)
 	if (rv == 0) {
 		rv = ctx_settle(ctx);
 	}
-	return rv != 0 ? rv : run_verb(ctx);
+	rv = rv != 0 ? rv : run_verb(ctx);
+	if (rv == EXIT_NOTFOUND) {
+		hint_unit(ctx);
+	}
+	return rv;
 }
 
 static int version(struct ctx *ctx)

@@ -79,7 +79,9 @@ static void take_address(struct ctx *ctx)
 static int take_format(struct ctx *ctx)
 {
 	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
-	const char *const formats[] = {"table", "json", draws ? "svg" : NULL, "html", NULL};
+	const char *third = strcmp(ctx->verb->noun, "dump") == 0 ? "yaml" : NULL;
+	const char *const formats[] = {
+		"table", "json", draws ? "svg" : third, draws ? "html" : NULL, NULL};
 	int format;
 	int rv = ctx_name(ctx, "output", formats, &format);
 

@@ -29,5 +29,7 @@ bool suggest_command(
 /* Returns what does here what the option of another tool does there; NULL: no advice. verb may be
  * NULL. */
 const char *suggest_option(const struct verb *verb, const char *word);
+/* Likewise for an argument that the verb does not take. */
+const char *suggest_arguments(const struct verb *verb);
 
 #endif

@@ -174,6 +174,9 @@ int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct 
 		(void)snprintf(fault, OPT_FAULT_SIZE, "%s needs %s", word, opt->arg);
 		return -1;
 	}
+	if (opt->arg != NULL && optarg == word + 2 && word[2] == '=') {
+		optarg++; /* -o=json, as the commands in Go take it */
+	}
 	args->given[args->given_count++] =
 		(struct opt_given){opt, opt->arg != NULL ? optarg : NULL};
 	*i += optind - 1;

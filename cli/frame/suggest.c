@@ -39,7 +39,16 @@ static const struct {
 	{"lease", "rm", "lease revoke ID"}, {"snapshot", "restore", "recover --from FILE"},
 	{"snapshot", "status", "snapshot inspect FILE"}, {"svc", "add", "svc define NAME"},
 	{"svc", "move", "svc migrate NAME"}, {"vm", "add", "vm define NAME"},
-	{"vm", "move", "vm migrate NAME"}};
+	{"vm", "move", "vm migrate NAME"}, {NULL, "start", "svc start NAME"},
+	{NULL, "stop", "svc stop NAME"}, {NULL, "restart", "svc restart NAME"},
+	{NULL, "logs", "svc logs NAME"}, {NULL, "list-units", "svc ls"}, {NULL, "alarm", "doctor"},
+	{NULL, "operator", "cluster members\" or \"blixard cluster transfer"},
+	{NULL, "agent", "node run"}, {NULL, "move-leader", "cluster transfer NAME"},
+	{"lease", "timetolive", "lease ls"}, {"config", "view", "config ls"},
+	{"svc", "enable", "svc start NAME"}, {"svc", "disable", "svc stop NAME"},
+	{"svc", "is-active", "svc status NAME"}, {"svc", "reload", "svc restart NAME"},
+	{"svc", "cat", "svc show NAME"}, {"svc", "edit", "svc set NAME"},
+	{"svc", "update", "svc set NAME"}};
 
 static const struct {
 	const char *noun; /* NULL: any verb */
@@ -51,8 +60,23 @@ static const struct {
 	{"kv", "ls", " prefix recurse recursive ", "--tree"},
 	{"kv", "rm", " prefix recurse ", "--recursive"},
 	{"watch", NULL, " prefix recurse recursive ", "blixard watch 'PATH/**'"},
+	{"kv", "get", " print-value-only ", "blixard kv get PATH"}, {"kv", "ls", " R ", "--tree"},
+	{"kv", "rm", " R rf ", "--recursive"}, {"svc", "logs", " tail ", "--lines N"},
+	{"vm", "logs", " tail ", "--lines N"},
+	{"node", "label", " overwrite ", "blixard node label NAME KEY=VALUE"},
+	{"apply", NULL, " R recursive k kustomize ", "blixard apply DIRECTORY"},
+	{"apply", NULL, " dry-run=client ", "--check"},
+	{"apply", NULL, " dry-run=server ", "--dry-run --strict"},
+	{"svc", "set", " shared=false shared=no no-shared ", "--reset shared"},
 	{NULL, NULL, " w write-out format json ", "-o json"},
 	{NULL, NULL, " endpoints ", "--socket tls://HOST:PORT --credentials FILE"}};
+
+/* Other tools take an argument here. */
+static const struct {
+	const char *noun;
+	const char *verb;
+	const char *meant;
+} arguments[] = {{"status", NULL, "svc status NAME"}, {"lease", "grant", "lease grant --ttl 60s"}};
 
 static bool is_known(const char *noun, const char *word)
 {
@@ -133,14 +157,27 @@ bool suggest_command(
 const char *suggest_option(const struct verb *verb, const char *word)
 {
 	char name[SUGGEST_SIZE];
+	char whole[SUGGEST_SIZE];
 
 	word += strspn(word, "-");
+	(void)snprintf(whole, sizeof whole, " %.100s ", word);
 	(void)snprintf(name, sizeof name, " %.*s ", (int)strcspn(word, "="), word);
 	for (size_t i = 0; i < COUNT(options); i++) {
-		if (strstr(options[i].options, name) != NULL &&
+		if ((strstr(options[i].options, name) != NULL ||
+			    strstr(options[i].options, whole) != NULL) &&
 			(options[i].noun == NULL ||
 				verb == verb_find(options[i].noun, options[i].verb))) {
 			return options[i].meant;
+		}
+	}
+	return NULL;
+}
+
+const char *suggest_arguments(const struct verb *verb)
+{
+	for (size_t i = 0; i < COUNT(arguments); i++) {
+		if (verb == verb_find(arguments[i].noun, arguments[i].verb)) {
+			return arguments[i].meant;
 		}
 	}
 	return NULL;

@@ -4,6 +4,8 @@
 #include "kv_read.h"
 #include "leases.h"
 
+#include <unistd.h>
+
 /* clang-format off */
 #define OPT_LEASE {"lease", 0, "ID", "remove the value when this lease ends"}
 #define OPT_VALUE_TTL {"ttl", 0, "TIME", "remove the value after this time, 100ms to 24h"}
@@ -45,12 +47,19 @@ static int put(struct ctx *ctx, const struct input *value, blx_write_opts *opts)
 /* Reads the options and the value, and connects. Returns 0 or the exit code. */
 static int write_begin(struct ctx *ctx, blx_write_opts *opts, struct input *ret_value)
 {
+	const char *word = ctx->args.words_count > 1 ? ctx->args.words[1] : NULL;
 	int rv = binding_options(ctx, opts);
 
+	/* Consul and curl read the file. */
+	if (rv == 0 && word != NULL && word[0] == '@' && access(word + 1, F_OK) == 0) {
+		hint(ctx,
+			"blixard: warning: the value is \"%s\" itself; for the content of the "
+			"file, "
+			"write - <%s",
+			word, word + 1);
+	}
 	/* Read the value before the timeout starts: typing may take longer. */
-	rv = rv != 0 ? rv
-		     : input_value(ctx, ctx->args.words_count > 1 ? ctx->args.words[1] : NULL,
-			       ret_value);
+	rv = rv != 0 ? rv : input_value(ctx, word, ret_value);
 	ctx_restart(ctx);
 	return rv != 0 ? rv : ctx_connect(ctx);
 }

@@ -189,6 +189,7 @@ class Values(WithMember):
     def test_the_words_of_other_tools_are_aliases(self):
         self.say("service create made --cpu 0.5")
         for theirs, ours in (("services list", "svc ls"), ("svc describe made", "svc show made"),
+                             ("svc ls -o=json", "svc ls -o json"), ("dump -o yaml", "dump"),
                              ("nodes list", "node ls"), ("member list -h", "cluster members -h"),
                              ("config delete -h", "config unset -h"), ("vm create -h", "vm create -h")):
             self.assertEqual(self.say(theirs).out, self.say(ours).out)
@@ -207,8 +208,17 @@ class Values(WithMember):
                             ("lease keep-alive 1", "lease keep ID"), ("member add n2", "token create"),
                             ("snapshot restore x.db", "recover --from FILE"),
                             ("diff -f x.json", "apply -f FILE --dry-run"), ("del /a", '"kv rm"'),
-                            ("describe service web", '"svc show"'), ("get nodes", '"node ls"')):
+                            ("describe service web", '"svc show"'), ("get nodes", '"node ls"'),
+                            ("restart web", "svc restart NAME"), ("status web", "svc status NAME"),
+                            ("svc enable web", "svc start NAME"), ("svc cat web", "svc show NAME"),
+                            ("svc logs web --tail 9", "--lines N"), ("lease grant 60", "--ttl 60s"),
+                            ("apply a --dry-run=client", "--check"),
+                            ("apply a --dry-run=server", "--dry-run --strict"),
+                            ("svc set web --shared=false", "--reset shared")):
             self.assertRegex(self.say(line, code=2).err, "did you mean .*" + re.escape(meant))
+        self.assertIn('did you mean the service "nginx"?', self.say("svc start nginx.service", code=4).err)
+        self.assertIn(f"write - <{self.dir}/data", self.say(f"kv put /at @{self.dir}/data").err)
+        self.assertEqual(self.say("kv put /at @nobody").err, "")
         # Without a scheme this is the path of a socket in the working directory.
         self.assertIn("--socket tls://n1:7400", self.say("kv get /a --socket n1:7400", code=1).err)
 
