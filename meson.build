@@ -43,6 +43,7 @@ dep_openssl = dependency('openssl', version: '>= 3.0')
 dep_systemd = dependency('libsystemd', version: '>= 246', required: get_option('sdbus'))
 dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.2', required: get_option('yaml'))
+dep_curl = dependency('libcurl', version: '>= 7.61', required: get_option('curl'))
 dep_threads = dependency('threads')
 
 inc_public = include_directories('include')

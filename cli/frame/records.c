@@ -56,7 +56,10 @@ json_t *record_service_json(const blx_record *service)
 {
 	json_t *root = record_whole(service);
 	int is_pending = 0;
+	int is_ready = 0;
 
+	(void)blx_service_is_ready(service, &is_ready, NULL);
+	(void)json_object_set_new(root, "ready", json_boolean(is_ready));
 	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
 	(void)json_object_set_new(root, "restart_pending", json_boolean(is_pending));
 	return root;
@@ -70,15 +73,20 @@ static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, si
 	blx_record *record = NULL;
 	json_t *root = NULL;
 	int is_pending = 0;
+	int is_ready = 0;
 
 	if (ctx->json && blx_record_create(kind, value, len, &record, NULL) == 0) {
 		root = is_service ? record_service_json(record) : record_whole(record);
 	}
 	root = root != NULL ? root : record_json(kind, value, len);
 	if (!ctx->json && is_service && json_object_get(root, "owner") != NULL &&
-		blx_record_create(kind, value, len, &record, NULL) == 0 &&
-		blx_service_is_restart_pending(record, &is_pending, NULL) == 0 && is_pending) {
-		(void)json_object_set_new(root, "restart_pending", json_true());
+		blx_record_create(kind, value, len, &record, NULL) == 0) {
+		if (blx_service_is_restart_pending(record, &is_pending, NULL) == 0 && is_pending) {
+			(void)json_object_set_new(root, "restart_pending", json_true());
+		}
+		if (blx_service_is_ready(record, &is_ready, NULL) == 0 && !is_ready) {
+			(void)json_object_set_new(root, "ready", json_false());
+		}
 	}
 	blx_record_free(record);
 	return root;
@@ -110,10 +118,22 @@ static json_t *entry_json(const struct ctx *ctx, int kind, const struct record_m
 	return root;
 }
 
+static bool is_text(const json_t *root, const char *key, const char *text)
+{
+	const char *value = json_string_value(json_object_get(root, key));
+
+	return value != NULL && strcmp(value, text) == 0;
+}
+
 /* Returns what the column NOTE says of a record. */
 static const char *note_of(const json_t *root)
 {
-	return status_flag(root, "restart_pending") ? "restart pending"
+	bool is_pending = status_flag(root, "restart_pending");
+
+	if (is_text(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
+		return is_pending ? "not ready, restart pending" : "not ready";
+	}
+	return is_pending                           ? "restart pending"
 	       : status_flag(root, "shutting_down") ? "shutting down"
 						    : "";
 }

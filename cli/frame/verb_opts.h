@@ -34,6 +34,8 @@
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
+	{"ports", 0, "NAME=PORT[,...]", "the ports that it listens on: http=8080"}, \
+	{"check", 0, "KEY=VALUE[,...]", "its health check: http=/healthz,every=2s or tcp=PORT"}, \
 	OPTS_CONSTRAINTS
 #define OPTS_DEFINE \
 	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \

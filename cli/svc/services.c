@@ -261,12 +261,15 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	blx_error error = BLX_ERROR_INIT;
 	struct out_table table;
 	int is_pending = 0;
+	int is_ready = 0;
 	char text[64];
 
+	(void)blx_service_is_ready(service, &is_ready, NULL);
 	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
 	(void)blx_definition_check(service, ctx->args.words[0], &error);
 	out_table_init(&table, 2);
 	out_table_add_field(&table, "state", blx_record_text(service, "state"));
+	out_table_add_field(&table, "ready", is_ready ? "yes" : "no");
 	out_table_add_field(&table, "wanted", blx_record_text(service, "wanted"));
 	out_table_add_field(&table, "node", blx_record_text(service, "node"));
 	if (strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) != 0) {
@@ -305,7 +308,8 @@ static int svc_status(struct ctx *ctx)
 		return rv;
 	}
 	well = !record_warn_elsewhere(ctx) &&
-	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state");
+	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state") &&
+	       blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED;
 	rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
 		       : print_status(ctx, service, &stale);
 	say_left(service, "", left);
@@ -323,9 +327,8 @@ static int svc_status(struct ctx *ctx)
 
 const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the state of a service and its reason",
-	.notes = "Exit 1: the service is not in the wanted state. Exit 3: the member has no "
-		 "leader,\n"
-		 "so the state is stale.\n",
+	.notes = "Exit 1: the service is not in the wanted state, or fails its check. Exit 3: the\n"
+		 "member has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = svc_status};
 
 static int print_is(const struct ctx *ctx, const char *node, bool is)

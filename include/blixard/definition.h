@@ -20,8 +20,8 @@ extern "C" {
 
 /*
  * Lists the fields of a definition as a JSON object, each with its default. With field, such as
- * "disks", it lists those of an item of that list instead; field may be NULL. Free *ret_json with
- * blx_free(). BLX_ENOENT: field is not a list of objects.
+ * "disks", it lists those of an item of that list instead, and with "check" those of that object;
+ * field may be NULL. Free *ret_json with blx_free(). BLX_ENOENT: field has no such fields.
  *
  * Pass the result to blx_record_create() to begin a definition as the command does. The default of
  * a VM's failures_max is 3 here, but a record that lacks the field has 0, and never moves.

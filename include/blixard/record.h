@@ -67,6 +67,8 @@ enum blx_record_kind {
 	 *	constraints      JSON; see below
 	 *	stop_timeout     ms to stop before systemd kills it; 0: 5000
 	 *	failures_max     failures after which it moves to another node; 0: never
+	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}
+	 *	check            JSON: its health check; see below
 	 *	wanted           enum blx_service_state: Running or Stopped
 	 *	prefer           node on which an operator wants it started
 	 *	restart          integer: increase it to request another restart
@@ -83,10 +85,10 @@ enum blx_record_kind {
 	 *	seen, seen_node, seen_at
 	 *	                 enum blx_service_state, node and time of the last report about
 	 *	                 the unit, by the current owner or, without one, the previous
-	 *	restarted        value of restart that was last carried out
-	 *	started_with     integer: digest of the command that the unit was started with;
-	 *	                 0: unknown
-	 *	failures         halved for every 5 minutes that it runs
+	 *	readiness        enum blx_readiness: what its check or its driver says, while seen
+	 *is Running. blx_service_is_ready() has the whole answer restarted        value of restart
+	 *that was last carried out started_with     integer: digest of the command that the unit
+	 *was started with; 0: unknown failures         halved for every 5 minutes that it runs
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
 	 *	stop_agreed      the stop_timeout in effect since the owner was set
@@ -277,6 +279,29 @@ enum blx_record_kind {
  *	tolerate         values: taints to ignore
  */
 
+/*
+ * A check is a JSON object, such as {"http": "/healthz", "every": 2000}. It needs cluster version
+ * 4, like ports. Times are in ms, and 0 is the default. docs/checks.md has the details.
+ *
+ *	tcp              the name of a port that must accept a connection
+ *	http, https      a path that must answer a GET with a status from 200 to 399
+ *	port             the name of their port; by default the only one, or "http" or "https"
+ *	command          list: a command line that must exit with 0
+ *	watchdog         for a service with a command: systemd's Type=notify and WatchdogSec=
+ *	every            from one probe to the next; 5000
+ *	timeout          of a probe; 1000, or every if that is less
+ *	rise, fall       probes in a row that make it Ready, and NotReady; 1 and 3
+ *	grace            it is restarted if it is not Ready this long after its start; 30000
+ *	restart_after    or if it then is NotReady for this long; 10000
+ *	ready_only       boolean: the check never restarts it
+ */
+
+enum blx_readiness {
+	BLX_READINESS_UNKNOWN = 0, /* "Unknown": there is no check, or no result yet */
+	BLX_READINESS_READY = 1,
+	BLX_READINESS_NOT_READY = 2 /* "NotReady": detail says why */
+};
+
 enum blx_service_state {
 	BLX_SERVICE_UNKNOWN = 0, /* in JSON "Unknown", and so on */
 	BLX_SERVICE_RUNNING = 1,
@@ -292,28 +317,29 @@ enum blx_service_state {
  * reason, because the wording may change. As text: "None", "NoPlace", "OutOfMemory" and so on.
  */
 enum blx_reason {
-	BLX_REASON_NONE = 0,             /* nothing is wrong, or nothing is known yet */
-	BLX_REASON_NO_PLACE = 1,         /* no node fits the service */
-	BLX_REASON_OUT_OF_MEMORY = 2,    /* the leader had no memory to choose a node */
-	BLX_REASON_UNIT_FAILED = 3,      /* the unit failed or ended by itself */
-	BLX_REASON_UNIT_STOPPED = 4,     /* something other than the cluster stopped the unit */
-	BLX_REASON_START_FAILED = 5,     /* the host could not start the unit */
-	BLX_REASON_STOP_FAILED = 6,      /* the unit did not stop in time */
-	BLX_REASON_MANAGER_SILENT = 7,   /* the host's service manager does not answer */
-	BLX_REASON_FAILED_TOO_OFTEN = 8, /* the service leaves a node where it kept failing */
-	BLX_REASON_NODE_DRAINED = 9,     /* the service leaves a node that is drained */
-	BLX_REASON_ACCEPTED = 10,        /* the target can run the service */
-	BLX_REASON_REFUSED = 11,         /* the target cannot run the service */
-	BLX_REASON_NODE_SILENT = 12,     /* the target did not answer in time */
-	BLX_REASON_RESERVED = 13,        /* another reservation has the service's name */
-	BLX_REASON_ABORTED = 14,         /* an operator aborted the migration */
-	BLX_REASON_STATE_CHANGED = 15,   /* the service changed while it was being moved */
-	BLX_REASON_SERVICE_GONE = 16,    /* the service does not exist any more */
-	BLX_REASON_NO_ADDRESS = 17,      /* a pool is empty or missing, or an address is in use */
-	BLX_REASON_COPY_FAILED = 18,     /* the memory or the disks of a VM could not be copied */
-	BLX_REASON_GATE_PENDING = 19,    /* the first start waits for a node to gate the unit */
-	BLX_REASON_UNIT_ACTIVE = 20,     /* the unit of a stopped service runs on some node */
-	BLX_REASON_UNIT_UNAVAILABLE = 21 /* the service leaves a node that cannot run its unit */
+	BLX_REASON_NONE = 0,              /* nothing is wrong, or nothing is known yet */
+	BLX_REASON_NO_PLACE = 1,          /* no node fits the service */
+	BLX_REASON_OUT_OF_MEMORY = 2,     /* the leader had no memory to choose a node */
+	BLX_REASON_UNIT_FAILED = 3,       /* the unit failed or ended by itself */
+	BLX_REASON_UNIT_STOPPED = 4,      /* something other than the cluster stopped the unit */
+	BLX_REASON_START_FAILED = 5,      /* the host could not start the unit */
+	BLX_REASON_STOP_FAILED = 6,       /* the unit did not stop in time */
+	BLX_REASON_MANAGER_SILENT = 7,    /* the host's service manager does not answer */
+	BLX_REASON_FAILED_TOO_OFTEN = 8,  /* the service leaves a node where it kept failing */
+	BLX_REASON_NODE_DRAINED = 9,      /* the service leaves a node that is drained */
+	BLX_REASON_ACCEPTED = 10,         /* the target can run the service */
+	BLX_REASON_REFUSED = 11,          /* the target cannot run the service */
+	BLX_REASON_NODE_SILENT = 12,      /* the target did not answer in time */
+	BLX_REASON_RESERVED = 13,         /* another reservation has the service's name */
+	BLX_REASON_ABORTED = 14,          /* an operator aborted the migration */
+	BLX_REASON_STATE_CHANGED = 15,    /* the service changed while it was being moved */
+	BLX_REASON_SERVICE_GONE = 16,     /* the service does not exist any more */
+	BLX_REASON_NO_ADDRESS = 17,       /* a pool is empty or missing, or an address is in use */
+	BLX_REASON_COPY_FAILED = 18,      /* the memory or the disks of a VM could not be copied */
+	BLX_REASON_GATE_PENDING = 19,     /* the first start waits for a node to gate the unit */
+	BLX_REASON_UNIT_ACTIVE = 20,      /* the unit of a stopped service runs on some node */
+	BLX_REASON_UNIT_UNAVAILABLE = 21, /* the service leaves a node that cannot run its unit */
+	BLX_REASON_CHECK_FAILED = 22      /* it is not ready, or its check restarts it */
 };
 
 enum blx_host_status {

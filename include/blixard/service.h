@@ -83,6 +83,10 @@ BLX_API int blx_definition_check(const blx_record *record, const char *name, blx
 BLX_API int blx_service_is_restart_pending(
 	const blx_record *service, int *ret_is, blx_error *error);
 
+/* Checks whether the service may get requests, and sets *ret_is. It may if it runs, passes its
+ * check or has none, and is not about to be stopped or restarted. */
+BLX_API int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error);
+
 /* Puts a unit that already runs on the node under the cluster's control, without restarting
  * it. The service is defined as by blx_service_define(), in state Running. BLX_EEXIST: a
  * service of that name exists. BLX_ENOENT: no such node. BLX_EINVAL: the node's record is not that

@@ -65,7 +65,10 @@ BLX_API void blx_workload_init(blx_workload *workload);
 enum blx_workload_state {
 	BLX_WORKLOAD_STOPPED = 0,
 	BLX_WORKLOAD_STARTING = 1,
-	BLX_WORKLOAD_RUNNING = 2 /* also while it stops */
+	BLX_WORKLOAD_RUNNING = 2, /* also while it stops */
+	/* It runs, but should get no requests now; why->message may say why. A start with wait and
+	 * a migration to this member end only when it is BLX_WORKLOAD_RUNNING. */
+	BLX_WORKLOAD_NOT_READY = 3
 };
 
 /* A callback that returns a negative enum blx_code may write the cause to why->message, in ASCII.

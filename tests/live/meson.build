@@ -55,6 +55,12 @@ endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
   depends: [blixard_exe, agentd_exe, beat], suite: 'live', timeout: 240)
+serve = executable('serve', files('serve.c'), dependencies: [dep_systemd])
+if dep_curl.found()
+  test('live-checks', find_program('checks.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
+    depends: [blixard_exe, agentd_exe, serve], suite: 'live', is_parallel: false, timeout: 240)
+endif
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and

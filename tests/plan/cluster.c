@@ -175,21 +175,34 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
 		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u", program,
 			call->setup != NULL ? call->setup->stop_timeout_ms : 0);
+		unit->fault = unit->fault == CLUSTER_HANGS ? CLUSTER_SOUND : unit->fault;
 		unit->paused = unit->incoming;
 		unit->boots += !unit->incoming;
 		unit->copy = 0;
 		unit->has_copy = false;
+		unit->status.main_pid++;
 	}
-	unit->status.main_pid++;
 	set(unit, strcmp(program, "/hang") == 0 ? BLX_UNIT_ACTIVATING : BLX_UNIT_ACTIVE);
 	return 0;
+}
+
+static void probe(const struct unit *unit, blx_error *error)
+{
+	if (unit->fault == CLUSTER_FORBIDS_CHECK) {
+		(void)blx__error_set(error, BLX_EPERM, "it is not allowed");
+	} else if (unit->fault == CLUSTER_FAILS_CHECK || unit->fault == CLUSTER_HANGS ||
+		   unit->status.active != BLX_UNIT_ACTIVE) {
+		error->code = BLX_EFAILED;
+	}
 }
 
 static void perform(struct unit *unit, struct blx__unit_call *call)
 {
 	blx_error error = BLX_ERROR_INIT;
 
-	if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
+	if (call->verb == BLX__UNIT_CHECK) {
+		probe(unit, &error);
+	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		error.code = start(unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;

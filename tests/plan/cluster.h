@@ -26,6 +26,9 @@ enum cluster_fault {
 	CLUSTER_BUS_STALLS,  /* no status arrives */
 	CLUSTER_CALLS_WAIT,  /* systemd performs them when the fault is over */
 	CLUSTER_PREPARE_FAILS,
+	CLUSTER_FAILS_CHECK,
+	CLUSTER_HANGS, /* it fails its check until its next start */
+	CLUSTER_FORBIDS_CHECK,
 	CLUSTER_PREPARE_HANGS
 };
 

@@ -5,6 +5,7 @@
 #include "copies.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 #include "unit/migration/host/fleet.h"
 
 #include <stdio.h>
@@ -157,7 +158,7 @@ static bool was_started_with(char **args)
 	return runs_on(args) && strcmp(cluster_started_with(args[0], args[1]), text) == 0;
 }
 
-static bool is_restart_pending(char **args)
+static const struct blx__service *service_of(char **args)
 {
 	static struct blx__service service;
 	json_t *record = record_of("services", args[0]);
@@ -166,7 +167,22 @@ static bool is_restart_pending(char **args)
 		script_fail("%s has no valid record", args[0]);
 	}
 	json_decref(record);
-	return blx__service_is_restart_pending(&service);
+	return &service;
+}
+
+static bool is_restart_pending(char **args)
+{
+	return blx__service_is_restart_pending(service_of(args));
+}
+
+static bool is_ready(char **args)
+{
+	return blx__service_is_ready(service_of(args));
+}
+
+static bool is_not_ready(char **args)
+{
+	return !is_ready(args);
 }
 
 static bool is_current(char **args)
@@ -318,6 +334,8 @@ const struct fact facts[] = {
 	{"nothing is written", is_unwritten},
 	{"* runs on *", runs_on},
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
+	{"* is ready", is_ready},
+	{"* is not ready", is_not_ready},
 	{"* needs a restart", is_restart_pending},
 	{"* needs no restart", is_current},
 	{"* runs nowhere", runs_nowhere},

@@ -84,6 +84,10 @@ static json_t *any_value(const struct blx__field *field)
 	case BLX__FIELD_TEXTS:
 	case BLX__FIELD_OBJECTS:
 		return any_list(field);
+	case BLX__FIELD_OBJECT:
+		return any_record(field->of, json_object());
+	case BLX__FIELD_PORTS:
+		return json_pack("{s:i}", PICK(names), 80);
 	}
 	abort();
 }

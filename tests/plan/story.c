@@ -548,6 +548,9 @@ static const struct {
 	{"given * is forbidden on *", CLUSTER_IS_FORBIDDEN},
 	{"given the gate of * is not loaded on *", CLUSTER_RELOADS_NOT},
 	{"when no status of * arrives on *", CLUSTER_BUS_STALLS},
+	{"when * fails its check on *", CLUSTER_FAILS_CHECK},
+	{"when * hangs on *", CLUSTER_HANGS},
+	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
 	{"when * is repaired on *", CLUSTER_SOUND},
 };
 

@@ -36,6 +36,9 @@
 /* The first version with deployments and their copies: record/deployment.h. */
 #define BLX__FORMAT_DEPLOYMENTS 4
 
+/* The first version with the ports, the check and the readiness of a service. */
+#define BLX__FORMAT_CHECKS 4
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -9,6 +9,7 @@
 #include "store/kv/json.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 
 #include <blixard/service.h>
 #include <stdbool.h>
@@ -56,24 +57,37 @@ int blx_definition_check(const blx_record *record, const char *name, blx_error *
 	return rv;
 }
 
-int blx_service_is_restart_pending(const blx_record *service, int *ret_is, blx_error *error)
+static int ask(const blx_record *service, bool (*is)(const struct blx__service *), int *ret_is,
+	blx_error *error)
 {
-	BLX__ENTER(error);
-
 	BLX__CLEANUP_FREE struct blx__service *parsed = blx__calloc(1, sizeof *parsed);
 	int rv;
 
 	if (ret_is == NULL) {
 		return blx__error_set(
-			error, BLX_EINVAL, "check for a pending restart: ret_is must not be NULL");
+			error, BLX_EINVAL, "ask about a service: ret_is must not be NULL");
 	}
 	rv = parsed != NULL ? blx__record_unwrap(service, BLX_RECORD_SERVICE, parsed, error)
 			    : no_memory(error);
 	if (rv == 0) {
-		*ret_is = blx__service_is_restart_pending(parsed);
+		*ret_is = is(parsed);
 		blx__record_clear(BLX_RECORD_SERVICE, parsed);
 	}
 	return rv;
+}
+
+int blx_service_is_restart_pending(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return ask(service, blx__service_is_restart_pending, ret_is, error);
+}
+
+int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return ask(service, blx__service_is_ready, ret_is, error);
 }
 
 /* ---- the difference -------------------------------------------------------------- */
@@ -271,7 +285,10 @@ static int check_change(const char *name, const char *field, json_t *value, blx_
 	size_t i;
 
 	if (is_field(field)) {
-		return 0;
+		return json_is_null(value)
+			       ? 0
+			       : blx__field_check_added(
+					 blx__record_of(BLX_RECORD_SERVICE), field, value, error);
 	}
 	if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
 		return blx__error_set(error, BLX_EINVAL,

@@ -27,7 +27,7 @@ int blx__definition_edit(const struct blx__service *service, json_t *changes,
 bool blx__service_definition_take(const char *name, const struct blx__service *from, bool exists,
 	struct blx__service *service);
 
-/* Checks the program and the unit of a definition. BLX_EINVAL. */
+/* Checks the program, the unit and the health check of a definition. BLX_EINVAL. */
 int blx__service_unit_check(const char *name, const struct blx__service *service, blx_error *error);
 
 /* Checks the constraints of a service or VM. name may be NULL. BLX_EINVAL. */

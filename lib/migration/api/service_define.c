@@ -15,6 +15,8 @@
 #include "migration/api/definition.h"
 #include "store/kv/path.h"
 #include "store/record/definition.h"
+#include "store/record/fields.h"
+#include "store/record/health_check.h"
 #include "store/record/names.h"
 #include "store/record/rule.h"
 #include "store/record/same.h"
@@ -103,6 +105,10 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 	char unit[BLX_NAME_SIZE + sizeof ".service"];
 	bool is_workload = blx__manager_driver(service->manager) != NULL;
 
+	if (blx__check_fault(service) != NULL) {
+		return blx__error_set(error, BLX_EINVAL, "service %s: check: %s", name,
+			blx__check_fault(service));
+	}
 	if (is_workload && service->shared) {
 		return blx__error_set(error, BLX_EINVAL, "workload %s: it cannot be shared", name);
 	}
@@ -180,6 +186,10 @@ static int take_record(
 		blx__free(from->extra); /* no part of a definition */
 		from->extra = NULL;
 		rv = definition->driver != NULL ? take_driver(definition, error) : 0;
+	}
+	if (rv == 0 && record != NULL) {
+		rv = blx__record_check_added(
+			blx__record_of(BLX_RECORD_SERVICE), record->root, error);
 	}
 	return rv != 0 ? rv : check_definition(name, from, error);
 }

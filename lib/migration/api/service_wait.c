@@ -6,6 +6,7 @@
 #include "migration/api/service.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
+#include "store/record/ready.h"
 #include "store/record/rule.h"
 
 #include <string.h>
@@ -32,7 +33,7 @@ static int judge_runs(
 		return BLX__AWAIT_PENDING; /* this replica does not have the change yet */
 	}
 	if (service->state == BLX_SERVICE_RUNNING && service->seen == BLX_SERVICE_RUNNING &&
-		restarted) {
+		restarted && blx__service_passes_check(service)) {
 		return 0;
 	}
 	if (service->owner[0] != '\0' && service->seen == BLX_SERVICE_FAILED && restarted) {

@@ -41,6 +41,7 @@ void blx__agent_end(struct blx__agent *agent)
 	blx__list_foreach (at, &agent->entries) {
 		entry_of(at)->driver->end(entry_of(at));
 	}
+	blx__agent_checks_end(agent);
 }
 
 static void entry_destroy(struct blx__agent_entry *entry)
@@ -48,6 +49,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	PRE(!entry->start.busy && !entry->stop.busy && entry->report == 0);
 
 	entry->driver->end(entry);
+	blx__agent_check_end(entry);
 	if (entry->watching) {
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}

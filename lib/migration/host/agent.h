@@ -14,6 +14,7 @@
 #include "core/base/list.h"
 #include "core/base/metric.h"
 #include "migration/scheduler/agent.h"
+#include "migration/scheduler/readiness.h"
 #include "store/kv/mark.h"
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
@@ -23,6 +24,7 @@
 #include <stdint.h>
 
 struct blx__driver;
+struct blx__prober;
 struct blx__vmm;
 
 /* Maximum number of units that the agent manages. */
@@ -75,6 +77,8 @@ struct blx__agent {
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;
+	const char *own_address;    /* borrowed; the member's. NULL: no TCP and HTTP checks */
+	struct blx__prober *prober; /* owned; NULL: not needed yet */
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;
@@ -111,6 +115,7 @@ struct blx__agent {
 		uint64_t denied;
 		uint64_t failures;
 		uint64_t kills;
+		uint64_t probes[BLX__PROBE_IMPOSSIBLE + 1]; /* by their outcome */
 		struct blx__histogram starts;
 		struct blx__histogram stops;
 	} measures;
@@ -142,6 +147,9 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code);
  * BLX_ENOENT: no such service; BLX_ENOMEM. */
 int blx__agent_can_run(
 	struct blx__agent *agent, const char *service, char ret_why[BLX__DETAIL_MAX]);
+
+/* Counts the services that run here and are reported as NotReady. */
+size_t blx__agent_count_unready(const struct blx__agent *agent);
 
 /* Starts no further work. Calls under way end when the table of units is closed. */
 void blx__agent_end(struct blx__agent *agent);

@@ -203,6 +203,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.epoch = (uint64_t)service->epoch,
 		.argv = service->command_count > 0 ? call->argv : NULL,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
+		.watchdog_ms = (uint32_t)service->check.watchdog,
 		.exclusive = !service->shared};
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
@@ -252,7 +253,7 @@ static bool is_command_unreported(
 static bool has_report(const struct blx__agent_step *step)
 {
 	return step->seen != BLX_SERVICE_UNKNOWN || step->is_note || step->is_calm ||
-	       step->has_left;
+	       step->has_left || step->is_readiness;
 }
 
 /* Returns the record for a report. NULL: it has changed, or out of memory. */
@@ -304,8 +305,9 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
 		entry->report = ++agent->number;
 		entry->reported = step->seen;
-		entry->says_restarts =
-			has_report(step) ? step->says_restarts : entry->said_restarts;
+		entry->says_restarts = has_report(step) && !step->is_readiness
+					       ? step->says_restarts
+					       : entry->said_restarts;
 		agent->under_way++;
 		if (step->is_failure) {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
@@ -454,6 +456,7 @@ static void plan(const struct blx__agent_view *seen, const struct blx__tree *tre
 	wish.restart = waits ? wish.restarted : wish.restart;
 	blx__plan_agent(&view, ret_step);
 	ret_step->was_restarted = ret_step->was_restarted && !waits;
+	ret_step->is_readiness = ret_step->is_readiness && has_host_reports(tree);
 }
 
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
@@ -472,6 +475,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->started_with = 0;
 	}
 	view_of(entry, &view);
+	blx__agent_check_observe(entry, tree, &view);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;

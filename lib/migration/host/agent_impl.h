@@ -8,6 +8,7 @@
 #include "migration/host/driver.h"
 #include "store/record/structs.h"
 
+struct blx__agent_check;
 struct blx__vm_job;
 
 struct blx__agent_call {
@@ -84,6 +85,8 @@ struct blx__agent_entry {
 	int reported;       /* the state that it reports */
 	bool says_restarts; /* it says that systemd starts the unit again */
 	bool said_restarts; /* the last report that was applied says so */
+
+	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
@@ -256,6 +259,16 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry);
 
 /* Writes this host's report on its units, if it has changed. */
 void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* ---- agent_check.c ---- */
+
+/* Runs the probes that are due, and adds their verdict and the driver's to the view. */
+void blx__agent_check_observe(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
+
+void blx__agent_check_end(struct blx__agent_entry *entry);
+/* Ends all checks, and their thread. */
+void blx__agent_checks_end(struct blx__agent *agent);
 
 /* ---- agent_do.c ---- */
 

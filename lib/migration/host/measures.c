@@ -22,6 +22,25 @@ static void add_units(const struct blx__agent_measures *measures, struct blx__me
 	blx__metric_buckets(out, BLX__LABELS("verb", "stop"), &measures->stops);
 }
 
+static void add_checks(const struct blx__steward *steward, struct blx__metrics *out)
+{
+	static const char *const results[] = {[BLX__PROBE_PASSED] = "passed",
+		[BLX__PROBE_FAILED] = "failed",
+		[BLX__PROBE_LOST] = "lost",
+		[BLX__PROBE_IMPOSSIBLE] = "impossible"};
+
+	blx__metric_begin(out, BLX__COUNTER, "check_probes_total",
+		"Probes of health checks on this host, by result: passed, failed, lost or "
+		"impossible.");
+	for (size_t i = 0; i < sizeof results / sizeof results[0]; i++) {
+		blx__metric_value(out, BLX__LABELS("result", results[i]),
+			(int64_t)steward->agent.measures.probes[i]);
+	}
+	blx__metric_gauge(out, "host_services_not_ready",
+		steward->units != NULL ? blx__agent_count_unready(&steward->agent) : 0,
+		"Services that run on this host and fail their check.");
+}
+
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
 {
 	const struct blx__agent *agent = &overseer->steward->agent;
@@ -50,4 +69,5 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 		blx__metric_value(out, NULL, agent->lacks_own ? 2 : agent->lacks_foreign);
 	}
 	add_units(&agent->measures, out);
+	add_checks(overseer->steward, out);
 }

@@ -1,9 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
+# libcurl is loaded when a check needs it, so only its headers are used here.
+curl_loader = []
+if dep_curl.found()
+  curl_dir = dep_curl.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib')
+  curl_loader = [dep_curl.partial_dependency(compile_args: true, includes: true),
+    declare_dependency(compile_args: '-DBLX__CURL_DIR="@0@"'.format(curl_dir))]
+  if not cc.has_function('dlopen')
+    curl_loader += cc.find_library('dl')
+  endif
+endif
 lib_host = static_library('blx-host',
   files(
     'agent.c', 'agent_do.c', 'agent_hold.c', 'agent_report.c', 'agent_room.c', 'agent_shards.c',
     'agent_units.c', 'agent_watch.c', 'chronicle.c', 'driver_unit.c', 'hosts.c', 'measures.c',
     'overseer.c', 'reconcile.c', 'record.c', 'shutdown.c', 'steward.c',
-    'steward_drivers.c', 'workloads.c'),
-  dependencies: [dep_jansson, dep_threads],
+    'steward_drivers.c', 'workloads.c',
+    'agent_check.c', 'probe/prober.c', dep_curl.found() ? 'probe/http_curl.c' : 'probe/http_none.c'),
+  dependencies: [dep_jansson, dep_threads] + curl_loader,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

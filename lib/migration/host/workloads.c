@@ -134,6 +134,7 @@ static void run_end(struct slot *slot, const char *cause)
 {
 	blx__free(slot->run);
 	slot->run = NULL;
+	slot->status.sub[0] = '\0';
 	(void)snprintf(slot->status.cause, sizeof slot->status.cause, "%.*s",
 		(int)sizeof slot->status.cause - 1, cause != NULL ? cause : "");
 	blx__text_cut_whole(slot->status.cause);
@@ -156,6 +157,18 @@ static void run_lose_lease(struct slot *slot)
 	run_stop(slot);
 }
 
+static void slot_set_ready(struct slot *slot, bool is_ready, const char *why)
+{
+	const char *sub = is_ready ? "" : BLX__SUB_NOT_READY;
+
+	if (strcmp(slot->status.sub, sub) != 0) {
+		(void)snprintf(slot->status.sub, sizeof slot->status.sub, "%s", sub);
+		(void)snprintf(slot->status.text, sizeof slot->status.text, "%.*s",
+			is_ready ? 0 : (int)sizeof slot->status.text - 1, why);
+		slot->has_news = true;
+	}
+}
+
 static void run_observe(struct slot *slot)
 {
 	bool stops = slot->status.active == BLX_UNIT_DEACTIVATING;
@@ -169,7 +182,8 @@ static void run_observe(struct slot *slot)
 	}
 	if (state <= BLX_WORKLOAD_STOPPED) {
 		run_end(slot, stops ? NULL : state < 0 ? why.message : "it has stopped by itself");
-	} else if (state == BLX_WORKLOAD_RUNNING && !stops) {
+	} else if ((state == BLX_WORKLOAD_RUNNING || state == BLX_WORKLOAD_NOT_READY) && !stops) {
+		slot_set_ready(slot, state == BLX_WORKLOAD_RUNNING, why.message);
 		slot_set(slot, BLX_UNIT_ACTIVE);
 	}
 }

@@ -6,6 +6,7 @@
 #include "migration/scheduler/hand.h"
 #include "store/record/copy.h"
 #include "store/record/driver_name.h"
+#include "store/record/health_check.h"
 #include "store/record/on_node.h"
 #include "store/record/rule.h"
 #include "store/record/unit_report.h"
@@ -60,6 +61,9 @@ void blx__agent_wish_of(
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
+		.check_digest = blx__check_digest(service),
+		.readiness = service->readiness,
+		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
@@ -228,6 +232,18 @@ static bool is_to_be_given_up(const struct blx__agent_view *view)
 	       view->may_try && view->may_stop;
 }
 
+/* The report comes first. So a host without a quorum leaves the unit running, as it could not
+ * start it again, and the leader may move the service instead. */
+static void revive(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	if (!view->is_death_reported) {
+		tell(step, BLX_SERVICE_FAILED, BLX_REASON_CHECK_FAILED, view->unready);
+		step->is_failure = true;
+	} else if (view->may_try) {
+		step->verb = BLX_UNIT_RESTART;
+	}
+}
+
 static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -241,6 +257,8 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 		step->verb = !view->may_try    ? 0
 			     : is_set_up(view) ? BLX_UNIT_RESTART
 					       : BLX_UNIT_START;
+	} else if (view->is_dead) {
+		revive(view, step);
 	} else if (wish->restart > wish->restarted ||
 		   (wish->seen != BLX_SERVICE_RUNNING && view->proven)) {
 		tell(step, BLX_SERVICE_RUNNING, BLX_REASON_NONE, "");
@@ -364,6 +382,30 @@ static void note_silence(const struct blx__agent_view *view, struct blx__agent_s
 	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
 }
 
+/* ---- readiness ------------------------------------------------------------------ */
+
+/* Adds the readiness to a report of Running, or reports its change. While the readiness stays, a
+ * new cause is not written. */
+static void note_readiness(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool is_unready = view->readiness == BLX_READINESS_NOT_READY;
+
+	if (step->seen == BLX_SERVICE_UNKNOWN) {
+		step->is_readiness =
+			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
+			(view->readiness != wish->readiness || is_unready != wish->said_unready);
+	}
+	if (step->seen == BLX_SERVICE_RUNNING || step->is_readiness) {
+		bool has_cause = view->unready != NULL && view->unready[0] != '\0';
+
+		step->readiness = view->readiness;
+		step->reason = is_unready ? BLX_REASON_CHECK_FAILED : BLX_REASON_NONE;
+		(void)snprintf(step->detail, sizeof step->detail, "%s",
+			!is_unready ? "" : (has_cause ? view->unready : "it is not ready"));
+	}
+}
+
 void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -403,6 +445,9 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 	if (ret_step->seen == BLX_SERVICE_UNKNOWN && !ret_step->is_calm) {
 		note_silence(view, ret_step);
 	}
+	if (blx__agent_wish_is_to_run(wish) && (wish->shared || view->licensed)) {
+		note_readiness(view, ret_step);
+	}
 }
 
 /* ---- reports -------------------------------------------------------------------- */
@@ -424,7 +469,10 @@ void blx__agent_report(
 		PRE(!step->is_note);
 	}
 
-	if (step->is_note) {
+	if (step->is_readiness || step->seen != BLX_SERVICE_UNKNOWN) {
+		service->readiness = step->readiness;
+	}
+	if (step->is_note || step->is_readiness) {
 		(void)blx__service_explain(service, step->reason, step->detail);
 		return;
 	}

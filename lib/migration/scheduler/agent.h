@@ -47,7 +47,10 @@ struct blx__agent_wish {
 	bool receiving;   /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;
 	int64_t stop_ms;
-	bool said_silent; /* the record says that the service manager does not answer */
+	bool said_silent;     /* the record says that the service manager does not answer */
+	int64_t check_digest; /* record/health_check.h; 0: no probes */
+	int readiness;        /* as the record says */
+	bool said_unready;    /* and it says why */
 };
 
 void blx__agent_wish_of(
@@ -94,6 +97,10 @@ struct blx__agent_view {
 	bool untidy;             /* units that it needs may run, although it does not */
 	bool awaits_leader;      /* a restart needs a stop timeout that the leader must agree to */
 	bool silent;             /* nothing was heard of the unit for some seconds */
+	int readiness;           /* enum blx_readiness, by its check or its driver */
+	const char *unready;     /* why it is NotReady; NULL or empty: not known in this run */
+	bool is_dead;            /* by its check (scheduler/readiness.h) */
+	bool is_death_reported;
 };
 
 struct blx__agent_step {
@@ -105,7 +112,9 @@ struct blx__agent_step {
 	bool has_left;      /* report that the service no longer runs here, where it was before */
 	bool says_restarts; /* the detail says that systemd starts the unit again */
 	bool was_restarted;
-	int reason; /* enum blx_reason; detail says the same for people */
+	bool is_readiness; /* report the next field, the reason and detail, and nothing else */
+	int readiness;     /* enum blx_readiness; also reported with seen */
+	int reason;        /* enum blx_reason; detail says the same for people */
 	char detail[BLX__DETAIL_MAX];
 };
 

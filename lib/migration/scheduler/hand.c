@@ -127,6 +127,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	set_name(service->prefer, "");
 	blx__service_drop_copy(service);
 	service->seen = BLX_SERVICE_UNKNOWN;
+	service->readiness = BLX_READINESS_UNKNOWN;
 	service->epoch = blx__service_next_epoch(service, revision);
 	service->stop_agreed =
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;

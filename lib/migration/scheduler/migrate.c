@@ -7,7 +7,7 @@
  *	                   it accepts, there is room         it does not run any more
  *	Preparing ---------------------------------> Stopping -----------------------> Starting
  *	    | no, or the service is not what it was     | too long, undone       |         |
- *	    v                                           v                        |  runs   |
+ *	    v                                           v                        |  ready  |
  *	(ended, with the error)                    RollingBack <-----------------+         v
  *	    ^                                           |            fails, lost   Finalizing
  *	    +-------------------------------------------+                                  |
@@ -144,6 +144,8 @@ static bool is_late(const struct step *step)
 
 	if (record->state == BLX_MIGRATION_COPYING) {
 		timeout_ms = blx__migration_copy_ms(record);
+	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {
+		timeout_ms += step->service->grace_ms;
 	}
 	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
 }
@@ -448,15 +450,20 @@ static void look_at_starting(struct step *step)
 	BLX__CLEANUP_FREE struct blx__service *service = NULL;
 	uint64_t revision;
 
-	if (runs_at(step, record->to)) {
+	/* Before the cluster version of checks, no host runs one. */
+	if (runs_at(step, record->to) &&
+		(step->service->passes_check || !step->scene->has_unit_reports)) {
 		arrive(step);
 	} else if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
-	} else if (failed_at(step, record->to)) {
+	} else if (failed_at(step, record->to) || (runs_at(step, record->to) && is_late(step))) {
 		service = blx__malloc(sizeof *service);
 		if (service != NULL && blx__scene_read(step->scene, BLX_RECORD_SERVICE,
 					       record->service, service, &revision) == 0) {
-			roll_back_start(step, service->detail);
+			roll_back_start(step, service->seen == BLX_SERVICE_RUNNING &&
+							      service->reason == BLX_REASON_NONE
+						      ? "it did not get ready in time"
+						      : service->detail);
 			blx__free(service->extra);
 		}
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {

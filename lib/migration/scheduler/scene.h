@@ -34,6 +34,8 @@ struct blx__scene_service {
 	bool is_ready; /* record/ready.h */
 	bool is_withdrawn;
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
+	bool passes_check;    /* record/ready.h */
+	int32_t grace_ms;     /* of its check; 0: it has none */
 	int64_t priority;
 	int64_t stop_agreed;
 	size_t left_count;

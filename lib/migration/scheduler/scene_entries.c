@@ -7,6 +7,7 @@
 #include "store/record/copy.h"
 #include "store/record/deployment.h"
 #include "store/record/fields.h"
+#include "store/record/health_check.h"
 #include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_of.h"
@@ -49,6 +50,12 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->reason = from->reason;
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
+	to->passes_check = blx__service_passes_check(from);
+	to->grace_ms = 0;
+	if (blx__check_has_probe(&from->check)) {
+		to->grace_ms =
+			from->check.grace != 0 ? (int32_t)from->check.grace : BLX__CHECK_GRACE_MS;
+	}
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
 	to->left_count = from->left_count;

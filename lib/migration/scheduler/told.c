@@ -6,6 +6,7 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 #include "store/record/structs.h"
 
 #include <stdarg.h>
@@ -107,6 +108,20 @@ static bool tell_owner(
 		before->owner, now->owner, (long long)now->epoch, before->owner);
 }
 
+static bool tell_readiness(
+	const struct pair *pair, const struct blx__service *before, const struct blx__service *now)
+{
+	if (now->seen != BLX_SERVICE_RUNNING) {
+		return false;
+	}
+	if (blx__service_passes_check(now)) {
+		return !blx__service_passes_check(before) &&
+		       tell(pair, "service %s is ready on %s", pair->name, now->seen_node);
+	}
+	return tell(pair, "service %s is not ready on %s: %s", pair->name, now->seen_node,
+		now->detail[0] != '\0' ? now->detail : "its process has ended or is new");
+}
+
 static bool tell_service(
 	const struct pair *pair, const struct blx__service *before, const struct blx__service *now)
 {
@@ -132,7 +147,7 @@ static bool tell_service(
 		return tell(pair, "service %s runs on %s, token %lld", pair->name, now->seen_node,
 			(long long)now->epoch);
 	}
-	return false;
+	return before->readiness != now->readiness && tell_readiness(pair, before, now);
 }
 
 /* ---- migrations ----------------------------------------------------------------- */

@@ -56,6 +56,10 @@ json_t *blx__shape_create(int kind)
 
 		if (ok && json_is_array(value) && defaults_read(kind, name, &item) != BLX_ENOENT) {
 			ok = json_array_append_new(value, item) == 0;
+		} else if (ok && json_is_object(value) &&
+			   defaults_read(kind, name, &item) != BLX_ENOENT) {
+			ok = json_object_update(value, item) == 0;
+			json_decref(item);
 		}
 	}
 	json_decref(defaults);
@@ -109,7 +113,8 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"mem", "memory"}, {"mem_limit", "memory"}, {"ram", "memory"},
 		{"stop_grace_period", "stop_timeout"}, {"kill_timeout", "stop_timeout"},
 		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
-		{"config", "settings"}};
+		{"config", "settings"}, {"healthcheck", "check"}, {"interval", "every"},
+		{"retries", "fall"}, {"start_period", "grace"}};
 	struct near near;
 	size_t index;
 
@@ -307,9 +312,75 @@ static json_t *list_read(
 	return list;
 }
 
-static json_t *value_read(
-	struct reading *reading, const char *field, const json_t *shape, const struct node *node)
+static json_t *ports_read(struct reading *reading, const struct node *map)
 {
+	json_t *ports = reading_made(reading, json_object());
+
+	for (size_t i = 0; i < map->count; i += 2) {
+		const char *text = blx__node_text(map->items[i + 1]);
+		uint64_t number;
+
+		if (text == NULL || blx_parse_quantity(text, BLX_QUANTITY_COUNT, 1, UINT16_MAX,
+					    &number, NULL, NULL) != 0) {
+			(void)reading_say(reading, BLX_EINVAL, map->items[i], "ports",
+				"%.40s: must be a number from 1 to 65535", map->items[i]->text);
+		} else if (json_object_set_new(ports, map->items[i]->text,
+				   json_integer((json_int_t)number)) != 0) {
+			(void)reading_made(reading, NULL);
+		}
+	}
+	return ports;
+}
+
+/* A whole record would keep an invalid value of these fields as an unknown field. */
+static void object_check(
+	struct reading *reading, const char *field, const json_t *object, const struct node *node)
+{
+	char *text = blx__json_text_dump(object, JSON_COMPACT);
+	blx_error why = BLX_ERROR_INIT;
+	blx_record *record = NULL;
+
+	if (text == NULL ||
+		blx_record_create(reading->section->record, NULL, 0, &record, NULL) != 0) {
+		(void)reading_made(reading, NULL);
+	} else if (blx_record_set_json(record, field, text, &why) != 0) {
+		const char *cause = strchr(why.message, '"'); /* behind "a check: " */
+
+		(void)reading_say(
+			reading, why.code, node, field, "%s", cause != NULL ? cause : why.message);
+	}
+	blx_record_free(record);
+	free(text);
+}
+
+static json_t *object_read(
+	struct reading *reading, const char *field, json_t *shape, const struct node *node)
+{
+	size_t errors = reading->syntax->problems->errors;
+	bool is_ports = strcmp(field, "ports") == 0;
+	json_t *object;
+
+	if (blx__node_text(node) != NULL) {
+		return typed_read(reading, field, node);
+	}
+	if (node->kind != NODE_MAP) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"must be a mapping such as %s, but is %s",
+			is_ports ? "{http: 8080}" : "{http: /healthz}", blx__node_what(node));
+	}
+	object = is_ports ? ports_read(reading, node) : item_read(reading, field, shape, node);
+	if (object != NULL && reading->syntax->problems->errors == errors) {
+		object_check(reading, field, object, node);
+	}
+	return object;
+}
+
+static json_t *value_read(
+	struct reading *reading, const char *field, json_t *shape, const struct node *node)
+{
+	if (json_is_object(shape)) {
+		return object_read(reading, field, shape, node);
+	}
 	if (json_is_array(shape)) {
 		return list_read(reading, field, json_array_get(shape, 0), node);
 	}
@@ -367,7 +438,7 @@ static json_t *map_read(struct reading *reading, json_t *shape, const struct nod
 
 	for (size_t i = 0; i < map->count; i += 2) {
 		const struct node *key = map->items[i];
-		const json_t *field_shape = json_object_get(shape, key->text);
+		json_t *field_shape = json_object_get(shape, key->text);
 		size_t errors = reading->syntax->problems->errors;
 		json_t *value = NULL;
 

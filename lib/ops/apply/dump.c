@@ -166,7 +166,9 @@ static json_t *number_shown(const char *name, json_t *number)
 		const char *name;
 		int kind;
 	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
-		{"stop_timeout", BLX_QUANTITY_MS}};
+		{"stop_timeout", BLX_QUANTITY_MS}, {"every", BLX_QUANTITY_MS},
+		{"timeout", BLX_QUANTITY_MS}, {"grace", BLX_QUANTITY_MS},
+		{"restart_after", BLX_QUANTITY_MS}, {"watchdog", BLX_QUANTITY_MS}};
 	char text[BLX_QUANTITY_SIZE];
 
 	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
@@ -179,11 +181,14 @@ static json_t *number_shown(const char *name, json_t *number)
 	return json_incref(number);
 }
 
-static json_t *value_shown(const char *name, const json_t *shape, json_t *value)
+static json_t *value_shown(const char *name, json_t *shape, json_t *value)
 {
 	json_t *item_shape = json_array_get(shape, 0);
 	json_t *list;
 
+	if (json_object_size(shape) > 0) {
+		return fields_shown(shape, value);
+	}
 	if (item_shape == NULL) {
 		return json_is_integer(value) ? number_shown(name, value) : json_incref(value);
 	}
@@ -207,8 +212,8 @@ static json_t *fields_shown(json_t *shape, const json_t *fields)
 	json_object_foreach(shape, name, otherwise)
 	{
 		json_t *value = json_object_get(fields, name);
-		bool is_default = json_is_array(value)
-					  ? json_array_size(value) == 0
+		bool is_default = json_is_array(value) || json_is_object(value)
+					  ? json_array_size(value) + json_object_size(value) == 0
 					  : value == NULL || json_equal(value, otherwise);
 
 		if (!is_default && json_object_set_new(

@@ -101,6 +101,9 @@ static const struct {
 			    "\"blixard place what-if NODE\" what fits on no other node."},
 	[RESTART_PENDING] = {"restart-pending",
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
+	[NOT_READY] = {"not-ready",
+		"See \"blixard svc logs NAME\". If the check is wrong, correct it: "
+		"\"blixard svc set NAME --check ...\"."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
 				      "constraints\", with the right ones as options."},
 	[CONSTRAINT] = {"constraint",

@@ -69,6 +69,10 @@ void blx__findings_check_definition(struct exam *exam, const char *name, const j
 		blx__exam_add(exam, WARNING, RESTART_PENDING,
 			"restart pending: the service %s runs with an older definition", name);
 	}
+	if (is(service, "state", "Running") && is(service, "readiness", "NotReady")) {
+		blx__exam_add(exam, WARNING, NOT_READY, "the service %s is not ready: %s", name,
+			blx__field_string(service, "detail"));
+	}
 	if (is(service, "reason", "UnitActive") && !is(service, "wanted", "Running")) {
 		blx__exam_add(exam, WARNING, SERVICE, "the service %s is stopped, but %s", name,
 			blx__field_string(service, "detail"));

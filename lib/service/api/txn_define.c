@@ -88,7 +88,7 @@ int blx_definition_defaults(int kind, const char *field, char **ret_json, blx_er
 		return BLX_EINVAL;
 	}
 	list = field != NULL ? blx__field_find(blx__record_of(kind), field) : NULL;
-	if (field != NULL && (list == NULL || list->type != BLX__FIELD_OBJECTS)) {
+	if (field != NULL && (list == NULL || list->of == NULL)) {
 		return blx__error_set(
 			error, BLX_ENOENT, "a definition has no list of objects \"%.40s\"", field);
 	}
@@ -133,6 +133,9 @@ static int decode_definition(struct change *change, json_t *definition)
 	}
 	if (json_object_update(change->given, definition) != 0) {
 		return refuse(change, BLX_ENOMEM, "out of memory");
+	}
+	if (blx__record_check_added(blx__record_of(change->kind), definition, &why) != 0) {
+		return refuse(change, why.code, why.message);
 	}
 	return blx__record_read(blx__record_of(change->kind), change->given, &change->from, &why) ==
 			       0

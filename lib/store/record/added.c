@@ -47,6 +47,17 @@ static const char *later_name_within(
 	return name;
 }
 
+/* Returns whether the record sets an added object, such as a check. Members of that version would
+ * keep it, and ignore it. */
+static bool has_later_object(const struct blx__record *record, const struct blx__field *field,
+	const json_t *root, uint32_t version)
+{
+	const json_t *value = json_object_get(root, field->name);
+
+	return field->is_added && field->since > version && json_object_size(value) > 0 &&
+	       blx__field_check_added(record, field->name, value, NULL) == 0;
+}
+
 int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error)
 {
 	const uint8_t *own;
@@ -79,6 +90,11 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
 				"upgrade all members",
 				path, name, record->fields[i].name);
+		} else if (has_later_object(record, &record->fields[i], root, version)) {
+			(void)blx__path_format(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for \"%s\"; upgrade all members",
+				path, record->fields[i].name);
 		}
 	}
 	json_decref(root);
@@ -117,5 +133,10 @@ int blx__added_keep(const struct blx__record *record, const struct blx__item *it
 	}
 	blx__free(*extra);
 	*extra = text;
+	for (size_t i = 0; i < record->count; i++) { /* encoding would drop the defaults in it */
+		if (record->fields[i].type == BLX__FIELD_OBJECT) {
+			memset((char *)decoded + record->fields[i].at, 0, record->fields[i].size);
+		}
+	}
 	return 0;
 }

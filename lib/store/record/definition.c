@@ -74,6 +74,14 @@ int64_t blx__service_command_digest(const struct blx__service *service)
 	for (i = 0; i < service->command_count; i++) {
 		crc = blx__crc32c(crc, service->command[i], strlen(service->command[i]) + 1);
 	}
+	if (service->check.watchdog != 0) { /* a property of the transient unit */
+		uint8_t bytes[4];
+
+		for (i = 0; i < sizeof bytes; i++) {
+			bytes[i] = (uint8_t)(service->check.watchdog >> 8 * i);
+		}
+		crc = blx__crc32c(crc, bytes, sizeof bytes);
+	}
 	return (int64_t)crc + 1;
 }
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* blx_parse_field(): reads a typed value by the table of its record. Pure. */
 #include "core/base/opts.h"
+#include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/record/fields.h"
 #include "store/record/lists.h"
 
 #include <blixard/parse.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 /* A name has one unit in all records. */
 static int quantity_of(const struct blx__field *field)
@@ -18,7 +20,9 @@ static int quantity_of(const struct blx__field *field)
 		{"bandwidth", BLX_QUANTITY_RATE}, {"stop_timeout", BLX_QUANTITY_MS},
 		{"stop_agreed", BLX_QUANTITY_MS}, {"fenced_stop", BLX_QUANTITY_MS},
 		{"lease", BLX_QUANTITY_MS}, {"timeout", BLX_QUANTITY_MS},
-		{"downtime", BLX_QUANTITY_MS}, {"copy_timeout", BLX_QUANTITY_MS}};
+		{"downtime", BLX_QUANTITY_MS}, {"copy_timeout", BLX_QUANTITY_MS},
+		{"every", BLX_QUANTITY_MS}, {"grace", BLX_QUANTITY_MS},
+		{"restart_after", BLX_QUANTITY_MS}, {"watchdog", BLX_QUANTITY_MS}};
 
 	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
 		if (strcmp(units[i].name, field->name) == 0) {
@@ -100,6 +104,9 @@ static int parse_json(struct blx__span text, const char *form, json_t **ret_valu
 	return *ret_value != NULL || nomem ? 0 : blx__typed_refuse(error, text, "must be %s", form);
 }
 
+static int parse_pairs(const struct blx__field *field, struct blx__span text, json_t **ret_value,
+	char *ret_warning, blx_error *error);
+
 /* Leaves *ret_value NULL if out of memory. */
 static int parse_value(const struct blx__field *field, const char *text, json_t **ret_value,
 	char *ret_warning, blx_error *error)
@@ -124,6 +131,11 @@ static int parse_value(const struct blx__field *field, const char *text, json_t 
 			       : blx__labels_parse(span, ret_value, error);
 	case BLX__FIELD_OBJECTS:
 		return parse_json(span, "a JSON list of objects", ret_value, error);
+	case BLX__FIELD_OBJECT:
+	case BLX__FIELD_PORTS:
+		return blx__span_begins(span, '{')
+			       ? parse_json(span, "a JSON object", ret_value, error)
+			       : parse_pairs(field, span, ret_value, ret_warning, error);
 	default:
 		return field->rule == &blx__rule_mac ? parse_mac(span, ret_value, error)
 						     : blx__string_parse(span, ret_value, error);
@@ -145,6 +157,120 @@ static int refuse_field(const struct blx__record *record, const char *name, blx_
 		  strlen(guess.name) == span.len;
 	return blx__guess_refuse(&guess, "field", span, "",
 		guess.name != NULL && guess.slips <= 1 && !is_word, error);
+}
+
+/* ---- objects as KEY=VALUE,KEY=VALUE --------------------------------------------- */
+
+/* Returns the offset of the first comma outside of brackets and quotes. */
+static size_t pair_len(struct blx__span rest)
+{
+	bool is_in_list = false;
+	char quote = '\0';
+	size_t len = 0;
+
+	for (; len < rest.len && (rest.at[len] != ',' || is_in_list || quote != '\0'); len++) {
+		char c = rest.at[len];
+
+		if (quote != '\0') {
+			len += c == '\\' && quote == '"' && len + 1 < rest.len;
+			quote = (char)(c == quote ? '\0' : quote);
+		} else if (is_in_list && (c == '"' || c == '\'')) {
+			quote = c;
+		} else if (c == '[' || c == ']') {
+			is_in_list = c == '[';
+		}
+	}
+	return len;
+}
+
+static int parse_member(const struct blx__field *field, const char *key, const char *text,
+	json_t **ret_value, char *ret_warning, blx_error *error)
+{
+	static const struct blx__field port = {
+		.name = "port", .type = BLX__FIELD_INTEGER, .min = 1, .max = UINT16_MAX};
+	const struct blx__field *member =
+		field->of != NULL ? blx__field_find(field->of, key) : &port;
+	struct blx__span span = blx__span_of(text);
+
+	if (member == NULL) {
+		(void)refuse_field(field->of, key, error);
+		if (error != NULL) {
+			error->code = BLX_EINVAL; /* an object keeps no unknown fields */
+		}
+		return BLX_EINVAL;
+	}
+	if (member->type != BLX__FIELD_TEXTS) {
+		return parse_value(member, text, ret_value, ret_warning, error);
+	}
+	return blx__span_begins(span, '[') || blx__span_find(span, " ") == span.len
+		       ? blx__list_parse(span, ret_value, error)
+		       : blx__typed_refuse(error, span,
+				 "must be a list with an item for each argument, such as "
+				 "[/usr/bin/pg_isready, -q]");
+}
+
+/* A key without a value is true. Sets *object to NULL if out of memory. */
+static int take_pair(const struct blx__field *field, struct blx__span pair, json_t **object,
+	char *ret_warning, blx_error *error)
+{
+	size_t at = blx__span_find(pair, "=");
+	struct blx__span name = blx__span_before(pair, at);
+	struct blx__span rest =
+		at < pair.len ? blx__span_after(pair, at + 1) : blx__span_of("true");
+	BLX__CLEANUP_FREE char *text = blx__calloc(1, rest.len + 1);
+	char warning[BLX_ERROR_MESSAGE_SIZE] = "";
+	const struct blx__field *member;
+	char key[64];
+	json_t *value = NULL;
+	int rv = 0;
+
+	(void)snprintf(key, sizeof key, "%.*s", (int)name.len, name.at);
+	for (char *c = strchr(key, '-'); field->of != NULL && c != NULL; c = strchr(c, '-')) {
+		*c = '_';
+	}
+	member = field->of != NULL ? blx__field_find(field->of, key) : NULL;
+	if (name.len == 0 || rest.len == 0 ||
+		(at == pair.len && (member == NULL || member->type != BLX__FIELD_BOOL))) {
+		return blx__typed_refuse(error, pair, "must be like %s",
+			field->of != NULL ? "http=/healthz,every=2s" : "http=8080,admin=9000");
+	}
+	if (json_object_get(*object, key) != NULL) {
+		return blx__typed_refuse(error, name, "is given twice");
+	}
+	if (text != NULL) {
+		memcpy(text, rest.at, rest.len);
+		rv = parse_member(field, key, text, &value, warning, error);
+	}
+	if (ret_warning != NULL && warning[0] != '\0') {
+		memcpy(ret_warning, warning, sizeof warning);
+	}
+	if (rv == 0 && json_object_set_new_nocheck(*object, key, value) != 0) {
+		json_decref(*object);
+		*object = NULL;
+	}
+	return rv;
+}
+
+static int parse_pairs(const struct blx__field *field, struct blx__span text, json_t **ret_value,
+	char *ret_warning, blx_error *error)
+{
+	const struct blx__record whole = {.what = "the value", .fields = field, .count = 1};
+	blx_error why = BLX_ERROR_INIT;
+	int rv = 0;
+
+	*ret_value = json_object();
+	while (rv == 0 && *ret_value != NULL && text.len > 0) {
+		size_t len = pair_len(text);
+
+		rv = take_pair(field, blx__span_before(text, len), ret_value, ret_warning, error);
+		text = blx__span_after(text, len + (len < text.len));
+	}
+	if (rv == 0 && blx__field_check_added(&whole, field->name, *ret_value, &why) != 0) {
+		const char *cause = strchr(why.message, '"'); /* behind "a check: " */
+
+		return blx__error_set(error, why.code, "%s", cause != NULL ? cause : why.message);
+	}
+	return rv;
 }
 
 /* Returns the record of the items if name is "LIST.FIELD", and moves *name to FIELD. */

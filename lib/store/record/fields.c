@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
+#include "store/record/ports.h"
 #include "store/record/structs.h"
 
 #include <stdlib.h>
@@ -163,11 +164,17 @@ static int read_objects(const struct read *read, const json_t *json, char *to, s
 	return 0;
 }
 
-static int read_field(const struct read *read, const json_t *json, void *base)
+static int read_ports(
+	const struct read *read, const json_t *json, struct blx__port *to, size_t *count)
+{
+	const char *must_be = blx__ports_read(json, to, count);
+
+	return must_be != NULL ? fail(read, must_be) : 0;
+}
+
+static int read_value(const struct read *read, const json_t *json, void *to, size_t *count)
 {
 	const struct blx__field *field = read->field;
-	void *to = at(base, field->at);
-	size_t *count = at(base, field->count_at);
 
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
@@ -189,37 +196,55 @@ static int read_field(const struct read *read, const json_t *json, void *base)
 		return read_map(read, json, to, count);
 	case BLX__FIELD_OBJECTS:
 		return read_objects(read, json, to, count);
+	case BLX__FIELD_OBJECT:
+		return blx__record_read(field->of, json, to, read->error);
+	case BLX__FIELD_PORTS:
+		return read_ports(read, json, to, count);
 	}
 	IMPOSSIBLE("a field of no known type");
 }
 
-/* The most bytes that an added text or list takes in its struct. */
-#define BLX__ADDED_TEXTS_SIZE 256
+/* Reads the value of an added field only to check it. */
+static int try_added(const struct read *read, const json_t *json)
+{
+	const struct blx__field *field = read->field;
+	size_t size = field->size * (field->count_at != 0 ? (size_t)field->max : 1);
+	struct blx__check scratch; /* the largest added field */
+	size_t count;
+
+	PRE(size <= sizeof scratch);
+
+	memset(&scratch, 0, size);
+	return read_value(read, json, &scratch, &count);
+}
 
 /* Returns whether the value of an added field belongs to the unknown ones. */
 static bool is_foreign(
 	const struct blx__record *record, const struct blx__field *field, const json_t *json)
 {
-	const struct read read = {.record = record, .field = field};
-	char texts[BLX__ADDED_TEXTS_SIZE];
-	int64_t number;
+	return field->is_added && json != NULL &&
+	       try_added(&(struct read){.record = record, .field = field}, json) != 0;
+}
 
-	if (!field->is_added || json == NULL) {
-		return false;
-	}
-	if (field->type == BLX__FIELD_TEXT) {
-		PRE(field->size <= sizeof texts);
-		return read_text(&read, json, texts) != 0;
-	}
-	if (field->type == BLX__FIELD_TEXTS) {
-		size_t count;
+int blx__field_check_added(
+	const struct blx__record *record, const char *name, const json_t *value, blx_error *error)
+{
+	const struct read read = {record, blx__field_find(record, name), error};
 
-		PRE((size_t)field->max * field->size <= sizeof texts);
-		return read_texts(&read, json, texts, &count) != 0;
+	return read.field != NULL && read.field->is_added && value != NULL ? try_added(&read, value)
+									   : 0;
+}
+
+int blx__record_check_added(const struct blx__record *record, const json_t *root, blx_error *error)
+{
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < record->count; i++) {
+		const char *name = record->fields[i].name;
+
+		rv = blx__field_check_added(record, name, json_object_get(root, name), error);
 	}
-	PRE(field->type == BLX__FIELD_BOOL || field->type == BLX__FIELD_INTEGER);
-	return field->type == BLX__FIELD_BOOL ? !json_is_boolean(json)
-					      : read_integer(&read, json, &number) != 0;
+	return rv;
 }
 
 /* Stores the fields that the table does not have, or refuses them. */
@@ -276,7 +301,8 @@ int blx__record_read(
 		read.field = &record->fields[i];
 		if (json != NULL && !is_foreign(record, read.field, json)) {
 			known++;
-			rv = read_field(&read, json, to);
+			rv = read_value(
+				&read, json, at(to, read.field->at), at(to, read.field->count_at));
 		}
 	}
 	if (rv == 0 && known != json_object_size(root)) {
@@ -379,6 +405,10 @@ json_t *blx__field_write(const struct blx__field *field, const void *base)
 		return write_map(from, count);
 	case BLX__FIELD_OBJECTS:
 		return write_objects(field, from, count);
+	case BLX__FIELD_OBJECT:
+		return blx__record_write(field->of, from, NULL);
+	case BLX__FIELD_PORTS:
+		return blx__ports_write(from, count);
 	}
 	IMPOSSIBLE("a field of no known type");
 }
@@ -394,6 +424,13 @@ static bool has_default(const struct blx__field *field, const void *base)
 	case BLX__FIELD_INTEGER:
 	case BLX__FIELD_TIME:
 		return *(const int64_t *)at(base, field->at) == 0;
+	case BLX__FIELD_OBJECT:
+		for (size_t i = 0; i < field->of->count; i++) {
+			if (!has_default(&field->of->fields[i], at(base, field->at))) {
+				return false;
+			}
+		}
+		return true;
 	default:
 		return *(const size_t *)at(base, field->count_at) == 0;
 	}
@@ -428,6 +465,7 @@ int blx__field_check(const struct blx__record *record, const struct blx__field *
 	case BLX__FIELD_TEXTS:
 	case BLX__FIELD_MAP:
 	case BLX__FIELD_OBJECTS:
+	case BLX__FIELD_PORTS:
 		ok = *(const size_t *)at(base, field->count_at) <= (size_t)field->max;
 		break;
 	default:

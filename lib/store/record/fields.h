@@ -23,7 +23,9 @@ enum blx__field_type {
 	BLX__FIELD_TIME,    /* int64_t, ns */
 	BLX__FIELD_TEXTS,   /* char[][size]; size_t count at count_at, at most max */
 	BLX__FIELD_MAP,     /* struct blx__label[]; count as for TEXTS; a JSON object */
-	BLX__FIELD_OBJECTS  /* structs of size bytes, described by of; count as for TEXTS */
+	BLX__FIELD_OBJECTS, /* structs of size bytes, described by of; count as for TEXTS */
+	BLX__FIELD_OBJECT,  /* one such struct; zeroed by default */
+	BLX__FIELD_PORTS    /* struct blx__port[]; count as for TEXTS; a JSON object */
 };
 
 struct blx__record;
@@ -74,6 +76,13 @@ int blx__record_read(
 	const struct blx__record *record, const json_t *root, void *to, blx_error *error);
 int blx__record_decode(
 	const struct blx__record *record, const void *text, size_t len, void *to, blx_error *error);
+
+/* Reading takes an invalid value of an added field for an unknown field. These refuse one instead,
+ * for input that is meant for this version: a field by its name, or all fields of root. They pass
+ * other fields. BLX_EINVAL. */
+int blx__field_check_added(
+	const struct blx__record *record, const char *name, const json_t *value, blx_error *error);
+int blx__record_check_added(const struct blx__record *record, const json_t *root, blx_error *error);
 
 /* Returns the record as JSON. Omits fields that have their default, unless always is set.
  * NULL: failed; see error. */

@@ -7,5 +7,6 @@ lib_record = static_library('blx-record',
     'settings.c', 'time.c', 'together.c', 'types.c', 'unit_filter.c', 'unit_of.c',
     'unit_report.c', 'use.c', 'value.c', 'vm.c', 'zone.c',
     'copy.c', 'deployment.c', 'ready.c', 'rule_copy.c',
+    'health_check.c', 'ports.c',
     'driver_name.c', 'field_text.c', 'lists.c', 'setting_text.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson], pic: true, install: false)

@@ -247,6 +247,10 @@ static int check_field(const blx_record *record, const char *field, blx_error *e
 /* Sets one field. Steals value, which is NULL if it could not be made. */
 static int set(blx_record *record, const char *field, json_t *value, blx_error *error)
 {
+	if (blx__field_check_added(blx__record_of(record->kind), field, value, error) != 0) {
+		json_decref(value);
+		return BLX_EINVAL;
+	}
 	return apply(record, value != NULL ? json_pack("{s:o}", field, value) : NULL, error);
 }
 

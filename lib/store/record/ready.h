@@ -7,7 +7,11 @@
 
 #include <stdbool.h>
 
-/* Returns whether the service runs, and is not about to be stopped or restarted. */
+/* Returns whether the owner's last report is Ready, or the service needs no such report. */
+bool blx__service_passes_check(const struct blx__service *service);
+
+/* Returns whether the service runs, passes its check, and is not about to be stopped or restarted.
+ */
 bool blx__service_is_ready(const struct blx__service *service);
 
 #endif

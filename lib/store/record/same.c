@@ -17,6 +17,7 @@ static size_t size_of(const struct blx__field *field)
 {
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
+	case BLX__FIELD_OBJECT:
 		return field->size;
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:

@@ -60,6 +60,34 @@ struct blx__constraint {
 	int64_t limit;
 };
 
+#define BLX__PORTS_MAX       8
+#define BLX__PORT_NAME_SIZE  16
+#define BLX__CHECK_WORDS_MAX 8
+
+/* record/ports.h */
+struct blx__port {
+	char name[BLX__PORT_NAME_SIZE];
+	uint16_t number;
+};
+
+/* record/health_check.h. Times are in ms; 0 is the default, also of a threshold. */
+struct blx__check {
+	char tcp[BLX__PORT_NAME_SIZE];
+	char http[BLX__DETAIL_MAX]; /* a path, like the next */
+	char https[BLX__DETAIL_MAX];
+	char port[BLX__PORT_NAME_SIZE]; /* for these two */
+	size_t command_count;
+	char command[BLX__CHECK_WORDS_MAX][BLX__DETAIL_MAX];
+	int64_t every;
+	int64_t timeout;
+	int64_t rise;
+	int64_t fall;
+	int64_t grace;
+	int64_t restart_after;
+	int64_t watchdog;
+	int ready_only;
+};
+
 struct blx__service {
 	int state;                /* enum blx_service_state */
 	char node[BLX_NAME_SIZE]; /* that manages the service; empty: none */
@@ -84,6 +112,9 @@ struct blx__service {
 	int64_t failures_max;       /* failures after which it moves to another node; 0: never */
 	char prefer[BLX_NAME_SIZE]; /* node on which an operator wants it started */
 	int64_t restart;            /* increase it to request another restart */
+	size_t ports_count;
+	struct blx__port ports[BLX__PORTS_MAX];
+	struct blx__check check;
 
 	/* Written by the cluster; do not change. */
 	char owner[BLX_NAME_SIZE];     /* the only node that may run it now; empty: none */
@@ -109,6 +140,7 @@ struct blx__service {
 	char seen_node[BLX_NAME_SIZE]; /* the reporting node; empty: the service never ran */
 	int seen;                      /* Unknown: no report yet */
 	int64_t seen_at;
+	int readiness;                /* enum blx_readiness; valid while seen is Running */
 	int64_t restarted;            /* value of restart that was last carried out */
 	int64_t started_with;         /* digest of the command that runs; 0: unknown */
 	int64_t failures;             /* halved for every 5 minutes that it runs */

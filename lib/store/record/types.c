@@ -6,6 +6,7 @@
 #include "store/record/definition.h"
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
+#include "store/record/health_check.h"
 #include "store/record/structs.h"
 #include "store/record/unit_report.h"
 #include "store/record/use.h"
@@ -142,10 +143,32 @@ static const struct blx__record disk_record = {.what = "a disk",
 	.fields = disk_fields,
 	.count = COUNT(disk_fields)};
 
+static const struct blx__field check_fields[] = {
+	RULED(struct blx__check, tcp, &blx__rule_check_port),
+	RULED(struct blx__check, http, &blx__rule_check_path),
+	RULED(struct blx__check, https, &blx__rule_check_path),
+	RULED(struct blx__check, port, &blx__rule_check_port),
+	TEXTS(struct blx__check, command),
+	INTEGER(struct blx__check, watchdog, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__check, every, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__check, timeout, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__check, rise, 0, 1000),
+	INTEGER(struct blx__check, fall, 0, 1000),
+	INTEGER(struct blx__check, grace, 0, STOP_TIMEOUT_MAX),
+	INTEGER(struct blx__check, restart_after, 0, STOP_TIMEOUT_MAX),
+	BOOL(struct blx__check, ready_only),
+};
+
+static const struct blx__record check_record = {.what = "a check",
+	.size = sizeof(struct blx__check),
+	.fields = check_fields,
+	.count = COUNT(check_fields)};
+
 /* ---- records -------------------------------------------------------------------- */
 
 static const char *const service_states[] = {
 	"Unknown", "Running", "Stopped", "Failed", "Migrating", "Starting", "Stopping", NULL};
+static const char *const readinesses[] = {"Unknown", "Ready", "NotReady", NULL};
 static const char *const node_statuses[] = {"Active", "Draining", "Failed", NULL};
 static const char *const health_statuses[] = {"Healthy", "Degraded", "Failed", NULL};
 static const char *const reservation_states[] = {"Pending", "Bound", NULL};
@@ -159,7 +182,7 @@ static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
 	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
-	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", NULL};
+	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", "CheckFailed", NULL};
 
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),
@@ -180,6 +203,21 @@ static const struct blx__field service_fields[] = {
 	INTEGER(struct blx__service, failures_max, 0, 1000000),
 	TEXT(struct blx__service, prefer),
 	INTEGER(struct blx__service, restart, 0, COUNTER_MAX),
+	{.name = "ports",
+		.type = BLX__FIELD_PORTS,
+		.at = offsetof(struct blx__service, ports),
+		.size = sizeof(struct blx__port),
+		.count_at = offsetof(struct blx__service, ports_count),
+		.max = BLX__PORTS_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_CHECKS},
+	{.name = "check",
+		.type = BLX__FIELD_OBJECT,
+		.at = offsetof(struct blx__service, check),
+		.size = sizeof(struct blx__check),
+		.of = &check_record,
+		.is_added = true,
+		.since = BLX__FORMAT_CHECKS},
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
@@ -198,6 +236,13 @@ static const struct blx__field service_fields[] = {
 	TEXT(struct blx__service, seen_node),
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),
+	{.name = "readiness",
+		.type = BLX__FIELD_ENUM,
+		.at = offsetof(struct blx__service, readiness),
+		.names = readinesses,
+		.is_added = true,
+		.since = BLX__FORMAT_CHECKS,
+		.first_added = BLX_READINESS_NOT_READY + 1},
 	INTEGER(struct blx__service, restarted, 0, COUNTER_MAX),
 	ADDED(struct blx__service, started_with, BLX__FIELD_INTEGER, COUNTER_MAX,
 		BLX__FORMAT_HOST_REPORTS),
@@ -209,7 +254,8 @@ static const struct blx__field service_fields[] = {
 };
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
-	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", NULL};
+	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
+	"check", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),

@@ -112,7 +112,7 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 
 /* ---- calls ---------------------------------------------------------------------- */
 
-enum call_flags { CALL_SETUP = 1, CALL_EXCLUSIVE = 2, CALL_FLAGS = 3 };
+enum call_flags { CALL_SETUP = 1, CALL_EXCLUSIVE = 2, CALL_WATCHDOG = 4, CALL_FLAGS = 7 };
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 {
@@ -144,9 +144,13 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	blx__put_u8(buf, (uint8_t)call->verb);
 	blx__put_u32(buf, call->timeout_ms);
 	blx__put_u8(buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
-				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0)));
+				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
+				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0)));
 	if (setup != NULL) {
 		put_setup(buf, setup);
+	}
+	if (setup != NULL && setup->watchdog_ms != 0) {
+		blx__put_u32(buf, setup->watchdog_ms);
 	}
 }
 
@@ -172,6 +176,20 @@ static void get_setup(struct blx__reader *reader, struct blx__agentd_call *call)
 	call->unit.setup = setup;
 }
 
+static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
+{
+	switch (call->unit.verb) {
+	case BLX__UNIT_RELEASE:
+		return flags == 0;
+	case BLX__UNIT_CHECK: /* without a limit, its program could run for ever */
+		return flags == CALL_SETUP && call->setup.argv != NULL &&
+		       call->setup.stop_timeout_ms != 0;
+	default:
+		return call->unit.verb >= BLX_UNIT_START && call->unit.verb <= BLX_UNIT_KILL &&
+		       (flags == 0 || (flags & CALL_SETUP) != 0);
+	}
+}
+
 int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *ret_call)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
@@ -187,11 +205,11 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 		get_setup(&reader, ret_call);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
-	if (flags == CALL_EXCLUSIVE || unit->verb < BLX_UNIT_START ||
-		(unit->verb > BLX_UNIT_KILL && (unit->verb != BLX__UNIT_RELEASE || flags != 0))) {
-		return BLX_EPROTO;
+	if ((flags & CALL_WATCHDOG) != 0) {
+		ret_call->setup.watchdog_ms = blx__get_u32(&reader);
+		reader.failed = reader.failed || ret_call->setup.watchdog_ms == 0;
 	}
-	return result_of(&reader);
+	return is_verb_valid(ret_call, flags) ? result_of(&reader) : BLX_EPROTO;
 }
 
 /* ---- holds and lists of units --------------------------------------------------- */

@@ -346,6 +346,12 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 			"blixard-agentd is older than the member and cannot release a unit: "
 			"restart "
 			"blixard-agentd");
+	} else if (!far->dial.has_gates &&
+		   (call->verb == BLX__UNIT_CHECK ||
+			   (call->setup != NULL && call->setup->watchdog_ms != 0))) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is older than the member and knows no checks: restart "
+			"blixard-agentd");
 	} else {
 		blx__agentd_put_call(&far->out, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);

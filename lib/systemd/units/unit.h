@@ -31,6 +31,7 @@ struct blx__unit_setup {
 	const char *const *argv;  /* the command of a transient unit, ends with NULL; NULL: the
 				   * unit is installed */
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
+	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
 	bool exclusive;           /* bound to the guard, and gated at each start */
 };
 
@@ -38,6 +39,17 @@ struct blx__unit_setup {
  * the manager has forgotten it. The unit keeps its state. Without a gate it succeeds, even for a
  * unit that the host's list does not allow. BLX_EBUSY: a gated watch of the unit exists. */
 #define BLX__UNIT_RELEASE 64
+
+/* Another one. It runs setup->argv beside the unit, whatever its state and its operations: as a
+ * transient unit of its own, without privileges, and for at most setup->stop_timeout_ms. The host's
+ * list must allow the unit and that program. BLX_EFAILED: the program did not exit with 0. */
+#define BLX__UNIT_CHECK 65
+
+/* The SyslogIdentifier= of such programs, and the beginning of the names of their units. */
+#define BLX__CHECK_TAG "blixard-check"
+
+/* The sub-state of a workload that runs, and whose driver says that it is not ready. */
+#define BLX__SUB_NOT_READY "not-ready"
 
 /* An operation on a unit. The asker owns its memory until done(). Each unit has one
  * operation at a time, but a stop cancels a start that is under way. */

@@ -13,7 +13,9 @@ static const char *verb_text(int verb)
 	static const char *const texts[] = {
 		"", "start", "stop", "restart", "reload", "reset", "kill"};
 
-	return verb == BLX__UNIT_RELEASE ? "release" : texts[verb];
+	return verb == BLX__UNIT_RELEASE ? "release"
+	       : verb == BLX__UNIT_CHECK ? "check"
+					 : texts[verb];
 }
 
 /* ---- queries -------------------------------------------------------------------- */
@@ -167,6 +169,12 @@ void blx__unit_job_removed(struct blx__unit_manager *manager, const char *path, 
 
 /* ---- beginning ------------------------------------------------------------------ */
 
+/* A check has a unit of its own. */
+static bool acts_on(const struct blx__unit_call *call, const char *unit)
+{
+	return call->verb != BLX__UNIT_CHECK && strcmp(call->unit, unit) == 0;
+}
+
 /* Makes room for the call. A stop cancels a start. In all other cases a unit has one
  * operation at a time. */
 static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit_call *call)
@@ -180,7 +188,7 @@ static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit
 		bool starts = doing->call->verb == BLX_UNIT_START ||
 			      doing->call->verb == BLX_UNIT_RESTART;
 
-		if (doing->call == call || strcmp(doing->call->unit, call->unit) != 0) {
+		if (doing->call == call || !acts_on(doing->call, call->unit)) {
 			continue;
 		}
 		if (!stops || !starts) {
@@ -197,7 +205,7 @@ bool blx__unit_has_call(const struct blx__unit_manager *manager, const char *uni
 	struct blx__list *at;
 
 	blx__list_foreach (at, &manager->calls) {
-		if (strcmp(blx__container_of(at, struct blx__doing, link)->call->unit, unit) == 0) {
+		if (acts_on(blx__container_of(at, struct blx__doing, link)->call, unit)) {
 			return true;
 		}
 	}
@@ -218,7 +226,7 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 	blx__timer_init(&doing->timer, on_deadline, doing);
 	blx__timer_init(&doing->poll, on_poll, doing);
 	(void)blx__timer_start_ms(manager->owner->env, &doing->timer, call->timeout_ms);
-	if (!makes_room(manager, call)) {
+	if (call->verb != BLX__UNIT_CHECK && !makes_room(manager, call)) {
 		blx__doing_fail(doing, BLX_EBUSY, "another operation on this unit is in progress");
 		return;
 	}
@@ -230,7 +238,8 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 	struct blx__doing *doing;
 
 	PRE(call->verb >= BLX_UNIT_START);
-	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_RELEASE);
+	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_RELEASE ||
+		call->verb == BLX__UNIT_CHECK);
 	PRE(call->done != NULL); /* it is called much later */
 
 	doing = blx__calloc(1, sizeof *doing);

@@ -11,7 +11,8 @@
  *	ask     asks for a job, and waits for it if there is one
  *	look    after a start: checks whether the unit runs
  *
- * A release has one step, which is that of "files" for a shared unit.
+ * A release has one step, which is that of "files" for a shared unit. A check has one too:
+ * it starts the unit of its program, and waits for that job.
  */
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H

@@ -201,6 +201,9 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 void blx__unit_guard_offer(struct blx__unit_manager *manager);
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user);
+/* The same for BLX__UNIT_CHECK. */
+sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user);
 
 /* ---- unit_found.c ---- */
 

@@ -52,6 +52,17 @@ static void on_post_mortem(struct blx__unit_read *read, const blx_unit_status *s
 	}
 }
 
+/* Other results, such as "canceled" at a shutdown, say nothing about the program. */
+static void end_check(struct blx__doing *doing, const char *result)
+{
+	if (strcmp(result, "done") == 0) {
+		blx__doing_finish(doing);
+	} else {
+		blx__doing_fail(doing, strcmp(result, "failed") == 0 ? BLX_EFAILED : BLX_ECANCELED,
+			"its job has ended as \"%.40s\"", result);
+	}
+}
+
 void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 {
 	static const struct {
@@ -76,6 +87,10 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 
 	blx__free(doing->job);
 	doing->job = NULL;
+	if (doing->call->verb == BLX__UNIT_CHECK) {
+		end_check(doing, result);
+		return;
+	}
 	if (strcmp(result, "done") == 0) {
 		blx__doing_next(doing);
 		return;

@@ -12,6 +12,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #define TEXT_SIZE 4096
@@ -255,6 +256,16 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }
 
+/* A script notifies by a child process, systemd-notify. */
+static int add_type(sd_bus_message *m, const struct blx__unit_setup *setup)
+{
+	if (setup->watchdog_ms == 0) {
+		return sd_bus_message_append(m, "(sv)", "Type", "s", "exec");
+	}
+	return sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "notify", "NotifyAccess", "s",
+		"all", "WatchdogUSec", "t", (uint64_t)setup->watchdog_ms * 1000);
+}
+
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user)
 {
@@ -264,7 +275,7 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 	int rv = begin(bus, unit, setup->service,
 		setup->node != NULL ? "inactive" : "inactive-or-failed", &m);
 
-	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "exec");
+	rv = rv < 0 ? rv : add_type(m, setup);
 	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
@@ -285,4 +296,35 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		rv = add_setup(manager, m, unit, setup);
 	}
 	return end(m, rv);
+}
+
+/* The journal gets what the program writes to stderr, and how it has failed, but no line about a
+ * probe that passes. Each probe has another name, because systemd may not have collected the unit
+ * of the last one. */
+sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user)
+{
+	sd_bus_message *m = NULL;
+	char unit[64];
+	int rv;
+
+	(void)snprintf(unit, sizeof unit, BLX__CHECK_TAG "-%016" PRIx64 ".service",
+		blx__random_u64(manager->owner->env));
+	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",
+			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,
+			      "KillSignal", "i", SIGKILL, "NoNewPrivileges", "b", 1);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)(sv)", "StandardOutput", "s",
+			      "null", "StandardError", "s", "journal", "SyslogIdentifier", "s",
+			      BLX__CHECK_TAG, "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i",
+			      LOG_NOTICE);
+	if (rv >= 0 && user[0] != '\0') {
+		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
+	} else if (rv >= 0 && strcmp(manager_name(manager), "system") == 0) {
+		rv = sd_bus_message_append(m, "(sv)", "DynamicUser", "b", 1);
+	}
+	return end(m, rv < 0 ? rv : add_setup(manager, m, unit, setup));
 }

@@ -287,6 +287,11 @@ void blx__doing_step(struct blx__doing *doing)
 	if (!blx__doing_has_turn(doing)) {
 		return;
 	}
+	if (doing->call->verb == BLX__UNIT_CHECK) {
+		send(doing, blx__unit_check_message(doing->manager, bus, setup, doing->user),
+			on_job);
+		return;
+	}
 	switch (doing->step) {
 	case STEP_GUARD:
 		if (setup == NULL || !setup->exclusive) {

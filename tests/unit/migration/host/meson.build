@@ -7,3 +7,9 @@ foreach name : ['agent', 'crash', 'hosts', 'vmm_socket']
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-host-prober',
+  executable('test-host-prober', files('test_prober.c'),
+    c_args: '-DHAS_CURL=@0@'.format(dep_curl.found().to_int()),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: member_libs, dependencies: member_deps),
+  suite: 'unit', timeout: 120)

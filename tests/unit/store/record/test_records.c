@@ -332,6 +332,14 @@ static void random_ruled(struct blx__rng *rng, const struct blx__field *field, c
 	}
 }
 
+static void random_ports(struct blx__rng *rng, struct blx__port *to, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		to[i].name[0] = (char)('a' + i);
+		to[i].number = (uint16_t)(1 + blx__rng_below(rng, UINT16_MAX));
+	}
+}
+
 static void random_record(struct blx__rng *rng, const struct blx__record *record, char *to)
 {
 	size_t i;
@@ -364,6 +372,13 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 			*(int64_t *)(to + field->at) =
 				(int64_t)blx__rng_below(rng, 4000000000) * 1000000000 +
 				(int64_t)blx__rng_below(rng, 1000) * 1000000;
+			break;
+		case BLX__FIELD_OBJECT:
+			random_record(rng, field->of, to + field->at);
+			break;
+		case BLX__FIELD_PORTS:
+			*(size_t *)(to + field->count_at) = count;
+			random_ports(rng, (struct blx__port *)(to + field->at), count);
 			break;
 		default:
 			count = count < (size_t)field->max ? count : (size_t)field->max;

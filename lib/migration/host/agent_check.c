@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the health checks of this host's services. scheduler/readiness.h judges their probes. */
+#include "migration/host/agent_impl.h"
+
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "migration/host/probe/prober.h"
+#include "store/record/health_check.h"
+#include "store/record/settings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* How long systemd may take to start and to end a command, beyond the check's timeout. */
+#define COMMAND_SLACK_MS 10000
+
+/* A probe by a command. It may outlive its check. */
+struct command {
+	struct blx__unit_call call;
+	struct blx__unit_setup setup;
+	struct blx__agent *agent;       /* borrowed */
+	struct blx__agent_check *check; /* borrowed; NULL: it no longer waits for the outcome */
+	uint64_t began_ns;
+	const char *argv[BLX__CHECK_WORDS_MAX + 1];
+	char words[BLX__CHECK_WORDS_MAX][BLX__DETAIL_MAX];
+	char service[BLX_NAME_SIZE];
+	char manager[BLX__MANAGER_SIZE];
+	char unit[BLX_UNIT_NAME_SIZE];
+};
+
+struct blx__agent_check {
+	int64_t digest;
+	struct blx__check rules; /* with their defaults */
+	const char *fault;       /* of the rules; NULL: none */
+	uint16_t port;
+	/* The run of the unit that is probed. Without one, only run.state is valid. */
+	bool has_run;
+	uint32_t main_pid;
+	uint32_t restarts;
+	struct blx__readiness run;
+	struct blx__probe_memory memory;
+	int64_t failures; /* in the record, when the run was last alive */
+	/* At most one is in flight. */
+	struct blx__probe *probe; /* owned */
+	struct command *command;
+};
+
+static uint64_t now_ns(const struct blx__agent *agent)
+{
+	return agent->ops->mono_ns(agent->data);
+}
+
+static void check_note(struct blx__agent *agent, struct blx__agent_check *check,
+	enum blx__probe_outcome outcome, const char *text)
+{
+	agent->measures.probes[outcome]++;
+	blx__readiness_note(&check->run, &check->rules, outcome, text, now_ns(agent));
+}
+
+static void check_drop_probe(struct blx__agent_check *check)
+{
+	blx__probe_release(check->probe);
+	check->probe = NULL;
+	if (check->command != NULL) {
+		check->command->check = NULL;
+		check->command = NULL;
+	}
+}
+
+/* ---- probes --------------------------------------------------------------------- */
+
+static enum blx__probe_outcome outcome_of(int code)
+{
+	switch (code) {
+	case 0:
+		return BLX__PROBE_PASSED;
+	case BLX_EFAILED:
+		return BLX__PROBE_FAILED;
+	case BLX_ECONNECT:
+	case BLX_ETIMEOUT: /* of systemd, which ends a command that takes too long */
+	case BLX_ECANCELED:
+	case BLX_ECONFLICT:
+	case BLX_EBUSY:
+	case BLX_ENOMEM:
+		return BLX__PROBE_LOST;
+	default:
+		return BLX__PROBE_IMPOSSIBLE;
+	}
+}
+
+static void on_command_done(struct blx__unit_call *call, const blx_error *error)
+{
+	struct command *command = call->data;
+	struct blx__agent *agent = command->agent;
+	bool is_late = now_ns(agent) - command->began_ns >=
+		       command->setup.stop_timeout_ms * BLX__NS_PER_MS;
+	char text[BLX__PROBE_TEXT_SIZE];
+
+	INVARIANT(agent->under_way > 0);
+	agent->under_way--;
+	if (command->check != NULL) {
+		(void)snprintf(text, sizeof text,
+			"%.120s has %s; see journalctl -t " BLX__CHECK_TAG, command->argv[0],
+			is_late ? "not succeeded in time" : "failed");
+		command->check->command = NULL;
+		check_note(agent, command->check, outcome_of(error->code),
+			error->code == BLX_EFAILED ? text : error->message);
+	}
+	blx__free(command);
+}
+
+/* False: out of memory. */
+static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_check *check)
+{
+	struct blx__agent *agent = entry->agent;
+	struct command *command = blx__calloc(1, sizeof *command);
+
+	if (command == NULL) {
+		return false;
+	}
+	memcpy(command->words, check->rules.command, sizeof command->words);
+	memcpy(command->service, entry->service, sizeof command->service);
+	memcpy(command->manager, entry->manager, sizeof command->manager);
+	memcpy(command->unit, entry->unit, sizeof command->unit);
+	for (size_t i = 0; i < check->rules.command_count; i++) {
+		command->argv[i] = command->words[i];
+	}
+	command->agent = agent;
+	command->check = check;
+	command->began_ns = now_ns(agent);
+	command->setup = (struct blx__unit_setup){.service = command->service,
+		.node = agent->node,
+		.epoch = (uint64_t)entry->wish.epoch,
+		.argv = command->argv,
+		.stop_timeout_ms = (uint32_t)check->rules.timeout};
+	command->call = (struct blx__unit_call){.verb = BLX__UNIT_CHECK,
+		.manager = command->manager,
+		.unit = command->unit,
+		.setup = &command->setup,
+		.timeout_ms = (uint32_t)check->rules.timeout + COMMAND_SLACK_MS,
+		.done = on_command_done,
+		.data = command};
+	check->command = command;
+	agent->under_way++;
+	agent->units->ops->call(agent->units, &command->call);
+	return true;
+}
+
+/* False: the host lacks memory, a descriptor or a thread. */
+static bool begin_request(struct blx__agent *agent, struct blx__agent_check *check)
+{
+	const struct blx__check *rules = &check->rules;
+	struct blx__probe_request request = {.kind = BLX__PROBE_TCP,
+		.port = check->port,
+		.timeout_ms = (uint32_t)rules->timeout,
+		.memory = check->memory};
+
+	if (rules->tcp[0] == '\0') {
+		request.kind = rules->http[0] != '\0' ? BLX__PROBE_HTTP : BLX__PROBE_HTTPS;
+		memcpy(request.path, request.kind == BLX__PROBE_HTTP ? rules->http : rules->https,
+			sizeof request.path);
+	}
+	if (agent->prober == NULL) {
+		agent->prober = blx__prober_create(agent->own_address);
+	}
+	check->probe = agent->prober != NULL ? blx__probe_begin(agent->prober, &request) : NULL;
+	return check->probe != NULL;
+}
+
+static void check_probe(struct blx__agent_entry *entry, struct blx__agent_check *check)
+{
+	const struct blx__probe_result *result =
+		check->probe != NULL ? blx__probe_result(check->probe) : NULL;
+	struct blx__agent *agent = entry->agent;
+	bool is_command = check->rules.command_count > 0;
+
+	if (result != NULL) {
+		check->memory = result->memory;
+		check_note(agent, check, result->outcome, result->text);
+		check_drop_probe(check);
+	}
+	if (check->probe != NULL || check->command != NULL ||
+		!blx__readiness_ask(&check->run, &check->rules, now_ns(agent))) {
+		return;
+	}
+	if (check->fault != NULL || entry->refused.code != 0) {
+		check_note(agent, check, BLX__PROBE_IMPOSSIBLE,
+			check->fault != NULL ? check->fault : entry->refused.message);
+	} else if (!is_command && agent->own_address == NULL) {
+		check_note(agent, check, BLX__PROBE_IMPOSSIBLE, "the member has no threads");
+	} else if (!(is_command ? begin_command(entry, check) : begin_request(agent, check))) {
+		check_note(agent, check, BLX__PROBE_LOST, "");
+	}
+}
+
+/* ---- checks --------------------------------------------------------------------- */
+
+void blx__agent_check_end(struct blx__agent_entry *entry)
+{
+	if (entry->check != NULL) {
+		check_drop_probe(entry->check);
+		blx__free(entry->check);
+		entry->check = NULL;
+	}
+}
+
+/* What the record or an earlier check says stays until the probes say otherwise. So neither a new
+ * member nor a changed check takes a ready service out of use. False: try again. */
+static bool check_configure(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__service *service = blx__agent_read(entry, tree);
+	struct blx__agent_check *check = service != NULL ? blx__calloc(1, sizeof *check) : NULL;
+
+	if (check != NULL) {
+		check->digest = entry->wish.check_digest;
+		check->rules = service->check;
+		blx__check_fill_defaults(&check->rules);
+		check->fault = blx__check_fault(service);
+		check->port = blx__check_port(service);
+		check->run.state = entry->check != NULL                   ? entry->check->run.state
+				   : service->seen == BLX_SERVICE_RUNNING ? service->readiness
+									  : BLX_READINESS_UNKNOWN;
+		blx__agent_check_end(entry);
+		entry->check = check;
+	}
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+	return check != NULL;
+}
+
+/* While the service manager is silent, the run counts as the same. */
+static void check_follow_run(const struct blx__agent_entry *entry, struct blx__agent_check *check)
+{
+	const blx_unit_status *status = &entry->status;
+	bool is_replaced = entry->start.busy &&
+			   (!entry->start.was_up || entry->start.unit.verb == BLX_UNIT_RESTART);
+	bool is_up = !is_replaced && blx__agent_is_up(status);
+
+	if (!is_replaced && !blx__agent_is_answered(entry)) {
+		return;
+	}
+	if (!is_up || (check->has_run && (status->main_pid != check->main_pid ||
+						 status->restarts != check->restarts))) {
+		check_drop_probe(check);
+		check->has_run = false;
+		check->run.state = BLX_READINESS_UNKNOWN;
+	}
+	if (is_up && !check->has_run) {
+		blx__readiness_begin(&check->run, check->run.state, now_ns(entry->agent));
+		check->has_run = true;
+		check->main_pid = status->main_pid;
+		check->restarts = status->restarts;
+		check->memory = (struct blx__probe_memory){.address = 0};
+	}
+}
+
+static void observe_check(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
+{
+	struct blx__agent_check *check = entry->check;
+
+	if ((check == NULL || check->digest != entry->wish.check_digest) &&
+		(blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_CHECKS ||
+			!check_configure(entry, tree))) {
+		view->readiness = entry->wish.seen == BLX_SERVICE_RUNNING ? entry->wish.readiness
+									  : view->readiness;
+		return;
+	}
+	check = entry->check;
+	check_follow_run(entry, check);
+	if (check->has_run) {
+		check->failures = check->run.is_dead ? check->failures : entry->wish.failures;
+		check_probe(entry, check);
+		view->is_dead = check->run.is_dead;
+		view->is_death_reported = check->failures != entry->wish.failures;
+		view->unready = check->run.cause;
+	}
+	view->readiness = check->run.state;
+}
+
+/* A driver's "not ready" counts also if a check passes. */
+static void observe_driver(const struct blx__agent_entry *entry, struct blx__agent_view *view)
+{
+	if (!blx__agent_is_answered(entry) || !blx__agent_is_up(&entry->status)) {
+		view->readiness = entry->wish.readiness == BLX_READINESS_NOT_READY
+					  ? BLX_READINESS_NOT_READY
+					  : view->readiness;
+	} else if (strcmp(entry->status.sub, BLX__SUB_NOT_READY) == 0 && !view->is_dead) {
+		view->readiness = BLX_READINESS_NOT_READY;
+		view->unready = entry->status.text;
+	}
+}
+
+void blx__agent_check_observe(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
+{
+	if (entry->wish.check_digest != 0 && blx__agent_wish_is_to_run(&entry->wish)) {
+		observe_check(entry, tree, view);
+	} else {
+		blx__agent_check_end(entry);
+	}
+	if (entry->wish.is_workload) {
+		observe_driver(entry, view);
+	}
+}
+
+void blx__agent_checks_end(struct blx__agent *agent)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &agent->entries) {
+		blx__agent_check_end(blx__container_of(at, struct blx__agent_entry, link));
+	}
+	blx__prober_destroy(agent->prober);
+	agent->prober = NULL;
+}
+
+size_t blx__agent_count_unready(const struct blx__agent *agent)
+{
+	const struct blx__list *at;
+	size_t count = 0;
+
+	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		const struct blx__agent_wish *wish =
+			&blx__container_of(at, struct blx__agent_entry, link)->wish;
+
+		count += wish->owned && wish->seen == BLX_SERVICE_RUNNING &&
+			 wish->readiness == BLX_READINESS_NOT_READY;
+	}
+	return count;
+}

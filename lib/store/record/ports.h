@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The ports that a service declares: in JSON {"http": 8080}, and in its struct sorted by name.
+ * Pure. */
+#ifndef BLX_RECORD_PORTS_H
+#define BLX_RECORD_PORTS_H
+
+#include "store/record/structs.h"
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Returns whether this is a name for SRV records (RFC 6335, section 5.1), in lower case. */
+bool blx__port_name_ok(const char *name);
+
+/* Fills a zeroed list. Returns what the JSON must be if it is invalid, else NULL. */
+const char *blx__ports_read(
+	const json_t *json, struct blx__port ret_ports[BLX__PORTS_MAX], size_t *ret_count);
+/* NULL: out of memory. */
+json_t *blx__ports_write(const struct blx__port *ports, size_t count);
+
+/* Returns the number of the service's port with that name; 0: it has none. */
+uint16_t blx__service_port(const struct blx__service *service, const char *name);
+
+#endif

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Probes of servers on loopback, which each test plays itself. */
+#include "migration/host/probe/prober.h"
+
+#include "support/test.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LONG_MS  60000
+#define SHORT_MS 50
+
+static struct blx__prober *prober;
+static struct blx__probe_request request;
+static struct blx__probe_result result;
+static int v4 = -1;
+static int v6 = -1; /* stays -1 on a host without IPv6 */
+
+/* Takes the port on both addresses, so that no probe can reach another program. */
+static void begin(void)
+{
+	struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+	struct sockaddr_in four = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t len = sizeof four;
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	do {
+		(void)close(v4);
+		(void)close(v6);
+		four.sin_port = 0;
+		v4 = socket(AF_INET, SOCK_STREAM, 0);
+		cr_assert_eq(bind(v4, (struct sockaddr *)&four, sizeof four), 0);
+		cr_assert_eq(getsockname(v4, (struct sockaddr *)&four, &len), 0);
+		six.sin6_port = four.sin_port;
+		v6 = socket(AF_INET6, SOCK_STREAM, 0);
+		if (v6 >= 0 && bind(v6, (struct sockaddr *)&six, sizeof six) == 0) {
+			break;
+		}
+		six.sin6_port = v6 >= 0 && errno == EADDRINUSE ? six.sin6_port : 0;
+		(void)close(v6);
+		v6 = -1;
+	} while (six.sin6_port != 0);
+	request = (struct blx__probe_request){.port = ntohs(four.sin_port), .timeout_ms = LONG_MS};
+	prober = blx__prober_create("a-name:7000");
+	cr_assert_not_null(prober);
+}
+
+static void end(void)
+{
+	blx__prober_destroy(prober);
+	(void)close(v4);
+	(void)close(v6);
+}
+
+TestSuite(prober, .init = begin, .fini = end);
+
+static enum blx__probe_outcome await(struct blx__probe *probe)
+{
+	cr_assert_not_null(probe);
+	while (blx__probe_result(probe) == NULL) {
+		(void)poll(NULL, 0, 1);
+	}
+	result = *blx__probe_result(probe);
+	request.memory = result.memory;
+	blx__probe_release(probe);
+	return result.outcome;
+}
+
+static enum blx__probe_outcome probe_unanswered(void)
+{
+	return await(blx__probe_begin(prober, &request));
+}
+
+static enum blx__probe_outcome probe_answered(
+	int listener, const char *answer, char ret_asked[1024])
+{
+	struct blx__probe *probe;
+	int fd;
+
+	memset(ret_asked, 0, 1024);
+	cr_assert_eq(listen(listener, 8), 0);
+	probe = blx__probe_begin(prober, &request);
+	fd = accept(listener, NULL, NULL);
+	cr_assert_geq(read(fd, ret_asked, 1023), 0);
+	(void)dprintf(fd, "%s", answer);
+	(void)close(fd);
+	return await(probe);
+}
+
+Test(prober, a_port_without_a_listener_fails)
+{
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
+	cr_assert_not_null(strstr(result.text, "connection refused"), "%s", result.text);
+}
+
+Test(prober, a_server_that_never_reacts_passes_by_its_connection)
+{
+	cr_assert_eq(listen(v4, 8), 0);
+	request.timeout_ms = SHORT_MS;
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_PASSED);
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_PASSED);
+}
+
+Test(prober, a_server_that_has_reacted_fails_when_it_hangs)
+{
+	char asked[1024];
+
+	cr_assert_eq(probe_answered(v4, "", asked), BLX__PROBE_PASSED);
+	cr_assert_str_eq(asked, "");
+	request.timeout_ms = SHORT_MS;
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
+	cr_assert_not_null(strstr(result.text, "no answer within 50 ms"), "%s", result.text);
+}
+
+Test(prober, a_server_is_found_on_either_loopback_address)
+{
+	char asked[1024];
+
+	cr_assert_eq(probe_answered(v6 >= 0 ? v6 : v4, "hello\n", asked), BLX__PROBE_PASSED);
+	cr_assert_eq(result.memory.address, v6 >= 0 ? 1U : 0U);
+}
+
+Test(prober, more_probes_than_run_at_once_all_end)
+{
+	struct blx__probe *probes[BLX__PROBES_MAX + 20];
+
+	cr_assert_eq(listen(v4, 1024), 0);
+	request.timeout_ms = SHORT_MS;
+	request.memory.has_reacted = true;
+	for (size_t i = 0; i < sizeof probes / sizeof probes[0]; i++) {
+		probes[i] = blx__probe_begin(prober, &request);
+	}
+	for (size_t i = 0; i < sizeof probes / sizeof probes[0]; i++) {
+		cr_assert_eq(await(probes[i]), BLX__PROBE_FAILED);
+	}
+}
+
+Test(prober, a_probe_may_be_released_in_flight_or_after_the_prober)
+{
+	struct blx__probe *kept;
+
+	cr_assert_eq(listen(v4, 8), 0);
+	blx__probe_release(blx__probe_begin(prober, &request));
+	kept = blx__probe_begin(prober, &request);
+	blx__prober_destroy(prober);
+	prober = NULL;
+	cr_assert(blx__probe_result(kept) == NULL ||
+		  blx__probe_result(kept)->outcome == BLX__PROBE_LOST);
+	blx__probe_release(kept);
+}
+
+#if HAS_CURL
+
+Test(prober, the_status_decides_and_no_redirect_is_followed)
+{
+	static const struct {
+		const char *answer;
+		enum blx__probe_outcome outcome;
+		const char *text;
+	} rows[] = {{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi", BLX__PROBE_PASSED, "200"},
+		{"HTTP/1.0 204 Fine\r\n\r\n", BLX__PROBE_PASSED, "204"},
+		{"HTTP/1.1 302 There\r\nLocation: /other\r\n\r\n", BLX__PROBE_PASSED, "302"},
+		{"HTTP/1.1 404 No\r\n\r\n", BLX__PROBE_FAILED, "status 404"},
+		{"HTTP/1.1 503 No\r\n\r\n", BLX__PROBE_FAILED, "status 503"},
+		{"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhi", BLX__PROBE_FAILED, "GET /a"},
+		{"-ERR unknown command\r\n", BLX__PROBE_FAILED, "GET /a"},
+		{"", BLX__PROBE_FAILED, "GET /a"}};
+	char asked[1024];
+
+	request.kind = BLX__PROBE_HTTP;
+	(void)snprintf(request.path, sizeof request.path, "/a/../b?c=d");
+	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+		cr_assert_eq(probe_answered(v4, rows[i].answer, asked), rows[i].outcome, "%s: %s",
+			rows[i].answer, result.text);
+		cr_assert_not_null(strstr(result.text, rows[i].text), "%s", result.text);
+		cr_assert_eq(strstr(asked, "GET /a/../b?c=d HTTP/1.1\r\n"), asked, "%s", asked);
+	}
+	request.timeout_ms = SHORT_MS;
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
+}
+
+Test(prober, a_body_without_an_end_is_cut_off)
+{
+	static const char zeros[4096];
+	struct blx__probe *probe;
+	int fd;
+
+	request.kind = BLX__PROBE_HTTP;
+	request.path[0] = '/';
+	cr_assert_eq(listen(v4, 8), 0);
+	probe = blx__probe_begin(prober, &request);
+	fd = accept(v4, NULL, NULL);
+	(void)dprintf(fd, "HTTP/1.1 200 OK\r\n\r\n");
+	while (write(fd, zeros, sizeof zeros) > 0) {
+	}
+	(void)close(fd);
+	cr_assert_eq(await(probe), BLX__PROBE_PASSED, "%s", result.text);
+}
+
+static SSL_CTX *make_server(void)
+{
+	SSL_CTX *server = SSL_CTX_new(TLS_server_method());
+	EVP_PKEY *key = EVP_EC_gen("P-256");
+	X509 *certificate = X509_new();
+
+	(void)X509_gmtime_adj(X509_getm_notBefore(certificate), 0);
+	(void)X509_gmtime_adj(X509_getm_notAfter(certificate), 60);
+	cr_assert(X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+			  (const unsigned char *)"web", -1, -1, 0) &&
+		  X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) &&
+		  X509_set_pubkey(certificate, key) && X509_sign(certificate, key, EVP_sha256()) &&
+		  SSL_CTX_use_certificate(server, certificate) &&
+		  SSL_CTX_use_PrivateKey(server, key));
+	X509_free(certificate);
+	EVP_PKEY_free(key);
+	return server;
+}
+
+Test(prober, https_takes_any_certificate)
+{
+	static const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+	SSL_CTX *server = make_server();
+	SSL *tls = SSL_new(server);
+	struct blx__probe *probe;
+	char asked[1024] = "";
+	int fd;
+
+	request.kind = BLX__PROBE_HTTPS;
+	request.path[0] = '/';
+	cr_assert_eq(listen(v4, 8), 0);
+	probe = blx__probe_begin(prober, &request);
+	fd = accept(v4, NULL, NULL);
+	cr_assert(SSL_set_fd(tls, fd) && SSL_accept(tls) == 1);
+	cr_assert_gt(SSL_read(tls, asked, sizeof asked - 1), 0);
+	cr_assert_gt(SSL_write(tls, answer, sizeof answer - 1), 0);
+	cr_assert_eq(await(probe), BLX__PROBE_PASSED, "%s", result.text);
+	cr_assert_eq(strstr(asked, "GET / HTTP/1.1"), asked);
+	SSL_free(tls);
+	SSL_CTX_free(server);
+	(void)close(fd);
+}
+
+#else
+
+Test(prober, http_is_impossible_without_libcurl)
+{
+	request.kind = BLX__PROBE_HTTP;
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_IMPOSSIBLE);
+}
+
+#endif
