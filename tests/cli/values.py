@@ -98,7 +98,8 @@ class Values(WithMember):
 
     def test_a_word_of_its_own_is_stored_however_near_a_known_name(self):
         self.say("svc define own")
-        own = {"stage": "prod", "shard": 1, "managed": True, "details": "x", "nodes": "a", "node2": "b"}
+        own = {"stage": "prod", "shard": 1, "managed": True, "details": "x", "nodes": "a", "node2": "b",
+               "port": 80}
         for name, value in own.items():
             self.assertIn("members ignore", self.blixard("svc", "cas", "own", f"{name}={json.dumps(value)}").err)
         self.assertLessEqual(own.items(), json.loads(self.say("kv get /:services/own --consistent").out).items())
