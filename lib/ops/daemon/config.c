@@ -128,7 +128,8 @@ static int set_quantity(struct config *config, const struct setting *setting, co
 		    warning, &error) != 0) {
 		return bad(origin, error.message);
 	}
-	if (warning[0] != '\0') {
+	/* A name that ends in -ms says the unit, and its usual values are small. */
+	if (warning[0] != '\0' && setting->kind != SETTING_MS) {
 		(void)snprintf(config->warnings + used, sizeof config->warnings - used, "%s%s: %s",
 			used > 0 ? "; " : "", origin->text, warning);
 	}

@@ -271,6 +271,19 @@ Test(config, marks_comments_quotes_units_and_any_case_are_taken, .init = clean, 
 	blx__daemon_config_finish(&config);
 }
 
+Test(config, milliseconds_under_such_a_name_get_no_warning, .init = clean, .fini = clean)
+{
+	char fault[CONFIG_FAULT_SIZE];
+	struct config config;
+
+	cr_assert_eq(load_text("election-timeout-ms = 300\nheartbeat-ms = 50\n", &config, fault), 0,
+		"%s", fault);
+
+	cr_assert_eq(config.election_timeout_ms, 300);
+	cr_assert_str_eq(config.warnings, "");
+	blx__daemon_config_finish(&config);
+}
+
 Test(config, a_command_keeps_its_quotes_and_comments_for_sh, .init = clean, .fini = clean)
 {
 	static const char *const cases[][2] = {{"\"/my tool\" \"$1\"", NULL},
