@@ -150,6 +150,14 @@ class Workloads(unittest.TestCase):
         self.assertEqual(len(revisions), 1)
         self.assertIn("alone", [record.fields.get("BLX_MEMBER") for record in log.records])
 
+    def test_a_workload_starts_as_soon_as_a_new_cluster_is_ready(self):
+        for attempt in range(5):
+            with blixard.Node(founded(f"new{attempt}"), drivers={"d": Picky("new")}) as node:
+                node.client.wait_ready(timeout=WAIT_S)
+                node.client.services.define_workload("w", "d")
+                node.client.services.start("w", node=f"new{attempt}", wait=True, timeout=WAIT_S)
+                self.assertEqual(node.client.services.get("w").node, f"new{attempt}")
+
     def test_a_wrong_driver_is_refused(self):
         async def run(workload):
             pass

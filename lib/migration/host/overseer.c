@@ -341,8 +341,24 @@ static void look_at_own(struct blx__overseer *overseer)
 	blx__steward_list_drivers(overseer->steward, overseer->host);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
 		write_record(overseer, record, revision);
+	} else if (overseer->steward->workloads == NULL || overseer->host->drivers_count > 0) {
+		overseer->is_registering = false;
 	}
 	blx__free(record->extra);
+}
+
+/* Returns whether the own record was checked. */
+static bool try_own(struct blx__overseer *overseer)
+{
+	struct blx__group *group = overseer->group;
+
+	if (overseer->host == NULL || overseer->writing || blx__group_info(group)->stopping ||
+		!blx__group_info(group)->caught_up || !blx__group_has_leader(group)) {
+		return false;
+	}
+	overseer->looked_ns = blx__group_now_ns(group);
+	look_at_own(overseer);
+	return true;
 }
 
 /* ---- creation and regular run ---------------------------------------------------- */
@@ -359,6 +375,8 @@ int blx__overseer_host(struct blx__overseer *overseer, const struct blx__host *h
 	PRE(overseer->host == NULL);
 
 	overseer->host = blx__memdup(host, sizeof *host);
+	overseer->is_registering = overseer->host != NULL;
+	overseer->registered_changes = UINT64_MAX;
 	return overseer->host != NULL ? 0 : BLX_ENOMEM;
 }
 
@@ -400,6 +418,19 @@ void blx__overseer_poll(struct blx__overseer *overseer)
 	}
 }
 
+/* A program starts its services as soon as blx_ready_wait() returns. So the record must not wait
+ * for the timer, neither at first nor when a new cluster has reached the version that allows
+ * drivers. Each further attempt needs a change of the records, so a refused write is not repeated
+ * here. */
+void blx__overseer_register(struct blx__overseer *overseer)
+{
+	uint64_t changes = overseer->steward->changes;
+
+	if (changes != overseer->registered_changes && try_own(overseer)) {
+		overseer->registered_changes = changes;
+	}
+}
+
 void blx__overseer_tick(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
@@ -410,10 +441,7 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		return;
 	}
 	reconcile(overseer);
-	if (overseer->host != NULL && blx__group_info(group)->caught_up &&
-		blx__group_has_leader(group) && !overseer->writing &&
-		now - overseer->looked_ns >= interval_ns) {
-		overseer->looked_ns = now;
-		look_at_own(overseer);
+	if (now - overseer->looked_ns >= interval_ns) {
+		(void)try_own(overseer);
 	}
 }

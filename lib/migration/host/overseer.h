@@ -20,10 +20,12 @@ struct blx__overseer {
 	struct blx__group *group; /* borrowed */
 	struct blx__hosts *hosts;
 	struct blx__steward *steward;
-	struct blx__host *host; /* owned; NULL: this member is not a node */
-	uint64_t looked_ns;     /* when the own record was last checked */
-	bool writing;           /* a write of the own record is under way */
-	uint64_t takings;       /* counter: transactions that took something from a host */
+	struct blx__host *host;      /* owned; NULL: this member is not a node */
+	uint64_t looked_ns;          /* when the own record was last checked */
+	bool writing;                /* a write of the own record is under way */
+	bool is_registering;         /* the own record has not been found complete yet */
+	uint64_t registered_changes; /* changes of the steward at the last attempt to register */
+	uint64_t takings;            /* counter: transactions that took something from a host */
 	/* For the share of scheduler/scene.h, as of the last look. */
 	bool leads[BLX__GROUPS_MAX + 1]; /* the last one: slots that are in no replica here */
 	uint64_t shifts;
@@ -41,5 +43,7 @@ void blx__overseer_finish(struct blx__overseer *overseer);
 /* Call on each tick of the node, and after entries were applied. */
 void blx__overseer_tick(struct blx__overseer *overseer);
 void blx__overseer_poll(struct blx__overseer *overseer);
+/* Call after entries were applied, while is_registering is set. */
+void blx__overseer_register(struct blx__overseer *overseer);
 
 #endif

@@ -47,6 +47,9 @@ static void migration_poll(struct blx__module *module)
 	if (migration->steward.units != NULL) {
 		blx__steward_poll(&migration->steward);
 	}
+	if (migration->overseer.is_registering) {
+		blx__overseer_register(&migration->overseer);
+	}
 	if (migration->steward.leader_due) {
 		blx__overseer_poll(&migration->overseer);
 	}
