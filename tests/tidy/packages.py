@@ -35,6 +35,12 @@ VERSIONS = {
     "include/blixard/library.h": 'BLX_VERSION_STRING "{}"',
     "CHANGELOG.md": "## {}",
 }
+# The files in lib/ that have the symbol versions of a Debian package.
+SYMBOLS = {
+    "libblixard0": ("libblixard",),
+    "libblixard-client0": ("libblixard-client",),
+    "libblixard-sim0": ("libblixard", "libblixard-sim"),
+}
 
 
 def faults(root):
@@ -58,6 +64,20 @@ def faults(root):
             yield f"{file}: does not name {text.format(version).strip()}"
 
 
-found = list(faults(pathlib.Path(sys.argv[1])))
+def debian_faults(root):
+    for file in sorted(root.glob("debian/*.install")):
+        for line in file.read_text().splitlines():
+            if any(root.glob(line.split()[0])):
+                yield f"debian/{file.name}: dh_install would take {line} from the source"
+    for package, libraries in SYMBOLS.items():
+        listed = (root / f"debian/{package}.symbols").read_text()
+        for library in libraries:
+            for node in re.findall(r"(?m)^(BLX_\S+) {", (root / f"lib/{library}.sym").read_text()):
+                if f"(symver){node} " not in listed:
+                    yield f"debian/{package}.symbols: does not name {node}"
+
+
+source = pathlib.Path(sys.argv[1])
+found = [*faults(source), *debian_faults(source)]
 print("\n".join(found))
 sys.exit(bool(found))
