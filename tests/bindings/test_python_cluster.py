@@ -151,12 +151,28 @@ class Workloads(unittest.TestCase):
         self.assertIn("alone", [record.fields.get("BLX_MEMBER") for record in log.records])
 
     def test_a_workload_starts_as_soon_as_a_new_cluster_is_ready(self):
-        for attempt in range(5):
-            with blixard.Node(founded(f"new{attempt}"), drivers={"d": Picky("new")}) as node:
-                node.client.wait_ready(timeout=WAIT_S)
-                node.client.services.define_workload("w", "d")
-                node.client.services.start("w", node=f"new{attempt}", wait=True, timeout=WAIT_S)
-                self.assertEqual(node.client.services.get("w").node, f"new{attempt}")
+        """The cluster version allows drivers only when all initial members have connected."""
+        def ready(name):
+            blixard.found_from(f"{work}/{name}", bundles[name])
+            own = members.enter_context(blixard.Node(f"{work}/{name}", drivers={"d": Picky(name)})).client
+            if name != "new1":
+                with own.pointer() as pointer:  # as in C: wait_ready() would also wait for the node's record
+                    blixard.errors.checked(blixard.ffi.lib.blx_ready_wait, pointer, WAIT_S * 1000)
+            return own.services
+
+        bundles = blixard.make_bundles(f"{work}/keys", {name: address() for name in ("new1", "new2", "new3")})
+        with contextlib.ExitStack() as members:
+            ready("new1")
+            services = ready("new2")
+            began = time.monotonic()
+            with self.assertRaisesRegex(blixard.Error, "new3 counts as too old until it connects"):
+                services.define_workload("w", "d", timeout=WAIT_S)
+            self.assertGreater(time.monotonic() - began, 1)  # the leader has waited for new3
+
+            services = ready("new3")
+            services.define_workload("w", "d", timeout=WAIT_S)
+            services.start("w", node="new3", wait=True, timeout=WAIT_S)
+            self.assertEqual(services.get("w").node, "new3")
 
     def test_a_wrong_driver_is_refused(self):
         async def run(workload):

@@ -86,6 +86,7 @@ struct blx__group {
 				 are not durable yet */
 	bool snapshot_wanted; /* after the next entry, however little was written */
 	bool version_writing; /* a write of the cluster version is under way; version.h */
+	uint64_t version_awaited_ns; /* when a write first waited for an initial member; 0: never */
 
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
 	_Atomic bool is_leader;    /* ANY THREAD */

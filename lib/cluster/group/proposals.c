@@ -87,6 +87,20 @@ static bool is_too_early(struct blx__group *group, const struct blx__request *re
 	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
 }
 
+static void fail_vetted(
+	struct blx__group *group, struct blx__request *request, int code, const char *message)
+{
+	const char *absent = code == BLX_EVERSION ? blx__group_version_blocker(group) : NULL;
+
+	if (absent != NULL) {
+		blx__request_fail(request, code,
+			"%s; %s counts as too old until it connects, so start or remove it",
+			message, absent);
+	} else {
+		blx__request_fail(request, code, "%s", message);
+	}
+}
+
 void blx__group_propose(struct blx__group *group, struct blx__request *request)
 {
 	struct blx__proposals *proposals = &group->proposals;
@@ -112,7 +126,7 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 		return;
 	}
 	if (rv != 0) {
-		blx__request_fail(request, rv, "%s", why.message);
+		fail_vetted(group, request, rv, why.message);
 		return;
 	}
 	if (blx__disk_lost(&group->disk, &why) != 0 ||

@@ -6,10 +6,14 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/log.h"
+#include "core/base/time.h"
 #include "store/record/settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+/* How long writes wait for the last initial member. Less than the default timeout of a call. */
+#define AWAIT_NS (2 * BLX__NS_PER_S)
 
 static const uint8_t *const key = (const uint8_t *)BLX__SETTING_VERSION_KEY;
 
@@ -62,6 +66,39 @@ static uint32_t least_of_members(struct blx__group *group)
 	return least;
 }
 
+const char *blx__group_version_blocker(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+
+	if (group->info.system != NULL || blx__group_version(group) >= blx__format()) {
+		return NULL;
+	}
+	for (unsigned i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id != group->info.identity->id &&
+			blx__peers_format(group->info.peers, id) == 0) {
+			return members->list[i].name;
+		}
+	}
+	return NULL;
+}
+
+/* Initial members that are started together may elect a leader before the last one has connected.
+ */
+static bool awaits_initial_member(struct blx__group *group)
+{
+	uint64_t now_ns = blx__group_now_ns(group);
+
+	if (blx__group_version_blocker(group) == NULL || find(group).revision != 0) {
+		return false;
+	}
+	if (group->version_awaited_ns == 0) {
+		group->version_awaited_ns = now_ns;
+	}
+	return now_ns - group->version_awaited_ns < AWAIT_NS;
+}
+
 bool blx__group_version_is_due(struct blx__group *group)
 {
 	bool is_current;
@@ -69,7 +106,8 @@ bool blx__group_version_is_due(struct blx__group *group)
 	/* A new leader may have the write of the version in its log, and not have applied it. */
 	(void)blx__guard_read_index(group->guard, &is_current);
 	return group->info.system == NULL &&
-	       (!is_current || least_of_members(group) > blx__group_version(group));
+	       (!is_current || least_of_members(group) > blx__group_version(group) ||
+		       awaits_initial_member(group));
 }
 
 static void on_written(int code, void *data, uint64_t number)

@@ -19,8 +19,13 @@ struct blx__group;
 
 uint32_t blx__group_version(struct blx__group *group);
 
-/* Returns whether the leader is about to raise it, or to apply what may raise it. */
+/* Returns whether the leader is about to raise it, or to apply what may raise it. In a new cluster,
+ * that includes a short wait for initial members that have not connected. */
 bool blx__group_version_is_due(struct blx__group *group);
+
+/* Returns the name of a member that keeps the version from rising because it is not connected,
+ * borrowed from the configuration. NULL: there is none. */
+const char *blx__group_version_blocker(struct blx__group *group);
 
 /* BLX_EVERSION: the replica of the system group says that this member is too old. */
 int blx__group_version_check(struct blx__group *group, blx_error *error);

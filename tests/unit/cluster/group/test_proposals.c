@@ -138,6 +138,12 @@ bool blx__group_version_is_due(struct blx__group *group)
 	return world.is_version_due;
 }
 
+const char *blx__group_version_blocker(struct blx__group *group)
+{
+	(void)group;
+	return NULL;
+}
+
 int64_t blx__voter_clocks_time_ms(struct blx__group *group)
 {
 	return blx__wall_ms(group->info.env);
