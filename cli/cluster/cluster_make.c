@@ -5,6 +5,7 @@
 #include "tokens.h"
 
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* clang-format off */
@@ -62,7 +63,7 @@ static int members_add(const struct ctx *ctx, struct members *members, const cha
 	}
 	if (equals == NULL || equals == name || equals[1] == '\0') {
 		free(name);
-		return fail_usage(ctx, "member \"%s\": must be NAME=HOST:PORT#PIN", text);
+		return fail_usage(ctx, "member \"%s\": must be NAME=HOST:PORT[#PIN]", text);
 	}
 	*equals = '\0';
 	if (hash != NULL) {
@@ -104,6 +105,20 @@ static int members_read(const struct ctx *ctx, struct members *ret_members)
 	return 0;
 }
 
+/* An operator who forgets runuser leaves files that the member's user cannot read. */
+static void hint_owner(const struct ctx *ctx, const char *data_dir)
+{
+	struct stat status;
+
+	if (geteuid() == 0 && stat(data_dir, &status) == 0 && status.st_uid != 0) {
+		hint(ctx,
+			"blixard: the new files belong to root, but their directory to user %u; if "
+			"the member runs as that user, run: chown -R %u:%u %s",
+			(unsigned)status.st_uid, (unsigned)status.st_uid, (unsigned)status.st_gid,
+			data_dir);
+	}
+}
+
 /* ---- init --------------------------------------------------------------------- */
 
 static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
@@ -121,6 +136,7 @@ static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 		out_printf(" of %zu in cluster %s", opts->members_count, opts->cluster);
 	}
 	printf("\n");
+	hint_owner(ctx, opts->data_dir);
 	return EXIT_OK;
 }
 
@@ -303,6 +319,7 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 				     "role", "learner", "data_dir", out_json_text(opts->data_dir)));
 	}
 	out_printf("joined, in %s\n", opts->data_dir);
+	hint_owner(ctx, opts->data_dir);
 	hint_secret(ctx, opts->data_dir);
 	hint(ctx, "next: blixard node run --data-dir %s", opts->data_dir);
 	return EXIT_OK;
@@ -368,6 +385,7 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 	}
 	out_lines(stdout, plan);
 	if (done) {
+		hint_owner(ctx, ctx_data_dir(ctx));
 		return EXIT_OK;
 	}
 	fprintf(stderr, "blixard: recover: nothing was changed; to recover, add --i-understand\n");

@@ -167,3 +167,11 @@ until_true 20 is_free
 echo "-- without the rules the user is out again"
 set_on_both config set acl.enabled 0
 expect 7 "user $user is not admitted" as_user b kv get /app/public/x
+
+echo "-- root is told when it makes a member in the directory of another user"
+install -d -m 700 -o $user -g $user "$dir/inited" "$dir/joined" "$dir/restored"
+expect 0 "chown -R $user:$user $dir/inited" "$BLIXARD" cluster init --data-dir "$dir/inited" c=127.0.0.1:1
+expect 0 "" on a --timeout 20s snapshot save "$dir/backup.db"
+expect 0 "chown -R $user:$user $dir/restored" "$BLIXARD" recover --from "$dir/backup.db" \
+	--data-dir "$dir/restored" --name c c=127.0.0.1:1 --i-understand
+expect 0 "chown -R $user:$user $dir/joined" join "$(invite a joined)" joined
