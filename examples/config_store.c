@@ -11,8 +11,7 @@
  *	get NAME                  prints the value and its revision
  *	set NAME REVISION VALUE   writes the value if it still has that revision; 0: it is new
  *
- * Two operators who change a setting at the same time name the same revision, so the second one is
- * refused and does not overwrite the first one's change.
+ * If two operators change a setting at once, both name one revision, so the second is refused.
  */
 #include <blixard/node.h>
 #include <blixard/store.h>
@@ -35,8 +34,6 @@ struct config {
 	blx_list *settings; /* owned; all settings at one revision */
 	blx_watch *watch;   /* owned; reports the changes after that revision */
 };
-
-/* ---- following the settings ------------------------------------------------------------ */
 
 /* A daemon would reconfigure itself here. The list never shows half of a transaction. */
 static void apply_settings(const blx_list *settings)
@@ -82,8 +79,6 @@ static int reload_if_changed(struct config *config, blx_error *error)
 	}
 	return rv == 0 ? reload(config, error) : rv;
 }
-
-/* ---- commands -------------------------------------------------------------------------- */
 
 static void get_setting(blx_client *client, const char *path)
 {
@@ -137,8 +132,6 @@ static void run_command(blx_client *client, char *line)
 	}
 }
 
-/* ---- the program ----------------------------------------------------------------------- */
-
 /* Returns a descriptor that SIGTERM makes readable. The signal then no longer ends the process. */
 static int take_sigterm(void)
 {
@@ -191,21 +184,14 @@ int main(int argc, char **argv)
 	}
 	(void)setvbuf(stdin, NULL, _IONBF, 0); /* poll() cannot see lines in a buffer */
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
-
 	opts.data_dir = argv[1];
 	rv = blx_node_create(&opts, &node, &error);
-	if (rv == 0) {
-		rv = blx_node_start(node, &error);
-	}
-	if (rv == 0) { /* until it has heard a leader, the replica may be old or empty */
-		rv = blx_ready_wait(blx_node_client(node), BLX_FOREVER, &error);
-	}
-	if (rv == 0) {
-		rv = serve(blx_node_client(node), &error);
-	}
-	if (rv == 0) { /* a leader hands over first, so the others need no election timeout */
-		rv = blx_node_stop(node, 2000, &error);
-	}
+	rv = rv != 0 ? rv : blx_node_start(node, &error);
+	/* Until the member has heard a leader, its replica may be old or empty. */
+	rv = rv != 0 ? rv : blx_ready_wait(blx_node_client(node), BLX_FOREVER, &error);
+	rv = rv != 0 ? rv : serve(blx_node_client(node), &error);
+	/* A leader hands over first, so the others need no election timeout. */
+	rv = rv != 0 ? rv : blx_node_stop(node, 2000, &error);
 	if (rv != 0) {
 		fprintf(stderr, "config_store: %s: %s\n", blx_strerror(rv), error.message);
 	}
