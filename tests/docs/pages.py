@@ -117,6 +117,18 @@ def sizes():
             yield f'docs/README.md: the pages of "{title}" have {size} bytes with README.md'
 
 
+def blocks(path):
+    """A code block that has lost its end turns the rest of the page into code."""
+    language = None
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        if line.startswith("```"):
+            if language is not None and line != "```":
+                yield f"{path}:{number}: the previous code block has no end"
+            language = line[3:] if language is None or line != "```" else None
+    if language is not None:
+        yield f"{path}: the last code block has no end"
+
+
 def pictures():
     with tempfile.TemporaryDirectory() as work:
         for script in ("guide-pictures", "region-pictures"):
@@ -129,4 +141,4 @@ def pictures():
 common.finish([*manual(), *warnings(), *index(), *sizes(), *pictures(),
                *(fault for path in [*guides, root / "ARCHITECTURE.md", root / "README.md",
                                     root / "CHANGELOG.md"]
-                 for check in (names, links) for fault in check(path))])
+                 for check in (names, links, blocks) for fault in check(path))])
