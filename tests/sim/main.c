@@ -50,6 +50,7 @@ struct wanted {
 	bool upkeep;
 	bool upgrade;
 	bool services;
+	bool copies;
 	bool vms;
 	bool groups;
 	bool regions;
@@ -130,6 +131,13 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->services = true;
 		plan->operators = wanted->regions ? 0 : SIM_OPERATORS_MAX;
 		plan->clients = 2;
+	}
+	if (wanted->copies) {
+		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
+		plan->copies = true;
+		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
+		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST | SIM_FAULT_ENABLED |
+					    SIM_FAULT_MISSING);
 	}
 	if (!(wanted->services || wanted->vms) || wanted->leases) {
 		/* Leases for reads rely on clocks that are never paused. */
@@ -480,6 +488,7 @@ static const char usage[] =
 	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
+	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -500,6 +509,7 @@ static const char usage[] =
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"
 	"                   (with --groups)\n"
+	"                   no-minimum no-revert (with --services --copies)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
@@ -539,6 +549,7 @@ enum option_id {
 	OPT_UPKEEP,
 	OPT_UPGRADE,
 	OPT_SERVICES,
+	OPT_COPIES,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -569,9 +580,10 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
 	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
-	{"vms", no_argument, NULL, OPT_VMS}, {"groups", no_argument, NULL, OPT_GROUPS},
-	{"crowd", required_argument, NULL, OPT_CROWD}, {"regions", no_argument, NULL, OPT_REGIONS},
-	{"far", no_argument, NULL, OPT_FAR}, {"mutate", required_argument, NULL, OPT_MUTATE},
+	{"copies", no_argument, NULL, OPT_COPIES}, {"vms", no_argument, NULL, OPT_VMS},
+	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
+	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
+	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
@@ -693,6 +705,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->upgrade;
 	case OPT_SERVICES:
 		return &wanted->services;
+	case OPT_COPIES:
+		return &wanted->copies;
 	case OPT_VMS:
 		return &wanted->vms;
 	case OPT_FAR:
@@ -766,6 +780,10 @@ int main(int argc, char **argv)
 	}
 	if (wanted.regions && wanted.vms) {
 		(void)fprintf(stderr, "--regions has no VMs: their judge knows one cluster\n");
+		return 2;
+	}
+	if (wanted.copies && (!wanted.services || wanted.regions)) {
+		(void)fprintf(stderr, "--copies needs --services, and one cluster\n");
 		return 2;
 	}
 	if (wanted.upkeep && (wanted.regions || wanted.services || wanted.vms || wanted.grow ||

@@ -116,11 +116,12 @@ struct sim_copies {
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
 	const struct sim_unit_kind *kind;
-	unsigned count; /* of units on each host */
-	void *data;     /* of the kind */
+	unsigned broken; /* a bit for each unit whose starts all fail */
+	unsigned count;  /* of units on each host */
+	void *data;      /* of the kind */
 };
 
-#define SIM_UNIT_WATCHES 4
+#define SIM_UNIT_WATCHES 16
 
 struct sim_unit {
 	struct sim_manager *manager;
@@ -141,7 +142,8 @@ struct sim_unit {
 	struct sim_event crash;
 	struct sim_message *waits; /* owned; for that end; NULL: nobody */
 	/* The process's, newest first; NULL: no more. A unit that is left from a removed service
-	 * has two for a moment when the service is defined again. */
+	 * has two for a moment when the service is defined again. That of a deployment
+	 * has one for each copy. */
 	struct blx__unit_watch *watches[SIM_UNIT_WATCHES];
 	struct sim_event tell;
 	bool is_missing;   /* the host has no such unit */

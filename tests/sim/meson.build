@@ -17,6 +17,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
   'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
+  'blx__copies_can_spare', 'blx__deployment_add_version',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -29,6 +30,7 @@ sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'author.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
+    'deployer.c', 'mutate_copies.c',
     'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
@@ -91,6 +93,9 @@ foreach name, kind : {
     # Services with their managers: one copy at a time, whatever happens.
     'services': [['--services'], 1, [60, 40, 10, 300, 40]],
     'services-twice': [['--services', '--twice'], 1, [4, 2, 1, 30, 0]],
+    # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
+    'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
+    'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],
     # VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
     'vms': [['--vms'], 1, [40, 30, 10, 300, 20]],
     # Shards: strictly serializable over all groups, while slots move.
@@ -207,6 +212,8 @@ if plain
       'late-start': ['runs on', '1..3000', '--services', '--faults=hang'],
       'no-boottime': ['runs on', '1..3000', '--services', '--faults=suspend'],
       'no-wait': ['runs on', '1..3000', '--services', '--faults=enabled,isolate'],
+      'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
+      'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],

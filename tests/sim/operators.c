@@ -292,6 +292,9 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	char node[8];
 	char id[32];
 
+	if (op->guest.cluster->plan->copies) {
+		return sim_deployer_choose(&op->operators->deployer, rng, member, txn);
+	}
 	(void)snprintf(service, sizeof service, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
 	(void)snprintf(node, sizeof node, "%c",
 		(char)('A' + blx__rng_below(rng, op->guest.cluster->count)));
@@ -361,6 +364,10 @@ static bool repair(
 {
 	unsigned i;
 
+	if (operators->cluster->plan->copies) {
+		return sim_restore_nodes(member, txn) ||
+		       sim_deployer_conclude(&operators->deployer, member, txn);
+	}
 	for (i = 0; i < SIM_SERVICES && sim_cluster_has_lost_host(operators->cluster); i++) {
 		if (force_start(operators, member, i, txn)) {
 			return true;
@@ -408,6 +415,7 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 
 	*operators = (struct sim_operators){
 		.cluster = guests->cluster, .count = guests->cluster->plan->operators};
+	sim_deployer_init(&operators->deployer, guests->cluster);
 	sim_packages_init(&operators->packages, guests->cluster);
 	for (i = 0; i < operators->count; i++) {
 		struct sim_operator *op = &operators->list[i];
@@ -437,6 +445,7 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 	size_t len;
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
+	sim_deployer_see(&operators->deployer, change);
 	sim_packages_see(&operators->packages, change);
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||
 		kind == BLX_RECORD_MIGRATED || kind == BLX_RECORD_VM || kind == BLX_RECORD_HOST) {

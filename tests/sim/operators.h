@@ -8,6 +8,7 @@
 #ifndef SIM_OPERATORS_H
 #define SIM_OPERATORS_H
 
+#include "deployer.h"
 #include "finale.h"
 #include "guest.h"
 #include "manager.h"
@@ -30,6 +31,7 @@ struct sim_operators {
 	struct sim_operator list[SIM_OPERATORS_MAX];
 	struct sim_packages packages;
 	struct sim_finale finale;
+	struct sim_deployer deployer;
 	uint64_t asked; /* counter */
 	uint64_t migrations;
 	bool stopping;

@@ -123,6 +123,7 @@ static void spawn(struct sim_unit *unit)
 	}
 	unit->is_admitted = false;
 	unit->ends = !manager->calm && sim_chance(&manager->rng, 60) ? BLX_EFAILED : 0;
+	unit->ends = (manager->copies->broken >> unit->number & 1) != 0 ? BLX_EFAILED : unit->ends;
 	if (!manager->calm && sim_chance(&manager->hangs, 30)) {
 		manager->copies->hung++;
 		unit->ends = BLX_ETIMEOUT;

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "deployer.h"
+
+#include "core/base/mem.h"
+#include "meddler.h"
+#include "operators.h"
+#include "store/machine/machine.h"
+#include "store/record/copy.h"
+#include "store/record/deployment.h"
+#include "store/record/ready.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GOOD_UNIT 0
+#define BAD_UNIT  3
+
+/* The priorities of the two last templates tell them from all earlier ones. */
+#define GOOD_MARK 1
+#define BAD_MARK  2
+
+static const char key[] = BLX__DEPLOYMENTS_DIR "\0app";
+#define KEY_LEN (sizeof key - 1)
+
+void sim_deployer_init(struct sim_deployer *deployer, struct sim_cluster *cluster)
+{
+	*deployer = (struct sim_deployer){.cluster = cluster};
+}
+
+/* ---- the record ----------------------------------------------------------------- */
+
+/* Returns the revision; 0: there is no record, and *ret_record is zeroed. */
+static uint64_t read_record(const struct sim_member *member, struct blx__deployment *ret_record)
+{
+	struct blx__image *image = sim_catalog_pin(member);
+	const struct blx__item *item =
+		blx__tree_get(blx__image_tree(image), (const uint8_t *)key, KEY_LEN);
+	uint64_t revision = item != NULL ? item->mod_revision : 0;
+
+	memset(ret_record, 0, sizeof *ret_record);
+	if (item != NULL && blx__deployment_decode(blx__item_value(item), item->value_len,
+				    ret_record, NULL) != 0) {
+		sim_fail(member->cluster->world, "the record of the deployment is invalid");
+		revision = 0;
+	}
+	blx__image_unref(image);
+	return revision;
+}
+
+static void put_record(json_t *root, uint64_t revision, struct blx__txn *txn)
+{
+	char *text = blx__deployment_encode(root);
+	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
+		.key = (const uint8_t *)key,
+		.key_len = KEY_LEN,
+		.revision = revision};
+
+	(void)blx__txn_add(txn, &line);
+	line.kind = BLX__TXN_PUT;
+	line.revision = 0;
+	line.value = (const uint8_t *)text;
+	line.value_len = strlen(text);
+	(void)blx__txn_add(txn, &line);
+	blx__free(text);
+}
+
+static void add_version(json_t *root, unsigned unit, int mark)
+{
+	json_t *template =
+		json_pack("{s:o, s:i, s:i, s:i}", "unit", json_sprintf("u%u.service", unit),
+			"stop_timeout", 100, "failures_max", 2, "priority", mark);
+
+	if (sim_unit_is_transient(unit)) {
+		(void)json_object_set_new(
+			template, "command", json_pack("[o]", json_sprintf("/bin/u%u", unit)));
+	}
+	(void)blx__deployment_add_version(root, &(struct blx__version){.template = template});
+	json_decref(template);
+}
+
+static void set_update(json_t *root, int parallel, int min_healthy, int canaries, int deadline_ms)
+{
+	(void)json_object_set_new(root, "update",
+		json_pack("{s:i, s:i, s:i, s:b, s:i, s:i, s:i}", "parallel", parallel,
+			"min_healthy", min_healthy, "canaries", canaries, "auto_promote", true,
+			"healthy_for", 100, "deadline", deadline_ms, "shutdown_delay", 20));
+}
+
+static json_t *root_create(void)
+{
+	json_t *root = json_pack("{s:i, s:s}", "copies", 3, "wanted", "Running");
+
+	set_update(root, 1, -1, 0, 5000);
+	add_version(root, GOOD_UNIT, 0);
+	return root;
+}
+
+/* ---- the operators -------------------------------------------------------------- */
+
+static void change_record(struct blx__rng *rng, unsigned hosts, json_t *root)
+{
+	int number = (int)blx__rng_below(rng, hosts + 1);
+
+	switch (blx__rng_below(rng, 6)) {
+	case 0:
+		(void)json_object_set_new(root, "copies",
+			number > 0 ? json_integer(number) : json_string(BLX__DEPLOYMENT_EACH_NODE));
+		break;
+	case 1:
+		set_update(root, 1 + number % 2, number - 1, (int)blx__rng_below(rng, 2), 5000);
+		break;
+	case 2:
+		(void)json_object_set_new(root, "paused", json_boolean(number == 0));
+		break;
+	default:
+		add_version(root, (unsigned)blx__rng_below(rng, SIM_SERVICES), 0);
+		break;
+	}
+}
+
+bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
+	const struct sim_member *member, struct blx__txn *txn)
+{
+	struct blx__deployment record;
+	char node[2] = {(char)('A' + blx__rng_below(rng, deployer->cluster->count)), '\0'};
+	uint64_t revision;
+
+	deployer->cluster->copies.broken = 1U << BAD_UNIT;
+	if (!deployer->has_timing) {
+		sim_put_timing(rng, deployer->cluster->plan, txn);
+		return true;
+	}
+	/* Copies need some seconds between two changes to get healthy. */
+	if (deployer->ready != 0 && !sim_chance(rng, 100)) {
+		return false;
+	}
+	if (sim_chance(rng, 250)) {
+		return sim_change_node(rng, member, node, txn);
+	}
+	revision = read_record(member, &record);
+	if (revision == 0) {
+		record.root = root_create();
+	} else if (deployer->ready != 0 || sim_chance(rng, 100)) {
+		change_record(rng, deployer->cluster->count, record.root);
+	} else {
+		blx__deployment_finish(&record);
+		return false;
+	}
+	put_record(record.root, revision, txn);
+	blx__deployment_finish(&record);
+	return true;
+}
+
+static int mark_of(const struct blx__version *version)
+{
+	return (int)json_integer_value(json_object_get(version->template, "priority"));
+}
+
+bool sim_deployer_conclude(
+	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn)
+{
+	struct blx__deployment record;
+	uint64_t revision = read_record(member, &record);
+	bool is_first = deployer->good == 0;
+	bool is_due = is_first ||
+		      (deployer->bad == 0 && revision != 0 &&
+			      blx__deployment_target(&record)->version == deployer->good &&
+			      blx__deployment_target(&record)->state == BLX__VERSION_COMPLETE);
+
+	deployer->cluster->copies.broken = 1U << BAD_UNIT;
+	if (is_due) {
+		record.root = revision != 0 ? record.root : root_create();
+		(void)json_object_set_new(
+			record.root, "copies", json_string(BLX__DEPLOYMENT_EACH_NODE));
+		(void)json_object_del(record.root, "paused");
+		/* Failures and backoffs may be left from the time of the faults. */
+		set_update(record.root, 2, is_first ? 0 : -1, 0, 60000);
+		add_version(record.root, is_first ? GOOD_UNIT : BAD_UNIT,
+			is_first ? GOOD_MARK : BAD_MARK);
+		put_record(record.root, revision, txn);
+	}
+	blx__deployment_finish(&record);
+	return is_due;
+}
+
+/* ---- the judges ----------------------------------------------------------------- */
+
+static void see_record(struct sim_deployer *deployer, const struct blx__item *item)
+{
+	struct blx__deployment record;
+	const struct blx__version *target;
+	int64_t least;
+
+	sim_tell(deployer->cluster->world, NULL, "  app: %.*s", (int)item->value_len,
+		(const char *)blx__item_value(item));
+	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) != 0) {
+		return;
+	}
+	target = blx__deployment_target(&record);
+	least = record.update.min_healthy >= 0 ? record.update.min_healthy
+					       : record.copies - record.update.parallel;
+	deployer->promise = least < record.copies ? least : record.copies; /* 0 for each node */
+	if (target->cause == BLX__CAUSE_DEFINE && mark_of(target) != 0) {
+		*(mark_of(target) == GOOD_MARK ? &deployer->good : &deployer->bad) =
+			target->version;
+	}
+	blx__deployment_finish(&record);
+}
+
+/* Only a withdrawal that the leader has chosen leaves the copy wanted. The changes of several
+ * groups have no order, so with sharded services the stories of tests/plan judge that. */
+static void see_copy(struct sim_deployer *deployer, const char *name, const struct blx__item *item)
+{
+	struct blx__service *copy = calloc(1, sizeof *copy);
+	uint64_t bit = UINT64_C(1) << blx__copy_number(name) % 64;
+	bool was_ready = (deployer->ready & bit) != 0;
+
+	if (item != NULL) {
+		(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+			item->value_len, copy, NULL);
+	}
+	deployer->ready =
+		blx__service_is_ready(copy) ? deployer->ready | bit : deployer->ready & ~bit;
+	if (was_ready && copy->withdrawn && copy->wanted == BLX_SERVICE_RUNNING &&
+		!deployer->cluster->plan->has_sharded_services &&
+		__builtin_popcountll(deployer->ready) < deployer->promise) {
+		sim_fail(deployer->cluster->world,
+			"the withdrawal of %s leaves %d ready copies, fewer than the minimum of %d",
+			name, __builtin_popcountll(deployer->ready), (int)deployer->promise);
+	}
+	free(copy);
+}
+
+void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *change)
+{
+	static const char copies[] = ":services\0app.";
+	static const char lease[] = ":config\0host.lease";
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+	size_t at = sizeof ":services";
+	char name[BLX_NAME_SIZE];
+
+	if (blx__item_begins(item, key, KEY_LEN)) {
+		see_record(deployer, item);
+	} else if (blx__item_begins(item, copies, sizeof copies - 1)) {
+		(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - at),
+			(const char *)blx__item_key(item) + at);
+		see_copy(deployer, name, change->new_item);
+	} else if (blx__item_begins(item, lease, sizeof lease - 1)) {
+		deployer->has_timing = true;
+	}
+}
+
+static bool runs_everywhere(const struct sim_member *leader, char *ret_why, size_t size)
+{
+	for (unsigned i = 0; i < leader->cluster->count; i++) {
+		const struct sim_member *host = &leader->cluster->members[i];
+
+		for (unsigned unit = 0; sim_host_can_run(host, leader, 0) && unit < SIM_SERVICES;
+			unit++) {
+			if (host->manager.list[unit].has_process != (unit == GOOD_UNIT)) {
+				(void)snprintf(ret_why, size, "u%u %s on %s", unit,
+					unit == GOOD_UNIT ? "does not run" : "still runs",
+					host->name);
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
+bool sim_deployer_done(
+	struct sim_deployer *deployer, const struct sim_member *leader, char *ret_why, size_t size)
+{
+	struct blx__deployment record;
+	bool is_reverted = false;
+
+	if (read_record(leader, &record) != 0 && deployer->bad != 0) {
+		const struct blx__version *target = blx__deployment_target(&record);
+
+		is_reverted = target->version == deployer->bad + 1 &&
+			      target->from == deployer->good &&
+			      target->state == BLX__VERSION_COMPLETE;
+	}
+	(void)snprintf(ret_why, size, "%s: %.150s",
+		deployer->bad != 0 ? "the bad version is not reverted"
+				   : "the good version is not complete",
+		record.detail);
+	blx__deployment_finish(&record);
+	return is_reverted && runs_everywhere(leader, ret_why, size);
+}

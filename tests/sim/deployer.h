@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * With --copies, the operators change one deployment instead of services, and drain nodes. Each of
+ * its versions is a unit that all copies share. One of these units never starts.
+ *
+ * No withdrawal may leave fewer ready copies than the record promises. When the faults are over, a
+ * good version must reach each node, and a bad one that follows must be reverted.
+ */
+#ifndef SIM_DEPLOYER_H
+#define SIM_DEPLOYER_H
+
+#include "cluster.h"
+#include "store/watch/history.h"
+
+struct sim_deployer {
+	struct sim_cluster *cluster; /* borrowed */
+	uint64_t ready;              /* a bit for the number of each ready copy */
+	int64_t promise;             /* of the record */
+	bool has_timing;
+	int64_t good; /* the versions of the end; 0: not seen yet */
+	int64_t bad;
+};
+
+void sim_deployer_init(struct sim_deployer *deployer, struct sim_cluster *cluster);
+
+/* These return false if there is nothing to change. The second one is for the end of a run. */
+bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
+	const struct sim_member *member, struct blx__txn *txn);
+bool sim_deployer_conclude(
+	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn);
+
+/* Some member was the first to apply this. */
+void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *change);
+
+/* Returns whether the end is reached. If not, says why. */
+bool sim_deployer_done(
+	struct sim_deployer *deployer, const struct sim_member *leader, char *ret_why, size_t size);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The planted faults of deployments; see mutate.h. */
+#include "mutate.h"
+
+#include "migration/scheduler/copies/copies.h"
+
+bool __real_blx__copies_can_spare(
+	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
+bool __wrap_blx__copies_can_spare(
+	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
+int __real_blx__deployment_add_version(json_t *root, const struct blx__version *version);
+int __wrap_blx__deployment_add_version(json_t *root, const struct blx__version *version);
+
+bool __wrap_blx__copies_can_spare(
+	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum)
+{
+	return sim_mutations.which == SIM_MUTATE_NO_MINIMUM ||
+	       __real_blx__copies_can_spare(copies, copy, minimum);
+}
+
+int __wrap_blx__deployment_add_version(json_t *root, const struct blx__version *version)
+{
+	return sim_mutations.which == SIM_MUTATE_NO_REVERT && version->cause == BLX__CAUSE_REVERT
+		       ? 0
+		       : __real_blx__deployment_add_version(root, version);
+}
