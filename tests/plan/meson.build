@@ -29,7 +29,7 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'copies', 'copies-drain', 'copies-each-node', 'copies-units',
+    'copies', 'copies-drain', 'copies-each-node', 'copies-ports', 'copies-units',
     'rollout', 'rollout-canaries', 'rollout-reverted',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',

@@ -48,9 +48,10 @@ static const char *template_suffix(const char *unit)
 	return dot != NULL && dot != unit && dot - 1 == strchr(unit, '@') ? dot : NULL;
 }
 
-bool blx__template_has_one_unit(const struct blx__service *template)
+bool blx__template_is_one_per_node(const struct blx__service *template)
 {
-	return template->unit[0] != '\0' && template_suffix(template->unit) == NULL;
+	return template->ports_count > 0 ||
+	       (template->unit[0] != '\0' && template_suffix(template->unit) == NULL);
 }
 
 bool blx__template_runs_same(const struct blx__service *a, const struct blx__service *b)

@@ -28,9 +28,8 @@ unsigned long blx__copy_number(const char *name);
 /* Returns the node that the copy is pinned to; empty: the record is not as the leader made it. */
 const char *blx__copy_node(const struct blx__service *copy);
 
-/* Returns whether all copies of the template have the same unit, so that a node can run only one.
- */
-bool blx__template_has_one_unit(const struct blx__service *template);
+/* Returns whether a node can run only one copy, because all have the same unit or ports. */
+bool blx__template_is_one_per_node(const struct blx__service *template);
 
 /* Returns whether a host that cannot run one template's unit cannot run the other's either. */
 bool blx__template_runs_same(const struct blx__service *a, const struct blx__service *b);

@@ -30,7 +30,7 @@ static bool is_open(
 	}
 	return copies->nodes[node].records == freed ||
 	       !(copies->record.is_on_each_node ||
-		       blx__template_has_one_unit(&copies->templates[role]));
+		       blx__template_is_one_per_node(&copies->templates[role]));
 }
 
 static size_t best_of(const struct blx__copies *copies, const blx_place_plan *plan, int role,
