@@ -69,7 +69,7 @@ static bool print_change(const json_t *change)
 	}
 	printf("\n");
 	diff_print_fields(stdout, fields);
-	return removes;
+	return removes && strcmp(text_at(change, "kind"), "deployment") != 0;
 }
 
 static void print_stopped(const json_t *plan)

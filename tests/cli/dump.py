@@ -17,6 +17,7 @@ SCHEMAS = pathlib.Path(__file__).parent / "../../docs/schema"
 SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
 FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
           for name in ("service", "vm", "constraint", "network", "disk")}
+FIELDS["service"] -= {"copies", "update"}  # deploy.py has these
 KINDS = SCHEMA["definitions"]["constraint"]["properties"]["kind"]["enum"]
 SETTINGS = set(SCHEMA["properties"]["settings"]["properties"]) - {"version"}
 VALIDATOR = jsonschema.Draft7Validator(SCHEMA)

@@ -58,11 +58,15 @@ until_true 20 shows app '.rollout + " " + (.settled | tostring)' "Reverted true"
 report "a version that crashes"
 expect 0 "Revert (as 2)" deploy history app
 expect 0 "last failure" deploy status app
+host_on 2 dump -o json >"$dir/site.json"
+jq -e '.services | keys == ["app"]' "$dir/site.json" >/dev/null || fail "the dump has the copies"
+expect 0 "no changes" host_on 2 apply "$dir/site.json" --prune
 
 expect 0 "" host_on 2 --timeout 30s node drain n1 --wait
 report "a drain"
 expect 0 "" host_on 2 node drain n3
 until_true 20 shows app .waits_for Minimum
+diagnosed "the deployment app waits" host_on 2
 shows app "$ready_on" "n2 n3" || fail "a second drain has broken the minimum"
 for node in n1 n3; do expect 0 "" host_on 2 node undrain $node; done
 expect 0 "" deploy start app --wait

@@ -41,6 +41,31 @@ static void add_checks(const struct blx__steward *steward, struct blx__metrics *
 		"Services that run on this host and fail their check.");
 }
 
+/* Only the leader of the system group decides for deployments. */
+static void add_deployments(const struct blx__reconcile *reconcile, struct blx__metrics *out)
+{
+	const struct blx__scene *scene = &reconcile->scene;
+	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE;
+	size_t missing = 0;
+	size_t failed = 0;
+
+	for (size_t i = 0; i < scene->deployments_count; i++) {
+		missing += scene->deployments[i].missing;
+		failed += scene->deployments[i].has_failed;
+	}
+	blx__metric_begin(out, BLX__GAUGE, "deployment_copies_missing",
+		"Copies of deployments that are to run, but are not ready. Only on the leader.");
+	if (leads) {
+		blx__metric_value(out, NULL, (int64_t)missing);
+	}
+	blx__metric_begin(out, BLX__GAUGE, "deployment_versions_failed",
+		"Deployments whose last version has failed, also if it was reverted. Only on the "
+		"leader.");
+	if (leads) {
+		blx__metric_value(out, NULL, (int64_t)failed);
+	}
+}
+
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
 {
 	const struct blx__agent *agent = &overseer->steward->agent;
@@ -69,5 +94,6 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 		blx__metric_value(out, NULL, agent->lacks_own ? 2 : agent->lacks_foreign);
 	}
 	add_units(&agent->measures, out);
+	add_deployments(&overseer->reconcile, out);
 	add_checks(overseer->steward, out);
 }

@@ -136,6 +136,9 @@ struct blx__scene_deployment {
 	int64_t recheck_ns;  /* until then, only another digest needs a decision */
 	int64_t progress_ns; /* from when the deadline of its rollout counts; 0: it does not */
 	size_t healthy_max;  /* the most copies of the target that were healthy so far */
+	/* As of the last decision, for the metrics. */
+	size_t missing;  /* copies that are to run, but are not ready */
+	bool has_failed; /* the last version of an operator */
 };
 
 /* record/use.h */

@@ -113,8 +113,9 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"mem", "memory"}, {"mem_limit", "memory"}, {"ram", "memory"},
 		{"stop_grace_period", "stop_timeout"}, {"kill_timeout", "stop_timeout"},
 		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
-		{"config", "settings"}, {"healthcheck", "check"}, {"interval", "every"},
-		{"retries", "fall"}, {"start_period", "grace"}};
+		{"replicas", "copies"}, {"count", "copies"}, {"config", "settings"},
+		{"healthcheck", "check"}, {"interval", "every"}, {"retries", "fall"},
+		{"start_period", "grace"}};
 	struct near near;
 	size_t index;
 
@@ -149,6 +150,10 @@ static void refuse_field(struct reading *reading, json_t *shape, const struct no
 	const char *meant = names != NULL ? blx__name_meant(key->text, names) : NULL;
 	char advice[BLX_ERROR_MESSAGE_SIZE] = "the fields are";
 
+	if (meant == NULL && reading->list == NULL &&
+		reading->section->record == BLX_RECORD_SERVICE) {
+		meant = blx__name_meant(key->text, (const char *[]){"copies", "update", NULL});
+	}
 	for (size_t i = 0; names != NULL && names[i] != NULL; i++) {
 		size_t len = strlen(advice);
 

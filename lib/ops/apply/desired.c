@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/desired.h"
 
+#include "ops/apply/copies.h"
 #include "ops/apply/definition.h"
 #include "ops/apply/slips.h"
 #include "ops/base/json.h"
@@ -13,6 +14,7 @@
 const struct section blx__apply_sections[SECTIONS] = {
 	[SECTION_SETTINGS] = {"settings", "setting", "/:config", -1},
 	[SECTION_SERVICES] = {"services", "service", "/:services", BLX_RECORD_SERVICE},
+	[SECTION_DEPLOYMENTS] = {"services", "deployment", "/:deployments", BLX_RECORD_SERVICE},
 	[SECTION_VMS] = {"vms", "vm", "/:vms", BLX_RECORD_VM},
 };
 
@@ -29,6 +31,10 @@ json_t *blx__desired_section(struct desired *desired, const struct section *sect
 
 	if (*entries == NULL) {
 		*entries = json_object();
+	}
+	if (section == &blx__apply_sections[SECTION_SERVICES] &&
+		blx__desired_section(desired, &blx__apply_sections[SECTION_DEPLOYMENTS]) == NULL) {
+		return NULL;
 	}
 	return *entries;
 }
@@ -197,8 +203,10 @@ static json_t *record_read(struct reading *reading, const struct section *sectio
 	char *text = NULL;
 	json_t *entry;
 
-	if (shape != NULL && blx__definition_read(&reading->syntax, section, shape,
-				     (const struct node *[]){key, value}, &text) != 0) {
+	if (shape != NULL &&
+		(blx__section_has_copies(section) ? blx__copies_read : blx__definition_read)(
+			&reading->syntax, section, shape, (const struct node *[]){key, value},
+			&text) != 0) {
 		return NULL;
 	}
 	if (text != NULL) {
@@ -238,6 +246,9 @@ static void entry_read(struct reading *reading, const struct section *section,
 {
 	json_t *entry;
 
+	if (section == &blx__apply_sections[SECTION_SERVICES] && blx__copies_are_in(value)) {
+		section = &blx__apply_sections[SECTION_DEPLOYMENTS];
+	}
 	if (!blx__desired_is_name(key->text)) {
 		(void)blx__syntax_refuse(&reading->syntax, key->line,
 			"%s \"%.64s\": a name has 1 to 63 letters, digits and \"_.-@:\", and no "

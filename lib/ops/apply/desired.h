@@ -15,8 +15,14 @@ struct section {
 	int record;            /* enum blx_record_kind; -1: plain values */
 };
 
-enum { SECTION_SETTINGS, SECTION_SERVICES, SECTION_VMS, SECTIONS };
+/* A file has the deployments among its services. */
+enum { SECTION_SETTINGS, SECTION_SERVICES, SECTION_DEPLOYMENTS, SECTION_VMS, SECTIONS };
 extern const struct section blx__apply_sections[SECTIONS];
+
+static inline bool blx__section_has_copies(const struct section *section)
+{
+	return section == &blx__apply_sections[SECTION_DEPLOYMENTS];
+}
 
 /* Zeroed memory has no files. All pointers are owned. */
 struct desired {

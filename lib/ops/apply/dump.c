@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/dump.h"
 
+#include "core/base/error.h"
+#include "ops/apply/copies.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -93,6 +95,18 @@ static int record_entry(struct desired *desired, const struct section *section, 
 	return rv;
 }
 
+static int deployment_entry(const json_t *value, json_t **ret_entry, blx_error *error)
+{
+	char *text = blx__copies_definition(value);
+
+	if (text == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "its record cannot be read");
+	}
+	*ret_entry = json_pack("{s:s}", "value", text);
+	free(text);
+	return *ret_entry != NULL ? 0 : BLX_ENOMEM;
+}
+
 static int leave_out(
 	struct desired *desired, const struct section *section, const char *name, const char *why)
 {
@@ -112,7 +126,8 @@ static int dump_add_one(
 	json_t *entry = NULL;
 	int rv;
 
-	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0)) {
+	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0) ||
+		(section->record == BLX_RECORD_SERVICE && blx__copies_is_copy(value))) {
 		return 0;
 	}
 	if (!blx__desired_is_name(name) ||
@@ -127,7 +142,9 @@ static int dump_add_one(
 		entry = json_pack("{s:O, s:O}", "value", value, "typed", value);
 		return json_object_set_new(entries, name, entry);
 	}
-	rv = record_entry(desired, section, name, value, &entry, &why);
+	rv = blx__section_has_copies(section)
+		     ? deployment_entry(value, &entry, &why)
+		     : record_entry(desired, section, name, value, &entry, &why);
 	if (rv != 0 && rv != BLX_ENOMEM) {
 		return leave_out(desired, section, name, why.message);
 	}
@@ -240,11 +257,13 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 	shape = blx__desired_shape(desired, section);
 	fields = json_loads(blx__field_string(entry, "value"), 0, NULL);
 	unit = blx__field_string(fields, "unit");
-	if (strncmp(unit, name, strlen(name)) == 0 &&
+	/* Copies of a command have units of their own, unless they name one. */
+	if (!blx__section_has_copies(section) && strncmp(unit, name, strlen(name)) == 0 &&
 		strcmp(unit + strlen(name), ".service") == 0) {
 		(void)json_object_del(fields, "unit");
 	}
 	shown = shape != NULL && fields != NULL ? fields_shown(shape, fields) : NULL;
+	shown = shown != NULL ? blx__copies_shown(shown, fields) : NULL;
 	json_decref(fields);
 	return shown;
 }
@@ -265,6 +284,16 @@ static json_t *section_shown(struct desired *desired, const struct section *sect
 	return shown;
 }
 
+/* Two sections have one name in a file. Returns -1 if out of memory. */
+static int add_section(json_t *document, struct desired *desired, const struct section *section)
+{
+	json_t *before = json_object_get(document, section->name);
+	json_t *shown = section_shown(desired, section);
+
+	return before != NULL ? json_object_update_new(before, shown)
+			      : json_object_set_new(document, section->name, shown);
+}
+
 json_t *blx__dump_document(struct desired *desired)
 {
 	json_t *document = json_pack("{s:O*}", "x-left-out", desired->left_out);
@@ -272,8 +301,7 @@ json_t *blx__dump_document(struct desired *desired)
 	for (size_t i = 0; i < SECTIONS; i++) {
 		const struct section *section = &blx__apply_sections[i];
 
-		if (desired->entries[i] != NULL && json_object_set_new(document, section->name,
-							   section_shown(desired, section)) != 0) {
+		if (desired->entries[i] != NULL && add_section(document, desired, section) != 0) {
 			json_decref(document);
 			return NULL;
 		}

@@ -2,6 +2,7 @@
 #include "ops/apply/plan.h"
 
 #include "core/base/error.h"
+#include "ops/apply/copies.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -54,8 +55,12 @@ static int record_add(blx_txn *txn, struct step *step, const json_t *stored, jso
 	blx_define_opts opts = {sizeof opts, json_string_value(json_object_get(stored, "value")),
 		(uint64_t)json_integer_value(json_object_get(stored, "revision")), "blixard apply"};
 	char *text = NULL;
-	int rv = blx_txn_define(txn, step->section->record, step->name,
-		json_string_value(json_object_get(step->entry, "value")), &opts, &text, error);
+	const char *definition = json_string_value(json_object_get(step->entry, "value"));
+	int rv = blx__section_has_copies(step->section)
+			 ? blx_txn_define_deployment(
+				   txn, step->name, definition, &opts, &text, error)
+			 : blx_txn_define(txn, step->section->record, step->name, definition, &opts,
+				   &text, error);
 
 	if (rv != 0 || text == NULL) {
 		return rv;
@@ -117,8 +122,10 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 	const struct section *section = &blx__apply_sections[index];
 	json_t *stored = plan->stored->values[index];
 
-	/* A new entry would have to be pruned as well. */
+	/* A new entry would have to be pruned as well. A client without deployments may lack the
+	 * right to count them. */
 	if ((section->record < 0 || !plan->is_sharded) &&
+		(!blx__section_has_copies(section) || json_object_size(stored) > 0) &&
 		json_object_size(stored) <= BLX_TXN_OPS_MAX) {
 		(void)blx_txn_if_children(plan->whole, section->directory, BLX_COMPARE_EQUAL,
 			json_object_size(stored));
@@ -128,7 +135,10 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 		const char *name = json_object_iter_key(at);
 
 		if (json_object_get(plan->desired->entries[index], name) == NULL &&
-			!is_spared(section, name)) {
+			!is_spared(section, name) &&
+			!(index == SECTION_SERVICES &&
+				blx__copies_is_copy(
+					json_object_get(json_object_iter_value(at), "value")))) {
 			plan_entry(plan, (struct step){.section = section, .name = name}, problems);
 		}
 	}

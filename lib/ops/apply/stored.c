@@ -34,6 +34,10 @@ int blx__stored_read(struct stored *stored, blx_client *client, const struct sec
 	opts.timeout_ms = timeout_ms;
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rv = blx_list_children(client, section->directory, &opts, &list, error);
+	if (rv == BLX_EPERM && blx__section_has_copies(section)) {
+		blx_error_init(error); /* a file of plain services needs no right there */
+		return 0;
+	}
 	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
 		if (blx__field_set(*values, entry.name, stored_value(&entry)) != 0) {
 			rv = blx__error_set(error, BLX_ECORRUPT,

@@ -99,6 +99,8 @@ static const struct {
 		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
 	[DRAIN] = {"drain", "\"blixard migrate history\" shows moves that have failed, and "
 			    "\"blixard place what-if NODE\" what fits on no other node."},
+	[DEPLOYMENT] = {"deployment",
+		"See \"blixard deploy status NAME\", and \"blixard deploy history NAME\"."},
 	[RESTART_PENDING] = {"restart-pending",
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
 	[NOT_READY] = {"not-ready",

@@ -3,6 +3,7 @@
 
 #include "ops/doctor/exam.h"
 #include "ops/doctor/findings_backup.h"
+#include "ops/doctor/findings_copies.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
@@ -577,6 +578,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "services", blx__findings_check_definition);
 		check_each(exam, "services", blx__findings_check_left);
 		check_each(exam, "nodes", blx__findings_check_drain);
+		check_each(exam, "deployments", blx__findings_check_deployment);
 	}
 	check_each(exam, "services", blx__findings_check_units);
 	if (runs_them) {

@@ -273,6 +273,28 @@ static void add_migrated(blx_client *client, json_t *survey)
 	}
 }
 
+/* A client with the right to the services need not have that to the deployments. */
+static void add_deployments(blx_client *client, const blx_read_opts *opts, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *by_name = json_object();
+	char *text = NULL;
+	int rv = blx_deployment_status(client, NULL, opts, &text, &error);
+	json_t *list = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+
+	if (rv != 0 && rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
+		add_unseen(survey, "", "/:deployments", error.message);
+	}
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		json_t *status = json_array_get(list, i);
+
+		(void)json_object_set(by_name, blx__field_string(status, "name"), status);
+	}
+	(void)json_object_set_new(survey, "deployments", by_name);
+	json_decref(list);
+	blx_free(text);
+}
+
 int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -294,6 +316,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	add_migrated(client, survey);
+	add_deployments(client, &opts, survey);
 	if (blx__survey_lacks_scheduler(survey)) {
 		(void)json_object_set_new(survey, "vms", json_object());
 		add_records(client, BLX_RECORD_VM, "/:vms", survey);

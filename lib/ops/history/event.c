@@ -8,8 +8,15 @@
 
 #include <blixard/record.h>
 #include <stdlib.h>
+#include <string.h>
 
-static const char *const kinds[BLX_RECORD_KINDS] = {
+#define DEPLOYMENTS "/:deployments/"
+
+/* A deployment is no blx_record. */
+enum { KIND_DEPLOYMENT = BLX_RECORD_KINDS, KINDS };
+
+static const char *const kinds[KINDS] = {
+	[KIND_DEPLOYMENT] = "deployment",
 	[BLX_RECORD_SERVICE] = "service",
 	[BLX_RECORD_HOST] = "node",
 	[BLX_RECORD_PLACEMENT] = "placement",
@@ -145,11 +152,32 @@ static const char *what_of(const blx_event *event)
 	return event->prev_value == NULL ? "added" : "changed";
 }
 
+/* Replaces the versions of a deployment by the state of the last one. Takes and returns root. */
+static json_t *summary_of(int kind, json_t *root)
+{
+	json_t *versions = kind == KIND_DEPLOYMENT ? json_object_get(root, "versions") : NULL;
+	size_t count = json_array_size(versions);
+	json_t *last = json_array_get(versions, count - 1);
+	bool is_revert = strcmp(blx__field_string(last, "cause"), "Revert") == 0;
+	json_t *failed = is_revert ? json_array_get(versions, count - 2) : last;
+
+	if (last != NULL) {
+		(void)json_object_set(root, "version", json_object_get(last, "version"));
+		(void)json_object_set(root, "state", json_object_get(last, "state"));
+		(void)json_object_set(root, "cause", json_object_get(last, "cause"));
+		(void)json_object_set(root, "promoted", json_object_get(last, "promoted"));
+		(void)json_object_set(root, "failure", json_object_get(failed, "detail"));
+		(void)json_object_del(root, "versions");
+	}
+	return root;
+}
+
 static int describe_record(
 	const blx_event *event, int kind, const char *name, char **ret_json, blx_error *error)
 {
-	json_t *before = blx__history_record(kind, event->prev_value, event->prev_value_len);
-	json_t *after = blx__history_record(kind, event->value, event->value_len);
+	json_t *before = summary_of(
+		kind, blx__history_record(kind, event->prev_value, event->prev_value_len));
+	json_t *after = summary_of(kind, blx__history_record(kind, event->value, event->value_len));
 	json_t *changes = blx__history_fields(before, after);
 	bool is_same = before != NULL && after != NULL && changes != NULL &&
 		       json_object_size(changes) == 0;
@@ -179,6 +207,10 @@ int blx_history_record(const blx_event *event, char **ret_json, blx_error *error
 		return BLX_EINVAL;
 	}
 	kind = known.path != NULL ? blx_record_kind_at(known.path, &name) : -1;
+	if (known.path != NULL && strncmp(known.path, DEPLOYMENTS, strlen(DEPLOYMENTS)) == 0) {
+		return describe_record(
+			&known, KIND_DEPLOYMENT, known.path + strlen(DEPLOYMENTS), ret_json, error);
+	}
 	return kind >= 0 && kind < BLX_RECORD_KINDS
 		       ? describe_record(&known, kind, name, ret_json, error)
 		       : blx__error_set(error, BLX_ENOENT, "the event is not about a record");

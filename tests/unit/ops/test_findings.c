@@ -76,6 +76,18 @@ static void assert_finds(json_t *survey, const char *wanted)
 	json_decref(survey);
 }
 
+#define DEPLOYMENT(fields) survey_with("", "", "{'deployments': {'app': {" fields "}}}")
+
+Test(findings, a_deployment_is_named_until_its_failed_version_is_reverted)
+{
+	assert_finds(DEPLOYMENT("'rollout': 'Failed', 'ready': 0"), "deployment!");
+	assert_finds(DEPLOYMENT("'rollout': 'Reverting', 'ready': 2"), "deployment");
+	assert_finds(DEPLOYMENT("'rollout': 'Reverted', 'ready': 3, 'failure': 'x'"), "");
+	assert_finds(DEPLOYMENT("'rollout': 'Complete', 'ready': 2, 'detail': 'x'"), "deployment");
+	assert_finds(DEPLOYMENT("'rollout': 'Paused', 'ready': 3"), "deployment");
+	assert_finds(DEPLOYMENT("'rollout': 'Stopped', 'ready': 0"), "");
+}
+
 #define GROUPS(first_leader, voter, locks)                                                         \
 	"{'shards': {'member': 'a', 'groups': [{'group': 1, 'leader': " first_leader "},"          \
 	" {'group': 2, 'leader': 'b', 'voters': ['b', '" voter "'], 'locks': " locks "}]}}"

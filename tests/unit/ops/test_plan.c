@@ -37,7 +37,10 @@ static struct stored stored_of(const char *quoted)
 	root = json_loads(text, 0, NULL);
 	cr_assert_not_null(root);
 	for (size_t i = 0; i < SECTIONS; i++) {
-		stored.values[i] = json_incref(json_object_get(root, blx__apply_sections[i].name));
+		const char *directory = blx__apply_sections[i].directory + strlen("/:");
+
+		stored.values[i] = json_incref(
+			json_object_get(root, i == SECTION_SETTINGS ? "settings" : directory));
 		json_object_foreach(stored.values[i], name, one)
 		{
 			size_t len =

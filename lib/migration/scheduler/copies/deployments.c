@@ -131,6 +131,21 @@ static bool is_at_rest(const struct blx__copies *copies)
 	return !copies->is_blocked;
 }
 
+static void note_figures(const struct blx__copies *copies)
+{
+	const struct blx__deployment *record = &copies->record;
+	const struct blx__version *target = copies->versions[BLX__TARGET];
+	size_t missing =
+		record->is_on_each_node ? copies->staying + copies->ending : (size_t)record->copies;
+
+	for (size_t i = 0; i < copies->count && missing > 0; i++) {
+		missing -= copies->list[i].is_ready;
+	}
+	copies->entry->missing = target != NULL ? missing : 0;
+	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
+							      target->cause == BLX__CAUSE_REVERT);
+}
+
 /* entry NULL: the deployment was removed. Returns whether it is at rest. An unreadable record
  * leaves the copies as they are. */
 static bool decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
@@ -158,6 +173,9 @@ static bool decide(struct blx__scene *scene, struct blx__moves *moves, const cha
 	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
 		blx__copies_take_census(copies)) {
 		blx__copies_decide(copies);
+		if (entry != NULL) {
+			note_figures(copies);
+		}
 		is_quiet = moves->count == before && is_at_rest(copies);
 	}
 	blx__deployment_finish(&copies->record);

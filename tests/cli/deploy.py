@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""deploy.py BLIXARD: deployments in the files of apply and dump, and in events. No copy runs."""
+import json
+import pathlib
+import time
+import unittest
+
+import jsonschema
+from member import WithMember
+
+SCHEMA = json.loads((pathlib.Path(__file__).parent / "../../docs/schema/apply-file.json").read_text())
+SITE = """\
+services:
+  db: {unit: redis-server.service}
+  app:
+    command: [/opt/app/v1/serve]
+    copies: 3
+    memory: 64MiB
+    ports: {http: 8080}
+    check: {http: /healthz, port: http}
+    update: {parallel: 2, healthy_for: 30s, revert: no}
+  web:
+    unit: nginx.service
+    copies: each-node
+"""
+
+
+class Deploying(WithMember):
+    def apply(self, text, *words, code=0):
+        return self.blixard("apply", "-", "--timeout", "1m", *words, stdin=text, code=code)
+
+    def changes(self, text, *words):
+        changes = json.loads(self.apply(text, "-o", "json", *words).out)["changes"]
+        return [(change["action"], change["kind"], change["name"]) for change in changes]
+
+    def status(self, name):
+        return self.json("deploy", "status", name, code=None)
+
+    def until(self, is_so):
+        deadline = time.monotonic() + 60
+        while not is_so():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+
+    def tearDown(self):
+        for deployment in self.json("deploy", "ls")["deployments"]:
+            self.blixard("deploy", "stop", deployment["name"])
+        self.apply("services: {}", "--prune")
+        self.assertEqual(self.json("deploy", "ls")["deployments"], [])
+
+    def test_a_service_with_copies_is_a_deployment(self):
+        self.assertEqual(self.changes(SITE), [("add", "service", "db"), ("add", "deployment", "app"),
+                                              ("add", "deployment", "web")])
+        self.assertEqual(self.changes(SITE, "--prune"), [])
+        self.assertEqual(self.changes(SITE.replace("copies: 3", "copies: 4")), [("change", "deployment", "app")])
+        self.assertEqual(self.status("app")["version"], 1)
+        self.apply(SITE.replace("v1", "v2"))
+        status = self.status("app")
+        self.assertEqual((status["version"], status["definition"]["copies"], status["definition"]["update"]),
+                         (2, 3, {"parallel": 2, "healthy_for": 30000, "revert": False}))
+
+    def test_a_dump_applies_to_no_change(self):
+        self.apply(SITE)
+        self.blixard("deploy", "restart", "app")
+        dumped = self.json("dump")
+        jsonschema.validate(dumped, SCHEMA)
+        self.assertEqual(dumped["services"]["app"]["update"], {"parallel": 2, "healthy_for": "30s", "revert": False})
+        self.assertEqual(self.changes(json.dumps(dumped), "--prune"), [])
+        self.assertEqual(self.changes(self.blixard("dump").out, "--prune"), [])
+
+    def test_the_doctor_and_the_metrics_show_missing_copies(self):
+        self.apply(SITE)
+        self.until(lambda: "blixard_deployment_copies_missing 3\n" in self.blixard("metrics").out)
+        self.until(lambda: self.status("app")["waits_for"] == "Capacity")
+        self.assertIn("the deployment app waits: No suitable nodes", self.blixard("doctor", code=None).out)
+
+    def test_errors_have_their_lines(self):
+        for fields, line, text in (("copies: [1]", 3, "must be a single value"),
+                                   ("copies: many", 2, 'or "each-node"'),
+                                   ("update: {parallel: 2}", 2, '"copies" must be a number'),
+                                   ("copies: 1\n    update: 2", 4, "must be a mapping such as"),
+                                   ("copies: 1\n    update: {healthy_fro: 1s}", 2, 'did you mean "healthy_for"'),
+                                   ("copies: 1\n    memroy: 1G", 4, 'did you mean "memory"'),
+                                   ("replicas: 3", 3, 'did you mean "copies"')):
+            said = self.apply(f"services:\n  app:\n    {fields}\n", "--check", code=2).err
+            self.assertIn(f":{line}: error: ", said)
+            self.assertIn(text, said)
+
+    def test_a_running_deployment_is_not_pruned_and_keeps_its_name(self):
+        self.apply(SITE)
+        self.assertIn("deploy stop app", self.apply("services: {}", "--prune", code=5).err)
+        self.assertIn("a deployment has this name", self.apply("services: {app: {}}", code=5).err)
+        self.assertIn("a service has this name", self.apply("services: {db: {copies: 1}}", code=5).err)
+        self.assertIn(("remove", "service", "db"), self.changes(SITE.replace("db: {", "db: {copies: 1, "), "--prune"))
+
+    def test_events_show_the_version(self):
+        self.blixard("deploy", "define", "app", "--copies", "0")
+        first = self.json("kv", "put", "/mark", "1")["revision"]
+        self.blixard("deploy", "set", "app", "--memory", "1G")
+        event = self.json("events", "--from", str(first), "--count", "1")
+        self.assertEqual((event["record"], event["name"], event["changes"]),
+                         ("deployment", "app", {"version": {"from": 1, "to": 2}}))
+
+
+unittest.main()
