@@ -72,11 +72,6 @@ struct blx__group *blx__group_create_shard(struct blx__group *system, unsigned n
 	return group;
 }
 
-char *blx__group_snapshots(const struct blx__group *group)
-{
-	return blx__snapshot_dir_path(group->info.data_dir, group->info.number);
-}
-
 char *blx__group_snapshot_file(const struct blx__group *group, const char *name)
 {
 	return blx__io_snapshot_file(group->io, name);

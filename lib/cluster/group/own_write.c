@@ -65,3 +65,16 @@ int blx__own_write(struct blx__group *group, const struct blx__txn *txn,
 	blx__group_submit(group, &write->request);
 	return 0;
 }
+
+void blx__group_submit(struct blx__group *group, struct blx__request *request)
+{
+	blx__list_init(&request->link);
+	group->own_writes++;
+	blx__request_submit(blx__group_system(group)->info.desk, request);
+}
+
+void blx__group_submit_done(struct blx__group *group)
+{
+	INVARIANT(group->own_writes > 0);
+	group->own_writes--;
+}

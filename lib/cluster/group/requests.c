@@ -31,19 +31,6 @@ void blx__group_pump_reads(struct blx__group *group)
 	blx__reads_pump(&group->reads);
 }
 
-void blx__group_submit(struct blx__group *group, struct blx__request *request)
-{
-	blx__list_init(&request->link);
-	group->own_writes++;
-	blx__request_submit(blx__group_system(group)->info.desk, request);
-}
-
-void blx__group_submit_done(struct blx__group *group)
-{
-	INVARIANT(group->own_writes > 0);
-	group->own_writes--;
-}
-
 void blx__group_forward_begun(struct blx__group *group)
 {
 	group->calls++;
@@ -76,4 +63,14 @@ void blx__group_fail_requests(struct blx__group *group, int code, const char *te
 	blx__requests_fail(&group->info.desk->forwarded, code, text);
 	blx__requests_fail(&group->info.desk->applying, code, text);
 	blx__requests_fail(&group->info.desk->working, code, text);
+}
+
+bool blx__group_current_within(struct blx__group *group, uint64_t max_age_ms)
+{
+	return blx__reads_current_within(&group->reads, max_age_ms);
+}
+
+bool blx__group_lease_holds(struct blx__group *group)
+{
+	return blx__read_lease_holds(&group->read_lease);
 }

@@ -126,16 +126,6 @@ uint64_t blx__group_age_ms(struct blx__group *group)
 			       : (blx__group_now_ns(group) - current_ns) / BLX__NS_PER_MS;
 }
 
-bool blx__group_current_within(struct blx__group *group, uint64_t max_age_ms)
-{
-	return blx__reads_current_within(&group->reads, max_age_ms);
-}
-
-bool blx__group_lease_holds(struct blx__group *group)
-{
-	return blx__read_lease_holds(&group->read_lease);
-}
-
 bool blx__group_is_past_replay(const struct blx__group *group)
 {
 	return blx__raft_applied(group->info.raft) > group->replayed;

@@ -2,6 +2,7 @@
 /* Questions about the raft_io, for all parts of the group. */
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
+#include "cluster/snapshot/dir.h"
 
 /* Returns whether a log that ends with this entry lacks entries that this member once had. */
 static bool is_below_floors(const struct blx__group *group, uint64_t term, uint64_t index)
@@ -65,4 +66,9 @@ uint64_t blx__io_recorded_file(const struct blx__io *io)
 						  io->snapshot.manifest_len, &manifest, NULL) == 0
 		       ? manifest.index
 		       : 0;
+}
+
+char *blx__group_snapshots(const struct blx__group *group)
+{
+	return blx__snapshot_dir_path(group->info.data_dir, group->info.number);
 }
