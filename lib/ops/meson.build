@@ -27,7 +27,8 @@ endif
 ops_sources += files('apply/copies.c', 'doctor/findings_copies.c')
 ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
   'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
-  'apply/run_names.c', 'apply/slips.c', 'apply/stored.c', 'apply/syntax.c', 'apply/syntax_json.c')
+  'apply/run_names.c', 'apply/slips.c', 'apply/stored.c', 'apply/syntax.c',
+  'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 if dep_yaml.found()
   ops_sources += files('apply/syntax_yaml.c', 'apply/yaml_write.c')
 else

@@ -64,27 +64,6 @@ struct place blx__entry_place(const json_t *entry)
 		(size_t)json_integer_value(json_object_get(entry, "line"))};
 }
 
-static int compare_names(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-const char **blx__names_sorted(json_t *object)
-{
-	const char **names = calloc(json_object_size(object) + 1, sizeof *names);
-	size_t count = 0;
-
-	if (names == NULL) {
-		return NULL;
-	}
-	for (void *at = json_object_iter(object); at != NULL;
-		at = json_object_iter_next(object, at)) {
-		names[count++] = json_object_iter_key(at);
-	}
-	qsort(names, count, sizeof *names, compare_names);
-	return names;
-}
-
 /* ---- settings --------------------------------------------------------------------- */
 
 /* Returns the enum blx_setting_kind; -1: there is no such setting. */
