@@ -22,9 +22,9 @@ CIRCLES = {
         "a cursor walks the tree's nodes, and the tree lists by cursors",
     frozenset("store/kv/effort store/kv/keep store/kv/txn store/kv/txn_guard".split()):
         "a put carries conditions, which are guards, which are lines of a transaction",
-    frozenset("client/api/watch client/api/watch_fetch client/api/watch_lanes client/api/watch_read "
-              "client/api/watch_start".split()):
-        "one watch: its life, its start, its lanes, fetching its events, and reading them",
+    frozenset("client/api/watch client/api/watch_fetch client/api/watch_initial client/api/watch_lanes "
+              "client/api/watch_read client/api/watch_start".split()):
+        "one watch: its life, its start, its first values, its lanes, fetching its events, and reading them",
     frozenset("store/machine/keeps store/machine/keeps_settle".split()):
         "one state in two files: what follows from a change, and its portions",
     frozenset("cluster/raft/guard cluster/raft/guard_0xx cluster/raft/guard_append "
@@ -35,20 +35,27 @@ CIRCLES = {
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("migration/scheduler/hand migration/scheduler/uses".split()):
         "one step: it ends by writing its use, and a use that differs begins a step",
+    frozenset("migration/scheduler/copies/copies migration/scheduler/copies/rollout "
+              "migration/scheduler/copies/steps".split()):
+        "one decider: a rollout replaces copies, and the steps of copies depend on the rollout",
     frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):
         "one log: opening it, its space, and writing to it",
     frozenset("core/rpc/conn core/rpc/conn_hello core/rpc/conn_proof".split()):
         "one connection: its frames, its handshake, and the proof of the secret",
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
-    frozenset("migration/host/agent migration/host/agent_do migration/host/agent_hold "
-              "migration/host/agent_report migration/host/agent_room migration/host/agent_units "
-              "migration/host/agent_watch".split()):
+    frozenset("migration/host/agent migration/host/agent_check migration/host/agent_do "
+              "migration/host/agent_hold migration/host/agent_report migration/host/agent_room "
+              "migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
-    frozenset("store/record/rule store/record/rule_item".split()):
-        "one set of rules: about a change, and about one item",
+    frozenset("store/record/rule store/record/rule_copy store/record/rule_item".split()):
+        "one set of rules: about a change, about one item, and about the copies of deployments",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
+    frozenset("core/base/text core/base/text_word".split()):
+        "one reader: it splits a line into words, and a wrong word is an error of that line",
+    frozenset("cluster/shard/life cluster/shard/run".split()):
+        "a poll starts the replicas that the map names, and a replica is polled at its start",
     frozenset("cluster/shard/beat cluster/shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
     frozenset("client/handle/near client/handle/remote_conn client/handle/remote_reply".split()):
