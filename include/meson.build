@@ -34,6 +34,7 @@ public_headers = files(
   'blixard/workload.h',
 )
 ops_headers = files(
+  'blixard/discovery.h',
   'blixard/runner.h',
   'blixard/txnfile.h',
   'blixard/transfer.h',

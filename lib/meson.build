@@ -233,5 +233,5 @@ if is_alone
     libraries: ['-L${libdir}', '-lblixard-ops'],
     requires: ['libblixard'],
     requires_private: ['jansson', 'openssl', 'sqlite3'] + (dep_http.found() ? ['libmicrohttpd'] : []) +
-      (dep_yaml.found() ? ['yaml-0.1'] : []))
+      (dep_yaml.found() ? ['yaml-0.1'] : []) + (dep_dns.found() ? ['ldns'] : []))
 endif

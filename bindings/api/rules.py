@@ -15,6 +15,7 @@ THREADS_OF_HANDLE = {
         blx_txn blx_txn_result blx_watch
     """.split(), "one"),
     **dict.fromkeys(("blx_blackbox", "blx_doctor_agent", "blx_http", "blx_report"), "any"),
+    **dict.fromkeys(("blx_dns", "blx_endpoints"), "any"),
     **dict.fromkeys(("blx_daemon", "blx_dashboard", "blx_reader", "blx_timeline"), "one"),
 }
 
@@ -69,6 +70,7 @@ PARAMS = {
     """.split()},
     ("blx_blackbox_start", "node"): {"ownership": "kept"},
     ("blx_doctor_agent_create", "node"): {"ownership": "kept"},
+    ("blx_dns_start", "client"): {"ownership": "kept"},
     ("blx_http_start", "client"): {"ownership": "kept"},
     ("blx_metrics_json", "ret_json"): {"free": "blx_metrics_json_free"},
     ("blx_metrics_json_free", "json"): {"direction": "in", "ownership": "taken"},

@@ -45,6 +45,7 @@ static const struct opt opts_run[] = {
 	{"http-tokens", 0, "FILE",
 		"bearer tokens for all routes but probes: lines of TOKEN [CREDENTIALS]"},
 	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},
+	{"dns", 0, "IP:PORT", "answer DNS queries for service.blixard there (nowhere)"},
 	{"log-level", 0, "error|warn|info|debug", "most detailed level to log (info)"},
 	{0},
 };

@@ -18,6 +18,7 @@ GUIDES = {
     "consistency.md": ("blixard-consistency", "7", "what reads and writes promise"),
     "services.md": ("blixard-services", "7", "systemd units that the cluster keeps running"),
     "migration.md": ("blixard-migration", "7", "how services and VMs move"),
+    "discovery.md": ("blixard-discovery", "7", "endpoints by DNS, for Prometheus and in files"),
     "security.md": ("blixard-security", "7", "the threat model"),
     "tls.md": ("blixard-tls", "7", "keys, certificates and tokens"),
     "access.md": ("blixard-access", "7", "access rules and audit"),

@@ -283,6 +283,47 @@ int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx
 		client, BLX_RECORD_SERVICE, name, &opts, stop_fd, write_entries, to, error);
 }
 
+/* Prints where the ready instances of a service listen for HTTP. */
+int print_endpoints(blx_client *client, const char *name, blx_error *error)
+{
+	blx_endpoint one = BLX_ENDPOINT_INIT;
+	blx_endpoints *all = NULL;
+	int rv = blx_endpoints_get(client, name, "http", NULL, &all, error);
+
+	for (size_t i = 0; rv == 0 && blx_endpoints_at(all, i, &one) == 0; i++) {
+		printf("%s at %s, port %u\n", one.instance, one.address, (unsigned)one.port);
+	}
+	blx_endpoints_free(all);
+	return rv;
+}
+
+/* Waits until a service has the wanted number of endpoints. */
+static int has_enough(const blx_endpoints *all, void *data)
+{
+	return blx_endpoints_count(all) >= *(size_t *)data;
+}
+
+int await_endpoints(blx_client *client, const char *name, size_t wanted, blx_error *error)
+{
+	return blx_endpoints_watch(client, name, NULL, -1, has_enough, &wanted, error);
+}
+
+/* Writes a file from a template once. */
+int render_once(blx_client *client, const char *template_file, const char *file, blx_error *error)
+{
+	blx_render_opts opts = {.size = sizeof opts, .template_file = template_file, .file = file};
+
+	return blx_endpoints_render(client, &opts, -1, error);
+}
+
+/* Answers DNS queries until blx_dns_free(). */
+int serve_dns(blx_client *client, const char *address, blx_dns **ret_dns, blx_error *error)
+{
+	blx_dns_opts opts = {.size = sizeof opts, .address = address};
+
+	return blx_dns_start(client, &opts, ret_dns, error);
+}
+
 /* Runs the member of a configuration file under systemd, until stop_fd is readable. */
 int run_member(const char *config_file, int stop_fd, blx_error *error)
 {

@@ -48,6 +48,10 @@ int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx
 int run_member(const char *config_file, int stop_fd, blx_error *error);
 int print_findings(blx_client *client, blx_error *error);
 int serve_doctor(blx_node *node, blx_doctor_agent **ret_agent, blx_error *error);
+int print_endpoints(blx_client *client, const char *name, blx_error *error);
+int await_endpoints(blx_client *client, const char *name, size_t wanted, blx_error *error);
+int render_once(blx_client *client, const char *template_file, const char *file, blx_error *error);
+int serve_dns(blx_client *client, const char *address, blx_dns **ret_dns, blx_error *error);
 int write_dashboard(blx_client *client, FILE *to, blx_error *error);
 int record_note(blx_node *node, const char *data_dir, blx_blackbox **ret_box, blx_error *error);
 int write_timeline(blx_client *client, FILE *to, blx_error *error);

@@ -20,6 +20,7 @@
 #include <blixard/command.h>
 #include <blixard/daemon.h>
 #include <blixard/dashboard.h>
+#include <blixard/discovery.h>
 #include <blixard/doctor.h>
 #include <blixard/history.h>
 #include <blixard/http.h>

@@ -5,7 +5,7 @@
  *
  * Anybody may read the probes /livez and /readyz, and the web page at /. A token is needed for
  * /metrics, for the doctor's findings at /api/status, and for /api/nodes, /api/services,
- * /api/migrations and /api/stream.
+ * /api/migrations, /api/stream and /api/targets.
  */
 #ifndef BLIXARD_HTTP_H
 #define BLIXARD_HTTP_H

@@ -15,6 +15,13 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_pending.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/unmet.c')
+ops_sources += files('discovery/dns_opts.c', 'discovery/endpoints.c', 'discovery/follow.c',
+  'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
+if dep_dns.found()
+  ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c')
+else
+  ops_sources += files('discovery/dns_none.c')
+endif
 ops_sources += files('http/http_opts.c', 'http/http_tokens.c')
 embed = find_program('http/page/embed')
 if dep_http.found()
@@ -41,6 +48,6 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
     'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
 
-ops_deps = [dep_sqlite, dep_http, dep_yaml, dep_jansson, dep_openssl, dep_threads]
+ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

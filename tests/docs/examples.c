@@ -229,6 +229,18 @@ static void run_doctor(blx_client *client)
 	blx_http_free(http);
 }
 
+static void run_discovery(blx_client *client)
+{
+	blx_dns *dns = NULL;
+
+	RUN(print_endpoints, client, "lost");
+	RUN(print_endpoints, client, "unknown");
+	RUN(await_endpoints, client, "unknown", 0);
+	RUN(render_once, client, "/dev/null", "/nonexistent/file");
+	printf("DNS needs a port: %d\n", serve_dns(client, "127.0.0.1", &dns, &error) != 0);
+	blx_dns_free(dns);
+}
+
 static void run_text(void)
 {
 	static const char pairs[] = "zone = eu/a # rack 4\r\n";
@@ -310,6 +322,7 @@ int main(int argc, char **argv)
 	run_services(client, &done);
 	run_others(node, client);
 	run_doctor(client);
+	run_discovery(client);
 	RUN(serve_doctor, node, &agent);
 	run_blackbox(node, client, dirs[0], &box);
 	run_files(client, argv[1]);

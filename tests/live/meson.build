@@ -61,6 +61,10 @@ if dep_curl.found()
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
     depends: [blixard_exe, agentd_exe, serve], suite: 'live', is_parallel: false, timeout: 240)
 endif
+if dep_dns.found() and dep_http.found()
+  test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
+    suite: 'live', timeout: 240)
+endif
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and

@@ -17,6 +17,7 @@ NAMES = {
     "openssl": ("libssl-dev", "pkgconfig(openssl)", "openssl", "openssl-dev"),
     "libmicrohttpd": ("libmicrohttpd-dev", "pkgconfig(libmicrohttpd)", "libmicrohttpd",
                       "libmicrohttpd-dev"),
+    "ldns": ("libldns-dev", "pkgconfig(ldns)", "ldns", "ldns-dev"),
     "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),

@@ -68,6 +68,7 @@ static const struct setting settings[] = {
 	{"http", SETTING_TEXT, AT(http), 0, 0},
 	{"http-tokens", SETTING_TEXT, AT(http_tokens), 0, 0},
 	{"http-key", SETTING_TEXT, AT(http_key), 0, 0},
+	{"dns", SETTING_TEXT, AT(dns), 0, 0},
 	{"log-level", SETTING_LEVEL, AT(log_level), 0, 0},
 };
 

@@ -21,6 +21,7 @@ struct config {
 	char *http;
 	char *http_tokens;
 	char *http_key;
+	char *dns;
 	uint64_t election_timeout_ms; /* 0 in a number selects the library's default */
 	uint64_t heartbeat_ms;
 	uint64_t log_bytes;

@@ -11,6 +11,7 @@
 #include "ops/daemon/trim.h"
 #include "ops/daemon/watchdog.h"
 
+#include <blixard/discovery.h>
 #include <blixard/http.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -308,28 +309,33 @@ static int open_node(struct run *run)
 	return fail_start(run, step, &error);
 }
 
-/* HTTP begins first, so that a wrong option ends the run before the member takes part. */
+/* HTTP and DNS begin first, so that a wrong option ends the run before the member takes part. */
 static int serve(struct run *run)
 {
 	blx_http_opts opts = {.size = sizeof opts,
 		.address = run->config->http,
 		.tokens_file = run->config->http_tokens,
 		.key_file = run->config->http_key};
+	blx_dns_opts dns_opts = {.size = sizeof dns_opts, .address = run->config->dns};
+	blx_client *client = blx_node_client(run->node);
 	blx_error error = BLX_ERROR_INIT;
 	blx_http *http = NULL;
+	blx_dns *dns = NULL;
 	int rv;
 
-	if (opts.address != NULL &&
-		blx_http_start(blx_node_client(run->node), &opts, &http, &error) != 0) {
+	if ((opts.address != NULL && blx_http_start(client, &opts, &http, &error) != 0) ||
+		(dns_opts.address != NULL && blx_dns_start(client, &dns_opts, &dns, &error) != 0)) {
 		char origin[CONFIG_FAULT_SIZE];
 
 		blx__journal(BLX_LOG_ERROR, "%s%s",
 			blx__daemon_config_blame(run->config, error.message, origin),
 			error.message);
 		run->error = error;
-		return error.code;
+		rv = error.code;
+	} else {
+		rv = start_and_look_after(run);
 	}
-	rv = start_and_look_after(run);
+	blx_dns_free(dns);
 	blx_http_free(http);
 	return rv;
 }

@@ -2,6 +2,7 @@
 #include "ops/http/http_routes.h"
 
 #include "ops/http/http_tokens.h"
+#include "ops/discovery/endpoints.h"
 #include "ops/doctor/overview.h"
 #include "ops/page.inc"
 #include "ops/base/status.h"
@@ -16,6 +17,7 @@
 #define ASK_MS        2000
 #define PROBE_KEPT_MS 100
 #define BEARER        "Bearer "
+#define TARGETS_PATH  "/api/targets" /* the name of a port may follow, after a slash */
 
 void blx__http_routes_init(struct http_routes *routes, blx_client *own, const char *tokens)
 {
@@ -215,10 +217,29 @@ static struct http_answer answer_board(
 	return answer;
 }
 
+static struct http_answer answer_targets(
+	blx_client *client, const struct route *route, struct http_request *request)
+{
+	const char *rest = request->path + strlen(TARGETS_PATH);
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_error error = BLX_ERROR_INIT;
+	struct http_answer answer;
+	blx_endpoints *all;
+
+	if (blx_endpoints_get(
+		    client, NULL, rest[0] == '/' ? rest + 1 : NULL, &opts, &all, &error) != 0) {
+		return say_error(&error);
+	}
+	answer = say_json(blx__endpoints_targets(all));
+	blx_endpoints_free(all);
+	return answer;
+}
+
 static const struct route table[] = {
 	{HTTP_STREAM_PATH, answer_board},
 	{"/metrics", answer_metrics},
 	{"/api/status", answer_status},
+	{TARGETS_PATH, answer_targets},
 	{"/api/nodes", answer_records, BLX_RECORD_HOST, "/:nodes"},
 	{"/api/services", answer_records, BLX_RECORD_SERVICE, "/:services"},
 	{"/api/migrations", answer_records, BLX_RECORD_MIGRATION, "/:migrations"},
@@ -298,6 +319,7 @@ struct http_answer blx__http_route(struct http_routes *routes, struct http_reque
 {
 	const char *method = request->method;
 	const char *path = request->path;
+	size_t len = strlen(TARGETS_PATH "/");
 	size_t i;
 
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
@@ -308,6 +330,9 @@ struct http_answer blx__http_route(struct http_routes *routes, struct http_reque
 	}
 	if (strcmp(path, "/readyz") == 0) {
 		return answer_probe(&routes->ready, fault_of_readiness, routes->own);
+	}
+	if (strncmp(path, TARGETS_PATH "/", len) == 0 && path[len] != '\0') {
+		path = TARGETS_PATH;
 	}
 	for (i = 0; i < sizeof table / sizeof table[0]; i++) {
 		if (strcmp(path, table[i].path) == 0) {

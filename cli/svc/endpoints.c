@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* svc endpoints and svc render. */
+#include "ctx.h"
+#include "out.h"
+#include "stopper.h"
+
+static json_t *json_of(const blx_endpoints *all)
+{
+	blx_endpoint one = BLX_ENDPOINT_INIT;
+	json_t *rows = json_array();
+
+	for (size_t i = 0; blx_endpoints_at(all, i, &one) == 0; i++) {
+		rows = out_json_append(rows,
+			json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "service", one.service,
+				"instance", one.instance, "node", one.node, "address", one.address,
+				"port_name", one.port_name, "port", (int)one.port));
+	}
+	return json_pack("{s:o}", "endpoints", rows);
+}
+
+static int print(const struct ctx *ctx, const blx_endpoints *all)
+{
+	static const char *const heads[] = {"INSTANCE", "NODE", "ADDRESS", "PORT", "PORT NAME"};
+	blx_endpoint one = BLX_ENDPOINT_INIT;
+	struct out_table table;
+
+	if (ctx->json) {
+		return out_json(ctx, json_of(all));
+	}
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (size_t i = 0; blx_endpoints_at(all, i, &one) == 0; i++) {
+		out_table_add(&table, one.instance);
+		out_table_add(&table, one.node);
+		out_table_add(&table, one.address);
+		out_table_addf(&table, "%.0u%s", (unsigned)one.port, one.port != 0 ? "" : "-");
+		out_table_add(&table, one.port != 0 ? one.port_name : "-");
+	}
+	return out_table_finish(ctx, &table);
+}
+
+static int on_endpoints(const blx_endpoints *all, void *data)
+{
+	return print(data, all) != EXIT_OK || fflush(stdout) != 0;
+}
+
+static int list(struct ctx *ctx)
+{
+	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
+	const char *port_name = opt_text(&ctx->args, "port");
+	bool watches = opt_flag(&ctx->args, "watch");
+	blx_error error = BLX_ERROR_INIT;
+	blx_endpoints *all = NULL;
+	blx_read_opts opts;
+	int rv;
+
+	if (watches && opt_flag(&ctx->args, "consistent")) {
+		return fail_usage(ctx, "--watch and --consistent exclude each other");
+	}
+	rv = watches ? ctx_connect_stoppable(ctx) : ctx_connect(ctx);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	opts = ctx_read_opts(ctx);
+	rv = watches ? blx_endpoints_watch(ctx->client, name, port_name, stopper_fd(), on_endpoints,
+			       ctx, &error)
+		     : blx_endpoints_get(ctx->client, name, port_name, &opts, &all, &error);
+	rv = rv != 0 ? fail(ctx, &error) : watches ? EXIT_OK : print(ctx, all);
+	blx_endpoints_free(all);
+	return rv;
+}
+
+static const struct opt opts_endpoints[] = {
+	{"port", 0, "NAME", "only the port of this name"},
+	{"watch", 0, NULL, "print the list again after each change"},
+	OPT_CONSISTENT,
+	{0},
+};
+
+const struct verb verb_svc_endpoints = {"svc", "endpoints", "[NAME]", 0, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "list the addresses and ports of ready services or copies",
+	.notes = "NAME is a service or a deployment. Without it: all services that have ports.\n",
+	.opts = opts_endpoints, .run = list};
+
+static void on_render(const blx_error *error, void *data)
+{
+	const struct ctx *ctx = data;
+	const char *file = ctx->args.words[1];
+
+	if (error->code != 0) {
+		(void)fail(ctx, error);
+	} else {
+		(void)out_result(
+			ctx, json_pack("{s:o}", "file", out_json_text(file)), "updated %s\n", file);
+		(void)fflush(stdout);
+	}
+}
+
+static int render(struct ctx *ctx)
+{
+	const char *argv[64] = {NULL};
+	blx_render_opts opts = {.size = sizeof opts,
+		.template_file = ctx->args.words[0],
+		.file = ctx->args.words[1],
+		.argv = ctx->args.words_count > 2 ? argv : NULL,
+		.flags = opt_flag(&ctx->args, "watch") ? BLX_RENDER_WATCH : 0,
+		.on_render = on_render,
+		.data = ctx};
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_connect_stoppable(ctx);
+
+	for (size_t i = 2; i < ctx->args.words_count; i++) {
+		argv[i - 2] = ctx->args.words[i];
+	}
+	if (rv == EXIT_OK && blx_endpoints_render(ctx->client, &opts, stopper_fd(), &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	return rv;
+}
+
+static const struct opt opts_render[] = {
+	{"watch", 0, NULL, "keep the file up to date"},
+	{0},
+};
+
+const struct verb verb_svc_render = {"svc", "render", "TEMPLATE FILE [-- PROGRAM [ARGUMENT ...]]",
+	2, 64, VERB_MEMBER | VERB_LONG,
+	.summary = "write a file from the endpoints of services, and reload its reader",
+	.notes = "The program runs after each change of the file. A template has text such as:\n"
+		 "  {{range app http}}server {{endpoint}};{{else}}# none{{end}}\n",
+	.opts = opts_render, .run = render};

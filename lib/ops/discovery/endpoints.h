@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the ready endpoints of services in their records. */
+#ifndef BLX_OPS_DISCOVERY_ENDPOINTS_H
+#define BLX_OPS_DISCOVERY_ENDPOINTS_H
+
+#include <blixard/discovery.h>
+#include <jansson.h>
+#include <stdbool.h>
+
+#define ENDPOINT_HOST_SIZE 256
+#define ENDPOINT_TEXT_SIZE (ENDPOINT_HOST_SIZE + sizeof "[]:65535")
+
+struct blx_endpoints {
+	json_t *rows; /* owned; objects with the fields of blx_endpoint */
+};
+
+/* Keeps the addresses of the members for a moment, because only the member's loop has them. One
+ * thread. Begin with all other fields zero. */
+struct resolver {
+	blx_client *client; /* borrowed */
+	json_t *status;     /* owned; NULL: not read yet */
+	int64_t status_ms;
+};
+
+void blx__resolver_finish(struct resolver *resolver);
+
+/* As blx_endpoints_get(), with checked options. */
+int blx__resolve(struct resolver *resolver, const char *name, const char *port_name,
+	const blx_read_opts *opts, blx_endpoints **ret_endpoints, blx_error *error);
+
+/* The same from the replica. An unknown name gives an empty list. */
+int blx__resolve_any(struct resolver *resolver, const char *name, const char *port_name,
+	blx_endpoints **ret_endpoints, blx_error *error);
+
+/* i must be in range. */
+blx_endpoint blx__endpoint_at(const blx_endpoints *endpoints, size_t i);
+
+/* Returns "HOST:PORT" or "[IPv6]:PORT"; without a port only the address. */
+const char *blx__endpoint_text(const blx_endpoint *endpoint, char ret_text[ENDPOINT_TEXT_SIZE]);
+
+/* Splits "HOST:PORT" or "[IPv6]:PORT". Returns the port, which is borrowed; NULL: there is none. */
+const char *blx__host_split(const char *address, char ret_host[ENDPOINT_HOST_SIZE]);
+
+/* Returns the list as Prometheus' HTTP service discovery takes it. NULL: out of memory. */
+json_t *blx__endpoints_targets(const blx_endpoints *endpoints);
+
+#endif

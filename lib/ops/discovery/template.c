@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/discovery/template.h"
+
+#include "ops/discovery/endpoints.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define BLANKS   " \t"
+#define TAG_SIZE 160
+
+/* In the order of words. */
+enum kind {
+	RANGE,
+	ELSE,
+	END,
+	ENDPOINT,
+	ADDRESS,
+	PORT,
+	PORT_NAME,
+	SERVICE,
+	INSTANCE,
+	NODE,
+	QUOTE,
+	EOT
+};
+
+static const char *const words[] = {"range", "else", "end", "endpoint", "address", "port",
+	"port_name", "service", "instance", "node", NULL};
+
+static const blx_endpoint none = {sizeof none, "", "", "", "", "", 0};
+
+struct tag {
+	enum kind kind;
+	const char *begin; /* where the text before it ends */
+	const char *next;  /* where the text after it begins */
+	char inside[TAG_SIZE];
+	const char *name; /* of a range, like port_name; the text of a quote */
+	const char *port_name;
+};
+
+struct filler {
+	const struct template *template;
+	blx_error *error;
+};
+
+static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
+{
+	size_t line = 1;
+
+	for (const char *c = filler->template->text; c < at; c++) {
+		line += *c == '\n';
+	}
+	(void)blx_reader_fail(filler->template->reader, line, cause, word,
+		word != NULL ? words : NULL, filler->error);
+	return BLX_EINVAL;
+}
+
+/* ---- tags ----------------------------------------------------------------------- */
+
+static int tag_parse(const struct filler *filler, struct tag *tag)
+{
+	char *first = tag->inside + strspn(tag->inside, BLANKS);
+	char *quote = strrchr(first, '"');
+	char *rest = NULL;
+	size_t i = 0;
+
+	if (first[0] == '"' && quote > first && quote[1 + strspn(quote + 1, BLANKS)] == '\0') {
+		*quote = '\0';
+		tag->kind = QUOTE;
+		tag->name = first + 1;
+		return 0;
+	}
+	first = strtok_r(first, BLANKS, &rest);
+	while (first != NULL && words[i] != NULL && strcmp(words[i], first) != 0) {
+		i++;
+	}
+	if (first == NULL || words[i] == NULL) {
+		return refuse(filler, tag->begin, "unknown tag", first != NULL ? first : "");
+	}
+	tag->kind = (enum kind)i;
+	tag->name = strtok_r(NULL, BLANKS, &rest);
+	tag->port_name = strtok_r(NULL, BLANKS, &rest);
+	if (tag->kind == RANGE && (tag->name == NULL || strtok_r(NULL, BLANKS, &rest) != NULL)) {
+		return refuse(filler, tag->begin, "a range must be {{range NAME [PORT]}}", NULL);
+	}
+	return tag->kind == RANGE || tag->name == NULL
+		       ? 0
+		       : refuse(filler, tag->begin, "only {{range}} takes arguments", NULL);
+}
+
+/* Lets the tag take its whole line, if nothing else is there. */
+static void tag_widen(const char *text, struct tag *tag)
+{
+	const char *begin = tag->begin;
+	const char *next = tag->next + strspn(tag->next, BLANKS "\r");
+
+	while (begin > text && strchr(BLANKS, begin[-1]) != NULL) {
+		begin--;
+	}
+	if ((begin == text || begin[-1] == '\n') && (*next == '\n' || *next == '\0')) {
+		tag->begin = begin;
+		tag->next = next + (*next == '\n');
+	}
+}
+
+static int tag_find(const struct filler *filler, const char *from, struct tag *tag)
+{
+	const char *begin = strstr(from, "{{");
+	const char *end;
+	int rv;
+
+	if (begin == NULL) {
+		*tag = (struct tag){.kind = EOT, .begin = strchr(from, '\0')};
+		return 0;
+	}
+	begin += strspn(begin, "{") - 2; /* a brace of the text may precede the tag */
+	end = strstr(begin, "}}");
+	*tag = (struct tag){.kind = EOT, .begin = begin};
+	if (end == NULL || end - begin >= TAG_SIZE || memchr(begin, '\n', (size_t)(end - begin))) {
+		return refuse(filler, begin, "a tag lacks its }}; write {{\"{{\"}} for the text {{",
+			NULL);
+	}
+	tag->next = end + 2;
+	memcpy(tag->inside, begin + 2, (size_t)(end - begin - 2));
+	rv = tag_parse(filler, tag);
+	if (rv == 0 && tag->kind <= END) {
+		tag_widen(filler->template->text, tag);
+	}
+	return rv;
+}
+
+/* ---- filling -------------------------------------------------------------------- */
+
+static void tag_fill(const struct tag *tag, const blx_endpoint *one, FILE *to)
+{
+	char text[ENDPOINT_TEXT_SIZE];
+	char port[16];
+	const char *const values[] = {[ENDPOINT] = blx__endpoint_text(one, text),
+		[ADDRESS] = one->address,
+		[PORT] = port,
+		[PORT_NAME] = one->port_name,
+		[SERVICE] = one->service,
+		[INSTANCE] = one->instance,
+		[NODE] = one->node,
+		[QUOTE] = tag->name};
+
+	(void)snprintf(port, sizeof port, "%" PRIu32, one->port);
+	(void)fwrite(values[tag->kind], 1, strlen(values[tag->kind]), to);
+}
+
+/* Copies text up to the next range, else or end tag, or to its end, and sets tag to that. one NULL:
+ * fields are an error. to NULL: the text is only checked. */
+static int block_fill(const struct filler *filler, const char *from, const blx_endpoint *one,
+	FILE *to, struct tag *tag)
+{
+	for (;; from = tag->next) {
+		int rv = tag_find(filler, from, tag);
+
+		if (rv != 0) {
+			return rv;
+		}
+		if (to != NULL) {
+			(void)fwrite(from, 1, (size_t)(tag->begin - from), to);
+		}
+		if (tag->kind <= END || tag->kind == EOT) {
+			return 0;
+		}
+		if (tag->kind != QUOTE && one == NULL) {
+			return refuse(filler, tag->begin,
+				"a field must stand between {{range}} and its {{else}} or {{end}}",
+				NULL);
+		}
+		if (to != NULL) {
+			tag_fill(tag, one != NULL ? one : &none, to);
+		}
+	}
+}
+
+/* Sets end to the end tag of the range. */
+static int range_fill(
+	const struct filler *filler, const struct tag *range, FILE *to, struct tag *end)
+{
+	const struct template *template = filler->template;
+	blx_endpoints *all = NULL;
+	int rv = block_fill(filler, range->next, &none, NULL, end);
+
+	rv = rv != 0 ? rv
+		     : template->resolve(
+			       template->data, range->name, range->port_name, &all, filler->error);
+	for (size_t i = 0; rv == 0 && i < blx_endpoints_count(all); i++) {
+		blx_endpoint one = blx__endpoint_at(all, i);
+
+		rv = block_fill(filler, range->next, &one, to, end);
+	}
+	if (rv == 0 && end->kind == ELSE) {
+		rv = block_fill(
+			filler, end->next, NULL, blx_endpoints_count(all) == 0 ? to : NULL, end);
+	}
+	blx_endpoints_free(all);
+	return rv != 0 || end->kind == END
+		       ? rv
+		       : refuse(filler, range->begin,
+				 "this {{range}} lacks its {{end}}; ranges cannot be nested", NULL);
+}
+
+int blx__template_fill(const struct template *template, FILE *to, blx_error *error)
+{
+	struct filler filler = {.template = template, .error = error};
+	struct tag end = {.next = template->text};
+	struct tag tag;
+	int rv;
+
+	while ((rv = block_fill(&filler, end.next, NULL, to, &tag)) == 0 && tag.kind != EOT) {
+		rv = tag.kind == RANGE ? range_fill(&filler, &tag, to, &end)
+				       : refuse(&filler, tag.begin,
+						 "{{else}} and {{end}} need a {{range}}", NULL);
+		if (rv != 0) {
+			break;
+		}
+	}
+	return rv;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/discovery/endpoints.h"
+#include "ops/discovery/template.h"
+
+#include "support/test.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char rows[] =
+	"[{\"service\":\"app\",\"instance\":\"app.1\",\"node\":\"n1\",\"address\":\"10.0.0.1\","
+	"\"port_name\":\"http\",\"port\":80},"
+	"{\"service\":\"app\",\"instance\":\"app.2\",\"node\":\"n2\",\"address\":\"fd00::2\","
+	"\"port_name\":\"http\",\"port\":81}]";
+
+static int resolve(void *data, const char *name, const char *port_name,
+	blx_endpoints **ret_endpoints, blx_error *error)
+{
+	bool has =
+		strcmp(name, "app") == 0 && (port_name == NULL || strcmp(port_name, "http") == 0);
+
+	*ret_endpoints = malloc(sizeof **ret_endpoints);
+	(*ret_endpoints)->rows = json_loads(has ? rows : "[]", 0, NULL);
+	return 0;
+}
+
+/* expected is the result, or a part of the message. */
+static void fill(const char *text, int code, const char *expected)
+{
+	struct template template = {.text = text, .resolve = resolve};
+	blx_error error = BLX_ERROR_INIT;
+	blx_reader *reader;
+	char *result;
+	size_t len;
+	FILE *to = open_memstream(&result, &len);
+
+	cr_assert_eq(blx_reader_create("", 0, "t", &reader, NULL), 0);
+	template.reader = reader;
+	cr_assert_eq(
+		blx__template_fill(&template, to, &error), code, "%s: %s", text, error.message);
+	cr_assert_eq(fclose(to), 0);
+	if (code == 0) {
+		cr_assert_str_eq(result, expected);
+	} else {
+		cr_assert(strstr(error.message, expected) != NULL, "%s", error.message);
+	}
+	free(result);
+	blx_reader_free(reader);
+}
+
+Test(template, a_range_is_repeated_for_each_endpoint)
+{
+	fill("{{range app}}{{endpoint}} {{end}}\n", 0, "10.0.0.1:80 [fd00::2]:81 \n");
+	fill("{{ range app http }}{{service}} {{instance}} {{node}} {{address}} {{port_name}} "
+	     "{{ port }};{{end}}",
+		0, "app app.1 n1 10.0.0.1 http 80;app app.2 n2 fd00::2 http 81;");
+}
+
+Test(template, a_range_without_endpoints_gives_its_else)
+{
+	fill("{{range app other}}a{{else}}b{{end}}{{range app}}c{{else}}d{{end}}{{range "
+	     "x}}e{{end}}",
+		0, "bcc");
+}
+
+Test(template, lines_with_only_a_range_tag_are_left_out)
+{
+	fill("a {\n  {{range app}}\n  {{port}};\n\t{{else}} \n  none\n{{end}}\n}\n", 0,
+		"a {\n  80;\n  81;\n}\n");
+	fill("{{range app}}\n{{end}}\n{{range x}}\n{{else}}\n{{end}}", 0, "");
+}
+
+Test(template, braces_can_be_text)
+{
+	fill("{{\"{{\"}} } }} {", 0, "{{ } }} {");
+	fill("{{range app}}{{{port}}}{{end}}", 0, "{80}{81}");
+}
+
+Test(template, mistakes_name_their_line_even_where_no_endpoint_reaches_them)
+{
+	fill("\n{{range x}}\n{{adress}}{{end}}", BLX_EINVAL,
+		"t:3: unknown tag \"adress\"; did you mean");
+	fill("{{range app}}{{else}}\n{{port}}{{end}}", BLX_EINVAL, "t:2: a field must");
+	fill("{{port}}", BLX_EINVAL, "t:1: a field must");
+	fill("\n{{range app}}", BLX_EINVAL, "t:2: this {{range}} lacks");
+	fill("{{range app}}{{range app}}{{end}}{{end}}", BLX_EINVAL, "cannot be nested");
+	fill("{{range}}{{end}}", BLX_EINVAL, "NAME [PORT]");
+	fill("{{range a b c}}{{end}}", BLX_EINVAL, "NAME [PORT]");
+	fill("{{end}}", BLX_EINVAL, "need a {{range}}");
+	fill("{{end x}}", BLX_EINVAL, "takes arguments");
+	fill("{{}}", BLX_EINVAL, "unknown tag");
+	fill("{{port\n}}", BLX_EINVAL, "lacks its }}");
+}
